@@ -8,7 +8,7 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
+#include <list>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -99,7 +99,8 @@ struct TxnRequest {
   std::vector<RangeRequest> ranges;
   std::vector<PutRequest> puts;
   std::vector<DeleteRangeRequest> deletes;
-  std::deque<std::string> arena;  // where split sub-messages were joined
+  // Where split sub-messages were joined. An empty list allocates nothing, an empty deque does.
+  std::list<std::string> arena;
   bool has_repeated_operations = false;  // a RequestOp has its request in pieces, or another one before it
 
   // True if every operation of both branches is a range; a nested transaction counts as a write.

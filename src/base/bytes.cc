@@ -38,7 +38,10 @@ void Rope::append(SharedBytes bytes) {
 }
 
 void Rope::append(Rope&& other) {
-  for (const SharedBytes& piece : other.pieces()) append(piece);
+  other.make_all();
+  if (other.tail_.size() >= kShareBytes) other.seal_tail();
+  for (const SharedBytes& piece : other.pieces_) append(piece);
+  if (!other.tail_.empty()) append(other.tail());
   other = Rope();
 }
 

@@ -1,5 +1,7 @@
 #include "base/wire.h"
 
+#include <algorithm>
+#include <array>
 #include <cstring>
 #include <vector>
 
@@ -7,49 +9,62 @@ namespace etcd::base {
 
 namespace {
 
-constexpr int kMaxVarintBytes = 10;
+constexpr std::size_t kMaxVarintBytes = 10;
 constexpr std::uint64_t kMaxFieldNumber = (1u << 29) - 1;
 // Go's limits. What its members have let into the log has to be read here, and the other way round.
 constexpr std::uint64_t kMaxFieldNumberInGroups = (1u << 31) - 1;
 constexpr std::size_t kMaxGroupDepth = 10'001;
 
-std::optional<std::uint64_t> take_fixed(std::string_view& rest, std::size_t width) {
-  if (rest.size() < width) return std::nullopt;
-  std::uint64_t value = 0;
+// The helpers of the reader return a bool and fill a reference. GCC builds a returned std::optional
+// in memory, byte by byte, and the load that follows stalls.
+
+inline bool read_varint(std::string_view& rest, std::uint64_t& value) {
+  value = 0;
+  const std::size_t most = std::min(rest.size(), kMaxVarintBytes);
+  for (std::size_t i = 0; i < most; ++i) {
+    const auto byte = static_cast<std::uint8_t>(rest[i]);
+    value |= static_cast<std::uint64_t>(byte & 0x7f) << (7 * i);
+    if (byte >= 0x80) continue;
+    if (i == kMaxVarintBytes - 1 && byte > 1) return false;
+    rest.remove_prefix(i + 1);
+    return true;
+  }
+  return false;
+}
+
+bool read_fixed(std::string_view& rest, std::size_t width, std::uint64_t& value) {
+  if (rest.size() < width) return false;
+  value = 0;
   std::memcpy(&value, rest.data(), width);
   rest.remove_prefix(width);
-  return value;
-}
-
-std::optional<WireField> take_tag(std::string_view& rest, std::uint64_t max_number = kMaxFieldNumber) {
-  auto tag = take_varint(rest);
-  if (!tag) return std::nullopt;
-  const std::uint64_t number = *tag >> 3;
-  if (number == 0 || number > max_number || (*tag & 7) > 5) return std::nullopt;
-  return WireField{.number = static_cast<std::uint32_t>(number), .type = static_cast<WireType>(*tag & 7)};
-}
-
-bool take_bytes(std::string_view& rest, std::string_view& bytes) {
-  auto length = take_varint(rest);
-  if (!length || *length > rest.size()) return false;
-  bytes = rest.substr(0, *length);
-  rest.remove_prefix(*length);
   return true;
 }
 
-bool take_number(std::optional<std::uint64_t> taken, std::uint64_t& value) {
-  if (!taken) return false;
-  value = *taken;
+inline bool read_bytes(std::string_view& rest, std::string_view& bytes) {
+  std::uint64_t length = 0;
+  if (!read_varint(rest, length) || length > rest.size()) return false;
+  bytes = {rest.data(), length};
+  rest.remove_prefix(length);
   return true;
 }
 
-// Reads the payload of a field that is no group.
-bool take_value(std::string_view& rest, WireField& field) {
+inline bool read_tag(std::string_view& rest, std::uint64_t max_number, WireField& field) {
+  std::uint64_t tag = 0;
+  if (!read_varint(rest, tag)) return false;
+  const std::uint64_t number = tag >> 3;
+  if (number == 0 || number > max_number || (tag & 7) > 5) return false;
+  field.number = static_cast<std::uint32_t>(number);
+  field.type = static_cast<WireType>(tag & 7);
+  return true;
+}
+
+// Reads the payload of a field that is not a group.
+inline bool read_value(std::string_view& rest, WireField& field) {
   switch (field.type) {
-    case WireType::kVarint: return take_number(take_varint(rest), field.varint);
-    case WireType::kFixed64: return take_number(take_fixed(rest, 8), field.varint);
-    case WireType::kFixed32: return take_number(take_fixed(rest, 4), field.varint);
-    case WireType::kBytes: return take_bytes(rest, field.bytes);
+    case WireType::kVarint: return read_varint(rest, field.varint);
+    case WireType::kFixed64: return read_fixed(rest, 8, field.varint);
+    case WireType::kFixed32: return read_fixed(rest, 4, field.varint);
+    case WireType::kBytes: return read_bytes(rest, field.bytes);
     default: return false;
   }
 }
@@ -58,54 +73,59 @@ bool take_value(std::string_view& rest, WireField& field) {
 bool skip_group(std::string_view& rest, std::uint32_t number) {
   std::vector<std::uint32_t> open{number};
   while (!open.empty()) {
-    auto field = take_tag(rest, kMaxFieldNumberInGroups);
-    if (!field) return false;
-    if (field->type == WireType::kStartGroup) {
+    WireField field;
+    if (!read_tag(rest, kMaxFieldNumberInGroups, field)) return false;
+    if (field.type == WireType::kStartGroup) {
       if (open.size() == kMaxGroupDepth) return false;
-      open.push_back(field->number);
-    } else if (field->type == WireType::kEndGroup) {
-      if (open.back() != field->number) return false;
+      open.push_back(field.number);
+    } else if (field.type == WireType::kEndGroup) {
+      if (open.back() != field.number) return false;
       open.pop_back();
-    } else if (!take_value(rest, *field)) {
+    } else if (!read_value(rest, field)) {
       return false;
     }
   }
   return true;
 }
 
+// Returns the place behind the varint.
+inline char* write_varint(char* place, std::uint64_t value) {
+  for (; value >= 0x80; value >>= 7) *place++ = static_cast<char>(value | 0x80);
+  *place++ = static_cast<char>(value);
+  return place;
+}
+
+// A tag and the varint behind it go into the string in one step.
+void put_tagged(std::string& out, std::uint32_t field, WireType type, std::uint64_t value) {
+  const std::uint64_t tag = std::uint64_t{field} << 3 | static_cast<std::uint64_t>(type);
+  std::array<char, 2 * kMaxVarintBytes> bytes;
+  const char* const end = write_varint(write_varint(bytes.data(), tag), value);
+  out.append(bytes.data(), static_cast<std::size_t>(end - bytes.data()));
+}
+
 }  // namespace
 
 std::optional<std::uint64_t> take_varint(std::string_view& rest) {
   std::uint64_t value = 0;
-  for (int i = 0; i < kMaxVarintBytes && static_cast<std::size_t>(i) < rest.size(); ++i) {
-    const auto byte = static_cast<std::uint8_t>(rest[static_cast<std::size_t>(i)]);
-    if (i == kMaxVarintBytes - 1 && byte > 1) return std::nullopt;
-    value |= static_cast<std::uint64_t>(byte & 0x7f) << (7 * i);
-    if (byte < 0x80) {
-      rest.remove_prefix(static_cast<std::size_t>(i) + 1);
-      return value;
-    }
-  }
-  return std::nullopt;
+  if (!read_varint(rest, value)) return std::nullopt;
+  return value;
 }
 
 std::optional<WireField> WireReader::next() {
+  std::optional<WireField> field(std::in_place);  // filled where the caller reads it
   while (!rest_.empty() && !failed_) {
-    auto field = take_tag(rest_);
-    if (!field) return fail();
-    if (field->type == WireType::kStartGroup) {
-      if (!skip_group(rest_, field->number)) return fail();
-      continue;
+    if (!read_tag(rest_, kMaxFieldNumber, *field)) {
+      failed_ = true;
+    } else if (field->type == WireType::kStartGroup) {
+      failed_ = !skip_group(rest_, field->number);
+    } else if (read_value(rest_, *field)) {
+      return field;
+    } else {
+      failed_ = true;
     }
-    if (!take_value(rest_, *field)) return fail();
-    return field;
   }
-  return std::nullopt;
-}
-
-std::optional<WireField> WireReader::fail() {
-  failed_ = true;
-  return std::nullopt;
+  field.reset();
+  return field;
 }
 
 bool is_utf8(std::string_view text) {
@@ -149,8 +169,7 @@ void put_varint(std::string& out, std::uint64_t value) {
 }
 
 void WireWriter::varint(std::uint32_t field, std::uint64_t value) {
-  put_varint(out_, static_cast<std::uint64_t>(field) << 3);
-  put_varint(out_, value);
+  put_tagged(out_, field, WireType::kVarint, value);
 }
 
 void WireWriter::bytes(std::uint32_t field, std::string_view value) {
@@ -159,8 +178,7 @@ void WireWriter::bytes(std::uint32_t field, std::string_view value) {
 }
 
 void WireWriter::bytes_header(std::uint32_t field, std::size_t size) {
-  put_varint(out_, (static_cast<std::uint64_t>(field) << 3) | static_cast<std::uint64_t>(WireType::kBytes));
-  put_varint(out_, size);
+  put_tagged(out_, field, WireType::kBytes, size);
 }
 
 }  // namespace etcd::base

@@ -38,8 +38,6 @@ class WireReader {
   bool failed() const { return failed_; }
 
  private:
-  std::optional<WireField> fail();
-
   std::string_view rest_;
   bool failed_ = false;
 };
