@@ -322,5 +322,23 @@ TEST(Compaction, ShowsAtOnceAndIsRefusedTwiceOrInTheFuture) {
   EXPECT_EQ(rig.store().compact(Revision(4)).error().code, Errc::kFutureRevision);
 }
 
+// Otherwise the db and the index of a busy member would grow without end.
+TEST(Compaction, RemovesRecordsFasterThanWritersAddThem) {
+  StoreRig rig;
+  const auto write_and_flush = [&] {
+    WriteTxn txn = rig.store().begin();
+    for (int key = 0; key < 3000; ++key) txn.put(std::to_string(key), "v", LeaseId(0));
+    txn.commit();
+    ASSERT_TRUE(rig.flush());
+  };
+  for (int round = 0; round < 5; ++round) write_and_flush();
+  const Revision compacted(6);
+  ASSERT_TRUE(rig.store().compact(compacted));
+  while (rig.store().step_compaction(1000)) continue;
+  for (int round = 0; round < 2; ++round) write_and_flush();
+  EXPECT_EQ(rig.store().compaction().finished, compacted);
+  EXPECT_EQ(records_in(rig.db()).size(), 3 * 3000U);
+}
+
 }  // namespace
 }  // namespace etcd::mvcc::testing

@@ -174,7 +174,8 @@ HistoryView Index::longer(const HistoryView& history, const KeyChange& change) {
   if (earlier == nullptr) {
     earlier = History::make(building(), 1);
   } else if (count == earlier->capacity()) {
-    earlier = History::make(building(), count * 2);
+    // Long histories are most of a busy member's memory, so they grow by a quarter only.
+    earlier = History::make(building(), count + std::max(count / 4, std::min(count, 4U)));
     earlier->copy(*history.earlier, count);
     retire(history.earlier);
   }

@@ -454,6 +454,19 @@ TEST_P(IndexMemory, TakesLittleMoreForAKeyThatWasWrittenAgain) {
   EXPECT_LE(index.allocated_bytes(), kKeys * (20 + GetParam()));
 }
 
+// Kubernetes renews each Lease some sixty times between two compactions.
+TEST(IndexHistories, LeaveAQuarterOfTheirRoomUnusedAtMost) {
+  constexpr std::int64_t kKeys = 100;
+  Reclaimer reclaimer;
+  Index index(reclaimer);
+  for (std::int64_t round = 0; round < 200; ++round) {
+    for (std::int64_t key = 0; key < kKeys; ++key)
+      index.put(std::to_string(key), revision(2 + round * kKeys + key), 256);
+    const auto entry_bytes = static_cast<std::size_t>(round) * sizeof(History::Entry);
+    ASSERT_LE(index.allocated_bytes(), kKeys * (entry_bytes * 5 / 4 + 200)) << round;
+  }
+}
+
 INSTANTIATE_TEST_SUITE_P(KeySizes, IndexMemory, ::testing::Values(24, 31, 70));
 
 }  // namespace

@@ -8,6 +8,20 @@
 
 namespace etcd::mvcc {
 
+namespace {
+
+// A flush deletes one batch of a compaction's records, and one more for so many new changes. With
+// the default batch, a compaction removes records twice as fast as writers add them.
+constexpr std::size_t kChangesPerBatch = 500;
+
+std::size_t count_changes(const TailView& tail, Revision from) {
+  std::size_t count = 0;
+  for (TailCursor cursor = tail.seek(from); cursor.valid(); cursor.next()) ++count;
+  return count;
+}
+
+}  // namespace
+
 Store::Store(ViewPublisher& publisher, bolt::ReadTx db, const StoreOptions& options)
     : publisher_(publisher),
       options_(options),
@@ -79,7 +93,11 @@ std::optional<FlushBatch> Store::take_flush() {
   if (unpublished_) publish();
   flushing_ = true;
   FlushBatch batch(publisher_.acquire(), state_.flushed_);
-  Compaction::FlushPart part = compaction_.take_flush(options_.compaction_deletes_per_flush);
+  const std::size_t changes =
+      compaction_.progress().deleting ? count_changes(state_.tail_, state_.flushed_.next()) : 0;
+  const std::size_t batches = 1 + changes / kChangesPerBatch;
+  Compaction::FlushPart part =
+      compaction_.take_flush(batches * options_.compaction_deletes_per_flush);
   batch.deletes_ = std::move(part.deletes);
   batch.scheduled_compaction_ = part.scheduled;
   batch.finished_compaction_ = part.finished;
