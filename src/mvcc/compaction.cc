@@ -40,11 +40,11 @@ bool Compaction::needs_flush() const {
   return scheduled_written_ < scheduled_ || (phase_ == Phase::kDeleting && !finishing_);
 }
 
-Compaction::FlushPart Compaction::take_flush(std::size_t max_deletes) {
+Compaction::FlushPart Compaction::take_flush(const DropList::Portion& most_deletes) {
   FlushPart part;
   if (scheduled_written_ < scheduled_) part.scheduled = scheduled_written_ = scheduled_;
   if (phase_ != Phase::kDeleting) return part;
-  part.deletes = dropped_.take(max_deletes);
+  part.deletes = dropped_.take(most_deletes);
   if (dropped_.empty()) part.finished = finishing_ = trim_.at;
   return part;
 }

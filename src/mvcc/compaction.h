@@ -47,7 +47,7 @@ class Compaction {
     std::optional<Revision> scheduled;  // marks to write
     std::optional<Revision> finished;
   };
-  FlushPart take_flush(std::size_t max_deletes);
+  FlushPart take_flush(const DropList::Portion& most_deletes);
   bool needs_flush() const;
   // The part taken last is durable.
   void flushed();

@@ -322,6 +322,26 @@ TEST(Compaction, ShowsAtOnceAndIsRefusedTwiceOrInTheFuture) {
   EXPECT_EQ(rig.store().compact(Revision(4)).error().code, Errc::kFutureRevision);
 }
 
+// Each of them costs a page that is read, held in memory and written.
+TEST(Compaction, RemovesScatteredRecordsOneBatchAtATime) {
+  StoreRig rig({.compaction_deletes_per_flush = 10});
+  const auto put = [&](const std::string& key) {
+    WriteTxn txn = rig.store().begin();
+    txn.put(key, "v", LeaseId(0));
+    txn.commit();
+  };
+  for (int key = 0; key < 100; ++key) {
+    put("renewed");
+    put(std::to_string(key));
+  }
+  ASSERT_TRUE(rig.flush());
+  ASSERT_TRUE(rig.store().compact(Revision(201)));
+  while (rig.store().step_compaction(1000)) continue;
+  for (int count = 0; count < 2000; ++count) put("renewed");
+  ASSERT_TRUE(rig.flush());
+  EXPECT_EQ(records_in(rig.db()).size(), 200U + 2000 - 10);
+}
+
 // Otherwise the db and the index of a busy member would grow without end.
 TEST(Compaction, RemovesRecordsFasterThanWritersAddThem) {
   StoreRig rig;

@@ -18,11 +18,15 @@ void DropList::seal() {
   std::ranges::push_heap(runs_, later);
 }
 
-std::vector<ChangeId> DropList::take(std::size_t count) {
+std::vector<ChangeId> DropList::take(const Portion& most) {
   seal();
   std::vector<ChangeId> lowest;
-  lowest.reserve(std::min(count, size_ - taken_));
-  while (lowest.size() < count && !runs_.empty()) {
+  lowest.reserve(std::min(most.changes, size_ - taken_));
+  std::size_t places = 0;
+  while (lowest.size() < most.changes && !runs_.empty()) {
+    const Revision next = runs_.front().head().revision.main;
+    if (lowest.empty() || next > lowest.back().revision.main.next()) ++places;
+    if (places > most.places) break;
     std::ranges::pop_heap(runs_, later);
     Run& run = runs_.back();
     lowest.push_back(run.changes[run.next++]);

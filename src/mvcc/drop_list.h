@@ -13,10 +13,18 @@ namespace etcd::mvcc {
 
 class DropList {
  public:
+  struct Portion {
+    std::size_t changes = 0;
+    // Changes of consecutive revisions are one place: they are neighbours in the db. To delete at a
+    // place rewrites a page or two, however many changes it has.
+    std::size_t places = 0;
+  };
+
   // Gathers `changes`, each of which is in the list at most once. Not after the first take().
   void add(std::vector<ChangeId> changes);
-  // The `count` lowest that are left, ascending; fewer if there are no more. Log of the number of runs a change.
-  std::vector<ChangeId> take(std::size_t count);
+  // The lowest that are left, ascending, as many as `most` allows. The time for each grows with the
+  // logarithm of the number of runs.
+  std::vector<ChangeId> take(const Portion& most);
 
   // Changes ever added.
   std::size_t size() const { return size_; }

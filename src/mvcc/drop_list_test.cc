@@ -27,13 +27,22 @@ TEST(DropList, GivesInOrderOfRevisionWhatCameInAnyOrder) {
     EXPECT_EQ(list.size(), all.size());
     std::vector<ChangeId> taken;
     while (!list.empty()) {
-      const std::vector<ChangeId> part = list.take(1 + rng.below(3000));
+      const std::vector<ChangeId> part = list.take({1 + rng.below(3000), 1 + rng.below(3000)});
       ASSERT_FALSE(part.empty());
       taken.insert(taken.end(), part.begin(), part.end());
     }
     ASSERT_EQ(taken, all);
-    EXPECT_TRUE(list.take(5).empty());
+    EXPECT_TRUE(list.take({5, 5}).empty());
   }
+}
+
+TEST(DropList, CountsNeighboursAsOnePlace) {
+  DropList list;
+  for (const std::int64_t main : {2, 3, 4, 6, 8, 9, 10, 20})
+    list.add({{{Revision(main), 0}, false}, {{Revision(main), 1}, false}});
+  EXPECT_EQ(list.take({.changes = 100, .places = 2}).back().revision.main, Revision(6));
+  EXPECT_EQ(list.take({.changes = 4, .places = 2}).back().revision.main, Revision(9));
+  EXPECT_EQ(list.take({.changes = 100, .places = 1}).size(), 2U);
 }
 
 }  // namespace

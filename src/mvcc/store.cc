@@ -10,14 +10,17 @@ namespace etcd::mvcc {
 
 namespace {
 
-// A flush deletes one batch of a compaction's records, and one more for so many new changes. With
-// the default batch, a compaction removes records twice as fast as writers add them.
 constexpr std::size_t kChangesPerBatch = 500;
+constexpr std::size_t kMostBatches = 64;
 
-std::size_t count_changes(const TailView& tail, Revision from) {
+// A flush deletes one batch of a compaction's records, and one more for each kChangesPerBatch
+// changes that it writes: by default, records go twice as fast as they come. But scattered records
+// stay at one batch, and the batches are bounded. Otherwise a slow flush would gather more changes
+// for the next one, which would be slower still.
+DropList::Portion deletes_beside(TailCursor changes, std::size_t batch) {
   std::size_t count = 0;
-  for (TailCursor cursor = tail.seek(from); cursor.valid(); cursor.next()) ++count;
-  return count;
+  for (; changes.valid(); changes.next()) ++count;
+  return {.changes = batch * std::min(1 + count / kChangesPerBatch, kMostBatches), .places = batch};
 }
 
 }  // namespace
@@ -93,11 +96,10 @@ std::optional<FlushBatch> Store::take_flush() {
   if (unpublished_) publish();
   flushing_ = true;
   FlushBatch batch(publisher_.acquire(), state_.flushed_);
-  const std::size_t changes =
-      compaction_.progress().deleting ? count_changes(state_.tail_, state_.flushed_.next()) : 0;
-  const std::size_t batches = 1 + changes / kChangesPerBatch;
+  const TailCursor changes =
+      compaction_.progress().deleting ? state_.tail_.seek(state_.flushed_.next()) : TailCursor();
   Compaction::FlushPart part =
-      compaction_.take_flush(batches * options_.compaction_deletes_per_flush);
+      compaction_.take_flush(deletes_beside(changes, options_.compaction_deletes_per_flush));
   batch.deletes_ = std::move(part.deletes);
   batch.scheduled_compaction_ = part.scheduled;
   batch.finished_compaction_ = part.finished;

@@ -85,9 +85,9 @@ class WriteTxn {
 };
 
 struct StoreOptions {
-  // Dropped revisions that one flush takes out of the db, and as many more for each 500 changes that
-  // it writes. They are spread over the db, so that a page is written for every few of them: a
-  // large number makes a flush that the WAL's fsyncs wait behind.
+  // Dropped revisions that one flush takes out of the db; a flush with many changes takes more, if
+  // they are neighbours. They may be spread over the db, so that a page is written for each of
+  // them: a large number makes a flush that the WAL's fsyncs wait behind.
   std::size_t compaction_deletes_per_flush = 1'000;
 };
 

@@ -276,7 +276,8 @@ std::vector<Flag> maintenance_flags(Config& config) {
   return {
       {kSection, "corrupt-check-time", &f.corrupt_check_time, "Time between two comparisons of the members' data; 0 for none."},
       {kSection, "compact-hash-check-time", &f.compact_hash_check_time, "Time between two comparisons of the members' compaction hashes."},
-      {kSection, "compaction-batch-limit", &f.compaction_batch_limit, "Revisions that a step of a compaction deletes, and as many more for each 500 writes since the last step; 0 means 1000."},
+      {kSection, "compaction-batch-limit", &f.compaction_batch_limit,
+       "Revisions that a step of a compaction deletes, more under many writes; 0 means 1000."},
       {kSection, "compaction-sleep-interval", &f.compaction_sleep_interval, "Rest between two steps of a compaction; 0 means 10ms."},
       {kSection, "watch-progress-notify-interval", &f.watch_progress_notify_interval,
        "Time between two progress notices of a watch; 0 means 10m, the least is 100ms."},
