@@ -30,7 +30,7 @@ struct Arguments {
 };
 
 constexpr const char* kUsage =
-    "usage: etcd_sim [--seed N | --seeds A..B | --minutes M [--from N]] [--scene 1..13] [--trace] "
+    "usage: etcd_sim [--seed N | --seeds A..B | --minutes M [--from N]] [--scene 1..15] [--trace] "
     "[--quiet]\n"
     "       with planted bugs (ETCD_PLANTS): [--plant NAME] | --plants [--seeds A..B]\n";
 constexpr std::size_t kKeptOnViolation = 200;
@@ -144,11 +144,15 @@ void print(const Totals& totals, double took_s) {
   std::printf("\n");
 }
 
+Profile profile_of(std::uint64_t seed, Scene scene) {
+  return scene == Scene::kNone ? draw_profile(seed) : draw_scene(seed, scene);
+}
+
 // False if the world was violated.
 bool run_seed(std::uint64_t seed, const Arguments& arguments, Totals& totals) {
   const std::string scene = arguments.scene == Scene::kNone ? "" : " --scene " + std::to_string(static_cast<int>(arguments.scene));
   std::snprintf(g_seed_line, sizeof g_seed_line, "to repeat: ./dev sim%s --seed %llu\n", scene.c_str(), static_cast<unsigned long long>(seed));
-  const Profile profile = arguments.scene == Scene::kNone ? draw_profile(seed) : draw_scene(seed, arguments.scene);
+  const Profile profile = profile_of(seed, arguments.scene);
   World world(profile, arguments.trace ? kKeptWhenTraced : kKeptOnViolation);
   const Report report = world.run();
   add(report, totals);
@@ -170,8 +174,8 @@ bool run_seed(std::uint64_t seed, const Arguments& arguments, Totals& totals) {
 }
 
 int find_plants(const Arguments& arguments) {
-  return find_planted_bugs(arguments.first, arguments.last, [](std::uint64_t seed) {
-    return World(draw_profile(seed), 0).run().violation.value_or(std::string());
+  return find_planted_bugs(arguments.first, arguments.last, [](std::uint64_t seed, Scene scene) {
+    return World(profile_of(seed, scene), 0).run().violation.value_or(std::string());
   });
 }
 

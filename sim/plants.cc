@@ -43,6 +43,12 @@ std::string output_of(const std::function<void(int)>& child) {
 
 void say(int out, const std::string& text) { (void)!::write(out, text.data(), text.size()); }
 
+// kNone if chance brings the bug about often enough.
+Scene scene_that_shows(std::string_view name) {
+  if (name == "ends_the_alarm_of_another_member") return Scene::kOneDbStaysFull;
+  return name == "cuts_under_a_snapshot" ? Scene::kShrinkUnderSnapshots : Scene::kNone;
+}
+
 }  // namespace
 
 std::vector<std::string_view> planted_bugs() {
@@ -111,14 +117,14 @@ bool plant(std::string_view name) {
 #endif
 }
 
-int find_planted_bugs(std::uint64_t first, std::uint64_t last, const std::function<std::string(std::uint64_t seed)>& try_seed) {
+int find_planted_bugs(std::uint64_t first, std::uint64_t last, const TrySeed& try_seed) {
   int missed = 0;
   for (const std::string_view name : planted_bugs()) {
     const std::string output = output_of([&](int out) {
       if (!plant(name)) return;
       for (std::uint64_t seed = first; seed <= last; ++seed) {
         say(out, "seed " + std::to_string(seed) + "\n");
-        const std::string wrong = try_seed(seed);
+        const std::string wrong = try_seed(seed, scene_that_shows(name));
         if (!wrong.empty()) return say(out, wrong);
       }
     });

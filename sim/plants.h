@@ -8,14 +8,18 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/profile.h"
+
 namespace etcd::sim {
 
 std::vector<std::string_view> planted_bugs();
 // False if there is no such bug, or none in this build.
 bool plant(std::string_view name);
 
+using TrySeed = std::function<std::string(std::uint64_t seed, Scene scene)>;
+
 // Runs `try_seed` in a process of its own for each bug, with seeds from `first` on until it returns what is wrong, or the process aborts. Prints a line of
 // a table for each: how many seeds it took, and what was seen. Returns how many were not found.
-int find_planted_bugs(std::uint64_t first, std::uint64_t last, const std::function<std::string(std::uint64_t seed)>& try_seed);
+int find_planted_bugs(std::uint64_t first, std::uint64_t last, const TrySeed& try_seed);
 
 }  // namespace etcd::sim

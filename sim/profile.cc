@@ -123,6 +123,14 @@ void draw_stage(Draw& draw, Profile& profile, Scene scene) {
   profile.clock_drift_ppm = std::min<std::uint64_t>(profile.clock_drift_ppm, 1000);
   profile.trouble_every_ns = profile.act_every_ns = 1000 * kSecond;
   profile.duration_ns = 10 * kSecond;
+  if (scene == Scene::kOneDbStaysFull || scene == Scene::kShrinkUnderSnapshots) {
+    draw_small_quota(draw, profile);
+    if (scene == Scene::kShrinkUnderSnapshots) profile.quota_bytes = 0;
+    if (scene == Scene::kOneDbStaysFull) profile.duration_ns = 30 * kSecond;
+    profile.snapshot_count = 1000;  // no member needs a snapshot, which would replace its db
+    profile.catchup_entries = 500;
+    return;
+  }
   if (scene == Scene::kFigureEight) {
     profile.max_message_bytes = 1;
     profile.snapshot_count = 1000;
@@ -208,7 +216,9 @@ std::string describe(const Profile& profile) {
                                                        ", the leader's disk hangs",
                                                        ", a db ahead of its log",
                                                        ", a leader stands still",
-                                                       ", all members are restarted in turn"};
+                                                       ", all members are restarted in turn",
+                                                       ", one db stays full",
+                                                       ", a db shrinks under snapshots"};
   char text[400];
   std::snprintf(text, sizeof text, "seed %llu%s: %d members, %d clients on %d keys for %.0f s, snapshots every %llu entries, trouble every %.1f s",
                 static_cast<unsigned long long>(profile.seed), kSceneNames[static_cast<std::size_t>(profile.scene)], profile.members, profile.clients, profile.keys,

@@ -22,8 +22,10 @@ enum class Scene : std::uint8_t {
   kDbAheadOfLog,
   kLeaderStandsStill,
   kRollingRestart,
+  kOneDbStaysFull,
+  kShrinkUnderSnapshots,
 };
-inline constexpr int kScenes = 14;
+inline constexpr int kScenes = 16;
 
 struct Profile {
   std::uint64_t seed = 0;

@@ -41,6 +41,8 @@ void World::play_scene() {
     case Scene::kDbAheadOfLog: return db_ahead_of_log();
     case Scene::kLeaderStandsStill: return leader_stands_still();
     case Scene::kRollingRestart: return restart_each_in_turn();
+    case Scene::kOneDbStaysFull: return one_db_stays_full();
+    case Scene::kShrinkUnderSnapshots: return shrink_under_snapshots();
   }
 }
 

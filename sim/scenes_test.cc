@@ -34,6 +34,12 @@ TEST(Scenes, ALeaderStandsStillUntilALeaseIsOver) {
 TEST(Scenes, AllMembersAreRestartedInTurn) {
   play(Scene::kRollingRestart);
 }
+TEST(Scenes, KeepsTheAlarmOfAMemberWhoseDbStaysFull) {
+  play(Scene::kOneDbStaysFull);
+}
+TEST(Scenes, ShrinksADbUnderTheReadersOfSnapshots) {
+  play(Scene::kShrinkUnderSnapshots);
+}
 TEST(Scenes, AllLosePowerAtAnyStepOfAnInstallation) { play(Scene::kPowerLossDuringInstallation); }
 
 }  // namespace

@@ -109,7 +109,7 @@ class World {
   void replace_damaged();
   bool is_known(const Member& member);
 
-  // Scenes (scenes.cc, figure_eight.cc).
+  // Scenes (scenes.cc, figure_eight.cc, space_scenes.cc).
   void play();
   void play_scene();
   Member* leave_behind();
@@ -134,6 +134,8 @@ class World {
   Member* go_on_alone();
   void grow();
   void play_figure_eight();
+  void one_db_stays_full();
+  void shrink_under_snapshots();
 
   // The end (settle.cc).
   void settle();
