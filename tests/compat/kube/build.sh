@@ -1,20 +1,26 @@
 #!/usr/bin/env bash
-# Builds Kubernetes' API server at the version go.mod pins -> build/reference/kube-apiserver.
-# It compiles 1,400 packages behind everything else, without debug information. What
-# the tool of this module needs, too, is compiled once for both.
+# Builds Kubernetes' API server at the versions that go.mod and next/go.mod pin ->
+# build/reference/kube-apiserver and kube-apiserver-next.
+# Each has 1,400 packages, which compile behind everything else, without debug information.
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-out=$(cd "$here/../../.." && pwd)/build/reference/kube-apiserver
+reference=$(cd "$here/../../.." && pwd)/build/reference
 . "$here/../go-check.sh"
-cd "$here"
 
-stamp=$(cat go.mod go.sum build.sh <(go version) | sha256sum | cut -d' ' -f1)
-[[ -x $out && -f $out.stamp && $(<"$out.stamp") == "$stamp" ]] && exit 0
+build_api_server() { # folder of the module, program
+  local out=$reference/$2 stamp version
+  cd "$1"
+  stamp=$(cat go.mod go.sum "$here/build.sh" <(go version) | sha256sum | cut -d' ' -f1)
+  [[ -x $out && -f $out.stamp && $(<"$out.stamp") == "$stamp" ]] && return
+  version=$(go list -m -f '{{.Version}}' k8s.io/kubernetes)
+  echo "building kube-apiserver $version; this takes long"
+  mkdir -p "$reference"
+  nice -n 19 go build -p 2 -o "$out" -gcflags "k8s.io/kubernetes/...=-dwarf=false" \
+    -ldflags "-s -w -X k8s.io/component-base/version.gitVersion=$version" k8s.io/kubernetes/cmd/kube-apiserver
+  echo "$stamp" >"$out.stamp"
+}
 
-version=$(go list -m -f '{{.Version}}' k8s.io/kubernetes)
-echo "building kube-apiserver $version; this takes long"
-mkdir -p "$(dirname "$out")"
-nice -n 19 go build -p 2 -o "$out" -gcflags "k8s.io/kubernetes/...=-dwarf=false" \
-  -ldflags "-s -w -X k8s.io/component-base/version.gitVersion=$version" k8s.io/kubernetes/cmd/kube-apiserver
-echo "$stamp" >"$out.stamp"
+build_api_server "$here" kube-apiserver
+. "$here/next/go-version.sh"
+build_api_server "$here/next" kube-apiserver-next

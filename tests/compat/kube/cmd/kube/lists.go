@@ -152,6 +152,17 @@ func (k *kind) checkStream(ctx context.Context, api *apiServer) error {
 	return err
 }
 
+// checkCache says whether the API server has answered consistent reads of this kind
+// from its cache. It does so only if its probe found that etcd reports progress.
+func (k *kind) checkCache(ctx context.Context, api *apiServer) error {
+	labels := map[string]string{"resource": k.name, "success": "true", "fallback": "false"}
+	reads, err := api.metric(ctx, "apiserver_watch_cache_consistent_read_total", labels)
+	if err == nil && reads.GetCounter().GetValue() == 0 {
+		err = fmt.Errorf("every consistent read went to etcd")
+	}
+	return err
+}
+
 // eventsExpire writes Events, which the API server puts under leases, and waits
 // until they are gone.
 func eventsExpire(ctx context.Context, k *kind) error {

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"etcdpp/tests/compat/kube/internal/etcdproc"
@@ -30,14 +31,16 @@ type options struct {
 	etcdFlags, apiFlags []string // that a scene adds
 }
 
-// wholeLimit is what everything together may take.
+// wholeLimit is the time that a scene may take with one API server.
 const wholeLimit = 20 * time.Minute
 
 func main() {
 	var o options
 	flag.StringVar(&o.etcd, "etcd", repo.ServerUnderTest(), "the server under test")
 	reference := flag.Bool("reference", false, "test Go etcd instead, the one that build.sh makes")
-	flag.StringVar(&o.apiServer, "apiserver", filepath.Join(repo.Reference(), "kube-apiserver"), "the API server that kube/build.sh makes")
+	built := filepath.Join(repo.Reference(), "kube-apiserver")
+	apiServers := flag.String("apiserver", built+","+built+"-next",
+		"the API servers, which take turns; by default those that kube/build.sh makes")
 	flag.StringVar(&o.work, "work", repo.Work("kube"), "folder for logs and data")
 	flag.IntVar(&o.objects, "objects", 5000, "objects of each kind")
 	flag.IntVar(&o.workers, "workers", 8, "clients that write at the same time")
@@ -56,24 +59,37 @@ func main() {
 	if *reference {
 		o.etcd = filepath.Join(repo.Reference(), "etcd")
 	}
-	for _, path := range []*string{&o.etcd, &o.apiServer, &o.work} {
-		absolute, err := filepath.Abs(*path)
-		if err == nil && path != &o.work {
-			_, err = os.Stat(absolute)
-		}
-		if err != nil {
-			fmt.Fprintln(os.Stderr, "kube:", err)
-			os.Exit(2)
-		}
-		*path = absolute
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), wholeLimit)
-	defer cancel()
+	o.etcd = existing(o.etcd)
+	work, err := filepath.Abs(o.work)
+	exitOn(err)
 	results := report.New()
-	if err := o.scene()(ctx, o, results); err != nil {
-		results.Fail("the run came to its end", err.Error())
+	for _, apiServer := range strings.Split(*apiServers, ",") {
+		name := filepath.Base(apiServer)
+		fmt.Println("==", name)
+		o.apiServer, o.work = existing(apiServer), filepath.Join(work, name)
+		ctx, cancel := context.WithTimeout(context.Background(), wholeLimit)
+		if err := o.scene()(ctx, o, results); err != nil {
+			results.Fail("the run came to its end", err.Error())
+		}
+		cancel()
 	}
 	os.Exit(results.Close())
+}
+
+// existing returns the absolute path of a file, or exits if there is no such file.
+func existing(path string) string {
+	absolute, err := filepath.Abs(path)
+	exitOn(err)
+	_, err = os.Stat(absolute)
+	exitOn(err)
+	return absolute
+}
+
+func exitOn(err error) {
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "kube:", err)
+		os.Exit(2)
+	}
 }
 
 func (o *options) scene() func(context.Context, options, *report.Report) error {
@@ -113,6 +129,7 @@ func play(ctx context.Context, o options, results *report.Report) error {
 	}
 	for _, k := range kinds {
 		checkLists(ctx, k, results)
+		results.Outcome(k.name+": the cache answers consistent reads", "", k.checkCache(ctx, api))
 	}
 	results.Outcome("events expire with their leases", "", eventsExpire(ctx, kinds[0]))
 	if err := restartBoth(ctx, etcd, api); err != nil {

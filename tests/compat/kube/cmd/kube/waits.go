@@ -30,13 +30,29 @@ const (
 // reads are the ways of reading that are measured, all without a resourceVersion,
 // so that the answer must be as new as the request.
 var reads = []struct {
-	name    string
-	options metav1.ListOptions
-	objects int
+	name string
+	do   func(context.Context, *kind) error
 }{
-	{"list", metav1.ListOptions{}, quietObjects},
-	// The cache answers it as Kubernetes 1.38 answers a get.
-	{"list of one name", metav1.ListOptions{FieldSelector: "metadata.name=object-00000"}, 1},
+	{"list", func(ctx context.Context, k *kind) error {
+		return k.listExactly(ctx, metav1.ListOptions{}, quietObjects)
+	}},
+	{"list of one name", func(ctx context.Context, k *kind) error {
+		return k.listExactly(ctx, metav1.ListOptions{FieldSelector: "metadata.name=object-00000"}, 1)
+	}},
+	// Kubernetes 1.38 answers it from the cache, 1.37 from etcd.
+	{"get", func(ctx context.Context, k *kind) error {
+		_, err := k.client.Get(ctx, "object-00000", metav1.GetOptions{})
+		return err
+	}},
+}
+
+// listExactly fails if the list does not have so many objects.
+func (k *kind) listExactly(ctx context.Context, options metav1.ListOptions, objects int) error {
+	list, err := k.client.List(ctx, options)
+	if err == nil && len(list.Items) != objects {
+		err = fmt.Errorf("a list has %d objects, not %d", len(list.Items), objects)
+	}
+	return err
 }
 
 // readTimes holds how long clients waited for each of `reads`.
@@ -160,7 +176,7 @@ func (k *kind) readUntil(ctx context.Context, times readTimes) error {
 		way := i % len(reads)
 		time.Sleep(rand.N(readPause))
 		begun := time.Now()
-		list, err := k.client.List(ctx, reads[way].options)
+		err := reads[way].do(ctx, k)
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -168,9 +184,6 @@ func (k *kind) readUntil(ctx context.Context, times readTimes) error {
 			return err
 		}
 		times[way] = append(times[way], time.Since(begun))
-		if len(list.Items) != reads[way].objects {
-			return fmt.Errorf("a %s has %d objects", reads[way].name, len(list.Items))
-		}
 	}
 }
 
