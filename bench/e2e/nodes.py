@@ -36,14 +36,20 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     )
     group.add_argument("--pod-bytes", type=int, default=2000, help="about the size of a Pod")
     group.add_argument(
+        "--renewal-rates",
+        type=lambda text: [int(rate) for rate in text.split(",")],
+        default=[LARGEST_RATE, 50_000, 0],
+        help="renewals a second on one member, each for --seconds; 0: as they are answered",
+    )
+    group.add_argument(
         "--compact-seconds", type=int, default=300, help="time between two compactions"
     )
 
 
 def nodes_load(
-    server: Any, options: argparse.Namespace, others: Sequence[Any] = (), **more: int
-) -> dict[str, Any]:
-    """The figures of each phase. `others`: members of the same cluster."""
+    server: Any, options: argparse.Namespace, rates: Sequence[int], others: Sequence[Any] = ()
+) -> list[dict[str, Any]]:
+    """The figures of the creation, and of renewals at each rate. `others`: further members."""
     pids = ",".join(str(member.process.pid) for member in (server, *others))
     arguments = {
         "nodes": options.nodes,
@@ -51,7 +57,7 @@ def nodes_load(
         "pod-bytes": options.pod_bytes,
         "compact": options.compact_seconds,
         "seconds": int(options.seconds),
-        **more,
+        "rate": ",".join(map(str, rates)),
     }
     run = subprocess.run(
         [
@@ -69,7 +75,7 @@ def nodes_load(
     phases = [json.loads(line) for line in run.stdout.splitlines()]
     if any(phase["errors"] for phase in phases):
         raise SystemExit(f"etcd_nodes_load {arguments}: calls failed: {run.stdout}")
-    return {phase["phase"]: phase for phase in phases}
+    return phases
 
 
 def restart_with_quota(server: Any) -> None:
@@ -79,25 +85,23 @@ def restart_with_quota(server: Any) -> None:
 
 def nodes_group(server: Any, options: argparse.Namespace) -> dict[str, float]:
     restart_with_quota(server)
-    phases = nodes_load(server, options)
-    created, renewed = phases["create"], phases["renew"]
-    steady = nodes_load(server, options, rate=LARGEST_RATE)["renew"]
-    return {
-        "objects created: a second": created["per_second"],
-        "lease renewals: a second": renewed["per_second"],
-        "lease renewals: p99, us": renewed["p99_us"],
-        "lease renewals: server CPU, us each": renewed["server_cpu_us_per_call"],
-        "lease renewals: memory at peak, MiB": renewed["peak_anonymous_kib"] / 1024,
-        "13,000 renewals a second: p50, us": steady["p50_us"],
-        "13,000 renewals a second: p99, us": steady["p99_us"],
-        "13,000 renewals a second: server CPU, us each": steady["server_cpu_us_per_call"],
-        "db file at the end, MB": server.db_size(),
-    }
+    created, *renewals = nodes_load(server, options, options.renewal_rates)
+    figures = {"objects created: a second": created["per_second"]}
+    for rate, renewed in zip(options.renewal_rates, renewals, strict=True):
+        title = f"{rate:,} renewals a second" if rate else "renewals, 1,000 in flight"
+        figures |= {
+            f"{title}: answered a second": renewed["per_second"],
+            f"{title}: p50, us": renewed["p50_us"],
+            f"{title}: p99, us": renewed["p99_us"],
+            f"{title}: server CPU, us each": renewed["server_cpu_us_per_call"],
+            f"{title}: memory at peak, MiB": renewed["peak_anonymous_kib"] / 1024,
+        }
+    return figures | {"db file at the end, MB": server.db_size()}
 
 
 def nodes3_group(cluster: Any, options: argparse.Namespace) -> dict[str, float]:
     leader, followers = cluster.leader(), cluster.followers()
-    renewed = nodes_load(leader, options, others=followers, rate=LARGEST_RATE)["renew"]
+    _, renewed = nodes_load(leader, options, [LARGEST_RATE], others=followers)
     title = "3 members, 13,000 renewals a second"
     return {
         f"{title}: answered a second": renewed["per_second"],

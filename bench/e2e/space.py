@@ -44,6 +44,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
         default=15,
         help="updates go on for so long, before the deletions and after them",
     )
+    group.add_argument("--churn-rate", type=int, default=2000, help="updates a second")
 
 
 def space_group(server: Any, options: argparse.Namespace) -> Figures:
@@ -193,7 +194,7 @@ def wait_for_revision(member: Any, wanted: float) -> None:
 def churn(server: Any, options: argparse.Namespace) -> Figures:
     """Updates with compactions; then seven of ten objects go, here and there."""
     seconds = options.churn_seconds
-    rate = {**puts(options), "connections": 4, "streams": 1}
+    rate = {**puts(options), "connections": 4, "streams": 50, "rate": options.churn_rate}
     alone = put_and_compact(server, seconds, rate)
     figures = {"Put with compactions: p99, us": alone["p99_us"], **sizes(server, "after updates")}
     stripe = max(10, rate["keys"] // 100)

@@ -24,6 +24,7 @@ constexpr const char* kUsage = R"(etcd_load [--name=value ...]
   --op=put | put-mixed | range | range-serializable | range-limit | range-all | count | lease-grant | lease-keepalive
   --keys=100000 (or leases)  --sequential=0|1  --value-bytes=256  --limit=500  --ttl=60 (seconds)  --seed=1
   --calls=N (stop after N)  --seconds=5 (or after this time, or at SIGINT)  --pid=N (of the server: CPU and memory)
+  --rate=0 (calls a second; 0: as they are answered)
 )";
 
 struct Settings {
@@ -32,6 +33,7 @@ struct Settings {
   WorkloadOptions workload;
   std::int64_t calls = INT64_MAX;
   double seconds = 5;
+  double rate = 0;
   int pid = 0;
 };
 
@@ -61,6 +63,7 @@ bool parse(int argc, char** argv, Settings& settings) {
     else if (name == "seed") settings.workload.seed = static_cast<std::uint64_t>(number);
     else if (name == "calls") settings.calls = number;
     else if (name == "seconds") settings.seconds = std::atof(value.c_str());
+    else if (name == "rate") settings.rate = std::atof(value.c_str());
     else if (name == "pid") settings.pid = static_cast<int>(number);
     else return false;
   }
@@ -94,11 +97,13 @@ class Run : public CallSource {
 
 Status drive(const Settings& settings, Run& run) {
   const ClientsOptions options{.connection = settings.connection,
-                               .connections = settings.connections};
+                               .connections = settings.connections,
+                               .rate = settings.rate};
+  const int wait_ms = settings.rate > 0 ? 1 : settings.pid != 0 ? 3 : 100;
   TRY_ASSIGN(Clients clients, Clients::open(options, run));
   std::int64_t sampled_ns = 0;
   while (!clients.is_done()) {
-    TRY(clients.step(settings.pid != 0 ? 3 : 100));
+    TRY(clients.step(wait_ms));
     const std::int64_t now_ns = base::system_clock().monotonic_ns();
     if (settings.pid != 0 && now_ns - sampled_ns > 3'000'000) {
       sampled_ns = now_ns;

@@ -21,7 +21,8 @@ namespace {
 constexpr const char* kUsage = R"(etcd_nodes_load [--name=value ...]
   --endpoint=127.0.0.1:2379  --connections=20  --streams=50 (calls in flight on each)
   --nodes=10000  --node-bytes=2000  --pod-bytes=2000 (about; a Lease has 500)
-  --seconds=10 (of renewals)  --rate=0 (renewals a second; 0: as they are answered)
+  --rate=0[,N...] (renewals a second, a phase for each; 0: as they are answered)
+  --seconds=10 (of each such phase)
   --watch=1 (all prefixes, as the API server does)  --compact=300 (seconds between two compactions)
   --pid=N[,N...] (of the server: CPU and memory; of other members: CPU)
 The objects are created first; those that exist stay.
@@ -36,18 +37,25 @@ struct Settings {
   std::int64_t node_bytes = 2000;
   std::int64_t pod_bytes = 2000;
   std::int64_t seconds = 10;
-  std::int64_t rate = 0;
+  std::vector<int> rates = {0};
   std::int64_t watch = 1;
   std::int64_t compact = 300;
   std::vector<int> pids;
 };
 
+std::vector<int> numbers_in(const std::string& list) {
+  std::vector<int> numbers;
+  std::istringstream words(list);
+  for (std::string word; std::getline(words, word, ',');)
+    numbers.push_back(std::atoi(word.c_str()));
+  return numbers;
+}
+
 bool parse(int argc, char** argv, Settings& settings) {
-  const auto read_pids = [&](const std::string& name, const std::string& value) {
-    std::istringstream list(value);
-    for (std::string pid; name == "pid" && std::getline(list, pid, ',');)
-      settings.pids.push_back(std::atoi(pid.c_str()));
-    return name == "pid";
+  const auto read_list = [&](const std::string& name, const std::string& value) {
+    if (name == "pid") settings.pids = numbers_in(value);
+    if (name == "rate") settings.rates = numbers_in(value);
+    return name == "pid" || name == "rate";
   };
   const bool are_read = read_flags(argc, argv,
                                    {.host = settings.host,
@@ -58,10 +66,9 @@ bool parse(int argc, char** argv, Settings& settings) {
                                                 {"node-bytes", &settings.node_bytes},
                                                 {"pod-bytes", &settings.pod_bytes},
                                                 {"seconds", &settings.seconds},
-                                                {"rate", &settings.rate},
                                                 {"watch", &settings.watch},
                                                 {"compact", &settings.compact}},
-                                    .other = read_pids});
+                                    .other = read_list});
   return are_read && settings.connections > 0 && settings.streams > 0 && settings.nodes > 0 &&
          settings.node_bytes >= 0 && settings.pod_bytes >= 0 && settings.compact > 0;
 }
@@ -103,7 +110,7 @@ class Cluster {
 
   // Each prints its figures.
   Status create();
-  Status renew();
+  Status renew(int rate);
 
  private:
   Connection::Options connection(const char* path, std::int64_t streams) const;
@@ -168,15 +175,16 @@ Result<std::vector<WatchConnection>> Cluster::watch_all() {
   return watches;
 }
 
-Status Cluster::renew() {
+Status Cluster::renew(int rate) {
   TRY_ASSIGN(std::vector<WatchConnection> watches, watch_all());
+  watched_ = {};
   base::Clock& clock = base::system_clock();
   const std::vector<ProcessUsage> before = usages();
   const std::int64_t began_ns = clock.monotonic_ns();
   Renewals writes(leases_, began_ns + settings_.seconds * 1'000'000'000);
   writes.revision = revision_;
   Compactor compactor(settings_.compact);
-  TRY_ASSIGN(Clients kubelets, clients(writes, settings_.rate));
+  TRY_ASSIGN(Clients kubelets, clients(writes, rate));
   TRY_ASSIGN(Connection compaction,
              Connection::open(connection("/etcdserverpb.KV/Compact", 1), compactor));
   while (!kubelets.is_done()) {
@@ -191,6 +199,7 @@ Status Cluster::renew() {
     TRY(compaction.flush());
     sample_memory(writes.report);
   }
+  revision_ = writes.revision;
   compactions_ = compactor.done;
   writes.report.errors += compactor.failed;
   print("renew", writes, before, began_ns);
@@ -242,7 +251,9 @@ int main(int argc, char** argv) {
   }
   Cluster cluster(settings);
   Status status = cluster.create();
-  if (status && settings.seconds > 0) status = cluster.renew();
+  for (const int rate : settings.rates) {
+    if (status && settings.seconds > 0) status = cluster.renew(rate);
+  }
   if (!status) std::cerr << describe(status.error()) << '\n';
   return status ? 0 : 1;
 }
