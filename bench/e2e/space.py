@@ -16,7 +16,6 @@ import math
 import os
 import pathlib
 import shutil
-import signal
 import subprocess
 import time
 import urllib.request
@@ -202,11 +201,10 @@ def churn(server: Any, options: argparse.Namespace) -> Figures:
         last = first + stripe * 7 // 10
         ask(server, "kv/deleterange", {"key": key(first), "range_end": key(last)})
     rate["keys"] = stripe // 2  # the deleted ones do not come back
-    load = server.background_load(seconds=seconds, **rate)
+    load = server.background_load(seconds=min(30, seconds), **rate)
     figures["last compaction, s"] = compact(server, physical=True)  # only then are the pages free
     figures["file within 1.3 of its use + 64 MiB after, s"] = wait_until_small(server, seconds)
-    load.send_signal(signal.SIGINT)
-    figures["Put until then: p99, us"] = json.loads(load.communicate()[0])["p99_us"]
+    figures["Put from that compaction on: p99, us"] = json.loads(load.communicate()[0])["p99_us"]
     wait_until_still(server)
     figures["Put after that: p99, us"] = server.load(seconds=min(30, seconds), **rate)["p99_us"]
     return {**figures, **sizes(server, "after deletions")}
