@@ -2,6 +2,7 @@
 // operation by operation, and looks at every key.
 #include <gtest/gtest.h>
 
+#include <deque>
 #include <random>
 
 #include "apply/accesses.h"

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
+
 #include "apply/testing/encode.h"
 #include "base/testing/go_vectors.h"
 #include "raft/codec.h"
