@@ -322,7 +322,7 @@ TEST(Compaction, ShowsAtOnceAndIsRefusedTwiceOrInTheFuture) {
   EXPECT_EQ(rig.store().compact(Revision(4)).error().code, Errc::kFutureRevision);
 }
 
-// Each of them costs a page that is read, held in memory and written.
+// Each scattered record costs a page that is read, held in memory and written.
 TEST(Compaction, RemovesScatteredRecordsOneBatchAtATime) {
   StoreRig rig({.compaction_deletes_per_flush = 10});
   const auto put = [&](const std::string& key) {
@@ -342,7 +342,7 @@ TEST(Compaction, RemovesScatteredRecordsOneBatchAtATime) {
   EXPECT_EQ(records_in(rig.db()).size(), 200U + 2000 - 10);
 }
 
-// Otherwise the db and the index of a busy member would grow without end.
+// If a compaction were slower than the writers, the db and the index would grow without end.
 TEST(Compaction, RemovesRecordsFasterThanWritersAddThem) {
   StoreRig rig;
   const auto write_and_flush = [&] {

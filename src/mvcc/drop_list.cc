@@ -4,6 +4,18 @@
 
 namespace etcd::mvcc {
 
+namespace {
+
+// Whether `second` can be the db's next record after `first`. The list does not know whether the
+// transaction of `first` has further changes.
+bool may_follow(const ChangeId& first, const ChangeId& second) {
+  const auto [main, sub] = first.revision;
+  return second.revision == RevisionPair{main, sub + 1} ||
+         second.revision == RevisionPair{main.next(), 0};
+}
+
+}  // namespace
+
 void DropList::add(std::vector<ChangeId> changes) {
   size_ += changes.size();
   gathering_.insert(gathering_.end(), changes.begin(), changes.end());
@@ -24,8 +36,7 @@ std::vector<ChangeId> DropList::take(const Portion& most) {
   lowest.reserve(std::min(most.changes, size_ - taken_));
   std::size_t places = 0;
   while (lowest.size() < most.changes && !runs_.empty()) {
-    const Revision next = runs_.front().head().revision.main;
-    if (lowest.empty() || next > lowest.back().revision.main.next()) ++places;
+    if (lowest.empty() || !may_follow(lowest.back(), runs_.front().head())) ++places;
     if (places > most.places) break;
     std::ranges::pop_heap(runs_, later);
     Run& run = runs_.back();

@@ -15,15 +15,15 @@ class DropList {
  public:
   struct Portion {
     std::size_t changes = 0;
-    // Changes of consecutive revisions are one place: they are neighbours in the db. To delete at a
-    // place rewrites a page or two, however many changes it has.
+    // Consecutive changes are one place: as a rule, they are neighbours in the db. A deletion
+    // rewrites the pages at both ends of a place, and only frees those between them.
     std::size_t places = 0;
   };
 
   // Gathers `changes`, each of which is in the list at most once. Not after the first take().
   void add(std::vector<ChangeId> changes);
-  // The lowest that are left, ascending, as many as `most` allows. The time for each grows with the
-  // logarithm of the number of runs.
+  // Returns the lowest remaining changes in ascending order, as many as `most` allows. The time for
+  // each grows with the logarithm of the number of runs.
   std::vector<ChangeId> take(const Portion& most);
 
   // Changes ever added.

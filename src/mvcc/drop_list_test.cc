@@ -45,5 +45,12 @@ TEST(DropList, CountsNeighboursAsOnePlace) {
   EXPECT_EQ(list.take({.changes = 100, .places = 1}).size(), 2U);
 }
 
+TEST(DropList, CountsChangesWithASurvivorBetweenThemAsTwoPlaces) {
+  DropList list;
+  list.add({{{Revision(2), 0}, false}, {{Revision(2), 2}, false}, {{Revision(3), 1}, false}});
+  for (int place = 0; place < 3; ++place)
+    EXPECT_EQ(list.take({.changes = 100, .places = 1}).size(), 1U);
+}
+
 }  // namespace
 }  // namespace etcd::mvcc
