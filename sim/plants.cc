@@ -43,7 +43,7 @@ std::string output_of(const std::function<void(int)>& child) {
 
 void say(int out, const std::string& text) { (void)!::write(out, text.data(), text.size()); }
 
-// kNone if chance brings the bug about often enough.
+// Returns kNone if random worlds show the bug often enough.
 Scene scene_that_shows(std::string_view name) {
   if (name == "ends_the_alarm_of_another_member") return Scene::kOneDbStaysFull;
   return name == "cuts_under_a_snapshot" ? Scene::kShrinkUnderSnapshots : Scene::kNone;
@@ -131,7 +131,9 @@ int find_planted_bugs(std::uint64_t first, std::uint64_t last, const TrySeed& tr
     const std::size_t at = output.rfind("seed ");
     const std::size_t end = output.find('\n', at);
     const std::string seen = end == std::string::npos ? "" : output.substr(end + 1, output.find('\n', end + 1) - end - 1);
-    const std::string seed = at == std::string::npos ? "?" : output.substr(at + 5, end - at - 5);
+    std::string seed = at == std::string::npos ? "?" : output.substr(at + 5, end - at - 5);
+    if (const Scene scene = scene_that_shows(name); scene != Scene::kNone)
+      seed += " with `--scene " + std::to_string(static_cast<int>(scene)) + "`";
     std::printf("| %.*s | %s | %s |\n", static_cast<int>(name.size()), name.data(), seen.empty() ? "not found" : seed.c_str(), seen.c_str());
     std::fflush(stdout);
     missed += seen.empty() ? 1 : 0;

@@ -41,7 +41,7 @@ struct Profile {
   std::uint64_t forget_interval = 0;
   std::int64_t flush_interval_ns = 0;
   std::int64_t index_revisions = 0;  // after so many, the index goes to a file again
-  std::size_t compaction_deletes = 0;  // records that a flush removes for a compaction, at most
+  std::size_t compaction_deletes = 0;  // one batch of the records that a compaction removes
   std::uint64_t segment_bytes = 0;
   std::uint64_t max_message_bytes = 0;  // entries in one message
 
