@@ -1,7 +1,7 @@
 """The group `crosscheck` of bench/e2e/run: the same puts from etcd_load and from etcd's own tool.
 
 With one put at a time, both must measure about the same. With many, etcd's tool needs more CPU time
-than etcd++ does, so on shared cores it measures itself; its own CPU time is printed for that reason.
+than etcd++ does, so on shared cores the tool is the bottleneck: its own CPU time is printed, too.
 """
 
 from __future__ import annotations
@@ -22,19 +22,26 @@ Figures = dict[str, float]
 
 
 def crosscheck_group(server: Any, _: argparse.Namespace) -> Figures:
-    build = ["go", "build", "-trimpath", "-o", str(TOOL), "go.etcd.io/etcd/v3/tools/benchmark"]
-    subprocess.run(["env", "CGO_ENABLED=0", *build], cwd=ROOT / "tests/compat/benchmark", check=True)
+    build_tool()
     figures: Figures = {}
     for title, (connections, streams, calls) in LOADS.items():
         for name, put in (("etcd_load", put_with_ours), ("benchmark", put_with_theirs)):
             server_us, tool_us = server.cpu_us(), children_cpu_us()
             per_second = put(server, connections, streams, calls)
+            server_us, tool_us = server.cpu_us() - server_us, children_cpu_us() - tool_us
             figures |= {
                 f"Put, {title}, {name}: calls/s": per_second,
-                f"Put, {title}, {name}: server CPU, us a call": (server.cpu_us() - server_us) / calls,
-                f"Put, {title}, {name}: own CPU, us a call": (children_cpu_us() - tool_us) / calls,
+                f"Put, {title}, {name}: server CPU, us a call": server_us / calls,
+                f"Put, {title}, {name}: own CPU, us a call": tool_us / calls,
             }
     return figures
+
+
+def build_tool() -> None:
+    package = "go.etcd.io/etcd/v3/tools/benchmark"
+    command = ["env", "CGO_ENABLED=0", "go", "build", "-trimpath", "-o", str(TOOL), package]
+    if subprocess.run(command, cwd=ROOT / "tests/compat/benchmark", check=False).returncode != 0:
+        raise SystemExit("etcd's benchmark tool cannot be built; it needs Go 1.26")
 
 
 def children_cpu_us() -> float:

@@ -41,7 +41,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
         "--churn-seconds",
         type=int,
         default=15,
-        help="updates go on for so long, before the deletions and after them",
+        help="updates go on for so long before the deletions, and for 30 s at most after them",
     )
     group.add_argument("--churn-rate", type=int, default=2000, help="updates a second")
 

@@ -88,14 +88,14 @@ bool skip_group(std::string_view& rest, std::uint32_t number) {
   return true;
 }
 
-// Returns the place behind the varint.
+// Returns the position after the varint.
 inline char* write_varint(char* place, std::uint64_t value) {
   for (; value >= 0x80; value >>= 7) *place++ = static_cast<char>(value | 0x80);
   *place++ = static_cast<char>(value);
   return place;
 }
 
-// A tag and the varint behind it go into the string in one step.
+// Appends a tag and a varint in one step.
 void put_tagged(std::string& out, std::uint32_t field, WireType type, std::uint64_t value) {
   const std::uint64_t tag = std::uint64_t{field} << 3 | static_cast<std::uint64_t>(type);
   std::array<char, 2 * kMaxVarintBytes> bytes;

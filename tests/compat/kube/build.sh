@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds Kubernetes' API server at the versions that go.mod and next/go.mod pin ->
 # build/reference/kube-apiserver and kube-apiserver-next.
-# Each has 1,400 packages, which compile behind everything else, without debug information.
+# Each has 1,400 packages, which compile at the lowest priority, without debug information.
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -17,7 +17,8 @@ build_api_server() { # folder of the module, program
   echo "building kube-apiserver $version; this takes long"
   mkdir -p "$reference"
   nice -n 19 go build -p 2 -o "$out" -gcflags "k8s.io/kubernetes/...=-dwarf=false" \
-    -ldflags "-s -w -X k8s.io/component-base/version.gitVersion=$version" k8s.io/kubernetes/cmd/kube-apiserver
+    -ldflags "-s -w -X k8s.io/component-base/version.gitVersion=$version" \
+    k8s.io/kubernetes/cmd/kube-apiserver
   echo "$stamp" >"$out.stamp"
 }
 

@@ -26,4 +26,5 @@ cp go.mod go.sum "$copy"
 go mod edit -replace "k8s.io/apiserver=$copy/apiserver" "$copy/go.mod"
 
 exec go test -modfile="$copy/go.mod" -count=1 -timeout=30m -vet=off \
-  k8s.io/apiserver/pkg/{storage/{etcd3,cacher,storagebackend/factory},registry/generic/registry} "${@:2}"
+  k8s.io/apiserver/pkg/{storage/{etcd3,cacher,storagebackend/factory},registry/generic/registry} \
+  "${@:2}"

@@ -152,7 +152,7 @@ func (k *kind) checkStream(ctx context.Context, api *apiServer) error {
 	return err
 }
 
-// checkCache says whether the API server has answered consistent reads of this kind
+// checkCache fails unless the API server has answered consistent reads of this kind
 // from its cache. It does so only if its probe found that etcd reports progress.
 func (k *kind) checkCache(ctx context.Context, api *apiServer) error {
 	labels := map[string]string{"resource": k.name, "success": "true", "fallback": "false"}

@@ -46,7 +46,7 @@ var reads = []struct {
 	}},
 }
 
-// listExactly fails if the list does not have so many objects.
+// listExactly fails unless the list has exactly `objects` items.
 func (k *kind) listExactly(ctx context.Context, options metav1.ListOptions, objects int) error {
 	list, err := k.client.List(ctx, options)
 	if err == nil && len(list.Items) != objects {
