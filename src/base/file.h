@@ -45,6 +45,9 @@ class File {
   virtual Status write_back() { return {}; }
   // The same, but waits only for what the call before has begun: so the disk has work while the caller makes more.
   virtual Status keep_writing_back() { return {}; }
+  // Tells the system that the first `size` bytes will not be read again, so that it can use their
+  // memory for other files. Only a hint: the file stays as it is.
+  virtual void forget_cached(std::uint64_t /*size*/) {}
   virtual Status truncate(std::uint64_t size) = 0;
   // Extends the file to `size` with zeros that have blocks already, where the file system can; does nothing if it is as long.
   virtual Status allocate(std::uint64_t size) = 0;

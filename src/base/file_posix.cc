@@ -76,6 +76,10 @@ class PosixFile : public File {
   Status sync_data() override { return done(retry_interrupted([&] { return ::fdatasync(descriptor_); }), "fdatasync"); }
   Status write_back() override { return sync_range(SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER); }
   Status keep_writing_back() override { return sync_range(SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE); }
+  void forget_cached(std::uint64_t size) override {
+    // To the system, a size of 0 means the whole file.
+    if (size > 0) ::posix_fadvise(descriptor_, 0, static_cast<off_t>(size), POSIX_FADV_DONTNEED);
+  }
   Status sync() override { return done(retry_interrupted([&] { return ::fsync(descriptor_); }), "fsync"); }
   Status truncate(std::uint64_t size) override;
   Status allocate(std::uint64_t size) override;

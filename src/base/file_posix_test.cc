@@ -57,6 +57,14 @@ TEST_F(PosixFileTest, WhatIsWrittenIsReadBack) {
   EXPECT_TRUE(fs_->sync_directory(folder_));
 }
 
+TEST_F(PosixFileTest, LosesNoWriteWhenItForgetsItsCache) {
+  auto file = open("a");
+  const std::string bytes(100'000, 'x');
+  ASSERT_TRUE(file->pwrite(0, bytes));
+  file->forget_cached(bytes.size());
+  EXPECT_EQ(read(*file, 0, bytes.size()), bytes);
+}
+
 TEST_F(PosixFileTest, PiecesAreWrittenOneAfterTheOther) {
   std::vector<std::string_view> pieces(3000, "ab");  // more than one system call takes
   pieces.insert(pieces.begin() + 1, "");

@@ -14,21 +14,30 @@ namespace etcd::base {
 class ParallelSha256 {
  public:
   ParallelSha256() = default;
+  ~ParallelSha256();
   ParallelSha256(const ParallelSha256&) = delete;
   ParallelSha256& operator=(const ParallelSha256&) = delete;
 
   // Queues `bytes`. Waits while kMostWaiting earlier parts are not hashed: so many let the hashing
   // go on while the caller waits for a disk or a network. Each call may start a thread, so pass a
-  // megabyte or so.
-  void update(std::string bytes);
+  // megabyte or so. Returns an earlier part that is hashed, or an empty string: the caller can
+  // fill it again, which is faster than to fill new memory.
+  std::string update(std::string bytes);
   // The 32 bytes; call once, at the end.
   std::string finish();
 
  private:
   static constexpr std::size_t kMostWaiting = 8;
 
+  struct Part {
+    std::string bytes;
+    std::shared_future<void> hashed;
+  };
+
+  std::string take_hashed();
+
   Sha256 digest_;
-  std::deque<std::shared_future<void>> parts_;  // ready once hashed; they wait in their destructors
+  std::deque<Part> parts_;  // a deque does not move the parts that other threads read
 };
 
 }  // namespace etcd::base

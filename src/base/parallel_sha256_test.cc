@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/testing/no_threads.h"
+
 namespace etcd::base {
 namespace {
 
@@ -19,8 +21,33 @@ TEST(ParallelSha256, EqualsTheDigestOfAllBytes) {
   EXPECT_EQ(ParallelSha256().finish(), sha256(""));
 }
 
+void hash_with_returned_parts() {
+  std::string all;
+  ParallelSha256 digest;
+  std::string part;
+  int returned = 0;
+  for (int i = 0; i < 30; ++i) {
+    part.assign(100'000, static_cast<char>('a' + i));
+    all += part;
+    part = digest.update(std::move(part));
+    returned += part.empty() ? 0 : 1;
+  }
+  EXPECT_EQ(digest.finish(), sha256(all));
+  EXPECT_GE(returned, 22);  // eight may wait
+}
+
+TEST(ParallelSha256, ReturnsOnlyPartsThatAreHashed) {
+  hash_with_returned_parts();
+}
+
+TEST(ParallelSha256, IsRightWhereTheSystemRefusesThreads) {
+  const NoThreads no_threads;
+  hash_with_returned_parts();
+}
+
 TEST(ParallelSha256, MayBeGivenUpAtAnyTime) {
-  ParallelSha256().update(std::string(1'000'000, 'a'));
+  ParallelSha256 digest;
+  for (int i = 0; i < 5; ++i) digest.update(std::string(1'000'000, 'a'));
 }
 
 }  // namespace

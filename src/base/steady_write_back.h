@@ -8,6 +8,7 @@
 #include <chrono>
 #include <cstdint>
 #include <future>
+#include <utility>
 
 #include "base/file.h"
 
@@ -15,7 +16,10 @@ namespace etcd::base {
 
 class SteadyWriteBack {
  public:
-  explicit SteadyWriteBack(File& file) : file_(file) {}
+  // What becomes of the page cache of the bytes that the disk has written.
+  enum class Cache : std::uint8_t { kKeep, kForget };
+
+  SteadyWriteBack(File& file, Cache cache) : file_(file), cache_(cache) {}
   SteadyWriteBack(const SteadyWriteBack&) = delete;
   SteadyWriteBack& operator=(const SteadyWriteBack&) = delete;
 
@@ -25,9 +29,9 @@ class SteadyWriteBack {
     const std::uint64_t waiting = size - begun_;
     if (waiting < kStepBytes || (waiting < kMostBytes && is_writing())) return {};
     TRY(finish());
-    begun_ = size;
+    const std::uint64_t begun_before = std::exchange(begun_, size);
     // Where the system refuses a thread, this runs when it is waited for.
-    is_begun_ = std::async([this] { return file_.keep_writing_back(); });
+    is_begun_ = std::async([this, begun_before] { return write_back(begun_before); });
     return {};
   }
 
@@ -38,12 +42,19 @@ class SteadyWriteBack {
   static constexpr std::uint64_t kStepBytes = 32 << 20;
   static constexpr std::uint64_t kMostBytes = 4 * kStepBytes;
 
+  Status write_back(std::uint64_t begun_before) {
+    TRY(file_.keep_writing_back());
+    if (cache_ == Cache::kForget) file_.forget_cached(begun_before);
+    return {};
+  }
+
   bool is_writing() const {
     return is_begun_.valid() &&
            is_begun_.wait_for(std::chrono::seconds(0)) != std::future_status::ready;
   }
 
   File& file_;
+  const Cache cache_;
   std::uint64_t begun_ = 0;       // bytes that the disk was told to write
   std::future<Status> is_begun_;  // waits in its destructor
 };

@@ -45,7 +45,8 @@ Result<std::unique_ptr<SnapshotFile>> SnapshotFile::create(const std::string& pa
     return fail(part.error().code,
                 "could not open " + file->part_path() + " (" + part.error().detail + ")");
   file->part_ = std::move(*part);
-  file->write_back_.emplace(*file->part_);
+  // A backup often runs beside the server, whose db would have to make room for it in the cache.
+  file->write_back_.emplace(*file->part_, base::SteadyWriteBack::Cache::kForget);
   return file;
 }
 
@@ -89,11 +90,11 @@ Status SnapshotFile::check_size() const {
 
 // Writes and hashes all that is waiting, except for the last 32 bytes.
 Status SnapshotFile::write_db() {
-  std::string db = std::exchange(waiting_, waiting_.substr(waiting_.size() - kDigestBytes));
-  waiting_.reserve(db.size());
-  db.resize(db.size() - kDigestBytes);
-  TRY(write(db));
-  digest_.update(std::move(db));
+  const std::string last = waiting_.substr(waiting_.size() - kDigestBytes);
+  waiting_.resize(waiting_.size() - kDigestBytes);
+  TRY(write(waiting_));
+  waiting_ = digest_.update(std::move(waiting_));
+  waiting_.assign(last);
   return {};
 }
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
+#include <future>
 #include <memory>
 #include <string_view>
 #include <utility>
@@ -16,6 +18,7 @@ namespace {
 constexpr std::uint64_t kDigestBytes = 32;
 constexpr std::uint64_t kSectorBytes = 512;  // every page size is a multiple of it
 constexpr std::size_t kCopyBytes = 1 << 20;
+constexpr std::uint64_t kForgetBytes = 16 * kCopyBytes;
 
 bool has_digest(std::uint64_t file_size) {
   return file_size % kSectorBytes == kDigestBytes;
@@ -29,26 +32,41 @@ std::string numbers(std::string_view bytes) {
   return text;
 }
 
-Result<std::string> read_exactly(base::File& file, std::uint64_t offset, std::size_t size) {
-  std::string bytes(size, '\0');
-  TRY_ASSIGN(const std::size_t got, file.pread(offset, bytes.data(), size));
+// Reads into the memory of `spare`.
+Result<std::string> read_exactly(base::File& file, std::uint64_t offset, std::size_t size,
+                                 std::string spare = {}) {
+  spare.resize(size);
+  TRY_ASSIGN(const std::size_t got, file.pread(offset, spare.data(), size));
   if (got < size)
     return fail(Errc::kCorrupt,
                 "read " + file.path() + ": the file became shorter while it was read");
-  return bytes;
+  return spare;
 }
 
-// Copies the first `size` bytes. `digest` also takes them, unless it is null.
+// Copies the first `size` bytes. `digest` also takes them, unless it is null. One part is read,
+// one written and one hashed at the same time.
+//
+// The copy takes the place of the original in the page cache: the server will read only the copy.
+// So a restore takes less memory from other programs, and a virtual machine need not fetch as much
+// from its host, which can take longer than all the rest.
 Status copy_bytes(base::File& from, base::File& to, std::uint64_t size,
                   base::ParallelSha256* digest, const Progress& progress) {
-  base::SteadyWriteBack write_back(to);
-  for (std::uint64_t offset = 0; offset < size;) {
+  const auto begin_reading = [&](std::uint64_t offset, std::string spare) {
+    const std::size_t count = std::min<std::uint64_t>(size - offset, kCopyBytes);
+    return std::async(read_exactly, std::ref(from), offset, count, std::move(spare));
+  };
+  base::SteadyWriteBack write_back(to, base::SteadyWriteBack::Cache::kKeep);
+  std::future<Result<std::string>> next = begin_reading(0, {});
+  std::string spare;
+  for (std::uint64_t offset = 0; next.valid();) {
     TRY(progress(offset, size));
-    TRY_ASSIGN(std::string bytes,
-               read_exactly(from, offset, std::min<std::uint64_t>(size - offset, kCopyBytes)));
+    TRY_ASSIGN(std::string bytes, next.get());
+    const std::uint64_t end = offset + bytes.size();
+    if (end < size) next = begin_reading(end, std::move(spare));
     TRY(to.pwrite(offset, bytes));
-    offset += bytes.size();
-    if (digest != nullptr) digest->update(std::move(bytes));
+    spare = digest != nullptr ? digest->update(std::move(bytes)) : std::move(bytes);
+    offset = end;
+    if (offset % kForgetBytes == 0) from.forget_cached(offset);
     TRY(write_back.note(offset));
   }
   return write_back.finish();
