@@ -11,7 +11,7 @@ namespace etcd::node {
 namespace {
 
 // At most so many bytes are on their way to the disk: every other sync on the same disk, perhaps of
-// another member's log, waits for them.
+// another member's log, waits for them. Meanwhile the next ones are received.
 constexpr std::uint64_t kWriteBackBytes = 256 * 1024;
 
 }  // namespace
@@ -49,7 +49,7 @@ Status SnapshotReceiver::write(std::string_view bytes) {
   written_ += bytes.size();
   if (written_ - written_back_ < kWriteBackBytes) return {};
   written_back_ = written_;
-  return file_->write_back();
+  return file_->keep_writing_back();
 }
 
 Status SnapshotReceiver::finish() {
