@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -20,7 +21,7 @@ const (
 	// readsPerSecond and otherResources are about an API server's.
 	readsPerSecond = 100
 	otherResources = 60
-	loadSeconds    = 1
+	loadSeconds    = 2
 	// costLimit is by how much notices may change the throughput and the CPU time.
 	costLimit = 0.02
 )
@@ -38,34 +39,14 @@ type figures struct {
 	CPU       float64 `json:"server_cpu_us_per_call"`
 }
 
-// compareCosts loads two servers by turns. Each pair of loads gives two ratios: of
-// puts a second, and of the server's CPU time for each. Neighbours in time see the
-// same machine, so the median of these ratios says more than that of the figures.
+// compareCosts takes the medians of two ratios: of puts a second, and of the server's
+// CPU time for each.
 func (o *options) compareCosts(results *report.Report) error {
-	ctx, cancel := context.WithCancel(context.Background())
-	var group sync.WaitGroup
-	defer group.Wait()
-	defer cancel()
-	var sides [2]side // without and with notices
-	for i := range sides {
-		one, err := o.startSide(ctx, &group, i == 1)
-		if one.server != nil {
-			defer func() { _ = one.server.Kill() }()
-		}
-		if err != nil {
-			return err
-		}
-		sides[i] = one
-	}
 	var puts, cpu []float64
 	for pair := range o.cost {
-		var got [2]figures
-		for turn := range sides {
-			with := (pair + turn) % 2
-			var err error
-			if got[with], err = sides[with].load(ctx, o.Etcd); err != nil {
-				return err
-			}
+		got, err := o.loadPair(pair % 2)
+		if err != nil {
+			return err
 		}
 		puts = append(puts, got[1].PerSecond/got[0].PerSecond)
 		cpu = append(cpu, got[1].CPU/got[0].CPU)
@@ -73,6 +54,36 @@ func (o *options) compareCosts(results *report.Report) error {
 	reportRatios(results, "puts a second", puts)
 	reportRatios(results, "CPU time of a put", cpu)
 	return nil
+}
+
+// loadPair loads a new server without notices and one with them. Both run at the same
+// time: a shared machine changes from second to second by more than the notices cost.
+// The side with the index `first` begins a moment earlier.
+func (o *options) loadPair(first int) ([2]figures, error) {
+	var got [2]figures
+	ctx, cancel := context.WithCancel(context.Background())
+	var group sync.WaitGroup
+	defer group.Wait()
+	defer cancel()
+	var sides [2]side
+	order := []int{first, 1 - first}
+	for _, i := range order {
+		one, err := o.startSide(ctx, &group, i == 1)
+		if one.server != nil {
+			defer func() { _ = one.server.Kill() }()
+		}
+		if err != nil {
+			return got, err
+		}
+		sides[i] = one
+	}
+	var failures [2]error
+	var loads sync.WaitGroup
+	for _, i := range order {
+		loads.Go(func() { got[i], failures[i] = sides[i].load(ctx, o.Etcd) })
+	}
+	loads.Wait()
+	return got, errors.Join(failures[:]...)
 }
 
 func (o *options) startSide(ctx context.Context, group *sync.WaitGroup, notices bool) (side, error) {
@@ -121,20 +132,7 @@ func (s side) load(ctx context.Context, etcd string) (figures, error) {
 	if err == nil {
 		err = json.Unmarshal([]byte(output), &got)
 	}
-	if err == nil {
-		err = s.compact(ctx)
-	}
 	return got, err
-}
-
-// compact removes what the load has left behind.
-func (s side) compact(ctx context.Context) error {
-	newest, err := s.cache.client.Put(ctx, "compacted", "now")
-	if err != nil {
-		return err
-	}
-	_, err = s.cache.client.Compact(ctx, newest.Header.Revision, clientv3.WithCompactPhysical())
-	return err
 }
 
 // readSteadily begins a read at each tick, whether or not those before are answered.
