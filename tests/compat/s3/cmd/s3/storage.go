@@ -24,6 +24,10 @@ type storage struct {
 }
 
 func startStorage(work string) (*storage, error) {
+	work, err := filepath.Abs(work) // versitygw changes its working directory
+	if err != nil {
+		return nil, err
+	}
 	if err := os.RemoveAll(work); err != nil {
 		return nil, err
 	}
