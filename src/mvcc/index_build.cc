@@ -54,13 +54,12 @@ class IndexBuilder {
 
   // Keys ascend, and so do the changes of each, of which there is at least one.
   void add(std::string_view key, std::span<const KeyChange> changes) {
-    HistoryView history{changes.back()};
-    if (changes.size() > 1) {
-      history.earlier_count = static_cast<std::uint32_t>(changes.size() - 1);
-      history.earlier = History::make(index_.building(), history.earlier_count);
-      for (std::uint32_t i = 0; i < history.earlier_count; ++i) history.earlier->set(i, changes[i]);
-    }
-    add_to_leaf(key, history);
+    HistoryView& history = add_to_leaf(key).history;
+    history.newest = changes.back();
+    if (changes.size() == 1) return;
+    history.earlier_count = static_cast<std::uint32_t>(changes.size() - 1);
+    history.earlier = History::make(index_.building(), history.earlier_count);
+    for (std::uint32_t i = 0; i < history.earlier_count; ++i) history.earlier->set(i, changes[i]);
   }
 
   void finish() {
@@ -76,7 +75,8 @@ class IndexBuilder {
     IndexSeparator* lowest;
   };
 
-  void add_to_leaf(std::string_view key, const HistoryView& history) {
+  // The caller fills in the history.
+  LeafKey& add_to_leaf(std::string_view key) {
     if (!keys_.empty()) {
       const std::size_t shared = shared_prefix(keys_.front().head, key);
       const std::size_t own_bytes = key_bytes_ + key.size() - (keys_.size() + 1) * shared;
@@ -84,9 +84,11 @@ class IndexBuilder {
     }
     std::string& copy = copies_[keys_.size()];
     copy.assign(key);
-    keys_.push_back({copy, {}, history});
     key_bytes_ += key.size();
     ++index_.key_count_;
+    LeafKey& added = keys_.emplace_back();
+    added.head = copy;
+    return added;
   }
 
   void add_leaf() {

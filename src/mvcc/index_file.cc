@@ -50,19 +50,23 @@ tl::unexpected<Error> corrupt(const char* what) {
   return fail(Errc::kCorrupt, std::string("index file: ") + what);
 }
 
-// Most numbers take one byte.
-Result<std::uint64_t> take_number(std::string_view& rest) {
-  if (!rest.empty() && static_cast<std::uint8_t>(rest.front()) < 0x80) {
-    const auto number = static_cast<std::uint8_t>(rest.front());
-    rest.remove_prefix(1);
-    return number;
+// A start reads hundreds of millions of numbers, and nearly all of them take a few bytes.
+[[gnu::always_inline]] inline Result<std::uint64_t> take_number(std::string_view& rest) {
+  std::uint64_t small = 0;
+  for (std::size_t i = 0; i < std::min<std::size_t>(rest.size(), 4); ++i) {
+    const auto byte = static_cast<std::uint8_t>(rest[i]);
+    small |= std::uint64_t{byte & 0x7fU} << (7 * i);
+    if (byte >= 0x80) continue;
+    rest.remove_prefix(i + 1);
+    return small;
   }
   const auto number = base::take_varint(rest);
   if (!number) return corrupt("a number is cut off");
   return *number;
 }
 
-Result<std::uint64_t> take_number_to(std::string_view& rest, std::uint64_t most) {
+[[gnu::always_inline]] inline Result<std::uint64_t> take_number_to(std::string_view& rest,
+                                                                   std::uint64_t most) {
   TRY_ASSIGN(const std::uint64_t number, take_number(rest));
   if (number > most) return corrupt("a number is too large");
   return number;
@@ -261,15 +265,17 @@ Status IndexFileReader::read_change() {
   TRY_ASSIGN(const std::uint64_t bytes,
              take_number_to(rest_, std::numeric_limits<std::uint32_t>::max()));
   TRY_ASSIGN(const std::uint64_t lease, take_number(rest_));
-  KeyChange change = next_put(before, revision, static_cast<std::uint32_t>(bytes),
-                              LeaseId(static_cast<std::int64_t>(lease)));
-  if (before == nullptr) {
-    TRY_ASSIGN(const std::uint64_t age, take_number(rest_));
-    TRY_ASSIGN(const std::uint64_t version, take_number(rest_));
-    change.state.created = Revision(static_cast<std::int64_t>(main - age));
-    change.state.version = add_wrapping(static_cast<std::int64_t>(version), 1);
+  const auto value_bytes = static_cast<std::uint32_t>(bytes);
+  const LeaseId lease_id(static_cast<std::int64_t>(lease));
+  if (before != nullptr) {
+    key_.changes.push_back(next_put(before, revision, value_bytes, lease_id));
+    return {};
   }
-  key_.changes.push_back(change);
+  TRY_ASSIGN(const std::uint64_t age, take_number(rest_));
+  TRY_ASSIGN(const std::uint64_t version, take_number(rest_));
+  const KeyState state{revision, Revision(static_cast<std::int64_t>(main - age)),
+                       add_wrapping(static_cast<std::int64_t>(version), 1)};
+  key_.changes.emplace_back() = {state, false, value_bytes, lease_id};
   return {};
 }
 

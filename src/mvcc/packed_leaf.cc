@@ -97,6 +97,7 @@ PackedLeaf* PackedLeaf::pack(std::uint64_t born, std::span<const LeafKey> keys) 
   std::size_t own_total = 0;
   for (const LeafKey& key : keys) {
     const Numbers numbers = numbers_of(key.history.newest, head.base_);
+#pragma GCC unroll kFields  // so the numbers stay in registers
     for (std::size_t i = 0; i < kFields; ++i) most[i] |= numbers[i];
     own_total += key.size() - head.shared;
   }
@@ -111,8 +112,14 @@ PackedLeaf* PackedLeaf::pack(std::uint64_t born, std::span<const LeafKey> keys) 
       *earlier++ = {key.history.earlier, key.history.earlier_count};
     leaf->set_own_end(slot++, end += key.size() - head.shared);
   }
-  slot = 0;
-  for (const LeafKey& key : keys) leaf->set_row(slot++, numbers_of(key.history.newest, head.base_));
+  // Each word spills over into the next number, and the last one into the text, which follows.
+  char* row = leaf->data() + head.rows_at_;
+  for (const LeafKey& key : keys) {
+    const Numbers numbers = numbers_of(key.history.newest, head.base_);
+#pragma GCC unroll kFields
+    for (std::size_t i = 0; i < kFields; ++i) store_word(row + head.field_at_[i], numbers[i]);
+    row += head.row_width();
+  }
   char* text = std::copy_n(first.data(), head.shared, leaf->data() + leaf->text_at_);
   for (const LeafKey& key : keys) text = copy_own_bytes(text, key, head.shared);
   return leaf;
@@ -216,13 +223,11 @@ KeyUsage PackedLeaf::usage(std::uint32_t first, std::uint32_t last) const {
 }
 
 NodeSummary PackedLeaf::summarize() const {
-  NodeSummary summary;
+  NodeSummary summary{usage(0, count), newest_, kNeverDropped};
   for (std::uint32_t i = 0; i < count; ++i) {
-    const HistoryView one = history(i);
-    summary.usage += usage_of(key_size(i), one);
-    summary.droppable_from = std::min(summary.droppable_from, one.droppable_from());
+    if (is_live(i) && !has_earlier(i)) continue;  // a compaction keeps the only put of a key
+    summary.droppable_from = std::min(summary.droppable_from, history(i).droppable_from());
   }
-  summary.newest = newest_;
   return summary;
 }
 

@@ -28,6 +28,7 @@
 #include "mvcc/flush_batch.h"
 #include "mvcc/index.h"
 #include "mvcc/index_file.h"
+#include "mvcc/index_records.h"
 #include "mvcc/range.h"
 #include "mvcc/read_view.h"
 #include "mvcc/tail.h"
@@ -169,7 +170,8 @@ class Store {
   Status load_index(IndexFileReader& saved, const Marks& marks, std::vector<Leased>& leased);
   Status check_last_record(Revision saved, Revision marked) const;
   Result<Revision> add_later_records(Revision saved, std::vector<Leased>& leased);
-  Status add_later_record(const ChangeId& id, const KeyValue& kv, std::vector<Leased>& leased);
+  Status add_later_record(const IndexRecord& record);
+  Result<IndexRecords> read_records(bolt::Cursor& cursor, std::vector<Leased>& leased) const;
   void keep_leases(std::vector<Leased> leased);
   std::string_view append(const ChangeId& change, const KeyValue& kv);
   void refresh();

@@ -5,6 +5,7 @@
 #include "base/plant.h"
 #include "bolt/schema.h"
 #include "mvcc/index_records.h"
+#include "mvcc/index_sort.h"
 #include "mvcc/key_value.h"
 #include "mvcc/revision_key.h"
 #include "mvcc/store.h"
@@ -113,10 +114,17 @@ Status Store::restore(IndexFileReader* saved) {
 
 // Builds the index from all records. Returns those that belong to no key's history.
 Result<std::vector<ChangeId>> Store::scan(std::vector<Leased>& leased) {
+  bolt::Cursor cursor = state_.keys_->cursor();
+  cursor.first();
+  TRY_ASSIGN(const IndexRecords records, read_records(cursor, leased));
+  return index_.build(records);
+}
+
+// From the cursor's record to the last one.
+Result<IndexRecords> Store::read_records(bolt::Cursor& cursor, std::vector<Leased>& leased) const {
   IndexRecords records;
   std::uint64_t bytes = 0;
-  bolt::Cursor cursor = state_.keys_->cursor();
-  for (cursor.first(); cursor.valid(); cursor.next()) {
+  for (; cursor.valid(); cursor.next()) {
     bytes += cursor.key().size() + cursor.value().size();
     // A small file could stand for any amount of memory.
     if (bytes > state_.db_.size_bytes())
@@ -128,7 +136,7 @@ Result<std::vector<ChangeId>> Store::scan(std::vector<Leased>& leased) {
     if (has_lease) leased.push_back({change.revision, {std::string(kv.key), kv.lease}});
   }
   TRY(cursor.status());
-  return index_.build(records);
+  return records;
 }
 
 // What the file's rules promise is checked all the same: a mistake there must not become a wrong
@@ -178,38 +186,36 @@ Status Store::check_last_record(Revision saved, Revision marked) const {
 
 // Returns the revision of the last one, or `saved`.
 Result<Revision> Store::add_later_records(Revision saved, std::vector<Leased>& leased) {
-  RevisionPair last{saved, kMaxSub};
   bolt::Cursor cursor = cursor_above(*state_.keys_, saved);
-  for (; cursor.valid(); cursor.next()) {
-    TRY_ASSIGN(const ChangeId change, change_at(cursor));
-    const RevisionPair& revision = change.revision;
+  TRY_ASSIGN(const IndexRecords records, read_records(cursor, leased));
+  RevisionPair last{saved, kMaxSub};
+  for (const IndexRecords::Place place : records.places()) {
+    const RevisionPair revision = records[place].change().revision;
     const bool follows = revision == RevisionPair{last.main, last.sub + 1} ||
                          revision == RevisionPair{last.main.next(), 0};
     if (!follows && !is_planted()) return does_not_fit("later records are gone");
-    TRY_ASSIGN(const KeyValue kv, decode_key_value(cursor.value()));
-    TRY(add_later_record(change, kv, leased));
     last = revision;
   }
-  TRY(cursor.status());
+  // In order of revision, each record would wait for another part of a large index's memory.
+  for (const SortedRecord& one : sort_by_key(records)) TRY(add_later_record(records[one.place]));
   return last.main;
 }
 
-Status Store::add_later_record(const ChangeId& id, const KeyValue& kv,
-                               std::vector<Leased>& leased) {
+Status Store::add_later_record(const IndexRecord& record) {
+  const ChangeId id = record.change();
   if (id.tombstone) {
-    if (!index_.view().find(kv.key, id.revision.main)) {
+    if (!index_.view().find(record.key(), id.revision.main)) {
       return is_planted() ? Status() : does_not_fit("it lacks a key");
     }
-    index_.tombstone(kv.key, id.revision);
+    index_.tombstone(record.key(), id.revision);
     return {};
   }
-  const auto before = index_.put(kv.key, id.revision, kv.value.size(), kv.lease);
+  const auto before = index_.put(record.key(), id.revision, record.value_bytes, record.lease());
   const Revision created = before ? before->created : id.revision.main;
   const std::int64_t version = before ? add_wrapping(before->version, 1) : 1;
-  if ((kv.create_revision != created || kv.version != version) && !is_planted()) {
+  if ((record.created != created || record.version != version) && !is_planted()) {
     return does_not_fit("it has another version of a key");
   }
-  if (kv.lease != LeaseId(0)) leased.push_back({id.revision, {std::string(kv.key), kv.lease}});
   return {};
 }
 
