@@ -1,6 +1,5 @@
 #include "base/wire.h"
 
-#include <algorithm>
 #include <array>
 #include <cstring>
 #include <vector>
@@ -9,7 +8,6 @@ namespace etcd::base {
 
 namespace {
 
-constexpr std::size_t kMaxVarintBytes = 10;
 constexpr std::uint64_t kMaxFieldNumber = (1u << 29) - 1;
 // Go's limits. What its members have let into the log has to be read here, and the other way round.
 constexpr std::uint64_t kMaxFieldNumberInGroups = (1u << 31) - 1;
@@ -17,20 +15,6 @@ constexpr std::size_t kMaxGroupDepth = 10'001;
 
 // The helpers of the reader return a bool and fill a reference. GCC builds a returned std::optional
 // in memory, byte by byte, and the load that follows stalls.
-
-inline bool read_varint(std::string_view& rest, std::uint64_t& value) {
-  value = 0;
-  const std::size_t most = std::min(rest.size(), kMaxVarintBytes);
-  for (std::size_t i = 0; i < most; ++i) {
-    const auto byte = static_cast<std::uint8_t>(rest[i]);
-    value |= static_cast<std::uint64_t>(byte & 0x7f) << (7 * i);
-    if (byte >= 0x80) continue;
-    if (i == kMaxVarintBytes - 1 && byte > 1) return false;
-    rest.remove_prefix(i + 1);
-    return true;
-  }
-  return false;
-}
 
 bool read_fixed(std::string_view& rest, std::size_t width, std::uint64_t& value) {
   if (rest.size() < width) return false;

@@ -4,6 +4,7 @@
 // are written by the plain calls too (proto2); the *_if calls leave zeros out (proto3).
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -42,8 +43,25 @@ class WireReader {
   bool failed_ = false;
 };
 
+inline constexpr std::size_t kMaxVarintBytes = 10;
+
 // Reads a varint off the front of `rest`; nothing if it is truncated or longer than 10 bytes.
 std::optional<std::uint64_t> take_varint(std::string_view& rest);
+// The same for loops over millions of numbers; false stands for nothing.
+inline bool read_varint(std::string_view& rest, std::uint64_t& value) {
+  value = 0;
+  const std::size_t most = std::min(rest.size(), kMaxVarintBytes);
+  for (std::size_t i = 0; i < most; ++i) {
+    const auto byte = static_cast<std::uint8_t>(rest[i]);
+    value |= static_cast<std::uint64_t>(byte & 0x7f) << (7 * i);
+    if (byte >= 0x80) continue;
+    if (i == kMaxVarintBytes - 1 && byte > 1) return false;
+    rest.remove_prefix(i + 1);
+    return true;
+  }
+  return false;
+}
+
 // True if every byte sequence is well-formed UTF-8 (proto3 `string` fields must be).
 bool is_utf8(std::string_view text);
 // How many bytes at the front of `text` are one well-formed UTF-8 character; 0 if none.

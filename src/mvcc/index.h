@@ -110,9 +110,11 @@ class Index {
   // Fills the index, which must be new, with the histories that `records`, in order of revision, tell. A tombstone of
   // a key that is already deleted belongs to no history; those are returned, ascending. About 0.3 us a record.
   std::vector<ChangeId> build(const IndexRecords& records);
-  // The same with what is left of `file`. Shows each key to `visit`. After an error the index is as
-  // new. Errors: those of IndexFileReader::next().
-  Status load(IndexFileReader& file, const std::function<void(const SavedKey&)>& visit);
+  // The same with what is left of `file`, less what a compaction at `compacted` drops. Shows each
+  // key that has a lease to `on_leased`. After an error the index is as new. Errors: those of
+  // IndexFileReader::next().
+  Status load(IndexFileReader& file, Revision compacted,
+              const std::function<void(const SavedKey&)>& on_leased);
   // Makes it as new. Nothing of it may have been published.
   void clear();
 

@@ -50,20 +50,25 @@ bool add_change(const IndexRecord& record, std::vector<KeyChange>& changes) {
 
 class IndexBuilder {
  public:
-  explicit IndexBuilder(Index& index) : index_(index) {}
+  // Leaves out what a compaction at `compacted` drops.
+  IndexBuilder(Index& index, Revision compacted) : index_(index), compacted_(compacted) {}
 
   // Keys ascend, and so do the changes of each, of which there is at least one.
   void add(std::string_view key, std::span<const KeyChange> changes) {
-    HistoryView& history = add_to_leaf(key).history;
-    history.newest = changes.back();
-    if (changes.size() == 1) return;
-    history.earlier_count = static_cast<std::uint32_t>(changes.size() - 1);
-    history.earlier = History::make(index_.building(), history.earlier_count);
-    for (std::uint32_t i = 0; i < history.earlier_count; ++i) history.earlier->set(i, changes[i]);
+    if (changes.size() == 1 && !changes.back().tombstone) {
+      HistoryView& history = add_to_leaf(key);
+      history.newest = changes.back();
+      history.earlier = nullptr;
+      history.earlier_count = 0;
+      return;
+    }
+    HistoryView history = history_of(changes);
+    dropped_.clear();
+    if (index_.trim_history(history, compacted_, dropped_)) add_to_leaf(key) = history;
   }
 
   void finish() {
-    if (!keys_.empty()) add_leaf();
+    if (count_ > 0) add_leaf();
     while (level_.size() > 1) level_ = build_branches(std::exchange(level_, {}));
     if (!level_.empty()) PackedLeaf::free(std::exchange(index_.root_, level_.front().node));
   }
@@ -75,20 +80,31 @@ class IndexBuilder {
     IndexSeparator* lowest;
   };
 
+  HistoryView history_of(std::span<const KeyChange> changes) const {
+    HistoryView history{changes.back(), nullptr, static_cast<std::uint32_t>(changes.size() - 1)};
+    if (history.earlier_count == 0) return history;
+    history.earlier = History::make(index_.building(), history.earlier_count);
+    for (std::uint32_t i = 0; i < history.earlier_count; ++i) history.earlier->set(i, changes[i]);
+    return history;
+  }
+
   // The caller fills in the history.
-  LeafKey& add_to_leaf(std::string_view key) {
-    if (!keys_.empty()) {
-      const std::size_t shared = shared_prefix(keys_.front().head, key);
-      const std::size_t own_bytes = key_bytes_ + key.size() - (keys_.size() + 1) * shared;
-      if (keys_.size() == kBuiltKeys || own_bytes > kLeafBytes) add_leaf();
-    }
-    std::string& copy = copies_[keys_.size()];
-    copy.assign(key);
+  HistoryView& add_to_leaf(std::string_view key) {
+    if (count_ == kBuiltKeys || (count_ > 0 && is_too_long_with(key))) add_leaf();
+    std::string& copy = copies_[count_];
+    if (copy.size() < key.size()) copy.resize(key.size());
+    key.copy(copy.data(), key.size());
     key_bytes_ += key.size();
     ++index_.key_count_;
-    LeafKey& added = keys_.emplace_back();
-    added.head = copy;
-    return added;
+    LeafKey& added = keys_[count_++];
+    added.head = {copy.data(), key.size()};
+    return added.history;
+  }
+
+  bool is_too_long_with(std::string_view key) const {
+    const std::size_t bytes = key_bytes_ + key.size();
+    return bytes > kLeafBytes &&
+           bytes - (count_ + 1) * shared_prefix(keys_.front().head, key) > kLeafBytes;
   }
 
   void add_leaf() {
@@ -98,9 +114,9 @@ class IndexBuilder {
       const std::size_t shared = shared_prefix(last_key_, first);
       lowest = IndexSeparator::make(index_.building(), first.substr(0, shared + 1));
     }
-    level_.push_back({PackedLeaf::pack(index_.building(), keys_), lowest});
-    last_key_ = keys_.back().head;
-    keys_.clear();
+    level_.push_back({PackedLeaf::pack(index_.building(), {keys_.data(), count_}), lowest});
+    last_key_ = keys_[count_ - 1].head;
+    count_ = 0;
     key_bytes_ = 0;
   }
 
@@ -121,7 +137,10 @@ class IndexBuilder {
   }
 
   Index& index_;
-  std::vector<LeafKey> keys_;                   // of the next leaf
+  Revision compacted_;
+  std::vector<ChangeId> dropped_;               // of one key; the db has lost them already
+  std::array<LeafKey, kBuiltKeys> keys_;        // of the next leaf
+  std::size_t count_ = 0;                       // how many of them are in use
   std::array<std::string, kBuiltKeys> copies_;  // their bytes
   std::size_t key_bytes_ = 0;                   // and how many these are
   std::string last_key_;                        // of the last leaf
@@ -130,7 +149,7 @@ class IndexBuilder {
 
 std::vector<ChangeId> Index::build(const IndexRecords& records) {
   CHECK(key_count_ == 0, key_count_);
-  IndexBuilder builder(*this);
+  IndexBuilder builder(*this, Revision(-1));
   std::vector<ChangeId> orphans;
   std::vector<KeyChange> changes;
   const std::vector<SortedRecord> sorted = sort_by_key(records);
@@ -149,18 +168,22 @@ std::vector<ChangeId> Index::build(const IndexRecords& records) {
   return orphans;
 }
 
-Status Index::load(IndexFileReader& file, const std::function<void(const SavedKey&)>& visit) {
+Status Index::load(IndexFileReader& file, Revision compacted,
+                   const std::function<void(const SavedKey&)>& on_leased) {
   CHECK(key_count_ == 0, key_count_);
-  IndexBuilder builder(*this);
-  Result<const SavedKey*> key = nullptr;
-  while ((key = file.next()) && *key != nullptr) {
-    builder.add((*key)->key, (*key)->changes);
-    visit(**key);
+  IndexBuilder builder(*this, compacted);
+  for (;;) {
+    const Result<const SavedKey*> next = file.next();
+    if (!next || *next == nullptr) {
+      builder.finish();
+      if (next) return {};
+      clear();
+      return fail(next.error());
+    }
+    const SavedKey& key = **next;
+    builder.add(key.key, key.changes);
+    if (key.changes.back().lease != LeaseId(0)) on_leased(key);
   }
-  builder.finish();
-  if (key) return {};
-  clear();
-  return fail(key.error());
 }
 
 }  // namespace etcd::mvcc

@@ -50,26 +50,64 @@ tl::unexpected<Error> corrupt(const char* what) {
   return fail(Errc::kCorrupt, std::string("index file: ") + what);
 }
 
-// A start reads hundreds of millions of numbers, and nearly all of them take a few bytes.
-[[gnu::always_inline]] inline Result<std::uint64_t> take_number(std::string_view& rest) {
-  std::uint64_t small = 0;
-  for (std::size_t i = 0; i < std::min<std::size_t>(rest.size(), 4); ++i) {
-    const auto byte = static_cast<std::uint8_t>(rest[i]);
-    small |= std::uint64_t{byte & 0x7fU} << (7 * i);
-    if (byte >= 0x80) continue;
-    rest.remove_prefix(i + 1);
-    return small;
+// Reads the numbers of a payload. A start reads hundreds of millions, so the caller looks for a
+// fault once after several of them. A number that is at fault reads as 0.
+class Numbers {
+ public:
+  explicit Numbers(std::string_view& rest) : rest_(rest) {}
+
+  [[gnu::always_inline]] std::uint64_t take(std::uint64_t most = ~std::uint64_t{0}) {
+    std::uint64_t number = 0;
+    if (base::read_varint(rest_, number) && number <= most) [[likely]] return number;
+    is_sound_ = false;
+    return 0;
   }
-  const auto number = base::take_varint(rest);
-  if (!number) return corrupt("a number is cut off");
-  return *number;
+  bool is_sound() const { return is_sound_; }
+
+ private:
+  std::string_view& rest_;
+  bool is_sound_ = true;
+};
+
+constexpr const char* kBadNumber = "a number is cut off or too large";
+
+// `own`: the bytes of the next key from the first one on in which it differs from `key`.
+bool ascends(std::string_view key, std::size_t shared, std::string_view own) {
+  if (own.empty()) return false;
+  return shared == key.size() || std::char_traits<char>::lt(key[shared], own.front());
 }
 
-[[gnu::always_inline]] inline Result<std::uint64_t> take_number_to(std::string_view& rest,
-                                                                   std::uint64_t most) {
-  TRY_ASSIGN(const std::uint64_t number, take_number(rest));
-  if (number > most) return corrupt("a number is too large");
-  return number;
+// Adds the next change of a key to `changes`; false if it cannot follow them. `newest`: the
+// revision of the file.
+bool take_change(Numbers& numbers, Revision newest, std::vector<KeyChange>& changes) {
+  const std::size_t earlier = changes.size();
+  const Revision main_before = earlier == 0 ? Revision(0) : changes.back().state.modified.main;
+  const auto distance = static_cast<std::int64_t>(
+      numbers.take(static_cast<std::uint64_t>(newest.value - main_before.value)));
+  const std::uint64_t sub = numbers.take(static_cast<std::uint64_t>(kMaxSub) << 1 | 1);
+  const Revision main(earlier == 0 ? newest.value - distance : main_before.value + distance);
+  const RevisionPair revision{main, static_cast<std::int64_t>(sub >> 1)};
+  const bool is_tombstone = (sub & 1) != 0;
+  if (earlier > 0 &&
+      (revision <= changes.back().state.modified || (is_tombstone && changes.back().tombstone))) {
+    return false;
+  }
+  if (is_tombstone) {
+    changes.push_back(next_tombstone(revision));
+    return true;
+  }
+  const auto value_bytes =
+      static_cast<std::uint32_t>(numbers.take(std::numeric_limits<std::uint32_t>::max()));
+  const LeaseId lease(static_cast<std::int64_t>(numbers.take()));
+  if (earlier > 0) {
+    changes.push_back(next_put(&changes.back(), revision, value_bytes, lease));
+    return true;
+  }
+  const std::uint64_t created = static_cast<std::uint64_t>(main.value) - numbers.take();
+  const KeyState state{revision, Revision(static_cast<std::int64_t>(created)),
+                       add_wrapping(static_cast<std::int64_t>(numbers.take()), 1)};
+  changes.emplace_back() = {state, false, value_bytes, lease};
+  return true;
 }
 
 }  // namespace
@@ -181,15 +219,15 @@ Status IndexFileReader::read_head(IndexFileId id) {
   TRY(read_block());
   if (!rest_.starts_with(kMark)) return corrupt("it does not begin as one");
   rest_.remove_prefix(kMark.size());
-  TRY_ASSIGN(const std::uint64_t version, take_number(rest_));
-  if (version != kVersion) {
+  Numbers numbers(rest_);
+  const std::uint64_t version = numbers.take();
+  if (numbers.is_sound() && version != kVersion) {
     return fail(Errc::kUnsupported, "index file: version " + std::to_string(version));
   }
-  TRY_ASSIGN(const std::uint64_t own_id, take_number(rest_));
+  const std::uint64_t own_id = numbers.take();
+  revision_ = Revision(static_cast<std::int64_t>(numbers.take(std::uint64_t{1} << 62)));
+  if (!numbers.is_sound()) return corrupt(kBadNumber);
   if (own_id != id) return corrupt("it has the name of another one");
-  constexpr std::uint64_t kMost = std::uint64_t{1} << 62;
-  TRY_ASSIGN(const std::uint64_t revision, take_number_to(rest_, kMost));
-  revision_ = Revision(static_cast<std::int64_t>(revision));
   return rest_.empty() ? Status() : corrupt("its head is too long");
 }
 
@@ -215,68 +253,29 @@ Result<const SavedKey*> IndexFileReader::next() {
     TRY(read_block());
     if (rest_.empty()) return nullptr;
   }
-  TRY(read_key());
+  std::string_view rest = rest_;  // a local one stays in registers
+  Numbers numbers(rest);
+  const std::uint64_t shared = numbers.take(key_.key.size());
+  const std::uint64_t own_size = numbers.take();
+  if (!numbers.is_sound()) return corrupt(kBadNumber);
+  if (own_size > rest.size()) return corrupt("a key is cut off");
+  const std::string_view own = rest.substr(0, own_size);
+  rest.remove_prefix(own_size);
+  if (has_key_ && !ascends(key_.key, shared, own)) return corrupt("keys are out of order");
+  key_.key.resize(shared + own_size);
+  own.copy(key_.key.data() + shared, own_size);
   has_key_ = true;
-  return &key_;
-}
-
-Status IndexFileReader::read_key() {
-  TRY_ASSIGN(const std::uint64_t shared, take_number_to(rest_, key_.key.size()));
-  TRY_ASSIGN(const std::uint64_t own, take_number(rest_));
-  if (own > rest_.size()) return corrupt("a key is cut off");
-  const std::string_view own_bytes = rest_.substr(0, own);
-  rest_.remove_prefix(own);
-  if (has_key_ && own_bytes <= std::string_view(key_.key).substr(shared)) {
-    return corrupt("keys are out of order");
-  }
-  key_.key.resize(shared);
-  key_.key.append(own_bytes);
 
   // Each change takes two bytes at least.
-  TRY_ASSIGN(const std::uint64_t earlier,
-             take_number_to(rest_, std::min(kMostEarlier, rest_.size() / 2)));
+  const std::uint64_t earlier = numbers.take(std::min(kMostEarlier, rest.size() / 2));
   key_.changes.clear();
-  key_.changes.reserve(earlier + 1);
-  for (std::uint64_t i = 0; i <= earlier; ++i) TRY(read_change());
-  return {};
-}
-
-Status IndexFileReader::read_change() {
-  const KeyChange* const before = key_.changes.empty() ? nullptr : &key_.changes.back();
-  const Revision main_before = before == nullptr ? Revision(0) : before->state.modified.main;
-  const auto most = static_cast<std::uint64_t>(revision_.value - main_before.value);
-  TRY_ASSIGN(const std::uint64_t distance, take_number_to(rest_, most));
-  constexpr auto kMostSub = static_cast<std::uint64_t>(kMaxSub);
-  TRY_ASSIGN(const std::uint64_t sub, take_number_to(rest_, kMostSub << 1 | 1));
-  const std::uint64_t main = before == nullptr
-                                 ? most - distance
-                                 : static_cast<std::uint64_t>(main_before.value) + distance;
-  const RevisionPair revision{Revision(static_cast<std::int64_t>(main)),
-                              static_cast<std::int64_t>(sub >> 1)};
-  const bool is_tombstone = (sub & 1) != 0;
-  if (before != nullptr &&
-      (revision <= before->state.modified || (is_tombstone && before->tombstone))) {
-    return corrupt("changes of a key are out of order");
+  for (std::uint64_t i = 0; i <= earlier; ++i) {
+    const bool follows = take_change(numbers, revision_, key_.changes);
+    if (!numbers.is_sound()) return corrupt(kBadNumber);
+    if (!follows) return corrupt("changes of a key are out of order");
   }
-  if (is_tombstone) {
-    key_.changes.push_back(next_tombstone(revision));
-    return {};
-  }
-  TRY_ASSIGN(const std::uint64_t bytes,
-             take_number_to(rest_, std::numeric_limits<std::uint32_t>::max()));
-  TRY_ASSIGN(const std::uint64_t lease, take_number(rest_));
-  const auto value_bytes = static_cast<std::uint32_t>(bytes);
-  const LeaseId lease_id(static_cast<std::int64_t>(lease));
-  if (before != nullptr) {
-    key_.changes.push_back(next_put(before, revision, value_bytes, lease_id));
-    return {};
-  }
-  TRY_ASSIGN(const std::uint64_t age, take_number(rest_));
-  TRY_ASSIGN(const std::uint64_t version, take_number(rest_));
-  const KeyState state{revision, Revision(static_cast<std::int64_t>(main - age)),
-                       add_wrapping(static_cast<std::int64_t>(version), 1)};
-  key_.changes.emplace_back() = {state, false, value_bytes, lease_id};
-  return {};
+  rest_ = rest;
+  return &key_;
 }
 
 }  // namespace etcd::mvcc

@@ -90,8 +90,6 @@ class IndexFileReader {
   explicit IndexFileReader(base::File& file) : file_(&file) {}
   Status read_head(IndexFileId id);
   Status read_block();
-  Status read_key();
-  Status read_change();
 
   base::File* file_;
   std::uint64_t file_bytes_ = 0;

@@ -40,7 +40,7 @@ void run(std::string_view input) {
   CHECK(reader.has_value());
   Reclaimer reclaimer;
   Index index(reclaimer);
-  const Status loaded = index.load(*reader, [](const SavedKey&) {});
+  const Status loaded = index.load(*reader, Revision(250), [](const SavedKey&) {});
   CHECK(index.check().empty());
   if (!loaded) {
     CHECK(loaded.error().code == Errc::kCorrupt && index.key_count() == 0);

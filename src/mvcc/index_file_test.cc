@@ -40,13 +40,13 @@ struct IndexFileTest : ::testing::Test {
     return disk.contents("/index");
   }
   // Into an index of its own. `bytes` are the file.
-  Status load(std::string_view bytes) {
+  Status load(std::string_view bytes, Revision compacted = Revision(-1)) {
     const auto file = *disk.open("/other", base::OpenMode::kCreateTruncate);
     EXPECT_TRUE(file->pwrite(0, bytes));
     TRY_ASSIGN(IndexFileReader reader, IndexFileReader::open(*file, kId));
     EXPECT_EQ(reader.revision(), Revision(now));
     loaded = std::make_unique<Index>(reclaimer);
-    Status done = loaded->load(reader, [](const SavedKey&) {});
+    Status done = loaded->load(reader, compacted, [](const SavedKey&) {});
     EXPECT_EQ(loaded->check(), std::vector<std::string>());
     if (!done) {
       EXPECT_EQ(loaded->key_count(), 0u);
@@ -66,6 +66,17 @@ TEST_F(IndexFileTest, GivesTheSameIndexBack) {
   EXPECT_EQ(lines_of(loaded->view()), lines_of(index.view()));
   EXPECT_EQ(loaded->key_count(), index.key_count());
   EXPECT_EQ(loaded->view().usage(KeyRange::all()), index.view().usage(KeyRange::all()));
+}
+
+TEST_F(IndexFileTest, LeavesOutWhatACompactionDrops) {
+  const std::string bytes = write();
+  for (std::int64_t at = 0; at <= now; ++at) {
+    Index::Trim trim{.at = Revision(at), .cursor = {}, .dropped = {}};
+    ASSERT_TRUE(index.trim(trim, 1000));
+    ASSERT_TRUE(load(bytes, Revision(at)));
+    ASSERT_EQ(lines_of(loaded->view()), lines_of(index.view())) << at;
+    ASSERT_EQ(loaded->key_count(), index.key_count()) << at;
+  }
 }
 
 TEST_F(IndexFileTest, HoldsAnEmptyIndex) {

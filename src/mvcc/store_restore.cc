@@ -143,9 +143,8 @@ Result<IndexRecords> Store::read_records(bolt::Cursor& cursor, std::vector<Lease
 // index.
 Status Store::load_index(IndexFileReader& saved, const Marks& marks, std::vector<Leased>& leased) {
   constexpr std::size_t kKeysAtOnce = 10'000;
-  TRY(index_.load(saved, [&](const SavedKey& key) {
+  TRY(index_.load(saved, marks.finished, [&](const SavedKey& key) {
     const KeyChange& newest = key.changes.back();
-    if (newest.lease == LeaseId(0)) return;
     leased.push_back({newest.state.modified, {key.key, newest.lease}});
   }));
   const auto add_rest = [&]() -> Status {
@@ -160,7 +159,7 @@ Status Store::load_index(IndexFileReader& saved, const Marks& marks, std::vector
     leased.clear();
     return added;
   }
-  // The db has lost what finished compactions have dropped since.
+  // A finished compaction may also have dropped changes that a later record has replaced.
   Index::Trim trim{.at = marks.finished, .cursor = {}, .dropped = {}};
   while (!index_.trim(trim, kKeysAtOnce)) trim.dropped.clear();
   return {};
