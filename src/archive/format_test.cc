@@ -120,6 +120,22 @@ TEST(Zstd, GivesBackEveryLength) {
   }
 }
 
+// Parts of all sizes, of which some cannot be compressed. A frame that is cut off is noticed.
+TEST(Zstd, MakesOneFrameOfPartsThatComeOverTime) {
+  base::Rng rng(3);
+  Compressor compressor;
+  std::string all;
+  for (int i = 0; i < 40; ++i) {
+    std::string part(rng.below(std::uint64_t{1} << i % 20), '\0');
+    for (char& byte : part) byte = static_cast<char>(rng.below(i % 3 == 0 ? 256 : 4));
+    compressor.add(part);
+    all += part;
+  }
+  const std::string frame = std::move(compressor).finish();
+  EXPECT_TRUE(decompress(frame, all.size()) == all);
+  EXPECT_FALSE(decompress(frame.substr(0, frame.size() - 1), all.size()));
+}
+
 // Parts of a base have 8 MiB.
 TEST(Zstd, ReadsFramesThatEndWithAFullBuffer) {
   base::Rng rng(2);

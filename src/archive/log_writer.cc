@@ -6,7 +6,6 @@
 
 #include "apply/db_meta.h"
 #include "archive/continuation.h"
-#include "archive/zstd.h"
 #include "base/check.h"
 #include "cluster/member.h"
 #include "mvcc/newest_revision.h"
@@ -55,7 +54,7 @@ std::int64_t LogWriter::step() {
     if (const auto db = db_.take()) go_on_from(*db);
   }
   take_in();
-  if (phase_ == Phase::kWriting && !pieces_.empty() && is_time_to_store()) store_pieces();
+  if (phase_ == Phase::kWriting && unstored_ && is_time_to_store()) store_file();
   return next_step_ns();
 }
 
@@ -68,7 +67,7 @@ bool LogWriter::is_time_to_store() const {
 
 std::int64_t LogWriter::next_step_ns() const {
   const std::int64_t next_moment_ns = moment_ns_ + kSecondNs;
-  const bool waits = phase_ == Phase::kRests || (phase_ == Phase::kWriting && !pieces_.empty());
+  const bool waits = phase_ == Phase::kRests || (phase_ == Phase::kWriting && unstored_);
   return waits ? std::min(again_ns_, next_moment_ns) : next_moment_ns;
 }
 
@@ -106,7 +105,7 @@ void LogWriter::rest(std::int64_t for_ns) {
   again_ns_ = clock_.monotonic_ns() + for_ns;
   db_.forget();
   chains_.clear();
-  pieces_.clear();
+  unstored_.reset();
   metrics_.active.set(0);
   std::vector<Arrived> dropped;
   const std::lock_guard lock(mutex_);
@@ -149,12 +148,12 @@ void LogWriter::take_in() {
                     waits_for_db ? "the member's db is busy" : "the storage is too slow"});
   }
   for (const Arrived& one : arrived) {
-    auto piece = encode_live(one.delta, in_order(one.time_ms));
+    const auto piece = encode_live(one.delta, in_order(one.time_ms));
     if (!piece) return give_up(piece.error());
-    if (phase_ == Phase::kWriting) add(std::move(*piece));
+    if (phase_ == Phase::kWriting) add(*piece);
   }
   // A new chain has no pieces, but a full storage takes none either.
-  if (phase_ == Phase::kWriting && pieces_.empty() && !has_put_failed_) note_nothing_waits();
+  if (phase_ == Phase::kWriting && !unstored_ && !has_put_failed_) note_nothing_waits();
 }
 
 void LogWriter::note_nothing_waits() {
@@ -162,12 +161,16 @@ void LogWriter::note_nothing_waits() {
   if (arrived_.empty()) behind_since_ns_.store(0);
 }
 
-void LogWriter::add(Piece piece) {
-  const LogIndex end = pieces_.empty() ? writing_->stored.index : pieces_.back().to;
+void LogWriter::add(const Piece& piece) {
+  const LogIndex end = unstored_ ? unstored_->end.index : writing_->stored.index;
   if (piece.to <= end) return;  // the db had it
-  if (piece.from <= end) return pieces_.push_back(std::move(piece));
-  log_.info("the archive lacks entries that came with a snapshot", {{"after-index", end}});
-  rest(0);
+  if (piece.from > end) {
+    log_.info("the archive lacks entries that came with a snapshot", {{"after-index", end}});
+    return rest(0);
+  }
+  if (!unstored_) unstored_.emplace(Unstored());
+  unstored_->end = {piece.to, piece.revision, piece.time_ms};
+  unstored_->log.add(piece.log);
 }
 
 // The clocks of two members differ a little: a hand-over must not take time back. A clock that was
@@ -232,7 +235,7 @@ Status LogWriter::continue_chain(const Chain& chain, const Reach& archived, cons
       .base = *newest_base(chain, [](const Base&) { return true; })};
   for (const LogFile* file : logs_from(chain, writing.base->index)) writing.log_bytes += file->size;
   start_writing(std::move(writing), std::nullopt);
-  if (missing) add(std::move(*missing));
+  if (missing) add(*missing);
   return {};
 }
 
@@ -275,20 +278,23 @@ void LogWriter::announce(const Writing& writing) {
                           {"after-revision", writing.stored.revision}});
 }
 
-void LogWriter::store_pieces() {
+void LogWriter::store_file() {
   again_ns_ = clock_.monotonic_ns() + options_.interval_ns;
-  const Piece& last = pieces_.back();
+  const Reach end = unstored_->end;
   LogFile file{.from = writing_->stored.index,
-               .to = last.to,
-               .revision = last.revision,
-               .time_ms = last.time_ms,
+               .to = end.index,
+               .revision = end.revision,
+               .time_ms = end.time_ms,
                .writer = options_.writer};
   file.name = log_name(writing_->chain, file);
-  std::vector<std::string_view> logs;
-  for (const Piece& piece : pieces_) logs.emplace_back(piece.log);
-  const std::string content = compress_parts(logs);
+  const std::string content = std::move(unstored_->log).finish();
+  unstored_.reset();
   const Status stored = store_.put(file.name, content);
   if (stored) return note_stored(file, content.size());
+  // A finished frame takes nothing more, so the next attempt begins a new one with the same pieces.
+  const auto log = decompress(content, kMaxLogBytes);
+  if (!log) return give_up(log.error());
+  unstored_.emplace(Unstored{end}).log.add(*log);
   note_failure(stored.error());
   has_put_failed_ = true;
   again_ns_ = clock_.monotonic_ns() + std::min(options_.interval_ns, kSecondNs);
@@ -298,7 +304,6 @@ void LogWriter::store_pieces() {
 void LogWriter::note_stored(const LogFile& file, std::size_t bytes) {
   failing_since_ns_ = 0;
   is_failure_logged_.store(false);
-  pieces_.clear();
   if (std::exchange(has_put_failed_, false)) announce(*writing_);
   metrics_.bytes.add(static_cast<double>(bytes));
   metrics_.revision.set(static_cast<double>(file.revision.value));
@@ -325,7 +330,7 @@ void LogWriter::note_failure(const Error& error) {
 
 void LogWriter::finish() {
   take_in();
-  if (phase_ == Phase::kWriting && !pieces_.empty()) store_pieces();
+  if (phase_ == Phase::kWriting && unstored_) store_file();
   stand_by();
 }
 

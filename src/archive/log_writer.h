@@ -24,6 +24,7 @@
 #include "archive/metrics.h"
 #include "archive/question.h"
 #include "archive/store.h"
+#include "archive/zstd.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "bolt/read_tx.h"
@@ -88,6 +89,12 @@ class LogWriter : public apply::DeltaSink {
     std::size_t bytes;
   };
 
+  // The next file. Each piece is compressed when it comes, while the processor's cache still has it.
+  struct Unstored {
+    Reach end = {};
+    Compressor log = Compressor();
+  };
+
   void note_moment();
   void note_nothing_waits();
   void begin();
@@ -95,7 +102,7 @@ class LogWriter : public apply::DeltaSink {
   void give_up(const Error& error);
   void stand_by();
   void take_in();
-  void add(Piece piece);
+  void add(const Piece& piece);
   std::int64_t in_order(std::int64_t time_ms);
   void go_on_from(const bolt::ReadTx& db);
   Status choose_chain(const bolt::ReadTx& db);
@@ -105,7 +112,7 @@ class LogWriter : public apply::DeltaSink {
   void start_writing(Writing writing, std::optional<std::string> new_chain_reason);
   void announce(const Writing& writing);
   bool is_time_to_store() const;
-  void store_pieces();
+  void store_file();
   void note_stored(const LogFile& file, std::size_t bytes);
   void note_failure(const Error& error);
   std::vector<Moment> moments_since(const Reach& archived, Revision newest) const;
@@ -132,7 +139,7 @@ class LogWriter : public apply::DeltaSink {
   std::deque<Moment> moments_;                   // one a second, of the last hour
   std::vector<Chain> chains_;                    // that the archive has, until one is chosen
   Question<bolt::ReadTx> db_;
-  std::vector<Piece> pieces_;
+  std::optional<Unstored> unstored_;
 
   std::atomic<bool> has_turn_{true};
   std::atomic<bool> wants_{false};  // set to false under the mutex
@@ -140,7 +147,7 @@ class LogWriter : public apply::DeltaSink {
   std::atomic<std::int64_t> behind_since_ns_{0};
   mutable std::mutex mutex_;  // guards those below
   std::vector<Arrived> arrived_;
-  std::size_t waiting_bytes_ = 0;  // of arrived_ and pieces_
+  std::size_t waiting_bytes_ = 0;  // of arrived_ and unstored_, not compressed
   bool is_overrun_ = false;
   std::optional<Writing> writing_;
 };

@@ -3,7 +3,8 @@
 #include <zstd.h>
 
 #include <algorithm>
-#include <memory>
+#include <array>
+#include <utility>
 
 #include "base/check.h"
 
@@ -13,9 +14,6 @@ namespace {
 
 constexpr int kLevel = 1;
 
-struct FreeCompressor {
-  void operator()(ZSTD_CCtx* context) const { ZSTD_freeCCtx(context); }
-};
 struct FreeDecompressor {
   void operator()(ZSTD_DCtx* context) const { ZSTD_freeDCtx(context); }
 };
@@ -26,34 +24,44 @@ Error damaged_frame(std::size_t code) {
 
 }  // namespace
 
-std::string compress(std::string_view bytes) {
-  return compress_parts({&bytes, 1});
+void Compressor::Free::operator()(ZSTD_CCtx* context) const {
+  ZSTD_freeCCtx(context);
+}
+
+Compressor::Compressor(std::optional<std::uint64_t> size) : context_(ZSTD_createCCtx()) {
+  CHECK(context_ != nullptr);
+  ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_compressionLevel, kLevel);
+  ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_checksumFlag, 1);
+  if (size) ZSTD_CCtx_setPledgedSrcSize(context_.get(), *size);
+}
+
+void Compressor::add(std::string_view part) {
+  write(part, false);
+}
+
+std::string Compressor::finish() && {
+  write({}, true);
+  return std::move(frame_);
 }
 
 // Through a small buffer: fresh memory for the largest possible result costs more than all else
 // here.
-std::string compress_parts(std::span<const std::string_view> parts) {
-  const std::unique_ptr<ZSTD_CCtx, FreeCompressor> context(ZSTD_createCCtx());
-  CHECK(context != nullptr);
-  std::size_t size = 0;
-  for (const std::string_view part : parts) size += part.size();
-  ZSTD_CCtx_setParameter(context.get(), ZSTD_c_compressionLevel, kLevel);
-  ZSTD_CCtx_setParameter(context.get(), ZSTD_c_checksumFlag, 1);
-  ZSTD_CCtx_setPledgedSrcSize(context.get(), size);
-  std::string out;
-  std::string step(ZSTD_CStreamOutSize(), '\0');
-  const auto write = [&](ZSTD_inBuffer in, ZSTD_EndDirective directive) {
-    std::size_t left = 0;  // to be written; while there is more input, only a hint
-    do {
-      ZSTD_outBuffer piece{step.data(), step.size(), 0};
-      left = ZSTD_compressStream2(context.get(), &piece, &in, directive);
-      CHECK(!ZSTD_isError(left), ZSTD_getErrorName(left));
-      out.append(step, 0, piece.pos);
-    } while (directive == ZSTD_e_end ? left != 0 : in.pos < in.size);
-  };
-  for (const std::string_view part : parts) write({part.data(), part.size(), 0}, ZSTD_e_continue);
-  write({nullptr, 0, 0}, ZSTD_e_end);
-  return out;
+void Compressor::write(std::string_view part, bool is_last) {
+  std::array<char, 32 << 10> step;
+  ZSTD_inBuffer in{part.data(), part.size(), 0};
+  std::size_t left = 0;  // to be written; while there is more input, only a hint
+  do {
+    ZSTD_outBuffer out{step.data(), step.size(), 0};
+    left = ZSTD_compressStream2(context_.get(), &out, &in, is_last ? ZSTD_e_end : ZSTD_e_continue);
+    CHECK(!ZSTD_isError(left), ZSTD_getErrorName(left));
+    frame_.append(step.data(), out.pos);
+  } while (is_last ? left != 0 : in.pos < in.size);
+}
+
+std::string compress(std::string_view bytes) {
+  Compressor compressor(bytes.size());
+  compressor.add(bytes);
+  return std::move(compressor).finish();
 }
 
 Result<std::string> decompress(std::string_view bytes, std::size_t max_bytes) {
