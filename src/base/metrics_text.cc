@@ -1,8 +1,10 @@
 #include "base/metrics_text.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cmath>
 #include <string_view>
+#include <utility>
 
 namespace etcd::base {
 
@@ -18,74 +20,78 @@ std::string_view name_of(MetricKind kind) {
 }
 
 // Quotes are escaped in label values only.
-std::string escaped(std::string_view text, bool with_quotes) {
-  std::string out;
-  for (const char c : text) {
-    if (c == '\\') {
-      out += "\\\\";
-    } else if (c == '\n') {
-      out += "\\n";
-    } else if (c == '"' && with_quotes) {
-      out += "\\\"";
-    } else {
-      out.push_back(c);
-    }
+void append_escaped(std::string& out, std::string_view text, bool with_quotes) {
+  const auto is_special = [&](char c) {
+    return c == '\\' || c == '\n' || (c == '"' && with_quotes);
+  };
+  for (;;) {
+    const auto plain =
+        static_cast<std::size_t>(std::ranges::find_if(text, is_special) - text.begin());
+    out.append(text.substr(0, plain));
+    if (plain == text.size()) return;
+    out += '\\';
+    out += text[plain] == '\n' ? 'n' : text[plain];
+    text.remove_prefix(plain + 1);
   }
-  return out;
 }
 
-void append_label(std::string& out, char before, std::string_view name, std::string_view value) {
-  out.push_back(before);
-  out.append(name).append("=\"").append(escaped(value, true)).append("\"");
-}
-
-// One line; `bound` is the label "le" of a bucket, or empty.
-void append_sample(std::string& out, std::string_view name, const Metrics::Labels& labels,
-                   std::string_view bound, double value) {
+// All of a line up to its last label; the brace stays open.
+void append_series(std::string& out, std::string_view name, const Metrics::Labels& labels) {
   out.append(name);
   char before = '{';
   for (const auto& [label, text] : labels) {
-    append_label(out, before, label, text);
-    before = ',';
+    out += std::exchange(before, ',');
+    out.append(label).append("=\"");
+    append_escaped(out, text, true);
+    out += '"';
   }
-  if (!bound.empty()) {
-    append_label(out, before, "le", bound);
-    before = ',';
-  }
-  if (before == ',') out.push_back('}');
-  out.append(" ").append(prometheus_number(value)).append("\n");
+}
+
+void end_line(std::string& out, double value) {
+  out += ' ';
+  out += prometheus_number(value);
+  out += '\n';
 }
 
 }  // namespace
 
 void append_family_head(std::string& out, std::string_view name, std::string_view help,
                         MetricKind kind) {
-  out.append("# HELP ").append(name).append(" ").append(escaped(help, false)).append("\n");
-  out.append("# TYPE ").append(name).append(" ").append(name_of(kind)).append("\n");
+  out.append("# HELP ").append(name).append(" ");
+  append_escaped(out, help, false);
+  out.append("\n# TYPE ").append(name).append(" ").append(name_of(kind)).append("\n");
 }
 
 void append_value(std::string& out, std::string_view name, const Metrics::Labels& labels,
                   double value) {
-  append_sample(out, name, labels, {}, value);
+  append_series(out, name, labels);
+  if (!labels.empty()) out += '}';
+  end_line(out, value);
 }
 
 void append_histogram(std::string& out, std::string_view name, const Metrics::Labels& labels,
                       const std::vector<double>& bounds, const HistogramSample& sample) {
   const std::string family(name);
+  std::string bucket;  // all of a line before its bound
+  append_series(bucket, family + "_bucket", labels);
+  bucket += labels.empty() ? "{le=\"" : ",le=\"";
   std::uint64_t count = 0;
   for (std::size_t i = 0; i <= bounds.size(); ++i) {
     if (i < sample.counts.size()) count += sample.counts[i];
     const double bound = i < bounds.size() ? bounds[i] : HUGE_VAL;
-    append_sample(out, family + "_bucket", labels, prometheus_number(bound),
-                  static_cast<double>(count));
+    out.append(bucket).append(prometheus_number(bound)).append("\"}");
+    end_line(out, static_cast<double>(count));
   }
-  append_sample(out, family + "_sum", labels, {}, sample.sum);
-  append_sample(out, family + "_count", labels, {}, static_cast<double>(count));
+  append_value(out, family + "_sum", labels, sample.sum);
+  append_value(out, family + "_count", labels, static_cast<double>(count));
 }
 
 std::string prometheus_number(double value) {
   if (std::isnan(value)) return "NaN";
   if (std::isinf(value)) return value > 0 ? "+Inf" : "-Inf";
+  // Most values are small counts.
+  const bool is_count = !std::signbit(value) && value < 1e6 && value == std::floor(value);
+  if (is_count) return std::to_string(static_cast<int>(value));
   char digits[64];
   auto end = std::to_chars(digits, digits + sizeof digits, value, std::chars_format::scientific).ptr;
   const std::string_view scientific(digits, static_cast<std::size_t>(end - digits));
