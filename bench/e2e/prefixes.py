@@ -25,6 +25,7 @@ REQUESTS = 500
 def prefixes_group(server: Any, options: argparse.Namespace) -> dict[str, float]:
     if server.binary != str(options.ours):
         return {}
+    _, empty_us = timed_get(server, "/metrics")
     fill(server, options.keys)
     page, page_us = timed_get(server, "/debug/space")
     metrics, metrics_us = timed_get(server, "/metrics")
@@ -33,7 +34,11 @@ def prefixes_group(server: Any, options: argparse.Namespace) -> dict[str, float]
     on_page = [line.split()[-1] for line in page.splitlines()[1:]]
     if not on_page[:3] == in_metrics[:3] == list(LARGEST):
         raise SystemExit(f"the largest prefixes are not {on_page[:3]} or {in_metrics[:3]}")
-    return {"/debug/space, us": page_us, "/metrics, all of them, us": metrics_us}
+    return {
+        "/debug/space, us": page_us,
+        "/metrics, all of them, us": metrics_us,
+        "/metrics of an empty db, us": empty_us,
+    }
 
 
 def fill(server: Any, keys: int) -> None:
