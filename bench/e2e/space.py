@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import argparse
 import base64
+import contextlib
 import json
 import math
 import os
@@ -22,6 +23,7 @@ import urllib.request
 from typing import Any
 
 QUOTA = "--quota-backend-bytes=107374182400"
+REVISION = "etcd_debugging_mvcc_current_revision"
 # Beside its value, a revision takes so much of the db: its keys, its numbers, its place in a page.
 RECORD_BYTES = 120
 Figures = dict[str, float]
@@ -169,8 +171,8 @@ def join(server: Any) -> Figures:
     )
     try:
         learner.launch()
-        wait_for_revision(learner, server.metric("etcd_debugging_mvcc_current_revision"))
-        joined_s = time.monotonic() - learner.began
+        limit_s = 60 + 20 * copied_s
+        joined_s = seconds_to_revision(learner, server.metric(REVISION), limit_s)
         server.etcdctl("member", "remove", f"{json.loads(added)['member']['ID']:x}")
     finally:
         learner.kill()
@@ -178,16 +180,16 @@ def join(server: Any) -> Figures:
     return {"db copied by cp, s": copied_s, "learner has the db after, s": joined_s}
 
 
-def wait_for_revision(member: Any, wanted: float) -> None:
-    revision = 0.0
-    while revision < wanted:
+def seconds_to_revision(member: Any, wanted: float, limit_s: float) -> float:
+    """From the member's start; infinite if it has not got there after `limit_s`."""
+    while time.monotonic() - member.began < limit_s:
         time.sleep(0.02)
         if member.process.poll() is not None:
             raise SystemExit(f"the learner ended: see {member.folder}.log")
-        try:
-            revision = member.metric("etcd_debugging_mvcc_current_revision")
-        except (OSError, StopIteration):
-            pass
+        with contextlib.suppress(OSError, StopIteration):
+            if member.metric(REVISION) >= wanted:
+                return float(time.monotonic() - member.began)
+    return math.inf
 
 
 def churn(server: Any, options: argparse.Namespace) -> Figures:
