@@ -89,7 +89,7 @@ class LogWriter : public apply::DeltaSink {
     std::size_t bytes;
   };
 
-  // The next file. Each piece is compressed when it comes, while the processor's cache still has it.
+  // The next file. Each piece is compressed when it comes: that saves memory and a long burst.
   struct Unstored {
     Reach end = {};
     Compressor log = Compressor();

@@ -58,7 +58,8 @@ class Numbers {
 
   [[gnu::always_inline]] std::uint64_t take(std::uint64_t most = ~std::uint64_t{0}) {
     std::uint64_t number = 0;
-    if (base::read_varint(rest_, number) && number <= most) [[likely]] return number;
+    if (base::read_varint(rest_, number) && number <= most) [[likely]]
+      return number;
     is_sound_ = false;
     return 0;
   }
