@@ -55,6 +55,7 @@ class IndexBuilder {
 
   // Keys ascend, and so do the changes of each, of which there is at least one.
   void add(std::string_view key, std::span<const KeyChange> changes) {
+    // Most keys have one put and nothing else, which each compaction keeps.
     if (changes.size() == 1 && !changes.back().tombstone) {
       HistoryView& history = add_to_leaf(key);
       history.newest = changes.back();
