@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs the tests of the API server's storage layer, at the version of next/go.mod, against a server.
 # Usage: storage-tests.sh [ETCD [FLAGS OF go test]]      (default: build/release/bin/etcd)
+# KUBE_TEST_PACKAGE=storage/etcd3 picks one of the packages below k8s.io/apiserver/pkg.
 #
 # The tests run in a copy of k8s.io/apiserver in which next/testserver starts their servers.
 set -euo pipefail
@@ -25,6 +26,7 @@ cp -r testserver "$copy/apiserver/pkg/storage/etcd3"
 cp go.mod go.sum "$copy"
 go mod edit -replace "k8s.io/apiserver=$copy/apiserver" "$copy/go.mod"
 
+packages=(storage/{etcd3,cacher,storagebackend/factory} registry/generic/registry)
+[[ -z ${KUBE_TEST_PACKAGE:-} ]] || packages=("$KUBE_TEST_PACKAGE")
 exec go test -modfile="$copy/go.mod" -count=1 -timeout=30m -vet=off \
-  k8s.io/apiserver/pkg/{storage/{etcd3,cacher,storagebackend/factory},registry/generic/registry} \
-  "${@:2}"
+  "${packages[@]/#/k8s.io/apiserver/pkg/}" "${@:2}"
