@@ -1,5 +1,6 @@
 #include "archive/zstd.h"
 
+#define ZSTD_STATIC_LINKING_ONLY  // for ZSTD_decompressBound()
 #include <zstd.h>
 
 #include <algorithm>
@@ -68,9 +69,9 @@ Result<std::string> decompress(std::string_view bytes, std::size_t max_bytes) {
   const std::unique_ptr<ZSTD_DCtx, FreeDecompressor> context(ZSTD_createDCtx());
   CHECK(context != nullptr);
   std::string out;
-  // Two large numbers stand for an unknown size.
-  if (const auto size = ZSTD_getFrameContentSize(bytes.data(), bytes.size()); size <= max_bytes)
-    out.reserve(size);
+  // A frame need not say its size. A very large number stands for damage.
+  if (const auto most = ZSTD_decompressBound(bytes.data(), bytes.size()); most <= max_bytes)
+    out.reserve(most);
   ZSTD_inBuffer in{bytes.data(), bytes.size(), 0};
   std::size_t left = bytes.empty() ? 1 : 0;  // of the frame; not 0: it is not complete
   std::string step(std::min(ZSTD_DStreamOutSize(), max_bytes + 1), '\0');
