@@ -327,6 +327,38 @@ TEST(Db, OutgrowsItsMappingWithoutMovingReaders) {
   expect_sound(*db);
 }
 
+// The size of the last mapping that the disk has made.
+std::shared_ptr<std::uint64_t> watch_mappings(base::CrashFs& disk) {
+  auto reserved = std::make_shared<std::uint64_t>();
+  disk.set_fault_rule([=](const base::FileOperation& operation) -> std::optional<base::Fault> {
+    if (operation.call == FileCall::kMap) *reserved = operation.size;
+    return std::nullopt;
+  });
+  return reserved;
+}
+
+// Twelve sizes in a row have every remainder of a division by three and by four.
+TEST(Db, BeginsWithAllTheAddressSpaceThatItWasGiven) {
+  for (std::uint64_t size = 1 << 20; size < (1 << 20) + 12; ++size) {
+    base::CrashFs disk;
+    const auto reserved = watch_mappings(disk);
+    const auto db = open(disk, {.map_bytes = size});
+    EXPECT_EQ(*reserved, size);
+  }
+}
+
+TEST(Db, MapsAllOfACommitThatIsManyTimesAsLargeAsItsMapping) {
+  for (std::uint64_t size = 1 << 16; size < (1 << 16) + 12; ++size) {
+    for (const std::uint64_t times : {1, 2, 3, 20}) {
+      base::CrashFs disk;
+      const auto reserved = watch_mappings(disk);
+      const auto db = open(disk, {.map_bytes = size});
+      put(*db, "key", std::string(times * size, 'v'));
+      EXPECT_GE(*reserved, disk.file_size("/db").value()) << size << " " << times;
+    }
+  }
+}
+
 // As under `ulimit -v`: a mapping may be refused though the file has room.
 TEST(Db, TakesLessAddressSpaceWhereItIsScarce) {
   constexpr std::uint64_t kFree = 32 << 20;

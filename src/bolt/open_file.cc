@@ -112,18 +112,19 @@ Result<OpenedFile> open_file(base::FileSystem& fs, const std::string& path, cons
   TRY_ASSIGN(opened.meta, newest_meta(*opened.file, path));
   TRY(check_meta(opened.meta, opened.file_size, path));
   FAILPOINT_ERROR(mapError, Errc::kIo);
-  const std::uint64_t wanted = std::max(options.map_bytes, opened.file_size + opened.file_size / 4);
-  TRY_ASSIGN(opened.mapping, map_with_room(*opened.file, wanted, opened.file_size));
+  TRY_ASSIGN(opened.mapping, map_with_room(*opened.file, options.map_bytes, opened.file_size));
   return opened;
 }
 
 Result<std::unique_ptr<base::Mapping>> map_with_room(base::File& file, std::uint64_t wanted,
                                                      std::uint64_t needed) {
-  std::uint64_t available = wanted + wanted / 3;
+  const std::uint64_t some_growth = needed + needed / 4;
+  const std::uint64_t best = std::max(wanted, some_growth);
+  const std::uint64_t plenty = best + best / 3;
+  std::uint64_t available = plenty;
   while (available > needed && !file.map(available)) available -= available / 8;
-  if (wanted <= available / 4 * 3) return file.map(wanted);
-  const std::uint64_t some_growth = std::min(available, needed + needed / 4);
-  return file.map(std::max({available / 2, some_growth, needed}));
+  if (available == plenty) return file.map(best);
+  return file.map(std::max({available / 2, std::min(available, some_growth), needed}));
 }
 
 }  // namespace etcd::bolt

@@ -28,10 +28,10 @@ Status make_file_if_missing(base::FileSystem& fs, const std::string& path, std::
 Result<OpenedFile> open_file(base::FileSystem& fs, const std::string& path, const Options& options,
                              base::OpenMode mode = base::OpenMode::kReadWrite);
 
-// Maps the file with room for `wanted` bytes, or for fewer, but at least `needed`, where address
-// space is limited (`ulimit -v`, emulators, sandboxes): the process also needs some for its heap,
-// its threads' stacks and a defragmented copy. The file must not exceed `needed`, nor that
-// `wanted`. Errors: kIo.
+// Maps the file with room for `wanted` bytes, and for a quarter more than `needed`. The mapping is
+// smaller, but never below `needed`, where address space is limited (`ulimit -v`, emulators,
+// sandboxes): the process also needs some for its heap, its threads' stacks and a defragmented
+// copy. Errors: kIo.
 Result<std::unique_ptr<base::Mapping>> map_with_room(base::File& file, std::uint64_t wanted,
                                                      std::uint64_t needed);
 

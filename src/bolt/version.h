@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <memory>
 
+#include "base/check.h"
 #include "base/file.h"
 #include "bolt/meta.h"
 #include "bolt/page.h"
@@ -32,7 +33,11 @@ struct Pin {
 class Version {
  public:
   Version(std::shared_ptr<const Store> store, const Meta& meta)
-      : store_(std::move(store)), meta_(meta), pages_(store_->mapping->data(), meta.page_size, meta.high_water) {}
+      : store_(std::move(store)),
+        meta_(meta),
+        pages_(store_->mapping->data(), meta.page_size, meta.high_water) {
+    CHECK(size_bytes() <= store_->mapping->reserved(), size_bytes());
+  }
   // Released: all reads through the version come before the writer's reuse of its pages.
   ~Version() { pin_->dead.store(true, std::memory_order_release); }
   Version(const Version&) = delete;
