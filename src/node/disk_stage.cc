@@ -9,7 +9,6 @@
 #include "base/go_text.h"
 #include "base/plant.h"
 #include "node/spare_log.h"
-#include "wal/segment.h"
 #include "wal/snap_file.h"
 
 namespace etcd::node {
@@ -17,7 +16,6 @@ namespace etcd::node {
 namespace {
 
 constexpr std::int64_t kSlowSyncNs = 1'000'000'000;
-constexpr std::int64_t kPurgeIntervalNs = 30'000'000'000;  // etcd's
 
 }  // namespace
 
@@ -34,24 +32,10 @@ DiskStage::DiskStage(base::FileSystem& files, std::unique_ptr<wal::Wal> wal, Opt
       segment_(wal_->segment_path()),
       snapshot_index_(options_.snapshot_index) {
   outlets_.board.saved_snapshot.store(snapshot_index_.value);
-  log_purging("snap.db", options_.snap_folder, options_.keep_snapshots);
-  log_purging("snap", options_.snap_folder, options_.keep_snapshots);
-  log_purging("wal", options_.wal_folder, options_.keep_wals);
 }
 
-void DiskStage::log_purging(const char* suffix, const std::string& folder, std::size_t keep) {
-  if (keep == 0) return;
-  logger_.info("started to purge file",
-               {{"dir", folder}, {"suffix", suffix}, {"max", keep}, {"interval", "30s"}});
-}
-
-std::int64_t DiskStage::step() {
-  if (outlets_.inboxes.disk.drain(drained_)) write_drained();
-  purge_when_due();
-  return next_purge_ns_;
-}
-
-void DiskStage::write_drained() {
+void DiskStage::step() {
+  if (!outlets_.inboxes.disk.drain(drained_)) return;
   const std::int64_t start_ns = clock_.monotonic_ns();
   for (const DiskInput& input : drained_) {
     if (const auto* batch = std::get_if<raft::PersistBatch>(&input)) append(*batch);
@@ -72,7 +56,7 @@ void DiskStage::write_drained() {
   }
   if (!wal_->wants_next_segment()) return;
   Status prepared = wal_->prepare_next_segment();
-  if (make_room(prepared, files_, options_.spare_log(), logger_))
+  if (make_room(prepared, files_, options_.spare_log, logger_))
     prepared = wal_->prepare_next_segment();
   if (!prepared) logger_.warn("failed to preallocate space when creating a new WAL", {base::LogField(prepared.error())});
 }
@@ -162,7 +146,6 @@ void DiskStage::save_snapshot(const raft::Snapshot& snapshot) {
   outlets_.board.saved_snapshot.store(snapshot.metadata.index.value);
   logger_.info("saved snapshot to disk", {{"snapshot-index", snapshot.metadata.index}});
   remove_received_dbs();
-  purge_log();
 }
 
 // Removes the received dbs of older snapshots. No installation can need them any more: this state
@@ -185,30 +168,9 @@ void DiskStage::begin_anew(const raft::Snapshot& snapshot) {
   FAILPOINT(raftAfterApplySnap);
 }
 
-void DiskStage::purge_log() {
-  if (options_.keep_wals != 0) report(wal::purge_segments(files_, options_.wal_folder, options_.keep_wals));
-}
-
-// Also removes files of an earlier run of the process, which may have had higher limits. Segments
-// that are still needed are locked.
-void DiskStage::purge_when_due() {
-  const std::int64_t now_ns = clock_.monotonic_ns();
-  if (now_ns < next_purge_ns_) return;
-  next_purge_ns_ = now_ns + kPurgeIntervalNs;
-  purge_log();
-  if (options_.keep_snapshots == 0) return;
-  report(wal::purge_snap_files(files_, options_.snap_folder, options_.keep_snapshots,
-                               snapshot_index_));
-}
-
-void DiskStage::report(const Result<std::vector<std::string>>& purged) {
-  if (!purged) return logger_.warn("failed to purge old files", {base::LogField(purged.error())});
-  for (const std::string& path : *purged) logger_.info("purged", {{"path", path}});
-}
-
 void DiskStage::must(const Status& status, const char* failure) {
   if (status || PLANTED(ignores_failed_writes)) return;
-  (void)make_room(status, files_, options_.spare_log(), logger_);  // for the next start
+  (void)make_room(status, files_, options_.spare_log, logger_);  // for the next start
   logger_.fatal(failure, {base::LogField(status.error())});
 }
 

@@ -27,15 +27,10 @@ namespace etcd::node {
 class DiskStage {
  public:
   struct Options {
-    std::string wal_folder;
     std::string snap_folder;
-    std::size_t keep_wals = 5;       // --max-wals, while the disk has room; 0: all
-    std::size_t keep_snapshots = 5;  // --max-snapshots; 0: all
-    LogIndex snapshot_index = {};    // of the newest snapshot that the WAL names
-    LogIndex db_index = {};          // of the record of that snapshot, see wal::Snapshot
-
-    // The folder for make_room().
-    std::string spare_log() const { return keep_wals == 0 ? std::string() : wal_folder; }
+    std::string spare_log = {};    // see make_room()
+    LogIndex snapshot_index = {};  // of the newest snapshot that the WAL names
+    LogIndex db_index = {};        // of the record of that snapshot, see wal::Snapshot
   };
   struct Outlets {
     Inboxes& inboxes;
@@ -49,13 +44,11 @@ class DiskStage {
   DiskStage(base::FileSystem& files, std::unique_ptr<wal::Wal> wal, Options options,
             Outlets outlets, const DiskMetrics& metrics, base::Clock& clock, base::Logger& logger);
 
-  // Handles the inbox. Removes old files in the first step, and then every 30 seconds. Blocks for
-  // the disk.
-  std::int64_t step();
+  // Handles the inbox. Blocks for the disk.
+  void step();
   std::uint64_t wal_bytes_written() const { return wal_bytes_written_.load(std::memory_order_relaxed); }
 
  private:
-  void write_drained();
   void append(const raft::PersistBatch& batch);
   void begin_log_at(const raft::PersistBatch& batch);
   void begin_anew(const raft::Snapshot& snapshot);
@@ -63,11 +56,7 @@ class DiskStage {
   void confirm();
   void save_snapshot(const raft::Snapshot& snapshot);
   void record_snapshot(const raft::Snapshot& snapshot, LogIndex db_index = {});
-  void log_purging(const char* suffix, const std::string& folder, std::size_t keep);
   void remove_received_dbs();
-  void purge_log();
-  void purge_when_due();
-  void report(const Result<std::vector<std::string>>& purged);
   // Ends the process with `failure` as its log line unless `status` is success.
   void must(const Status& status, const char* failure);
 
@@ -82,7 +71,6 @@ class DiskStage {
   bool must_sync_ = false;
   std::string segment_;      // that the WAL appends to
   LogIndex snapshot_index_;  // of the newest snapshot in the log
-  std::int64_t next_purge_ns_ = 0;
   std::atomic<std::uint64_t> wal_bytes_written_{0};
 };
 

@@ -4,6 +4,7 @@
 
 #include "apply/snapshot.h"
 #include "base/testing/crash_fs.h"
+#include "node/purger.h"
 #include "node/testing/single_node.h"
 #include "wal/segment.h"
 #include "wal/snap_file.h"
@@ -56,10 +57,15 @@ struct Surroundings {
 
   DiskStage stage(base::CrashFs& disk, std::unique_ptr<wal::Wal> log, DiskStage::Options options,
                   std::function<void(raft::SnapshotMetadata)> install = {}) {
-    options.wal_folder = kWal;
     options.snap_folder = kSnap;
     return DiskStage(disk, std::move(log), std::move(options),
                      {inboxes, nobody, std::move(install), board}, DiskMetrics(), clock, logger);
+  }
+
+  Purger purger(base::CrashFs& disk) {
+    return Purger(disk,
+                  {.wal_folder = kWal, .snap_folder = kSnap, .keep_wals = 1, .keep_snapshots = 1},
+                  board, clock, logger);
   }
 
   testing::ManualClock clock;
@@ -159,18 +165,16 @@ wal::Snapshot write_long_log(base::CrashFs& disk) {
   return named;
 }
 
-TEST(DiskStage, PurgesAtStartAndEveryThirtySeconds) {
+TEST(Purger, PurgesAtStartAndEveryThirtySeconds) {
   base::CrashFs disk;
   ASSERT_TRUE(disk.make_directory(kSnap));
   const wal::Snapshot named = write_long_log(disk);
   auto opened = wal::Wal::open(disk, kWal, named, kOptions);
   ASSERT_TRUE(opened) << describe(opened.error());
   Surroundings around;
-  DiskStage::Options options;
-  options.keep_wals = options.keep_snapshots = 1;
-  options.snapshot_index = named.index;
-  DiskStage stage = around.stage(disk, std::move(opened->wal), options);
-  EXPECT_EQ(stage.step(), around.clock.now_ns + 30'000'000'000);
+  around.board.saved_snapshot = named.index.value;
+  Purger purger = around.purger(disk);
+  EXPECT_EQ(purger.step(), around.clock.now_ns + 30'000'000'000);
   EXPECT_EQ(wal::list_snap_files(disk, kSnap)->size(), 2u)
       << "the newest, and the one that the log names";
   const auto left = disk.after_crash(base::keep_all());
@@ -179,11 +183,31 @@ TEST(DiskStage, PurgesAtStartAndEveryThirtySeconds) {
 
   ASSERT_TRUE(wal::write_snap_file(disk, kSnap, snapshot_at(3)));
   around.clock.now_ns += 29'000'000'000;
-  stage.step();
+  purger.step();
   EXPECT_EQ(wal::list_snap_files(disk, kSnap)->size(), 3u);
   around.clock.now_ns += 1'000'000'000;
-  stage.step();
+  purger.step();
   EXPECT_EQ(wal::list_snap_files(disk, kSnap)->size(), 2u);
+}
+
+TEST(DiskStage, LeavesOldSegmentsToThePurger) {
+  base::CrashFs disk;
+  ASSERT_TRUE(disk.make_directory(kSnap));
+  const wal::Snapshot named = write_long_log(disk);
+  auto opened = wal::Wal::open(disk, kWal, named, kOptions);
+  ASSERT_TRUE(opened) << describe(opened.error());
+  Surroundings around;
+  DiskStage stage = around.stage(disk, std::move(opened->wal),
+                                 {.snap_folder = kSnap, .snapshot_index = named.index});
+  Purger purger = around.purger(disk);
+  purger.step();
+  const std::size_t before = wal::list_segments(disk, kWal)->size();
+
+  around.inboxes.disk.push(SaveSnapshot{snapshot_at(10)});
+  stage.step();
+  EXPECT_EQ(wal::list_segments(disk, kWal)->size(), before);
+  purger.step();
+  EXPECT_LT(wal::list_segments(disk, kWal)->size(), before) << "though no time has passed";
 }
 
 TEST(DiskStage, RemovesOldSegmentsIfTheDiskIsFull) {
@@ -195,7 +219,9 @@ TEST(DiskStage, RemovesOldSegmentsIfTheDiskIsFull) {
     ASSERT_TRUE(opened) << describe(opened.error());
     Surroundings around;
     DiskStage::Options options;
-    options.keep_wals = keep_wals;
+    options.spare_log =
+        Purger::Options{.wal_folder = kWal, .snap_folder = kSnap, .keep_wals = keep_wals}
+            .spare_log();
     options.snapshot_index = named.index;
     DiskStage stage = around.stage(disk, std::move(opened->wal), options);
     const std::size_t before = wal::list_segments(disk, kWal)->size();

@@ -76,8 +76,9 @@ std::uint32_t election_ticks(const NodeOptions& options) {
 NodeOptions complete(NodeOptions options, const Recovery& recovery) {
   constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
   if (!options.start.uses_index_files) options.index.least_db_bytes = kNever;
-  options.disk.wal_folder = recovery.wal_folder;
-  options.disk.snap_folder = recovery.snap_folder;
+  options.purge.wal_folder = recovery.wal_folder;
+  options.purge.snap_folder = options.disk.snap_folder = recovery.snap_folder;
+  options.disk.spare_log = options.purge.spare_log();
   options.disk.snapshot_index = recovery.snapshot_index;
   options.disk.db_index = recovery.db_index;
   options.apply.member = recovery.member_id;
@@ -157,6 +158,7 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
                  },
              .board = board_},
             options_.metrics.disk, clock, logger),
+      purger_(files, options_.purge, board_, clock, logger),
       flush_(files, std::move(recovery.db), flush_options(recovery),
              {.inboxes = inboxes_,
               .load = [this](const bolt::ReadTx& db) { return machine_->load(db); },
@@ -235,7 +237,7 @@ FlushStage::Options LocalNode::flush_options(const Recovery& recovery) const {
           .names_index_files = options_.start.uses_index_files,
           .max_tail_bytes = options_.limits.max_tail_bytes,
           .space = options_.space,
-          .spare_log = options_.disk.spare_log()};
+          .spare_log = options_.disk.spare_log};
 }
 
 ApplyStage::Options LocalNode::apply_options() {
@@ -262,6 +264,16 @@ ApplyStage::Options LocalNode::apply_options() {
     });
   };
   return options;
+}
+
+std::int64_t LocalNode::step_disk() {
+  disk_.step();
+  return std::numeric_limits<std::int64_t>::max();
+}
+
+std::int64_t LocalNode::step_flush() {
+  const std::int64_t again_ns = flush_.step();
+  return std::min(again_ns, purger_.step());
 }
 
 void LocalNode::stop_waiting() {

@@ -26,6 +26,7 @@
 #include "node/metrics.h"
 #include "node/node.h"
 #include "node/proposer.h"
+#include "node/purger.h"
 #include "node/recovery.h"
 #include "node/replica.h"
 #include "node/snapshot_receiver.h"
@@ -48,6 +49,7 @@ struct NodeOptions {
   ProposalLimits limits;
   ApplyStage::Options apply;
   DiskStage::Options disk;
+  Purger::Options purge;
   SpaceKeeper::Options space;
   Hashes::Options hashes;
   IndexKeeper::Options index;
@@ -82,8 +84,8 @@ class LocalNode : public Node {
   // Each steps one stage. They return when to call again if nothing arrives.
   std::int64_t step_replica(std::int64_t now_ns) { return replica_.step(now_ns); }
   std::int64_t step_apply(std::int64_t now_ns) { return apply_.step(now_ns); }
-  std::int64_t step_disk() { return disk_.step(); }
-  std::int64_t step_flush() { return flush_.step(); }
+  std::int64_t step_disk();
+  std::int64_t step_flush();
   std::int64_t step_worker() { return worker_.step(); }
 
   // From the other members, any thread. A leader's snapshot comes here once its db was received.
@@ -188,6 +190,7 @@ class LocalNode : public Node {
   std::atomic<bool> stopping_ = false;
   Replica replica_;
   DiskStage disk_;
+  Purger purger_;
   FlushStage flush_;
   Worker worker_;
   Hashes hashes_;

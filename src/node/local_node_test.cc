@@ -219,18 +219,20 @@ TEST(LocalNode, SkipsHashesWhoseDeadlineHasPassed) {
 }
 
 TEST(LocalNode, ClosesAReplacedDbOnceItHasNoReaders) {
-  constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
   base::CrashFs disk;
   auto node = start(disk);
+  const auto looks_again_soon = [&] {
+    return node->node().step_flush() <= node->clock().now_ns + kSecond;
+  };
   EXPECT_TRUE(node->put_now("a", "1"));
   node->pass(20 * kSecond);  // whatever a member does after its start is done
   mvcc::ReadViewRef held = node->node().view();
   node->node().defragment(0, [](Status status) { EXPECT_TRUE(status); });
   node->pass(kSecond / 10);
-  EXPECT_NE(node->node().step_flush(), kNever);
+  EXPECT_TRUE(looks_again_soon());
   held = {};
   node->pass(kSecond / 10);
-  EXPECT_EQ(node->node().step_flush(), kNever);
+  EXPECT_FALSE(looks_again_soon());
 }
 
 TEST(LocalNode, CancelsADefragmentBeforeItRefusesWrites) {

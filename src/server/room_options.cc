@@ -117,8 +117,8 @@ Result<node::NodeOptions> node_options(const Config& config, base::Metrics& metr
   options.apply.background_keys = static_cast<std::size_t>(or_default(config.maintenance.compaction_batch_limit, 1000));
   options.apply.background_pause_ns = or_default(config.maintenance.compaction_sleep_interval.count(), options.apply.background_pause_ns);
   options.apply.checkpoints.compaction_pause_ns = options.apply.background_pause_ns;
-  options.disk.keep_wals = config.member.max_wals;
-  options.disk.keep_snapshots = config.member.max_snapshots;
+  options.purge.keep_wals = config.member.max_wals;
+  options.purge.keep_snapshots = config.member.max_snapshots;
   options.sleep = [](std::int64_t ns) { std::this_thread::sleep_for(std::chrono::nanoseconds(ns)); };
   return options;
 }

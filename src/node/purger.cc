@@ -1,0 +1,50 @@
+#include "node/purger.h"
+
+#include <utility>
+
+#include "wal/segment.h"
+#include "wal/snap_file.h"
+
+namespace etcd::node {
+
+namespace {
+
+constexpr std::int64_t kIntervalNs = 30'000'000'000;  // etcd's
+
+}  // namespace
+
+Purger::Purger(base::FileSystem& files, Options options, const Board& board, base::Clock& clock,
+               base::Logger& logger)
+    : files_(files), options_(std::move(options)), board_(board), clock_(clock), logger_(logger) {
+  announce("snap.db", options_.snap_folder, options_.keep_snapshots);
+  announce("snap", options_.snap_folder, options_.keep_snapshots);
+  announce("wal", options_.wal_folder, options_.keep_wals);
+}
+
+void Purger::announce(const char* suffix, const std::string& folder, std::size_t keep) {
+  if (keep == 0) return;
+  logger_.info("started to purge file",
+               {{"dir", folder}, {"suffix", suffix}, {"max", keep}, {"interval", "30s"}});
+}
+
+// The first step removes files of an earlier run of the process, which may have had higher limits.
+std::int64_t Purger::step() {
+  const std::int64_t now_ns = clock_.monotonic_ns();
+  const bool is_due = now_ns >= due_ns_;
+  const LogIndex before = std::exchange(snapshot_, LogIndex(board_.saved_snapshot.load()));
+  if (is_due) due_ns_ = now_ns + kIntervalNs;
+  if (options_.keep_wals != 0 && (is_due || snapshot_ != before)) {
+    report(wal::purge_segments(files_, options_.wal_folder, options_.keep_wals));
+  }
+  if (options_.keep_snapshots != 0 && is_due) {
+    report(wal::purge_snap_files(files_, options_.snap_folder, options_.keep_snapshots, snapshot_));
+  }
+  return due_ns_;
+}
+
+void Purger::report(const Result<std::vector<std::string>>& purged) {
+  if (!purged) return logger_.warn("failed to purge old files", {base::LogField(purged.error())});
+  for (const std::string& path : *purged) logger_.info("purged", {{"path", path}});
+}
+
+}  // namespace etcd::node
