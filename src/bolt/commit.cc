@@ -60,12 +60,15 @@ PageId needed_pages(const WriteTxState& tx, const Meta& newest) {
   return std::max(metas, tx.db.freelist->old_high_water());
 }
 
-void cut_file(Db::State& db, std::uint64_t needed) {
+void cut_file(Db::State& db, std::uint64_t needed, const Rest& rest) {
+  constexpr std::uint64_t kSliceBytes = std::uint64_t{2} << 20;
   const std::uint64_t size = db.size_after_cut(needed);
-  if (size == db.file_size) return;
-  // A call that fails may have cut the file all the same: the smaller size is there in any case.
-  (void)db.store->file->truncate(size);
-  db.file_size = size;
+  while (db.file_size > size) {
+    db.file_size = rest && db.file_size > size + kSliceBytes ? db.file_size - kSliceBytes : size;
+    // A call that fails may have cut the file all the same: the smaller size is there in any case.
+    (void)db.store->file->truncate(db.file_size);
+    if (db.file_size > size) rest();
+  }
 }
 
 Status sync(const Db::State& db) {
@@ -88,9 +91,10 @@ Status settle_found_version(Db::State& db, const Meta& found) {
   return {};
 }
 
-Status write_durably(Db::State& db, DirtyPages& pages, const Meta& base, const Meta& meta) {
+Status write_durably(Db::State& db, DirtyPages& pages, const Meta& base, const Meta& meta,
+                     const Rest& rest) {
   TRY(settle_found_version(db, base));
-  TRY(pages.write(*db.store->file));
+  TRY(pages.write(*db.store->file, rest));
   FAILPOINT(beforeSyncDataPages);
   TRY(sync(db));
   FAILPOINT_ERROR(beforeWriteMetaError, Errc::kIo);
@@ -99,7 +103,7 @@ Status write_durably(Db::State& db, DirtyPages& pages, const Meta& base, const M
 
 }  // namespace
 
-Status commit_changes(WriteTxState& tx, CommitTimer* timer) {
+Status commit_changes(WriteTxState& tx, CommitTimer* timer, const Rest& rest) {
   Db::State& db = tx.db;
   const Meta& base = tx.base->meta();
   DirtyPages pages(base.page_size);
@@ -120,14 +124,14 @@ Status commit_changes(WriteTxState& tx, CommitTimer* timer) {
                   .txid = base.txid + 1};
   TRY(grow_file(db, meta.high_water.value * meta.page_size));
   const CommitTimer::Span writing(timer, &CommitTimer::write_ns);
-  if (Status written = write_durably(db, pages, base, meta); !written) {
+  if (Status written = write_durably(db, pages, base, meta, rest); !written) {
     db.broken = written.error();
     return written;
   }
   auto version = std::make_shared<const Version>(db.store, meta);
   tx.space.commit(version->pin());
   db.publish(std::move(version));
-  cut_file(db, needed_pages(tx, meta).value * meta.page_size);
+  cut_file(db, needed_pages(tx, meta).value * meta.page_size, rest);
   return {};
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "bolt/rest.h"
 
 namespace etcd::bolt {
 
@@ -13,6 +14,6 @@ struct WriteTxState;
 // page is durable, since only pages that no version uses are written before. Without changes
 // nothing is written and no version is made. On an error the caller rolls back; if anything was
 // written by then, the Db is broken. `timer` may be null.
-Status commit_changes(WriteTxState& tx, CommitTimer* timer);
+Status commit_changes(WriteTxState& tx, CommitTimer* timer, const Rest& rest);
 
 }  // namespace etcd::bolt

@@ -19,19 +19,36 @@ char* DirtyPages::add(PageId id, std::uint64_t count) {
   return images_.back().bytes;
 }
 
-Status DirtyPages::write(base::File& file) {
+Status DirtyPages::write(base::File& file, const Rest& rest) {
   std::sort(images_.begin(), images_.end(), [](const Image& a, const Image& b) { return a.id < b.id; });
   for (std::size_t from = 0; from < images_.size();) {
-    TRY_ASSIGN(from, write_neighbours(file, from));
+    if (from > 0) {
+      TRY(file.write_back());
+      rest();
+    }
+    const std::size_t to = rest ? end_of_portion(from) : images_.size();
+    while (from < to) {
+      TRY_ASSIGN(from, write_neighbours(file, from, to));
+    }
   }
   return {};
 }
 
-Result<std::size_t> DirtyPages::write_neighbours(base::File& file, std::size_t from) {
+std::size_t DirtyPages::end_of_portion(std::size_t from) const {
+  const std::uint64_t portion = std::max(kPortionBytes, bytes_ / kMostPortions);
+  std::size_t to = from;
+  for (std::uint64_t bytes = 0; to < images_.size() && bytes < portion; ++to) {
+    bytes += images_[to].count * page_size_;
+  }
+  return to;
+}
+
+Result<std::size_t> DirtyPages::write_neighbours(base::File& file, std::size_t from,
+                                                 std::size_t to) {
   std::vector<std::string_view> pieces;
   PageId next = images_[from].id;
   std::size_t i = from;
-  for (; i < images_.size() && images_[i].id == next; ++i) {
+  for (; i < to && images_[i].id == next; ++i) {
     const std::string_view image(images_[i].bytes, images_[i].count * page_size_);
     if (!pieces.empty() && pieces.back().data() + pieces.back().size() == image.data()) {
       pieces.back() = {pieces.back().data(), pieces.back().size() + image.size()};

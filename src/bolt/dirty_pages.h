@@ -11,6 +11,7 @@
 #include "base/file.h"
 #include "base/ids.h"
 #include "base/result.h"
+#include "bolt/rest.h"
 
 namespace etcd::bolt {
 
@@ -23,8 +24,9 @@ class DirtyPages {
   char* add(PageId id, std::uint64_t count);
   bool empty() const { return images_.empty(); }
   std::uint64_t bytes() const { return bytes_; }
-  // Writes all images to their places in the file; not durable.
-  Status write(base::File& file);
+  // Writes all images to their places in the file; not durable. With `rest`, the disk gets them in
+  // portions.
+  Status write(base::File& file, const Rest& rest = {});
   void clear();
 
  private:
@@ -36,9 +38,14 @@ class DirtyPages {
   static constexpr std::uint64_t kSlabBytes = 256 * 1024;
   // Pieces in one call of pwritev: within the system's limit of 1024.
   static constexpr std::size_t kMaxPieces = 512;
+  // A large commit has larger portions and not more of them, so that it keeps up with the writers.
+  static constexpr std::uint64_t kPortionBytes = 256 * 1024;
+  static constexpr std::uint64_t kMostPortions = 16;
 
-  // Writes the images from `from` on that lie next to each other in the file; returns the first one left.
-  Result<std::size_t> write_neighbours(base::File& file, std::size_t from);
+  std::size_t end_of_portion(std::size_t from) const;
+  // Writes the first images of [from, to) that lie next to each other in the file; returns the
+  // first one left.
+  Result<std::size_t> write_neighbours(base::File& file, std::size_t from, std::size_t to);
 
   std::uint32_t page_size_;
   std::vector<std::unique_ptr<char[]>> slabs_;

@@ -31,9 +31,9 @@ std::uint64_t WriteTx::txid() const {
   return state_->base->meta().txid + 1;
 }
 
-Status WriteTx::commit(CommitTimer* timer) {
+Status WriteTx::commit(CommitTimer* timer, const Rest& rest) {
   CHECK(state_ != nullptr);
-  const Status result = commit_changes(*state_, timer);
+  const Status result = commit_changes(*state_, timer, rest);
   if (result) {
     state_->db.writing = false;
     state_.reset();

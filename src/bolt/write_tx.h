@@ -17,6 +17,7 @@
 
 #include "base/result.h"
 #include "bolt/cursor.h"
+#include "bolt/rest.h"
 
 namespace etcd::bolt {
 
@@ -81,10 +82,11 @@ class WriteTx {
   // changes. Such a commit makes a version though nothing else has changed, so that the free pages
   // at the end leave the file. Errors: kCorrupt.
   Result<std::uint64_t> sink(std::uint64_t cut_bytes, std::uint64_t pages, SinkPlace& place);
-  // Makes the changes durable and visible to begin_read(); blocks for two syncs. The transaction is over either way.
-  // Errors: kNoSpace when the file can't grow, with the Db as before and usable; after any other error the caller
-  // must stop the process. `timer`, if there is one, learns how long it took.
-  Status commit(CommitTimer* timer = nullptr);
+  // Makes the changes durable and visible to begin_read(); blocks for two syncs. The transaction is
+  // over either way. Errors: kNoSpace when the file can't grow, with the Db as before and usable;
+  // after any other error the caller must stop the process. `timer`, if there is one, learns how
+  // long it took. `rest` is called 30 times at most.
+  Status commit(CommitTimer* timer = nullptr, const Rest& rest = {});
   void rollback();
 
  private:

@@ -24,8 +24,13 @@ constexpr std::int64_t kRestPerWork = 3;
 // At the hasty pace, the disk writes one step while the next is copied.
 constexpr std::uint64_t kHastyBytes = 1 << 20;
 
+// A commit leaves the disk and the core to the WAL for so long between two pieces of its work.
+constexpr std::int64_t kRestNs = 1'000'000;
+
 // So many pages move with one commit.
 constexpr std::uint64_t kPagesToMove = 512;
+// Where flushes come faster than usual, as during a compaction, only some of them move pages.
+constexpr std::int64_t kMoveEveryNs = 80'000'000;
 // If there was no flush for so long, the stage commits by itself to give space back.
 constexpr std::int64_t kQuietNs = 200'000'000;
 // How often the stage checks whether readers of old versions are gone.
@@ -142,6 +147,7 @@ void FlushStage::write(WriteFlush& job) {
   while (waits_for_free_pages()) (void)search_free_pages();
   const std::int64_t start_ns = clock_.monotonic_ns();
   std::int64_t commit_ns = start_ns;
+  std::int64_t rested_ns = 0;
   bolt::CommitTimer timer{clock_};
   auto commit = [&](std::optional<std::uint64_t> cut_bytes) -> Status {
     if (PLANTED(index_committed_before_its_effects)) {
@@ -163,11 +169,12 @@ void FlushStage::write(WriteFlush& job) {
     if (cut_bytes) TRY(move_pages(tx, *cut_bytes));
     about_to_commit(job.flush);
     commit_ns = clock_.monotonic_ns();
-    TRY(tx.commit(&timer));
+    TRY(tx.commit(&timer, [&] { rested_ns += rest(); }));
     committed(job.flush);
     return {};
   };
-  const auto cut_bytes = space_.cut(look_at_space());
+  const auto cut_bytes = start_ns < next_move_ns_ ? std::nullopt : space_.cut(look_at_space());
+  if (cut_bytes) next_move_ns_ = start_ns + kMoveEveryNs;
   Status done = commit(cut_bytes);
   // To move pages takes free space, and there may be too little: then commit without moving any. A
   // full disk may also have room in the file, in free pages that are not known yet.
@@ -179,7 +186,8 @@ void FlushStage::write(WriteFlush& job) {
   if (!done) logger_.fatal("failed to commit to the database", {base::LogField(done.error())});
   index_file_ = job.index_file;
   const std::int64_t end_ns = committed_ns_ = clock_.monotonic_ns();
-  metrics_.committed(seconds_between(commit_ns, end_ns), timer);
+  timer.write_ns -= rested_ns;  // alerts take these times for those of the disk
+  metrics_.committed(seconds_between(commit_ns + rested_ns, end_ns), timer);
   if (job.flush.revisions && job.flush.revisions->deletes() > 0) {
     metrics_.compaction_pause_ms.observe(seconds_between(start_ns, end_ns) * 1e3);
   }
@@ -189,6 +197,13 @@ void FlushStage::write(WriteFlush& job) {
   if (!received_.empty() && received_.begin()->first <= index) {
     remove_received_dbs_below(index.next());
   }
+}
+
+// Returns how long it took.
+std::int64_t FlushStage::rest() {
+  const std::int64_t begun_ns = clock_.monotonic_ns();
+  outlets_.sleep(kRestNs);
+  return clock_.monotonic_ns() - begun_ns;
 }
 
 SpaceKeeper::Look FlushStage::look_at_space() {
@@ -232,7 +247,7 @@ Status FlushStage::commit_space(std::optional<std::uint64_t> cut_bytes) {
   } else {
     TRY(tx.sink(db_->size_bytes(), 0, anywhere));
   }
-  return tx.commit();
+  return tx.commit(nullptr, [this] { rest(); });
 }
 
 Status FlushStage::name_index_file(mvcc::IndexFileId id) {

@@ -73,6 +73,7 @@ class FlushStage {
   std::int64_t search_free_pages();
   bool waits_for_free_pages() const;
   void write(WriteFlush& job);
+  std::int64_t rest();
   Status name_index_file(bolt::WriteTx& tx, mvcc::IndexFileId id) const;
   SpaceKeeper::Look look_at_space();
   Status move_pages(bolt::WriteTx& tx, std::uint64_t cut_bytes);
@@ -101,6 +102,7 @@ class FlushStage {
   SpaceKeeper space_;
   bolt::SinkPlace place_;  // where the search for pages to move goes on
   std::int64_t committed_ns_ = 0;
+  std::int64_t next_move_ns_ = 0;                    // flushes before that move no pages
   std::vector<std::unique_ptr<bolt::Db>> replaced_;  // and still read
   std::map<LogIndex, std::unique_ptr<bolt::Db>> received_;  // by snapshot; not installed yet
 

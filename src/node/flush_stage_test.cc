@@ -69,8 +69,9 @@ struct SpaceRig {
     newest.reset();
     auto db = bolt::Db::open(disk, apply::db_path(options.snap_folder), options.db);
     CHECK(db);
-    stage.emplace(disk, std::move(*db), options, FlushStage::Outlets{inboxes, {}, board, {}},
-                  DbMetrics(), clock, base::null_logger());
+    const auto sleep = [this](std::int64_t ns) { clock.now_ns += ns; };
+    stage.emplace(disk, std::move(*db), options, FlushStage::Outlets{inboxes, {}, board, sleep},
+                  make_metrics(registry).db, clock, base::null_logger());
   }
 
   // Puts or erases values of 1,000 bytes, in ten flushes.
@@ -86,7 +87,7 @@ struct SpaceRig {
       job.flush.term = Term(1);
       inboxes.flush.push(std::move(job));
       step();
-      clock.now_ns += 100'000'000;
+      clock.now_ns += interval_ns;
     }
   }
 
@@ -121,12 +122,42 @@ struct SpaceRig {
   Wakeup wakeup;
   Inboxes inboxes{testing::shared_by_all(wakeup)};
   Board board;
+  base::Metrics registry;
+  std::int64_t interval_ns = 100'000'000;  // between flushes
   FlushStage::Options options;
   std::optional<FlushStage> stage;
   std::optional<bolt::ReadTx> newest;
   LogIndex index;
   int commits_of_its_own = 0;
 };
+
+TEST(FlushStage, RestsInALargeCommitAndDoesNotMeasureThat) {
+  SpaceRig rig;
+  rig.interval_ns = 0;
+  const std::int64_t begun_ns = rig.clock.now_ns;
+  rig.write(0, 8000, 1, true);
+  EXPECT_GT(rig.clock.now_ns, begun_ns);
+  const std::string text = rig.registry.text();
+  EXPECT_NE(text.find("backend_commit_duration_seconds_sum 0\n"), std::string::npos);
+  EXPECT_NE(text.find("backend_commit_write_duration_seconds_sum 0\n"), std::string::npos);
+}
+
+TEST(FlushStage, MovesNoMorePagesInASecondIfFlushesComeFaster) {
+  const auto written_by_ten_flushes = [](std::int64_t interval_ns) {
+    SpaceRig rig;
+    rig.write(0, 24000, 1, true);
+    rig.write(0, 16000, 1, false);
+    std::uint64_t written = 0;
+    rig.disk.set_fault_rule([&](const base::FileOperation& call) -> std::optional<base::Fault> {
+      if (call.call == base::FileCall::kWrite) written += call.size;
+      return std::nullopt;
+    });
+    rig.interval_ns = interval_ns;
+    rig.write(0, 0, 1, true);
+    return written;
+  };
+  EXPECT_LT(written_by_ten_flushes(1'000'000), written_by_ten_flushes(100'000'000) / 2);
+}
 
 TEST(FlushStage, GivesSpaceBackThoughNobodyWrites) {
   SpaceRig rig;
