@@ -17,15 +17,19 @@ import math
 import os
 import pathlib
 import shutil
+import signal
 import subprocess
 import time
 import urllib.request
+from collections.abc import Callable
 from typing import Any
 
 QUOTA = "--quota-backend-bytes=107374182400"
 REVISION = "etcd_debugging_mvcc_current_revision"
 # Beside its value, a revision takes so much of the db: its keys, its numbers, its place in a page.
 RECORD_BYTES = 120
+# The benchmark waits so long for a file to shrink: three minutes for 4 GB.
+SHRINK_SECONDS_PER_GB = 45
 Figures = dict[str, float]
 
 
@@ -40,11 +44,9 @@ def add_options(parser: argparse.ArgumentParser) -> None:
         help="the db stays in a folder in there, and is filled only if it is smaller than that",
     )
     group.add_argument(
-        "--churn-seconds",
-        type=int,
-        default=15,
-        help="updates go on for so long before the deletions, and for 30 s at most after them",
+        "--churn-seconds", type=int, default=15, help="updates go on for so long before deletions"
     )
+    group.add_argument("--compaction-seconds", type=float, default=3, help="between compactions")
     group.add_argument("--churn-rate", type=int, default=2000, help="updates a second")
 
 
@@ -193,34 +195,58 @@ def seconds_to_revision(member: Any, wanted: float, limit_s: float) -> float:
 
 
 def churn(server: Any, options: argparse.Namespace) -> Figures:
-    """Updates with compactions; then seven of ten objects go, here and there."""
-    seconds = options.churn_seconds
+    """Updates with compactions; then seven of ten objects go, here and there. The updates go on
+    while the file shrinks, and for as long again when no page moves any more."""
     rate = {**puts(options), "connections": 4, "streams": 50, "rate": options.churn_rate}
-    alone = put_and_compact(server, seconds, rate)
-    figures = {"Put with compactions: p99, us": alone["p99_us"], **sizes(server, "after updates")}
+
+    def update_until(is_over: Callable[[float], bool]) -> Figures:
+        return put_and_compact(server, rate, options.compaction_seconds, is_over)
+
+    before = update_until(lambda passed: passed >= options.churn_seconds)
+    figures = {"Put with compactions: p99, us": before["p99_us"], **sizes(server, "after updates")}
     stripe = max(10, rate["keys"] // 100)
     for first in range(0, count_keys(options), stripe):
         last = first + stripe * 7 // 10
         ask(server, "kv/deleterange", {"key": key(first), "range_end": key(last)})
     rate["keys"] = stripe // 2  # the deleted ones do not come back
-    load = server.background_load(seconds=min(30, seconds), **rate)
-    figures["last compaction, s"] = compact(server, physical=True)  # only then are the pages free
-    figures["file within 1.3 of its use + 64 MiB after, s"] = wait_until_small(server, seconds)
-    figures["Put from that compaction on: p99, us"] = json.loads(load.communicate()[0])["p99_us"]
+    load = server.background_load(seconds=3600, **rate)
+    figures["compaction of the deleted, s"] = compact(server, physical=True)
+    figures["Put during that compaction: p99, us"] = end_load(load)["p99_us"]
+
+    limit_s = max(15, SHRINK_SECONDS_PER_GB * options.gigabytes)
+    moving = update_until(lambda passed: is_small(server) or passed >= limit_s)
+    took_s = moving["seconds"] if moving["seconds"] < limit_s else math.inf
     wait_until_still(server)
-    figures["Put after that: p99, us"] = server.load(seconds=min(30, seconds), **rate)["p99_us"]
-    return {**figures, **sizes(server, "after deletions")}
+    still = update_until(lambda passed: passed >= moving["seconds"])
+    return {
+        **figures,
+        "file within 1.3 of its use + 64 MiB after, s": took_s,
+        "Put while the file shrinks: p99, us": moving["p99_us"],
+        "Put for as long afterwards: p99, us": still["p99_us"],
+        "p99 while the file shrinks, by that afterwards": moving["p99_us"] / still["p99_us"],
+        **sizes(server, "after deletions"),
+    }
 
 
-def put_and_compact(server: Any, seconds: int, rate: dict[str, Any]) -> dict[str, float]:
-    """Puts go on for so long, and the history goes ten times, or every 30 s."""
-    load = server.background_load(seconds=seconds, **rate)
+def put_and_compact(
+    server: Any, rate: dict[str, Any], compaction_s: float, is_over: Callable[[float], bool]
+) -> Figures:
+    """Puts go on until `is_over` says so of the seconds that have passed."""
+    load = server.background_load(seconds=86400, **rate)
+    began, compacted = time.monotonic(), -math.inf
     while True:
-        try:
-            output, _ = load.communicate(timeout=min(30, seconds / 10))
-            return dict(json.loads(output))
-        except subprocess.TimeoutExpired:
+        time.sleep(0.5)
+        if is_over(time.monotonic() - began):
+            return {**end_load(load), "seconds": time.monotonic() - began}
+        if time.monotonic() - compacted >= compaction_s:
+            compacted = time.monotonic()
             compact(server)
+
+
+def end_load(load: subprocess.Popen[str]) -> Figures:
+    time.sleep(0.1)  # a load that has just been started does not handle the signal yet
+    load.send_signal(signal.SIGINT)
+    return dict(json.loads(load.communicate()[0]))
 
 
 def in_use_mb(server: Any) -> float:
@@ -239,11 +265,5 @@ def wait_until_still(server: Any) -> None:
         time.sleep(3)
 
 
-def wait_until_small(server: Any, seconds: float) -> float:
-    """The time that it took; infinite if it took longer than `seconds`."""
-    began = time.monotonic()
-    while (passed := time.monotonic() - began) < seconds:
-        if server.db_size() <= 1.3 * in_use_mb(server) + 67:
-            return passed
-        time.sleep(0.1)
-    return math.inf
+def is_small(server: Any) -> bool:
+    return bool(server.db_size() <= 1.3 * in_use_mb(server) + 67)
