@@ -19,6 +19,10 @@ constexpr std::int64_t kSecondNs = 1000 * kLogNsPerMs;
 constexpr std::int64_t kPatienceNs = 10 * kSecondNs;
 constexpr std::size_t kMomentsKept = 3600;
 constexpr std::size_t kMaxArrived = 100;  // deltas, of 100 ms each
+// A delta comes when a flush begins, so two cores get work at once. Clients' requests go first
+// after each slice of it, but only for so long: the next delta must not find it unfinished.
+constexpr std::size_t kSliceBytes = 64 << 10;
+constexpr std::int64_t kGiveWayNs = 40 * kLogNsPerMs;
 
 // Cheap, for the apply thread: there are few writes beside those of the key space.
 std::size_t bytes_of(const apply::Delta& delta) {
@@ -150,7 +154,7 @@ void LogWriter::take_in() {
   for (const Arrived& one : arrived) {
     const auto piece = encode_live(one.delta, in_order(one.time_ms));
     if (!piece) return give_up(piece.error());
-    if (phase_ == Phase::kWriting) add(*piece);
+    if (phase_ == Phase::kWriting) add(*piece, one.arrived_ns + kGiveWayNs);
   }
   // A new chain has no pieces, but a full storage takes none either.
   if (phase_ == Phase::kWriting && !unstored_ && !has_put_failed_) note_nothing_waits();
@@ -161,7 +165,8 @@ void LogWriter::note_nothing_waits() {
   if (arrived_.empty()) behind_since_ns_.store(0);
 }
 
-void LogWriter::add(const Piece& piece) {
+// Gives way to other threads until `hurry_ns`.
+void LogWriter::add(const Piece& piece, std::int64_t hurry_ns) {
   const LogIndex end = unstored_ ? unstored_->end.index : writing_->stored.index;
   if (piece.to <= end) return;  // the db had it
   if (piece.from > end) {
@@ -170,7 +175,10 @@ void LogWriter::add(const Piece& piece) {
   }
   if (!unstored_) unstored_.emplace(Unstored());
   unstored_->end = {piece.to, piece.revision, piece.time_ms};
-  unstored_->log.add(piece.log);
+  for (std::size_t from = 0; from < piece.log.size(); from += kSliceBytes) {
+    if (clock_.monotonic_ns() < hurry_ns) outlets_.give_way();
+    unstored_->log.add(std::string_view(piece.log).substr(from, kSliceBytes));
+  }
 }
 
 // The clocks of two members differ a little: a hand-over must not take time back. A clock that was
@@ -235,7 +243,7 @@ Status LogWriter::continue_chain(const Chain& chain, const Reach& archived, cons
       .base = *newest_base(chain, [](const Base&) { return true; })};
   for (const LogFile* file : logs_from(chain, writing.base->index)) writing.log_bytes += file->size;
   start_writing(std::move(writing), std::nullopt);
-  if (missing) add(*missing);
+  if (missing) add(*missing, 0);
   return {};
 }
 

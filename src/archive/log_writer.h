@@ -52,6 +52,8 @@ class LogWriter : public apply::DeltaSink {
     Question<bolt::ReadTx>::Ask read_db;  // as of now
     std::function<Revision()> revision;   // the newest one
     std::function<void()> wake;           // step() is due; any thread
+    // Leaves the core to other threads, if some wait for it.
+    std::function<void()> give_way = [] {};
   };
 
   LogWriter(Store& store, Options options, Outlets outlets, const Metrics& metrics,
@@ -102,7 +104,7 @@ class LogWriter : public apply::DeltaSink {
   void give_up(const Error& error);
   void stand_by();
   void take_in();
-  void add(const Piece& piece);
+  void add(const Piece& piece, std::int64_t hurry_ns);
   std::int64_t in_order(std::int64_t time_ms);
   void go_on_from(const bolt::ReadTx& db);
   Status choose_chain(const bolt::ReadTx& db);

@@ -59,6 +59,26 @@ TEST_F(LogWriterTest, SaysForHowLongTheOldestChangeWaits) {
   EXPECT_EQ(member_.writer().behind_seconds(), 4);
 }
 
+TEST_F(LogWriterTest, GivesWayToOtherThreadsUnlessItIsLate) {
+  run_for_seconds(5);
+  const auto ways_given_for_a_megabyte = [&](std::int64_t late_ms) {
+    const std::string value(1 << 20, 'v');
+    apply::PutRequest put;
+    put.key = "large";
+    put.value = value;
+    member_.apply(member_.replica.next_entry(
+        raft::EntryType::kNormal,
+        apply::encode_internal(1, apply::RequestKind::kPut, apply::testing::encode(put))));
+    member_.hand_out();
+    clock_.advance_ms(late_ms);
+    member_.ways_given = 0;
+    member_.writer().step();
+    return member_.ways_given;
+  };
+  EXPECT_GE(ways_given_for_a_megabyte(0), 16);
+  EXPECT_EQ(ways_given_for_a_megabyte(100), 0);
+}
+
 TEST_F(LogWriterTest, LogsAnOutageOnceAndItsEnd) {
   run_for_seconds(5);
   store_.set_rule([](const std::string&) { return TroubledStore::Trouble::kFullDisk; });

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <random>
 #include <system_error>
+#include <thread>
 #include <utility>
 
 #include "base/disk_of.h"
@@ -99,7 +100,8 @@ std::unique_ptr<archive::LogWriter> ArchiveSide::make_writer() {
                                   .interval_ns = config_.archive.interval.count()},
       archive::LogWriter::Outlets{.read_db = [this](auto done) { node_->read_db(std::move(done)); },
                                   .revision = [this] { return node_->view()->revision(); },
-                                  .wake = [this] { log_thread_.wakeup().notify(); }},
+                                  .wake = [this] { log_thread_.wakeup().notify(); },
+                                  .give_way = [] { std::this_thread::yield(); }},
       metrics_, clock_, log_);
 }
 

@@ -54,7 +54,8 @@ class ArchivedReplica {
                                  done(replica.db().begin_read());
                                },
                            .revision = [this] { return replica.machine().store().revision(); },
-                           .wake = [] {}},
+                           .wake = [] {},
+                           .give_way = [this] { ++ways_given; }},
         Metrics(), clock_, log.logger);
   }
 
@@ -93,6 +94,7 @@ class ArchivedReplica {
 
   apply::testing::Replica replica;
   base::KeptLog log;  // the writer's
+  int ways_given = 0;
 
  private:
   TestClock& clock_;
