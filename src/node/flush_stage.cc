@@ -25,7 +25,7 @@ constexpr std::int64_t kRestPerWork = 3;
 constexpr std::uint64_t kHastyBytes = 1 << 20;
 
 // A commit leaves the disk and the core to the WAL for so long between two pieces of its work.
-constexpr std::int64_t kRestNs = 1'000'000;
+constexpr std::int64_t kCommitRestNs = 1'000'000;
 
 // So many pages move with one commit.
 constexpr std::uint64_t kPagesToMove = 512;
@@ -202,7 +202,7 @@ void FlushStage::write(WriteFlush& job) {
 // Returns how long it took.
 std::int64_t FlushStage::rest() {
   const std::int64_t begun_ns = clock_.monotonic_ns();
-  outlets_.sleep(kRestNs);
+  outlets_.sleep(kCommitRestNs);
   return clock_.monotonic_ns() - begun_ns;
 }
 
