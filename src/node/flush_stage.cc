@@ -230,7 +230,8 @@ std::int64_t FlushStage::give_space_back() {
   }
   if (now.now_ns < committed_ns_ + kQuietNs) return committed_ns_ + kQuietNs;
   const Status done = commit_space(cut_bytes);
-  if (!done && done.error().code != Errc::kNoSpace) {
+  // A file that cannot grow does no harm. A write that finds the disk full does.
+  if (!done && (done.error().code != Errc::kNoSpace || !db_->begin_write())) {
     logger_.fatal("failed to commit to the database", {base::LogField(done.error())});
   }
   committed_ns_ = clock_.monotonic_ns();

@@ -10,6 +10,7 @@
 #include "apply/db_meta.h"
 #include "apply/snapshot.h"
 #include "base/testing/crash_fs.h"
+#include "base/testing/kept_lines.h"
 #include "bolt/check.h"
 #include "bolt/schema.h"
 #include "node/testing/single_node.h"
@@ -71,7 +72,7 @@ struct SpaceRig {
     CHECK(db);
     const auto sleep = [this](std::int64_t ns) { clock.now_ns += ns; };
     stage.emplace(disk, std::move(*db), options, FlushStage::Outlets{inboxes, {}, board, sleep},
-                  make_metrics(registry).db, clock, base::null_logger());
+                  make_metrics(registry).db, clock, log.logger);
   }
 
   // Puts or erases values of 1,000 bytes, in ten flushes.
@@ -122,6 +123,7 @@ struct SpaceRig {
   Wakeup wakeup;
   Inboxes inboxes{testing::shared_by_all(wakeup)};
   Board board;
+  base::KeptLog log;
   base::Metrics registry;
   std::int64_t interval_ns = 100'000'000;  // between flushes
   FlushStage::Options options;
@@ -172,6 +174,20 @@ TEST(FlushStage, GivesSpaceBackThoughNobodyWrites) {
   EXPECT_GT(rig.commits_of_its_own, 1);
   EXPECT_TRUE(bolt::check(*rig.newest).clean());
   EXPECT_EQ(bolt::check(*rig.newest).keys, 1002u);  // with index and term
+}
+
+// As on a file system that copies on write. Nothing can be written to such a db any more.
+TEST(FlushStage, EndsIfAWriteFindsTheDiskFullWhileItGivesSpaceBack) {
+  SpaceRig rig;
+  rig.write(0, 8000, 1, true);
+  rig.write(0, 8000, 1, false);
+  rig.write(8000, 9000, 1, true);
+  rig.log.logger.on_fatal([] { throw testing::ProcessEnded(); });
+  rig.disk.set_fault_rule([](const base::FileOperation& operation) {
+    const bool writes = operation.call == base::FileCall::kWrite;
+    return writes ? std::optional(base::Fault{Errc::kNoSpace}) : std::nullopt;
+  });
+  EXPECT_THROW(rig.rest(), testing::ProcessEnded);
 }
 
 TEST(FlushStage, FlushesBeforeItKnowsTheFreePages) {
