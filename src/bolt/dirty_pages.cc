@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string_view>
 
+#include "bolt/page.h"
+
 namespace etcd::bolt {
 
 char* DirtyPages::add(PageId id, std::uint64_t count) {
@@ -19,6 +21,21 @@ char* DirtyPages::add(PageId id, std::uint64_t count) {
   return images_.back().bytes;
 }
 
+void DirtyPages::add_moved(PageId id, std::string_view pages) {
+  add(id, pages.size() / page_size_);
+  images_.back().moved = pages;
+}
+
+// Nothing in a page but its own number, with which it begins, depends on its place.
+void DirtyPages::copy_moved(std::size_t from, std::size_t to) {
+  for (std::size_t i = from; i < to; ++i) {
+    const Image& image = images_[i];
+    if (image.moved.empty()) continue;
+    std::copy(image.moved.begin(), image.moved.end(), image.bytes);
+    store(image.bytes, image.id.value);
+  }
+}
+
 Status DirtyPages::write(base::File& file, const Rest& rest) {
   std::sort(images_.begin(), images_.end(), [](const Image& a, const Image& b) { return a.id < b.id; });
   for (std::size_t from = 0; from < images_.size();) {
@@ -27,6 +44,7 @@ Status DirtyPages::write(base::File& file, const Rest& rest) {
       rest();
     }
     const std::size_t to = rest ? end_of_portion(from) : images_.size();
+    copy_moved(from, to);
     while (from < to) {
       TRY_ASSIGN(from, write_neighbours(file, from, to));
     }

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string_view>
 #include <vector>
 
 #include "base/file.h"
@@ -22,6 +23,9 @@ class DirtyPages {
   // Room for the image of pages [id, id + count): count * page_size bytes, which the caller fills, all of them. The
   // range must not meet one added before.
   char* add(PageId id, std::uint64_t count);
+  // Pages that move to `id` as they are. `pages` must stay until write(), which copies them portion
+  // by portion: a copy of megabytes at once would keep a core from the clients for too long.
+  void add_moved(PageId id, std::string_view pages);
   bool empty() const { return images_.empty(); }
   std::uint64_t bytes() const { return bytes_; }
   // Writes all images to their places in the file; not durable. With `rest`, the disk gets them in
@@ -34,6 +38,7 @@ class DirtyPages {
     PageId id;
     std::uint64_t count;
     char* bytes;
+    std::string_view moved = {};  // what write() fills `bytes` from, if anything
   };
   static constexpr std::uint64_t kSlabBytes = 256 * 1024;
   // Pieces in one call of pwritev: within the system's limit of 1024.
@@ -43,6 +48,7 @@ class DirtyPages {
   static constexpr std::uint64_t kMostPortions = 16;
 
   std::size_t end_of_portion(std::size_t from) const;
+  void copy_moved(std::size_t from, std::size_t to);
   // Writes the first images of [from, to) that lie next to each other in the file; returns the
   // first one left.
   Result<std::size_t> write_neighbours(base::File& file, std::size_t from, std::size_t to);

@@ -112,7 +112,6 @@ Status Tree::load_above(const BranchElement& wanted) {
   return {};
 }
 
-// The page is copied as it is, since nothing in it but its own number depends on its place.
 void Tree::move_page(BranchItem& child, DirtyPages& out) {
   if (!context_.space.is_behind_cut(child.page)) return;
   const auto page = context_.base.find(child.page);
@@ -120,9 +119,7 @@ void Tree::move_page(BranchItem& child, DirtyPages& out) {
   const std::uint64_t count = page->bytes().size() / context_.base.page_size();
   const auto place = context_.space.sink(child.page, count);
   if (!place) return;
-  char* const image = out.add(*place, count);
-  std::copy(page->bytes().begin(), page->bytes().end(), image);
-  store(image, place->value);
+  out.add_moved(*place, page->bytes());
   child.page = *place;
 }
 
