@@ -61,7 +61,7 @@ PageId needed_pages(const WriteTxState& tx, const Meta& newest) {
 }
 
 void cut_file(Db::State& db, std::uint64_t needed, const Rest& rest) {
-  constexpr std::uint64_t kSliceBytes = std::uint64_t{2} << 20;
+  constexpr std::uint64_t kSliceBytes = 512 << 10;
   const std::uint64_t size = db.size_after_cut(needed);
   while (db.file_size > size) {
     db.file_size = rest && db.file_size > size + kSliceBytes ? db.file_size - kSliceBytes : size;

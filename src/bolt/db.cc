@@ -158,11 +158,11 @@ Status Db::State::make_room(std::uint64_t size) {
 std::uint64_t Db::State::size_after_cut(std::uint64_t needed) const {
   // Readers whose pages are not in memory wait while a file is cut: a millisecond for each
   // megabyte.
-  constexpr std::uint64_t kMostAtOnce = std::uint64_t{32} << 20;
+  constexpr std::uint64_t kMostAtOnce = 8 << 20;
   const std::uint64_t step = options.growth_bytes;
-  const std::uint64_t least = file_size - std::min(file_size, kMostAtOnce);
-  const std::uint64_t size = (std::max(needed, least) + step - 1) / step * step;
-  return size + step <= file_size ? size : file_size;
+  const std::uint64_t size = (needed + step - 1) / step * step;
+  if (size + step > file_size) return file_size;
+  return file_size - std::min(file_size - size, kMostAtOnce);
 }
 
 void Db::State::release_outgrown() {

@@ -70,7 +70,7 @@ TEST_F(RestingCommit, CutsTheFileInSlices) {
   for (int i = 0; i < 5 && slices.front() == 0; ++i) {
     slices = put(2 * kKiB, base::FileCall::kTruncate);
   }
-  EXPECT_EQ(slices, std::vector<std::uint64_t>(16, 2 * kMiB));
+  EXPECT_EQ(slices, std::vector<std::uint64_t>(16, 512 * kKiB));
 }
 
 }  // namespace
