@@ -54,6 +54,9 @@ class File {
   virtual Result<std::uint64_t> size() = 0;
   // An exclusive advisory lock, seen by bbolt's and by etcd's WAL's, until the file is closed; does not wait: kLocked.
   virtual Status try_lock() = 0;
+  // Whether only this object leads to the file: it has no name, and no program has it open. False
+  // where the system cannot tell.
+  virtual bool is_private() { return false; }
   // Maps the file read-only with room for `reserve` bytes of growth, so that it never moves.
   virtual Result<std::unique_ptr<Mapping>> map(std::size_t reserve) = 0;
   virtual const std::string& path() const = 0;

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <climits>
+#include <csignal>
 #include <cstdio>
 #include <filesystem>
 #include <system_error>
@@ -85,6 +86,7 @@ class PosixFile : public File {
   Status allocate(std::uint64_t size) override;
   Result<std::uint64_t> size() override;
   Status try_lock() override;
+  bool is_private() override;
   Result<std::unique_ptr<Mapping>> map(std::size_t reserve) override;
   const std::string& path() const override { return path_; }
 
@@ -191,6 +193,16 @@ Status PosixFile::try_lock() {
   // Some file systems have no such lock; flock holds there.
   if (errno == EINVAL || errno == EOPNOTSUPP || errno == ENOSYS || errno == ENOLCK) return {};
   return system_error("fcntl", path_);
+}
+
+// The system grants a lease for writing only to the single user of a file. An open() that comes
+// during the lease sends a signal: SIGURG does not end the process, as SIGIO would.
+bool PosixFile::is_private() {
+  struct stat info {};
+  return ::fstat(descriptor_, &info) == 0 && info.st_nlink == 0 &&
+         ::fcntl(descriptor_, F_SETSIG, SIGURG) == 0 &&
+         ::fcntl(descriptor_, F_SETLEASE, F_WRLCK) == 0 &&
+         ::fcntl(descriptor_, F_SETLEASE, F_UNLCK) == 0;
 }
 
 Result<std::unique_ptr<Mapping>> PosixFile::map(std::size_t reserve) {

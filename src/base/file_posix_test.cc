@@ -108,6 +108,19 @@ TEST_F(PosixFileTest, TruncateAndAllocateSetTheSize) {
   EXPECT_EQ(read(*file, 0, 9), "he");
 }
 
+TEST_F(PosixFileTest, IsPrivateWithoutANameAndWithoutOtherUsers) {
+  auto file = open("a");
+  EXPECT_FALSE(file->is_private());
+  ASSERT_EQ(::link(at("a").c_str(), at("backup").c_str()), 0);
+  ASSERT_TRUE(fs_->remove(at("a")));
+  EXPECT_FALSE(file->is_private()) << "a hard link leads to it";
+  auto reader = open("backup", OpenMode::kRead);
+  ASSERT_TRUE(fs_->remove(at("backup")));
+  EXPECT_FALSE(file->is_private()) << "a reader has it open";
+  reader.reset();
+  EXPECT_TRUE(file->is_private());
+}
+
 TEST_F(PosixFileTest, ALockExcludesOtherOpenFilesUntilClosed) {
   auto first = open("a");
   auto second = open("a");

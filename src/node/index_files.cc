@@ -37,6 +37,14 @@ void remove_other_index_files(base::FileSystem& files, const std::string& snap_f
   }
 }
 
+Result<std::unique_ptr<base::File>> remove_index_file(base::FileSystem& files,
+                                                      const std::string& path) {
+  auto file = files.open(path, base::OpenMode::kReadWrite);
+  TRY(files.remove(path));  // also if the process has no descriptor left
+  TRY(files.sync_directory(base::parent_path(path)));
+  return file;
+}
+
 Result<std::unique_ptr<NewIndexFile>> NewIndexFile::create(base::FileSystem& files,
                                                            const std::string& snap_folder,
                                                            mvcc::IndexFileId id,

@@ -39,6 +39,10 @@ FoundIndex find_index_file(base::FileSystem& files, const std::string& snap_fold
 void remove_other_index_files(base::FileSystem& files, const std::string& snap_folder,
                               mvcc::IndexFileId kept, base::Logger& logger);
 
+// Removes the name of a file durably. The disk has its space back when the result is closed.
+Result<std::unique_ptr<base::File>> remove_index_file(base::FileSystem& files,
+                                                      const std::string& path);
+
 // A file that is being written. Owner: one thread; the destructor removes what is not finished.
 class NewIndexFile {
  public:

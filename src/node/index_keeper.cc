@@ -16,6 +16,8 @@ namespace {
 // While the server runs, a file is written at 50 MB/s: the disk is there for the log.
 constexpr std::uint64_t kBytesAtOnce = 512 << 10;
 constexpr std::int64_t kNsAtOnce = 10'000'000;
+// The disk has the space of an old file back after this time at the latest.
+constexpr std::int64_t kFreedWithinNs = 60'000'000'000;
 // An init system kills a process that takes much longer to end.
 constexpr std::int64_t kLastFileNs = 10'000'000'000;
 // The db grows by about so much for each put, beside its entry.
@@ -147,14 +149,30 @@ void IndexKeeper::drop(const std::optional<IndexFile>& file) {
 
 void IndexKeeper::remove_unnamed() {
   for (const mvcc::IndexFileId id : std::exchange(unnamed_, {})) {
-    parts_.worker.inbox().push([&files = parts_.files, &logger = parts_.logger,
-                                path = apply::index_file_path(parts_.snap_folder, id)] {
-      const Status removed = files.remove(path);
-      if (removed) return;
-      logger.warn("failed to remove an index file",
-                  {{"path", path}, base::LogField(removed.error())});
-    });
+    parts_.worker.inbox().push([this, id] { remove(id); });
   }
+}
+
+// On the worker's thread.
+void IndexKeeper::remove(mvcc::IndexFileId id) const {
+  const std::string path = apply::index_file_path(parts_.snap_folder, id);
+  auto file = remove_index_file(parts_.files, path);
+  if (!file) {
+    return parts_.logger.warn("failed to remove an index file",
+                              {{"path", path}, base::LogField(file.error())});
+  }
+  RemovedFiles removed(parts_.clock);
+  removed.add(std::move(*file), kFreedWithinNs);
+  free_slices(std::move(removed));
+}
+
+// On the worker's thread, whose other jobs run between two slices.
+void IndexKeeper::free_slices(RemovedFiles removed) const {
+  const std::int64_t again_ns = removed.step();
+  if (again_ns == RemovedFiles::kAllFreed || stopping_) return;
+  parts_.sleep(again_ns - parts_.clock.monotonic_ns());
+  parts_.worker.inbox().push(
+      [this, removed = std::move(removed)]() mutable { free_slices(std::move(removed)); });
 }
 
 // A file of another member, or of a folder that this one was copied from, must not pass for this

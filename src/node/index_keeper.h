@@ -27,6 +27,7 @@
 #include "base/log.h"
 #include "node/inboxes.h"
 #include "node/index_files.h"
+#include "node/removed_files.h"
 #include "node/worker.h"
 
 namespace etcd::node {
@@ -87,6 +88,8 @@ class IndexKeeper {
   mvcc::IndexFileId new_id(const apply::StateMachine& machine) const;
   void drop(const std::optional<IndexFile>& file);
   void remove_unnamed();
+  void remove(mvcc::IndexFileId id) const;
+  void free_slices(RemovedFiles removed) const;
 
   Options options_;
   Parts parts_;

@@ -96,6 +96,28 @@ TEST_F(IndexLife, SmallDbsHaveNoFile) {
   EXPECT_TRUE(files().empty());
 }
 
+TEST_F(IndexLife, FreesALargeOldFileInSlices) {
+  start(10);
+  for (int i = 0; i < 70; ++i) {
+    ASSERT_TRUE(node->put_now(std::to_string(i) + std::string(30'000, 'k'), "value"));
+  }
+  node->pass(kSecond);
+  int slices = 0;
+  disk.set_fault_rule([&](const base::FileOperation& operation) -> std::optional<base::Fault> {
+    const bool is_of_index = operation.path.starts_with(kSnapFolder + "/tmp.index.");
+    slices += is_of_index && operation.call == base::FileCall::kTruncate;
+    return std::nullopt;
+  });
+  for (int i = 0; i < 4; ++i) {
+    put(0, 5);
+    compact(node->revision());
+    node->pass(kSecond);
+  }
+  disk.set_fault_rule(nullptr);
+  EXPECT_GE(slices, 4);
+  EXPECT_LE(files().size(), 2u);
+}
+
 TEST_F(IndexLife, TheDbNamesAFileWhileTheNodeRuns) {
   start(10);
   for (int i = 0; i < 10; ++i) {

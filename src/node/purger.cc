@@ -1,5 +1,7 @@
 #include "node/purger.h"
 
+#include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "wal/segment.h"
@@ -15,7 +17,13 @@ constexpr std::int64_t kIntervalNs = 30'000'000'000;  // etcd's
 
 Purger::Purger(base::FileSystem& files, Options options, const Board& board, base::Clock& clock,
                base::Logger& logger)
-    : files_(files), options_(std::move(options)), board_(board), clock_(clock), logger_(logger) {
+    : files_(files),
+      options_(std::move(options)),
+      board_(board),
+      clock_(clock),
+      logger_(logger),
+      purged_ns_(clock.monotonic_ns()),
+      removed_(clock) {
   announce("snap.db", options_.snap_folder, options_.keep_snapshots);
   announce("snap", options_.snap_folder, options_.keep_snapshots);
   announce("wal", options_.wal_folder, options_.keep_wals);
@@ -33,13 +41,22 @@ std::int64_t Purger::step() {
   const bool is_due = now_ns >= due_ns_;
   const LogIndex before = std::exchange(snapshot_, LogIndex(board_.saved_snapshot.load()));
   if (is_due) due_ns_ = now_ns + kIntervalNs;
-  if (options_.keep_wals != 0 && (is_due || snapshot_ != before)) {
-    report(wal::purge_segments(files_, options_.wal_folder, options_.keep_wals));
-  }
+  if (options_.keep_wals != 0 && (is_due || snapshot_ != before)) purge_segments(now_ns);
   if (options_.keep_snapshots != 0 && is_due) {
     report(wal::purge_snap_files(files_, options_.snap_folder, options_.keep_snapshots, snapshot_));
   }
-  return due_ns_;
+  return std::min(due_ns_, removed_.step());
+}
+
+// The log has grown by about as much since the last purge as is removed now. The space comes back
+// in half of that time: faster than a steady load takes it again.
+void Purger::purge_segments(std::int64_t now_ns) {
+  const std::int64_t within_ns = (now_ns - purged_ns_) / 2;
+  const auto take = [&](std::unique_ptr<base::File> file) {
+    purged_ns_ = now_ns;
+    removed_.add(std::move(file), within_ns);
+  };
+  report(wal::purge_segments(files_, options_.wal_folder, options_.keep_wals, take));
 }
 
 void Purger::report(const Result<std::vector<std::string>>& purged) {

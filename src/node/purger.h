@@ -14,6 +14,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "node/board.h"
+#include "node/removed_files.h"
 
 namespace etcd::node {
 
@@ -39,6 +40,7 @@ class Purger {
 
  private:
   void announce(const char* suffix, const std::string& folder, std::size_t keep);
+  void purge_segments(std::int64_t now_ns);
   void report(const Result<std::vector<std::string>>& purged);
 
   base::FileSystem& files_;
@@ -48,6 +50,8 @@ class Purger {
   base::Logger& logger_;
   LogIndex snapshot_;  // the newest in the log, at the last step
   std::int64_t due_ns_ = 0;
+  std::int64_t purged_ns_;  // when segments were last removed
+  RemovedFiles removed_;
 };
 
 }  // namespace etcd::node

@@ -1,6 +1,7 @@
 #include "wal/segment.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/file_number.h"
 
@@ -38,18 +39,21 @@ Result<std::vector<SegmentName>> list_segments(base::FileSystem& files, const st
   return segments;
 }
 
-Result<std::vector<std::string>> purge_segments(base::FileSystem& files, const std::string& folder, std::size_t keep) {
+Result<std::vector<std::string>> purge_segments(
+    base::FileSystem& files, const std::string& folder, std::size_t keep,
+    const std::function<void(std::unique_ptr<base::File>)>& take) {
   TRY_ASSIGN(const auto segments, list_segments(files, folder));
   std::vector<std::string> removed;
   for (std::size_t i = 0; i + keep < segments.size(); ++i) {
     const std::string path = base::join_path(folder, segments[i].text());
-    TRY_ASSIGN(const auto file, files.open(path, base::OpenMode::kReadWrite));
+    TRY_ASSIGN(auto file, files.open(path, base::OpenMode::kReadWrite));
     const Status locked = file->try_lock();
     if (!locked && locked.error().code == Errc::kLocked) break;
     TRY(locked);
     TRY(files.remove(path));
     TRY(files.sync_directory(folder));  // one by one, so that a crash leaves no gap in the sequence
     removed.push_back(path);
+    if (take) take(std::move(file));
   }
   return removed;
 }

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -26,6 +28,9 @@ struct SegmentName {
 Result<std::vector<SegmentName>> list_segments(base::FileSystem& files, const std::string& folder);
 
 // Removes the oldest segments until `keep` are left, and stops at the first that a log has open. Returns the paths removed.
-Result<std::vector<std::string>> purge_segments(base::FileSystem& files, const std::string& folder, std::size_t keep);
+// `take` gets each file once its removal is durable; the disk has its space back when it is closed.
+Result<std::vector<std::string>> purge_segments(
+    base::FileSystem& files, const std::string& folder, std::size_t keep,
+    const std::function<void(std::unique_ptr<base::File>)>& take = {});
 
 }  // namespace etcd::wal

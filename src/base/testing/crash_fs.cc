@@ -63,6 +63,7 @@ class CrashFile : public File {
   Status allocate(std::uint64_t size) override;
   Result<std::uint64_t> size() override;
   Status try_lock() override;
+  bool is_private() override;
   Result<std::unique_ptr<Mapping>> map(std::size_t reserve) override;
   const std::string& path() const override { return path_; }
 
@@ -163,6 +164,12 @@ Status CrashFile::try_lock() {
   disk_.locked_.push_back(file_.get());
   locked_ = true;
   return {};
+}
+
+// A folder holds the file until the removal of its name is durable.
+bool CrashFile::is_private() {
+  const std::lock_guard lock(disk_.mutex_);
+  return file_.use_count() == 1;
 }
 
 Result<std::unique_ptr<Mapping>> CrashFile::map(std::size_t reserve) {
