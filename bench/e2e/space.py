@@ -18,6 +18,7 @@ import os
 import pathlib
 import shutil
 import signal
+import statistics
 import subprocess
 import time
 import urllib.request
@@ -46,7 +47,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     group.add_argument(
         "--churn-seconds", type=int, default=15, help="updates go on for so long before deletions"
     )
-    group.add_argument("--compaction-seconds", type=float, default=3, help="between compactions")
+    group.add_argument("--compaction-seconds", type=float, default=3, help="of these updates")
     group.add_argument("--churn-rate", type=int, default=2000, help="updates a second")
 
 
@@ -195,14 +196,11 @@ def seconds_to_revision(member: Any, wanted: float, limit_s: float) -> float:
 
 
 def churn(server: Any, options: argparse.Namespace) -> Figures:
-    """Updates with compactions; then seven of ten objects go, here and there. The updates go on
-    while the file shrinks, and for as long again when no page moves any more."""
+    """Updates with compactions; then seven of ten objects go, here and there."""
     rate = {**puts(options), "connections": 4, "streams": 50, "rate": options.churn_rate}
-
-    def update_until(is_over: Callable[[float], bool]) -> Figures:
-        return put_and_compact(server, rate, options.compaction_seconds, is_over)
-
-    before = update_until(lambda passed: passed >= options.churn_seconds)
+    before = put_and_compact(
+        server, rate, options.compaction_seconds, lambda passed: passed >= options.churn_seconds
+    )
     figures = {"Put with compactions: p99, us": before["p99_us"], **sizes(server, "after updates")}
     stripe = max(10, rate["keys"] // 100)
     for first in range(0, count_keys(options), stripe):
@@ -212,41 +210,58 @@ def churn(server: Any, options: argparse.Namespace) -> Figures:
     load = server.background_load(seconds=3600, **rate)
     figures["compaction of the deleted, s"] = compact(server, physical=True)
     figures["Put during that compaction: p99, us"] = end_load(load)["p99_us"]
+    figures.update(shrink(server, rate, options.gigabytes))
+    return {**figures, **sizes(server, "after deletions")}
 
-    limit_s = max(15, SHRINK_SECONDS_PER_GB * options.gigabytes)
-    moving = update_until(lambda passed: is_small(server) or passed >= limit_s)
+
+def shrink(server: Any, rate: dict[str, Any], gigabytes: float) -> Figures:
+    """The updates go on while the file shrinks, and for as long again when no page moves."""
+    # History stays below a fifth of the db: with more, each compaction would make pages move again.
+    compaction_s = max(3, 2 * gigabytes)
+    limit_s = max(15, SHRINK_SECONDS_PER_GB * gigabytes)
+    moving = put_and_compact(
+        server, rate, compaction_s, lambda passed: is_small(server) or passed >= limit_s
+    )
     took_s = moving["seconds"] if moving["seconds"] < limit_s else math.inf
     wait_until_still(server)
-    still = update_until(lambda passed: passed >= moving["seconds"])
-    return {
-        **figures,
-        "file within 1.3 of its use + 64 MiB after, s": took_s,
-        "Put while the file shrinks: p99, us": moving["p99_us"],
-        "Put for as long afterwards: p99, us": still["p99_us"],
-        "p99 while the file shrinks, by that afterwards": moving["p99_us"] / still["p99_us"],
-        **sizes(server, "after deletions"),
-    }
+    still = put_and_compact(server, rate, compaction_s, lambda passed: passed >= moving["seconds"])
+    figures = {"file within 1.3 of its use + 64 MiB after, s": took_s}
+    for when, seen in (("while the file shrinks", moving), ("afterwards", still)):
+        figures[f"{when}: cut off the file, MB"] = seen["cut_mb"]
+        figures[f"{when}: p99 of puts, us"] = seen["p99_us"]
+        figures[f"{when}: p99 of the median turn, us"] = seen["median_p99_us"]
+    return figures
 
 
 def put_and_compact(
     server: Any, rate: dict[str, Any], compaction_s: float, is_over: Callable[[float], bool]
 ) -> Figures:
-    """Puts go on until `is_over` says so of the seconds that have passed."""
-    load = server.background_load(seconds=86400, **rate)
-    began, compacted = time.monotonic(), -math.inf
+    """Puts go on until `is_over` says so of the seconds that have passed.
+
+    A turn lasts from one compaction to the next. The median turn leaves out stalls of the machine:
+    a virtual disk may stand still while the host takes back the memory that a cut has freed."""
+    turn_calls = int(compaction_s * rate["rate"])
+    load = server.background_load(seconds=86400, turn_calls=turn_calls, **rate)
+    began, compactions = time.monotonic(), 0
+    file_mb, cut_mb = server.db_size(), 0.0
     while True:
         time.sleep(0.5)
-        if is_over(time.monotonic() - began):
-            return {**end_load(load), "seconds": time.monotonic() - began}
-        if time.monotonic() - compacted >= compaction_s:
-            compacted = time.monotonic()
+        before_mb, file_mb = file_mb, server.db_size()
+        cut_mb += max(0, before_mb - file_mb)
+        passed = time.monotonic() - began
+        if is_over(passed):
+            return {**end_load(load), "seconds": passed, "cut_mb": cut_mb}
+        if passed >= compactions * compaction_s:
+            compactions += 1
             compact(server)
 
 
 def end_load(load: subprocess.Popen[str]) -> Figures:
     time.sleep(0.1)  # a load that has just been started does not handle the signal yet
     load.send_signal(signal.SIGINT)
-    return dict(json.loads(load.communicate()[0]))
+    seen = json.loads(load.communicate()[0])
+    turns = seen.pop("turn_p99_us") or [seen["p99_us"]]
+    return {**seen, "median_p99_us": statistics.median(turns)}
 
 
 def in_use_mb(server: Any) -> float:

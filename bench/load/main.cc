@@ -25,6 +25,7 @@ constexpr const char* kUsage = R"(etcd_load [--name=value ...]
   --keys=100000 (or leases)  --sequential=0|1  --value-bytes=256  --limit=500  --ttl=60 (seconds)  --seed=1
   --calls=N (stop after N)  --seconds=5 (or after this time, or at SIGINT)  --pid=N (of the server: CPU and memory)
   --rate=0 (calls a second; 0: as they are answered)
+  --turn-calls=N (also print the p99 of each N calls)
 )";
 
 struct Settings {
@@ -32,6 +33,7 @@ struct Settings {
   int connections = 50;
   WorkloadOptions workload;
   std::int64_t calls = INT64_MAX;
+  std::int64_t turn_calls = INT64_MAX;
   double seconds = 5;
   double rate = 0;
   int pid = 0;
@@ -62,6 +64,7 @@ bool parse(int argc, char** argv, Settings& settings) {
     else if (name == "ttl") settings.workload.ttl_s = number;
     else if (name == "seed") settings.workload.seed = static_cast<std::uint64_t>(number);
     else if (name == "calls") settings.calls = number;
+    else if (name == "turn-calls") settings.turn_calls = number;
     else if (name == "seconds") settings.seconds = std::atof(value.c_str());
     else if (name == "rate") settings.rate = std::atof(value.c_str());
     else if (name == "pid") settings.pid = static_cast<int>(number);
@@ -73,7 +76,11 @@ bool parse(int argc, char** argv, Settings& settings) {
 // Hands out the workload's requests up to the limit of calls and time, and gathers the outcomes.
 class Run : public CallSource {
  public:
-  Run(Workload& workload, std::int64_t calls, std::int64_t end_ns) : workload_(workload), left_(calls), end_ns_(end_ns) {}
+  Run(Workload& workload, const Settings& settings, std::int64_t end_ns)
+      : workload_(workload),
+        left_(settings.calls),
+        turn_calls_(settings.turn_calls),
+        end_ns_(end_ns) {}
 
   bool next(std::string& request, std::uint64_t&) override {
     if (left_ <= 0 || interrupted.load(std::memory_order_relaxed) || base::system_clock().monotonic_ns() >= end_ns_) return false;
@@ -85,6 +92,10 @@ class Run : public CallSource {
     report.latencies.add(call.latency_ns);
     report.errors += call.status != 0;
     report.response_bytes += static_cast<std::int64_t>(call.bytes);
+    turn_.add(call.latency_ns);
+    if (turn_.count() < turn_calls_) return;
+    report.turn_p99_us.push_back(turn_.quantile_us(0.99));
+    turn_ = {};
   }
 
   Report report;
@@ -92,7 +103,9 @@ class Run : public CallSource {
  private:
   Workload& workload_;
   std::int64_t left_;
+  std::int64_t turn_calls_;
   std::int64_t end_ns_;
+  Latencies turn_;
 };
 
 Status drive(const Settings& settings, Run& run) {
@@ -128,7 +141,7 @@ int main(int argc, char** argv) {
   settings.connection.bidirectional = workload->is_bidirectional();
   base::Clock& clock = base::system_clock();
   const std::int64_t start_ns = clock.monotonic_ns();
-  Run run(*workload, settings.calls, start_ns + static_cast<std::int64_t>(settings.seconds * 1e9));
+  Run run(*workload, settings, start_ns + static_cast<std::int64_t>(settings.seconds * 1e9));
   std::signal(SIGINT, [](int) { interrupted.store(true); });
   const ProcessUsage before = process_usage(settings.pid);
   const Status status = drive(settings, run);

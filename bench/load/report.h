@@ -4,6 +4,7 @@
 #include <array>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 namespace etcd::bench {
 
@@ -26,6 +27,7 @@ class Latencies {
 
 struct Report {
   Latencies latencies;
+  std::vector<double> turn_p99_us;  // of each so many calls, if that was asked for
   std::int64_t errors = 0;
   std::int64_t response_bytes = 0;
   double seconds = 0;
