@@ -5,6 +5,9 @@
 // old versions hold many pages: each page that moves then takes the room of two. It also rests when
 // the whole db has been searched and no page found a place, as happens with large records.
 //
+// A large file is cleared from its end, an eighth with each search through the db: so it shrinks
+// all the while, and not only when the last page has moved.
+//
 // Owner: the flush stage. Pure.
 #pragma once
 
@@ -41,6 +44,9 @@ class SpaceKeeper {
  private:
   Options options_;
   bool is_moving_ = false;
+  std::uint64_t stretch_ = 0;  // bytes of the file that one search clears
+  std::uint64_t front_ = 0;    // this search leaves the pages before it alone
+  bool is_last_stretch_ = false;
   std::uint64_t found_ = 0;  // since the search began at the beginning of the db
   std::int64_t rests_until_ns_ = 0;
 };

@@ -47,7 +47,8 @@ TEST(SpaceKeeper, RestsWhileReadersHoldManyPages) {
 
 TEST(SpaceKeeper, RestsOnceAWholeSearchHasFoundNothing) {
   SpaceKeeper keeper({});
-  SpaceKeeper::Look now = look(2000, 1000);
+  SpaceKeeper::Look now = look(300, 100);
+  ASSERT_TRUE(keeper.cut(now));
   keeper.searched(5, false, now.now_ns);
   keeper.searched(0, true, now.now_ns);
   EXPECT_TRUE(keeper.cut(now));
@@ -61,12 +62,24 @@ TEST(SpaceKeeper, RestsOnceAWholeSearchHasFoundNothing) {
 
 TEST(SpaceKeeper, LeavesHalfOfTheFreePagesBeforeTheCutAfterASearchInVain) {
   SpaceKeeper keeper({});
-  SpaceKeeper::Look now = look(2000, 1000);
+  SpaceKeeper::Look now = look(300, 100);
+  EXPECT_EQ(keeper.cut(now), 105 * kMiB);
   keeper.searched(0, true, now.now_ns);
   now.now_ns += 10 * kSecond;
-  EXPECT_EQ(keeper.cut(now), 1500 * kMiB);
+  EXPECT_EQ(keeper.cut(now), 200 * kMiB);
   keeper.searched(1, true, now.now_ns);
-  EXPECT_EQ(keeper.cut(now), 1050 * kMiB);
+  EXPECT_EQ(keeper.cut(now), 105 * kMiB);
+}
+
+TEST(SpaceKeeper, ClearsALargeFileFromItsEndAndDoesNotRestAtEmptyStretches) {
+  SpaceKeeper keeper({});
+  for (const std::uint64_t cut_mib : {7000, 6000, 5000, 4200}) {
+    EXPECT_EQ(keeper.cut(look(8000, 4000)), cut_mib * kMiB);
+    keeper.searched(0, false, kSecond);
+    EXPECT_EQ(keeper.cut(look(8000, 4000)), cut_mib * kMiB);
+    keeper.searched(0, true, kSecond);
+  }
+  EXPECT_EQ(keeper.cut(look(8000, 4000)), std::nullopt);
 }
 
 }  // namespace
