@@ -25,6 +25,9 @@ std::uint64_t grown_size(std::uint64_t needed, std::uint64_t current, std::uint6
 // How often the file grows by no more than is needed once there was no room for a whole step. To ask for one takes all that is left for a moment.
 constexpr std::uint32_t kSmallGrowths = 256;
 
+// Readers whose pages are not in memory wait while a file is cut: a millisecond for each megabyte.
+constexpr std::uint64_t kCutByACommit = 32 << 20;
+
 // What a disk has given before it says that it is full goes back to it: the log needs it, too.
 Status allocate(Db::State& db, std::uint64_t size) {
   base::File& file = *db.store->file;
@@ -58,17 +61,6 @@ PageId needed_pages(const WriteTxState& tx, const Meta& newest) {
   const PageId metas = std::max(tx.base->meta().high_water, newest.high_water);
   if (PLANTED(cuts_under_a_snapshot)) return metas;
   return std::max(metas, tx.db.freelist->old_high_water());
-}
-
-void cut_file(Db::State& db, std::uint64_t needed, const Rest& rest) {
-  constexpr std::uint64_t kSliceBytes = 512 << 10;
-  const std::uint64_t size = db.size_after_cut(needed);
-  while (db.file_size > size) {
-    db.file_size = rest && db.file_size > size + kSliceBytes ? db.file_size - kSliceBytes : size;
-    // A call that fails may have cut the file all the same: the smaller size is there in any case.
-    (void)db.store->file->truncate(db.file_size);
-    if (db.file_size > size) rest();
-  }
 }
 
 Status sync(const Db::State& db) {
@@ -131,7 +123,8 @@ Status commit_changes(WriteTxState& tx, CommitTimer* timer, const Rest& rest) {
   auto version = std::make_shared<const Version>(db.store, meta);
   tx.space.commit(version->pin());
   db.publish(std::move(version));
-  cut_file(db, needed_pages(tx, meta).value * meta.page_size, rest);
+  db.needed_bytes = needed_pages(tx, meta).value * meta.page_size;
+  if (!rest) db.cut_file(kCutByACommit);
   return {};
 }
 

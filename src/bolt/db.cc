@@ -115,6 +115,15 @@ bool Db::has_end_to_cut() {
   return state_->size_after_cut(needed.value * page_size()) < state_->file_size;
 }
 
+std::uint64_t Db::spare_bytes() const {
+  return state_->spare_bytes();
+}
+
+void Db::cut_file(std::uint64_t most) {
+  CHECK(!state_->writing, state_->path);
+  state_->cut_file(most);
+}
+
 Result<std::vector<std::string>> Db::verify_pages() {
   CHECK(!state_->writing, state_->path);
   TRY(load_freelist());
@@ -156,13 +165,22 @@ Status Db::State::make_room(std::uint64_t size) {
 // The file ends with a growth step, and one more than is needed may stay, so that it is not cut and
 // extended in turn.
 std::uint64_t Db::State::size_after_cut(std::uint64_t needed) const {
-  // Readers whose pages are not in memory wait while a file is cut: a millisecond for each
-  // megabyte.
-  constexpr std::uint64_t kMostAtOnce = 8 << 20;
   const std::uint64_t step = options.growth_bytes;
   const std::uint64_t size = (needed + step - 1) / step * step;
-  if (size + step > file_size) return file_size;
-  return file_size - std::min(file_size - size, kMostAtOnce);
+  return size + step <= file_size ? size : file_size;
+}
+
+// A commit that has failed may have left a meta page that needs more of the file.
+std::uint64_t Db::State::spare_bytes() const {
+  return needed_bytes && !broken ? file_size - size_after_cut(*needed_bytes) : 0;
+}
+
+void Db::State::cut_file(std::uint64_t most) {
+  const std::uint64_t bytes = std::min(spare_bytes(), most);
+  if (bytes == 0) return;
+  file_size -= bytes;
+  // A call that fails may have cut the file all the same: the smaller size is there in any case.
+  (void)store->file->truncate(file_size);
 }
 
 void Db::State::release_outgrown() {

@@ -81,6 +81,10 @@ class Db {
   // Whether one or two commits would cut the file, though they changed nothing: see
   // WriteTx::sink().
   bool has_end_to_cut();
+  // For the writer, between transactions: the end of the file that the last commit has found
+  // unneeded and has not cut off. cut_file() cuts `most` bytes of it off.
+  std::uint64_t spare_bytes() const;
+  void cut_file(std::uint64_t most);
 
   // Compares what the writer believes about pages with what is reachable: one line for each fault, none if all is
   // well. No WriteTx may be open. For tests.

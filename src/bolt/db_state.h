@@ -42,6 +42,7 @@ struct Db::State {
   std::optional<FreeList> freelist;
   std::unique_ptr<FreePageSearch> search;  // for pages that the list lacks; none once it has all
   std::uint64_t file_size = 0;
+  std::optional<std::uint64_t> needed_bytes;  // of the file, as of the last commit
   std::uint32_t small_growths = 0;  // left before the file grows by a whole step again
   bool writing = false;
   // The newest version's meta page is on the disk for sure. Of one that was found at open only its pages are.
@@ -60,8 +61,11 @@ struct Db::State {
   // Maps the file anew if the mapping has no room for `size` bytes. Readers keep the mapping that
   // they have. Errors: kNoSpace if there is no address space for that, with everything as before.
   Status make_room(std::uint64_t size);
-  // To how many bytes a commit cuts the file, if `needed` must stay; file_size if it does not.
+  // To how many bytes the file is cut, if `needed` must stay; file_size if it is not.
   std::uint64_t size_after_cut(std::uint64_t needed) const;
+  // See Db::spare_bytes() and Db::cut_file().
+  std::uint64_t spare_bytes() const;
+  void cut_file(std::uint64_t most);
   // Unmaps what no reader uses any more: here, since that takes a while for a large file.
   void release_outgrown();
   // Sets the sizes that others may ask for from the newest version and the free list.

@@ -44,8 +44,8 @@ class DirtyPages {
   // Pieces in one call of pwritev: within the system's limit of 1024.
   static constexpr std::size_t kMaxPieces = 512;
   // A large commit has larger portions and not more of them, so that it keeps up with the writers.
-  static constexpr std::uint64_t kPortionBytes = 256 * 1024;
-  static constexpr std::uint64_t kMostPortions = 16;
+  static constexpr std::uint64_t kPortionBytes = 128 * 1024;
+  static constexpr std::uint64_t kMostPortions = 32;
 
   std::size_t end_of_portion(std::size_t from) const;
   void copy_moved(std::size_t from, std::size_t to);

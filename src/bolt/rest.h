@@ -1,5 +1,5 @@
 // Rest: what the writer does between two pieces of a commit's work on the disk. Megabytes that are
-// written or cut off at once hold up all other syncs on that disk, such as those of the WAL.
+// written at once hold up all other syncs on that disk, such as those of the WAL.
 #pragma once
 
 #include <functional>

@@ -18,14 +18,16 @@ constexpr std::uint64_t kMiB = 1 << 20;
 
 class RestingCommit : public ::testing::Test {
  protected:
-  // Returns how many bytes were written or cut off between two rests.
-  std::vector<std::uint64_t> commit(WriteTx& tx, base::FileCall counted) {
+  // Returns how many bytes were written between two rests.
+  std::vector<std::uint64_t> put(std::uint64_t bytes) {
+    WriteTx tx = db_->begin_write().value();
+    Bucket* const bucket = tx.create_bucket_if_missing("bucket").value();
+    for (std::uint64_t i = 0; i < bytes / (2 * kKiB); ++i) {
+      EXPECT_TRUE(bucket->put(std::to_string(i), std::string(2 * kKiB - 64, 'v')));
+    }
     std::vector<std::uint64_t> pieces = {0};
-    std::uint64_t size = disk_.file_size("/db").value();
     disk_.set_fault_rule([&](const base::FileOperation& operation) -> std::optional<base::Fault> {
-      if (operation.call != counted) return std::nullopt;
-      const bool cuts = counted == base::FileCall::kTruncate;
-      pieces.back() += cuts ? std::exchange(size, operation.size) - operation.size : operation.size;
+      if (operation.call == base::FileCall::kWrite) pieces.back() += operation.size;
       return std::nullopt;
     });
     EXPECT_TRUE(tx.commit(nullptr, [&] { pieces.push_back(0); }));
@@ -34,13 +36,13 @@ class RestingCommit : public ::testing::Test {
     return pieces;
   }
 
-  std::vector<std::uint64_t> put(std::uint64_t bytes, base::FileCall counted) {
+  // A file of 48 MiB that needs 16.
+  void leave_a_spare_end() {
+    put(34 * kMiB);
     WriteTx tx = db_->begin_write().value();
-    Bucket* const bucket = tx.create_bucket_if_missing("bucket").value();
-    for (std::uint64_t i = 0; i < bytes / (2 * kKiB); ++i) {
-      EXPECT_TRUE(bucket->put(std::to_string(i), std::string(2 * kKiB - 64, 'v')));
-    }
-    return commit(tx, counted);
+    ASSERT_TRUE(tx.delete_bucket("bucket").value());
+    ASSERT_TRUE(tx.commit());
+    for (int i = 0; i < 5; ++i) put(2 * kKiB);
   }
 
   base::CrashFs disk_;
@@ -48,29 +50,43 @@ class RestingCommit : public ::testing::Test {
 };
 
 TEST_F(RestingCommit, DoesNotRestIfItIsSmall) {
-  EXPECT_EQ(put(100 * kKiB, base::FileCall::kWrite).size(), 1u);
+  EXPECT_EQ(put(100 * kKiB).size(), 1u);
 }
 
-TEST_F(RestingCommit, WritesAQuarterOfAMegabyteAtATime) {
-  const auto pieces = put(2 * kMiB, base::FileCall::kWrite);
+TEST_F(RestingCommit, WritesAnEighthOfAMegabyteAtATime) {
+  const auto pieces = put(2 * kMiB);
   EXPECT_GE(std::accumulate(pieces.begin(), pieces.end(), std::uint64_t{0}), 2 * kMiB);
-  EXPECT_LE(std::ranges::max(pieces), 300 * kKiB);
+  EXPECT_LE(std::ranges::max(pieces), 150 * kKiB);
 }
 
 TEST_F(RestingCommit, RestsNoMoreOftenIfItIsLarge) {
-  EXPECT_EQ(put(12 * kMiB, base::FileCall::kWrite).size(), 16u);
+  EXPECT_EQ(put(12 * kMiB).size(), 32u);
 }
 
-TEST_F(RestingCommit, CutsTheFileInSlices) {
-  put(34 * kMiB, base::FileCall::kWrite);
+TEST_F(RestingCommit, LeavesTheEndOfTheFileToItsCaller) {
+  leave_a_spare_end();
+  EXPECT_EQ(disk_.file_size("/db"), 48 * kMiB);
+  EXPECT_EQ(db_->spare_bytes(), 32 * kMiB);
+  db_->cut_file(kMiB);
+  EXPECT_EQ(disk_.file_size("/db"), 47 * kMiB);
+  db_->cut_file(100 * kMiB);
+  EXPECT_EQ(disk_.file_size("/db"), 16 * kMiB);
+  EXPECT_EQ(db_->spare_bytes(), 0u);
+}
+
+// Its meta page may be on the disk, and name pages in that end.
+TEST_F(RestingCommit, LeavesNoEndToCutIfItFails) {
+  leave_a_spare_end();
   WriteTx tx = db_->begin_write().value();
-  ASSERT_TRUE(tx.delete_bucket("bucket").value());
-  ASSERT_TRUE(tx.commit());
-  std::vector<std::uint64_t> slices = {0};
-  for (int i = 0; i < 5 && slices.front() == 0; ++i) {
-    slices = put(2 * kKiB, base::FileCall::kTruncate);
-  }
-  EXPECT_EQ(slices, std::vector<std::uint64_t>(16, 512 * kKiB));
+  ASSERT_TRUE(tx.create_bucket_if_missing("large").value()->put("k", std::string(20 * kMiB, 'v')));
+  int syncs = 0;
+  disk_.set_fault_rule([&](const base::FileOperation& operation) -> std::optional<base::Fault> {
+    const bool fails = operation.call == base::FileCall::kSyncData && ++syncs == 2;
+    return fails ? std::optional(base::Fault{}) : std::nullopt;
+  });
+  ASSERT_FALSE(tx.commit(nullptr, [] {}));
+  db_->cut_file(100 * kMiB);
+  EXPECT_EQ(disk_.file_size("/db"), 48 * kMiB);
 }
 
 }  // namespace

@@ -83,8 +83,8 @@ class WriteTx {
   // at the end leave the file. Errors: kCorrupt.
   Result<std::uint64_t> sink(std::uint64_t cut_bytes, std::uint64_t pages, SinkPlace& place);
   // Makes the changes durable and visible to begin_read(); blocks for two syncs. The transaction is
-  // over either way. `timer`, if there is one, learns how long it took. `rest` is called 30 times
-  // at most.
+  // over either way. `timer`, if there is one, learns how long it took. `rest` is called 31 times
+  // at most; a commit with it leaves the end of the file to Db::cut_file().
   // Errors: kNoSpace when the file can't grow, with the Db as before and usable. After any other
   // error, and after a write that has found the disk full, begin_write() fails, and the caller must
   // stop the process.

@@ -27,10 +27,14 @@ constexpr std::uint64_t kHastyBytes = 1 << 20;
 // A commit leaves the disk and the core to the WAL for so long between two pieces of its work.
 constexpr std::int64_t kCommitRestNs = 1'000'000;
 
-// So many pages move with one commit.
-constexpr std::uint64_t kPagesToMove = 512;
+// So many pages move with a flush, and with a commit of their own while nobody writes.
+constexpr std::uint64_t kPagesWithAFlush = 256;
+constexpr std::uint64_t kPagesAlone = 1024;
 // Where flushes come faster than usual, as during a compaction, only some of them move pages.
 constexpr std::int64_t kMoveEveryNs = 80'000'000;
+// Between flushes the file loses a slice at a time: the WAL's syncs wait while the disk frees it.
+constexpr std::uint64_t kCutAtOnce = 256 << 10;
+constexpr std::int64_t kBetweenCutsNs = 4'000'000;
 // If there was no flush for so long, the stage commits by itself to give space back.
 constexpr std::int64_t kQuietNs = 200'000'000;
 // How often the stage checks whether readers of old versions are gone.
@@ -106,7 +110,8 @@ std::int64_t FlushStage::step() {
   drained_.clear();
   if (again_ns == kNothingLeft && !is_searched_) again_ns = clock_.monotonic_ns();  // another db
   again_ns = std::min(again_ns, let_go_of_replaced());
-  return std::min(again_ns, give_space_back());
+  again_ns = std::min(again_ns, give_space_back());
+  return std::min(again_ns, cut_file());
 }
 
 // Before the first flush, which would have to wait for the whole search otherwise.
@@ -166,7 +171,7 @@ void FlushStage::write(WriteFlush& job) {
     FAILPOINT(afterStartDBTxn);
     TRY(job.flush.write_to(tx));
     TRY(name_index_file(tx, job.index_file));
-    if (cut_bytes) TRY(move_pages(tx, *cut_bytes));
+    if (cut_bytes) TRY(move_pages(tx, *cut_bytes, kPagesWithAFlush));
     about_to_commit(job.flush);
     commit_ns = clock_.monotonic_ns();
     TRY(tx.commit(&timer, [&] { rested_ns += rest(); }));
@@ -213,18 +218,18 @@ SpaceKeeper::Look FlushStage::look_at_space() {
           .awaiting = db_->awaiting_bytes()};
 }
 
-Status FlushStage::move_pages(bolt::WriteTx& tx, std::uint64_t cut_bytes) {
-  TRY_ASSIGN(const std::uint64_t found, tx.sink(cut_bytes, kPagesToMove, place_));
+Status FlushStage::move_pages(bolt::WriteTx& tx, std::uint64_t cut_bytes, std::uint64_t pages) {
+  TRY_ASSIGN(const std::uint64_t found, tx.sink(cut_bytes, pages, place_));
   space_.searched(found, place_.bucket.empty(), clock_.monotonic_ns());
   return {};
 }
 
-// Moves pages and cuts the file with commits of its own while there are no flushes that could do
-// it. Returns when to look again.
+// Moves pages and frees the end of the file with commits of its own while there are no flushes that
+// could do it. Returns when to look again.
 std::int64_t FlushStage::give_space_back() {
   const SpaceKeeper::Look now = look_at_space();
   const auto cut_bytes = space_.cut(now);
-  if (!cut_bytes && !db_->has_end_to_cut()) {
+  if (!cut_bytes && (db_->spare_bytes() > 0 || !db_->has_end_to_cut())) {
     const bool may_come = now.awaiting > 0 || space_.is_moving();
     return may_come ? now.now_ns + kLookAgainNs : kNothingLeft;
   }
@@ -244,11 +249,21 @@ Status FlushStage::commit_space(std::optional<std::uint64_t> cut_bytes) {
   TRY(name_index_file(tx, index_file_));
   bolt::SinkPlace anywhere;
   if (cut_bytes) {
-    TRY(move_pages(tx, *cut_bytes));
+    TRY(move_pages(tx, *cut_bytes, kPagesAlone));
   } else {
     TRY(tx.sink(db_->size_bytes(), 0, anywhere));
   }
   return tx.commit(nullptr, [this] { rest(); });
+}
+
+// Returns when to go on.
+std::int64_t FlushStage::cut_file() {
+  if (db_->spare_bytes() == 0) return kNothingLeft;
+  if (clock_.monotonic_ns() >= next_cut_ns_) {
+    db_->cut_file(kCutAtOnce);
+    next_cut_ns_ = clock_.monotonic_ns() + kBetweenCutsNs;
+  }
+  return next_cut_ns_;
 }
 
 Status FlushStage::name_index_file(mvcc::IndexFileId id) {

@@ -76,9 +76,10 @@ class FlushStage {
   std::int64_t rest();
   Status name_index_file(bolt::WriteTx& tx, mvcc::IndexFileId id) const;
   SpaceKeeper::Look look_at_space();
-  Status move_pages(bolt::WriteTx& tx, std::uint64_t cut_bytes);
+  Status move_pages(bolt::WriteTx& tx, std::uint64_t cut_bytes, std::uint64_t pages);
   std::int64_t give_space_back();
   Status commit_space(std::optional<std::uint64_t> cut_bytes);
+  std::int64_t cut_file();
   void defragment(Defragment& job);
   void install(const InstallDb& job);
   void remove_received_dbs_below(LogIndex index);
@@ -102,6 +103,7 @@ class FlushStage {
   SpaceKeeper space_;
   bolt::SinkPlace place_;  // where the search for pages to move goes on
   std::int64_t committed_ns_ = 0;
+  std::int64_t next_cut_ns_ = 0;
   std::int64_t next_move_ns_ = 0;                    // flushes before that move no pages
   std::vector<std::unique_ptr<bolt::Db>> replaced_;  // and still read
   std::map<LogIndex, std::unique_ptr<bolt::Db>> received_;  // by snapshot; not installed yet

@@ -176,6 +176,26 @@ TEST(FlushStage, GivesSpaceBackThoughNobodyWrites) {
   EXPECT_EQ(bolt::check(*rig.newest).keys, 1002u);  // with index and term
 }
 
+TEST(FlushStage, CutsTheFileInSlicesWithPausesBetweenThem) {
+  SpaceRig rig;
+  rig.write(0, 8000, 1, true);
+  std::uint64_t size = rig.disk.file_size("/db").value();
+  std::vector<std::int64_t> cut_ns;
+  rig.disk.set_fault_rule([&](const base::FileOperation& call) -> std::optional<base::Fault> {
+    if (call.call == base::FileCall::kAllocate) size = call.size;
+    if (call.call != base::FileCall::kTruncate) return std::nullopt;
+    EXPECT_LE(std::exchange(size, call.size) - call.size, 256u << 10);
+    EXPECT_TRUE(cut_ns.empty() || rig.clock.now_ns >= cut_ns.back() + 4'000'000);
+    cut_ns.push_back(rig.clock.now_ns);
+    return std::nullopt;
+  });
+  rig.interval_ns = 1'000'000;
+  rig.write(0, 8000, 1, false);
+  rig.write(0, 0, 1, true);
+  rig.rest();
+  EXPECT_GT(cut_ns.size(), 30u);
+}
+
 // As on a file system that copies on write. Nothing can be written to such a db any more.
 TEST(FlushStage, EndsIfAWriteFindsTheDiskFullWhileItGivesSpaceBack) {
   SpaceRig rig;
