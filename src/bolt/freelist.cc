@@ -102,12 +102,12 @@ Status TxSpace::give_up(PageId first, std::uint64_t count) {
 
 std::optional<PageId> TxSpace::sink(PageId first, std::uint64_t count) {
   // What this transaction has written itself is not in the base version.
-  if (count > left_to_sink_ || taken_.contains(first)) return std::nullopt;
+  if (left_to_sink_ == 0 || taken_.contains(first)) return std::nullopt;
   const auto place = list_.take(count, cut_);
   if (!place) return std::nullopt;
   CHECK(taken_.insert(*place, count), *place, count);
   CHECK(give_up(first, count), first, count);
-  left_to_sink_ -= count;
+  left_to_sink_ -= std::min(left_to_sink_, count);
   return place;
 }
 

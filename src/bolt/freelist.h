@@ -91,7 +91,7 @@ class TxSpace {
   Status give_up(PageId first, std::uint64_t count);
 
   // From now on pages of the base version may sink: move from `cut` or behind it into free places
-  // before it, `pages` of them at most.
+  // before it, until `pages` of them have moved. The last run may go beyond that.
   void begin_sinking(PageId cut, std::uint64_t pages) {
     cut_ = cut;
     left_to_sink_ = pages;
@@ -99,7 +99,7 @@ class TxSpace {
   bool is_sinking() const { return cut_ != FreeList::kNowhere; }
   bool is_behind_cut(PageId page) const { return page >= cut_; }
   // Whether there is a place for `count` pages before the cut.
-  bool can_sink(std::uint64_t count) { return count <= left_to_sink_ && list_.has(count, cut_); }
+  bool can_sink(std::uint64_t count) { return left_to_sink_ > 0 && list_.has(count, cut_); }
   // Where the pages, which lie behind the cut, move to: then they are given up. Nothing if they
   // stay.
   std::optional<PageId> sink(PageId first, std::uint64_t count);

@@ -163,6 +163,24 @@ TEST(Shrink, ALargeRecordMovesThatIsAloneInItsBucket) {
   expect_sound(*db);
 }
 
+TEST(Shrink, ARecordMovesThatHasMorePagesThanACommitMayMove) {
+  base::CrashFs disk;
+  const auto db = open_small(disk);
+  for (int i = 0; i < 10; ++i) put_bytes(*db, "key" + std::to_string(i), 700);
+  put_bytes(*db, "filler", 500'000);
+  put_bytes(*db, "large", 100'000);
+  erase(*db, "filler");
+  ASSERT_GT(db->size_bytes(), 600'000u);
+  SinkPlace place;
+  for (int i = 0; i < 10; ++i) {
+    WriteTx tx = db->begin_write().value();
+    ASSERT_TRUE(tx.sink(300'000, 20, place));
+    ASSERT_TRUE(tx.commit());
+  }
+  EXPECT_LT(db->size_bytes(), 300'000u);
+  expect_sound(*db);
+}
+
 TEST(Shrink, NoPageMovesWithoutAFreePlace) {
   base::CrashFs disk;
   const auto db = open_small(disk);

@@ -76,11 +76,11 @@ class WriteTx {
   Bucket& root();
   std::uint64_t txid() const;
 
-  // Has commit() move pages towards the beginning of the file: up to `pages` of those that lie
-  // behind its first `cut_bytes`, into free places before that. Returns how many it has found. It
-  // goes on searching at `place`, and leaves there where the next search begins. Comes after all
-  // changes. Such a commit makes a version though nothing else has changed, so that the free pages
-  // at the end leave the file. Errors: kCorrupt.
+  // Has commit() move pages towards the beginning of the file: `pages` of those that lie behind its
+  // first `cut_bytes`, into free places before that; more if the last record is large. Returns how
+  // many it has found. It goes on searching at `place`, and leaves there where the next search
+  // begins. Comes after all changes. Such a commit makes a version though nothing else has changed,
+  // so that the free pages at the end leave the file. Errors: kCorrupt.
   Result<std::uint64_t> sink(std::uint64_t cut_bytes, std::uint64_t pages, SinkPlace& place);
   // Makes the changes durable and visible to begin_read(); blocks for two syncs. The transaction is
   // over either way. `timer`, if there is one, learns how long it took. `rest` is called 31 times
