@@ -223,7 +223,7 @@ def shrink(server: Any, rate: dict[str, Any], gigabytes: float) -> Figures:
         server, rate, compaction_s, lambda passed: is_small(server) or passed >= limit_s
     )
     took_s = moving["seconds"] if moving["seconds"] < limit_s else math.inf
-    wait_until_still(server)
+    wait_until_still(server, max(3, 4 * gigabytes))
     still = put_and_compact(server, rate, compaction_s, lambda passed: passed >= moving["seconds"])
     figures = {"file within 1.3 of its use + 64 MiB after, s": took_s}
     for when, seen in (("while the file shrinks", moving), ("afterwards", still)):
@@ -272,12 +272,12 @@ def sizes(server: Any, when: str) -> Figures:
     return {f"{when}: in use, MB": in_use_mb(server), f"{when}: file, MB": server.db_size()}
 
 
-def wait_until_still(server: Any) -> None:
-    """Until no more pages move."""
+def wait_until_still(server: Any, still_s: float) -> None:
+    """Until no more pages move: the file keeps its size while a stretch of it is cleared."""
     before = 0.0
     while before != server.db_size():
         before = server.db_size()
-        time.sleep(3)
+        time.sleep(still_s)
 
 
 def is_small(server: Any) -> bool:
