@@ -143,6 +143,21 @@ TEST(Shrink, PagesMoveFromTheEndIntoFreePlaces) {
   }
 }
 
+struct Moves {
+  std::uint64_t cut_bytes;
+  std::uint64_t pages;  // for each commit
+  int commits;
+};
+
+void move_pages(Db& db, const Moves& moves) {
+  SinkPlace place;
+  for (int i = 0; i < moves.commits; ++i) {
+    WriteTx tx = db.begin_write().value();
+    ASSERT_TRUE(tx.sink(moves.cut_bytes, moves.pages, place));
+    ASSERT_TRUE(tx.commit());
+  }
+}
+
 TEST(Shrink, ALargeRecordMovesThatIsAloneInItsBucket) {
   base::CrashFs disk;
   const auto db = open_small(disk);
@@ -152,12 +167,7 @@ TEST(Shrink, ALargeRecordMovesThatIsAloneInItsBucket) {
   ASSERT_TRUE(tx.create_bucket_if_missing("other").value()->put("large", value));
   ASSERT_TRUE(tx.commit());
   erase(*db, "filler");
-  SinkPlace place;
-  for (int i = 0; i < 3; ++i) {
-    WriteTx moving = db->begin_write().value();
-    ASSERT_TRUE(moving.sink(300'000, 1000, place));
-    ASSERT_TRUE(moving.commit());
-  }
+  move_pages(*db, {.cut_bytes = 300'000, .pages = 1000, .commits = 3});
   EXPECT_LT(db->size_bytes(), 300'000u);
   EXPECT_EQ(db->begin_read().bucket("other").value()->get("large").value(), value);
   expect_sound(*db);
@@ -171,12 +181,7 @@ TEST(Shrink, ARecordMovesThatHasMorePagesThanACommitMayMove) {
   put_bytes(*db, "large", 100'000);
   erase(*db, "filler");
   ASSERT_GT(db->size_bytes(), 600'000u);
-  SinkPlace place;
-  for (int i = 0; i < 10; ++i) {
-    WriteTx tx = db->begin_write().value();
-    ASSERT_TRUE(tx.sink(300'000, 20, place));
-    ASSERT_TRUE(tx.commit());
-  }
+  move_pages(*db, {.cut_bytes = 300'000, .pages = 20, .commits = 10});
   EXPECT_LT(db->size_bytes(), 300'000u);
   expect_sound(*db);
 }

@@ -27,7 +27,7 @@ constexpr std::uint64_t kHastyBytes = 1 << 20;
 // A commit leaves the disk and the core to the WAL for so long between two pieces of its work.
 constexpr std::int64_t kCommitRestNs = 1'000'000;
 
-// So many pages move with a flush, and with a commit of their own while nobody writes.
+// A flush moves 256 pages. While no client writes, the stage commits by itself and moves more.
 constexpr std::uint64_t kPagesWithAFlush = 256;
 constexpr std::uint64_t kPagesAlone = 1024;
 // Where flushes come faster than usual, as during a compaction, only some of them move pages.
