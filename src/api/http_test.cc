@@ -1,5 +1,7 @@
 #include <gtest/gtest.h>
 
+#include <ctime>
+
 #include "api/http_pages.h"
 #include "api/testing/api_rig.h"
 #include "rpc/gzip.h"
@@ -311,7 +313,14 @@ TEST(NodeMetrics, TheProcessIsMeasured) {
                            "process_start_time_seconds", "process_network_receive_bytes_total", "process_network_transmit_bytes_total"}) {
     EXPECT_NE(metrics.find(std::string("\n") + name + " "), std::string::npos) << name;
   }
-  EXPECT_EQ(metrics.find("\nprocess_resident_memory_bytes 0\n"), std::string::npos);
+  const auto value = [&](const std::string& name) {
+    return std::stod(metrics.substr(metrics.find("\n" + name + " ") + name.size() + 2, 40));
+  };
+  EXPECT_GT(value("process_resident_memory_bytes"), 1e6);
+  EXPECT_GT(value("process_virtual_memory_bytes"), value("process_resident_memory_bytes"));
+  EXPECT_NEAR(value("process_start_time_seconds"), static_cast<double>(std::time(nullptr)), 3600);
+  EXPECT_NEAR(value("process_cpu_seconds_total"),
+              static_cast<double>(std::clock()) / CLOCKS_PER_SEC, 1);
 }
 
 }  // namespace

@@ -4,10 +4,13 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <fstream>
-#include <sstream>
 #include <string>
-#include <vector>
+#include <string_view>
+
+#include "base/whole_number.h"
 
 namespace etcd::api {
 
@@ -19,33 +22,52 @@ double limit_of(int resource) {
   return static_cast<double>(limit.rlim_cur);
 }
 
+// Files in /proc have no size.
 std::string read_text(const char* path) {
   std::ifstream file(path);
-  std::ostringstream text;
-  text << file.rdbuf();
-  return text.str();
+  std::string text;
+  std::array<char, 8192> piece{};
+  while (file) {
+    file.read(piece.data(), piece.size());
+    text.append(piece.data(), static_cast<std::size_t>(file.gcount()));
+  }
+  return text;
 }
 
-// The fields of /proc/self/stat from the third on: the second, the program's name, may hold spaces.
-std::vector<double> stat_fields() {
-  const std::string text = read_text("/proc/self/stat");
-  const std::size_t name_end = text.rfind(')');
-  std::vector<double> fields;
-  if (name_end == std::string::npos) return fields;
-  std::istringstream rest(text.substr(name_end + 1));
-  std::string state;
-  rest >> state;
-  fields.push_back(0);
-  for (double field = 0; rest >> field;) fields.push_back(field);
-  return fields;
+// Takes the first word off `text`.
+std::string_view take_word(std::string_view& text) {
+  const std::string_view word = text.substr(0, text.find_first_of(" \n"));
+  text.remove_prefix(std::min(word.size() + 1, text.size()));
+  return word;
+}
+
+double number_in(std::string_view word) {
+  return static_cast<double>(base::whole_number<std::uint64_t>(word).value_or(0));
+}
+
+// What follows `mark` at the place `at` of the text; empty if that is npos.
+std::string_view behind(std::string_view text, std::string_view mark, std::size_t at) {
+  return at == text.npos ? std::string_view() : text.substr(at + mark.size());
 }
 
 double boot_unix_seconds() {
-  std::ifstream file("/proc/stat");
-  for (std::string line; std::getline(file, line);) {
-    if (line.starts_with("btime ")) return std::stod(line.substr(6));
-  }
-  return 0;
+  const std::string text = read_text("/proc/stat");
+  std::string_view rest = behind(text, "\nbtime ", text.find("\nbtime "));
+  return number_in(take_word(rest));
+}
+
+void read_times_and_memory(ProcessStats& stats) {
+  const std::string text = read_text("/proc/self/stat");
+  // The second field, the program's name, may hold spaces.
+  std::string_view rest = behind(text, ") ", text.rfind(") "));
+  if (rest.empty()) return;
+  std::array<double, 25> field{};  // with the numbers of proc(5)
+  for (std::size_t i = 3; i < field.size(); ++i) field[i] = number_in(take_word(rest));
+  const double ticks = static_cast<double>(sysconf(_SC_CLK_TCK));
+  stats.cpu_seconds = (field[14] + field[15]) / ticks;
+  stats.start_unix_seconds = boot_unix_seconds() + field[22] / ticks;
+  stats.virtual_bytes = field[23];
+  stats.resident_bytes = field[24] * static_cast<double>(sysconf(_SC_PAGESIZE));
 }
 
 double count_descriptors() {
@@ -57,21 +79,18 @@ double count_descriptors() {
   return count - 3;  // ".", "..", and the folder itself
 }
 
-// The line of names and the line of numbers that belong to IpExt.
+// IpExt has a line of names and a line of numbers.
 void read_network(ProcessStats& stats) {
-  std::ifstream file("/proc/self/net/netstat");
-  std::string names;
-  std::string numbers;
-  while (std::getline(file, names) && std::getline(file, numbers)) {
-    if (!names.starts_with("IpExt:")) continue;
-    std::istringstream name_words(names);
-    std::istringstream number_words(numbers);
-    std::string name;
-    std::string number;
-    while (name_words >> name && number_words >> number) {
-      if (name == "InOctets") stats.received_bytes = std::stod(number);
-      if (name == "OutOctets") stats.sent_bytes = std::stod(number);
-    }
+  constexpr std::string_view kMark = "\nIpExt: ";
+  const std::string text = read_text("/proc/self/net/netstat");
+  std::string_view names = behind(text, kMark, text.find(kMark));
+  std::string_view numbers = behind(names, kMark, names.find(kMark));
+  names = names.substr(0, names.find('\n'));
+  while (!names.empty()) {
+    const std::string_view name = take_word(names);
+    const double number = number_in(take_word(numbers));
+    if (name == "InOctets") stats.received_bytes = number;
+    if (name == "OutOctets") stats.sent_bytes = number;
   }
 }
 
@@ -79,14 +98,7 @@ void read_network(ProcessStats& stats) {
 
 ProcessStats read_process_stats() {
   ProcessStats stats;
-  const std::vector<double> fields = stat_fields();  // [i] is field i + 3 of proc(5)
-  const double ticks = static_cast<double>(sysconf(_SC_CLK_TCK));
-  if (fields.size() > 21) {
-    stats.cpu_seconds = (fields[11] + fields[12]) / ticks;
-    stats.start_unix_seconds = boot_unix_seconds() + fields[19] / ticks;
-    stats.virtual_bytes = fields[20];
-    stats.resident_bytes = fields[21] * static_cast<double>(sysconf(_SC_PAGESIZE));
-  }
+  read_times_and_memory(stats);
   stats.virtual_limit_bytes = limit_of(RLIMIT_AS);
   stats.descriptor_limit = limit_of(RLIMIT_NOFILE);
   stats.open_descriptors = count_descriptors();

@@ -21,9 +21,11 @@ struct Gauge::Cell {
 
 // A scrape may see an observation in its bucket and not yet in the sum.
 struct Histogram::Cell {
-  explicit Cell(const std::vector<double>& upper_bounds) : bounds(upper_bounds), counts(upper_bounds.size() + 1) {}
+  explicit Cell(const std::vector<double>& upper_bounds)
+      : bounds(upper_bounds), buckets(bucket_texts(bounds)), counts(buckets.size()) {}
 
   std::vector<double> bounds;
+  BucketTexts buckets;
   std::vector<std::atomic<std::uint64_t>> counts;  // not cumulative; the last one is for everything above
   std::atomic<double> sum{0};
 };
@@ -58,7 +60,7 @@ namespace {
 
 using ReadValue = std::function<double()>;
 struct ReadHistogram {
-  std::vector<double> bounds;
+  BucketTexts buckets;
   std::function<HistogramSample()> read;
 };
 using Series =
@@ -67,10 +69,14 @@ using Series =
 }  // namespace
 
 struct Metrics::Registry {
+  struct Labelled {
+    std::string labels;  // as labels_text() makes them
+    Series series;
+  };
   struct Family {
     MetricKind kind;
     std::string help;
-    std::map<Labels, Series> series;  // labels in order of their names
+    std::map<Labels, Labelled> series;  // labels in order of their names
   };
 
   // The series, made by `make` if it is not there.
@@ -82,17 +88,21 @@ struct Metrics::Registry {
     Family& family = families.try_emplace(name, Family{kind, help, {}}).first->second;
     CHECK(family.kind == kind, name);
     const auto found = family.series.find(labels);
-    return found != family.series.end() ? found->second : family.series.emplace(std::move(labels), make()).first->second;
+    if (found != family.series.end()) return found->second.series;
+    Labelled made{labels_text(labels), make()};
+    return family.series.emplace(std::move(labels), std::move(made)).first->second.series;
   }
 
   mutable std::mutex mutex;
   std::map<std::string, Family> families;
+  mutable std::size_t text_bytes = 0;  // of the last scrape
 };
 
 namespace {
 
 HistogramSample sample_of(const Histogram::Cell& cell) {
   HistogramSample sample;
+  sample.counts.reserve(cell.counts.size());
   for (const auto& count : cell.counts) sample.counts.push_back(count.load(std::memory_order_relaxed));
   sample.sum = cell.sum.load(std::memory_order_relaxed);
   return sample;
@@ -102,7 +112,7 @@ HistogramSample sample_of(const Histogram::Cell& cell) {
 struct AppendSeries {
   std::string& out;
   const std::string& name;
-  const Metrics::Labels& labels;
+  const std::string& labels;
 
   void operator()(const std::unique_ptr<Counter::Cell>& cell) const { (*this)(cell->value); }
   void operator()(const std::unique_ptr<Gauge::Cell>& cell) const { (*this)(cell->value); }
@@ -110,10 +120,10 @@ struct AppendSeries {
     append_value(out, name, labels, value.load(std::memory_order_relaxed));
   }
   void operator()(const std::unique_ptr<Histogram::Cell>& cell) const {
-    append_histogram(out, name, labels, cell->bounds, sample_of(*cell));
+    append_histogram(out, name, labels, cell->buckets, sample_of(*cell));
   }
   void operator()(const ReadHistogram& histogram) const {
-    append_histogram(out, name, labels, histogram.bounds, histogram.read());
+    append_histogram(out, name, labels, histogram.buckets, histogram.read());
   }
   void operator()(const ReadValue& read) const { append_value(out, name, labels, read()); }
 };
@@ -156,7 +166,7 @@ void Metrics::histogram_function(const std::string& name, const std::string& hel
                                  std::function<HistogramSample()> read, const Labels& labels) {
   CHECK(std::is_sorted(bounds.begin(), bounds.end()), name);
   registry_->series(MetricKind::kHistogram, name, help, labels,
-                    [&] { return Series(ReadHistogram{bounds, std::move(read)}); });
+                    [&] { return Series(ReadHistogram{bucket_texts(bounds), std::move(read)}); });
 }
 
 void Metrics::remove_gauge(const std::string& name, const Labels& labels) {
@@ -172,13 +182,15 @@ void Metrics::remove_gauge(const std::string& name, const Labels& labels) {
 std::string Metrics::text() const {
   std::string out;
   const std::lock_guard lock(registry_->mutex);
+  out.reserve(registry_->text_bytes + registry_->text_bytes / 16);
   for (const auto& [name, family] : registry_->families) {
     if (family.series.empty()) continue;
     append_family_head(out, name, family.help, family.kind);
-    for (const auto& [labels, series] : family.series) {
-      std::visit(AppendSeries{out, name, labels}, series);
+    for (const auto& [labels, one] : family.series) {
+      std::visit(AppendSeries{out, name, one.labels}, one.series);
     }
   }
+  registry_->text_bytes = out.size();
   return out;
 }
 

@@ -4,7 +4,6 @@
 #include <charconv>
 #include <cmath>
 #include <string_view>
-#include <utility>
 
 namespace etcd::base {
 
@@ -35,21 +34,12 @@ void append_escaped(std::string& out, std::string_view text, bool with_quotes) {
   }
 }
 
-// All of a line up to its last label; the brace stays open.
-void append_series(std::string& out, std::string_view name, const Metrics::Labels& labels) {
-  out.append(name);
-  char before = '{';
-  for (const auto& [label, text] : labels) {
-    out += std::exchange(before, ',');
-    out.append(label).append("=\"");
-    append_escaped(out, text, true);
-    out += '"';
-  }
-}
-
 void end_line(std::string& out, double value) {
-  out += ' ';
-  out += prometheus_number(value);
+  if (value == 0 && !std::signbit(value)) {  // as most are
+    out += '0';
+  } else {
+    out += prometheus_number(value);
+  }
   out += '\n';
 }
 
@@ -62,24 +52,37 @@ void append_family_head(std::string& out, std::string_view name, std::string_vie
   out.append("\n# TYPE ").append(name).append(" ").append(name_of(kind)).append("\n");
 }
 
-void append_value(std::string& out, std::string_view name, const Metrics::Labels& labels,
-                  double value) {
-  append_series(out, name, labels);
-  if (!labels.empty()) out += '}';
+std::string labels_text(const Metrics::Labels& labels) {
+  std::string out;
+  for (const auto& [label, text] : labels) {
+    out.append(out.empty() ? "{" : ",").append(label).append("=\"");
+    append_escaped(out, text, true);
+    out += '"';
+  }
+  return out;
+}
+
+BucketTexts bucket_texts(const std::vector<double>& bounds) {
+  BucketTexts texts;
+  for (const double bound : bounds) texts.push_back(prometheus_number(bound) + "\"} ");
+  texts.emplace_back("+Inf\"} ");
+  return texts;
+}
+
+void append_value(std::string& out, std::string_view name, std::string_view labels, double value) {
+  out.append(name).append(labels).append(labels.empty() ? " " : "} ");
   end_line(out, value);
 }
 
-void append_histogram(std::string& out, std::string_view name, const Metrics::Labels& labels,
-                      const std::vector<double>& bounds, const HistogramSample& sample) {
+void append_histogram(std::string& out, std::string_view name, std::string_view labels,
+                      const BucketTexts& buckets, const HistogramSample& sample) {
   const std::string family(name);
-  std::string bucket;  // all of a line before its bound
-  append_series(bucket, family + "_bucket", labels);
-  bucket += labels.empty() ? "{le=\"" : ",le=\"";
+  std::string bucket = family + "_bucket";  // all of a line before its bound
+  bucket.append(labels).append(labels.empty() ? "{le=\"" : ",le=\"");
   std::uint64_t count = 0;
-  for (std::size_t i = 0; i <= bounds.size(); ++i) {
+  for (std::size_t i = 0; i < buckets.size(); ++i) {
     if (i < sample.counts.size()) count += sample.counts[i];
-    const double bound = i < bounds.size() ? bounds[i] : HUGE_VAL;
-    out.append(bucket).append(prometheus_number(bound)).append("\"}");
+    out.append(bucket).append(buckets[i]);
     end_line(out, static_cast<double>(count));
   }
   append_value(out, family + "_sum", labels, sample.sum);
