@@ -88,14 +88,34 @@ PageId PageSet::run_before(PageId end) const {
   return PageId(0);
 }
 
-std::optional<PageId> PageSet::find_run(std::uint64_t count, PageId from) const {
-  for (;;) {
-    const auto start = next(from);
-    if (!start || count == 1) return start;
-    const PageId end = next_absent(*start);
-    if (end.value - start->value >= count) return start;
-    from = end;
+// Bit i says whether `count` (1 to 64) pages in a row begin with the word's page i.
+std::uint64_t PageSet::run_starts(std::uint64_t index, std::uint64_t count) const {
+  std::uint64_t low = word(index);
+  std::uint64_t high = word(index + 1);
+  for (std::uint64_t length = 1; length < count && low != 0;) {
+    const std::uint64_t more = std::min(length, count - length);
+    low &= low >> more | high << (kWordBits - more);
+    high &= high >> more;
+    length += more;
   }
+  return low;
+}
+
+// Looks at 64 places at once: a file may have a hundred thousand holes that are too small.
+std::optional<PageId> PageSet::find_run(std::uint64_t count, PageId from) const {
+  while (const auto page = next(from)) {
+    const std::uint64_t starts =
+        run_starts(page->value / kWordBits, std::min(count, kWordBits)) >> page->value % kWordBits;
+    if (starts == 0) {
+      from = PageId((page->value / kWordBits + 1) * kWordBits);
+      continue;
+    }
+    const PageId first(page->value + static_cast<std::uint64_t>(std::countr_zero(starts)));
+    if (count <= kWordBits) return first;
+    from = next_absent(first);
+    if (from.value - first.value >= count) return first;
+  }
+  return std::nullopt;
 }
 
 void PageSet::unite(const PageSet& other) {

@@ -49,6 +49,7 @@ class PageSet {
   // 64 pages from page number word * 64 on.
   std::uint64_t word(std::uint64_t index) const;
   std::uint64_t& word_to_change(std::uint64_t index);
+  std::uint64_t run_starts(std::uint64_t index, std::uint64_t count) const;
   std::uint64_t words() const { return blocks_.size() * kBlockWords; }
   // Calls `change(word, mask)` for each word that [first, first + count) touches.
   template <typename Change>

@@ -65,6 +65,28 @@ TEST(PageSet, FindsTheFirstRunThatIsLongEnough) {
   EXPECT_EQ(set.find_run(1, PageId(std::uint64_t{1} << 60)), std::nullopt);
 }
 
+TEST(PageSet, FindsTheSameRunsAsALookAtEachPage) {
+  constexpr std::uint64_t kFirst = 32'000;  // a block ends at 32,768
+  constexpr std::uint64_t kEnd = 34'000;
+  base::Rng rng(3);
+  for (const std::uint64_t longest : {3u, 20u, 70u, 200u}) {
+    PageSet set;
+    for (int i = 0; i < 300; ++i) {
+      set.insert(PageId(kFirst + rng.below(kEnd - kFirst)), 1 + rng.below(longest));
+    }
+    for (int i = 0; i < 500; ++i) {
+      const std::uint64_t count = 1 + rng.below(2 * longest);
+      const std::uint64_t from = kFirst + rng.below(kEnd - kFirst);
+      std::optional<PageId> first;
+      for (std::uint64_t page = from, run = 0; page < kEnd + longest && !first; ++page) {
+        run = set.contains(PageId(page)) ? run + 1 : 0;
+        if (run == count) first = PageId(page + 1 - count);
+      }
+      ASSERT_EQ(set.find_run(count, PageId(from)), first) << count << " pages from " << from;
+    }
+  }
+}
+
 TEST(PageSet, UnitesAndExtractsLikeSets) {
   base::Rng rng(2);
   for (int round = 0; round < 5; ++round) {
