@@ -46,8 +46,9 @@ bool Db::is_read() const {
 }
 
 Status Db::load_freelist() {
-  TRY(search_free_pages(~std::uint64_t{0}));
-  return {};
+  TRY_ASSIGN(const bool has_all, search_free_pages(0));
+  if (has_all) return {};
+  return state_->end_search(state_->search->reachable.finish());
 }
 
 Result<bool> Db::search_free_pages(std::uint64_t pages) {
@@ -58,12 +59,18 @@ Result<bool> Db::search_free_pages(std::uint64_t pages) {
     state_->freelist.emplace(PageSet(), state_->search->version->pin());
   }
   const Result<bool> found = state_->search->reachable.step(pages);
-  if (!found) state_->broken = found.error();
-  if (!found || !*found) return found;
-  state_->freelist->put_back(state_->search->reachable.others());
-  state_->search.reset();
-  state_->update_sizes();
+  if (found && !*found) return false;
+  TRY(state_->end_search(found ? Status() : fail(found.error())));
   return true;
+}
+
+Status Db::State::end_search(const Status& outcome) {
+  if (!outcome) broken = outcome.error();
+  TRY(outcome);
+  freelist->put_back(search->reachable.others());
+  search.reset();
+  update_sizes();
+  return {};
 }
 
 bool Db::knows_free_pages() const {

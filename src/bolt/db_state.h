@@ -57,6 +57,8 @@ struct Db::State {
     const std::lock_guard lock(mutex);
     return newest;
   }
+  // Gives the list the free pages that the search has found. Returns `outcome`.
+  Status end_search(const Status& outcome);
   void publish(std::shared_ptr<const Version> version);
   // Maps the file anew if the mapping has no room for `size` bytes. Readers keep the mapping that
   // they have. Errors: kNoSpace if there is no address space for that, with everything as before.

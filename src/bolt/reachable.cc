@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "bolt/stored_freelist.h"
+#include "bolt/whole_reading.h"
 
 namespace etcd::bolt {
 
@@ -21,6 +22,13 @@ Result<bool> ReachableSearch::step(std::uint64_t pages) {
     if (!found_.insert(walk_.page(), walk_.count())) return fail(page_used_twice(walk_.page()));
   }
   return false;
+}
+
+Status ReachableSearch::finish() {
+  for (WholeReading reading(pages_);; reading.reach(pages_.raw(walk_.page(), 0).data())) {
+    TRY_ASSIGN(const bool has_all, step(1));
+    if (has_all) return {};
+  }
 }
 
 PageSet ReachableSearch::others() const {
@@ -40,7 +48,7 @@ Error page_used_twice(PageId page) {
 
 Result<PageSet> reachable_pages(const Pages& pages, const Meta& meta) {
   ReachableSearch search(pages, meta);
-  TRY(search.step(~std::uint64_t{0}));
+  TRY(search.finish());
   return search.take();
 }
 

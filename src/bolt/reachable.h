@@ -23,6 +23,8 @@ class ReachableSearch {
   // Visits so many more pages; true once it has found all. Errors: kCorrupt, also if a page is used
   // twice.
   Result<bool> step(std::uint64_t pages);
+  // Visits all pages that are left, as fast as the disk can. Errors: as step().
+  Status finish();
   PageSet take() { return std::move(found_); }
   // The pages that the version does not use.
   PageSet others() const;

@@ -1,12 +1,11 @@
 #include "bolt/read_ahead.h"
 
-#include <sys/mman.h>
-
 #include <algorithm>
 #include <cstdint>
 #include <vector>
 
 #include "bolt/bucket_state.h"
+#include "bolt/will_read.h"
 
 namespace etcd::bolt {
 
@@ -14,15 +13,10 @@ namespace {
 
 // Few leaves are larger; a branch has one page.
 constexpr std::uint64_t kLeafBytes = 32 << 10;
-constexpr std::uintptr_t kSystemPage = 4096;
 
-// A hint: it cannot fail in a way that matters, and nothing else than time depends on it.
 void ask_for(const Pages& pages, PageId first, std::uint64_t bytes) {
-  if (first.value >= pages.high_water().value) return;
-  const std::uint64_t most = (pages.high_water().value - first.value) * pages.page_size();
-  const char* const begin = pages.raw(first, 0).data();
-  const std::size_t before = reinterpret_cast<std::uintptr_t>(begin) % kSystemPage;
-  (void)::madvise(const_cast<char*>(begin - before), before + std::min(bytes, most), MADV_WILLNEED);
+  if (first >= pages.high_water()) return;
+  will_read(pages.raw(first, pages.high_water().value - first.value).substr(0, bytes));
 }
 
 std::optional<PageId> child_of(const PageView& branch, std::string_view key) {

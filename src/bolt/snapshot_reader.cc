@@ -7,7 +7,7 @@
 
 namespace etcd::bolt {
 
-SnapshotReader::SnapshotReader(ReadTx tx) : tx_(std::move(tx)) {
+SnapshotReader::SnapshotReader(ReadTx tx) : tx_(std::move(tx)), reading_(tx_.version().pages()) {
   Meta meta = tx_.version().meta();
   metas_ = meta_page(PageId(0), meta);
   if (meta.txid > 0) --meta.txid;
@@ -23,6 +23,7 @@ std::string_view SnapshotReader::next(std::size_t max_bytes) {
   const Pages& pages = tx_.version().pages();
   std::string_view rest = position_ < metas_.size() ? std::string_view(metas_).substr(position_)
                                                     : pages.raw(PageId(0), pages.high_water().value).substr(position_);
+  if (position_ >= metas_.size()) reading_.reach(rest.data());
   rest = rest.substr(0, max_bytes);
   position_ += rest.size();
   return rest;

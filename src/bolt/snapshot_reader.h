@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "bolt/read_tx.h"
+#include "bolt/whole_reading.h"
 
 namespace etcd::bolt {
 
@@ -24,6 +25,7 @@ class SnapshotReader {
 
  private:
   ReadTx tx_;
+  WholeReading reading_;
   std::string metas_;
   std::uint64_t position_ = 0;
 };

@@ -1,0 +1,29 @@
+#include "bolt/whole_reading.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "bolt/will_read.h"
+
+namespace etcd::bolt {
+
+WholeReading::WholeReading(const Pages& pages)
+    : file_(pages.raw(PageId(0), pages.high_water().value)),
+      is_asked_((file_.size() + kPartBytes - 1) / kPartBytes) {}
+
+std::uint64_t WholeReading::reach(const char* place) {
+  const auto first = static_cast<std::uint64_t>(place - file_.data()) / kPartBytes;
+  if (std::exchange(last_part_, first) == first) return 0;
+  const std::uint64_t end = std::min<std::uint64_t>(first + kPartsAhead, is_asked_.size());
+  std::uint64_t asked = 0;
+  for (std::uint64_t part = first; part < end; ++part) {
+    if (is_asked_[part]) continue;
+    is_asked_[part] = true;
+    const std::string_view bytes = file_.substr(part * kPartBytes, kPartBytes);
+    will_read(bytes);
+    asked += bytes.size();
+  }
+  return asked;
+}
+
+}  // namespace etcd::bolt

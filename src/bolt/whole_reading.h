@@ -1,0 +1,36 @@
+// WholeReading: has the disk read ahead of a caller that goes through a whole version of the db.
+//
+// The system reads ahead in a mapping only for a caller that touches every page. With large records
+// a walk skips most pages, and would wait for the disk again and again. No part of the file is
+// asked for twice, so in any order of the pages the disk reads the file at most once more.
+//
+// Owner: one thread. Only time depends on it.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "bolt/page.h"
+
+namespace etcd::bolt {
+
+class WholeReading {
+ public:
+  // The system reads no more than this at one request, on some disks.
+  static constexpr std::uint64_t kPartBytes = 256 << 10;
+  static constexpr std::uint64_t kPartsAhead = 16;
+
+  // The mapping behind `pages` must outlive the object.
+  explicit WholeReading(const Pages& pages);
+
+  // The caller has come to this byte. Returns how many bytes the disk was asked for.
+  std::uint64_t reach(const char* place);
+
+ private:
+  std::string_view file_;
+  std::vector<bool> is_asked_;  // for each part
+  std::uint64_t last_part_ = ~std::uint64_t{0};
+};
+
+}  // namespace etcd::bolt
