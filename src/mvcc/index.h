@@ -37,6 +37,7 @@ namespace etcd::mvcc {
 class IndexFileReader;
 class IndexRecords;
 struct IndexNode;
+struct IndexRecord;
 struct IndexBranch;
 struct LeafKey;
 struct NodeSummary;
@@ -110,11 +111,18 @@ class Index {
   // Fills the index, which must be new, with the histories that `records`, in order of revision, tell. A tombstone of
   // a key that is already deleted belongs to no history; those are returned, ascending. About 0.3 us a record.
   std::vector<ChangeId> build(const IndexRecords& records);
-  // The same with what is left of `file`, less what a compaction at `compacted` drops. Shows each
-  // key that has a lease to `on_leased`. After an error the index is as new. Errors: those of
-  // IndexFileReader::next().
-  Status load(IndexFileReader& file, Revision compacted,
-              const std::function<void(const SavedKey&)>& on_leased);
+  // The same with what is left of `file` and with the `later` records, less what a compaction at
+  // `compacted` drops. After an error the index is as new. Errors: those of IndexFileReader::next()
+  // and of `check`.
+  struct Load {
+    Revision compacted;
+    const IndexRecords& later;
+    // Whether a later record can follow that change of its key; null if the key has none.
+    std::function<Status(const IndexRecord& record, const KeyChange* before)> check;
+    // Gets each key that has a lease in the file.
+    std::function<void(const SavedKey&)> on_leased;
+  };
+  Status load(IndexFileReader& file, const Load& load);
   // Makes it as new. Nothing of it may have been published.
   void clear();
 

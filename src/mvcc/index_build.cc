@@ -19,15 +19,31 @@ namespace {
 constexpr std::uint32_t kBuiltKeys = kLeafKeys * 7 / 8;
 constexpr std::uint32_t kBuiltChildren = kBranchChildren * 7 / 8;
 
-// In order of key the records lie all over the memory: ask for them ahead of time.
-void prefetch_record(const IndexRecords& records, const std::vector<SortedRecord>& sorted,
-                     std::size_t at) {
-  constexpr std::size_t kAhead = 16;
-  if (at + kAhead >= sorted.size()) return;
-  const IndexRecord* record = &records[sorted[at + kAhead].place];
-  __builtin_prefetch(record);
-  __builtin_prefetch(record + 1);
-}
+// Hands out records in order of key, and those of one key in order of revision.
+class RecordsByKey {
+ public:
+  explicit RecordsByKey(const IndexRecords& records)
+      : records_(records), sorted_(sort_by_key(records)) {}
+
+  bool empty() const { return at_ == sorted_.size(); }
+  const IndexRecord& front() const { return records_[sorted_[at_].place]; }
+  // Drops the first record. True if the next one has the same key.
+  bool pop() {
+    // In order of key the records lie all over the memory: ask for them ahead of time.
+    constexpr std::size_t kAhead = 16;
+    if (++at_ + kAhead < sorted_.size()) {
+      const IndexRecord* record = &records_[sorted_[at_ + kAhead].place];
+      __builtin_prefetch(record);
+      __builtin_prefetch(record + 1);
+    }
+    return !empty() && !sorted_[at_].first_of_key;
+  }
+
+ private:
+  const IndexRecords& records_;
+  const std::vector<SortedRecord> sorted_;
+  std::size_t at_ = 0;
+};
 
 // Adds the next change of a key. Returns false for a deletion of what is already deleted.
 bool add_change(const IndexRecord& record, std::vector<KeyChange>& changes) {
@@ -148,20 +164,50 @@ class IndexBuilder {
   std::vector<Child> level_;                    // nodes of the level being built
 };
 
+namespace {
+
+// Each leaf is built once. To put later records into a finished index would copy a leaf for each.
+Status merge(IndexFileReader& file, const Index::Load& load, IndexBuilder& builder) {
+  RecordsByKey later(load.later);
+  const auto add_with_later = [&](std::vector<KeyChange> changes) -> Status {
+    const std::string_view key = later.front().key();
+    do {
+      TRY(load.check(later.front(), changes.empty() ? nullptr : &changes.back()));
+      add_change(later.front(), changes);
+    } while (later.pop());
+    builder.add(key, changes);
+    return {};
+  };
+  for (;;) {
+    TRY_ASSIGN(const SavedKey* const saved, file.next());
+    if (saved == nullptr) break;
+    if (saved->changes.back().lease != LeaseId(0)) load.on_leased(*saved);
+    const auto order = [&] { return later.empty() ? 1 : later.front().key().compare(saved->key); };
+    int of_later = order();
+    for (; of_later < 0; of_later = order()) TRY(add_with_later({}));
+    if (of_later == 0) {
+      TRY(add_with_later(saved->changes));
+    } else {
+      builder.add(saved->key, saved->changes);
+    }
+  }
+  while (!later.empty()) TRY(add_with_later({}));
+  return {};
+}
+
+}  // namespace
+
 std::vector<ChangeId> Index::build(const IndexRecords& records) {
   CHECK(key_count_ == 0, key_count_);
   IndexBuilder builder(*this, Revision(-1));
   std::vector<ChangeId> orphans;
   std::vector<KeyChange> changes;
-  const std::vector<SortedRecord> sorted = sort_by_key(records);
-  for (std::size_t at = 0; at < sorted.size();) {
-    prefetch_record(records, sorted, at);
-    const std::string_view key = records[sorted[at].place].key();
+  for (RecordsByKey sorted(records); !sorted.empty();) {
+    const std::string_view key = sorted.front().key();
     changes.clear();
     do {
-      const IndexRecord& record = records[sorted[at].place];
-      if (!add_change(record, changes)) orphans.push_back(record.change());
-    } while (++at < sorted.size() && !sorted[at].first_of_key);
+      if (!add_change(sorted.front(), changes)) orphans.push_back(sorted.front().change());
+    } while (sorted.pop());
     builder.add(key, changes);
   }
   builder.finish();
@@ -169,22 +215,13 @@ std::vector<ChangeId> Index::build(const IndexRecords& records) {
   return orphans;
 }
 
-Status Index::load(IndexFileReader& file, Revision compacted,
-                   const std::function<void(const SavedKey&)>& on_leased) {
+Status Index::load(IndexFileReader& file, const Load& load) {
   CHECK(key_count_ == 0, key_count_);
-  IndexBuilder builder(*this, compacted);
-  for (;;) {
-    const Result<const SavedKey*> next = file.next();
-    if (!next || *next == nullptr) {
-      builder.finish();
-      if (next) return {};
-      clear();
-      return fail(next.error());
-    }
-    const SavedKey& key = **next;
-    builder.add(key.key, key.changes);
-    if (key.changes.back().lease != LeaseId(0)) on_leased(key);
-  }
+  IndexBuilder builder(*this, load.compacted);
+  const Status merged = merge(file, load, builder);
+  builder.finish();
+  if (!merged) clear();
+  return merged;
 }
 
 }  // namespace etcd::mvcc

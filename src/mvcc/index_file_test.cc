@@ -8,6 +8,7 @@
 
 #include "base/testing/crash_fs.h"
 #include "bolt/db.h"
+#include "mvcc/index_records.h"
 #include "mvcc/testing/store_rig.h"
 
 namespace etcd::mvcc::testing {
@@ -29,6 +30,17 @@ struct IndexFileTest : ::testing::Test {
   void put(const std::string& key, std::int64_t lease) {
     index.put(key, next(), key.size(), LeaseId(lease));
   }
+  // A change that only the db has.
+  void change_later(const std::string& key, bool deletes) {
+    const RevisionPair revision = next();
+    if (deletes && index.view().find(key, revision.main)) {
+      index.tombstone(key, revision);
+      return later.add(key, {revision, true}, Revision(), 0);
+    }
+    index.put(key, revision, 7, LeaseId(now % 2));
+    const KeyState state = *index.view().find(key, revision.main);
+    later.add(key, {revision, false}, state.created, state.version, 7, LeaseId(now % 2));
+  }
   RevisionPair next() { return {Revision(++now), now % 3}; }
 
   std::string write(std::uint64_t step = 1) {
@@ -44,9 +56,12 @@ struct IndexFileTest : ::testing::Test {
     const auto file = *disk.open("/other", base::OpenMode::kCreateTruncate);
     EXPECT_TRUE(file->pwrite(0, bytes));
     TRY_ASSIGN(IndexFileReader reader, IndexFileReader::open(*file, kId));
-    EXPECT_EQ(reader.revision(), Revision(now));
+    EXPECT_EQ(reader.revision().value, now - static_cast<std::int64_t>(later.size()));
     loaded = std::make_unique<Index>(reclaimer);
-    Status done = loaded->load(reader, compacted, [](const SavedKey&) {});
+    const auto check = [&](const IndexRecord& record, const KeyChange*) {
+      return record.key() == refused_key ? Status(fail(Errc::kCorrupt)) : Status();
+    };
+    Status done = loaded->load(reader, {compacted, later, check, [](const SavedKey&) {}});
     EXPECT_EQ(loaded->check(), std::vector<std::string>());
     if (!done) {
       EXPECT_EQ(loaded->key_count(), 0u);
@@ -59,6 +74,8 @@ struct IndexFileTest : ::testing::Test {
   Index index{reclaimer};
   std::unique_ptr<Index> loaded;
   std::int64_t now = 1;
+  IndexRecords later;       // than the file
+  std::string refused_key;  // by the check of the later records
 };
 
 TEST_F(IndexFileTest, GivesTheSameIndexBack) {
@@ -76,6 +93,26 @@ TEST_F(IndexFileTest, LeavesOutWhatACompactionDrops) {
     ASSERT_TRUE(load(bytes, Revision(at)));
     ASSERT_EQ(lines_of(loaded->view()), lines_of(index.view())) << at;
     ASSERT_EQ(loaded->key_count(), index.key_count()) << at;
+  }
+}
+
+TEST_F(IndexFileTest, TakesLaterRecordsBeforeAmongAndBehindItsKeys) {
+  const std::string bytes = write();
+  const std::int64_t saved = now;
+  for (int i = 0; i < 400; ++i) {
+    change_later("/registry/pods/" + std::to_string(i * 7 % 260), i % 3 == 0);
+    if (i % 50 == 0) change_later(i % 100 == 0 ? "!" : "z" + std::to_string(i), i % 200 == 0);
+  }
+  for (std::int64_t at = saved - 20; at <= now; at += 11) {
+    Index::Trim trim{.at = Revision(at), .cursor = {}, .dropped = {}};
+    ASSERT_TRUE(index.trim(trim, 1000));
+    ASSERT_TRUE(load(bytes, Revision(at)));
+    ASSERT_EQ(lines_of(loaded->view()), lines_of(index.view())) << at;
+    ASSERT_EQ(loaded->view().usage(KeyRange::all()), index.view().usage(KeyRange::all())) << at;
+  }
+  for (const char* key : {"!", "/registry/pods/7", "z350"}) {
+    refused_key = key;
+    EXPECT_FALSE(load(bytes)) << key;
   }
 }
 

@@ -33,6 +33,10 @@
 #include "mvcc/read_view.h"
 #include "mvcc/tail.h"
 
+namespace etcd::bolt {
+class WholeReading;
+}
+
 namespace etcd::mvcc {
 
 class Store;
@@ -169,9 +173,8 @@ class Store {
   Result<std::vector<ChangeId>> scan(std::vector<Leased>& leased);
   Status load_index(IndexFileReader& saved, const Marks& marks, std::vector<Leased>& leased);
   Status check_last_record(Revision saved, Revision marked) const;
-  Result<Revision> add_later_records(Revision saved, std::vector<Leased>& leased);
-  Status add_later_record(const IndexRecord& record);
-  Result<IndexRecords> read_records(bolt::Cursor& cursor, std::vector<Leased>& leased) const;
+  Result<IndexRecords> read_records(bolt::Cursor& cursor, std::vector<Leased>& leased,
+                                    bolt::WholeReading* reading) const;
   void keep_leases(std::vector<Leased> leased);
   std::string_view append(const ChangeId& change, const KeyValue& kv);
   void refresh();

@@ -4,8 +4,9 @@
 
 #include "base/plant.h"
 #include "bolt/schema.h"
+#include "bolt/version.h"
+#include "bolt/whole_reading.h"
 #include "mvcc/index_records.h"
-#include "mvcc/index_sort.h"
 #include "mvcc/key_value.h"
 #include "mvcc/revision_key.h"
 #include "mvcc/store.h"
@@ -63,6 +64,30 @@ tl::unexpected<Error> does_not_fit(const char* why) {
   return fail(Errc::kCorrupt, std::string("the index file does not fit the db: ") + why);
 }
 
+// The records must have each change above the revision `saved`, up to `marked` at least.
+Status check_no_gaps(const IndexRecords& records, Revision saved, Revision marked) {
+  RevisionPair last{saved, kMaxSub};
+  for (const IndexRecords::Place place : records.places()) {
+    const RevisionPair revision = records[place].change().revision;
+    const bool follows = revision == RevisionPair{last.main, last.sub + 1} ||
+                         revision == RevisionPair{last.main.next(), 0};
+    if (!follows) return does_not_fit("later records are gone");
+    last = revision;
+  }
+  return last.main >= marked ? Status() : does_not_fit("the last records are gone");
+}
+
+Status check_follows(const IndexRecord& record, const KeyChange* before) {
+  if (is_planted()) return {};
+  const ChangeId id = record.change();
+  if (id.tombstone) {
+    return before != nullptr && !before->tombstone ? Status() : does_not_fit("it lacks a key");
+  }
+  const KeyState next = next_put(before, id.revision, record.value_bytes, record.lease()).state;
+  const bool fits = record.created == next.created && record.version == next.version;
+  return fits ? Status() : does_not_fit("it has another version of a key");
+}
+
 }  // namespace
 
 // Of compactions; -1 for none.
@@ -95,6 +120,7 @@ Status Store::restore(IndexFileReader* saved) {
     std::vector<Leased> leased;
     if (saved != nullptr) saved_index_ = load_index(*saved, {scheduled, finished}, leased);
     if (saved == nullptr || !saved_index_) {
+      leased.clear();
       TRY_ASSIGN(orphans, scan(leased));
     }
     keep_leases(std::move(leased));
@@ -116,15 +142,18 @@ Status Store::restore(IndexFileReader* saved) {
 Result<std::vector<ChangeId>> Store::scan(std::vector<Leased>& leased) {
   bolt::Cursor cursor = state_.keys_->cursor();
   cursor.first();
-  TRY_ASSIGN(const IndexRecords records, read_records(cursor, leased));
+  bolt::WholeReading reading(state_.db_.version().pages());
+  TRY_ASSIGN(const IndexRecords records, read_records(cursor, leased, &reading));
   return index_.build(records);
 }
 
 // From the cursor's record to the last one.
-Result<IndexRecords> Store::read_records(bolt::Cursor& cursor, std::vector<Leased>& leased) const {
+Result<IndexRecords> Store::read_records(bolt::Cursor& cursor, std::vector<Leased>& leased,
+                                         bolt::WholeReading* reading) const {
   IndexRecords records;
   std::uint64_t bytes = 0;
   for (; cursor.valid(); cursor.next()) {
+    if (reading != nullptr) reading->reach(cursor.key().data());
     bytes += cursor.key().size() + cursor.value().size();
     // A small file could stand for any amount of memory.
     if (bytes > state_.db_.size_bytes())
@@ -142,27 +171,21 @@ Result<IndexRecords> Store::read_records(bolt::Cursor& cursor, std::vector<Lease
 // What the file's rules promise is checked all the same: a mistake there must not become a wrong
 // index.
 Status Store::load_index(IndexFileReader& saved, const Marks& marks, std::vector<Leased>& leased) {
-  constexpr std::size_t kKeysAtOnce = 10'000;
-  TRY(index_.load(saved, marks.finished, [&](const SavedKey& key) {
+  const Revision marked = std::max({marks.scheduled, marks.finished, Revision(1)});
+  bolt::Cursor cursor = cursor_above(*state_.keys_, saved.revision());
+  TRY_ASSIGN(const IndexRecords later, read_records(cursor, leased, nullptr));
+  if (!is_planted()) TRY(check_no_gaps(later, saved.revision(), marked));
+  const auto keep_lease = [&](const SavedKey& key) {
     const KeyChange& newest = key.changes.back();
     leased.push_back({newest.state.modified, {key.key, newest.lease}});
-  }));
-  const auto add_rest = [&]() -> Status {
-    const Revision marked = std::max({marks.scheduled, marks.finished, Revision(1)});
-    TRY(check_last_record(saved.revision(), marked));
-    TRY_ASSIGN(const Revision last, add_later_records(saved.revision(), leased));
-    const bool has_all = last >= marked;
-    return has_all || is_planted() ? Status() : does_not_fit("the last records are gone");
   };
-  if (Status added = add_rest(); !added) {
-    index_.clear();
-    leased.clear();
-    return added;
-  }
-  // A finished compaction may also have dropped changes that a later record has replaced.
-  Index::Trim trim{.at = marks.finished, .cursor = {}, .dropped = {}};
-  while (!index_.trim(trim, kKeysAtOnce)) trim.dropped.clear();
-  return {};
+  TRY(index_.load(saved, {.compacted = marks.finished,
+                          .later = later,
+                          .check = check_follows,
+                          .on_leased = keep_lease}));
+  const Status has_last = check_last_record(saved.revision(), marked);
+  if (!has_last) index_.clear();
+  return has_last;
 }
 
 // Looks at the newest record that the file should have.
@@ -181,41 +204,6 @@ Status Store::check_last_record(Revision saved, Revision marked) const {
     last = std::max(last, change.revision.main);
   }
   return has_later || last >= saved ? Status() : does_not_fit("it is ahead of the db");
-}
-
-// Returns the revision of the last one, or `saved`.
-Result<Revision> Store::add_later_records(Revision saved, std::vector<Leased>& leased) {
-  bolt::Cursor cursor = cursor_above(*state_.keys_, saved);
-  TRY_ASSIGN(const IndexRecords records, read_records(cursor, leased));
-  RevisionPair last{saved, kMaxSub};
-  for (const IndexRecords::Place place : records.places()) {
-    const RevisionPair revision = records[place].change().revision;
-    const bool follows = revision == RevisionPair{last.main, last.sub + 1} ||
-                         revision == RevisionPair{last.main.next(), 0};
-    if (!follows && !is_planted()) return does_not_fit("later records are gone");
-    last = revision;
-  }
-  // In order of revision, each record would wait for another part of a large index's memory.
-  for (const SortedRecord& one : sort_by_key(records)) TRY(add_later_record(records[one.place]));
-  return last.main;
-}
-
-Status Store::add_later_record(const IndexRecord& record) {
-  const ChangeId id = record.change();
-  if (id.tombstone) {
-    if (!index_.view().find(record.key(), id.revision.main)) {
-      return is_planted() ? Status() : does_not_fit("it lacks a key");
-    }
-    index_.tombstone(record.key(), id.revision);
-    return {};
-  }
-  const auto before = index_.put(record.key(), id.revision, record.value_bytes, record.lease());
-  const Revision created = before ? before->created : id.revision.main;
-  const std::int64_t version = before ? add_wrapping(before->version, 1) : 1;
-  if ((record.created != created || record.version != version) && !is_planted()) {
-    return does_not_fit("it has another version of a key");
-  }
-  return {};
 }
 
 // A lease counts if the record that has it is its key's newest.
