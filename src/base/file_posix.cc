@@ -23,6 +23,7 @@ namespace {
 
 constexpr mode_t kFileMode = 0600;
 constexpr mode_t kFolderMode = 0700;
+constexpr int kMapFlags = MAP_SHARED | MAP_NORESERVE;
 
 Errc code_of(int error_number) {
   switch (error_number) {
@@ -88,6 +89,7 @@ class PosixFile : public File {
   Status try_lock() override;
   bool is_private() override;
   Result<std::unique_ptr<Mapping>> map(std::size_t reserve) override;
+  Status map_anew(const Mapping& mapping, std::size_t from) override;
   const std::string& path() const override { return path_; }
 
  private:
@@ -206,9 +208,18 @@ bool PosixFile::is_private() {
 }
 
 Result<std::unique_ptr<Mapping>> PosixFile::map(std::size_t reserve) {
-  void* address = ::mmap(nullptr, reserve, PROT_READ, MAP_SHARED | MAP_NORESERVE, descriptor_, 0);
+  void* address = ::mmap(nullptr, reserve, PROT_READ, kMapFlags, descriptor_, 0);
   if (address == MAP_FAILED) return system_error("mmap", path_);
   return std::unique_ptr<Mapping>(std::make_unique<PosixMapping>(address, reserve));
+}
+
+Status PosixFile::map_anew(const Mapping& mapping, std::size_t from) {
+  const auto page = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
+  from = (from + page - 1) / page * page;
+  if (from >= mapping.reserved()) return {};
+  void* address = ::mmap(const_cast<char*>(mapping.data()) + from, mapping.reserved() - from,
+                         PROT_READ, kMapFlags | MAP_FIXED, descriptor_, static_cast<off_t>(from));
+  return address == MAP_FAILED ? system_error("mmap", path_) : Status();
 }
 
 class PosixFileSystem : public FileSystem {

@@ -188,6 +188,9 @@ void Db::State::cut_file(std::uint64_t most) {
   file_size -= bytes;
   // A call that fails may have cut the file all the same: the smaller size is there in any case.
   (void)store->file->truncate(file_size);
+  // Each cut looks through all page tables behind the file's end: 0.5 ms for each gigabyte.
+  const Status mapped = store->file->map_anew(*store->mapping, file_size);
+  if (!mapped) broken = mapped.error();
 }
 
 void Db::State::release_outgrown() {

@@ -1,7 +1,9 @@
 // The high-water mark goes down and the file is cut, under readers and snapshot streams.
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <fstream>
 #include <memory>
 #include <string>
 #include <vector>
@@ -57,6 +59,44 @@ TEST(Shrink, FreePagesAtTheEndLeaveTheFileWithinTwoCommits) {
   put_bytes(*db, "small", 102);
   EXPECT_EQ(disk.file_size("/db").value(), kStep);
   expect_sound(*db);
+}
+
+std::int64_t page_tables_kib() {
+  std::ifstream status("/proc/self/status");
+  for (std::string line; std::getline(status, line);) {
+    if (line.starts_with("VmPTE:")) return std::stoll(line.substr(6));
+  }
+  return 0;
+}
+
+TEST(Shrink, ACutFreesThePageTablesAndTheFileCanGrowAgain) {
+  constexpr std::size_t kBytes = 48 << 20;
+  const auto disk = base::posix_file_system();
+  const std::string path = ::testing::TempDir() + "etcd_shrink_" + std::to_string(::getpid());
+  const auto db = open_small(*disk, path);
+  ASSERT_TRUE(disk->remove(path));
+  const auto read_large = [&] {
+    const ReadTx tx = db->begin_read();
+    return std::ranges::count(*tx.bucket("bucket").value()->get("large").value(), 'v');
+  };
+  put_bytes(*db, "large", kBytes);
+  const std::int64_t unread_kib = page_tables_kib();
+  EXPECT_EQ(read_large(), kBytes);
+  const std::int64_t added_kib = page_tables_kib() - unread_kib;
+  erase(*db, "large");
+  for (const char* key : {"a", "b"}) {
+    WriteTx tx = db->begin_write().value();
+    ASSERT_TRUE(tx.bucket("bucket").value()->put(key, "v"));
+    ASSERT_TRUE(tx.commit(nullptr, [] {}));
+  }
+  const std::int64_t uncut_kib = page_tables_kib();
+  db->cut_file(kBytes);
+  // A system that maps a file with huge pages needs few tables, and one that emulates counts none.
+  if (added_kib >= 64) {
+    EXPECT_LE(page_tables_kib(), uncut_kib - 48);
+  }
+  put_bytes(*db, "large", kBytes);
+  EXPECT_EQ(read_large(), kBytes);
 }
 
 TEST(Shrink, ARollbackGivesTheDroppedPagesBack) {
