@@ -71,17 +71,12 @@ class IndexBuilder {
 
   // Keys ascend, and so do the changes of each, of which there is at least one.
   void add(std::string_view key, std::span<const KeyChange> changes) {
+    if (changes.size() > 1 || changes.back().tombstone) return add_trimmed(key, changes);
     // Most keys have one put and nothing else, which each compaction keeps.
-    if (changes.size() == 1 && !changes.back().tombstone) {
-      HistoryView& history = add_to_leaf(key);
-      history.newest = changes.back();
-      history.earlier = nullptr;
-      history.earlier_count = 0;
-      return;
-    }
-    HistoryView history = history_of(changes);
-    dropped_.clear();
-    if (index_.trim_history(history, compacted_, dropped_)) add_to_leaf(key) = history;
+    HistoryView& history = add_to_leaf(key);
+    history.newest = changes.back();
+    history.earlier = nullptr;
+    history.earlier_count = 0;
   }
 
   void finish() {
@@ -95,7 +90,14 @@ class IndexBuilder {
   struct Child {
     IndexNode* node;
     IndexSeparator* lowest;
+    NodeSummary summary = {};  // made while the node is in the processor's cache
   };
+
+  void add_trimmed(std::string_view key, std::span<const KeyChange> changes) {
+    HistoryView history = history_of(changes);
+    dropped_.clear();
+    if (index_.trim_history(history, compacted_, dropped_)) add_to_leaf(key) = history;
+  }
 
   HistoryView history_of(std::span<const KeyChange> changes) const {
     HistoryView history{changes.back(), nullptr, static_cast<std::uint32_t>(changes.size() - 1)};
@@ -131,7 +133,8 @@ class IndexBuilder {
       const std::size_t shared = shared_prefix(last_key_, first);
       lowest = IndexSeparator::make(index_.building(), first.substr(0, shared + 1));
     }
-    level_.push_back({PackedLeaf::pack(index_.building(), {keys_.data(), count_}), lowest});
+    PackedLeaf* const leaf = PackedLeaf::pack(index_.building(), {keys_.data(), count_});
+    level_.push_back({leaf, lowest, leaf->summarize()});
     last_key_ = keys_[count_ - 1].head;
     count_ = 0;
     key_bytes_ = 0;
@@ -147,9 +150,12 @@ class IndexBuilder {
       const std::uint32_t at = branch.count++;
       if (at > 0) branch.separator[at] = child.lowest;
       branch.child[at] = child.node;
-      branch.below[at] = summarize(*child.node);
+      branch.below[at] = child.summary;
     }
-    for (const Child& child : level) as_branch(*child.node).rekey();
+    for (Child& child : level) {
+      as_branch(*child.node).rekey();
+      child.summary = summarize(*child.node);
+    }
     return level;
   }
 
@@ -178,18 +184,23 @@ Status merge(IndexFileReader& file, const Index::Load& load, IndexBuilder& build
     builder.add(key, changes);
     return {};
   };
+  // The file's last key is below the next later one, and differs from it within so many bytes. A
+  // key that shares as many with that last key is below it, too, and needs no comparison.
+  std::size_t decisive = std::string_view::npos;
   for (;;) {
     TRY_ASSIGN(const SavedKey* const saved, file.next());
     if (saved == nullptr) break;
     if (saved->changes.back().lease != LeaseId(0)) load.on_leased(*saved);
-    const auto order = [&] { return later.empty() ? 1 : later.front().key().compare(saved->key); };
-    int of_later = order();
-    for (; of_later < 0; of_later = order()) TRY(add_with_later({}));
-    if (of_later == 0) {
-      TRY(add_with_later(saved->changes));
-    } else {
-      builder.add(saved->key, saved->changes);
+    if (saved->shared < decisive) {
+      while (!later.empty() && later.front().key() < saved->key) TRY(add_with_later({}));
+      if (!later.empty() && later.front().key() == saved->key) {
+        TRY(add_with_later(saved->changes));
+        decisive = std::string_view::npos;
+        continue;
+      }
+      decisive = later.empty() ? 0 : shared_prefix(later.front().key(), saved->key) + 1;
     }
+    builder.add(saved->key, saved->changes);
   }
   while (!later.empty()) TRY(add_with_later({}));
   return {};

@@ -265,6 +265,7 @@ Result<const SavedKey*> IndexFileReader::next() {
   if (has_key_ && !ascends(key_.key, shared, own)) return corrupt("keys are out of order");
   key_.key.resize(shared + own_size);
   own.copy(key_.key.data() + shared, own_size);
+  key_.shared = shared;
   has_key_ = true;
 
   // Each change takes two bytes at least.
