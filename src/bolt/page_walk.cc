@@ -12,13 +12,13 @@ bool PageWalk::next() {
   }
   while (!stack_.empty() && !damaged_) {
     Frame& frame = stack_.back();
-    if (frame.index == frame.page.count()) {
+    if (frame.visited == frame.page.count()) {
       stack_.pop_back();
       continue;
     }
     const auto to = target(frame);
     if (!to) return damaged(frame.id);
-    ++frame.index;
+    ++frame.visited;
     if (*to != PageId(0)) return enter(*to);
   }
   return false;
@@ -29,17 +29,19 @@ bool PageWalk::enter(PageId id) {
   if (!page || stack_.size() == std::size_t{kMaxTreeDepth} * kMaxBucketDepth) return damaged(id);
   page_ = id;
   count_ = page->bytes().size() / pages_.page_size();
-  stack_.push_back({.id = id, .page = *page});
+  stack_.push_back({.id = id, .page = *page, .is_backward = is_backward_});
   return true;
 }
 
 std::optional<PageId> PageWalk::target(const Frame& frame) const {
+  const std::uint32_t index =
+      frame.is_backward ? frame.page.count() - 1 - frame.visited : frame.visited;
   if (!frame.page.is_leaf()) {
-    const auto element = frame.page.branch_element(frame.index);
+    const auto element = frame.page.branch_element(index);
     if (!element || element->page == PageId(0)) return std::nullopt;
     return element->page;
   }
-  const auto element = frame.page.leaf_element(frame.index);
+  const auto element = frame.page.leaf_element(index);
   if (!element) return std::nullopt;
   return element->is_bucket() ? bucket_target(element->value) : PageId(0);
 }

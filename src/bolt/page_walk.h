@@ -20,6 +20,8 @@ class PageWalk {
 
   // Moves to the next page; false at the end, or on damage.
   bool next();
+  // The children of each page that is entered from now on are visited from the last to the first.
+  void go_backward() { is_backward_ = true; }
   // The page and its overflow pages.
   PageId page() const { return page_; }
   std::uint64_t count() const { return count_; }
@@ -29,11 +31,12 @@ class PageWalk {
   struct Frame {
     PageId id;
     PageView page;
-    std::uint32_t index = 0;
+    bool is_backward;
+    std::uint32_t visited = 0;  // elements
   };
 
   bool enter(PageId id);
-  // The page that the element at frame.index leads to; PageId(0) if it leads nowhere, nothing on damage.
+  // The page that the next element leads to; PageId(0) if it leads nowhere, nothing on damage.
   std::optional<PageId> target(const Frame& frame) const;
   bool damaged(PageId id);
 
@@ -43,6 +46,7 @@ class PageWalk {
   PageId page_;
   std::uint64_t count_ = 0;
   std::optional<PageId> damaged_;
+  bool is_backward_ = false;
 };
 
 }  // namespace etcd::bolt

@@ -24,10 +24,15 @@ Result<bool> ReachableSearch::step(std::uint64_t pages) {
   return false;
 }
 
+// A received db was written from its beginning, and its index will be built from there. If it is
+// larger than the memory, a walk from the end finds more of it in the cache, and leaves more there.
 Status ReachableSearch::finish() {
-  for (WholeReading reading(pages_);; reading.reach(pages_.raw(walk_.page(), 0).data())) {
+  walk_.go_backward();
+  WholeReading reading(pages_, WholeReading::Way::kBackward);
+  for (;;) {
     TRY_ASSIGN(const bool has_all, step(1));
     if (has_all) return {};
+    reading.reach(pages_.raw(walk_.page(), 0).data());
   }
 }
 

@@ -21,14 +21,18 @@ class WholeReading {
   static constexpr std::uint64_t kPartBytes = 256 << 10;
   static constexpr std::uint64_t kPartsAhead = 16;
 
+  // In which direction the caller mostly goes through the file.
+  enum class Way : std::uint8_t { kForward, kBackward };
+
   // The mapping behind `pages` must outlive the object.
-  explicit WholeReading(const Pages& pages);
+  explicit WholeReading(const Pages& pages, Way way = Way::kForward);
 
   // The caller has come to this byte. Returns how many bytes the disk was asked for.
   std::uint64_t reach(const char* place);
 
  private:
   std::string_view file_;
+  Way way_;
   std::vector<bool> is_asked_;  // for each part
   std::uint64_t last_part_ = ~std::uint64_t{0};
 };
