@@ -45,22 +45,24 @@ double number_in(std::string_view word) {
   return static_cast<double>(base::whole_number<std::uint64_t>(word).value_or(0));
 }
 
-// What follows `mark` at the place `at` of the text; empty if that is npos.
-std::string_view behind(std::string_view text, std::string_view mark, std::size_t at) {
+// What follows the first `mark` in the text; empty if it has none.
+std::string_view behind(std::string_view text, std::string_view mark) {
+  const std::size_t at = text.find(mark);
   return at == text.npos ? std::string_view() : text.substr(at + mark.size());
 }
 
 double boot_unix_seconds() {
   const std::string text = read_text("/proc/stat");
-  std::string_view rest = behind(text, "\nbtime ", text.find("\nbtime "));
+  std::string_view rest = behind(text, "\nbtime ");
   return number_in(take_word(rest));
 }
 
 void read_times_and_memory(ProcessStats& stats) {
   const std::string text = read_text("/proc/self/stat");
   // The second field, the program's name, may hold spaces.
-  std::string_view rest = behind(text, ") ", text.rfind(") "));
-  if (rest.empty()) return;
+  const std::size_t name_end = text.rfind(") ");
+  if (name_end == text.npos) return;
+  std::string_view rest = std::string_view(text).substr(name_end + 2);
   std::array<double, 25> field{};  // with the numbers of proc(5)
   for (std::size_t i = 3; i < field.size(); ++i) field[i] = number_in(take_word(rest));
   const double ticks = static_cast<double>(sysconf(_SC_CLK_TCK));
@@ -83,8 +85,8 @@ double count_descriptors() {
 void read_network(ProcessStats& stats) {
   constexpr std::string_view kMark = "\nIpExt: ";
   const std::string text = read_text("/proc/self/net/netstat");
-  std::string_view names = behind(text, kMark, text.find(kMark));
-  std::string_view numbers = behind(names, kMark, names.find(kMark));
+  std::string_view names = behind(text, kMark);
+  std::string_view numbers = behind(names, kMark);
   names = names.substr(0, names.find('\n'));
   while (!names.empty()) {
     const std::string_view name = take_word(names);

@@ -59,7 +59,7 @@ class File {
   virtual bool is_private() { return false; }
   // Maps the file read-only with room for `reserve` bytes of growth, so that it never moves.
   virtual Result<std::unique_ptr<Mapping>> map(std::size_t reserve) = 0;
-  // Maps the part of this file's `mapping` anew that begins at `from`, which frees its page tables.
+  // Maps this file's `mapping` anew from `from` to its end, which frees that part's page tables.
   // No thread may read that part meanwhile, or after an error.
   virtual Status map_anew(const Mapping& /*mapping*/, std::size_t /*from*/) { return {}; }
   virtual const std::string& path() const = 0;

@@ -188,7 +188,7 @@ void Db::State::cut_file(std::uint64_t most) {
   file_size -= bytes;
   // A call that fails may have cut the file all the same: the smaller size is there in any case.
   (void)store->file->truncate(file_size);
-  // Each cut looks through all page tables behind the file's end: 0.5 ms for each gigabyte.
+  // Without this, each later cut would search the page tables of this one: 0.5 ms a gigabyte.
   const Status mapped = store->file->map_anew(*store->mapping, file_size);
   if (!mapped) broken = mapped.error();
 }

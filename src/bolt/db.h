@@ -82,7 +82,8 @@ class Db {
   // WriteTx::sink().
   bool has_end_to_cut();
   // For the writer, between transactions: the end of the file that the last commit has found
-  // unneeded and has not cut off. cut_file() cuts `most` bytes of it off.
+  // unneeded and has not cut off. cut_file() cuts `most` bytes of it off. If that damages the
+  // mapping, begin_write() fails from then on.
   std::uint64_t spare_bytes() const;
   void cut_file(std::uint64_t most);
 

@@ -4,7 +4,7 @@
 // a walk skips most pages, and would wait for the disk again and again. No part of the file is
 // asked for twice, so in any order of the pages the disk reads the file at most once more.
 //
-// Owner: one thread. Only time depends on it.
+// Owner: one thread. It changes only how long the caller takes.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ namespace etcd::bolt {
 
 class WholeReading {
  public:
-  // The system reads no more than this at one request, on some disks.
+  // On some disks the system ignores what a hint asks for beyond this size.
   static constexpr std::uint64_t kPartBytes = 256 << 10;
   static constexpr std::uint64_t kPartsAhead = 16;
 

@@ -1,4 +1,4 @@
-// Tells the system that bytes of a mapping are about to be read.
+// will_read(): the system begins to read bytes of a mapping from the disk.
 #pragma once
 
 #include <sys/mman.h>
@@ -8,7 +8,7 @@
 
 namespace etcd::bolt {
 
-// Does not wait for the disk. A hint: it cannot fail in a way that matters.
+// Does not wait for the bytes. This is a hint, and cannot fail in a way that matters.
 inline void will_read(std::string_view bytes) {
   constexpr std::uintptr_t kSystemPage = 4096;
   const std::size_t before = reinterpret_cast<std::uintptr_t>(bytes.data()) % kSystemPage;

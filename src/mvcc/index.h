@@ -111,17 +111,17 @@ class Index {
   // Fills the index, which must be new, with the histories that `records`, in order of revision, tell. A tombstone of
   // a key that is already deleted belongs to no history; those are returned, ascending. About 0.3 us a record.
   std::vector<ChangeId> build(const IndexRecords& records);
-  // The same with what is left of `file` and with the `later` records, less what a compaction at
-  // `compacted` drops. After an error the index is as new. Errors: those of IndexFileReader::next()
-  // and of `check`.
   struct Load {
     Revision compacted;
     const IndexRecords& later;
-    // Whether a later record can follow that change of its key; null if the key has none.
+    // Whether a later record can follow `before`, the newest change of its key, or null.
     std::function<Status(const IndexRecord& record, const KeyChange* before)> check;
     // Gets each key that has a lease in the file.
     std::function<void(const SavedKey&)> on_leased;
   };
+  // As build(), from what is left of `file` and from the `later` records, less what a compaction at
+  // `compacted` drops. After an error the index is as new. Errors: those of IndexFileReader::next()
+  // and of `check`.
   Status load(IndexFileReader& file, const Load& load);
   // Makes it as new. Nothing of it may have been published.
   void clear();

@@ -175,7 +175,9 @@ namespace {
 // Each leaf is built once. To put later records into a finished index would copy a leaf for each.
 Status merge(IndexFileReader& file, const Index::Load& load, IndexBuilder& builder) {
   RecordsByKey later(load.later);
-  const auto add_with_later = [&](std::vector<KeyChange> changes) -> Status {
+  std::vector<KeyChange> changes;
+  const auto add_with_later = [&](const std::vector<KeyChange>& in_file) -> Status {
+    changes = in_file;
     const std::string_view key = later.front().key();
     do {
       TRY(load.check(later.front(), changes.empty() ? nullptr : &changes.back()));
@@ -184,8 +186,8 @@ Status merge(IndexFileReader& file, const Index::Load& load, IndexBuilder& build
     builder.add(key, changes);
     return {};
   };
-  // The file's last key is below the next later one, and differs from it within so many bytes. A
-  // key that shares as many with that last key is below it, too, and needs no comparison.
+  // The previous key of the file sorts before the next later key, and its first `decisive` bytes
+  // decide that. A key that shares those bytes needs no comparison.
   std::size_t decisive = std::string_view::npos;
   for (;;) {
     TRY_ASSIGN(const SavedKey* const saved, file.next());

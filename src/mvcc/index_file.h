@@ -71,7 +71,7 @@ class IndexFileWriter {
 // A key in the file. The first change is as the index had it; the others follow from those before.
 struct SavedKey {
   std::string key;
-  std::size_t shared = 0;  // bytes at its beginning that the key before has, too
+  std::size_t shared = 0;  // length of the prefix that it shares with the previous key
   std::vector<KeyChange> changes;
 };
 
