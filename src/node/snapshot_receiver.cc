@@ -12,7 +12,7 @@ namespace {
 
 // At most so many bytes are on their way to the disk: every other sync on the same disk, perhaps of
 // another member's log, waits for them. Meanwhile the next ones are received.
-constexpr std::uint64_t kWriteBackBytes = 256 * 1024;
+constexpr std::uint64_t kWriteBackBytes = 1024 * 1024;
 
 }  // namespace
 
