@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "bolt/bucket_state.h"
-#include "bolt/will_read.h"
+#include "bolt/cache_hints.h"
 
 namespace etcd::bolt {
 
@@ -16,7 +16,8 @@ constexpr std::uint64_t kLeafBytes = 32 << 10;
 
 void ask_for(const Pages& pages, PageId first, std::uint64_t bytes) {
   if (first >= pages.high_water()) return;
-  will_read(pages.raw(first, pages.high_water().value - first.value).substr(0, bytes));
+  const std::string_view to_the_end = pages.raw(first, pages.high_water().value - first.value);
+  give_hint(CacheHint::kWillRead, to_the_end.substr(0, bytes));
 }
 
 std::optional<PageId> child_of(const PageView& branch, std::string_view key) {

@@ -24,10 +24,13 @@ class SnapshotReader {
   std::string_view next(std::size_t max_bytes);
 
  private:
+  void leave_behind();
+
   ReadTx tx_;
   WholeReading reading_;
   std::string metas_;
   std::uint64_t position_ = 0;
+  std::uint64_t left_ = 0;  // bytes that are marked as not used
 };
 
 }  // namespace etcd::bolt

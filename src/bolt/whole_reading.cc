@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "bolt/will_read.h"
+#include "bolt/cache_hints.h"
 
 namespace etcd::bolt {
 
@@ -21,7 +21,7 @@ std::uint64_t WholeReading::reach(const char* place) {
     if (is_asked_[part]) continue;
     is_asked_[part] = true;
     const std::string_view bytes = file_.substr(part * kPartBytes, kPartBytes);
-    will_read(bytes);
+    give_hint(CacheHint::kWillRead, bytes);
     asked += bytes.size();
   }
   return asked;
