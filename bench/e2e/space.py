@@ -154,10 +154,8 @@ def compact(server: Any, physical: bool = False) -> float:
     return time.monotonic() - began
 
 
-def join(server: Any) -> Figures:
-    """A learner on the same disk gets the whole db, while nobody writes."""
-    db = pathlib.Path(server.folder) / "member/snap/db"
-    copy = pathlib.Path(f"{server.folder}.copy")
+def copy_seconds(db: pathlib.Path, copy: pathlib.Path) -> float:
+    """Afterwards the copy is gone, and the db is not in the cache."""
     forget_cached(db)
     began = time.monotonic()
     subprocess.run(["cp", db, copy], check=True)
@@ -165,6 +163,18 @@ def join(server: Any) -> Figures:
     copied_s = time.monotonic() - began
     copy.unlink()
     forget_cached(db)
+    return copied_s
+
+
+def join(server: Any) -> Figures:
+    """A learner on the same disk gets the whole db, while nobody writes.
+
+    A disk may be slower after a large file was removed. The second copy finds the disk as the
+    learner does."""
+    db = pathlib.Path(server.folder) / "member/snap/db"
+    copy = pathlib.Path(f"{server.folder}.copy")
+    copied_s = copy_seconds(db, copy)
+    again_s = copy_seconds(db, copy)
 
     learner = type(server)(server.binary, f"{server.folder}-learner", server.port + 2, "learner")
     members = f"{server.name}={server.peer_url},learner={learner.peer_url}"
@@ -180,7 +190,11 @@ def join(server: Any) -> Figures:
     finally:
         learner.kill()
         shutil.rmtree(learner.folder)
-    return {"db copied by cp, s": copied_s, "learner has the db after, s": joined_s}
+    return {
+        "db copied by cp, s": copied_s,
+        "db copied by cp again, s": again_s,
+        "learner has the db after, s": joined_s,
+    }
 
 
 def seconds_to_revision(member: Any, wanted: float, limit_s: float) -> float:
