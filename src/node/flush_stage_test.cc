@@ -185,7 +185,7 @@ TEST(FlushStage, CutsTheFileInSlicesWithPausesBetweenThem) {
     if (call.call == base::FileCall::kAllocate) size = call.size;
     if (call.call != base::FileCall::kTruncate) return std::nullopt;
     EXPECT_LE(std::exchange(size, call.size) - call.size, 128u << 10);
-    EXPECT_TRUE(cut_ns.empty() || rig.clock.now_ns >= cut_ns.back() + 2'000'000);
+    EXPECT_TRUE(cut_ns.empty() || rig.clock.now_ns >= cut_ns.back() + 4'000'000);
     cut_ns.push_back(rig.clock.now_ns);
     return std::nullopt;
   });
