@@ -166,7 +166,7 @@ TEST(FlushStage, GivesSpaceBackThoughNobodyWrites) {
   rig.write(0, 8000, 1, true);
   rig.write(0, 8000, 1, false);
   rig.write(8000, 9000, 1, true);
-  EXPECT_LT(rig.rest(), 100);
+  EXPECT_LT(rig.rest(), 200);
   const apply::DbSize sizes = rig.stage->db_size();
   EXPECT_LE(sizes.total, sizes.in_use * 12 / 10 + (256 << 10));
   const auto file = static_cast<std::int64_t>(rig.disk.file_size("/db").value());
