@@ -1,5 +1,6 @@
 // The high-water mark goes down and the file is cut, under readers and snapshot streams.
 #include <gtest/gtest.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -81,7 +82,9 @@ TEST(Shrink, ACutFreesThePageTablesAndTheFileCanGrowAgain) {
   };
   put_bytes(*db, "large", kBytes);
   const std::int64_t unread_kib = page_tables_kib();
+  ::prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0);  // huge pages would need no tables
   EXPECT_EQ(read_large(), kBytes);
+  ::prctl(PR_SET_THP_DISABLE, 0, 0, 0, 0);
   const std::int64_t added_kib = page_tables_kib() - unread_kib;
   erase(*db, "large");
   for (const char* key : {"a", "b"}) {
@@ -91,12 +94,11 @@ TEST(Shrink, ACutFreesThePageTablesAndTheFileCanGrowAgain) {
   }
   const std::int64_t uncut_kib = page_tables_kib();
   db->cut_file(kBytes);
-  // A system that maps a file with huge pages needs few tables, and one that emulates counts none.
-  if (added_kib >= 64) {
-    EXPECT_LE(page_tables_kib(), uncut_kib - 48);
-  }
+  const std::int64_t freed_kib = uncut_kib - page_tables_kib();
   put_bytes(*db, "large", kBytes);
   EXPECT_EQ(read_large(), kBytes);
+  if (added_kib < 64) GTEST_SKIP() << "this system has few page tables for a mapped file";
+  EXPECT_GE(freed_kib, 48);
 }
 
 TEST(Shrink, ARollbackGivesTheDroppedPagesBack) {
