@@ -35,11 +35,7 @@ void append_escaped(std::string& out, std::string_view text, bool with_quotes) {
 }
 
 void end_line(std::string& out, double value) {
-  if (value == 0 && !std::signbit(value)) {  // most series are 0
-    out += '0';
-  } else {
-    out += prometheus_number(value);
-  }
+  out += prometheus_number(value);
   out += '\n';
 }
 

@@ -21,21 +21,20 @@ std::uint64_t SnapshotReader::total_bytes() const {
 
 std::string_view SnapshotReader::next(std::size_t max_bytes) {
   CHECK(max_bytes > 0);
-  leave_behind();
   const Pages& pages = tx_.version().pages();
-  std::string_view rest = position_ < metas_.size() ? std::string_view(metas_).substr(position_)
-                                                    : pages.raw(PageId(0), pages.high_water().value).substr(position_);
-  if (position_ >= metas_.size()) reading_.reach(rest.data());
+  const std::string_view file = pages.raw(PageId(0), pages.high_water().value);
+  leave_behind(file);
+  const bool is_in_metas = position_ < metas_.size();
+  std::string_view rest = (is_in_metas ? std::string_view(metas_) : file).substr(position_);
+  if (!is_in_metas) reading_.reach(rest.data());
   rest = rest.substr(0, max_bytes);
   position_ += rest.size();
   return rest;
 }
 
 // Otherwise the whole db would count as used just now, and push other pages out of the cache.
-void SnapshotReader::leave_behind() {
+void SnapshotReader::leave_behind(std::string_view file) {
   constexpr std::uint64_t kAtOnce = 2 << 20;
-  const Pages& pages = tx_.version().pages();
-  const std::string_view file = pages.raw(PageId(0), pages.high_water().value);
   for (; left_ + kAtOnce <= position_; left_ += kAtOnce) {
     give_hint(CacheHint::kNotUsed, file.substr(left_, kAtOnce));
   }

@@ -24,7 +24,7 @@ class SnapshotReader {
   std::string_view next(std::size_t max_bytes);
 
  private:
-  void leave_behind();
+  void leave_behind(std::string_view file);
 
   ReadTx tx_;
   WholeReading reading_;
