@@ -219,6 +219,7 @@ Status LogWriter::begin_chain(const bolt::ReadTx& db, std::uint32_t number,
       .chain = {.cluster = options_.cluster, .number = number, .member = options_.member},
       .stored = {meta.index, std::max(revision, Revision(1)), clock_.wall_ns() / kLogNsPerMs}};
   start_writing(std::move(writing), reason);
+  outlets_.ask_for_base();
   return {};
 }
 

@@ -54,6 +54,8 @@ class LogWriter : public apply::DeltaSink {
     std::function<void()> wake;           // step() is due; any thread
     // Leaves the core to other threads, if some wait for it.
     std::function<void()> give_way = [] {};
+    // writing() names a new chain, which restores nothing until it has a base.
+    std::function<void()> ask_for_base = [] {};
   };
 
   LogWriter(Store& store, Options options, Outlets outlets, const Metrics& metrics,

@@ -44,6 +44,18 @@ TEST_F(LogWriterTest, DropsADeltaThatComesAfterItsTurn) {
   EXPECT_EQ(member_.writer().behind_seconds(), 0);
 }
 
+TEST_F(LogWriterTest, AsksForABaseAsSoonAsItBeginsAChain) {
+  run_for_seconds(1);
+  ASSERT_TRUE(member_.writer().writing());
+  EXPECT_EQ(member_.bases_asked_for, 1);
+
+  member_.write_base(store_);
+  member_.restart(store_);
+  run_for_seconds(5);
+  ASSERT_TRUE(member_.writer().writing());
+  EXPECT_EQ(member_.bases_asked_for, 1) << "a chain that goes on has its base";
+}
+
 TEST_F(LogWriterTest, SaysForHowLongTheOldestChangeWaits) {
   run_for_seconds(5);
   store_.set_rule([&](const std::string&) {

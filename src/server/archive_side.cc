@@ -1,5 +1,6 @@
 #include "server/archive_side.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <random>
@@ -18,6 +19,7 @@ namespace {
 
 constexpr std::string_view kPagePath = "/archive";
 constexpr std::int64_t kAskEveryNs = 1'000'000'000;
+constexpr std::int64_t kLookForLeaderNs = 100'000'000;
 constexpr std::int64_t kLastFilesNs = 3'000'000'000;
 
 Result<std::unique_ptr<archive::Store>> open_store(const Config& config, base::FileSystem& files,
@@ -101,7 +103,8 @@ std::unique_ptr<archive::LogWriter> ArchiveSide::make_writer() {
       archive::LogWriter::Outlets{.read_db = [this](auto done) { node_->read_db(std::move(done)); },
                                   .revision = [this] { return node_->view()->revision(); },
                                   .wake = [this] { log_thread_.wakeup().notify(); },
-                                  .give_way = [] { std::this_thread::yield(); }},
+                                  .give_way = [] { std::this_thread::yield(); },
+                                  .ask_for_base = [this] { work_thread_.wakeup().notify(); }},
       metrics_, clock_, log_);
 }
 
@@ -145,10 +148,13 @@ std::int64_t ArchiveSide::step_log(std::int64_t now_ns) {
     asked_ns_ = now_ns;
     ask_others(*view);
   }
-  turn_->look(*view, node_->status().leader, now_ns);
+  const MemberId leader = node_->status().leader;
+  turn_->look(*view, leader, now_ns);
   is_checker_.store(turn_->is_checker());
   writer_->set_turn(turn_->is_writer());
-  return writer_->step();
+  const std::int64_t next_ns = writer_->step();
+  // Clients write as soon as there is a leader, so the archive begins soon after the election.
+  return leader == MemberId(0) ? std::min(next_ns, now_ns + kLookForLeaderNs) : next_ns;
 }
 
 void ArchiveSide::ask_others(const cluster::View& view) {

@@ -55,7 +55,8 @@ class ArchivedReplica {
                                },
                            .revision = [this] { return replica.machine().store().revision(); },
                            .wake = [] {},
-                           .give_way = [this] { ++ways_given; }},
+                           .give_way = [this] { ++ways_given; },
+                           .ask_for_base = [this] { ++bases_asked_for; }},
         Metrics(), clock_, log.logger);
   }
 
@@ -95,6 +96,7 @@ class ArchivedReplica {
   apply::testing::Replica replica;
   base::KeptLog log;  // the writer's
   int ways_given = 0;
+  int bases_asked_for = 0;
 
  private:
   TestClock& clock_;
