@@ -25,6 +25,8 @@ import urllib.request
 from collections.abc import Callable
 from typing import Any
 
+from ballast import ballast
+
 QUOTA = "--quota-backend-bytes=107374182400"
 REVISION = "etcd_debugging_mvcc_current_revision"
 # Beside its value, a revision takes so much of the db: its keys, its numbers, its place in a page.
@@ -49,6 +51,11 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     )
     group.add_argument("--compaction-seconds", type=float, default=3, help="of these updates")
     group.add_argument("--churn-rate", type=int, default=2000, help="updates a second")
+    group.add_argument(
+        "--ballast",
+        action="store_true",
+        help="take all free memory of the machine from the deletions on: see ballast.py",
+    )
 
 
 def space_group(server: Any, options: argparse.Namespace) -> Figures:
@@ -217,14 +224,15 @@ def churn(server: Any, options: argparse.Namespace) -> Figures:
     )
     figures = {"Put with compactions: p99, us": before["p99_us"], **sizes(server, "after updates")}
     stripe = max(10, rate["keys"] // 100)
-    for first in range(0, count_keys(options), stripe):
-        last = first + stripe * 7 // 10
-        ask(server, "kv/deleterange", {"key": key(first), "range_end": key(last)})
-    rate["keys"] = stripe // 2  # the deleted ones do not come back
-    load = server.background_load(seconds=3600, **rate)
-    figures["compaction of the deleted, s"] = compact(server, physical=True)
-    figures["Put during that compaction: p99, us"] = end_load(load)["p99_us"]
-    figures.update(shrink(server, rate, options.gigabytes))
+    with ballast() if options.ballast else contextlib.nullcontext():
+        for first in range(0, count_keys(options), stripe):
+            last = first + stripe * 7 // 10
+            ask(server, "kv/deleterange", {"key": key(first), "range_end": key(last)})
+        rate["keys"] = stripe // 2  # the deleted ones do not come back
+        load = server.background_load(seconds=3600, **rate)
+        figures["compaction of the deleted, s"] = compact(server, physical=True)
+        figures["Put during that compaction: p99, us"] = end_load(load)["p99_us"]
+        figures.update(shrink(server, rate, options.gigabytes))
     return {**figures, **sizes(server, "after deletions")}
 
 
