@@ -10,16 +10,25 @@ namespace etcd::node {
 
 namespace {
 
-constexpr std::size_t kHashStep = 10'000;  // records in one slice: some milliseconds
+// A slice ends after this time, since records may be large, or after so many steps.
+constexpr std::int64_t kHashSliceNs = 300'000;
+constexpr int kStepsOfASlice = 600;
+constexpr std::size_t kRecordsOfAStep = 16;
+// The hash of a compaction leaves its core for so long after each slice. Otherwise a thread that
+// handles a put, and was woken on the same core, waits for milliseconds.
+constexpr std::int64_t kHashRestNs = 50'000;
 
 // Computes one slice of a hash. Returns nothing until the hash is finished.
 template <typename Hash>
-auto go_on_with(Hash& hash) -> std::optional<Result<decltype(hash.result())>> {
+auto go_on_with(Hash& hash, base::Clock& clock) -> std::optional<Result<decltype(hash.result())>> {
   using Outcome = Result<decltype(hash.result())>;
-  const Result<bool> finished = hash.step(kHashStep);
-  if (!finished) return Outcome(fail(finished.error()));
-  if (!*finished) return std::nullopt;
-  return Outcome(hash.result());
+  const std::int64_t end_ns = clock.monotonic_ns() + kHashSliceNs;
+  for (int step = 0; step < kStepsOfASlice && clock.monotonic_ns() < end_ns; ++step) {
+    const Result<bool> finished = hash.step(kRecordsOfAStep);
+    if (!finished) return Outcome(fail(finished.error()));
+    if (*finished) return Outcome(hash.result());
+  }
+  return std::nullopt;
 }
 
 HashKvResult answer_of(const mvcc::HashKv& hash, Revision current) {
@@ -42,7 +51,7 @@ void Hashes::hash_db(std::int64_t deadline_ns,
           const Status wanted = check_wanted(deadline_ns);
           if (!wanted) return done(fail(wanted.error())), true;
           if (!hash) hash = std::make_unique<mvcc::BucketsHash>(parts_.flush.begin_read());
-          auto outcome = go_on_with(*hash);
+          auto outcome = go_on_with(*hash, parts_.clock);
           if (outcome) done(std::move(*outcome));
           return outcome.has_value();
         });
@@ -66,7 +75,7 @@ void Hashes::hash_keys(Revision revision, std::int64_t deadline_ns,
       if (!begun) return done(fail(begun.error())), true;
       hash = std::make_unique<mvcc::KeySpaceHash>(std::move(*begun));
     }
-    const auto outcome = go_on_with(*hash);
+    const auto outcome = go_on_with(*hash, parts_.clock);
     if (!outcome) return false;
     *outcome ? done(answer_of(**outcome, current)) : done(fail(outcome->error()));
     return true;
@@ -105,8 +114,11 @@ void Hashes::hash_compaction(HashCompaction job) {
       hash = std::make_unique<mvcc::KeySpaceHash>(
           mvcc::KeySpaceHash::of_compaction(std::move(job.view), job.revision, job.previous));
     }
-    const auto outcome = go_on_with(*hash);
-    if (!outcome && !stopping_) return false;
+    const auto outcome = go_on_with(*hash, parts_.clock);
+    if (!outcome && !stopping_) {
+      parts_.sleep(kHashRestNs);
+      return false;
+    }
     CompactionHashed hashed{job.revision, {}};
     if (outcome && !*outcome) {
       parts_.logger.warn("failed to hash a compaction",

@@ -170,6 +170,7 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
                                 .flush = flush_,
                                 .views = machine_->views(),
                                 .inboxes = inboxes_,
+                                .sleep = options_.sleep,
                                 .clock = clock,
                                 .logger = logger}),
       index_(options_.index, recovery.index_file,

@@ -62,7 +62,7 @@ struct NodeOptions {
   Contact::ActiveSince active_since_ns = {};
   bool shorten_first_wait = false;                  // --initial-election-tick-advance
   std::int64_t downgrade_check_ns = 5'000'000'000;  // --downgrade-check-time
-  // How the flush thread rests in a commit or a Defragment; the simulation does not.
+  // How the flush thread and the worker rest in their long jobs; the simulation does not.
   std::function<void(std::int64_t ns)> sleep = [](std::int64_t) {};
   Metrics metrics = {};
 };

@@ -413,6 +413,22 @@ TEST(LocalNode, HashesCompactionsOfALargeDbOnceSomeoneAsksForThem) {
   EXPECT_EQ(hashes_of_two_compactions({}), std::pair(true, true));
 }
 
+TEST(LocalNode, RestsInTheHashOfACompactionOnlyIfThatTakesLong) {
+  base::CrashFs disk;
+  int rests = 0;
+  auto node = start(disk, {.sleep = [&](std::int64_t) { ++rests; }});
+  for (int i = 0; i < 200; ++i) EXPECT_TRUE(node->put_now("key" + std::to_string(i), "value"));
+  node->compact(Revision(100));
+  node->pass(kSecond);
+  EXPECT_EQ(rests, 0);
+
+  node->clock().reading_ns = 100'000;  // as with large records
+  node->compact(Revision(200));
+  node->pass(kSecond);
+  EXPECT_GE(rests, 3);
+  EXPECT_EQ(hash_kv(*node, 200).compact_revision, Revision(100)) << "the hash is stored";
+}
+
 TEST(LocalNode, StoresNoHashOfACompactionThatTheNextOvertakes) {
   base::CrashFs disk;
   auto node = start(disk);

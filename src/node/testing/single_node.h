@@ -21,13 +21,14 @@ inline NodeWakeups shared_by_all(Wakeup& wakeup) {
   return {wakeup, wakeup, wakeup, wakeup, wakeup};
 }
 
-// Stands still until a test sets now_ns.
+// Stands still until a test sets now_ns or reading_ns.
 class ManualClock : public base::Clock {
  public:
-  std::int64_t monotonic_ns() override { return now_ns; }
+  std::int64_t monotonic_ns() override { return now_ns += reading_ns; }
   std::int64_t wall_ns() override { return 1'700'000'000'000'000'000 + now_ns; }
 
   std::int64_t now_ns = 1;
+  std::int64_t reading_ns = 0;  // so much time passes with each call of monotonic_ns()
 };
 
 // The outcome of a request.
