@@ -13,6 +13,7 @@ constexpr std::uint64_t kLeastStretch = 256 << 20;
 }  // namespace
 
 std::optional<std::uint64_t> SpaceKeeper::cut(const Look& look) {
+  if (!options_.moves_pages) return std::nullopt;
   const std::uint64_t least =
       is_nearly_full(look.size) ? options_.quota_bytes / 50 : options_.spare_bytes;
   const std::uint64_t spare = std::min(least, options_.spare_bytes);

@@ -21,6 +21,7 @@ class SpaceKeeper {
   struct Options {
     std::uint64_t spare_bytes = std::uint64_t{64} << 20;
     std::uint64_t quota_bytes = 0;  // 0: none
+    bool moves_pages = true;        // ETCDPP_MOVE_PAGES
   };
   struct Look {
     std::int64_t now_ns = 0;

@@ -23,6 +23,12 @@ TEST(SpaceKeeper, BeginsWithAFifthAndEndsAtATenth) {
   EXPECT_EQ(keeper.cut(look(1264, 1000)), std::nullopt);
 }
 
+TEST(SpaceKeeper, MovesNothingIfItIsTurnedOff) {
+  SpaceKeeper keeper({.moves_pages = false});
+  EXPECT_EQ(keeper.cut(look(4000, 1000)), std::nullopt);
+  EXPECT_FALSE(keeper.is_moving());
+}
+
 TEST(SpaceKeeper, LeavesSmallDbsAlone) {
   SpaceKeeper keeper({});
   EXPECT_EQ(keeper.cut(look(64, 0)), std::nullopt);

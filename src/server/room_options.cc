@@ -49,6 +49,13 @@ Result<bool> has_manual_space_alarm() {
   return fail(Errc::kInvalid, "ETCDPP_SPACE_ALARM can only be \"manual\", or not set");
 }
 
+Result<bool> moves_pages() {
+  const char* const value = std::getenv("ETCDPP_MOVE_PAGES");
+  if (value == nullptr || *value == '\0') return true;
+  if (std::string_view(value) == "never") return false;
+  return fail(Errc::kInvalid, "ETCDPP_MOVE_PAGES can only be \"never\", or not set");
+}
+
 // "always": small dbs get a file, too; "never": none does.
 Status set_index_files(node::NodeOptions& options) {
   const char* const value = std::getenv("ETCDPP_INDEX_FILE");
@@ -87,6 +94,7 @@ Result<node::NodeOptions> node_options(const Config& config, base::Metrics& metr
   options.start.machine.quota_bytes = or_default(config.member.quota_backend_bytes, kDefaultQuotaBytes);
   TRY_ASSIGN(options.start.machine.manual_space_alarm, has_manual_space_alarm());
   TRY(set_index_files(options));
+  TRY_ASSIGN(options.space.moves_pages, moves_pages());
   options.space.quota_bytes =
       static_cast<std::uint64_t>(std::max<std::int64_t>(0, options.start.machine.quota_bytes));
   options.start.db.map_bytes = map_bytes_for(options.start.machine.quota_bytes);

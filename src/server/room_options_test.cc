@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdlib>
+
 namespace etcd::server {
 namespace {
 
@@ -22,6 +24,18 @@ TEST(RoomOptions, AQuotaOfZeroIsTwoGibibytesAndOneBelowIsNone) {
   const auto unlimited = node_options(config, metrics);
   EXPECT_LT(unlimited->start.machine.quota_bytes, 0);
   EXPECT_GT(unlimited->start.db.map_bytes, large->start.db.map_bytes);
+}
+
+TEST(RoomOptions, PagesMoveUnlessTheEnvironmentSaysNever) {
+  Config config;
+  base::Metrics metrics;
+  EXPECT_TRUE(node_options(config, metrics)->space.moves_pages);
+  ::setenv("ETCDPP_MOVE_PAGES", "never", 1);
+  EXPECT_FALSE(node_options(config, metrics)->space.moves_pages);
+  ::setenv("ETCDPP_MOVE_PAGES", "false", 1);
+  EXPECT_EQ(node_options(config, metrics).error().detail,
+            "ETCDPP_MOVE_PAGES can only be \"never\", or not set");
+  ::unsetenv("ETCDPP_MOVE_PAGES");
 }
 
 TEST(RoomOptions, WhatIsLeftOfAnInitialClusterHoldsNobodyUp) {
