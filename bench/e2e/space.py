@@ -18,11 +18,11 @@ import os
 import pathlib
 import shutil
 import signal
-import statistics
 import subprocess
 import time
 import urllib.request
-from collections.abc import Callable
+from collections import Counter
+from collections.abc import Iterator
 from typing import Any
 
 from ballast import ballast
@@ -34,6 +34,7 @@ RECORD_BYTES = 120
 # The benchmark waits so long for a file to shrink: three minutes for 4 GB.
 SHRINK_SECONDS_PER_GB = 45
 Figures = dict[str, float]
+Histogram = Counter[float]  # calls by their latency in microseconds
 
 
 def add_options(parser: argparse.ArgumentParser) -> None:
@@ -219,71 +220,100 @@ def seconds_to_revision(member: Any, wanted: float, limit_s: float) -> float:
 def churn(server: Any, options: argparse.Namespace) -> Figures:
     """Updates with compactions; then seven of ten objects go, here and there."""
     rate = {**puts(options), "connections": 4, "streams": 50, "rate": options.churn_rate}
-    before = put_and_compact(
-        server, rate, options.compaction_seconds, lambda passed: passed >= options.churn_seconds
-    )
-    figures = {"Put with compactions: p99, us": before["p99_us"], **sizes(server, "after updates")}
-    stripe = max(10, rate["keys"] // 100)
-    with ballast() if options.ballast else contextlib.nullcontext():
-        for first in range(0, count_keys(options), stripe):
-            last = first + stripe * 7 // 10
-            ask(server, "kv/deleterange", {"key": key(first), "range_end": key(last)})
+    load = server.background_load(seconds=86400, **rate)
+    end = time.monotonic() + options.churn_seconds
+    while time.monotonic() < end:
+        time.sleep(min(options.compaction_seconds, max(0, end - time.monotonic())))
+        compact(server)
+    figures = {"Put with compactions: p99, us": end_load(load)["p99_us"]}
+    figures.update(sizes(server, "after updates"))
+    memory = ballast() if options.ballast else contextlib.nullcontext()
+    with twin_without_moves(server) as twin, memory:
+        stripe = max(10, rate["keys"] // 100)
         rate["keys"] = stripe // 2  # the deleted ones do not come back
-        load = server.background_load(seconds=3600, **rate)
-        figures["compaction of the deleted, s"] = compact(server, physical=True)
-        figures["Put during that compaction: p99, us"] = end_load(load)["p99_us"]
-        figures.update(shrink(server, rate, options.gigabytes))
+        delete_most(twin, options, stripe, rate)
+        figures.update(delete_most(server, options, stripe, rate))
+        figures.update(shrink(server, twin, rate, options.gigabytes))
     return {**figures, **sizes(server, "after deletions")}
 
 
-def shrink(server: Any, rate: dict[str, Any], gigabytes: float) -> Figures:
-    """The updates go on while the file shrinks, and for as long again when no page moves."""
-    # History stays below a fifth of the db: with more, each compaction would make pages move again.
-    compaction_s = max(3, 2 * gigabytes)
-    limit_s = max(15, SHRINK_SECONDS_PER_GB * gigabytes)
-    moving = put_and_compact(
-        server, rate, compaction_s, lambda passed: is_small(server) or passed >= limit_s
-    )
-    took_s = moving["seconds"] if moving["seconds"] < limit_s else math.inf
-    wait_until_still(server, max(3, 4 * gigabytes))
-    still = put_and_compact(server, rate, compaction_s, lambda passed: passed >= moving["seconds"])
-    figures = {"file within 1.3 of its use + 64 MiB after, s": took_s}
-    for when, seen in (("while the file shrinks", moving), ("afterwards", still)):
-        figures[f"{when}: cut off the file, MB"] = seen["cut_mb"]
-        figures[f"{when}: p99 of puts, us"] = seen["p99_us"]
-        figures[f"{when}: p99 of the median turn, us"] = seen["median_p99_us"]
-    return figures
+@contextlib.contextmanager
+def twin_without_moves(server: Any) -> Iterator[Any]:
+    """A second server on a copy of the folder. Both have just started."""
+    twin = type(server)(server.binary, f"{server.folder}-twin", server.port + 2, flags=server.flags)
+    twin.variables["ETCDPP_MOVE_PAGES"] = "never"
+    server.stop()
+    shutil.copytree(server.folder, twin.folder)
+    os.sync()
+    server.start()
+    try:
+        twin.start()
+        yield twin
+    finally:
+        twin.kill()
+        shutil.rmtree(twin.folder)
 
 
-def put_and_compact(
-    server: Any, rate: dict[str, Any], compaction_s: float, is_over: Callable[[float], bool]
+def delete_most(
+    server: Any, options: argparse.Namespace, stripe: int, rate: dict[str, Any]
 ) -> Figures:
-    """Puts go on until `is_over` says so of the seconds that have passed.
-
-    A turn lasts from one compaction to the next. The median turn leaves out stalls of the machine:
-    a virtual disk may stand still while the host takes back the memory that a cut has freed."""
-    turn_calls = int(compaction_s * rate["rate"])
-    load = server.background_load(seconds=86400, turn_calls=turn_calls, **rate)
-    began, compactions = time.monotonic(), 0
-    file_mb, cut_mb = server.db_size(), 0.0
-    while True:
-        time.sleep(0.5)
-        before_mb, file_mb = file_mb, server.db_size()
-        cut_mb += max(0, before_mb - file_mb)
-        passed = time.monotonic() - began
-        if is_over(passed):
-            return {**end_load(load), "seconds": passed, "cut_mb": cut_mb}
-        if passed >= compactions * compaction_s:
-            compactions += 1
-            compact(server)
+    for first in range(0, count_keys(options), stripe):
+        last = first + stripe * 7 // 10
+        ask(server, "kv/deleterange", {"key": key(first), "range_end": key(last)})
+    load = server.background_load(seconds=3600, **rate)
+    return {
+        "compaction of the deleted, s": compact(server, physical=True),
+        "Put during that compaction: p99, us": end_load(load)["p99_us"],
+    }
 
 
-def end_load(load: subprocess.Popen[str]) -> Figures:
+def shrink(server: Any, twin: Any, rate: dict[str, Any], gigabytes: float) -> Figures:
+    """The updates go on until the file is small.
+
+    The server and its twin take turns, so that the noise of the machine reaches both alike. The
+    server's process is stopped during the twin's turns, which therefore do not count as its time."""
+    # History stays below a fifth of the db: with more, each compaction would make pages move again.
+    turn_s = max(3, 2 * gigabytes)
+    limit_s = max(15, SHRINK_SECONDS_PER_GB * gigabytes)
+    twin_mb = twin.db_size()
+    moving: Histogram = Counter()
+    still: Histogram = Counter()
+    took_s, is_small = 0.0, False
+    while not is_small and took_s < limit_s:
+        began = time.monotonic()
+        moving += take_turn(server, rate, turn_s)
+        is_small = server.db_size() <= 1.3 * in_use_mb(server) + 67
+        server.process.send_signal(signal.SIGSTOP)
+        took_s += time.monotonic() - began
+        try:
+            still += take_turn(twin, rate, turn_s)
+        finally:
+            server.process.send_signal(signal.SIGCONT)
+    return {
+        "file within 1.3 of its use + 64 MiB after, s": took_s if is_small else math.inf,
+        "while the file shrinks: p99 of puts, us": p99_us(moving),
+        "twin without moves: p99 of puts, us": p99_us(still),
+        "twin without moves: cut off the file, MB": twin_mb - twin.db_size(),
+    }
+
+
+def take_turn(server: Any, rate: dict[str, Any], seconds: float) -> Histogram:
+    """Puts for so long, with one compaction."""
+    load = server.background_load(seconds=seconds, histogram=1, **rate)
+    time.sleep(0.5)
+    compact(server)
+    return Counter(dict(json.loads(load.communicate()[0])["histogram"]))
+
+
+def p99_us(latencies: Histogram) -> float:
+    ordered = sorted(latencies.elements())
+    return ordered[len(ordered) * 99 // 100]
+
+
+def end_load(load: subprocess.Popen[str]) -> Any:
     time.sleep(0.1)  # a load that has just been started does not handle the signal yet
     load.send_signal(signal.SIGINT)
-    seen = json.loads(load.communicate()[0])
-    turns = seen.pop("turn_p99_us") or [seen["p99_us"]]
-    return {**seen, "median_p99_us": statistics.median(turns)}
+    return json.loads(load.communicate()[0])
 
 
 def in_use_mb(server: Any) -> float:
@@ -292,15 +322,3 @@ def in_use_mb(server: Any) -> float:
 
 def sizes(server: Any, when: str) -> Figures:
     return {f"{when}: in use, MB": in_use_mb(server), f"{when}: file, MB": server.db_size()}
-
-
-def wait_until_still(server: Any, still_s: float) -> None:
-    """Until no more pages move: the file keeps its size while a stretch of it is cleared."""
-    before = 0.0
-    while before != server.db_size():
-        before = server.db_size()
-        time.sleep(still_s)
-
-
-def is_small(server: Any) -> bool:
-    return bool(server.db_size() <= 1.3 * in_use_mb(server) + 67)

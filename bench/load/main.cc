@@ -25,7 +25,7 @@ constexpr const char* kUsage = R"(etcd_load [--name=value ...]
   --keys=100000 (or leases)  --sequential=0|1  --value-bytes=256  --limit=500  --ttl=60 (seconds)  --seed=1
   --calls=N (stop after N)  --seconds=5 (or after this time, or at SIGINT)  --pid=N (of the server: CPU and memory)
   --rate=0 (calls a second; 0: as they are answered)
-  --turn-calls=N (also print the p99 of each N calls)
+  --histogram=0|1 (also print the latencies, as pairs of microseconds and calls)
 )";
 
 struct Settings {
@@ -33,7 +33,7 @@ struct Settings {
   int connections = 50;
   WorkloadOptions workload;
   std::int64_t calls = INT64_MAX;
-  std::int64_t turn_calls = INT64_MAX;
+  bool histogram = false;
   double seconds = 5;
   double rate = 0;
   int pid = 0;
@@ -64,7 +64,7 @@ bool parse(int argc, char** argv, Settings& settings) {
     else if (name == "ttl") settings.workload.ttl_s = number;
     else if (name == "seed") settings.workload.seed = static_cast<std::uint64_t>(number);
     else if (name == "calls") settings.calls = number;
-    else if (name == "turn-calls") settings.turn_calls = number;
+    else if (name == "histogram") settings.histogram = number != 0;
     else if (name == "seconds") settings.seconds = std::atof(value.c_str());
     else if (name == "rate") settings.rate = std::atof(value.c_str());
     else if (name == "pid") settings.pid = static_cast<int>(number);
@@ -77,10 +77,7 @@ bool parse(int argc, char** argv, Settings& settings) {
 class Run : public CallSource {
  public:
   Run(Workload& workload, const Settings& settings, std::int64_t end_ns)
-      : workload_(workload),
-        left_(settings.calls),
-        turn_calls_(settings.turn_calls),
-        end_ns_(end_ns) {}
+      : workload_(workload), left_(settings.calls), end_ns_(end_ns) {}
 
   bool next(std::string& request, std::uint64_t&) override {
     if (left_ <= 0 || interrupted.load(std::memory_order_relaxed) || base::system_clock().monotonic_ns() >= end_ns_) return false;
@@ -92,10 +89,6 @@ class Run : public CallSource {
     report.latencies.add(call.latency_ns);
     report.errors += call.status != 0;
     report.response_bytes += static_cast<std::int64_t>(call.bytes);
-    turn_.add(call.latency_ns);
-    if (turn_.count() < turn_calls_) return;
-    report.turn_p99_us.push_back(turn_.quantile_us(0.99));
-    turn_ = {};
   }
 
   Report report;
@@ -103,9 +96,7 @@ class Run : public CallSource {
  private:
   Workload& workload_;
   std::int64_t left_;
-  std::int64_t turn_calls_;
   std::int64_t end_ns_;
-  Latencies turn_;
 };
 
 Status drive(const Settings& settings, Run& run) {
@@ -150,7 +141,7 @@ int main(int argc, char** argv) {
   run.report.server_cpu_us = static_cast<double>(after.cpu_us - before.cpu_us);
   run.report.rss_kib = after.rss_kib;
   run.report.private_dirty_kib = after.private_dirty_kib;
-  std::cout << to_json(run.report) << '\n';
+  std::cout << to_json(run.report, settings.histogram) << '\n';
   if (!status) std::cerr << status.error().detail << '\n';
   return status && run.report.errors == 0 ? 0 : 1;
 }

@@ -4,7 +4,6 @@
 #include <array>
 #include <cstdint>
 #include <string>
-#include <vector>
 
 namespace etcd::bench {
 
@@ -16,8 +15,12 @@ class Latencies {
   // The upper edge of the bucket that holds the given share (0..1) of the calls, in microseconds.
   double quantile_us(double share) const;
   double max_us() const { return static_cast<double>(max_ns_) / 1e3; }
+  // JSON: for each bucket that has calls, its upper edge in microseconds and their number.
+  std::string histogram() const;
 
  private:
+  static double edge_us(std::size_t bucket);
+
   static constexpr int kSteps = 32;
   std::array<std::int64_t, 64 * kSteps> buckets_{};
   std::int64_t count_ = 0;
@@ -27,7 +30,6 @@ class Latencies {
 
 struct Report {
   Latencies latencies;
-  std::vector<double> turn_p99_us;  // of each so many calls, if that was asked for
   std::int64_t errors = 0;
   std::int64_t response_bytes = 0;
   double seconds = 0;
@@ -38,6 +40,6 @@ struct Report {
 };
 
 // One line of JSON.
-std::string to_json(const Report& report);
+std::string to_json(const Report& report, bool with_histogram = false);
 
 }  // namespace etcd::bench
