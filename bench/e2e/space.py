@@ -270,8 +270,8 @@ def delete_most(
 def shrink(server: Any, twin: Any, rate: dict[str, Any], gigabytes: float) -> Figures:
     """The updates go on until the file is small.
 
-    The server and its twin take turns, so that the noise of the machine reaches both alike. The
-    server's process is stopped during the twin's turns, which therefore do not count as its time."""
+    The server and its twin take turns, so that the noise of the machine reaches both alike.
+    Each is stopped during the other's turns, which therefore do not count as its time."""
     # History stays below a fifth of the db: with more, each compaction would make pages move again.
     turn_s = max(3, 2 * gigabytes)
     limit_s = max(15, SHRINK_SECONDS_PER_GB * gigabytes)
@@ -281,20 +281,28 @@ def shrink(server: Any, twin: Any, rate: dict[str, Any], gigabytes: float) -> Fi
     took_s, is_small = 0.0, False
     while not is_small and took_s < limit_s:
         began = time.monotonic()
-        moving += take_turn(server, rate, turn_s)
-        is_small = server.db_size() <= 1.3 * in_use_mb(server) + 67
-        server.process.send_signal(signal.SIGSTOP)
+        with stopped(twin):
+            moving += take_turn(server, rate, turn_s)
+            is_small = server.db_size() <= 1.3 * in_use_mb(server) + 67
         took_s += time.monotonic() - began
-        try:
+        with stopped(server):
             still += take_turn(twin, rate, turn_s)
-        finally:
-            server.process.send_signal(signal.SIGCONT)
     return {
         "file within 1.3 of its use + 64 MiB after, s": took_s if is_small else math.inf,
         "while the file shrinks: p99 of puts, us": p99_us(moving),
         "twin without moves: p99 of puts, us": p99_us(still),
         "twin without moves: cut off the file, MB": twin_mb - twin.db_size(),
     }
+
+
+@contextlib.contextmanager
+def stopped(server: Any) -> Iterator[None]:
+    """Even an idle server uses the disk: it frees old WAL segments, and moves pages."""
+    server.process.send_signal(signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        server.process.send_signal(signal.SIGCONT)
 
 
 def take_turn(server: Any, rate: dict[str, Any], seconds: float) -> Histogram:
