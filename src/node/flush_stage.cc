@@ -27,14 +27,14 @@ constexpr std::uint64_t kHastyBytes = 1 << 20;
 // A commit leaves the disk and the core to the WAL for so long between two pieces of its work.
 constexpr std::int64_t kCommitRestNs = 1'000'000;
 
-// A flush moves 192 pages. While no client writes, the stage commits by itself and moves more.
-constexpr std::uint64_t kPagesWithAFlush = 192;
+// A flush moves 160 pages. While no client writes, the stage commits by itself and moves more.
+constexpr std::uint64_t kPagesWithAFlush = 160;
 constexpr std::uint64_t kPagesAlone = 1024;
 // Where flushes come faster than usual, as during a compaction, only some of them move pages.
 constexpr std::int64_t kMoveEveryNs = 80'000'000;
 // Between flushes the file loses a slice at a time: the WAL's syncs wait while the disk frees it.
 constexpr std::uint64_t kCutAtOnce = 128 << 10;
-constexpr std::int64_t kBetweenCutsNs = 4'000'000;
+constexpr std::int64_t kBetweenCutsNs = 4'500'000;
 // If there was no flush for so long, the stage commits by itself to give space back.
 constexpr std::int64_t kQuietNs = 200'000'000;
 // How often the stage checks whether readers of old versions are gone.
