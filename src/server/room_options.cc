@@ -42,18 +42,12 @@ std::uint64_t map_bytes_for(std::int64_t quota_bytes) {
 
 // A variable and no flag, since Go's etcd refuses to start with a flag that it does not know, and the
 // same settings must serve both programs.
-Result<bool> has_manual_space_alarm() {
-  const char* const value = std::getenv("ETCDPP_SPACE_ALARM");
+Result<bool> is_set_to(const char* variable, const std::string& only_value) {
+  const char* const value = std::getenv(variable);
   if (value == nullptr || *value == '\0') return false;
-  if (std::string_view(value) == "manual") return true;
-  return fail(Errc::kInvalid, "ETCDPP_SPACE_ALARM can only be \"manual\", or not set");
-}
-
-Result<bool> moves_pages() {
-  const char* const value = std::getenv("ETCDPP_MOVE_PAGES");
-  if (value == nullptr || *value == '\0') return true;
-  if (std::string_view(value) == "never") return false;
-  return fail(Errc::kInvalid, "ETCDPP_MOVE_PAGES can only be \"never\", or not set");
+  if (value == only_value) return true;
+  return fail(Errc::kInvalid,
+              std::string(variable) + " can only be \"" + only_value + "\", or not set");
 }
 
 // "always": small dbs get a file, too; "never": none does.
@@ -92,9 +86,10 @@ Result<node::NodeOptions> node_options(const Config& config, base::Metrics& metr
   options.start.force_new_cluster = config.maintenance.force_new_cluster;
   options.start.bootstrap_defragment_bytes = config.maintenance.bootstrap_defrag_threshold_megabytes * static_cast<std::uint64_t>(kMiB);
   options.start.machine.quota_bytes = or_default(config.member.quota_backend_bytes, kDefaultQuotaBytes);
-  TRY_ASSIGN(options.start.machine.manual_space_alarm, has_manual_space_alarm());
+  TRY_ASSIGN(options.start.machine.manual_space_alarm, is_set_to("ETCDPP_SPACE_ALARM", "manual"));
   TRY(set_index_files(options));
-  TRY_ASSIGN(options.space.moves_pages, moves_pages());
+  TRY_ASSIGN(const bool never_moves, is_set_to("ETCDPP_MOVE_PAGES", "never"));
+  options.space.moves_pages = !never_moves;
   options.space.quota_bytes =
       static_cast<std::uint64_t>(std::max<std::int64_t>(0, options.start.machine.quota_bytes));
   options.start.db.map_bytes = map_bytes_for(options.start.machine.quota_bytes);
