@@ -114,10 +114,6 @@ void Kv::delete_range(rpc::UnaryCall call) {
 void Kv::txn(rpc::UnaryCall call) {
   auto request = apply::decode_txn(call.request().view());
   if (!request) return replies_.refuse(std::move(call), malformed_request(request.error()));
-  // No client's library writes such, and Go's members end on some of them once they are in the log.
-  if (request->has_repeated_operations) {
-    return replies_.refuse(std::move(call), malformed_request({Errc::kInvalid, "malformed RequestOp: more than one request"}));
-  }
   if (const Status admitted = gate_.admit_unary(call.info(), ForLearner::kRefused); !admitted) {
     return replies_.refuse(std::move(call), admitted.error());
   }

@@ -107,8 +107,14 @@ TEST(KvRange, ASerializableOneNeverWaits) {
   EXPECT_EQ(rig.call("KV/Range", range_request("a", true)).code, "0");
 }
 
+TEST(KvTxn, AcceptsAnOperationInPieces) {
+  ApiRig rig;
+  rig.begin("KV/Txn", std::string("\x12\x0a\x12\x03\x0a\x01k\x12\x03\x12\x01v"));
+  EXPECT_EQ(rig.node.proposed.size(), 1u);
+}
+
 // Go's members end when the log has one of these.
-TEST(KvTxn, AnOperationThatIsThereTwiceIsNotForTheLog) {
+TEST(KvTxn, RefusesAnOperationWithAMalformedPiece) {
   const std::string replaced("\x12\x08\x0a\x01\x08\x12\x03\x0a\x01" "a", 10);  // a Range without its end, then a Put
   const std::string in_pieces("\x12\x07\x12\x02\x0a\x01\x12\x01" "a", 9);     // a Put cut within its key
   for (const std::string& request : {replaced, in_pieces}) {

@@ -99,9 +99,9 @@ struct TxnRequest {
   std::vector<RangeRequest> ranges;
   std::vector<PutRequest> puts;
   std::vector<DeleteRangeRequest> deletes;
-  // Where split sub-messages were joined. An empty list allocates nothing, an empty deque does.
+  // The canonical encoding, if an operation came in pieces: the views then point into it. A list
+  // keeps its string in place when the request moves, and allocates nothing while it is empty.
   std::list<std::string> arena;
-  bool has_repeated_operations = false;  // a RequestOp has its request in pieces, or another one before it
 
   // True if every operation of both branches is a range; a nested transaction counts as a write.
   bool is_read_only() const {
@@ -225,8 +225,8 @@ enum class RequestKind : std::uint32_t {
 // The field of InternalRaftRequest with id and proposer: between the oldest requests and all others.
 inline constexpr std::uint32_t kRequestHeaderField = 100;
 
-// The bytes of an entry: the request as field `kind` around the given bytes, and the rest in the header. Equal to what Go
-// makes of the same request if `request` is (fields ascending, no unknown ones).
+// The bytes of an entry: the request as field `kind` around the given bytes, and the rest in the
+// header. For an entry that is proposed, `request` must be canonical (apply/canonical.h).
 std::string encode_internal(std::uint64_t id, const auth::Who& who, RequestKind kind, std::string_view request);
 // On nobody's behalf.
 inline std::string encode_internal(std::uint64_t id, RequestKind kind, std::string_view request) {

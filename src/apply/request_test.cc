@@ -223,7 +223,11 @@ TEST(Decoding, SplittingNestedOperationsDoesNotMultiplyMemory) {
   inner.success(put);
   for (int depth = 0; depth < 100; ++depth)
     inner = TxnBuilder().success(TxnBuilder::op(TxnBuilder()) + TxnBuilder::op(inner));
-  EXPECT_EQ(decode_txn(inner.bytes()).error().code, Errc::kInvalid);
+  const TxnRequest decoded = decode_txn(inner.bytes()).value();
+  EXPECT_EQ(decoded.parts.size(), 101u);
+  EXPECT_EQ(decoded.puts.at(0).value, value);
+  ASSERT_EQ(decoded.arena.size(), 1u);
+  EXPECT_LT(decoded.arena.front().size(), inner.bytes().size());
 }
 
 TEST(Decoding, AnEntryHoldsOneRequest) {

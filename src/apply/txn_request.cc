@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "apply/canonical.h"
 #include "apply/request.h"
 #include "base/wire_fields.h"
 
@@ -52,10 +53,11 @@ Status read_compare(std::string_view bytes, Compare& out) {
 // Decodes one TxnRequest with everything nested in it.
 class TxnDecoder {
  public:
-  TxnDecoder(std::size_t input_bytes, std::size_t max_depth)
-      : max_depth_(max_depth), arena_limit_(input_bytes * 4) {}
+  explicit TxnDecoder(std::size_t max_depth) : max_depth_(max_depth) {}
 
   Status read(std::string_view bytes);
+  // True if read() failed at an operation with several requests, or with one in pieces.
+  bool needs_canonical() const { return needs_canonical_; }
   TxnRequest take() { return std::move(txn_); }
 
  private:
@@ -71,7 +73,6 @@ class TxnDecoder {
   Status begin_part(std::string_view bytes);
   Status read_op(std::string_view bytes, std::uint32_t slot);
   Result<std::uint32_t> read_request(TxnOp::Kind kind, std::string_view bytes);
-  Result<std::string_view> join(const std::vector<std::string_view>& pieces);
   template <typename Request>
   static Result<std::uint32_t> append(std::vector<Request>& list, Result<Request> request) {
     if (!request) return fail(std::move(request).error());
@@ -82,8 +83,7 @@ class TxnDecoder {
   TxnRequest txn_;
   std::vector<Open> open_;  // each nested in the one before
   std::size_t max_depth_;
-  std::size_t arena_limit_;
-  std::size_t arena_bytes_ = 0;
+  bool needs_canonical_ = false;
 };
 
 Status TxnDecoder::read(std::string_view bytes) {
@@ -125,16 +125,6 @@ Status TxnDecoder::begin_part(std::string_view bytes) {
   return {};
 }
 
-// Parts of one sub-message merge by being read one after the other.
-Result<std::string_view> TxnDecoder::join(const std::vector<std::string_view>& pieces) {
-  if (pieces.size() == 1) return pieces.front();
-  std::string joined;
-  for (const std::string_view piece : pieces) joined += piece;
-  arena_bytes_ += joined.size();
-  if (arena_bytes_ > arena_limit_) return malformed("TxnRequest: too many split operations");
-  return txn_.arena.emplace_back(std::move(joined));
-}
-
 // Puts the request into the list of its kind; returns its place there.
 Result<std::uint32_t> TxnDecoder::read_request(TxnOp::Kind kind, std::string_view bytes) {
   switch (kind) {
@@ -157,19 +147,15 @@ Result<std::uint32_t> TxnDecoder::read_request(TxnOp::Kind kind, std::string_vie
 
 Status TxnDecoder::read_op(std::string_view bytes, std::uint32_t slot) {
   TxnOp op;
-  std::vector<std::string_view> pieces;
+  std::string_view request;
   TRY(read_message("RequestOp", bytes, [&](const WireField& field) {
     if (field.type != WireType::kBytes || field.number < 1 || field.number > 4) return;
-    const auto kind = static_cast<TxnOp::Kind>(field.number);
-    txn_.has_repeated_operations = txn_.has_repeated_operations || op.kind != TxnOp::Kind::kNone;
-    if (kind != op.kind) pieces.clear();  // the last member of a union stands
-    op.kind = kind;
-    pieces.push_back(field.bytes);
+    needs_canonical_ = needs_canonical_ || op.kind != TxnOp::Kind::kNone;
+    op.kind = static_cast<TxnOp::Kind>(field.number);
+    request = field.bytes;
   }));
-  if (op.kind != TxnOp::Kind::kNone) {
-    TRY_ASSIGN(const std::string_view request, join(pieces));
-    TRY_ASSIGN(op.place, read_request(op.kind, request));
-  }
+  if (needs_canonical_) return malformed("RequestOp");
+  TRY_ASSIGN(op.place, read_request(op.kind, request));
   txn_.ops[slot] = op;
   return {};
 }
@@ -182,9 +168,17 @@ bool TxnRequest::is_serializable() const {
 }
 
 Result<TxnRequest> decode_txn(std::string_view bytes, std::size_t max_depth) {
-  TxnDecoder decoder(bytes.size(), max_depth);
-  TRY(decoder.read(bytes));
-  return decoder.take();
+  TxnDecoder decoder(max_depth);
+  Status read = decoder.read(bytes);
+  if (read) return decoder.take();
+  if (!decoder.needs_canonical()) return fail(std::move(read).error());
+  std::list<std::string> arena(1);
+  TRY_ASSIGN(arena.front(), to_canonical(RequestKind::kTxn, bytes));
+  TxnDecoder again(max_depth);
+  TRY(again.read(arena.front()));
+  TxnRequest txn = again.take();
+  txn.arena = std::move(arena);
+  return txn;
 }
 
 }  // namespace etcd::apply

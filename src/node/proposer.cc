@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "apply/canonical.h"
 #include "apply/request.h"
 
 namespace etcd::node {
@@ -31,6 +32,12 @@ void RaftProposer::propose(Proposal proposal) {
     if (proposal.done) proposal.done(fail(why));
   };
   if (is_overloaded()) return refuse(Errc::kTooManyRequests);
+  // Every entry passes here, and members of all versions must read it alike.
+  if (!apply::is_canonical(proposal.kind, proposal.request.view())) {
+    auto canonical = apply::to_canonical(proposal.kind, proposal.request.view());
+    if (!canonical) return refuse(canonical.error().code);
+    proposal.request = base::SharedBytes(std::move(*canonical));
+  }
   const std::uint64_t id = parts_.ids.next();
   base::SharedBytes entry(apply::encode_internal(id, proposal.who, proposal.kind, proposal.request.view()));
   if (entry.size() > parts_.limits.max_request_bytes) return refuse(Errc::kRequestTooLarge);

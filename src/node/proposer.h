@@ -1,4 +1,5 @@
-// RaftProposer: encodes proposals, registers who waits for them, and hands all of one pass to the replica.
+// RaftProposer: encodes proposals, registers who waits for them, and hands all of one pass to the
+// replica. The request in an entry is always canonical (apply/canonical.h).
 //
 // Owner: one I/O thread (node.h: Proposer).
 #pragma once
