@@ -39,6 +39,7 @@ if [[ ${1:-full} == sample ]]; then
   suites cluster-sample -jobs 2
   tool killtest -cycles 10
   tool apicheck -seeds 1
+  tool encodings -requests 4000
   tool badinput
   tool loglife -only one
   tool faults -cycles 1 -only leader
@@ -52,6 +53,7 @@ else
   tool s3
   tool killtest
   tool apicheck
+  tool encodings
   tool badinput
   tool loglife
   tool cluster

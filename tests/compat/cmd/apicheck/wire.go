@@ -21,26 +21,12 @@ func wireScenarios() []scenario {
 	}
 }
 
-// rawRequest is sent byte for byte.
-type rawRequest []byte
-
-// rawCodec sends rawRequest as it is.
-type rawCodec struct{}
-
-func (rawCodec) Name() string { return "proto" }
-
-func (rawCodec) Marshal(message any) ([]byte, error) { return message.(rawRequest), nil }
-
-func (rawCodec) Unmarshal(data []byte, message any) error {
-	return proto.Unmarshal(data, message.(proto.Message))
-}
-
 // askRaw sends bytes to the method of the empty request `kind`.
 func (p *pair) askRaw(kind proto.Message, request []byte) {
 	m := methodOf(kind)
-	m.callOptions = []grpc.CallOption{grpc.ForceCodec(rawCodec{})}
+	m.callOptions = []grpc.CallOption{client.SendEncoded}
 	p.exchange(brief(m.path+" "+hex.EncodeToString(request)), m.settles(),
-		func(raw *client.Raw) *answer { return withoutParserText(m.call(raw, rawRequest(request))) })
+		func(raw *client.Raw) *answer { return withoutParserText(m.call(raw, client.Encoded(request))) })
 }
 
 // withoutParserText cuts what Go's protobuf parser says of a broken message.
@@ -127,8 +113,6 @@ func oddEncodings(p *pair) {
 	p.sameEverything()
 }
 
-// oddTxns leaves out an operation that has its request twice or in pieces: it is
-// refused (docs/compat.md).
 func oddTxns(p *pair) {
 	aPut := func(parts ...[]byte) []byte { return field(2, join(parts...)) }
 	aRange := field(1, field(1, "p"))
@@ -136,6 +120,12 @@ func oddTxns(p *pair) {
 		aRange,
 		aPut(field(1, "q"), field(2, "v")),
 		join(aPut(field(1, "q"), field(2, "v")), unknownFields()),
+		join(aPut(field(1, "q")), aPut(field(2, "in pieces"))),
+		join(aRange, aPut(field(1, "q"), field(2, "after another"))),
+		join(aPut(field(1, "q"), field(2, "replaced")), aRange),
+		join(aPut(field(2, "replaced")), aRange, aPut(field(1, "q"))),
+		join(field(1, []byte{0x08}), aPut(field(1, "q"))), // the replaced one is malformed
+		join(aPut([]byte{0x0a, 0x01}), aPut([]byte("q"))), // cut within a field
 		{},
 		unknownFields(),
 		field(1, ""),

@@ -115,7 +115,7 @@ func (c *changes) bringBack() error {
 	if err := member.StartReady(cluster.ReadyWithin); err != nil {
 		return err
 	}
-	if err := c.stage.waitApplied(); err != nil {
+	if err := c.stage.WaitApplied(); err != nil {
 		return err
 	}
 	if strings.Contains(member.Log(), "applied snapshot") {

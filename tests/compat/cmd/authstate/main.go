@@ -5,7 +5,6 @@
 package main
 
 import (
-	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -52,13 +51,5 @@ func run(o options, seed int64) error {
 	if err := newChanges(s, seed).play(o.changes); err != nil {
 		return err
 	}
-	if err := s.waitApplied(); err != nil {
-		return err
-	}
-	for _, member := range s.Members {
-		if err := member.Stop(); err != nil {
-			return err
-		}
-	}
-	return errors.Join(s.compare("auth"), s.compare("authUsers"), s.compare("authRoles"), s.compare("key"))
+	return s.CompareBuckets("auth", "authUsers", "authRoles", "key")
 }

@@ -1,12 +1,6 @@
 package main
 
-import (
-	"fmt"
-	"time"
-
-	"etcdpp/tests/compat/internal/cluster"
-	"etcdpp/tests/compat/internal/wait"
-)
+import "etcdpp/tests/compat/internal/cluster"
 
 // ours is the place of the server under test among the members.
 const ours = 1
@@ -33,30 +27,4 @@ func startStage(o options, folder string) (*stage, error) {
 		}
 	}
 	return s, nil
-}
-
-// waitApplied waits until all members have applied the same, and for a second no
-// more. (HashKV, which other tools wait for, knows nothing of users.)
-func (s *stage) waitApplied() error {
-	last, same := "", 0
-	return wait.Until(cluster.ReadyWithin, 200*time.Millisecond, func() error {
-		var now []string
-		for _, member := range s.Members {
-			index, err := member.Metric("etcd_server_proposals_applied_total")
-			if err != nil {
-				return err
-			}
-			now = append(now, index)
-		}
-		if now[0] == now[1] && now[0] == now[2] && now[0] == last {
-			same++
-		} else {
-			same = 0
-		}
-		last = now[0]
-		if same < 5 {
-			return fmt.Errorf("the members have applied %v", now)
-		}
-		return nil
-	})
 }
