@@ -533,7 +533,9 @@ void Replica::settle_transfer(std::int64_t now_ns) {
                    {{"local-member-id", cluster::to_hex(id_)},
                     {"old-leader-member-id", cluster::to_hex(id_)},
                     {"new-leader-member-id", cluster::to_hex(transfer.to)},
-                    {"took", duration_text(now_ns - transfer.begun_ns)}});
+                    {"took", duration_text(now_ns - transfer.begun_ns)},
+                    {"current-leader-member-id", cluster::to_hex(id_)},
+                    {"transferee-member-id", cluster::to_hex(transfer.to)}});
       transfer.done({});
     } else if (now_ns >= transfer.deadline_ns) {
       transfer.done(fail(Errc::kLeaderTransferTimeout));

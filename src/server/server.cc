@@ -382,7 +382,8 @@ void Server::transfer_leadership() {
   if (to == MemberId(0)) {
     return logger_.warn("failed to transfer leadership, no member answers",
                         {{"local-member-id", cluster::to_hex(status.member_id)},
-                         {"current-leader-member-id", cluster::to_hex(status.leader)}});
+                         {"current-leader-member-id", cluster::to_hex(status.leader)},
+                         {"transferee-member-id", cluster::to_hex(to)}});
   }
   std::promise<Status> moved;
   node_->move_leader(to, clock_.monotonic_ns() + kTransferNs, [&](Status outcome) { moved.set_value(std::move(outcome)); });

@@ -84,3 +84,15 @@ func reasonOf(name string) (reason, bool) {
 	}
 	return reason{}, false
 }
+
+// addedFields are fields that etcd++ has released in one of etcd's lines, by its message. They
+// stay (tests/released), and are not compared.
+var addedFields = map[string][]string{
+	"starting local member":        {"commit-index", "applied-index"},
+	"restarting local member":      {"applied-index"},
+	"started remote peer":          {"remote-peer-urls"},
+	"leadership transfer finished": {"current-leader-member-id", "transferee-member-id"},
+	"Skipping defragmentation":     {"defrag-threshold-bytes"},
+
+	"published local member to cluster through raft": {"advertise-client-urls"},
+}

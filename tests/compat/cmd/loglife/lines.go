@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"sort"
 	"strings"
 )
@@ -73,7 +74,7 @@ func (l lines) addLine(fields []field) {
 	for _, one := range fields {
 		if text, isText := one.value.(string); isText && common[one.name] {
 			head[one.name] = text
-		} else {
+		} else if !slices.Contains(addedFields[head["msg"]], one.name) {
 			names = append(names, one.name)
 		}
 	}
