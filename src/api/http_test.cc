@@ -35,14 +35,15 @@ TEST(HttpPages, TheVersionsAreCompactJson) {
   const std::string answer = rig.http("GET", "/version");
   EXPECT_EQ(status_of(answer), 200);
   EXPECT_TRUE(has_field(answer, "Content-Type: application/json"));
-  EXPECT_EQ(body_of(answer), R"({"etcdserver":"3.7.4","etcdcluster":"3.7.0","storage":"3.7.0"})");
+  EXPECT_EQ(body_of(answer), R"({"etcdserver":"3.7.5","etcdcluster":"3.7.0","storage":"3.7.0"})");
 }
 
 TEST(HttpPages, VersionsThatAreNotDecidedSaySo) {
   ApiRig rig;
   rig.node.cluster_state.cluster_version = "";
   rig.node.db.storage_version = "";
-  EXPECT_EQ(body_of(rig.http("GET", "/version")), R"({"etcdserver":"3.7.4","etcdcluster":"not_decided","storage":"unknown"})");
+  EXPECT_EQ(body_of(rig.http("GET", "/version")),
+            R"({"etcdserver":"3.7.5","etcdcluster":"not_decided","storage":"unknown"})");
 }
 
 TEST(HttpPages, OtherMethodsAreNotAllowed) {
@@ -265,13 +266,17 @@ TEST(NodeMetrics, SayWhatTheNodeSays) {
   rig.node.store.put("b", "1");
   rig.node.store.erase("a");
   const std::string metrics = rig.http("GET", "/metrics");
-  for (const char* line : {"etcd_server_version{server_version=\"3.7.4\"} 1", "etcd_cluster_version{cluster_version=\"3.7\"} 1",
-                           "etcd_server_go_version{server_go_version=\"none\"} 1", "etcd_server_id{server_id=\"a1\"} 1",
-                           "etcd_server_feature_enabled{name=\"PriorityRequest\",stage=\"ALPHA\"} 1", "etcd_server_has_leader 1",
-                           "etcd_server_is_leader 1", "etcd_server_is_learner 0", "etcd_server_proposals_applied_total 11",
-                           "etcd_server_proposals_committed_total 12", "etcd_server_quota_backend_bytes 2.147483648e+09",
-                           "etcd_mvcc_db_total_size_in_bytes 20480", "etcd_debugging_mvcc_keys_total 1",
-                           "etcd_debugging_mvcc_current_revision 4", "etcd_debugging_mvcc_compact_revision -1"}) {
+  for (const char* line :
+       {"etcd_server_version{server_version=\"3.7.5\"} 1",
+        "etcd_cluster_version{cluster_version=\"3.7\"} 1",
+        "etcd_server_go_version{server_go_version=\"none\"} 1",
+        "etcd_server_id{server_id=\"a1\"} 1",
+        "etcd_server_feature_enabled{name=\"PriorityRequest\",stage=\"ALPHA\"} 1",
+        "etcd_server_has_leader 1", "etcd_server_is_leader 1", "etcd_server_is_learner 0",
+        "etcd_server_proposals_applied_total 11", "etcd_server_proposals_committed_total 12",
+        "etcd_server_quota_backend_bytes 2.147483648e+09", "etcd_mvcc_db_total_size_in_bytes 20480",
+        "etcd_debugging_mvcc_keys_total 1", "etcd_debugging_mvcc_current_revision 4",
+        "etcd_debugging_mvcc_compact_revision -1"}) {
     EXPECT_NE(metrics.find(std::string("\n") + line + "\n"), std::string::npos) << line;
   }
 }

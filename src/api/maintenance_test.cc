@@ -28,7 +28,7 @@ TEST(Status, SaysHowTheMemberIs) {
   const auto status = parse<pb::StatusResponse>(rig.call("Maintenance/Status", "").response);
   EXPECT_EQ(status.header().revision(), 2);
   EXPECT_EQ(status.header().cluster_id(), 0xc1u);
-  EXPECT_EQ(status.version(), "3.7.4");
+  EXPECT_EQ(status.version(), "3.7.5");
   EXPECT_EQ(status.dbsize(), 20480);
   EXPECT_EQ(status.dbsizeinuse(), 16384);
   EXPECT_EQ(status.leader(), 0xa1u);

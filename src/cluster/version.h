@@ -18,7 +18,7 @@ struct Version {
 };
 
 // The version whose protocol and files this program speaks.
-inline constexpr Version kServerVersion{.major = 3, .minor = 7, .patch = 4};
+inline constexpr Version kServerVersion{.major = 3, .minor = 7, .patch = 5};
 
 // Reads "X.Y.Z" in decimal numbers; a pre-release or build suffix ("-rc.0", "+git") is accepted and dropped.
 std::optional<Version> parse_version(std::string_view text);

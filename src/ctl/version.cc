@@ -7,7 +7,7 @@ cli::Command version_command() {
           .summary = "Prints the version of etcdctl",
           .group = kOtherCommands,
           .run = [](const cli::Arguments&) -> cli::Outcome {
-            cli::print("etcdctl version: 3.7.4\nAPI version: 3.7\n");
+            cli::print("etcdctl version: 3.7.5\nAPI version: 3.7\n");
             return {};
           }};
 }

@@ -54,7 +54,7 @@ class LateMember {
   rpc::HttpResponse answer(const rpc::HttpRequest& request) {
     if (request.path == "/version" && failed_versions_-- > 0) return {.status = 503};
     if (request.path == "/version") {
-      return {.body = base::Rope(R"({"etcdserver":"3.7.4","etcdcluster":")" + options_.version +
+      return {.body = base::Rope(R"({"etcdserver":"3.7.5","etcdcluster":")" + options_.version +
                                  "\"}")};
     }
     if (request.path == "/downgrade/enabled") {

@@ -172,7 +172,7 @@ TEST_F(LoadConfig, PrintsTheVersionInEtcdsLinesAndOneOfOurs) {
   const Exit ended = exit({"--version"});
   EXPECT_EQ(ended.code, 0);
   EXPECT_EQ(ended.standard_error, "");
-  EXPECT_TRUE(ended.standard_output.starts_with("etcd Version: 3.7.4\nGit SHA: "));
+  EXPECT_TRUE(ended.standard_output.starts_with("etcd Version: 3.7.5\nGit SHA: "));
   EXPECT_EQ(std::count(ended.standard_output.begin(), ended.standard_output.end(), '\n'), 5);
   EXPECT_NE(ended.standard_output.find("\nGo OS/Arch: linux/"), std::string::npos);
   EXPECT_NE(ended.standard_output.find("\netcd++ Version: 1."), std::string::npos);

@@ -29,7 +29,7 @@ TEST_F(Startup, TheSummaryIsEtcds) {
   config_.member.listen_client_urls = urls("http://127.0.0.1:33379");
   config_.cluster.advertise_client_urls = urls("http://127.0.0.1:33379");
   log_summary(config_, false, logger_);
-  EXPECT_TRUE(lines_->has(R"("msg":"starting an etcd server","etcd-version":"3.7.4","git-sha":")"));
+  EXPECT_TRUE(lines_->has(R"("msg":"starting an etcd server","etcd-version":"3.7.5","git-sha":")"));
   const std::string expected =
       R"("member-initialized":false,"name":"default","data-dir":"d1","wal-dir":"","wal-dir-dedicated":"","member-dir":"d1/member",)"
       R"("force-new-cluster":false,"heartbeat-interval":"100ms","election-timeout":"1s","initial-election-tick-advance":true,)"

@@ -26,12 +26,12 @@ std::string contents(BIO* bio) {
 
 BioPtr memory() { return BioPtr(BIO_new(BIO_s_mem())); }
 
-// "IP:127.0.0.1,DNS:localhost"; host and port as in a URL.
+// "IP:127.0.0.1,DNS:localhost"; host and port as in a URL, which for a socket has no port.
 std::string alternative_names(const std::vector<std::string>& hosts) {
   std::string names;
   for (const std::string& each : hosts) {
     const auto place = base::split_host_port(each);
-    const std::string host = place ? place->host : "";
+    const std::string host = place ? place->host : each;
     if (host.find_first_of(",: \n") != std::string::npos && !base::is_ip_address(host)) continue;
     if (host.empty()) continue;
     if (!names.empty()) names += ',';

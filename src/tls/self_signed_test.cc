@@ -20,7 +20,7 @@ class SelfSignedTest : public ::testing::Test {
   }
 
   // A client that trusts the pair's certificate connects to a server that has the pair.
-  static void expect_trusted(const SelfSigned& pair) {
+  static void expect_trusted(const SelfSigned& pair, const std::string& host = "127.0.0.1") {
     Settings server;
     server.cert_file = pair.cert_file;
     server.key_file = pair.key_file;
@@ -30,7 +30,7 @@ class SelfSignedTest : public ::testing::Test {
       return *Context::open(role, settings, {}, base::system_clock(), base::null_logger());
     };
     testing::BothEnds ends;
-    ends.shake_hands(*open(Role::kServer, server), *open(Role::kClient, client), "127.0.0.1");
+    ends.shake_hands(*open(Role::kServer, server), *open(Role::kClient, client), host);
     EXPECT_TRUE(ends.talk()) << ends.client->error();
   }
 
@@ -42,6 +42,13 @@ TEST_F(SelfSignedTest, APairIsOneThatClientsCanTrust) {
   const auto pair = make();
   ASSERT_TRUE(pair) << pair.error().detail;
   expect_trusted(*pair);
+}
+
+TEST_F(SelfSignedTest, NamesAHostWithoutAPort) {
+  const auto pair = self_signed(folder.path("fixtures/peer"), {"socket", ""}, 1, *files,
+                                base::system_clock(), base::null_logger());
+  ASSERT_TRUE(pair) << pair.error().detail;
+  expect_trusted(*pair, "socket");
 }
 
 TEST_F(SelfSignedTest, APairIsGoodForAtLeastOneYear) {

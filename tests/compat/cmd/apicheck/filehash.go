@@ -82,7 +82,7 @@ func fileHashes(p *pair, server *etcdproc.Server) ([]uint32, error) {
 func awaitVersions(s *side) error {
 	return wait.Until(settleLimit, 10*time.Millisecond, func() error {
 		version, err := s.fetch("GET", "/version")
-		if err == nil && version.body == `{"etcdserver":"3.7.4","etcdcluster":"3.7.0","storage":"3.7.0"}` {
+		if err == nil && version.body == `{"etcdserver":"3.7.5","etcdcluster":"3.7.0","storage":"3.7.0"}` {
 			return nil
 		}
 		return fmt.Errorf("/version after %s: %s (error: %v)", settleLimit, version.body, err)

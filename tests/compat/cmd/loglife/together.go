@@ -72,7 +72,7 @@ func callFromStranger(c *cluster.Cluster) error {
 	if err != nil {
 		return err
 	}
-	for name, value := range map[string]string{"X-Server-From": "1234567890abcdef", "X-Server-Version": "3.7.4",
+	for name, value := range map[string]string{"X-Server-From": "1234567890abcdef", "X-Server-Version": "3.7.5",
 		"X-Min-Cluster-Version": "3.0.0", "X-Etcd-Cluster-ID": "1234567890abcdef"} {
 		request.Header.Set(name, value)
 	}
