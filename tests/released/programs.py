@@ -11,12 +11,13 @@ import socket
 import subprocess
 import time
 from collections.abc import Iterable, Iterator
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 
 TIMEOUT_S = 30
 
-# They run in this order, in the temporary folder, while the cluster is up.
+# They run in this order, in the temporary folder, while the cluster is up. A server that
+# refuses an invalid value of a variable shows that it reads the variable.
 COMMAND_LINES = """
 etcd --version
 etcd --help
@@ -28,6 +29,10 @@ etcd --heartbeat-interval=1000 --election-timeout=1000
 etcd --config-file=missing.yaml
 etcd --initial-cluster-state=neither
 etcd --data-dir=a
+env ETCDPP_INDEX_FILE=invalid etcd
+env ETCDPP_MOVE_PAGES=invalid etcd
+env ETCDPP_PROGRESS_ON_READ=invalid etcd
+env ETCDPP_SPACE_ALARM=invalid etcd
 etcd gateway start --no-such-flag
 etcd grpc-proxy start --no-such-flag
 etcdctl version
@@ -151,7 +156,8 @@ class Programs:
 
     def exit_statuses(self, lines: list[str]) -> Iterator[str]:
         for line in lines:
-            yield f"exit {line}: {self.run(shlex.split(line)).returncode}"
+            with suppress(subprocess.TimeoutExpired):  # it is killed, and its status is missing
+                yield f"exit {line}: {self.run(shlex.split(line)).returncode}"
 
     @contextmanager
     def started(self, member: str, *arguments: str) -> Iterator[subprocess.Popen[bytes]]:

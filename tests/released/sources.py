@@ -1,7 +1,9 @@
 """Reads the names that operators depend on from the C++ sources: log lines, metrics, variables.
 
 Most log lines need a fault to appear, so they are read from the calls of the logger. The reader
-knows no C++ but brackets, and follows names to their definitions by their spelling.
+knows no C++ but brackets, and follows names to their definitions by their spelling. It misses a
+message that a function returns, and fields that the logging function gets as a parameter. It does
+not see whether a call is reached; tests/compat/cmd/loglife does, for etcd's lines.
 """
 
 import itertools
@@ -128,7 +130,7 @@ class Module:
                     arguments = source.arguments(call)
                     if source.tokens[call - 2] not in (".", "->") or not arguments:
                         continue
-                    keys = frozenset(key for each in arguments[1:] for key in self.keys(source, each))
+                    keys = frozenset(k for each in arguments[1:] for k in self.keys(source, each))
                     for message in self.texts(source, arguments[0]):
                         yield LogLine(level, message, keys)
 
@@ -234,8 +236,8 @@ class Module:
                 if tokens[bracket] != "(" or tokens[body] != "{":
                     continue
                 start = bracket - (3 if tokens[bracket - 2] == "::" else 1)
-                appends = tokens[end - 3 : end - 1] == ["Fields", "&"] and tokens[start - 1] == "void"
-                if appends or source.is_declaration(start, FIELD_TYPES):
+                appends = tokens[end - 3 : end - 1] == ["Fields", "&"]
+                if source.is_declaration(start, {"void"} if appends else FIELD_TYPES):
                     inside = range(body, source.partners[body])
                     functions.setdefault(tokens[bracket - 1], []).append((source, inside))
         return functions

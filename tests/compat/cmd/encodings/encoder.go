@@ -30,6 +30,8 @@ type encoder struct {
 	oddities []oddity
 }
 
+type descriptor = protoreflect.FieldDescriptor
+
 // queue holds encoded fields whose order among each other matters.
 type queue [][]byte
 
@@ -72,7 +74,7 @@ func (e encoder) interleave(queues []queue) (all queue) {
 }
 
 // occurrences are all that the wire has of one field, and of the oneof that it is the member of.
-func (e encoder) occurrences(message protoreflect.Message, field protoreflect.FieldDescriptor) (all queue) {
+func (e encoder) occurrences(message protoreflect.Message, field descriptor) (all queue) {
 	value := message.Get(field)
 	switch {
 	case field.IsList(): // of messages, in all requests
@@ -97,13 +99,14 @@ func (e encoder) occurrences(message protoreflect.Message, field protoreflect.Fi
 	rest := e.fields(value.Message())
 	for e.uses(pieces) {
 		cut := e.rng.Intn(len(rest) + 1)
-		all, rest = append(all, e.bytesField(field.Number(), bytes.Join(rest[:cut], nil))), rest[cut:]
+		all = append(all, e.bytesField(field.Number(), bytes.Join(rest[:cut], nil)))
+		rest = rest[cut:]
 	}
 	return append(all, e.bytesField(field.Number(), bytes.Join(rest, nil)))
 }
 
 // decoy is a value for a later occurrence to replace. It would change the request if it counted.
-func (e encoder) decoy(field protoreflect.FieldDescriptor) []byte {
+func (e encoder) decoy(field descriptor) []byte {
 	switch {
 	case field.Message() != nil:
 		first := e.decoy(field.Message().Fields().Get(0))
@@ -114,7 +117,7 @@ func (e encoder) decoy(field protoreflect.FieldDescriptor) []byte {
 	return e.varintField(field.Number(), 1)
 }
 
-func (e encoder) scalar(field protoreflect.FieldDescriptor, value protoreflect.Value) []byte {
+func (e encoder) scalar(field descriptor, value protoreflect.Value) []byte {
 	var number uint64
 	switch value := value.Interface().(type) {
 	case string:
@@ -137,7 +140,7 @@ func (e encoder) scalar(field protoreflect.FieldDescriptor, value protoreflect.V
 	return e.varintField(field.Number(), number)
 }
 
-func wireTypeOf(field protoreflect.FieldDescriptor) protowire.Type {
+func wireTypeOf(field descriptor) protowire.Type {
 	switch field.Kind() {
 	case protoreflect.BytesKind, protoreflect.StringKind, protoreflect.MessageKind:
 		return protowire.BytesType

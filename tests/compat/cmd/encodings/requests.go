@@ -76,8 +76,9 @@ func (g generator) deleteRange() *pb.DeleteRangeRequest {
 func (g generator) rangeRequest() *pb.RangeRequest {
 	key, rangeEnd := g.keys()
 	return &pb.RangeRequest{Key: key, RangeEnd: rangeEnd, Limit: g.Int63n(3),
-		SortOrder: pb.RangeRequest_SortOrder(g.Intn(3)), SortTarget: pb.RangeRequest_SortTarget(g.Intn(5)),
-		KeysOnly: g.oneIn(4), CountOnly: g.oneIn(4), MinModRevision: g.Int63n(2)}
+		SortOrder:  pb.RangeRequest_SortOrder(g.Intn(3)),
+		SortTarget: pb.RangeRequest_SortTarget(g.Intn(5)),
+		KeysOnly:   g.oneIn(4), CountOnly: g.oneIn(4), MinModRevision: g.Int63n(2)}
 }
 
 func (g generator) txn(depth int) *pb.TxnRequest {
@@ -95,7 +96,8 @@ func (g generator) operations(depth int) (all []*pb.RequestOp) {
 		case choice == 0:
 			operation.Request = &pb.RequestOp_RequestRange{RequestRange: g.rangeRequest()}
 		case choice == 1:
-			operation.Request = &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: g.deleteRange()}
+			operation.Request = &pb.RequestOp_RequestDeleteRange{
+				RequestDeleteRange: g.deleteRange()}
 		case choice == 2 && depth > 0:
 			operation.Request = &pb.RequestOp_RequestTxn{RequestTxn: g.txn(depth - 1)}
 		default:
@@ -151,7 +153,8 @@ func (g generator) authRequest() proto.Message {
 		&pb.AuthStatusRequest{},
 	}
 	if g.oneIn(2) {
-		choices = append(choices, &pb.AuthUserDeleteRequest{Name: user}, &pb.AuthRoleDeleteRequest{Role: role})
+		choices = append(choices, &pb.AuthUserDeleteRequest{Name: user},
+			&pb.AuthRoleDeleteRequest{Role: role})
 	}
 	return choices[g.Intn(len(choices))]
 }

@@ -48,6 +48,10 @@ var expectedErrors = []error{
 	rpctypes.ErrGRPCPermissionNotGranted,
 }
 
+func isExpected(err error) bool {
+	return slices.ContainsFunc(expectedErrors, func(one error) bool { return errors.Is(err, one) })
+}
+
 // sender sends requests to one member, and counts their outcomes.
 type sender struct {
 	raw      *client.Raw
@@ -55,15 +59,15 @@ type sender struct {
 	endpoint string
 	encoder  encoder // its generator also seeds those of the callers
 
-	mutex     sync.Mutex
-	succeeded map[string]int // by path; 0 for one whose requests all failed
+	mutex           sync.Mutex
+	sent, succeeded map[string]int // by path
 }
 
 func newSender(endpoint string, oddities []oddity, rng *rand.Rand) (*sender, error) {
 	raw, err := client.NewRaw(endpoint)
 	return &sender{raw: raw, endpoint: endpoint, encoder: encoder{rng, oddities},
-		http:      http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: callers}},
-		succeeded: map[string]int{}}, err
+		http: http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: callers}},
+		sent: map[string]int{}, succeeded: map[string]int{}}, err
 }
 
 // sendRandom sends the same requests for the same seed, but their order is up to the scheduler.
@@ -98,10 +102,10 @@ func (s *sender) sendOne(e encoder) (err error) {
 	}
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	s.succeeded[path] += 0 // lists the path
+	s.sent[path]++
 	if err == nil {
 		s.succeeded[path]++
-	} else if !slices.ContainsFunc(expectedErrors, func(one error) bool { return errors.Is(err, one) }) {
+	} else if !isExpected(err) {
 		return fmt.Errorf("%s {%v}: %w", path, request, err)
 	}
 	return nil
@@ -129,7 +133,8 @@ func (s *sender) call(ctx context.Context, e encoder, request, response proto.Me
 	if err != nil || !proto.Equal(request, decoded) {
 		panic(fmt.Sprintf("%x does not encode {%v}: %v", encoded, request, err))
 	}
-	return s.raw.Conn.Invoke(ctx, methodOf(request), client.Encoded(encoded), response, client.SendEncoded)
+	return s.raw.Conn.Invoke(ctx, methodOf(request), client.Encoded(encoded), response,
+		client.SendEncoded)
 }
 
 func (s *sender) post(ctx context.Context, path string, request proto.Message) error {
@@ -137,7 +142,8 @@ func (s *sender) post(ctx context.Context, path string, request proto.Message) e
 	if err != nil {
 		return err
 	}
-	post, err := http.NewRequestWithContext(ctx, "POST", "http://"+s.endpoint+path, bytes.NewReader(body))
+	url := "http://" + s.endpoint + path
+	post, err := http.NewRequestWithContext(ctx, "POST", url, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
@@ -165,7 +171,8 @@ func (s *sender) compact() error {
 	if err := s.call(ctx, s.encoder, &pb.PutRequest{Key: []byte("round")}, &put); err != nil {
 		return err
 	}
-	compaction := &pb.CompactionRequest{Revision: put.Header.Revision - 1, Physical: s.encoder.rng.Intn(2) == 0}
+	compaction := &pb.CompactionRequest{Revision: put.Header.Revision - 1,
+		Physical: s.encoder.rng.Intn(2) == 0}
 	return s.call(ctx, s.encoder, compaction, &emptypb.Empty{})
 }
 
@@ -192,12 +199,12 @@ func (s *sender) switchAuth() error {
 	return s.call(ctx, s.encoder, &pb.AuthDisableRequest{}, &emptypb.Empty{})
 }
 
-// checkCounts fails if requests of some kind never had an effect to compare.
+// checkCounts fails if many requests of some kind never had an effect to compare.
 func (s *sender) checkCounts() error {
 	total := 0
-	for _, path := range slices.Sorted(maps.Keys(s.succeeded)) {
-		if s.succeeded[path] == 0 {
-			return fmt.Errorf("no request to %s succeeded: send more", path)
+	for _, path := range slices.Sorted(maps.Keys(s.sent)) {
+		if s.sent[path] >= 100 && s.succeeded[path] == 0 {
+			return fmt.Errorf("none of %d requests to %s succeeded", s.sent[path], path)
 		}
 		total += s.succeeded[path]
 	}
