@@ -9,19 +9,19 @@ namespace etcd::api {
 namespace {
 
 using testing::ApiRig;
-namespace pb = grpc::health::v1;
+namespace health_pb = grpc::health::v1;
 
 std::string asking_for(const std::string& service) {
-  pb::HealthCheckRequest request;
+  health_pb::HealthCheckRequest request;
   request.set_service(service);
   return request.SerializeAsString();
 }
 
 TEST(HealthService, TheWholeServerServesFromTheStart) {
   ApiRig rig;
-  pb::HealthCheckResponse response;
+  health_pb::HealthCheckResponse response;
   ASSERT_TRUE(response.ParseFromString(rig.call("grpc.health.v1.Health/Check", "").response));
-  EXPECT_EQ(response.status(), pb::HealthCheckResponse::SERVING);
+  EXPECT_EQ(response.status(), health_pb::HealthCheckResponse::SERVING);
   EXPECT_TRUE(rig.lines->has("\"msg\":\"grpc service status changed\",\"service\":\"\",\"status\":\"SERVING\""));
 }
 
@@ -34,10 +34,10 @@ TEST(HealthService, NoOtherServiceIsKnown) {
 
 TEST(HealthService, ListsTheOneService) {
   ApiRig rig;
-  pb::HealthListResponse list;
+  health_pb::HealthListResponse list;
   ASSERT_TRUE(list.ParseFromString(rig.call("grpc.health.v1.Health/List", "").response));
   ASSERT_EQ(list.statuses_size(), 1);
-  EXPECT_EQ(list.statuses().at("").status(), pb::HealthCheckResponse::SERVING);
+  EXPECT_EQ(list.statuses().at("").status(), health_pb::HealthCheckResponse::SERVING);
 }
 
 TEST(HealthService, AWatchOfAnUnknownServiceStaysOpen) {
