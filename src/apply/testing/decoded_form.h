@@ -4,26 +4,35 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "apply/request.h"
 #include "apply/testing/encode.h"
 
 namespace etcd::apply::testing {
 
+// Level by level. The places in the request's lists follow the order on the wire, and do not count.
 inline std::string flat_form(const TxnRequest& txn) {
   std::string form;
   base::WireWriter writer(form);
-  for (const TxnRequest::Part& part : txn.parts) {
-    for (const auto& slice : {part.compares, part.success, part.failure}) {
-      writer.varint(1, slice.begin);
-      writer.varint(2, slice.end);
+  std::vector<std::uint32_t> parts = {0};
+  for (std::size_t next = 0; next < parts.size(); ++next) {
+    const TxnRequest::Part& part = txn.parts[parts[next]];
+    for (auto i = part.compares.begin; i < part.compares.end; ++i) {
+      writer.bytes(1, encode(txn.compares[i]));
+    }
+    for (const TxnRequest::Slice& branch : {part.success, part.failure}) {
+      writer.varint(2, branch.size());
+      for (auto i = branch.begin; i < branch.end; ++i) {
+        const auto [kind, place] = txn.ops[i];
+        writer.varint(3, static_cast<std::uint64_t>(kind));
+        if (kind == TxnOp::Kind::kRange) writer.bytes(4, encode(txn.ranges[place]));
+        if (kind == TxnOp::Kind::kPut) writer.bytes(4, encode(txn.puts[place]));
+        if (kind == TxnOp::Kind::kDeleteRange) writer.bytes(4, encode(txn.deletes[place]));
+        if (kind == TxnOp::Kind::kTxn) parts.push_back(place);
+      }
     }
   }
-  for (const TxnOp& op : txn.ops) writer.varint(3 + static_cast<std::uint32_t>(op.kind), op.place);
-  for (const Compare& compare : txn.compares) writer.bytes(10, encode(compare));
-  for (const RangeRequest& range : txn.ranges) writer.bytes(11, encode(range));
-  for (const PutRequest& put : txn.puts) writer.bytes(12, encode(put));
-  for (const DeleteRangeRequest& erase : txn.deletes) writer.bytes(13, encode(erase));
   return form;
 }
 
