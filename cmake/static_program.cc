@@ -28,6 +28,11 @@ namespace {
 
 }  // namespace
 
+// Replaces glibc's function for OpenSSL and all other callers.
+extern "C" int getentropy(void* bytes, std::size_t size) {
+  return etcd::base::get_entropy(bytes, size);
+}
+
 // The linker sends calls of these functions here (--wrap).
 // NOLINTBEGIN(bugprone-reserved-identifier): the names are the linker's.
 extern "C" int glibc_getaddrinfo(const char*, const char*, const addrinfo*, addrinfo**);

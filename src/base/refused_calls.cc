@@ -55,8 +55,6 @@ void allow_threads() {
   }
 }
 
-}  // namespace etcd::base
-
 namespace {
 
 int read_random_device(char* to, std::size_t size) {
@@ -74,7 +72,7 @@ int read_random_device(char* to, std::size_t size) {
 
 }  // namespace
 
-extern "C" int getentropy(void* bytes, std::size_t size) {
+int get_entropy(void* bytes, std::size_t size) {
   auto* to = static_cast<char*>(bytes);
   while (size > 0) {
     const ssize_t got = ::getrandom(to, size, 0);
@@ -85,3 +83,5 @@ extern "C" int getentropy(void* bytes, std::size_t size) {
   }
   return 0;
 }
+
+}  // namespace etcd::base

@@ -7,10 +7,10 @@
 // systemd ends a process for a call that its unit forbids (SystemCallFilter=) if the unit names no
 // error for it. Go's programs do not change their priority, so `~@resources` is safe for them.
 //
-// Other sandboxes refuse getrandom, and OpenSSL then makes no keys and no connections. The program
-// that contains this file has a getentropy() of its own in place of glibc's, for OpenSSL and for
-// all others, which reads /dev/urandom where the call is refused.
+// Other sandboxes refuse getrandom, and OpenSSL then makes no keys and no connections.
 #pragma once
+
+#include <cstddef>
 
 namespace etcd::base {
 
@@ -30,5 +30,9 @@ bool survives(void (*call)());
 // Lets glibc start threads as on an older kernel, where they would be refused. Call before the
 // first thread.
 void allow_threads();
+
+// Like getentropy(), but reads /dev/urandom if getrandom is refused. Our programs use it in place
+// of glibc's function (cmake/static_program.cc); programs that link the client library do not.
+int get_entropy(void* bytes, std::size_t size);
 
 }  // namespace etcd::base

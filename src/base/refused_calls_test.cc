@@ -48,7 +48,7 @@ TEST(RefusedCalls, TriesACallThatMayEndTheProcess) {
 // The exit code of a process that asks for random bytes as OpenSSL does.
 [[noreturn]] void ask_for_bytes() {
   std::array<char, 16> bytes{};
-  std::_Exit(getentropy(bytes.data(), bytes.size()) == 0 && bytes != decltype(bytes){} ? 0 : 1);
+  std::_Exit(get_entropy(bytes.data(), bytes.size()) == 0 && bytes != decltype(bytes){} ? 0 : 1);
 }
 
 TEST(RefusedCalls, GivesRandomBytesWithoutTheNewerCall) {

@@ -9,7 +9,7 @@
 
 namespace etcd::api {
 
-// By getentropy(), as OpenSSL does: base/refused_calls.h has one for hosts without that call.
+// By getentropy(), as OpenSSL does: cmake/static_program.cc has one for hosts without that call.
 void fill_with_secret(std::uint8_t* bytes, std::size_t size) {
   constexpr std::size_t kMostAtOnce = 256;
   while (size > 0) {
