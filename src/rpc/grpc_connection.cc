@@ -21,6 +21,7 @@ namespace {
 
 constexpr std::size_t kGrpcReadBytes = 262'144;
 constexpr std::size_t kMaxFieldBytes = 1'048'576;  // of one answer's header and trailers
+constexpr std::uint32_t kGrpcReadEvents = EPOLLIN | EPOLLRDHUP;
 constexpr std::int32_t kStreamWindow = 4 * 1024 * 1024;
 constexpr std::int32_t kConnectionWindow = 16 * 1024 * 1024;
 
@@ -55,6 +56,7 @@ struct GrpcCall::State {
   GrpcCallEvents events;
   bool is_cancelled = false;
   bool is_over = false;
+  bool is_sent = false;  // its header may have left this process
 
   std::string input;  // messages with their prefixes
   std::size_t sent = 0;
@@ -129,7 +131,7 @@ class GrpcConnection::Http2 : public std::enable_shared_from_this<Http2> {
                     channel_ = std::move(*channel);
                     dial_.reset();
                     loop_.timers().start(timer_, begun_ns_ + limits_.connect_ns);
-                    interest_ = EPOLLIN;
+                    interest_ = kGrpcReadEvents;
                     loop_.watch(channel_->fd(), interest_,
                                 [this](std::uint32_t ready) { on_ready(ready); });
                     flush();
@@ -249,6 +251,11 @@ class GrpcConnection::Http2 : public std::enable_shared_from_this<Http2> {
     return 0;
   }
 
+  static int before_frame_is_sent(nghttp2_session*, const nghttp2_frame* frame, void* user_data) {
+    if (const CallState call = self(user_data).find(frame->hd.stream_id)) call->is_sent = true;
+    return 0;
+  }
+
   static ssize_t take_input(nghttp2_session*, std::int32_t stream, std::uint8_t* out,
                             std::size_t length, std::uint32_t* flags, nghttp2_data_source*,
                             void* user_data) {
@@ -276,6 +283,7 @@ class GrpcConnection::Http2 : public std::enable_shared_from_this<Http2> {
     nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_data);
     nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_stream_closed);
     nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, on_frame);
+    nghttp2_session_callbacks_set_before_frame_send_callback(callbacks, before_frame_is_sent);
     nghttp2_option* option = nullptr;
     CHECK(nghttp2_option_new(&option) == 0);
     nghttp2_option_set_no_auto_window_update(option, 1);
@@ -313,7 +321,8 @@ class GrpcConnection::Http2 : public std::enable_shared_from_this<Http2> {
 
   void on_ready(std::uint32_t ready) {
     const auto alive = shared_from_this();
-    if ((ready & (EPOLLIN | EPOLLHUP | EPOLLERR)) != 0) read();
+    is_hung_up_ = (ready & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0;
+    if ((ready & EPOLLIN) != 0 || is_hung_up_) read();
     if (channel_) flush();
   }
 
@@ -329,6 +338,8 @@ class GrpcConnection::Http2 : public std::enable_shared_from_this<Http2> {
       deliver();
       if (!channel_) return;
       if (taken < 0) return close({Errc::kInvalid, "the server does not speak HTTP/2"});
+      // Reads to the end before it sends new calls, which can then be retried elsewhere.
+      if (is_hung_up_) continue;
       if (got.bytes < buffer.size() && !channel_->has_input()) return;
       flush();  // opens the windows again
     } while (channel_);
@@ -388,7 +399,7 @@ class GrpcConnection::Http2 : public std::enable_shared_from_this<Http2> {
       if (output_.empty()) break;
       const iovec piece{output_.data() + written_, output_.size() - written_};
       const auto put = channel_->write({&piece, 1});
-      if (put.outcome == Channel::Outcome::kWouldBlock) return watch(EPOLLIN | EPOLLOUT);
+      if (put.outcome == Channel::Outcome::kWouldBlock) return watch(kGrpcReadEvents | EPOLLOUT);
       // What the server has said last is still to be read: it tells more than the broken
       // connection.
       if (put.outcome == Channel::Outcome::kEnded) break;
@@ -397,7 +408,7 @@ class GrpcConnection::Http2 : public std::enable_shared_from_this<Http2> {
       output_.clear();
       written_ = 0;
     }
-    watch(EPOLLIN);
+    watch(kGrpcReadEvents);
     if (is_ready_ && calls_.empty() && !takes_calls())
       return close({Errc::kIo, "the connection takes no more calls"});
     if (nghttp2_session_want_read(session_) == 0 && nghttp2_session_want_write(session_) == 0) {
@@ -456,7 +467,7 @@ class GrpcConnection::Http2 : public std::enable_shared_from_this<Http2> {
     shut();
     const auto calls = std::exchange(calls_, {});
     for (const auto& [stream, call] : calls) {
-      note_end(call, {{GrpcCode::kUnavailable, why.detail}});
+      note_end(call, {{GrpcCode::kUnavailable, why.detail}, call->is_sent});
     }
     deliver();
     auto told = std::exchange(events_.on_closed, {});
@@ -478,6 +489,7 @@ class GrpcConnection::Http2 : public std::enable_shared_from_this<Http2> {
   nghttp2_session* session_ = nullptr;
   bool is_ready_ = false;
   bool is_draining_ = false;
+  bool is_hung_up_ = false;  // the server has closed its side; input may still be unread
   bool is_abandoned_ = false;
   std::map<std::int32_t, CallState> calls_;
   std::vector<base::UniqueFunction<void()>> undelivered_;  // events, for deliver()
