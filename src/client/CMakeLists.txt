@@ -12,6 +12,6 @@ configure_package_config_file(${CMAKE_SOURCE_DIR}/packaging/etcdppConfig.cmake.i
 write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/etcdppConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 
 install(TARGETS etcdpp ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} OPTIONAL)
-install(FILES claim.h client.h encoding.h error.h event_loop.h lease.h messages.h watch.h
+install(FILES claim.h client.h encoding.h error.h event_loop.h lease.h lease_clock.h messages.h watch.h
         DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/etcdpp/client)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/etcdppConfig.cmake ${CMAKE_CURRENT_BINARY_DIR}/etcdppConfigVersion.cmake DESTINATION ${config_folder})

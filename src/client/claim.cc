@@ -3,15 +3,15 @@
 #include <charconv>
 #include <utility>
 
+#include "client/deletion_watch.h"
 #include "client/watch.h"
 
 namespace etcd::client {
 
 namespace {
 
-Error session_expired() {
-  return {Code::kNotFound, "session expired", ""};
-}
+constexpr const char* kKeyIsGone = "the key was deleted, or its lease was revoked or has expired";
+constexpr const char* kNotRenewed = "the lease was not renewed within its TTL";
 
 tl::unexpected<Error> pass(Error error) {
   return tl::unexpected<Error>(std::move(error));
@@ -48,11 +48,44 @@ Claim::Claim(Client& client, std::string_view name, std::string value, std::chro
 Claim::~Claim() = default;
 
 Result<void> Claim::acquire() {
+  release();
+  loss_.reset();
   if (auto done = take_lease(); !done) return done;
   const auto is_owner = put_key();
   if (!is_owner) return pass(is_owner.error());
-  if (*is_owner) return {};
-  return wait_for_turn();
+  own_key_watch_ =
+      std::make_unique<DeletionWatch>(client_, key_, created_, [this] { lose(kKeyIsGone); });
+  if (!*is_owner) {
+    if (auto done = wait_for_turn(); !done) return done;
+  }
+  // The first renewal shows how long the lease lasts. It has usually been confirmed by now.
+  return wait_until([this] { return renewals_ && renewals_->expiry(); });
+}
+
+const std::optional<Error>& Claim::loss() const {
+  const auto expiry = renewals_ ? renewals_->expiry() : std::nullopt;
+  if (expiry && *expiry <= LeaseClock::now()) lose(kNotRenewed);
+  return loss_;
+}
+
+void Claim::lose(std::string reason) const {
+  if (!loss_) loss_ = Error{Code::kNotFound, "session expired", std::move(reason)};
+}
+
+LeaseClock::time_point Claim::expiry() const {
+  constexpr LeaseClock::time_point kPast;
+  return renewals_ && !is_lost() ? renewals_->expiry().value_or(kPast) : kPast;
+}
+
+Result<void> Claim::verify() {
+  if (!is_lost()) {
+    const auto own = client_.get(key_);
+    if (!own) return pass(own.error());
+    const std::optional<KeyValue>& kv = *own;
+    if (!kv || kv->create_revision != created_) lose(kKeyIsGone);
+  }
+  if (loss_) return pass(*loss_);
+  return {};
 }
 
 Result<void> Claim::take_lease() {
@@ -60,8 +93,10 @@ Result<void> Claim::take_lease() {
   if (!granted) return pass(granted.error());
   lease_ = granted->ID;
   key_ = prefix_ + hex(lease_);
-  renewals_.emplace(client_, lease_,
-                    KeepAlive::Events{.on_lost = [this](const Error&) { is_lost_ = true; }},
+  const auto on_lost = [this](const Error& error) {
+    if (!is_lost()) lose(error.code == Code::kNotFound ? kKeyIsGone : error.text());
+  };
+  renewals_.emplace(client_, lease_, KeepAlive::Events{.on_lost = on_lost},
                     std::chrono::seconds(granted->TTL));
   return {};
 }
@@ -98,12 +133,10 @@ Result<void> Claim::wait_for_turn() {
     if (response->kvs.empty()) break;
     if (auto done = wait_until_deleted(response->kvs[0], revision_ + 1); !done) return done;
   }
-  const auto own = client_.get(key_);
-  if (!own) return pass(own.error());
-  if (is_lost_ || !*own) return pass(session_expired());
-  return {};
+  return verify();
 }
 
+// Also returns if the history since that revision was compacted: the caller then reads again.
 Result<void> Claim::wait_until_deleted(const KeyValue& other, std::int64_t since) {
   bool is_deleted = false;
   std::optional<Error> failure;
@@ -117,14 +150,21 @@ Result<void> Claim::wait_until_deleted(const KeyValue& other, std::int64_t since
                              is_deleted |= event.type == EventType::kDelete;
                          },
                      .on_end = [&](const Error& error, const WatchResponse&) { failure = error; }});
-  const bool is_over = client_.loop().run_until([&] { return is_deleted || failure || is_lost_; });
-  if (!is_over) return pass({Code::kCanceled, "context canceled"});
-  if (is_lost_) return pass(session_expired());
-  if (failure) return pass(*failure);
+  if (auto done = wait_until([&] { return is_deleted || failure; }); !done) return done;
+  if (failure && failure->code != Code::kOutOfRange) return pass(*failure);
+  return {};
+}
+
+Result<void> Claim::wait_until(const std::function<bool()>& is_done) {
+  if (!client_.loop().run_until([&] { return is_lost() || is_done(); }))
+    return pass({Code::kCanceled, "context canceled"});
+  if (loss_) return pass(*loss_);
   return {};
 }
 
 void Claim::release() {
+  (void)loss();  // records an expiry while the lease is still known
+  own_key_watch_.reset();
   renewals_.reset();
   if (lease_ == 0) return;
   // This also deletes the key.

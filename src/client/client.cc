@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "client/core.h"
+#include "client/durations.h"
 #include "client/tls_context.h"
 #include "rpc/loop.h"
 
@@ -30,8 +31,8 @@ Result<Connections::Settings> settings_of(const Options& options) {
   settings.first = options.first_endpoint;
   settings.patience_ns = options.patience.count();
   settings.run_apart = options.run_apart;
-  settings.limits.ping_after_ns = options.keepalive_time.count();
-  settings.limits.ping_timeout_ns = options.keepalive_timeout.count();
+  settings.limits.ping_after_ns = clamped_ns(options.keepalive_time);
+  settings.limits.ping_timeout_ns = clamped_ns(options.keepalive_timeout);
   settings.limits.max_answer_bytes = options.max_answer_bytes;
   return settings;
 }
@@ -93,7 +94,8 @@ std::uint64_t Client::start_encoded(const Method& method, std::string message,
                                     std::chrono::nanoseconds timeout, Take take, OnEnd on_end) {
   const std::uint64_t id = ++running_->made;
   Exchange::Spec spec{.method = method, .message = std::move(message)};
-  if (timeout.count() > 0) spec.until_ns = core_->loop().clock().monotonic_ns() + timeout.count();
+  if (timeout.count() > 0)
+    spec.until_ns = core_->loop().clock().monotonic_ns() + clamped_ns(timeout);
   auto finish = std::make_shared<OnEnd>(std::move(on_end));
   const auto end = [this, id, finish](std::optional<Error> error) {
     const auto exchange = running_->exchanges.extract(id);  // keeps it until `finish` returns
@@ -132,7 +134,7 @@ Result<void> Client::log_in(std::chrono::nanoseconds timeout) {
   // The callback shares it: after an interrupt the login goes on without this function.
   const auto login = std::make_shared<Login>();
   const std::int64_t until_ns =
-      timeout.count() > 0 ? core_->loop().clock().monotonic_ns() + timeout.count() : 0;
+      timeout.count() > 0 ? core_->loop().clock().monotonic_ns() + clamped_ns(timeout) : 0;
   core_->log_in(until_ns, [login](std::optional<Error> error) {
     *login = {.is_over = true, .failure = std::move(error)};
   });

@@ -81,6 +81,64 @@ TEST_F(ClientTest, RetriesReadsButNotWritesWhileAServerIsUnavailable) {
   EXPECT_EQ(writes, 1);
 }
 
+TEST_F(ClientTest, SendsAWriteOnANewConnectionIfTheIdleOneWasClosed) {
+  int writes = 0;
+  etcd_.on<PutRequest>([&](const PutRequest&, const rpc::Metadata&) {
+    ++writes;
+    return answer_with(PutResponse{});
+  });
+  const std::string address = etcd_.start();
+  const auto client = open({address});
+  ASSERT_TRUE(client->put("a", "1"));
+  etcd_.stop();
+  etcd_.start(address);
+  EXPECT_TRUE(client->put("a", "2"));
+
+  // Here an unread response precedes the end of the connection.
+  client->start(PutRequest(), [](const Result<PutResponse>&) {});
+  const int before = writes;
+  loop_.run_until([&] { return writes > before; });
+  etcd_.stop();
+  etcd_.start(address);
+  EXPECT_TRUE(client->put("a", "4"));
+  EXPECT_EQ(writes, 4);
+}
+
+TEST_F(ClientTest, DoesNotRetryAWriteWhoseConnectionClosesAfterItWasSent) {
+  int writes = 0;
+  std::string address;
+  etcd_.on_answer_stream<PutRequest>([&](const PutRequest&, const rpc::StreamCall& call) {
+    ++writes;
+    loop_.post([&, call] {
+      etcd_.stop();
+      etcd_.start(address);
+    });
+  });
+  address = etcd_.start();
+  const auto put = open({address})->put("a", "1");
+  ASSERT_FALSE(put);
+  EXPECT_EQ(put.error().code, Code::kUnavailable);
+  EXPECT_EQ(writes, 1);
+}
+
+TEST_F(ClientTest, AcceptsTheLongestDurations) {
+  constexpr auto kForever = std::chrono::nanoseconds::max();
+  etcd_.on<PutRequest>(
+      [](const PutRequest&, const rpc::Metadata&) { return answer_with(PutResponse{}); });
+  etcd_.on<AuthenticateRequest>([](const AuthenticateRequest&, const rpc::Metadata&) {
+    return answer_with(AuthenticateResponse{});
+  });
+  Options options{.user = "alice", .password = "secret"};
+  options.request_timeout = options.keepalive_time = options.keepalive_timeout = kForever;
+  const auto client = open({etcd_.start()}, options);
+  EXPECT_TRUE(client->log_in(kForever));
+  EXPECT_TRUE(client->put("a", "b"));
+
+  rpc::Timer later([&] { loop_.interrupt(); });
+  loop_.inner().timers().start(later, loop_.inner().clock().monotonic_ns() + rpc::kSecond / 20);
+  EXPECT_FALSE(loop_.run_for(kForever));
+}
+
 TEST_F(ClientTest, UsesAnEndpointThatResponds) {
   etcd_.on<RangeRequest>(
       [](const RangeRequest&, const rpc::Metadata&) { return answer_with(RangeResponse{}); });

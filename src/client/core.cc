@@ -47,7 +47,7 @@ void Exchange::begin() {
 
 void Exchange::send(std::string_view message) {
   if (!call_) return;
-  sent_ns_ = core_.loop_.clock().monotonic_ns();
+  sent_at_ = LeaseClock::now();
   call_->send(message);
 }
 
@@ -76,8 +76,8 @@ void Exchange::start_on(rpc::GrpcConnection& connection) {
   if (spec_.needs_leader) request.metadata.emplace_back("hasleader", "true");
   token_ = spec_.is_login ? "" : core_.login_.token;
   if (!token_.empty()) request.metadata.emplace_back("token", token_);
-  sent_ns_ = core_.loop_.clock().monotonic_ns();
-  if (spec_.until_ns != 0) request.limit_ns = spec_.until_ns - sent_ns_;
+  sent_at_ = LeaseClock::now();
+  if (spec_.until_ns != 0) request.limit_ns = spec_.until_ns - core_.loop_.clock().monotonic_ns();
   call_ = connection.start(request,
                            {[this](base::SharedBytes message) { on_message(std::move(message)); },
                             [this](const rpc::GrpcEnd& end) { on_end(end); }});

@@ -18,6 +18,7 @@
 #include "base/unique_function.h"
 #include "client/connections.h"
 #include "client/error.h"
+#include "client/lease_clock.h"
 #include "client/messages.h"
 
 namespace etcd::client {
@@ -48,8 +49,8 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   // The server has ended a stream, or a watch on it, with `message`. Returns true if that was due
   // to the login: then the next exchange begins with a new one.
   bool renew_login_after(std::string_view message);
-  // When the last message was sent (monotonic).
-  std::int64_t sent_ns() const { return sent_ns_; }
+  // When the last message was sent.
+  LeaseClock::time_point sent_at() const { return sent_at_; }
   // As GrpcCall, for answers that are read slowly.
   void hold_answers(bool held_up) {
     if (call_) call_->hold_answers(held_up);
@@ -72,7 +73,7 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   Events events_;
   std::unique_ptr<rpc::GrpcCall> call_;
   std::string token_;  // that the call was sent with
-  std::int64_t sent_ns_ = 0;
+  LeaseClock::time_point sent_at_;
   rpc::Timer limit_;
   rpc::Timer pause_;
   std::optional<Error> failure_;  // what pause_ ends it with

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "client/durations.h"
 #include "rpc/loop.h"
 
 namespace etcd::client {
@@ -23,7 +24,7 @@ bool EventLoop::run_until(const std::function<bool()>& is_done) {
 bool EventLoop::run_for(std::chrono::nanoseconds time) {
   bool is_over = false;
   rpc::Timer timer([&is_over] { is_over = true; });
-  loop_->timers().start(timer, loop_->clock().monotonic_ns() + time.count());
+  loop_->timers().start(timer, loop_->clock().monotonic_ns() + clamped_ns(time));
   return run_until([&is_over] { return is_over; });
 }
 

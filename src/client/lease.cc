@@ -32,6 +32,8 @@ class KeepAlive::Stream : public std::enable_shared_from_this<Stream> {
   // Reports the lease as lost unless it is renewed in time.
   void expect_ttl(std::int64_t seconds) { start(end_of_lease_, now_ns() + ns_of(seconds)); }
 
+  std::optional<LeaseClock::time_point> expiry() const { return expiry_; }
+
   void renew() {
     if (exchange_) return exchange_->send(request_);
     Exchange::Spec spec{
@@ -55,9 +57,11 @@ class KeepAlive::Stream : public std::enable_shared_from_this<Stream> {
     LeaseKeepAliveResponse response;
     if (!decode(bytes, response) || response.TTL <= 0) return end(lost());
     // The response may have waited here for longer than the lease has lived.
-    const std::int64_t since_ns = exchange_->sent_ns();
+    const std::int64_t age_ns = (LeaseClock::now() - exchange_->sent_at()).count();
     const std::int64_t ttl_ns = ns_of(response.TTL);
-    if (since_ns + ttl_ns <= now_ns()) return end(lost());
+    expiry_ = exchange_->sent_at() + std::chrono::nanoseconds(ttl_ns);
+    if (age_ns >= ttl_ns) return end(lost());
+    const std::int64_t since_ns = now_ns() - age_ns;
     start(end_of_lease_, since_ns + ttl_ns);
     start(next_, since_ns + ttl_ns / 3);
     const auto on_renewed = events_.on_renewed;  // a copy: the handler may destroy this
@@ -94,6 +98,7 @@ class KeepAlive::Stream : public std::enable_shared_from_this<Stream> {
   const std::string request_;
   Events events_;
   std::shared_ptr<Exchange> exchange_;
+  std::optional<LeaseClock::time_point> expiry_;
   rpc::Timer next_;
   rpc::Timer end_of_lease_;
 };
@@ -106,6 +111,10 @@ KeepAlive::KeepAlive(Client& client, std::int64_t lease, Events events, std::chr
 
 KeepAlive::~KeepAlive() {
   stream_->close();
+}
+
+std::optional<LeaseClock::time_point> KeepAlive::expiry() const {
+  return stream_->expiry();
 }
 
 }  // namespace etcd::client

@@ -8,8 +8,10 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include "client/client.h"
+#include "client/lease_clock.h"
 
 namespace etcd::client {
 
@@ -26,6 +28,9 @@ class KeepAlive {
   ~KeepAlive();
   KeepAlive(const KeepAlive&) = delete;
   KeepAlive& operator=(const KeepAlive&) = delete;
+
+  // The lease does not expire before this time. Empty until a renewal has been confirmed.
+  std::optional<LeaseClock::time_point> expiry() const;
 
  private:
   class Stream;

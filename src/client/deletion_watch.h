@@ -1,0 +1,40 @@
+// DeletionWatch: reports that a key was deleted. If its watch fails, for example because the
+// history was compacted during an outage, it reads the key and watches again from there.
+//
+// Owner: a Claim, on the loop's thread; the client must outlive it.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "client/core.h"
+#include "client/watch.h"
+
+namespace etcd::client {
+
+class DeletionWatch {
+ public:
+  // The loop calls `on_deleted`, which must not destroy this object, once the key that was created
+  // at `create_revision` is gone.
+  DeletionWatch(Client& client, std::string key, std::int64_t create_revision,
+                std::function<void()> on_deleted);
+
+ private:
+  void watch_after(std::int64_t revision);
+  void read_soon();
+  void read();
+  void on_read(std::string_view bytes);
+
+  Client& client_;
+  const std::string key_;
+  const std::int64_t create_revision_;
+  const std::function<void()> on_deleted_;
+  std::optional<Watch> watch_;
+  std::shared_ptr<Exchange> read_;
+  rpc::Timer backoff_{[this] { read(); }};
+};
+
+}  // namespace etcd::client
