@@ -3,6 +3,7 @@
 
 #include "client/claim.h"
 #include "client/watch.h"
+#include "ctl/claim_loss.h"
 #include "ctl/commands.h"
 #include "ctl/interrupts.h"
 #include "ctl/range_printer.h"
@@ -19,9 +20,8 @@ cli::Outcome lead(Session& session, const client::Claim& claim) {
   TRY_ASSIGN(const client::RangeResponse own, session.call(request));
   print_range(session, own);
   TRY(cli::flush());
-  const bool is_interrupted = !session.loop().run_until([&] { return claim.is_lost(); });
-  return is_interrupted ? cli::Outcome()
-                        : cli::Outcome(cli::failed(cli::kExitError, "elect: session expired"));
+  if (!session.loop().run_until([&] { return claim.is_lost(); })) return {};
+  return cli::failed(cli::kExitError, "elect: " + describe_loss(claim));
 }
 
 cli::Outcome campaign(Session& session, client::Client& client, const cli::Arguments& arguments) {

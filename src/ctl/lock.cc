@@ -1,24 +1,36 @@
 #include <memory>
 
 #include "client/claim.h"
+#include "ctl/claim_loss.h"
 #include "ctl/commands.h"
 #include "ctl/interrupts.h"
-#include "ctl/program.h"
 #include "ctl/range_printer.h"
+#include "ctl/supervisor.h"
 
 namespace etcd::ctl {
 
 namespace {
 
 // Runs the program while this process holds the lock.
-cli::Outcome run_locked(Session& session, const client::Claim& claim,
+cli::Outcome run_locked(Session& session, client::Claim& claim,
                         const std::vector<std::string>& program) {
-  const auto exit = run_program_beside(session.loop(), program,
-                                       {{"ETCD_LOCK_KEY", claim.key(), true},
-                                        {"ETCD_LOCK_REV", std::to_string(claim.revision()), true}});
-  if (!exit) return cli::failed(cli::kExitError, exit.error().detail);
-  if (exit->text.empty()) return {};
-  return cli::failed(exit->status, exit->text);
+  const auto ended = run_supervised(session.loop(), program,
+                                    {{"ETCD_LOCK_KEY", claim.key(), true},
+                                     {"ETCD_LOCK_REV", std::to_string(claim.revision()), true}},
+                                    [&] { return claim.expiry(); });
+  if (!ended) return cli::failed(cli::kExitError, ended.error().detail);
+  if (ended->termination != Termination::kNone) {
+    return cli::failed(cli::kExitError, "lost the lock, " + consequence_of(ended->termination) +
+                                            ": " + describe_loss(claim));
+  }
+  // The watch may not have reported a deletion yet. If the cluster does not answer, it is enough
+  // that the program has ended before the lease's expiry.
+  if (const auto held = claim.verify(); !held && held.error().code == client::Code::kNotFound) {
+    return cli::failed(cli::kExitError,
+                       "lost the lock while the command ran: " + describe_loss(claim));
+  }
+  if (ended->exit.text.empty()) return {};
+  return cli::failed(ended->exit.status, ended->exit.text);
 }
 
 cli::Outcome hold(Session& session, const client::Claim& claim) {
@@ -28,9 +40,8 @@ cli::Outcome hold(Session& session, const client::Claim& claim) {
   if (own.kvs.empty()) return cli::failed(cli::kExitError, "lock lost on init");
   print_range(session, own);
   TRY(cli::flush());
-  const bool is_interrupted = !session.loop().run_until([&] { return claim.is_lost(); });
-  return is_interrupted ? cli::Outcome()
-                        : cli::Outcome(cli::failed(cli::kExitError, "session expired"));
+  if (!session.loop().run_until([&] { return claim.is_lost(); })) return {};
+  return cli::failed(cli::kExitError, describe_loss(claim));
 }
 
 cli::Outcome lock(Session& session, std::int64_t ttl, const cli::Arguments& arguments) {
@@ -62,7 +73,9 @@ cli::Command lock_command(Session& session) {
               "Waits for a lock, then holds it until Ctrl-C or while a program runs.\n\n"
               "The program has ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment. Its exit status "
               "becomes that\n"
-              "of this command. Flags of the program need '--' before them.",
+              "of this command. Flags of the program need '--' before them.\n\n"
+              "If the lock is lost, the program and its descendants get SIGTERM, and SIGKILL two\n"
+              "seconds later. The exit status is then 1.",
           .group = kConcurrencyCommands,
           .flags = {{.name = "ttl",
                      .value = ttl.get(),

@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <spawn.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -12,7 +11,6 @@
 #include <cstring>
 
 #include "base/go_text.h"
-#include "rpc/loop.h"
 
 namespace etcd::ctl {
 
@@ -40,8 +38,10 @@ std::vector<char*> pointers_to(const std::vector<std::string>& texts) {
   return pointers;
 }
 
-// Starts the program with an empty stdin, and unblocks the signals that this process blocks.
-Result<pid_t> spawn(const std::vector<std::string>& words, const std::vector<Variable>& variables) {
+}  // namespace
+
+Result<pid_t> start_program(const std::vector<std::string>& words,
+                            const std::vector<Variable>& variables) {
   std::fflush(stdout);
   // A daemon that ignores SIGCHLD passes that on, and then the kernel drops the exit status.
   (void)::signal(SIGCHLD, SIG_DFL);
@@ -68,10 +68,7 @@ Result<pid_t> spawn(const std::vector<std::string>& words, const std::vector<Var
                   : "fork/exec " + words[0] + ": " + base::error_text(error));
 }
 
-Exit wait_for(pid_t pid) {
-  int status = 0;
-  while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-  }
+Exit exit_of(int status) {
   if (WIFSIGNALED(status)) {
     const int signal = WTERMSIG(status);
     return {-1, "signal: " + base::lower_case(::strsignal(signal))};
@@ -80,27 +77,13 @@ Exit wait_for(pid_t pid) {
   return {code, code == 0 ? "" : "exit status " + std::to_string(code)};
 }
 
-}  // namespace
-
 Result<Exit> run_program(const std::vector<std::string>& words,
                          const std::vector<Variable>& variables) {
-  TRY_ASSIGN(const pid_t pid, spawn(words, variables));
-  return wait_for(pid);
-}
-
-Result<Exit> run_program_beside(client::EventLoop& loop, const std::vector<std::string>& words,
-                                const std::vector<Variable>& variables) {
-  TRY_ASSIGN(const pid_t pid, spawn(words, variables));
-  // glibc 2.36 declares pidfd_open() for C alone.
-  const int fd = static_cast<int>(::syscall(SYS_pidfd_open, pid, 0));
-  if (fd < 0) return wait_for(pid);
-  bool has_ended = false;
-  loop.inner().watch(fd, EPOLLIN, [&](std::uint32_t) { has_ended = true; });
-  while (!loop.run_until([&] { return has_ended; })) {
+  TRY_ASSIGN(const pid_t pid, start_program(words, variables));
+  int status = 0;
+  while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
   }
-  loop.inner().unwatch(fd);
-  ::close(fd);
-  return wait_for(pid);
+  return exit_of(status);
 }
 
 }  // namespace etcd::ctl

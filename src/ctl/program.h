@@ -1,11 +1,12 @@
 // Runs the user's programs for `watch` and `lock`, with additional environment variables.
 #pragma once
 
+#include <sys/types.h>
+
 #include <string>
 #include <vector>
 
 #include "base/result.h"
-#include "client/event_loop.h"
 
 namespace etcd::ctl {
 
@@ -21,12 +22,14 @@ struct Exit {
   std::string text = {};
 };
 
-// Runs the program with an empty stdin and waits for its end. The loop does not run meanwhile.
+// Starts the program with an empty stdin, and unblocks the signals that this process blocks.
 // Errors: kNotExist with Go's text if the program could not be started.
+Result<pid_t> start_program(const std::vector<std::string>& words,
+                            const std::vector<Variable>& variables);
+// The same, and waits for its end. The loop does not run meanwhile.
 Result<Exit> run_program(const std::vector<std::string>& words,
                          const std::vector<Variable>& variables);
-// The same, but the loop runs meanwhile. Interrupts don't end the wait.
-Result<Exit> run_program_beside(client::EventLoop& loop, const std::vector<std::string>& words,
-                                const std::vector<Variable>& variables);
+// Interprets a status of waitpid().
+Exit exit_of(int status);
 
 }  // namespace etcd::ctl
