@@ -1,6 +1,7 @@
 #include "proxy/key_prefix.h"
 
 #include <algorithm>
+#include <optional>
 #include <span>
 
 #include "base/wire.h"
@@ -9,7 +10,13 @@ namespace etcd::proxy {
 
 namespace {
 
-enum class Kind : std::uint8_t { kKey, kOptionalKey, kRangeEnd, kMessage };
+enum class Kind : std::uint8_t {
+  kKey,
+  kOptionalKey,
+  kKeyOfLease,  // may belong to any namespace, because all of them share the leases
+  kRangeEnd,
+  kMessage,
+};
 
 struct KeyField {
   std::uint32_t number;
@@ -81,7 +88,7 @@ constexpr KeyField kEventFields[] = {{2, Kind::kMessage, &kKeyValue},
 constexpr MessageShape kEvent{kEventFields};
 constexpr KeyField kWatchResponseFields[] = {{11, Kind::kMessage, &kEvent}};
 constexpr MessageShape kWatchResponse{kWatchResponseFields};
-constexpr KeyField kTimeToLiveFields[] = {{5, Kind::kKey}};
+constexpr KeyField kTimeToLiveFields[] = {{5, Kind::kKeyOfLease}};
 constexpr MessageShape kTimeToLive{kTimeToLiveFields};
 
 // The first key that is greater than all that begin with `prefix`.
@@ -98,7 +105,7 @@ void copy(const base::WireField& field, base::WireWriter& out) {
 }
 
 // `change` gives the new value of each key and range end, also of a key that the message leaves
-// out.
+// out. If it returns nothing, the field is dropped.
 template <typename Change>
 Result<std::string> rewrite(std::string_view message, const MessageShape& shape,
                             const Change& change, int depth = 0) {
@@ -106,6 +113,10 @@ Result<std::string> rewrite(std::string_view message, const MessageShape& shape,
   std::string bytes;
   bytes.reserve(message.size() + 64);
   base::WireWriter out(bytes);
+  const auto write_changed = [&](const KeyField& field, std::string_view value) {
+    const std::optional<std::string> changed = change(field.kind, value);
+    if (changed) out.bytes(field.number, *changed);
+  };
   base::WireReader reader(message);
   const KeyField* left_out = shape.find(Kind::kOptionalKey);
   while (const auto field = reader.next()) {
@@ -118,11 +129,11 @@ Result<std::string> rewrite(std::string_view message, const MessageShape& shape,
       out.bytes(field->number, inner);
     } else {
       if (keys == left_out) left_out = nullptr;
-      out.bytes(field->number, change(keys->kind, field->bytes));
+      write_changed(*keys, field->bytes);
     }
   }
   if (reader.failed()) return fail(Errc::kInvalid, "malformed message");
-  if (left_out != nullptr) out.bytes(left_out->number, change(left_out->kind, {}));
+  if (left_out != nullptr) write_changed(*left_out, {});
   return bytes;
 }
 
@@ -169,8 +180,9 @@ Result<std::string> KeyPrefix::add_to(std::string_view request, const MessageSha
 Result<std::string> KeyPrefix::cut_from(std::string_view response,
                                         const MessageShape* shape) const {
   if (prefix_.empty() || shape == nullptr) return std::string(response);
-  return rewrite(response, *shape, [&](Kind, std::string_view value) {
-    return std::string(value.starts_with(prefix_) ? value.substr(prefix_.size()) : value);
+  return rewrite(response, *shape, [&](Kind kind, std::string_view value) {
+    if (value.starts_with(prefix_)) return std::optional(std::string(value.substr(prefix_.size())));
+    return kind == Kind::kKeyOfLease ? std::nullopt : std::optional(std::string(value));
   });
 }
 

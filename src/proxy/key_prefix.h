@@ -1,6 +1,6 @@
 // KeyPrefix: the part of the key space that a proxy's clients see (--namespace). The prefix is put
 // before the keys of requests and cut off in answers; a range to the end of all keys ends with
-// those that have the prefix.
+// those that have the prefix. Of the keys of a lease, only those with the prefix are listed.
 //
 // Pure. Messages stay encoded: what holds no key is copied as it is.
 #pragma once

@@ -10,8 +10,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace etcd::proxy;
   const std::string_view message(reinterpret_cast<const char*>(data), size);
   const KeyPrefix prefix("p/");
-  for (const char* path :
-       {"/etcdserverpb.KV/Range", "/etcdserverpb.KV/Txn", "/etcdserverpb.Watch/Watch"}) {
+  for (const char* path : {"/etcdserverpb.KV/Range", "/etcdserverpb.KV/Txn",
+                           "/etcdserverpb.Watch/Watch", "/etcdserverpb.Lease/LeaseTimeToLive"}) {
     const MethodShape shape = shape_of(path);
     (void)prefix.cut_from(message, shape.response);
     const auto added = prefix.add_to(message, shape.request);

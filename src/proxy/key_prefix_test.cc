@@ -98,6 +98,18 @@ TEST(KeyPrefix, CutsThePrefixFromAnswers) {
   EXPECT_EQ(changed.responses[0].response_range->kvs[0].value, "app/ stays in a value");
 }
 
+TEST(KeyPrefix, HidesTheKeysOfALeaseThatAreInOtherNamespaces) {
+  LeaseTimeToLiveResponse response;
+  response.TTL = 7;
+  response.keys = {"other/secret", "app/a", "app", "application/b", "app/c"};
+  const auto bytes =
+      kPrefix.cut_from(encode(response), shape_of(LeaseTimeToLiveRequest::kMethod.path).response);
+  LeaseTimeToLiveResponse changed;
+  ASSERT_TRUE(bytes && decode(*bytes, changed));
+  EXPECT_EQ(changed.TTL, 7);
+  EXPECT_EQ(changed.keys, (std::vector<std::string>{"a", "c"}));
+}
+
 TEST(KeyPrefix, RefusesEndlessNesting) {
   TxnRequest txn;
   for (int depth = 0; depth < 200; ++depth) {
