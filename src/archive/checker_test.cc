@@ -112,6 +112,19 @@ TEST_F(Kept, MakesChecksJoinsAndRemoves) {
   EXPECT_FALSE(disk_.exists("/check"));
 }
 
+TEST_F(Kept, RemovesOldFilesThatACrashLeftUnfinished) {
+  const std::string cluster = "/archive/" + cluster_folder(apply::testing::test_options().cluster);
+  for (const char* name : {"old", "recent"}) {
+    ASSERT_TRUE(disk_.make_directories(cluster + name));
+    ASSERT_TRUE(disk_.open(cluster + name + "/part.tmp", base::OpenMode::kCreateNew));
+  }
+  changed_[cluster + "old/part.tmp"] = clock_.wall_ns() / 1'000'000 - 3'600'000;
+  EXPECT_TRUE(store_.list("").value().empty());
+  run_for_seconds(30);
+  EXPECT_FALSE(disk_.exists(cluster + "old"));
+  EXPECT_TRUE(disk_.exists(cluster + "recent/part.tmp"));
+}
+
 // As those of a busy cluster with a small db. What is not checked is not removed either.
 TEST_F(Kept, ChecksBasesThatComeMoreOftenThanItLooks) {
   tidy_interval_ns_ = 300'000'000'000;

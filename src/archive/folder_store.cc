@@ -16,9 +16,8 @@ namespace {
 constexpr std::string_view kUnfinishedObject = ".tmp";
 constexpr std::string_view kLostAndFound = "lost+found";  // of a whole disk, for root's eyes only
 
-// Why a name could not be listed: other errors must not make an archive look smaller.
-bool is_file(const Error& error) {
-  return error.detail.ends_with("not a directory") || error.detail.ends_with("Not a directory");
+bool is_unfinished(const StoredObject& file) {
+  return file.name.ends_with(kUnfinishedObject);
 }
 
 }  // namespace
@@ -68,18 +67,20 @@ Result<std::string> FolderStore::get(const std::string& name) {
 Status FolderStore::list_below(const std::string& folder, std::vector<StoredObject>& objects) {
   TRY_ASSIGN(const auto names, files_.list(path_of(folder)));
   for (const std::string& name : names) {
-    if (name.ends_with(kUnfinishedObject) || name == kLostAndFound) continue;
+    if (name == kLostAndFound) continue;
     const std::string path = folder + name;
     const Status below = list_below(path + "/", objects);
     if (below || below.error().code == Errc::kNotExist) continue;
-    if (!is_file(below.error())) return below;
+    // Only a folder exists with a slash after its name. An error must not hide its objects.
+    if (files_.exists(path_of(path + "/"))) return below;
     const auto size = files_.file_size(path_of(path));
+    if (!size && size.error().code != Errc::kNotExist) return fail(size.error());
     if (size) objects.push_back({path, *size, changed_ms_(path_of(path))});
   }
   return {};
 }
 
-Result<std::vector<StoredObject>> FolderStore::list(const std::string& prefix) {
+Result<std::vector<StoredObject>> FolderStore::list_with_unfinished(const std::string& prefix) {
   TRY(check_usable());
   std::vector<StoredObject> objects;
   const Status listed = list_below(prefix.substr(0, prefix.rfind('/') + 1), objects);
@@ -87,6 +88,20 @@ Result<std::vector<StoredObject>> FolderStore::list(const std::string& prefix) {
   std::erase_if(objects, [&](const StoredObject& one) { return !one.name.starts_with(prefix); });
   std::ranges::sort(objects, {}, &StoredObject::name);
   return objects;
+}
+
+Result<std::vector<StoredObject>> FolderStore::list(const std::string& prefix) {
+  TRY_ASSIGN(std::vector<StoredObject> objects, list_with_unfinished(prefix));
+  std::erase_if(objects, is_unfinished);
+  return objects;
+}
+
+Status FolderStore::remove_unfinished(const std::string& prefix, std::int64_t before_ms) {
+  TRY_ASSIGN(const std::vector<StoredObject> files, list_with_unfinished(prefix));
+  for (const StoredObject& file : files) {
+    if (is_unfinished(file) && file.time_ms < before_ms) TRY(remove(file.name));
+  }
+  return {};
 }
 
 // A folder goes with the last object in it.

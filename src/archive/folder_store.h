@@ -35,12 +35,14 @@ class FolderStore : public Store {
   Result<std::string> get(const std::string& name) override;
   Result<std::vector<StoredObject>> list(const std::string& prefix) override;
   Status remove(const std::string& name) override;
+  Status remove_unfinished(const std::string& prefix, std::int64_t before_ms) override;
   void stop() override { is_stopped_.store(true); }
 
  private:
   Status check_usable();
   std::string path_of(const std::string& name) const;
   Status write_unfinished(const std::string& path, std::string_view content);
+  Result<std::vector<StoredObject>> list_with_unfinished(const std::string& prefix);
   Status list_below(const std::string& folder, std::vector<StoredObject>& objects);
 
   base::FileSystem& files_;

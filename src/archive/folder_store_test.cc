@@ -76,6 +76,17 @@ TEST(FolderStore, ReportsWhatItCannotList) {
   EXPECT_EQ(store.list("").error().code, Errc::kIo);
 }
 
+TEST(FolderStore, ReportsAnObjectWhoseSizeItCannotRead) {
+  base::CrashFs disk;
+  FolderStore store(disk, "/archive", [](const std::string&) { return 0; });
+  ASSERT_TRUE(store.put("a/one", "1"));
+  disk.set_fault_rule([](const base::FileOperation& operation) -> std::optional<base::Fault> {
+    if (operation.call != base::FileCall::kSize) return std::nullopt;
+    return base::Fault{.code = Errc::kIo, .written = 0};
+  });
+  EXPECT_FALSE(store.list(""));
+}
+
 TEST(FolderStore, MayBeTheRootOfADisk) {
   base::CrashFs disk;
   FolderStore store(disk, "/archive", [](const std::string&) { return 0; });

@@ -1,6 +1,7 @@
 #include "archive/keeper.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdlib>
 #include <utility>
 
@@ -17,6 +18,8 @@ namespace {
 constexpr std::int64_t kWorkSecondNs = 1'000'000'000;
 constexpr std::int64_t kWorkNsPerMs = 1'000'000;
 constexpr std::int64_t kAfterFailureNs = 10 * kWorkSecondNs;
+// An unfinished file that is younger may belong to a member that is still writing it.
+constexpr std::chrono::milliseconds kMaxPutTime = std::chrono::hours(1);
 
 // Whether the storage still has what was stored: a disk may be gone from its folder, or somebody
 // has removed files.
@@ -159,7 +162,10 @@ Status Keeper::remove_old(const std::vector<StoredObject>& objects) {
   keep.now_ms = clock_.wall_ns() / kWorkNsPerMs;
   for (const std::string& name : removable_objects(objects, options_.cluster, keep))
     TRY(store_.remove(name));
-  return {};
+  if (objects.empty()) return {};
+  const std::int64_t storage_ms = std::ranges::max(objects, {}, &StoredObject::time_ms).time_ms;
+  return store_.remove_unfinished(cluster_folder(options_.cluster),
+                                  std::min(storage_ms, keep.now_ms) - kMaxPutTime.count());
 }
 
 // Where a base does not pass, the next one shows whether the archive is good from there on.

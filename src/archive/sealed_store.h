@@ -23,6 +23,9 @@ class SealedStore : public Store {
   Result<std::string> get(const std::string& name) override;
   Result<std::vector<StoredObject>> list(const std::string& prefix) override;  // encrypted sizes
   Status remove(const std::string& name) override;
+  Status remove_unfinished(const std::string& prefix, std::int64_t before_ms) override {
+    return inner_->remove_unfinished(prefix, before_ms);
+  }
   void stop() override { inner_->stop(); }
 
  private:

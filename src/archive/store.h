@@ -28,6 +28,11 @@ class Store {
   // All objects whose names begin with `prefix`, in order of their names.
   virtual Result<std::vector<StoredObject>> list(const std::string& prefix) = 0;
   virtual Status remove(const std::string& name) = 0;  // success if it is not there
+  // Removes what interrupted calls of put() have left in the folder `prefix`, if it was last
+  // written before that time of the storage's clock. list() does not show such files.
+  virtual Status remove_unfinished(const std::string& /*prefix*/, std::int64_t /*before_ms*/) {
+    return {};
+  }
   // From any thread: calls under way and later ones soon fail with kStopped.
   virtual void stop() = 0;
 };

@@ -37,6 +37,9 @@ class TroubledStore : public Store {
   Result<std::vector<StoredObject>> list(const std::string& prefix) override {
     return store_.list(prefix);
   }
+  Status remove_unfinished(const std::string& prefix, std::int64_t before_ms) override {
+    return store_.remove_unfinished(prefix, before_ms);
+  }
   void stop() override { store_.stop(); }
 
  private:

@@ -323,7 +323,9 @@ Result<std::vector<std::string>> CrashFs::list(const std::string& path) {
 
 bool CrashFs::exists(const std::string& path) {
   const std::lock_guard lock(mutex_);
-  return powered_ && find(path).has_value();
+  const auto node = find(path);
+  // As in POSIX, a path that ends with a slash can only name a folder.
+  return powered_ && node && (!path.ends_with('/') || std::holds_alternative<FolderPointer>(*node));
 }
 
 Result<std::uint64_t> CrashFs::file_size(const std::string& path) {
