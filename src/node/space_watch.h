@@ -6,7 +6,7 @@
 //   members' alarms the leader ends those of members that were removed.
 // - As the leader it compacts for Kubernetes while such an alarm is up: the API server can't, since
 //   it first puts a key, which is refused.
-// ETCDPP_SPACE_ALARM=manual leaves both to people, as etcd does.
+// --space-alarm=manual leaves both to people, as etcd does.
 // Owner: Duties, on the apply thread.
 #pragma once
 

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/go_text.h"
@@ -169,6 +170,16 @@ struct ArchiveConfig {
   std::string key_file;  // empty: not encrypted
 };
 
+inline constexpr std::string_view kAutomatic = "auto";
+
+// Behaviour that only etcd++ has.
+struct ExtensionConfig {
+  std::string index_file{kAutomatic};   // or "always", "never"
+  std::string move_pages{kAutomatic};   // or "never"
+  std::string space_alarm{kAutomatic};  // or "manual"
+  bool progress_on_read = true;
+};
+
 struct Config {
   MemberConfig member;
   ClusterConfig cluster;
@@ -178,6 +189,7 @@ struct Config {
   MonitoringConfig monitoring;
   MaintenanceConfig maintenance;
   ArchiveConfig archive;
+  ExtensionConfig extensions;
   FeatureGates features;
 
   std::vector<std::string> command_line;  // all of it, the program first

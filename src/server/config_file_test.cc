@@ -52,6 +52,15 @@ TEST(ConfigFile, MergesMayBeNestedAndStandAtTheTop) {
   EXPECT_EQ(config.member.max_txn_ops, 5U);
 }
 
+TEST(ConfigFile, RejectsAnUnknownChoiceOfAnExtension) {
+  EXPECT_EQ(read("move-pages: never\n").extensions.move_pages, "never");
+  Config config;
+  const Status outcome = read_config_file("move-pages: false\n", config);
+  ASSERT_FALSE(outcome);
+  EXPECT_TRUE(outcome.error().detail.ends_with(R"("false" is not one of "auto", "never")"))
+      << outcome.error().detail;
+}
+
 TEST(ConfigFile, SecurityAmongPeersIsNotLeftEmpty) {
   Config config;
   EXPECT_TRUE(read_config_file("client-transport-security:\n", config));

@@ -171,7 +171,12 @@ class Reader {
     TRY_ASSIGN(const Texts parts, this->parts());
     return in_place(at->set(base::join(parts, ",")));
   }
-  Status operator()(const Choice& choice) const { return (*this)(choice.at); }
+  Status operator()(const Choice& choice) const {
+    if (!choice.is_checked_in_file) return (*this)(choice.at);
+    TRY_ASSIGN(const std::string text, this->text());
+    if (text.empty() || set_value(choice, text)) return {};
+    return refuse(base::go_quote(text) + " is not one of " + list_choices(choice));
+  }
   Status operator()(const ChoiceList& choice) const { return (*this)(choice.at); }
   Status operator()(const OriginSet& origins) const {
     TRY_ASSIGN(const Texts parts, this->parts());

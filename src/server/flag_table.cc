@@ -311,6 +311,27 @@ std::vector<Flag> archive_flags(Config& config) {
   };
 }
 
+std::vector<Flag> extension_flags(Config& config) {
+  ExtensionConfig& e = config.extensions;
+  constexpr std::string_view kSection = "Extensions";
+  const auto choice = [](std::string& at, std::vector<std::string_view> allowed) {
+    return Choice{.at = &at, .allowed = std::move(allowed), .is_checked_in_file = true};
+  };
+  return {
+      {kSection, "index-file", choice(e.index_file, {kAutomatic, "always", "never"}),
+       "Which dbs have an index file, which a start reads instead of the whole db: `auto` (those "
+       "of 64 MiB or more), `always` or `never`."},
+      {kSection, "move-pages", choice(e.move_pages, {kAutomatic, "never"}),
+       "Whether pages move to make the db file smaller: `auto` or `never`. With `never`, only free "
+       "pages at its very end leave the file; the others need `etcdctl defrag`, as in etcd."},
+      {kSection, "progress-on-read", &e.progress_on_read,
+       "A read of a key that does not exist sends progress notifications to the watches below it."},
+      {kSection, "space-alarm", choice(e.space_alarm, {kAutomatic, "manual"}),
+       "How the alarm NOSPACE ends: `auto` (once there is free space) or `manual` (it is raised "
+       "and stays as in etcd)."},
+  };
+}
+
 std::vector<Flag> ignored_flags(Config&) {
   std::vector<Flag> flags;
   for (const std::string_view name :
@@ -336,9 +357,9 @@ std::vector<Flag> settings_of_the_file_alone(Config& config) {
 
 std::vector<Flag> flag_table(Config& config) {
   std::vector<Flag> table;
-  for (const auto flags_of : {member_flags, clustering_flags, discovery_flags, client_tls_flags, peer_tls_flags, other_security_flags,
-                              logging_flags, monitoring_flags, maintenance_flags, archive_flags,
-                              ignored_flags}) {
+  for (const auto flags_of : {member_flags, clustering_flags, discovery_flags, client_tls_flags,
+                              peer_tls_flags, other_security_flags, logging_flags, monitoring_flags,
+                              maintenance_flags, archive_flags, extension_flags, ignored_flags}) {
     const std::vector<Flag> section = flags_of(config);
     table.insert(table.end(), section.begin(), section.end());
   }

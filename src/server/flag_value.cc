@@ -138,6 +138,12 @@ std::string print_value(const FlagValue& value) {
   return std::visit([](const auto& kind) { return Printer{}(kind); }, value);
 }
 
+std::string list_choices(const Choice& choice) {
+  Texts quoted;
+  for (const std::string_view word : choice.allowed) quoted.push_back(base::go_quote(word));
+  return base::join(quoted, ", ");
+}
+
 bool is_boolean(const FlagValue& value) { return std::holds_alternative<bool*>(value) || is_ignored(value); }
 
 bool is_ignored(const FlagValue& value) { return std::holds_alternative<Ignored>(value); }

@@ -18,6 +18,7 @@ namespace etcd::server {
 struct Choice {
   std::string* at;
   std::vector<std::string_view> allowed;
+  bool is_checked_in_file = false;  // etcd accepts any word in the configuration file
 };
 // Words between commas, each one of a few; repeats of the flag add up.
 struct ChoiceList {
@@ -40,6 +41,8 @@ using FlagValue = std::variant<std::string*, bool*, std::int64_t*, std::uint64_t
 Status set_value(const FlagValue& value, std::string_view text);
 // As --help shows a default and as the flag would read it back.
 std::string print_value(const FlagValue& value);
+// The allowed words, for messages: `"always", "never"`.
+std::string list_choices(const Choice& choice);
 // True for a flag that may stand without a value: --pre-vote.
 bool is_boolean(const FlagValue& value);
 bool is_ignored(const FlagValue& value);

@@ -16,7 +16,7 @@ std::string read_text(const std::string& path) {
   return text.str();
 }
 
-TEST(Flags, AddThoseOfTheArchiveToEtcds) {
+TEST(Flags, AddThoseOfTheArchiveAndTheExtensionsToEtcds) {
   Config config;
   std::set<std::string_view> names;
   std::size_t dropped = 0;
@@ -24,9 +24,9 @@ TEST(Flags, AddThoseOfTheArchiveToEtcds) {
   for (const Flag& flag : flag_table(config)) {
     EXPECT_TRUE(names.insert(flag.name).second) << flag.name;
     dropped += is_ignored(flag.value) ? 1 : 0;
-    own += flag.name.starts_with("archive-") ? 1 : 0;
+    own += flag.section == "Archive" || flag.section == "Extensions" ? 1 : 0;
   }
-  EXPECT_EQ(own, 7u);
+  EXPECT_EQ(own, 11u);
   EXPECT_EQ(names.size() - own, 128u);
   EXPECT_EQ(dropped, 15u);
 }

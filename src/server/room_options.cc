@@ -3,16 +3,13 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
-#include <cstdlib>
 #include <string_view>
 #include <thread>
 #include <type_traits>
 #include <variant>
 
-#include "base/go_text.h"
 #include "cluster/learner_limit.h"
 #include "server/build_info.h"
-#include "server/flag_value.h"
 #include "server/header_trace.h"
 #include "server/secrets.h"
 #include "server/validate.h"
@@ -38,26 +35,6 @@ std::uint64_t map_bytes_for(std::int64_t quota_bytes) {
   constexpr std::uint64_t kMost = std::uint64_t{16} * 1024 * kMiB;
   const auto quota = static_cast<std::uint64_t>(quota_bytes);
   return quota_bytes <= 0 || quota >= kMost ? kMost : std::min(quota + quota / 4, kMost);
-}
-
-// A variable and no flag, since Go's etcd refuses to start with a flag that it does not know, and the
-// same settings must serve both programs.
-Result<bool> is_set_to(const char* variable, const std::string& only_value) {
-  const char* const value = std::getenv(variable);
-  if (value == nullptr || *value == '\0') return false;
-  if (value == only_value) return true;
-  return fail(Errc::kInvalid,
-              std::string(variable) + " can only be \"" + only_value + "\", or not set");
-}
-
-// "always": small dbs get a file, too; "never": none does.
-Status set_index_files(node::NodeOptions& options) {
-  const char* const value = std::getenv("ETCDPP_INDEX_FILE");
-  const std::string_view choice = value == nullptr ? "" : value;
-  if (choice == "always") options.index.least_db_bytes = 0;
-  options.start.uses_index_files = choice != "never";
-  if (choice.empty() || choice == "always" || choice == "never") return {};
-  return fail(Errc::kInvalid, "ETCDPP_INDEX_FILE can only be \"always\", \"never\", or not set");
 }
 
 Result<node::AutoCompactionMode> auto_compaction(const ClusterConfig& config) {
@@ -86,10 +63,10 @@ Result<node::NodeOptions> node_options(const Config& config, base::Metrics& metr
   options.start.force_new_cluster = config.maintenance.force_new_cluster;
   options.start.bootstrap_defragment_bytes = config.maintenance.bootstrap_defrag_threshold_megabytes * static_cast<std::uint64_t>(kMiB);
   options.start.machine.quota_bytes = or_default(config.member.quota_backend_bytes, kDefaultQuotaBytes);
-  TRY_ASSIGN(options.start.machine.manual_space_alarm, is_set_to("ETCDPP_SPACE_ALARM", "manual"));
-  TRY(set_index_files(options));
-  TRY_ASSIGN(const bool never_moves, is_set_to("ETCDPP_MOVE_PAGES", "never"));
-  options.space.moves_pages = !never_moves;
+  options.start.machine.manual_space_alarm = config.extensions.space_alarm == "manual";
+  options.start.uses_index_files = config.extensions.index_file != "never";
+  if (config.extensions.index_file == "always") options.index.least_db_bytes = 0;
+  options.space.moves_pages = config.extensions.move_pages != "never";
   options.space.quota_bytes =
       static_cast<std::uint64_t>(std::max<std::int64_t>(0, options.start.machine.quota_bytes));
   options.start.db.map_bytes = map_bytes_for(options.start.machine.quota_bytes);
@@ -144,6 +121,7 @@ api::Options api_options(const Config& config) {
   options.warn_apply_ns = config.monitoring.warning_apply_duration.count();
   options.watch_progress_interval_ns =
       or_default(config.maintenance.watch_progress_notify_interval.count(), options.watch_progress_interval_ns);
+  options.progress_on_read = config.extensions.progress_on_read;
   options.extensive_metrics = config.monitoring.metrics == "extensive";
   options.cors = config.security.cors;
   options.host_whitelist = config.security.host_whitelist;
@@ -159,15 +137,6 @@ api::Options api_options(const Config& config) {
     options.features.push_back({std::string(feature.name), std::string(name_of(feature.stage)), config.features.enabled(feature.name)});
   }
   return options;
-}
-
-Result<bool> progress_on_read(const char* value) {
-  bool is_on = true;
-  if (value == nullptr || *value == '\0') return is_on;
-  const Status set = set_value(&is_on, value);
-  if (set.has_value()) return is_on;
-  return fail(Errc::kInvalid, "invalid value " + base::go_quote(value) +
-                                  " for ETCDPP_PROGRESS_ON_READ: " + set.error().detail);
 }
 
 rpc::KeepalivePings keepalive_pings(Duration interval, Duration timeout) {

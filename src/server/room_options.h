@@ -18,9 +18,6 @@ namespace etcd::server {
 Result<node::NodeOptions> node_options(const Config& config, base::Metrics& metrics);
 Result<api::Tokens::Options> token_options(const SecurityConfig& security);
 api::Options api_options(const Config& config);
-// Of the environment's ETCDPP_PROGRESS_ON_READ, null where it is not set. It is not a flag, since
-// Go's etcd refuses flags that it does not know.
-Result<bool> progress_on_read(const char* value);
 // Of --grpc-keepalive-interval and --grpc-keepalive-timeout. As their help says, 0 in either of
 // them means no pings. (etcd means it, too, but then grpc-go's own default holds: two hours.)
 rpc::KeepalivePings keepalive_pings(Duration interval, Duration timeout);

@@ -26,16 +26,23 @@ TEST(RoomOptions, AQuotaOfZeroIsTwoGibibytesAndOneBelowIsNone) {
   EXPECT_GT(unlimited->start.db.map_bytes, large->start.db.map_bytes);
 }
 
-TEST(RoomOptions, PagesMoveUnlessTheEnvironmentSaysNever) {
+TEST(RoomOptions, PassesOnTheExtensions) {
   Config config;
   base::Metrics metrics;
-  EXPECT_TRUE(node_options(config, metrics)->space.moves_pages);
-  ::setenv("ETCDPP_MOVE_PAGES", "never", 1);
-  EXPECT_FALSE(node_options(config, metrics)->space.moves_pages);
-  ::setenv("ETCDPP_MOVE_PAGES", "false", 1);
-  EXPECT_EQ(node_options(config, metrics).error().detail,
-            "ETCDPP_MOVE_PAGES can only be \"never\", or not set");
-  ::unsetenv("ETCDPP_MOVE_PAGES");
+  const auto usual = node_options(config, metrics);
+  EXPECT_TRUE(usual->start.uses_index_files);
+  EXPECT_GT(usual->index.least_db_bytes, 0u);
+  EXPECT_TRUE(usual->space.moves_pages);
+  EXPECT_FALSE(usual->start.machine.manual_space_alarm);
+  EXPECT_TRUE(api_options(config).progress_on_read);
+  config.extensions = {"never", "never", "manual", false};
+  const auto as_etcd = node_options(config, metrics);
+  EXPECT_FALSE(as_etcd->start.uses_index_files);
+  EXPECT_FALSE(as_etcd->space.moves_pages);
+  EXPECT_TRUE(as_etcd->start.machine.manual_space_alarm);
+  EXPECT_FALSE(api_options(config).progress_on_read);
+  config.extensions.index_file = "always";
+  EXPECT_EQ(node_options(config, metrics)->index.least_db_bytes, 0u);
 }
 
 TEST(RoomOptions, WhatIsLeftOfAnInitialClusterHoldsNobodyUp) {
@@ -94,15 +101,6 @@ TEST(RoomOptions, MessagesMayBeLargerThanRequestsByWhatGrpcAdds) {
   config.member.max_request_bytes = 1000;
   EXPECT_EQ(rpc_options(config).max_receive_message_bytes, 1000u + 512 * 1024);
   EXPECT_EQ(api_options(config).max_request_bytes, 1000u);
-}
-
-TEST(RoomOptions, ReadsWhetherReadsBringProgress) {
-  EXPECT_TRUE(*progress_on_read(nullptr));
-  EXPECT_TRUE(*progress_on_read(""));
-  EXPECT_TRUE(*progress_on_read("1"));
-  EXPECT_FALSE(*progress_on_read("false"));
-  EXPECT_EQ(progress_on_read("never").error().detail,
-            "invalid value \"never\" for ETCDPP_PROGRESS_ON_READ: parse error");
 }
 
 TEST(RoomOptions, WithoutAnIntervalOrATimeoutNobodyIsPinged) {

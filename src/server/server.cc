@@ -21,6 +21,7 @@
 #include "server/build_info.h"
 #include "server/corruption_at_start.h"
 #include "server/descriptors.h"
+#include "server/etcdpp_variables.h"
 #include "server/init_notice.h"
 #include "server/initial_members.h"
 #include "server/joining.h"
@@ -199,7 +200,6 @@ Status Server::open_node(bool is_first_start) {
 
 Status Server::open_api() {
   api::Options options = api_options(config_);
-  TRY_ASSIGN(options.progress_on_read, progress_on_read(std::getenv("ETCDPP_PROGRESS_ON_READ")));
   options.read_elsewhere = [this](node::Job job) { reader_.inbox().push(std::move(job)); };
   options.hash_elsewhere = [this](node::Job job) { hash_.push(std::move(job)); };
   options.verify_elsewhere = [this](node::Job job) { verifier_.inbox().push(std::move(job)); };
@@ -414,7 +414,9 @@ void Server::drain(rpc::Server& server) {
 
 }  // namespace
 
-void run(const Config& config, base::Logger& logger, std::unique_ptr<base::FileSystem> files) {
+void run(Config config, base::Logger& logger, std::unique_ptr<base::FileSystem> files) {
+  if (const Status read = read_etcdpp_variables(config); !read)
+    logger.fatal("discovery failed", {base::LogField(read.error())});
   Server server(config, logger, std::move(files));
   if (Status opened = server.open(); !opened) logger.fatal("discovery failed", {base::LogField(opened.error())});
   StopSignal stop_signal;

@@ -11,6 +11,7 @@ namespace etcd::server {
 
 // Builds everything, serves until SIGTERM or SIGINT, stops in order and ends the process: by that signal, or with 0 if the cluster has removed this
 // member. Call on the main thread before any other thread exists, since it blocks the signals that it waits for. `files` is where the member's data is.
-[[noreturn]] void run(const Config& config, base::Logger& logger, std::unique_ptr<base::FileSystem> files = base::posix_file_system());
+[[noreturn]] void run(Config config, base::Logger& logger,
+                      std::unique_ptr<base::FileSystem> files = base::posix_file_system());
 
 }  // namespace etcd::server

@@ -153,6 +153,14 @@ TEST(Server, AddressesThatOverlapEndTheStartBeforeAClusterIsFounded) {
   EXPECT_TRUE(files->remove_all(folder));
 }
 
+TEST(Server, RefusesAnInvalidEtcdppVariable) {
+  const auto files = base::posix_file_system();
+  const Loaded loaded = configured(test_folder(), {}, std::make_shared<WatchedLog>(), *files);
+  EXPECT_EXIT(::setenv("ETCDPP_MOVE_PAGES", "no", 1);
+              run(loaded.config, *loaded.logger), ::testing::ExitedWithCode(1),
+              "discovery failed.*ETCDPP_MOVE_PAGES can only be");
+}
+
 TEST(Server, LogsThatItDoesNotFindItsMembers) {
   const auto files = base::posix_file_system();
   const std::string folder = test_folder();
