@@ -198,6 +198,7 @@ check_chart() {
     return
   fi
   tar -xzf "$dist"/etcdpp-*.tgz
+  [[ -s etcdpp/values.schema.json ]] || fail "the chart would ignore unknown values"
   local command servers=() words i
   ./render etcdpp | jq -es '
     (.[] | select(.kind == "StatefulSet").spec.template.spec.containers[0].startupProbe.httpGet.path)
