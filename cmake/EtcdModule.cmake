@@ -34,11 +34,10 @@ function(etcd_module name)
 
   if(tests)
     add_executable(${name}_test ${tests})
-    target_link_libraries(${name}_test PRIVATE etcd_${name} ${ARG_TEST_DEPS} GTest::gtest GTest::gtest_main)
+    target_link_libraries(${name}_test PRIVATE etcd_${name} ${ARG_TEST_DEPS} etcd_test_main)
     # Halves the time that tests take to compile; the code that they test is optimized.
     target_compile_options(${name}_test PRIVATE -O0)
-    add_test(NAME ${name} COMMAND ${name}_test --gtest_brief=1
-             WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+    etcd_test(${name} ${name}_test --gtest_brief=1)
   endif()
   foreach(file ${fuzzers})
     get_filename_component(program ${file} NAME_WE)

@@ -20,7 +20,7 @@ target_link_libraries(etcd_sim PRIVATE etcd_world)
 set_target_properties(etcd_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 
 add_executable(sim_test ${tests})
-target_link_libraries(sim_test PRIVATE etcd_world GTest::gtest GTest::gtest_main)
-add_test(NAME sim COMMAND sim_test --gtest_brief=1)
+target_link_libraries(sim_test PRIVATE etcd_world etcd_test_main)
+etcd_test(sim sim_test --gtest_brief=1)
 # A sample of seeds; `./dev sim` runs others, and more.
-add_test(NAME sim_seeds COMMAND etcd_sim --seeds 1..${ETCD_SIM_SEEDS} --quiet)
+etcd_test(sim_seeds etcd_sim --seeds 1..${ETCD_SIM_SEEDS} --quiet)

@@ -10,13 +10,19 @@ root=$(cd "$here/../.." && pwd)
 "$here/build.sh"
 
 echo "== the tools themselves"
-(cd "$here" && go vet ./... && go test ./...)
+(cd "$here" && go vet ./... && go test -timeout 5m ./...)
 
 failed=()
 passed=0
+limit=2h # of each tool
+[[ ${1:-full} != sample ]] || limit=10m
 tool() {
   echo "== $*"
-  if "$here/run.sh" "$@"; then passed=$((passed + 1)); else failed+=("$1"); fi
+  if timeout --foreground --verbose --kill-after=10s "$limit" "$here/run.sh" "$@"; then
+    passed=$((passed + 1))
+  else
+    failed+=("$1")
+  fi
 }
 
 suites() { # list, further flags
