@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/check.h"
+#include "bolt/schema.h"
 #include "raft/codec.h"
 
 namespace etcd::apply {
@@ -26,6 +27,17 @@ std::vector<raft::Entry> bootstrap_entries(const std::vector<cluster::Member>& m
     entry.data = base::SharedBytes(std::move(data));
   }
   return entries;
+}
+
+Status replace_members(bolt::WriteTx& tx, const std::vector<cluster::Member>& members) {
+  TRY(tx.delete_bucket(bolt::schema::kMembersRemoved));
+  TRY(tx.create_bucket_if_missing(bolt::schema::kMembersRemoved));
+  TRY(tx.delete_bucket(bolt::schema::kMembers));
+  TRY_ASSIGN(bolt::Bucket * bucket, tx.create_bucket_if_missing(bolt::schema::kMembers));
+  for (const cluster::Member& member : members) {
+    TRY(bucket->put(cluster::to_hex(member.id), cluster::member_json(member)));
+  }
+  return {};
 }
 
 }  // namespace etcd::apply

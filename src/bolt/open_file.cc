@@ -15,18 +15,6 @@ bool is_page_size(std::uint32_t size) {
   return std::has_single_bit(size) && size >= kMinPageSize && size <= kMaxPageSize;
 }
 
-// Two meta pages, an empty stored free list, an empty leaf: what bbolt starts with.
-std::string initial_pages(std::uint32_t page_size) {
-  Meta meta{.page_size = page_size, .root = PageId(3), .freelist = PageId(2), .high_water = PageId(4)};
-  std::string bytes = meta_page(PageId(0), meta);
-  meta.txid = 1;
-  bytes += meta_page(PageId(1), meta);
-  bytes.resize(std::size_t{4} * page_size);
-  store_page_header(&bytes[std::size_t{2} * page_size], {.id = PageId(2), .flags = kFreelistPage});
-  store_page_header(&bytes[std::size_t{3} * page_size], {.id = PageId(3), .flags = kLeafPage});
-  return bytes;
-}
-
 // Makes the file in one step: under another name, which etcd takes for a left-over should we not get to the end, then
 // by renaming.
 Status create_file(base::FileSystem& fs, const std::string& path, std::uint32_t page_size) {
@@ -96,6 +84,18 @@ Status check_meta(const Meta& meta, std::uint64_t file_size, const std::string& 
 }
 
 }  // namespace
+
+std::string initial_pages(std::uint32_t page_size) {
+  Meta meta{
+      .page_size = page_size, .root = PageId(3), .freelist = PageId(2), .high_water = PageId(4)};
+  std::string bytes = meta_page(PageId(0), meta);
+  meta.txid = 1;
+  bytes += meta_page(PageId(1), meta);
+  bytes.resize(std::size_t{4} * page_size);
+  store_page_header(&bytes[std::size_t{2} * page_size], {.id = PageId(2), .flags = kFreelistPage});
+  store_page_header(&bytes[std::size_t{3} * page_size], {.id = PageId(3), .flags = kLeafPage});
+  return bytes;
+}
 
 Status make_file_if_missing(base::FileSystem& fs, const std::string& path, std::uint32_t page_size) {
   if (!is_page_size(page_size)) return fail(Errc::kUnsupported, "db: page size " + std::to_string(page_size));

@@ -35,4 +35,7 @@ Result<OpenedFile> open_file(base::FileSystem& fs, const std::string& path, cons
 Result<std::unique_ptr<base::Mapping>> map_with_room(base::File& file, std::uint64_t wanted,
                                                      std::uint64_t needed);
 
+// Two meta pages, an empty stored free list, an empty leaf: what bbolt starts with.
+std::string initial_pages(std::uint32_t page_size);
+
 }  // namespace etcd::bolt

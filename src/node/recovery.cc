@@ -10,6 +10,7 @@
 #include "cluster/learner_limit.h"
 #include "node/db_exchange.h"
 #include "node/db_lines.h"
+#include "node/folder_repairs.h"
 #include "node/log_and_state.h"
 #include "node/lone_restart.h"
 #include "node/recovery_lines.h"
@@ -29,6 +30,18 @@ struct Folders {
 Folders folders_of(const StartOptions& options) {
   const std::string member = base::join_path(options.data_folder, "member");
   return {member, base::join_path(member, "snap"), options.wal_folder.empty() ? base::join_path(member, "wal") : options.wal_folder};
+}
+
+DataFolder for_repairs(base::FileSystem& files, const StartOptions& options, const Folders& folders,
+                       base::Logger& logger) {
+  return {files, folders.snap, folders.wal, options.db, logger};
+}
+
+// Adds what users can do to an error that reports damage.
+template <typename T>
+Result<T> with_remedy(Result<T> result) {
+  if (result || result.error().code != Errc::kCorrupt) return result;
+  return fail(Errc::kCorrupt, describe(result.error()) + "; " + kReplaceMember);
 }
 
 // Removes unfinished files of an earlier run. It takes the db's lock first: the files may belong to
@@ -88,7 +101,7 @@ Result<std::unique_ptr<bolt::Db>> defragment_if_worth_it(base::FileSystem& files
 }
 
 Result<std::unique_ptr<bolt::Db>> open_db(base::FileSystem& files, const StartOptions& options, const Folders& folders, base::Logger& logger) {
-  TRY_ASSIGN(auto db, bolt::Db::open(files, apply::db_path(folders.snap), options.db));
+  TRY_ASSIGN(auto db, with_remedy(bolt::Db::open(files, apply::db_path(folders.snap), options.db)));
   return defragment_if_worth_it(files, options, folders, std::move(db), logger);
 }
 
@@ -176,12 +189,15 @@ Result<Recovery> start_new(base::FileSystem& files, const StartOptions& options,
   recovery.member_id = bootstrap.local_id;
   TRY(open_state(files, options, folders, recovery, logger));
   if (recovery.machine->applied() != LogIndex(0)) {
+    const bool is_blank = files.exists(base::join_path(folders.wal, wal::SegmentName{}.text()));
     return fail(Errc::kCorrupt, "the database in " + folders.snap +
                                     " has applied entries, but there is no WAL in " + folders.wal +
+                                    (is_blank ? " (its only segment has no records)" : "") +
                                     ": is its disk mounted, and --wal-dir the same as before? If "
                                     "the WAL is lost, " +
                                     kRestoreDb);
   }
+  TRY(check_no_snapshot(for_repairs(files, options, folders, logger)));
   recovery.machine->continue_log_at({});  // whatever members the db lists
   recovery.raft = first_log(options, bootstrap);
   const wal::Beginning beginning{recovery.raft.hard_state, raft::Entries(recovery.raft.entries)};
@@ -207,8 +223,11 @@ Status check_db_knows_member(apply::StateMachine& machine, const raft::ConfState
   if (!has_member(in_snapshot, member) && std::ranges::none_of(entries, applied)) return {};
   const auto view = machine.cluster_view();
   if (view->find(member) != nullptr || std::ranges::count(view->removed, member) > 0) return {};
-  return fail(Errc::kClusterIdMismatch, "the database does not know member " + cluster::to_hex(member) +
-                                            ", which the WAL says is part of the cluster: is it the database of another one?");
+  return fail(
+      Errc::kClusterIdMismatch,
+      "the database does not know member " + cluster::to_hex(member) +
+          ", which the WAL says is part of the cluster: is it the database of another one? " +
+          "Put back the right database. If it is lost, " + kReplaceMember);
 }
 
 // The first entries of a log only add members. A db that has applied no more than these has no
@@ -233,7 +252,8 @@ Status check_log_is_of_db(const apply::StateMachine& machine, LogIndex snapshot,
 Status catch_up_with_snapshot(base::FileSystem& files, const StartOptions& options,
                               const Folders& folders, LogIndex snapshot,
                               std::vector<LogIndex> later, base::Logger& logger) {
-  TRY_ASSIGN(const bool installed, apply::finish_interrupted_install(files, logger, folders.snap, snapshot, options.db));
+  TRY_ASSIGN(const bool installed, with_remedy(apply::finish_interrupted_install(
+                                       files, logger, folders.snap, snapshot, options.db)));
   if (installed) logger.info("Recovering from snapshot backend", {{"snapshot-index", snapshot}});
   // A db that the WAL does not name would take the space that the next one needs, perhaps for ever:
   // this member may be unable to catch up without a snapshot.
@@ -308,9 +328,45 @@ Status continue_log(base::FileSystem& files, wal::Snapshot snapshot, bool is_of_
   return recovery.wal->save_snapshot(snapshot);
 }
 
+// A first start may have ended after it had made the log, and before the first members were in it.
+// Such a member would wait for ever if all others are in the same state, or if there are none. The
+// ids show whether the configured members are those that the log was made for.
+Status complete_first_log(const StartOptions& options, Recovery& recovery, base::Logger& logger) {
+  raft::Recovered& log = recovery.raft;
+  if (log.hard_state.commit != LogIndex(0)) return {};
+  const auto first = first_members(options);
+  const bool fits = !options.join && first && first->cluster_id == recovery.cluster_id &&
+                    first->local_id == recovery.member_id;
+  if (!fits) {
+    logger.warn(
+        "the WAL has no committed entries, so this member waits for a leader to send them; if its "
+        "first start was interrupted, start it with the same --initial-cluster flags as then");
+    return {};
+  }
+  const raft::Recovered whole = first_log(options, *first);
+  const bool has_run = recovery.machine->applied() > whole.hard_state.commit;
+  if (has_run && first->members.size() == 1) {
+    return fail(
+        Errc::kCorrupt,
+        std::string("the WAL has no committed entries, but the database has applied some: ") +
+            kRestoreDb);
+  }
+  if (has_run || log.entries.size() > whole.entries.size()) return {};  // there is a leader
+  log.entries = whole.entries;
+  log.hard_state.term = std::max(log.hard_state.term, whole.hard_state.term);
+  log.hard_state.commit = whole.hard_state.commit;
+  TRY(recovery.wal->save(log.hard_state, raft::Entries(log.entries)));
+  logger.warn("completed the WAL of an interrupted first start");
+  return recovery.wal->sync();
+}
+
 Result<Recovery> restart(base::FileSystem& files, const StartOptions& options, const Folders& folders, base::Logger& logger) {
-  TRY_ASSIGN(const wal::Snapshot snapshot, wal::newest_snapshot(files, folders.wal));
-  TRY_ASSIGN(wal::Opened opened, wal::Wal::open(files, folders.wal, snapshot, options.wal));
+  const DataFolder folder = for_repairs(files, options, folders, logger);
+  TRY(with_remedy(drop_blank_segments(folder)));
+  TRY_ASSIGN(const wal::Snapshot recorded, with_remedy(wal::newest_snapshot(files, folders.wal)));
+  const wal::Snapshot snapshot = with_conf_state(folder, recorded);
+  TRY_ASSIGN(wal::Opened opened,
+             with_remedy(wal::Wal::open(files, folders.wal, snapshot, options.wal)));
   if (const auto& repair = opened.repair) {
     logger.warn("removed the end of the WAL that a crash had left incomplete",
                 {{"path", repair->path}, {"offset", repair->offset}, {"removed-bytes", repair->removed}});
@@ -318,6 +374,7 @@ Result<Recovery> restart(base::FileSystem& files, const StartOptions& options, c
   // Only now that the log is durable: after a power loss it might not know the snapshot, and the db would be ahead of it.
   TRY(catch_up_with_snapshot(files, options, folders, snapshot.index,
                              std::move(opened.later_snapshots), logger));
+  TRY(replace_members_of_backup(folder, recorded));
 
   Recovery recovery;
   recovery.cluster_id = opened.metadata.cluster;
@@ -342,6 +399,7 @@ Result<Recovery> restart(base::FileSystem& files, const StartOptions& options, c
   recovery.raft.entries = std::move(opened.entries);
   recovery.raft.snapshot.metadata = {
       .conf_state = snapshot.conf_state, .index = snapshot.index, .term = snapshot.term};
+  TRY(complete_first_log(options, recovery, logger));
   TRY(continue_log(files, snapshot, opened.is_of_go, recovery, logger));
   TRY(wal::remove_segments_prepared_by_go(files, folders.wal));
   if (options.force_new_cluster) TRY(go_on_alone(recovery, logger));
@@ -359,6 +417,7 @@ Result<Recovery> recover(base::FileSystem& files, const StartOptions& options, b
   }
   TRY(base::make_durable_folder(files, base::parent_path(folders.wal)));
   TRY(remove_leftovers(files, folders, logger));
+  TRY(clear_unwritten_db(for_repairs(files, options, folders, logger)));
   const bool have_wal = wal::exists(files, folders.wal);
   TRY_ASSIGN(Recovery recovery, have_wal ? restart(files, options, folders, logger) : start_new(files, options, folders, logger));
   recovery.snap_folder = folders.snap;

@@ -5,8 +5,9 @@
 // again; raft begins at the state machine's log position (log_and_state.h) with the configuration
 // of that index. A folder is made whole or not at all: the db first, then the WAL, with the members
 // of a new cluster in it, under a temporary name, and only the WAL's rename makes the member exist.
-// So who has a WAL never asks again whom the cluster began with. An empty one is that of a member
-// that has joined, or of a Go member that ended while it was made: the leader sends it the log.
+// So a member whose WAL names the first members never asks for them again. An empty WAL is that of
+// a member that has joined, to which the leader sends the log, or of an interrupted first start,
+// which is completed. folder_repairs.h has what else a start repairs.
 #pragma once
 
 #include <functional>
@@ -31,7 +32,7 @@ struct StartOptions {
   std::string data_folder;
   std::string wal_folder;  // empty: <data_folder>/member/wal
   std::string name;
-  std::vector<cluster::InitialMember> initial_cluster;  // used where there is no WAL
+  std::vector<cluster::InitialMember> initial_cluster;  // used until the WAL has its first members
   std::string initial_cluster_token;
   // Joins this running cluster, which has added the member, instead of making a new one (--initial-cluster-state=existing); used where there is no WAL.
   std::optional<cluster::Bootstrap> join;

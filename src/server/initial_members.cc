@@ -48,6 +48,13 @@ std::string expected_name(const Config& config, const std::vector<InitialMember>
   return are_secure && config.security.peer.trusted_ca_file.empty() ? config.discovery.srv : "";
 }
 
+std::vector<InitialMember> configured_members(const Config& config) {
+  if (!config.cluster.is_new()) return {};
+  auto members = cluster::parse_initial_cluster(config.cluster.initial_cluster);
+  if (!members || !cluster::check_initial_cluster(*members, config.member.name)) return {};
+  return std::move(*members);
+}
+
 Result<std::vector<InitialMember>> initial_members(const Config& config, const NameService& names, base::Logger& logger) {
   const bool are_registered = !config.discovery.endpoints.empty();
   auto members = are_registered ? registered_members(config, logger) : named_members(config, names, logger);

@@ -22,4 +22,8 @@ Result<std::vector<cluster::InitialMember>> initial_members(const Config& config
 // in which they were found (--discovery-srv), if one of them has an https URL and no --peer-trusted-ca-file says whom to believe.
 std::string expected_name(const Config& config, const std::vector<cluster::InitialMember>& members);
 
+// The members that --initial-cluster names for a new cluster, without asking anybody; none if it
+// does not name this member. For a restart, which may have to complete the first start.
+std::vector<cluster::InitialMember> configured_members(const Config& config);
+
 }  // namespace etcd::server

@@ -53,16 +53,6 @@ Status clear_bucket(bolt::WriteTx& tx, std::string_view name) {
   return {};
 }
 
-Status replace_members(bolt::WriteTx& tx, const std::vector<cluster::Member>& members) {
-  for (const std::string_view name : {schema::kMembers, schema::kMembersRemoved})
-    TRY(clear_bucket(tx, name));
-  TRY_ASSIGN(bolt::Bucket * bucket, tx.bucket(schema::kMembers));
-  for (const cluster::Member& member : members) {
-    TRY(bucket->put(cluster::to_hex(member.id), cluster::member_json(member)));
-  }
-  return {};
-}
-
 Status set_index(bolt::Bucket& meta, const raft::SnapshotMetadata& snapshot) {
   TRY(meta.put(schema::kConsistentIndex, base::big_endian(snapshot.index.value)));
   TRY(meta.put(schema::kTerm, base::big_endian(snapshot.term.value)));
@@ -103,7 +93,7 @@ Status found_db(base::FileSystem& files, const std::string& db_path, const DbFou
   TRY_ASSIGN(bolt::Bucket * keys, existing_bucket(tx, schema::kKey));
   TRY_ASSIGN(bolt::Bucket * meta, existing_bucket(tx, schema::kMeta));
   founding.log.info("Trimming membership information from the backend...");
-  TRY(replace_members(tx, founding.cluster.members));
+  TRY(apply::replace_members(tx, founding.cluster.members));
   if (founding.revision_bump > 0 || founding.new_revision > Revision(0)) {
     TRY_ASSIGN(const Revision newest, mvcc::newest_revision(db->begin_read()));
     const std::int64_t raise = founding.new_revision.value - newest.value;

@@ -1,5 +1,6 @@
 #include "wal/log_reader.h"
 
+#include <algorithm>
 #include <iterator>
 
 #include "base/check.h"
@@ -102,6 +103,29 @@ std::vector<SegmentName> without_gap(std::vector<SegmentName> segments) {
   while (first > 0 && segments[first - 1].sequence + 1 == segments[first].sequence) --first;
   segments.erase(segments.begin(), std::next(segments.begin(), static_cast<std::ptrdiff_t>(first)));
   return segments;
+}
+
+std::string describe_gap(const SegmentName& before, const SegmentName& after) {
+  return "the segments between " + before.text() + " and " + after.text() + " are missing";
+}
+
+Result<std::vector<SegmentName>> segments_from(const std::vector<SegmentName>& all,
+                                               LogIndex index) {
+  if (all.empty()) return fail(Errc::kNotExist, "wal: file not found");
+  std::vector<SegmentName> names = without_gap(all);
+  const auto first = std::find_if(names.rbegin(), names.rend(), [&](const SegmentName& name) {
+    return name.first_index <= index;
+  });
+  if (first == names.rend()) {
+    const std::size_t older = all.size() - names.size();
+    const std::string cause = older > 0
+                                  ? describe_gap(all[older - 1], all[older])
+                                  : "the segments before " + all.front().text() + " are missing";
+    return fail(Errc::kCorrupt, "wal: file not found which matches the snapshot index '" +
+                                    std::to_string(index.value) + "': " + cause);
+  }
+  names.erase(names.begin(), std::prev(first.base()));
+  return names;
 }
 
 }  // namespace etcd::wal

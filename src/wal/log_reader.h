@@ -44,5 +44,14 @@ Status read_whole_segment(const OpenSegment& segment, const std::function<Status
 
 // The newest segments without a gap in their sequence. A purge that a crash cut short may have left older ones before a gap.
 std::vector<SegmentName> without_gap(std::vector<SegmentName> segments);
+// For error messages.
+std::string describe_gap(const SegmentName& before, const SegmentName& after);
+
+// Those of `all` that hold everything after `index`: from the last one that begins at or before it.
+// kCorrupt, which names the gap, if some are missing.
+Result<std::vector<SegmentName>> segments_from(const std::vector<SegmentName>& all, LogIndex index);
+
+// As newest_snapshot() of wal.h, in these segments.
+Result<Snapshot> newest_snapshot(const std::vector<OpenSegment>& segments);
 
 }  // namespace etcd::wal

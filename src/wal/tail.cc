@@ -18,6 +18,7 @@ constexpr std::size_t kBlockBytes = 4096;  // most of what is looked at are zero
 constexpr std::uint64_t kMarkerRecordMin = 22;
 constexpr std::uint64_t kMarkerRecordMax = 26;
 constexpr std::size_t kMarkerFrameMax = 40;
+constexpr std::uint64_t kMaxHeadBytes = 128;  // crc, metadata and a hard state
 
 bool is_zero(std::string_view bytes) {
   return bytes.empty() || (bytes[0] == 0 && std::memcmp(bytes.data(), bytes.data() + 1, bytes.size() - 1) == 0);
@@ -184,6 +185,22 @@ Result<Tail> judge_tail(base::File& file, const SegmentReader& reader) {
   TRY_ASSIGN(const bool torn, can_be_torn(file, reader, behind.used));
   if (!torn) return fail(damage(file, reader));
   return tail;
+}
+
+// A head is a crc, the metadata, and a hard state, a snapshot or a marker.
+Result<bool> ends_within_head(base::File& file) {
+  constexpr int kHeadRecords = 3;
+  TRY_ASSIGN(const std::uint64_t size, file.size());
+  SegmentReader reader(file, size, 0);
+  for (int records = 1;; ++records) {
+    TRY_ASSIGN(const std::optional<Record> record, reader.next());
+    if (!record) break;
+    if (records == kHeadRecords) return false;
+  }
+  TRY_ASSIGN(const Behind behind, look_behind(file, reader.offset(), std::nullopt));
+  if (behind.used == reader.offset()) return true;
+  if (behind.marker_offset || behind.used > kMaxHeadBytes) return false;
+  return can_be_torn(file, reader, behind.used);
 }
 
 Status remove_torn_tail(base::FileSystem& files, base::File& file, const Tail& tail) {

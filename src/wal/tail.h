@@ -22,6 +22,10 @@ struct Tail {
 // and why.
 Result<Tail> judge_tail(base::File& file, const SegmentReader& reader);
 
+// True if the file ends, or holds only zeros, from some point within the records that each segment
+// begins with. Changes nothing.
+Result<bool> ends_within_head(base::File& file);
+
 // Keeps a copy of the file as <path>.broken, if the disk has room for one, and cuts the file at
 // tail.end, durably. May be cut short by a crash and repeated.
 Status remove_torn_tail(base::FileSystem& files, base::File& file, const Tail& tail);

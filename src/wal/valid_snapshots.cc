@@ -58,9 +58,13 @@ Result<std::vector<Snapshot>> valid_snapshots(base::FileSystem& files, const std
   return up_to(found.committed.value_or(LogIndex(0)), std::move(found.snapshots));
 }
 
-// From the newest segment back, since what it looks for is most often in there.
 Result<Snapshot> newest_snapshot(base::FileSystem& files, const std::string& folder) {
   TRY_ASSIGN(const auto segments, open_all(files, folder));
+  return newest_snapshot(segments);
+}
+
+// From the newest segment back, since what it looks for is most often in there.
+Result<Snapshot> newest_snapshot(const std::vector<OpenSegment>& segments) {
   Found behind;
   LogIndex later_begin(std::numeric_limits<std::uint64_t>::max());  // the lowest index that a later segment begins with
   for (std::size_t i = segments.size(); i-- > 0;) {

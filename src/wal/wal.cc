@@ -10,6 +10,7 @@
 #include "base/plant.h"
 #include "base/wire.h"
 #include "raft/codec.h"
+#include "wal/blank_segments.h"
 #include "wal/replay.h"
 #include "wal/segment_reader.h"
 
@@ -28,19 +29,6 @@ constexpr std::size_t kRewriteBytes = 256 * 1024;
 std::uint64_t draw_marker_key() {
   std::random_device device;
   return (std::uint64_t{device()} << 32 | device()) | 1;
-}
-
-// The segments that hold everything behind `index`: from the last one that begins at or before it.
-Result<std::vector<SegmentName>> segments_from(FileSystem& files, const std::string& folder, LogIndex index) {
-  TRY_ASSIGN(auto all, list_segments(files, folder));
-  if (all.empty()) return fail(Errc::kNotExist, "wal: file not found");
-  std::vector<SegmentName> names = without_gap(std::move(all));
-  const auto behind = std::find_if(names.rbegin(), names.rend(), [&](const SegmentName& name) { return name.first_index <= index; });
-  if (behind == names.rend()) {
-    return fail(Errc::kCorrupt, "wal: file not found which matches the snapshot index '" + std::to_string(index.value) + "'");
-  }
-  names.erase(names.begin(), std::prev(behind.base()));
-  return names;
 }
 
 // Writes the bytes [begin, end) once more. After a sync that failed, the cache may pass for synced what the disk never got; the next sync
@@ -128,7 +116,8 @@ Status Wal::write_first_segment(const std::string& folder, const Beginning& begi
 
 Result<Opened> Wal::open(FileSystem& files, const std::string& folder, const Snapshot& from, const Options& options) {
   const std::string path = without_slash(folder);
-  TRY_ASSIGN(const auto names, segments_from(files, path, from.index));
+  TRY_ASSIGN(const auto all, list_segments(files, path));
+  TRY_ASSIGN(const auto names, segments_from(all, from.index));
   TRY_ASSIGN(auto segments, open_segments(files, path, names, OpenMode::kReadWrite));
   Replay replay(from);
   TRY_ASSIGN(const LogEnd end, read_log(segments, [&](const Record& record) { return replay.take(record); }));
@@ -329,7 +318,9 @@ Status remove_segments_prepared_by_go(FileSystem& files, const std::string& fold
 
 bool exists(FileSystem& files, const std::string& folder) {
   const auto segments = list_segments(files, folder);
-  return !segments || !segments->empty();
+  if (!segments) return true;
+  if (*segments != std::vector{SegmentName{}}) return !segments->empty();
+  return !is_blank(files, folder, SegmentName{}).value_or(false);
 }
 
 }  // namespace etcd::wal

@@ -144,7 +144,7 @@ struct Opened {
 Status remove_segments_prepared_by_go(base::FileSystem& files, const std::string& folder);
 
 // True if there is a log in the folder, or if the folder cannot be read: a new log must not take
-// the place of one that is there.
+// the place of one that is there. A first segment that is blank (blank_segments.h) is not a log.
 bool exists(base::FileSystem& files, const std::string& folder);
 
 // The snapshots that the log has records of and that are committed (index at most the last hard state's commit), oldest first; but none that the log has
