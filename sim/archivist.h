@@ -11,11 +11,11 @@
 #include "archive/keeper.h"
 #include "archive/log_writer.h"
 #include "archive/store.h"
+#include "base/clock.h"
 #include "base/rng.h"
 #include "base/testing/crash_fs.h"
 #include "node/local_node.h"
 #include "sim/scheduler.h"
-#include "sim/sim_clock.h"
 
 namespace etcd::sim {
 
@@ -55,7 +55,7 @@ class SharedArchive : public archive::Store {
 // Owner: the Member, one for each of its lives. The leader writes.
 class Archivist : public apply::DeltaSink {
  public:
-  Archivist(SharedArchive& store, SimClock& clock, base::Logger& log, std::uint32_t number)
+  Archivist(SharedArchive& store, base::Clock& clock, base::Logger& log, std::uint32_t number)
       : store_(store), clock_(clock), log_(log), number_(number) {}
 
   // The node must outlive it.
@@ -69,7 +69,7 @@ class Archivist : public apply::DeltaSink {
 
  private:
   SharedArchive& store_;
-  SimClock& clock_;
+  base::Clock& clock_;
   base::Logger& log_;
   std::uint32_t number_;
   base::CrashFs no_files_;

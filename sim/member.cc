@@ -61,15 +61,22 @@ Member::Member(Surroundings& around, Origin origin, std::uint64_t seed)
       origin_(std::move(origin)),
       id_(id_of(origin_)),
       rng_(seed),
-      clock_(around.scheduler, drift_of(around.profile, rng_)),
+      host_clock_(around.scheduler, drift_of(around.profile, rng_)),
       disk_(base::Rng(rng_.next())),
       last_words_(std::make_shared<LastWords>()),
       logger_(logger()) {
   if (around.profile.go_members) make_db_with_stranger(disk_, "/data/member/snap");
+  tick_clock();
 }
 
 Member::~Member() {
   if (is_up()) end(false);
+}
+
+void Member::tick_clock() {
+  clock_.tick();
+  around_.scheduler.after(std::chrono::nanoseconds(base::RunningClock::kTick).count(),
+                          [this] { tick_clock(); });
 }
 
 base::Logger Member::logger() {
@@ -406,7 +413,9 @@ void Member::step(std::size_t stage) {
   });
   if (life != life_) return;
   if (stage == kApply) around_.applied(*this);
-  if (again_ns != kNever) schedule(stage, std::max(clock_.world_ns(again_ns), around_.scheduler.now_ns() + work_ns(stage)));
+  if (again_ns == kNever) return;
+  const std::int64_t due_ns = host_clock_.world_ns(again_ns + clock_.paused_ns());
+  schedule(stage, std::max(due_ns, around_.scheduler.now_ns() + work_ns(stage)));
 }
 
 std::int64_t Member::work_ns(std::size_t stage) {
@@ -419,6 +428,11 @@ std::int64_t Member::work_ns(std::size_t stage) {
     case kWorker: return between(100 * kMicrosecond, 5 * kMillisecond);
     default: return between(5 * kMicrosecond, 60 * kMicrosecond);
   }
+}
+
+void Member::pause(std::int64_t ns) {
+  paused_until_ns_ = around_.scheduler.now_ns() + ns;
+  host_clock_.pause_until(paused_until_ns_);
 }
 
 void Member::slow_disk(std::int64_t until_ns, std::int64_t factor) {
@@ -437,7 +451,8 @@ void Member::lose_power_in(std::uint64_t operations) {
 }
 
 void Member::heal() {
-  paused_until_ns_ = slow_until_ns_ = hung_until_ns_ = trouble_until_ns_ = 0;
+  pause(0);
+  slow_until_ns_ = hung_until_ns_ = trouble_until_ns_ = 0;
   trouble_ = DiskTrouble::kNone;
 }
 

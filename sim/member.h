@@ -15,6 +15,7 @@
 
 #include "base/log.h"
 #include "base/rng.h"
+#include "base/running_clock.h"
 #include "base/testing/crash_fs.h"
 #include "node/local_node.h"
 #include "sim/archivist.h"
@@ -73,7 +74,7 @@ class Member : public node::Transport {
   // Null if the world has no archive.
   const Archivist* archivist() const { return archivist_.get(); }
   base::CrashFs& disk() { return disk_; }
-  SimClock& clock() { return clock_; }
+  SimClock& clock() { return host_clock_; }
   std::int64_t monotonic_ns() { return clock_.monotonic_ns(); }
   // In the world's time; it may have passed.
   std::int64_t paused_until_ns() const { return paused_until_ns_; }
@@ -98,7 +99,7 @@ class Member : public node::Transport {
   bool has_no_space();
 
   // Trouble.
-  void pause(std::int64_t ns) { paused_until_ns_ = around_.scheduler.now_ns() + ns; }
+  void pause(std::int64_t ns);
   void slow_disk(std::int64_t until_ns, std::int64_t factor);
   // Nothing that is written gets there before it answers again.
   void hang_disk(std::int64_t ns) { hung_until_ns_ = around_.scheduler.now_ns() + ns; }
@@ -146,6 +147,7 @@ class Member : public node::Transport {
   void schedule(std::size_t stage, std::int64_t at_ns);
   void step(std::size_t stage);
   void archive_later();
+  void tick_clock();
   std::int64_t work_ns(std::size_t stage);
   void note(const char* what, std::uint64_t a = 0, std::uint64_t b = 0);
 
@@ -153,7 +155,8 @@ class Member : public node::Transport {
   Origin origin_;
   MemberId id_;
   base::Rng rng_;
-  SimClock clock_;
+  SimClock host_clock_;
+  base::RunningClock clock_{host_clock_};
   base::CrashFs disk_;
   std::shared_ptr<LastWords> last_words_;
   base::Logger logger_;

@@ -46,6 +46,7 @@ void say(int out, const std::string& text) { (void)!::write(out, text.data(), te
 // Returns kNone if random worlds show the bug often enough.
 Scene scene_that_shows(std::string_view name) {
   if (name == "ends_the_alarm_of_another_member") return Scene::kOneDbStaysFull;
+  if (name == "pauses_count_against_others") return Scene::kSuspendedHost;
   return name == "cuts_under_a_snapshot" ? Scene::kShrinkUnderSnapshots : Scene::kNone;
 }
 
@@ -85,6 +86,7 @@ std::vector<std::string_view> planted_bugs() {
           "new_leaders_trust_old_clocks",
           "nobody_is_judged",
           "old_permissions_count",
+          "pauses_count_against_others",
           "progress_ahead_of_events",
           "raft_does_not_hear_of_learners",
           "reads_ahead_of_apply",

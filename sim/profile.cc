@@ -131,6 +131,13 @@ void draw_stage(Draw& draw, Profile& profile, Scene scene) {
     profile.catchup_entries = 500;
     return;
   }
+  if (scene == Scene::kSuspendedHost) {
+    profile.duration_ns = 60 * kSecond;
+    profile.reorders = false;  // a straggler or a snapshot may cost a request its answer
+    profile.snapshot_count = 1000;
+    profile.catchup_entries = 500;
+    return;
+  }
   if (scene == Scene::kFigureEight) {
     profile.max_message_bytes = 1;
     profile.snapshot_count = 1000;
@@ -218,7 +225,8 @@ std::string describe(const Profile& profile) {
                                                        ", a leader stands still",
                                                        ", all members are restarted in turn",
                                                        ", one db stays full",
-                                                       ", a db shrinks under snapshots"};
+                                                       ", a db shrinks under snapshots",
+                                                       ", the host is suspended"};
   char text[400];
   std::snprintf(text, sizeof text, "seed %llu%s: %d members, %d clients on %d keys for %.0f s, snapshots every %llu entries, trouble every %.1f s",
                 static_cast<unsigned long long>(profile.seed), kSceneNames[static_cast<std::size_t>(profile.scene)], profile.members, profile.clients, profile.keys,

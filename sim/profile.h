@@ -24,8 +24,9 @@ enum class Scene : std::uint8_t {
   kRollingRestart,
   kOneDbStaysFull,
   kShrinkUnderSnapshots,
+  kSuspendedHost,
 };
-inline constexpr int kScenes = 16;
+inline constexpr int kScenes = 17;
 
 struct Profile {
   std::uint64_t seed = 0;

@@ -43,6 +43,7 @@ void World::play_scene() {
     case Scene::kRollingRestart: return restart_each_in_turn();
     case Scene::kOneDbStaysFull: return one_db_stays_full();
     case Scene::kShrinkUnderSnapshots: return shrink_under_snapshots();
+    case Scene::kSuspendedHost: return suspend_host();
   }
 }
 

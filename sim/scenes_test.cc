@@ -40,6 +40,9 @@ TEST(Scenes, KeepsTheAlarmOfAMemberWhoseDbStaysFull) {
 TEST(Scenes, ShrinksADbUnderTheReadersOfSnapshots) {
   play(Scene::kShrinkUnderSnapshots);
 }
+TEST(Scenes, AnswersEveryRequestAfterTheHostWasSuspended) {
+  play(Scene::kSuspendedHost);
+}
 TEST(Scenes, AllLosePowerAtAnyStepOfAnInstallation) { play(Scene::kPowerLossDuringInstallation); }
 
 }  // namespace

@@ -109,7 +109,7 @@ class World {
   void replace_damaged();
   bool is_known(const Member& member);
 
-  // Scenes (scenes.cc, figure_eight.cc, space_scenes.cc).
+  // Scenes (scenes.cc, figure_eight.cc, space_scenes.cc, suspended_host.cc).
   void play();
   void play_scene();
   Member* leave_behind();
@@ -136,6 +136,7 @@ class World {
   void play_figure_eight();
   void one_db_stays_full();
   void shrink_under_snapshots();
+  void suspend_host();
 
   // The end (settle.cc).
   void settle();

@@ -9,7 +9,8 @@
 
 namespace etcd::client {
 
-EventLoop::EventLoop() : loop_(std::make_unique<rpc::Loop>(base::system_clock())) {}
+EventLoop::EventLoop() : EventLoop(base::system_clock()) {}
+EventLoop::EventLoop(base::Clock& clock) : loop_(std::make_unique<rpc::Loop>(clock)) {}
 EventLoop::~EventLoop() = default;
 
 bool EventLoop::run_until(const std::function<bool()>& is_done) {

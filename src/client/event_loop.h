@@ -9,6 +9,10 @@
 #include <functional>
 #include <memory>
 
+namespace etcd::base {
+class Clock;
+}
+
 namespace etcd::rpc {
 class Loop;
 }
@@ -18,6 +22,7 @@ namespace etcd::client {
 class EventLoop {
  public:
   EventLoop();
+  explicit EventLoop(base::Clock& clock);  // internal to this project
   ~EventLoop();
   EventLoop(const EventLoop&) = delete;
   EventLoop& operator=(const EventLoop&) = delete;

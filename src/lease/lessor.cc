@@ -206,14 +206,6 @@ void Lessor::demote() {
   checkpoints_.clear();
 }
 
-// What stands in the queue is too early then, as after a renewal.
-void Lessor::put_off_expiry(std::int64_t time_ns) {
-  if (!is_primary()) return;
-  for (auto& [id, lease] : leases_) {
-    if (!lease.reported) lease.expiry_ns = saturated_add(lease.expiry_ns, time_ns);
-  }
-}
-
 void Lessor::start_clock(LeaseId id, Lease& lease, std::int64_t extend_ns, std::int64_t now_ns) {
   lease.expiry_ns = saturated_add(now_ns, saturated_add(extend_ns, seconds_to_ns(effective_ttl_s(lease))));
   lease.queued_ns = lease.expiry_ns;

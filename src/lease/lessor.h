@@ -164,9 +164,6 @@ class Lessor {
   };
   void promote(const Promotion& promotion);
   void demote();
-  // The primary has stood still for so long, and the renewals that came in meanwhile are still to be read: every lease
-  // that was not reported as expired lives so much longer.
-  void put_off_expiry(std::int64_t time_ns);
   Renewal renew(LeaseId id, std::int64_t now_ns);
   // True if a renewal must first clear a remaining TTL through the log: one that is checkpointed, or is on its way to be.
   bool renewal_needs_checkpoint(LeaseId id) const;

@@ -9,6 +9,7 @@
 #include "base/failpoint.h"
 #include "base/go_text.h"
 #include "base/plant.h"
+#include "base/running_clock.h"
 #include "node/slow_entry.h"
 #include "raft/membership.h"
 
@@ -18,7 +19,6 @@ namespace {
 
 constexpr std::int64_t kNoBackgroundWork = std::numeric_limits<std::int64_t>::max();
 constexpr std::int64_t kExpireEveryNs = 100'000'000;
-constexpr std::int64_t kUntilReplicaLooksNs = 1'000'000;
 
 }  // namespace
 
@@ -41,7 +41,8 @@ ApplyStage::ApplyStage(const Options& options, std::unique_ptr<Proposer> propose
                   {.clear_checkpoint =
                        [this](LeaseId id) {
                          duties_.clear_lease_checkpoint(id, machine_.lessor().primary_term());
-                       }},
+                       },
+                   .paused_ns = [this] { return base::paused_ns(parts_.clock); }},
                   board_) {
   publish_cluster();
   publish_auth();
@@ -56,7 +57,6 @@ Duties::Options ApplyStage::duties_options(Duties::Options options) const {
 }
 
 std::int64_t ApplyStage::step(std::int64_t now_ns) {
-  const std::int64_t replica_ns = board_.replica_stepped_ns.load();  // before StoodStill is read
   parts_.inboxes.apply.drain(drained_);
   for (ApplyInput& input : drained_) take_in(input, now_ns);
   drained_.clear();
@@ -70,11 +70,6 @@ std::int64_t ApplyStage::step(std::int64_t now_ns) {
   board_.db_bytes.store(machine_.db_size().total, std::memory_order_relaxed);
   board_.live_views.store(machine_.views().live_views(), std::memory_order_relaxed);
   again_ns = std::min(again_ns, checkpoints_.next_step_ns(pace()));
-  // The replica notices when the process stood still, and extends all deadlines. So nothing expires
-  // here until the replica has looked at the clock. It does so at each tick, on another thread if
-  // this stage is busy.
-  const bool knows_time = now_ns - replica_ns < options_.election_ns / 2;
-  if (!knows_time && !stopped_) return std::min(again_ns, now_ns + kUntilReplicaLooksNs);
   again_ns = std::min(again_ns, lease_desk_.step(machine_.lessor(), now_ns));
   if (stopped_) return again_ns;
   again_ns = std::min(again_ns, do_duties(now_ns));
@@ -114,10 +109,6 @@ void ApplyStage::take_in(ApplyInput& input, std::int64_t now_ns) {
                  [&](Rejected& rejected) { reject(rejected); },
                  [&](SendSnapshot& snapshot) { checkpoints_.on(std::move(snapshot)); },
                  [&](MemberVersions& versions) { versions.done(versions.versions); },
-                 [&](StoodStill& still) {
-                   machine_.lessor().put_off_expiry(still.time_ns);
-                   lease_desk_.put_off_deadlines(still.time_ns);
-                 },
                  [&](Stop) { stop(); },
              },
              input);

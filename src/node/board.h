@@ -47,12 +47,9 @@ struct Board {
   std::atomic<std::uint64_t> applied{0};
   std::atomic<bool> is_leader{false};
   std::atomic<std::uint64_t> led_term{0};  // the term this member leads in; 0: it does not
-  // Monotonic: when the replica last finished a step without a doubt that this member still leads.
-  // If that is long ago, another leader may have been elected.
+  // When the replica last finished a step without a doubt that this member still leads: monotonic
+  // time plus pauses. If that is long ago, another leader may have been elected.
   std::atomic<std::int64_t> replica_ran_ns{0};
-  // Monotonic: when the replica last looked at the clock. If the process stood still before, all
-  // deadlines have been extended by then.
-  std::atomic<std::int64_t> replica_stepped_ns{0};
   // This member leads, is the only voter, and has applied an entry of its term: then the published
   // view is linearizable without a question to other members.
   std::atomic<bool> reads_are_local{false};

@@ -189,18 +189,12 @@ struct MemberVersions {
   std::optional<cluster::VersionSpan> versions;
 };
 
-// From Replica: the process was stopped, or the machine suspended, for this long. Leases and
-// callers get this much more time.
-struct StoodStill {
-  std::int64_t time_ns = 0;
-};
-
 // From LocalNode: answer lease questions and waits for compactions with kStopped, from now on.
 struct Stop {};
 
 using ApplyInput = std::variant<raft::Entries, FlushDone, DbMoved, DbInstalled, InstallSnapshot,
                                 WantDb, WantCompacted, CompactionHashed, IndexWritten, LeaseBatch,
-                                Rejected, SendSnapshot, MemberVersions, StoodStill, Stop>;
+                                Rejected, SendSnapshot, MemberVersions, Stop>;
 
 // The Wakeup of the thread that steps each stage.
 struct NodeWakeups {

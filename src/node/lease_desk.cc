@@ -39,10 +39,6 @@ std::int64_t LeaseDesk::step(lease::Lessor& lessor, std::int64_t now_ns) {
   return look_again_ns_;
 }
 
-void LeaseDesk::put_off_deadlines(std::int64_t time_ns) {
-  for (Waiting& waiting : waiting_) waiting.deadline_ns += time_ns;
-}
-
 void LeaseDesk::stop() {
   stopped_ = true;
   for (Waiting& waiting : std::exchange(waiting_, {})) {
@@ -130,7 +126,8 @@ bool LeaseDesk::answer_description(DescribeQuestion& question, const lease::Less
 LeaseDesk::Standing LeaseDesk::standing(const lease::Lessor& lessor, std::int64_t now_ns) const {
   const Term led(board_.led_term.load());
   if (led == Term(0)) return board_.leader.load() == 0 || board_.is_leader.load() ? Standing::kUnclear : Standing::kOtherLeads;
-  const bool replica_runs = now_ns - board_.replica_ran_ns.load() < options_.replica_pause_ns;
+  const std::int64_t real_ns = now_ns + outlets_.paused_ns();
+  const bool replica_runs = real_ns - board_.replica_ran_ns.load() < options_.replica_pause_ns;
   return lessor.primary_term() == led && replica_runs ? Standing::kPrimary : Standing::kUnclear;
 }
 

@@ -82,6 +82,8 @@ class LeaseDesk {
   struct Outlets {
     // Proposes, as this term's leader, that all members forget the lease's remaining TTL.
     std::function<void(LeaseId)> clear_checkpoint;
+    // Returns how much time the clock has left out, see base/running_clock.h.
+    std::function<std::int64_t()> paused_ns = [] { return 0; };
   };
 
   LeaseDesk(const Options& options, Outlets outlets, const Board& board)
@@ -92,8 +94,6 @@ class LeaseDesk {
   // Called after the view was published: sends the answers, and tries the waiting questions again.
   // Returns when to call again.
   std::int64_t step(lease::Lessor& lessor, std::int64_t now_ns);
-  // Extends the deadlines of all waiting questions, since this member has stood still.
-  void put_off_deadlines(std::int64_t time_ns);
   // Answers all questions with kStopped: those that wait, and those that come later.
   void stop();
 

@@ -41,7 +41,7 @@ struct LeaseDeskTest : ::testing::Test {
     return asked;
   }
   void step() {
-    if (replica_runs) board.replica_ran_ns.store(now);
+    if (replica_runs) board.replica_ran_ns.store(now + paused_ns);
     for (LeaseBatch& batch : std::exchange(pushed, {})) desk.take_in(std::move(batch), lessor, now);
     again_ns = desk.step(lessor, now);
     for (Job& job : std::exchange(posted, {})) job();
@@ -57,25 +57,30 @@ struct LeaseDeskTest : ::testing::Test {
   bolt::WriteBatch changes;
   Board board;
   std::vector<LeaseId> cleared;
-  LeaseDesk desk{{.timeout_ns = 7 * kSecond, .replica_pause_ns = 300'000'000}, {[this](LeaseId id) { cleared.push_back(id); }}, board};
+  LeaseDesk desk{{.timeout_ns = 7 * kSecond, .replica_pause_ns = 300'000'000},
+                 {[this](LeaseId id) { cleared.push_back(id); }, [this] { return paused_ns; }},
+                 board};
   std::vector<LeaseBatch> pushed;
   std::vector<Job> posted;
   GatheredLeaseQuestions questions{[this](Job job) { posted.push_back(std::move(job)); },
                                    [this](LeaseBatch batch) { pushed.push_back(std::move(batch)); }};
   bool replica_runs = true;
   std::int64_t now = kSecond;
+  std::int64_t paused_ns = 0;
   std::int64_t again_ns = 0;
 };
 
-TEST_F(LeaseDeskTest, GivesMoreTimeAfterAStandstill) {
+// Another member may have been elected during the pause.
+TEST_F(LeaseDeskTest, RenewsNothingAfterAPauseUntilTheReplicaHasRun) {
   grant(1, 10);
+  step();
   replica_runs = false;
+  paused_ns = 60 * kSecond;
   const auto asked = renew(1);
-  desk.put_off_deadlines(60 * kSecond);
-  pass(66 * kSecond);
   EXPECT_FALSE(asked->is_answered);
+  replica_runs = true;
   pass(kSecond);
-  EXPECT_TRUE(asked->is_answered);
+  EXPECT_EQ(asked->ttl_s.value_or(0), 10);
 }
 
 TEST_F(LeaseDeskTest, AnswersABatchAtOnceOnTheThreadThatAsked) {

@@ -109,15 +109,6 @@ TEST_F(LeaseLife, KeepsARenewedLease) {
   EXPECT_FALSE(renew(1));
 }
 
-TEST_F(LeaseLife, KeepsALeaseWhoseRenewalLiesUnreadAfterAStandstill) {
-  grant_now(1, 5);
-  node->clock().now_ns += 60 * kSecond;
-  node->settle();
-  EXPECT_TRUE(renew(1));
-  node->pass(6 * kSecond);
-  EXPECT_FALSE(renew(1));
-}
-
 // Another thread steps the replica meanwhile.
 TEST_F(LeaseLife, EndsALeaseThoughEachStepOfApplyTakesLong) {
   grant_now(1, 5);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/rng.h"
+#include "base/running_clock.h"
 #include "bolt/snapshot_reader.h"
 #include "node/first_wait_lines.h"
 #include "raft/membership.h"
@@ -227,7 +228,8 @@ Replica::Outlets LocalNode::replica_outlets() {
   return {.inboxes = inboxes_,
           .transport = transport_,
           .waiters = waiters_,
-          .others_answering = [this] { return contact_.others(*cluster()); }};
+          .others_answering = [this] { return contact_.others(*cluster()); },
+          .paused_ns = [this] { return base::paused_ns(clock_); }};
 }
 
 FlushStage::Options LocalNode::flush_options(const Recovery& recovery) const {

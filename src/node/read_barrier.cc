@@ -85,15 +85,6 @@ void ReadBarrier::applied(LogIndex index) {
   }
 }
 
-void ReadBarrier::put_off_deadlines(std::int64_t time_ns) {
-  const auto put_off = [time_ns](std::vector<Reader>& readers) {
-    for (Reader& reader : readers) reader.deadline_ns += std::min(time_ns, kNever - reader.deadline_ns);
-  };
-  put_off(asking_);
-  put_off(in_flight_);
-  for (Confirmed& confirmed : confirmed_) put_off(confirmed.readers);
-}
-
 void ReadBarrier::expire(std::int64_t now_ns) {
   const auto is_late = [now_ns](const Reader& reader) { return reader.deadline_ns <= now_ns; };
   const Error timeout{Errc::kTimeout};

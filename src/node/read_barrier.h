@@ -59,8 +59,6 @@ class ReadBarrier {
   void refuse_unasked(std::int64_t asked_by_ns, const Error& error);
   // Runs the callbacks of all whose index is applied.
   void applied(LogIndex index);
-  // Gives all readers so much more time: this member has stood still.
-  void put_off_deadlines(std::int64_t time_ns);
   // Fails those whose deadline has passed with kTimeout.
   void expire(std::int64_t now_ns);
   void fail_all(const Error& error);

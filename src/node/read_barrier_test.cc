@@ -154,23 +154,6 @@ TEST_F(ReadBarrierTest, EndsTheWaitAtTheDeadlineInEachPhase) {
   EXPECT_EQ(barrier_.counts().failed, 0u);
 }
 
-TEST_F(ReadBarrierTest, GivesMoreTimeAfterAStandstillInEachPhase) {
-  Outcome asking, in_flight, confirmed, patient;
-  ask(confirmed, 10);
-  auto question = barrier_.next_question(1);
-  barrier_.answered(*question, LogIndex(5));
-  ask(in_flight, 10);
-  ask(patient, std::numeric_limits<std::int64_t>::max());
-  ASSERT_TRUE(barrier_.next_question(2));
-  ask(asking, 10);
-  barrier_.put_off_deadlines(50);
-  barrier_.expire(59);
-  EXPECT_EQ(asking.calls + in_flight.calls + confirmed.calls, 0);
-  barrier_.expire(60);
-  EXPECT_EQ(asking.calls + in_flight.calls + confirmed.calls, 3);
-  EXPECT_EQ(patient.calls, 0);
-}
-
 TEST_F(ReadBarrierTest, FailsAllReadersOnceWhenStopped) {
   Outcome asking, in_flight;
   ask(in_flight);

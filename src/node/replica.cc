@@ -72,6 +72,7 @@ Replica::Replica(raft::Raft raft, const Options& options, Outlets outlets, Board
       outlets_(std::move(outlets)),
       board_(board),
       logger_(logger),
+      paused_ns_(outlets_.paused_ns()),
       pace_(2 * options.tick_ns),
       barrier_(options.first_question) {
   const raft::RaftStatus status = raft_.status();
@@ -85,8 +86,7 @@ Replica::Replica(raft::Raft raft, const Options& options, Outlets outlets, Board
 std::int64_t Replica::step(std::int64_t now_ns) {
   now_ns_ = now_ns;
   if (next_tick_ns_ == 0) next_tick_ns_ = now_ns + options_.tick_ns;
-  if (now_ns - next_tick_ns_ >= options_.standstill_ns) on_standstill(now_ns - next_tick_ns_);
-  board_.replica_stepped_ns.store(now_ns);
+  look_for_standstill();
   outlets_.inboxes.replica.drain(drained_);
   for (ReplicaInput& input : drained_) take_in(input);
   drained_.clear();
@@ -116,35 +116,34 @@ std::int64_t Replica::step(std::int64_t now_ns) {
   report_reads(before);
   settle_transfer(now_ns);
   publish();
-  if (!is_unsure()) board_.replica_ran_ns.store(now_ns);
+  if (!is_unsure()) board_.replica_ran_ns.store(real_ns());
   return std::min(next_tick_ns_, barrier_.wake_at_ns());
 }
 
 // Another member may lead by now. The unread messages would tell, but a proposal that is taken
 // before they are read would be lost.
-void Replica::on_standstill(std::int64_t time_ns) {
-  outlets_.waiters.put_off_deadlines(time_ns, now_ns_);
-  outlets_.inboxes.apply.push(StoodStill{time_ns});
-  barrier_.put_off_deadlines(time_ns);
-  if (leaderless_since_ns_ != 0) leaderless_since_ns_ += time_ns;
-  for (auto& [id, heard_ns] : heard_ns_) heard_ns += time_ns;
+void Replica::look_for_standstill() {
+  const std::int64_t paused_before_ns = std::exchange(paused_ns_, outlets_.paused_ns());
+  const std::int64_t late_ns = now_ns_ - next_tick_ns_ + (paused_ns_ - paused_before_ns);
+  if (late_ns < options_.standstill_ns) return;
+  for (auto& [id, heard_ns] : heard_ns_) heard_ns += late_ns;  // one question is enough
   if (!only_voter_) doubt();
 }
 
 // A member without a recorded time counts as heard just now.
 std::int64_t Replica::heard_at(MemberId id) {
-  return heard_ns_.try_emplace(id, now_ns_).first->second;
+  return heard_ns_.try_emplace(id, real_ns()).first->second;
 }
 
 // When a leader last heard a quorum, or a follower its leader.
 std::int64_t Replica::last_contact_ns() {
   if (raft_.role() != raft::Role::kLeader) {
-    return raft_.leader() == MemberId(0) ? now_ns_ : heard_at(raft_.leader());
+    return raft_.leader() == MemberId(0) ? real_ns() : heard_at(raft_.leader());
   }
   const raft::RaftStatus status = raft_.status();
   const raft::ConfState& conf = status.conf_state;
   const auto heard = [&](MemberId id) {
-    return static_cast<std::uint64_t>(id == id_ ? now_ns_ : heard_at(id));
+    return static_cast<std::uint64_t>(id == id_ ? real_ns() : heard_at(id));
   };
   return static_cast<std::int64_t>(raft::joint_reached(conf.voters, conf.voters_outgoing, heard));
 }
@@ -153,7 +152,7 @@ std::int64_t Replica::last_contact_ns() {
 // follower forwards to it.
 void Replica::look_for_others() {
   if (only_voter_ || is_unsure()) return;
-  if (now_ns_ - last_contact_ns() >= options_.standstill_ns) doubt();
+  if (real_ns() - last_contact_ns() >= options_.standstill_ns) doubt();
 }
 
 // A member that was cut off for long may get a snapshot first. It would never learn what became of
@@ -190,14 +189,12 @@ void Replica::shorten_first_wait() {
 void Replica::take_in(ReplicaInput& input) {
   std::visit(Overloaded{
                  [&](ProposedBatch& batch) {
-                   if (batch.leader_term != Term(0)) return held_for_leader_.push_back(std::move(batch));
+                   if (batch.leader_term != Term(0))
+                     return held_for_leader_.push_back(std::move(batch));
                    hold(batch);
                  },
                  [&](ReadBarrier::Reader& reader) {
                    reader.asked_ns = now_ns_;
-                   // It may have been in the inbox while the process stood still.
-                   reader.deadline_ns =
-                       std::max(reader.deadline_ns, now_ns_ + options_.least_read_wait_ns);
                    barrier_.ask(std::move(reader));
                  },
                  [&](raft::Applied& applied) { on_applied(applied.index); },
@@ -258,7 +255,8 @@ void Replica::refuse_changes_of_voters() {
 void Replica::note_heard(MemberId from) {
   const auto heard = heard_ns_.find(from);
   if (heard == heard_ns_.end()) return;
-  const bool was_silent = now_ns_ - std::exchange(heard->second, now_ns_) >= options_.standstill_ns;
+  const bool was_silent =
+      real_ns() - std::exchange(heard->second, real_ns()) >= options_.standstill_ns;
   if (was_silent && from == asked_leader_) barrier_.leader_changed();
 }
 
@@ -438,7 +436,7 @@ void Replica::send(std::vector<raft::Message> messages) {
 }
 
 void Replica::note_heartbeat(MemberId to) {
-  const auto late_ns = pace_.sent(to, now_ns_);
+  const auto late_ns = pace_.sent(to, real_ns());
   if (!late_ns) return;
   board_.late_heartbeats.fetch_add(1, std::memory_order_relaxed);
   logger_.warn("leader failed to send out heartbeat on time; took too long, leader is overloaded likely from slow disk",

@@ -57,6 +57,8 @@ class Replica {
     Waiters& waiters;
     // Returns how many other members answer. Called while there are ticks to skip.
     std::function<std::size_t()> others_answering = {};
+    // Returns how much time the clock has left out, see base/running_clock.h.
+    std::function<std::int64_t()> paused_ns = [] { return 0; };
   };
 
   Replica(raft::Raft raft, const Options& options, Outlets outlets, Board& board,
@@ -71,7 +73,9 @@ class Replica {
   raft::RaftStatus raft_status() const { return raft_.status(); }
 
  private:
-  void on_standstill(std::int64_t time_ns);
+  // The time of this step, pauses included: other members may have continued during them.
+  std::int64_t real_ns() const { return now_ns_ + paused_ns_; }
+  void look_for_standstill();
   std::int64_t heard_at(MemberId id);
   std::int64_t last_contact_ns();
   void look_for_others();
@@ -121,6 +125,7 @@ class Replica {
   std::vector<ReplicaInput> drained_;
 
   std::int64_t now_ns_ = 0;  // of this step
+  std::int64_t paused_ns_;   // as of this step
   std::int64_t next_tick_ns_ = 0;
   HeartbeatPace pace_;
   std::int64_t first_wait_ends_ns_ = 0;
@@ -140,7 +145,7 @@ class Replica {
   // While this is above 0, this member may have lost its leadership, or may lack entries that its
   // leader has. Each doubt ends with an answer of a quorum.
   int doubts_ = 0;
-  // When each other member was last heard; see heard_at().
+  // When each other member was last heard, by real_ns(); see heard_at().
   std::map<MemberId, std::int64_t> heard_ns_;
   std::vector<std::uint64_t> fed_ids_;
   std::vector<ProposedChange> held_changes_;  // wait like held_

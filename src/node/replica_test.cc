@@ -433,18 +433,20 @@ TEST(Replica, DropsProposalsWithoutAWaiterAfterAStandstill) {
   EXPECT_EQ(member.last(), 4U);
 }
 
-TEST(Replica, ExtendsTheDeadlineOfAReadThatArrivedDuringAStandstill) {
-  Member member({.tick_ns = 100, .standstill_ns = 500, .least_read_wait_ns = 1'000});
-  member.receive(2, 2, raft::Heartbeat{LogIndex(1), {}});
+TEST(Replica, AsksAQuorumAfterAPauseThatItsClockLeftOut) {
+  Member member({.tick_ns = 100, .standstill_ns = 500});
+  member.lead();
   member.replica.step(101);
-  Member::Read read;
-  member.read(read, 300);
-  member.replica.step(2'000);
-  EXPECT_EQ(read.calls, 0);
-  member.answer_questions(2, 2);
-  member.replica.step(2'001);
-  EXPECT_EQ(read.calls, 1);
-  EXPECT_TRUE(read.outcome);
+  member.propose(1, Member::kNever);
+  member.paused_ns = 2'000;
+  member.replica.step(102);
+  EXPECT_EQ(member.last(), 2U);
+  EXPECT_EQ(member.board.replica_ran_ns, 101);
+  member.receive(
+      2, 2, raft::HeartbeatResponse{std::get<raft::Heartbeat>(member.transport.last[2]).context});
+  member.replica.step(103);
+  EXPECT_EQ(member.last(), 3U);
+  EXPECT_EQ(member.board.replica_ran_ns, 2'103);
 }
 
 // Makes the member a leader that hands over to member 3, which is behind. It gets two proposals.

@@ -1,7 +1,6 @@
 #include "node/waiters.h"
 
-#include <algorithm>
-#include <limits>
+#include <utility>
 
 #include "base/check.h"
 
@@ -42,17 +41,6 @@ void Waiters::take(const std::vector<std::uint64_t>& ids, std::vector<ProposeCal
 bool Waiters::has(std::uint64_t id) const {
   std::lock_guard lock(mutex_);
   return waiting_.contains(id);
-}
-
-// No request arrives during a standstill, so any moment within it separates the earlier requests
-// from the later ones.
-void Waiters::put_off_deadlines(std::int64_t time_ns, std::int64_t now_ns) {
-  constexpr std::int64_t kNoDeadline = std::numeric_limits<std::int64_t>::max();
-  std::lock_guard lock(mutex_);
-  for (auto& [id, waiter] : waiting_) {
-    if (waiter.asked_ns < now_ns - time_ns / 2)
-      waiter.deadline_ns += std::min(time_ns, kNoDeadline - waiter.deadline_ns);
-  }
 }
 
 std::size_t Waiters::expire(std::int64_t now_ns, const std::function<Error(std::int64_t asked_ns)>& why) {

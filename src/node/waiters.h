@@ -33,9 +33,6 @@ class Waiters {
   // must run them.
   void take(const std::vector<std::uint64_t>& ids, std::vector<ProposeCallback>& out);
   bool has(std::uint64_t id) const;
-  // This member has stood still for `time_ns`, until `now_ns`: extends the deadlines of the waiters
-  // from before by that time.
-  void put_off_deadlines(std::int64_t time_ns, std::int64_t now_ns);
   // Fails every waiter whose deadline is not after `now_ns`; returns how many. `why` chooses the
   // error by the time at which the proposal was made.
   std::size_t expire(std::int64_t now_ns, const std::function<Error(std::int64_t asked_ns)>& why);

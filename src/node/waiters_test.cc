@@ -68,29 +68,6 @@ TEST(Waiters, ExpiresWaitersOnceTheirDeadlineHasPassed) {
   EXPECT_EQ(late.calls, 0);
 }
 
-TEST(Waiters, GivesMoreTimeAfterAStandstill) {
-  Waiters waiters;
-  WaitOutcome outcome, later;
-  add(waiters, waiter(1, 100, outcome));
-  Waiters::Waiter asked_after = waiter(2, 140, later);
-  asked_after.asked_ns = 80;
-  add(waiters, std::move(asked_after));
-  waiters.put_off_deadlines(50, 80);
-  EXPECT_EQ(waiters.expire(140, [](std::int64_t) { return Error{Errc::kTimeout}; }), 1u);
-  EXPECT_EQ(later.calls, 1);
-  EXPECT_EQ(waiters.expire(149, [](std::int64_t) { return Error{Errc::kTimeout}; }), 0u);
-  EXPECT_EQ(waiters.expire(150, [](std::int64_t) { return Error{Errc::kTimeout}; }), 1u);
-}
-
-TEST(Waiters, KeepsWaitersWithoutADeadlineAfterAStandstill) {
-  constexpr std::int64_t kNoDeadline = std::numeric_limits<std::int64_t>::max();
-  Waiters waiters;
-  WaitOutcome outcome;
-  add(waiters, waiter(1, kNoDeadline, outcome));
-  waiters.put_off_deadlines(50, 80);
-  EXPECT_EQ(waiters.expire(kNoDeadline - 1, [](std::int64_t) { return Error{Errc::kTimeout}; }), 0u);
-}
-
 TEST(Waiters, FailsAllWaitersAfterStop) {
   Waiters waiters;
   WaitOutcome before, after;

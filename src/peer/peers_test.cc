@@ -9,6 +9,7 @@
 #include <functional>
 #include <utility>
 
+#include "base/running_clock.h"
 #include "base/testing/crash_fs.h"
 #include "base/testing/kept_lines.h"
 #include "bolt/db.h"
@@ -601,6 +602,32 @@ TEST(PeersSnapshot, HasTimeToBeSyncedWhileTheStreamsAreAlive) {
   follower.disk_hangs = false;
   for (Peers::Job& job : follower.file_jobs) job();
   pass(1);
+}
+
+// Returns whether two members that were suspended together have closed a stream afterwards.
+bool lose_streams_in_a_pause(PeersClock& host, base::Clock& clock) {
+  rpc::Loop loop(clock);
+  Rig a(loop, MemberId(0xa));
+  Rig b(loop, MemberId(0xb));
+  auto view = std::make_shared<cluster::View>();
+  view->members = {a.member(), b.member()};
+  a.peers.members_changed(view);
+  b.peers.members_changed(view);
+  const auto turn = [&] {
+    for (int i = 0; i < 40; ++i, host.now_ns += 10'000'000) loop.run_once(1);
+  };
+  turn();
+  EXPECT_TRUE(a.log.has("established TCP streaming connection"));
+  host.now_ns += 60 * rpc::kSecond;
+  turn();
+  return a.log.has("lost TCP streaming connection") || b.log.has("lost TCP streaming connection");
+}
+
+TEST(PeersPause, KeepsStreamsThatWereSilentWhileTheProcessDidNotRun) {
+  PeersClock host;
+  EXPECT_TRUE(lose_streams_in_a_pause(host, host));
+  base::RunningClock running(host);
+  EXPECT_FALSE(lose_streams_in_a_pause(host, running));
 }
 
 TEST(PeersProbes, AProbeThatHasToConnectFirstMeasuresNoRoundTrip) {

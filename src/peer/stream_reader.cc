@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/failpoint.h"
+#include "base/running_clock.h"
 
 namespace etcd::peer {
 
@@ -53,22 +54,28 @@ void StreamReader::on_head(int status, const rpc::Metadata& fields) {
   status_ = status;
   remote_cluster_ = fields.find("x-etcd-cluster-id").value_or("");
   if (status_ != 200) return;
-  heard_ns_ = shared_.network.loop().now_ns();
+  heard_ns_ = real_ns();
   remote_.activity_.active();
   shared_.logger.info("established TCP streaming connection with remote peer", {{"stream-reader-type", name_of(kind_)},
                                                                                 {"local-member-id", to_hex(shared_.identity.member)},
                                                                                 {"remote-peer-id", to_hex(remote_.id())}});
 }
 
+// The remote may have given up the stream while this process was paused.
+std::int64_t StreamReader::real_ns() const {
+  rpc::Loop& loop = shared_.network.loop();
+  return loop.now_ns() + base::paused_ns(loop.clock());
+}
+
 void StreamReader::doubted() {
   const bool is_open = incoming_ != nullptr && status_ == 200;
-  if (!is_open || shared_.network.loop().now_ns() - heard_ns_ < kSilentNs) return;
+  if (!is_open || real_ns() - heard_ns_ < kSilentNs) return;
   doubted_ = std::move(incoming_);
   lost(fail(Errc::kTimeout, "i/o timeout"));
 }
 
 void StreamReader::on_body(Incoming& from, std::string bytes) {
-  heard_ns_ = shared_.network.loop().now_ns();
+  heard_ns_ = real_ns();
   if (status_ != 200 && &from == incoming_.get()) {
     refusal_.append(bytes, 0, kMaxRefusalBytes - std::min(kMaxRefusalBytes, refusal_.size()));
     return;

@@ -27,6 +27,7 @@ class StreamReader {
   };
 
   void dial();
+  std::int64_t real_ns() const;
   void on_head(int status, const rpc::Metadata& fields);
   void on_body(Incoming& from, std::string bytes);
   void on_end(const Incoming& ended, const Status& outcome);
@@ -40,7 +41,7 @@ class StreamReader {
   std::unique_ptr<Incoming> incoming_;
   std::unique_ptr<Incoming> doubted_;  // what the remote has written to it may still come
   std::int64_t dialled_ns_ = 0;
-  std::int64_t heard_ns_ = 0;
+  std::int64_t heard_ns_ = 0;                // by real_ns()
   std::size_t url_ = 0;                      // which of the remote's
   std::optional<std::size_t> connected_to_;  // likewise, if the call before this one had a stream
   int status_ = 0;

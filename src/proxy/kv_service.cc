@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/running_clock.h"
 #include "base/wire_fields.h"
 #include "client/encoding.h"
 
@@ -94,22 +95,26 @@ void KvService::range(rpc::UnaryCall call) {
 
 void KvService::read(const client::RangeRequest& request, const std::string& token,
                      std::int64_t until_ns, Upstream::OnAnswer on_answer) {
-  const std::int64_t now_ns = upstream_.clients().own()->core().loop().clock().monotonic_ns();
+  base::Clock& clock = upstream_.clients().own()->core().loop().clock();
+  const std::int64_t now_ns = clock.monotonic_ns();
+  // A cached answer ages during a pause of the proxy, too.
+  const std::int64_t real_ns = now_ns + base::paused_ns(clock);
   client::RangeRequest serializable = request;
   serializable.serializable = true;
   std::string name = client::encode(serializable);
   if (request.serializable && token.empty()) {
     if (request.revision > 0 && request.revision < compacted_)
       return on_answer(tl::unexpected(compacted()));
-    const base::SharedBytes* const known = cache_.find(name, now_ns);
+    const base::SharedBytes* const known = cache_.find(name, real_ns);
     if (known != nullptr && !(orders_reads_ && revision_of(known->view()) < newest_)) {
       hits_.add(1);
       return on_answer(*known);
     }
     misses_.add(1);
   }
-  const auto start = [this, request, token, name, until_ns, now_ns](Upstream::OnAnswer answered) {
-    const ReadCache::Ticket ticket = cache_.begin_read(now_ns);
+  const auto start = [this, request, token, name, until_ns, now_ns,
+                      real_ns](Upstream::OnAnswer answered) {
+    const ReadCache::Ticket ticket = cache_.begin_read(real_ns);
     auto keep = [this, request, token, name, ticket,
                  answered = std::move(answered)](Upstream::Answer answer) mutable {
       const auto keys = request.revision > 0

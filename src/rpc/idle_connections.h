@@ -45,6 +45,8 @@ class IdleConnections {
 
   std::unique_ptr<Channel> remove(Position idle);
   void close_old();
+  void start_timer();
+  std::int64_t real_ns() const;
 
   Loop& loop_;
   std::list<Idle> idle_;  // in the order in which they were left

@@ -5,6 +5,7 @@
 
 #include <vector>
 
+#include "base/running_clock.h"
 #include "rpc/testing/manual_clock.h"
 
 namespace etcd::rpc {
@@ -26,7 +27,8 @@ class IdleConnectionsTest : public ::testing::Test {
   }
 
   testing::ManualClock clock_;
-  Loop loop_{clock_};
+  base::RunningClock running_{clock_};
+  Loop loop_{running_};
   IdleConnections idle_{loop_};
   std::vector<int> left_;
   std::vector<Descriptor> others_;

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/go_text.h"
+#include "base/running_clock.h"
 #include "base/url.h"
 #include "rpc/dial.h"
 #include "rpc/options.h"
@@ -27,13 +28,14 @@ Status check_certificate(const ClientEndpoint& endpoint, const std::string& doma
   const std::string place =
       dns::join_host_port(endpoint.record.target, std::to_string(endpoint.record.port));
   TRY_ASSIGN(const auto addresses, rpc::look_up(place));
-  rpc::Loop loop(base::system_clock());
+  base::RunningClock clock(base::system_clock());
+  rpc::Loop loop(clock);
   std::optional<Status> reached;
   rpc::Dial dial(loop, {.servers = addresses, .tls = tls, .server_name = domain}, 5 * rpc::kSecond,
                  [&](const Result<std::unique_ptr<rpc::Channel>>& channel) {
                    reached = channel ? Status() : fail(channel.error());
                  });
-  while (!reached) loop.run_once(-1);
+  for (; !reached; clock.tick()) loop.run_once(base::RunningClock::kTick.count());
   return *reached;
 }
 

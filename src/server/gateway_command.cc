@@ -15,6 +15,7 @@
 #include "server/found_endpoints.h"
 #include "server/init_notice.h"
 #include "server/proxy_commands.h"
+#include "server/threads.h"
 #include "server/worker_threads.h"
 
 namespace etcd::server {
@@ -96,7 +97,9 @@ cli::Outcome run_gateway(const GatewayFlags& flags, base::Logger& log) {
   notify_init_daemon(log);
   WorkerThreads names("names", std::thread::hardware_concurrency(), base::system_clock());
   names.start();
-  rpc::Loop loop(base::system_clock());
+  ProcessClock clock;
+  clock.start();
+  rpc::Loop loop(clock);
   const proxy::Gateway gateway(
       loop, *listener,
       {.endpoints = endpoints,

@@ -18,6 +18,7 @@
 #include "server/grpc_proxy_flags.h"
 #include "server/init_notice.h"
 #include "server/proxy_commands.h"
+#include "server/threads.h"
 #include "server/validate.h"
 #include "server/worker_threads.h"
 #include "tls/cipher_suites.h"
@@ -144,7 +145,9 @@ Status run(const GrpcProxyFlags& flags, base::Logger& log) {
   TRY(check_own_certificate(flags.tls));
   TRY_ASSIGN(const std::vector<std::string> endpoints, endpoints_of(flags, log));
   TRY_ASSIGN(const std::shared_ptr<tls::Context> tls, open_listen_tls(flags, *files, log));
-  client::EventLoop loop;
+  ProcessClock clock;
+  clock.start();
+  client::EventLoop loop(clock);
   WorkerThreads apart("names", std::thread::hardware_concurrency(), base::system_clock());
   apart.start();
   client::Options to_cluster = client_options(flags, endpoints);

@@ -12,6 +12,7 @@
 #include "rpc/loop.h"
 #include "server/ask_now.h"
 #include "server/initial_members.h"
+#include "server/threads.h"
 
 namespace etcd::server {
 
@@ -55,15 +56,28 @@ Result<Found> ask_others(const std::vector<cluster::InitialMember>& initial, con
   return fail(Errc::kInvalid, "could not retrieve cluster information from the given URLs");
 }
 
+// Measures how long this member has waited for others, without its own pauses.
+class Stopwatch {
+ public:
+  Stopwatch() { clock_.start(); }
+  std::chrono::nanoseconds elapsed() {
+    return std::chrono::nanoseconds(clock_.monotonic_ns() - started_ns_);
+  }
+
+ private:
+  ProcessClock clock_;
+  std::int64_t started_ns_ = clock_.monotonic_ns();
+};
+
 // Where this member has just been added to a cluster of one, only that one can answer, and it may
 // have been restarted a moment ago.
 Result<Found> wait_for_others(const std::vector<cluster::InitialMember>& initial,
                               const std::string& local_name, const MemberTls& tls,
                               base::Logger& logger) {
-  const auto give_up_at = std::chrono::steady_clock::now() + kUntilAnswered;
+  Stopwatch waited;
   for (;;) {
     auto found = ask_others(initial, local_name, kJoinNs, tls, logger);
-    if (found || std::chrono::steady_clock::now() >= give_up_at) return found;
+    if (found || waited.elapsed() >= kUntilAnswered) return found;
     std::this_thread::sleep_for(kUntilNextQuestion);
   }
 }
@@ -85,7 +99,7 @@ struct ToldVersion {
 // one may have been restarted since it gave its list of members.
 std::vector<ToldVersion> wait_for_versions(const std::vector<cluster::Member>& others,
                                            const MemberTls& tls) {
-  const auto give_up_at = std::chrono::steady_clock::now() + kUntilAnswered;
+  Stopwatch waited;
   for (;;) {
     std::vector<ToldVersion> told;
     for (const cluster::Member& member : others) {
@@ -95,7 +109,7 @@ std::vector<ToldVersion> wait_for_versions(const std::vector<cluster::Member>& o
                                                     .tls = tls}));
       if (version) told.push_back({&member, *version});
     }
-    if (!told.empty() || std::chrono::steady_clock::now() >= give_up_at) return told;
+    if (!told.empty() || waited.elapsed() >= kUntilAnswered) return told;
     std::this_thread::sleep_for(kUntilNextQuestion);
   }
 }
@@ -169,16 +183,17 @@ Result<cluster::Bootstrap> match_resolved(const std::vector<cluster::InitialMemb
 
 Result<cluster::Bootstrap> match_others(const std::vector<cluster::InitialMember>& initial, const std::string& local_name, const MemberTls& tls,
                                         const NameService& names, base::Logger& logger) {
-  for (std::optional<std::chrono::steady_clock::time_point> give_up_at;;) {
+  for (std::optional<Stopwatch> waited;;) {
     const auto found = wait_for_others(initial, local_name, tls, logger);
     if (!found) return fail(Errc::kInvalid, "cannot fetch cluster info from peer urls: " + describe(found.error()));
     auto matched = cluster::match_existing(initial, found->cluster, found->members, local_name);
     if (matched) return matched;
-    const auto now = std::chrono::steady_clock::now();
-    if (!give_up_at) give_up_at = now + kPatience;
-    const bool is_last_try = now >= *give_up_at && found->members.size() >= initial.size();
+    if (!waited) waited.emplace();
+    const bool is_late = waited->elapsed() >= kPatience;
+    const bool is_last_try = is_late && found->members.size() >= initial.size();
     if (auto same = match_resolved(initial, *found, local_name, is_last_try ? patient(names, logger) : names)) return same;
-    if (now >= *give_up_at) return fail(Errc::kInvalid, "error validating peerURLs: " + describe(matched.error()));
+    if (is_late)
+      return fail(Errc::kInvalid, "error validating peerURLs: " + describe(matched.error()));
     std::this_thread::sleep_for(kUntilNextList);
   }
 }

@@ -127,23 +127,24 @@ class Server {
   const std::uint64_t descriptor_limit_ = raise_descriptor_limit();
   const ConnectionLimits most_connections_ = connections_under(descriptor_limit_);
   DescriptorWatch descriptors_{logger_};
-  base::Clock& clock_ = base::system_clock();
+  ProcessClock clock_;
   std::unique_ptr<base::FileSystem> files_;
   base::Metrics metrics_;
-  WriteThreads write_{static_cast<std::int64_t>(config_.member.heartbeat_ms) * 1'000'000, base::system_clock()};
-  StageThread flush_{"flush", base::system_clock()};
-  StageThread work_{"work", base::system_clock()};
-  StageThread read_{"read", base::system_clock()};
+  WriteThreads write_{static_cast<std::int64_t>(config_.member.heartbeat_ms) * 1'000'000, clock_};
+  StageThread flush_{"flush", clock_};
+  StageThread work_{"work", clock_};
+  StageThread read_{"read", clock_};
   node::Worker reader_{read_.wakeup()};
-  WorkerThreads hash_{"hash", std::thread::hardware_concurrency(), base::system_clock()};  // passwords
-  StageThread verify_{"verify", base::system_clock()};
+  WorkerThreads hash_{"hash", std::thread::hardware_concurrency(), clock_};  // passwords
+  StageThread verify_{"verify", clock_};
   node::Worker verifier_{verify_.wakeup()};  // of signed tokens; not behind passwords, which take a thousand times as long
   std::vector<std::unique_ptr<LoopThread>> io_;
   std::vector<std::unique_ptr<LoopThread>> handshakes_;  // where strangers' TLS handshakes happen
   // On --listen-metrics-urls, and on no other port for clients, etcd compares their certificates with their addresses.
-  const std::shared_ptr<rpc::NameChecks> name_checks_ =
-      std::make_shared<rpc::NameChecks>(tls::system_names(), [this](node::Job job) { names_.push(std::move(job)); }, base::system_clock());
-  WorkerThreads names_{"metrics-names", 2, base::system_clock()};  // one name that nobody answers for does not hold up all who ask
+  const std::shared_ptr<rpc::NameChecks> name_checks_ = std::make_shared<rpc::NameChecks>(
+      tls::system_names(), [this](node::Job job) { names_.push(std::move(job)); }, clock_);
+  // Two, so that one name that nobody answers for does not hold up all who ask.
+  WorkerThreads names_{"metrics-names", 2, clock_};
   TlsSide tls_;
   PeerSide peer_side_;
   std::unique_ptr<ArchiveSide> archive_;  // null: there is none
@@ -180,6 +181,8 @@ Status Server::open_node(bool is_first_start) {
     const Status prepared = prepare_first_start(options.start);
     if (!prepared) logger_.error("bootstrap failed", {base::LogField(prepared.error())});
     TRY(prepared);
+  } else {
+    options.start.initial_cluster = configured_members(config_);
   }
   TRY_ASSIGN(archive_, ArchiveSide::open(config_, *files_, metrics_, clock_, logger_));
   options.apply.archive = archive_.get();
@@ -278,6 +281,7 @@ void Server::start() {
   work_.add([this](std::int64_t now_ns) { return descriptors_.step(now_ns); });
   read_.add([this](std::int64_t) { return reader_.step(); });
   verify_.add([this](std::int64_t) { return verifier_.step(); });
+  clock_.start();
   peer_side_.start(*node_);
   if (archive_) archive_->start(*node_, peer_side_.access());
   for (auto& io : io_) io->start();

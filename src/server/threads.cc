@@ -55,6 +55,13 @@ void StageThread::run() {
   }
 }
 
+ProcessClock::ProcessClock() : RunningClock(base::system_clock()) {
+  ticker_.add([this](std::int64_t now_ns) {
+    tick();
+    return now_ns + std::chrono::nanoseconds(kTick).count();
+  });
+}
+
 void LoopThread::start() {
   thread_ = std::thread([this] {
     begin_thread(name_, share_);

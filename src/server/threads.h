@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "base/running_clock.h"
 #include "node/inbox.h"
 #include "rpc/loop.h"
 
@@ -49,6 +50,17 @@ class StageThread {
   std::vector<StageStep> stages_;
   std::atomic<bool> stopping_{false};
   std::thread thread_;
+};
+
+// The machine's clock without the pauses of the process, and the thread that ticks it. Until
+// start(), any long gap between two readings counts as a pause.
+class ProcessClock : public base::RunningClock {
+ public:
+  ProcessClock();
+  void start() { ticker_.start(); }
+
+ private:
+  StageThread ticker_{"clock", base::system_clock()};
 };
 
 // A thread that runs an event loop.

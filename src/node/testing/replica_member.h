@@ -161,13 +161,15 @@ struct Member {
   Inboxes inboxes{shared_by_all(wakeup)};
   CountedTransport transport;
   std::size_t answering = 0;  // other members
+  std::int64_t paused_ns = 0;
   Waiters waiters;
   Replica::Options options;
   Replica replica{make_raft(), options,
                   Replica::Outlets{.inboxes = inboxes,
                                    .transport = transport,
                                    .waiters = waiters,
-                                   .others_answering = [this] { return answering; }},
+                                   .others_answering = [this] { return answering; },
+                                   .paused_ns = [this] { return paused_ns; }},
                   board, logger};
 
  private:
