@@ -106,6 +106,7 @@ node::NodeOptions Member::options() {
   options.start.machine.quota_bytes = profile.quota_bytes * (number() % 2 == 1 ? 1 : 4);
   options.space.quota_bytes = static_cast<std::uint64_t>(options.start.machine.quota_bytes);
   options.start.machine.store.compaction_deletes_per_flush = profile.compaction_deletes;
+  options.start.machine.store.max_verified_db_bytes = 0;  // Each db counts as large.
   options.start.machine.max_learners = 3;
   options.start.machine.lease.checkpoints = profile.lease_checkpoints;
   options.start.machine.lease.checkpoint_interval_s = 1;
@@ -159,7 +160,7 @@ void Member::start() {
   if (!opened && !faulted_) return around_.violation(*this, "can't start: " + describe(opened.error()));
   if (!opened) return restart_after(kSecond);
   check_promise();
-  check_index();
+  if (!has_damaged_db_) check_index();
   loop_ = std::make_unique<EventLoop>(*this, around_.scheduler, rng_.next());
   for (std::size_t stage = 0; stage < kStages; ++stage) schedule(stage, around_.scheduler.now_ns() + work_ns(stage));
   if (!archivist_) return;

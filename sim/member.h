@@ -110,6 +110,8 @@ class Member : public node::Transport {
   void shorten_log(std::uint64_t entries);
   // Flips a bit of what its log holds at rest. Only while it is down. A start that notices is no violation: the member stays down.
   void damage_log();
+  // The caller has damaged its db while it was down. It may start, and then has to notice.
+  void expect_damaged_db() { damaged_ = has_damaged_db_ = true; }
   void heal();
   // A member that has been told of its removal, or has none any more, stays down.
   void remove() { removed_ = true; }
@@ -172,6 +174,7 @@ class Member : public node::Transport {
   bool is_forced_ = false;  // starts as the only member
   bool removed_ = false;
   bool damaged_ = false;  // a bit was flipped
+  bool has_damaged_db_ = false;
   bool broken_ = false;   // and it has noticed
   std::optional<Promise> promise_;
   bool ending_ = false;   // the process is being taken down: nothing it does has an effect

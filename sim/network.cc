@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "mvcc/testing/damaged_records.h"
 #include "raft/message_codec.h"
 #include "sim/member.h"
 
@@ -121,6 +122,7 @@ void Network::send_snapshot(Member& from, node::OutgoingSnapshot snapshot) {
   trace_.add(scheduler_.now_ns(), from.number(), "sends a snapshot to", static_cast<std::uint64_t>(to.number()),
              std::get<raft::InstallSnapshot>(snapshot.message.body).snapshot.metadata.index.value);
   transfers_.emplace(number, Transfer{&from, &to, to.life(), std::move(snapshot.message), bolt::SnapshotReader(std::move(snapshot.db)), nullptr, 0});
+  transfers_.at(number).put_to_damage = std::exchange(put_to_damage_, std::nullopt);
   scheduler_.after(latency_ns(), [this, number] { send_next_part(number); });
 }
 
@@ -137,7 +139,12 @@ void Network::send_next_part(std::uint64_t number) {
   Transfer& transfer = found->second;
   Member& to = *transfer.to;
   if (cuts_.contains({transfer.from->number(), to.number()}) || to.life() != transfer.to_life || !to.is_up()) return finish(number, false);
-  const std::string_view part = transfer.db.next(std::max<std::uint64_t>(4096, transfer.db.total_bytes() / 6));
+  std::string part(transfer.db.next(std::max<std::uint64_t>(4096, transfer.db.total_bytes() / 6)));
+  if (transfer.put_to_damage &&
+      mvcc::testing::flip_revision(part, *transfer.put_to_damage, rng_.below(64))) {
+    transfer.is_damaged = true;
+    ++snapshots_damaged_;
+  }
   Status taken;
   bool arrived = false;
   // It may end the receiver's process, and with it this transfer.
@@ -153,7 +160,9 @@ void Network::send_next_part(std::uint64_t number) {
     arrived = part.empty() && taken.has_value();
   });
   if (!transfers_.contains(number)) return;
-  if (!taken && to.life() == transfer.to_life) to.check_refusal(taken.error());
+  if (!taken && to.life() == transfer.to_life && !transfer.is_damaged) {
+    to.check_refusal(taken.error());
+  }
   ++transfer.parts;
   if (!taken || arrived) return finish(number, arrived);
   scheduler_.after(latency_ns() * 2, [this, number] { send_next_part(number); });

@@ -53,6 +53,9 @@ class Network {
   // Raft hears so much later of the next snapshot that arrives, or right behind another one.
   void delay_next_snapshot(std::int64_t ns) { next_snapshot_late_ns_ = ns; }
   bool has_late_snapshot() const { return late_.has_value(); }
+  // In the next snapshot, a bit flips in the revision under which this put is stored.
+  void damage_next_snapshot(Revision put) { put_to_damage_ = put; }
+  std::uint64_t snapshots_damaged() const { return snapshots_damaged_; }
   // Somebody is sending a snapshot to it; who, and how many parts have arrived.
   struct Sending {
     Member* from = nullptr;
@@ -71,6 +74,8 @@ class Network {
     bolt::SnapshotReader db;
     std::unique_ptr<node::SnapshotReceiver> receiver;
     int parts = 0;
+    std::optional<Revision> put_to_damage = {};
+    bool is_damaged = false;
   };
 
   struct Queue {
@@ -109,6 +114,8 @@ class Network {
   std::map<std::uint64_t, Transfer> transfers_;
   std::uint64_t transfers_begun_ = 0;
   std::uint64_t snapshots_delivered_ = 0;
+  std::optional<Revision> put_to_damage_;
+  std::uint64_t snapshots_damaged_ = 0;
   bool calm_ = false;
   Filter filter_;
   FindPosition find_position_;

@@ -47,6 +47,10 @@ void say(int out, const std::string& text) { (void)!::write(out, text.data(), te
 Scene scene_that_shows(std::string_view name) {
   if (name == "ends_the_alarm_of_another_member") return Scene::kOneDbStaysFull;
   if (name == "pauses_count_against_others") return Scene::kSuspendedHost;
+  if (name == "installs_a_db_before_it_reads_it") return Scene::kDamagedSnapshot;
+  if (name == "keeps_an_index_file_that_does_not_fit" || name == "trusts_the_db_under_its_index") {
+    return Scene::kDamageUnderIndexFile;
+  }
   return name == "cuts_under_a_snapshot" ? Scene::kShrinkUnderSnapshots : Scene::kNone;
 }
 
@@ -80,6 +84,8 @@ std::vector<std::string_view> planted_bugs() {
           "heartbeats_commit_what_may_differ",
           "ignores_failed_writes",
           "index_committed_before_its_effects",
+          "installs_a_db_before_it_reads_it",
+          "keeps_an_index_file_that_does_not_fit",
           "leaders_snapshot_is_not_recorded",
           "lessor_recovered_after_the_key_store",
           "members_compact_differently",
@@ -99,6 +105,7 @@ std::vector<std::string_view> planted_bugs() {
           "saves_a_trimmed_index",
           "strangers_in_the_db_vote",
           "the_index_of_a_received_db_is_lost",
+          "trusts_the_db_under_its_index",
           "trusts_the_file_after_other_writers",
           "users_outlive_a_snapshot",
           "votes_without_fsync",

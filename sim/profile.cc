@@ -182,7 +182,8 @@ Profile draw_scene(std::uint64_t seed, Scene scene) {
   draw_work(draw, profile);
   draw_machine(draw, profile);
   draw_stage(draw, profile, scene);
-  profile.go_members = draw.one_in(2);
+  // Go's etcd has no index files, and cannot notice a lost record.
+  profile.go_members = draw.one_in(2) && scene != Scene::kDamageUnderIndexFile;
   profile.archive = draw.one_in(4);
   profile.index_revisions = static_cast<std::int64_t>(draw.between(5, 200));
   profile.compaction_deletes = draw.one_in(4) ? draw.between(1, 4) : 1000;
@@ -226,7 +227,9 @@ std::string describe(const Profile& profile) {
                                                        ", all members are restarted in turn",
                                                        ", one db stays full",
                                                        ", a db shrinks under snapshots",
-                                                       ", the host is suspended"};
+                                                       ", the host is suspended",
+                                                       ", a damaged snapshot",
+                                                       ", damage under an index file"};
   char text[400];
   std::snprintf(text, sizeof text, "seed %llu%s: %d members, %d clients on %d keys for %.0f s, snapshots every %llu entries, trouble every %.1f s",
                 static_cast<unsigned long long>(profile.seed), kSceneNames[static_cast<std::size_t>(profile.scene)], profile.members, profile.clients, profile.keys,

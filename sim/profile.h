@@ -25,8 +25,10 @@ enum class Scene : std::uint8_t {
   kOneDbStaysFull,
   kShrinkUnderSnapshots,
   kSuspendedHost,
+  kDamagedSnapshot,
+  kDamageUnderIndexFile,
 };
-inline constexpr int kScenes = 17;
+inline constexpr int kScenes = 19;
 
 struct Profile {
   std::uint64_t seed = 0;

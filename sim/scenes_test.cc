@@ -43,6 +43,12 @@ TEST(Scenes, ShrinksADbUnderTheReadersOfSnapshots) {
 TEST(Scenes, AnswersEveryRequestAfterTheHostWasSuspended) {
   play(Scene::kSuspendedHost);
 }
+TEST(Scenes, RefusesADamagedSnapshot) {
+  play(Scene::kDamagedSnapshot);
+}
+TEST(Scenes, FindsDamageUnderAnIndexFile) {
+  play(Scene::kDamageUnderIndexFile);
+}
 TEST(Scenes, AllLosePowerAtAnyStepOfAnInstallation) { play(Scene::kPowerLossDuringInstallation); }
 
 }  // namespace

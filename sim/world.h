@@ -109,7 +109,7 @@ class World {
   void replace_damaged();
   bool is_known(const Member& member);
 
-  // Scenes (scenes.cc, figure_eight.cc, space_scenes.cc, suspended_host.cc).
+  // Scenes (scenes.cc, figure_eight.cc, space_scenes.cc, suspended_host.cc, damage_scenes.cc).
   void play();
   void play_scene();
   Member* leave_behind();
@@ -137,6 +137,8 @@ class World {
   void one_db_stays_full();
   void shrink_under_snapshots();
   void suspend_host();
+  void damaged_snapshot();
+  void damage_under_index_file();
 
   // The end (settle.cc).
   void settle();

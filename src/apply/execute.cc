@@ -67,7 +67,7 @@ Result<Applied> StateMachine::apply_normal(const raft::Entry& entry, const Apply
                   .index = entry.index,
                   .applied = applied};
   Result<Rope> response = execute_within_limits(decoded->request, call);
-  // A record that the request needs is damaged, in this member's db alone. Nothing has changed here yet, but the others have carried it out.
+  // A record that the request needs is damaged, in this member's db alone.
   if (!response && response.error().code == Errc::kCorrupt) return fail(response.error());
   applied.operation = operation_name(decoded->request);
   applied.succeeded = response.has_value() || response.error().code == Errc::kCompacted;
@@ -146,7 +146,7 @@ Result<Rope> StateMachine::execute(const PutRequest& request, const Call& call) 
   TRY(check_operation(state_.store->state(), state_.lessor, request));
   KvWriter writer(*state_.store, state_.lessor, call.options.wants_reply);
   Rope response = writer.put(request, call.header);
-  writer.commit();
+  TRY(writer.commit());
   counts_.add_transaction(writer.counts());
   return response;
 }
@@ -154,7 +154,7 @@ Result<Rope> StateMachine::execute(const PutRequest& request, const Call& call) 
 Result<Rope> StateMachine::execute(const DeleteRangeRequest& request, const Call& call) {
   KvWriter writer(*state_.store, state_.lessor, call.options.wants_reply);
   Rope response = writer.delete_range(request, call.header);
-  writer.commit();
+  TRY(writer.commit());
   counts_.add_transaction(writer.counts());
   return response;
 }
@@ -166,7 +166,7 @@ Result<Rope> StateMachine::execute(const TxnRequest& request, const Call& call) 
   TRY(check_operations(before, state_.lessor, request, branches));
   KvWriter writer(*state_.store, state_.lessor, call.options.wants_reply);
   Rope response = writer.txn(request, branches, call.header);
-  writer.commit();
+  TRY(writer.commit());
   // etcd looks at what puts replace twice: when it checks, and when it writes.
   counts_.add_transaction({.ranges = branches.compares() + writer.looks_before_puts()});
   counts_.add_transaction(writer.counts());
@@ -192,7 +192,7 @@ Result<Rope> StateMachine::execute(const LeaseRevokeRequest& request, const Call
   if (!state_.lessor.exists(request.id)) return fail(Errc::kLeaseNotFound);
   KvWriter writer(*state_.store, state_.lessor, /*wants_responses=*/false);
   writer.delete_keys(state_.lessor.keys_of(request.id));
-  writer.commit();
+  TRY(writer.commit());
   counts_.add_transaction(writer.counts());
   TRY(state_.lessor.revoke(request.id, state_.changes));
   return encode_header_response(header_now(call));

@@ -6,25 +6,33 @@
 
 #include "apply/read_only.h"
 #include "apply/txn_response.h"
-#include "base/check.h"
 
 namespace etcd::apply {
 
 using base::Rope;
 
-std::string_view KvWriter::read(RevisionPair revision) const {
-  const auto bytes = txn_.read(revision);
-  CHECK(bytes.has_value(), describe(bytes.error()));
-  return *bytes;
+// After an error the transaction continues with an empty value, which no client or db ever gets.
+template <typename Value>
+Value KvWriter::or_note_damage(Result<Value> result) {
+  if (result) return std::move(*result);
+  if (damage_) damage_ = fail(Errc::kCorrupt, describe(result.error()));
+  return {};
 }
 
-std::optional<KvWriter::Previous> KvWriter::previous(std::string_view key) const {
+Status KvWriter::commit() {
+  txn_.commit();
+  return damage_;
+}
+
+std::string_view KvWriter::read(RevisionPair revision) {
+  return or_note_damage(txn_.read(revision));
+}
+
+std::optional<KvWriter::Previous> KvWriter::previous(std::string_view key) {
   const auto state = txn_.state(key);
   if (!state) return std::nullopt;
   const std::string_view bytes = read(state->modified);
-  const auto kv = mvcc::decode_key_value(bytes);
-  CHECK(kv.has_value(), describe(kv.error()));
-  return Previous{bytes, *kv};
+  return Previous{bytes, or_note_damage(mvcc::decode_key_value(bytes))};
 }
 
 Rope KvWriter::put(const PutRequest& request, ResponseHeader header) {
@@ -76,10 +84,9 @@ void KvWriter::delete_keys(const std::vector<std::string_view>& keys) {
 Rope KvWriter::range(const RangeRequest& request, ResponseHeader header) {
   if (!wants_responses_) return {};
   ++counts_.ranges;
-  const auto result = txn_.range(range_options(request));
-  CHECK(result.has_value(), describe(result.error()));
+  const mvcc::RangeResult result = or_note_damage(txn_.range(range_options(request)));
   header.revision = txn_.revision();
-  return encode_range_response(header, *result);
+  return encode_range_response(header, result);
 }
 
 Rope KvWriter::txn(const TxnRequest& request, const Branches& branches, ResponseHeader header) {

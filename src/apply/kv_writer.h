@@ -1,8 +1,10 @@
-// KvWriter: one write transaction on the key space and the leases, with the responses of its operations.
+// KvWriter: one write transaction on the key space and the leases, with the responses of its
+// operations.
 //
-// Owner: the state machine, for the length of one request. Everything that can be refused has been (apply/branches.h)
-// before one is made: from here on there is no way back, and damage of the db found in the middle ends the process
-// (CHECK), since half a transaction is no state that any other member has.
+// Owner: the state machine, for the length of one request. Everything that can be refused has been
+// (apply/branches.h) before one is made: from here on there is no way back. If the db turns out to
+// be damaged, commit() says so and the process must exit: no other member has the state that is
+// left.
 #pragma once
 
 #include <optional>
@@ -33,8 +35,8 @@ class KvWriter {
   // Deletes each of the keys. They may be views of the lessor's.
   void delete_keys(const std::vector<std::string_view>& keys);
 
-  // Ends the transaction; must be called.
-  Revision commit() { return txn_.commit(); }
+  // Ends the transaction; must be called. Errors: kCorrupt if a record could not be read.
+  Status commit();
   // What was done so far; the ranges with those for previous values. Of these, how many were for puts.
   const OperationCounts& counts() const { return counts_; }
   std::uint64_t looks_before_puts() const { return looks_before_puts_; }
@@ -47,12 +49,15 @@ class KvWriter {
 
   base::Rope range(const RangeRequest& request, ResponseHeader header);
   base::Rope run_op(const TxnRequest& request, const TxnOp& op);
-  std::optional<Previous> previous(std::string_view key) const;
-  std::string_view read(RevisionPair revision) const;
+  std::optional<Previous> previous(std::string_view key);
+  std::string_view read(RevisionPair revision);
+  template <typename Value>
+  Value or_note_damage(Result<Value> result);
 
   mvcc::WriteTxn txn_;
   lease::Lessor& lessor_;
   bool wants_responses_;
+  Status damage_;
   OperationCounts counts_;
   std::uint64_t looks_before_puts_ = 0;
 };

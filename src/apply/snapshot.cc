@@ -27,6 +27,14 @@ Result<LogIndex> index_of(base::FileSystem& files, const std::string& path, cons
   return meta.index;
 }
 
+// Another release, or Go's etcd, may have received the db without reading it.
+Status check_state(base::FileSystem& files, const std::string& path, const bolt::Options& options) {
+  TRY_ASSIGN(const auto db, bolt::Db::open_existing(files, path, options));
+  TRY(db->load_freelist());
+  TRY(StateMachine::open(db->begin_read(), {}));
+  return {};
+}
+
 // From the moment the directory is synced the received db is the member's, whatever happens.
 Status take_place(base::FileSystem& files, const std::string& snap_folder, const std::string& received) {
   TRY(files.rename(received, db_path(snap_folder)));
@@ -88,10 +96,10 @@ std::optional<mvcc::IndexFileId> index_file_id(std::string_view name) {
   return base::parse_file_number(name.substr(kIndexPrefix.size()));
 }
 
-// Damaged pages, of whatever bucket, show here, while the present db is still in place: later no start would get past them.
+// Damage must show here, while the present db is still in place: later no start would get past it.
 Result<ReceivedDb> open_received_db(base::FileSystem& files, const std::string& path,
                                     const bolt::Options& db_options,
-                                    const raft::SnapshotMetadata& metadata) {
+                                    const raft::SnapshotMetadata& metadata, const LoadState& load) {
   if (!files.exists(path)) return fail(Errc::kNotExist, kNoReceivedDb);
   TRY_ASSIGN(auto db, bolt::Db::open_existing(files, path, db_options));
   TRY_ASSIGN(const DbMeta meta, read_db_meta(db->begin_read()));
@@ -102,22 +110,25 @@ Result<ReceivedDb> open_received_db(base::FileSystem& files, const std::string& 
                                     ", older than its snapshot at " +
                                     std::to_string(metadata.index.value));
   }
-  TRY(cluster::Cluster::load(db->begin_read()));
   TRY(db->load_freelist());  // visits every page
-  return ReceivedDb{meta.index, std::move(db)};
+  ReceivedDb received{.index = meta.index, .db = std::move(db), .state = nullptr};
+  if (PLANTED(installs_a_db_before_it_reads_it)) return received;
+  TRY_ASSIGN(received.state, load(received.db->begin_read()));
+  return received;
 }
 
 // The WAL's snapshot record is durable, and the db that it asks for is found under its own name before the rename and as
 // "db" after it: a crash on either side starts with the right one. The old file lives on as long as somebody reads it.
-Result<std::unique_ptr<bolt::Db>> install_received_db(const InstallInput& input,
-                                                      std::unique_ptr<bolt::Db> received) {
+Result<ReceivedDb> install_received_db(const InstallInput& input, ReceivedDb received) {
   const std::string path = received_db_path(input.snap_folder, input.metadata.index);
-  if (!received) {
-    TRY_ASSIGN(ReceivedDb opened,
-               open_received_db(input.files, path, input.db_options, input.metadata));
-    received = std::move(opened.db);
+  if (!received.db) {
+    TRY_ASSIGN(received,
+               open_received_db(input.files, path, input.db_options, input.metadata, input.load));
   }
   TRY(take_place(input.files, input.snap_folder, path));
+  if (PLANTED(installs_a_db_before_it_reads_it)) {
+    TRY_ASSIGN(received.state, input.load(received.db->begin_read()));
+  }
   input.log.info("applySnapshot: opened snapshot backend");
   return received;
 }
@@ -194,6 +205,11 @@ Result<bool> finish_interrupted_install(base::FileSystem& files, base::Logger& l
   if (index < snapshot_index) {
     return fail(Errc::kCorrupt,
                 received + " is at index " + std::to_string(index.value) + ", older than its name says");
+  }
+  if (const Status read = check_state(files, received, db_options); !read) {
+    return fail(read.error().code, "the database of the leader's snapshot, " + received +
+                                       ", cannot be read: " + read.error().detail +
+                                       "; replace this member");
   }
   TRY(take_place(files, snap_folder, received));
   log.info("the received database took the place of the present one",

@@ -13,6 +13,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -49,13 +50,17 @@ std::optional<mvcc::IndexFileId> index_file_id(std::string_view name);
 struct ReceivedDb {
   LogIndex index;
   std::unique_ptr<bolt::Db> db;  // its free pages are known
+  StateMachine::StatePtr state;  // read from `db`
 };
 
-// Opens and checks the file, before it is made durable under its name. Errors: kCorrupt (a page is
-// damaged, or it is older than the snapshot `metadata`), kUnsupported, kIo.
+// StateMachine::load() of the machine that is to take the state over.
+using LoadState = std::function<Result<StateMachine::StatePtr>(const bolt::ReadTx& db)>;
+
+// Opens the file, checks its pages and reads its whole state: a start can open what this accepts.
+// Errors: kCorrupt (it is damaged, or older than the snapshot `metadata`), kUnsupported, kIo.
 Result<ReceivedDb> open_received_db(base::FileSystem& files, const std::string& path,
                                     const bolt::Options& db_options,
-                                    const raft::SnapshotMetadata& metadata);
+                                    const raft::SnapshotMetadata& metadata, const LoadState& load);
 
 struct InstallInput {
   base::FileSystem& files;
@@ -63,19 +68,18 @@ struct InstallInput {
   std::string snap_folder;
   bolt::Options db_options;
   raft::SnapshotMetadata metadata;  // durable: the WAL has its snapshot record (and the folder its .snap file)
+  LoadState load;
 };
 
 // An installation has two halves, one after the other: the file's, on the thread that owns the db, and the memory's, on
 // the one that owns the state machine. No flush is under way from before the first until after the second.
 
-// First: the received db becomes the member's, and its state is read (StateMachine::load()).
-// `received` is what open_received_db() has returned for it; without it the file is opened and
-// checked once more. The old Db may go now, its
-// readers keep what they need of it. Up to the rename nothing has been touched; after an error past
-// it the process must stop, and its next start completes the installation. Errors: kNotExist (no
-// received db), and those of open_received_db().
-Result<std::unique_ptr<bolt::Db>> install_received_db(const InstallInput& input,
-                                                      std::unique_ptr<bolt::Db> received = nullptr);
+// First: the received db becomes the member's. `received` is what open_received_db() has returned
+// for it; without that the file is opened and read once more. The old Db may go now, its readers
+// keep what they need of it. Up to the rename nothing has been touched; after an error past it the
+// process must stop, and its next start completes the installation. Errors: kNotExist (no received
+// db), and those of open_received_db().
+Result<ReceivedDb> install_received_db(const InstallInput& input, ReceivedDb received = {});
 
 // Second: `machine` takes over the state of the new db; the caller publishes it and then tells
 // raft, peers and waiters. raft goes on behind metadata.index, which is above the machine's log
@@ -99,7 +103,8 @@ Status remove_other_received_dbs(base::FileSystem& files, const std::string& sna
 
 // At start, before the db is opened: if the db is older than the WAL's newest snapshot, the
 // received one takes its place. `snapshot_index` 0 does nothing. Returns whether it did. kNotExist
-// if the received db is not there either; nothing is touched then. The text begins with etcd's:
+// if the received db is not there either, kCorrupt if it cannot be read; nothing is touched then.
+// The text of the first error begins with etcd's:
 // "failed to find database snapshot file (snap: snapshot file doesn't exist)".
 Result<bool> finish_interrupted_install(base::FileSystem& files, base::Logger& log, const std::string& snap_folder,
                                         LogIndex snapshot_index, const bolt::Options& db_options);

@@ -9,6 +9,7 @@
 #include "apply/testing/replica.h"
 #include "bolt/snapshot_reader.h"
 #include "mvcc/range.h"
+#include "mvcc/testing/damaged_records.h"
 #include "raft/codec.h"
 
 namespace etcd::apply {
@@ -89,13 +90,17 @@ struct Installed {
   std::unique_ptr<bolt::Db> db;
 };
 
+LoadState loader_of(StateMachine& machine) {
+  return [&machine](const bolt::ReadTx& db) { return machine.load(db); };
+}
+
 // Both halves, as the node does them.
-Result<Installed> install(StateMachine& machine, const InstallInput& input) {
-  TRY_ASSIGN(auto db, install_received_db(input));
-  TRY_ASSIGN(auto state, machine.load(db->begin_read()));
-  install_state(machine, std::move(state), input.metadata, input.log);
+Result<Installed> install(StateMachine& machine, InstallInput input) {
+  input.load = loader_of(machine);
+  TRY_ASSIGN(ReceivedDb received, install_received_db(input));
+  install_state(machine, std::move(received.state), input.metadata, input.log);
   machine.publish();
-  return Installed{std::move(db)};
+  return Installed{std::move(received.db)};
 }
 
 struct SnapshotTest : ::testing::Test {
@@ -131,7 +136,8 @@ struct SnapshotTest : ::testing::Test {
             .log = base::null_logger(),
             .snap_folder = kFolder,
             .db_options = small_db(),
-            .metadata = metadata};
+            .metadata = metadata,
+            .load = nullptr};
   }
   // What a start finds, given that the WAL names a snapshot at `index`.
   Result<Buckets> boot(base::CrashFs& disk, LogIndex index) const {
@@ -186,7 +192,7 @@ TEST_F(SnapshotTest, InstallsACheckedDbWithoutOpeningItAgain) {
   auto follower = make_follower();
   base::CrashFs& disk = follower->disk();
   const std::string path = received_db_path(kFolder, kSnapshotIndex);
-  auto checked = open_received_db(disk, path, small_db(), metadata);
+  auto checked = open_received_db(disk, path, small_db(), metadata, loader_of(follower->machine()));
   ASSERT_TRUE(checked) << describe(checked.error());
   EXPECT_EQ(checked->index, kSnapshotIndex);
   EXPECT_TRUE(checked->db->knows_free_pages());
@@ -195,17 +201,33 @@ TEST_F(SnapshotTest, InstallsACheckedDbWithoutOpeningItAgain) {
     is_opened = is_opened || operation.call == base::FileCall::kOpen;
     return std::nullopt;
   });
-  const auto db = install_received_db(input(disk), std::move(checked->db));
+  const auto db = install_received_db(input(disk), std::move(*checked));
   disk.set_fault_rule(nullptr);
   ASSERT_TRUE(db);
   EXPECT_FALSE(is_opened);
   EXPECT_FALSE(disk.exists(path));
-  EXPECT_EQ(read_buckets((*db)->begin_read()), expected);
+  EXPECT_EQ(read_buckets(db->db->begin_read()), expected);
+}
+
+TEST_F(SnapshotTest, KeepsItsOwnDbIfTheRecordsOfTheReceivedOneCannotBeRead) {
+  ASSERT_TRUE(mvcc::testing::flip_revision(received, Revision(20), 20));
+  auto follower = make_follower();
+  const auto installed = install(follower->machine(), input(follower->disk()));
+  ASSERT_FALSE(installed);
+  EXPECT_EQ(installed.error().code, Errc::kCorrupt);
+
+  base::CrashFs& disk = follower->disk();
+  disk.crash(base::keep_all());
+  const auto started = boot(disk, kSnapshotIndex);
+  ASSERT_FALSE(started);
+  EXPECT_NE(started.error().detail.find("replace this member"), std::string::npos);
+  EXPECT_EQ(boot(disk, LogIndex(0)), old_buckets);
 }
 
 TEST_F(SnapshotTest, TheNewStateIsReadWhileTheOldOneIsServed) {
   auto follower = make_follower();
-  const auto db = install_received_db(input(follower->disk()));
+  const auto db =
+      bolt::Db::open(follower->disk(), received_db_path(kFolder, kSnapshotIndex), small_db());
   ASSERT_TRUE(db);
   Result<StateMachine::StatePtr> state = fail(Errc::kUnknownOutcome);
   std::thread loader([&] { state = follower->machine().load((*db)->begin_read()); });

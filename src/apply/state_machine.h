@@ -112,8 +112,8 @@ class StateMachine {
   // Applies the entry behind log_position(), or passes over it if it is not above applied(). One
   // that came before changes nothing; a gap is a broken invariant. An error means that this program
   // can't apply the entry (kUnsupported: an unknown request; kCorrupt: malformed, or a record of
-  // the db that it needs is damaged): nothing was changed and the process must stop, since the
-  // other members have applied it.
+  // the db that it needs is damaged). The process must stop without publishing or flushing the
+  // state, since the other members have applied the entry.
   Result<Applied> apply(const raft::Entry& entry, const ApplyOptions& options);
 
   LogIndex applied() const { return state_.applied; }

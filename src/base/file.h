@@ -57,6 +57,9 @@ class File {
   // Whether only this object leads to the file: it has no name, and no program has it open. False
   // where the system cannot tell.
   virtual bool is_private() { return false; }
+  // Whether the file is also open through another descriptor, as during a copy. False where the
+  // system cannot tell.
+  virtual bool is_open_elsewhere() { return false; }
   // Maps the file read-only with room for `reserve` bytes of growth, so that it never moves.
   virtual Result<std::unique_ptr<Mapping>> map(std::size_t reserve) = 0;
   // Maps this file's `mapping` anew from `from` to its end, which frees that part's page tables.

@@ -88,6 +88,7 @@ class PosixFile : public File {
   Result<std::uint64_t> size() override;
   Status try_lock() override;
   bool is_private() override;
+  bool is_open_elsewhere() override { return try_lease() == EAGAIN; }
   Result<std::unique_ptr<Mapping>> map(std::size_t reserve) override;
   Status map_anew(const Mapping& mapping, std::size_t from) override;
   const std::string& path() const override { return path_; }
@@ -104,6 +105,8 @@ class PosixFile : public File {
     if (result < 0 && (errno == ENOSYS || errno == EPERM || errno == ESPIPE)) return {};
     return done(result, "sync_file_range");
   }
+
+  int try_lease() const;
 
   int descriptor_;
   std::string path_;
@@ -197,14 +200,19 @@ Status PosixFile::try_lock() {
   return system_error("fcntl", path_);
 }
 
-// The system grants a lease for writing only to the single user of a file. An open() that comes
-// during the lease sends a signal: SIGURG does not end the process, as SIGIO would.
+// Takes a write lease and releases it at once; returns 0 or the errno. The system grants one only
+// to the single user of a file. An open() that comes during the lease sends a signal: SIGURG does
+// not end the process, as SIGIO would.
+int PosixFile::try_lease() const {
+  const bool is_granted = ::fcntl(descriptor_, F_SETSIG, SIGURG) == 0 &&
+                          ::fcntl(descriptor_, F_SETLEASE, F_WRLCK) == 0 &&
+                          ::fcntl(descriptor_, F_SETLEASE, F_UNLCK) == 0;
+  return is_granted ? 0 : errno;
+}
+
 bool PosixFile::is_private() {
   struct stat info {};
-  return ::fstat(descriptor_, &info) == 0 && info.st_nlink == 0 &&
-         ::fcntl(descriptor_, F_SETSIG, SIGURG) == 0 &&
-         ::fcntl(descriptor_, F_SETLEASE, F_WRLCK) == 0 &&
-         ::fcntl(descriptor_, F_SETLEASE, F_UNLCK) == 0;
+  return ::fstat(descriptor_, &info) == 0 && info.st_nlink == 0 && try_lease() == 0;
 }
 
 Result<std::unique_ptr<Mapping>> PosixFile::map(std::size_t reserve) {

@@ -121,6 +121,18 @@ TEST_F(PosixFileTest, IsPrivateWithoutANameAndWithoutOtherUsers) {
   EXPECT_TRUE(file->is_private());
 }
 
+TEST_F(PosixFileTest, NoticesAnotherReaderButNotItsOwnMapping) {
+  auto file = open("a");
+  ASSERT_TRUE(file->pwrite(0, "hello"));
+  const auto mapping = file->map(1 << 20);
+  ASSERT_TRUE(mapping);
+  EXPECT_FALSE(file->is_open_elsewhere());
+  auto reader = open("a", OpenMode::kRead);
+  EXPECT_TRUE(file->is_open_elsewhere());
+  reader.reset();
+  EXPECT_FALSE(file->is_open_elsewhere());
+}
+
 TEST_F(PosixFileTest, ALockExcludesOtherOpenFilesUntilClosed) {
   auto first = open("a");
   auto second = open("a");

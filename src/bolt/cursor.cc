@@ -1,5 +1,6 @@
 #include "bolt/cursor.h"
 
+#include <optional>
 #include <utility>
 
 #include "base/check.h"
@@ -56,6 +57,24 @@ bool Cursor::prev() {
 
 Status Cursor::status() const {
   if (damaged_) return fail(corrupt_page(current_page_));
+  return {};
+}
+
+Status Cursor::check_branch_keys() const {
+  CHECK(valid_);
+  const Frame& leaf = stack_[depth_ - 1];
+  if (leaf.index > 0 && leaf.index + 1 < leaf.count) return {};
+  for (std::uint32_t level = 0; level + 1 < depth_; ++level) {
+    const Frame& branch = stack_[level];
+    const auto is_before = [&](std::uint32_t child) -> std::optional<bool> {
+      const auto lowest = branch.page.key(child);
+      return lowest ? std::optional(compare_keys(key(), *lowest) < 0) : std::nullopt;
+    };
+    if ((branch.index > 0 && is_before(branch.index) != false) ||
+        (branch.index + 1 < branch.count && is_before(branch.index + 1) != true)) {
+      return fail(corrupt_page(load_page_header(branch.page.bytes().data()).id));
+    }
+  }
   return {};
 }
 

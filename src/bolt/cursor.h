@@ -57,6 +57,10 @@ class Cursor {
   bool is_bucket() const { return element_.is_bucket(); }
   // Success unless the walk met damage.
   Status status() const;
+  // kCorrupt if seek() would miss the element under the cursor, since a key of a branch page is
+  // damaged. Only the ends of a leaf are checked: the caller checks the order of the elements.
+  // For a cursor of a ReadTx.
+  Status check_branch_keys() const;
   // Pages entered since the last seek, first or last, or since the walk last turned round.
   std::uint64_t pages_entered() const { return entered_; }
 

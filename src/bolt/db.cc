@@ -107,6 +107,10 @@ const std::string& Db::path() const {
   return state_->path;
 }
 
+bool Db::is_open_elsewhere() {
+  return state_->store->file->is_open_elsewhere();
+}
+
 std::uint64_t Db::awaiting_bytes() {
   if (!state_->knows_free_pages()) return 0;
   state_->freelist->release();

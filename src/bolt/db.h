@@ -74,6 +74,8 @@ class Db {
   std::uint64_t in_use_bytes() const;
   std::uint32_t page_size() const;
   const std::string& path() const;
+  // See base::File::is_open_elsewhere(). For the writer.
+  bool is_open_elsewhere();
 
   // For the writer; 0 and false until the free pages are known. What readers of older versions hold
   // of the pages that the newest version does not use.

@@ -33,12 +33,9 @@
 #include "mvcc/read_view.h"
 #include "mvcc/tail.h"
 
-namespace etcd::bolt {
-class WholeReading;
-}
-
 namespace etcd::mvcc {
 
+class RecordScan;
 class Store;
 
 // A key that a transaction deleted, and the revision of the value it had: WriteTxn::read(previous) is that value.
@@ -94,6 +91,9 @@ struct StoreOptions {
   // they are neighbours. They may be spread over the db, so that a page is written for each of
   // them: a large number makes a flush that the WAL's fsyncs wait behind.
   std::size_t compaction_deletes_per_flush = 1'000;
+  // Up to this size of the db, open() itself compares an index file with all records. That delays
+  // a start by a fraction of a second.
+  std::uint64_t max_verified_db_bytes = std::uint64_t{256} << 20;
 };
 
 // A key and the lease in its newest version.
@@ -121,6 +121,8 @@ class Store {
 
   // Why the saved index was of no use to open(); success if it was, or if there was none.
   const Status& saved_index() const { return saved_index_; }
+  // Whether open() took the index from a file and left its IndexComparison to the caller.
+  bool needs_verification() const { return needs_verification_; }
   // The leases that keys had at open(), in order of the keys' newest revisions. Moved out, so once.
   std::vector<LeaseAttachment> take_restored_leases() { return std::move(restored_leases_); }
 
@@ -173,8 +175,8 @@ class Store {
   Result<std::vector<ChangeId>> scan(std::vector<Leased>& leased);
   Status load_index(IndexFileReader& saved, const Marks& marks, std::vector<Leased>& leased);
   Status check_last_record(Revision saved, Revision marked) const;
-  Result<IndexRecords> read_records(bolt::Cursor& cursor, std::vector<Leased>& leased,
-                                    bolt::WholeReading* reading) const;
+  Status verify_index_of_small_db();
+  static Result<IndexRecords> read_records(RecordScan scan, std::vector<Leased>& leased);
   void keep_leases(std::vector<Leased> leased);
   std::string_view append(const ChangeId& change, const KeyValue& kv);
   void refresh();
@@ -187,6 +189,7 @@ class Store {
   Compaction compaction_;
   Status saved_index_;
   std::vector<LeaseAttachment> restored_leases_;
+  bool needs_verification_ = false;
   bool unpublished_ = true;
   bool published_ = false;  // something, once
   bool in_txn_ = false;

@@ -1,13 +1,14 @@
 // Rebuilding a store from its db.
 #include <algorithm>
+#include <limits>
 #include <string>
 
 #include "base/plant.h"
 #include "bolt/schema.h"
-#include "bolt/version.h"
-#include "bolt/whole_reading.h"
+#include "mvcc/index_comparison.h"
 #include "mvcc/index_records.h"
 #include "mvcc/key_value.h"
+#include "mvcc/record_scan.h"
 #include "mvcc/revision_key.h"
 #include "mvcc/store.h"
 
@@ -15,13 +16,6 @@ namespace etcd::mvcc {
 namespace {
 
 constexpr Revision kNoRevision{-1};
-// No store gets there by counting; above it, counting on might overflow.
-constexpr Revision kMaxRevision{std::int64_t{1} << 62};
-
-Status check_bounds(const RevisionPair& revision) {
-  if (revision.main <= kMaxRevision && revision.sub <= kMaxSub) return {};
-  return fail(Errc::kCorrupt, "a revision beyond all bounds in the db");
-}
 
 Result<Revision> read_mark(const std::optional<bolt::BucketView>& meta, std::string_view name) {
   if (!meta) return kNoRevision;
@@ -32,20 +26,12 @@ Result<Revision> read_mark(const std::optional<bolt::BucketView>& meta, std::str
   return mark.revision.main;
 }
 
-Status add_record(IndexRecords& records, const ChangeId& change, const KeyValue& kv) {
-  if (!records.empty() && records.back().change().revision >= change.revision) {
-    return fail(Errc::kCorrupt,
-                "records of the key bucket are out of order, or two have one revision");
-  }
-  records.add(kv.key, change, kv.create_revision, kv.version, kv.value.size(), kv.lease);
-  return {};
-}
-
-Result<ChangeId> change_at(const bolt::Cursor& cursor) {
-  if (cursor.is_bucket()) return fail(Errc::kCorrupt, "a bucket among the records of the key bucket");
-  TRY_ASSIGN(const ChangeId change, parse_revision_key(cursor.key()));
-  TRY(check_bounds(change.revision));
-  return change;
+Result<Revision> newest_revision_in(const std::optional<bolt::BucketView>& keys) {
+  if (!keys) return Revision(1);
+  bolt::Cursor last = keys->cursor();
+  if (!last.last()) return Revision(1);  // The scan reports a damaged page.
+  TRY_ASSIGN(const ChangeId change, change_at(last));
+  return std::max(Revision(1), change.revision.main);
 }
 
 // At the first record above `revision`.
@@ -58,10 +44,6 @@ bolt::Cursor cursor_above(const bolt::BucketView& keys, Revision revision) {
 // Bugs that would be harmless if a start noticed them.
 bool is_planted() {
   return PLANTED(compacts_before_its_index_file) || PLANTED(trusts_the_file_after_other_writers);
-}
-
-tl::unexpected<Error> does_not_fit(const char* why) {
-  return fail(Errc::kCorrupt, std::string("the index file does not fit the db: ") + why);
 }
 
 // The records must have each change above the revision `saved`, up to `marked` at least.
@@ -114,8 +96,13 @@ Status Store::restore(IndexFileReader* saved) {
   TRY_ASSIGN(const auto meta, state_.db_.bucket(bolt::schema::kMeta));
   TRY_ASSIGN(const Revision scheduled, read_mark(meta, bolt::schema::kScheduledCompactRev));
   TRY_ASSIGN(const Revision finished, read_mark(meta, bolt::schema::kFinishedCompactRev));
+  TRY_ASSIGN(const Revision newest, newest_revision_in(state_.keys_));
+  // A compaction may have taken away the newest changes, deletions all of them: the revision must
+  // not go back for that.
+  state_.compact_revision_ = std::max(scheduled, finished);
+  state_.complete_from_ = std::max(Revision(0), state_.compact_revision_);
+  state_.revision_ = state_.flushed_ = std::max(newest, state_.compact_revision_);
   std::vector<ChangeId> orphans;
-  Revision newest(1);
   if (state_.keys_) {
     std::vector<Leased> leased;
     if (saved != nullptr) saved_index_ = load_index(*saved, {scheduled, finished}, leased);
@@ -124,15 +111,7 @@ Status Store::restore(IndexFileReader* saved) {
       TRY_ASSIGN(orphans, scan(leased));
     }
     keep_leases(std::move(leased));
-    if (bolt::Cursor last = state_.keys_->cursor(); last.last()) {
-      TRY_ASSIGN(const ChangeId change, change_at(last));
-      newest = std::max(newest, change.revision.main);
-    }
   }
-  // A compaction may have taken away the newest changes, deletions all of them: the revision must not go back for that.
-  state_.compact_revision_ = std::max(scheduled, finished);
-  state_.complete_from_ = std::max(Revision(0), state_.compact_revision_);
-  state_.revision_ = state_.flushed_ = std::max(newest, state_.compact_revision_);
   compaction_.restore(scheduled, finished, std::move(orphans));
   refresh();
   return {};
@@ -140,40 +119,29 @@ Status Store::restore(IndexFileReader* saved) {
 
 // Builds the index from all records. Returns those that belong to no key's history.
 Result<std::vector<ChangeId>> Store::scan(std::vector<Leased>& leased) {
-  bolt::Cursor cursor = state_.keys_->cursor();
-  cursor.first();
-  bolt::WholeReading reading(state_.db_.version().pages());
-  TRY_ASSIGN(const IndexRecords records, read_records(cursor, leased, &reading));
+  TRY_ASSIGN(const IndexRecords records, read_records({state_.db_, *state_.keys_}, leased));
   return index_.build(records);
 }
 
-// From the cursor's record to the last one.
-Result<IndexRecords> Store::read_records(bolt::Cursor& cursor, std::vector<Leased>& leased,
-                                         bolt::WholeReading* reading) const {
+Result<IndexRecords> Store::read_records(RecordScan scan, std::vector<Leased>& leased) {
   IndexRecords records;
-  std::uint64_t bytes = 0;
-  for (; cursor.valid(); cursor.next()) {
-    if (reading != nullptr) reading->reach(cursor.key().data());
-    bytes += cursor.key().size() + cursor.value().size();
-    // A small file could stand for any amount of memory.
-    if (bytes > state_.db_.size_bytes())
-      return fail(Errc::kCorrupt, "records of the key bucket share bytes");
-    TRY_ASSIGN(const ChangeId change, change_at(cursor));
-    TRY_ASSIGN(const KeyValue kv, decode_key_value(cursor.value()));
-    TRY(add_record(records, change, kv));
+  for (;;) {
+    TRY_ASSIGN(const bool has_record, scan.next());
+    if (!has_record) return records;
+    const ChangeId& change = scan.change();
+    const KeyValue& kv = scan.kv();
+    records.add(kv.key, change, kv.create_revision, kv.version, kv.value.size(), kv.lease);
     const bool has_lease = kv.lease != LeaseId(0) && !change.tombstone;
     if (has_lease) leased.push_back({change.revision, {std::string(kv.key), kv.lease}});
   }
-  TRY(cursor.status());
-  return records;
 }
 
 // What the file's rules promise is checked all the same: a mistake there must not become a wrong
 // index.
 Status Store::load_index(IndexFileReader& saved, const Marks& marks, std::vector<Leased>& leased) {
   const Revision marked = std::max({marks.scheduled, marks.finished, Revision(1)});
-  bolt::Cursor cursor = cursor_above(*state_.keys_, saved.revision());
-  TRY_ASSIGN(const IndexRecords later, read_records(cursor, leased, nullptr));
+  const bolt::Cursor cursor = cursor_above(*state_.keys_, saved.revision());
+  TRY_ASSIGN(const IndexRecords later, read_records({state_.db_, cursor}, leased));
   if (!is_planted()) TRY(check_no_gaps(later, saved.revision(), marked));
   const auto keep_lease = [&](const SavedKey& key) {
     const KeyChange& newest = key.changes.back();
@@ -183,9 +151,18 @@ Status Store::load_index(IndexFileReader& saved, const Marks& marks, std::vector
                           .later = later,
                           .check = check_follows,
                           .on_leased = keep_lease}));
-  const Status has_last = check_last_record(saved.revision(), marked);
-  if (!has_last) index_.clear();
-  return has_last;
+  Status fits = check_last_record(saved.revision(), marked);
+  if (fits) fits = verify_index_of_small_db();
+  if (!fits) index_.clear();
+  return fits;
+}
+
+Status Store::verify_index_of_small_db() {
+  needs_verification_ = state_.db_.size_bytes() > options_.max_verified_db_bytes;
+  if (needs_verification_) return {};
+  refresh();
+  TRY(IndexComparison(state_).step(std::numeric_limits<std::size_t>::max()));
+  return {};
 }
 
 // Looks at the newest record that the file should have.

@@ -32,7 +32,7 @@ ApplyStage::ApplyStage(const Options& options, std::unique_ptr<Proposer> propose
       reported_(machine_.log_position().index),
       checkpoints_(options.checkpoints, options.snapshot_index,
                    {machine_, parts.inboxes, parts.transport, board_, logger_, options.member,
-                    options.archive, &parts.index}),
+                    options.archive, &parts.index, &parts.verifier}),
       compactions_(machine_.store().compaction(), options.metrics.compactions,
                    {parts.hashes, parts.clock, logger_}),
       duties_(duties_options(options.duties), std::move(proposer), std::move(ready), board_,
@@ -103,6 +103,7 @@ void ApplyStage::take_in(ApplyInput& input, std::int64_t now_ns) {
                    parts_.index.on(written, machine_.store());
                    background_left_ = true;  // a compaction may have waited for the file
                  },
+                 [&](IndexVerified) {},  // Checkpoints::step() hands out the db.
                  [&](LeaseBatch& batch) {
                    lease_desk_.take_in(std::move(batch), machine_.lessor(), now_ns);
                  },
@@ -135,6 +136,7 @@ void ApplyStage::apply_one(const raft::Entry& entry, ProposeCallback waiter, std
   const Revision compacted = machine_.store().compact_revision();
   auto applied = machine_.apply(entry, {.wants_reply = wanted, .now_ns = now_ns});
   if (!applied) {
+    if (applied.error().code == Errc::kCorrupt) parts_.verifier.discard_index_files();
     logger_.fatal("failed to apply an entry that the cluster has committed",
                   {{"index", entry.index}, base::LogField(applied.error())});
   }

@@ -25,6 +25,7 @@
 #include "node/hashes.h"
 #include "node/inboxes.h"
 #include "node/index_keeper.h"
+#include "node/index_verifier.h"
 #include "node/lease_desk.h"
 #include "node/metrics.h"
 #include "node/transport.h"
@@ -63,6 +64,7 @@ class ApplyStage {
     ViewSignals& signals;
     Hashes& hashes;
     IndexKeeper& index;
+    IndexVerifier& verifier;
     const Contact& contact;
     Board& board;
     base::Clock& clock;  // for durations alone

@@ -27,7 +27,8 @@ AutoCompaction::AutoCompaction(const AutoCompactionMode& mode, Compact compact, 
   if (const auto* periodic = std::get_if<PeriodicCompaction>(&mode_)) {
     interval_ns_ = std::max(std::min(periodic->period_ns, kHourNs) / kNotesInPeriod, kShortestIntervalNs);
     max_notes_ = static_cast<std::size_t>(periodic->period_ns / interval_ns_ + 1);
-    pause_ns_ = periodic->pause_ns;
+    period_ns_ = periodic->period_ns;
+    pause_ns_ = std::min(periodic->pause_ns, kHourNs);
   } else {
     interval_ns_ = kRevisionIntervalNs;
   }
@@ -36,7 +37,8 @@ AutoCompaction::AutoCompaction(const AutoCompactionMode& mode, Compact compact, 
 std::int64_t AutoCompaction::step(const Now& now) {
   if (std::holds_alternative<std::monostate>(mode_)) return std::numeric_limits<std::int64_t>::max();
   if (next_ns_ == 0) {
-    last_success_ns_ = now.ns;
+    // Only then is the first note a period old.
+    due_ns_ = now.ns + std::min(period_ns_, std::numeric_limits<std::int64_t>::max() - now.ns);
     wait(now);
   }
   // The time until the next look begins when a compaction has ended.
@@ -65,8 +67,7 @@ void AutoCompaction::compact_if_due(const Now& now) {
     if (revision.value > 0 && revision != last_) ask(revision, now.ns);
     return;
   }
-  if (now.ns - last_success_ns_ < pause_ns_ || notes_.front() == last_) return;
-  pause_ns_ = std::min(pause_ns_, kHourNs);
+  if (now.ns < due_ns_ || notes_.front() == last_) return;
   ask(notes_.front(), now.ns);
 }
 
@@ -86,7 +87,7 @@ void AutoCompaction::settle(std::int64_t now_ns) {
   base::Logger::Fields line = fields(asked.revision);
   if (status || status.error().code == Errc::kCompacted) {
     last_ = asked.revision;
-    last_success_ns_ = now_ns;
+    due_ns_ = now_ns + pause_ns_;
     line.emplace_back("took", text(now_ns - asked.begun_ns));
     logger_.info(is_periodic() ? "completed auto periodic compaction" : "completed auto revision compaction", line);
   } else {

@@ -75,8 +75,9 @@ class AutoCompaction {
   // Periodic.
   std::deque<Revision> notes_;         // oldest first, one an interval; the first is of a period ago once there are enough
   std::size_t max_notes_ = 0;
-  std::int64_t pause_ns_ = 0;          // between two compactions
-  std::int64_t last_success_ns_ = 0;
+  std::int64_t period_ns_ = 0;
+  std::int64_t pause_ns_ = 0;  // between two compactions
+  std::int64_t due_ns_ = 0;    // The next compaction does not come earlier.
 };
 
 }  // namespace etcd::node

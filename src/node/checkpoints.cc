@@ -49,13 +49,17 @@ bool Checkpoints::start_last_flush(std::int64_t now_ns) {
   return true;
 }
 
+// Damage that an index file hides must not spread to other members, backups or the archive.
+bool Checkpoints::may_hand_out_db() const {
+  return parts_.verifier == nullptr || !parts_.verifier->is_pending();
+}
+
 bool Checkpoints::flush_is_due(std::int64_t now_ns, Pace pace) const {
   const apply::StateMachine& machine = parts_.machine;
   if (is_flushing()) return false;
   // A raft snapshot does not wait: the log is cut behind the same entries as etcd's, or few more.
-  if (!wanted_.empty() || snapshot_is_due(machine.log_position().index, log_bytes_)) {
-    return true;
-  }
+  if (snapshot_is_due(machine.log_position().index, log_bytes_)) return true;
+  if (!wanted_.empty() && may_hand_out_db()) return true;
   if (!machine.needs_flush()) return false;
   const mvcc::ReadView& state = parts_.machine.store().state();
   const std::int64_t revisions = state.revision().value - state.flushed().value;
@@ -70,7 +74,7 @@ std::int64_t Checkpoints::next_flush_ns(Pace pace) const {
 
 void Checkpoints::start_flush(std::int64_t now_ns) {
   flush_begun_ns_ = now_ns;
-  wanted_flushing_ = std::exchange(wanted_, {});
+  if (may_hand_out_db()) wanted_flushing_ = std::exchange(wanted_, {});
   flushing_ = Cut{parts_.machine.log_position(), parts_.machine.cluster_view(), log_bytes_};
   if (!PLANTED(archive_delta_after_the_cut)) hand_out_delta(now_ns);
   apply::Flush flush = parts_.machine.take_flush();
@@ -143,6 +147,7 @@ void Checkpoints::install_if_due() {
 void Checkpoints::on(DbInstalled done) {
   CHECK(installing_ && done.metadata.index == installs_.front().index, done.metadata.index);
   if (done.state && parts_.index != nullptr) parts_.index->db_replaced();
+  if (done.state && parts_.verifier != nullptr) parts_.verifier->stop();
   parts_.inboxes.flush.push(Garbage{apply::install_state(
       parts_.machine, std::move(done.state), done.metadata, parts_.logger, snapshot_index_)});
   installs_.pop_front();

@@ -20,6 +20,7 @@
 #include "node/board.h"
 #include "node/inboxes.h"
 #include "node/index_keeper.h"
+#include "node/index_verifier.h"
 #include "node/transport.h"
 
 namespace etcd::node {
@@ -56,6 +57,7 @@ class Checkpoints {
     // rare or held up. None: deltas are not wanted.
     apply::DeltaSink* archive = nullptr;
     IndexKeeper* index = nullptr;  // none: the db names no index file
+    IndexVerifier* verifier = nullptr;  // none: the db needs no verification
   };
   // A compaction removes its records from the db in many small flushes with pauses between them,
   // even when a client waits for it: they share the disk with the fsyncs of the WAL.
@@ -105,6 +107,7 @@ class Checkpoints {
   };
 
   void install_if_due();
+  bool may_hand_out_db() const;
   bool flush_is_due(std::int64_t now_ns, Pace pace) const;
   std::int64_t next_flush_ns(Pace pace) const;
   void start_flush(std::int64_t now_ns);

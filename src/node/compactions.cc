@@ -67,15 +67,31 @@ void Compactions::step(const mvcc::CompactionProgress& progress, const apply::Db
                        std::int64_t now_ns) {
   while (!running_.empty()) {
     const Running& first = running_.front();
-    if (first.state != Hash::kDone || first.revision > progress.finished) return;
+    if (first.state != Hash::kDone || first.revision > progress.finished) break;
     finish(first, first.revision == progress.finished ? progress.deleted : 0, db_size, now_ns);
     running_.erase(running_.begin());
   }
-  for (WantCompacted& want : std::exchange(waiting_, {})) want.done({});
+  answer(now_ns);
+}
+
+void Compactions::wait(WantCompacted want) {
+  waiting_.push_back({running_.empty() ? Revision(-1) : running_.back().revision, std::move(want)});
+}
+
+void Compactions::answer(std::int64_t now_ns) {
+  for (Waiting& one : std::exchange(waiting_, {})) {
+    if (running_.empty() || running_.front().revision > one.revision) {
+      one.want.done({});
+    } else if (one.want.deadline_ns != 0 && one.want.deadline_ns <= now_ns) {
+      one.want.done(fail(Errc::kDeadlineExceeded));
+    } else {
+      waiting_.push_back(std::move(one));
+    }
+  }
 }
 
 void Compactions::stop() {
-  for (WantCompacted& want : std::exchange(waiting_, {})) want.done(fail(Errc::kStopped));
+  for (Waiting& one : std::exchange(waiting_, {})) one.want.done(fail(Errc::kStopped));
 }
 
 void Compactions::finish(const Running& one, std::uint64_t deleted, const apply::DbSize& db_size,

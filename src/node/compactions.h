@@ -49,7 +49,7 @@ class Compactions {
   // `views` has just published a state that is not behind the last begun().
   void published(const mvcc::ViewPublisher& views);
   void hashed(const CompactionHashed& done);
-  void wait(WantCompacted want) { waiting_.push_back(std::move(want)); }
+  void wait(WantCompacted want);
   // A caller waits: the work is to be done without pauses.
   bool is_waited_for() const { return !waiting_.empty(); }
   // Answers all callers that wait with kStopped.
@@ -69,14 +69,19 @@ class Compactions {
     mvcc::ReadViewRef view = {};  // while state is kWaiting
     std::optional<std::uint32_t> hash = {};
   };
+  struct Waiting {
+    Revision revision;  // The newest compaction at the time of the call; later ones do not count.
+    WantCompacted want;
+  };
   void hash_next();
+  void answer(std::int64_t now_ns);
   void finish(const Running& one, std::uint64_t deleted, const apply::DbSize& db_size,
               std::int64_t now_ns);
 
   CompactionMetrics metrics_;
   Parts parts_;
   std::vector<Running> running_;  // ascending
-  std::vector<WantCompacted> waiting_;
+  std::vector<Waiting> waiting_;
 };
 
 }  // namespace etcd::node

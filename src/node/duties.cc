@@ -44,13 +44,16 @@ Duties::Duties(const Options& options, std::unique_ptr<Proposer> proposer,
             compact(revision, std::move(done));
           },
           logger),
-      space_watch_(options_.quota, options_.member,
-                   {.end_alarm = [this](MemberId member) { end_no_space(member); },
-                    .compact =
-                        [this](Revision revision, base::UniqueFunction<void(Status)> done) {
-                          compact(revision, std::move(done));
-                        }},
-                   logger) {}
+      space_watch_(
+          {.quota = options.quota,
+           .member = options.member,
+           .has_retention = !std::holds_alternative<std::monostate>(options.auto_compaction)},
+          {.end_alarm = [this](MemberId member) { end_no_space(member); },
+           .compact =
+               [this](Revision revision, base::UniqueFunction<void(Status)> done) {
+                 compact(revision, std::move(done));
+               }},
+          logger) {}
 
 std::int64_t Duties::step(apply::StateMachine& machine, std::int64_t now_ns) {
   const std::shared_ptr<const cluster::View> view = view_ = machine.cluster_view();

@@ -37,6 +37,7 @@ constexpr std::uint64_t kCutAtOnce = 128 << 10;
 constexpr std::int64_t kBetweenCutsNs = 4'500'000;
 // If there was no flush for so long, the stage commits by itself to give space back.
 constexpr std::int64_t kQuietNs = 200'000'000;
+static_assert(CopyGuard::kMaxAgeNs < kQuietNs, "a copy must meet one such commit at most");
 // How often the stage checks whether readers of old versions are gone.
 constexpr std::int64_t kLookAgainNs = 1'000'000'000;
 constexpr std::int64_t kNothingLeft = std::numeric_limits<std::int64_t>::max();
@@ -92,6 +93,7 @@ FlushStage::FlushStage(base::FileSystem& files, std::unique_ptr<bolt::Db> db, Op
       logger_(logger),
       index_file_(options_.index_file),
       space_(options_.space),
+      copy_guard_(logger),
       db_(std::move(db)) {
   begin_search();
 }
@@ -103,9 +105,7 @@ std::int64_t FlushStage::step() {
     if (auto* job = std::get_if<WriteFlush>(&input)) write(*job);
     if (auto* job = std::get_if<Defragment>(&input)) defragment(*job);
     if (auto* job = std::get_if<InstallDb>(&input)) install(*job);
-    if (auto* job = std::get_if<KeepReceivedDb>(&input)) {
-      received_[job->snapshot] = std::move(job->db);
-    }
+    if (auto* job = std::get_if<KeepReceivedDb>(&input)) keep(*job);
   }
   drained_.clear();
   if (again_ns == kNothingLeft && !is_searched_) again_ns = clock_.monotonic_ns();  // another db
@@ -178,7 +178,8 @@ void FlushStage::write(WriteFlush& job) {
     committed(job.flush);
     return {};
   };
-  const auto cut_bytes = start_ns < next_move_ns_ ? std::nullopt : space_.cut(look_at_space());
+  auto cut_bytes = start_ns < next_move_ns_ ? std::nullopt : space_.cut(look_at_space());
+  if (cut_bytes && !may_shrink()) cut_bytes.reset();
   if (cut_bytes) next_move_ns_ = start_ns + kMoveEveryNs;
   Status done = commit(cut_bytes);
   // To move pages takes free space, and there may be too little: then commit without moving any. A
@@ -218,6 +219,12 @@ SpaceKeeper::Look FlushStage::look_at_space() {
           .awaiting = db_->awaiting_bytes()};
 }
 
+// Near the quota, a torn copy is the lesser evil: the alarm NOSPACE would stop all writes.
+bool FlushStage::may_shrink() {
+  return space_.is_nearly_full(db_->size_bytes()) ||
+         !copy_guard_.is_copied(*db_, clock_.monotonic_ns());
+}
+
 Status FlushStage::move_pages(bolt::WriteTx& tx, std::uint64_t cut_bytes, std::uint64_t pages) {
   TRY_ASSIGN(const std::uint64_t found, tx.sink(cut_bytes, pages, place_));
   space_.searched(found, place_.bucket.empty(), clock_.monotonic_ns());
@@ -234,6 +241,7 @@ std::int64_t FlushStage::give_space_back() {
     return may_come ? now.now_ns + kLookAgainNs : kNothingLeft;
   }
   if (now.now_ns < committed_ns_ + kQuietNs) return committed_ns_ + kQuietNs;
+  if (!may_shrink()) return now.now_ns + kLookAgainNs;
   const Status done = commit_space(cut_bytes);
   // A file that cannot grow does no harm. A write that finds the disk full does.
   if (!done && (done.error().code != Errc::kNoSpace || !db_->begin_write())) {
@@ -259,6 +267,7 @@ Status FlushStage::commit_space(std::optional<std::uint64_t> cut_bytes) {
 // Returns when to go on.
 std::int64_t FlushStage::cut_file() {
   if (db_->spare_bytes() == 0) return kNothingLeft;
+  if (!may_shrink()) return clock_.monotonic_ns() + kLookAgainNs;
   if (clock_.monotonic_ns() >= next_cut_ns_) {
     db_->cut_file(kCutAtOnce);
     next_cut_ns_ = clock_.monotonic_ns() + kBetweenCutsNs;
@@ -316,26 +325,35 @@ Status FlushStage::exchange_db(std::int64_t deadline_ns) {
   return {};
 }
 
+void FlushStage::keep(KeepReceivedDb& job) {
+  for (auto& [snapshot, earlier] : received_) earlier = {};
+  received_[job.snapshot] = std::move(job.received);
+}
+
 void FlushStage::install(const InstallDb& job) {
   if (job.present >= job.metadata.index) {
     remove_received_dbs_below(job.metadata.index.next());
     return outlets_.inboxes.apply.push(DbInstalled{job.metadata, nullptr});
   }
   FAILPOINT(applyBeforeOpenSnapshot);
-  auto db = apply::install_received_db({.files = files_,
-                                        .log = logger_,
-                                        .snap_folder = options_.snap_folder,
-                                        .db_options = options_.db,
-                                        .metadata = job.metadata},
-                                       std::move(received_[job.metadata.index]));
-  if (!db) logger_.fatal("failed to open snapshot backend", {base::LogField(db.error())});
+  auto installed = apply::install_received_db({.files = files_,
+                                               .log = logger_,
+                                               .snap_folder = options_.snap_folder,
+                                               .db_options = options_.db,
+                                               .metadata = job.metadata,
+                                               .load = outlets_.load},
+                                              std::move(received_[job.metadata.index]));
+  if (!installed) {
+    const bool is_damaged = installed.error().code == Errc::kCorrupt;
+    logger_.fatal(is_damaged ? "failed to read the database of the leader's snapshot"
+                             : "failed to open snapshot backend",
+                  {base::LogField(installed.error())});
+  }
   FAILPOINT(applyAfterOpenSnapshot);
-  use(std::move(*db));
+  use(std::move(installed->db));
   index_file_ = 0;
   remove_received_dbs_below(job.metadata.index.next());
-  auto state = outlets_.load(db_->begin_read());
-  if (!state) logger_.fatal("failed to read the database of the leader's snapshot", {base::LogField(state.error())});
-  outlets_.inboxes.apply.push(DbInstalled{job.metadata, std::move(*state)});
+  outlets_.inboxes.apply.push(DbInstalled{job.metadata, std::move(installed->state)});
 }
 
 void FlushStage::remove_received_dbs_below(LogIndex index) {

@@ -21,11 +21,13 @@
 #include <string>
 #include <vector>
 
+#include "apply/snapshot.h"
 #include "apply/state_machine.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "bolt/db.h"
 #include "node/board.h"
+#include "node/copy_guard.h"
 #include "node/inboxes.h"
 #include "node/metrics.h"
 #include "node/space_keeper.h"
@@ -48,7 +50,7 @@ class FlushStage {
   struct Outlets {
     Inboxes& inboxes;
     // StateMachine::load(), the only function of the state machine that this stage may use.
-    std::function<Result<apply::StateMachine::StatePtr>(const bolt::ReadTx& db)> load;
+    apply::LoadState load;
     const Board& board;
     std::function<void(std::int64_t ns)> sleep;
   };
@@ -76,11 +78,13 @@ class FlushStage {
   std::int64_t rest();
   Status name_index_file(bolt::WriteTx& tx, mvcc::IndexFileId id) const;
   SpaceKeeper::Look look_at_space();
+  bool may_shrink();
   Status move_pages(bolt::WriteTx& tx, std::uint64_t cut_bytes, std::uint64_t pages);
   std::int64_t give_space_back();
   Status commit_space(std::optional<std::uint64_t> cut_bytes);
   std::int64_t cut_file();
   void defragment(Defragment& job);
+  void keep(KeepReceivedDb& job);
   void install(const InstallDb& job);
   void remove_received_dbs_below(LogIndex index);
   void use(std::unique_ptr<bolt::Db> db);
@@ -101,12 +105,14 @@ class FlushStage {
   std::atomic<bool> stopping_{false};
   bool is_searched_ = false;  // apply knows how much of the db is free
   SpaceKeeper space_;
+  CopyGuard copy_guard_;
   bolt::SinkPlace place_;  // where the search for pages to move goes on
   std::int64_t committed_ns_ = 0;
   std::int64_t next_cut_ns_ = 0;
   std::int64_t next_move_ns_ = 0;                    // flushes before that move no pages
   std::vector<std::unique_ptr<bolt::Db>> replaced_;  // and still read
-  std::map<LogIndex, std::unique_ptr<bolt::Db>> received_;  // by snapshot; not installed yet
+  // By snapshot; not installed yet. Only the last to arrive stays open: its index takes memory.
+  std::map<LogIndex, apply::ReceivedDb> received_;
 
   mutable std::mutex mutex_;          // guards the pointer, not what it points to
   std::unique_ptr<bolt::Db> db_;

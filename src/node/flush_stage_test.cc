@@ -318,13 +318,39 @@ TEST(FlushStage, GivesSpaceBackOnceAnOldReaderIsGone) {
   EXPECT_LT(rig.disk.file_size("/db").value(), 300'000u);
 }
 
+TEST(FlushStage, LeavesAnIdleDbUnchangedWhileAnotherProgramHasItOpen) {
+  SpaceRig rig;
+  rig.write(0, 8000, 1, true);
+  auto copying = rig.disk.open("/db", base::OpenMode::kRead);
+  rig.write(0, 6000, 1, false);
+  const std::string before = rig.disk.contents("/db");
+  rig.rest();
+  EXPECT_TRUE(rig.disk.contents("/db") == before);
+  EXPECT_EQ(rig.log.count("paused shrinking the database file"), 1u);
+  copying->reset();
+  rig.rest();
+  EXPECT_LT(rig.disk.file_size("/db").value(), before.size() / 2);
+}
+
+TEST(FlushStage, ShrinksADbNearItsQuotaThoughAnotherProgramHasItOpen) {
+  SpaceRig rig;
+  rig.write(0, 8000, 1, true);
+  const auto full = static_cast<std::uint64_t>(rig.stage->db_size().total);
+  rig.options.space.quota_bytes = full;
+  rig.restart();
+  const auto copying = rig.disk.open("/db", base::OpenMode::kRead);
+  rig.write(0, 6000, 1, false);
+  rig.rest();
+  EXPECT_LT(static_cast<std::uint64_t>(rig.stage->db_size().total), full / 10 * 9);
+}
+
 // A leader that was replaced may have sent it; then the entries came from the next leader.
 TEST(FlushStage, RemovesAReceivedDbOnceTheLogHasPassedIt) {
   SpaceRig rig;
   const std::string path = apply::received_db_path("/", LogIndex(15));
   auto received = bolt::Db::open(rig.disk, path, rig.options.db);
   ASSERT_TRUE(received);
-  rig.inboxes.flush.push(KeepReceivedDb{LogIndex(15), std::move(*received)});
+  rig.inboxes.flush.push(KeepReceivedDb{LogIndex(15), {LogIndex(15), std::move(*received), {}}});
   rig.write(0, 100, 1, true);
   ASSERT_EQ(rig.index, LogIndex(10));
   EXPECT_TRUE(rig.disk.exists(path)) << "raft may still take the snapshot";

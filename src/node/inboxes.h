@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "apply/flush.h"
+#include "apply/snapshot.h"
 #include "apply/state_machine.h"
 #include "base/bytes.h"
 #include "base/overloaded.h"
@@ -112,11 +113,11 @@ struct InstallDb {
   LogIndex present;  // of the state machine; if it has reached metadata.index, so has the db
 };
 
-// The db of a leader's snapshot, open and checked, under the name that it waits with for its
+// The db of a leader's snapshot, open and read, under the name that it waits with for its
 // InstallDb.
 struct KeepReceivedDb {
   LogIndex snapshot;
-  std::unique_ptr<bolt::Db> db;
+  apply::ReceivedDb received;
 };
 
 // An object that takes long to free. The flush thread frees it with the message.
@@ -155,9 +156,11 @@ struct WantDb {
   base::UniqueFunction<void(const bolt::ReadTx& db)> done;
 };
 
-// Calls `done` when no compaction is under way, its removals are in the db and its hash is stored.
+// Calls `done` when the compactions that are under way have ended: their removals are in the db and
+// their hashes are stored.
 struct WantCompacted {
   base::UniqueFunction<void(Status)> done;
+  std::int64_t deadline_ns = 0;  // Monotonic; `done` gets kDeadlineExceeded after it. 0: none.
 };
 
 // From Hashes: the hash is stored; none if it could not be computed.
@@ -171,6 +174,9 @@ struct IndexWritten {
   mvcc::IndexFileId id = 0;
   Result<IndexFile> file;
 };
+
+// From IndexVerifier's job: the index matches the db.
+struct IndexVerified {};
 
 // From Replica: raft will never accept these proposals.
 struct Rejected {
@@ -192,9 +198,10 @@ struct MemberVersions {
 // From LocalNode: answer lease questions and waits for compactions with kStopped, from now on.
 struct Stop {};
 
-using ApplyInput = std::variant<raft::Entries, FlushDone, DbMoved, DbInstalled, InstallSnapshot,
-                                WantDb, WantCompacted, CompactionHashed, IndexWritten, LeaseBatch,
-                                Rejected, SendSnapshot, MemberVersions, Stop>;
+using ApplyInput =
+    std::variant<raft::Entries, FlushDone, DbMoved, DbInstalled, InstallSnapshot, WantDb,
+                 WantCompacted, CompactionHashed, IndexWritten, IndexVerified, LeaseBatch, Rejected,
+                 SendSnapshot, MemberVersions, Stop>;
 
 // The Wakeup of the thread that steps each stage.
 struct NodeWakeups {

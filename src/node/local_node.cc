@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <numeric>
 #include <utility>
 
 #include "base/rng.h"
@@ -160,12 +161,10 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
              .board = board_},
             options_.metrics.disk, clock, logger),
       purger_(files, options_.purge, board_, clock, logger),
-      flush_(files, std::move(recovery.db), flush_options(recovery),
-             {.inboxes = inboxes_,
-              .load = [this](const bolt::ReadTx& db) { return machine_->load(db); },
-              .board = board_,
-              .sleep = options_.sleep},
-             options_.metrics.db, clock, logger),
+      flush_(
+          files, std::move(recovery.db), flush_options(recovery),
+          {.inboxes = inboxes_, .load = state_loader(), .board = board_, .sleep = options_.sleep},
+          options_.metrics.db, clock, logger),
       worker_(wakeups.worker),
       hashes_(options_.hashes, {.worker = worker_,
                                 .flush = flush_,
@@ -183,6 +182,13 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
               .clock = clock,
               .logger = logger,
               .member = member_id_}),
+      verifier_(*machine_, {.files = files,
+                            .snap_folder = options_.disk.snap_folder,
+                            .worker = worker_,
+                            .inboxes = inboxes_,
+                            .sleep = options_.sleep,
+                            .clock = clock,
+                            .logger = logger}),
       apply_(apply_options(), make_proposer(), std::move(ready),
              {.machine = *machine_,
               .inboxes = inboxes_,
@@ -191,6 +197,7 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
               .signals = signals_,
               .hashes = hashes_,
               .index = index_,
+              .verifier = verifier_,
               .contact = contact_,
               .board = board_,
               .clock = clock,
@@ -269,6 +276,10 @@ ApplyStage::Options LocalNode::apply_options() {
   return options;
 }
 
+apply::LoadState LocalNode::state_loader() {
+  return [this](const bolt::ReadTx& db) { return machine_->load(db); };
+}
+
 std::int64_t LocalNode::step_disk() {
   disk_.step();
   return std::numeric_limits<std::int64_t>::max();
@@ -284,6 +295,7 @@ void LocalNode::stop_waiting() {
   stopping_.store(true);
   hashes_.stop();
   index_.stop();
+  verifier_.stop();
   replica_.stop();
   waiters_.stop();
   inboxes_.apply.push(Stop{});
@@ -357,8 +369,17 @@ DbStatus LocalNode::db_status() {
           .wal_bytes_written = disk_.wal_bytes_written()};
 }
 
+// A copy would keep the records that a compaction has yet to remove, so it waits for that. It
+// waits for half of the caller's time at most: the file can also shrink by itself afterwards.
 void LocalNode::defragment(std::int64_t deadline_ns, base::UniqueFunction<void(Status)> done) {
-  inboxes_.flush.push(Defragment{deadline_ns, std::move(done)});
+  const std::int64_t waits_until_ns =
+      deadline_ns == 0 ? 0 : std::midpoint(clock_.monotonic_ns(), deadline_ns);
+  auto begin = [this, deadline_ns, done = std::move(done)](const Status& compacted) mutable {
+    if (!compacted && compacted.error().code == Errc::kStopped) return done(compacted);
+    if (!compacted) logger_.warn("defragmenting before the compaction has removed its records");
+    inboxes_.flush.push(Defragment{deadline_ns, std::move(done)});
+  };
+  inboxes_.apply.push(WantCompacted{std::move(begin), waits_until_ns});
 }
 
 void LocalNode::read_db(base::UniqueFunction<void(const bolt::ReadTx& db)> done) {
@@ -392,8 +413,8 @@ Result<std::unique_ptr<SnapshotReceiver>> LocalNode::begin_receiving(
     }
     return true;
   };
-  const auto keep = [this, snapshot = metadata.index](std::unique_ptr<bolt::Db> db) {
-    inboxes_.flush.push(KeepReceivedDb{snapshot, std::move(db)});
+  const auto keep = [this, snapshot = metadata.index](apply::ReceivedDb received) {
+    inboxes_.flush.push(KeepReceivedDb{snapshot, std::move(received)});
   };
   const auto finished = [this, snapshot = metadata.index](const Status& outcome) {
     if (!outcome) return refusals_.refused(outcome.error());
@@ -403,6 +424,7 @@ Result<std::unique_ptr<SnapshotReceiver>> LocalNode::begin_receiving(
   const SnapshotReceiver::Options options{
       .snap_folder = options_.disk.snap_folder,
       .db = options_.start.db,
+      .load = state_loader(),
       .number = receptions_.fetch_add(1),
       .metrics = options_.metrics.received_db,
       .is_outdated = [this, term] { return board_.term.load() > term.value; },

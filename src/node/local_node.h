@@ -23,6 +23,7 @@
 #include "node/hashes.h"
 #include "node/inboxes.h"
 #include "node/index_keeper.h"
+#include "node/index_verifier.h"
 #include "node/metrics.h"
 #include "node/node.h"
 #include "node/proposer.h"
@@ -165,6 +166,7 @@ class LocalNode : public Node {
   Replica::Outlets replica_outlets();
   FlushStage::Options flush_options(const Recovery& recovery) const;
   ApplyStage::Options apply_options();
+  apply::LoadState state_loader();
   void log_membership_changed(raft::ConfChangeType type, MemberId id);
 
   NodeOptions options_;
@@ -195,6 +197,7 @@ class LocalNode : public Node {
   Worker worker_;
   Hashes hashes_;
   IndexKeeper index_;
+  IndexVerifier verifier_;
   ApplyStage apply_;
 };
 

@@ -173,8 +173,9 @@ class Node {
   // the stages are stepped: entries that are applied again at the start are told of too.
   virtual void on_token_events(std::function<void(const auth::TokenEvent&)> listener) = 0;
 
-  // Copies the db to a new file in the background, swaps it in, calls back; requests go on meanwhile. It hurries to be ready by `deadline_ns`
-  // (monotonic; 0: none), at the cost of those requests.
+  // Copies the db to a new file in the background, swaps it in, calls back; requests go on
+  // meanwhile. It hurries to be ready by `deadline_ns` (monotonic; 0: none), at the cost of those
+  // requests. It first waits for a compaction that is under way, for half of that time at most.
   virtual void defragment(std::int64_t deadline_ns, base::UniqueFunction<void(Status)> done) = 0;
   // Calls back with the db as of an applied index not older than the call.
   virtual void snapshot(base::UniqueFunction<void(Result<std::unique_ptr<SnapshotStream>>)> done) = 0;

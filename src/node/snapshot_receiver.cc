@@ -64,11 +64,11 @@ Status SnapshotReceiver::make_durable() {
   if (!PLANTED(received_db_is_not_synced)) TRY(file_->sync());
   const std::int64_t synced_ns = clock_.monotonic_ns();
   TRY_ASSIGN(apply::ReceivedDb received,
-             apply::open_received_db(files_, path_, options_.db, metadata_));
+             apply::open_received_db(files_, path_, options_.db, metadata_, options_.load));
   TRY(check_leader());  // to sync and to check a large db takes a while
   if (options_.wanted(received.index)) {
     TRY(take_name());
-    options_.keep(std::move(received.db));
+    options_.keep(std::move(received));
   }
   options_.metrics.sync_s.observe(seconds_between(written_ns, synced_ns));
   options_.metrics.total_s.observe(seconds_between(begun_ns_, clock_.monotonic_ns()));

@@ -14,6 +14,7 @@
 #include <string>
 #include <string_view>
 
+#include "apply/snapshot.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/result.h"
@@ -28,6 +29,7 @@ class SnapshotReceiver {
   struct Options {
     std::string snap_folder;
     bolt::Options db;
+    apply::LoadState load;
     std::uint64_t number = 0;  // differs from the number of every other receiver
     ReceivedDbMetrics metrics = {};
     // Says whether raft would ignore the snapshot, since its leader was replaced. The db would only
@@ -36,8 +38,8 @@ class SnapshotReceiver {
     // Says whether to keep the db, which is at this index. If not, the db of another copy of the
     // snapshot stays.
     std::function<bool(LogIndex db)> wanted = [](LogIndex) { return true; };
-    // Gets the db once it has its name, so that it need not be read again.
-    std::function<void(std::unique_ptr<bolt::Db> db)> keep = [](std::unique_ptr<bolt::Db>) {};
+    // Gets the db and its state once the db has its name, so that it need not be read again.
+    std::function<void(apply::ReceivedDb received)> keep = [](apply::ReceivedDb) {};
     // Called by finish() with its result.
     std::function<void(const Status& outcome)> finished = [](const Status&) {};
   };

@@ -7,6 +7,7 @@
 #include "apply/snapshot.h"
 #include "base/testing/crash_fs.h"
 #include "bolt/snapshot_reader.h"
+#include "mvcc/testing/damaged_records.h"
 #include "node/testing/single_node.h"
 
 namespace etcd::node {
@@ -19,6 +20,11 @@ bolt::Options small_db() {
   options.map_bytes = 64 << 20;
   options.growth_bytes = 64 << 10;
   return options;
+}
+
+// The receiver has no machine of its own here.
+Result<apply::StateMachine::StatePtr> load_nothing(const bolt::ReadTx&) {
+  return std::make_unique<apply::StateMachine::State>();
 }
 
 // The db of a member that has applied the additions of itself and of `others` other members.
@@ -49,7 +55,7 @@ struct Sent {
 Status receive(base::FileSystem& disk, const Sent& sent, std::string_view bytes,
                const ReceivedDbMetrics& metrics = {}) {
   const SnapshotReceiver::Options options{
-      .snap_folder = kFolder, .db = small_db(), .metrics = metrics};
+      .snap_folder = kFolder, .db = small_db(), .load = load_nothing, .metrics = metrics};
   TRY_ASSIGN(auto receiver, SnapshotReceiver::begin(disk, options, sent.metadata, base::system_clock()));
   for (; !bytes.empty(); bytes.remove_prefix(std::min<std::size_t>(bytes.size(), 5000))) TRY(receiver->write(bytes.substr(0, 5000)));
   return receiver->finish();
@@ -78,7 +84,9 @@ TEST(SnapshotReceiver, RemovesAnIncompleteDb) {
   base::CrashFs disk;
   ASSERT_TRUE(disk.make_directory(kFolder));
   {
-    auto receiver = SnapshotReceiver::begin(disk, {.snap_folder = kFolder, .db = small_db()}, sent.metadata, base::system_clock());
+    auto receiver = SnapshotReceiver::begin(
+        disk, {.snap_folder = kFolder, .db = small_db(), .load = load_nothing}, sent.metadata,
+        base::system_clock());
     ASSERT_TRUE(receiver);
     ASSERT_TRUE((*receiver)->write(std::string_view(sent.bytes).substr(0, 3000)));
   }
@@ -107,14 +115,40 @@ TEST(SnapshotReceiver, HandsOnTheDbThatItHasChecked) {
     const SnapshotReceiver::Options options{
         .snap_folder = kFolder,
         .db = small_db(),
+        .load = load_nothing,
         .wanted = [&](LogIndex) { return is_wanted; },
-        .keep = [&](std::unique_ptr<bolt::Db> db) { kept = std::move(db); }};
+        .keep = [&](apply::ReceivedDb received) { kept = std::move(received.db); }};
     auto receiver = SnapshotReceiver::begin(disk, options, sent.metadata, base::system_clock());
     ASSERT_TRUE(receiver && (*receiver)->write(sent.bytes) && (*receiver)->finish());
     ASSERT_EQ(kept != nullptr, is_wanted);
   }
   EXPECT_TRUE(kept->knows_free_pages());
   EXPECT_EQ(apply::read_db_meta(kept->begin_read())->index, sent.metadata.index);
+}
+
+TEST(SnapshotReceiver, RefusesADbWhoseRecordsCannotBeRead) {
+  base::CrashFs leaders_disk;
+  {
+    const auto leader = *testing::SingleNode::open(leaders_disk, {});
+    ASSERT_TRUE(leader->wait_ready());
+    for (int i = 0; i < 10; ++i) ASSERT_TRUE(leader->put_now("key", std::to_string(i)));
+    leader->pass(1'000'000'000);
+  }
+  const std::string folder = "/one.etcd/member/snap";
+  std::string bytes = leaders_disk.contents(apply::db_path(folder));
+  base::CrashFs disk;
+  const auto member = *testing::SingleNode::open(disk, {});
+  const auto send = [&](LogIndex index) -> Status {
+    TRY_ASSIGN(const auto receiver, member->node().begin_receiving({{}, index, Term(1)}, Term(1)));
+    TRY(receiver->write(bytes));
+    return receiver->finish();
+  };
+  EXPECT_TRUE(send(LogIndex(5)));
+  ASSERT_TRUE(mvcc::testing::flip_revision(bytes, Revision(5), 20));
+  const Status damaged = send(LogIndex(6));
+  ASSERT_FALSE(damaged);
+  EXPECT_EQ(damaged.error().code, Errc::kCorrupt);
+  EXPECT_FALSE(disk.exists(apply::received_db_path(folder, LogIndex(6))));
 }
 
 // The db of the next leader's snapshot needs the space.
@@ -146,7 +180,9 @@ TEST(SnapshotReceiver, GivesUpIfTheLeaderIsReplacedWhileTheDbIsChecked) {
     return std::nullopt;
   });
   const SnapshotReceiver::Options options{
-      .snap_folder = kFolder, .db = small_db(), .is_outdated = [&] { return is_outdated; }};
+      .snap_folder = kFolder, .db = small_db(), .load = load_nothing, .is_outdated = [&] {
+        return is_outdated;
+      }};
   auto receiver = SnapshotReceiver::begin(disk, options, sent.metadata, base::system_clock());
   ASSERT_TRUE(receiver && (*receiver)->write(sent.bytes));
   const Status received = (*receiver)->finish();

@@ -20,8 +20,9 @@ constexpr std::int64_t kQuotaBytes = std::int64_t{8} << 20;
 struct SpaceLife : ::testing::Test {
   void start(bool is_manual = false, std::int64_t quota_bytes = kQuotaBytes) {
     node.reset();
-    auto opened =
-        SingleNode::open(disk, {.quota_bytes = quota_bytes, .manual_space_alarm = is_manual});
+    auto opened = SingleNode::open(disk, {.quota_bytes = quota_bytes,
+                                          .manual_space_alarm = is_manual,
+                                          .auto_compaction = retention});
     ASSERT_TRUE(opened);
     node = std::move(*opened);
     ASSERT_TRUE(node->wait_ready());
@@ -73,6 +74,33 @@ struct SpaceLife : ::testing::Test {
   }
   MemberId own() { return node->node().status().member_id; }
 
+  bool has_compacted() { return node->node().view()->compact_revision() > Revision(0); }
+  // Starts a node whose keys are those of Kubernetes, and whose db is full of history.
+  void fill_as_kubernetes() {
+    start();
+    ASSERT_TRUE(node->put_now("compact_rev_key", "1"));
+    fill(true);
+  }
+  // Returns the size of the db right after a Defragment that follows a compaction at once.
+  std::int64_t compact_and_defragment(std::int64_t timeout_ns, bool hashes) {
+    const auto compacted = node->compact(node->revision());
+    node->settle_writes();
+    EXPECT_TRUE(compacted->ok());
+    std::int64_t size = -1;
+    node->node().defragment(node->clock().now_ns + timeout_ns, [&](const Status& done) {
+      EXPECT_TRUE(done);
+      size = node->node().db_status().size;
+    });
+    for (int i = 0; i < 1000 && size < 0; ++i) {
+      node->node().step_flush();
+      node->settle_writes();
+      if (hashes) node->node().step_worker();
+      node->clock().now_ns += kSecond / 100;
+    }
+    return size;
+  }
+
+  AutoCompactionMode retention;
   base::CrashFs disk;
   std::unique_ptr<SingleNode> node;
 };
@@ -178,6 +206,77 @@ TEST_F(SpaceLife, TheLeaderCompactsForKubernetesBeforeItsFirstCompaction) {
   node->pass(420 * kSecond);
   EXPECT_TRUE(alarms().empty());
   EXPECT_TRUE(node->put_now("key", "value"));
+}
+
+TEST_F(SpaceLife, LeavesTheHistoryToARetention) {
+  for (const AutoCompactionMode mode :
+       {AutoCompactionMode(PeriodicCompaction{86'400 * kSecond}), {RevisionCompaction{1000}}}) {
+    retention = mode;
+    node ? start() : fill_as_kubernetes();
+    node->pass(420 * kSecond);
+    EXPECT_FALSE(has_compacted()) << mode.index();
+  }
+}
+
+TEST_F(SpaceLife, KeepsTheHistoryUnderAnAlarmThatAPersonHasRaised) {
+  start();
+  ASSERT_TRUE(node->put_now("compact_rev_key", "1"));
+  // With so much in use, the db is neither full nor has it room enough to end an alarm.
+  while (node->node().db_status().in_use < kQuotaBytes / 100 * 84) {
+    ASSERT_TRUE(node->put_now("key", std::string(100'000, 'v')));
+    node->pass(kSecond / 5);
+  }
+  ASSERT_LT(node->node().db_status().size, kQuotaBytes / 100 * 95);
+  raise_alarm_of(own());
+  node->pass(420 * kSecond);
+  EXPECT_FALSE(has_compacted());
+}
+
+TEST_F(SpaceLife, KeepsTheHistoryOnceTheKeysOfKubernetesAreDeleted) {
+  fill_as_kubernetes();
+  std::string request;
+  base::WireWriter(request).bytes(1, "compact_rev_key");
+  node->propose(RequestKind::kDeleteRange, std::move(request));
+  node->pass(420 * kSecond);
+  EXPECT_FALSE(has_compacted());
+}
+
+TEST_F(SpaceLife, KeepsTheHistoryForFiveMinutesAfterAStart) {
+  fill_as_kubernetes();
+  start();
+  node->pass(295 * kSecond);
+  EXPECT_FALSE(has_compacted());
+  node->pass(65 * kSecond);
+  EXPECT_TRUE(has_compacted());
+}
+
+// A restore under another token gives the members new ids.
+TEST_F(SpaceLife, EndsAnAlarmThatTheStartFindsOfAMemberOfAnotherCluster) {
+  start();
+  raise_alarm_of(kOther);
+  raise_alarm_of(MemberId(0));
+  node->pass(20 * kSecond);
+  ASSERT_EQ(alarms().size(), 2u);
+  start();
+  node->pass(20 * kSecond);
+  EXPECT_EQ(alarms(), std::vector<MemberId>{MemberId(0)});
+  raise_alarm_of(kOther);
+  node->pass(20 * kSecond);
+  EXPECT_EQ(alarms().size(), 2u);
+}
+
+TEST_F(SpaceLife, DefragmentsOnlyAfterTheCompactionHasRemovedItsRecords) {
+  start();
+  fill(true);
+  const std::int64_t size = compact_and_defragment(5 * kSecond, true);
+  EXPECT_GT(size, 0);
+  EXPECT_LT(size, 1 << 20);
+}
+
+TEST_F(SpaceLife, DefragmentsInTimeThoughTheCompactionDoesNotEnd) {
+  start();
+  fill(true);
+  EXPECT_GT(compact_and_defragment(5 * kSecond, false), 0);
 }
 
 TEST_F(SpaceLife, TheHistoryOfOthersIsNotCompacted) {

@@ -26,9 +26,10 @@ constexpr std::array<std::string_view, 2> kKubernetesKeys = {"compact_rev_key",
                                                              "/registry/namespaces/kube-system"};
 constexpr std::size_t kGroupsInWarning = 3;
 
-bool is_kubernetes(const mvcc::IndexView& index) {
-  return std::ranges::any_of(kKubernetesKeys,
-                             [&](std::string_view key) { return index.find(key).has_value(); });
+bool is_kubernetes(const mvcc::ReadView& state) {
+  return std::ranges::any_of(kKubernetesKeys, [&](std::string_view key) {
+    return state.index().find(key, state.revision()).has_value();
+  });
 }
 
 std::string text(const std::vector<mvcc::KeyGroup>& groups) {
@@ -49,10 +50,10 @@ apply::DbSize size_of(const apply::StateMachine& machine) {
 
 }  // namespace
 
-SpaceWatch::SpaceWatch(const apply::SpaceQuota& quota, MemberId member, Outlets outlets,
-                       base::Logger& logger)
-    : quota_(quota),
-      member_(member),
+SpaceWatch::SpaceWatch(const Options& options, Outlets outlets, base::Logger& logger)
+    : quota_(options.quota),
+      member_(options.member),
+      has_retention_(options.has_retention),
       outlets_(std::move(outlets)),
       logger_(logger),
       kubernetes_(kKubernetes, outlets_.compact, logger) {}
@@ -60,10 +61,21 @@ SpaceWatch::SpaceWatch(const apply::SpaceQuota& quota, MemberId member, Outlets 
 std::int64_t SpaceWatch::step(apply::StateMachine& machine, bool leads, std::int64_t now_ns) {
   warn(machine);
   end_alarms(machine, leads, now_ns);
-  const bool helps = leads && !quota_.is_manual &&
-                     machine.cluster().alarms().any(cluster::AlarmType::kNoSpace) &&
-                     is_kubernetes(machine.store().index().view());
+  const bool helps = compacts_for_kubernetes(machine) && leads;
   return kubernetes_.step({.revision = machine.store().revision(), .leads = helps, .ns = now_ns});
+}
+
+// A person may raise the alarm to stop all writes, so the alarm alone proves nothing. The request
+// that raises it is refused, so a full file may stay a little below the quota.
+bool SpaceWatch::compacts_for_kubernetes(const apply::StateMachine& machine) {
+  const apply::DbSize size = size_of(machine);
+  if (!machine.cluster().alarms().any(cluster::AlarmType::kNoSpace) || quota_.has_room(size)) {
+    reached_quota_ = false;
+  } else if (size.total >= quota_.bytes - quota_.bytes / 20) {
+    reached_quota_ = true;
+  }
+  return reached_quota_ && !quota_.is_manual && !has_retention_ &&
+         is_kubernetes(machine.store().state());
 }
 
 // Once for each level, and again only after the use has been clearly below it.
@@ -87,11 +99,14 @@ void SpaceWatch::end_alarms(const apply::StateMachine& machine, bool leads, std:
   const auto is_up = [&](const cluster::Alarm& alarm) { return alarm.member == member_; };
   const auto alarms = cluster.alarms().list(cluster::AlarmType::kNoSpace);
   was_full_ = !has_room || (was_full_ && std::ranges::any_of(alarms, is_up));
+  if (!inherited_) inherited_ = alarms;
+  std::erase_if(*inherited_,
+                [&](const cluster::Alarm& one) { return std::ranges::count(alarms, one) == 0; });
   if (now_ns < end_again_ns_ || quota_.is_manual) return;
   for (const cluster::Alarm& alarm : alarms) {
     const bool is_own = alarm.member == member_ || PLANTED(ends_the_alarm_of_another_member);
-    const bool is_of_nobody = leads && cluster.membership().is_removed(alarm.member);
-    if (!(is_own && has_room && was_full_) && !is_of_nobody) continue;
+    const bool has_no_owner = leads && is_orphaned(alarm, cluster.membership());
+    if (!(is_own && has_room && was_full_) && !has_no_owner) continue;
     logger_.info("ending the alarm NOSPACE, since there is room again",
                  {{"alarm-member-id", cluster::to_hex(alarm.member)},
                   {"in-use-bytes", machine.db_size().in_use},
@@ -99,6 +114,15 @@ void SpaceWatch::end_alarms(const apply::StateMachine& machine, bool leads, std:
     end_again_ns_ = now_ns + kEndAgainNs;
     outlets_.end_alarm(alarm.member);
   }
+}
+
+// A person may raise an alarm under any id, most often 0. If the db is still full when the alarm
+// has ended, the next write raises a new one.
+bool SpaceWatch::is_orphaned(const cluster::Alarm& alarm,
+                             const cluster::Membership& members) const {
+  if (members.is_removed(alarm.member)) return true;
+  return alarm.member != MemberId(0) && members.find(alarm.member) == nullptr && inherited_ &&
+         std::ranges::count(*inherited_, alarm) > 0;
 }
 
 }  // namespace etcd::node

@@ -2,16 +2,20 @@
 //
 // - It warns before the db is full.
 // - It ends its own alarm NOSPACE once there is room, but not one that somebody raised while there
-//   was room. It takes an alarm that was up at its start for one of a full db. Of other
-//   members' alarms the leader ends those of members that were removed.
-// - As the leader it compacts for Kubernetes while such an alarm is up: the API server can't, since
-//   it first puts a key, which is refused.
+//   was room. It takes an alarm that was up at its start for one of a full db.
+// - As the leader it ends the alarms that no member will end: those of removed members, and those
+//   that a restored backup has brought from another cluster.
+// - As the leader it compacts for Kubernetes while an alarm is up and its db is full: the API
+//   server can't, since it first puts a key, which is refused. A compaction cannot be undone, so
+//   there is none in doubt; docs/operations.md#database-full has the rule.
 // --space-alarm=manual leaves both to people, as etcd does.
 // Owner: Duties, on the apply thread.
 #pragma once
 
 #include <cstdint>
 #include <functional>
+#include <optional>
+#include <vector>
 
 #include "apply/space_quota.h"
 #include "apply/state_machine.h"
@@ -28,25 +32,39 @@ class SpaceWatch {
     AutoCompaction::Compact compact;
   };
 
-  SpaceWatch(const apply::SpaceQuota& quota, MemberId member, Outlets outlets,
-             base::Logger& logger);
+  struct Options {
+    apply::SpaceQuota quota;
+    MemberId member;             // This one.
+    bool has_retention = false;  // --auto-compaction-retention says how much history stays.
+  };
+
+  SpaceWatch(const Options& options, Outlets outlets, base::Logger& logger);
 
   // Returns when it wants to be called again.
   std::int64_t step(apply::StateMachine& machine, bool leads, std::int64_t now_ns);
   // A leader's snapshot has replaced the state: this member did not see why its alarms were raised.
-  void on_snapshot() { was_full_ = true; }
+  void on_snapshot() {
+    was_full_ = true;
+    inherited_.reset();
+  }
 
  private:
   void warn(apply::StateMachine& machine);
   void end_alarms(const apply::StateMachine& machine, bool leads, std::int64_t now_ns);
+  bool is_orphaned(const cluster::Alarm& alarm, const cluster::Membership& members) const;
+  bool compacts_for_kubernetes(const apply::StateMachine& machine);
 
   apply::SpaceQuota quota_;
   MemberId member_;
+  bool has_retention_;
   Outlets outlets_;
   base::Logger& logger_;
   AutoCompaction kubernetes_;
   int warned_level_ = 0;
   bool was_full_ = true;  // at the last step() before its own alarm was up, or at a later one
+  bool reached_quota_ = false;  // The db was full under this alarm, and has had no room since.
+  // The alarms that this member did not see being raised; empty before the first step.
+  std::optional<std::vector<cluster::Alarm>> inherited_;
   std::int64_t end_again_ns_ = 0;
 };
 

@@ -32,8 +32,7 @@ struct SpaceWatchTest : ::testing::Test {
   apply::testing::Replica state;
   std::int64_t now_ns = 0;
   bool has_ended = false;
-  SpaceWatch watch{{.bytes = kQuotaBytes},
-                   MemberId(1),
+  SpaceWatch watch{{.quota = {.bytes = kQuotaBytes}, .member = MemberId(1)},
                    {.end_alarm = [this](MemberId) { has_ended = true; }, .compact = {}},
                    base::null_logger()};
 };

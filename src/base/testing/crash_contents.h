@@ -58,6 +58,8 @@ class CrashContents {
   // What is left of the file after a power cut.
   std::shared_ptr<CrashContents> after_crash(const std::string& path, const CrashPolicy& policy) const;
 
+  int open_files = 0;
+
  private:
   using Sector = std::array<char, kSectorBytes>;
   // How a sector looked after one of the changes since the last sync; `step` orders the changes of the whole file.

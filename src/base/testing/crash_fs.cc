@@ -51,7 +51,13 @@ class CrashMapping : public Mapping {
 class CrashFile : public File {
  public:
   CrashFile(CrashFs& disk, FilePointer file, std::string path, bool writable)
-      : disk_(disk), file_(std::move(file)), path_(std::move(path)), writable_(writable), life_(disk.lives_) {}
+      : disk_(disk),
+        file_(std::move(file)),
+        path_(std::move(path)),
+        writable_(writable),
+        life_(disk.lives_) {
+    ++file_->open_files;
+  }
   ~CrashFile() override;
 
   Result<std::size_t> pread(std::uint64_t offset, char* out, std::size_t size) override;
@@ -64,6 +70,7 @@ class CrashFile : public File {
   Result<std::uint64_t> size() override;
   Status try_lock() override;
   bool is_private() override;
+  bool is_open_elsewhere() override;
   Result<std::unique_ptr<Mapping>> map(std::size_t reserve) override;
   const std::string& path() const override { return path_; }
 
@@ -82,6 +89,7 @@ class CrashFile : public File {
 
 CrashFile::~CrashFile() {
   const std::lock_guard lock(disk_.mutex_);
+  --file_->open_files;
   if (locked_ && life_ == disk_.lives_) std::erase(disk_.locked_, file_.get());
 }
 
@@ -170,6 +178,11 @@ Status CrashFile::try_lock() {
 bool CrashFile::is_private() {
   const std::lock_guard lock(disk_.mutex_);
   return file_.use_count() == 1;
+}
+
+bool CrashFile::is_open_elsewhere() {
+  const std::lock_guard lock(disk_.mutex_);
+  return file_->open_files > 1;
 }
 
 Result<std::unique_ptr<Mapping>> CrashFile::map(std::size_t reserve) {

@@ -48,6 +48,8 @@ Result<std::unique_ptr<SingleNode>> SingleNode::open(base::CrashFs& disk, const 
   node.start.machine.quota_bytes = options.quota_bytes;
   node.start.machine.manual_space_alarm = options.manual_space_alarm;
   node.space.quota_bytes = static_cast<std::uint64_t>(options.quota_bytes);
+  node.start.machine.store = options.store;
+  node.auto_compaction = options.auto_compaction;
   node.hashes = options.hashes;
   node.index = options.index;
   node.start.uses_index_files = options.uses_index_files;

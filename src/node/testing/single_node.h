@@ -52,6 +52,8 @@ class SingleNode {
     Hashes::Options hashes = {};
     IndexKeeper::Options index = {};
     bool uses_index_files = true;
+    mvcc::StoreOptions store = {};
+    AutoCompactionMode auto_compaction = {};
     std::string cluster_token = "etcd-cluster";
     std::vector<std::string> other_members = {};  // in the initial cluster; nobody answers for them
     bool force_new_cluster = false;
