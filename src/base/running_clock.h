@@ -6,7 +6,7 @@
 // process has no such gaps. The first reading after a pause already leaves it out, on any thread.
 // Invariants: monotonic_ns() never goes back; a pause adds at most kMaxGap to it;
 // monotonic_ns() + paused_ns() is the time of the underlying clock.
-// docs/decisions/0009-pauses-count-against-nobody.md says which limits count real time instead.
+// docs/decisions/0010-pauses-count-against-no-peer.md says which limits count real time instead.
 #pragma once
 
 #include <atomic>
