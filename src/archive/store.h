@@ -4,9 +4,11 @@
 // parts.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/result.h"
@@ -19,14 +21,28 @@ struct StoredObject {
   std::int64_t time_ms = 0;  // by the storage's clock
 };
 
+// A part of a listing, in order of names.
+struct ListingPage {
+  std::vector<StoredObject> objects;
+  bool is_last = true;  // If not, `objects` is not empty, and more may follow its last name.
+};
+
 class Store {
  public:
   virtual ~Store() = default;
-  // Replaces an object of that name.
+  // An object of that name is replaced, or the put fails with kExists if its bytes differ.
   virtual Status put(const std::string& name, std::string_view content) = 0;
   virtual Result<std::string> get(const std::string& name) = 0;  // kNotExist if there is none
   // All objects whose names begin with `prefix`, in order of their names.
   virtual Result<std::vector<StoredObject>> list(const std::string& prefix) = 0;
+  // The same for names greater than `after`. A store whose listings are costly stops once it has
+  // `enough` objects, or somewhat more.
+  virtual Result<ListingPage> list_after(const std::string& prefix, const std::string& after,
+                                         std::size_t /*enough*/) {
+    TRY_ASSIGN(std::vector<StoredObject> objects, list(prefix));
+    std::erase_if(objects, [&](const StoredObject& object) { return object.name <= after; });
+    return ListingPage{.objects = std::move(objects)};
+  }
   virtual Status remove(const std::string& name) = 0;  // success if it is not there
   // Removes what interrupted calls of put() have left in the folder `prefix`, if it was last
   // written before that time of the storage's clock. list() does not show such files.
