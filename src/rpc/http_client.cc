@@ -1,5 +1,8 @@
 #include "rpc/http_client.h"
 
+#include <linux/sockios.h>
+#include <sys/ioctl.h>
+
 #include <algorithm>
 #include <array>
 
@@ -99,6 +102,12 @@ bool HttpClientCall::write(base::Rope bytes) {
 void HttpClientCall::end_body() {
   queue_.push({}, base::Rope(std::string("0\r\n\r\n")));
   if (connected_) write_out();
+}
+
+std::size_t HttpClientCall::unacknowledged_bytes() const {
+  int in_socket = 0;
+  if (channel_) (void)::ioctl(channel_->fd(), SIOCOUTQ, &in_socket);
+  return queue_.size() + batch_.size() + static_cast<std::size_t>(in_socket);
 }
 
 void HttpClientCall::on_ready(std::uint32_t events) {

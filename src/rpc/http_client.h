@@ -72,6 +72,9 @@ class HttpClientCall {
   void end_body();
   // The address that was reached; none before that.
   const std::optional<SocketAddress>& server() const { return server_; }
+  // The bytes of the request that the server's system has not acknowledged yet. Unlike the bytes
+  // that were written to the socket, this follows the progress of an upload on a slow link.
+  std::size_t unacknowledged_bytes() const;
 
  private:
   void connect(std::vector<SocketAddress> servers, ClientRequest& request);
