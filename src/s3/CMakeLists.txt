@@ -1,1 +1,1 @@
-etcd_module(s3 DEPS base tls rpc archive TEST_DEPS etcd_tls_testing)
+etcd_module(s3 DEPS base tls rpc cluster archive LIBRARIES crypto TEST_DEPS etcd_tls_testing)

@@ -1,67 +1,94 @@
-// BlockingHttp: HTTP requests to one host, each of which blocks the thread that makes it.
+// BlockingHttp: HTTP requests that block the calling thread.
 //
-// Owner: the store. Any thread may call; each has an event loop to itself for so long, which keeps
-// its connection for the next request.
+// Owner: the client. Any thread may call. Each call in flight has an event loop to itself, which
+// keeps the connection open for a later call.
 #pragma once
 
+#include <chrono>
 #include <condition_variable>
 #include <cstddef>
-#include <cstdint>
 #include <list>
+#include <memory>
 #include <mutex>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
-#include "base/clock.h"
 #include "base/result.h"
-#include "rpc/http_client.h"
+#include "rpc/http.h"
 #include "rpc/idle_connections.h"
 #include "rpc/loop.h"
 #include "rpc/metadata.h"
+#include "s3/dependencies.h"
+#include "s3/endpoint.h"
+#include "tls/context.h"
 
 namespace etcd::s3 {
 
+using Duration = std::chrono::nanoseconds;
+
 class BlockingHttp {
  public:
-  struct Answer {
+  struct Request {
+    std::string method = "GET";
+    Endpoint endpoint = {};
+    rpc::HttpFields headers = {};
+    std::string_view body = {};
+  };
+  struct Limits {
+    // A request fails if no byte is acknowledged or received for this long. After the upload of a
+    // large body the server gets this time once more for each 2 MiB.
+    Duration stall_timeout;
+    Duration total_timeout;
+    std::size_t max_response_bytes;
+  };
+  struct Response {
     int status = 0;
-    rpc::Metadata fields = {};
+    rpc::Metadata headers = {};
     std::string body = {};
+    Duration longest_stall = {};  // a shorter stall_timeout would have failed the request
+
+    bool is_success() const { return status / 100 == 2; }
+    std::string_view header(std::string_view name) const { return headers.find(name).value_or(""); }
   };
 
-  // `address`: "host:port". `clock` must outlive it.
-  BlockingHttp(std::string address, base::Clock& clock)
-      : address_(std::move(address)), clock_(clock) {}
+  // `dependencies` must outlive it. If `ca_file` is empty, the system's CAs are trusted.
+  BlockingHttp(const Dependencies& dependencies, std::string ca_file)
+      : dependencies_(dependencies), ca_file_(std::move(ca_file)) {}
 
-  // Errors: those of HttpClientCall; kStopped; kUnsupported for an answer of more than `max_bytes`.
-  Result<Answer> call(rpc::ClientRequest request, const rpc::ClientLimits& limits,
-                      std::size_t max_bytes);
-  // Errors: kStopped, at once.
-  Status pause(std::int64_t time_ns);
-  // From any thread: ends calls under way. Only looking up the host's name may go on for seconds.
+  // Loads the CAs on its first call. Errors: kInvalid.
+  Result<std::shared_ptr<tls::Context>> tls_context();
+  // Errors: kIo, kRefused, kTimeout, kStopped; kUnsupported if the response is too large; those of
+  // tls_context().
+  Result<Response> call(const Request& request, const Limits& limits);
+  // Errors: kStopped, as soon as stop() is called.
+  Status sleep(Duration time);
+  // Cancels the calls in flight and all later ones. A name lookup cannot be cancelled.
   void stop();
 
  private:
-  struct Line {
-    explicit Line(base::Clock& clock) : loop(clock) {}
+  struct Slot {
+    explicit Slot(base::Clock& clock) : loop(clock) {}
     rpc::Loop loop;
     rpc::IdleConnections connections{loop};
   };
 
-  Line& take_line();
+  Slot& take_slot();
   bool is_stopped();
-  Result<Answer> call_on(Line& line, rpc::ClientRequest request, const rpc::ClientLimits& limits,
-                         std::size_t max_bytes);
+  Result<Response> call_in(Slot& slot, const Request& request, const Limits& limits);
 
-  const std::string address_;
-  base::Clock& clock_;
+  const Dependencies& dependencies_;
+  const std::string ca_file_;
 
-  std::mutex mutex_;  // for all below
+  std::mutex tls_mutex_;  // guards tls_, whose files stop() must not wait for
+  std::shared_ptr<tls::Context> tls_;
+
+  std::mutex mutex_;  // guards all below
   std::condition_variable stopping_;
   bool is_stopped_ = false;
-  std::list<Line> lines_;  // as many as there were calls at a time
-  std::vector<Line*> idle_;
+  std::list<Slot> slots_;  // one for each call that was ever in flight at the same time
+  std::vector<Slot*> free_slots_;
 };
 
 }  // namespace etcd::s3

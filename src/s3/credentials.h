@@ -1,12 +1,16 @@
-// Credentials from the variables and files that AWS's own tools read. They are read anew for each
-// request, so that replaced ones count at once. An instance's metadata service is never asked.
+// Credentials, and the search for their source in the variables and files that AWS's tools read.
+// Nothing here makes a request or starts a program: credential_provider.h does that.
 #pragma once
 
-#include <functional>
+#include <cstdint>
+#include <optional>
 #include <string>
+#include <variant>
+#include <vector>
 
-#include "base/file.h"
 #include "base/result.h"
+#include "s3/dependencies.h"
+#include "s3/endpoint.h"
 #include "s3/target.h"
 
 namespace etcd::s3 {
@@ -14,22 +18,72 @@ namespace etcd::s3 {
 struct Credentials {
   std::string access_key = {};
   std::string secret_key = {};
-  std::string session_token = {};  // of temporary credentials only
-  std::string source = {};         // where they are from, for messages
+  std::string session_token = {};                  // only temporary credentials have one
+  std::optional<std::int64_t> expiration_ms = {};  // since 1970
+  std::string source = {};                         // where they are from, for messages
+
+  friend bool operator==(const Credentials&, const Credentials&) = default;
 };
 
-// Where to look. Must outlive the store.
-struct Surroundings {
-  std::function<const char*(const char* name)> variable;  // std::getenv
-  base::FileSystem& files;
+// An IAM role that STS is asked for.
+struct Role {
+  Endpoint sts = {};
+  std::string region = {};  // of STS
+  std::string arn = {};
+  std::string session_name = {};
+  std::string external_id = {};       // may be empty
+  std::string duration_seconds = {};  // may be empty
+
+  friend bool operator==(const Role&, const Role&) = default;
 };
 
-// From AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, else of the profile
-// AWS_PROFILE in ~/.aws/credentials or ~/.aws/config (AWS_SHARED_CREDENTIALS_FILE and
-// AWS_CONFIG_FILE name other files). Errors: kNotExist, with what to set.
-Result<Credentials> find_credentials(const Surroundings& surroundings);
-// The target's region, else AWS_REGION, AWS_DEFAULT_REGION or that of the profile. Storages with an
-// endpoint can do without: us-east-1. Errors: kInvalid, with what to set.
-Result<std::string> find_region(const Target& target, const Surroundings& surroundings);
+// A token that STS exchanges for a role, as Kubernetes' service accounts have it (IRSA).
+struct WebIdentity {
+  Role role;
+  std::string token_file;
+
+  friend bool operator==(const WebIdentity&, const WebIdentity&) = default;
+};
+
+struct CredentialProcess {
+  std::string command;
+
+  friend bool operator==(const CredentialProcess&, const CredentialProcess&) = default;
+};
+
+// The agent of ECS or of EKS Pod Identity.
+struct ContainerAgent {
+  Endpoint endpoint;
+  std::string token_file;  // takes precedence over `token`; both may be empty
+  std::string token;
+
+  friend bool operator==(const ContainerAgent&, const ContainerAgent&) = default;
+};
+
+struct InstanceMetadata {
+  Endpoint endpoint;
+
+  friend bool operator==(const InstanceMetadata&, const InstanceMetadata&) = default;
+};
+
+struct CredentialSource {
+  using Origin =
+      std::variant<Credentials, WebIdentity, CredentialProcess, ContainerAgent, InstanceMetadata>;
+
+  Origin origin;
+  std::vector<Role> roles = {};  // each is assumed with the credentials of the step before it
+
+  friend bool operator==(const CredentialSource&, const CredentialSource&) = default;
+};
+
+// Returns the first of these sources that is configured: keys in variables, the profile, a web
+// identity in variables, a container's agent and, only if the target allows it, the instance
+// metadata service. `target` must be complete. Errors: kPermissionDenied if there is none, kInvalid
+// if it is misconfigured.
+Result<CredentialSource> find_credential_source(const Target& target,
+                                                const Environment& environment);
+
+// Errors: kInvalid if a key is missing, or if a header cannot carry one of the parts.
+Result<Credentials> validated(Credentials credentials);
 
 }  // namespace etcd::s3

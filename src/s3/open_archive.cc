@@ -8,6 +8,7 @@
 #include "archive/sealed_store.h"
 #include "base/disk_of.h"
 #include "base/whole_file.h"
+#include "s3/store.h"
 #include "s3/target.h"
 
 namespace etcd::s3 {
@@ -17,25 +18,25 @@ namespace {
 constexpr std::uint64_t kMaxKeyFileBytes = 1 << 20;
 
 Result<std::unique_ptr<archive::Store>> open_plain(const std::string& target,
-                                                   const S3Store::World& world) {
+                                                   const Dependencies& dependencies) {
   if (is_s3(target)) {
     TRY_ASSIGN(Target parsed, parse_target(target));
-    return S3Store::open(std::move(parsed), world);
+    return S3Store::open(std::move(parsed), dependencies);
   }
   if (target.find("://") != std::string::npos)
     return fail(Errc::kInvalid, "the archive \"" + target + "\" is neither a folder nor s3://...");
-  return std::make_unique<archive::FolderStore>(world.surroundings.files, target,
+  return std::make_unique<archive::FolderStore>(dependencies.surroundings.files, target,
                                                 archive::file_changed_ms, base::mount_point_of);
 }
 
 }  // namespace
 
 Result<std::unique_ptr<archive::Store>> open_archive(const ArchivePlace& place,
-                                                     const S3Store::World& world) {
-  TRY_ASSIGN(std::unique_ptr<archive::Store> store, open_plain(place.target, world));
+                                                     const Dependencies& dependencies) {
+  TRY_ASSIGN(std::unique_ptr<archive::Store> store, open_plain(place.target, dependencies));
   if (place.key_file.empty()) return store;
-  TRY_ASSIGN(const std::string keys,
-             base::read_whole_file(world.surroundings.files, place.key_file, kMaxKeyFileBytes));
+  TRY_ASSIGN(const std::string keys, base::read_whole_file(dependencies.surroundings.files,
+                                                           place.key_file, kMaxKeyFileBytes));
   TRY_ASSIGN(auto identities, archive::read_age_identities(keys));
   return std::make_unique<archive::SealedStore>(std::move(store), std::move(identities));
 }

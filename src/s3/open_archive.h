@@ -1,4 +1,4 @@
-// Opens the storage of an archive, of any kind.
+// Opens the store of an archive: a folder or a bucket, encrypted or not.
 #pragma once
 
 #include <memory>
@@ -6,17 +6,17 @@
 
 #include "archive/store.h"
 #include "base/result.h"
-#include "s3/store.h"
+#include "s3/dependencies.h"
 
 namespace etcd::s3 {
 
 struct ArchivePlace {
   std::string target;         // a folder, or s3://bucket/prefix?region=R&endpoint=URL
-  std::string key_file = {};  // age identities: objects are encrypted. Empty: they are not
+  std::string key_file = {};  // age identities that encrypt the objects; empty for none
 };
 
-// Asks no storage. `world` must outlive the store. Errors: kInvalid, kNotExist, kIo.
+// Makes no request. Errors: kInvalid, kNotExist, kIo.
 Result<std::unique_ptr<archive::Store>> open_archive(const ArchivePlace& place,
-                                                     const S3Store::World& world);
+                                                     const Dependencies& dependencies);
 
 }  // namespace etcd::s3

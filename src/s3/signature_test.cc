@@ -4,9 +4,6 @@
 
 #include <gtest/gtest.h>
 
-#include <algorithm>
-
-#include "base/hex.h"
 #include "base/sha256.h"
 
 namespace etcd::s3 {
@@ -15,32 +12,24 @@ namespace {
 constexpr std::int64_t kTimeMs = 1'369'353'600'000;  // 2013-05-24T00:00:00Z
 
 struct Example {
-  Unsigned request;
+  UnsignedRequest request;
   std::string_view body;
   std::string_view names;
   std::string_view signature;
 };
 
-rpc::HttpFields with(rpc::HttpFields fields, std::string_view body) {
-  fields.emplace_back("host", "examplebucket.s3.amazonaws.com");
-  fields.emplace_back("x-amz-content-sha256", base::to_hex(base::sha256(body)));
-  fields.emplace_back("x-amz-date", request_time(kTimeMs));
-  std::ranges::sort(fields);
-  return fields;
-}
-
-TEST(Signature, EqualsTheDocumentedExamples) {
+TEST(Signature, MatchesTheDocumentedExamples) {
   const Credentials credentials{.access_key = "AKIAIOSFODNN7EXAMPLE",
                                 .secret_key = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"};
   const std::vector<Example> examples = {
-      {.request = {.method = "GET", .path = "/test.txt", .fields = {{"range", "bytes=0-9"}}},
+      {.request = {.method = "GET", .path = "/test.txt", .headers = {{"range", "bytes=0-9"}}},
        .body = "",
        .names = "host;range;x-amz-content-sha256;x-amz-date",
        .signature = "f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41"},
       {.request = {.method = "PUT",
                    .path = "/test%24file.text",
-                   .fields = {{"date", "Fri, 24 May 2013 00:00:00 GMT"},
-                              {"x-amz-storage-class", "REDUCED_REDUNDANCY"}}},
+                   .headers = {{"date", "Fri, 24 May 2013 00:00:00 GMT"},
+                               {"x-amz-storage-class", "REDUCED_REDUNDANCY"}}},
        .body = "Welcome to Amazon S3.",
        .names = "date;host;x-amz-content-sha256;x-amz-date;x-amz-storage-class",
        .signature = "98ad721746da40c64f1a55b78f14c238d841ea1380cd77a1b5971af0ece108bd"},
@@ -54,12 +43,14 @@ TEST(Signature, EqualsTheDocumentedExamples) {
        .signature = "34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7"},
   };
   for (Example example : examples) {
-    example.request.fields = with(std::move(example.request.fields), example.body);
-    EXPECT_EQ(
-        authorization(example.request, credentials, {.region = "us-east-1", .time_ms = kTimeMs}),
-        "AWS4-HMAC-SHA256 "
-        "Credential=AKIAIOSFODNN7EXAMPLE/20130524/us-east-1/s3/aws4_request,SignedHeaders=" +
-            std::string(example.names) + ",Signature=" + std::string(example.signature));
+    example.request.host = "examplebucket.s3.amazonaws.com";
+    example.request.body_sha256 = base::sha256(example.body);
+    const rpc::HttpFields headers =
+        sign(example.request, credentials, {.region = "us-east-1", .time_ms = kTimeMs});
+    EXPECT_EQ(headers.back().second,
+              "AWS4-HMAC-SHA256 "
+              "Credential=AKIAIOSFODNN7EXAMPLE/20130524/us-east-1/s3/aws4_request,SignedHeaders=" +
+                  std::string(example.names) + ",Signature=" + std::string(example.signature));
   }
 }
 

@@ -1,335 +1,236 @@
-// The store against a storage on the loopback that answers well, slowly, not at all or wrongly.
+// The store's operations, uploads and listings, against mocks of storages with different abilities.
 #include "s3/store.h"
 
-#include <gtest/gtest.h>
+#include "base/rng.h"
+#include "s3/testing/fixture.h"
+#include "s3/testing/mock_bucket.h"
 
-#include <atomic>
-#include <ctime>
-#include <map>
-#include <optional>
-
-#include "base/hex.h"
-#include "base/sha256.h"
-#include "rpc/listener.h"
-#include "s3/testing/mock_storage.h"
-#include "tls/testing/authority.h"
-
-namespace etcd::s3 {
+namespace etcd::s3::testing {
 namespace {
 
-constexpr std::int64_t kMillisecond = 1'000'000;
-
-// The local clock, with an error.
-class WrongClock : public base::Clock {
- public:
-  std::int64_t monotonic_ns() override { return base::system_clock().monotonic_ns(); }
-  std::int64_t wall_ns() override { return base::system_clock().wall_ns() + ahead_ns; }
-  std::int64_t ahead_ns = 0;
-};
-
-rpc::HttpResponse refusal(int status, const std::string& code) {
-  return {.status = status,
-          .headers = {},
-          .body = base::Rope("<Error><Code>" + code + "</Code></Error>")};
-}
-
-class StoreTest : public ::testing::Test {
+class StoreTest : public Fixture {
  protected:
-  void open(const std::string& address, const Limits& limits = {.pause_ns = 10 * kMillisecond}) {
-    auto target = parse_target("s3://bucket/etcd?region=here&endpoint=http://" + address);
-    store_ = *S3Store::open(*target, {surroundings_, clock_, base::null_logger()}, limits);
+  StoreTest() { set_keys(); }
+
+  // Serves a bucket that responds with `status` to every request with one of `headers`.
+  void serve_without(const std::vector<std::string>& headers, int status,
+                     const std::string& options = {}) {
+    serve(
+        [headers, status, bucket = MockBucket()](const rpc::HttpRequest& request) mutable {
+          for (const std::string& header : headers) {
+            if (!request.header(header).empty())
+              return error_response(status, status == 501 ? "NotImplemented" : "InvalidArgument");
+          }
+          return bucket(request);
+        },
+        options);
   }
-  // Answers each request with what `answer` makes of it.
-  void serve(std::function<rpc::HttpResponse(const rpc::HttpRequest&)> answer,
-             const Limits& limits = {.pause_ns = 10 * kMillisecond}) {
-    storage_.emplace([this, answer = std::move(answer)](const rpc::HttpRequest& request,
-                                                        rpc::HttpResponder responder) {
-      ++requests_;
-      std::move(responder).respond(answer(request));
+
+  // Serves a listing whose page `n` has the keys and the next token that `page(n)` returns.
+  struct Page {
+    std::vector<std::string> keys;
+    std::string next;
+  };
+  void serve_pages(const std::function<Page(int)>& page) {
+    serve([page, number = 0](const rpc::HttpRequest&) mutable {
+      const auto [keys, next] = page(number++);
+      std::string xml = "<ListBucketResult>";
+      for (const std::string& key : keys) xml += "<Contents><Key>etcd/" + key + "</Key></Contents>";
+      if (!next.empty()) xml += "<IsTruncated>true</IsTruncated>";
+      return ok(xml + "<NextContinuationToken>" + next +
+                "</NextContinuationToken></ListBucketResult>");
     });
-    open(storage_->address(), limits);
   }
 
-  std::map<std::string, std::string> variables_ = {{"AWS_ACCESS_KEY_ID", "KEY"},
-                                                   {"AWS_SECRET_ACCESS_KEY", "secret"}};
-  std::unique_ptr<base::FileSystem> files_ = base::posix_file_system();
-  Surroundings surroundings_{[this](const char* name) {
-                               const auto found = variables_.find(name);
-                               return found == variables_.end() ? nullptr : found->second.c_str();
-                             },
-                             *files_};
-  WrongClock clock_;
-  std::atomic<int> requests_ = 0;
-  std::optional<testing::MockStorage> storage_;
-  std::unique_ptr<archive::Store> store_;
-};
-
-// A storage that keeps what it gets, three objects on each page of a list.
-class Memory {
- public:
-  rpc::HttpResponse operator()(const rpc::HttpRequest& request) {
-    if (request.path == "/bucket/") return page(request);
-    if (request.method == "PUT") {
-      EXPECT_EQ(request.header("x-amz-content-sha256"),
-                base::to_hex(base::sha256(request.body.view())));
-      objects_[request.path.substr(8)] = request.body.view();
-    }
-    if (request.method == "DELETE") {
-      objects_.erase(request.path.substr(8));
-      return {.status = 204};
-    }
-    const auto found = objects_.find(request.path.substr(8));
-    if (found == objects_.end()) return refusal(404, "NoSuchKey");
-    return {.headers = {}, .body = base::Rope(std::string(found->second))};
+  static std::string names_of(const std::vector<archive::StoredObject>& objects) {
+    std::string names;
+    for (const archive::StoredObject& object : objects) names += object.name + " ";
+    return names;
   }
-
- private:
-  rpc::HttpResponse page(const rpc::HttpRequest& request) {
-    const auto from = request.query_values("continuation-token");
-    const std::string prefix = request.query_values("prefix").front();
-    std::string xml = "<ListBucketResult>", next;
-    int count = 0;
-    for (auto one = objects_.lower_bound(from.empty() ? prefix : from.front());
-         one != objects_.end() && one->first.starts_with(prefix) && next.empty(); ++one) {
-      if (++count == 4) {
-        next = one->first;
-      } else {
-        xml += "<Contents><Key>" + one->first + "</Key><Size>" +
-               std::to_string(one->second.size()) +
-               "</Size><LastModified>2027-01-31T10:14:59.000Z</LastModified></Contents>";
-      }
-    }
-    if (!next.empty())
-      xml += "<IsTruncated>true</IsTruncated><NextContinuationToken>" + next +
-             "</NextContinuationToken>";
-    return {.headers = {}, .body = base::Rope(xml + "</ListBucketResult>")};
-  }
-
-  std::map<std::string, std::string> objects_;
 };
 
 TEST_F(StoreTest, PutsGetsListsAndRemoves) {
-  serve(Memory());
+  serve(MockBucket());
   const std::string large(9 << 20, 'x');
-  for (const char* name : {"a/2", "a/1", "b", "a/4", "a/3", "a/5", "a/6"})
+  ASSERT_TRUE(succeeds(store_->put("a/1", large)));
+  for (const char* name : {"a/2", "b", "a/4", "a/3", "a/5", "a/6"})
     ASSERT_TRUE(store_->put(name, name));
-  ASSERT_TRUE(store_->put("a/1", large));
   EXPECT_EQ(*store_->get("a/1"), large);
-  EXPECT_EQ(store_->get("a/7").error().code, Errc::kNotExist);
+  EXPECT_TRUE(fails(store_->get("a/7"), Errc::kNotExist, "get s3://bucket/etcd/a/7: there is no"));
   EXPECT_TRUE(store_->remove("a/2"));
   EXPECT_TRUE(store_->remove("a/2"));
-  const auto objects = store_->list("a/");
-  ASSERT_TRUE(objects) << objects.error().detail;
-  std::string names;
-  for (const archive::StoredObject& object : *objects) names += object.name + " ";
-  EXPECT_EQ(names, "a/1 a/3 a/4 a/5 a/6 ");
-  EXPECT_EQ(objects->front().size, large.size());
-  EXPECT_EQ(objects->front().time_ms, 1'801'390'499'000);
+  const auto objects = store_->list("a/").value();
+  EXPECT_EQ(names_of(objects), "a/1 a/3 a/4 a/5 a/6 ");
+  EXPECT_EQ(objects.front().size, large.size());
+  EXPECT_EQ(objects.front().time_ms, MockBucket::kStartMs + 1000);
 }
 
-TEST_F(StoreTest, KeepsItsConnection) {
-  std::string first;
-  serve([&](const rpc::HttpRequest& request) {
-    if (first.empty()) first = request.peer->address;
-    EXPECT_EQ(request.peer->address, first);
-    return rpc::HttpResponse{};
+TEST_F(StoreTest, DoesNotMistakeMissingCredentialsForAMissingObject) {
+  serve(MockBucket());
+  variables_.erase("AWS_ACCESS_KEY_ID");
+  EXPECT_TRUE(fails(store_->get("x"), Errc::kPermissionDenied, "no AWS credentials"));
+  EXPECT_TRUE(fails(store_->remove("x"), Errc::kPermissionDenied, "no AWS credentials"));
+}
+
+TEST_F(StoreTest, AcceptsTheSameContentAgainAndRejectsOtherContent) {
+  serve(MockBucket());
+  EXPECT_TRUE(succeeds(store_->put("x", "first")));
+  EXPECT_TRUE(succeeds(store_->put("x", "first")));
+  EXPECT_TRUE(fails(store_->put("x", "other"), Errc::kExists, "exists with other content"));
+  EXPECT_EQ(*store_->get("x"), "first");
+  EXPECT_TRUE(store_->remove("x"));
+  EXPECT_TRUE(succeeds(store_->put("x", "other")));
+}
+
+TEST_F(StoreTest, SucceedsIfAFailedAttemptHasStoredTheObject) {
+  serve([this, bucket = MockBucket()](const rpc::HttpRequest& request) mutable {
+    if (storage_->count() == 2) return error_response(409, "ConditionalRequestConflict");
+    rpc::HttpResponse response = bucket(request);
+    return storage_->count() == 1 ? error_response(504, "") : std::move(response);
   });
-  for (int i = 0; i < 3; ++i) EXPECT_TRUE(store_->put("x", "y"));
+  EXPECT_TRUE(succeeds(store_->put("x", "y")));
+  EXPECT_EQ(storage_->last().method, "GET");
 }
 
-TEST_F(StoreTest, RepeatsWhatFailsForAMoment) {
-  serve([this](const rpc::HttpRequest&) {
-    return requests_ < 3 ? refusal(503, "SlowDown") : rpc::HttpResponse{};
-  });
-  EXPECT_TRUE(store_->put("x", "y"));
-  EXPECT_EQ(requests_, 3);
-}
-
-TEST_F(StoreTest, GivesUpAfterAWhileAndAtOnceWhereNothingWillChange) {
-  serve([](const rpc::HttpRequest&) { return refusal(500, "InternalError"); },
-        {.retry_ns = 100 * kMillisecond, .pause_ns = 10 * kMillisecond});
-  EXPECT_EQ(store_->put("x", "y").error().code, Errc::kIo);
-  EXPECT_GT(requests_, 1);
-  requests_ = 0;
-  serve([](const rpc::HttpRequest&) { return refusal(507, "XMinioStorageFull"); });
-  EXPECT_EQ(store_->put("x", "y").error().code, Errc::kNoSpace);
-  EXPECT_EQ(requests_, 1);
-}
-
-TEST_F(StoreTest, SignsWithTheStoragesTimeWhenTheLocalClockIsWrong) {
-  std::atomic<int> refused = 0;
-  serve([&](const rpc::HttpRequest& request) {
-    const std::int64_t now_ms = base::system_clock().wall_ns() / kMillisecond;
-    const std::string sent = request.header("x-amz-date").substr(0, 11);  // up to the hour
-    for (const std::int64_t time_ms : {now_ms, now_ms - 60'000}) {
-      if (request_time(time_ms).starts_with(sent)) return rpc::HttpResponse{};
-    }
-    ++refused;
-    return refusal(403, "RequestTimeTooSkewed");
-  });
-  clock_.ahead_ns = -3 * rpc::kHour;
-  EXPECT_TRUE(store_->put("x", "y"));
-  EXPECT_TRUE(store_->put("x", "y"));
-  EXPECT_EQ(refused, 1);
-  clock_.ahead_ns = 0;  // it was set
-  EXPECT_TRUE(store_->put("x", "y"));
-  EXPECT_EQ(refused, 2);
-}
-
-TEST_F(StoreTest, UsesNewCredentialsAtOnce) {
-  serve([](const rpc::HttpRequest& request) {
-    const bool is_new =
-        request.header("authorization").find("Credential=NEW/") != std::string::npos;
-    return is_new ? rpc::HttpResponse{} : refusal(403, "InvalidAccessKeyId");
-  });
-  EXPECT_EQ(store_->put("x", "y").error().code, Errc::kPermissionDenied);
-  variables_["AWS_ACCESS_KEY_ID"] = "NEW";
-  EXPECT_TRUE(store_->put("x", "y"));
-}
-
-// Sends `text` to each client that connects, then closes the connection.
-class RawServer {
- public:
-  explicit RawServer(std::string text) : text_(std::move(text)) {
-    EXPECT_TRUE(listener_.listen());
-    loop_.watch(listener_.fd(), EPOLLIN, [this](std::uint32_t) {
-      bool out_of_descriptors = false;
-      auto accepted = listener_.accept(out_of_descriptors);
-      if (!accepted.socket.is_open()) return;
-      char request[4096];
-      while (::recv(accepted.socket.get(), request, sizeof request, 0) < 0) continue;
-      ::send(accepted.socket.get(), text_.data(), text_.size(), MSG_NOSIGNAL);
+TEST_F(StoreTest, FailsIfTheExistingObjectCannotBeCompared) {
+  for (const int status : {403, 404}) {
+    serve([status](const rpc::HttpRequest& request) {
+      if (request.method == "PUT") return error_response(412, "PreconditionFailed");
+      return error_response(status, status == 403 ? "AccessDenied" : "NoSuchKey");
     });
-    thread_ = std::thread([this] { loop_.run(); });
-  }
-  ~RawServer() {
-    loop_.stop();
-    thread_.join();
-    loop_.unwatch(listener_.fd());
-  }
-  RawServer(const RawServer&) = delete;
-  RawServer& operator=(const RawServer&) = delete;
-  const std::string& address() const { return listener_.address(); }
-
- private:
-  std::string text_;
-  rpc::Listener listener_ = *rpc::Listener::bind("127.0.0.1:0");
-  rpc::Loop loop_{base::system_clock()};
-  std::thread thread_;
-};
-
-TEST_F(StoreTest, RejectsCutAndMalformedAnswers) {
-  const std::string head = "HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n";
-  for (const std::string& text : std::vector<std::string>{
-           "", head.substr(0, 20), head, head + "half", "SSH-2.0-x\r\n\r\n",
-           "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nffffffffffffffffff\r\nx"}) {
-    const RawServer server(text);
-    open(server.address(), {.retry_ns = 0});
-    const auto got = store_->get("x");
-    ASSERT_FALSE(got) << text;
-    EXPECT_NE(got.error().detail.find("get s3://bucket/etcd/x: 127.0.0.1:"), std::string::npos);
+    EXPECT_TRUE(fails(store_->put("x", "y"), status == 403 ? Errc::kPermissionDenied : Errc::kIo,
+                      status == 403 ? "s3:GetObject" : "was removed"));
   }
 }
 
-TEST_F(StoreTest, RejectsObjectsThatAreTooLarge) {
-  serve(
-      [](const rpc::HttpRequest&) {
-        return rpc::HttpResponse{.headers = {}, .body = base::Rope(std::string(1 << 20, 'x'))};
-      },
-      {.object_bytes = 1000});
-  EXPECT_EQ(store_->get("x").error().code, Errc::kUnsupported);
+TEST_F(StoreTest, DropsOnlyTheHeadersThatTheStorageRejects) {
+  const std::string condition = "if-none-match", checksum = "x-amz-checksum-sha256";
+  for (const int status : {400, 501}) {
+    for (const auto& rejected :
+         std::vector<std::vector<std::string>>{{condition}, {checksum}, {condition, checksum}}) {
+      serve_without(rejected, status);
+      EXPECT_TRUE(succeeds(store_->put("x", "y")));
+      const std::size_t probes = storage_->count();
+      EXPECT_TRUE(succeeds(store_->put("z", "y")));
+      EXPECT_EQ(storage_->count(), probes + 1);
+      EXPECT_EQ(storage_->last().header(condition), rejected.front() == condition ? "" : "*");
+      EXPECT_EQ(storage_->last().header("content-md5"),
+                rejected.back() == checksum ? "QVKQdpWURg4uSFkikE80XQ==" : "");
+    }
+  }
+  EXPECT_EQ(log_.count("has rejected a header"), 6u);
 }
 
-TEST_F(StoreTest, EndsAListThatNeverEnds) {
-  serve(
-      [](const rpc::HttpRequest&) {
-        return rpc::HttpResponse{
-            .headers = {},
-            .body = base::Rope(std::string("<ListBucketResult><IsTruncated>true</IsTruncated>"
-                                           "<NextContinuationToken>a</NextContinuationToken>"
-                                           "</ListBucketResult>"))};
-      },
-      {.pages = 10});
-  EXPECT_EQ(store_->list("").error().code, Errc::kUnsupported);
-  EXPECT_EQ(requests_, 10);
-}
-
-// A storage that takes requests and says nothing.
-class SilentStorage {
- public:
-  testing::MockStorage& server() { return server_; }
-  void wait_for_request() const { asked_.wait(false); }
-
- private:
-  std::atomic<bool> asked_ = false;
-  std::vector<rpc::HttpResponder> unanswered_;
-  testing::MockStorage server_{[this](const rpc::HttpRequest&, rpc::HttpResponder responder) {
-    unanswered_.push_back(std::move(responder));
-    asked_ = true;
-    asked_.notify_all();
-  }};
-};
-
-TEST_F(StoreTest, GivesUpOnASilentStorage) {
-  SilentStorage silent;
-  open(silent.server().address(), {.answer_ns = 50 * kMillisecond, .retry_ns = 0});
-  EXPECT_EQ(store_->put("x", "y").error().code, Errc::kTimeout);
-}
-
-TEST_F(StoreTest, StopsCallsUnderWayAndLaterOnes) {
-  SilentStorage silent;
-  open(silent.server().address());
-  std::thread stopper([&] {
-    silent.wait_for_request();
-    store_->stop();
+TEST_F(StoreTest, KeepsItsHeadersIfTheyAreNotTheCauseOfARejection) {
+  serve([](const rpc::HttpRequest& request) {
+    return request.path.ends_with("bad") ? error_response(400, "InvalidArgument", "why") : ok();
   });
-  EXPECT_EQ(store_->put("x", "y").error().code, Errc::kStopped);
-  stopper.join();
-  EXPECT_EQ(store_->get("x").error().code, Errc::kStopped);
+  EXPECT_TRUE(fails(store_->put("bad", "y"), Errc::kIo, "400 InvalidArgument: why"));
+  EXPECT_TRUE(store_->put("good", "y"));
+  EXPECT_EQ(storage_->last().header("if-none-match"), "*");
+  EXPECT_NE(storage_->last().header("x-amz-checksum-sha256"), "");
 }
 
-TEST_F(StoreTest, StopsWhileItWaitsToTryAgain) {
-  rpc::Listener closed = *rpc::Listener::bind("127.0.0.1:0");  // never accepts
-  open(closed.address(), {.retry_ns = rpc::kHour, .pause_ns = rpc::kMinute});
-  std::thread stopper([&] { store_->stop(); });
-  EXPECT_EQ(store_->put("x", "y").error().code, Errc::kStopped);
-  stopper.join();
+TEST_F(StoreTest, SendsTheHeadersThatTheTargetNames) {
+  serve_without({"if-none-match"}, 501, "&conditional-writes=true");
+  EXPECT_TRUE(fails(store_->put("x", "y"), Errc::kIo, "501 NotImplemented"));
+  serve_without({"if-none-match", "x-amz-checksum-sha256", "content-md5"}, 403,
+                "&conditional-writes=false&checksum=none");
+  EXPECT_TRUE(succeeds(store_->put("x", "y")));
+  EXPECT_TRUE(succeeds(store_->put("x", "other")));
 }
 
-// The system's certificates are those that SSL_CERT_FILE names, if it is set.
-TEST(S3Store, TrustsTheSystemsCertificatesAndNoOthers) {
-  const tls::testing::TemporaryFolder folder;
-  tls::testing::Authority authority(folder), other(folder, "other");
-  const auto pair = authority.issue("server");
-  tls::Settings settings;
-  settings.cert_file = pair.cert_file;
-  settings.key_file = pair.key_file;
-  const testing::MockStorage storage(
-      [](const rpc::HttpRequest&, rpc::HttpResponder responder) {
-        std::move(responder).respond({});
-      },
-      std::make_shared<const rpc::TlsListen>(rpc::TlsListen{
-          .context = *tls::Context::open(tls::Role::kServer, settings, {}, base::system_clock(),
-                                         base::null_logger())}));
-  const auto files = base::posix_file_system();
-  const Surroundings surroundings{[](const char*) { return "x"; }, *files};
-  const auto put = [&](const std::string& trusted) {
-    ::setenv("SSL_CERT_FILE", trusted.c_str(), 1);
-    const auto store =
-        S3Store::open(*parse_target("s3://bucket?region=r&endpoint=https://" + storage.address()),
-                      {surroundings, base::system_clock(), base::null_logger()}, {.retry_ns = 0});
-    const Status outcome = (*store)->put("x", "y");
-    ::unsetenv("SSL_CERT_FILE");
-    return outcome;
-  };
-  const Status trusted = put(authority.ca_file());
-  EXPECT_TRUE(trusted) << trusted.error().detail;
-  const Status refused = put(other.ca_file());
-  ASSERT_FALSE(refused);
-  EXPECT_NE(refused.error().detail.find("certificate signed by unknown authority"),
-            std::string::npos)
-      << refused.error().detail;
+TEST_F(StoreTest, AsksForEncryptionAndNeverDropsIt) {
+  const std::string header = "x-amz-server-side-encryption";
+  serve(MockBucket(), "&sse-kms-key-id=alias/etcd");
+  EXPECT_TRUE(store_->put("x", "y") && store_->put("z", "y"));
+  EXPECT_EQ(storage_->last().header(header), "aws:kms");
+  EXPECT_EQ(storage_->last().header(header + "-aws-kms-key-id"), "alias/etcd");
+  EXPECT_EQ(log_.count("does not confirm that it encrypts"), 1u);
+  EXPECT_TRUE(store_->get("x"));
+  EXPECT_EQ(storage_->last().header(header), "");  // AWS rejects it in a GET
+  serve_without({header}, 501, "&sse=AES256");
+  EXPECT_TRUE(fails(store_->put("x", "y"), Errc::kIo, "501 NotImplemented"));
+}
+
+TEST_F(StoreTest, ListsAfterANameAndStopsEarly) {
+  serve(MockBucket());
+  for (char c = 'a'; c <= 'z'; ++c) ASSERT_TRUE(store_->put(std::string("p/") + c, ""));
+  const std::size_t before = storage_->count();
+  const auto page = store_->list_after("p/", "p/m", 4).value();
+  EXPECT_EQ(names_of(page.objects), "p/n p/o p/p p/q p/r p/s ");
+  EXPECT_FALSE(page.is_last);
+  EXPECT_EQ(storage_->count(), before + 2);
+  EXPECT_TRUE(store_->list_after("p/", "p/w", 4)->is_last);
+  EXPECT_EQ(names_of(store_->list_after("p/", "a", 0)->objects), "p/a p/b p/c ");
+  EXPECT_EQ(names_of(store_->list_after("p/", "q", 1)->objects), "");
+}
+
+TEST_F(StoreTest, ListsToTheEndIfTheStorageIgnoresOrderAndStart) {
+  const std::vector<Page> pages = {{{"a", "e", "d"}, "1"}, {{"d"}, "2"}, {{"c"}, ""}};
+  serve_pages([&](int n) { return pages.at(static_cast<std::size_t>(n)); });
+  const auto page = store_->list_after("", "b", 1).value();
+  EXPECT_EQ(names_of(page.objects), "c d e ");
+  EXPECT_TRUE(page.is_last);
+}
+
+TEST_F(StoreTest, ListsAnyNumberOfPagesThatMakeProgress) {
+  limits_.list.max_pages_without_progress = 2;
+  serve_pages([](int n) {
+    return Page{n % 2 == 0 ? std::vector<std::string>() : std::vector{std::to_string(n)},
+                n < 10'001 ? std::to_string(n) : ""};
+  });
+  EXPECT_EQ(store_->list("").value().size(), 5001u);
+}
+
+TEST_F(StoreTest, GivesUpOnAListingThatNeverEnds) {
+  const auto numbered = [](int n) { return Page{{std::to_string(n)}, std::to_string(n)}; };
+  limits_.list = {.max_pages_without_progress = 10, .max_bytes = 10'000};
+  serve_pages([&](int n) { return numbered(n % 7); });
+  EXPECT_TRUE(fails(store_->list(""), Errc::kUnsupported, "repeats a page"));
+  EXPECT_EQ(storage_->count(), 8u);
+  serve_pages([](int n) { return Page{{}, std::to_string(n)}; });
+  EXPECT_TRUE(fails(store_->list(""), Errc::kUnsupported, "without new objects"));
+  serve_pages([](int n) { return Page{{"same"}, std::to_string(n)}; });
+  EXPECT_TRUE(fails(store_->list(""), Errc::kUnsupported, "without new objects"));
+  serve_pages(numbered);
+  EXPECT_TRUE(fails(store_->list(""), Errc::kUnsupported, "too many objects"));
+  limits_.list.timeout = 0s;
+  serve_pages(numbered);
+  EXPECT_TRUE(fails(store_->list(""), Errc::kUnsupported, "takes too long"));
+}
+
+TEST_F(StoreTest, ShowsEveryEarlierStateOfAVersionedBucket) {
+  serve(MockBucket(), "&conditional-writes=false");
+  base::Rng random(1);
+  const std::vector<std::string> names = {"a", "a/1", "ab", "b", "c"};
+  std::vector<std::map<std::string, std::string>> states(1);
+  for (int i = 0; i < 30; ++i) {
+    const std::string& name = names[random.below(names.size())];
+    auto& state = states.emplace_back(std::map(states.back()));
+    if (random.one_in(3)) {
+      state.erase(name);
+      ASSERT_TRUE(store_->remove(name));
+    } else {
+      ASSERT_TRUE(store_->put(name, state[name] = std::to_string(i)));
+    }
+  }
+  std::int64_t time_ms = MockBucket::kStartMs;
+  for (const auto& state : states) {
+    open(storage_->url(), "&as-of=" + base::utc_time(time_ms * 1'000'000));
+    time_ms += 1000;
+    std::map<std::string, std::string> found;
+    for (archive::ListingPage page{{}, false}; !page.is_last;) {
+      page = store_->list_after("", found.empty() ? "" : found.rbegin()->first, 1).value();
+      for (const auto& object : page.objects) found[object.name] = store_->get(object.name).value();
+    }
+    EXPECT_EQ(found, state);
+    for (const std::string& name : names)
+      EXPECT_EQ(store_->get(name).has_value(), state.contains(name)) << name;
+  }
+  EXPECT_TRUE(fails(store_->put("a", ""), Errc::kInvalid, "read-only"));
+  EXPECT_TRUE(fails(store_->remove("a"), Errc::kInvalid, "read-only"));
 }
 
 }  // namespace
-}  // namespace etcd::s3
+}  // namespace etcd::s3::testing

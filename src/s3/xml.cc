@@ -29,7 +29,7 @@ std::string utf8_of(std::uint32_t code) {
   return static_cast<char>(lead | code) + bytes;
 }
 
-// Of what stands between '&' and ';'.
+// `name` is the text between '&' and ';'.
 std::optional<std::string> decode_entity(std::string_view name) {
   for (const auto& [known, text] :
        {std::pair("amp", "&"), std::pair("lt", "<"), std::pair("gt", ">"), std::pair("quot", "\""),
@@ -67,33 +67,33 @@ std::optional<std::string> decode_text(std::string_view text) {
 class Reader {
  public:
   Reader(std::string_view document, const std::function<Status(XmlElement&)>& visit)
-      : rest_(document), visit_(visit) {}
+      : unread_(document), visit_(visit) {}
 
   Status read() {
     skip_declaration();
     do {
-      const std::size_t text = std::min(rest_.find('<'), rest_.size());
-      text_ = rest_.substr(0, text);
-      rest_.remove_prefix(text);
+      const std::size_t text = std::min(unread_.find('<'), unread_.size());
+      text_ = unread_.substr(0, text);
+      unread_.remove_prefix(text);
       if (open_.empty() && text_.find_first_not_of(kSpaces) != std::string_view::npos)
         return malformed();
       TRY(read_tag());
     } while (!open_.empty());
-    return rest_.find_first_not_of(kSpaces) == std::string_view::npos ? Status() : malformed();
+    return unread_.find_first_not_of(kSpaces) == std::string_view::npos ? Status() : malformed();
   }
 
  private:
   void skip_declaration() {
-    if (rest_.starts_with("\xef\xbb\xbf")) rest_.remove_prefix(3);
-    if (!rest_.starts_with("<?xml ")) return;
-    rest_.remove_prefix(std::min(rest_.find("?>"), rest_.size() - 2) + 2);
+    if (unread_.starts_with("\xef\xbb\xbf")) unread_.remove_prefix(3);
+    if (!unread_.starts_with("<?xml ")) return;
+    unread_.remove_prefix(std::min(unread_.find("?>"), unread_.size() - 2) + 2);
   }
 
   Status read_tag() {
     const std::size_t end = end_of_tag();
     if (end == std::string_view::npos) return malformed();
-    std::string_view tag = rest_.substr(1, end - 1);
-    rest_.remove_prefix(end + 1);
+    std::string_view tag = unread_.substr(1, end - 1);
+    unread_.remove_prefix(end + 1);
     if (tag.starts_with('/')) return close(tag.substr(1));
     const bool is_closed = tag.ends_with('/');
     if (is_closed) tag.remove_suffix(1);
@@ -106,17 +106,17 @@ class Reader {
     return is_closed ? close(name) : Status();
   }
 
-  // Attributes are passed over; their values may have a '>'.
+  // Attributes are skipped; their values may have a '>'.
   std::size_t end_of_tag() const {
     char quote = 0;
-    for (std::size_t i = 1; i < rest_.size(); ++i) {
+    for (std::size_t i = 1; i < unread_.size(); ++i) {
       if (quote != 0) {
-        if (rest_[i] == quote) quote = 0;
-      } else if (rest_[i] == '"' || rest_[i] == '\'') {
-        quote = rest_[i];
-      } else if (rest_[i] == '<') {
+        if (unread_[i] == quote) quote = 0;
+      } else if (unread_[i] == '"' || unread_[i] == '\'') {
+        quote = unread_[i];
+      } else if (unread_[i] == '<') {
         return std::string_view::npos;
-      } else if (rest_[i] == '>') {
+      } else if (unread_[i] == '>') {
         return i;
       }
     }
@@ -135,10 +135,10 @@ class Reader {
     return visit_(element);
   }
 
-  std::string_view rest_;
+  std::string_view unread_;
   const std::function<Status(XmlElement&)>& visit_;
   std::vector<std::string_view> open_;  // the outermost first
-  std::string_view text_;               // behind the last tag
+  std::string_view text_;               // after the last tag
 };
 
 }  // namespace

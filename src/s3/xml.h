@@ -1,5 +1,5 @@
-// Reads the small XML documents that a storage answers with. Strict: whatever S3 does not use -
-// document types, comments, CDATA - is an error. Pure; its memory is a part of the document's.
+// Reads the small XML documents that S3 and STS respond with. The reader is strict: document types,
+// comments and CDATA, which S3 does not use, are errors. It is pure.
 #pragma once
 
 #include <functional>
@@ -11,13 +11,13 @@
 namespace etcd::s3 {
 
 struct XmlElement {
-  std::string_view parent;  // its name; empty for the outermost element
+  std::string_view parent;  // the parent's name; empty for the root element
   std::string_view name;
-  std::string text;  // decoded; what follows the last inner element, if there are any
+  std::string text;  // decoded; if there are child elements, only the text after the last one
 };
 
-// Calls `visit` at the end of each element, so for the inner ones first. Errors: kCorrupt; those of
-// `visit`, which end the reading.
+// Calls `visit` at the end of each element, so children come before their parent. Errors: kCorrupt,
+// and the first error of `visit`.
 Status read_xml(std::string_view document, const std::function<Status(XmlElement&)>& visit);
 
 }  // namespace etcd::s3

@@ -1,4 +1,4 @@
-#include "s3/answers.h"
+#include "s3/responses.h"
 
 #include <gtest/gtest.h>
 
@@ -19,22 +19,22 @@ const std::string kPage =
   </Contents><CommonPrefixes/></ListBucketResult>
 )";
 
-TEST(Answers, ReadAPageOfAList) {
-  const auto page = read_page(kPage);
+TEST(Responses, ParsesAPageOfAListing) {
+  const auto page = parse_list_page(kPage);
   ASSERT_TRUE(page) << page.error().detail;
   EXPECT_EQ(page->next, "1/a+b=");
-  ASSERT_EQ(page->objects.size(), 2u);
-  EXPECT_EQ(page->objects[0].name, "x/a&b é€😀");
-  EXPECT_EQ(page->objects[0].size, 12u);
-  EXPECT_EQ(page->objects[0].time_ms, 1'801'390'499'123);
-  EXPECT_EQ(page->objects[1].name, "x/c");
+  ASSERT_EQ(page->entries.size(), 2u);
+  EXPECT_EQ(page->entries[0].key, "x/a&b é€😀");
+  EXPECT_EQ(page->entries[0].size, 12u);
+  EXPECT_EQ(page->entries[0].time_ms, 1'801'390'499'123);
+  EXPECT_EQ(page->entries[1].key, "x/c");
 }
 
-TEST(Answers, RejectAnythingButAList) {
+TEST(Responses, RejectsAnythingButAList) {
   const auto in_list = [](const std::string& inner) {
     return "<ListBucketResult>" + inner + "</ListBucketResult>";
   };
-  EXPECT_TRUE(read_page(in_list("")));
+  EXPECT_TRUE(parse_list_page(in_list("")));
   for (const std::string& text :
        {std::string(),
         std::string("<html></html>"),
@@ -57,42 +57,50 @@ TEST(Answers, RejectAnythingButAList) {
         in_list("<Contents><Key>a</Key><Size>-1</Size></Contents>"),
         in_list("<Contents><Key>a</Key><Size>99999999999999999999</Size></Contents>"),
         in_list("<Contents><LastModified>yesterday</LastModified></Contents>")}) {
-    EXPECT_FALSE(read_page(text)) << text;
+    EXPECT_FALSE(parse_list_page(text)) << text;
   }
 }
 
-TEST(Answers, BoundsTheDepthOfElements) {
+TEST(Responses, BoundsTheDepthOfElements) {
   std::string deep;
   for (int i = 0; i < 100'000; ++i) deep += "<a>";
-  EXPECT_FALSE(read_page(deep));
+  EXPECT_FALSE(parse_list_page(deep));
 }
 
-TEST(Answers, SurviveEveryCutAndRandomBytes) {
+TEST(Responses, SurvivesTruncationAndRandomBytes) {
   for (std::size_t size = 0; size + 2 < kPage.size(); ++size)
-    EXPECT_FALSE(read_page(std::string_view(kPage).substr(0, size))) << size;
+    EXPECT_FALSE(parse_list_page(std::string_view(kPage).substr(0, size))) << size;
   base::Rng random(1);
   for (int i = 0; i < 20'000; ++i) {
     std::string text = kPage;
     for (std::uint64_t n = 1 + random.below(3); n > 0; --n)
       text[random.below(text.size())] = "<>/&;\"'=! \0a"[random.below(12)];
-    const auto page = read_page(text);
-    EXPECT_TRUE(!page || page->objects.size() <= 2);
+    const auto page = parse_list_page(text);
+    EXPECT_TRUE(!page || page->entries.size() <= 2);
   }
 }
 
-Error explained(int status, const std::string& code, const std::string& more = {}) {
-  const Refusal refusal = read_refusal(
-      status, "<Error><Code>" + code + "</Code><Message>no\nway</Message>" + more + "</Error>");
-  return explain(refusal, {.purpose = {.verb = "put", .permission = "s3:PutObject", .name = "x"},
-                           .target = "s3://b/",
-                           .host = "h",
-                           .access_key = "KEY",
-                           .source = "file"});
+TEST(Responses, RejectsMalformedCredentials) {
+  for (const char* json : {"", "[]", R"({"Version":2})", R"({"Token":1})", R"({"Expiration":"x"})"})
+    EXPECT_FALSE(parse_json_credentials(json)) << json;
+  EXPECT_FALSE(parse_sts_credentials("<Credentials><Expiration>x</Expiration></Credentials>"));
+  EXPECT_FALSE(validated(*parse_json_credentials(R"({"Code":"AssumeRoleUnauthorizedAccess"})")));
+  EXPECT_FALSE(validated(*parse_sts_credentials("<html/>")));
 }
 
-TEST(Answers, SayWhatToDo) {
+Error explained(int status, const std::string& code, const std::string& more = {}) {
+  const ErrorResponse error = parse_error(
+      status, "<Error><Code>" + code + "</Code><Message>no\nway</Message>" + more + "</Error>");
+  return explain(error, {.permission = "s3:PutObject",
+                         .host = "h",
+                         .region = "here",
+                         .access_key = "KEY",
+                         .credential_source = "file"});
+}
+
+TEST(Responses, ExplainsWhatToDo) {
   const std::string denied =
-      "put s3://b/x: the access key KEY (from file) lacks the permission "
+      "the access key KEY (from file) lacks the permission "
       "s3:PutObject (403 AccessDenied: no\\nway)";
   EXPECT_EQ(explained(403, "AccessDenied").detail, denied);
   const auto says = [](const Error& error, Errc code, const std::string& text) {
@@ -108,6 +116,8 @@ TEST(Answers, SayWhatToDo) {
   says(explained(404, "NoSuchKey"), Errc::kNotExist, "no such object");
   says(explained(400, "AuthorizationHeaderMalformed", "<Region>eu-west-3</Region>"), Errc::kInvalid,
        "write region=eu-west-3");
+  says(explained(404, "NoSuchKey", "<Region>there</Region>"), Errc::kNotExist, "no such object");
+  says(explained(403, "AccessDenied", "<Region>here</Region>"), Errc::kPermissionDenied, "lacks");
   says(explained(301, "PermanentRedirect"), Errc::kInvalid, "region or endpoint");
   says(explained(507, "XMinioStorageFull"), Errc::kNoSpace, "full");
   says(explained(500, "InternalError"), Errc::kIo, "500 InternalError");

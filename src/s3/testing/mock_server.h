@@ -1,5 +1,4 @@
-// MockStorage: an HTTP server on the loopback with a thread to itself, whose handler plays a
-// storage.
+// MockServer: an HTTP server on loopback with its own thread, whose handler plays a service.
 #pragma once
 
 #include <functional>
@@ -17,24 +16,36 @@
 
 namespace etcd::s3::testing {
 
-class MockStorage {
+inline rpc::HttpResponse ok(std::string body = {}) {
+  return {.headers = {}, .body = base::Rope(std::move(body))};
+}
+
+inline rpc::HttpResponse error_response(int status, const std::string& code,
+                                        const std::string& message = {}) {
+  return {.status = status,
+          .headers = {},
+          .body = base::Rope("<Error><Code>" + code + "</Code><Message>" + message +
+                             "</Message></Error>")};
+}
+
+class MockServer {
  public:
   // `handler` is called on the server's thread.
-  explicit MockStorage(rpc::HttpHandler handler,
-                       std::shared_ptr<const rpc::TlsListen> tls = nullptr)
+  explicit MockServer(rpc::HttpHandler handler, std::shared_ptr<const rpc::TlsListen> tls = nullptr)
       : server_(std::make_unique<rpc::Server>(options(), services_, std::move(handler),
                                               std::vector<rpc::Loop*>{&loop_},
                                               base::null_logger())),
         address_(*server_->listen("127.0.0.1:0", rpc::Serves::kBoth, std::move(tls))),
         thread_([this] { loop_.run(); }) {}
-  ~MockStorage() {
+  ~MockServer() {
     loop_.stop();
     thread_.join();
   }
-  MockStorage(const MockStorage&) = delete;
-  MockStorage& operator=(const MockStorage&) = delete;
+  MockServer(const MockServer&) = delete;
+  MockServer& operator=(const MockServer&) = delete;
 
   const std::string& address() const { return address_; }
+  std::string port() const { return address_.substr(address_.rfind(':') + 1); }
 
  private:
   static rpc::Options options() {

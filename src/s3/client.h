@@ -1,0 +1,81 @@
+// Client: sends signed requests to one bucket, and retries them.
+//
+// Owner: the store; any thread may call it. Every request is safe to retry, because objects never
+// change. A request that stalls is retried on a new connection with twice the timeout. A request
+// that fails for another transient reason is retried after a backoff. The client adapts to its
+// storage: it learns the storage's clock, its latency, and whether it needs virtual hosts.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstddef>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+#include "s3/blocking_http.h"
+#include "s3/credential_provider.h"
+#include "s3/dependencies.h"
+#include "s3/responses.h"
+#include "s3/signature.h"
+#include "s3/target.h"
+
+namespace etcd::s3 {
+
+struct RequestLimits {
+  // AWS advises a retry after 2 s. The request fails when it stalls for the maximum.
+  Duration min_stall_timeout = std::chrono::seconds(2);
+  Duration max_stall_timeout = std::chrono::seconds(20);
+  Duration total_timeout = std::chrono::hours(1);  // of an attempt that keeps making progress
+  Duration first_backoff = std::chrono::milliseconds(200);  // doubles with each retry
+  int max_retries = 5;                                      // not counting those after a stall
+  std::size_t max_object_bytes = std::size_t{512} << 20;    // larger objects are not read
+};
+
+class Client {
+ public:
+  struct Request {
+    std::string_view permission;  // that the request needs, for messages
+    std::string method = "GET";
+    std::string key = {};                           // empty for the bucket itself
+    std::map<std::string, std::string> query = {};  // not encoded
+    rpc::HttpFields headers = {};                   // with lower-case names
+    std::string_view body = {};
+    std::string body_sha256 = {};  // may be empty if the body is
+  };
+  struct Outcome {
+    // Errors: those of explain(), BlockingHttp::call() and CredentialProvider::get().
+    Result<BlockingHttp::Response> response;
+    ErrorResponse rejection = {};  // its status is 0 unless the storage has rejected the request
+  };
+
+  // `target` must be complete. It and `dependencies` must outlive the client.
+  Client(const Target& target, const Dependencies& dependencies, std::string ca_file,
+         const RequestLimits& limits);
+
+  // Makes a bad CA file an error before the first request. Errors: kInvalid.
+  Status load_cas();
+  Outcome send(const Request& request);
+  void stop() { http_.stop(); }
+
+ private:
+  struct Attempt;
+
+  Attempt attempt(const Request& request, Duration stall_timeout);
+  BlockingHttp::Request signed_request(const Request& request, Endpoint endpoint,
+                                       const Credentials& credentials) const;
+  Endpoint endpoint() const;
+  bool switch_to_virtual_host();
+  void learn_latency(Duration longest_stall);
+
+  const Target& target_;
+  const RequestLimits limits_;
+  SigningClock clock_;
+  BlockingHttp http_;
+  CredentialProvider credentials_;
+  std::atomic<Duration> first_stall_timeout_;
+  std::atomic<bool> needs_virtual_host_ = false;
+};
+
+}  // namespace etcd::s3

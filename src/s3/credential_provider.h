@@ -1,0 +1,54 @@
+// CredentialProvider: the credentials for the next request.
+//
+// Owner: the client; any thread may call it. It looks for the source on every call, so edited files
+// take effect at once. It caches what a service or program has issued, and renews that before it
+// expires. If a renewal fails, the cached credentials stay in use for as long as they are valid.
+// No error or log line holds a secret key or a token.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <mutex>
+#include <optional>
+
+#include "base/result.h"
+#include "s3/blocking_http.h"
+#include "s3/credentials.h"
+#include "s3/dependencies.h"
+#include "s3/signature.h"
+#include "s3/target.h"
+
+namespace etcd::s3 {
+
+class CredentialProvider {
+ public:
+  // All arguments must outlive it.
+  CredentialProvider(const Target& target, const Dependencies& dependencies, BlockingHttp& http,
+                     SigningClock& clock)
+      : target_(target), dependencies_(dependencies), http_(http), clock_(clock) {}
+
+  // Blocks while it fetches credentials, with one attempt at each request. Errors: kIo, kRefused
+  // and kTimeout, which are worth a retry; kPermissionDenied, kInvalid, kUnsupported, kStopped.
+  Result<Credentials> get(Duration stall_timeout);
+  // Drops `rejected` from the cache. Returns false if the credentials were not issued by a service
+  // or program, so that get() would return the same ones again.
+  bool invalidate(const Credentials& rejected);
+
+ private:
+  struct Cached {
+    CredentialSource source;
+    Credentials credentials;
+    std::int64_t renewal_ms;
+  };
+
+  const Target& target_;
+  const Dependencies& dependencies_;
+  BlockingHttp& http_;
+  SigningClock& clock_;
+
+  std::mutex mutex_;  // guards all below, and lets one thread at a time fetch
+  std::optional<Cached> cached_;
+  bool uses_static_keys_ = true;
+};
+
+}  // namespace etcd::s3

@@ -1,0 +1,47 @@
+// Listings of a bucket, page by page.
+//
+// A listing may have any number of pages. It fails only if it runs in a circle, brings no new names
+// for long, or exceeds its limits of memory or time. If the storage is seen to list names out of
+// order, the listing does not stop early.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/clock.h"
+#include "base/result.h"
+#include "s3/client.h"
+#include "s3/responses.h"
+
+namespace etcd::s3 {
+
+struct ListLimits {
+  // S3 sends empty pages while it skips delete markers.
+  std::size_t max_pages_without_progress = 10'000;
+  std::size_t max_bytes = std::size_t{2} << 30;  // of all entries together
+  Duration timeout = std::chrono::hours(1);
+};
+
+struct ListQuery {
+  std::string prefix = {};
+  std::string start_after = {};                                  // a key; empty for all
+  std::size_t enough = std::numeric_limits<std::size_t>::max();  // objects, to stop early
+  // Lists the versions that were current at this time, in place of the present objects.
+  std::optional<std::int64_t> as_of_ms = {};
+};
+
+struct Listing {
+  std::vector<ListEntry> objects = {};  // sorted by key, each key once
+  bool is_complete = true;  // if not, there is an object, and more may follow the last one
+};
+
+// Errors: those of Client::send(); kCorrupt; kUnsupported if the listing does not end.
+Result<Listing> list_bucket(Client& client, base::Clock& clock, const ListQuery& query,
+                            const ListLimits& limits);
+
+}  // namespace etcd::s3
