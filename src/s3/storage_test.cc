@@ -93,7 +93,7 @@ TEST_F(StorageTest, ListsAfterEveryNameAcrossFolders) {
         ASSERT_EQ(page.objects[k].name, names[i + 1 + k]) << after;
     }
   }
-  for (const char* after : {"tree/1/a/m", "tree/1/a0", "tree/1/a/~", "tree/1/b", "tree/1/b/"})
+  for (const char* after : {"tree/1/a/m", "tree/1/a0", "tree/1/a/~", "tree/1/b/"})
     EXPECT_EQ(store_->list_after("tree/", after, 1)->objects.at(0).name, names[24]) << after;
 }
 
@@ -152,8 +152,7 @@ TEST_F(StorageTest, ReadsTheVersionsOfAnEarlierTime) {
 TEST_F(StorageTest, ExplainsWhatIsWrong) {
   Target other = target_;
   other.bucket = "no-such-bucket";
-  const auto missing = open(other)->put("x", "y");
-  EXPECT_NE(missing.error().detail.find("create it"), std::string::npos) << missing.error().detail;
+  EXPECT_TRUE(fails(open(other)->list(""), Errc::kInvalid, "create it"));
   changed_["AWS_SECRET_ACCESS_KEY"] = "wrong";
   const auto secret = store_->put("x", "y");
   EXPECT_NE(secret.error().detail.find("secret key does not belong"), std::string::npos)

@@ -36,6 +36,7 @@ class S3Store : public archive::Store {
   Status put(const std::string& name, std::string_view content) override;
   Result<std::string> get(const std::string& name) override;
   Result<std::vector<archive::StoredObject>> list(const std::string& prefix) override;
+  // `after` must not be the name of a folder without its slash: SeaweedFS then skips the folder.
   Result<archive::ListingPage> list_after(const std::string& prefix, const std::string& after,
                                           std::size_t enough) override;
   Status remove(const std::string& name) override;
