@@ -297,7 +297,7 @@ std::vector<Flag> archive_flags(Config& config) {
       {kSection, "archive-to", &a.to,
        "Where every change is written all the time, the same for all members: a folder, or "
        "s3://bucket/prefix?region=R&endpoint=URL; empty for none. See "
-       "[Operations](operations.md#restore-any-second)."},
+       "[Backup](backup.md#set-up-an-archive)."},
       {kSection, "archive-interval", &a.interval, "Time between two files of changes."},
       {kSection, "archive-base-interval", &a.base_interval,
        "Time between two whole copies of the data."},

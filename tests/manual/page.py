@@ -10,11 +10,13 @@ NOT_RUN = r"<!-- not run: \S[^>]* -->\n"
 PROGRAMS = r"^(?:\$ |sudo )*(?:\./|etcd\w* |curl |systemctl |apt|docker |kubectl |helm )"
 BLOCK = rf"^(?P<why>{NOT_RUN})?```(?P<kind>\S*)(?: (?P<host>\S+))?\n(?P<block>.*?)^```$"
 NAMES_ALL = r"^<!-- names all: (.*) -->$"
+RUN_FIRST = r"^<!-- run first: (\S+) up to (#.*) -->$"
 COMMENT = r"^<!-- run on (?P<on>\S+):\s(?P<comment>.*?)-->$"
 
 
 @dataclass(frozen=True)
 class Step:
+    page: str
     line: int
     host: str  # the name of one, "all" for all at once, "each" for one after the other
     commands: str
@@ -24,12 +26,16 @@ def read_steps(page: Path) -> list[Step]:
     """Fails if the page has a block of commands that is neither for a host nor marked."""
     text = page.read_text()
     steps = []
+    for name, heading in re.findall(RUN_FIRST, text, re.MULTILINE):
+        other = page.with_name(name)
+        end = other.read_text().splitlines().index(heading)
+        steps += [step for step in read_steps(other) if step.line <= end]
     for match in re.finditer(f"{BLOCK}|{COMMENT}", text, re.MULTILINE | re.DOTALL):
         line = text.count("\n", 0, match.start()) + 1
         if match["on"]:
-            steps.append(Step(line, match["on"], match["comment"]))
+            steps.append(Step(page.name, line, match["on"], match["comment"]))
         elif match["host"]:
-            steps.append(Step(line, *_commands(match["host"], match["block"])))
+            steps.append(Step(page.name, line, *_commands(match["host"], match["block"])))
         elif not match["why"] and re.search(PROGRAMS, match["block"], re.MULTILINE):
             raise SystemExit(f"{page}:{line}: name the host, or say why the block is not run")
     return steps
