@@ -7,6 +7,7 @@
 
 #include "archive/fetched_log.h"
 #include "archive/time_stamp.h"
+#include "base/typed_time.h"
 #include "base/whole_number.h"
 #include "cluster/member.h"
 
@@ -183,10 +184,13 @@ Result<Target> parse_target(std::string_view text) {
   if (text == "newest") return Target{};
   const auto revision = base::whole_number<std::int64_t>(text);
   if (revision && *revision > 0) return Target{.revision = Revision(*revision)};
-  if (const auto time_ms = parse_time(text)) return Target{.time_ms = *time_ms};
+  const auto now = std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now());
+  const auto time = base::parse_typed_time(text, now);
+  if (time) return Target{.time_ms = time->time_since_epoch().count()};
   return fail(Errc::kInvalid, "\"" + std::string(text) +
-                                  "\" is neither a time like 2027-01-31T10:14:59Z or "
-                                  "2027-01-31T11:14:59+01:00, nor a revision, nor \"newest\"");
+                                  "\" is neither a time like 2027-01-31T10:14:59Z or \"15m ago\", "
+                                  "nor a revision, nor \"newest\": " +
+                                  time.error().detail);
 }
 
 Result<Source> find_target(Store& store, const std::vector<Chain>& catalog, const Target& target,
