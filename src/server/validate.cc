@@ -165,6 +165,10 @@ Status validate(const Config& config, base::Logger& logger) {
   if (config.maintenance.compact_hash_check_time <= Duration(0)) {
     return invalid("--compact-hash-check-time must be >0 (set to " + base::format_duration(config.maintenance.compact_hash_check_time) + ")");
   }
+  if (config.archive.keep < Duration(0)) {
+    return invalid("--archive-keep must not be negative (set to " +
+                   base::format_duration(config.archive.keep) + ")");
+  }
   if (config.member.name == "default") {
     logger.warn("it isn't recommended to use default name, please set a value for --name. Note that etcd might run into issue when multiple "
                 "members have the same default name",

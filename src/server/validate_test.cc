@@ -32,6 +32,14 @@ TEST(CompactionRetention, OthersAreRefused) {
   EXPECT_FALSE(retention("revision", "99999999999999999999").has_value());
 }
 
+TEST(Validate, RejectsANegativeRetentionOfTheArchive) {
+  Config config;
+  config.archive.keep = std::chrono::hours(-5);
+  const Status refused = validate(config, base::null_logger());
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().detail, "--archive-keep must not be negative (set to -5h0m0s)");
+}
+
 TEST(Validate, WhatGoesIntoTheLogIsUtf8) {
   Config config;
   config.member.name = "caf\xe9";
