@@ -128,4 +128,9 @@ Result<JsonReader> JsonReader::object(std::string_view key) const {
   return JsonReader(std::move(document));
 }
 
+Result<std::vector<JsonReader>> JsonReader::objects(std::string_view key) const {
+  const Json* field = document_->find(key);
+  return parse_list(field == nullptr ? "null" : field->dump());
+}
+
 }  // namespace etcd::cluster

@@ -30,6 +30,8 @@ class JsonReader {
   Status read(std::string_view key, std::vector<std::string>& values) const;
   // The object in a field; an empty one if there is none. kInvalid for a value of another kind.
   Result<JsonReader> object(std::string_view key) const;
+  // The objects of the array in a field. kInvalid for a value of another kind.
+  Result<std::vector<JsonReader>> objects(std::string_view key) const;
 
  private:
   struct Document;

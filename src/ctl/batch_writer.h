@@ -1,5 +1,4 @@
-// BatchWriter: combines many changes into few transactions and keeps their order, for make-mirror
-// and import.
+// BatchWriter: combines many changes into few transactions and keeps their order, for make-mirror.
 //
 // Owner: one command. A transaction never changes a key twice, and stays below the server's limits
 // on operations and bytes.

@@ -211,10 +211,9 @@ class PipedInput {
 
 TEST_F(CommandsTest, ImportsTheLinesBeforeAnInvalidOne) {
   std::vector<std::string> keys;
-  etcd_.on<client::TxnRequest>([&](const client::TxnRequest& txn, const rpc::Metadata&) {
-    for (const client::RequestOp& operation : txn.success)
-      keys.push_back(operation.request_put->key);
-    return answer_with(client::TxnResponse());
+  etcd_.on<client::PutRequest>([&](const client::PutRequest& put, const rpc::Metadata&) {
+    keys.push_back(put.key);
+    return answer_with(client::PutResponse());
   });
   start();
   const PipedInput input(R"({"key":"a","value":"1"}
@@ -225,6 +224,40 @@ TEST_F(CommandsTest, ImportsTheLinesBeforeAnInvalidOne) {
             "line 2: the line has no key; import reads what `etcdctl export` writes (the lines "
             "before it are imported)");
   EXPECT_EQ(keys, std::vector<std::string>{"a"});
+}
+
+TEST_F(CommandsTest, ImportsEachKeyByItselfAndOwnersFirst) {
+  std::string keys;
+  etcd_.on<client::PutRequest>([&](const client::PutRequest& put, const rpc::Metadata&) {
+    keys += put.key + (put.value.size() == 1 ? "=" + put.value : "") + " ";
+    return answer_with(client::PutResponse());
+  });
+  start();
+  const PipedInput input(R"({"key":"a","value":"1"}
+{"key":"pod","value":"{\"metadata\":{\"ownerReferences\":[{\"uid\":\"s\"}]}}"}
+{"key":"set","value":"{\"metadata\":{\"uid\":\"s\",\"ownerReferences\":[{\"uid\":\"d\"}]}}"}
+{"key":"b","value":"k8s:enc:"}
+{"key":"top","value":"{\"metadata\":{\"uid\":\"d\"}}"}
+{"key":"a","value":"2"}
+{"key":"b","value":"3"}
+)");
+  EXPECT_EQ(run(import_command(session_), {}), 0) << output_;
+  EXPECT_EQ(keys, "a=1 top a=2 set b=3 pod ");
+}
+
+TEST_F(CommandsTest, ImportsNoDependentsAfterAWriteHasFailed) {
+  std::string keys;
+  etcd_.on<client::PutRequest>([&](const client::PutRequest& put, const rpc::Metadata&) {
+    keys += put.key + " ";
+    return client::testing::refuse(rpc::GrpcCode::kPermissionDenied, "denied");
+  });
+  start();
+  const PipedInput input(R"({"key":"secret","value":"k8s:enc:"}
+{"key":"a","value":"1"}
+{"key":"a","value":"2"}
+)");
+  EXPECT_EQ(run(import_command(session_), {}), cli::kExitError);
+  EXPECT_EQ(keys, "a ");
 }
 
 TEST_F(CommandsTest, ReadsAMissingPasswordFromAPipe) {

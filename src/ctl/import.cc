@@ -6,9 +6,9 @@
 
 #include "base/go_text.h"
 #include "cli/terminal.h"
-#include "ctl/batch_writer.h"
 #include "ctl/commands.h"
 #include "ctl/exported_key.h"
+#include "ctl/import_writer.h"
 
 namespace etcd::ctl {
 
@@ -23,14 +23,14 @@ class Importer {
  public:
   Importer(Session& session, client::Client& client, bool is_dry)
       : session_(session),
-        writer_(client, 128),
+        writer_(client),
         is_dry_(is_dry),
         progress_("import", cli::Progress::Unit::kCount) {}
 
   // Stops at the first invalid line, but still writes the keys before it.
   cli::Outcome run(std::FILE* input) {
     cli::Outcome done = read_lines(input);
-    const cli::Outcome written = writer_.write();
+    const cli::Outcome written = writer_.finish();
     progress_.finish();
     if (!written) return written;
     if (!done) {
@@ -93,7 +93,7 @@ class Importer {
   }
 
   Session& session_;
-  BatchWriter writer_;
+  ImportWriter writer_;
   const bool is_dry_;
   cli::Progress progress_;
   std::int64_t keys_ = 0;
@@ -123,6 +123,9 @@ cli::Command import_command(Session& session) {
       .summary = "Imports keys that `etcdctl export` has written",
       .description =
           "Imports keys that `etcdctl export` has written, from a file or from stdin.\n"
+          "Each key gets a revision of its own. Kubernetes' objects are written after their "
+          "owners, "
+          "namespaces last.\n"
           "Keys with a lease get a new lease with the same TTL. All other keys of the cluster stay "
           "unchanged.",
       .group = kKeyCommands,

@@ -44,7 +44,8 @@ tl::expected<std::unique_ptr<client::Client>, cli::Failure> ClusterAccess::conne
                                   .key = value_or_variable(key_, "ETCDCTL_KEY"),
                                   .ca = value_or_variable(ca_, "ETCDCTL_CACERT")},
                           .request_timeout = std::chrono::seconds(30),
-                          .patience = std::chrono::seconds(5)};
+                          .patience = std::chrono::seconds(5),
+                          .uses_all_endpoints = false};  // one connection keeps the order
   const std::string user = value_or_variable(user_, "ETCDCTL_USER");
   const std::size_t colon = std::min(user.find(':'), user.size());
   options.user = user.substr(0, colon);

@@ -1,86 +1,127 @@
 #include "utl/put_back.h"
 
+#include <algorithm>
 #include <span>
 #include <utility>
+
+#include "client/call_all.h"
+#include "kube/metadata.h"
 
 namespace etcd::utl {
 
 namespace {
 
 using client::KeyValue;
+using KeyIndexes = std::span<const std::size_t>;
 
-// Servers allow 128 operations and 1.5 MiB by default.
-constexpr std::size_t kBatchKeys = 100;
-constexpr std::size_t kBatchBytes = 1 << 20;
+constexpr std::size_t kKeysPerRead = 100;  // servers allow 128 operations by default
 
-std::span<const KeyValue> next_batch(std::span<const KeyValue> rest) {
-  std::size_t count = 0, bytes = 0;
-  while (count < rest.size() && count < kBatchKeys) {
-    bytes += rest[count].key.size() + rest[count].value.size();
-    if (count > 0 && bytes > kBatchBytes) break;
-    ++count;
-  }
-  return rest.first(count);
-}
+struct PlannedWrite {
+  const KeyValue* kv;
+  std::int64_t seen;  // the key's present revision; 0: it does not exist
+};
 
-// What the keys are at present, all as of one revision.
-client::Result<std::vector<client::RangeResponse>> read(client::Client& client,
-                                                        std::span<const KeyValue> keys) {
-  client::TxnRequest request;
-  for (const KeyValue& kv : keys)
-    request.success.emplace_back().request_range.emplace().key = kv.key;
-  auto response = client.call(request);
-  if (!response) return tl::unexpected(std::move(response.error()));
-  std::vector<client::RangeResponse> found;
-  for (client::ResponseOp& one : response->responses)
-    found.push_back(std::move(one.response_range).value_or(client::RangeResponse{}));
-  found.resize(keys.size());
-  return found;
-}
-
-// Writes `kv` unless somebody has written the key since it was at `seen`; 0: it did not exist.
-client::RequestOp put_if_at(std::int64_t seen, const KeyValue& kv) {
+// Writes the key unless another client has written it since it was seen.
+client::SizedRequest<client::TxnRequest> put_if_unchanged(const PlannedWrite& write) {
+  const KeyValue& kv = *write.kv;
   client::TxnRequest request;
   client::Compare& compare = request.compare.emplace_back();
   compare.target = client::CompareTarget::kMod;
   compare.key = kv.key;
-  compare.number = seen;
+  compare.number = write.seen;
   request.success.emplace_back().request_put = client::PutRequest{.key = kv.key, .value = kv.value};
-  client::RequestOp operation;
-  operation.request_txn.push_back(std::move(request));
-  return operation;
+  return {std::move(request), 2 * kv.key.size() + kv.value.size()};
 }
+
+class PutBack {
+ public:
+  PutBack(client::Client& client, const std::vector<KeyValue>& past, const PutBackOptions& options,
+          const OnDifference& on_difference)
+      : client_(client), past_(past), options_(options), on_difference_(on_difference) {}
+
+  client::Result<PutBackCounts> run() {
+    std::vector<kube::Object> objects;
+    objects.reserve(past_.size());
+    for (const KeyValue& kv : past_) {
+      objects.push_back({kv.value, is_namespace(kv.key)});
+      if (!options_.writes || !objects.back().is_namespace) continue;
+      if (const auto checked = check_not_terminating(kv.key); !checked)
+        return tl::unexpected(checked.error());
+    }
+    for (const kube::Step& step : kube::write_order(objects)) {
+      if (const auto done = take_step(step); !done) return tl::unexpected(done.error());
+    }
+    return counts_;
+  }
+
+ private:
+  bool is_namespace(std::string_view key) const {
+    return std::ranges::any_of(options_.kube_roots, [&](const std::string& root) {
+      return kube::is_namespace_key(key, root);
+    });
+  }
+
+  client::Result<void> check_not_terminating(const std::string& key) {
+    const auto present = client_.get(key);
+    if (!present) return tl::unexpected(present.error());
+    const auto metadata = kube::read_metadata(present->value_or(KeyValue{}).value);
+    if (!metadata || !metadata->is_terminating) return {};
+    return tl::unexpected(client::Error{
+        client::Code::kFailedPrecondition,
+        key + " is still terminating, so Kubernetes would delete its objects again; wait until it "
+              "is gone, or delete this key if finalizers hold it"});
+  }
+
+  client::Result<void> take_step(const kube::Step& step) {
+    std::vector<PlannedWrite> writes;
+    for (KeyIndexes left = step.objects; !left.empty();) {
+      const KeyIndexes batch = left.first(std::min(left.size(), kKeysPerRead));
+      left = left.subspan(batch.size());
+      if (auto compared = compare(batch, writes); !compared) return compared;
+    }
+    if (step.needs_pause && !writes.empty() && !client_.loop().run_for(options_.cache_pause))
+      return tl::unexpected(client::Error{client::Code::kCanceled, "context canceled"});
+    return client::call_all<client::TxnRequest>(
+        client_, writes.size(), [&](std::size_t i) { return put_if_unchanged(writes[i]); },
+        [this](const client::TxnResponse& response) {
+          ++(response.succeeded ? counts_.written : counts_.overtaken);
+        });
+  }
+
+  // Reports the differences, and adds those that the options want written to `writes`.
+  client::Result<void> compare(KeyIndexes batch, std::vector<PlannedWrite>& writes) {
+    client::TxnRequest request;
+    for (const std::size_t index : batch)
+      request.success.emplace_back().request_range.emplace().key = past_[index].key;
+    auto present = client_.call(request);
+    if (!present) return tl::unexpected(std::move(present.error()));
+    present->responses.resize(batch.size());
+    for (std::size_t i = 0; i < batch.size(); ++i) {
+      const KeyValue& kv = past_[batch[i]];
+      const auto& range = present->responses[i].response_range;
+      const KeyValue* const found = range && !range->kvs.empty() ? &range->kvs.front() : nullptr;
+      if (found != nullptr && found->value == kv.value) continue;
+      ++(found == nullptr ? counts_.missing : counts_.changed);
+      on_difference_(found == nullptr ? KeyState::kMissing : KeyState::kChanged, kv);
+      if (options_.writes && (found == nullptr || options_.overwrites))
+        writes.push_back({&kv, found == nullptr ? 0 : found->mod_revision});
+    }
+    return {};
+  }
+
+  client::Client& client_;
+  const std::vector<KeyValue>& past_;
+  const PutBackOptions& options_;
+  const OnDifference& on_difference_;
+  PutBackCounts counts_;
+};
 
 }  // namespace
 
-client::Result<PutBackCounts> put_back(
-    client::Client& client, const std::vector<KeyValue>& past, const PutBackOptions& options,
-    const std::function<void(KeyState, const KeyValue&)>& on_difference) {
-  PutBackCounts counts;
-  for (std::span<const KeyValue> rest = past; !rest.empty();) {
-    const std::span<const KeyValue> batch = next_batch(rest);
-    rest = rest.subspan(batch.size());
-    const auto present = read(client, batch);
-    if (!present) return tl::unexpected(present.error());
-    client::TxnRequest writes;
-    for (std::size_t i = 0; i < batch.size(); ++i) {
-      const std::vector<KeyValue>& found = (*present)[i].kvs;
-      if (!found.empty() && found.front().value == batch[i].value) continue;
-      const KeyState state = found.empty() ? KeyState::kMissing : KeyState::kChanged;
-      ++(state == KeyState::kMissing ? counts.missing : counts.changed);
-      on_difference(state, batch[i]);
-      if (!options.writes || (state == KeyState::kChanged && !options.overwrites)) continue;
-      writes.success.push_back(put_if_at(found.empty() ? 0 : found.front().mod_revision, batch[i]));
-    }
-    if (writes.success.empty()) continue;
-    const auto written = client.call(writes);
-    if (!written) return tl::unexpected(written.error());
-    for (const client::ResponseOp& one : written->responses) {
-      const bool is_written = !one.response_txn.empty() && one.response_txn.front().succeeded;
-      ++(is_written ? counts.written : counts.overtaken);
-    }
-  }
-  return counts;
+client::Result<PutBackCounts> put_back(client::Client& client, const std::vector<KeyValue>& past,
+                                       const PutBackOptions& options,
+                                       const OnDifference& on_difference) {
+  return PutBack(client, past, options, on_difference).run();
 }
 
 }  // namespace etcd::utl

@@ -1,6 +1,7 @@
 // Puts keys of the past back into a running cluster, as ordinary writes.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -8,6 +9,7 @@
 #include <vector>
 
 #include "client/client.h"
+#include "kube/write_order.h"
 
 namespace etcd::utl {
 
@@ -16,6 +18,8 @@ enum class KeyState : std::uint8_t { kSame, kMissing, kChanged };
 struct PutBackOptions {
   bool writes = false;      // the missing keys; false: only compares
   bool overwrites = false;  // the changed ones, too
+  std::vector<std::string> kube_roots = {std::string(kube::kDefaultRoot)};
+  std::chrono::milliseconds cache_pause = kube::kCachePause;
 };
 
 struct PutBackCounts {
@@ -25,12 +29,17 @@ struct PutBackCounts {
   std::size_t overtaken = 0;  // left alone, since somebody else wrote them in between
 };
 
+using OnDifference = std::function<void(KeyState, const client::KeyValue&)>;
+
 // Compares `past` with the cluster's present keys, calls `on_difference` for each that is missing
-// or has another value, and writes what `options` say. The keys are written in the order of `past`,
-// many in each transaction. After an error it can be repeated: only the rest is written then.
-client::Result<PutBackCounts> put_back(
-    client::Client& client, const std::vector<client::KeyValue>& past,
-    const PutBackOptions& options,
-    const std::function<void(KeyState, const client::KeyValue&)>& on_difference);
+// or has another value, and writes what `options` say. The keys are sent in the steps of
+// kube/write_order.h, and within a step in the order of `past`. Each gets a revision of its own:
+// Kubernetes resumes a watch after the last revision that it has seen, and would miss other keys of
+// that revision. After an error it can be retried: only the remainder is written then.
+// kFailedPrecondition, before any write, if a namespace of `past` is terminating in the cluster.
+client::Result<PutBackCounts> put_back(client::Client& client,
+                                       const std::vector<client::KeyValue>& past,
+                                       const PutBackOptions& options,
+                                       const OnDifference& on_difference);
 
 }  // namespace etcd::utl

@@ -10,6 +10,7 @@
 #include "mvcc/key_value.h"
 #include "utl/cluster_access.h"
 #include "utl/kube_keys.h"
+#include "utl/namespace_past.h"
 #include "utl/opened_archive.h"
 #include "utl/past_commands.h"
 #include "utl/put_back.h"
@@ -33,9 +34,7 @@ struct PastKeys {
   std::size_t with_lease = 0;  // left out
 };
 
-KeyFilter wanted_keys(const Arguments& words, const std::string& kube_namespace) {
-  std::vector<std::string> prefixes(words.words.begin() + 1, words.words.end());
-  if (prefixes.empty()) prefixes = {"/registry/"};
+KeyFilter wanted_keys(std::vector<std::string> prefixes, const std::string& kube_namespace) {
   return [prefixes = std::move(prefixes), kube_namespace](std::string_view key) {
     return std::ranges::any_of(prefixes, [&](const std::string& prefix) {
       return kube_namespace.empty() ? key.starts_with(prefix)
@@ -44,12 +43,61 @@ KeyFilter wanted_keys(const Arguments& words, const std::string& kube_namespace)
   };
 }
 
-Result<PastKeys> read_past_keys(const Arguments& words, const PutBackFlags& flags,
-                                const Settings& settings, const World& world) {
-  TRY_ASSIGN(const OpenedArchive archive, OpenedArchive::open(words[0], settings, world));
-  TRY_ASSIGN(const archive::Source source, archive.find(flags.at));
-  TRY_ASSIGN(const auto found,
-             archive::past_keys(archive.state(source), wanted_keys(words, flags.kube_namespace)));
+Result<std::optional<NamespaceHistory::Version>> version_of(const OpenedArchive& archive,
+                                                            const archive::Source& source,
+                                                            const std::string& key) {
+  TRY_ASSIGN(const auto found, archive::past_key(archive.state(source), key));
+  if (!found) return std::nullopt;
+  TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(*found));
+  return NamespaceHistory::Version{kv.mod_revision, std::string(kv.value)};
+}
+
+// Reads the log since the last copy first: that is a small part of the archive.
+Result<std::optional<Revision>> last_deletion_of(const OpenedArchive& archive,
+                                                 const archive::Source& end, const std::string& key,
+                                                 const Progress& progress) {
+  std::optional<Revision> deleted;
+  const auto look = [&](const mvcc::Change& change, std::int64_t) -> Status {
+    if (!change.id.tombstone) return progress(0, 0);
+    TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(change.kv));
+    if (kv.key == key) deleted = change.id.revision.main;
+    return {};
+  };
+  archive::Source last_copy = end;
+  last_copy.goal = {.index = end.base->index, .revision = end.base->revision};
+  TRY(archive::past_changes(archive.store(), last_copy, end, look));
+  if (!deleted) TRY(archive::past_changes(archive.store(), archive::beginning_of(end), end, look));
+  return deleted;
+}
+
+// The state of --at, or the last one before it in which the namespace was not yet being deleted.
+Result<archive::Source> state_to_put_back(const OpenedArchive& archive, const PutBackFlags& flags,
+                                          const Progress& progress) {
+  TRY_ASSIGN(const archive::Source end, archive.find(flags.at.empty() ? "newest" : flags.at));
+  if (flags.kube_namespace.empty()) return end;
+  const std::string key = flags.options.kube_roots.front() + "namespaces/" + flags.kube_namespace;
+  const auto version_at =
+      [&](std::optional<Revision> at) -> Result<std::optional<NamespaceHistory::Version>> {
+    if (!at) return version_of(archive, end, key);
+    TRY_ASSIGN(const archive::Source source, archive.find(std::to_string(at->value)));
+    return version_of(archive, source, key);
+  };
+  const auto last_deletion = [&] { return last_deletion_of(archive, end, key, progress); };
+  const SearchFrom from = flags.at.empty() ? SearchFrom::kNewest : SearchFrom::kGivenMoment;
+  TRY_ASSIGN(const auto alive, before_termination({version_at, last_deletion}, from));
+  if (!alive) return end;
+  const std::string revision = std::to_string(alive->value);
+  cli::print_line("Revision " + revision + " is the last before the namespace " +
+                  flags.kube_namespace + " began to terminate.");
+  return archive.find(revision);
+}
+
+Result<PastKeys> read_past_keys(const std::string& place, const KeyFilter& wanted,
+                                const PutBackFlags& flags, const Settings& settings,
+                                const World& world) {
+  TRY_ASSIGN(const OpenedArchive archive, OpenedArchive::open(place, settings, world));
+  TRY_ASSIGN(const archive::Source source, state_to_put_back(archive, flags, world.progress));
+  TRY_ASSIGN(const auto found, archive::past_keys(archive.state(source), wanted));
   PastKeys past;
   for (const std::string& bytes : found) {
     TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(bytes));
@@ -85,10 +133,16 @@ std::string summary_of(const PastKeys& past, const PutBackCounts& counts,
 
 cli::Outcome run_put_back(const Arguments& words, PutBackFlags& flags, const Settings& settings,
                           const World& world) {
+  if (flags.at.empty() && flags.kube_namespace.empty())
+    return cli::failed(cli::kExitError, "required flag(s) \"at\" not set");
   const std::size_t least = flags.kube_namespace.empty() ? 2 : 1;
   if (words.count() < least)
     return cli::bad_arguments("archive put-back requires an archive, and a prefix or --namespace");
-  const auto past = read_past_keys(words, flags, settings, world);
+  std::vector<std::string> prefixes(words.words.begin() + 1, words.words.end());
+  if (prefixes.empty()) prefixes = flags.options.kube_roots;
+  if (!flags.kube_namespace.empty()) flags.options.kube_roots = prefixes;
+  const auto past =
+      read_past_keys(words[0], wanted_keys(prefixes, flags.kube_namespace), flags, settings, world);
   if (!past) return outcome_of(fail(past.error()));
   client::EventLoop loop;
   TRY_ASSIGN(const auto cluster, flags.cluster.connect(loop));
@@ -96,7 +150,11 @@ cli::Outcome run_put_back(const Arguments& words, PutBackFlags& flags, const Set
     cli::print_line((state == KeyState::kMissing ? "missing  " : "changed  ") + shown(kv.key));
   };
   const auto counts = put_back(*cluster, past->keys, flags.options, print);
-  if (!counts) return cli::failed(cli::kExitError, counts.error().text());
+  if (!counts) {
+    const client::Error& error = counts.error();
+    const bool is_refusal = error.code == client::Code::kFailedPrecondition;
+    return cli::failed(cli::kExitError, is_refusal ? error.message : error.text());
+  }
   cli::print(summary_of(*past, *counts, flags.options));
   return {};
 }
@@ -106,13 +164,16 @@ cli::Outcome run_put_back(const Arguments& words, PutBackFlags& flags, const Set
 cli::Command put_back_command(const Settings& settings, const World& world) {
   const auto flags = std::make_shared<PutBackFlags>();
   cli::Command command{
-      .use = "put-back <archive> [prefix...] --at {time} [options]",
+      .use = "put-back <archive> [prefix...] [--at {time}] [options]",
       .summary = "Compares a running cluster with the past, and puts missing keys back",
       .flags = flags->cluster.flags(),
       .run = [flags, &settings, &world](const Arguments& words) {
         return run_put_back(words, *flags, settings, world);
       }};
-  command.flags.push_back(at_flag(flags->at));
+  command.flags.push_back({.name = "at",
+                           .value = &flags->at,
+                           .help = "A time like 2027-01-31T10:14:59Z, a revision, or newest. "
+                                   "Required, except for a --namespace that was deleted"});
   command.flags.push_back({.name = "write",
                            .value = &flags->options.writes,
                            .help = "Put the missing keys back, not only list them"});
@@ -121,7 +182,8 @@ cli::Command put_back_command(const Settings& settings, const World& world) {
                            .help = "With --write: also give changed keys their old values"});
   command.flags.push_back({.name = "namespace",
                            .value = &flags->kube_namespace,
-                           .help = "Only the objects of this Kubernetes namespace"});
+                           .help = "Only the objects of this Kubernetes namespace, as they were "
+                                   "before it began to terminate"});
   return command;
 }
 

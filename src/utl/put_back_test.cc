@@ -6,43 +6,51 @@
 #include <map>
 
 #include "client/testing/fake_etcd.h"
+#include "kube/testing/objects.h"
 
 namespace etcd::utl {
 namespace {
 
 using client::KeyValue;
+using kube::testing::protobuf_object;
 
 class PutBackTest : public ::testing::Test {
  protected:
   PutBackTest() {
     etcd_.on<client::TxnRequest>([this](const client::TxnRequest& request, const rpc::Metadata&) {
       EXPECT_LE(request.success.size(), 128u);
-      client::TxnResponse response;
-      for (const client::RequestOp& operation : request.success)
-        response.responses.push_back(execute(operation));
+      const client::TxnResponse response = execute(request);
       if (after_next_) std::exchange(after_next_, {})();
       return client::testing::answer_with(response);
+    });
+    etcd_.on<client::RangeRequest>([this](const client::RangeRequest& range, const rpc::Metadata&) {
+      return client::testing::answer_with(read(range.key));
     });
     client_ = *client::Client::open(loop_, {.endpoints = {etcd_.start()}});
   }
 
-  // A read, or a put that depends on the revision at which the key was written last.
-  client::ResponseOp execute(const client::RequestOp& operation) {
-    client::ResponseOp result;
-    if (operation.request_range) {
-      result.response_range.emplace();
-      const auto found = keys_.find(operation.request_range->key);
-      if (found != keys_.end()) result.response_range->kvs = {found->second};
-      return result;
+  client::RangeResponse read(const std::string& key) {
+    client::RangeResponse response;
+    if (const auto found = keys_.find(key); found != keys_.end()) response.kvs = {found->second};
+    return response;
+  }
+  // As in etcd, all puts of a transaction get one revision.
+  client::TxnResponse execute(const client::TxnRequest& request) {
+    client::TxnResponse response;
+    for (const client::Compare& compare : request.compare) {
+      const auto kvs = read(compare.key).kvs;
+      if ((kvs.empty() ? 0 : kvs.front().mod_revision) != compare.number) return response;
     }
-    const client::TxnRequest& inner = operation.request_txn.at(0);
-    const client::Compare& compare = inner.compare.at(0);
-    const auto found = keys_.find(compare.key);
-    const std::int64_t revision = found == keys_.end() ? 0 : found->second.mod_revision;
-    result.response_txn.emplace_back().succeeded = revision == compare.number;
-    const client::PutRequest& put = *inner.success.at(0).request_put;
-    if (revision == compare.number) write(put.key, put.value);
-    return result;
+    response.succeeded = true;
+    const std::int64_t revision = revision_ + 1;
+    for (const client::RequestOp& operation : request.success) {
+      client::ResponseOp& result = response.responses.emplace_back();
+      if (operation.request_range) result.response_range = read(operation.request_range->key);
+      if (const auto& put = operation.request_put)
+        keys_[put->key] = {
+            .key = put->key, .mod_revision = revision_ = revision, .value = put->value};
+    }
+    return response;
   }
   void write(const std::string& key, const std::string& value) {
     keys_[key] = {.key = key, .mod_revision = ++revision_, .value = value};
@@ -102,13 +110,39 @@ TEST_F(PutBackTest, LeavesKeysAloneThatOthersWriteMeanwhile) {
   EXPECT_EQ(keys_["a"].value + keys_["c"].value, "newnew");
 }
 
-TEST_F(PutBackTest, SplitsManyAndLargeKeysIntoTransactions) {
+TEST_F(PutBackTest, GivesEachOfManyAndLargeKeysARevisionOfItsOwn) {
   std::vector<KeyValue> past;
-  for (int i = 0; i < 250; ++i) past.push_back({.key = std::to_string(i), .value = "x"});
+  for (int i = 0; i < 1200; ++i) past.push_back({.key = std::to_string(i), .value = "x"});
   for (int i = 0; i < 4; ++i)
     past.push_back({.key = "large" + std::to_string(i), .value = std::string(600'000, 'x')});
   EXPECT_EQ(run(past, {.writes = true}).written, past.size());
   EXPECT_EQ(keys_.size(), past.size());
+  EXPECT_EQ(static_cast<std::size_t>(revision_), past.size());
+}
+
+constexpr const char* kTeam = "/registry/namespaces/team";
+
+std::vector<KeyValue> past_namespace() {
+  return {{.key = kTeam, .value = protobuf_object({"team"})},
+          {.key = "pod", .value = protobuf_object({"pod", {"set"}})},
+          {.key = "set", .value = protobuf_object({"set"})}};
+}
+
+TEST_F(PutBackTest, WritesOwnersFirstAndTheNamespaceLast) {
+  EXPECT_EQ(run(past_namespace(), {.writes = true, .cache_pause = {}}).written, 3u);
+  EXPECT_EQ(keys_["set"].mod_revision, 1);
+  EXPECT_EQ(keys_["pod"].mod_revision, 2);
+  EXPECT_EQ(keys_[kTeam].mod_revision, 3);
+}
+
+TEST_F(PutBackTest, RefusesWhileTheNamespaceTerminates) {
+  write(kTeam, protobuf_object({"team", {}, true}));
+  const auto refused = put_back(*client_, past_namespace(), {.writes = true, .overwrites = true},
+                                [](KeyState, const KeyValue&) {});
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code, client::Code::kFailedPrecondition);
+  EXPECT_EQ(revision_, 1);
+  EXPECT_EQ(run(past_namespace(), {}).missing, 2u);
 }
 
 }  // namespace

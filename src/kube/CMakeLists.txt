@@ -1,0 +1,1 @@
+etcd_module(kube DEPS base cluster)
