@@ -2,8 +2,10 @@
 #   One room of src/ as a static library `etcd_<name>`: every .cc in the folder that is not *_test, *_fuzz, *_bench or main.
 #   Its *_test.cc files become one gtest program `<name>_test`, each *_fuzz.cc a libFuzzer program, each *_bench.cc a benchmark.
 #   DEPS are other rooms (public); LIBRARIES are wrapped libraries (private).
+#   JOIN_APART names files that are joined only with each other, so that a program can link them
+#   without the rest.
 function(etcd_module name)
-  cmake_parse_arguments(ARG "" "" "DEPS;LIBRARIES;TEST_DEPS" ${ARGN})
+  cmake_parse_arguments(ARG "" "" "DEPS;LIBRARIES;TEST_DEPS;JOIN_APART" ${ARGN})
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc ${CMAKE_CURRENT_SOURCE_DIR}/[a-z]*/*.cc)
   set(tests ${sources})
   set(fuzzers ${sources})
@@ -14,7 +16,11 @@ function(etcd_module name)
   list(FILTER fuzzers INCLUDE REGEX "_fuzz\\.cc$")
   list(FILTER benches INCLUDE REGEX "_bench\\.cc$")
 
+  list(TRANSFORM ARG_JOIN_APART PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
+  list(REMOVE_ITEM sources ${ARG_JOIN_APART} "")
   etcd_join(sources)
+  etcd_join(ARG_JOIN_APART)
+  list(APPEND sources ${ARG_JOIN_APART})
   etcd_join(tests)
   if(sources)
     add_library(etcd_${name} STATIC ${sources})

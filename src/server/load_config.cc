@@ -1,5 +1,7 @@
 #include "server/load_config.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
@@ -57,6 +59,19 @@ class Loading {
     use_default_data_dir();
     loaded_.logger = std::move(logger_);
     return std::move(loaded_);
+  }
+
+  Result<Config> read_quietly() {
+    is_quiet_ = true;
+    logger_ = std::make_unique<base::Logger>(world_.standard_error, base::LogLevel::kFatal,
+                                             base::LogFormat::kConsole, world_.clock);
+    const CommandLine line = flags_.parse({invocation_.args.begin() + 1, invocation_.args.end()});
+    if (line.outcome == CommandLine::Outcome::kBad) return fail(Errc::kInvalid, line.error);
+    if (!line.rest.empty())
+      return fail(Errc::kInvalid, base::go_quote(line.rest[0]) + " is not a valid flag");
+    TRY(read_all());
+    use_default_host();
+    return std::move(config());
   }
 
  private:
@@ -132,7 +147,9 @@ class Loading {
   Status set_up_and_validate() {
     // etcd panics at a level that is none, which looks like any value that a flag can't have.
     refusal_code_ = is_log_level(config().logging.level) ? 1 : 2;
-    TRY_ASSIGN(logger_, make_logger(config().logging, world_));
+    if (!is_quiet_) {
+      TRY_ASSIGN(logger_, make_logger(config().logging, world_));
+    }
     return validate(config(), *logger_);
   }
 
@@ -203,11 +220,18 @@ class Loading {
   FlagSet flags_;
   std::unique_ptr<base::Logger> logger_;
   int refusal_code_ = 1;
+  bool is_quiet_ = false;
 };
 
 }  // namespace
 
 std::variant<Loaded, Exit> load_config(const Invocation& invocation, const LogWorld& world) { return Loading(invocation, world).run(); }
+
+Result<Config> read_config(const Invocation& invocation, base::FileSystem& files) {
+  const auto standard_error = base::fd_log_sink(STDERR_FILENO);
+  const LogWorld world{standard_error, standard_error, files, base::system_clock()};
+  return Loading(invocation, world).read_quietly();
+}
 
 std::string version_text() {
   return "etcd Version: " + cluster::to_string(cluster::kServerVersion) + "\nGit SHA: " + std::string(git_sha()) + "\nGo Version: " + std::string(kToolchain) +

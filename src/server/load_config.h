@@ -35,6 +35,10 @@ struct Loaded {
 // Warnings and the reason of an Exit with code 1 go to the configured log, or to standard error before that is known.
 std::variant<Loaded, Exit> load_config(const Invocation& invocation, const LogWorld& world);
 
+// For tools: the settings that a server would have, but with an empty data_dir if none is set. It
+// opens no log, and logs only the fatal conflict between a flag and its variable.
+Result<Config> read_config(const Invocation& invocation, base::FileSystem& files);
+
 // What --version prints: the four lines of etcd and one with the version of etcd++.
 std::string version_text();
 

@@ -10,6 +10,7 @@
 #include "base/go_text.h"
 #include "cluster/version.h"
 #include "server/build_info.h"
+#include "server/restore_marker.h"
 #include "server/validate.h"
 #include "wal/wal.h"
 
@@ -174,6 +175,10 @@ Status inspect_data_dir(const Config& config, base::FileSystem& files, base::Log
   const auto names = files.list(folder);
   if (!names.has_value() && names.error().code != Errc::kNotExist) {
     return fail(Errc::kInvalid, "failed to list data directory " + folder + ": " + describe(names.error()));
+  }
+  if (const std::string marker = base::join_path(folder, kRestoreMarker); files.exists(marker)) {
+    return fail(Errc::kInvalid, "a restore is running or was interrupted, since " + marker +
+                                    " exists; run the restore again");
   }
   bool member = false;
   bool proxy = false;

@@ -21,6 +21,14 @@ class Startup : public testing::Test {
   Config config_;
 };
 
+TEST_F(Startup, RefusesTheFolderOfAnInterruptedRestore) {
+  ASSERT_TRUE(files_.make_directory("/d"));
+  ASSERT_TRUE(files_.open("/d/restore-in-progress", base::OpenMode::kCreate));
+  const Status refused = inspect_data_dir(config_, files_, logger_);
+  ASSERT_FALSE(refused);
+  EXPECT_TRUE(refused.error().detail.ends_with("run the restore again"));
+}
+
 // From the fourth field on, where the machine no longer shows, the line is etcd's for the same settings.
 TEST_F(Startup, TheSummaryIsEtcds) {
   config_.member.data_dir = "d1";

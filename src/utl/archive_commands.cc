@@ -8,6 +8,7 @@
 #include "archive/follower.h"
 #include "archive/target.h"
 #include "archive/time_stamp.h"
+#include "base/typed_time.h"
 #include "cli/output.h"
 #include "cluster/member.h"
 #include "utl/archive_check.h"
@@ -17,6 +18,7 @@
 #include "utl/opened_archive.h"
 #include "utl/past_commands.h"
 #include "utl/printing.h"
+#include "utl/restore_host.h"
 
 namespace etcd::utl {
 
@@ -50,6 +52,8 @@ Result<ArchiveRestoreOptions> restore_options(const Settings& settings) {
   TRY_ASSIGN(const archive::Target target, archive::parse_target(flags.to));
   if (!flags.copy.empty() && (flags.name.empty() || flags.to != "newest"))
     return fail(Errc::kInvalid, "--copy restores the newest state of the member --name");
+  if (!settings.restore.wal_folder.empty() && flags.name.empty())
+    return fail(Errc::kInvalid, "--wal-dir is that of one member, so it needs --name");
   TRY_ASSIGN(const auto cluster, wanted_cluster(settings));
   TRY_ASSIGN(auto members, cluster::parse_initial_cluster(flags.initial_cluster));
   TRY(cluster::check_initial_cluster(members,
@@ -58,7 +62,8 @@ Result<ArchiveRestoreOptions> restore_options(const Settings& settings) {
                                .cluster = cluster,
                                .members = std::move(members),
                                .name = flags.name,
-                               .data_folder = settings.data_folder};
+                               .data_folder = settings.data_folder,
+                               .wal_folder = settings.restore.wal_folder};
 }
 
 std::string describe_restored(const ArchiveRestored& restored) {
@@ -72,13 +77,31 @@ std::string describe_restored(const ArchiveRestored& restored) {
   return text;
 }
 
-Outcome run_archive_restore(const Arguments& arguments, const Settings& settings,
-                            const World& world) {
-  if (arguments.count() != 1)
+// A member that runs writes to the archive, so that "newest" is another state from then on. And
+// "15m ago" is another time on each host.
+void print_advice_for_other_hosts(const ArchiveRestoreOptions& options, const std::string& to) {
+  if (options.name.empty() || options.members.size() == 1) return;
+  cli::print_line("Restore all other members before you start the first.");
+  if (options.target.time_ms && base::parse_ago(to))
+    cli::print_line("On the other hosts use --to " + archive::time_text(*options.target.time_ms));
+}
+
+Outcome run_archive_restore(const Arguments& arguments, const Settings& given, const World& world) {
+  const bool has_settings = !given.host.settings_from.empty();
+  if (!has_settings && given.data_folder.empty()) {
+    return cli::failed(cli::kExitError,
+                       "required flag(s) \"data-dir\" not set; or use --settings-from");
+  }
+  if (arguments.count() > 1 || (arguments.count() == 0 && !has_settings))
     return cli::bad_arguments("archive restore requires exactly one argument");
+  RestoreHost host(given, world);
+  const auto place = host.prepare_archive(arguments.count() == 1 ? arguments[0] : "");
+  if (!place) return archive_failure(place.error());
+  const Settings& settings = host.settings();
   auto options = restore_options(settings);
   if (!options) return archive_failure(options.error());
-  const auto archive = OpenedArchive::open(arguments[0], settings, world);
+  options->replacement = host.replacement();
+  const auto archive = OpenedArchive::open(*place, settings, world);
   if (!archive) return archive_failure(archive.error());
   options->catalog = archive->catalog();
   archive::Follower follower(archive->store(), world.files, settings.archive.copy);
@@ -87,34 +110,39 @@ Outcome run_archive_restore(const Arguments& arguments, const Settings& settings
       restore_archive(archive->store(), world.files, *options, world.log, world.progress);
   if (!restored) return archive_failure(restored.error());
   cli::print(describe_restored(*restored));
-  // A member that runs writes to the archive, so that "newest" is another state from then on.
-  if (!options->name.empty() && options->members.size() > 1)
-    cli::print_line("Restore all other members before you start the first.");
+  host.report(restored->data_folders);
+  print_advice_for_other_hosts(*options, settings.archive.to);
   return {};
 }
 
 Command restore_archive_command(Settings& settings, const World& world) {
   Settings::Archive& flags = settings.archive;
   return {
-      .use = "restore <archive> --data-dir {output dir} [options]",
+      .use = "restore {--settings-from SOURCE | <archive> --data-dir DIR} [options]",
       .summary = "Restores the members of a new cluster, as of any second",
       .flags = {{.name = "data-dir",
                  .value = &settings.data_folder,
-                 .help = "Required. The new member's data directory; without --name, the directory "
-                         "for those of all members",
-                 .is_required = true},
+                 .help = "The new member's data directory; without --name, the directory for those "
+                         "of all members"},
+                {.name = "wal-dir",
+                 .value = &settings.restore.wal_folder,
+                 .help = "The directory for the WAL, if it should not be in the data directory"},
+                settings_from_flag(settings),
                 {.name = "to",
                  .value = &flags.to,
-                 .help = "Which state: newest, a time like 2027-01-31T10:14:59Z, or a revision"},
+                 .help = "Which state: newest, a time like 2027-01-31T10:14:59Z or '15m ago', "
+                         "or a revision"},
                 {.name = "name",
                  .value = &flags.name,
-                 .help = "Restore only the member of this name"},
+                 .help = "Restore only the member of this name",
+                 .was_given = &settings.host.has_name},
                 {.name = "copy",
                  .value = &flags.copy,
                  .help = "Use up the copy that etcdutl archive follow keeps in this directory"},
                 {.name = "initial-cluster",
                  .value = &flags.initial_cluster,
-                 .help = "The members of the new cluster: name=URL,name=URL"}},
+                 .help = "The members of the new cluster: name=URL,name=URL",
+                 .was_given = &settings.host.has_initial_cluster}},
       .run = [&](const Arguments& arguments) {
         return run_archive_restore(arguments, settings, world);
       }};

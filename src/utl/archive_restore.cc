@@ -6,7 +6,6 @@
 #include "apply/snapshot.h"
 #include "cluster/member.h"
 #include "utl/data_folder.h"
-#include "utl/restore.h"
 #include "utl/snapshot_copy.h"
 
 namespace etcd::utl {
@@ -71,7 +70,9 @@ class ArchiveRestore {
     TRY(restore(files_, cluster,
                 {.make_db = [&](const std::string& path) { return make_db(path); },
                  .data_folder = folder,
-                 .new_revision = done_.new_revision},
+                 .wal_folder = options_.wal_folder,
+                 .new_revision = done_.new_revision,
+                 .replacement = options_.replacement},
                 log_, progress_));
     done_.data_folders.push_back(folder);
     return {};

@@ -14,6 +14,7 @@
 #include "base/result.h"
 #include "cluster/bootstrap.h"
 #include "utl/progress.h"
+#include "utl/restore.h"
 
 namespace etcd::utl {
 
@@ -26,6 +27,9 @@ struct ArchiveRestoreOptions {
   std::string data_folder = {};  // the member's, or the one for the folders of all
   // Has the db already, but for what came last; then `name` is set.
   archive::Follower* follower = nullptr;
+  // As in RestoreOptions; only with `name`.
+  std::string wal_folder = {};
+  const Replacement* replacement = nullptr;
 };
 
 struct ArchiveRestored {

@@ -1,10 +1,8 @@
 #include "utl/commands.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "apply/snapshot.h"
-#include "base/url.h"
 #include "bolt/read_file.h"
 #include "cli/completion.h"
 #include "cli/output.h"
@@ -14,9 +12,12 @@
 #include "utl/db_lock.h"
 #include "utl/defragment.h"
 #include "utl/history_hash.h"
+#include "utl/member_lists.h"
 #include "utl/migration.h"
 #include "utl/printing.h"
 #include "utl/restore.h"
+#include "utl/restore_host.h"
+#include "utl/snapshot_copy.h"
 #include "utl/snapshot_status.h"
 #include "utl/space_command.h"
 
@@ -49,6 +50,8 @@ Outcome show_status(const Arguments& arguments, const Settings& settings, const 
   if (!db) return failure(db.error());
   const auto status = snapshot_status(*db, world.progress);
   if (!status) return failure(status.error());
+  const Status checked = check_snapshot_digest(world.files, arguments[0], world.progress);
+  if (!checked) return failure(checked.error());
   cli::print(print_status(*status, format));
   return {};
 }
@@ -67,24 +70,23 @@ Outcome show_hash(const Arguments& arguments, const Settings& settings, const Wo
   return {};
 }
 
-// Checks the flags like a server that starts a new cluster, with the same error texts.
 Result<cluster::Bootstrap> new_cluster(const Settings::Restore& flags, const World& world) {
-  TRY_ASSIGN(const std::vector<base::Url> advertised, base::parse_member_urls(flags.peer_urls));
-  TRY_ASSIGN(const auto initial, cluster::parse_initial_cluster(flags.initial_cluster));
-  const auto local = std::ranges::find(initial, flags.name, &cluster::InitialMember::name);
-  if (local != initial.end())
-    TRY(cluster::check_advertised(*local, base::to_strings(advertised), world.resolve));
-  TRY(cluster::check_initial_cluster(initial, flags.name));
+  TRY_ASSIGN(const MemberList initial,
+             checked_members({flags.name, flags.peer_urls, flags.initial_cluster}, world.resolve));
   return cluster::bootstrap(initial, flags.token, flags.name);
 }
 
-Outcome run_restore(const Arguments& arguments, const Settings& settings, const World& world) {
+Outcome run_restore(const Arguments& arguments, const Settings& given, const World& world) {
+  RestoreHost host(given, world);
+  const Settings& settings = host.settings();
   const Settings::Restore& flags = settings.restore;
   if (arguments.count() != 1)
     return cli::bad_arguments("snapshot restore requires exactly one argument");
   if ((flags.revision_bump > 0) != flags.mark_compacted) {
     return cli::bad_arguments("--mark-compacted required if --revision-bump > 0");
   }
+  const Status prepared = host.prepare_snapshot(arguments[0]);
+  if (!prepared) return failure(prepared.error());
   const auto cluster = new_cluster(flags, world);
   if (!cluster) return failure(cluster.error());
   const RestoreOptions options{
@@ -93,9 +95,12 @@ Outcome run_restore(const Arguments& arguments, const Settings& settings, const 
       .data_folder = settings.data_folder.empty() ? flags.name + ".etcd" : settings.data_folder,
       .wal_folder = flags.wal_folder,
       .revision_bump = flags.revision_bump,
-      .initial_map_bytes = flags.initial_map_bytes};
+      .initial_map_bytes = flags.initial_map_bytes,
+      .replacement = host.replacement()};
   const Status restored = restore(world.files, *cluster, options, world.log, world.progress);
-  return restored ? Outcome() : failure(restored.error());
+  if (!restored) return failure(restored.error());
+  host.report({options.data_folder});
+  return {};
 }
 
 Outcome run_defrag(const Settings& settings, const World& world) {
@@ -144,16 +149,20 @@ Command restore_command(Settings& settings, const World& world) {
                  .help = "folder for the log, if it should not be in the data folder"},
                 {.name = "initial-cluster",
                  .value = &flags.initial_cluster,
-                 .help = "all members of the new cluster, as NAME=PEER-URL,..."},
+                 .help = "all members of the new cluster, as NAME=PEER-URL,...",
+                 .was_given = &settings.host.has_initial_cluster},
                 {.name = "initial-cluster-token",
                  .value = &flags.token,
-                 .help = "text that tells this cluster from others; the same for all members"},
+                 .help = "text that tells this cluster from others; the same for all members",
+                 .was_given = &settings.host.has_token},
                 {.name = "initial-advertise-peer-urls",
                  .value = &flags.peer_urls,
-                 .help = "where the other members reach this one, as in --initial-cluster"},
+                 .help = "where the other members reach this one, as in --initial-cluster",
+                 .was_given = &settings.host.has_peer_urls},
                 {.name = "name",
                  .value = &flags.name,
-                 .help = "this member's name in --initial-cluster"},
+                 .help = "this member's name in --initial-cluster",
+                 .was_given = &settings.host.has_name},
                 {.name = "skip-hash-check",
                  .value = &flags.skip_hash_check,
                  .help = "accept a file without a checksum, such as the db of a data folder"},
@@ -165,7 +174,8 @@ Command restore_command(Settings& settings, const World& world) {
                  .help = "raise the revision by this much, so that clients notice the restore"},
                 {.name = "mark-compacted",
                  .value = &flags.mark_compacted,
-                 .help = "mark older revisions as compacted; required with --bump-revision"}},
+                 .help = "mark older revisions as compacted; required with --bump-revision"},
+                settings_from_flag(settings)},
       .run = [&](const Arguments& arguments) { return run_restore(arguments, settings, world); }};
 }
 

@@ -51,6 +51,15 @@ struct Settings {
     std::string key_file;
   } archive;
 
+  // For both kinds of restore. Flags that were given win over the server's settings.
+  struct Host {
+    std::string settings_from;
+    bool has_name = false;
+    bool has_initial_cluster = false;
+    bool has_peer_urls = false;
+    bool has_token = false;
+  } host;
+
   std::int64_t hash_revision = 0;
   std::string target_version;
   bool force = false;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <iterator>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -41,6 +43,7 @@ class Restore {
 
   Status run() {
     TRY(check_folders());
+    if (replacement_ != nullptr) TRY(lock_old_member());
     log_.info("restoring snapshot", description());
     for (const std::string& folder : {base::parent_path(wal_), options_.data_folder}) {
       for (std::string& missing : base::missing_folders(files_, folder))
@@ -61,6 +64,10 @@ class Restore {
                    progress_);
   }
   Status put_in_place();
+  Status lock_old_member();
+  Status set_owners() const;
+  std::vector<FolderSwap> swaps() const;
+  Status replace_old_member();
   void remove_what_was_made() const;
   void remove(const std::string& path) const;
   base::Logger::Fields description() const;
@@ -70,15 +77,18 @@ class Restore {
   const RestoreOptions& options_;
   base::Logger& log_;
   const Progress& progress_;
+  const Replacement* const replacement_ = options_.replacement;
   const std::string member_ = base::join_path(options_.data_folder, "member");
   const std::string unfinished_ = base::join_path(options_.data_folder, kUnfinished);
   const std::string wal_ = options_.wal_folder.empty() ? wal_folder_of(options_.data_folder)
                                                        : without_slash(options_.wal_folder);
   // If the log belongs into the member's folder, it is built together with the rest of the folder.
   const std::optional<std::string> wal_in_member_ = path_below(member_, wal_);
-  const std::string built_wal_ =
-      wal_in_member_ ? base::join_path(unfinished_, *wal_in_member_) : wal_;
-  std::vector<std::string> made_folders_;  // the deepest first
+  const std::string built_wal_ = wal_in_member_
+                                     ? base::join_path(unfinished_, *wal_in_member_)
+                                     : wal_ + (replacement_ != nullptr ? ".restoring" : "");
+  std::vector<std::unique_ptr<base::File>> locks_;  // on the old member's files
+  std::vector<std::string> made_folders_;           // the deepest first
 };
 
 // Ignores the unfinished folder that a restore leaves behind after a power loss, and the folder
@@ -92,11 +102,11 @@ Status Restore::check_folders() const {
   const auto names = files_.list(folder);
   const bool is_missing = !names && names.error().code == Errc::kNotExist;
   const bool is_empty = names && std::ranges::all_of(*names, is_ignored);
-  if (!is_missing && !is_empty) {
+  if (!is_missing && !(names && replacement_ != nullptr) && !is_empty) {
     return fail(Errc::kInvalid,
                 "data-dir " + base::go_quote(folder) + " not empty or could not be read");
   }
-  if (files_.exists(wal_))
+  if (files_.exists(wal_) && replacement_ == nullptr)
     return fail(Errc::kInvalid, "wal-dir " + base::go_quote(wal_) + " exists");
   if (path_below(wal_, member_))
     return fail(Errc::kInvalid, "wal-dir " + base::go_quote(wal_) + " contains the data-dir");
@@ -106,9 +116,11 @@ Status Restore::check_folders() const {
 Status Restore::build() {
   const std::string snap = base::join_path(unfinished_, "snap");
   TRY(files_.remove_all(unfinished_));
+  if (replacement_ != nullptr) TRY(files_.remove_all(built_wal_));
   TRY(base::make_durable_folder(files_, snap));
   const std::string db = apply::db_path(snap);
   TRY(options_.make_db ? options_.make_db(db) : copy_snapshot(db));
+  if (replacement_ != nullptr && replacement_->check_db) TRY(replacement_->check_db(db));
   TRY(found_db(files_, db,
                {.cluster = cluster_,
                 .revision_bump = options_.revision_bump,
@@ -117,7 +129,7 @@ Status Restore::build() {
   TRY(base::make_durable_folder(files_, base::parent_path(built_wal_)));
   TRY(found_log(files_, snap, built_wal_, cluster_));
   TRY(progress_(1, 1));
-  return put_in_place();
+  return replacement_ != nullptr ? replace_old_member() : put_in_place();
 }
 
 Status Restore::put_in_place() {
@@ -125,9 +137,67 @@ Status Restore::put_in_place() {
   return files_.sync_directory(options_.data_folder);
 }
 
+// A server locks its db and its newest WAL segment.
+Status Restore::lock_old_member() {
+  locks_.clear();
+  std::vector<std::string> paths = {apply::db_path(snap_folder_of(options_.data_folder))};
+  std::vector<std::string> segments = files_.list(wal_).value_or(std::vector<std::string>());
+  std::erase_if(segments, [](const std::string& name) { return !name.ends_with(".wal"); });
+  if (!segments.empty()) paths.push_back(base::join_path(wal_, segments.back()));
+  for (const std::string& path : paths) {
+    auto file = files_.open(path, base::OpenMode::kReadWrite);
+    if (!file && file.error().code == Errc::kNotExist) continue;
+    if (!file) return fail(file.error());
+    const Status locked = (*file)->try_lock();
+    if (!locked && locked.error().code == Errc::kLocked)
+      return fail(Errc::kLocked, path + " is in use: stop the server before you restore");
+    TRY(locked);
+    locks_.push_back(std::move(*file));
+  }
+  return {};
+}
+
+// Folders come after their content, so that the new owner cannot change them meanwhile.
+Status Restore::set_owners() const {
+  std::vector<std::string> paths = {unfinished_};
+  if (!wal_in_member_) paths.push_back(built_wal_);
+  for (std::size_t i = 0; i < paths.size(); ++i) {
+    for (const std::string& name : files_.list(paths[i]).value_or(std::vector<std::string>()))
+      paths.push_back(base::join_path(paths[i], name));
+  }
+  std::ranges::reverse(paths);
+  std::ranges::copy_if(made_folders_, std::back_inserter(paths),
+                       [&](const std::string& folder) { return files_.exists(folder); });
+  for (const std::string& path : paths) TRY(replacement_->set_owner(path));
+  return {};
+}
+
+std::vector<FolderSwap> Restore::swaps() const {
+  for (int attempt = 1;; ++attempt) {
+    const std::string aside =
+        "before-" + replacement_->label + (attempt > 1 ? "-" + std::to_string(attempt) : "");
+    std::vector<FolderSwap> all = {
+        {member_, unfinished_, base::join_path(options_.data_folder, aside)}};
+    if (!wal_in_member_) all.push_back({wal_, built_wal_, wal_ + "." + aside});
+    const auto is_taken = [&](const FolderSwap& swap) { return files_.exists(swap.aside); };
+    if (std::ranges::none_of(all, is_taken)) return all;
+  }
+}
+
+Status Restore::replace_old_member() {
+  if (replacement_->set_owner) TRY(set_owners());
+  TRY(lock_old_member());  // a server may have started in an empty folder meanwhile
+  const std::vector<FolderSwap> all = swaps();
+  TRY(swap_folders(files_, options_.data_folder, all));
+  for (const FolderSwap& swap : all) {
+    if (replacement_->on_kept && files_.exists(swap.aside)) replacement_->on_kept(swap);
+  }
+  return {};
+}
+
 void Restore::remove_what_was_made() const {
-  for (const std::string& path : {unfinished_, member_, built_wal_, built_wal_ + ".tmp"})
-    remove(path);
+  for (const std::string& path : {unfinished_, built_wal_, built_wal_ + ".tmp"}) remove(path);
+  if (replacement_ == nullptr) remove(member_);
   for (const std::string& folder : made_folders_) {
     if (files_.exists(folder))
       (void)files_.remove(folder);  // stays if another process has put something there

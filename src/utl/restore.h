@@ -2,7 +2,7 @@
 //
 // The folder is built under a temporary name and renamed at the end. So whenever a call fails or
 // the machine stops, no server finds an incomplete member. After an error all new files are
-// removed.
+// removed. With a Replacement, the old folders are not touched before the new ones are complete.
 #pragma once
 
 #include <cstdint>
@@ -15,24 +15,36 @@
 #include "base/log.h"
 #include "base/result.h"
 #include "cluster/bootstrap.h"
+#include "utl/folder_swap.h"
 #include "utl/progress.h"
 
 namespace etcd::utl {
+
+// For a restore into folders that may have a member. The old member becomes
+// <data_folder>/before-<label>, a WAL outside of it <wal_folder>.before-<label>.
+struct Replacement {
+  std::string label = {};  // gets a number if it is taken
+  // The functions are optional. This one may reject the db, which still has its old members.
+  std::function<Status(const std::string& path)> check_db = {};
+  std::function<Status(const std::string& path)> set_owner = {};  // of each new file and folder
+  std::function<void(const FolderSwap&)> on_kept = {};            // for each old folder
+};
 
 struct RestoreOptions {
   std::string snapshot = {};
   // Writes the db to the new file at `path`, instead of copying the snapshot's.
   std::function<Status(const std::string& path)> make_db = {};
   bool check_digest = true;
-  std::string data_folder = {};         // must not exist, or be empty
-  std::string wal_folder = {};          // must not exist; empty: <data_folder>/member/wal
-  std::uint64_t revision_bump = 0;      // as in utl/founding.h
-  Revision new_revision = {};           // the same; with it go the alarms
-  std::uint64_t initial_map_bytes = 0;  // only logged
+  std::string data_folder = {};              // must not exist, or be empty
+  std::string wal_folder = {};               // must not exist; empty: <data_folder>/member/wal
+  std::uint64_t revision_bump = 0;           // as in utl/founding.h
+  Revision new_revision = {};                // the same; with it go the alarms
+  std::uint64_t initial_map_bytes = 0;       // only logged
+  const Replacement* replacement = nullptr;  // with it, both folders may exist
 };
 
-// Errors: kInvalid with etcd's texts, kCorrupt for a damaged db, those of the file system and of
-// `progress`.
+// Errors: kInvalid with etcd's texts, kCorrupt for a damaged db, kLocked if a server uses the
+// folders to replace, those of the file system and of `progress`.
 Status restore(base::FileSystem& files, const cluster::Bootstrap& cluster,
                const RestoreOptions& options, base::Logger& log, const Progress& progress);
 

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/parallel_sha256.h"
+#include "base/sha256.h"
 #include "base/steady_write_back.h"
 
 namespace etcd::utl {
@@ -72,6 +73,12 @@ Status copy_bytes(base::File& from, base::File& to, std::uint64_t size,
   return write_back.finish();
 }
 
+Status compare_digest(base::File& file, std::uint64_t db_size, const std::string& found) {
+  TRY_ASSIGN(const std::string expected, read_exactly(file, db_size, kDigestBytes));
+  if (found == expected) return {};
+  return fail(Errc::kInvalid, "expected sha256 " + numbers(expected) + ", got " + numbers(found));
+}
+
 }  // namespace
 
 Status copy_db(base::FileSystem& files, const SnapshotCopy& copy, const Progress& progress) {
@@ -85,15 +92,38 @@ Status copy_db(base::FileSystem& files, const SnapshotCopy& copy, const Progress
   TRY_ASSIGN(const auto to, files.open(copy.to, base::OpenMode::kCreateNew));
   base::ParallelSha256 digest;
   TRY(copy_bytes(*from, *to, db_size, copy.check_digest ? &digest : nullptr, progress));
-  if (copy.check_digest) {
-    const std::string found = digest.finish();
-    TRY_ASSIGN(const std::string expected, read_exactly(*from, db_size, kDigestBytes));
-    if (found != expected) {
-      return fail(Errc::kInvalid,
-                  "expected sha256 " + numbers(expected) + ", got " + numbers(found));
-    }
-  }
+  if (copy.check_digest) TRY(compare_digest(*from, db_size, digest.finish()));
   return to->sync();
+}
+
+Status check_snapshot_digest(base::FileSystem& files, const std::string& path,
+                             const Progress& progress) {
+  TRY_ASSIGN(const auto file, files.open(path, base::OpenMode::kRead));
+  TRY_ASSIGN(const std::uint64_t file_size, file->size());
+  if (file_size % kSectorBytes == 0) return {};
+  if (!has_digest(file_size)) {
+    return fail(Errc::kInvalid, "snapshot missing hash: a file of " + std::to_string(file_size) +
+                                    " bytes is truncated, or has bytes appended");
+  }
+  const std::uint64_t db_size = file_size - kDigestBytes;
+  base::ParallelSha256 digest;
+  std::string spare;
+  for (std::uint64_t offset = 0; offset < db_size; offset += kCopyBytes) {
+    TRY(progress(offset, db_size));
+    const std::size_t count = std::min<std::uint64_t>(db_size - offset, kCopyBytes);
+    TRY_ASSIGN(std::string bytes, read_exactly(*file, offset, count, std::move(spare)));
+    spare = digest.update(std::move(bytes));
+  }
+  return compare_digest(*file, db_size, digest.finish());
+}
+
+Result<std::string> snapshot_fingerprint(base::FileSystem& files, const std::string& path) {
+  TRY_ASSIGN(const auto file, files.open(path, base::OpenMode::kRead));
+  TRY_ASSIGN(const std::uint64_t size, file->size());
+  const std::size_t count = std::min<std::uint64_t>(size, kCopyBytes);
+  TRY_ASSIGN(const std::string beginning, read_exactly(*file, 0, count));
+  TRY_ASSIGN(const std::string end, read_exactly(*file, size - count, count));
+  return base::sha256(beginning + end);
 }
 
 }  // namespace etcd::utl

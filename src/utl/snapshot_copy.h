@@ -24,4 +24,13 @@ struct SnapshotCopy {
 // After an error `to` is incomplete.
 Status copy_db(base::FileSystem& files, const SnapshotCopy& copy, const Progress& progress);
 
+// Fails like copy_db() if the file has a wrong digest, and also if it ends within its digest or
+// within a page. A db without a digest passes.
+Status check_snapshot_digest(base::FileSystem& files, const std::string& path,
+                             const Progress& progress);
+
+// Some bytes that are equal for copies of a snapshot, and differ between snapshots: a hash of the
+// db's meta pages and of the file's end, where the digest is.
+Result<std::string> snapshot_fingerprint(base::FileSystem& files, const std::string& path);
+
 }  // namespace etcd::utl

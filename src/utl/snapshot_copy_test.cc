@@ -39,6 +39,25 @@ TEST(SnapshotCopy, CopiesADbOfAnyNumberOfParts) {
   }
 }
 
+TEST(SnapshotCopy, ChecksTheDigestWithoutCopying) {
+  const auto passes = [](const std::string& bytes) {
+    base::CrashFs disk;
+    testing::write_file(disk, "/s.db", bytes);
+    return check_snapshot_digest(disk, "/s.db", testing::kGoOn).has_value();
+  };
+  const std::string db = numbered_pages(kMegabyte + kPageBytes);
+  const std::string whole = db + base::sha256(db);
+  EXPECT_TRUE(passes(whole));
+  EXPECT_TRUE(passes(db));
+  EXPECT_FALSE(passes(whole + "\n"));
+  EXPECT_FALSE(passes(whole.substr(0, whole.size() - 1)));
+  for (const std::size_t at : {std::size_t{0}, db.size() - 1, whole.size() - 1}) {
+    std::string changed = whole;
+    changed[at] ^= 1;
+    EXPECT_FALSE(passes(changed)) << at;
+  }
+}
+
 TEST(SnapshotCopy, WorksWhereTheSystemRefusesThreads) {
   const base::NoThreads no_threads;
   expect_exact_copy(12 * kMegabyte, true);

@@ -1,0 +1,28 @@
+// Exchanges a member's folders for restored ones, and keeps the old ones under other names.
+//
+// It only renames. A marker (server/restore_marker.h) is durable before the first rename and is
+// removed after the last. So after any failure or power loss the folders are all old, all new, or
+// marked.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/file.h"
+#include "base/result.h"
+
+namespace etcd::utl {
+
+// Three paths in one parent folder.
+struct FolderSwap {
+  std::string place;  // may be missing
+  std::string built;  // complete and durable
+  std::string aside;  // must not exist
+};
+
+// If a rename fails, the earlier ones are undone as far as the disk allows. A marker of an earlier
+// attempt is removed only on success. Errors: those of `files`.
+Status swap_folders(base::FileSystem& files, const std::string& data_folder,
+                    const std::vector<FolderSwap>& swaps);
+
+}  // namespace etcd::utl

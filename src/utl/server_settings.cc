@@ -1,0 +1,129 @@
+#include "utl/server_settings.h"
+
+#include <functional>
+#include <utility>
+
+#include "base/url.h"
+#include "s3/target.h"
+#include "server/load_config.h"
+#include "server/static_pod.h"
+#include "utl/service_unit.h"
+#include "utl/settings_text.h"
+#include "utl/variables_file.h"
+
+namespace etcd::utl {
+
+namespace {
+
+// How the server's process is started.
+struct ServerLaunch {
+  std::vector<std::string> args = {"etcd"};
+  std::vector<std::string> environment = {};
+  std::string user = {};
+  bool is_complete = false;  // false: whatever starts the server may add settings
+  // Turns a path of the server into a path for this process.
+  std::function<Result<std::string>(const std::string&)> locate = {};
+};
+
+std::vector<std::string> as_environment(const Variables& variables) {
+  std::vector<std::string> environment;
+  environment.reserve(variables.size());
+  for (const auto& [name, value] : variables) environment.emplace_back(name + "=").append(value);
+  return environment;
+}
+
+// The server's working directory is unknown, so a relative path must at least lead somewhere.
+ServerLaunch partial_launch(base::FileSystem& files) {
+  return {.locate = [&files](const std::string& path) -> Result<std::string> {
+    if (path.find_first_of("$`~") != std::string::npos && !files.exists(path))
+      return fail(Errc::kInvalid, "only a shell can resolve " + path);
+    if (path.starts_with('/') || files.exists(path)) return path;
+    return fail(Errc::kInvalid, path + " is relative, and is not in the current directory");
+  }};
+}
+
+Result<ServerLaunch> launch_of_unit(const std::string& name, const HostFacts& host) {
+  TRY_ASSIGN(ServiceUnit unit, read_service_unit(host.files, name, host.name));
+  const auto locate = [folder =
+                           unit.working_folder](const std::string& path) -> Result<std::string> {
+    if (path.starts_with('/')) return path;
+    if (folder.starts_with('/')) return base::join_path(folder, path);
+    return fail(Errc::kInvalid, path + " is relative to " + folder);
+  };
+  return ServerLaunch{std::move(unit.args), as_environment(unit.variables), unit.user, true,
+                      locate};
+}
+
+ServerLaunch launch_of_pod(const server::StaticPod& pod) {
+  const auto locate = [pod](const std::string& path) -> Result<std::string> {
+    if (const auto found = pod.on_host(path)) return *found;
+    return fail(Errc::kInvalid, path + " is not on a hostPath volume of the pod");
+  };
+  return {.args = pod.args, .environment = pod.environment, .is_complete = true, .locate = locate};
+}
+
+Result<ServerLaunch> launch_of(const std::string& source, const HostFacts& host) {
+  if (source.ends_with(".service")) return launch_of_unit(source, host);
+  ServerLaunch launch = partial_launch(host.files);
+  if (source == "environment") {
+    launch.environment = host.environment;
+    return launch;
+  }
+  TRY_ASSIGN(const std::string text, read_settings_text(host.files, source));
+  if (begins_with_assignment(text)) {
+    Variables variables;
+    TRY(read_variables(text, VariablesSyntax::kShell, variables));
+    launch.environment = as_environment(variables);
+    return launch;
+  }
+  TRY_ASSIGN(const auto pod, server::read_static_pod(text));
+  if (pod) return launch_of_pod(*pod);
+  launch.args.push_back("--config-file=" + source);
+  return launch;
+}
+
+Result<server::Config> config_of(const ServerLaunch& launch, const HostFacts& host) {
+  const std::string& program = launch.args.front();
+  if (!program.substr(program.rfind('/') + 1).starts_with("etcd")) {
+    return fail(Errc::kInvalid, "it starts " + program +
+                                    ", not etcd; name the file with the server's settings instead");
+  }
+  TRY_ASSIGN(
+      server::Config config,
+      server::read_config({launch.args, launch.environment, host.default_address}, host.files));
+  if (launch.is_complete && !config.config_file.empty() &&
+      launch.locate(config.config_file).value_or("") != config.config_file)
+    return fail(Errc::kInvalid, "the server finds " + config.config_file + " in another place");
+  return config;
+}
+
+Result<std::string> data_folder_in(const server::MemberConfig& member, const ServerLaunch& launch) {
+  if (!member.data_dir.empty()) return launch.locate(member.data_dir);
+  if (launch.is_complete) return launch.locate(member.name + ".etcd");
+  return fail(Errc::kInvalid,
+              "no data directory is set there (if a service sets it, use --settings-from "
+              "etcd.service)");
+}
+
+}  // namespace
+
+Result<ServerSettings> read_server_settings(const std::string& source, const HostFacts& host) {
+  TRY_ASSIGN(const ServerLaunch launch, launch_of(source, host));
+  TRY_ASSIGN(const server::Config config, config_of(launch, host));
+  const auto locate = [&](const std::string& path) -> Result<std::string> {
+    return path.empty() || s3::is_s3(path) ? Result<std::string>(path) : launch.locate(path);
+  };
+  return ServerSettings{
+      .name = config.member.name,
+      .initial_cluster = config.cluster.initial_cluster,
+      .peer_urls = base::join(base::to_strings(config.cluster.initial_advertise_peer_urls), ","),
+      .forces_new_cluster = config.maintenance.force_new_cluster,
+      .data_folder = data_folder_in(config.member, launch),
+      .wal_folder = locate(config.member.wal_dir),
+      .archive = locate(config.archive.to),
+      .key_file = locate(config.archive.key_file),
+      .user = launch.user,
+      .environment = launch.environment};
+}
+
+}  // namespace etcd::utl

@@ -1,0 +1,39 @@
+// The settings with which this host starts its server, as far as a restore needs them. They are
+// read by the server's own code (server/load_config.h), so defaults and precedence are the same.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/file.h"
+#include "base/result.h"
+
+namespace etcd::utl {
+
+// Paths are those of the host.
+struct ServerSettings {
+  std::string name = {};
+  std::string initial_cluster = {};  // empty with discovery
+  std::string peer_urls = {};
+  bool forces_new_cluster = false;
+  // An error if the settings do not say where the folder is on this host.
+  Result<std::string> data_folder = {};
+  Result<std::string> wal_folder = {};        // empty: within the data folder
+  Result<std::string> archive = {};           // empty: none
+  Result<std::string> key_file = {};          // empty: none
+  std::string user = {};                      // empty: unknown
+  std::vector<std::string> environment = {};  // KEY=value
+};
+
+struct HostFacts {
+  base::FileSystem& files;
+  std::vector<std::string> environment = {};  // of this process
+  std::string name = {};
+  Result<std::string> default_address = fail(Errc::kNotExist);  // see server/default_host.h
+};
+
+// `source` is "environment", a unit of systemd (*.service), or a file: of variables, the server's
+// configuration file, or the manifest of a static pod. Errors: kNotExist, kInvalid, kIo.
+Result<ServerSettings> read_server_settings(const std::string& source, const HostFacts& host);
+
+}  // namespace etcd::utl

@@ -1,0 +1,25 @@
+// Any text is a file of variables, a unit, a pod's manifest or an error.
+#include <cstdint>
+#include <string>
+
+#include "base/check.h"
+#include "base/testing/crash_fs.h"
+#include "server/static_pod.h"
+#include "utl/service_unit.h"
+#include "utl/variables_file.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace etcd;
+  const std::string text(reinterpret_cast<const char*>(data), size);
+  for (const auto syntax : {utl::VariablesSyntax::kShell, utl::VariablesSyntax::kSystemd}) {
+    utl::Variables variables;
+    (void)utl::read_variables(text, syntax, variables);
+  }
+  if (const auto pod = server::read_static_pod("kind: Pod\nspec:\n " + text))
+    (void)pod->value_or(server::StaticPod{}).on_host("/var/lib/etcd");
+  base::CrashFs disk;
+  const auto unit = disk.open("/etcd.service", base::OpenMode::kCreate);
+  CHECK(unit && (*unit)->pwrite(0, "[Service]\nExecStart=" + text));
+  (void)utl::read_service_unit(disk, "/etcd.service", "host");
+  return 0;
+}

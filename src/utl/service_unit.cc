@@ -1,0 +1,228 @@
+#include "utl/service_unit.h"
+
+#include <algorithm>
+#include <cctype>
+#include <map>
+#include <string_view>
+#include <utility>
+
+#include "base/go_text.h"
+#include "base/url.h"
+#include "utl/settings_text.h"
+
+namespace etcd::utl {
+
+namespace {
+
+using UnitWords = std::vector<std::string>;
+
+// Of two files with one name, that in the earlier folder counts.
+UnitWords unit_folders() {
+  return {"/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system",
+          "/usr/lib/systemd/system", "/lib/systemd/system"};
+}
+
+// The unit's file and then its drop-ins, in the order in which they apply.
+Result<UnitWords> unit_files(base::FileSystem& files, const std::string& unit,
+                             const std::string& name) {
+  UnitWords folders = unit_folders();
+  std::string path = unit;
+  if (unit == name) {
+    const auto found = std::ranges::find_if(
+        folders, [&](const std::string& one) { return files.exists(base::join_path(one, name)); });
+    if (found == folders.end()) return fail(Errc::kNotExist, "systemd's folders have no such unit");
+    path = base::join_path(*found, name);
+  }
+  folders.push_back(base::parent_path(path));
+  std::map<std::string, std::string> drop_ins;
+  for (const std::string& folder : folders) {
+    const std::string below = base::join_path(folder, name + ".d");
+    if (!files.exists(below)) continue;
+    TRY_ASSIGN(const UnitWords names, files.list(below));
+    for (const std::string& one : names) {
+      if (one.ends_with(".conf")) drop_ins.emplace(one, base::join_path(below, one));
+    }
+  }
+  UnitWords paths = {path};
+  for (const auto& drop_in : drop_ins) paths.push_back(drop_in.second);
+  return paths;
+}
+
+// Without comments; a backslash at the end joins a line with the next.
+UnitWords logical_lines(std::string_view text) {
+  UnitWords lines(1);
+  for (const std::string_view raw : base::split(text, '\n')) {
+    const std::string_view line = base::trimmed(raw);
+    if (line.starts_with('#') || line.starts_with(';')) continue;
+    lines.back() += line;
+    if (line.ends_with('\\')) {
+      lines.back().back() = ' ';
+    } else {
+      lines.emplace_back();
+    }
+  }
+  return lines;
+}
+
+// Splits at blanks outside of quotes.
+Result<UnitWords> unit_words(std::string_view text) {
+  UnitWords words;
+  char quote = 0;
+  bool is_in_word = false;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const char c = text[i];
+    if (quote == 0 && (c == ' ' || c == '\t')) {
+      is_in_word = false;
+      continue;
+    }
+    if (!std::exchange(is_in_word, true)) words.emplace_back();
+    if (c == '\\' && text.find_first_of("\\\"' ", i + 1) == i + 1) {
+      words.back() += text[++i];
+    } else if (quote == 0 ? c == '"' || c == '\'' : c == quote) {
+      quote = quote == 0 ? c : '\0';
+    } else {
+      words.back() += c;
+    }
+  }
+  if (quote != 0) return fail(Errc::kInvalid, "a quote is not closed");
+  return words;
+}
+
+// Replaces ${NAME} and $$.
+std::string with_variables(std::string_view word, const Variables& variables) {
+  std::string replaced;
+  while (!word.empty()) {
+    const std::size_t end = word.starts_with("${") ? word.find('}') : std::string_view::npos;
+    if (end == std::string_view::npos) {
+      replaced += word.front();
+      word.remove_prefix(word.starts_with("$$") ? 2 : 1);
+      continue;
+    }
+    const auto found = variables.find(word.substr(2, end - 2));
+    if (found != variables.end()) replaced += found->second;
+    word.remove_prefix(end + 1);
+  }
+  return replaced;
+}
+
+class UnitReader {
+ public:
+  UnitReader(base::FileSystem& files, const std::string& unit, const std::string& host_name)
+      : files_(files), unit_(unit), name_(unit.substr(unit.rfind('/') + 1)) {
+    const std::string prefix = name_.substr(0, name_.rfind('.'));
+    specifiers_ = {{'H', host_name},  {'l', host_name.substr(0, host_name.find('.'))},
+                   {'n', name_},      {'N', prefix},
+                   {'p', prefix},     {'E', "/etc"},
+                   {'S', "/var/lib"}, {'%', "%"}};
+  }
+
+  Result<ServiceUnit> run() {
+    TRY_ASSIGN(const UnitWords paths, unit_files(files_, unit_, name_));
+    for (const std::string& path : paths) TRY(read_unit_file(path));
+    TRY(read_environment());
+    TRY(read_environment_files());
+    TRY(read_command());
+    TRY_ASSIGN(const UnitWords users, values_of("User"));
+    if (!users.empty()) service_.user = users.back();
+    TRY_ASSIGN(const UnitWords folders, values_of("WorkingDirectory"));
+    if (!folders.empty())
+      service_.working_folder = folders.back().substr(folders.back().starts_with('-') ? 1 : 0);
+    return std::move(service_);
+  }
+
+ private:
+  Status read_unit_file(const std::string& path) {
+    TRY_ASSIGN(const std::string text, read_settings_text(files_, path));
+    bool is_in_service = false;
+    for (const std::string_view line : logical_lines(text)) {
+      if (line.starts_with('[')) is_in_service = line == "[Service]";
+      const std::size_t equals = line.find('=');
+      if (!is_in_service || equals == std::string_view::npos) continue;
+      UnitWords& values = settings_[std::string(base::trimmed(line.substr(0, equals)))];
+      values.emplace_back(base::trimmed(line.substr(equals + 1)));
+      if (values.back().empty()) values.clear();
+    }
+    return {};
+  }
+
+  // With specifiers replaced. As in systemd, a '%' before other characters than letters stays.
+  Result<UnitWords> values_of(const std::string& setting) {
+    UnitWords values = settings_[setting];
+    for (std::string& value : values) {
+      for (std::size_t at = 0; (at = value.find('%', at)) < value.size() - 1;) {
+        const char letter = value[at + 1];
+        if (const auto found = specifiers_.find(letter); found != specifiers_.end()) {
+          value.replace(at, 2, found->second);
+          at += found->second.size();
+        } else if (std::isalpha(static_cast<unsigned char>(letter)) != 0) {
+          return fail(Errc::kInvalid, "only systemd can resolve %" + std::string(1, letter) +
+                                          " in " + setting + "=");
+        } else {
+          ++at;
+        }
+      }
+    }
+    return values;
+  }
+
+  Status read_environment() {
+    TRY_ASSIGN(const UnitWords lines, values_of("Environment"));
+    for (const std::string& line : lines) {
+      TRY_ASSIGN(const UnitWords words, unit_words(line));
+      for (const std::string& word : words) {
+        if (const std::size_t equals = word.find('='); equals != std::string::npos)
+          service_.variables[word.substr(0, equals)] = word.substr(equals + 1);
+      }
+    }
+    return {};
+  }
+
+  Status read_environment_files() {
+    TRY_ASSIGN(const UnitWords values, values_of("EnvironmentFile"));
+    for (const std::string& value : values) {
+      const bool is_optional = value.starts_with('-');
+      const std::string path = value.substr(is_optional ? 1 : 0);
+      if (path.find_first_of("*?[") != std::string::npos)
+        return fail(Errc::kInvalid, "only systemd can resolve " + path);
+      const auto text = read_settings_text(files_, path);
+      if (!text && is_optional && text.error().code == Errc::kNotExist) continue;
+      if (!text) return fail(text.error());
+      const Status read = read_variables(*text, VariablesSyntax::kSystemd, service_.variables);
+      if (!read) return fail(Errc::kInvalid, path + ": " + read.error().detail);
+    }
+    return {};
+  }
+
+  Status read_command() {
+    TRY_ASSIGN(const UnitWords commands, values_of("ExecStart"));
+    if (commands.size() != 1) return fail(Errc::kInvalid, "expected one ExecStart=");
+    TRY_ASSIGN(const UnitWords words, unit_words(commands.front()));
+    for (const std::string& word : words) {
+      if (word.size() < 2 || word[0] != '$' || word[1] == '{' || word[1] == '$') {
+        service_.args.push_back(with_variables(word, service_.variables));
+      } else if (const auto found = service_.variables.find(word.substr(1));
+                 found != service_.variables.end()) {
+        TRY_ASSIGN(const UnitWords more, unit_words(found->second));
+        service_.args.insert(service_.args.end(), more.begin(), more.end());
+      }
+    }
+    if (service_.args.empty()) return fail(Errc::kInvalid, "ExecStart= names no program");
+    return {};
+  }
+
+  base::FileSystem& files_;
+  const std::string& unit_;
+  const std::string name_;
+  std::map<char, std::string> specifiers_;
+  std::map<std::string, UnitWords> settings_;  // of [Service]; an empty value resets one
+  ServiceUnit service_;
+};
+
+}  // namespace
+
+Result<ServiceUnit> read_service_unit(base::FileSystem& files, const std::string& unit,
+                                      const std::string& host_name) {
+  return UnitReader(files, unit, host_name).run();
+}
+
+}  // namespace etcd::utl
