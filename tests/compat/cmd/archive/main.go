@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"etcdpp/tests/compat/internal/hostrestore"
 	"etcdpp/tests/compat/internal/outage"
 	"etcdpp/tests/compat/internal/repo"
 	"etcdpp/tests/compat/internal/report"
@@ -46,6 +47,12 @@ func main() {
 	}
 	if strings.Contains("killed", o.only) {
 		o.checkKilled(results)
+	}
+	if strings.Contains("hosts", o.only) {
+		folder := filepath.Join(o.Work, "hosts")
+		detail, err := hostrestore.Check(hostrestore.Config{Etcd: o.Etcd, Etcdutl: o.utl,
+			Folder: folder, Args: []string{"--archive-to=" + filepath.Join(folder, "archive")}})
+		results.Outcome(hostrestore.Name, detail, err)
 	}
 	if strings.Contains("troubles", o.only) {
 		o.checkTroubles(results)

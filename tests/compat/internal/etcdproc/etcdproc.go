@@ -61,7 +61,8 @@ func (s *Server) Endpoint() string { return fmt.Sprintf("127.0.0.1:%d", s.Client
 // Pid of the running process.
 func (s *Server) Pid() int { return s.command.Process.Pid }
 
-func (s *Server) arguments() []string {
+// Arguments are the flags that the server is started with.
+func (s *Server) Arguments() []string {
 	client := fmt.Sprintf("http://127.0.0.1:%d", s.ClientPort)
 	peer := fmt.Sprintf("http://127.0.0.1:%d", s.PeerPort)
 	return append([]string{
@@ -85,7 +86,7 @@ func (s *Server) Start() error {
 	if s.logFrom, err = log.Seek(0, 2); err != nil {
 		return err
 	}
-	s.command = exec.Command(s.Binary, s.arguments()...)
+	s.command = exec.Command(s.Binary, s.Arguments()...)
 	s.command.Stdout, s.command.Stderr = log, log
 	s.command.Env = append(os.Environ(), s.Env...)
 	s.command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}

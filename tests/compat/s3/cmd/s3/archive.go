@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"etcdpp/tests/compat/internal/etcdproc"
+	"etcdpp/tests/compat/internal/hostrestore"
 	"etcdpp/tests/compat/internal/report"
 	"etcdpp/tests/compat/internal/wait"
 )
@@ -48,6 +49,7 @@ func checkArchive(storage *storage, programs, work string, results *report.Repor
 		{"a deleted namespace comes back with one command", l.putBack},
 		{"a key of the past can be read", l.get},
 		{"the server is restored to a second", l.restore},
+		{hostrestore.Name, l.restoreHosts},
 	} {
 		detail, err := step.run()
 		results.Outcome(step.name, detail, err)
@@ -199,4 +201,11 @@ func (l *life) restore() (string, error) {
 		return "", err
 	}
 	return fmt.Sprintf("serves after %v", time.Since(begun).Round(10*time.Millisecond)), l.checkKeys()
+}
+
+func (l *life) restoreHosts() (string, error) {
+	return hostrestore.Check(hostrestore.Config{
+		Etcd: filepath.Join(l.programs, "etcd"), Etcdutl: filepath.Join(l.programs, "etcdutl"),
+		Folder: filepath.Join(l.folder, "hosts"), Env: l.environment(),
+		Args: []string{"--archive-to=" + l.target("hosts"), "--archive-key-file=" + l.keyFile()}})
 }
