@@ -45,7 +45,9 @@ struct IndexVerifierTest : ::testing::Test {
     ASSERT_TRUE(open() && node->wait_ready());
     node->pass(base::kSecond);
     EXPECT_EQ(node->get("9"), "value");
-    EXPECT_EQ(node->node().view()->find("8"), std::optional<std::string_view>());
+    const auto lost = node->node().view()->find("8");
+    ASSERT_TRUE(lost);
+    EXPECT_FALSE(lost->has_value());
   }
 
   const std::string db = apply::db_path("/one.etcd/member/snap");
