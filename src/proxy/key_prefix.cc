@@ -104,6 +104,17 @@ void copy(const base::WireField& field, base::WireWriter& out) {
   if (field.type == base::WireType::kVarint) out.varint(field.number, field.varint);
 }
 
+// Of a repeated field, the last one counts.
+bool ends_empty(std::string_view message, std::uint32_t number) {
+  bool is_empty = false;
+  base::WireReader reader(message);
+  while (const auto field = reader.next()) {
+    if (field->number == number && field->type == base::WireType::kBytes)
+      is_empty = field->bytes.empty();
+  }
+  return is_empty;
+}
+
 // `change` gives the new value of each key and range end, also of a key that the message leaves
 // out. If it returns nothing, the field is dropped.
 template <typename Change>
@@ -119,6 +130,9 @@ Result<std::string> rewrite(std::string_view message, const MessageShape& shape,
   };
   base::WireReader reader(message);
   const KeyField* left_out = shape.find(Kind::kOptionalKey);
+  // etcd 3.6.17 takes a range end that is present but empty for "all keys from here on".
+  const KeyField* const end = shape.find(Kind::kRangeEnd);
+  const bool has_empty_end = end != nullptr && ends_empty(message, end->number);
   while (const auto field = reader.next()) {
     const KeyField* const keys =
         field->type == base::WireType::kBytes ? shape.find(field->number) : nullptr;
@@ -127,7 +141,7 @@ Result<std::string> rewrite(std::string_view message, const MessageShape& shape,
     } else if (keys->kind == Kind::kMessage) {
       TRY_ASSIGN(const std::string inner, rewrite(field->bytes, *keys->message, change, depth + 1));
       out.bytes(field->number, inner);
-    } else {
+    } else if (keys != end || !has_empty_end) {
       if (keys == left_out) left_out = nullptr;
       write_changed(*keys, field->bytes);
     }
@@ -172,7 +186,6 @@ Result<std::string> KeyPrefix::add_to(std::string_view request, const MessageSha
   if (prefix_.empty() || shape == nullptr) return std::string(request);
   TRY(check_keys(request, *shape));
   return rewrite(request, *shape, [&](Kind kind, std::string_view value) {
-    if (kind == Kind::kRangeEnd && value.empty()) return std::string();
     return kind == Kind::kRangeEnd && value == kToTheEnd ? end_ : prefix_ + std::string(value);
   });
 }

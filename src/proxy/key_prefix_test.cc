@@ -42,6 +42,16 @@ TEST(KeyPrefix, StaysWithinItsKeys) {
   EXPECT_EQ(request.range_end, to_the_end);
 }
 
+TEST(KeyPrefix, LeavesOutAnEmptyRangeEnd) {
+  const std::string empty_end("\x12\x00", 2);
+  for (const std::string& request : {encode(range("a", "")), encode(range("a", "b"))}) {
+    const auto bytes =
+        kPrefix.add_to(request + empty_end, shape_of(RangeRequest::kMethod.path).request);
+    ASSERT_TRUE(bytes);
+    EXPECT_EQ(*bytes, encode(range("app/a", "")));
+  }
+}
+
 TEST(KeyPrefix, ReachesEachKeyOfATransaction) {
   TxnRequest inner;
   RequestOp put;
