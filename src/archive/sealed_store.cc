@@ -12,7 +12,12 @@ std::string sealed_name(const std::string& name) {
 }  // namespace
 
 Status SealedStore::put(const std::string& name, std::string_view content) {
-  return inner_->put(sealed_name(name), age_encrypt(content, identities_.front().recipient));
+  Status stored =
+      inner_->put(sealed_name(name), age_encrypt(content, identities_.front().recipient));
+  if (stored || stored.error().code != Errc::kExists) return stored;
+  // Each encryption gives other bytes, so the storage cannot recognize a repeated put.
+  const auto found = get(name);
+  return found && *found == content ? Status() : stored;
 }
 
 Result<std::string> SealedStore::get(const std::string& name) {
