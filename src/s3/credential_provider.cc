@@ -176,7 +176,7 @@ struct CredentialFetch {
 }  // namespace
 
 Result<Credentials> CredentialProvider::get(Duration stall_timeout) {
-  const Environment& environment = dependencies_.surroundings;
+  const Environment& environment = dependencies_.environment;
   TRY_ASSIGN(CredentialSource source, find_credential_source(target_, environment));
   const std::lock_guard lock(mutex_);
   uses_static_keys_ = std::holds_alternative<Credentials>(source.origin) && source.roles.empty();

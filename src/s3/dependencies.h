@@ -24,7 +24,7 @@ using Resolver = std::function<Result<std::vector<rpc::SocketAddress>>(const std
 
 // The objects that it refers to must outlive the store.
 struct Dependencies {
-  Environment surroundings;
+  Environment environment;
   base::Clock& clock;
   base::Logger& logger;
   Resolver resolve = rpc::look_up;

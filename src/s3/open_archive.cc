@@ -25,7 +25,7 @@ Result<std::unique_ptr<archive::Store>> open_plain(const std::string& target,
   }
   if (target.find("://") != std::string::npos)
     return fail(Errc::kInvalid, "the archive \"" + target + "\" is neither a folder nor s3://...");
-  return std::make_unique<archive::FolderStore>(dependencies.surroundings.files, target,
+  return std::make_unique<archive::FolderStore>(dependencies.environment.files, target,
                                                 archive::file_changed_ms, base::mount_point_of);
 }
 
@@ -35,7 +35,7 @@ Result<std::unique_ptr<archive::Store>> open_archive(const ArchivePlace& place,
                                                      const Dependencies& dependencies) {
   TRY_ASSIGN(std::unique_ptr<archive::Store> store, open_plain(place.target, dependencies));
   if (place.key_file.empty()) return store;
-  TRY_ASSIGN(const std::string keys, base::read_whole_file(dependencies.surroundings.files,
+  TRY_ASSIGN(const std::string keys, base::read_whole_file(dependencies.environment.files,
                                                            place.key_file, kMaxKeyFileBytes));
   TRY_ASSIGN(auto identities, archive::read_age_identities(keys));
   return std::make_unique<archive::SealedStore>(std::move(store), std::move(identities));

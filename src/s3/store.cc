@@ -10,7 +10,7 @@ namespace etcd::s3 {
 Result<std::unique_ptr<archive::Store>> S3Store::open(Target target,
                                                       const Dependencies& dependencies,
                                                       const Limits& limits) {
-  const AwsConfig config(dependencies.surroundings);
+  const AwsConfig config(dependencies.environment);
   TRY_ASSIGN(Target complete, complete_target(std::move(target), config));
   std::unique_ptr<S3Store> store(new S3Store(std::move(complete), dependencies,
                                              config.setting("AWS_CA_BUNDLE", "ca_bundle"), limits));

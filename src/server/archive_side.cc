@@ -25,10 +25,10 @@ constexpr std::int64_t kLastFilesNs = 3'000'000'000;
 Result<std::unique_ptr<archive::Store>> open_store(const Config& config, base::FileSystem& files,
                                                    base::Clock& clock, base::Logger& log) {
   return s3::open_archive({.target = config.archive.to, .key_file = config.archive.key_file},
-                          {.surroundings = {.variable = [](const char* name) -> const char* {
-                                              return std::getenv(name);
-                                            },
-                                            .files = files},
+                          {.environment = {.variable = [](const char* name) -> const char* {
+                                             return std::getenv(name);
+                                           },
+                                           .files = files},
                            .clock = clock,
                            .logger = log});
 }

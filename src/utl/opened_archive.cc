@@ -19,10 +19,10 @@ Result<std::unique_ptr<archive::Store>> open_archive(const std::string& place,
   if (!s3::is_s3(place) && !world.files.exists(place))
     return fail(Errc::kNotExist, "there is no folder \"" + place + "\"");
   return s3::open_archive({.target = place, .key_file = settings.archive.key_file},
-                          {.surroundings = {.variable = [](const char* name) -> const char* {
-                                              return std::getenv(name);
-                                            },
-                                            .files = world.files},
+                          {.environment = {.variable = [](const char* name) -> const char* {
+                                             return std::getenv(name);
+                                           },
+                                           .files = world.files},
                            .clock = base::system_clock(),
                            .logger = world.log});
 }
