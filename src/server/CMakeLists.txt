@@ -14,9 +14,9 @@ endif()
 
 # What etcdutl links to read the server's settings.
 set(settings config.cc config_file.cc config_text.cc config_value.cc default_host.cc
-    feature_gates.cc flag_table.cc flag_value.cc flags.cc header_trace.cc journal_log.cc
-    load_config.cc log_compressor.cc logging.cc rotating_log.cc secrets.cc static_pod.cc
-    validate.cc)
+    etcdpp_variables.cc feature_gates.cc flag_table.cc flag_value.cc flags.cc header_trace.cc
+    journal_log.cc load_config.cc log_compressor.cc logging.cc rotating_log.cc secrets.cc
+    static_pod.cc validate.cc)
 etcd_module(server JOIN_APART ${settings}
             DEPS base wal lease cluster apply node peer tls rpc dns cli client proxy api archive s3 LIBRARIES yaml-cpp TEST_DEPS etcd_base_testing etcd_api_testing etcd_rpc_testing etcd_tls_testing)
 
