@@ -4,8 +4,9 @@
 
 #include <cstdlib>
 #include <ctime>
-#include <random>
 #include <string>
+
+#include "base/rng.h"
 
 namespace etcd::base {
 namespace {
@@ -79,12 +80,13 @@ TEST_F(TypedTime, RejectsContradictions) {
 }
 
 TEST_F(TypedTime, ReadsBackWhatStrftimePrints) {
-  std::mt19937 random(1);
+  base::Rng random(1);
   for (const char* zone : {kBerlin, "UTC0", "EST5EDT,M3.2.0,M11.1.0", "IST-5:30", "<-03>3"}) {
     set_zone(zone);
     for (int round = 0; round < 500; ++round) {
       // Every other time is near the hour that comes twice in Berlin.
-      const auto offset = static_cast<std::time_t>(random() % (round % 2 ? 40'000'000 : 7'200));
+      const auto offset =
+          static_cast<std::time_t>(random.next() % (round % 2 ? 40'000'000 : 7'200));
       const std::time_t seconds = 1'824'940'800 + offset;
       std::tm local{};
       ::localtime_r(&seconds, &local);

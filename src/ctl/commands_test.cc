@@ -176,7 +176,8 @@ TEST_F(CommandsTest, DefragmentsTheOtherMembersIfTheLoginFailsAtOne) {
 
 TEST_F(CommandsTest, NamesTheFlagThatLimitsTheLogin) {
   rpc::StreamCall login;
-  etcd_.on_stream("/etcdserverpb.Auth/Authenticate", [&](rpc::StreamCall call) { login = call; });
+  etcd_.on_stream("/etcdserverpb.Auth/Authenticate",
+                  [&](rpc::StreamCall call) { login = std::move(call); });
   options_.user = "ann:secret";
   options_.dial_timeout = std::chrono::seconds(1);  // enough to connect
   start();

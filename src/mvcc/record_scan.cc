@@ -1,5 +1,6 @@
 #include "mvcc/record_scan.h"
 
+#include <memory>
 #include <string>
 
 #include "bolt/version.h"
@@ -36,7 +37,7 @@ Result<bool> RecordScan::next() {
     TRY(cursor_.status());
     return false;
   }
-  if (read_ahead_) read_ahead_->reach(cursor_.key().data());
+  if (read_ahead_) read_ahead_->reach(std::to_address(cursor_.key().begin()));
   // Without this check, a small file could stand for any amount of memory.
   const std::uint64_t bytes = cursor_.key().size() + cursor_.value().size();
   if (bytes > unread_bytes_) return fail(Errc::kCorrupt, "records of the key bucket share bytes");

@@ -56,7 +56,7 @@ class Checkpoints {
     // Gets the changes since the last delta before each flush, and in between while flushes are
     // rare or held up. None: deltas are not wanted.
     apply::DeltaSink* archive = nullptr;
-    IndexKeeper* index = nullptr;  // none: the db names no index file
+    IndexKeeper* index = nullptr;       // none: the db names no index file
     IndexVerifier* verifier = nullptr;  // none: the db needs no verification
   };
   // A compaction removes its records from the db in many small flushes with pauses between them,

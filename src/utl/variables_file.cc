@@ -57,7 +57,8 @@ class VariablesReader {
   bool is_shell() const { return syntax_ == VariablesSyntax::kShell; }
 
   Status refuse(std::string_view line, const std::string& reason) const {
-    const auto number = std::count(text_.data(), line.data(), '\n') + 1;
+    const auto number =
+        std::count(text_.begin(), text_.begin() + (line.data() - text_.data()), '\n') + 1;
     return fail(Errc::kInvalid, "line " + std::to_string(number) + ": " + reason);
   }
 

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include <random>
+#include "base/rng.h"
 
 namespace etcd::utl {
 namespace {
@@ -40,11 +40,11 @@ TEST(VariablesFile, FollowsEachSyntaxWhereTheyDiffer) {
 
 TEST(VariablesFile, ReadsBackAnyQuotedValue) {
   constexpr std::string_view kCharacters = "aB \t\n#;=$'\"\\{}`";
-  std::mt19937 random(1);
+  base::Rng random(1);
   for (int round = 0; round < 2000; ++round) {
     std::string value, quoted;
-    while (random() % 12 > 0) {
-      const char c = kCharacters[random() % kCharacters.size()];
+    while (random.next() % 12 > 0) {
+      const char c = kCharacters[random.next() % kCharacters.size()];
       value += c;
       if (std::string_view("$\"\\`").find(c) != std::string_view::npos) quoted += '\\';
       quoted += c;
