@@ -250,19 +250,13 @@ TEST_F(SpaceLife, KeepsTheHistoryForFiveMinutesAfterAStart) {
   EXPECT_TRUE(has_compacted());
 }
 
-// A restore under another token gives the members new ids.
-TEST_F(SpaceLife, EndsAnAlarmThatTheStartFindsOfAMemberOfAnotherCluster) {
+TEST_F(SpaceLife, KeepsAnAlarmUnderAnUnknownIdAcrossARestart) {
   start();
   raise_alarm_of(kOther);
-  raise_alarm_of(MemberId(0));
-  node->pass(20 * kSecond);
-  ASSERT_EQ(alarms().size(), 2u);
+  node->pass(kSecond);
   start();
   node->pass(20 * kSecond);
-  EXPECT_EQ(alarms(), std::vector<MemberId>{MemberId(0)});
-  raise_alarm_of(kOther);
-  node->pass(20 * kSecond);
-  EXPECT_EQ(alarms().size(), 2u);
+  EXPECT_EQ(alarms(), std::vector<MemberId>{kOther});
 }
 
 TEST_F(SpaceLife, DefragmentsOnlyAfterTheCompactionHasRemovedItsRecords) {

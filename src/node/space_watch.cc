@@ -99,7 +99,10 @@ void SpaceWatch::end_alarms(const apply::StateMachine& machine, bool leads, std:
   const auto is_up = [&](const cluster::Alarm& alarm) { return alarm.member == member_; };
   const auto alarms = cluster.alarms().list(cluster::AlarmType::kNoSpace);
   was_full_ = !has_room || (was_full_ && std::ranges::any_of(alarms, is_up));
-  if (!inherited_) inherited_ = alarms;
+  // A cluster applies no request in its first term, so an alarm of that term came with a restore.
+  if (!inherited_) {
+    inherited_ = machine.applied_term() <= Term(1) ? alarms : std::vector<cluster::Alarm>();
+  }
   std::erase_if(*inherited_,
                 [&](const cluster::Alarm& one) { return std::ranges::count(alarms, one) == 0; });
   if (now_ns < end_again_ns_ || quota_.is_manual) return;
@@ -116,8 +119,8 @@ void SpaceWatch::end_alarms(const apply::StateMachine& machine, bool leads, std:
   }
 }
 
-// A person may raise an alarm under any id, most often 0. If the db is still full when the alarm
-// has ended, the next write raises a new one.
+// A person may raise an alarm under any id, most often 0; such an alarm stays. If the db is still
+// full when an alarm has ended, the next write raises a new one.
 bool SpaceWatch::is_orphaned(const cluster::Alarm& alarm,
                              const cluster::Membership& members) const {
   if (members.is_removed(alarm.member)) return true;

@@ -63,7 +63,7 @@ class SpaceWatch {
   int warned_level_ = 0;
   bool was_full_ = true;        // at the last step() before its own alarm was up, or at a later one
   bool reached_quota_ = false;  // The db was full under this alarm, and has had no room since.
-  // The alarms that this member did not see being raised; empty before the first step.
+  // The alarms that came with a restored backup; empty before the first step.
   std::optional<std::vector<cluster::Alarm>> inherited_;
   std::int64_t end_again_ns_ = 0;
 };

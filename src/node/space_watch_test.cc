@@ -55,6 +55,21 @@ TEST_F(SpaceWatchTest, EndsAnAlarmThatCameWithALeadersSnapshot) {
   EXPECT_TRUE(ends_alarm());
 }
 
+// A restore under another token gives the members new ids, and begins with the first term.
+TEST_F(SpaceWatchTest, EndsTheAlarmOfARestoredBackupAsTheLeader) {
+  const std::string alarm = apply::encode_alarm({.action = apply::AlarmAction::kActivate,
+                                                 .member = MemberId(7),
+                                                 .alarm = cluster::AlarmType::kNoSpace});
+  raft::Entry entry = state.next_entry(
+      raft::EntryType::kNormal, apply::encode_internal(1, apply::RequestKind::kAlarm, alarm));
+  entry.term = Term(1);
+  ASSERT_TRUE(state.apply(entry));
+  EXPECT_FALSE(ends_alarm());
+  ASSERT_TRUE(state.apply_normal(""));  // The first entry of a leader.
+  watch.step(state.machine(), true, now_ns += 10 * kSecond);
+  EXPECT_TRUE(has_ended);
+}
+
 // A Defragment may end while the alarm is on its way through the log.
 TEST_F(SpaceWatchTest, EndsAnAlarmIfRoomCameBeforeIt) {
   set_use(kQuotaBytes);

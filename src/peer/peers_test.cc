@@ -507,16 +507,18 @@ TEST_F(PeersTest, RaftHearsOfAWholeSnapshotWhoseSenderIsLostMeanwhile) {
   ASSERT_TRUE(bolt::Db::open(disk, "/db", small) && disk.make_directory("/snap"));
   rpc::testing::SocketClient sender(b_.url.substr(std::string("http://").size()));
   b_.receiver = [&] {
-    return node::SnapshotReceiver::begin(disk,
-                                         {.snap_folder = "/snap",
-                                          .db = small,
-                                          .wanted =
-                                              [&](LogIndex) {
-                                                sender.break_off();
-                                                turn(20);
-                                                return true;
-                                              }},
-                                         {}, base::system_clock());
+    return node::SnapshotReceiver::begin(
+        disk,
+        {.snap_folder = "/snap",
+         .db = small,
+         .load = [](const bolt::ReadTx&) { return apply::StateMachine::StatePtr(); },
+         .wanted =
+             [&](LogIndex) {
+               sender.break_off();
+               turn(20);
+               return true;
+             }},
+        {}, base::system_clock());
   };
   b_.disk_hangs = true;
   sender.send(snapshot_request(disk.contents("/db")));
