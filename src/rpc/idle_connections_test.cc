@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 #include <sys/socket.h>
 
+#include <algorithm>
+#include <chrono>
 #include <vector>
 
 #include "base/running_clock.h"
@@ -20,6 +22,15 @@ class IdleConnectionsTest : public ::testing::Test {
     left_.push_back(ends[0]);
     others_.emplace_back(ends[1]);
     idle_.put(place, socket_channel(Descriptor(ends[0])));
+  }
+  // Without the ticks, the time would count as a pause of the process.
+  void run_for(std::int64_t ns) {
+    const std::int64_t tick_ns = std::chrono::nanoseconds(base::RunningClock::kTick).count();
+    for (; ns > 0; ns -= tick_ns) {
+      clock_.now_ns += std::min(ns, tick_ns);
+      running_.tick();
+    }
+    loop_.run_once(0);
   }
   bool is_closed(std::size_t number) {
     char byte;
@@ -57,15 +68,12 @@ TEST_F(IdleConnectionsTest, OneThatTheOtherSideClosesIsGone) {
 
 TEST_F(IdleConnectionsTest, OneThatNobodyTakesIsClosedInTime) {
   leave("a");
-  clock_.now_ns += IdleConnections::kIdleNs / 2;
-  loop_.run_once(0);
+  run_for(IdleConnections::kIdleNs / 2);
   leave("a");
-  clock_.now_ns += IdleConnections::kIdleNs / 2;
-  loop_.run_once(0);
+  run_for(IdleConnections::kIdleNs / 2);
   EXPECT_TRUE(is_closed(0));
   EXPECT_FALSE(is_closed(1));
-  clock_.now_ns += IdleConnections::kIdleNs / 2;
-  loop_.run_once(0);
+  run_for(IdleConnections::kIdleNs / 2);
   EXPECT_TRUE(is_closed(1));
 }
 

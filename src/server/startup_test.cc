@@ -7,6 +7,7 @@
 
 #include "base/testing/crash_fs.h"
 #include "base/testing/kept_lines.h"
+#include "wal/wal.h"
 
 namespace etcd::server {
 namespace {
@@ -67,7 +68,7 @@ TEST_F(Startup, AFreshFolderIsInitialized) {
 
 TEST_F(Startup, AMembersFolderIsTakenUpAgain) {
   ASSERT_TRUE(files_.make_directories("/d/member/wal").has_value());
-  (void)files_.open("/d/member/wal/0000000000000000-0000000000000000.wal", base::OpenMode::kCreate);
+  ASSERT_TRUE(wal::Wal::create(files_, "/d/member/wal", {MemberId(1), ClusterId(1)}, {}, {}));
   (void)files_.open("/d/stray", base::OpenMode::kCreate);
   ASSERT_TRUE(inspect_data_dir(config_, files_, logger_).has_value());
   EXPECT_TRUE(lines_->has(R"("msg":"server has already been initialized","data-dir":"/d","dir-type":"member")"));
@@ -79,7 +80,7 @@ TEST_F(Startup, AMemberWithADedicatedLogFolderIsFoundThere) {
   config_.member.wal_dir = "/w";
   ASSERT_TRUE(files_.make_directory("/w").has_value());
   EXPECT_FALSE(is_member_initialized(config_, files_));
-  (void)files_.open("/w/0000000000000000-0000000000000000.wal", base::OpenMode::kCreate);
+  ASSERT_TRUE(wal::Wal::create(files_, "/w", {MemberId(1), ClusterId(1)}, {}, {}));
   EXPECT_TRUE(is_member_initialized(config_, files_));
 }
 
