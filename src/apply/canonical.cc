@@ -136,7 +136,8 @@ class CanonicalWriter {
 
   std::vector<OpenMessage> open_;  // each nested in the one before
   std::vector<OutputField> output_;
-  std::size_t size_ = 0;  // of output_ when written, without the heads of open messages
+  // This is the encoded size of output_, without the heads of open messages.
+  std::size_t size_ = 0;
 };
 
 Result<std::string> CanonicalWriter::rewrite(const MessageSchema& schema,

@@ -109,7 +109,7 @@ class Supervisor {
 
   const int socket_;
   const pid_t program_;
-  std::optional<int> wait_status_;  // of the program, once it has exited
+  std::optional<int> wait_status_;  // This is set once the program has exited.
 };
 
 // Copies of etcdctl's sockets would keep connections open that etcdctl has closed.

@@ -27,7 +27,8 @@ struct RequestLimits {
   // AWS advises a retry after 2 s. The request fails when it stalls for the maximum.
   Duration min_stall_timeout = std::chrono::seconds(2);
   Duration max_stall_timeout = std::chrono::seconds(20);
-  Duration total_timeout = std::chrono::hours(1);  // of an attempt that keeps making progress
+  // An attempt that keeps making progress ends after this time.
+  Duration total_timeout = std::chrono::hours(1);
   Duration first_backoff = std::chrono::milliseconds(200);  // doubles with each retry
   int max_retries = 5;                                      // not counting those after a stall
   std::size_t max_object_bytes = std::size_t{512} << 20;    // larger objects are not read

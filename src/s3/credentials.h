@@ -28,7 +28,7 @@ struct Credentials {
 // An IAM role that STS is asked for.
 struct Role {
   Endpoint sts = {};
-  std::string region = {};  // of STS
+  std::string region = {};  // Requests to STS are signed for this region.
   std::string arn = {};
   std::string session_name = {};
   std::string external_id = {};       // may be empty

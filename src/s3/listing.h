@@ -23,7 +23,7 @@ namespace etcd::s3 {
 struct ListLimits {
   // S3 sends empty pages while it skips delete markers.
   std::size_t max_pages_without_progress = 10'000;
-  std::size_t max_bytes = std::size_t{2} << 30;  // of all entries together
+  std::size_t max_bytes = std::size_t{2} << 30;  // This limits all entries together.
   Duration timeout = std::chrono::hours(1);
 };
 
