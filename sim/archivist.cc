@@ -54,35 +54,40 @@ void Archivist::start(node::LocalNode& node) {
   node_ = &node;
   const node::NodeStatus status = node.status();
   const auto read_db = [&node](auto done) { node.read_db(std::move(done)); };
+  const auto new_id = [this] { return static_cast<archive::WriterId>(ids_.next()); };
+  writers_.emplace(new_id(), archive::WriterList(), status.committed);
   writer_ = std::make_unique<archive::LogWriter>(
-      store_,
-      archive::LogWriter::Options{
-          .cluster = status.cluster_id, .member = status.member_id, .writer = number_},
-      archive::LogWriter::Outlets{.read_db = read_db,
-                                  .revision = [&node] { return node.view()->revision(); },
-                                  .wake = [] {}},
+      store_, *writers_,
+      archive::LogWriter::Options{.cluster = status.cluster_id, .member = status.member_id},
+      archive::LogWriter::Dependencies{
+          .read_db = read_db,
+          .position =
+              [&node] {
+                return archive::Position{node.status().applied, node.view()->revision()};
+              },
+          .new_writer_id = new_id},
       archive::Metrics(), clock_, log_);
   keeper_ = std::make_unique<archive::Keeper>(
       store_, no_files_, *writer_,
       archive::Keeper::Options{
           .cluster = status.cluster_id,
           .member = status.member_id,
-          .writer = number_,
           .base_interval_ns = 10 * kSecond,
           .tidy_interval_ns = 4 * kSecond,
           .keep = {.age_ms = store_.keeps_ms(), .bases = 2, .needs_check = false}},
-      archive::Keeper::Outlets{.read_db = read_db,
-                               .hash = [](Revision, auto done) { done(std::nullopt); },
-                               .is_checker = [] { return false; },
-                               .has_room = [](std::uint64_t) { return true; },
-                               .wake = [] {}},
+      archive::Keeper::Dependencies{.read_db = read_db,
+                                    .hash = [](Revision, auto done) { done(std::nullopt); },
+                                    .is_checker = [] { return false; },
+                                    .has_free_space = [](std::uint64_t) { return true; }},
       archive::Metrics(), clock_, log_);
 }
 
 void Archivist::step() {
   const node::NodeStatus status = node_->status();
   writer_->set_turn(status.leader == status.member_id);
+  writers_->add(store_.writers());
   writer_->step();
+  store_.writers() = writers_->to_report(status.applied).writers;
   keeper_->step();
 }
 

@@ -28,6 +28,8 @@ class SharedArchive : public archive::Store {
   void set_troubled(bool is_troubled) { is_troubled_ = is_troubled; }
   // How long it keeps what newer bases make superfluous.
   std::int64_t keeps_ms() const { return keeps_ms_; }
+  // It stands for the members' reports to each other, which arrive at once here.
+  std::vector<archive::KnownWriter>& writers() { return writers_; }
   // How long the next calls of a member take.
   std::int64_t delay_ns();
 
@@ -50,13 +52,14 @@ class SharedArchive : public archive::Store {
   bool is_troubled_ = true;
   std::int64_t gone_until_ns_ = 0;
   std::map<std::string, Object> objects_;
+  std::vector<archive::KnownWriter> writers_;
 };
 
 // Owner: the Member, one for each of its lives. The leader writes.
 class Archivist : public apply::DeltaSink {
  public:
   Archivist(SharedArchive& store, base::Clock& clock, base::Logger& log, std::uint32_t number)
-      : store_(store), clock_(clock), log_(log), number_(number) {}
+      : store_(store), clock_(clock), log_(log), ids_(number) {}
 
   // The node must outlive it.
   void start(node::LocalNode& node);
@@ -71,7 +74,8 @@ class Archivist : public apply::DeltaSink {
   SharedArchive& store_;
   base::Clock& clock_;
   base::Logger& log_;
-  std::uint32_t number_;
+  base::Rng ids_;
+  std::optional<archive::KnownWriters> writers_;
   base::CrashFs no_files_;
   node::LocalNode* node_ = nullptr;
   std::unique_ptr<archive::LogWriter> writer_;

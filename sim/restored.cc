@@ -31,9 +31,10 @@ Result<std::unique_ptr<bolt::Db>> restore_from(SharedArchive& store, base::Crash
   const archive::Progress go_on = [](std::uint64_t, std::uint64_t) { return Status(); };
   TRY(archive::rebuild({.store = store,
                         .files = disk,
-                        .chain = *source.chain,
+                        .chain = *source.history,
                         .base = *source.base,
-                        .goal = source.goal},
+                        .goal = source.goal,
+                        .accepts_less = source.target.accepts_less},
                        "/db", go_on));
   return bolt::Db::open_existing(disk, "/db", {.map_bytes = std::uint64_t{256} << 20});
 }
@@ -97,10 +98,17 @@ void World::check_archive() {
 // meanwhile.
 bool World::check_restored(const bolt::ReadTx& member) {
   const auto catalog = catalog_of(archive_);
-  const archive::Chain* chain = archive::newest_chain(catalog);
-  if (chain == nullptr) return violate(nullptr, "the archive has no copy of the db"), true;
-  for (const archive::Base& base : chain->bases) {
-    if (base.is_complete && !check_restored(member, {.chain = chain, .base = &base})) return false;
+  const auto newest = archive::find_target(archive_, catalog, {});
+  if (!newest)
+    return violate(nullptr, "can't find the newest state: " + describe(newest.error())), true;
+  const std::vector<archive::Stretch> stretches = archive::stretches_of(*newest->history);
+  for (const archive::Stretch& stretch : stretches) {
+    if (stretch.next == archive::Stretch::Next::kMissingFiles)
+      return violate(nullptr, "files are missing after " + describe_state(stretch.end)), true;
+  }
+  for (const archive::Base& base : newest->history->bases) {
+    if (!base.is_complete || base.index < stretches.back().first->index) continue;
+    if (!check_restored(member, {.history = newest->history, .base = &base})) return false;
     if (violation_) return true;
   }
   check_leases(mvcc::newest_revision(member).value());
@@ -131,7 +139,8 @@ void World::check_leases(Revision newest) {
   const Revision revision(std::max(newest.value - back, std::int64_t{1}));
   base::CrashFs disk;
   const auto catalog = catalog_of(archive_);
-  const auto source = archive::find_target(archive_, catalog, {.revision = revision}, std::nullopt);
+  const auto source =
+      archive::find_target(archive_, catalog, {.revision = revision, .accepts_less = true});
   const bool is_too_old = !source && source.error().code == Errc::kNotExist;
   if (is_too_old) return;
   if (!source) return violate(nullptr, "can't find a revision: " + describe(source.error()));

@@ -19,6 +19,8 @@ struct Delta {
   Revision from_revision;  // as of `from`: the key space's changes are those above it in `view`
   mvcc::ReadViewRef view;  // as of `to`
   std::vector<bolt::Write> others;  // to the other buckets, in their order
+  // For each of them, this is the newest revision after its entry.
+  std::vector<Revision> revisions_of_others;
   std::optional<cluster::Version> storage_version;
   std::size_t key_space_bytes = 0;  // of the key space's changes
 };

@@ -87,7 +87,13 @@ Result<Applied> StateMachine::apply(const raft::Entry& entry, const ApplyOptions
   if (!is_new) return applied;
   state_.applied = entry.index;
   state_.term = entry.term;
+  note_revision_of_others();
   return applied;
+}
+
+void StateMachine::note_revision_of_others() {
+  revisions_of_others_.resize(state_.changes.writes().size() - delta_begin_.others,
+                              state_.store->revision());
 }
 
 raft::SnapshotMetadata StateMachine::position_of_db() const {
@@ -142,12 +148,14 @@ Flush StateMachine::take_flush() {
 
 Delta StateMachine::take_delta() {
   const std::vector<bolt::Write>& others = state_.changes.writes();
+  note_revision_of_others();
   Delta delta{
       .from = delta_begin_.index,
       .to = state_.applied,
       .from_revision = delta_begin_.revision,
       .view = publish(),
       .others = {others.begin() + static_cast<std::ptrdiff_t>(delta_begin_.others), others.end()},
+      .revisions_of_others = revisions_of_others_,
       .storage_version = state_.storage_version,
       .key_space_bytes = state_.store->pending_bytes() - delta_begin_.bytes};
   begin_delta(others.size());
@@ -156,6 +164,7 @@ Delta StateMachine::take_delta() {
 
 void StateMachine::begin_delta(std::size_t others) {
   delta_begin_ = {state_.applied, state_.store->revision(), others, state_.store->pending_bytes()};
+  revisions_of_others_.clear();
 }
 
 Status StateMachine::flushed(Flush flush, const bolt::ReadTx& db, const DbSize& size) {

@@ -231,6 +231,7 @@ class StateMachine {
                                   mvcc::IndexFileReader* index = nullptr);
 
   void begin_delta(std::size_t others);
+  void note_revision_of_others();
   Result<Applied> apply_normal(const raft::Entry& entry, const ApplyOptions& options);
   Result<Applied> apply_conf_change(const raft::Entry& entry);
   Status change_membership(const raft::ConfChange& change, ConfChangeOutcome& outcome);
@@ -263,6 +264,7 @@ class StateMachine {
   raft::SnapshotMetadata position_;
   LogIndex cut_;  // applied() at the last take_flush()
   DeltaBegin delta_begin_;
+  std::vector<Revision> revisions_of_others_;  // The next delta gets them.
   bool flushing_ = false;
   bool storage_version_changed_ = false;  // since the last cut
   std::size_t flushing_bytes_ = 0;        // of the other buckets, in the flush under way

@@ -153,8 +153,9 @@ TEST(SealedStore, EncryptsContentsAndMarksNames) {
   EXPECT_EQ(store.get("a/plain").error().code, Errc::kNotExist);
   const auto listed = store.list("a/");
   ASSERT_TRUE(listed);
-  ASSERT_EQ(listed->size(), 2u);
+  ASSERT_EQ(listed->size(), 3u);
   EXPECT_EQ(listed->front().name, "a/b");
+  EXPECT_EQ(listed->back().name, "a/plain.plain");
   objects["a/b.age"] = "x";
   EXPECT_EQ(store.get("a/b").error().detail, "a/b.age: malformed age file");
   EXPECT_TRUE(store.remove("a/b"));

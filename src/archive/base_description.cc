@@ -24,7 +24,8 @@ Status read_hash(const cluster::JsonReader& json, std::optional<BaseHash>& hash)
 
 Result<BaseDescription> read_fields_of(const cluster::JsonReader& json) {
   BaseDescription base;
-  std::string cluster, member, digest;
+  std::string cluster, member, chain, digest;
+  TRY(json.read("chainID", chain));
   TRY(json.read("clusterID", cluster));
   TRY(json.read("memberID", member));
   TRY(json.read("index", base.index.value));
@@ -34,6 +35,7 @@ Result<BaseDescription> read_fields_of(const cluster::JsonReader& json) {
   TRY(read_hash(json, base.hash));
   base.cluster.value = std::strtoull(cluster.c_str(), nullptr, 16);
   base.member.value = std::strtoull(member.c_str(), nullptr, 16);
+  base.chain = std::strtoull(chain.c_str(), nullptr, 16);
   base.sha256 = base::from_hex(digest).value_or("");
   return base;
 }
@@ -45,6 +47,7 @@ std::string to_json(const BaseDescription& base) {
   std::string json = "{\"version\":" + number(kFormatVersion);
   json += ",\"clusterID\":\"" + cluster::to_hex(base.cluster) + "\"";
   json += ",\"memberID\":\"" + cluster::to_hex(base.member) + "\"";
+  json += ",\"chainID\":\"" + cluster::to_hex(base.chain) + "\"";
   json += ",\"index\":" + number(base.index.value);
   json += ",\"revision\":" + number(base.revision.value);
   json += ",\"bytes\":" + number(base.bytes);
@@ -62,9 +65,10 @@ Result<BaseDescription> read_base_description(std::string_view json) {
   std::uint64_t version = 0;
   if (const Status read = reader->read("version", version); !read || version == 0)
     return fail(damaged_description("it has no version"));
-  if (version > kFormatVersion) {
+  if (version > std::uint64_t{kFormatVersion}) {
     return fail(Errc::kUnsupported, "the archive has format version " + std::to_string(version) +
-                                        ", this program reads version 1");
+                                        ", this program reads up to version " +
+                                        std::to_string(kFormatVersion));
   }
   auto base = read_fields_of(*reader);
   if (!base) return fail(damaged_description(describe(base.error())));

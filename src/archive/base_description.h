@@ -11,7 +11,7 @@
 
 namespace etcd::archive {
 
-inline constexpr std::uint64_t kFormatVersion = 1;
+inline constexpr int kFormatVersion = 2;
 
 // HashKV as of the base's revision, from the running server.
 struct BaseHash {
@@ -26,9 +26,10 @@ struct BaseDescription {
   MemberId member = {};  // wrote it
   LogIndex index = {};
   Revision revision = {};
-  std::uint64_t bytes = 0;            // of the db, without the digest behind it
+  std::uint64_t bytes = 0;            // This is the db's size, without the digest after it.
   std::string sha256 = {};            // of the db, 32 bytes
   std::optional<BaseHash> hash = {};  // nothing: there was none when the base was written
+  std::uint64_t chain = 0;            // This id of its chain is 0 in version 1.
 };
 
 std::string to_json(const BaseDescription& base);

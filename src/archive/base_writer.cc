@@ -16,7 +16,7 @@ namespace {
 constexpr std::size_t kPartBytes = std::size_t{8} << 20;
 constexpr std::size_t kSliceBytes = std::size_t{64} << 10;
 
-// Cuts a stream into parts and stores each as soon as it is full.
+// Splits a stream into parts and stores each as soon as it is full.
 class PartWriter {
  public:
   PartWriter(Store& store, Base& base) : store_(store), base_(base) {}
@@ -68,10 +68,10 @@ Status store_base(Store& store, const NewBase& wanted, const Base& base, PartWri
                                     .revision = base.revision,
                                     .bytes = reader.total_bytes(),
                                     .sha256 = digest.finish(),
-                                    .hash = wanted.hash};
+                                    .hash = wanted.hash,
+                                    .chain = wanted.chain.id};
   TRY(parts.add(description.sha256));
   TRY(parts.finish());
-  if (!wanted.is_wanted()) return fail(Errc::kCanceled, "others write another chain");
   return store.put(base.folder + std::string(kBaseDescription), to_json(description));
 }
 
@@ -83,7 +83,8 @@ Result<Base> write_base(Store& store, const NewBase& wanted) {
   Base base{.index = meta.index,
             .revision = std::max(newest, Revision(1)),
             .time_ms = wanted.time_ms,
-            .writer = wanted.writer};
+            .writer = writer_of(wanted.chain.id),
+            .chain = wanted.chain.id};
   base.folder = base_folder(wanted.chain, base);
   PartWriter parts(store, base);
   const Status stored = store_base(store, wanted, base, parts);

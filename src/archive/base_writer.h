@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 
 #include "archive/base_description.h"
@@ -16,13 +15,9 @@ namespace etcd::archive {
 struct NewBase {
   const Chain& chain;
   const bolt::ReadTx& db;
-  MemberId member;  // this one
+  MemberId member;
   std::int64_t time_ms = 0;
-  std::uint32_t writer = 0;
   std::optional<BaseHash> hash = {};
-  // Asked once all parts are stored: whether the chain is still written. Else the base stays
-  // without base.json, and this fails with kCanceled.
-  std::function<bool()> is_wanted = [] { return true; };
 };
 
 // Stores the parts and then base.json, which makes them count. Returns the base without its parts.

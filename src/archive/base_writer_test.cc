@@ -40,8 +40,7 @@ TEST(BaseWriter, DescribesWhatItHasStoredWhileClientsWrite) {
   });
   const Chain chain{.cluster = ClusterId(1), .number = 1, .member = MemberId(1)};
   const auto base = write_base(
-      store,
-      {.chain = chain, .db = db.begin_read(), .member = MemberId(1), .time_ms = 1, .writer = 1});
+      store, {.chain = chain, .db = db.begin_read(), .member = MemberId(1), .time_ms = 1});
   ASSERT_TRUE(base) << describe(base.error());
 
   std::string stored;
@@ -82,8 +81,7 @@ TEST(BaseWriter, GivesAFullStorageItsSpaceBack) {
   const auto base = write_base(store, {.chain = chain,
                                        .db = member.replica.db().begin_read(),
                                        .member = MemberId(1),
-                                       .time_ms = 1,
-                                       .writer = 1});
+                                       .time_ms = 1});
   ASSERT_FALSE(base);
   EXPECT_EQ(base.error().code, Errc::kNoSpace);
   EXPECT_GT(parts, 1u);

@@ -54,6 +54,27 @@ TEST(Catalog, ReadsTheNamesThatItGives) {
   EXPECT_EQ(chain_folder(chains[0]), chain_folder(kCatalogChain));
 }
 
+TEST(Catalog, ReadsThePredecessorAndTheSideBranchesOfAChain) {
+  const Chain chain{.cluster = ClusterId(0xabc),
+                    .number = 4,
+                    .member = MemberId(0xdef),
+                    .version = 2,
+                    .id = 0xa100000004,
+                    .history = 0x77,
+                    .origin = {Origin::Kind::kLog, 0xb200000003, LogIndex(9)}};
+  EXPECT_EQ(chain_folder(chain), "abc/00000004-def-77-a100000004-log-b200000003-9/");
+  const LogFile own{.from = LogIndex(9), .to = LogIndex(12), .writer = 0xa1};
+  const LogFile copied_here{.from = LogIndex(12), .to = LogIndex(15), .writer = 0xb2};
+  const auto chains = read_catalog({{inclusion_name(chain, {0xb200000003, LogIndex(11)})},
+                                    {log_name(chain, own) + ".age"},
+                                    {log_name(chain, copied_here)}});
+  ASSERT_EQ(chains.size(), 1u);
+  EXPECT_EQ(chain_folder(chains[0]), chain_folder(chain));
+  EXPECT_EQ(chains[0].inclusions.at(0).index, LogIndex(11));
+  ASSERT_EQ(chains[0].logs.size(), 1u);
+  EXPECT_EQ(chains[0].logs[0].lock, Lock::kEncrypted);
+}
+
 TEST(Catalog, PassesOverOtherNames) {
   for (const char* name :
        {"", "x", "abc/1-2/log/x.zst", "abc/1-2/log/2-1-1-20231114T221320.123Z-1.zst",

@@ -57,7 +57,6 @@ class ChangedBase : public ::testing::Test {
                                     .db = db().begin_read(),
                                     .member = MemberId(1),
                                     .time_ms = 1,
-                                    .writer = 1,
                                     .hash = hash}));
     chains_ = read_catalog(store_.list("").value());
   }

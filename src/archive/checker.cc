@@ -16,47 +16,43 @@ Status open_as_a_server(base::FileSystem& files, const std::string& db_path) {
   return {};
 }
 
-const Base* base_before(const Chain& chain, const Base& base) {
-  const Base* before = nullptr;
-  for (const Base& one : chain.bases) {
-    if (one.is_complete && one.index < base.index) before = &one;
-  }
-  return before;
+tl::unexpected<Error> no_free_space() {
+  return fail(Errc::kNoSpace, "there is not enough free space to restore a copy of the db");
 }
 
-Status restore_and_compare(const Check& check, const BaseDescription& description,
-                           const std::string& db_path, const Progress& progress) {
-  const Base* before = base_before(check.chain, check.base);
-  TRY_ASSIGN(const Rebuilt rebuilt, rebuild({.store = check.store,
-                                             .files = check.files,
-                                             .chain = check.chain,
-                                             .base = before != nullptr ? *before : check.base,
-                                             .goal = {check.base.index, check.base.revision}},
-                                            db_path, progress));
-  if (rebuilt.revision != check.base.revision)
-    return fail(Errc::kCorrupt,
-                "the log leads to revision " + std::to_string(rebuilt.revision.value) + " only");
-  return check_hash(check.files, db_path, description.revision, *description.hash, progress);
-}
-
-tl::unexpected<Error> no_room() {
-  return fail(Errc::kNoSpace, "there is no room to restore a copy of the db");
-}
-
-// Errors: kNoSpace if there is no room for the db.
-Result<BaseDescription> description_of(const Check& check) {
-  TRY_ASSIGN(const std::string json,
-             check.store.get(check.base.folder + std::string(kBaseDescription)));
-  TRY_ASSIGN(BaseDescription description, read_base_description(json));
-  if (!check.has_room(description.bytes)) return no_room();
-  return description;
-}
-
-Progress within_room(const Check& check, const Progress& progress) {
-  return [&](std::uint64_t done, std::uint64_t total) -> Status {
-    if (!check.has_room(0)) return no_room();
-    return progress(done, total);
+// Restores `goal` from the base `from`, and lets `examine` look at the file.
+template <typename Examine>
+Result<Rebuilt> restore_for_check(const Check& check, const Base& from, const Goal& goal,
+                                  Examine examine) {
+  TRY_ASSIGN(const BaseDescription description, fetch_description(check.store, check.base));
+  if (!check.has_free_space(description.bytes)) return no_free_space();
+  const Progress progress = [&](std::uint64_t done, std::uint64_t total) -> Status {
+    if (!check.has_free_space(0)) return no_free_space();
+    return check.progress(done, total);
   };
+  (void)check.files.remove(check.db_path);
+  auto rebuilt = rebuild({.store = check.store,
+                          .files = check.files,
+                          .chain = check.chain,
+                          .base = from,
+                          .goal = goal},
+                         check.db_path, progress);
+  const Status examined = rebuilt ? examine(description, progress) : Status();
+  (void)check.files.remove(check.db_path);
+  TRY(examined);
+  return rebuilt;
+}
+
+Result<std::optional<std::uint32_t>> restore_and_compare(const Check& check, const Base& from) {
+  std::optional<std::uint32_t> hash;
+  const auto compare = [&](const BaseDescription& description, const Progress& progress) -> Status {
+    if (!description.hash) return {};
+    hash = description.hash->hash;
+    return check_hash(check.files, check.db_path, description.revision, *description.hash,
+                      progress);
+  };
+  TRY(restore_for_check(check, from, {check.base.index, check.base.revision}, compare));
+  return hash;
 }
 
 }  // namespace
@@ -64,46 +60,41 @@ Progress within_room(const Check& check, const Progress& progress) {
 const Base* next_unchecked(const Chain& chain, const std::set<std::string>& left_out) {
   const Base* next = nullptr;
   for (auto base = chain.bases.rbegin(); base != chain.bases.rend(); ++base) {
-    if (!base->is_complete) continue;
+    if (!base->is_complete || base->is_damaged || base->lock != Lock::kNone) continue;
     if (base->is_checked) break;
     if (!left_out.contains(base->folder)) next = &*base;
   }
   return next;
 }
 
-Result<std::optional<std::uint32_t>> check_base(const Check& check, const std::string& db_path,
-                                                const Progress& progress) {
-  TRY_ASSIGN(const BaseDescription description, description_of(check));
-  if (!description.hash) return std::nullopt;
-  (void)check.files.remove(db_path);
-  const Status equal =
-      restore_and_compare(check, description, db_path, within_room(check, progress));
-  (void)check.files.remove(db_path);
-  TRY(equal);
-  return description.hash->hash;
+Result<std::optional<std::uint32_t>> check_copy(const Check& check) {
+  return restore_and_compare(check, check.base);
 }
 
-Result<Rebuilt> check_newest(const Check& check, const std::string& db_path,
-                             const Progress& progress) {
-  TRY(description_of(check));
-  const Progress go_on = within_room(check, progress);
-  (void)check.files.remove(db_path);
-  const auto restored = [&]() -> Result<Rebuilt> {
-    TRY_ASSIGN(
-        const Rebuilt rebuilt,
-        rebuild(
-            {.store = check.store, .files = check.files, .chain = check.chain, .base = check.base},
-            db_path, go_on));
-    TRY(open_as_a_server(check.files, db_path));
-    return rebuilt;
-  }();
-  (void)check.files.remove(db_path);
-  return restored;
+Status check_log_before(const Check& check) {
+  const Base* const before = newest_base(check.chain, [&](const Base& one) {
+    return one.index < check.base.index && !one.is_damaged && one.lock == Lock::kNone;
+  });
+  if (before == nullptr || reach_of(check.chain, *before).index < check.base.index) return {};
+  TRY(restore_and_compare(check, *before));
+  return {};
+}
+
+Result<Rebuilt> check_log_after(const Check& check) {
+  const Reach end = reach_of(check.chain, check.base);
+  return restore_for_check(check, check.base, {end.index, end.revision},
+                           [&](const BaseDescription&, const Progress&) {
+                             return open_as_a_server(check.files, check.db_path);
+                           });
 }
 
 Status mark_checked(Store& store, const Base& base, std::uint32_t hash) {
   return store.put(base.folder + std::string(kBaseChecked),
                    "{\"hashKV\":" + std::to_string(hash) + "}\n");
+}
+
+Status mark_damaged(Store& store, const Base& base) {
+  return store.put(base.folder + std::string(kBaseDamaged), "{}\n");
 }
 
 }  // namespace etcd::archive

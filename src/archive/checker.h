@@ -15,8 +15,8 @@
 
 namespace etcd::archive {
 
-// The oldest base that is behind the newest checked one and not in `left_out`, which has folders of
-// bases; nullptr if there is none.
+// The oldest base after the newest checked one that is not known to be damaged, and whose folder is
+// not in `left_out`. Returns nullptr if there is none.
 const Base* next_unchecked(const Chain& chain, const std::set<std::string>& left_out);
 
 struct Check {
@@ -24,21 +24,26 @@ struct Check {
   base::FileSystem& files;
   const Chain& chain;
   const Base& base;
-  // Whether the disk has room for so many bytes more. Asked before and during the work.
-  std::function<bool(std::uint64_t bytes)> has_room = [](std::uint64_t) { return true; };
+  std::string db_path;  // This new file serves the work, and is removed at the end.
+  Progress progress;
+  // It says whether the disk can take so many bytes more, before and during the work.
+  std::function<bool(std::uint64_t bytes)> has_free_space = [](std::uint64_t) { return true; };
 };
 
-// Restores the base before `base` and the log up to it - `base` itself if it is the first - and
-// compares HashKV with what the running server has answered. Returns that; nothing if there was no
-// answer, so that there is nothing to compare. `db_path`: a new file for the work, which is removed
-// at the end. Errors of both: kCorrupt if the archive does not give that state; kNoSpace if
-// has_room() denies; those of `store`, `files` and `progress`.
-Result<std::optional<std::uint32_t>> check_base(const Check& check, const std::string& db_path,
-                                                const Progress& progress);
-// Restores the base and all the log behind it, and reads the result as a server would.
-Result<Rebuilt> check_newest(const Check& check, const std::string& db_path,
-                             const Progress& progress);
-// Notes in the archive that the base has passed.
+// Errors of the three checks: those of rebuild(); kCorrupt if the archive gives another state than
+// the server had; kNoSpace if has_free_space() denies.
+
+// Reads the base, and compares its HashKV with what the running server has answered. Returns that
+// hash; nothing if the server had none.
+Result<std::optional<std::uint32_t>> check_copy(const Check& check);
+// Restores the base before and the log up to the base, and compares likewise. Succeeds at once if
+// the log does not lead there from an earlier base.
+Status check_log_before(const Check& check);
+// Restores the base and the log up to its next gap, and opens the result as a server would.
+Result<Rebuilt> check_log_after(const Check& check);
+
+// These note the result of check_copy() in the archive.
 Status mark_checked(Store& store, const Base& base, std::uint32_t hash);
+Status mark_damaged(Store& store, const Base& base);
 
 }  // namespace etcd::archive

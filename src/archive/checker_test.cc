@@ -5,11 +5,11 @@
 #include "archive/base_writer.h"
 #include "archive/folder_store.h"
 #include "archive/keeper.h"
+#include "archive/target.h"
 #include "archive/testing/archived_replica.h"
 #include "archive/testing/troubled_store.h"
 #include "archive/zstd.h"
 #include "base/testing/kept_lines.h"
-#include "mvcc/hash.h"
 
 namespace etcd::archive {
 namespace {
@@ -25,39 +25,25 @@ class Kept : public ::testing::Test {
   void make_keeper(const Keep& keep) {
     Keeper::Options options;
     options.cluster = apply::testing::test_options().cluster;
-    options.writer = 1;
     options.base_interval_ns = 60'000'000'000;
     options.tidy_interval_ns = tidy_interval_ns_;
     options.keep = keep;
     options.check_path = "/check";
     keeper_ = std::make_unique<Keeper>(
         store_, disk_, member_.writer(), std::move(options),
-        Keeper::Outlets{.read_db =
-                            [this](auto done) {
-                              member_.flush();
-                              done(member_.replica.db().begin_read());
-                            },
-                        .hash =
-                            [this](Revision revision, auto done) {
-                              asked_ = {revision, std::move(done)};
-                              if (answers_hashes_) answer_hash();
-                            },
-                        .is_checker = [] { return true; },
-                        .has_room = [this](std::uint64_t size) { return room_(size); },
-                        .wake = [] {}},
-        Metrics(), clock_, log_.logger);
+        Keeper::Dependencies{
+            .read_db = [this](auto done) { done(member_.read_db()); },
+            .hash =
+                [this](Revision revision, auto done) {
+                  asked_ = {revision, std::move(done)};
+                  if (answers_hashes_) answer_hash();
+                },
+            .is_checker = [] { return true; },
+            .has_free_space = [this](std::uint64_t size) { return has_space_(size); }},
+        member_.metrics, clock_, log_.logger);
   }
 
-  void answer_hash() { asked_.second(hash(asked_.first)); }
-
-  std::optional<BaseHash> hash(Revision revision) {
-    if (!has_hashes_) return std::nullopt;
-    auto hash = mvcc::KeySpaceHash::begin(member_.replica.machine().publish(), revision);
-    if (!hash) return std::nullopt;
-    while (!hash->step(1000).value()) {
-    }
-    return BaseHash{hash->result().hash, hash->result().compact_revision};
-  }
+  void answer_hash() { asked_.second(has_hashes_ ? member_.hash(asked_.first) : std::nullopt); }
 
   void run_for_seconds(int seconds) {
     for (; seconds > 0; --seconds) {
@@ -77,6 +63,16 @@ class Kept : public ::testing::Test {
   }
 
   std::vector<Chain> catalog() { return read_catalog(store_.list("").value()); }
+  void expect_newest_restores() {
+    const auto newest = find_target(store_, catalog(), {});
+    ASSERT_TRUE(newest) << describe(newest.error());
+    const auto restored = check_log_after(check_of(*newest->history, *newest->base));
+    ASSERT_TRUE(restored) << describe(restored.error());
+    EXPECT_EQ(restored->revision, member_.writer().writing()->stored.revision);
+  }
+  Check check_of(const Chain& chain, const Base& base) {
+    return {store_, disk_, chain, base, "/check", [](auto, auto) { return Status(); }};
+  }
 
   TestClock clock_;
   base::CrashFs disk_;
@@ -92,7 +88,7 @@ class Kept : public ::testing::Test {
   std::int64_t tidy_interval_ns_ = 10'000'000'000;
   bool answers_hashes_ = true;
   bool has_hashes_ = true;
-  std::function<bool(std::uint64_t)> room_ = [](std::uint64_t) { return true; };
+  std::function<bool(std::uint64_t)> has_space_ = [](std::uint64_t) { return true; };
   std::pair<Revision, Question<std::optional<BaseHash>>::Done> asked_;
   std::unique_ptr<Keeper> keeper_;
 };
@@ -136,38 +132,29 @@ TEST_F(Kept, ChecksBasesThatComeMoreOftenThanItLooks) {
   EXPECT_LT(bases.size(), 15u) << "older ones are removed";
 }
 
-// A member that has lost its turn meanwhile must not have a newer chain count than others write.
-TEST_F(Kept, DropsTheFirstCopyOfAChainThatItHasLeft) {
-  while (!member_.writer().writing()) {
-    member_.writer().step();
-    clock_.advance_ms(100);
-  }
+TEST_F(Kept, DropsTheCopyForAChainThatItHasLeft) {
+  run_for_seconds(2);
   answers_hashes_ = false;
-  keeper_->step();  // has the db, and waits for its hash
+  run_for_seconds(62);  // It has the db, and waits for its hash.
   member_.writer().set_turn(false);
   member_.writer().step();
   answer_hash();
   keeper_->step();
-  const std::vector<Chain> chains = catalog();
-  ASSERT_EQ(chains.size(), 1u);
-  EXPECT_FALSE(chains[0].bases.at(0).is_complete);
-  EXPECT_EQ(newest_chain(chains), nullptr);
+  EXPECT_EQ(catalog().at(0).bases.size(), 1u);
 }
 
-TEST_F(Kept, GoesOverToANewerChain) {
-  run_for_seconds(5);
-  const Writing first = member_.writer().writing().value();
-  const Chain newer{.cluster = first.chain.cluster, .number = 7, .member = MemberId(5)};
-  member_.flush();
-  ASSERT_TRUE(write_base(store_, {.chain = newer,
-                                  .db = member_.replica.db().begin_read(),
-                                  .member = MemberId(5),
-                                  .time_ms = clock_.wall_ns() / 1'000'000,
-                                  .writer = 5}));
-  run_for_seconds(15);
-  const Writing now = member_.writer().writing().value();
-  EXPECT_GE(now.chain.number, 7u);
-  EXPECT_EQ(chain_folder(now.chain), chain_folder(*newest_chain(catalog())));
+// After a crash, a base without the log before it would look like missing files.
+TEST_F(Kept, StoresNoBaseAheadOfTheLog) {
+  run_for_seconds(58);
+  store_.set_rule([](const std::string& name) {
+    using Trouble = testing::TroubledStore::Trouble;
+    return name.find("/log/") == std::string::npos ? Trouble::kNone : Trouble::kFails;
+  });
+  run_for_seconds(6);
+  EXPECT_EQ(catalog().at(0).bases.size(), 1u);
+  store_.set_rule({});
+  run_for_seconds(3);
+  EXPECT_EQ(catalog().at(0).bases.size(), 2u);
 }
 
 TEST_F(Kept, BeginsAnewAfterTheArchiveWasRemoved) {
@@ -175,11 +162,44 @@ TEST_F(Kept, BeginsAnewAfterTheArchiveWasRemoved) {
   const std::vector<StoredObject> objects = store_.list("").value();
   for (const StoredObject& object : objects) ASSERT_TRUE(store_.remove(object.name));
   run_for_seconds(15);
-  const std::vector<Chain> chains = catalog();
-  const Chain* newest = newest_chain(chains);
-  ASSERT_NE(newest, nullptr);
-  EXPECT_EQ(reach_of(*newest, *first_base(*newest)).revision,
-            member_.writer().writing()->stored.revision);
+  expect_newest_restores();
+  EXPECT_EQ(member_.metric("damage_found_total"), 1);
+}
+
+TEST_F(Kept, ReportsTheHistoryOfATwinAndLeavesItAlone) {
+  ArchivedReplica twin(store_, clock_, 2);
+  twin.apply_random(rng_, 50);
+  twin.writer().step();
+  twin.write_base(store_);
+  const std::vector<StoredObject> theirs = store_.list("").value();
+  make_keeper({.age_ms = 60'000, .bases = 1, .needs_check = true});
+  run_for_seconds(1);
+  EXPECT_EQ(log_.count("the archive has another history"), 1u) << log_.text();
+  run_for_seconds(400);
+  EXPECT_EQ(log_.count("the archive has another history"), 1u) << log_.text();
+  EXPECT_EQ(member_.metric("foreign_histories"), 1);
+  EXPECT_LE(catalog().at(1).bases.size(), 3u);
+  for (const StoredObject& object : theirs) {
+    EXPECT_TRUE(store_.get(object.name)) << object.name;
+    ASSERT_TRUE(store_.remove(object.name));
+  }
+  run_for_seconds(15);
+  EXPECT_EQ(member_.metric("foreign_histories"), 0);
+}
+
+TEST_F(Kept, ReadsEachCopyBeforeItMarksItAndReplacesADamagedOne) {
+  tidy_interval_ns_ = 35'000'000'000;
+  make_keeper({.age_ms = 600'000, .bases = 2, .needs_check = true});
+  run_for_seconds(64);
+  const Base second = catalog().at(0).bases.at(1);
+  ASSERT_FALSE(second.is_checked);
+  ASSERT_TRUE(store_.put(second.parts.at(0), store_.get(second.parts.at(0))->substr(0, 100)));
+  run_for_seconds(55);
+  const std::vector<Base> bases = catalog().at(0).bases;
+  ASSERT_EQ(bases.size(), 3u);
+  EXPECT_TRUE(bases[1].is_damaged && !bases[1].is_checked);
+  EXPECT_TRUE(bases[2].is_checked);
+  EXPECT_EQ(log_.count("archive check failed"), 1u) << log_.text();
 }
 
 TEST_F(Kept, AddsNoLinesToAnOutageThatIsLogged) {
@@ -206,7 +226,7 @@ TEST_F(Kept, LogsItsFailuresWhileAnotherMemberWrites) {
 }
 
 // As after a disk was unmounted for a while.
-TEST_F(Kept, FillsAGapInTheLog) {
+TEST_F(Kept, MakesABaseAfterAGapInTheLog) {
   run_for_seconds(25);
   const std::vector<Chain> before = catalog();
   const std::vector<LogFile>& logs = before.at(0).logs;
@@ -214,10 +234,8 @@ TEST_F(Kept, FillsAGapInTheLog) {
   for (std::size_t i = logs.size() - 5; i < logs.size() - 2; ++i)
     ASSERT_TRUE(store_.remove(logs[i].name));
   run_for_seconds(15);
-  const std::vector<Chain> chains = catalog();
-  const Chain& newest = *newest_chain(chains);
-  EXPECT_EQ(reach_of(newest, *newest_base(newest, [](const Base&) { return true; })).revision,
-            member_.writer().writing()->stored.revision);
+  expect_newest_restores();
+  EXPECT_TRUE(log_.has("files are missing in the archive")) << log_.text();
 }
 
 TEST_F(Kept, MakesABaseAfterADamagedFile) {
@@ -233,7 +251,7 @@ TEST_F(Kept, MakesABaseAfterADamagedFile) {
   EXPECT_EQ(catalog().at(0).bases.size(), 2u) << "one is enough";
 }
 
-// To make room, one keeps less.
+// To free space, an operator keeps less.
 TEST_F(Kept, RemovesOldFilesFromAFullStorage) {
   run_for_seconds(600);
   EXPECT_GE(catalog().at(0).bases.size(), 9u);
@@ -254,7 +272,7 @@ TEST_F(Kept, RemovesOldFilesFromAFullStorage) {
 }
 
 // The server has no hash if a compaction has overtaken the question.
-TEST_F(Kept, ChecksBasesBehindOneWithoutAHash) {
+TEST_F(Kept, ChecksBasesAfterOneWithoutAHash) {
   run_for_seconds(90);
   has_hashes_ = false;
   run_for_seconds(60);
@@ -268,13 +286,13 @@ TEST_F(Kept, ChecksBasesBehindOneWithoutAHash) {
 }
 
 TEST_F(Kept, StopsACheckThatWouldFillTheDisk) {
-  int room_lasts = 3;
-  room_ = [&](std::uint64_t) { return --room_lasts > 0; };
+  int space_lasts = 3;
+  has_space_ = [&](std::uint64_t) { return --space_lasts > 0; };
   run_for_seconds(100);
   EXPECT_EQ(log_.count("the archive could not be checked"), 1u) << log_.text();
   EXPECT_FALSE(disk_.exists("/check"));
   EXPECT_FALSE(catalog().at(0).bases.at(0).is_checked);
-  room_ = [](std::uint64_t) { return true; };
+  has_space_ = [](std::uint64_t) { return true; };
   run_for_seconds(20);
   EXPECT_TRUE(catalog().at(0).bases.at(0).is_checked);
 }
@@ -283,14 +301,13 @@ TEST_F(Kept, RestoresTheNewestStateToCheckIt) {
   run_for_seconds(70);
   const std::vector<Chain> chains = catalog();
   const Base& base = *first_base(chains.at(0));
-  const Check check{.store = store_, .files = disk_, .chain = chains[0], .base = base};
-  const auto go_on = [](std::uint64_t, std::uint64_t) { return Status(); };
-  const auto restored = check_newest(check, "/check", go_on);
+  const Check check = check_of(chains[0], base);
+  const auto restored = check_log_after(check);
   ASSERT_TRUE(restored) << describe(restored.error());
   EXPECT_EQ(restored->revision, member_.writer().writing()->stored.revision);
   EXPECT_FALSE(disk_.exists("/check"));
   ASSERT_TRUE(store_.put(chains[0].logs.back().name, "damaged"));
-  EXPECT_EQ(check_newest(check, "/check", go_on).error().code, Errc::kCorrupt);
+  EXPECT_EQ(check_log_after(check).error().code, Errc::kCorrupt);
   EXPECT_FALSE(disk_.exists("/check"));
 }
 

@@ -1,9 +1,15 @@
 #include "archive/continuation.h"
 
 #include <algorithm>
+#include <functional>
+#include <set>
+#include <tuple>
+#include <utility>
 
 #include "apply/db_meta.h"
 #include "archive/fetched_log.h"
+#include "archive/history.h"
+#include "archive/rebuild.h"
 #include "base/plant.h"
 #include "bolt/schema.h"
 #include "mvcc/newest_revision.h"
@@ -12,73 +18,187 @@ namespace etcd::archive {
 
 namespace {
 
-constexpr std::size_t kFilesToCompare = 20;
+// These limit the reading for chains whose writer does not vouch for their end.
+constexpr std::size_t kMaxComparedFiles = 10;
+constexpr std::size_t kMaxComparedChains = 8;
 
-enum class Likeness { kSame, kDifferent, kUnknown };
+// What the last log files of a history say about a db.
+struct Evidence {
+  bool differs = false;
+  bool is_end_readable = true;
+  Revision equal = Revision(1);  // Both have the same keys up to this revision.
+};
 
-// How the changes of one log file compare with those in the db. Those up to the compaction may be
-// gone.
-Result<Likeness> compare_changes(const std::vector<Delta>& deltas, const bolt::BucketView& keys,
-                                 Revision compacted) {
-  Likeness likeness = Likeness::kUnknown;
-  for (const Delta& delta : deltas) {
-    for (const mvcc::Change& change : delta.changes) {
-      TRY_ASSIGN(const auto found, keys.get(mvcc::RevisionKey(change.id).view()));
-      if (found ? *found != change.kv : change.id.revision.main > compacted)
-        return Likeness::kDifferent;
-      if (found) likeness = Likeness::kSame;
+class ContinuationSearch {
+ public:
+  ContinuationSearch(Store& store, const std::vector<Chain>& catalog, const KnownWriters& writers)
+      : store_(store), catalog_(catalog), writers_(writers) {}
+
+  Result<Continuation> run(const bolt::ReadTx& db) {
+    TRY(read_db(db));
+    best_.reason = catalog_.empty() ? "there is none" : "its changes are not this member's";
+    auto ahead = Continuation::Ahead::kNone;
+    for (const auto& [end, chain] : related_chains()) {
+      if (best_.origin.kind != Origin::Kind::kNone && best_.origin.index >= end.index) break;
+      if (end.index > index_) {
+        const bool is_live = writers_.vouches_up_to(chain->id) == kMaxIndex;
+        ahead =
+            std::max(ahead, is_live ? Continuation::Ahead::kOwn : Continuation::Ahead::kMaybeOwn);
+        take_vouched_part(*chain, "it is ahead of this member");
+      } else {
+        TRY(examine(*chain, end));
+      }
     }
+    best_.ahead = ahead;
+    return std::move(best_);
   }
-  return likeness;
-}
 
-Result<Likeness> compare_file(Store& store, const LogFile& file, const bolt::BucketView& keys,
-                              Revision compacted) {
-  const auto fetched = fetch_log(store, file);
-  if (!fetched) {
-    if (!is_unreadable(fetched.error())) return fail(fetched.error());
-    return Likeness::kDifferent;
+ private:
+  Status read_db(const bolt::ReadTx& db) {
+    TRY_ASSIGN(const apply::DbMeta meta, apply::read_db_meta(db));
+    index_ = meta.index;
+    TRY_ASSIGN(revision_, mvcc::newest_revision(db));
+    revision_ = std::max(revision_, Revision(1));
+    TRY_ASSIGN(compacted_, mvcc::scheduled_compaction(db));
+    TRY_ASSIGN(keys_, db.bucket(bolt::schema::kKey));
+    return {};
   }
-  const auto likeness = compare_changes(fetched->deltas, keys, compacted);
-  return likeness ? *likeness : Likeness::kDifferent;
-}
 
-Result<Likeness> compare_history(Store& store, const std::vector<const LogFile*>& files,
-                                 const bolt::BucketView& keys, Revision compacted) {
-  const std::size_t count = std::min(files.size(), kFilesToCompare);
-  for (auto file = files.rbegin(); file != files.rbegin() + static_cast<std::ptrdiff_t>(count);
-       ++file) {
-    TRY_ASSIGN(const Likeness likeness, compare_file(store, **file, keys, compacted));
-    if (likeness != Likeness::kUnknown) return likeness;
+  // The longest comes first. Version 1 has no ids, so only the content of its chains counts.
+  std::vector<std::pair<Reach, const Chain*>> related_chains() const {
+    std::set<std::uint64_t> histories;
+    for (const Chain& chain : catalog_) {
+      if (writers_.vouches_up_to(chain.id) > LogIndex()) histories.insert(chain.history);
+    }
+    std::vector<std::pair<Reach, const Chain*>> chains;
+    for (const Chain& chain : catalog_) {
+      if (chain.version == 1 || histories.contains(chain.history))
+        chains.emplace_back(end_of(chain), &chain);
+    }
+    std::ranges::sort(chains, std::greater(), [](const auto& one) {
+      return std::tuple(one.first.index, first_base(*one.second) != nullptr, one.second->number);
+    });
+    return chains;
   }
-  return Likeness::kUnknown;
-}
+
+  Status examine(const Chain& chain, const Reach& end) {
+    const bool is_vouched = end.index <= writers_.vouches_up_to(chain.id);
+    const bool is_unknown = writers_.vouches_up_to(chain.id) == LogIndex();
+    if (is_unknown && ++compared_chains_ > kMaxComparedChains) return {};
+    const History history = merge_chains(catalog_, chain);
+    TRY_ASSIGN(const Evidence evidence, compare(history, is_vouched ? 0 : kMaxComparedFiles));
+    if (evidence.differs || evidence.equal < end.revision || end.revision > revision_) {
+      // A list of writers that the db contradicts vouches for nothing.
+      if (!is_vouched)
+        take_vouched_part(chain, "its last changes are not known to be this member's");
+      return {};
+    }
+    best_ = {.origin = {Origin::Kind::kBase, chain.id, end.index},
+             .history = chain.history,
+             .archived = end};
+    if (compacted_ > end.revision && !PLANTED(archive_continues_any_chain)) {
+      best_.reason = "changes since then are compacted";
+    } else if (!evidence.is_end_readable) {
+      best_.reason = "its last file cannot be read";
+    } else {
+      best_.origin.kind = Origin::Kind::kLog;
+      TRY(find_base(history));
+    }
+    return {};
+  }
+
+  // The chain is the member's own up to the place where a clone may have parted from it.
+  void take_vouched_part(const Chain& chain, std::string reason) {
+    const LogIndex limit = std::min(index_, writers_.vouches_up_to(chain.id));
+    Reach last;
+    for (const Base& base : chain.bases) {
+      if (base.index <= limit) last = base.state();
+    }
+    for (const LogFile& file : chain.logs) {
+      if (file.to <= limit && file.to > last.index) last = file.end();
+    }
+    if (last.index <= best_.origin.index || last.revision > revision_) return;
+    best_ = {.origin = {Origin::Kind::kBase, chain.id, last.index},
+             .history = chain.history,
+             .archived = last,
+             .reason = std::move(reason)};
+  }
+
+  Result<Evidence> compare(const History& history, std::size_t files) const {
+    Evidence evidence;
+    const auto note_vouched = [&](ChainId chain, const Reach& state) {
+      if (state.index <= writers_.vouches_up_to(chain))
+        evidence.equal = std::max(evidence.equal, state.revision);
+    };
+    for (const Base& base : history.bases) note_vouched(base.chain, base.state());
+    for (const LogFile& file : history.logs) {
+      if (!file.is_clipped) note_vouched(file.chain, file.end());
+    }
+    const LogIndex end = end_of(history).index;
+    for (const LogFile* file : last_files_with_changes(history, files)) {
+      const auto log = fetch_log(store_, *file);
+      if (!log && !is_unreadable(log.error())) return fail(log.error());
+      if (!log) {
+        evidence.is_end_readable = evidence.is_end_readable && file->to < end;
+        continue;
+      }
+      for (const Delta& delta : log->deltas) {
+        if (!delta.moments.empty())
+          note_vouched(file->chain, {delta.to, delta.moments.back().revision});
+        TRY(compare_changes(delta, evidence));
+      }
+    }
+    return evidence;
+  }
+
+  // Changes up to the db's compaction may be gone.
+  Status compare_changes(const Delta& delta, Evidence& evidence) const {
+    for (const mvcc::Change& change : delta.changes) {
+      std::optional<std::string_view> found;
+      if (keys_) {
+        TRY_ASSIGN(found, keys_->get(mvcc::RevisionKey(change.id).view()));
+      }
+      const Revision revision = change.id.revision.main;
+      if (found ? *found != change.kv : revision > compacted_) evidence.differs = true;
+      if (found) evidence.equal = std::max(evidence.equal, revision);
+    }
+    return {};
+  }
+
+  Status find_base(const History& history) {
+    const Base* const base = newest_base(history);
+    best_.reason = "no copy of the db leads to its end";
+    if (base == nullptr || base->is_damaged || reach_of(history, *base).index < best_.origin.index)
+      return {};
+    const auto description = fetch_description(store_, *base);
+    if (!description && !is_unreadable(description.error())) return fail(description.error());
+    if (!description) {
+      // The log of one key does not continue a base of another.
+      best_.origin.kind = Origin::Kind::kBase;
+      return {};
+    }
+    best_.base = *base;
+    best_.reason.clear();
+    for (const LogFile* file : logs_from(history, base->index)) best_.log_bytes += file->size;
+    return {};
+  }
+
+  Store& store_;
+  const std::vector<Chain>& catalog_;
+  const KnownWriters& writers_;
+  LogIndex index_;  // This and the next three describe the db.
+  Revision revision_;
+  Revision compacted_;
+  std::optional<bolt::BucketView> keys_;
+  std::size_t compared_chains_ = 0;
+  Continuation best_;
+};
 
 }  // namespace
 
-Result<Continuation> compare_with_chain(Store& store, const Chain& chain, const bolt::ReadTx& db) {
-  using Kind = Continuation::Kind;
-  // A base may be newer than the log: then the log has to go on from where it ends.
-  const Base* base = first_base(chain);
-  const Reach archived = reach_of(chain, *base);
-  const auto impossible = [&](std::string reason) {
-    return Continuation{Kind::kImpossible, archived, std::move(reason)};
-  };
-  if (PLANTED(archive_continues_any_chain)) return Continuation{Kind::kPossible, archived, {}};
-  const auto meta = apply::read_db_meta(db);
-  const auto compacted = mvcc::scheduled_compaction(db);
-  const auto keys = db.bucket(bolt::schema::kKey);
-  if (!meta || !compacted || !keys || !*keys) return impossible("the db cannot be read");
-  if (meta->index < archived.index) return Continuation{Kind::kTooEarly, archived, {}};
-  if (*compacted > archived.revision) return impossible("changes since then are compacted");
-  const std::vector<const LogFile*> files = logs_from(chain, base->index);
-  TRY_ASSIGN(const Likeness likeness, compare_history(store, files, **keys, *compacted));
-  if (likeness == Likeness::kDifferent) return impossible("its changes are not this member's");
-  const bool is_empty = archived.revision <= Revision(1);
-  if (likeness == Likeness::kUnknown && !is_empty)
-    return impossible(files.empty() ? "it has no changes that could be compared"
-                                    : "its last changes are compacted");
-  return Continuation{Kind::kPossible, archived, {}};
+Result<Continuation> find_continuation(Store& store, const std::vector<Chain>& catalog,
+                                       const bolt::ReadTx& db, const KnownWriters& writers) {
+  return ContinuationSearch(store, catalog, writers).run(db);
 }
 
 }  // namespace etcd::archive

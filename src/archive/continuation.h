@@ -1,9 +1,16 @@
-// Whether a member can go on with a chain that another process, or itself, has written.
+// Finds the place in an archive where a member's next chain begins.
+//
+// A member continues only what is provably its cluster's own: the writer of a chain is known to it,
+// or the chain belongs to a known history and its last changes are in the member's db.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "archive/catalog.h"
+#include "archive/known_writers.h"
 #include "archive/store.h"
 #include "base/result.h"
 #include "bolt/read_tx.h"
@@ -11,18 +18,21 @@
 namespace etcd::archive {
 
 struct Continuation {
-  enum class Kind {
-    kPossible,  // the db has the same history, and all changes since
-    kTooEarly,  // the chain is ahead of the db
-    kImpossible,
-  };
-  Kind kind = Kind::kPossible;
-  Reach archived = {};      // the end of its log
-  std::string reason = {};  // of kImpossible, for the log
+  // Whether a chain is ahead of the db, which may still catch up with it.
+  enum class Ahead : std::uint8_t { kNone, kMaybeOwn, kOwn };
+
+  Origin origin = {};         // With kLog, the db has all changes since.
+  std::uint64_t history = 0;  // It is set if there is an origin, and so is `archived`.
+  Reach archived = {};
+  std::optional<Base> base = {};  // With kLog, the log leads from this base to the origin.
+  std::uint64_t log_bytes = 0;    // The log after that base has this size.
+  std::string reason = {};        // It says why there is no base.
+  Ahead ahead = Ahead::kNone;
 };
 
-// Reads the chain's last log files until one shares a change with the db. `chain` has a complete
-// base. Errors: those of `store`; damage in the chain or the db makes it impossible instead.
-Result<Continuation> compare_with_chain(Store& store, const Chain& chain, const bolt::ReadTx& db);
+// `catalog` has the chains with the member's cluster id. Reads some of their last log files.
+// Errors: those of `store` and of the db; damage in the archive is no error.
+Result<Continuation> find_continuation(Store& store, const std::vector<Chain>& catalog,
+                                       const bolt::ReadTx& db, const KnownWriters& writers);
 
 }  // namespace etcd::archive

@@ -14,13 +14,21 @@
 namespace etcd::archive {
 
 struct FetchedLog {
-  std::unique_ptr<const std::string> bytes;  // decompressed
-  std::vector<Delta> deltas;                 // lie in them
+  std::unique_ptr<const std::string> bytes;
+  std::vector<Delta> deltas;  // Their views lie in the decompressed bytes.
 };
 
-// A file without the bytes `wanted`, such as a key, is not read further and gives no deltas.
-// Errors: those of `store`; kCorrupt and kUnsupported with the file's name.
+// Returns the deltas up to `file.to`. If the file lacks the bytes `wanted`, such as a key, the
+// deltas come without their changes. Errors: those of `store`; kCorrupt, kUnsupported and
+// kNotExist, whose text begins with the file's name.
 Result<FetchedLog> fetch_log(Store& store, const LogFile& file, std::string_view wanted = {});
+// Errors as above, with the object's name.
+Result<std::string> fetch_object(Store& store, const std::string& name);
+// Fails with kUnsupported and the remedy, unless `lock` is kNone.
+Status check_unlocked(Lock lock);
+// The chain's last file, and before it up to `count` files that have changes of keys. The newest
+// comes first.
+std::vector<const LogFile*> last_files_with_changes(const Chain& chain, std::size_t count);
 // Whether the file itself is at fault, and not the way to it.
 bool is_unreadable(const Error& error);
 

@@ -109,9 +109,12 @@ Status FolderStore::remove(const std::string& name) {
   TRY(check_usable());
   const Status removed = files_.remove(path_of(name));
   if (!removed && removed.error().code != Errc::kNotExist) return removed;
-  const std::string parent = base::parent_path(path_of(name));
-  const auto others = files_.list(parent);
-  if (others && others->empty()) (void)files_.remove(parent);
+  for (std::size_t slash = name.rfind('/'); slash != std::string::npos && slash > 0;
+       slash = name.rfind('/', slash - 1)) {
+    const std::string parent = path_of(name.substr(0, slash));
+    const auto others = files_.list(parent);
+    if (!others || !others->empty() || !files_.remove(parent)) break;
+  }
   return {};
 }
 

@@ -1,37 +1,104 @@
 #include "archive/follower.h"
 
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "apply/db_meta.h"
 #include "base/new_folders.h"
+#include "base/plant.h"
+#include "base/url.h"
+#include "base/whole_number.h"
+#include "bolt/read_file.h"
+#include "cluster/member.h"
+#include "mvcc/newest_revision.h"
 
 namespace etcd::archive {
 
 namespace {
 
-constexpr const char* kFollowedBase = "base";  // a note with the folder of the copy's base
+// The note has two lines: the folder of the copy's base, and the id of the chain that the copy was
+// brought into last. Version 1 wrote the first line only.
+constexpr const char* kFollowedNote = "base";
+constexpr const char* kFollowerLock = "lock";
+
+std::string note_of(const Source& source) {
+  return source.base->folder + "\n" + cluster::to_hex(chain_of_goal(source));
+}
+
+bool is_of_history(std::string_view base_folder, const History& history) {
+  const auto chains = read_catalog({{std::string(base_folder) + std::string(kBaseDescription)}});
+  return !chains.empty() && chains[0].cluster == history.cluster &&
+         chains[0].history == history.history;
+}
+
+Result<Reach> state_of_copy(base::FileSystem& files, const std::string& path) {
+  TRY_ASSIGN(const bolt::ReadTx db, bolt::read_file(files, path));
+  TRY_ASSIGN(const apply::DbMeta meta, apply::read_db_meta(db));
+  TRY_ASSIGN(const Revision revision, mvcc::newest_revision(db));
+  return Reach{meta.index, revision};
+}
 
 }  // namespace
 
+Status Follower::try_lock() {
+  TRY(base::make_durable_folder(files_, folder_));
+  const std::string path = base::join_path(folder_, kFollowerLock);
+  TRY_ASSIGN(auto file, files_.open(path, base::OpenMode::kCreate));
+  TRY(file->try_lock());
+  lock_ = std::move(file);
+  return {};
+}
+
 Result<Rebuilt> Follower::catch_up(const Source& newest, const Progress& progress) {
-  const auto followed = notes_.get(kFollowedBase);
-  if (!followed || *followed != newest.base->folder || !files_.exists(db_path_))
-    TRY(begin_with(newest, progress));
+  TRY_ASSIGN(const bool continues, can_continue(newest));
+  if (!continues) TRY(begin_with(newest, progress));
+  const std::string note = note_of(newest);
+  if (notes_.get(kFollowedNote).value_or("") != note) TRY(notes_.put(kFollowedNote, note));
   return rebuild({.store = store_,
                   .files = files_,
-                  .chain = *newest.chain,
+                  .chain = *newest.history,
                   .base = *newest.base,
                   .goal = newest.goal,
                   .is_begun = true},
                  db_path_, progress);
 }
 
-// The copy of before stays until the new one is there. The note comes last: without it, the next
-// call begins anew.
+// The copy's state must be one on the way to the goal.
+Result<bool> Follower::can_continue(const Source& newest) {
+  const auto note = notes_.get(kFollowedNote);
+  const auto copy = state_of_copy(files_, db_path_);
+  if (!note || !copy) return false;
+  const std::vector<std::string_view> lines = base::split(*note, '\n');
+  if (lines.empty() || !is_of_history(lines[0], *newest.history)) return false;
+  const bool has_same_base = lines[0] == newest.base->folder;
+  if (PLANTED(archive_trusts_the_standing_copy)) return has_same_base;
+  if (copy->index > newest.goal.index) {
+    if (newest.target.accepts_less) return false;
+    return fail(Errc::kInvalid, "the copy in " + folder_ +
+                                    " is ahead of the archive, which has lost files: it has "
+                                    "revision " +
+                                    std::to_string(copy->revision.value) + ", the archive " +
+                                    std::to_string(newest.goal.revision.value) +
+                                    "; choose one:\n  etcdutl snapshot "
+                                    "restore --skip-hash-check " +
+                                    db_path_ +
+                                    ", with this file on all hosts\n  "
+                                    "--accept-less, which replaces the copy");
+  }
+  const auto chain = lines.size() == 2 ? base::whole_number<ChainId>(lines[1], 16) : std::nullopt;
+  return has_same_base && chain && newest.history->contains(*chain, copy->index);
+}
+
+// The earlier copy stays until the new one is there. A copy without a note does not count.
 Status Follower::begin_with(const Source& newest, const Progress& progress) {
   const std::string unfinished = db_path_ + ".tmp";
   (void)files_.remove(unfinished);
-  TRY(base::make_durable_folder(files_, base::parent_path(db_path_)));
+  TRY(base::make_durable_folder(files_, folder_));
   const auto built = rebuild({.store = store_,
                               .files = files_,
-                              .chain = *newest.chain,
+                              .chain = *newest.history,
                               .base = *newest.base,
                               .goal = newest.goal},
                              unfinished, progress);
@@ -39,14 +106,15 @@ Status Follower::begin_with(const Source& newest, const Progress& progress) {
     (void)files_.remove(unfinished);
     return fail(built.error());
   }
-  TRY(notes_.remove(kFollowedBase));
-  TRY(files_.rename(unfinished, db_path_));
-  return notes_.put(kFollowedBase, newest.base->folder);
+  TRY(notes_.remove(kFollowedNote));
+  TRY(files_.sync_directory(folder_));
+  return files_.rename(unfinished, db_path_);
 }
 
 Status Follower::move_to(const std::string& path) {
-  TRY(files_.rename(db_path_, path));  // fails if that is another disk: then the copy stays
-  return notes_.remove(kFollowedBase);
+  TRY(files_.rename(db_path_, path));  // If that is another disk, this fails and the copy stays.
+  TRY(notes_.remove(kFollowerLock));   // A follower that runs as another user makes a new one.
+  return notes_.remove(kFollowedNote);
 }
 
 }  // namespace etcd::archive

@@ -1,9 +1,11 @@
 // Follower: keeps a copy of the newest state of an archive, which can become a member at once.
 //
-// Owner: one thread. Each call of catch_up() brings the copy forward by the new log files. When
-// there is a newer base it begins anew with that, since the log has no compactions.
+// Owner: one thread; a lock in the folder keeps other processes out. Each call of catch_up() brings
+// the copy forward by the new log files. When there is a newer base it begins anew with that, since
+// the log has no compactions.
 #pragma once
 
+#include <memory>
 #include <string>
 
 #include "archive/folder_store.h"
@@ -17,25 +19,33 @@ namespace etcd::archive {
 
 class Follower {
  public:
-  // `folder`: for the copy and a note of what it is; continues with what is there.
+  // `folder` has the copy and a note of what it is. The follower continues with what is there.
   Follower(Store& store, base::FileSystem& files, const std::string& folder)
       : store_(store),
         files_(files),
+        folder_(folder),
         db_path_(base::join_path(folder, "db")),
         notes_(files, folder, file_changed_ms) {}
 
-  // `newest`: as find_target() has found it. Errors: those of rebuild(); the copy stays usable.
+  // Takes the folder until this object is destroyed. Errors: kLocked; those of `files`.
+  Status try_lock();
+  // Brings the copy to exactly the state of `newest`. Errors: those of rebuild(); kInvalid if the
+  // copy has changes that the archive has lost, unless the source accepts less. The copy stays
+  // usable.
   Result<Rebuilt> catch_up(const Source& newest, const Progress& progress);
   // Makes the copy the new file `path`, on the same disk.
   Status move_to(const std::string& path);
 
  private:
+  Result<bool> can_continue(const Source& newest);
   Status begin_with(const Source& newest, const Progress& progress);
 
   Store& store_;
   base::FileSystem& files_;
+  const std::string folder_;
   const std::string db_path_;
   FolderStore notes_;
+  std::unique_ptr<base::File> lock_;
 };
 
 }  // namespace etcd::archive

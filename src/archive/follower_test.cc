@@ -20,7 +20,7 @@ class FollowerTest : public ::testing::Test {
   }
   Result<Rebuilt> catch_up() {
     const auto catalog = read_catalog(store_.list("").value());
-    TRY_ASSIGN(const Source newest, find_target(store_, catalog, {}, std::nullopt));
+    TRY_ASSIGN(const Source newest, find_target(store_, catalog, {}));
     return Follower(store_, copies_, "/copy").catch_up(newest, go_on_);
   }
   void expect_same() {
@@ -67,6 +67,28 @@ TEST_F(FollowerTest, SurvivesAPowerCutAtAnyCall) {
     expect_same();
     if (HasFatalFailure()) return;
   }
+}
+
+TEST_F(FollowerTest, KeepsACopyThatIsAheadOfTheArchive) {
+  run(5);
+  member_.write_base(store_);
+  run(5);
+  expect_same();
+  ASSERT_TRUE(store_.remove(read_catalog(store_.list("").value()).at(0).logs.back().name));
+  const auto refused = catch_up();
+  ASSERT_FALSE(refused);
+  EXPECT_NE(refused.error().detail.find("ahead of the archive"), std::string::npos);
+  EXPECT_TRUE(copies_.exists("/copy/db"));
+}
+
+TEST_F(FollowerTest, KeepsOtherProcessesOut) {
+  Follower waiting(store_, copies_, "/copy");
+  {
+    Follower working(store_, copies_, "/copy");
+    ASSERT_TRUE(working.try_lock());
+    EXPECT_EQ(waiting.try_lock().error().code, Errc::kLocked);
+  }
+  EXPECT_TRUE(waiting.try_lock());
 }
 
 TEST_F(FollowerTest, GivesTheCopyAwayOnce) {

@@ -175,7 +175,7 @@ TEST(BaseDescription, ReadsWhatItWrote) {
 }
 
 TEST(BaseDescription, RefusesHigherVersionsAndDamage) {
-  EXPECT_EQ(read_base_description("{\"version\":2}").error().code, Errc::kUnsupported);
+  EXPECT_EQ(read_base_description("{\"version\":3}").error().code, Errc::kUnsupported);
   for (const char* json : {"", "{}", "[]", "{\"version\":1}", "{\"version\":1,\"sha256\":\"00\"}"})
     EXPECT_EQ(read_base_description(json).error().code, Errc::kCorrupt) << json;
 }

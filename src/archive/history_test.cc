@@ -39,13 +39,14 @@ struct Restored {
 Result<Restored> restore_to(Store& store, const Target& target) {
   TRY_ASSIGN(const auto objects, store.list(""));
   const auto catalog = read_catalog(objects);
-  TRY_ASSIGN(const Source source, find_target(store, catalog, target, std::nullopt));
+  TRY_ASSIGN(const Source source, find_target(store, catalog, target));
   Restored restored;
   TRY_ASSIGN(restored.state, rebuild({.store = store,
                                       .files = *restored.disk,
-                                      .chain = *source.chain,
+                                      .chain = *source.history,
                                       .base = *source.base,
-                                      .goal = source.goal},
+                                      .goal = source.goal,
+                                      .accepts_less = target.accepts_less},
                                      "/db", go_on));
   TRY_ASSIGN(restored.db,
              bolt::Db::open_existing(*restored.disk, "/db", apply::testing::small_db()));
@@ -81,6 +82,7 @@ class Cluster {
   // What the stages of a member do in any order.
   void step() {
     for (auto& member : members_) {
+      for (auto& other : members_) member->hear(*other);
       if (rng_.one_in(2)) member->hand_out();
       if (rng_.one_in(3)) member->flush();
       if (rng_.one_in(2)) member->writer().step();
@@ -107,7 +109,7 @@ class Cluster {
   void merge() {
     for (const Chain& chain : read_catalog(store_.list("").value())) {
       std::vector<JoinedFile> joined;
-      (void)merge_logs(store_, chain, {.writer = 99, .least_files = 2}, joined);
+      (void)merge_logs(store_, chain, {.min_files = 2}, joined);
       for (const JoinedFile& file : joined) {
         for (const std::string& part : file.parts) (void)store_.remove(part);
       }
@@ -209,7 +211,8 @@ TEST(ArchivedHistory, RestoresEachRevisionWithItsLeases) {
   ASSERT_GT(newest, first + 100);
   for (std::int64_t revision = first; revision <= newest; revision += 7) {
     SCOPED_TRACE(revision);
-    const auto restored = restore_to(cluster.store(), {.revision = Revision(revision)});
+    const auto restored =
+        restore_to(cluster.store(), {.revision = Revision(revision), .accepts_less = true});
     ASSERT_TRUE(restored) << describe(restored.error());
     ASSERT_EQ(restored->state.revision, Revision(revision));
     EXPECT_EQ(testing::key_without_lease(restored->db->begin_read()), std::nullopt);
@@ -230,20 +233,19 @@ TEST(ArchivedHistory, FindsTheRevisionOfATime) {
     cluster.clock().advance_ms(250);
     cluster.writer().writer().step();
   }
+  cluster.apply_some(5);
   cluster.settle();
   const auto catalog = read_catalog(cluster.store().list("").value());
   for (const auto& [time_ms, revision] : revisions) {
     for (const std::int64_t later_ms : {0, 100}) {
-      const auto source =
-          find_target(cluster.store(), catalog, {.time_ms = time_ms + later_ms}, std::nullopt);
+      const auto source = find_target(cluster.store(), catalog, {.time_ms = time_ms + later_ms});
       ASSERT_TRUE(source) << describe(source.error());
       EXPECT_EQ(source->goal.revision, revision);
     }
   }
-  const auto early = find_target(cluster.store(), catalog, {.time_ms = 5}, std::nullopt);
+  const auto early = find_target(cluster.store(), catalog, {.time_ms = 5});
   EXPECT_EQ(early.error().code, Errc::kNotExist);
-  const auto future =
-      find_target(cluster.store(), catalog, {.revision = Revision(1'000'000)}, std::nullopt);
+  const auto future = find_target(cluster.store(), catalog, {.revision = Revision(1'000'000)});
   EXPECT_EQ(future.error().code, Errc::kNotExist);
 }
 
@@ -268,13 +270,7 @@ TEST(ArchivedHistory, StaysReadableWhereverTheStorageStops) {
       const auto writing = member.writer().writing();
       if (!writing) continue;
       if (writing->base) stored = std::max(stored, writing->stored.revision);
-      if (writing->base && !rng.one_in(10)) continue;
-      const auto base = write_base(store, {.chain = writing->chain,
-                                           .db = member.replica.db().begin_read(),
-                                           .member = MemberId(1),
-                                           .time_ms = clock.wall_ns() / 1'000'000,
-                                           .writer = 1});
-      if (base) member.writer().base_stored(writing->chain, *base);
+      if (!writing->base || rng.one_in(10)) member.write_base(store);
     }
     disk.crash(base::lose_all());
     FolderStore after(disk, kArchive, [](const std::string&) { return 0; });

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
+#include <memory>
 #include <utility>
 
+#include "apply/db_meta.h"
 #include "archive/base_writer.h"
 #include "archive/catalog.h"
 #include "archive/checker.h"
@@ -18,189 +20,286 @@ namespace {
 constexpr std::int64_t kWorkSecondNs = 1'000'000'000;
 constexpr std::int64_t kWorkNsPerMs = 1'000'000;
 constexpr std::int64_t kAfterFailureNs = 10 * kWorkSecondNs;
+// The member that wrote before has stopped by then.
+constexpr std::int64_t kHandOverNs = 5 * kWorkSecondNs;
 // An unfinished file that is younger may belong to a member that is still writing it.
 constexpr std::chrono::milliseconds kMaxPutTime = std::chrono::hours(1);
 
-// Whether the storage still has what was stored: a disk may be gone from its folder, or somebody
-// has removed files.
-bool has_all(const Chain* newest, const Writing& writing) {
-  if (newest == nullptr || chain_folder(*newest) != chain_folder(writing.chain)) return false;
-  const Base* base = newest_base(*newest, [](const Base&) { return true; });
-  return reach_of(*newest, *base).index >= writing.stored.index;
+bool has_log_file(const std::vector<Chain>& catalog, const std::string& name) {
+  return std::ranges::any_of(catalog, [&](const Chain& chain) {
+    return name.starts_with(chain_folder(chain)) &&
+           std::ranges::find(chain.logs, name, &LogFile::name) != chain.logs.end();
+  });
 }
 
 }  // namespace
 
 Keeper::Keeper(Store& store, base::FileSystem& files, LogWriter& writer, Options options,
-               Outlets outlets, const Metrics& metrics, base::Clock& clock, base::Logger& log)
+               Dependencies dependencies, const Metrics& metrics, base::Clock& clock,
+               base::Logger& log)
     : store_(store),
       files_(files),
       writer_(writer),
       options_(std::move(options)),
-      outlets_(std::move(outlets)),
+      dependencies_(std::move(dependencies)),
       metrics_(metrics),
       clock_(clock),
       log_(log),
-      db_(outlets_.read_db, outlets_.wake),
-      hash_([this](auto done) { outlets_.hash(base_->revision, std::move(done)); }, outlets_.wake),
+      db_(dependencies_.read_db, dependencies_.wake),
+      hash_([this](auto done) { dependencies_.hash(base_->state.revision, std::move(done)); },
+            dependencies_.wake),
       tidy_ns_(clock.monotonic_ns() + options_.tidy_interval_ns) {}
 
 std::int64_t Keeper::step() {
+  if (!writer_.has_turn()) metrics_.foreign_histories.set(0);
+  if (!base_) look_at_new_chain();
   work_on_base();
-  if (clock_.monotonic_ns() >= tidy_ns_) tidy();
+  if (!base_ && clock_.monotonic_ns() >= tidy_ns_) tidy();
   return clock_.monotonic_ns() + kWorkSecondNs;
+}
+
+std::int64_t Keeper::now_ms() const {
+  return clock_.wall_ns() / kWorkNsPerMs;
+}
+
+// A member that finds nothing to continue in a folder that is not empty must say so at once.
+void Keeper::look_at_new_chain() {
+  const auto writing = writer_.writing();
+  if (!writing) return;
+  const std::int64_t now_ns = clock_.monotonic_ns();
+  if (std::exchange(surveyed_chain_, writing->chain.id) != writing->chain.id) {
+    survey_ns_ = now_ns + kHandOverNs;
+    if (writing->base || writing->chain.number == 1) return;
+  } else if (survey_ns_ && now_ns >= *survey_ns_) {
+    survey_ns_.reset();
+  } else {
+    return;
+  }
+  if (!survey()) survey_ns_ = now_ns + kAfterFailureNs;
 }
 
 bool Keeper::base_is_due(const Writing& writing) const {
   if (clock_.monotonic_ns() < next_base_ns_) return false;
   if (!writing.base) return true;
   // A clock may have been ahead when the base was made.
-  const std::int64_t age_ms = std::abs(clock_.wall_ns() / kWorkNsPerMs - writing.base->time_ms);
-  return needs_base_ || age_ms >= options_.base_interval_ns / kWorkNsPerMs ||
-         writing.log_bytes > std::max(writing.base->size, options_.least_log_bytes);
+  const std::int64_t age_ms = std::abs(now_ms() - writing.base->time_ms);
+  return age_ms >= options_.base_interval_ns / kWorkNsPerMs ||
+         writing.log_bytes > std::max(writing.base->size, options_.min_log_bytes);
 }
 
-// Asks for the db, then for its hash, and stores both.
+// Asks for the db, then for its hash, and stores both. The log must have come as far first: else a
+// crash would leave what looks like missing files.
 void Keeper::work_on_base() {
-  if (!base_) {
-    auto writing = writer_.writing();
-    if (writing && base_is_due(*writing)) begin_base(std::move(*writing));
-  }
-  if (!base_) return;
-  if (auto db = db_.take()) {
-    const auto revision = mvcc::newest_revision(*db);
-    base_->revision = std::max(revision.value_or(Revision(1)), Revision(1));
-    base_->time_ms = clock_.wall_ns() / kWorkNsPerMs;
-    base_->db = std::move(*db);
-    hash_.ask();
-  }
-  if (const auto hash = hash_.take()) {
-    const Status stored = store_base(*hash);
-    if (stored || stored.error().code != Errc::kCanceled)
-      note("failed to store a copy of the db in the archive", stored);
-    if (stored) needs_base_ = false;
-    if (!stored) next_base_ns_ = clock_.monotonic_ns() + kAfterFailureNs;
-    // Only tidy() makes room.
-    if (!stored && stored.error().code == Errc::kNoSpace)
-      next_base_ns_ = std::max(next_base_ns_, tidy_ns_);
+  const auto writing = writer_.writing();
+  if (base_ && (!writing || writing->chain.id != base_->chain.id)) {
+    db_.forget();
+    hash_.forget();
     base_.reset();
   }
+  if (!base_ && writing && base_is_due(*writing)) {
+    base_.emplace(BaseAtWork{.chain = writing->chain});
+    db_.ask();
+  }
+  if (!base_) return;
+  if (auto db = db_.take()) take_db(std::move(*db));
+  if (auto hash = hash_.take()) base_->hash = *hash;
+  if (!base_->hash) return;
+  if (writing->stored.index >= base_->state.index) {
+    finish_base();
+  } else if (clock_.monotonic_ns() >= base_->deadline_ns) {
+    // The db came with a snapshot, so no delta leads to it.
+    base_.reset();
+    writer_.begin_again();
+  } else {
+    writer_.store_soon();
+  }
 }
 
-void Keeper::begin_base(Writing writing) {
-  base_.emplace(BaseAtWork{.writing = std::move(writing), .db = {}, .revision = {}});
-  db_.ask();
+void Keeper::take_db(bolt::ReadTx db) {
+  const auto meta = apply::read_db_meta(db);
+  const Revision revision = mvcc::newest_revision(db).value_or(Revision(1));
+  base_->state = {meta ? meta->index : LogIndex(), std::max(revision, Revision(1)), now_ms()};
+  base_->deadline_ns = clock_.monotonic_ns() + 3 * kAfterFailureNs;
+  base_->db = std::move(db);
+  hash_.ask();
 }
 
-Status Keeper::store_base(std::optional<BaseHash> hash) {
-  TRY_ASSIGN(const Base base,
-             write_base(store_, {.chain = base_->writing.chain,
-                                 .db = *base_->db,
-                                 .member = options_.member,
-                                 .time_ms = base_->time_ms,
-                                 .writer = options_.writer,
-                                 .hash = hash,
-                                 .is_wanted = [this] { return !is_abandoned(); }}));
+void Keeper::finish_base() {
+  const Status stored = store_base();
+  base_.reset();
+  note("failed to store a copy of the db in the archive", stored);
+  if (stored) return;
+  next_base_ns_ = clock_.monotonic_ns() + kAfterFailureNs;
+  // Only tidy() frees space.
+  if (stored.error().code == Errc::kNoSpace) next_base_ns_ = std::max(next_base_ns_, tidy_ns_);
+}
+
+Status Keeper::store_base() {
+  TRY_ASSIGN(const Base base, write_base(store_, {.chain = base_->chain,
+                                                  .db = *base_->db,
+                                                  .member = options_.member,
+                                                  .time_ms = base_->state.time_ms,
+                                                  .hash = *base_->hash}));
   metrics_.bytes.add(static_cast<double>(base.size));
   log_.info("stored a copy of the db in the archive",
             {{"folder", base.folder}, {"revision", base.revision}, {"bytes", base.size}});
-  writer_.base_stored(base_->writing.chain, base);
-  if (is_abandoned()) return store_.remove(base.folder + std::string(kBaseDescription));
+  writer_.base_stored(base);
   return {};
 }
 
-// A chain that gets its first base when others have gone on with an earlier one must not count.
-bool Keeper::is_abandoned() const {
-  const auto writing = writer_.writing();
-  const std::string folder = chain_folder(base_->writing.chain);
-  return !base_->writing.base && (!writing || chain_folder(writing->chain) != folder);
+// Only a member that writes has compared the archive with its db, and can judge it.
+std::optional<Survey> Keeper::survey() {
+  const bool was_writing = writer_.writing().has_value();
+  auto found = survey_archive(store_, options_.cluster, writer_.writers());
+  note("failed to list the archive", found ? Status() : fail(found.error()));
+  if (!found) return std::nullopt;
+  if (was_writing) {
+    report_foreign(*found);
+    note("failed to note side branches in the archive",
+         note_side_branches(store_, *found, writer_.writers()));
+  }
+  return std::move(*found);
+}
+
+void Keeper::report_foreign(const Survey& survey) {
+  metrics_.foreign_histories.set(static_cast<double>(survey.foreign.size()));
+  std::vector<HistoryPtr> all = survey.foreign;
+  if (survey.own) all.push_back(survey.own);
+  std::string ids;
+  for (const HistoryPtr& history : survey.foreign)
+    ids += (ids.empty() ? "" : ",") + id_among(*history, all);
+  if (std::exchange(foreign_, ids) == ids || ids.empty()) return;
+  const Reach end = end_of(*survey.foreign.front());
+  log_.error(
+      "the archive has another history with this cluster's id; this member may have started empty, "
+      "or be a clone",
+      {{"histories", ids}, {"their-revision", end.revision}});
 }
 
 // A member whose turn it is removes what is old even if it cannot write: the storage may be full.
 void Keeper::tidy() {
   tidy_ns_ = clock_.monotonic_ns() + options_.tidy_interval_ns;
   const bool is_keeper = writer_.has_turn();
-  const bool checks = !options_.check_path.empty() && outlets_.is_checker();
+  const bool checks = !options_.check_path.empty() && dependencies_.is_checker();
   if (!is_keeper && !checks) return;
-  const auto writing = writer_.writing();  // before the list, which then has all that is stored
-  const auto objects = store_.list(cluster_folder(options_.cluster));
-  note("failed to list the archive", objects ? Status() : fail(objects.error()));
-  if (!objects) return;
-  std::vector<Chain> chains = read_catalog(*objects);
-  // A busy cluster with a small db makes several bases in the time between two calls.
-  while (checks && check_next(chains) && clock_.monotonic_ns() < tidy_ns_) {
+  const auto writing = writer_.writing();  // The listing after this has all that is stored.
+  std::optional<Survey> found = survey();
+  if (!found) return;
+  if (found->own && checks) {
+    const auto own = std::make_shared<History>(*found->own);
+    // A busy cluster with a small db makes several bases in the time between two calls.
+    while (check_next(*own) && clock_.monotonic_ns() < tidy_ns_) {
+    }
+    found->own = own;
   }
   if (!is_keeper) return;
-  const Chain* newest = newest_chain(chains);
-  const bool is_followed = writing && writing->base;
-  if (is_followed && !has_all(newest, *writing)) return writer_.begin_again();
-  note("failed to remove joined files from the archive", remove_joined(*objects));
-  if (is_followed) join(*newest);
-  note("failed to remove old files from the archive", remove_old(*objects));
+  if (writing) check_own_chain(*found, *writing);
+  if (!found->own) return;
+  note("failed to remove joined files from the archive", remove_joined(found->catalog));
+  if (writing) join(*found, *writing);
+  note("failed to remove old files from the archive", remove_old(*found));
 }
 
-void Keeper::join(const Chain& chain) {
-  const Status joined = merge_logs(store_, chain, {.writer = options_.writer}, joined_);
-  note("failed to join files of the archive", joined);
-  if (joined || !is_unreadable(joined.error())) return;
-  // What lies behind that file cannot be restored, but from a new base.
-  if (std::exchange(damaged_, joined.error().detail) != joined.error().detail) needs_base_ = true;
+// A disk may be gone from its folder, or somebody may have removed files.
+void Keeper::check_own_chain(const Survey& survey, const Writing& writing) {
+  if (!writing.base) return;
+  const Chain* const stored = find_chain(survey.catalog, writing.chain.id);
+  const History history = merge_chains(survey.catalog, stored != nullptr ? *stored : writing.chain);
+  const Base* const base = newest_base(history);
+  // The own history has the results of this member's last check.
+  const Base* const checked = survey.own ? newest_base(*survey.own) : nullptr;
+  if (checked != nullptr && checked->is_damaged) return writer_.base_lost(writing.chain.id);
+  if (base != nullptr && reach_of(history, *base).index >= writing.stored.index) return;
+  metrics_.damaged.add();
+  log_.error("files are missing in the archive; a new copy of the db follows",
+             {{"chain", chain_folder(writing.chain)}});
+  writer_.base_lost(writing.chain.id);
 }
 
-// Those that the last call of join() has made superfluous. Readers that had listed them before have
-// had the time in between.
-Status Keeper::remove_joined(const std::vector<StoredObject>& objects) {
+void Keeper::join(const Survey& survey, const Writing& writing) {
+  Status outcome;
+  for (const Chain& chain : survey.catalog) {
+    const auto own = survey.own->chains.find(chain.id);
+    if (own == survey.own->chains.end()) continue;
+    const Status joined = merge_logs(store_, chain, {.limit = own->second}, joined_);
+    // A chain of another key stays as it is.
+    if (joined || joined.error().code == Errc::kUnsupported) continue;
+    outcome = joined;
+    if (!is_unreadable(joined.error())) break;
+  }
+  note("failed to join files of the archive", outcome);
+  if (outcome || !is_unreadable(outcome.error())) return;
+  if (std::exchange(damaged_, outcome.error().detail) == outcome.error().detail) return;
+  // The states after that file can be restored only from a new base.
+  metrics_.damaged.add();
+  writer_.base_lost(writing.chain.id);
+}
+
+// Removes the files that the last call of join() has made superfluous. Readers that had listed them
+// before have had the time in between.
+Status Keeper::remove_joined(const std::vector<Chain>& catalog) {
   for (const JoinedFile& file : std::exchange(joined_, {})) {
-    if (!std::ranges::binary_search(objects, file.name, {}, &StoredObject::name)) continue;
+    if (!has_log_file(catalog, file.name)) continue;
     for (const std::string& part : file.parts) TRY(store_.remove(part));
   }
   return {};
 }
 
-Status Keeper::remove_old(const std::vector<StoredObject>& objects) {
+Status Keeper::remove_old(const Survey& survey) {
   Keep keep = options_.keep;
-  keep.now_ms = clock_.wall_ns() / kWorkNsPerMs;
-  for (const std::string& name : removable_objects(objects, options_.cluster, keep))
+  keep.now_ms = now_ms();
+  std::vector<HistoryPtr> others = survey.foreign;
+  others.insert(others.end(), survey.unproven.begin(), survey.unproven.end());
+  for (const std::string& name : expired_objects(survey.catalog, *survey.own, others, keep))
     TRY(store_.remove(name));
-  if (objects.empty()) return {};
-  const std::int64_t storage_ms = std::ranges::max(objects, {}, &StoredObject::time_ms).time_ms;
-  return store_.remove_unfinished(cluster_folder(options_.cluster),
-                                  std::min(storage_ms, keep.now_ms) - kMaxPutTime.count());
+  return store_.remove_unfinished(
+      cluster_folder(options_.cluster),
+      std::min(last_stored_ms(*survey.own), keep.now_ms) - kMaxPutTime.count());
 }
 
 // Where a base does not pass, the next one shows whether the archive is good from there on.
-bool Keeper::check_next(std::vector<Chain>& chains) {
-  if (chains.empty()) return false;
-  const Base* last = newest_base(chains.back(), [](const Base& one) { return one.is_checked; });
+bool Keeper::check_next(History& history) {
+  const Base* last = newest_base(history, [](const Base& one) { return one.is_checked; });
   if (last != nullptr) metrics_.checked_time.set(static_cast<double>(last->stored_ms) / 1e3);
-  const Base* base = next_unchecked(chains.back(), left_out_);
-  if (base == nullptr) return false;
-  const Progress go_on = [&](std::uint64_t, std::uint64_t) { return outlets_.go_on(); };
-  const auto hash = check_base({.store = store_,
-                                .files = files_,
-                                .chain = chains.back(),
-                                .base = *base,
-                                .has_room = outlets_.has_room},
-                               options_.check_path, go_on);
-  const bool is_wrong = !hash && is_unreadable(hash.error());
-  if (is_wrong || (hash && !*hash)) left_out_.insert(base->folder);
-  if (is_wrong) {
-    metrics_.failures.add();
-    log_.error("archive check failed", {{"folder", base->folder}, base::LogField(hash.error())});
+  const Base* const next = next_unchecked(history, left_out_);
+  if (next == nullptr) return false;
+  Base& base = *std::ranges::find(history.bases, next->folder, &Base::folder);
+  const Check check{.store = store_,
+                    .files = files_,
+                    .chain = history,
+                    .base = base,
+                    .db_path = options_.check_path,
+                    .progress = [&](auto, auto) { return dependencies_.may_continue(); },
+                    .has_free_space = dependencies_.has_free_space};
+  const auto hash = check_copy(check);
+  if (!hash && is_unreadable(hash.error())) {
+    report_damage(base, hash.error());
+    left_out_.insert(base.folder);
+    // Another member may have the key that this one lacks.
+    base.is_damaged = hash.error().code != Errc::kUnsupported;
+    if (base.is_damaged) note("the archive could not be checked", mark_damaged(store_, base));
     return true;
   }
-  Status noted = hash ? Status() : fail(hash.error());
-  if (hash && *hash) noted = mark_checked(store_, *base, **hash);
+  const Status log = hash ? check_log_before(check) : fail(hash.error());
+  const bool is_log_damaged = !log && is_unreadable(log.error());
+  if (is_log_damaged) report_damage(base, log.error());
+  Status noted = is_log_damaged ? Status() : log;
+  if (noted && *hash) noted = mark_checked(store_, base, **hash);
   note("the archive could not be checked", noted);
-  if (!noted || !*hash) return noted.has_value();
-  log_.info("archive checked by restoring",
-            {{"folder", base->folder}, {"revision", base->revision}});
-  const std::int64_t now_ms = clock_.wall_ns() / kWorkNsPerMs;
-  metrics_.checked_time.set(static_cast<double>(now_ms) / 1e3);
-  Base& checked = *std::ranges::find(chains.back().bases, base->folder, &Base::folder);
-  checked.is_checked = true;
-  checked.stored_ms = now_ms;
+  if (!noted) return false;
+  left_out_.insert(base.folder);
+  base.is_checked = hash->has_value();
+  if (!base.is_checked || is_log_damaged) return true;
+  log_.info("archive checked by restoring", {{"folder", base.folder}, {"revision", base.revision}});
+  base.stored_ms = now_ms();
+  metrics_.checked_time.set(static_cast<double>(base.stored_ms) / 1e3);
   return true;
+}
+
+void Keeper::report_damage(const Base& base, const Error& error) {
+  metrics_.failures.add();
+  metrics_.damaged.add();
+  log_.error("archive check failed", {{"folder", base.folder}, base::LogField(error)});
 }
 
 // Logs the first failure of several, and none of an outage that the log's writer has reported. A

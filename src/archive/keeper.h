@@ -1,5 +1,5 @@
-// Keeper: looks after the archive beside the log: makes bases, joins small files, removes what is
-// not needed any more, and checks by restoring.
+// Keeper: looks after the archive beside the log. It makes bases, joins small files, removes what
+// has expired, checks by restoring, and reports histories that are not the cluster's own.
 //
 // Owner: the archive-work thread, which calls step(). One job at a time; each may take minutes.
 #pragma once
@@ -18,6 +18,7 @@
 #include "archive/question.h"
 #include "archive/retention.h"
 #include "archive/store.h"
+#include "archive/survey.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/log.h"
@@ -29,70 +30,79 @@ class Keeper {
   struct Options {
     ClusterId cluster = {};
     MemberId member = {};
-    std::uint32_t writer = 0;
     std::int64_t base_interval_ns = std::int64_t{86'400} * 1'000'000'000;
-    std::uint64_t least_log_bytes = std::uint64_t{64} << 20;  // a smaller log needs no new base
+    std::uint64_t min_log_bytes = std::uint64_t{64} << 20;  // A smaller log needs no new base.
     std::int64_t tidy_interval_ns = std::int64_t{600} * 1'000'000'000;
     Keep keep = {};
-    std::string check_path = {};  // a file for the db that a check restores; empty: no checks
+    std::string check_path = {};  // A check restores into this file. Without it, there are none.
   };
-  struct Outlets {
+  struct Dependencies {
     Question<bolt::ReadTx>::Ask read_db;
-    // HashKV at the revision; nothing if it cannot be had.
+    // It answers with HashKV at the revision, or with nothing.
     std::function<void(Revision, Question<std::optional<BaseHash>>::Done)> hash;
-    // Whether it is for this member to check: one that stands by, if there are others.
+    // The member that checks is one that stands by, if there are others.
     std::function<bool()> is_checker;
-    // Whether the disk has room for so many bytes and the member itself.
-    std::function<bool(std::uint64_t bytes)> has_room;
-    std::function<void()> wake;
-    std::function<Status()> go_on = [] { return Status(); };  // an error ends a check
+    // It says whether the disk can take so many bytes, besides what the member needs.
+    std::function<bool(std::uint64_t bytes)> has_free_space;
+    std::function<void()> wake = [] {};
+    // An error of it cancels a check.
+    std::function<Status()> may_continue = [] { return Status(); };
   };
 
-  Keeper(Store& store, base::FileSystem& files, LogWriter& writer, Options options, Outlets outlets,
-         const Metrics& metrics, base::Clock& clock, base::Logger& log);
+  Keeper(Store& store, base::FileSystem& files, LogWriter& writer, Options options,
+         Dependencies dependencies, const Metrics& metrics, base::Clock& clock, base::Logger& log);
 
   // Does what is due. Returns when to call it again.
   std::int64_t step();
 
  private:
   struct BaseAtWork {
-    Writing writing;
-    std::optional<bolt::ReadTx> db;
-    std::int64_t time_ms = 0;
-    Revision revision;
+    Chain chain;
+    std::optional<bolt::ReadTx> db = {};
+    Reach state = {};
+    std::optional<std::optional<BaseHash>> hash = {};  // It is set once the server has answered.
+    std::int64_t deadline_ns = 0;                      // The log must be at `state` by then.
   };
 
+  void look_at_new_chain();
   bool base_is_due(const Writing& writing) const;
   void work_on_base();
-  void begin_base(Writing writing);
-  bool is_abandoned() const;
-  Status store_base(std::optional<BaseHash> hash);
+  void take_db(bolt::ReadTx db);
+  void finish_base();
+  Status store_base();
+  std::optional<Survey> survey();
+  void report_foreign(const Survey& survey);
   void tidy();
+  void check_own_chain(const Survey& survey, const Writing& writing);
   // Checks the oldest base that is due. False if there is none, or if it could not be checked.
-  bool check_next(std::vector<Chain>& chains);
-  void join(const Chain& chain);
-  Status remove_joined(const std::vector<StoredObject>& objects);
-  Status remove_old(const std::vector<StoredObject>& objects);
+  bool check_next(History& history);
+  void report_damage(const Base& base, const Error& error);
+  void join(const Survey& survey, const Writing& writing);
+  Status remove_joined(const std::vector<Chain>& catalog);
+  Status remove_old(const Survey& survey);
   void note(const char* failure, const Status& outcome);
+  std::int64_t now_ms() const;
 
   Store& store_;
   base::FileSystem& files_;
   LogWriter& writer_;
   Options options_;
-  Outlets outlets_;
+  Dependencies dependencies_;
   Metrics metrics_;
   base::Clock& clock_;
   base::Logger& log_;
   std::optional<BaseAtWork> base_;
   Question<bolt::ReadTx> db_;
   Question<std::optional<BaseHash>> hash_;
-  std::int64_t next_base_ns_ = 0;  // after a failure
-  bool needs_base_ = false;        // although the last one is new
+  std::int64_t next_base_ns_ = 0;  // No base is begun earlier, after a failure.
   std::int64_t tidy_ns_ = 0;
-  std::vector<JoinedFile> joined_;  // their parts are to go
-  std::string damaged_;             // the last file of the log that could not be read
-  std::set<std::string> left_out_;  // bases that cannot be checked, or have not passed
-  std::set<std::string> failing_;   // what is logged once, until it succeeds
+  ChainId surveyed_chain_ = 0;
+  std::optional<std::int64_t> survey_ns_;  // The survey after a hand-over is due then.
+  std::string foreign_;                    // These histories were reported last.
+  std::vector<JoinedFile> joined_;         // Their parts are still to be removed.
+  std::string damaged_;                    // This error of a log file was reported last.
+  std::set<std::string> left_out_;         // These bases cannot be checked.
+  std::set<std::string> failing_;          // These failures are logged once, until a success.
 };
 
 }  // namespace etcd::archive

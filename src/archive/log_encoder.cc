@@ -49,14 +49,17 @@ Piece piece_of(const Delta& delta, Revision revision) {
 
 }  // namespace
 
-Result<Piece> encode_live(const apply::Delta& live, std::int64_t time_ms) {
+Result<Piece> encode_live(const apply::Delta& live, Moment moment, ChainId chain) {
   const Revision revision = live.view->revision();
-  Delta delta{.from = live.from, .to = live.to, .moments = {{time_ms, revision}}};
+  moment.revision = revision;
+  Delta delta{.from = live.from, .to = live.to, .moments = {moment}, .chain = chain};
   auto changes = mvcc::changes(*live.view, live.from_revision.next(), revision);
   while (const auto change = changes.next()) delta.changes.push_back(*change);
   TRY(changes.status());
-  for (const bolt::Write& write : live.others) {
-    BucketWrite& added = delta.writes.emplace_back(BucketWrite{write.bucket, write.key, {}});
+  for (std::size_t i = 0; i < live.others.size(); ++i) {
+    const bolt::Write& write = live.others[i];
+    BucketWrite& added = delta.writes.emplace_back(
+        BucketWrite{write.bucket, write.key, std::nullopt, live.revisions_of_others[i]});
     if (write.value) added.value = write.value->view();
   }
   const std::string version =
@@ -71,7 +74,8 @@ Result<Piece> encode_catch_up(const CatchUp& catch_up) {
   Delta delta{.from = catch_up.archived.index,
               .to = meta.index,
               .moments = catch_up.moments,
-              .whole = !PLANTED(archive_not_whole_after_a_hand_over)};
+              .whole = !PLANTED(archive_not_whole_after_a_hand_over),
+              .chain = catch_up.chain};
   TRY(add_new_changes(catch_up, delta));
   if (delta.whole) TRY(add_all_records(catch_up.db, delta));
   const std::string version =

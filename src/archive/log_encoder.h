@@ -23,8 +23,8 @@ struct Piece {
   std::string log = {};
 };
 
-// What a running state machine has applied, taken at `time_ms`. Errors: kCorrupt.
-Result<Piece> encode_live(const apply::Delta& live, std::int64_t time_ms);
+// Encodes what a running state machine has applied. `moment` needs no revision. Errors: kCorrupt.
+Result<Piece> encode_live(const apply::Delta& live, Moment moment, ChainId chain);
 
 // The way from an archived state to that of `db`, with all that the buckets beside `key` hold.
 // `moments` are this member's of that time, the last one of the db. Errors: kCorrupt; kUnsupported
@@ -34,6 +34,7 @@ struct CatchUp {
   Reach archived;
   std::vector<Moment> moments;
   std::size_t max_bytes = 0;
+  ChainId chain = 0;
 };
 Result<Piece> encode_catch_up(const CatchUp& catch_up);
 

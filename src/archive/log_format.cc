@@ -18,15 +18,16 @@ constexpr std::uint32_t kLogDeltas = 1;
 
 namespace delta_field {
 constexpr std::uint32_t kFrom = 1, kTo = 2, kMoments = 3, kChanges = 4, kWrites = 5, kWhole = 6;
+constexpr std::uint32_t kChain = 7;
 }
 namespace moment_field {
-constexpr std::uint32_t kTimeMs = 1, kRevision = 2;
+constexpr std::uint32_t kTimeMs = 1, kRevision = 2, kSinceMs = 3;
 }
 namespace change_field {
 constexpr std::uint32_t kMain = 1, kSub = 2, kDeleted = 3, kKeyValue = 4;
 }
 namespace write_field {
-constexpr std::uint32_t kBucket = 1, kKey = 2, kValue = 3;
+constexpr std::uint32_t kBucket = 1, kKey = 2, kValue = 3, kRevision = 4;
 }
 
 std::size_t bytes_field_size(std::size_t size) {
@@ -38,6 +39,7 @@ std::string moment_bytes(const Moment& moment) {
   WireWriter writer(bytes);
   writer.int64_if(moment_field::kTimeMs, moment.time_ms);
   writer.int64_if(moment_field::kRevision, moment.revision.value);
+  writer.int64_if(moment_field::kSinceMs, moment.since_ms);
   return bytes;
 }
 
@@ -62,7 +64,8 @@ void append(std::string& out, const mvcc::Change& change) {
 
 std::size_t size_of(const BucketWrite& write) {
   return bytes_field_size(write.bucket.size()) + bytes_field_size(write.key.size()) +
-         (write.value ? bytes_field_size(write.value->size()) : 0);
+         (write.value ? bytes_field_size(write.value->size()) : 0) +
+         number_size(write.revision.value);
 }
 
 void append(std::string& out, const BucketWrite& write) {
@@ -71,6 +74,7 @@ void append(std::string& out, const BucketWrite& write) {
   writer.bytes(write_field::kBucket, write.bucket);
   writer.bytes(write_field::kKey, write.key);
   if (write.value) writer.bytes(write_field::kValue, *write.value);
+  writer.int64_if(write_field::kRevision, write.revision.value);
 }
 
 template <typename Records>
@@ -105,6 +109,7 @@ Result<Moment> read_moment(std::string_view bytes) {
   TRY(read_fields(bytes, [&](const WireField& field) -> Status {
     if (is_number(field, moment_field::kTimeMs)) moment.time_ms = field.as_int64();
     if (is_number(field, moment_field::kRevision)) moment.revision.value = field.as_int64();
+    if (is_number(field, moment_field::kSinceMs)) moment.since_ms = field.as_int64();
     return {};
   }));
   return moment;
@@ -131,6 +136,7 @@ Result<BucketWrite> read_write(std::string_view bytes) {
     if (is_bytes(field, write_field::kBucket)) write.bucket = field.bytes;
     if (is_bytes(field, write_field::kKey)) write.key = field.bytes;
     if (is_bytes(field, write_field::kValue)) write.value = field.bytes;
+    if (is_number(field, write_field::kRevision)) write.revision.value = field.as_int64();
     return {};
   }));
   if (write.bucket.empty() || write.key.empty())
@@ -143,6 +149,7 @@ Status read_delta_field(Delta& delta, const WireField& field) {
   if (is_number(field, delta_field::kFrom)) delta.from.value = field.varint;
   if (is_number(field, delta_field::kTo)) delta.to.value = field.varint;
   if (is_number(field, delta_field::kWhole)) delta.whole = field.as_bool();
+  if (is_number(field, delta_field::kChain)) delta.chain = field.varint;
   if (is_bytes(field, delta_field::kMoments)) {
     TRY_ASSIGN(const Moment moment, read_moment(field.bytes));
     delta.moments.push_back(moment);
@@ -161,9 +168,12 @@ Status read_delta_field(Delta& delta, const WireField& field) {
   return {};
 }
 
-Result<Delta> read_delta(std::string_view bytes) {
+Result<Delta> read_delta(std::string_view bytes, Changes changes) {
   Delta delta;
-  TRY(read_fields(bytes, [&](const WireField& field) { return read_delta_field(delta, field); }));
+  TRY(read_fields(bytes, [&](const WireField& field) {
+    const bool skips = changes == Changes::kSkip && field.number == delta_field::kChanges;
+    return skips ? Status() : read_delta_field(delta, field);
+  }));
   if (delta.from >= delta.to) return fail(damaged_log("a delta that leads nowhere"));
   return delta;
 }
@@ -176,6 +186,7 @@ void append_delta(std::string& log, const Delta& delta) {
   WireWriter head_writer(head);
   head_writer.varint_if(delta_field::kFrom, delta.from.value);
   head_writer.varint_if(delta_field::kTo, delta.to.value);
+  head_writer.varint_if(delta_field::kChain, delta.chain);
   for (const Moment& moment : delta.moments)
     head_writer.bytes(delta_field::kMoments, moment_bytes(moment));
   const std::size_t size =
@@ -188,11 +199,11 @@ void append_delta(std::string& log, const Delta& delta) {
   WireWriter(log).bool_if(delta_field::kWhole, delta.whole);
 }
 
-Result<std::vector<Delta>> read_log(std::string_view log) {
+Result<std::vector<Delta>> read_log(std::string_view log, Changes changes) {
   std::vector<Delta> deltas;
   TRY(read_fields(log, [&](const WireField& field) -> Status {
     if (!is_bytes(field, kLogDeltas)) return {};
-    auto delta = read_delta(field.bytes);
+    auto delta = read_delta(field.bytes, changes);
     if (!delta) return fail(delta.error());
     deltas.push_back(std::move(*delta));
     return {};

@@ -19,6 +19,8 @@ namespace etcd::archive {
 struct Moment {
   std::int64_t time_ms = 0;  // since 1970, by the clock of the member that wrote it
   Revision revision;
+  // The changes since the moment before happened after this time. With 0, they have just happened.
+  std::int64_t since_ms = 0;
 
   friend bool operator==(const Moment&, const Moment&) = default;
 };
@@ -28,6 +30,8 @@ struct BucketWrite {
   std::string_view bucket;
   std::string_view key;
   std::optional<std::string_view> value;  // nothing: the key is erased
+  // This was the newest revision after the write's entry. It is 0 if that is not known.
+  Revision revision = {};
 
   friend bool operator==(const BucketWrite&, const BucketWrite&) = default;
 };
@@ -41,14 +45,17 @@ struct Delta {
   std::vector<mvcc::Change> changes = {};  // of the key space, ascending
   std::vector<BucketWrite> writes = {};    // in the order in which they happened
   bool whole = false;                      // `writes` are all that these buckets hold
+  std::uint64_t chain = 0;                 // This id of its chain is 0 in version 1.
 };
 
 // The most that a log file may hold, decompressed.
 inline constexpr std::size_t kMaxLogBytes = std::size_t{256} << 20;
 
+enum class Changes : std::uint8_t { kRead, kSkip };
+
 void append_delta(std::string& log, const Delta& delta);
 // Every delta of a log; they need not follow each other. `log` must outlive the result. Errors:
 // kCorrupt, also for numbers that cannot be true.
-Result<std::vector<Delta>> read_log(std::string_view log);
+Result<std::vector<Delta>> read_log(std::string_view log, Changes changes = Changes::kRead);
 
 }  // namespace etcd::archive

@@ -1,13 +1,12 @@
 #include "archive/log_writer.h"
 
 #include <algorithm>
-#include <limits>
+#include <cstdlib>
 #include <utility>
 
 #include "apply/db_meta.h"
-#include "archive/continuation.h"
-#include "base/check.h"
-#include "cluster/member.h"
+#include "archive/base_description.h"
+#include "archive/listing.h"
 #include "mvcc/newest_revision.h"
 
 namespace etcd::archive {
@@ -16,15 +15,15 @@ namespace {
 
 constexpr std::int64_t kLogNsPerMs = 1'000'000;
 constexpr std::int64_t kSecondNs = 1000 * kLogNsPerMs;
-constexpr std::int64_t kPatienceNs = 10 * kSecondNs;
-constexpr std::size_t kMomentsKept = 3600;
-constexpr std::size_t kMaxArrived = 100;  // deltas, of 100 ms each
+constexpr std::int64_t kWriterTimeoutNs = 10 * kSecondNs;
+constexpr std::int64_t kMaxClockStepNs = 2 * kSecondNs;
+constexpr std::size_t kMaxArrived = 100;  // A delta has the changes of 100 ms.
 // A delta comes when a flush begins, so two cores get work at once. Clients' requests go first
 // after each slice of it, but only for so long: the next delta must not find it unfinished.
 constexpr std::size_t kSliceBytes = 64 << 10;
 constexpr std::int64_t kGiveWayNs = 40 * kLogNsPerMs;
 
-// Cheap, for the apply thread: there are few writes beside those of the key space.
+// This is cheap enough for the apply thread: there are few writes beside those of the key space.
 std::size_t bytes_of(const apply::Delta& delta) {
   std::size_t bytes = delta.key_space_bytes;
   for (const bolt::Write& write : delta.others)
@@ -34,81 +33,113 @@ std::size_t bytes_of(const apply::Delta& delta) {
 
 }  // namespace
 
-LogWriter::LogWriter(Store& store, Options options, Outlets outlets, const Metrics& metrics,
-                     base::Clock& clock, base::Logger& log)
+LogWriter::LogWriter(Store& store, KnownWriters& writers, Options options,
+                     Dependencies dependencies, const Metrics& metrics, base::Clock& clock,
+                     base::Logger& log)
     : store_(store),
+      writers_(writers),
       options_(options),
-      outlets_(std::move(outlets)),
+      dependencies_(std::move(dependencies)),
       metrics_(metrics),
       clock_(clock),
       log_(log),
-      db_(outlets_.read_db, outlets_.wake) {}
+      db_(dependencies_.read_db, dependencies_.wake) {}
 
 std::int64_t LogWriter::step() {
-  note_moment();
+  notice_clock_step();
+  if (!is_current_) take_in();  // The next observation must not hide how late these deltas may be.
+  observe();
   if (!has_turn()) {
     if (phase_ != Phase::kStandby) stand_by();
-    return moment_ns_ + kSecondNs;
+    return observed_ns_ + kSecondNs;
   }
-  if (must_begin_again_.exchange(false) && phase_ == Phase::kWriting) rest(0);
+  if (must_begin_again_.exchange(false) && phase_ == Phase::kWriting) back_off(0);
   const std::int64_t now_ns = clock_.monotonic_ns();
-  const bool may_begin = phase_ == Phase::kStandby || phase_ == Phase::kRests;
+  const bool may_begin = phase_ == Phase::kStandby || phase_ == Phase::kBackoff;
   if (may_begin && now_ns >= again_ns_) begin();
   if (phase_ == Phase::kAsksForDb) {
-    if (const auto db = db_.take()) go_on_from(*db);
+    const auto db = db_.take();
+    const Status chosen = db ? choose_chain(*db) : Status();
+    if (!chosen) give_up(chosen.error());
   }
   take_in();
   if (phase_ == Phase::kWriting && unstored_ && is_time_to_store()) store_file();
   return next_step_ns();
 }
 
-// With a long interval, a busy member stores earlier: before there is no more room for changes.
+// With a long interval, a busy member stores earlier: before its memory for changes is full.
 bool LogWriter::is_time_to_store() const {
   if (clock_.monotonic_ns() >= again_ns_) return true;
   const std::lock_guard lock(mutex_);
-  return !has_put_failed_ && waiting_bytes_ > options_.max_waiting_bytes / 4;
+  return !has_put_failed_ &&
+         (must_store_soon_.load() || waiting_bytes_ > options_.max_waiting_bytes / 4);
 }
 
 std::int64_t LogWriter::next_step_ns() const {
-  const std::int64_t next_moment_ns = moment_ns_ + kSecondNs;
-  const bool waits = phase_ == Phase::kRests || (phase_ == Phase::kWriting && unstored_);
+  const std::int64_t next_moment_ns = observed_ns_ + kSecondNs;
+  const bool waits = phase_ == Phase::kBackoff || (phase_ == Phase::kWriting && unstored_);
   return waits ? std::min(again_ns_, next_moment_ns) : next_moment_ns;
 }
 
-// Also while others write: this member may have to go on, and then needs the times in between.
-void LogWriter::note_moment() {
+std::int64_t LogWriter::now_ms() const {
+  return clock_.wall_ns() / kLogNsPerMs;
+}
+
+// The clock was set, or the machine was suspended. It may have been cloned with its memory, and a
+// clone must not write to the same chain.
+void LogWriter::notice_clock_step() {
+  const std::int64_t offset_ns = clock_.wall_ns() - clock_.monotonic_ns();
+  const auto before_ns = std::exchange(clock_offset_ns_, offset_ns);
+  if (!before_ns || std::abs(offset_ns - *before_ns) <= kMaxClockStepNs) return;
+  writers_.restart(dependencies_.new_writer_id(), dependencies_.position().index);
+  save_writers();
+  timeline_ = {};
+  if (phase_ == Phase::kWriting) back_off(0);
+}
+
+// A member also observes while others write: it may have to take over, and then needs the times in
+// between.
+void LogWriter::observe() {
   const std::int64_t now_ns = clock_.monotonic_ns();
-  if (now_ns < moment_ns_ + kSecondNs) return;
-  moment_ns_ = now_ns;
-  const Revision revision = outlets_.revision();
-  if (!moments_.empty() && moments_.back().revision == revision) return;
-  moments_.push_back({clock_.wall_ns() / kLogNsPerMs, revision});
-  if (moments_.size() > kMomentsKept) moments_.pop_front();
+  const Position position = dependencies_.position();
+  const bool was_current = std::exchange(is_current_, position.is_current);
+  if (observed_ns_ != 0 && now_ns < observed_ns_ + kSecondNs && is_current_ == was_current) return;
+  observed_ns_ = now_ns;
+  if (is_current_) timeline_.observe(now_ms(), position.revision);
+  save_writers();
+}
+
+void LogWriter::save_writers() {
+  WriterList list = writers_.to_save();
+  if (list.writers != saved_writers_ && dependencies_.save_writers(list))
+    saved_writers_ = std::move(list.writers);
 }
 
 // Lists the archive before it asks for changes: a large one takes longer to list than changes may
 // wait here.
 void LogWriter::begin() {
   if (behind_since_ns_.load() == 0) behind_since_ns_.store(clock_.monotonic_ns());
-  const auto objects = store_.list(cluster_folder(options_.cluster));
-  if (!objects) return give_up(objects.error());
-  chains_ = read_catalog(*objects);
+  auto catalog = list_for_server(store_, options_.cluster);
+  if (!catalog) return give_up(catalog.error());
+  catalog_ = std::move(*catalog);
   phase_ = Phase::kAsksForDb;
-  wants_.store(true);  // before the question: what comes after the db must not be missed
+  wants_.store(true);  // This comes first, so that no change after the db is missed.
   db_.ask();
 }
 
 void LogWriter::stand_by() {
-  rest(0);
+  back_off(0);
   phase_ = Phase::kStandby;
   behind_since_ns_.store(0);
+  without_base_since_ns_.store(0);
+  metrics_.restorable_time.set(0);
 }
 
-void LogWriter::rest(std::int64_t for_ns) {
-  phase_ = Phase::kRests;
+void LogWriter::back_off(std::int64_t for_ns) {
+  phase_ = Phase::kBackoff;
   again_ns_ = clock_.monotonic_ns() + for_ns;
   db_.forget();
-  chains_.clear();
+  catalog_.clear();
   unstored_.reset();
   metrics_.active.set(0);
   std::vector<Arrived> dropped;
@@ -122,7 +153,7 @@ void LogWriter::rest(std::int64_t for_ns) {
 
 void LogWriter::take(apply::Delta delta) {
   const std::size_t bytes = bytes_of(delta);
-  std::vector<Arrived> dropped;  // freed without the lock
+  std::vector<Arrived> dropped;  // They are freed without the lock.
   {
     const std::lock_guard lock(mutex_);
     // The archive thread has given up meanwhile. Kept, the delta would hold the db's old pages.
@@ -130,14 +161,14 @@ void LogWriter::take(apply::Delta delta) {
     const std::int64_t now_ns = clock_.monotonic_ns();
     if (behind_since_ns_.load() == 0) behind_since_ns_.store(now_ns);
     waiting_bytes_ += bytes;
-    arrived_.push_back({std::move(delta), clock_.wall_ns() / kLogNsPerMs, now_ns, bytes});
+    arrived_.push_back({std::move(delta), now_ms(), now_ns, bytes});
     if (waiting_bytes_ > options_.max_waiting_bytes || arrived_.size() > kMaxArrived) {
       is_overrun_ = true;
       wants_.store(false);
       dropped.swap(arrived_);
     }
   }
-  outlets_.wake();
+  dependencies_.wake();
 }
 
 void LogWriter::take_in() {
@@ -152,9 +183,14 @@ void LogWriter::take_in() {
                     waits_for_db ? "the member's db is busy" : "the storage is too slow"});
   }
   for (const Arrived& one : arrived) {
-    const auto piece = encode_live(one.delta, in_order(one.time_ms));
+    if (phase_ != Phase::kWriting) return;
+    // A member that catches up applies changes long after they were made.
+    const std::int64_t since_ms =
+        is_current_ ? 0 : std::max<std::int64_t>(timeline_.observed_ms(), 1);
+    const auto piece =
+        encode_live(one.delta, {in_order(one.time_ms), {}, since_ms}, last_chain_.id);
     if (!piece) return give_up(piece.error());
-    if (phase_ == Phase::kWriting) add(*piece, one.arrived_ns + kGiveWayNs);
+    add(*piece, one.arrived_ns + kGiveWayNs);
   }
   // A new chain has no pieces, but a full storage takes none either.
   if (phase_ == Phase::kWriting && !unstored_ && !has_put_failed_) note_nothing_waits();
@@ -162,21 +198,23 @@ void LogWriter::take_in() {
 
 void LogWriter::note_nothing_waits() {
   const std::lock_guard lock(mutex_);
-  if (arrived_.empty()) behind_since_ns_.store(0);
+  if (!arrived_.empty()) return;
+  behind_since_ns_.store(0);
+  if (writing_->base) metrics_.restorable_time.set(static_cast<double>(now_ms()) / 1000);
 }
 
 // Gives way to other threads until `hurry_ns`.
 void LogWriter::add(const Piece& piece, std::int64_t hurry_ns) {
   const LogIndex end = unstored_ ? unstored_->end.index : writing_->stored.index;
-  if (piece.to <= end) return;  // the db had it
+  if (piece.to <= end) return;  // The db had it.
   if (piece.from > end) {
     log_.info("the archive lacks entries that came with a snapshot", {{"after-index", end}});
-    return rest(0);
+    return back_off(0);
   }
   if (!unstored_) unstored_.emplace(Unstored());
   unstored_->end = {piece.to, piece.revision, piece.time_ms};
   for (std::size_t from = 0; from < piece.log.size(); from += kSliceBytes) {
-    if (clock_.monotonic_ns() < hurry_ns) outlets_.give_way();
+    if (clock_.monotonic_ns() < hurry_ns) dependencies_.give_way();
     unstored_->log.add(std::string_view(piece.log).substr(from, kSliceBytes));
   }
 }
@@ -184,81 +222,81 @@ void LogWriter::add(const Piece& piece, std::int64_t hurry_ns) {
 // The clocks of two members differ a little: a hand-over must not take time back. A clock that was
 // set stays as it is.
 std::int64_t LogWriter::in_order(std::int64_t time_ms) {
-  const bool is_little = time_ms < last_ms_ && last_ms_ - time_ms < kPatienceNs / kLogNsPerMs;
+  const bool is_little = time_ms < last_ms_ && last_ms_ - time_ms < kWriterTimeoutNs / kLogNsPerMs;
   last_ms_ = is_little ? last_ms_ : time_ms;
   return last_ms_;
 }
 
-void LogWriter::go_on_from(const bolt::ReadTx& db) {
-  const Status chosen = choose_chain(db);
-  if (!chosen) give_up(chosen.error());
-}
-
 Status LogWriter::choose_chain(const bolt::ReadTx& db) {
-  using Kind = Continuation::Kind;
-  const std::vector<Chain> chains = std::exchange(chains_, {});
-  const Chain* newest = newest_chain(chains);
-  const std::uint32_t number = chains.empty() ? 1 : chains.back().number + 1;
-  if (newest == nullptr) return begin_chain(db, number, "there is none");
-  TRY_ASSIGN(const Continuation found, compare_with_chain(store_, *newest, db));
-  if (found.kind == Kind::kImpossible) return begin_chain(db, number, found.reason);
-  if (found.kind == Kind::kPossible) return continue_chain(*newest, found.archived, db, number);
-  const std::int64_t now_ns = clock_.monotonic_ns();
-  if (early_since_ns_ == 0) early_since_ns_ = now_ns;
-  if (now_ns - early_since_ns_ >= kPatienceNs)
-    return begin_chain(db, number, "it is ahead of this member");
-  rest(kSecondNs);
-  return {};
-}
-
-Status LogWriter::begin_chain(const bolt::ReadTx& db, std::uint32_t number,
-                              const std::string& reason) {
+  const std::vector<Chain> catalog = std::exchange(catalog_, {});
+  TRY_ASSIGN(Continuation found, find_continuation(store_, catalog, db, writers_));
+  if (must_wait_for(found.ahead)) {
+    back_off(kSecondNs);
+    return {};
+  }
   TRY_ASSIGN(const apply::DbMeta meta, apply::read_db_meta(db));
   TRY_ASSIGN(const Revision revision, mvcc::newest_revision(db));
-  Writing writing{
-      .chain = {.cluster = options_.cluster, .number = number, .member = options_.member},
-      .stored = {meta.index, std::max(revision, Revision(1)), clock_.wall_ns() / kLogNsPerMs}};
-  start_writing(std::move(writing), reason);
-  outlets_.ask_for_base();
-  return {};
-}
-
-Status LogWriter::continue_chain(const Chain& chain, const Reach& archived, const bolt::ReadTx& db,
-                                 std::uint32_t next_number) {
-  TRY_ASSIGN(const apply::DbMeta meta, apply::read_db_meta(db));
-  TRY_ASSIGN(const Revision newest, mvcc::newest_revision(db));
+  last_ms_ = found.archived.time_ms;
+  const Reach present{meta.index, std::max(revision, Revision(1)), in_order(now_ms())};
+  const std::uint32_t number =
+      std::max(catalog.empty() ? 0 : catalog.back().number, last_chain_.number) + 1;
+  Chain chain = chain_for(found, number);
   std::optional<Piece> missing;
-  if (meta.index > archived.index) {
+  if (found.origin.kind == Origin::Kind::kLog && present.index > found.archived.index) {
     auto piece = encode_catch_up({.db = db,
-                                  .archived = archived,
-                                  .moments = moments_since(archived, newest),
-                                  .max_bytes = options_.max_waiting_bytes});
-    if (!piece) return begin_chain(db, next_number, describe(piece.error()));
-    missing = std::move(*piece);
-  } else {
-    has_put_failed_ = false;  // it had stored all the same
+                                  .archived = found.archived,
+                                  .moments = timeline_.between(found.archived, present),
+                                  .max_bytes = options_.max_waiting_bytes,
+                                  .chain = chain.id});
+    if (piece) {
+      missing = std::move(*piece);
+    } else {
+      found.origin.kind = Origin::Kind::kBase;
+      found.base.reset();
+      found.reason = describe(piece.error());
+      chain = chain_for(found, number);
+    }
   }
-  Writing writing{
-      .chain = {.cluster = chain.cluster, .number = chain.number, .member = chain.member},
-      .stored = archived,
-      .base = *newest_base(chain, [](const Base&) { return true; })};
-  for (const LogFile* file : logs_from(chain, writing.base->index)) writing.log_bytes += file->size;
-  start_writing(std::move(writing), std::nullopt);
+  const bool continues_log = found.origin.kind == Origin::Kind::kLog;
+  if (continues_log && !missing) has_put_failed_ = false;  // The put had stored all the same.
+  if (found.origin.kind != Origin::Kind::kNone)
+    writers_.add({{.id = writer_of(found.origin.chain), .index = found.origin.index}});
+  last_chain_ = chain;
+  start_writing({.chain = std::move(chain),
+                 .stored = continues_log ? found.archived : present,
+                 .base = std::move(found.base),
+                 .log_bytes = found.log_bytes},
+                std::move(found.reason));
   if (missing) add(*missing, 0);
   return {};
 }
 
-std::vector<Moment> LogWriter::moments_since(const Reach& archived, Revision newest) const {
-  std::vector<Moment> moments;
-  for (const Moment& moment : moments_) {
-    const bool is_new = moment.revision > archived.revision && moment.time_ms > archived.time_ms;
-    if (is_new && moment.revision < newest) moments.push_back(moment);
-  }
-  moments.push_back({std::max(clock_.wall_ns() / kLogNsPerMs, archived.time_ms), newest});
-  return moments;
+bool LogWriter::must_wait_for(Continuation::Ahead ahead) {
+  if (ahead == Continuation::Ahead::kNone) return false;
+  const std::int64_t now_ns = clock_.monotonic_ns();
+  if (early_since_ns_ == 0) early_since_ns_ = now_ns;
+  return ahead == Continuation::Ahead::kOwn || now_ns - early_since_ns_ < kWriterTimeoutNs;
 }
 
-void LogWriter::start_writing(Writing writing, std::optional<std::string> new_chain_reason) {
+// The process stays with its last chain if that ends where the log continues.
+Chain LogWriter::chain_for(const Continuation& found, std::uint32_t number) {
+  const WriterId self = writers_.self();
+  const bool is_same_writer = last_chain_.number > 0 && writer_of(last_chain_.id) == self;
+  if (is_same_writer && found.origin.kind == Origin::Kind::kLog &&
+      (found.origin.chain == last_chain_.id || found.origin == last_chain_.origin)) {
+    return last_chain_;
+  }
+  const std::uint64_t new_history = std::uint64_t{writers_.successor_mark()} << 32 | self;
+  return {.cluster = options_.cluster,
+          .number = number,
+          .member = options_.member,
+          .version = kFormatVersion,
+          .id = ChainId{self} << 32 | number,
+          .history = found.origin.kind == Origin::Kind::kNone ? new_history : found.history,
+          .origin = found.origin};
+}
+
+void LogWriter::start_writing(Writing writing, std::string new_chain_reason) {
   new_chain_reason_ = std::move(new_chain_reason);
   if (!has_put_failed_) {
     announce(writing);
@@ -268,18 +306,23 @@ void LogWriter::start_writing(Writing writing, std::optional<std::string> new_ch
   phase_ = Phase::kWriting;
   again_ns_ = clock_.monotonic_ns();
   early_since_ns_ = 0;
-  last_ms_ = writing.stored.time_ms;
   metrics_.active.set(1);
-  const std::lock_guard lock(mutex_);
-  writing_ = std::move(writing);
+  if (writing.base) metrics_.base_time.set(static_cast<double>(writing.base->time_ms) / 1000);
+  if (writing.base) without_base_since_ns_.store(0);
+  if (!writing.base && without_base_since_ns_.load() == 0) without_base_since_ns_.store(again_ns_);
+  {
+    const std::lock_guard lock(mutex_);
+    writing_ = std::move(writing);
+  }
+  dependencies_.wake_keeper();
 }
 
 void LogWriter::announce(const Writing& writing) {
   const std::string folder = chain_folder(writing.chain);
-  if (new_chain_reason_) {
+  if (!new_chain_reason_.empty()) {
     log_.info(
         "archive begins a new chain",
-        {{"chain", folder}, {"revision", writing.stored.revision}, {"reason", *new_chain_reason_}});
+        {{"chain", folder}, {"revision", writing.stored.revision}, {"reason", new_chain_reason_}});
     metrics_.new_chains.add();
   }
   log_.info("archiving", {{"chain", folder},
@@ -294,12 +337,16 @@ void LogWriter::store_file() {
                .to = end.index,
                .revision = end.revision,
                .time_ms = end.time_ms,
-               .writer = options_.writer};
-  file.name = log_name(writing_->chain, file);
+               .writer = writer_of(last_chain_.id)};
+  file.name = log_name(last_chain_, file);
   const std::string content = std::move(unstored_->log).finish();
   unstored_.reset();
   const Status stored = store_.put(file.name, content);
-  if (stored) return note_stored(file, content.size());
+  if (stored) {
+    note_stored(file, content.size());
+    if (must_store_soon_.exchange(false)) dependencies_.wake_keeper();
+    return;
+  }
   // A finished frame takes nothing more, so the next attempt begins a new one with the same pieces.
   const auto log = decompress(content, kMaxLogBytes);
   if (!log) return give_up(log.error());
@@ -307,17 +354,18 @@ void LogWriter::store_file() {
   note_failure(stored.error());
   has_put_failed_ = true;
   again_ns_ = clock_.monotonic_ns() + std::min(options_.interval_ns, kSecondNs);
-  if (clock_.monotonic_ns() - failing_since_ns_ >= kPatienceNs) rest(kPatienceNs);
+  if (clock_.monotonic_ns() - failing_since_ns_ >= kWriterTimeoutNs) back_off(kWriterTimeoutNs);
 }
 
 void LogWriter::note_stored(const LogFile& file, std::size_t bytes) {
   failing_since_ns_ = 0;
   is_failure_logged_.store(false);
-  if (std::exchange(has_put_failed_, false)) announce(*writing_);
+  if (std::exchange(has_put_failed_, false)) announce(*writing());
   metrics_.bytes.add(static_cast<double>(bytes));
   metrics_.revision.set(static_cast<double>(file.revision.value));
   const std::lock_guard lock(mutex_);
-  writing_->stored = {file.to, file.revision, file.time_ms};
+  writing_->stored = file.end();
+  if (writing_->base) metrics_.restorable_time.set(static_cast<double>(file.time_ms) / 1000);
   writing_->log_bytes += bytes;
   waiting_bytes_ = 0;
   for (const Arrived& one : arrived_) waiting_bytes_ += one.bytes;
@@ -327,7 +375,7 @@ void LogWriter::note_stored(const LogFile& file, std::size_t bytes) {
 // Drops all that is not stored. The way back is the same as after a start.
 void LogWriter::give_up(const Error& error) {
   note_failure(error);
-  rest(kPatienceNs);
+  back_off(kWriterTimeoutNs);
 }
 
 void LogWriter::note_failure(const Error& error) {
@@ -340,6 +388,9 @@ void LogWriter::note_failure(const Error& error) {
 void LogWriter::finish() {
   take_in();
   if (phase_ == Phase::kWriting && unstored_) store_file();
+  // Another program may run on the data next, such as Go's etcd.
+  writers_.restart(dependencies_.new_writer_id(), dependencies_.position().index);
+  save_writers();
   stand_by();
 }
 
@@ -348,15 +399,34 @@ std::optional<Writing> LogWriter::writing() const {
   return writing_;
 }
 
-void LogWriter::base_stored(const Chain& chain, const Base& base) {
+void LogWriter::base_stored(const Base& base) {
   metrics_.base_time.set(static_cast<double>(base.time_ms) / 1000);
   const std::lock_guard lock(mutex_);
-  if (!writing_ || chain_folder(writing_->chain) != chain_folder(chain)) return;
+  if (!writing_ || writing_->chain.id != base.chain) return;
   writing_->base = base;
   writing_->log_bytes = 0;
+  without_base_since_ns_.store(0);
+}
+
+void LogWriter::base_lost(ChainId chain) {
+  const std::lock_guard lock(mutex_);
+  if (!writing_ || writing_->chain.id != chain || !writing_->base) return;
+  writing_->base.reset();
+  without_base_since_ns_.store(clock_.monotonic_ns());
+}
+
+void LogWriter::store_soon() {
+  must_store_soon_.store(true);
+  dependencies_.wake();
 }
 
 double LogWriter::behind_seconds() const {
+  const std::int64_t since_ns = without_base_since_ns_.load();
+  const std::int64_t without_base_ns = since_ns == 0 ? 0 : clock_.monotonic_ns() - since_ns;
+  return std::max(lag_seconds(), static_cast<double>(without_base_ns) / kSecondNs);
+}
+
+double LogWriter::lag_seconds() const {
   const std::int64_t since_ns = behind_since_ns_.load();
   if (since_ns == 0) return 0;
   const std::int64_t by_choice_ns = std::max(options_.interval_ns, Options().interval_ns);

@@ -4,6 +4,7 @@
 
 #include "archive/folder_store.h"
 #include "archive/sealed_store.h"
+#include "archive/target.h"
 #include "archive/testing/archived_replica.h"
 #include "archive/testing/troubled_store.h"
 
@@ -47,13 +48,14 @@ TEST_F(LogWriterTest, DropsADeltaThatComesAfterItsTurn) {
 TEST_F(LogWriterTest, AsksForABaseAsSoonAsItBeginsAChain) {
   run_for_seconds(1);
   ASSERT_TRUE(member_.writer().writing());
-  EXPECT_EQ(member_.bases_asked_for, 1);
+  EXPECT_EQ(member_.keeper_wakeups, 1);
+  EXPECT_FALSE(member_.writer().writing()->base);
 
   member_.write_base(store_);
   member_.restart(store_);
   run_for_seconds(5);
   ASSERT_TRUE(member_.writer().writing());
-  EXPECT_EQ(member_.bases_asked_for, 1) << "a chain that goes on has its base";
+  EXPECT_TRUE(member_.writer().writing()->base) << "its predecessor has one";
 }
 
 TEST_F(LogWriterTest, SaysForHowLongTheOldestChangeWaits) {
@@ -68,7 +70,7 @@ TEST_F(LogWriterTest, SaysForHowLongTheOldestChangeWaits) {
   member_.apply_random(rng_);
   member_.hand_out();
   member_.writer().step();
-  EXPECT_EQ(member_.writer().behind_seconds(), 4);
+  EXPECT_EQ(member_.writer().lag_seconds(), 4);
 }
 
 TEST_F(LogWriterTest, GivesWayToOtherThreadsUnlessItIsLate) {
@@ -102,7 +104,7 @@ TEST_F(LogWriterTest, LogsAnOutageOnceAndItsEnd) {
   run_for_seconds(20);
   EXPECT_EQ(member_.log.count("archive cannot be written"), 1u);
   EXPECT_EQ(member_.log.count("\"archiving\""), 2u);
-  EXPECT_LT(member_.writer().behind_seconds(), 2);
+  EXPECT_LT(member_.writer().lag_seconds(), 2);
 }
 
 // As with --archive-interval=1m, which saves requests to S3.
@@ -126,7 +128,7 @@ TEST_F(LogWriterTest, IsNotBehindWithinALongInterval) {
     patient.hand_out();
     patient.writer().step();
     clock_.advance_ms(1000);
-    EXPECT_LT(patient.writer().behind_seconds(), 3) << i;
+    EXPECT_LT(patient.writer().lag_seconds(), 3) << i;
   }
 }
 
@@ -156,7 +158,7 @@ TEST_F(LogWriterTest, GoesOnWithAnArchiveThatTakesLongToList) {
   run_for_seconds(3);
   EXPECT_TRUE(member_.writer().writing());
   EXPECT_EQ(member_.log.count("archive cannot be written"), 0u) << member_.log.text();
-  EXPECT_LT(member_.writer().behind_seconds(), 2);
+  EXPECT_LT(member_.writer().lag_seconds(), 2);
 }
 
 // The old key may have been lost, or be known to others.
@@ -178,7 +180,54 @@ TEST_F(LogWriterTest, BeginsANewChainIfItsKeyWasReplaced) {
   member_.restart(after);
   run_for_seconds(20);
   ASSERT_TRUE(member_.writer().writing());
-  EXPECT_EQ(member_.writer().writing()->chain.number, 2u);
+  EXPECT_FALSE(member_.writer().writing()->base);
+  EXPECT_EQ(member_.writer().writing()->chain.origin.kind, Origin::Kind::kBase);
+}
+
+// A proxy may refuse the large parts of a base, and pass the log files.
+TEST_F(LogWriterTest, IsBehindForAsLongAsThereIsNoBase) {
+  run_for_seconds(30);
+  EXPECT_LT(member_.writer().lag_seconds(), 2) << "others need not take over";
+  EXPECT_GE(member_.writer().behind_seconds(), 29);
+  EXPECT_EQ(member_.metric("restorable_time_seconds"), 0);
+  member_.write_base(store_);
+  run_for_seconds(3);
+  EXPECT_LT(member_.writer().behind_seconds(), 2);
+  EXPECT_NEAR(member_.metric("restorable_time_seconds"),
+              static_cast<double>(clock_.wall_ms()) / 1000, 2);
+}
+
+// A follower that returns after a network partition applies old changes.
+TEST_F(LogWriterTest, GivesNoTimeToChangesThatItAppliesLate) {
+  run_for_seconds(3);
+  member_.write_base(store_);
+  run_for_seconds(3);
+  member_.is_current = false;
+  member_.writer().step();
+  clock_.advance_ms(30'000);
+  const std::int64_t within_ms = clock_.wall_ms();
+  clock_.advance_ms(30'000);
+  member_.apply_random(rng_, 20);
+  member_.hand_out();
+  member_.is_current = true;
+  run_for_seconds(3);
+  const auto catalog = read_catalog(store_.list("").value());
+  const auto found = find_target(store_, catalog, {.time_ms = within_ms});
+  ASSERT_FALSE(found);
+  EXPECT_NE(found.error().detail.find("does not say when"), std::string::npos);
+}
+
+// A machine that was cloned with its memory must not write to the chain of its original.
+TEST_F(LogWriterTest, BeginsAnotherChainAfterItsClockHasJumped) {
+  run_for_seconds(3);
+  member_.write_base(store_);
+  const Chain before = member_.writer().writing()->chain;
+  clock_.offset_ns += 60'000'000'000;
+  run_for_seconds(3);
+  const Chain after = member_.writer().writing()->chain;
+  EXPECT_NE(writer_of(after.id), writer_of(before.id));
+  EXPECT_EQ(after.origin.chain, before.id);
+  EXPECT_EQ(after.origin.kind, Origin::Kind::kLog);
 }
 
 }  // namespace

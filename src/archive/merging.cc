@@ -12,25 +12,28 @@ namespace {
 
 using Run = std::vector<const LogFile*>;
 
-// Small files that follow each other on the way through the chain.
+// Returns small files that follow each other. The first file of a chain stays apart, so that its
+// name shows whether a clock was set back.
 std::vector<Run> runs_of(const Chain& chain, const MergeOptions& options) {
   std::vector<Run> runs;
-  if (chain.logs.empty()) return runs;
   Run run;
   std::uint64_t bytes = 0;
-  const auto finish = [&](std::size_t least_files) {
-    if (run.size() >= least_files) runs.push_back(run);
+  const auto finish = [&](std::size_t min_files) {
+    if (run.size() >= min_files) runs.push_back(run);
     run.clear();
     bytes = 0;
   };
-  for (const LogFile* file : logs_from(chain, chain.logs.front().from)) {
+  for (const LogFile* file : all_logs_from(chain, LogIndex())) {
+    if (file->to > options.limit) break;
     // A busy cluster writes files of which few are as much as is joined.
-    if (bytes + file->size > options.max_bytes) finish(2);
-    if (file->size > options.max_bytes) continue;
+    if (!run.empty() && (bytes + file->size > options.max_bytes || file->from > run.back()->to))
+      finish(2);
+    const bool is_first = file->from == chain.logs.front().from;
+    if (file->size > options.max_bytes || is_first || file->lock != Lock::kNone) continue;
     run.push_back(file);
     bytes += file->size;
   }
-  finish(options.least_files);
+  finish(options.min_files);
   return runs;
 }
 
@@ -65,7 +68,6 @@ class Merger {
     if (files.size() < 2) return {};
     LogFile file = *files.back();
     file.from = files.front()->from;
-    file.writer = options_.writer;
     JoinedFile joined{.name = log_name(chain_, file), .parts = {}};
     for (const LogFile* part : files) joined.parts.push_back(part->name);
     if (PLANTED(archive_removes_before_it_merges)) {
@@ -89,6 +91,7 @@ class Merger {
 
 Status merge_logs(Store& store, const Chain& chain, const MergeOptions& options,
                   std::vector<JoinedFile>& joined) {
+  if (chain.version == 1) return {};
   Merger merger(store, chain, options, joined);
   for (const Run& run : runs_of(chain, options)) TRY(merger.merge(run));
   return merger.damage();

@@ -13,10 +13,10 @@
 namespace etcd::archive {
 
 struct MergeOptions {
-  std::uint32_t writer = 0;                           // this process
-  std::size_t least_files = 10;                       // fewer wait until there are max_bytes
-  std::uint64_t max_bytes = std::uint64_t{4} << 20;   // of the files that are joined
-  std::size_t max_log_bytes = std::size_t{64} << 20;  // of what they hold, decompressed
+  LogIndex limit = kMaxIndex;  // Files that end after this index belong to another branch.
+  std::size_t min_files = 10;  // Fewer files wait until they have `max_bytes` together.
+  std::uint64_t max_bytes = std::uint64_t{4} << 20;
+  std::size_t max_log_bytes = std::size_t{64} << 20;  // It limits the decompressed size.
 };
 
 // A file that holds all that its parts hold.
@@ -26,8 +26,9 @@ struct JoinedFile {
 };
 
 // Reads runs of small files back and stores what they hold as one file each, which it adds to
-// `joined`. It removes nothing: readers may have listed the parts. Errors: those of `store`;
-// kCorrupt or kUnsupported for a file that cannot be read, after all others were joined.
+// `joined`. Chains of version 1 stay as they are. It removes nothing: readers may have listed the
+// parts. Errors: those of `store`; kCorrupt, kUnsupported or kNotExist for a file that cannot be
+// read, after all others were joined.
 Status merge_logs(Store& store, const Chain& chain, const MergeOptions& options,
                   std::vector<JoinedFile>& joined);
 

@@ -16,7 +16,15 @@ Metrics make_metrics(base::Metrics& registry) {
                                   "When the newest copy of the db was made, since 1970."),
       .checked_time =
           registry.gauge("etcdpp_archive_checked_time_seconds",
-                         "When the archive was last checked by restoring it, since 1970.")};
+                         "When the archive was last checked by restoring it, since 1970."),
+      .restorable_time = registry.gauge(
+          "etcdpp_archive_restorable_time_seconds",
+          "The newest time that can be restored, since 1970; 0 if this member does not write."),
+      .foreign_histories = registry.gauge(
+          "etcdpp_archive_foreign_histories",
+          "Histories in the archive that have this cluster's id but are not its own."),
+      .damaged = registry.counter("etcdpp_archive_damage_found_total",
+                                  "Times that objects of the archive were damaged or missing.")};
 }
 
 }  // namespace etcd::archive

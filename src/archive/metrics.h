@@ -1,4 +1,5 @@
-// What a server says about its archive. A default handle drops its values.
+// What a server says about its archive; metrics.cc describes each. A default handle drops its
+// values.
 #pragma once
 
 #include "base/metrics.h"
@@ -6,13 +7,16 @@
 namespace etcd::archive {
 
 struct Metrics {
-  base::Gauge active = {};  // 1: this member writes
+  base::Gauge active = {};
   base::Gauge revision = {};
   base::Counter bytes = {};
   base::Counter failures = {};
   base::Counter new_chains = {};
-  base::Gauge base_time = {};     // of the newest base, seconds since 1970
-  base::Gauge checked_time = {};  // when a base was last checked by restoring
+  base::Gauge base_time = {};
+  base::Gauge checked_time = {};
+  base::Gauge restorable_time = {};
+  base::Gauge foreign_histories = {};
+  base::Counter damaged = {};
 };
 
 Metrics make_metrics(base::Metrics& registry);

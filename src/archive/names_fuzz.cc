@@ -1,8 +1,10 @@
-// Any names are read as a catalog, of which each chain can be followed.
+// Any names are read as a catalog, of which each branch can be followed.
 #include <cstddef>
 #include <cstdint>
 
 #include "archive/catalog.h"
+#include "archive/history.h"
+#include "archive/retention.h"
 #include "base/check.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -13,7 +15,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     objects.push_back({.name = std::string(bytes.substr(begin, end - begin))});
     begin = end + 1;
   }
-  for (const auto& chain : etcd::archive::read_catalog(objects)) {
+  const auto catalog = etcd::archive::read_catalog(objects);
+  for (const auto* last : etcd::archive::branch_ends(catalog)) {
+    const auto chain = etcd::archive::merge_chains(catalog, *last);
+    (void)etcd::archive::stretches_of(chain);
+    (void)etcd::archive::expired_objects(catalog, chain, {}, {});
     etcd::LogIndex index(0);
     for (const auto* file : etcd::archive::logs_from(chain, index)) {
       CHECK(file->from <= index && index < file->to, file->from, index);

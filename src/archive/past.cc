@@ -1,7 +1,6 @@
 #include "archive/past.h"
 
 #include <algorithm>
-#include <iterator>
 #include <map>
 #include <utility>
 
@@ -14,6 +13,8 @@
 namespace etcd::archive {
 
 namespace {
+
+using VisitChange = std::function<Status(const mvcc::Change& change, std::int64_t time_ms)>;
 
 // Gives each change the time of the first moment that has its revision.
 class ChangeTimes {
@@ -43,23 +44,12 @@ Status read_changes(Store& store, const LogFile& file, const VisitChange& visit,
 
 // The log from the base to the moment.
 std::vector<const LogFile*> logs_of(const Source& source) {
-  std::vector<const LogFile*> logs = logs_from(*source.chain, source.base->index);
+  if (source.base->revision >= source.goal.revision) return {};
+  std::vector<const LogFile*> logs = logs_from(*source.history, source.base->index);
   const auto last = std::ranges::find_if(
       logs, [&](const LogFile* file) { return file->revision >= source.goal.revision; });
   if (last != logs.end()) logs.erase(last + 1, logs.end());
   return logs;
-}
-
-// All log files behind `index`, also those behind a gap.
-std::vector<const LogFile*> all_logs_from(const Chain& chain, LogIndex index) {
-  std::vector<const LogFile*> logs = logs_from(chain, index);
-  for (;;) {
-    const LogIndex end = logs.empty() ? index : logs.back()->to;
-    const auto next =
-        std::ranges::find_if(chain.logs, [&](const LogFile& file) { return file.from > end; });
-    if (next == chain.logs.end()) return logs;
-    std::ranges::copy(logs_from(chain, next->from), std::back_inserter(logs));
-  }
 }
 
 Status read_base(const PastState& state, const VisitChange& visit, bool is_quick = false) {
@@ -67,7 +57,7 @@ Status read_base(const PastState& state, const VisitChange& visit, bool is_quick
   const Status read = [&]() -> Status {
     TRY(rebuild({.store = state.store,
                  .files = state.files,
-                 .chain = *state.source.chain,
+                 .chain = *state.source.history,
                  .base = base,
                  .goal = {.index = base.index, .revision = base.revision},
                  .is_quick = is_quick},
@@ -147,23 +137,21 @@ Result<std::vector<std::string>> past_keys(const PastState& state,
   return keys;
 }
 
-Source beginning_of(const Source& source) {
-  const Base* const base = first_base(*source.chain);
-  return {source.chain, base, {.index = base->index, .revision = base->revision}};
-}
-
-Status past_changes(Store& store, const Source& from, const Source& to, const VisitChange& visit) {
-  if (from.chain->cluster != to.chain->cluster)
-    return fail(Errc::kInvalid, "the two moments are of different clusters");
-  InOrder in_order(from.goal.revision, to.goal.revision, visit);
-  // Chains of one cluster lie behind each other in the catalog.
-  for (const Chain* chain = from.chain; chain <= to.chain; ++chain) {
-    const Base* const base = chain == from.chain ? from.base : first_base(*chain);
-    if (base == nullptr) continue;
-    for (const LogFile* file : all_logs_from(*chain, base->index)) {
-      if (file->revision > from.goal.revision) TRY(read_changes(store, *file, std::ref(in_order)));
-      if (file->revision >= to.goal.revision) break;
-    }
+Status past_changes(Store& store, const History& history, const ChangeRange& range,
+                    const ChangeVisitor& visitor) {
+  const VisitChange within = [&](const mvcc::Change& change, std::int64_t time_ms) -> Status {
+    const Reach state{.revision = change.id.revision.main, .time_ms = time_ms};
+    if (range.after.includes(state) || !range.last.includes(state)) return {};
+    return visitor.change(change, time_ms);
+  };
+  InOrder in_order({}, Goal().revision, within);
+  bool is_after_last = false;
+  for (const LogFile* file : all_logs_from(history, LogIndex())) {
+    // A clock may have been set back, so a later file may be in the range again.
+    const bool was_after_last = std::exchange(is_after_last, !range.last.includes(file->end()));
+    if (range.after.includes(file->end()) || (was_after_last && is_after_last)) continue;
+    const Status read = read_changes(store, *file, std::ref(in_order));
+    if (!read) TRY(is_unreadable(read.error()) ? visitor.unreadable(read.error()) : read);
   }
   return {};
 }

@@ -24,24 +24,33 @@ struct PastState {
   Store& store;
   const Source& source;
   base::FileSystem& files;
-  std::string db_path;  // for a copy of the base, which is removed at the end
+  std::string db_path;  // This file takes a copy of the base, and is removed at the end.
   Progress progress;
 };
 
 // The key's version of that moment, an encoded KeyValue; nothing if it did not exist. Errors of
-// both: kCorrupt; those of `store`, `files` and `progress`.
+// both: those of rebuild().
 Result<std::optional<std::string>> past_key(const PastState& state, std::string_view key);
 // The same for all keys that are wanted, in the order in which they were created.
 Result<std::vector<std::string>> past_keys(const PastState& state,
                                            const std::function<bool(std::string_view)>& wanted);
 
-// The first state that the chain of `source` has.
-Source beginning_of(const Source& source);
-
-// `time_ms`: when the member that wrote the log first saw the revision.
-using VisitChange = std::function<Status(const mvcc::Change& change, std::int64_t time_ms)>;
-// Every change between two states of a chain, in their order. Errors: those above; kInvalid if the
-// states are of different clusters.
-Status past_changes(Store& store, const Source& from, const Source& to, const VisitChange& visit);
+// The changes after `after` and up to `last`, of which only the time or the revision counts.
+struct ChangeRange {
+  Target after = {.revision = Revision(0)};
+  Target last = {};
+};
+struct ChangeVisitor {
+  // `time_ms` is when the member that wrote the log first saw the revision.
+  std::function<Status(const mvcc::Change& change, std::int64_t time_ms)> change;
+  // It gets the error of a log file that cannot be read. With success, the visit continues.
+  std::function<Status(const Error& error)> unreadable = [](const Error& error) -> Status {
+    return fail(error);
+  };
+};
+// Visits the changes that the history's log has, in their order, also after gaps. Errors: those of
+// `store` and of the visitor.
+Status past_changes(Store& store, const History& history, const ChangeRange& range,
+                    const ChangeVisitor& visitor);
 
 }  // namespace etcd::archive

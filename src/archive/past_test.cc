@@ -56,7 +56,7 @@ class PastTest : public ::testing::Test {
     const Status removed = disk_.remove("/restored.db");
     EXPECT_TRUE(rebuild({.store = store_,
                          .files = disk_,
-                         .chain = *source.chain,
+                         .chain = *source.history,
                          .base = *source.base,
                          .goal = source.goal},
                         "/restored.db", go_on_looking));
@@ -83,7 +83,7 @@ TEST_F(PastTest, FindsTheKeysThatARestoreGives) {
   const std::int64_t newest = member_.replica.machine().store().revision().value;
   ASSERT_GT(newest, 100);
   for (std::int64_t revision = 5; revision <= newest; revision += 37) {
-    const auto source = find_target(store_, catalog_, {.revision = Revision(revision)}, {});
+    const auto source = find_target(store_, catalog_, {.revision = Revision(revision)});
     ASSERT_TRUE(source) << source.error().detail;
     const auto expected = restored_keys(*source);
     const auto found = past_keys(state(*source), [](std::string_view) { return true; });
@@ -113,7 +113,7 @@ TEST_F(PastTest, RefusesADamagedCopy) {
   std::string part = *store_.get(base.parts.at(0));
   part[part.size() / 2] ^= 1;
   ASSERT_TRUE(store_.put(base.parts.at(0), part));
-  const Source source{&catalog_[0], &base, {.index = base.index, .revision = base.revision}};
+  const Source source = find_target(store_, catalog_, {.revision = base.revision}).value();
   const auto found = past_key(state(source), "no such key");
   ASSERT_FALSE(found);
   EXPECT_EQ(found.error().code, Errc::kCorrupt);
@@ -122,7 +122,7 @@ TEST_F(PastTest, RefusesADamagedCopy) {
 
 TEST_F(PastTest, VisitsEachChangeOnceWithItsTime) {
   fill();
-  const auto to = find_target(store_, catalog_, {}, {});
+  const auto to = find_target(store_, catalog_, {});
   ASSERT_TRUE(to);
   std::map<std::string, std::string> visited;
   std::int64_t last_ms = 0;
@@ -134,7 +134,7 @@ TEST_F(PastTest, VisitsEachChangeOnceWithItsTime) {
     last_ms = time_ms;
     return {};
   };
-  ASSERT_TRUE(past_changes(store_, beginning_of(*to), *to, visit));
+  ASSERT_TRUE(past_changes(store_, *to->history, {}, {visit}));
   EXPECT_GT(last_ms, testing::TestClock::kStartNs / 1'000'000);
   // The member has compacted some of them.
   for (const auto& [id, kv] :
@@ -143,7 +143,7 @@ TEST_F(PastTest, VisitsEachChangeOnceWithItsTime) {
 }
 
 // Somebody has removed a file between two bases.
-TEST_F(PastTest, TellsOfAGap) {
+TEST_F(PastTest, ReportsAGap) {
   fill();
   const std::vector<const LogFile*> logs = logs_from(catalog_[0], catalog_[0].bases[0].index);
   const auto missing =
@@ -154,10 +154,10 @@ TEST_F(PastTest, TellsOfAGap) {
   ASSERT_TRUE(store_.remove((*missing)->name));
   catalog_ = read_catalog(*store_.list(""));
 
-  const auto find = [&](const Target& target) { return find_target(store_, catalog_, target, {}); };
+  const auto find = [&](const Target& target) { return find_target(store_, catalog_, target); };
   EXPECT_TRUE(find({.revision = before.revision}));
   EXPECT_EQ(find({.revision = after.revision}).error().code, Errc::kNotExist);
-  EXPECT_TRUE(find({.time_ms = before.time_ms - 1}));
+  EXPECT_TRUE(find({.time_ms = before.time_ms}));
   const auto at_gap = find({.time_ms = after.time_ms});
   ASSERT_FALSE(at_gap);
   EXPECT_NE(
@@ -172,7 +172,7 @@ TEST_F(PastTest, TellsOfAGap) {
     sees_later |= change.id.revision.main == after.revision;
     return {};
   };
-  ASSERT_TRUE(past_changes(store_, beginning_of(*newest), *newest, visit));
+  ASSERT_TRUE(past_changes(store_, *newest->history, {}, {visit}));
   EXPECT_TRUE(sees_later);
 }
 

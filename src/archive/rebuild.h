@@ -1,4 +1,4 @@
-// Rebuild: makes a db file from a base and the log behind it.
+// Rebuild: makes a db file from a base and the log after it.
 #pragma once
 
 #include <cstdint>
@@ -6,38 +6,42 @@
 #include <limits>
 #include <string>
 
+#include "archive/base_description.h"
 #include "archive/catalog.h"
 #include "archive/store.h"
 #include "base/file.h"
 #include "base/result.h"
-#include "bolt/write_tx.h"
 
 namespace etcd::archive {
 
 // Gets bytes done and all, as known; an error ends the work.
 using Progress = std::function<Status(std::uint64_t done, std::uint64_t total)>;
 
-// The newest state that is at neither of the two limits' other side.
+// The newest state that exceeds neither limit. Without limits it is the end of the log.
 struct Goal {
-  LogIndex index{std::numeric_limits<std::uint64_t>::max()};
+  LogIndex index = kMaxIndex;
   Revision revision{std::numeric_limits<std::int64_t>::max()};
+  // The state lies within the delta after `index`, which catches up after an outage.
+  bool is_in_outage = false;
+
+  // Whether a log that leads to `state` has all that is needed for the limits that are set.
+  bool is_reached_by(const Reach& state) const {
+    const bool has_index = is_in_outage ? state.index > index : state.index >= index;
+    return (index == kMaxIndex || has_index) &&
+           (revision == Goal().revision || state.revision >= revision);
+  }
 };
 
 struct Rebuilt {
-  LogIndex index = {};  // of the last delta that is in it as a whole
+  LogIndex index = {};  // The last whole delta in it ends here.
   Revision revision = {};
-  std::int64_t time_ms = 0;  // of the last moment in it
+  std::int64_t time_ms = 0;  // This is the time of its last moment.
   // The base's digest is not the one that its description has, though the base is sound: pages that
   // the db does not use got new content between the digest and the copy.
   bool has_other_digest = false;
+  std::string shortfall = {};  // It says what `accepts_less` has let pass.
 };
 
-// Writes the new file `db_path`, durably, from `base` on as far as the chain goes, but not past the
-// goal. It holds the buckets as a member has them, but for raft's index and the marks of
-// compactions, which are the base's. Where the goal lies within a delta, the leases of both its
-// ends are there: a key whose lease were missing would never expire. Errors: kCorrupt for damage,
-// or if two writers have different changes at one revision; those of `store`, `files` and
-// `progress`. After an error the file is incomplete.
 struct Rebuilding {
   Store& store;
   base::FileSystem& files;
@@ -48,8 +52,23 @@ struct Rebuilding {
   // For a quick look: no sync at the end, and of the base only the checksum of each part is
   // checked, not the digest of the whole, which takes longer than all else.
   bool is_quick = false;
+  // If the users or leases of the goal are not known, takes the users of the next known state and
+  // the leases of both.
+  bool accepts_less = false;
+  // Old versions of keys may be left out, so that the file stays about as large as the members'.
+  bool drops_history = false;
 };
+
+// Writes the new file `db_path`, durably, from `base` on up to the goal. It holds the buckets as a
+// member has them, but for raft's index and the marks of compactions, which are the base's.
+// Errors: kCorrupt, kUnsupported and kNotExist if an object cannot be read, beginning with its name
+// or the base's folder; kInvalid, with the choices, if the users or leases of the goal are not
+// known, or if two writers have different changes at one revision; those of `store`, `files` and
+// `progress`. After an error the file is incomplete.
 Result<Rebuilt> rebuild(const Rebuilding& wanted, const std::string& db_path,
                         const Progress& progress);
+
+// Reads base.json, and checks that it belongs to `base`. Errors: as above.
+Result<BaseDescription> fetch_description(Store& store, const Base& base);
 
 }  // namespace etcd::archive

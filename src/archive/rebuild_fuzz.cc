@@ -5,6 +5,7 @@
 
 #include "archive/base_description.h"
 #include "archive/folder_store.h"
+#include "archive/log_format.h"
 #include "archive/rebuild.h"
 #include "archive/zstd.h"
 #include "base/check.h"
@@ -29,7 +30,7 @@ struct Archive {
     const archive::BaseDescription description{.bytes = bytes.size(),
                                                .sha256 = base::sha256(bytes)};
     CHECK(store.put("base.json", archive::to_json(description)).has_value());
-    chain.logs = {{.name = "log", .to = LogIndex(UINT64_MAX), .revision = Revision(INT64_MAX)}};
+    chain.logs = {{.name = "log", .revision = Revision(INT64_MAX)}};
   }
 
   base::CrashFs disk;
@@ -43,6 +44,9 @@ struct Archive {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   static Archive archive;
   const std::string_view log(reinterpret_cast<const char*>(data), size);
+  // A file is read only if it fits its name.
+  const auto deltas = etcd::archive::read_log(log);
+  archive.chain.logs[0].to = deltas && !deltas->empty() ? deltas->back().to : LogIndex(1);
   CHECK(archive.store.put("log", etcd::archive::compress(log)).has_value());
   (void)etcd::archive::rebuild(
       {.store = archive.store, .files = archive.disk, .chain = archive.chain, .base = archive.base},

@@ -1,100 +1,155 @@
 #include "archive/retention.h"
 
 #include <algorithm>
-
-#include "archive/catalog.h"
+#include <chrono>
+#include <map>
+#include <set>
+#include <utility>
 
 namespace etcd::archive {
 
 namespace {
 
-constexpr std::int64_t kDayMs = 86'400'000;
+// An unfinished base that is younger may still be written.
+constexpr std::chrono::milliseconds kMaxBaseTime = std::chrono::hours(24);
 
-struct ChainBase {
-  std::size_t chain;  // its place in the catalog
-  const Base* base;
-};
-
-std::vector<ChainBase> complete_bases(const std::vector<Chain>& chains) {
-  std::vector<ChainBase> bases;
-  for (std::size_t chain = 0; chain < chains.size(); ++chain) {
-    for (const Base& base : chains[chain].bases) {
-      if (base.is_complete) bases.push_back({chain, &base});
-    }
-  }
-  return bases;
-}
-
-// The place of the oldest base that stays.
-std::size_t first_kept(const std::vector<ChainBase>& bases, std::int64_t now_ms, const Keep& keep) {
-  std::size_t old_enough = 0;
-  std::size_t checked = 0;
-  for (std::size_t i = 0; i < bases.size(); ++i) {
-    if (bases[i].base->stored_ms <= now_ms - keep.age_ms) old_enough = i;
-    if (bases[i].base->is_checked) checked = i;
-  }
-  const std::size_t enough =
-      bases.size() - std::min(bases.size(), std::max<std::size_t>(keep.bases, 1));
-  return std::min({old_enough, enough, keep.needs_check ? checked : enough});
-}
-
-class Removal {
+// The parts of chains that some branches consist of.
+class ChainParts {
  public:
-  Removal(const std::vector<StoredObject>& objects, std::int64_t now_ms)
-      : objects_(objects), now_ms_(now_ms) {}
-
-  void add_chain(const Chain& chain) { add_folder(chain_folder(chain)); }
-
-  // What lies before `first` in a chain that stays. Nothing can be restored from a log before a
-  // base.
-  void add_before(const Chain& chain, const Base& first) {
-    for (const LogFile& file : chain.logs) {
-      if (file.to <= first.index) names_.push_back(file.name);
-    }
-    for (const Base& base : chain.bases) {
-      const bool is_before = base.is_complete && base.index < first.index;
-      const bool is_abandoned = !base.is_complete && base.stored_ms < now_ms_ - kDayMs;
-      if (is_before || is_abandoned) add_folder(base.folder);
-    }
+  void add(const History& branch) { add_limits(branch.chains); }
+  void add(const ChainParts& other) { add_limits(other.limits_); }
+  void add_with_side_branches(const std::vector<Chain>& catalog, const History& history) {
+    add(history);
+    for (const ChainId id : history.side_branches)
+      add(merge_chains(catalog, *find_chain(catalog, id)));
   }
-
-  // First the descriptions, without which a base does not count.
-  std::vector<std::string> finish() {
-    std::ranges::stable_partition(
-        names_, [](const std::string& name) { return name.ends_with(kBaseDescription); });
-    return std::move(names_);
+  bool contains(ChainId chain, LogIndex index) const {
+    const auto found = limits_.find(chain);
+    return found != limits_.end() && index <= found->second;
   }
 
  private:
-  void add_folder(const std::string& folder) {
-    for (const StoredObject& object : objects_) {
-      if (object.name.starts_with(folder)) names_.push_back(object.name);
+  void add_limits(const std::map<ChainId, LogIndex>& limits) {
+    for (const auto& [id, limit] : limits) limits_[id] = std::max(limits_[id], limit);
+  }
+
+  std::map<ChainId, LogIndex> limits_;
+};
+
+// Collects the names of objects, but not of those that other histories need.
+class Removal {
+ public:
+  Removal(const std::vector<Chain>& catalog, const std::vector<HistoryPtr>& others)
+      : catalog_(catalog) {
+    for (const HistoryPtr& other : others) needed_.add_with_side_branches(catalog, *other);
+  }
+
+  void keep(const History& branch) { needed_.add(branch); }
+
+  // Adds the objects of `parts` that lie before the index `end`, the oldest first. So what remains
+  // of a branch after a crash still ends where it did.
+  void add(const ChainParts& parts, LogIndex end, const ChainParts& except = {}) {
+    for (const Chain& chain : catalog_) {
+      const auto is_free = [&](LogIndex first, LogIndex last) {
+        return parts.contains(chain.id, last) && !except.contains(chain.id, first) &&
+               !needed_.contains(chain.id, first);
+      };
+      for (const Base& base : chain.bases) {
+        if (base.index < end && is_free(base.index, base.index)) add(base);
+      }
+      for (const LogFile& file : chain.logs) {
+        if (file.to <= end && is_free(file.from.next(), file.to)) add(file.name);
+      }
+      for (const Inclusion& one : chain.inclusions) {
+        if (one.index <= end && is_free(one.index, one.index)) add(one.name);
+      }
     }
   }
 
-  const std::vector<StoredObject>& objects_;
-  std::int64_t now_ms_;
+  // Its description comes first, because a base does not count without that.
+  void add(const Base& base) {
+    for (const std::string& name : base.notes) add(name);
+    for (const std::string& name : base.parts) add(name);
+  }
+
+  bool is_needed(const Base& base) const { return needed_.contains(base.chain, base.index); }
+  std::vector<std::string> finish() { return std::move(names_); }
+
+ private:
+  void add(const std::string& name) {
+    if (added_.insert(name).second) names_.push_back(name);
+  }
+
+  const std::vector<Chain>& catalog_;
+  ChainParts needed_;
+  std::set<std::string> added_;
   std::vector<std::string> names_;
 };
 
+// Returns the oldest base that stays; nullptr if there is no sound one.
+const Base* first_kept(const History& history, std::int64_t now_ms, const Keep& keep) {
+  std::vector<const Base*> bases;
+  std::size_t old_enough = 0;
+  std::size_t checked = 0;
+  for (const Base& base : history.bases) {
+    if (!base.is_complete || base.is_damaged) continue;
+    if (base.stored_ms <= now_ms - keep.age_ms) old_enough = bases.size();
+    if (base.is_checked) checked = bases.size();
+    bases.push_back(&base);
+  }
+  if (bases.empty()) return nullptr;
+  const std::size_t enough =
+      bases.size() - std::min(bases.size(), std::max<std::size_t>(keep.bases, 1));
+  return bases[std::min({old_enough, enough, keep.needs_check ? checked : enough})];
+}
+
+// An idle cluster stores several bases at one index. A chain keeps its last object, because that
+// shows its place between the others.
+bool is_superfluous(const Base& base, const Base& first, const Chain& chain, std::int64_t now_ms) {
+  if (chain.logs.empty() && first_base(chain) == nullptr) return false;
+  if (!base.is_complete) return base.stored_ms < now_ms - kMaxBaseTime.count();
+  return &base < &first;
+}
+
 }  // namespace
 
-std::vector<std::string> removable_objects(const std::vector<StoredObject>& objects,
-                                           ClusterId cluster, const Keep& keep) {
-  std::vector<Chain> chains = read_catalog(objects);
-  std::erase_if(chains, [&](const Chain& chain) { return chain.cluster != cluster; });
-  const std::vector<ChainBase> bases = complete_bases(chains);
-  if (bases.empty()) return {};
-  std::int64_t newest_ms = 0;
-  for (const StoredObject& object : objects) newest_ms = std::max(newest_ms, object.time_ms);
-  const std::int64_t now_ms = std::min(newest_ms, keep.now_ms);
-  const std::size_t kept = first_kept(bases, now_ms, keep);
-  Removal removal(objects, now_ms);
-  for (std::size_t i = 0; i < bases[kept].chain; ++i) removal.add_chain(chains[i]);
-  for (std::size_t i = kept; i < bases.size(); ++i) {
-    const bool is_first_of_chain = i == kept || bases[i].chain != bases[i - 1].chain;
-    if (is_first_of_chain) removal.add_before(chains[bases[i].chain], *bases[i].base);
+std::vector<std::string> expired_objects(const std::vector<Chain>& catalog, const History& own,
+                                         const std::vector<HistoryPtr>& others, const Keep& keep) {
+  const std::int64_t now_ms = std::min(last_stored_ms(own), keep.now_ms);
+  const Base* const first = first_kept(own, now_ms, keep);
+  if (first == nullptr) return {};
+  Removal removal(catalog, others);
+  ChainParts expired_branches;
+  for (const ChainId id : own.side_branches) {
+    const Chain& last = *find_chain(catalog, id);
+    const History branch = merge_chains(catalog, last);
+    if (!own.includes(last)) {
+      removal.keep(branch);
+    } else if (end_of(last).index <= first->index) {
+      expired_branches.add(branch);
+    }
   }
+  // Side branches go first, because the notes that include them lie in the own chains.
+  ChainParts own_parts;
+  own_parts.add(own);
+  removal.add(expired_branches, kMaxIndex, own_parts);
+  own_parts.add(expired_branches);
+  removal.add(own_parts, first->index);
+  for (const Base& base : own.bases) {
+    if (is_superfluous(base, *first, *find_chain(catalog, base.chain), now_ms) &&
+        !removal.is_needed(base)) {
+      removal.add(base);
+    }
+  }
+  return removal.finish();
+}
+
+std::vector<std::string> objects_only_of(const std::vector<Chain>& catalog, const History& history,
+                                         const std::vector<HistoryPtr>& others) {
+  Removal removal(catalog, others);
+  ChainParts parts;
+  parts.add_with_side_branches(catalog, history);
+  removal.add(parts, kMaxIndex);
   return removal.finish();
 }
 

@@ -6,23 +6,28 @@
 #include <string>
 #include <vector>
 
-#include "archive/store.h"
-#include "base/ids.h"
+#include "archive/catalog.h"
+#include "archive/history.h"
 
 namespace etcd::archive {
 
-// All of it must allow a removal.
+// Each of these must allow a removal.
 struct Keep {
-  std::int64_t age_ms = 0;          // every second of that time can be restored
-  std::size_t bases = 2;            // so many at least
-  bool needs_check = true;          // nothing goes before a newer base was restored to
-  std::int64_t now_ms = INT64_MAX;  // by the member's clock
+  std::int64_t age_ms = 0;          // Every second of that time can be restored.
+  std::size_t bases = 2;            // At least so many stay.
+  bool needs_check = true;          // Nothing is removed before a newer base has been checked.
+  std::int64_t now_ms = INT64_MAX;  // The member's clock gives this time.
 };
 
-// Names of the cluster's objects that may go, in the order in which to remove them: a crash between
-// two leaves an archive that restores all that is kept. Age counts from the newest object's time,
-// by the storage's clock, or from `now_ms` if that is earlier: a clock may have been ahead once.
-std::vector<std::string> removable_objects(const std::vector<StoredObject>& objects,
-                                           ClusterId cluster, const Keep& keep);
+// The objects of `own` that may be removed, in the order in which to remove them: a crash between
+// two leaves an archive that restores all that is kept. Objects that one of `others` needs are not
+// among them. Age counts from the newest object's time, by the storage's clock, or from `now_ms` if
+// that is earlier: a clock may have been ahead once.
+std::vector<std::string> expired_objects(const std::vector<Chain>& catalog, const History& own,
+                                         const std::vector<HistoryPtr>& others, const Keep& keep);
+
+// All objects of a history and its side branches that none of `others` needs.
+std::vector<std::string> objects_only_of(const std::vector<Chain>& catalog, const History& history,
+                                         const std::vector<HistoryPtr>& others);
 
 }  // namespace etcd::archive

@@ -14,6 +14,14 @@ namespace {
 constexpr ClusterId kKept(0xc1);
 constexpr std::int64_t kMinuteMs = 60'000;
 
+std::vector<std::string> removable_objects(const std::vector<StoredObject>& objects,
+                                           ClusterId cluster, const Keep& keep) {
+  const std::vector<Chain> catalog = read_catalog(objects);
+  const std::vector<const Chain*> ends = branch_ends(catalog);
+  const auto own = std::ranges::find(ends, cluster, &Chain::cluster);
+  return expired_objects(catalog, merge_chains(catalog, **own), {}, keep);
+}
+
 // An archive in which an entry is applied each minute. Each chain has bases in places, and a log
 // without a gap.
 std::vector<StoredObject> random_archive(base::Rng& rng) {
@@ -49,7 +57,7 @@ std::vector<StoredObject> random_archive(base::Rng& rng) {
   return objects;
 }
 
-// How the state at an index is restored: the base, and how far the log behind it goes.
+// How the state at an index is restored: the base, and how far the log after it goes.
 std::string way_to(const std::vector<Chain>& catalog, LogIndex index) {
   std::string way = "none";
   for (const Chain& chain : catalog) {
@@ -78,11 +86,11 @@ TEST(Retention, KeepsWhatAKeptSecondNeedsWhereverItStops) {
                                      names.begin() + static_cast<std::ptrdiff_t>(done));
     std::vector<StoredObject> after = before;
     std::erase_if(after, [&](const StoredObject& object) { return gone.contains(object.name); });
-    const std::vector<Chain> whole = read_catalog(before), rest = read_catalog(after);
+    const std::vector<Chain> whole = read_catalog(before), remainder = read_catalog(after);
     for (std::int64_t time_ms = newest_ms - keep.age_ms; time_ms <= newest_ms;
          time_ms += kMinuteMs) {
       const LogIndex index(static_cast<std::uint64_t>(time_ms / kMinuteMs));
-      ASSERT_EQ(way_to(rest, index), way_to(whole, index)) << index;
+      ASSERT_EQ(way_to(remainder, index), way_to(whole, index)) << index;
     }
   }
   EXPECT_GT(removed_in_all, 1000u);

@@ -2,13 +2,32 @@
 
 #include <algorithm>
 
+#include "archive/catalog.h"
+
 namespace etcd::archive {
 
 namespace {
-constexpr std::string_view kSealedSuffix = ".age";
-std::string sealed_name(const std::string& name) {
-  return name + std::string(kSealedSuffix);
+
+std::string without(std::string name, std::string_view suffix) {
+  name.resize(name.size() - suffix.size());
+  return name;
 }
+
+// Returns the name that the inner store has for the object.
+std::string sealed_name(const std::string& name) {
+  if (name.ends_with(kNotEncryptedSuffix)) return without(name, kNotEncryptedSuffix);
+  return name + std::string(kEncryptedSuffix);
+}
+
+void rename_listed(std::vector<StoredObject>& objects) {
+  for (StoredObject& object : objects) {
+    object.name = object.name.ends_with(kEncryptedSuffix)
+                      ? without(std::move(object.name), kEncryptedSuffix)
+                      : object.name + std::string(kNotEncryptedSuffix);
+  }
+  std::ranges::sort(objects, {}, &StoredObject::name);
+}
+
 }  // namespace
 
 Status SealedStore::put(const std::string& name, std::string_view content) {
@@ -32,12 +51,16 @@ Result<std::string> SealedStore::get(const std::string& name) {
 
 Result<std::vector<StoredObject>> SealedStore::list(const std::string& prefix) {
   TRY_ASSIGN(std::vector<StoredObject> objects, inner_->list(prefix));
-  std::erase_if(objects,
-                [](const StoredObject& object) { return !object.name.ends_with(kSealedSuffix); });
-  for (StoredObject& object : objects)
-    object.name.resize(object.name.size() - kSealedSuffix.size());
-  std::ranges::sort(objects, {}, &StoredObject::name);
+  rename_listed(objects);
   return objects;
+}
+
+Result<ListingPage> SealedStore::list_after(const std::string& prefix, const std::string& after,
+                                            std::size_t enough) {
+  TRY_ASSIGN(ListingPage page,
+             inner_->list_after(prefix, after.empty() ? after : sealed_name(after), enough));
+  rename_listed(page.objects);
+  return page;
 }
 
 Status SealedStore::remove(const std::string& name) {

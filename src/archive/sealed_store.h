@@ -1,5 +1,6 @@
 // SealedStore: another store whose objects are encrypted. Their names there end in ".age", and
-// `age -d -i KEYFILE` opens them. Objects that are not encrypted do not exist for it.
+// `age -d -i KEYFILE` opens them. It does not read objects that are not encrypted, since
+// anybody may have written them. It lists them with the ending ".plain", and can remove them.
 #pragma once
 
 #include <memory>
@@ -22,6 +23,8 @@ class SealedStore : public Store {
   Status put(const std::string& name, std::string_view content) override;
   Result<std::string> get(const std::string& name) override;
   Result<std::vector<StoredObject>> list(const std::string& prefix) override;  // encrypted sizes
+  Result<ListingPage> list_after(const std::string& prefix, const std::string& after,
+                                 std::size_t enough) override;
   Status remove(const std::string& name) override;
   Status remove_unfinished(const std::string& prefix, std::int64_t before_ms) override {
     return inner_->remove_unfinished(prefix, before_ms);

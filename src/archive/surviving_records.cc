@@ -18,8 +18,8 @@ constexpr std::size_t kFirstSlots = 1024;
 // The hashes of keys, as far as they are below a limit. The limit falls when there is no room left.
 class KeyHashes {
  public:
-  KeyHashes(std::uint64_t from, std::size_t most_keys)
-      : from_(from), most_keys_(most_keys), slots_(kFirstSlots) {}
+  KeyHashes(std::uint64_t from, std::size_t max_keys)
+      : from_(from), max_keys_(max_keys), slots_(kFirstSlots) {}
 
   // False if it is there already, or outside of the limits.
   bool insert(std::uint64_t hash) {
@@ -39,7 +39,7 @@ class KeyHashes {
     return slots_[i];
   }
   void make_room() {
-    const bool may_grow = slots_.size() < 2 * most_keys_;
+    const bool may_grow = slots_.size() < 2 * max_keys_;
     if (!may_grow) to_ = from_ + (to_ - from_) / 2;
     std::vector<std::uint64_t> before(may_grow ? 2 * slots_.size() : slots_.size());
     before.swap(slots_);
@@ -53,7 +53,7 @@ class KeyHashes {
 
   std::uint64_t from_;
   std::uint64_t to_ = std::numeric_limits<std::uint64_t>::max();
-  std::size_t most_keys_;
+  std::size_t max_keys_;
   std::size_t count_ = 0;
   std::vector<std::uint64_t> slots_;  // 0: free
 };
@@ -65,11 +65,11 @@ std::uint64_t hash_of_key(std::string_view key) {
 }  // namespace
 
 Result<SurvivingRecords> SurvivingRecords::find(const bolt::BucketView& keys, Revision revision,
-                                                const Progress& progress, std::size_t most_keys) {
+                                                const Progress& progress, std::size_t max_keys) {
   SurvivingRecords found;
   // Each round finds the keys with hashes from `from` on, as many as there is room for.
   for (std::uint64_t from = 1; from != 0;) {
-    KeyHashes known(from, most_keys);
+    KeyHashes known(from, max_keys);
     found.count_ = 0;
     bolt::Cursor cursor = keys.cursor();
     for (cursor.last(); cursor.valid(); cursor.prev()) {

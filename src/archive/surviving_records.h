@@ -17,13 +17,13 @@ namespace etcd::archive {
 
 class SurvivingRecords {
  public:
-  // That are known at a time, in 512 MiB if there are so many. With less room, a db of 30 GB would
-  // be read dozens of times.
-  static constexpr std::size_t kMostKeys = std::size_t{32} << 20;
+  // So many keys are known at a time, in 512 MiB. With less memory, a db of 30 GB would be read
+  // dozens of times.
+  static constexpr std::size_t kMaxKeys = std::size_t{32} << 20;
 
   // Of the bucket `key`, up to `revision`. Errors: kCorrupt, those of `progress`.
   static Result<SurvivingRecords> find(const bolt::BucketView& keys, Revision revision,
-                                       const Progress& progress, std::size_t most_keys = kMostKeys);
+                                       const Progress& progress, std::size_t max_keys = kMaxKeys);
 
   // The n-th record of the bucket is the newest of its key up to the revision, and no deletion.
   bool contains(std::size_t n) const { return n < count_ && survives_[count_ - 1 - n]; }

@@ -1,182 +1,132 @@
 #include "archive/target.h"
 
 #include <algorithm>
-#include <set>
-#include <string>
+#include <chrono>
+#include <memory>
+#include <tuple>
 #include <utility>
 
-#include "archive/fetched_log.h"
-#include "archive/time_stamp.h"
+#include "archive/state_search.h"
+#include "base/plant.h"
 #include "base/typed_time.h"
 #include "base/whole_number.h"
-#include "cluster/member.h"
 
 namespace etcd::archive {
 
 namespace {
 
-bool is_any_base(const Base&) {
-  return true;
+// A clock may have been set back, so any object counts.
+bool has_object_up_to(const Chain& chain, const Target& target) {
+  return std::ranges::any_of(chain.bases,
+                             [&](auto& base) { return target.includes(base.state()); }) ||
+         std::ranges::any_of(chain.logs, [&](auto& file) { return target.includes(file.end()); });
 }
 
-// What a cluster has in the archive, from its first to its last second.
-struct Span {
-  ClusterId cluster;
-  std::int64_t first_ms = 0;
-  std::int64_t last_ms = 0;
+bool is_named(const std::vector<Chain>& catalog, const History& history, std::uint64_t id) {
+  if (history.history == id || std::ranges::count(history.side_branches, id) > 0) return true;
+  const Chain* const chain = find_chain(catalog, id);
+  return chain != nullptr && history.contains(id, end_of(*chain).index);
+}
+
+// A side branch may have a state that lies in a gap of the history itself. Returns `found` if the
+// source has its target, or if no side branch has it either.
+Status try_side_branches(Store& store, const std::vector<Chain>& catalog, const Status& found,
+                         Source& source) {
+  if (found ? source.shortfall.empty() : found.error().code != Errc::kNotExist) return found;
+  while (!source.untried.empty()) {
+    const Chain* const last = find_chain(catalog, source.untried.back());
+    source.untried.pop_back();
+    if (last == nullptr) continue;
+    TRY_ASSIGN(History branch, read_history(store, catalog, *last));
+    Source beside{.history = std::make_shared<History>(std::move(branch)),
+                  .target = source.target,
+                  .damaged = source.damaged,
+                  .untried = source.untried};
+    if (!find_in_history(store, beside) || !beside.shortfall.empty()) continue;
+    source = std::move(beside);
+    return {};
+  }
+  return found;
+}
+
+// Searches the histories that the target's flags leave.
+class TargetSearch {
+ public:
+  TargetSearch(Store& store, const std::vector<Chain>& catalog, const Target& target)
+      : store_(store), catalog_(catalog), target_(target) {}
+
+  Result<Source> run() {
+    TRY_ASSIGN(all_, find_histories(store_, catalog_));
+    TRY_ASSIGN(const std::vector<HistoryPtr> selected, select_histories(catalog_, all_, target_));
+    if (selected.size() == 1) return find_in(selected.front());
+    const std::vector<HistoryPtr> candidates = candidates_among(selected);
+    if (candidates.size() > 1) return find_in_all(candidates);
+    auto found = candidates.empty() ? fail(Errc::kNotExist, "no history has that state")
+                                    : find_in(candidates.front());
+    if (found || found.error().code != Errc::kNotExist) return found;
+    return fail(Errc::kNotExist, found.error().detail + "\nThe archive has these histories:" +
+                                     describe_choices(selected, all_));
+  }
+
+ private:
+  bool has_begun(const History& history) const {
+    return has_object_up_to(history, target_) ||
+           std::ranges::any_of(history.side_branches, [&](ChainId id) {
+             return has_object_up_to(merge_chains(catalog_, *find_chain(catalog_, id)), target_);
+           });
+  }
+
+  // An idle cluster stores nothing. So a history may have each time after its beginning, until a
+  // restored cluster succeeds it.
+  std::vector<HistoryPtr> candidates_among(const std::vector<HistoryPtr>& histories) const {
+    std::vector<HistoryPtr> candidates;
+    for (const HistoryPtr& history : histories) {
+      const auto has_taken_over = [&](const HistoryPtr& other) {
+        return succeeds(*other, *history) && has_begun(*other);
+      };
+      const bool is_over = target_.revision ? end_of(*history).revision < *target_.revision
+                                            : std::ranges::any_of(histories, has_taken_over);
+      if (has_begun(*history) && !is_over) candidates.push_back(history);
+    }
+    if (PLANTED(archive_takes_the_last_history) && !candidates.empty()) {
+      return {std::ranges::max(candidates, {},
+                               [](const HistoryPtr& one) { return beginning_of(*one).time_ms; })};
+    }
+    return candidates;
+  }
+
+  // Clones share the states before they parted.
+  Result<Source> find_in_all(const std::vector<HistoryPtr>& histories) const {
+    const auto state = [](const Source& source) {
+      return std::tuple(chain_of_goal(source), source.goal.index, source.goal.revision);
+    };
+    auto first = find_in(histories.front());
+    const auto is_same = [&](const HistoryPtr& history) {
+      const auto other = find_in(history);
+      return other && state(*other) == state(*first);
+    };
+    if (first && std::all_of(histories.begin() + 1, histories.end(), is_same)) return first;
+    const std::string what =
+        histories.front()->cluster == histories.back()->cluster
+            ? "this archive has several histories, as after a member was cloned or started empty"
+            : "several clusters write to this archive, or did before a restore";
+    return fail(Errc::kInvalid, what + "; choose one:" + describe_choices(histories, all_));
+  }
+
+  Result<Source> find_in(const HistoryPtr& history) const {
+    Source source{.history = history, .target = target_};
+    const bool is_after_end = target_.time_ms && *target_.time_ms > end_of(*history).time_ms;
+    if (!target_.is_newest() && !is_after_end) source.untried = history->side_branches;
+    const Status found = find_in_history(store_, source);
+    TRY(try_side_branches(store_, catalog_, found, source));
+    return source;
+  }
+
+  Store& store_;
+  const std::vector<Chain>& catalog_;
+  const Target& target_;
+  std::vector<HistoryPtr> all_;
 };
-
-std::vector<Span> spans_of(const std::vector<Chain>& catalog) {
-  std::vector<Span> spans;
-  for (const Chain& chain : catalog) {
-    const Base* base = first_base(chain);
-    if (base == nullptr) continue;
-    const std::int64_t last_ms = reach_of(chain, *newest_base(chain, is_any_base)).time_ms;
-    if (spans.empty() || spans.back().cluster != chain.cluster)
-      spans.push_back({chain.cluster, base->time_ms, last_ms});
-    spans.back().last_ms = std::max(spans.back().last_ms, last_ms);
-  }
-  std::ranges::sort(spans, {}, &Span::first_ms);
-  return spans;
-}
-
-std::string describe_spans(const std::vector<Span>& spans) {
-  std::string text;
-  for (const Span& span : spans) {
-    text += "\n  --cluster " + cluster::to_hex(span.cluster) + "  " + time_text(span.first_ms) +
-            " to " + time_text(span.last_ms);
-  }
-  return text;
-}
-
-// A cluster that was restored follows the one before it; two at one time have to be told apart.
-Status check_one_after_the_other(const std::vector<Span>& spans) {
-  for (std::size_t i = 1; i < spans.size(); ++i) {
-    if (spans[i - 1].last_ms > spans[i].first_ms)
-      return fail(Errc::kInvalid,
-                  "several clusters write to this archive, choose one:" + describe_spans(spans));
-  }
-  return {};
-}
-
-// Chains that can be restored, the oldest first. Within a cluster their numbers say which came
-// first: clocks may have been set.
-std::vector<const Chain*> usable_chains(const std::vector<Chain>& catalog,
-                                        std::optional<ClusterId> cluster) {
-  std::vector<const Chain*> chains;
-  for (const Span& span : spans_of(catalog)) {
-    if (cluster && span.cluster != *cluster) continue;
-    for (const Chain& chain : catalog) {
-      if (chain.cluster == span.cluster && first_base(chain) != nullptr) chains.push_back(&chain);
-    }
-  }
-  return chains;
-}
-
-template <typename Fits>
-const Chain* last_chain(const std::vector<const Chain*>& chains, Fits fits) {
-  const auto found = std::find_if(chains.rbegin(), chains.rend(),
-                                  [&](const Chain* chain) { return fits(*chain); });
-  return found == chains.rend() ? nullptr : *found;
-}
-
-Reach end_of(const Chain& chain) {
-  return reach_of(chain, *newest_base(chain, is_any_base));
-}
-
-// What the cluster stored next, if the log ends before that: files are missing, or could not be
-// written.
-const Base* base_behind(const std::vector<const Chain*>& chains, const Chain& chain,
-                        const Reach& end) {
-  for (const Chain* later : chains) {
-    if (later->cluster != chain.cluster || later < &chain) continue;
-    for (const Base& base : later->bases) {
-      if (base.is_complete && base.revision > end.revision) return &base;
-    }
-  }
-  return nullptr;
-}
-
-tl::unexpected<Error> gap_between(const Reach& end, const Base& next) {
-  const std::string last = std::to_string(end.revision.value);
-  const std::string first = std::to_string(next.revision.value);
-  return fail(Errc::kNotExist, "the archive has a gap between revision " + last + ", of " +
-                                   time_text(end.time_ms) + ", and " + first + ", of " +
-                                   time_text(next.time_ms) + "; choose one:\n  " + last + "\n  " +
-                                   first);
-}
-
-Result<Source> find_revision(const std::vector<const Chain*>& chains, Revision revision) {
-  const auto is_before = [&](const Base& base) { return base.revision <= revision; };
-  const Chain* chain = last_chain(chains, [&](const Chain& one) {
-    return is_before(*first_base(one)) && revision <= end_of(one).revision;
-  });
-  if (chain != nullptr) {
-    const Base* base = newest_base(*chain, is_before);
-    const Reach reach = reach_of(*chain, *base);
-    if (reach.revision < revision) return gap_between(reach, *base_behind(chains, *chain, reach));
-    return Source{chain, base, {.revision = revision}};
-  }
-  const Reach end = end_of(*chains.back());
-  return fail(Errc::kNotExist, "the archive does not have this revision: it begins at " +
-                                   std::to_string(first_base(*chains.front())->revision.value) +
-                                   " and ends at " + std::to_string(end.revision.value) + ", of " +
-                                   time_text(end.time_ms));
-}
-
-// The last state of the file that is not after the time.
-Result<Goal> find_in_file(Store& store, const LogFile& file, std::int64_t time_ms, Goal before) {
-  TRY_ASSIGN(const FetchedLog log, fetch_log(store, file));
-  Goal goal = before;
-  for (const Delta& delta : log.deltas) {
-    for (const Moment& moment : delta.moments) {
-      if (moment.time_ms > time_ms) return goal;
-      goal.revision = std::max(goal.revision, moment.revision);
-    }
-    goal.index = std::max(goal.index, delta.to);
-  }
-  return goal;
-}
-
-// Each place where the chain's times pass the wanted one: several if a clock was set back.
-Result<std::vector<Goal>> passings(Store& store, const Chain& chain, const Base& from,
-                                   std::int64_t time_ms) {
-  std::vector<Goal> goals;
-  Goal end{from.index, from.revision};
-  bool is_before = true;
-  for (const LogFile* file : logs_from(chain, from.index)) {
-    const bool was_before = std::exchange(is_before, file->time_ms <= time_ms);
-    if (was_before && !is_before) {
-      TRY_ASSIGN(const Goal goal, find_in_file(store, *file, time_ms, end));
-      goals.push_back(goal);
-    }
-    end = {file->to, file->revision};
-  }
-  if (is_before) goals.push_back(end);
-  return goals;
-}
-
-Result<Source> find_time(Store& store, const std::vector<const Chain*>& chains,
-                         std::int64_t time_ms) {
-  const auto is_before = [&](const Base& base) { return base.time_ms <= time_ms; };
-  const Chain* chain =
-      last_chain(chains, [&](const Chain& one) { return is_before(*first_base(one)); });
-  if (chain == nullptr) {
-    return fail(Errc::kNotExist,
-                "the archive begins at " + time_text(first_base(*chains.front())->time_ms));
-  }
-  const Base* base = newest_base(*chain, is_before);
-  const Reach end = reach_of(*chain, *base);
-  const Base* const next = base_behind(chains, *chain, end);
-  if (end.time_ms <= time_ms && next != nullptr) return gap_between(end, *next);
-  TRY_ASSIGN(const std::vector<Goal> goals, passings(store, *chain, *base, time_ms));
-  std::set<std::int64_t> revisions;
-  for (const Goal& goal : goals) revisions.insert(goal.revision.value);
-  if (revisions.size() == 1) return Source{chain, base, goals.front()};
-  std::string text = "a clock was set back, so that time came more than once; choose one:";
-  for (const std::int64_t revision : revisions) text += "\n  --to " + std::to_string(revision);
-  return fail(Errc::kInvalid, text);
-}
 
 }  // namespace
 
@@ -193,18 +143,45 @@ Result<Target> parse_target(std::string_view text) {
                                   time.error().detail);
 }
 
-Result<Source> find_target(Store& store, const std::vector<Chain>& catalog, const Target& target,
-                           std::optional<ClusterId> cluster) {
-  if (!cluster) TRY(check_one_after_the_other(spans_of(catalog)));
-  const std::vector<const Chain*> chains = usable_chains(catalog, cluster);
-  if (chains.empty()) {
-    return fail(Errc::kNotExist,
-                "there is nothing to restore in this archive (an encrypted one "
-                "needs --key-file, others must do without)");
+Result<std::vector<HistoryPtr>> select_histories(const std::vector<Chain>& catalog,
+                                                 const std::vector<HistoryPtr>& all,
+                                                 const Target& target) {
+  if (all.empty()) return fail(Errc::kNotExist, "there is nothing to restore in this archive");
+  std::vector<HistoryPtr> selected;
+  for (const HistoryPtr& history : all) {
+    if (target.cluster && history->cluster != *target.cluster) continue;
+    if (!target.history || is_named(catalog, *history, *target.history))
+      selected.push_back(history);
   }
-  if (target.revision) return find_revision(chains, *target.revision);
-  if (target.time_ms) return find_time(store, chains, *target.time_ms);
-  return Source{chains.back(), newest_base(*chains.back(), is_any_base), {}};
+  if (!selected.empty()) return selected;
+  return fail(Errc::kNotExist, "the archive has no such cluster or history; choose one:" +
+                                   describe_choices(all, all));
+}
+
+Result<Source> find_target(Store& store, const std::vector<Chain>& catalog, const Target& target) {
+  return TargetSearch(store, catalog, target).run();
+}
+
+Result<Source> read_with_fallback(Store& store, const std::vector<Chain>& catalog, Source source,
+                                  const std::function<Status(const Source&)>& read) {
+  for (;;) {
+    const Status done = read(source);
+    if (done) return source;
+    TRY(skip_unreadable(source, done.error()));
+    TRY(try_side_branches(store, catalog, choose_base(source), source));
+  }
+}
+
+ChainId chain_of_goal(const Source& source) {
+  ChainId chain = source.base->chain;
+  const Goal& goal = source.goal;
+  Reach state = source.base->state();
+  for (const LogFile* file : logs_from(*source.history, state.index)) {
+    if (goal.is_reached_by(state)) return chain;
+    chain = file->chain;
+    state = file->end();
+  }
+  return chain;
 }
 
 }  // namespace etcd::archive

@@ -17,23 +17,30 @@ namespace {
 
 constexpr std::uint64_t kMaxKeyFileBytes = 1 << 20;
 
-Result<std::unique_ptr<archive::Store>> open_plain(const std::string& target,
+Result<std::unique_ptr<archive::Store>> open_plain(const ArchivePlace& place,
                                                    const Dependencies& dependencies) {
+  const std::string& target = place.target;
   if (is_s3(target)) {
     TRY_ASSIGN(Target parsed, parse_target(target));
     return S3Store::open(std::move(parsed), dependencies);
   }
   if (target.find("://") != std::string::npos)
     return fail(Errc::kInvalid, "the archive \"" + target + "\" is neither a folder nor s3://...");
-  return std::make_unique<archive::FolderStore>(dependencies.environment.files, target,
-                                                archive::file_changed_ms, base::mount_point_of);
+  const auto folder_on = [&](base::FileSystem& files) {
+    return std::make_unique<archive::FolderStore>(files, target, archive::file_changed_ms,
+                                                  base::mount_point_of);
+  };
+  if (!place.wrap_folder) return folder_on(dependencies.environment.files);
+  std::unique_ptr<base::FileSystem> files = base::posix_file_system();
+  auto folder = folder_on(*files);
+  return place.wrap_folder(std::move(files), std::move(folder));
 }
 
 }  // namespace
 
 Result<std::unique_ptr<archive::Store>> open_archive(const ArchivePlace& place,
                                                      const Dependencies& dependencies) {
-  TRY_ASSIGN(std::unique_ptr<archive::Store> store, open_plain(place.target, dependencies));
+  TRY_ASSIGN(std::unique_ptr<archive::Store> store, open_plain(place, dependencies));
   if (place.key_file.empty()) return store;
   TRY_ASSIGN(const std::string keys, base::read_whole_file(dependencies.environment.files,
                                                            place.key_file, kMaxKeyFileBytes));

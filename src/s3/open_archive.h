@@ -1,10 +1,12 @@
 // Opens the store of an archive: a folder or a bucket, encrypted or not.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 
 #include "archive/store.h"
+#include "base/file.h"
 #include "base/result.h"
 #include "s3/dependencies.h"
 
@@ -13,6 +15,10 @@ namespace etcd::s3 {
 struct ArchivePlace {
   std::string target;         // a folder, or s3://bucket/prefix?region=R&endpoint=URL
   std::string key_file = {};  // age identities that encrypt the objects; empty for none
+  // If it is set, a folder's store gets a file system of its own, and is used through the result.
+  std::function<std::unique_ptr<archive::Store>(std::unique_ptr<base::FileSystem>,
+                                                std::unique_ptr<archive::Store>)>
+      wrap_folder = {};
 };
 
 // Makes no request. Errors: kInvalid, kNotExist, kIo.

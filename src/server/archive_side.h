@@ -11,7 +11,9 @@
 
 #include "api/api.h"
 #include "apply/delta.h"
+#include "archive/folder_store.h"
 #include "archive/keeper.h"
+#include "archive/known_writers.h"
 #include "archive/log_writer.h"
 #include "archive/store.h"
 #include "base/clock.h"
@@ -22,6 +24,7 @@
 #include "rpc/http.h"
 #include "server/archive_turn.h"
 #include "server/config.h"
+#include "server/detached_store.h"
 #include "server/threads.h"
 
 namespace etcd::server {
@@ -33,11 +36,11 @@ class ArchiveSide : public apply::DeltaSink {
                                                    base::Metrics& metrics, base::Clock& clock,
                                                    base::Logger& log);
 
-  // Serves GET /archive, by which members tell each other who writes; `others` gets the rest.
+  // Serves GET /archive, by which members report who writes. `others` gets all other paths.
   rpc::HttpHandler with_page(rpc::HttpHandler others);
   // `node` must outlive finish(), and not be stepped yet. `peers` asks the other members.
   void start(node::LocalNode& node, api::PeerAccess peers);
-  // Ends the threads. Before the node is closed.
+  // Stops the threads. Call it before the node is closed.
   void stop();
   // After that: stores what the node has applied last. Holds nothing of it any more.
   void finish();
@@ -48,6 +51,11 @@ class ArchiveSide : public apply::DeltaSink {
  private:
   ArchiveSide(const Config& config, base::FileSystem& files, base::Metrics& metrics,
               base::Clock& clock, base::Logger& log);
+  Status open_stores();
+  void load_writers();
+  Status save_writers(const archive::WriterList& list);
+  void warn_of_same_disk();
+  archive::Position position();
   std::int64_t step_log(std::int64_t now_ns);
   void ask_others(const cluster::View& view);
   ArchiveReport report() const;
@@ -60,17 +68,25 @@ class ArchiveSide : public apply::DeltaSink {
   base::Clock& clock_;
   base::Logger& log_;
   const archive::Metrics metrics_;
-  const std::uint32_t number_;  // of this process, random
+  archive::FolderStore member_folder_;
+  archive::WriterList saved_writers_;
+  std::shared_ptr<archive::KnownWriters> writers_;  // Questions in flight share it.
+  bool has_save_failed_ = false;
   StageThread log_thread_;
   StageThread work_thread_;
-  StageThread end_thread_;  // a storage that does not answer must not keep the process from exiting
+  StageThread end_thread_;  // It limits the wait for the storage when the member stops.
   std::unique_ptr<archive::Store> log_store_;
-  std::unique_ptr<archive::Store> work_store_;  // stops by itself: it may be at work for minutes
+  std::unique_ptr<archive::Store> work_store_;  // It is stopped first: a job may take minutes.
+  DetachedStore* unexamined_folder_ = nullptr;  // It lies within work_store_.
   std::atomic<bool> is_stopping_{false};
   node::LocalNode* node_ = nullptr;
   api::PeerAccess peers_;
   std::int64_t asked_ns_ = 0;
-  std::shared_ptr<ArchiveTurn> turn_;  // shared with questions under way
+  // The member has known its leader since then, and this index was committed at that time.
+  MemberId leader_;
+  std::int64_t leader_since_ns_ = 0;
+  LogIndex committed_then_;
+  std::shared_ptr<ArchiveTurn> turn_;  // Questions in flight share it.
   std::atomic<bool> is_checker_{false};
   std::atomic<bool> is_started_{false};
   std::unique_ptr<archive::LogWriter> writer_;

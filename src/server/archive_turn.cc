@@ -9,7 +9,7 @@ namespace etcd::server {
 namespace {
 
 constexpr std::int64_t kReportLastsNs = 3'000'000'000;
-constexpr std::int64_t kMostBehindMs = 5'000;
+constexpr std::int64_t kMaxBehindMs = 5'000;
 
 std::vector<MemberId> order_of(const cluster::View& view, MemberId leader) {
   std::vector<MemberId> order;
@@ -22,9 +22,11 @@ std::vector<MemberId> order_of(const cluster::View& view, MemberId leader) {
 
 }  // namespace
 
+// The fields of the list of writers follow in the same object.
 std::string to_json(const ArchiveReport& report) {
   return std::string("{\"writing\":") + (report.is_writing ? "true" : "false") +
-         ",\"behindMilliseconds\":" + std::to_string(report.behind_ms) + "}\n";
+         ",\"behindMilliseconds\":" + std::to_string(report.behind_ms) + "," +
+         archive::to_json(report.writers).substr(1) + "\n";
 }
 
 std::optional<ArchiveReport> read_archive_report(std::string_view json) {
@@ -32,6 +34,8 @@ std::optional<ArchiveReport> read_archive_report(std::string_view json) {
   ArchiveReport report;
   if (!reader || !reader->read("writing", report.is_writing)) return std::nullopt;
   if (!reader->read("behindMilliseconds", report.behind_ms)) return std::nullopt;
+  // Earlier releases report no writers.
+  report.writers = archive::read_writer_list(json).value_or(archive::WriterList());
   return report;
 }
 
@@ -55,7 +59,7 @@ void ArchiveTurn::look(const cluster::View& view, MemberId leader, std::int64_t 
   is_writer_ = self != order.end() && (self == order.begin() || has_asked);
   for (auto before = order.begin(); before != self; ++before) {
     const auto report = report_of(*before, now_ns);
-    if (report && report->is_writing && report->behind_ms < kMostBehindMs) is_writer_ = false;
+    if (report && report->is_writing && report->behind_ms < kMaxBehindMs) is_writer_ = false;
   }
   is_checker_ = self != order.end() && has_asked;
   for (auto after = self; is_checker_ && after != order.end(); ++after) {

@@ -16,6 +16,7 @@
 #include <string_view>
 #include <vector>
 
+#include "archive/known_writers.h"
 #include "base/ids.h"
 #include "cluster/cluster.h"
 
@@ -25,6 +26,7 @@ namespace etcd::server {
 struct ArchiveReport {
   bool is_writing = false;
   std::int64_t behind_ms = 0;
+  archive::WriterList writers = {};
 };
 std::string to_json(const ArchiveReport& report);
 std::optional<ArchiveReport> read_archive_report(std::string_view json);

@@ -6,8 +6,8 @@ namespace etcd::server {
 namespace {
 
 constexpr std::int64_t kSecondNs = 1'000'000'000;
-constexpr ArchiveReport kWrites{.is_writing = true, .behind_ms = 100};
-constexpr ArchiveReport kStandsBy{};
+const ArchiveReport kWrites{.is_writing = true, .behind_ms = 100};
+const ArchiveReport kStandsBy{};
 
 cluster::View three_voters_and_a_learner() {
   cluster::View view;

@@ -74,6 +74,13 @@ void LoopThread::stop() {
   if (thread_.joinable()) thread_.join();
 }
 
+void start_detached_thread(std::string name, Share share, std::function<void()> work) {
+  std::thread([name = std::move(name), share, work = std::move(work)] {
+    begin_thread(name, share);
+    work();
+  }).detach();
+}
+
 std::size_t io_thread_count(unsigned cores) { return std::clamp<std::size_t>(cores / 2, 2, kMaxIoThreads); }
 
 std::size_t computing_thread_count(unsigned cores) { return std::clamp<std::size_t>(cores, 1, kMaxComputingThreads); }

@@ -1,10 +1,14 @@
 #include "utl/archive_check.h"
 
+#include <algorithm>
 #include <string>
+#include <vector>
 
 #include "archive/checker.h"
+#include "archive/fetched_log.h"
 #include "archive/time_stamp.h"
 #include "cli/output.h"
+#include "cli/terminal.h"
 #include "utl/opened_archive.h"
 #include "utl/past_commands.h"
 
@@ -12,33 +16,130 @@ namespace etcd::utl {
 
 namespace {
 
-// "revision 17 of 2027-01-31T10:14:59.000Z"
+// Returns a text like "revision 17 of 2027-01-31T10:14:59.000Z".
 std::string text_of_state(Revision revision, std::int64_t time_ms) {
   return "revision " + std::to_string(revision.value) + " of " + archive::time_text(time_ms);
 }
 
-// The chain with the newest state: each base from the one before it, then the newest state.
-Status check_archive(const std::string& place, const Settings& settings, const World& world) {
-  TRY_ASSIGN(const OpenedArchive archive, OpenedArchive::open(place, settings, world));
-  TRY_ASSIGN(const archive::Source newest, archive.find("newest"));
-  const std::string db_path = archive.state(newest).db_path;
-  const auto check_of = [&](const archive::Base& base) {
-    return archive::Check{
-        .store = archive.store(), .files = world.files, .chain = *newest.chain, .base = base};
-  };
-  for (const archive::Base& base : newest.chain->bases) {
-    if (!base.is_complete) continue;
-    TRY_ASSIGN(const auto hash, archive::check_base(check_of(base), db_path, world.progress));
-    cli::print_line(text_of_state(base.revision, base.time_ms) + ": " +
-                    (hash ? "HashKV is " + std::to_string(*hash) + ", as on the running server"
-                          : "the server has not said its HashKV"));
+// Reads every copy and every log file that a restore may need, and continues after damage.
+class ArchiveCheck {
+ public:
+  ArchiveCheck(const OpenedArchive& archive, const World& world)
+      : archive_(archive), world_(world) {}
+
+  Status run() {
+    TRY_ASSIGN(const auto all, archive_.histories());
+    TRY_ASSIGN(const auto selected, archive_.select(all));
+    for (const archive::HistoryPtr& history : selected) {
+      if (all.size() > 1) say("Checking " + describe_history(*history, all) + ".");
+      TRY_ASSIGN(const auto parts,
+                 archive::with_older_branches(archive_.store(), archive_.catalog(), history));
+      for (const archive::HistoryPtr& part : parts) TRY(check_history(*part, part == history));
+    }
+    const auto newest = archive_.find();
+    if (!newest && newest.error().code == Errc::kInvalid) {
+      // It is normal that the history from before a restore stays.
+      if (has_two_of_one_cluster(selected)) return fail(newest.error());
+      say("A restore needs a choice: " + newest.error().detail);
+    }
+    if (faults_.empty()) return {};
+    return fail(Errc::kCorrupt, "the archive does not restore in full; faults: " +
+                                    std::to_string(faults_.size()) + "; the first: " + faults_[0]);
+  }
+
+ private:
+  static bool has_two_of_one_cluster(const std::vector<archive::HistoryPtr>& histories) {
+    return std::ranges::any_of(histories, [&](const archive::HistoryPtr& one) {
+      return std::ranges::count(histories, one->cluster, &archive::History::cluster) > 1;
+    });
+  }
+
+  Status check_history(const archive::History& history, bool is_main) {
+    const std::vector<archive::Stretch> stretches = archive::stretches_of(history);
+    if (stretches.empty())
+      add_fault("there is nothing to restore: the archive has no copy of the db");
+    for (const archive::Stretch& stretch : stretches) {
+      const bool is_last = &stretch == &stretches.back();
+      // Files from before the encryption need no key, and the key does not read them.
+      if (!is_last && stretch.last->lock == archive::Lock::kNotEncrypted) {
+        say("The files up to " + text_of_state(stretch.end.revision, stretch.end.time_ms) +
+            " are not encrypted: check them with --key-file=''.");
+        continue;
+      }
+      TRY(check_stretch(history, stretch, is_last && is_main));
+    }
+    return {};
+  }
+
+  Status check_stretch(const archive::History& history, const archive::Stretch& stretch,
+                       bool is_newest) {
+    const archive::Base* sound = nullptr;
+    archive::History remainder = history;  // It knows which copies are damaged.
+    for (archive::Base& base : remainder.bases) {
+      if (!base.is_complete || base.index < stretch.first->index || base.index > stretch.end.index)
+        continue;
+      const auto hash = archive::check_copy(check_of(remainder, base));
+      base.is_damaged = !hash;
+      const Status checked =
+          hash ? archive::check_log_before(check_of(remainder, base)) : fail(hash.error());
+      if (hash) sound = &base;
+      const std::string state = text_of_state(base.revision, base.time_ms);
+      TRY(note_damage(checked, hash ? "the log before " + state : state));
+      if (!checked) continue;
+      say(state + ": " +
+          (*hash ? "HashKV is " + std::to_string(**hash) + ", as on the running server"
+                 : "the server has not said its HashKV"));
+    }
+    const std::string end = text_of_state(stretch.end.revision, stretch.end.time_ms);
+    if (sound != nullptr) {
+      const auto restored = archive::check_log_after(check_of(remainder, *sound));
+      TRY(note_damage(restored ? Status() : fail(restored.error()), "the log up to " + end));
+      if (restored && is_newest && stretch.next == archive::Stretch::Next::kNothing)
+        say("The archive restores up to " + text_of_state(restored->revision, restored->time_ms) +
+            ".");
+    }
+    if (stretch.next == archive::Stretch::Next::kOutage)
+      say("The archive has a gap after " + end + ", where the servers began with a new copy.");
+    if (stretch.next == archive::Stretch::Next::kMissingFiles)
+      add_fault("the archive has a gap after " + end + ": files are missing");
+    return {};
+  }
+
+  archive::Check check_of(const archive::History& history, const archive::Base& base) const {
+    return {.store = archive_.store(),
+            .files = world_.files,
+            .chain = history,
+            .base = base,
+            .db_path = OpenedArchive::temporary_db_path(),
+            .progress = world_.progress};
+  }
+
+  // Returns the errors that say nothing about the archive's objects.
+  Status note_damage(const Status& checked, const std::string& what) {
+    if (checked || !archive::is_unreadable(checked.error())) return checked;
+    add_fault(what + " does not restore: " + cli::printable(describe(checked.error())));
+    return {};
+  }
+
+  void add_fault(const std::string& text) {
+    faults_.push_back(text);
+    say("Fault: " + text);
+  }
+
+  static void say(const std::string& line) {
+    cli::print_line(line);
     (void)cli::flush();
   }
-  TRY_ASSIGN(const archive::Rebuilt restored,
-             archive::check_newest(check_of(*newest.base), db_path, world.progress));
-  cli::print_line("The archive restores up to " +
-                  text_of_state(restored.revision, restored.time_ms) + ".");
-  return {};
+
+  const OpenedArchive& archive_;
+  const World& world_;
+  std::vector<std::string> faults_;
+};
+
+Status check_archive(const std::string& place, const Settings& settings, const World& world) {
+  const archive::Listing all{.first = {.revision = Revision(0)}, .omits_joined_files = true};
+  TRY_ASSIGN(const OpenedArchive archive, OpenedArchive::open(place, all, settings, world));
+  return ArchiveCheck(archive, world).run();
 }
 
 }  // namespace

@@ -14,6 +14,7 @@
 #include "utl/archive_check.h"
 #include "utl/archive_follow.h"
 #include "utl/archive_listing.h"
+#include "utl/archive_removal.h"
 #include "utl/archive_restore.h"
 #include "utl/opened_archive.h"
 #include "utl/past_commands.h"
@@ -32,35 +33,16 @@ tl::unexpected<cli::Failure> archive_failure(const Error& error) {
   return cli::failed(cli::kExitError, text_of(error));
 }
 
-Outcome list_archive(const Arguments& arguments, const Settings& settings, const World& world) {
-  if (arguments.count() != 1)
-    return cli::bad_arguments("archive list requires exactly one argument");
-  TRY_ASSIGN(const cli::Format format, format_of(settings.format));
-  const auto archive = OpenedArchive::open(arguments[0], settings, world);
-  if (!archive) return archive_failure(archive.error());
-  cli::print(print_archive(archive->catalog(), format));
-  if (archive::newest_chain(archive->catalog()) == nullptr) {
-    world.log.warn(
-        "nothing here can be restored; an encrypted archive needs --key-file, others must do "
-        "without");
-  }
-  return {};
-}
-
 Result<ArchiveRestoreOptions> restore_options(const Settings& settings) {
   const Settings::Archive& flags = settings.archive;
-  TRY_ASSIGN(const archive::Target target, archive::parse_target(flags.to));
   if (!flags.copy.empty() && (flags.name.empty() || flags.to != "newest"))
     return fail(Errc::kInvalid, "--copy restores the newest state of the member --name");
   if (!settings.restore.wal_folder.empty() && flags.name.empty())
     return fail(Errc::kInvalid, "--wal-dir is that of one member, so it needs --name");
-  TRY_ASSIGN(const auto cluster, wanted_cluster(settings));
   TRY_ASSIGN(auto members, cluster::parse_initial_cluster(flags.initial_cluster));
   TRY(cluster::check_initial_cluster(members,
                                      flags.name.empty() ? members.front().name : flags.name));
-  return ArchiveRestoreOptions{.target = target,
-                               .cluster = cluster,
-                               .members = std::move(members),
+  return ArchiveRestoreOptions{.members = std::move(members),
                                .name = flags.name,
                                .data_folder = settings.data_folder,
                                .wal_folder = settings.restore.wal_folder};
@@ -68,8 +50,8 @@ Result<ArchiveRestoreOptions> restore_options(const Settings& settings) {
 
 std::string describe_restored(const ArchiveRestored& restored) {
   std::string text = "Restored revision " + std::to_string(restored.state.revision.value) +
-                     " of cluster " + cluster::to_hex(restored.from) + ", as it was at " +
-                     archive::time_text(restored.state.time_ms) + ".\n" +
+                     " of cluster " + cluster::to_hex(restored.source.history->cluster) +
+                     ", as it was at " + archive::time_text(restored.state.time_ms) + ".\n" +
                      "The new cluster begins at revision " +
                      std::to_string(restored.new_revision.value) + ".\n";
   for (const std::string& folder : restored.data_folders)
@@ -101,14 +83,20 @@ Outcome run_archive_restore(const Arguments& arguments, const Settings& given, c
   auto options = restore_options(settings);
   if (!options) return archive_failure(options.error());
   options->replacement = host.replacement();
-  const auto archive = OpenedArchive::open(*place, settings, world);
+  const auto archive = OpenedArchive::open_at(*place, settings.archive.to, settings, world);
   if (!archive) return archive_failure(archive.error());
   options->catalog = archive->catalog();
+  options->target = archive->target();
   archive::Follower follower(archive->store(), world.files, settings.archive.copy);
-  if (!settings.archive.copy.empty()) options->follower = &follower;
+  if (!settings.archive.copy.empty()) {
+    if (const Status locked = lock_copy(follower, world); !locked)
+      return archive_failure(locked.error());
+    options->follower = &follower;
+  }
   const auto restored =
       restore_archive(archive->store(), world.files, *options, world.log, world.progress);
   if (!restored) return archive_failure(restored.error());
+  warn_of_shortfall(restored->source);
   cli::print(describe_restored(*restored));
   host.report(restored->data_folders);
   print_advice_for_other_hosts(*options, settings.archive.to);
@@ -156,22 +144,25 @@ Command archive_command(Settings& settings, const World& world) {
       .summary = "Works on the archive that --archive-to of a server has filled",
       .flags = {{.name = "key-file",
                  .value = &settings.archive.key_file,
-                 .help = "The --archive-key-file of the servers, if the archive is encrypted"},
+                 .help = "The --archive-key-file of the servers, if the archive is encrypted; "
+                         "the default is ETCD_ARCHIVE_KEY_FILE",
+                 .was_given = &settings.archive.has_key_file},
                 {.name = "cluster",
                  .value = &settings.archive.cluster,
                  .help = "Which cluster, if several have written to the archive"},
+                {.name = "history",
+                 .value = &settings.archive.history,
+                 .help = "Which history, if the archive has several"},
+                {.name = "accept-less",
+                 .value = &settings.archive.accepts_less,
+                 .help = "If the archive lacks the wanted state, take the last one before it"},
                 {.name = "writer",
                  .value = &settings.archive.writer,
-                 .help = "Which of two machines to follow that have written one revision"}},
-      .commands = {{.use = "list <archive>",
-                    .summary = "Shows which times and revisions can be restored",
-                    .run =
-                        [&](const Arguments& arguments) {
-                          return list_archive(arguments, settings, world);
-                        }},
-                   restore_archive_command(settings, world),
-                   check_command(settings, world),
-                   follow_command(settings, world)}};
+                 .help = "Which of two machines to follow that have written one revision, in "
+                         "an archive of version 1"}},
+      .commands = {list_command(settings, world), restore_archive_command(settings, world),
+                   check_command(settings, world), follow_command(settings, world),
+                   remove_history_command(settings, world)}};
   std::ranges::move(past_commands(settings, world), std::back_inserter(command.commands));
   return command;
 }

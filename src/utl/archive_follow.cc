@@ -22,14 +22,24 @@ struct FollowFlags {
 
 Result<archive::Rebuilt> catch_up(const std::string& place, const std::string& folder,
                                   const Settings& settings, const World& world) {
-  TRY_ASSIGN(const OpenedArchive archive, OpenedArchive::open(place, settings, world));
-  TRY_ASSIGN(const archive::Source newest, archive.find("newest"));
+  TRY_ASSIGN(const OpenedArchive archive, OpenedArchive::open_at(place, "newest", settings, world));
   archive::Follower follower(archive.store(), world.files, folder);
-  return follower.catch_up(newest, world.progress);
+  TRY(lock_copy(follower, world));
+  TRY_ASSIGN(const archive::Source newest, archive.find());
+  archive::Rebuilt state;
+  TRY_ASSIGN(const archive::Source used,
+             archive::read_with_fallback(archive.store(), archive.catalog(), newest,
+                                         [&](const archive::Source& source) -> Status {
+                                           TRY_ASSIGN(state,
+                                                      follower.catch_up(source, world.progress));
+                                           return {};
+                                         }));
+  if (!used.shortfall.empty()) warn_of_shortfall(used);
+  return state;
 }
 
-// Until the user ends it.
-Status rest(base::Duration time, const World& world) {
+// The user may cancel it.
+Status pause_for(base::Duration time, const World& world) {
   const auto end = std::chrono::steady_clock::now() + time;
   while (std::chrono::steady_clock::now() < end) {
     TRY(world.progress(0, 0));
@@ -47,7 +57,7 @@ Status follow(const std::string& place, const FollowFlags& flags, const Settings
   (void)cli::flush();
   bool is_failing = false;
   while (true) {
-    TRY(rest(flags.interval, world));
+    TRY(pause_for(flags.interval, world));
     const auto state = catch_up(place, flags.folder, settings, world);
     if (!state && !is_failing)
       world.log.warn("cannot follow the archive", {base::LogField(state.error())});
@@ -57,6 +67,15 @@ Status follow(const std::string& place, const FollowFlags& flags, const Settings
 }
 
 }  // namespace
+
+Status lock_copy(archive::Follower& follower, const World& world) {
+  for (;;) {
+    Status locked = follower.try_lock();
+    if (locked || locked.error().code != Errc::kLocked) return locked;
+    TRY(world.progress(0, 0));
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  }
+}
 
 cli::Command follow_command(const Settings& settings, const World& world) {
   const auto flags = std::make_shared<FollowFlags>();

@@ -1,64 +1,100 @@
 #include "utl/archive_listing.h"
 
+#include <algorithm>
 #include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
 
 #include "archive/time_stamp.h"
 #include "base/go_text.h"
 #include "cli/json.h"
+#include "cli/output.h"
 #include "cluster/member.h"
+#include "utl/opened_archive.h"
+#include "utl/past_commands.h"
+#include "utl/printing.h"
 
 namespace etcd::utl {
 
 namespace {
 
-struct ChainSummary {
-  const archive::Chain& chain;
-  const archive::Base* first = nullptr;
+struct ListedSpan {
+  ClusterId cluster = {};
+  std::string history = {};
+  std::uint32_t chain = 0;  // Its first base lies in the chain of this number.
+  archive::Reach first = {};
   archive::Reach end = {};
   std::size_t bases = 0;
   std::size_t checked = 0;
   std::uint64_t bytes = 0;
 };
 
-ChainSummary summary_of(const archive::Chain& chain) {
-  ChainSummary summary{chain};
-  const archive::Base* newest = nullptr;
-  for (const archive::Base& base : chain.bases) {
-    summary.bytes += base.size;
-    if (!base.is_complete) continue;
-    if (summary.first == nullptr) summary.first = &base;
-    newest = &base;
-    ++summary.bases;
-    if (base.is_checked) ++summary.checked;
+void count_objects(const archive::History& history, ListedSpan& span) {
+  for (const archive::Base& base : history.bases) {
+    if (base.index < span.first.index || base.index > span.end.index) continue;
+    span.bytes += base.size;
+    if (base.is_complete) ++span.bases;
+    if (base.is_complete && base.is_checked) ++span.checked;
   }
-  for (const archive::LogFile& file : chain.logs) summary.bytes += file.size;
-  if (newest != nullptr) summary.end = archive::reach_of(chain, *newest);
-  return summary;
+  for (const archive::LogFile& file : history.logs) {
+    if (file.to > span.first.index && file.to <= span.end.index) span.bytes += file.size;
+  }
 }
 
-std::vector<std::string> row_of(const ChainSummary& summary) {
-  return {cluster::to_hex(summary.chain.cluster),
-          std::to_string(summary.chain.number),
-          archive::time_text(summary.first->time_ms),
-          archive::time_text(summary.end.time_ms),
-          std::to_string(summary.first->revision.value),
-          std::to_string(summary.end.revision.value),
-          std::to_string(summary.bases),
-          std::to_string(summary.checked),
-          base::human_bytes(summary.bytes)};
+// Warns of what the lines do not show.
+std::vector<ListedSpan> spans_of(const archive::History& history, const std::string& id,
+                                 const std::vector<archive::Chain>& catalog) {
+  using Next = archive::Stretch::Next;
+  const std::string warning = "Warning: in history " + id + ", ";
+  std::vector<ListedSpan> spans;
+  Next before = Next::kNothing;
+  for (const archive::Stretch& stretch : archive::stretches_of(history)) {
+    if (std::exchange(before, stretch.next) != Next::kNotListed) {
+      spans.push_back({.cluster = history.cluster,
+                       .history = id,
+                       .chain = archive::find_chain(catalog, stretch.first->chain)->number,
+                       .first = stretch.first->state()});
+    }
+    spans.back().end = stretch.end;
+    if (stretch.next == Next::kMissingFiles)
+      cli::note(warning + "files are missing after " + archive::describe_state(stretch.end));
+  }
+  for (ListedSpan& span : spans) count_objects(history, span);
+  const archive::Base* const newest = archive::newest_base(history);
+  if (newest == nullptr) cli::note(warning + "there is no copy of the db to restore from");
+  if (newest != nullptr && newest->lock == archive::Lock::kEncrypted)
+    cli::note(warning + "the newest files are encrypted, and need --key-file");
+  if (history.listed_from > LogIndex())
+    cli::note(warning + "older log files are too many to list: their gaps and sizes are left out");
+  return spans;
 }
 
-void append_json(cli::JsonWriter& json, const ChainSummary& summary) {
+std::vector<std::string> row_of(const ListedSpan& span) {
+  return {cluster::to_hex(span.cluster),
+          std::to_string(span.chain),
+          archive::time_text(span.first.time_ms),
+          archive::time_text(span.end.time_ms),
+          std::to_string(span.first.revision.value),
+          std::to_string(span.end.revision.value),
+          std::to_string(span.bases),
+          std::to_string(span.checked),
+          base::human_bytes(span.bytes),
+          span.history};
+}
+
+void append_json(cli::JsonWriter& json, const ListedSpan& span) {
   json.begin_object();
-  json.key("clusterID").text(cluster::to_hex(summary.chain.cluster));
-  json.key("chain").number(summary.chain.number);
-  json.key("firstTime").text(archive::time_text(summary.first->time_ms));
-  json.key("lastTime").text(archive::time_text(summary.end.time_ms));
-  json.key("firstRevision").number(summary.first->revision.value);
-  json.key("lastRevision").number(summary.end.revision.value);
-  json.key("bases").number(summary.bases);
-  json.key("checkedBases").number(summary.checked);
-  json.key("bytes").number(summary.bytes);
+  json.key("clusterID").text(cluster::to_hex(span.cluster));
+  json.key("chain").number(span.chain);
+  json.key("firstTime").text(archive::time_text(span.first.time_ms));
+  json.key("lastTime").text(archive::time_text(span.end.time_ms));
+  json.key("firstRevision").number(span.first.revision.value);
+  json.key("lastRevision").number(span.end.revision.value);
+  json.key("bases").number(span.bases);
+  json.key("checkedBases").number(span.checked);
+  json.key("bytes").number(span.bytes);
+  json.key("history").text(span.history);
   json.end_object();
 }
 
@@ -78,25 +114,58 @@ std::string columns(const std::vector<std::vector<std::string>>& rows) {
   return text;
 }
 
-}  // namespace
-
-std::string print_archive(const std::vector<archive::Chain>& catalog, cli::Format format) {
-  const std::vector<std::string> titles = {"CLUSTER", "CHAIN",          "FROM",
-                                           "TO",      "FIRST REVISION", "LAST REVISION",
-                                           "COPIES",  "CHECKED",        "SIZE"};
+std::string print_spans(const std::vector<ListedSpan>& spans, cli::Format format) {
+  const std::vector<std::string> titles = {"CLUSTER",        "CHAIN",         "FROM",   "TO",
+                                           "FIRST REVISION", "LAST REVISION", "COPIES", "CHECKED",
+                                           "SIZE",           "HISTORY"};
   std::vector<std::vector<std::string>> rows;
   cli::JsonWriter json;
   json.begin_array();
-  for (const archive::Chain& chain : catalog) {
-    const ChainSummary summary = summary_of(chain);
-    if (summary.first == nullptr) continue;
-    rows.push_back(row_of(summary));
-    append_json(json, summary);
+  for (const ListedSpan& span : spans) {
+    rows.push_back(row_of(span));
+    append_json(json, span);
   }
   if (format == cli::Format::kJson) return json.end_array().take() + "\n";
   if (format == cli::Format::kTable) return cli::table(titles, rows);
   rows.insert(rows.begin(), titles);
   return columns(rows);
+}
+
+Status list_archive(const std::string& place, cli::Format format, const Settings& settings,
+                    const World& world) {
+  TRY_ASSIGN(const OpenedArchive archive,
+             OpenedArchive::open(place, {.omits_joined_files = true}, settings, world));
+  TRY_ASSIGN(const auto all, archive.histories());
+  TRY_ASSIGN(const auto selected, all.empty() ? all : archive.select(all));
+  std::vector<ListedSpan> spans;
+  for (const archive::HistoryPtr& history : selected) {
+    TRY_ASSIGN(const auto parts,
+               archive::with_older_branches(archive.store(), archive.catalog(), history));
+    for (const archive::HistoryPtr& part : parts) {
+      const auto more = spans_of(*part, archive::id_among(*history, all), archive.catalog());
+      spans.insert(spans.end(), more.begin(), more.end());
+    }
+  }
+  cli::print(print_spans(spans, format));
+  if (spans.empty()) {
+    world.log.warn(
+        "nothing here can be restored; an encrypted archive needs --key-file, others must do "
+        "without");
+  }
+  return {};
+}
+
+}  // namespace
+
+cli::Command list_command(const Settings& settings, const World& world) {
+  return {.use = "list <archive>",
+          .summary = "Shows which times and revisions can be restored",
+          .run = [&settings, &world](const cli::Arguments& words) -> cli::Outcome {
+            if (words.count() != 1)
+              return cli::bad_arguments("archive list requires exactly one argument");
+            TRY_ASSIGN(const cli::Format format, format_of(settings.format));
+            return outcome_of(list_archive(words[0], format, settings, world));
+          }};
 }
 
 }  // namespace etcd::utl

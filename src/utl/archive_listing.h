@@ -1,15 +1,12 @@
-// Prints what an archive holds.
+// `etcdutl archive list`: prints what an archive holds.
 #pragma once
 
-#include <string>
-#include <vector>
-
-#include "archive/catalog.h"
-#include "cli/output.h"
+#include "cli/command.h"
+#include "utl/commands.h"
 
 namespace etcd::utl {
 
-// A line for each chain that can be restored.
-std::string print_archive(const std::vector<archive::Chain>& catalog, cli::Format format);
+// It prints a line for each span of states that can be restored without a gap.
+cli::Command list_command(const Settings& settings, const World& world);
 
 }  // namespace etcd::utl

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "apply/snapshot.h"
+#include "archive/folder_store.h"
+#include "archive/known_writers.h"
 #include "cluster/member.h"
 #include "utl/data_folder.h"
 #include "utl/snapshot_copy.h"
@@ -25,18 +27,13 @@ Revision revision_above(const std::vector<archive::Chain>& catalog) {
   return Revision((newest / kBillion + 2) * kBillion);
 }
 
-// Other machines may list the archive later, when its cluster has written more. So a goal that is
-// the end of the chain gets the present end; an earlier one is the same for all of them.
-archive::Goal exact_goal(const archive::Source& source) {
-  const archive::Reach end = archive::reach_of(*source.chain, *source.base);
-  if (source.goal.revision < end.revision) return source.goal;
-  return {std::min(source.goal.index, end.index), std::min(source.goal.revision, end.revision)};
-}
-
+// Hosts that restore different states must get different clusters. Later files in the archive do
+// not change the token of a state.
 std::string token_of(const archive::Source& source, Revision new_revision) {
-  const archive::Goal goal = exact_goal(source);
-  return archive::chain_folder(*source.chain) + std::to_string(goal.index.value) + "/" +
-         std::to_string(goal.revision.value) + "/" + std::to_string(new_revision.value);
+  const archive::Goal& goal = source.goal;
+  return cluster::to_hex(archive::chain_of_goal(source)) + "/" + std::to_string(goal.index.value) +
+         (goal.is_in_outage ? "+/" : "/") + std::to_string(goal.revision.value) + "/" +
+         std::to_string(new_revision.value);
 }
 
 class ArchiveRestore {
@@ -46,29 +43,36 @@ class ArchiveRestore {
       : store_(store), files_(files), options_(options), log_(log), progress_(progress) {}
 
   Result<ArchiveRestored> run() {
-    TRY_ASSIGN(source_,
-               archive::find_target(store_, options_.catalog, options_.target, options_.cluster));
-    done_.from = source_.chain->cluster;
+    TRY_ASSIGN(done_.source, archive::find_target(store_, options_.catalog, options_.target));
+    end_ = {.chain = done_.source.history->id,
+            .index = archive::end_of(*done_.source.history).index};
+    successor_mark_ = archive::successor_mark(*done_.source.history);
     done_.new_revision = revision_above(options_.catalog);
     for (const cluster::InitialMember& member : options_.members) {
       if (!options_.name.empty() && member.name != options_.name) continue;
-      const Status restored = restore_member(member.name);
+      const auto restored = archive::read_with_fallback(store_, options_.catalog, done_.source,
+                                                        [&](const auto& source) {
+                                                          done_.source = source;
+                                                          return restore_member(member.name);
+                                                        });
       if (!restored) {
         remove_restored();
         return fail(restored.error());
       }
     }
+    if (done_.source.shortfall.empty()) done_.source.shortfall = done_.state.shortfall;
     return std::move(done_);
   }
 
  private:
   Status restore_member(const std::string& name) {
-    TRY_ASSIGN(const cluster::Bootstrap cluster,
-               cluster::bootstrap(options_.members, token_of(source_, done_.new_revision), name));
+    TRY_ASSIGN(
+        const cluster::Bootstrap cluster,
+        cluster::bootstrap(options_.members, token_of(done_.source, done_.new_revision), name));
     const std::string folder =
         options_.name.empty() ? base::join_path(options_.data_folder, name) : options_.data_folder;
     TRY(restore(files_, cluster,
-                {.make_db = [&](const std::string& path) { return make_db(path); },
+                {.make_db = [&](const std::string& path) { return make_member_files(path); },
                  .data_folder = folder,
                  .wal_folder = options_.wal_folder,
                  .new_revision = done_.new_revision,
@@ -78,30 +82,46 @@ class ArchiveRestore {
     return {};
   }
 
+  Status make_member_files(const std::string& db_path) {
+    TRY(make_db(db_path));
+    return mark_as_successor(db_path);
+  }
+
   // All members begin with the same db.
   Status make_db(const std::string& path) {
     if (!done_.data_folders.empty()) {
       const std::string first = apply::db_path(snap_folder_of(done_.data_folders.front()));
       return copy_db(files_, {.from = first, .to = path, .check_digest = false}, progress_);
     }
+    const archive::Source& source = done_.source;
     if (options_.follower != nullptr) {
-      const archive::Source newest{source_.chain, source_.base, exact_goal(source_)};
-      TRY_ASSIGN(done_.state, options_.follower->catch_up(newest, progress_));
+      TRY_ASSIGN(done_.state, options_.follower->catch_up(source, progress_));
       return options_.follower->move_to(path);
     }
     TRY_ASSIGN(done_.state, archive::rebuild({.store = store_,
                                               .files = files_,
-                                              .chain = *source_.chain,
-                                              .base = *source_.base,
-                                              .goal = exact_goal(source_)},
+                                              .chain = *source.history,
+                                              .base = *source.base,
+                                              .goal = source.goal,
+                                              .accepts_less = source.target.accepts_less,
+                                              .drops_history = true},
                                              path, progress_));
     if (done_.state.has_other_digest) {
       log_.warn(
           "the archive's copy of the db has another digest than its base.json says; all pages in "
           "use are sound",
-          {{"folder", source_.base->folder}});
+          {{"folder", source.base->folder}});
     }
     return {};
+  }
+
+  // The db lies in <member>/snap.
+  Status mark_as_successor(const std::string& db_path) const {
+    if (done_.source.history->id != end_.chain || done_.source.goal.index != end_.index) return {};
+    archive::FolderStore member(files_, base::parent_path(base::parent_path(db_path)),
+                                archive::file_changed_ms);
+    return member.put(std::string(archive::kKnownWritersFile),
+                      archive::to_json(archive::WriterList{.successor_mark = successor_mark_}));
   }
 
   void remove_restored() {
@@ -113,7 +133,8 @@ class ArchiveRestore {
   const ArchiveRestoreOptions& options_;
   base::Logger& log_;
   const Progress& progress_;
-  archive::Source source_;
+  archive::Origin end_;  // The history ends here.
+  std::uint32_t successor_mark_ = 0;
   ArchiveRestored done_;
 };
 

@@ -1,7 +1,6 @@
 // Restores the members of a new cluster from an archive.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,13 +18,12 @@
 namespace etcd::utl {
 
 struct ArchiveRestoreOptions {
-  std::vector<archive::Chain> catalog = {};  // of the archive
+  std::vector<archive::Chain> catalog = {};
   archive::Target target = {};
-  std::optional<ClusterId> cluster = {};  // which one, if the archive has several
   std::vector<cluster::InitialMember> members = {};
-  std::string name = {};         // of the only member to restore; empty: all of them
-  std::string data_folder = {};  // the member's, or the one for the folders of all
-  // Has the db already, but for what came last; then `name` is set.
+  std::string name = {};         // Only this member is restored; without a name, all are.
+  std::string data_folder = {};  // Without a name, it gets a folder for each member.
+  // It has the db already, but for what came last; then `name` is set.
   archive::Follower* follower = nullptr;
   // As in RestoreOptions; only with `name`.
   std::string wal_folder = {};
@@ -33,9 +31,9 @@ struct ArchiveRestoreOptions {
 };
 
 struct ArchiveRestored {
-  ClusterId from = {};  // the cluster that wrote the archive
+  archive::Source source = {};
   archive::Rebuilt state = {};
-  Revision new_revision = {};  // that the members begin with
+  Revision new_revision = {};  // The members begin with it.
   std::vector<std::string> data_folders = {};
 };
 

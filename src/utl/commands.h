@@ -46,9 +46,12 @@ struct Settings {
     std::string name;
     std::string initial_cluster = "default=http://localhost:2380";
     std::string cluster;
+    std::string history;
     std::string writer;
     std::string copy;
     std::string key_file;
+    bool has_key_file = false;
+    bool accepts_less = false;
   } archive;
 
   // For both kinds of restore. Flags that were given win over the server's settings.

@@ -2,75 +2,153 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <optional>
 #include <system_error>
 #include <utility>
 
 #include "base/clock.h"
 #include "base/whole_number.h"
+#include "cli/output.h"
+#include "cli/terminal.h"
+#include "cluster/member.h"
 #include "s3/open_archive.h"
 #include "s3/target.h"
 
 namespace etcd::utl {
 
-Result<std::unique_ptr<archive::Store>> open_archive(const std::string& place,
-                                                     const Settings& settings, const World& world) {
-  if (!s3::is_s3(place) && !world.files.exists(place))
-    return fail(Errc::kNotExist, "there is no folder \"" + place + "\"");
-  return s3::open_archive({.target = place, .key_file = settings.archive.key_file},
-                          {.environment = {.variable = [](const char* name) -> const char* {
-                                             return std::getenv(name);
-                                           },
-                                           .files = world.files},
-                           .clock = base::system_clock(),
-                           .logger = world.log});
-}
+namespace {
 
-Result<std::optional<ClusterId>> wanted_cluster(const Settings& settings) {
-  const std::string& text = settings.archive.cluster;
+template <typename Number>
+Result<std::optional<Number>> read_id_flag(const std::string& name, const std::string& text) {
   if (text.empty()) return std::nullopt;
-  const auto id = base::whole_number<std::uint64_t>(text, 16);
-  if (!id) return fail(Errc::kInvalid, "--cluster \"" + text + "\" is not an id of `archive list`");
-  return ClusterId(*id);
+  const auto id = base::whole_number<Number>(text, 16);
+  if (id) return id;
+  return fail(Errc::kInvalid, "--" + name + " \"" + text + "\" is not a hexadecimal id");
 }
 
-Result<std::vector<archive::Chain>> read_archive(archive::Store& store, const Settings& settings) {
-  const std::string& text = settings.archive.writer;
-  const auto writer = base::whole_number<std::uint32_t>(text, 16);
-  if (!text.empty() && !writer)
-    return fail(Errc::kInvalid, "--writer \"" + text + "\" is not a hexadecimal number");
-  TRY_ASSIGN(const auto objects, store.list(""));
-  std::vector<archive::Chain> catalog = archive::read_catalog(objects);
-  if (writer) {
-    for (archive::Chain& chain : catalog) chain = archive::written_by(std::move(chain), *writer);
-  }
-  return catalog;
+bool has_encrypted_files(const archive::Chain& chain) {
+  const auto is_encrypted = [](const auto& one) { return one.lock == archive::Lock::kEncrypted; };
+  return std::ranges::any_of(chain.bases, is_encrypted) ||
+         std::ranges::any_of(chain.logs, is_encrypted);
 }
 
-Result<OpenedArchive> OpenedArchive::open(const std::string& place, const Settings& settings,
-                                          const World& world) {
+}  // namespace
+
+Result<OpenedArchive> OpenedArchive::open(const std::string& place, const archive::Listing& listing,
+                                          const Settings& settings, const World& world) {
+  const Settings::Archive& flags = settings.archive;
   OpenedArchive archive(settings, world);
-  TRY_ASSIGN(archive.store_, open_archive(place, settings, world));
-  TRY_ASSIGN(archive.catalog_, read_archive(*archive.store_, settings));
+  TRY(archive.open_store(place, flags.key_file));
+  TRY(archive.list(listing));
+  const char* const servers_key = std::getenv("ETCD_ARCHIVE_KEY_FILE");
+  if (servers_key != nullptr && !flags.has_key_file && flags.key_file.empty() &&
+      std::ranges::any_of(archive.catalog_, has_encrypted_files)) {
+    TRY(archive.open_store(place, servers_key));
+    TRY(archive.list(listing));
+  }
   return archive;
 }
 
-Result<archive::Source> OpenedArchive::find(const std::string& moment) const {
+Result<OpenedArchive> OpenedArchive::open_at(const std::string& place, const std::string& moment,
+                                             const Settings& settings, const World& world) {
   TRY_ASSIGN(const archive::Target target, archive::parse_target(moment));
-  TRY_ASSIGN(const auto cluster, wanted_cluster(*settings_));
-  return archive::find_target(*store_, catalog_, target, cluster);
+  return open(place, {.first = target, .last = target}, settings, world);
 }
 
-archive::PastState OpenedArchive::state(const archive::Source& source) const {
-  std::error_code is_missing;  // as in an image with nothing but the program
+Status OpenedArchive::open_store(const std::string& place, const std::string& key_file) {
+  if (!s3::is_s3(place) && !world_->files.exists(place))
+    return fail(Errc::kNotExist, "there is no folder \"" + place + "\"");
+  TRY_ASSIGN(store_,
+             s3::open_archive({.target = place, .key_file = key_file},
+                              {.environment = {.variable = [](const char* name) -> const char* {
+                                                 return std::getenv(name);
+                                               },
+                                               .files = world_->files},
+                               .clock = base::system_clock(),
+                               .logger = world_->log}));
+  return {};
+}
+
+Status OpenedArchive::list(const archive::Listing& listing) {
+  const Settings::Archive& flags = settings_->archive;
+  TRY_ASSIGN(const auto cluster, read_id_flag<std::uint64_t>("cluster", flags.cluster));
+  TRY_ASSIGN(const auto writer, read_id_flag<archive::WriterId>("writer", flags.writer));
+  target_ = listing.last;
+  TRY_ASSIGN(target_.history, read_id_flag<std::uint64_t>("history", flags.history));
+  if (cluster) target_.cluster = ClusterId(*cluster);
+  target_.accepts_less = flags.accepts_less;
+  TRY_ASSIGN(catalog_, archive::list_chains(*store_, listing));
+  if (!writer) return {};
+  for (archive::Chain& chain : catalog_) chain = archive::written_by(std::move(chain), *writer);
+  return {};
+}
+
+Status OpenedArchive::list_again(const archive::Listing& listing) {
+  const auto is_partial = [](const archive::Chain& chain) {
+    return chain.listed_from > LogIndex();
+  };
+  return std::ranges::any_of(catalog_, is_partial) ? list(listing) : Status();
+}
+
+Result<archive::Source> OpenedArchive::find() const {
+  return archive::find_target(*store_, catalog_, target_);
+}
+
+Result<std::vector<archive::HistoryPtr>> OpenedArchive::histories() const {
+  return archive::find_histories(*store_, catalog_);
+}
+
+Result<std::vector<archive::HistoryPtr>> OpenedArchive::select(
+    const std::vector<archive::HistoryPtr>& all) const {
+  TRY_ASSIGN(auto selected, archive::select_histories(catalog_, all, target_));
+  std::ranges::stable_sort(selected, {}, [](const archive::HistoryPtr& history) {
+    return archive::beginning_of(*history).time_ms;
+  });
+  return selected;
+}
+
+Result<archive::Source> OpenedArchive::read(
+    const archive::Source& source,
+    const std::function<Status(const archive::PastState&)>& read) const {
+  TRY_ASSIGN(archive::Source used,
+             archive::read_with_fallback(*store_, catalog_, source, [&](const auto& attempt) {
+               return read({.store = *store_,
+                            .source = attempt,
+                            .files = world_->files,
+                            .db_path = temporary_db_path(),
+                            .progress = world_->progress});
+             }));
+  warn_of_shortfall(used);
+  return used;
+}
+
+std::string OpenedArchive::temporary_db_path() {
+  std::error_code is_missing;  // An image may have nothing but the program.
   std::filesystem::path folder = std::filesystem::temp_directory_path(is_missing);
-  if (is_missing) folder = "/tmp";  // the error names it if a file is needed
-  return {.store = *store_,
-          .source = source,
-          .files = world_->files,
-          .db_path = folder / ("etcdutl-" + std::to_string(::getpid()) + ".db"),
-          .progress = world_->progress};
+  if (is_missing) folder = "/tmp";  // The error names it if a file is needed.
+  return folder / ("etcdutl-" + std::to_string(::getpid()) + ".db");
+}
+
+void warn_of_shortfall(const archive::Source& source) {
+  for (const std::string& damage : source.damaged)
+    cli::note("Warning: skipped " + cli::printable(damage));
+  if (!source.shortfall.empty())
+    cli::note("Warning: this is not the state that was asked for: " + source.shortfall);
+}
+
+std::string describe_history(const archive::History& history,
+                             const std::vector<archive::HistoryPtr>& all) {
+  return "history " + archive::id_among(history, all) + " of cluster " +
+         cluster::to_hex(history.cluster);
+}
+
+std::string describe_source(const archive::Source& source) {
+  return "This is the state at revision " + std::to_string(source.goal.revision.value) +
+         " of cluster " + cluster::to_hex(source.history->cluster) + ", whose archive ends with " +
+         archive::describe_state(archive::end_of(*source.history)) + ".";
 }
 
 }  // namespace etcd::utl

@@ -1,12 +1,14 @@
 // OpenedArchive: the archive that a command reads, and what is in it.
 #pragma once
 
+#include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "archive/catalog.h"
+#include "archive/history.h"
+#include "archive/listing.h"
 #include "archive/past.h"
 #include "archive/store.h"
 #include "archive/target.h"
@@ -16,15 +18,32 @@ namespace etcd::utl {
 
 class OpenedArchive {
  public:
-  // `place`: a folder or s3://bucket/prefix. Errors: those of open_archive() and of the store.
-  static Result<OpenedArchive> open(const std::string& place, const Settings& settings,
-                                    const World& world);
+  // `place` is a folder or s3://bucket/prefix. Without --key-file, an archive with encrypted files
+  // is read with the key of ETCD_ARCHIVE_KEY_FILE. Errors: kInvalid for wrong flags; those of
+  // s3::open_archive() and of the store.
+  static Result<OpenedArchive> open(const std::string& place, const archive::Listing& listing,
+                                    const Settings& settings, const World& world);
+  // The same, with the listing for one moment, as archive::parse_target() reads it.
+  static Result<OpenedArchive> open_at(const std::string& place, const std::string& moment,
+                                       const Settings& settings, const World& world);
 
-  // `moment`: as archive::parse_target() reads it. Errors: see find_target(). The result lies in
-  // this object.
-  Result<archive::Source> find(const std::string& moment) const;
-  // For past_key() and past_keys().
-  archive::PastState state(const archive::Source& source) const;
+  // Lists a large archive again, for other states. Errors: those of the store.
+  Status list_again(const archive::Listing& listing);
+
+  // The last state of the listing, with the flags that choose a history.
+  const archive::Target& target() const { return target_; }
+  // Errors: those of archive::find_target().
+  Result<archive::Source> find() const;
+  // All histories, and those that the flags leave. Errors: those of the store; kNotExist.
+  Result<std::vector<archive::HistoryPtr>> histories() const;
+  Result<std::vector<archive::HistoryPtr>> select(
+      const std::vector<archive::HistoryPtr>& all) const;
+
+  // Calls `read` as archive::read_with_fallback() does, and warns of what was skipped.
+  Result<archive::Source> read(const archive::Source& source,
+                               const std::function<Status(const archive::PastState&)>& read) const;
+  // A file that commands may use for a copy of the db.
+  static std::string temporary_db_path();
 
   archive::Store& store() const { return *store_; }
   const std::vector<archive::Chain>& catalog() const { return catalog_; }
@@ -33,18 +52,22 @@ class OpenedArchive {
   OpenedArchive(const Settings& settings, const World& world)
       : settings_(&settings), world_(&world) {}
 
+  Status open_store(const std::string& place, const std::string& key_file);
+  Status list(const archive::Listing& listing);
+
   const Settings* settings_;
   const World* world_;
   std::unique_ptr<archive::Store> store_;
+  archive::Target target_;
   std::vector<archive::Chain> catalog_;
 };
 
-// The store alone, for commands that write.
-Result<std::unique_ptr<archive::Store>> open_archive(const std::string& place,
-                                                     const Settings& settings, const World& world);
-// What --cluster says. Errors: kInvalid.
-Result<std::optional<ClusterId>> wanted_cluster(const Settings& settings);
-// What there is, as --writer wants it. Errors: kInvalid; those of `store`.
-Result<std::vector<archive::Chain>> read_archive(archive::Store& store, const Settings& settings);
+// Prints the objects that were skipped, and what --accept-less has let pass.
+void warn_of_shortfall(const archive::Source& source);
+// Returns a text like "history 5f3a of cluster f5a5b2a0d6e1c3b7".
+std::string describe_history(const archive::History& history,
+                             const std::vector<archive::HistoryPtr>& all);
+// Returns a sentence that names the state which a command has read.
+std::string describe_source(const archive::Source& source);
 
 }  // namespace etcd::utl

@@ -46,58 +46,86 @@ KeyFilter wanted_keys(std::vector<std::string> prefixes, const std::string& kube
 Result<std::optional<NamespaceHistory::Version>> version_of(const OpenedArchive& archive,
                                                             const archive::Source& source,
                                                             const std::string& key) {
-  TRY_ASSIGN(const auto found, archive::past_key(archive.state(source), key));
+  std::optional<std::string> found;
+  TRY(archive.read(source, [&](const archive::PastState& state) -> Status {
+    TRY_ASSIGN(found, archive::past_key(state, key));
+    return {};
+  }));
   if (!found) return std::nullopt;
   TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(*found));
   return NamespaceHistory::Version{kv.mod_revision, std::string(kv.value)};
 }
 
+// Finds an earlier state of the history that `end` lies in.
+Result<archive::Source> find_earlier(OpenedArchive& archive, const archive::Source& end,
+                                     Revision revision) {
+  const archive::Target target{.revision = revision,
+                               .cluster = end.history->cluster,
+                               .history = end.history->id,
+                               .accepts_less = end.target.accepts_less};
+  TRY(archive.list_again({.first = target, .last = target}));
+  return archive::find_target(archive.store(), archive.catalog(), target);
+}
+
 // Reads the log since the last copy first: that is a small part of the archive.
-Result<std::optional<Revision>> last_deletion_of(const OpenedArchive& archive,
-                                                 const archive::Source& end, const std::string& key,
-                                                 const Progress& progress) {
+Result<std::optional<Revision>> last_deletion_of(OpenedArchive& archive, const archive::Source& end,
+                                                 const std::string& key, const Progress& progress) {
   std::optional<Revision> deleted;
-  const auto look = [&](const mvcc::Change& change, std::int64_t) -> Status {
+  const archive::ChangeVisitor look{[&](const mvcc::Change& change, std::int64_t) -> Status {
     if (!change.id.tombstone) return progress(0, 0);
     TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(change.kv));
     if (kv.key == key) deleted = change.id.revision.main;
     return {};
-  };
-  archive::Source last_copy = end;
-  last_copy.goal = {.index = end.base->index, .revision = end.base->revision};
-  TRY(archive::past_changes(archive.store(), last_copy, end, look));
-  if (!deleted) TRY(archive::past_changes(archive.store(), archive::beginning_of(end), end, look));
+  }};
+  const archive::Target last_copy{.revision = end.base->revision};
+  const archive::ChangeRange recent{.after = last_copy, .last = {.revision = end.goal.revision}};
+  TRY(archive::past_changes(archive.store(), *end.history, recent, look));
+  if (deleted) return deleted;
+  const archive::ChangeRange earlier{.last = last_copy};
+  TRY(archive.list_again({.first = earlier.after, .last = last_copy, .omits_joined_files = true}));
+  const archive::Chain* const last = archive::find_chain(archive.catalog(), end.history->id);
+  if (last == nullptr) return fail(Errc::kNotExist, "the history has been removed meanwhile");
+  TRY_ASSIGN(const auto history, archive::read_history(archive.store(), archive.catalog(), *last));
+  TRY(archive::past_changes(archive.store(), history, earlier, look));
   return deleted;
 }
 
 // The state of --at, or the last one before it in which the namespace was not yet being deleted.
-Result<archive::Source> state_to_put_back(const OpenedArchive& archive, const PutBackFlags& flags,
+Result<archive::Source> state_to_put_back(OpenedArchive& archive, const PutBackFlags& flags,
                                           const Progress& progress) {
-  TRY_ASSIGN(const archive::Source end, archive.find(flags.at.empty() ? "newest" : flags.at));
+  TRY_ASSIGN(const archive::Source end, archive.find());
   if (flags.kube_namespace.empty()) return end;
   const std::string key = flags.options.kube_roots.front() + "namespaces/" + flags.kube_namespace;
   const auto version_at =
       [&](std::optional<Revision> at) -> Result<std::optional<NamespaceHistory::Version>> {
     if (!at) return version_of(archive, end, key);
-    TRY_ASSIGN(const archive::Source source, archive.find(std::to_string(at->value)));
+    TRY_ASSIGN(const archive::Source source, find_earlier(archive, end, *at));
     return version_of(archive, source, key);
   };
   const auto last_deletion = [&] { return last_deletion_of(archive, end, key, progress); };
   const SearchFrom from = flags.at.empty() ? SearchFrom::kNewest : SearchFrom::kGivenMoment;
   TRY_ASSIGN(const auto alive, before_termination({version_at, last_deletion}, from));
   if (!alive) return end;
-  const std::string revision = std::to_string(alive->value);
-  cli::print_line("Revision " + revision + " is the last before the namespace " +
-                  flags.kube_namespace + " began to terminate.");
-  return archive.find(revision);
+  cli::print_line("Revision " + std::to_string(alive->value) +
+                  " is the last before the namespace " + flags.kube_namespace +
+                  " began to terminate.");
+  return find_earlier(archive, end, *alive);
 }
 
 Result<PastKeys> read_past_keys(const std::string& place, const KeyFilter& wanted,
                                 const PutBackFlags& flags, const Settings& settings,
                                 const World& world) {
-  TRY_ASSIGN(const OpenedArchive archive, OpenedArchive::open(place, settings, world));
+  TRY_ASSIGN(
+      OpenedArchive archive,
+      OpenedArchive::open_at(place, flags.at.empty() ? "newest" : flags.at, settings, world));
   TRY_ASSIGN(const archive::Source source, state_to_put_back(archive, flags, world.progress));
-  TRY_ASSIGN(const auto found, archive::past_keys(archive.state(source), wanted));
+  std::vector<std::string> found;
+  TRY_ASSIGN(const archive::Source used,
+             archive.read(source, [&](const archive::PastState& state) -> Status {
+               TRY_ASSIGN(found, archive::past_keys(state, wanted));
+               return {};
+             }));
+  cli::note(describe_source(used));
   PastKeys past;
   for (const std::string& bytes : found) {
     TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(bytes));

@@ -179,7 +179,7 @@ Result<std::string> RestoreHost::prepare_archive(const std::string& given) {
   TRY_ASSIGN(const ServerSettings server, read_settings());
   TRY(take_folders(server));
   TRY(take_members(server, flags.name, flags.initial_cluster));
-  TRY(complete_path(flags.key_file, server.key_file, "--key-file"));
+  if (!flags.has_key_file) TRY(complete_path(flags.key_file, server.key_file, "--key-file"));
   std::string archive = given;
   TRY(complete_path(archive, server.archive, "the archive as an argument"));
   if (archive.empty())

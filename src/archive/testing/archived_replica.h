@@ -16,17 +16,20 @@
 #include "base/clock.h"
 #include "base/rng.h"
 #include "base/testing/kept_lines.h"
+#include "mvcc/hash.h"
 
 namespace etcd::archive::testing {
 
 class TestClock : public base::Clock {
  public:
   std::int64_t monotonic_ns() override { return now_ns; }
-  std::int64_t wall_ns() override { return kStartNs + now_ns; }
+  std::int64_t wall_ns() override { return kStartNs + now_ns + offset_ns; }
+  std::int64_t wall_ms() { return wall_ns() / 1'000'000; }
   void advance_ms(std::int64_t ms) { now_ns += ms * 1'000'000; }
 
   static constexpr std::int64_t kStartNs = 1'800'000'000'000'000'000;
   std::int64_t now_ns = 1'000'000'000;
+  std::int64_t offset_ns = 0;  // The wall clock has been set forward by this.
 };
 
 // Random puts, deletions, leases and compactions.
@@ -34,30 +37,60 @@ std::string random_entry(base::Rng& rng, Revision newest);
 
 class ArchivedReplica {
  public:
+  // `disk` has the file "/db", if the member does not start empty.
   ArchivedReplica(Store& store, TestClock& clock, std::uint32_t number,
-                  LogWriter::Options options = {})
-      : clock_(clock), options_(options) {
-    options_.cluster = apply::testing::test_options().cluster;
+                  LogWriter::Options options = {},
+                  std::unique_ptr<base::CrashFs> disk = std::make_unique<base::CrashFs>(),
+                  WriterList saved = {})
+      : replica(apply::testing::test_options(), std::move(disk)),
+        saved_writers(std::move(saved)),
+        clock_(clock),
+        options_(options),
+        last_writer_id_(number << 16) {
+    if (options_.cluster == ClusterId()) options_.cluster = apply::testing::test_options().cluster;
     options_.member = MemberId(number);
-    options_.writer = number;
     restart(store);
   }
 
-  // A process that ended and began again, with the db as it was flushed last.
+  // Replaces the writer, as if the process was killed and has started again.
   void restart(Store& store) {
     writer_.reset();
+    writers_ = std::make_unique<KnownWriters>(++last_writer_id_, saved_writers,
+                                              replica.machine().applied());
     writer_ = std::make_unique<LogWriter>(
-        store, options_,
-        LogWriter::Outlets{.read_db =
-                               [this](Question<bolt::ReadTx>::Done done) {
-                                 flush();
-                                 done(replica.db().begin_read());
-                               },
-                           .revision = [this] { return replica.machine().store().revision(); },
-                           .wake = [] {},
-                           .give_way = [this] { ++ways_given; },
-                           .ask_for_base = [this] { ++bases_asked_for; }},
-        Metrics(), clock_, log.logger);
+        store, *writers_, options_,
+        LogWriter::Dependencies{.read_db = [this](auto done) { done(read_db()); },
+                                .position =
+                                    [this] {
+                                      return Position{replica.machine().applied(),
+                                                      replica.machine().store().revision(),
+                                                      is_current};
+                                    },
+                                .new_writer_id = [this] { return ++last_writer_id_; },
+                                .save_writers =
+                                    [this](const WriterList& list) {
+                                      saved_writers = list;
+                                      return Status();
+                                    },
+                                .give_way = [this] { ++ways_given; },
+                                .wake_keeper = [this] { ++keeper_wakeups; }},
+        metrics, clock_, log.logger);
+  }
+
+  // Takes the report of another member of the cluster.
+  void hear(ArchivedReplica& other) {
+    writers_->add(other.writers_->to_report(other.replica.machine().applied()).writers);
+  }
+  bolt::ReadTx read_db() {
+    flush();
+    return replica.db().begin_read();
+  }
+  std::optional<BaseHash> hash(Revision revision) {
+    auto hash = mvcc::KeySpaceHash::begin(replica.machine().publish(), revision);
+    if (!hash) return std::nullopt;
+    while (!hash->step(1000).value()) {
+    }
+    return BaseHash{hash->result().hash, hash->result().compact_revision};
   }
 
   void apply(const raft::Entry& entry) {
@@ -70,17 +103,17 @@ class ArchivedReplica {
       apply(replica.next_entry(raft::EntryType::kNormal, random_entry(rng, newest)));
     }
   }
-  // For the chain that the writer writes, if it does. A failure of the store leaves it without.
+  // Stores a base as the keeper does, unless the writer is not writing or the store fails.
   void write_base(Store& store) {
+    const bolt::ReadTx db = read_db();
+    writer().store_soon();
+    writer().step();
     const auto writing = writer().writing();
-    if (!writing) return;
-    flush();
-    const auto base = archive::write_base(store, {.chain = writing->chain,
-                                                  .db = replica.db().begin_read(),
-                                                  .member = MemberId(1),
-                                                  .time_ms = clock_.wall_ns() / 1'000'000,
-                                                  .writer = 1});
-    if (base) writer().base_stored(writing->chain, *base);
+    if (!writing || writing->stored.index < replica.machine().applied()) return;
+    const auto base = archive::write_base(
+        store,
+        {.chain = writing->chain, .db = db, .member = MemberId(1), .time_ms = clock_.wall_ms()});
+    if (base) writer().base_stored(*base);
   }
   void hand_out() {
     if (writer().wants_deltas() && replica.machine().has_delta())
@@ -91,17 +124,28 @@ class ArchivedReplica {
     replica.machine().step_background(1000);
     replica.flush();
   }
+  double metric(const std::string& name) const {
+    const std::string text = registry.text();
+    const std::string start = "\netcdpp_archive_" + name + " ";
+    return std::stod(text.substr(text.find(start) + start.size()));
+  }
   LogWriter& writer() { return *writer_; }
 
   apply::testing::Replica replica;
-  base::KeptLog log;  // the writer's
+  WriterList saved_writers;
+  base::KeptLog log;
+  base::Metrics registry;
+  Metrics metrics = make_metrics(registry);
+  bool is_current = true;
   int ways_given = 0;
-  int bases_asked_for = 0;
+  int keeper_wakeups = 0;
 
  private:
   TestClock& clock_;
   LogWriter::Options options_;
-  std::unique_ptr<LogWriter> writer_;  // its deltas hold views of the replica
+  WriterId last_writer_id_;
+  std::unique_ptr<KnownWriters> writers_;
+  std::unique_ptr<LogWriter> writer_;  // Its deltas hold views of the replica.
 };
 
 inline std::string random_entry(base::Rng& rng, Revision newest) {

@@ -1,0 +1,119 @@
+#include "archive/known_writers.h"
+
+#include <algorithm>
+#include <functional>
+
+#include "base/whole_number.h"
+#include "cluster/json_reader.h"
+#include "cluster/member.h"
+
+namespace etcd::archive {
+
+namespace {
+
+// A member needs the writers of the last few chains only.
+constexpr std::size_t kMaxKnownWriters = 64;
+
+Result<std::uint32_t> read_hex(const cluster::JsonReader& json, std::string_view key) {
+  std::string text = "0";
+  TRY(json.read(key, text));
+  const auto number = base::whole_number<std::uint32_t>(text, 16);
+  if (!number) return fail(Errc::kInvalid, std::string(key) + " is not a hexadecimal number");
+  return *number;
+}
+
+void close_all(std::vector<KnownWriter>& writers, LogIndex applied) {
+  for (KnownWriter& writer : writers) {
+    if (writer.is_live) writer = {.id = writer.id, .index = applied};
+  }
+}
+
+}  // namespace
+
+std::string to_json(const WriterList& list) {
+  std::string json = R"({"version":1,"writers":[)";
+  for (const KnownWriter& writer : list.writers) {
+    if (&writer != list.writers.data()) json += ",";
+    json += R"({"id":")" + cluster::to_hex(std::uint64_t{writer.id}) + R"(","index":)" +
+            std::to_string(writer.index.value) + (writer.is_live ? R"(,"live":true})" : "}");
+  }
+  return json + R"(],"successorMark":")" + cluster::to_hex(std::uint64_t{list.successor_mark}) +
+         "\"}";
+}
+
+Result<WriterList> read_writer_list(std::string_view json) {
+  TRY_ASSIGN(const cluster::JsonReader reader, cluster::JsonReader::parse(json));
+  std::uint64_t version = 0;
+  TRY(reader.read("version", version));
+  if (version != 1) return fail(Errc::kInvalid, "the list of writers has an unknown version");
+  WriterList list;
+  TRY_ASSIGN(list.successor_mark, read_hex(reader, "successorMark"));
+  TRY_ASSIGN(const auto writers, reader.objects("writers"));
+  for (const cluster::JsonReader& one : writers) {
+    KnownWriter& writer = list.writers.emplace_back();
+    TRY_ASSIGN(writer.id, read_hex(one, "id"));
+    TRY(one.read("index", writer.index.value));
+    TRY(one.read("live", writer.is_live));
+  }
+  return list;
+}
+
+KnownWriters::KnownWriters(WriterId self, WriterList saved, LogIndex committed)
+    : successor_mark_(saved.successor_mark), self_(self) {
+  close_all(saved.writers, committed);
+  add(saved.writers);
+}
+
+WriterId KnownWriters::self() const {
+  const std::lock_guard lock(mutex_);
+  return self_;
+}
+
+LogIndex KnownWriters::vouches_up_to(ChainId chain) const {
+  const std::lock_guard lock(mutex_);
+  if (writer_of(chain) == self_) return kMaxIndex;
+  const auto found = std::ranges::find(others_, writer_of(chain), &KnownWriter::id);
+  if (found == others_.end()) return {};
+  return found->is_live ? kMaxIndex : found->index;
+}
+
+WriterList KnownWriters::to_report(LogIndex applied) const {
+  const std::lock_guard lock(mutex_);
+  WriterList list{.writers = others_, .successor_mark = successor_mark_};
+  list.writers.insert(list.writers.begin(), {.id = self_, .index = applied, .is_live = true});
+  return list;
+}
+
+WriterList KnownWriters::to_save() const {
+  WriterList list = to_report({});
+  for (KnownWriter& writer : list.writers) {
+    if (writer.is_live) writer.index = {};
+  }
+  std::ranges::sort(list.writers, {}, &KnownWriter::id);
+  return list;
+}
+
+void KnownWriters::restart(WriterId self, LogIndex applied) {
+  const std::lock_guard lock(mutex_);
+  others_.insert(others_.begin(), {.id = self_, .is_live = true});
+  close_all(others_, applied);
+  self_ = self;
+}
+
+void KnownWriters::add(const std::vector<KnownWriter>& writers) {
+  const std::lock_guard lock(mutex_);
+  for (const KnownWriter& writer : writers) {
+    if (writer.id == self_) continue;
+    const auto found = std::ranges::find(others_, writer.id, &KnownWriter::id);
+    if (found == others_.end()) {
+      others_.push_back(writer);
+    } else {
+      *found = {writer.id, std::max(found->index, writer.index), found->is_live || writer.is_live};
+    }
+  }
+  // The index of a live writer says when it was heard last.
+  std::ranges::stable_sort(others_, std::greater(), &KnownWriter::index);
+  if (others_.size() > kMaxKnownWriters) others_.resize(kMaxKnownWriters);
+}
+
+}  // namespace etcd::archive

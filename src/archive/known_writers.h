@@ -1,0 +1,71 @@
+// KnownWriters: the server processes that have belonged to this member's cluster, and so which
+// chains of an archive are the cluster's own.
+//
+// A cluster id cannot say that: twins, clones and members that start empty share it. Members
+// exchange their lists, and keep them in the data directory. A process that was heard of since this
+// one started is `live`: it follows the same raft log, so all that it writes is the cluster's own.
+// A saved list may have been copied with the data, so it vouches only for the entries that the
+// member had at its start.
+//
+// Owner: the server; any thread may call it. docs/formats.md#archive has the file's format.
+#pragma once
+
+#include <cstdint>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "archive/catalog.h"
+#include "base/ids.h"
+#include "base/result.h"
+
+namespace etcd::archive {
+
+// The file lies in the folder `member`.
+inline constexpr std::string_view kKnownWritersFile = "archive.json";
+
+struct KnownWriter {
+  WriterId id = 0;
+  LogIndex index = {};  // Its chains are the cluster's own at least up to this index.
+  bool is_live = false;
+
+  friend bool operator==(const KnownWriter&, const KnownWriter&) = default;
+};
+
+// The content of the file, and of a report to another member.
+struct WriterList {
+  std::vector<KnownWriter> writers = {};
+  std::uint32_t successor_mark = 0;  // A restore sets it: see archive/history.h.
+};
+std::string to_json(const WriterList& list);
+// Errors: kInvalid.
+Result<WriterList> read_writer_list(std::string_view json);
+
+class KnownWriters {
+ public:
+  // `committed` is the index that the member's data has at its start.
+  KnownWriters(WriterId self, WriterList saved, LogIndex committed);
+
+  WriterId self() const;
+  std::uint32_t successor_mark() const { return successor_mark_; }
+  // Returns kMaxIndex for a live writer, and 0 for an unknown one.
+  LogIndex vouches_up_to(ChainId chain) const;
+
+  // `applied` is this member's index.
+  WriterList to_report(LogIndex applied) const;
+  // The result changes only when a process starts.
+  WriterList to_save() const;
+  // Continues as a process that has just started, with a new id.
+  void restart(WriterId self, LogIndex applied);
+
+  void add(const std::vector<KnownWriter>& writers);
+
+ private:
+  const std::uint32_t successor_mark_;
+  mutable std::mutex mutex_;  // It guards the members below.
+  WriterId self_;
+  std::vector<KnownWriter> others_;  // Their number is bounded; the highest index comes first.
+};
+
+}  // namespace etcd::archive

@@ -1,0 +1,125 @@
+#include "utl/archive_log.h"
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "archive/past.h"
+#include "archive/time_stamp.h"
+#include "cli/output.h"
+#include "cli/terminal.h"
+#include "mvcc/key_value.h"
+#include "utl/opened_archive.h"
+#include "utl/past_commands.h"
+
+namespace etcd::utl {
+
+namespace {
+
+struct LogFlags {
+  std::string from;
+  std::string to = "newest";
+};
+
+constexpr std::size_t kLinesPerFlush = 1000;  // A flush notices that the reader has gone.
+
+class ChangePrinter {
+ public:
+  ChangePrinter(std::string prefix, const archive::ChangeRange& range, const World& world)
+      : prefix_(std::move(prefix)), range_(range), world_(world) {}
+
+  Status print(archive::Store& store, const archive::History& history) {
+    note_gaps(history);
+    return archive::past_changes(
+        store, history, range_,
+        {.change = [&](const auto& change, std::int64_t time_ms) { return print(change, time_ms); },
+         .unreadable =
+             [&](const Error& error) {
+               cli::note("Warning: skipped " + cli::printable(error.detail));
+               ++skipped_;
+               return Status();
+             }});
+  }
+  std::size_t skipped() const { return skipped_; }
+
+ private:
+  void note_gaps(const archive::History& history) const {
+    archive::Reach reached = archive::beginning_of(history);
+    const auto note_gap_before = [&](LogIndex index, const archive::Reach& next) {
+      if (index <= reached.index || range_.after.includes(next) || !range_.last.includes(reached))
+        return;
+      cli::note("The archive has nothing between the revisions " +
+                std::to_string(reached.revision.value) + " and " +
+                std::to_string(next.revision.value) + ", or only a part: its log has a gap.");
+    };
+    for (const archive::LogFile* file : archive::all_logs_from(history, reached.index)) {
+      note_gap_before(file->from, file->end());
+      reached = file->end();
+    }
+    note_gap_before(archive::end_of(history).index, archive::end_of(history));
+  }
+
+  Status print(const mvcc::Change& change, std::int64_t time_ms) {
+    TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(change.kv));
+    if (!kv.key.starts_with(prefix_)) return {};
+    cli::print_line(archive::time_text(time_ms) + "  " +
+                    std::to_string(change.id.revision.main.value) +
+                    (change.id.tombstone ? "  delete  " : "  put     ") + shown(kv.key));
+    const cli::Outcome flushed = ++lines_ % kLinesPerFlush == 0 ? cli::flush() : cli::Outcome();
+    if (!flushed) return fail(Errc::kIo, flushed.error().text);
+    return world_.progress(0, 0);
+  }
+
+  const std::string prefix_;
+  const archive::ChangeRange range_;
+  const World& world_;
+  std::size_t lines_ = 0;
+  std::size_t skipped_ = 0;
+};
+
+Status print_changes(const cli::Arguments& words, const LogFlags& flags, const Settings& settings,
+                     const World& world) {
+  archive::ChangeRange range;
+  TRY_ASSIGN(range.last, archive::parse_target(flags.to));
+  if (!flags.from.empty()) {
+    TRY_ASSIGN(range.after, archive::parse_target(flags.from));
+  }
+  const archive::Listing listing{
+      .first = range.after, .last = range.last, .bases = 1, .omits_joined_files = true};
+  TRY_ASSIGN(const OpenedArchive archive, OpenedArchive::open(words[0], listing, settings, world));
+  TRY_ASSIGN(const auto all, archive.histories());
+  TRY_ASSIGN(const auto selected, archive.select(all));
+  ChangePrinter printer(words.count() == 2 ? words[1] : "", range, world);
+  for (const archive::HistoryPtr& history : selected) {
+    TRY_ASSIGN(const auto parts,
+               archive::with_older_branches(archive.store(), archive.catalog(), history));
+    cli::note("The " + describe_history(*history, all) + " goes from " +
+              archive::describe_state(archive::beginning_of(*parts.front())) + ", to " +
+              archive::describe_state(archive::end_of(*history)) + ".");
+    for (const archive::HistoryPtr& part : parts) TRY(printer.print(archive.store(), *part));
+  }
+  if (printer.skipped() == 0 || settings.archive.accepts_less) return {};
+  return fail(Errc::kCorrupt, "changes are missing above, because " +
+                                  std::to_string(printer.skipped()) +
+                                  " files cannot be read; --accept-less accepts that");
+}
+
+}  // namespace
+
+cli::Command log_command(const Settings& settings, const World& world) {
+  const auto flags = std::make_shared<LogFlags>();
+  return {
+      .use = "log <archive> [prefix] [options]",
+      .summary = "Prints when keys were written and deleted",
+      .flags = {{.name = "from",
+                 .value = &flags->from,
+                 .help = "Changes after this time or revision; none: all that there are"},
+                {.name = "to", .value = &flags->to, .help = "Changes up to this time or revision"}},
+      .run = [flags, &settings, &world](const cli::Arguments& words) -> cli::Outcome {
+        if (words.count() < 1 || words.count() > 2)
+          return cli::bad_arguments("archive log requires an archive, and takes one prefix");
+        return outcome_of(print_changes(words, *flags, settings, world));
+      }};
+}
+
+}  // namespace etcd::utl
