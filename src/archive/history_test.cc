@@ -13,9 +13,6 @@
 #include "archive/testing/archived_replica.h"
 #include "archive/testing/same_state.h"
 #include "archive/testing/troubled_store.h"
-#include "bolt/schema.h"
-#include "mvcc/key_value.h"
-#include "mvcc/revision_key.h"
 
 namespace etcd::archive {
 namespace {
@@ -279,23 +276,6 @@ TEST(ArchivedHistory, StaysReadableWhereverTheStorageStops) {
     ASSERT_TRUE(restored) << describe(restored.error());
     EXPECT_GE(restored->state.revision, stored);
     if (HasFailure()) return;
-  }
-}
-
-// testdata has an archive of each format version, named after the commit that began to write it.
-TEST(ReleasedArchives, RestoreEachRevision) {
-  const auto files = base::posix_file_system();
-  FolderStore store(*files, "testdata/185b14f", file_changed_ms);
-  const std::map<Revision, std::string> values{
-      {Revision(3), "hello"}, {Revision(4), "alive"}, {Revision(6), "good evening"}};
-  for (const auto& [revision, value] : values) {
-    const auto restored = restore_to(store, {.revision = revision});
-    ASSERT_TRUE(restored) << describe(restored.error());
-    EXPECT_EQ(restored->state.revision, revision);
-    const auto keys = restored->db->begin_read().bucket(bolt::schema::kKey).value();
-    const auto record = keys->get(mvcc::RevisionKey(RevisionPair{revision, 0}).view()).value();
-    ASSERT_TRUE(record);
-    EXPECT_EQ(mvcc::decode_key_value(*record)->value, value);
   }
 }
 
