@@ -95,8 +95,20 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has stored no changes in the archive for {{ $value | humanizeDuration }}."
-          action: "Check whether the archive's storage is slow, full or gone."
+          summary: "{{ $labels.instance }} has stored nothing restorable in the archive for {{ $value | humanizeDuration }}."
+          action: "Check whether the archive's storage is slow, full or gone, or refuses the large parts of a copy."
+      - alert: EtcdArchiveHasAnotherHistory
+        expr: etcdpp_archive_foreign_histories > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The archive of {{ $labels.instance }} has data that this cluster lacks. It may have started empty, or be a clone."
+          action: "See 'Several histories' in docs/backup.md."
+      - alert: EtcdArchiveDamaged
+        expr: increase(etcdpp_archive_damage_found_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has found damaged or missing objects in the archive."
+          action: "Run 'etcdutl archive check' to see what is lost, and look for a failing disk."
       - alert: EtcdArchiveNotChecked
         expr: time() - max by (job, namespace) (etcdpp_archive_checked_time_seconds) > 86400  # 0: never
         for: 1d
