@@ -304,7 +304,7 @@ std::vector<Flag> archive_flags(Config& config) {
       {kSection, "archive-keep", &a.keep, "How far back every second can be restored."},
       {kSection, "archive-keep-bases", &a.keep_bases, "Whole copies that are always kept."},
       {kSection, "archive-check", &a.check,
-       "Restore each whole copy from the one before and its changes, and compare the hash. Takes "
+       "Read each whole copy back, restore it from the one before, and compare the hash. Takes "
        "space for one more database."},
       {kSection, "archive-key-file", &a.key_file,
        "Key made by `age-keygen`, with which all that is stored there is encrypted."},
