@@ -129,6 +129,8 @@ class AccidentRun {
         return;
       case Accident::kClone:
         if (may_add) add_cluster(cluster.copy_of_data(), cluster.clock);
+        if (!clusters_.back()->is_running && site_.rng.one_in(2))
+          clusters_.back()->run_without_archive(site_.rng.below(30));
         if (!may_add && site_.rng.one_in(2)) retire(cluster);
         return;
       case Accident::kRestore:

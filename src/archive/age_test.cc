@@ -94,10 +94,12 @@ TEST(Age, RejectsWrongIdentities) {
 
 // With Debian's package `age`.
 TEST(Age, WorksWithTheAgeProgram) {
+  // NOLINTNEXTLINE(bugprone-command-processor)
   if (std::system("command -v age >/dev/null") != 0) GTEST_SKIP() << "age is not installed";
   char pattern[] = "/tmp/age_test.XXXXXX";
   const std::filesystem::path folder = ::mkdtemp(pattern);
   const auto run = [&](const std::string& command) {
+    // NOLINTNEXTLINE(bugprone-command-processor)
     return std::system(("cd " + folder.string() + " && " + command).c_str());
   };
   const std::string bytes(150'000, 'x');

@@ -110,13 +110,9 @@ Revision shared_revision(const History& branch, const History& history) {
   return shared;
 }
 
-// Nothing can be restored from such a branch. A lifecycle rule leaves them for a while, and so did
-// two members of version 1 that began chains at once.
-bool is_remnant(const History& branch, const Chain& last, const History& history) {
-  const Base* const first = first_base(history);
-  if (first == nullptr) return false;
-  if (last.version == 1) return first_base(last) == nullptr;
-  return first_base(branch) == nullptr && end_of(branch).index <= first->index;
+// In version 1, two members may have begun chains at once, of which one never got a base.
+bool is_abandoned(const Chain& last, const History& history) {
+  return last.version == 1 && first_base(last) == nullptr && first_base(history) != nullptr;
 }
 
 }  // namespace
@@ -135,7 +131,7 @@ Result<bool> is_side_branch(Store& store, const std::vector<Chain>& catalog, con
     if (!compared) return false;
     equal = std::max(equal, *compared);
   }
-  return equal >= end.revision || is_remnant(branch, last, history);
+  return equal >= end.revision || is_abandoned(last, history);
 }
 
 }  // namespace etcd::archive

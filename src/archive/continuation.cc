@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "apply/db_meta.h"
+#include "archive/db_hash.h"
 #include "archive/fetched_log.h"
 #include "archive/history.h"
 #include "archive/rebuild.h"
@@ -18,7 +19,7 @@ namespace etcd::archive {
 
 namespace {
 
-// These limit the reading for chains whose writer does not vouch for their end.
+// These limit the reading of chains whose writer is not live.
 constexpr std::size_t kMaxComparedFiles = 10;
 constexpr std::size_t kMaxComparedChains = 8;
 
@@ -50,12 +51,14 @@ class ContinuationSearch {
       }
     }
     best_.ahead = ahead;
+    best_.contradicted = std::move(contradicted_);
     return std::move(best_);
   }
 
  private:
   Status read_db(const bolt::ReadTx& db) {
     TRY_ASSIGN(const apply::DbMeta meta, apply::read_db_meta(db));
+    db_ = &db;
     index_ = meta.index;
     TRY_ASSIGN(revision_, mvcc::newest_revision(db));
     revision_ = std::max(revision_, Revision(1));
@@ -86,9 +89,11 @@ class ContinuationSearch {
     const bool is_unknown = writers_.vouches_up_to(chain.id) == LogIndex();
     if (is_unknown && ++compared_chains_ > kMaxComparedChains) return {};
     const History history = merge_chains(catalog_, chain);
-    TRY_ASSIGN(const Evidence evidence, compare(history, is_vouched ? 0 : kMaxComparedFiles));
+    const bool is_live = writers_.vouches_up_to(chain.id) == kMaxIndex;
+    TRY_ASSIGN(Evidence evidence, compare(history, is_live ? 0 : kMaxComparedFiles));
+    if (!evidence.differs && evidence.equal < end.revision) TRY(compare_base(history, evidence));
     if (evidence.differs || evidence.equal < end.revision || end.revision > revision_) {
-      // A list of writers that the db contradicts vouches for nothing.
+      if (is_vouched) contradicted_.push_back(writer_of(chain.id));
       if (!is_vouched)
         take_vouched_part(chain, "its last changes are not known to be this member's");
       return {};
@@ -151,6 +156,22 @@ class ContinuationSearch {
     return evidence;
   }
 
+  // The log of an idle cluster has no changes to compare. This reads the whole db.
+  Status compare_base(const History& history, Evidence& evidence) const {
+    const Base* const base = newest_base(history);
+    if (base == nullptr || base->revision != end_of(history).revision) return {};
+    const auto description = fetch_description(store_, *base);
+    if (!description)
+      return is_unreadable(description.error()) ? Status() : fail(description.error());
+    if (!description->hash || base->revision > revision_) return {};
+    TRY_ASSIGN(const DbHash found,
+               hash_of_db(*db_, base->revision, description->hash->compact_revision,
+                          [](auto, auto) { return Status(); }));
+    if (found.hash == description->hash->hash || found.other_hash == description->hash->hash)
+      evidence.equal = base->revision;
+    return {};
+  }
+
   // Changes up to the db's compaction may be gone.
   Status compare_changes(const Delta& delta, Evidence& evidence) const {
     for (const mvcc::Change& change : delta.changes) {
@@ -186,11 +207,13 @@ class ContinuationSearch {
   Store& store_;
   const std::vector<Chain>& catalog_;
   const KnownWriters& writers_;
+  const bolt::ReadTx* db_ = nullptr;
   LogIndex index_;  // This and the next three describe the db.
   Revision revision_;
   Revision compacted_;
   std::optional<bolt::BucketView> keys_;
   std::size_t compared_chains_ = 0;
+  std::vector<WriterId> contradicted_;
   Continuation best_;
 };
 

@@ -28,6 +28,7 @@ struct Continuation {
   std::uint64_t log_bytes = 0;    // The log after that base has this size.
   std::string reason = {};        // It says why there is no base.
   Ahead ahead = Ahead::kNone;
+  std::vector<WriterId> contradicted = {};  // The db lacks what these were thought to vouch for.
 };
 
 // `catalog` has the chains with the member's cluster id. Reads some of their last log files.

@@ -51,7 +51,7 @@ Status Follower::try_lock() {
   return {};
 }
 
-Result<Rebuilt> Follower::catch_up(const Source& newest, const Progress& progress) {
+Result<Rebuilt> Follower::catch_up(const Source& newest, const Progress& progress, Use use) {
   TRY_ASSIGN(const bool continues, can_continue(newest));
   if (!continues) TRY(begin_with(newest, progress));
   const std::string note = note_of(newest);
@@ -61,7 +61,8 @@ Result<Rebuilt> Follower::catch_up(const Source& newest, const Progress& progres
                   .chain = *newest.history,
                   .base = *newest.base,
                   .goal = newest.goal,
-                  .is_begun = true},
+                  .is_begun = true,
+                  .drops_history = use == Use::kRestore},
                  db_path_, progress);
 }
 

@@ -5,6 +5,7 @@
 // the log has no compactions.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -27,12 +28,15 @@ class Follower {
         db_path_(base::join_path(folder, "db")),
         notes_(files, folder, file_changed_ms) {}
 
+  // A copy that is about to be restored drops old versions of keys: see archive/pruning.h.
+  enum class Use : std::uint8_t { kStandby, kRestore };
+
   // Takes the folder until this object is destroyed. Errors: kLocked; those of `files`.
   Status try_lock();
   // Brings the copy to exactly the state of `newest`. Errors: those of rebuild(); kInvalid if the
   // copy has changes that the archive has lost, unless the source accepts less. The copy stays
   // usable.
-  Result<Rebuilt> catch_up(const Source& newest, const Progress& progress);
+  Result<Rebuilt> catch_up(const Source& newest, const Progress& progress, Use use = Use::kStandby);
   // Makes the copy the new file `path`, on the same disk.
   Status move_to(const std::string& path);
 

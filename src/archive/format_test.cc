@@ -48,7 +48,7 @@ constexpr std::string_view kSampleHex =
 
 std::string output_of(const std::string& command) {
   std::string output;
-  std::FILE* pipe = ::popen(command.c_str(), "r");
+  std::FILE* pipe = ::popen(command.c_str(), "r");  // NOLINT(bugprone-command-processor)
   std::array<char, 4096> buffer{};
   for (std::size_t got = 0; (got = std::fread(buffer.data(), 1, buffer.size(), pipe)) > 0;)
     output.append(buffer.data(), got);

@@ -53,6 +53,7 @@ Keeper::Keeper(Store& store, base::FileSystem& files, LogWriter& writer, Options
 std::int64_t Keeper::step() {
   if (!writer_.has_turn()) metrics_.foreign_histories.set(0);
   if (!base_) look_at_new_chain();
+  if (!base_) probe_base();
   work_on_base();
   if (!base_ && clock_.monotonic_ns() >= tidy_ns_) tidy();
   return clock_.monotonic_ns() + kWorkSecondNs;
@@ -76,6 +77,15 @@ void Keeper::look_at_new_chain() {
     return;
   }
   if (!survey()) survey_ns_ = now_ns + kAfterFailureNs;
+}
+
+// A disk may have been mounted over the folder, or the bucket may have been emptied.
+void Keeper::probe_base() {
+  const auto writing = writer_.writing();
+  if (!writing || !writing->base || clock_.monotonic_ns() < probe_ns_) return;
+  probe_ns_ = clock_.monotonic_ns() + kAfterFailureNs;
+  const auto found = store_.get(writing->base->folder + std::string(kBaseDescription));
+  if (!found && found.error().code == Errc::kNotExist) tidy_ns_ = 0;
 }
 
 bool Keeper::base_is_due(const Writing& writing) const {
@@ -209,11 +219,15 @@ void Keeper::check_own_chain(const Survey& survey, const Writing& writing) {
   // The own history has the results of this member's last check.
   const Base* const checked = survey.own ? newest_base(*survey.own) : nullptr;
   if (checked != nullptr && checked->is_damaged) return writer_.base_lost(writing.chain.id);
-  if (base != nullptr && reach_of(history, *base).index >= writing.stored.index) return;
+  if (base != nullptr && base->index >= writing.base->index &&
+      reach_of(history, *base).index >= writing.stored.index) {
+    return;
+  }
   metrics_.damaged.add();
   log_.error("files are missing in the archive; a new copy of the db follows",
              {{"chain", chain_folder(writing.chain)}});
   writer_.base_lost(writing.chain.id);
+  survey_ns_ = clock_.monotonic_ns() + kHandOverNs;
 }
 
 void Keeper::join(const Survey& survey, const Writing& writing) {

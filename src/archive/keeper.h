@@ -65,6 +65,7 @@ class Keeper {
   };
 
   void look_at_new_chain();
+  void probe_base();
   bool base_is_due(const Writing& writing) const;
   void work_on_base();
   void take_db(bolt::ReadTx db);
@@ -96,6 +97,7 @@ class Keeper {
   Question<std::optional<BaseHash>> hash_;
   std::int64_t next_base_ns_ = 0;  // No base is begun earlier, after a failure.
   std::int64_t tidy_ns_ = 0;
+  std::int64_t probe_ns_ = 0;
   ChainId surveyed_chain_ = 0;
   std::optional<std::int64_t> survey_ns_;  // The survey after a hand-over is due then.
   std::string foreign_;                    // These histories were reported last.

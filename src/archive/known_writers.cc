@@ -13,6 +13,8 @@ namespace {
 
 // A member needs the writers of the last few chains only.
 constexpr std::size_t kMaxKnownWriters = 64;
+// A writer with this index is known, but vouches for no change of a client.
+constexpr LogIndex kOnlyKnown(1);
 
 Result<std::uint32_t> read_hex(const cluster::JsonReader& json, std::string_view key) {
   std::string text = "0";
@@ -37,8 +39,8 @@ std::string to_json(const WriterList& list) {
     json += R"({"id":")" + cluster::to_hex(std::uint64_t{writer.id}) + R"(","index":)" +
             std::to_string(writer.index.value) + (writer.is_live ? R"(,"live":true})" : "}");
   }
-  return json + R"(],"successorMark":")" + cluster::to_hex(std::uint64_t{list.successor_mark}) +
-         "\"}";
+  return json + R"(],"term":)" + std::to_string(list.term.value) + R"(,"successorMark":")" +
+         cluster::to_hex(std::uint64_t{list.successor_mark}) + "\"}";
 }
 
 Result<WriterList> read_writer_list(std::string_view json) {
@@ -47,6 +49,7 @@ Result<WriterList> read_writer_list(std::string_view json) {
   TRY(reader.read("version", version));
   if (version != 1) return fail(Errc::kInvalid, "the list of writers has an unknown version");
   WriterList list;
+  TRY(reader.read("term", list.term.value));
   TRY_ASSIGN(list.successor_mark, read_hex(reader, "successorMark"));
   TRY_ASSIGN(const auto writers, reader.objects("writers"));
   for (const cluster::JsonReader& one : writers) {
@@ -58,9 +61,9 @@ Result<WriterList> read_writer_list(std::string_view json) {
   return list;
 }
 
-KnownWriters::KnownWriters(WriterId self, WriterList saved, LogIndex committed)
+KnownWriters::KnownWriters(WriterId self, WriterList saved, LogIndex committed, Term term)
     : successor_mark_(saved.successor_mark), self_(self) {
-  close_all(saved.writers, committed);
+  close_all(saved.writers, saved.term == term ? committed : kOnlyKnown);
   add(saved.writers);
 }
 
@@ -84,8 +87,9 @@ WriterList KnownWriters::to_report(LogIndex applied) const {
   return list;
 }
 
-WriterList KnownWriters::to_save() const {
+WriterList KnownWriters::to_save(Term term) const {
   WriterList list = to_report({});
+  list.term = term;
   for (KnownWriter& writer : list.writers) {
     if (writer.is_live) writer.index = {};
   }
@@ -98,6 +102,12 @@ void KnownWriters::restart(WriterId self, LogIndex applied) {
   others_.insert(others_.begin(), {.id = self_, .is_live = true});
   close_all(others_, applied);
   self_ = self;
+}
+
+void KnownWriters::distrust(WriterId writer) {
+  const std::lock_guard lock(mutex_);
+  const auto found = std::ranges::find(others_, writer, &KnownWriter::id);
+  if (found != others_.end()) *found = {.id = writer, .index = kOnlyKnown};
 }
 
 void KnownWriters::add(const std::vector<KnownWriter>& writers) {

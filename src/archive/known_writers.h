@@ -5,7 +5,8 @@
 // exchange their lists, and keep them in the data directory. A process that was heard of since this
 // one started is `live`: it follows the same raft log, so all that it writes is the cluster's own.
 // A saved list may have been copied with the data, so it vouches only for the entries that the
-// member had at its start.
+// member had at its start. If the raft term has changed since it was saved, the data has run
+// without it, perhaps as another cluster. Then it only says which histories are worth a comparison.
 //
 // Owner: the server; any thread may call it. docs/formats.md#archive has the file's format.
 #pragma once
@@ -37,6 +38,9 @@ struct KnownWriter {
 struct WriterList {
   std::vector<KnownWriter> writers = {};
   std::uint32_t successor_mark = 0;  // A restore sets it: see archive/history.h.
+  Term term = {};                    // The member had this term when it saved the list.
+
+  friend bool operator==(const WriterList&, const WriterList&) = default;
 };
 std::string to_json(const WriterList& list);
 // Errors: kInvalid.
@@ -44,8 +48,8 @@ Result<WriterList> read_writer_list(std::string_view json);
 
 class KnownWriters {
  public:
-  // `committed` is the index that the member's data has at its start.
-  KnownWriters(WriterId self, WriterList saved, LogIndex committed);
+  // `committed` and `term` are those of the member's data at its start.
+  KnownWriters(WriterId self, WriterList saved, LogIndex committed, Term term);
 
   WriterId self() const;
   std::uint32_t successor_mark() const { return successor_mark_; }
@@ -54,12 +58,14 @@ class KnownWriters {
 
   // `applied` is this member's index.
   WriterList to_report(LogIndex applied) const;
-  // The result changes only when a process starts.
-  WriterList to_save() const;
+  // The result changes only with the term, and when a process starts.
+  WriterList to_save(Term term) const;
   // Continues as a process that has just started, with a new id.
   void restart(WriterId self, LogIndex applied);
 
   void add(const std::vector<KnownWriter>& writers);
+  // Notes that the member's db contradicts a chain that this writer was thought to vouch for.
+  void distrust(WriterId writer);
 
  private:
   const std::uint32_t successor_mark_;

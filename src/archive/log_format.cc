@@ -19,7 +19,7 @@ constexpr std::uint32_t kLogDeltas = 1;
 namespace delta_field {
 constexpr std::uint32_t kFrom = 1, kTo = 2, kMoments = 3, kChanges = 4, kWrites = 5, kWhole = 6;
 constexpr std::uint32_t kChain = 7;
-}
+}  // namespace delta_field
 namespace moment_field {
 constexpr std::uint32_t kTimeMs = 1, kRevision = 2, kSinceMs = 3;
 }
@@ -112,6 +112,7 @@ Result<Moment> read_moment(std::string_view bytes) {
     if (is_number(field, moment_field::kSinceMs)) moment.since_ms = field.as_int64();
     return {};
   }));
+  if (moment.time_ms < 0 || moment.since_ms < 0) return fail(damaged_log("a negative time"));
   return moment;
 }
 

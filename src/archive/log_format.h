@@ -22,6 +22,9 @@ struct Moment {
   // The changes since the moment before happened after this time. With 0, they have just happened.
   std::int64_t since_ms = 0;
 
+  // A member that does not store notes the revision once a second, which counts as exact.
+  bool has_exact_time() const { return since_ms == 0 || time_ms - since_ms <= 2'500; }
+
   friend bool operator==(const Moment&, const Moment&) = default;
 };
 

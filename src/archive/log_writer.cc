@@ -103,16 +103,17 @@ void LogWriter::observe() {
   const std::int64_t now_ns = clock_.monotonic_ns();
   const Position position = dependencies_.position();
   const bool was_current = std::exchange(is_current_, position.is_current);
-  if (observed_ns_ != 0 && now_ns < observed_ns_ + kSecondNs && is_current_ == was_current) return;
+  if (observed_ns_ != 0 && now_ns < observed_ns_ + kSecondNs && is_current_ == was_current &&
+      position.term == saved_writers_.term)
+    return;
   observed_ns_ = now_ns;
   if (is_current_) timeline_.observe(now_ms(), position.revision);
   save_writers();
 }
 
 void LogWriter::save_writers() {
-  WriterList list = writers_.to_save();
-  if (list.writers != saved_writers_ && dependencies_.save_writers(list))
-    saved_writers_ = std::move(list.writers);
+  WriterList list = writers_.to_save(dependencies_.position().term);
+  if (list != saved_writers_ && dependencies_.save_writers(list)) saved_writers_ = std::move(list);
 }
 
 // Lists the archive before it asks for changes: a large one takes longer to list than changes may
@@ -230,6 +231,7 @@ std::int64_t LogWriter::in_order(std::int64_t time_ms) {
 Status LogWriter::choose_chain(const bolt::ReadTx& db) {
   const std::vector<Chain> catalog = std::exchange(catalog_, {});
   TRY_ASSIGN(Continuation found, find_continuation(store_, catalog, db, writers_));
+  for (const WriterId writer : found.contradicted) writers_.distrust(writer);
   if (must_wait_for(found.ahead)) {
     back_off(kSecondNs);
     return {};

@@ -44,6 +44,7 @@ struct Writing {
 struct Position {
   LogIndex index = {};
   Revision revision = {};
+  Term term = {};
   bool is_current = true;  // It is false while the cluster may be far ahead of the member.
 };
 
@@ -154,7 +155,7 @@ class LogWriter : public apply::DeltaSink {
   Phase phase_ = Phase::kStandby;
   std::int64_t again_ns_ = 0;  // At this time it begins again, or stores the next file.
   std::int64_t observed_ns_ = 0;
-  std::vector<KnownWriter> saved_writers_;
+  WriterList saved_writers_;
   std::optional<std::int64_t> clock_offset_ns_;  // The wall clock is ahead of the monotonic one.
   bool is_current_ = false;
   std::int64_t early_since_ns_ = 0;    // Since then a chain is ahead of this member; else 0.

@@ -14,15 +14,15 @@ namespace etcd::archive {
 
 namespace {
 
-using VisitChange = std::function<Status(const mvcc::Change& change, std::int64_t time_ms)>;
+using VisitChange = std::function<Status(const mvcc::Change& change, const Moment& moment)>;
 
-// Gives each change the time of the first moment that has its revision.
+// Gives each change the first moment that has its revision.
 class ChangeTimes {
  public:
   explicit ChangeTimes(const std::vector<Moment>& moments) : moments_(moments) {}
-  std::int64_t time_of(Revision revision) {
+  Moment moment_of(Revision revision) {
     while (next_ + 1 < moments_.size() && moments_[next_].revision < revision) ++next_;
-    return moments_.empty() ? 0 : moments_[next_].time_ms;
+    return moments_.empty() ? Moment() : moments_[next_];
   }
 
  private:
@@ -37,7 +37,7 @@ Status read_changes(Store& store, const LogFile& file, const VisitChange& visit,
   for (const Delta& delta : log.deltas) {
     ChangeTimes times(delta.moments);
     for (const mvcc::Change& change : delta.changes)
-      TRY(visit(change, times.time_of(change.id.revision.main)));
+      TRY(visit(change, times.moment_of(change.id.revision.main)));
   }
   return {};
 }
@@ -66,7 +66,7 @@ Status read_base(const PastState& state, const VisitChange& visit, bool is_quick
     return db.for_each(bolt::schema::kKey,
                        [&](std::string_view key, std::string_view value) -> Status {
                          TRY_ASSIGN(const mvcc::ChangeId id, mvcc::parse_revision_key(key));
-                         return visit({.id = id, .kv = value}, 0);
+                         return visit({.id = id, .kv = value}, {});
                        });
   }();
   const Status removed = state.files.remove(state.db_path);
@@ -78,10 +78,10 @@ class InOrder {
  public:
   InOrder(Revision after, Revision last, const VisitChange& visit)
       : done_{.main = after, .sub = INT64_MAX}, last_(last), visit_(visit) {}
-  Status operator()(const mvcc::Change& change, std::int64_t time_ms) {
+  Status operator()(const mvcc::Change& change, const Moment& moment) {
     if (change.id.revision <= done_ || change.id.revision.main > last_) return {};
     done_ = change.id.revision;
-    return visit_(change, time_ms);
+    return visit_(change, moment);
   }
 
  private:
@@ -95,7 +95,7 @@ class InOrder {
 Result<std::optional<std::string>> past_key(const PastState& state, std::string_view key) {
   std::optional<mvcc::ChangeId> newest;
   std::string found;
-  const VisitChange look = [&](const mvcc::Change& change, std::int64_t) -> Status {
+  const VisitChange look = [&](const mvcc::Change& change, const Moment&) -> Status {
     const bool is_too_new = change.id.revision.main > state.source.goal.revision;
     if (is_too_new || (newest && change.id < *newest)) return {};
     TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(change.kv));
@@ -115,7 +115,7 @@ Result<std::optional<std::string>> past_key(const PastState& state, std::string_
 Result<std::vector<std::string>> past_keys(const PastState& state,
                                            const std::function<bool(std::string_view)>& wanted) {
   std::map<std::string, std::string, std::less<>> by_key;
-  const VisitChange apply = [&](const mvcc::Change& change, std::int64_t) -> Status {
+  const VisitChange apply = [&](const mvcc::Change& change, const Moment&) -> Status {
     TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(change.kv));
     if (kv.key.empty() || !wanted(kv.key)) return {};  // restored dbs have a record without a key
     if (!change.id.tombstone) {
@@ -139,10 +139,14 @@ Result<std::vector<std::string>> past_keys(const PastState& state,
 
 Status past_changes(Store& store, const History& history, const ChangeRange& range,
                     const ChangeVisitor& visitor) {
-  const VisitChange within = [&](const mvcc::Change& change, std::int64_t time_ms) -> Status {
-    const Reach state{.revision = change.id.revision.main, .time_ms = time_ms};
-    if (range.after.includes(state) || !range.last.includes(state)) return {};
-    return visitor.change(change, time_ms);
+  const VisitChange within = [&](const mvcc::Change& change, const Moment& moment) -> Status {
+    const Revision revision = change.id.revision.main;
+    const std::int64_t earliest_ms = moment.has_exact_time() ? moment.time_ms : moment.since_ms;
+    if (range.after.includes({.revision = revision, .time_ms = moment.time_ms}) ||
+        !range.last.includes({.revision = revision, .time_ms = earliest_ms})) {
+      return {};
+    }
+    return visitor.change(change, moment);
   };
   InOrder in_order({}, Goal().revision, within);
   bool is_after_last = false;

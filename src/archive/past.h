@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "archive/log_format.h"
 #include "archive/rebuild.h"
 #include "archive/store.h"
 #include "archive/target.h"
@@ -41,8 +42,9 @@ struct ChangeRange {
   Target last = {};
 };
 struct ChangeVisitor {
-  // `time_ms` is when the member that wrote the log first saw the revision.
-  std::function<Status(const mvcc::Change& change, std::int64_t time_ms)> change;
+  // `moment` says when the member that wrote the log first saw the revision. A change without an
+  // exact time is visited if it may lie in the range.
+  std::function<Status(const mvcc::Change& change, const Moment& moment)> change;
   // It gets the error of a log file that cannot be read. With success, the visit continues.
   std::function<Status(const Error& error)> unreadable = [](const Error& error) -> Status {
     return fail(error);

@@ -126,12 +126,12 @@ TEST_F(PastTest, VisitsEachChangeOnceWithItsTime) {
   ASSERT_TRUE(to);
   std::map<std::string, std::string> visited;
   std::int64_t last_ms = 0;
-  const auto visit = [&](const mvcc::Change& change, std::int64_t time_ms) -> Status {
+  const auto visit = [&](const mvcc::Change& change, const Moment& moment) -> Status {
     const std::string id(mvcc::RevisionKey(change.id).view());
     EXPECT_TRUE(visited.empty() || id > visited.rbegin()->first);
     visited.emplace(id, change.kv);
-    EXPECT_GE(time_ms, last_ms);
-    last_ms = time_ms;
+    EXPECT_GE(moment.time_ms, last_ms);
+    last_ms = moment.time_ms;
     return {};
   };
   ASSERT_TRUE(past_changes(store_, *to->history, {}, {visit}));
@@ -168,7 +168,7 @@ TEST_F(PastTest, ReportsAGap) {
 
   const auto newest = find({});
   bool sees_later = false;
-  const auto visit = [&](const mvcc::Change& change, std::int64_t) -> Status {
+  const auto visit = [&](const mvcc::Change& change, const Moment&) -> Status {
     sees_later |= change.id.revision.main == after.revision;
     return {};
   };

@@ -55,7 +55,7 @@ TEST_F(ReleasedArchives, RestoreEachRevision) {
 TEST_F(ReleasedArchives, HaveAListOfWritersThatVouchesForTheirChains) {
   load("2b54333");
   const WriterList saved = read_writer_list(site_.storage.get("archive.json").value()).value();
-  const KnownWriters writers(1, saved, LogIndex(100));
+  const KnownWriters writers(1, saved, LogIndex(100), Term(3));
   const std::vector<Chain> chains = catalog();
   ASSERT_EQ(chains.size(), 2u);
   for (const Chain& chain : chains) EXPECT_EQ(writers.vouches_up_to(chain.id), end_of(chain).index);

@@ -1,7 +1,6 @@
 #include "archive/state_search.h"
 
 #include <algorithm>
-#include <chrono>
 #include <memory>
 #include <optional>
 #include <set>
@@ -15,9 +14,6 @@
 namespace etcd::archive {
 
 namespace {
-
-// While a member does not store, it notes the revision once a second.
-constexpr std::chrono::milliseconds kMaxTimeError{2'500};
 
 // A state that may be the wanted one. If the archive does not prove that, `doubt` says why, and
 // `after` is the next state that the archive knows.
@@ -79,8 +75,9 @@ std::string doubt_about(const Delta& delta, const Moment& moment, const Reach& b
   // Version 1 has no `since_ms`, and may have given old changes the time of its catching up.
   const bool is_first_of_old = delta.whole && delta.chain == 0 && &moment == delta.moments.data();
   const std::int64_t since_ms = is_first_of_old ? before.time_ms : moment.since_ms;
-  if (moment.revision <= before.revision || since_ms == 0 || since_ms >= time_ms ||
-      moment.time_ms - since_ms <= kMaxTimeError.count() || PLANTED(archive_guesses_times)) {
+  if (moment.revision <= before.revision || since_ms >= time_ms ||
+      Moment{moment.time_ms, moment.revision, since_ms}.has_exact_time() ||
+      PLANTED(archive_guesses_times)) {
     return {};
   }
   return "the archive has a gap between " + time_text(since_ms) + " and " +

@@ -33,9 +33,10 @@ bool is_named(const std::vector<Chain>& catalog, const History& history, std::ui
 Status try_side_branches(Store& store, const std::vector<Chain>& catalog, const Status& found,
                          Source& source) {
   if (found ? source.shortfall.empty() : found.error().code != Errc::kNotExist) return found;
+  if (source.target.is_newest() && source.base != nullptr) return found;
   while (!source.untried.empty()) {
-    const Chain* const last = find_chain(catalog, source.untried.back());
-    source.untried.pop_back();
+    const Chain* const last = find_chain(catalog, source.untried.front());
+    source.untried.erase(source.untried.begin());
     if (last == nullptr) continue;
     TRY_ASSIGN(History branch, read_history(store, catalog, *last));
     Source beside{.history = std::make_shared<History>(std::move(branch)),
@@ -43,6 +44,15 @@ Status try_side_branches(Store& store, const std::vector<Chain>& catalog, const 
                   .damaged = source.damaged,
                   .untried = source.untried};
     if (!find_in_history(store, beside) || !beside.shortfall.empty()) continue;
+    // The newest state of a side branch is less than was asked for.
+    if (source.target.is_newest()) {
+      beside.shortfall = found.error().detail;
+      if (!source.target.accepts_less) {
+        return fail(Errc::kNotExist, beside.shortfall +
+                                         "; --accept-less takes the earlier revision " +
+                                         std::to_string(beside.goal.revision.value));
+      }
+    }
     source = std::move(beside);
     return {};
   }
@@ -116,7 +126,7 @@ class TargetSearch {
   Result<Source> find_in(const HistoryPtr& history) const {
     Source source{.history = history, .target = target_};
     const bool is_after_end = target_.time_ms && *target_.time_ms > end_of(*history).time_ms;
-    if (!target_.is_newest() && !is_after_end) source.untried = history->side_branches;
+    if (!is_after_end) source.untried = history->side_branches;
     const Status found = find_in_history(store_, source);
     TRY(try_side_branches(store_, catalog_, found, source));
     return source;

@@ -125,7 +125,7 @@ void ArchiveSide::start(node::LocalNode& node, api::PeerAccess peers) {
   turn_ = std::make_shared<ArchiveTurn>(node.status().member_id, clock_.monotonic_ns());
   const LogIndex committed = std::max(node.status().committed, node.status().applied);
   writers_ = std::make_shared<archive::KnownWriters>(random_writer_id(), std::move(saved_writers_),
-                                                     committed);
+                                                     committed, node.status().term);
   writer_ = make_writer();
   keeper_ = make_keeper();
   registry_.gauge_function("etcdpp_archive_behind_seconds",
@@ -205,6 +205,7 @@ archive::Position ArchiveSide::position() {
   return {
       .index = status.applied,
       .revision = node_->view()->revision(),
+      .term = status.term,
       .is_current = leader_ != MemberId(0) && has_caught_up && status.applied >= committed_then_};
 }
 

@@ -58,16 +58,14 @@ class ArchiveCheck {
     const std::vector<archive::Stretch> stretches = archive::stretches_of(history);
     if (stretches.empty())
       add_fault("there is nothing to restore: the archive has no copy of the db");
-    for (const archive::Stretch& stretch : stretches) {
-      const bool is_last = &stretch == &stretches.back();
-      // Files from before the encryption need no key, and the key does not read them.
-      if (!is_last && stretch.last->lock == archive::Lock::kNotEncrypted) {
-        say("The files up to " + text_of_state(stretch.end.revision, stretch.end.time_ms) +
-            " are not encrypted: check them with --key-file=''.");
-        continue;
-      }
-      TRY(check_stretch(history, stretch, is_last && is_main));
-    }
+    const archive::Reach first = archive::beginning_of(history);
+    if (!stretches.empty() && first.revision < stretches.front().first->revision)
+      say("No copy leads to the changes from " + text_of_state(first.revision, first.time_ms) +
+          " up to the first copy.");
+    const archive::Base* const newest = archive::newest_base(history);
+    skips_plain_files_ = newest != nullptr && newest->lock == archive::Lock::kNone;
+    for (const archive::Stretch& stretch : stretches)
+      TRY(check_stretch(history, stretch, is_main && &stretch == &stretches.back()));
     return {};
   }
 
@@ -117,6 +115,12 @@ class ArchiveCheck {
   // Returns the errors that say nothing about the archive's objects.
   Status note_damage(const Status& checked, const std::string& what) {
     if (checked || !archive::is_unreadable(checked.error())) return checked;
+    // Files from before the encryption need no key, and the key does not read them.
+    const Status plain = archive::check_unlocked(archive::Lock::kNotEncrypted);
+    if (skips_plain_files_ && checked.error().detail.ends_with(plain.error().detail)) {
+      say(what + ": not encrypted; check it with --key-file=''");
+      return {};
+    }
     add_fault(what + " does not restore: " + cli::printable(describe(checked.error())));
     return {};
   }
@@ -133,6 +137,7 @@ class ArchiveCheck {
 
   const OpenedArchive& archive_;
   const World& world_;
+  bool skips_plain_files_ = false;
   std::vector<std::string> faults_;
 };
 

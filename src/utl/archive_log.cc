@@ -32,7 +32,7 @@ class ChangePrinter {
     note_gaps(history);
     return archive::past_changes(
         store, history, range_,
-        {.change = [&](const auto& change, std::int64_t time_ms) { return print(change, time_ms); },
+        {.change = [&](const auto& change, const auto& moment) { return print(change, moment); },
          .unreadable =
              [&](const Error& error) {
                cli::note("Warning: skipped " + cli::printable(error.detail));
@@ -43,7 +43,7 @@ class ChangePrinter {
   std::size_t skipped() const { return skipped_; }
 
  private:
-  void note_gaps(const archive::History& history) const {
+  void note_gaps(const archive::History& history) {
     archive::Reach reached = archive::beginning_of(history);
     const auto note_gap_before = [&](LogIndex index, const archive::Reach& next) {
       if (index <= reached.index || range_.after.includes(next) || !range_.last.includes(reached))
@@ -51,6 +51,7 @@ class ChangePrinter {
       cli::note("The archive has nothing between the revisions " +
                 std::to_string(reached.revision.value) + " and " +
                 std::to_string(next.revision.value) + ", or only a part: its log has a gap.");
+      if (!history.outages.contains(reached.index)) ++skipped_;
     };
     for (const archive::LogFile* file : archive::all_logs_from(history, reached.index)) {
       note_gap_before(file->from, file->end());
@@ -59,10 +60,15 @@ class ChangePrinter {
     note_gap_before(archive::end_of(history).index, archive::end_of(history));
   }
 
-  Status print(const mvcc::Change& change, std::int64_t time_ms) {
+  Status print(const mvcc::Change& change, const archive::Moment& moment) {
     TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(change.kv));
     if (!kv.key.starts_with(prefix_)) return {};
-    cli::print_line(archive::time_text(time_ms) + "  " +
+    if (!moment.has_exact_time() && std::exchange(noted_, moment) != moment) {
+      cli::note("The changes up to revision " + std::to_string(moment.revision.value) +
+                " were stored late. They happened at some time after " +
+                archive::time_text(moment.since_ms) + ".");
+    }
+    cli::print_line(archive::time_text(moment.time_ms) + "  " +
                     std::to_string(change.id.revision.main.value) +
                     (change.id.tombstone ? "  delete  " : "  put     ") + shown(kv.key));
     const cli::Outcome flushed = ++lines_ % kLinesPerFlush == 0 ? cli::flush() : cli::Outcome();
@@ -73,6 +79,7 @@ class ChangePrinter {
   const std::string prefix_;
   const archive::ChangeRange range_;
   const World& world_;
+  archive::Moment noted_;
   std::size_t lines_ = 0;
   std::size_t skipped_ = 0;
 };
@@ -99,9 +106,9 @@ Status print_changes(const cli::Arguments& words, const LogFlags& flags, const S
     for (const archive::HistoryPtr& part : parts) TRY(printer.print(archive.store(), *part));
   }
   if (printer.skipped() == 0 || settings.archive.accepts_less) return {};
-  return fail(Errc::kCorrupt, "changes are missing above, because " +
-                                  std::to_string(printer.skipped()) +
-                                  " files cannot be read; --accept-less accepts that");
+  return fail(Errc::kCorrupt,
+              "changes are missing above, because files are missing or cannot be read; "
+              "--accept-less accepts that");
 }
 
 }  // namespace

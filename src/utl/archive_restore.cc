@@ -95,7 +95,8 @@ class ArchiveRestore {
     }
     const archive::Source& source = done_.source;
     if (options_.follower != nullptr) {
-      TRY_ASSIGN(done_.state, options_.follower->catch_up(source, progress_));
+      TRY_ASSIGN(done_.state,
+                 options_.follower->catch_up(source, progress_, archive::Follower::Use::kRestore));
       return options_.follower->move_to(path);
     }
     TRY_ASSIGN(done_.state, archive::rebuild({.store = store_,
@@ -115,8 +116,10 @@ class ArchiveRestore {
     return {};
   }
 
-  // The db lies in <member>/snap.
+  // Only a restore that replaces a member does this: any other may be a drill. The db lies in
+  // <member>/snap.
   Status mark_as_successor(const std::string& db_path) const {
+    if (options_.replacement == nullptr) return {};
     if (done_.source.history->id != end_.chain || done_.source.goal.index != end_.index) return {};
     archive::FolderStore member(files_, base::parent_path(base::parent_path(db_path)),
                                 archive::file_changed_ms);

@@ -71,7 +71,7 @@ Result<archive::Source> find_earlier(OpenedArchive& archive, const archive::Sour
 Result<std::optional<Revision>> last_deletion_of(OpenedArchive& archive, const archive::Source& end,
                                                  const std::string& key, const Progress& progress) {
   std::optional<Revision> deleted;
-  const archive::ChangeVisitor look{[&](const mvcc::Change& change, std::int64_t) -> Status {
+  const archive::ChangeVisitor look{[&](const mvcc::Change& change, const auto&) -> Status {
     if (!change.id.tombstone) return progress(0, 0);
     TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(change.kv));
     if (kv.key == key) deleted = change.id.revision.main;

@@ -92,19 +92,49 @@ scene_reverted_machine() {
   grep -xE 'common( other)?' keys.out
 }
 
+# The copy's list of writers is from before the crash, and its log has grown since.
+scene_copy_that_ran_without_archive() {
+  start_with_copy data
+  put common value
+  kill -9 "$server"
+  wait "$server" || true
+  grep -q '"live":true' data/member/archive.json
+  cp -a data copy
+  start_archiving data
+  put original value
+  stop
+  grep -q '{"id":"[0-9a-f]*","index":5}' data/member/archive.json
+  start copy
+  for key in one two three four; do etcdctl put "$key" value; done
+  stop
+  start_archiving copy
+  await grep -q 'another history' copy.out
+  stop
+  refuses 'several histories' restore new
+}
+
+scene_disk_mounted_late() {
+  mkdir archive
+  start_with_copy data
+  mount -t tmpfs late archive
+  put key value
+  await restore new
+  grep 'files are missing in the archive' data.out
+}
+
 scene_restores() {
   start_with_copy data
   put key1 old
   put key2 new
   stop
-  restore whole
-  start_with_copy whole
+  ETCD_DATA_DIR=$PWD/data etcdutl archive restore archive --settings-from environment
+  start_with_copy data
   put key3 later
   stop
   [[ $(value_at key3 newest) == later ]]
   [[ $(grep_log key | wc -l) == 3 ]]
-  restore past --to 2
-  start_with_copy past
+  restore drill
+  start_with_copy drill
   stop
   refuses 'several clusters' restore new
   [[ $(etcdutl archive check archive | grep -c 'The archive restores up to') == 3 ]]
@@ -127,6 +157,7 @@ scene_missing_and_damaged_files() {
   rm archive/*/*/log/*-0000000000000004-2*
   refuses 'files are missing' restore new
   refuses 'files are missing' etcdutl archive check archive
+  refuses 'files are missing' etcdutl archive log archive
   refuses 'files are missing' value_at key4 newest
   restore new --accept-less &>restore.out
   grep 'Warning: this is not the state' restore.out
@@ -174,7 +205,8 @@ scene_db_with_much_history() {
   put last value
   stop
   restore new | grep 'Restored revision 42 '
-  (($(stat -c %s new/member/snap/db) < 4000000))
+  restore from-copy --copy copy
+  (($(stat -c %s new/member/snap/db) < 4000000 && $(stat -c %s from-copy/member/snap/db) < 4000000))
   start new
   [[ $(etcdctl get key --print-value-only) == "$(<value)" ]]
 }

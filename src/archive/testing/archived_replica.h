@@ -56,14 +56,14 @@ class ArchivedReplica {
   void restart(Store& store) {
     writer_.reset();
     writers_ = std::make_unique<KnownWriters>(++last_writer_id_, saved_writers,
-                                              replica.machine().applied());
+                                              replica.machine().applied(), term);
     writer_ = std::make_unique<LogWriter>(
         store, *writers_, options_,
         LogWriter::Dependencies{.read_db = [this](auto done) { done(read_db()); },
                                 .position =
                                     [this] {
                                       return Position{replica.machine().applied(),
-                                                      replica.machine().store().revision(),
+                                                      replica.machine().store().revision(), term,
                                                       is_current};
                                     },
                                 .new_writer_id = [this] { return ++last_writer_id_; },
@@ -136,6 +136,7 @@ class ArchivedReplica {
   base::KeptLog log;
   base::Metrics registry;
   Metrics metrics = make_metrics(registry);
+  Term term = saved_writers.term;
   bool is_current = true;
   int ways_given = 0;
   int keeper_wakeups = 0;

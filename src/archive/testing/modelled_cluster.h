@@ -152,6 +152,14 @@ class ModelledCluster {
     is_running = true;
     apply({}, state().content);  // A new leader appends an empty entry.
   }
+  // The members run without an archive, so their list of writers stays as it is.
+  void run_without_archive(std::uint64_t requests) {
+    for (; requests > 0; --requests) request();
+    for (Member& member : members_) {
+      member.replica->term = member.replica->term.next();
+      restart(member);
+    }
+  }
   void kill_and_restart_one() {
     restart(members_[site_.rng.below(members_.size())]);
     if (is_running) start();
