@@ -286,6 +286,12 @@ TEST(Accidents, GiveTheRightStateOrARefusal) {
   EXPECT_GT(demands, (last - first) / 2);
 }
 
+// In these a clone has continued the roles of its original, or has answered for it.
+TEST(Accidents, GiveTheRightStateWithRareSeeds) {
+  for (const std::uint64_t seed : {327, 7702})
+    EXPECT_EQ(AccidentRun(seed).run(), std::vector<std::string>()) << seed;
+}
+
 #ifdef ETCD_PLANTS
 TEST(Accidents, RevealEachPlantedWrongRestore) {
   struct Planted {

@@ -100,7 +100,8 @@ class ContinuationSearch {
     }
     best_ = {.origin = {Origin::Kind::kBase, chain.id, end.index},
              .history = chain.history,
-             .archived = end};
+             .archived = end,
+             .is_vouched = is_vouched};
     if (compacted_ > end.revision && !PLANTED(archive_continues_any_chain)) {
       best_.reason = "changes since then are compacted";
     } else if (!evidence.is_end_readable) {

@@ -27,6 +27,7 @@ struct Continuation {
   std::optional<Base> base = {};  // With kLog, the log leads from this base to the origin.
   std::uint64_t log_bytes = 0;    // The log after that base has this size.
   std::string reason = {};        // It says why there is no base.
+  bool is_vouched = false;  // If not, only the keys at the origin are known to be those of the db.
   Ahead ahead = Ahead::kNone;
   std::vector<WriterId> contradicted = {};  // The db lacks what these were thought to vouch for.
 };

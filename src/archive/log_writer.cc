@@ -185,6 +185,7 @@ void LogWriter::take_in() {
   }
   for (const Arrived& one : arrived) {
     if (phase_ != Phase::kWriting) return;
+    if (needs_catch_up_ && one.delta.to > writing_->stored.index) return back_off(0);
     // A member that catches up applies changes long after they were made.
     const std::int64_t since_ms =
         is_current_ ? 0 : std::max<std::int64_t>(timeline_.observed_ms(), 1);
@@ -260,6 +261,7 @@ Status LogWriter::choose_chain(const bolt::ReadTx& db) {
     }
   }
   const bool continues_log = found.origin.kind == Origin::Kind::kLog;
+  needs_catch_up_ = continues_log && !missing && (needs_catch_up_ || !found.is_vouched);
   if (continues_log && !missing) has_put_failed_ = false;  // The put had stored all the same.
   if (found.origin.kind != Origin::Kind::kNone)
     writers_.add({{.id = writer_of(found.origin.chain), .index = found.origin.index}});

@@ -158,6 +158,8 @@ class LogWriter : public apply::DeltaSink {
   WriterList saved_writers_;
   std::optional<std::int64_t> clock_offset_ns_;  // The wall clock is ahead of the monotonic one.
   bool is_current_ = false;
+  // The predecessor may have other users or leases, so the log must continue with a whole delta.
+  bool needs_catch_up_ = false;
   std::int64_t early_since_ns_ = 0;    // Since then a chain is ahead of this member; else 0.
   std::int64_t failing_since_ns_ = 0;  // It is 0 if the last call succeeded.
   std::atomic<bool> is_failure_logged_{false};

@@ -86,6 +86,12 @@ class TargetSearch {
            });
   }
 
+  bool has_earlier_states(const History& history) const {
+    return std::ranges::all_of(history.chains, [&](const auto& one) {
+      return find_chain(catalog_, one.first)->origin.kind != Origin::Kind::kNone;
+    });
+  }
+
   // An idle cluster stores nothing. So a history may have each time after its beginning, until a
   // restored cluster succeeds it.
   std::vector<HistoryPtr> candidates_among(const std::vector<HistoryPtr>& histories) const {
@@ -97,6 +103,14 @@ class TargetSearch {
       const bool is_over = target_.revision ? end_of(*history).revision < *target_.revision
                                             : std::ranges::any_of(histories, has_taken_over);
       if (has_begun(*history) && !is_over) candidates.push_back(history);
+    }
+    // A clone whose files of that time have expired has had the state, too.
+    const std::vector<HistoryPtr> present = candidates;
+    for (const HistoryPtr& history : histories) {
+      if (!has_begun(*history) && has_earlier_states(*history) &&
+          std::ranges::count(present, history->cluster, &History::cluster) > 0) {
+        candidates.push_back(history);
+      }
     }
     if (PLANTED(archive_takes_the_last_history) && !candidates.empty()) {
       return {std::ranges::max(candidates, {},

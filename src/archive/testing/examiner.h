@@ -68,7 +68,9 @@ class Examiner {
     ++(answer ? answers : refusals);
     if (!answer || is_right(target, answer->content)) return;
     site_.violations.push_back(
-        "wrong answer, with revision " + std::to_string(answer->content.revision) + ", for " +
+        "wrong answer, with revision " + std::to_string(answer->content.revision) + " at index " +
+        std::to_string(answer->source.goal.index.value) + " of " +
+        chain_folder(*answer->source.history) + (target.history ? ", as chosen" : "") + ", for " +
         (target.revision  ? "revision " + std::to_string(target.revision->value)
          : target.time_ms ? time_text(*target.time_ms)
                           : "the newest state"));
