@@ -261,20 +261,21 @@ std::string age_encrypt(std::string_view bytes, const std::string& recipient) {
 Result<std::string> age_decrypt(std::string_view file, const std::vector<AgeIdentity>& identities) {
   TRY_ASSIGN(const AgeHeader header, read_header(file, identities));
   if (!header.file_key) return fail(Errc::kPermissionDenied, "encrypted for another age identity");
-  std::string_view rest = header.payload;
+  std::string_view remainder = header.payload;
   if (header_code(*header.file_key, header.signed_part) != header.code ||
-      rest.size() < kFileKeyBytes)
+      remainder.size() < kFileKeyBytes)
     return not_age();
-  AgeCipher cipher(derive_key(*header.file_key, rest.substr(0, kFileKeyBytes), "payload"));
-  rest.remove_prefix(kFileKeyBytes);
+  AgeCipher cipher(derive_key(*header.file_key, remainder.substr(0, kFileKeyBytes), "payload"));
+  remainder.remove_prefix(kFileKeyBytes);
   std::string bytes;
-  bytes.reserve(rest.size());
+  bytes.reserve(remainder.size());
   for (std::uint64_t number = 0;; ++number) {
-    const std::string_view chunk = rest.substr(0, kChunkBytes + kTagBytes);
-    rest.remove_prefix(chunk.size());
+    const std::string_view chunk = remainder.substr(0, kChunkBytes + kTagBytes);
+    remainder.remove_prefix(chunk.size());
     const bool is_empty = chunk.size() == kTagBytes && number > 0;  // only the first may be
-    if (is_empty || !cipher.open(chunk, nonce_of(number, rest.empty()), bytes)) return not_age();
-    if (rest.empty()) return bytes;
+    if (is_empty || !cipher.open(chunk, nonce_of(number, remainder.empty()), bytes))
+      return not_age();
+    if (remainder.empty()) return bytes;
   }
 }
 

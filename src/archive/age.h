@@ -13,7 +13,7 @@ namespace etcd::archive {
 // A key pair, 32 bytes each.
 struct AgeIdentity {
   std::string secret;
-  std::string recipient;  // the public key
+  std::string recipient;  // This is the public key.
 };
 
 // Of a file as `age-keygen` writes it: one AGE-SECRET-KEY-1... a line, and comments. Not empty.

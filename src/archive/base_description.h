@@ -23,12 +23,12 @@ struct BaseHash {
 
 struct BaseDescription {
   ClusterId cluster = {};
-  MemberId member = {};  // wrote it
+  MemberId member = {};  // This member has written it.
   LogIndex index = {};
   Revision revision = {};
   std::uint64_t bytes = 0;            // This is the db's size, without the digest after it.
-  std::string sha256 = {};            // of the db, 32 bytes
-  std::optional<BaseHash> hash = {};  // nothing: there was none when the base was written
+  std::string sha256 = {};            // The db's digest has 32 bytes.
+  std::optional<BaseHash> hash = {};  // The server may have had none.
   std::uint64_t chain = 0;            // This id of its chain is 0 in version 1.
 };
 

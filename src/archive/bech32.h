@@ -7,7 +7,7 @@
 
 namespace etcd::archive {
 
-// The bytes behind `name` (in lower case) and a "1". Nothing if the checksum or the name differs,
+// The bytes after `name` (in lower case) and a "1". Nothing if the checksum or the name differs,
 // if the text mixes upper and lower case, or if bits are left over.
 std::optional<std::string> bech32_decode(std::string_view name, std::string_view text);
 

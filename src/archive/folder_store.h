@@ -49,7 +49,7 @@ class FolderStore : public Store {
   std::string folder_;
   ChangedMs changed_ms_;
   MountPointOf mount_point_of_;
-  std::string mount_point_;  // of the disk that was there last
+  std::string mount_point_;  // The disk was last seen mounted here.
   std::atomic<bool> is_stopped_{false};
 };
 

@@ -18,8 +18,8 @@ namespace etcd::archive {
 struct Piece {
   LogIndex from = {};
   LogIndex to = {};
-  Revision revision = {};    // as of `to`
-  std::int64_t time_ms = 0;  // of its last moment
+  Revision revision = {};    // This is the newest one at `to`.
+  std::int64_t time_ms = 0;  // This is the time of its last moment.
   std::string log = {};
 };
 

@@ -17,7 +17,7 @@ namespace etcd::archive {
 
 // The newest revision at a time.
 struct Moment {
-  std::int64_t time_ms = 0;  // since 1970, by the clock of the member that wrote it
+  std::int64_t time_ms = 0;  // It counts from 1970, by the writing member's clock.
   Revision revision;
   // The changes since the moment before happened after this time. With 0, they have just happened.
   std::int64_t since_ms = 0;
@@ -32,7 +32,7 @@ struct Moment {
 struct BucketWrite {
   std::string_view bucket;
   std::string_view key;
-  std::optional<std::string_view> value;  // nothing: the key is erased
+  std::optional<std::string_view> value;  // Without a value, the key is erased.
   // This was the newest revision after the write's entry. It is 0 if that is not known.
   Revision revision = {};
 
@@ -44,9 +44,9 @@ struct BucketWrite {
 struct Delta {
   LogIndex from = {};
   LogIndex to = {};
-  std::vector<Moment> moments = {};        // in the order in which they were written
-  std::vector<mvcc::Change> changes = {};  // of the key space, ascending
-  std::vector<BucketWrite> writes = {};    // in the order in which they happened
+  std::vector<Moment> moments = {};        // They are in the order of writing.
+  std::vector<mvcc::Change> changes = {};  // These changes of keys ascend.
+  std::vector<BucketWrite> writes = {};    // They are in the order of the log.
   bool whole = false;                      // `writes` are all that these buckets hold
   std::uint64_t chain = 0;                 // This id of its chain is 0 in version 1.
 };

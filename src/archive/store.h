@@ -18,7 +18,7 @@ namespace etcd::archive {
 struct StoredObject {
   std::string name;
   std::uint64_t size = 0;
-  std::int64_t time_ms = 0;  // by the storage's clock
+  std::int64_t time_ms = 0;  // The storage's clock gives this time.
 };
 
 // A part of a listing, in order of names.
@@ -32,7 +32,7 @@ class Store {
   virtual ~Store() = default;
   // An object of that name is replaced, or the put fails with kExists if its bytes differ.
   virtual Status put(const std::string& name, std::string_view content) = 0;
-  virtual Result<std::string> get(const std::string& name) = 0;  // kNotExist if there is none
+  virtual Result<std::string> get(const std::string& name) = 0;  // It may fail with kNotExist.
   // All objects whose names begin with `prefix`, in order of their names.
   virtual Result<std::vector<StoredObject>> list(const std::string& prefix) = 0;
   // The same for names greater than `after`. A store whose listings are costly stops once it has
@@ -43,7 +43,7 @@ class Store {
     std::erase_if(objects, [&](const StoredObject& object) { return object.name <= after; });
     return ListingPage{.objects = std::move(objects)};
   }
-  virtual Status remove(const std::string& name) = 0;  // success if it is not there
+  virtual Status remove(const std::string& name) = 0;  // A missing object is no error.
   // Removes what interrupted calls of put() have left in the folder `prefix`, if it was last
   // written before that time of the storage's clock. list() does not show such files.
   virtual Status remove_unfinished(const std::string& /*prefix*/, std::int64_t /*before_ms*/) {

@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t kRecordsPerQuestion = 10'000;
 constexpr std::size_t kFirstSlots = 1024;
 
-// The hashes of keys, as far as they are below a limit. The limit falls when there is no room left.
+// The hashes of keys, as far as they are below a limit. The limit falls when the table is full.
 class KeyHashes {
  public:
   KeyHashes(std::uint64_t from, std::size_t max_keys)
@@ -27,7 +27,7 @@ class KeyHashes {
     std::uint64_t& slot = slot_of(hash);
     if (slot == hash) return false;
     slot = hash;
-    if (++count_ * 2 > slots_.size()) make_room();
+    if (++count_ * 2 > slots_.size()) grow_or_narrow();
     return true;
   }
   std::uint64_t to() const { return to_; }
@@ -38,7 +38,7 @@ class KeyHashes {
     while (slots_[i] != 0 && slots_[i] != hash) i = (i + 1) & (slots_.size() - 1);
     return slots_[i];
   }
-  void make_room() {
+  void grow_or_narrow() {
     const bool may_grow = slots_.size() < 2 * max_keys_;
     if (!may_grow) to_ = from_ + (to_ - from_) / 2;
     std::vector<std::uint64_t> before(may_grow ? 2 * slots_.size() : slots_.size());
@@ -67,7 +67,7 @@ std::uint64_t hash_of_key(std::string_view key) {
 Result<SurvivingRecords> SurvivingRecords::find(const bolt::BucketView& keys, Revision revision,
                                                 const Progress& progress, std::size_t max_keys) {
   SurvivingRecords found;
-  // Each round finds the keys with hashes from `from` on, as many as there is room for.
+  // Each round finds the keys with hashes from `from` on, as many as the table holds.
   for (std::uint64_t from = 1; from != 0;) {
     KeyHashes known(from, max_keys);
     found.count_ = 0;

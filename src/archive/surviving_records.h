@@ -32,7 +32,7 @@ class SurvivingRecords {
  private:
   SurvivingRecords() = default;
 
-  std::vector<bool> survives_;  // from the last record up to the revision back to the first
+  std::vector<bool> survives_;  // It goes from the last record to the first.
   std::size_t count_ = 0;
   bool any_ = false;
 };

@@ -47,7 +47,7 @@ class BlockingHttp {
     int status = 0;
     rpc::Metadata headers = {};
     std::string body = {};
-    Duration longest_stall = {};  // a shorter stall_timeout would have failed the request
+    Duration longest_stall = {};  // A shorter stall_timeout would have failed the request.
 
     bool is_success() const { return status / 100 == 2; }
     std::string_view header(std::string_view name) const { return headers.find(name).value_or(""); }
@@ -81,13 +81,13 @@ class BlockingHttp {
   const Dependencies& dependencies_;
   const std::string ca_file_;
 
-  std::mutex tls_mutex_;  // guards tls_, whose files stop() must not wait for
+  std::mutex tls_mutex_;  // It guards tls_, whose files stop() must not wait for.
   std::shared_ptr<tls::Context> tls_;
 
-  std::mutex mutex_;  // guards all below
+  std::mutex mutex_;  // It guards the members below.
   std::condition_variable stopping_;
   bool is_stopped_ = false;
-  std::list<Slot> slots_;  // one for each call that was ever in flight at the same time
+  std::list<Slot> slots_;  // Each call in flight has one, and leaves it for the next.
   std::vector<Slot*> free_slots_;
 };
 

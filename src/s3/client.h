@@ -29,26 +29,26 @@ struct RequestLimits {
   Duration max_stall_timeout = std::chrono::seconds(20);
   // An attempt that keeps making progress ends after this time.
   Duration total_timeout = std::chrono::hours(1);
-  Duration first_backoff = std::chrono::milliseconds(200);  // doubles with each retry
-  int max_retries = 5;                                      // not counting those after a stall
-  std::size_t max_object_bytes = std::size_t{512} << 20;    // larger objects are not read
+  Duration first_backoff = std::chrono::milliseconds(200);  // It doubles with each retry.
+  int max_retries = 5;                                      // Retries after a stall do not count.
+  std::size_t max_object_bytes = std::size_t{512} << 20;    // Larger objects are not read.
 };
 
 class Client {
  public:
   struct Request {
-    std::string_view permission;  // that the request needs, for messages
+    std::string_view permission;  // Messages say that the request needs it.
     std::string method = "GET";
-    std::string key = {};                           // empty for the bucket itself
-    std::map<std::string, std::string> query = {};  // not encoded
-    rpc::HttpFields headers = {};                   // with lower-case names
+    std::string key = {};                           // It is empty for the bucket itself.
+    std::map<std::string, std::string> query = {};  // It is not encoded.
+    rpc::HttpFields headers = {};                   // Their names are in lower case.
     std::string_view body = {};
-    std::string body_sha256 = {};  // may be empty if the body is
+    std::string body_sha256 = {};  // It may be empty if the body is.
   };
   struct Outcome {
     // Errors: those of explain(), BlockingHttp::call() and CredentialProvider::get().
     Result<BlockingHttp::Response> response;
-    ErrorResponse rejection = {};  // its status is 0 unless the storage has rejected the request
+    ErrorResponse rejection = {};  // Its status is 0 unless the storage has rejected the request.
   };
 
   // `target` must be complete. It and `dependencies` must outlive the client.

@@ -46,7 +46,7 @@ class CredentialProvider {
   BlockingHttp& http_;
   SigningClock& clock_;
 
-  std::mutex mutex_;  // guards all below, and lets one thread at a time fetch
+  std::mutex mutex_;  // It guards the members below, and lets one thread at a time fetch.
   std::optional<Cached> cached_;
   bool uses_static_keys_ = true;
 };

@@ -18,9 +18,9 @@ namespace etcd::s3 {
 struct Credentials {
   std::string access_key = {};
   std::string secret_key = {};
-  std::string session_token = {};                  // only temporary credentials have one
-  std::optional<std::int64_t> expiration_ms = {};  // since 1970
-  std::string source = {};                         // where they are from, for messages
+  std::string session_token = {};                  // Only temporary credentials have one.
+  std::optional<std::int64_t> expiration_ms = {};  // It counts from 1970.
+  std::string source = {};                         // Messages name this origin.
 
   friend bool operator==(const Credentials&, const Credentials&) = default;
 };
@@ -31,8 +31,8 @@ struct Role {
   std::string region = {};  // Requests to STS are signed for this region.
   std::string arn = {};
   std::string session_name = {};
-  std::string external_id = {};       // may be empty
-  std::string duration_seconds = {};  // may be empty
+  std::string external_id = {};       // It may be empty.
+  std::string duration_seconds = {};  // It may be empty.
 
   friend bool operator==(const Role&, const Role&) = default;
 };
@@ -54,7 +54,7 @@ struct CredentialProcess {
 // The agent of ECS or of EKS Pod Identity.
 struct ContainerAgent {
   Endpoint endpoint;
-  std::string token_file;  // takes precedence over `token`; both may be empty
+  std::string token_file;  // It takes precedence over `token`. Both may be empty.
   std::string token;
 
   friend bool operator==(const ContainerAgent&, const ContainerAgent&) = default;
@@ -71,7 +71,7 @@ struct CredentialSource {
       std::variant<Credentials, WebIdentity, CredentialProcess, ContainerAgent, InstanceMetadata>;
 
   Origin origin;
-  std::vector<Role> roles = {};  // each is assumed with the credentials of the step before it
+  std::vector<Role> roles = {};  // Each is assumed with the credentials of the step before it.
 
   friend bool operator==(const CredentialSource&, const CredentialSource&) = default;
 };

@@ -15,7 +15,7 @@ namespace etcd::s3 {
 
 // The environment variables, and the files that they name.
 struct Environment {
-  std::function<const char*(const char* name)> variable;  // like std::getenv
+  std::function<const char*(const char* name)> variable;  // It works like std::getenv.
   base::FileSystem& files;
 };
 

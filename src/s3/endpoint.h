@@ -9,9 +9,9 @@
 namespace etcd::s3 {
 
 struct Endpoint {
-  std::string host = {};     // as in the Host header
-  std::string address = {};  // the host with a port
-  std::string path = "/";    // percent-encoded; it may have a query
+  std::string host = {};     // The Host header has this value.
+  std::string address = {};  // This is the host with a port.
+  std::string path = "/";    // It is percent-encoded, and may have a query.
   bool is_secure = true;
 
   // The host without port and brackets.

@@ -29,15 +29,15 @@ struct ListLimits {
 
 struct ListQuery {
   std::string prefix = {};
-  std::string start_after = {};                                  // a key; empty for all
-  std::size_t enough = std::numeric_limits<std::size_t>::max();  // objects, to stop early
+  std::string start_after = {};                                  // It is a key, or empty.
+  std::size_t enough = std::numeric_limits<std::size_t>::max();  // So many objects suffice.
   // Lists the versions that were current at this time, in place of the present objects.
   std::optional<std::int64_t> as_of_ms = {};
 };
 
 struct Listing {
-  std::vector<ListEntry> objects = {};  // sorted by key, each key once
-  bool is_complete = true;  // if not, there is an object, and more may follow the last one
+  std::vector<ListEntry> objects = {};  // They are sorted by key, and each key comes once.
+  bool is_complete = true;              // If it is false, more objects may follow the last one.
 };
 
 // Errors: those of Client::send(); kCorrupt; kUnsupported if the listing does not end.

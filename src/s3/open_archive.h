@@ -13,8 +13,8 @@
 namespace etcd::s3 {
 
 struct ArchivePlace {
-  std::string target;         // a folder, or s3://bucket/prefix?region=R&endpoint=URL
-  std::string key_file = {};  // age identities that encrypt the objects; empty for none
+  std::string target;         // It is a folder, or s3://bucket/prefix?region=R&endpoint=URL.
+  std::string key_file = {};  // Its age identities encrypt the objects. It may be empty.
   // If it is set, a folder's store gets a file system of its own, and is used through the result.
   std::function<std::unique_ptr<archive::Store>(std::unique_ptr<base::FileSystem>,
                                                 std::unique_ptr<archive::Store>)>

@@ -23,8 +23,8 @@ struct ListEntry {
 
 struct ListPage {
   std::vector<ListEntry> entries = {};
-  std::string next = {};          // the continuation token or key marker; empty on the last page
-  std::string next_version = {};  // the version id marker
+  std::string next = {};          // This token or key marker is empty on the last page.
+  std::string next_version = {};  // This is the version id marker.
 };
 // Reads a response to ListObjectsV2 or ListObjectVersions. Errors: kCorrupt.
 Result<ListPage> parse_list_page(std::string_view xml);
@@ -36,10 +36,10 @@ Result<Credentials> parse_sts_credentials(std::string_view xml);
 Result<Credentials> parse_json_credentials(std::string_view json);
 
 struct ErrorResponse {
-  int status = 0;         // of HTTP
+  int status = 0;         // This is the HTTP status.
   std::string code = {};  // "NoSuchBucket"; empty if the response has none
   std::string message = {};
-  std::string region = {};  // of the bucket, if the response names it
+  std::string region = {};  // A response may name the bucket's region.
 };
 // A body that is not an error of S3 or STS, such as a proxy's page, gives only the status. Servers
 // may echo a request, so `secrets` are removed from the texts.

@@ -15,16 +15,16 @@ namespace etcd::s3 {
 struct UnsignedRequest {
   std::string method = {};
   std::string host = {};
-  std::string path = {};         // percent-encoded, as it is sent
-  std::string query = {};        // encoded, sorted by name, without the question mark
-  rpc::HttpFields headers = {};  // with lower-case names; all of them are signed
+  std::string path = {};         // It is percent-encoded, as it is sent.
+  std::string query = {};        // It is encoded and sorted, without the question mark.
+  rpc::HttpFields headers = {};  // All are signed. Their names are in lower case.
   std::string body_sha256 = {};  // 32 bytes
 };
 
 struct SignatureScope {
   std::string service = "s3";
   std::string region = {};
-  std::int64_t time_ms = 0;  // since 1970
+  std::int64_t time_ms = 0;  // It counts from 1970.
 };
 
 // Returns the request's headers and those that authenticate it. The HTTP client adds Host.

@@ -53,7 +53,7 @@ class S3Store : public archive::Store {
   tl::unexpected<Error> failed(std::string_view verb, const std::string& name,
                                const Error& error) const;
 
-  const Target target_;  // complete
+  const Target target_;  // Its defaults are filled in.
   const Dependencies dependencies_;
   const ListLimits list_limits_;
   Client client_;

@@ -21,15 +21,15 @@ enum class Checksum : std::uint8_t { kSha256, kMd5, kNone };
 
 struct Target {
   std::string bucket = {};
-  std::string prefix = {};  // of all object names; it is empty or ends with a slash
+  std::string prefix = {};  // All object names begin with it. It is empty or ends with a slash.
   std::string region = {};
   std::string endpoint = {};  // "http://127.0.0.1:9000"; empty for AWS
   std::optional<Addressing> addressing = {};
   std::optional<Checksum> checksum = {};
   std::optional<bool> conditional_writes = {};
-  std::string sse = {};  // the value of x-amz-server-side-encryption; empty for no header
+  std::string sse = {};  // If it is set, it is sent as x-amz-server-side-encryption.
   std::string sse_kms_key_id = {};
-  bool instance_role = false;  // whether the instance metadata service may be asked
+  bool instance_role = false;  // It allows asking the instance metadata service.
   // With it the store is a read-only view of a versioned bucket at that time.
   std::optional<std::int64_t> as_of_ms = {};
 };

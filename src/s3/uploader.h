@@ -39,7 +39,7 @@ class Uploader {
   const Target& target_;
   Client& client_;
   base::Logger& logger_;
-  std::vector<Dialect> dialects_;  // the best one first
+  std::vector<Dialect> dialects_;  // The best one comes first.
   std::atomic<std::size_t> current_dialect_ = 0;
   std::atomic<bool> has_warned_of_encryption_ = false;
 };

@@ -11,9 +11,9 @@
 namespace etcd::s3 {
 
 struct XmlElement {
-  std::string_view parent;  // the parent's name; empty for the root element
+  std::string_view parent;  // This name is empty for the root element.
   std::string_view name;
-  std::string text;  // decoded; if there are child elements, only the text after the last one
+  std::string text;  // It is decoded. Only the text after the last child element counts.
 };
 
 // Calls `visit` at the end of each element, so children come before their parent. Errors: kCorrupt,

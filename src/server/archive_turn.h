@@ -54,7 +54,7 @@ class ArchiveTurn {
   std::int64_t begun_ns_;
   bool is_writer_ = false;
   bool is_checker_ = false;
-  mutable std::mutex mutex_;  // guards heard_
+  mutable std::mutex mutex_;  // It guards heard_.
   std::map<MemberId, Heard> heard_;
 };
 
