@@ -185,7 +185,7 @@ TEST_F(LogWriterTest, BeginsANewChainIfItsKeyWasReplaced) {
 }
 
 // A proxy may refuse the large parts of a base, and pass the log files.
-TEST_F(LogWriterTest, IsBehindForAsLongAsThereIsNoBase) {
+TEST_F(LogWriterTest, CountsTheTimeWithoutABaseAsBehind) {
   run_for_seconds(30);
   EXPECT_LT(member_.writer().lag_seconds(), 2) << "others need not take over";
   EXPECT_GE(member_.writer().behind_seconds(), 29);

@@ -82,7 +82,7 @@ class LoopThread {
   std::thread thread_;
 };
 
-// Starts a thread that nobody joins, for calls that may never return.
+// Starts a detached thread, for calls that may never return.
 void start_detached_thread(std::string name, Share share, std::function<void()> work);
 
 // How many I/O threads a machine gets: half of its cores, since writes and much else need some, but two at least (decision 6).
