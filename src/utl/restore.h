@@ -26,9 +26,10 @@ struct Replacement {
   std::string label = {};  // gets a number if it is taken
   // The functions are optional. This one may reject the db, which still has its old members.
   std::function<Status(const std::string& path)> check_db = {};
-  // It is called for each new file and folder.
+  // This one is called for each new file and folder.
   std::function<Status(const std::string& path)> set_owner = {};
-  std::function<void(const FolderSwap&)> on_kept = {};            // for each old folder
+  // This one is called for each old folder that is kept aside.
+  std::function<void(const FolderSwap&)> on_kept = {};
 };
 
 struct RestoreOptions {
