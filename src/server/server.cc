@@ -131,6 +131,7 @@ class Server {
   std::unique_ptr<base::FileSystem> files_;
   base::Metrics metrics_;
   WriteThreads write_{static_cast<std::int64_t>(config_.member.heartbeat_ms) * 1'000'000, clock_};
+  StageThread disk_{"disk", clock_};
   StageThread flush_{"flush", clock_};
   StageThread work_{"work", clock_};
   StageThread read_{"read", clock_};
@@ -191,7 +192,8 @@ Status Server::open_node(bool is_first_start) {
   options.ask_versions = [this](std::shared_ptr<const cluster::View> view, node::VersionsTold told) {
     peer_side_.ask_versions(std::move(view), std::move(told));
   };
-  const node::NodeWakeups wakeups{write_.wakeup(), write_.wakeup(), write_.wakeup(), flush_.wakeup(), work_.wakeup()};
+  const node::NodeWakeups wakeups{write_.wakeup(), write_.wakeup(), disk_.wakeup(), flush_.wakeup(),
+                                  work_.wakeup()};
   auto ready = [this] { io_.front()->loop().post([this] { serve_clients(); }); };
   TRY_ASSIGN(node_, node::LocalNode::open(*files_, options, wakeups, ready, clock_, logger_));
   log_quota(config_.member.quota_backend_bytes, logger_);
@@ -272,10 +274,9 @@ Status Server::prepare_first_start(node::StartOptions& start) {
 }
 
 void Server::start() {
-  // Apply before disk: answers of the last batch leave before the thread waits for the sync of the next.
   write_.add([this](std::int64_t now_ns) { return node_->step_replica(now_ns); });
   write_.add([this](std::int64_t now_ns) { return node_->step_apply(now_ns); });
-  write_.set_disk([this](std::int64_t) { return node_->step_disk(); });
+  disk_.add([this](std::int64_t) { return node_->step_disk(); });
   flush_.add([this](std::int64_t) { return node_->step_flush(); });
   work_.add([this](std::int64_t) { return node_->step_worker(); });
   work_.add([this](std::int64_t now_ns) { return descriptors_.step(now_ns); });
@@ -292,6 +293,7 @@ void Server::start() {
   verify_.start();
   if (monitors_ && tls_.clients) names_.start();
   flush_.start();
+  disk_.start();
   write_.start();
   log_serving(config_, node_->status().member_id, logger_);
 }
@@ -351,6 +353,7 @@ void Server::stop() {
   if (monitors_) drain(*monitors_);
   if (archive_) archive_->stop();
   write_.stop();
+  disk_.stop();
   node_->stop_waiting();
   flush_.stop();
   work_.stop();

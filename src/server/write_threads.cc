@@ -34,8 +34,6 @@ std::int64_t WriteThreads::step_all(std::int64_t now_ns) {
     under_way_.store(++steps_, std::memory_order_relaxed);
     again_ns = std::min(again_ns, step_if_free(stage, now_ns));
   }
-  under_way_.store(++steps_, std::memory_order_relaxed);
-  again_ns = std::min(again_ns, disk_(now_ns));
   under_way_.store(0, std::memory_order_relaxed);
   return again_ns;
 }

@@ -1,12 +1,13 @@
-// WriteThreads: steps the stages on the way of a write - replica, apply, disk - in turn on one thread: a write is handed to nobody, and costs no
-// wake-up.
+// WriteThreads: steps the replica and the apply stage in turn on one thread, so that a committed
+// entry costs no wake-up. Neither of them waits for the disk.
 //
-// Should one of them take long - the disk hangs, or an entry reads millions of keys -, a second thread steps the others until it is back, as a scheduler
-// takes the processor from whoever is stuck in a system call: heartbeats leave, requests time out, and a leader whose disk hangs steps down. As long as
-// all are soon done, that thread only looks.
+// If one of them takes long, for example with an entry that reads millions of keys, a second thread
+// steps the other until the first is back: heartbeats leave, and requests time out. While all steps
+// are short, that thread only looks.
 //
-// Owner: the server. Stages are added, then start() once, stop() once; none is stepped after stop() returned.
-// Invariant: a stage is stepped by one thread at a time, and what one has done the next one sees.
+// Owner: the server. Stages are added, then start() once, stop() once; none is stepped after stop()
+// returned. Invariant: a stage is stepped by one thread at a time, and what one has done the next
+// one sees.
 #pragma once
 
 #include <atomic>
@@ -31,12 +32,9 @@ class WriteThreads {
 
   // Of all stages here.
   node::Wakeup& wakeup() { return writer_.wakeup(); }
-  // One that never waits for the disk. They are stepped in the order in which they were added.
+  // Stages are stepped in the order in which they were added.
   void add(StageStep stage) { stages_.emplace_back(std::move(stage)); }
-  // The one that does, stepped after the others, and never by the second thread: that would only be stuck there, too.
-  void set_disk(StageStep stage) { disk_ = std::move(stage); }
   void start();
-  // Waits for the disk, too.
   void stop();
 
  private:
@@ -54,7 +52,6 @@ class WriteThreads {
 
   const std::int64_t patience_ns_;
   std::deque<Stage> stages_;
-  StageStep disk_;
   std::uint64_t steps_ = 0;                     // the writer's
   std::atomic<std::uint64_t> under_way_ = 0;    // the number of its step; 0 between two rounds
   std::uint64_t seen_ = 0;                      // of these, at the stand-in's last look

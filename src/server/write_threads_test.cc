@@ -5,7 +5,6 @@
 #include <atomic>
 #include <chrono>
 #include <future>
-#include <limits>
 #include <memory>
 #include <optional>
 #include <string>
@@ -20,36 +19,17 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
 constexpr std::int64_t kMillisecond = 1'000'000;
-
-TEST(WriteThreads, WhileTheDiskIsLateTheOtherStagesAreSteppedByOneThreadAtATime) {
-  WriteThreads threads(kMillisecond, base::system_clock());
-  std::atomic<int> steps = 0;
-  std::atomic<int> disk_steps = 0;
-  std::atomic<bool> is_stepped = false;
-  threads.add([&](std::int64_t) {
-    EXPECT_FALSE(is_stepped.exchange(true));
-    ++steps;
-    is_stepped = false;
-    return kNever;
-  });
-  threads.set_disk([&](std::int64_t now_ns) {
-    ++disk_steps;
-    std::this_thread::sleep_for(5ms);
-    return now_ns;
-  });
-  threads.start();
-  while (steps < disk_steps + 10) std::this_thread::sleep_for(1ms);  // with one thread there would be as many of each, for ever
-  threads.stop();
-}
 
 TEST(WriteThreads, WhileAnyStageIsLateTheOthersAreSteppedOn) {
   WriteThreads threads(kMillisecond, base::system_clock());
   std::atomic<int> steps = 0;
   std::atomic<int> late_steps = 0;
+  std::atomic<bool> is_stepped = false;
   threads.add([&](std::int64_t now_ns) {
+    EXPECT_FALSE(is_stepped.exchange(true)) << "two threads step one stage";
     ++steps;
+    is_stepped = false;
     return now_ns + kMillisecond;
   });
   threads.add([&](std::int64_t now_ns) {
@@ -57,7 +37,6 @@ TEST(WriteThreads, WhileAnyStageIsLateTheOthersAreSteppedOn) {
     std::this_thread::sleep_for(20ms);
     return now_ns;
   });
-  threads.set_disk([](std::int64_t) { return kNever; });
   threads.start();
   while (late_steps < 5 || steps < 2 * late_steps + 10) std::this_thread::sleep_for(1ms);  // with one thread there would be as many of each, for ever
   threads.stop();
@@ -76,7 +55,8 @@ class Running {
     options.heartbeat_ns = 10 * kMillisecond;
     options.election_ns = 100 * kMillisecond;
     options.limits.timeout_ns = 1'000 * kMillisecond;
-    const node::NodeWakeups wakeups{write_.wakeup(), write_.wakeup(), write_.wakeup(), flush_.wakeup(), work_.wakeup()};
+    const node::NodeWakeups wakeups{write_.wakeup(), write_.wakeup(), disk_.wakeup(),
+                                    flush_.wakeup(), work_.wakeup()};
     auto opened = node::LocalNode::open(
         disk, options, wakeups, [this] { ready_.set_value(); }, base::system_clock(),
         base::null_logger());
@@ -85,16 +65,18 @@ class Running {
     proposer_ = node_->make_proposer();
     write_.add([this](std::int64_t now_ns) { return node_->step_replica(now_ns); });
     write_.add([this](std::int64_t now_ns) { return node_->step_apply(now_ns); });
-    write_.set_disk([this](std::int64_t) { return node_->step_disk(); });
+    disk_.add([this](std::int64_t) { return node_->step_disk(); });
     flush_.add([this](std::int64_t) { return node_->step_flush(); });
     work_.add([this](std::int64_t) { return node_->step_worker(); });
     write_.start();
+    disk_.start();
     flush_.start();
     work_.start();
     ready_.get_future().wait();
   }
   ~Running() {
     write_.stop();
+    disk_.stop();
     node_->stop_waiting();
     flush_.stop();
     work_.stop();
@@ -116,6 +98,7 @@ class Running {
 
  private:
   WriteThreads write_{10 * kMillisecond, base::system_clock()};
+  StageThread disk_{"disk", base::system_clock()};
   StageThread flush_{"flush", base::system_clock()};
   StageThread work_{"work", base::system_clock()};
   std::promise<void> ready_;
