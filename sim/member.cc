@@ -33,6 +33,12 @@ std::int64_t drift_of(const Profile& profile, base::Rng& rng) {
   return static_cast<std::int64_t>(rng.below(2 * profile.clock_drift_ppm + 1)) - most;
 }
 
+std::int64_t sync_ns_of(const Profile& profile, base::Rng& rng) {
+  if (profile.slow_sync_ns <= profile.sync_ns || !rng.one_in(3)) return profile.sync_ns;
+  const auto spread = static_cast<std::uint64_t>(profile.slow_sync_ns - profile.sync_ns);
+  return profile.sync_ns + static_cast<std::int64_t>(rng.below(spread));
+}
+
 // A byte of the head of one of the log's frames, which begin one behind the other.
 std::size_t place_in_a_head(const std::string& bytes, std::size_t used, base::Rng& rng) {
   constexpr std::size_t kHeadBytes = 8;
@@ -63,6 +69,7 @@ Member::Member(Surroundings& around, Origin origin, std::uint64_t seed)
       rng_(seed),
       host_clock_(around.scheduler, drift_of(around.profile, rng_)),
       disk_(base::Rng(rng_.next())),
+      sync_ns_(sync_ns_of(around.profile, rng_)),
       last_words_(std::make_shared<LastWords>()),
       logger_(logger()) {
   if (around.profile.go_members) make_db_with_stranger(disk_, "/data/member/snap");
@@ -115,6 +122,7 @@ node::NodeOptions Member::options() {
   options.election_ns = 10 * profile.heartbeat_ns;
   options.pre_vote = profile.pre_vote;
   options.max_message_bytes = profile.max_message_bytes;
+  options.max_apply_ahead_bytes = profile.apply_ahead_bytes;
   options.apply.checkpoints.flush_interval_ns = profile.flush_interval_ns;
   options.apply.checkpoints.snapshot_count = profile.snapshot_count;
   options.apply.checkpoints.catchup_entries = profile.catchup_entries;
@@ -160,6 +168,8 @@ void Member::start() {
   if (!opened && !faulted_) return around_.violation(*this, "can't start: " + describe(opened.error()));
   if (!opened) return restart_after(kSecond);
   check_promise();
+  position_ = node_->machine().log_position();
+  members_changed_ = LogIndex(0);
   if (!has_damaged_db_) check_index();
   loop_ = std::make_unique<EventLoop>(*this, around_.scheduler, rng_.next());
   for (std::size_t stage = 0; stage < kStages; ++stage) schedule(stage, around_.scheduler.now_ns() + work_ns(stage));
@@ -195,10 +205,16 @@ void Member::give_up() {
   around_.damaged(*this);
 }
 
+void Member::follow_members() {
+  const raft::SnapshotMetadata before = std::exchange(position_, node_->machine().log_position());
+  if (position_.conf_state != before.conf_state) members_changed_ = before.index.next();
+}
+
 void Member::remember_promise() {
   if (!node_) return;
   const raft::RaftStatus status = node_->raft_status();
-  promise_ = {.last = status.durable, .term = {}, .vote = status.vote};
+  promise_ = {
+      .last = status.durable, .term = {}, .vote = status.vote, .members_changed = members_changed_};
   if (status.unpersisted_batches == 0) promise_->term = status.term;
 }
 
@@ -209,6 +225,9 @@ void Member::check_promise() {
   if (status.last < promise_->last) {
     return around_.violation(*this, "has forgotten entries that were durable: its log ends at " + std::to_string(status.last.value) + ", it was durable up to " +
                                         std::to_string(promise_->last.value));
+  }
+  if (status.last < promise_->members_changed) {
+    return around_.violation(*this, "has forgotten a membership change that it had applied");
   }
   if (!promise_->term || status.term > *promise_->term) return;
   const bool has_forgotten_vote = promise_->vote != MemberId(0) && status.vote != promise_->vote;
@@ -399,6 +418,8 @@ void Member::schedule(std::size_t stage, std::int64_t at_ns) {
 void Member::step(std::size_t stage) {
   if (paused_until_ns_ > around_.scheduler.now_ns()) return schedule(stage, paused_until_ns_ + static_cast<std::int64_t>(rng_.below(kMillisecond)));
   if ((stage == kDisk || stage == kFlush) && hung_until_ns_ > around_.scheduler.now_ns()) return schedule(stage, hung_until_ns_);
+  if (stage == kDisk && log_hung_until_ns_ > around_.scheduler.now_ns())
+    return schedule(stage, log_hung_until_ns_);
   constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
   std::int64_t again_ns = kNever;
   const std::uint64_t life = life_;
@@ -413,6 +434,7 @@ void Member::step(std::size_t stage) {
     }
   });
   if (life != life_) return;
+  if (stage == kApply) follow_members();
   if (stage == kApply) around_.applied(*this);
   if (again_ns == kNever) return;
   const std::int64_t due_ns = host_clock_.world_ns(again_ns + clock_.paused_ns());
@@ -422,10 +444,9 @@ void Member::step(std::size_t stage) {
 std::int64_t Member::work_ns(std::size_t stage) {
   const auto between = [&](std::int64_t low, std::int64_t high) { return low + static_cast<std::int64_t>(rng_.below(static_cast<std::uint64_t>(high - low))); };
   const std::int64_t slow = around_.scheduler.now_ns() < slow_until_ns_ ? slow_factor_ : 1;
-  const std::int64_t sync_ns = around_.profile.sync_ns;
   switch (stage) {
-    case kDisk: return slow * between(sync_ns / 2, sync_ns * 3 / 2);
-    case kFlush: return slow * between(sync_ns, sync_ns * 4);
+    case kDisk: return slow * between(sync_ns_ / 2, sync_ns_ * 3 / 2);
+    case kFlush: return slow * between(sync_ns_, sync_ns_ * 4);
     case kWorker: return between(100 * kMicrosecond, 5 * kMillisecond);
     default: return between(5 * kMicrosecond, 60 * kMicrosecond);
   }
@@ -453,7 +474,7 @@ void Member::lose_power_in(std::uint64_t operations) {
 
 void Member::heal() {
   pause(0);
-  slow_until_ns_ = hung_until_ns_ = trouble_until_ns_ = 0;
+  slow_until_ns_ = hung_until_ns_ = log_hung_until_ns_ = trouble_until_ns_ = 0;
   trouble_ = DiskTrouble::kNone;
 }
 

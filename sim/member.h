@@ -103,6 +103,8 @@ class Member : public node::Transport {
   void slow_disk(std::int64_t until_ns, std::int64_t factor);
   // Nothing that is written gets there before it answers again.
   void hang_disk(std::int64_t ns) { hung_until_ns_ = around_.scheduler.now_ns() + ns; }
+  // Only the WAL hangs, as on a disk of its own: the db can be written meanwhile.
+  void hang_log(std::int64_t ns) { log_hung_until_ns_ = around_.scheduler.now_ns() + ns; }
   void trouble_disk(DiskTrouble trouble, std::int64_t until_ns);
   void lose_power_in(std::uint64_t operations);
   // As a Go member's log after a power loss: the newest entries are gone, and the db has them. Only
@@ -129,6 +131,7 @@ class Member : public node::Transport {
     LogIndex last;
     std::optional<Term> term;  // with `vote`; nothing if a newer one was on its way to disk
     MemberId vote;
+    LogIndex members_changed;  // The last applied membership change is at this index or later.
   };
 
   node::NodeOptions options();
@@ -138,6 +141,7 @@ class Member : public node::Transport {
   void after_work(bool ended);
   void give_up();
   std::string log_file_to_damage();
+  void follow_members();
   void remember_promise();
   void check_promise();
   void check_index();
@@ -160,6 +164,7 @@ class Member : public node::Transport {
   SimClock host_clock_;
   base::RunningClock clock_{host_clock_};
   base::CrashFs disk_;
+  std::int64_t sync_ns_;  // This is the mean time that a sync takes on this disk.
   std::shared_ptr<LastWords> last_words_;
   base::Logger logger_;
 
@@ -177,6 +182,8 @@ class Member : public node::Transport {
   bool has_damaged_db_ = false;
   bool broken_ = false;   // and it has noticed
   std::optional<Promise> promise_;
+  raft::SnapshotMetadata position_;  // This is where the last step of the apply stage has ended.
+  LogIndex members_changed_;
   bool ending_ = false;   // the process is being taken down: nothing it does has an effect
   bool stopping_ = false;  // nothing that it sends leaves the machine any more
   bool faulted_ = false;  // the disk has failed it in this run()
@@ -185,6 +192,7 @@ class Member : public node::Transport {
   std::int64_t slow_until_ns_ = 0;
   std::int64_t slow_factor_ = 1;
   std::int64_t hung_until_ns_ = 0;
+  std::int64_t log_hung_until_ns_ = 0;
   DiskTrouble trouble_ = DiskTrouble::kNone;
   std::int64_t trouble_until_ns_ = 0;
   std::uint64_t power_loss_at_ = UINT64_MAX;

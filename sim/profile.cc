@@ -89,6 +89,16 @@ void draw_trouble(Draw& draw, Profile& profile) {
   profile.change_members = draw.weight(6);
 }
 
+void draw_disks(Draw& draw, Profile& profile) {
+  profile.apply_ahead_bytes = draw.one_in(4) ? draw.between(0, 5000) : std::uint64_t{64} << 20;
+  if (profile.scene == Scene::kLogFallsBehind || profile.scene == Scene::kLeaderDiskStaysSlow) {
+    profile.apply_ahead_bytes = std::uint64_t{64} << 20;
+  }
+  if (profile.scene != Scene::kNone) return;
+  profile.slow_sync_ns = draw.one_in(2) ? draw.ns(5 * kMillisecond, 40 * kMillisecond) : 0;
+  profile.stalled_disk = draw.weight(8);
+}
+
 // Leaders come and go faster than they can replicate: what one leaves behind on a few members meets what the next does there.
 void draw_storm(Draw& draw, Profile& profile) {
   profile.members = draw.one_in(2) ? 5 : 3;
@@ -138,6 +148,14 @@ void draw_stage(Draw& draw, Profile& profile, Scene scene) {
     profile.catchup_entries = 500;
     return;
   }
+  if (scene == Scene::kLogFallsBehind || scene == Scene::kLeaderDiskStaysSlow) {
+    profile.sync_ns = std::min(profile.sync_ns, 2 * kMillisecond);
+    profile.latency_ns = std::min(profile.latency_ns, kMillisecond);
+    profile.jitter_ns = profile.latency_ns / 2;
+    profile.reorders = false;  // After a straggler, a follower needs its disk to get entries again.
+    profile.catchup_entries = 500;
+    return;
+  }
   if (scene == Scene::kFigureEight) {
     profile.max_message_bytes = 1;
     profile.snapshot_count = 1000;
@@ -168,7 +186,8 @@ Scene scene_in_turn(std::uint64_t seed) {
                               Scene::kLateSnapshot,
                               Scene::kPowerLossDuringInstallation,
                               Scene::kAloneByForce,
-                              Scene::kLeaderStandsStill};
+                              Scene::kLeaderStandsStill,
+                              Scene::kLogFallsBehind};
   return seed % kEvery == 0 ? kTurns[seed / kEvery % std::size(kTurns)] : Scene::kNone;
 }
 
@@ -187,6 +206,7 @@ Profile draw_scene(std::uint64_t seed, Scene scene) {
   profile.archive = draw.one_in(4);
   profile.index_revisions = static_cast<std::int64_t>(draw.between(5, 200));
   profile.compaction_deletes = draw.one_in(4) ? draw.between(1, 4) : 1000;
+  draw_disks(draw, profile);
   return profile;
 }
 
@@ -207,6 +227,7 @@ Profile draw_profile(std::uint64_t seed) {
   if (draw.one_in(15)) draw_small_quota(draw, profile);
   profile.index_revisions = static_cast<std::int64_t>(draw.between(5, 200));
   profile.compaction_deletes = draw.one_in(4) ? draw.between(1, 4) : 1000;
+  draw_disks(draw, profile);
   return profile;
 }
 
@@ -229,7 +250,9 @@ std::string describe(const Profile& profile) {
                                                        ", a db shrinks under snapshots",
                                                        ", the host is suspended",
                                                        ", a damaged snapshot",
-                                                       ", damage under an index file"};
+                                                       ", damage under an index file",
+                                                       ", a log falls behind",
+                                                       ", the leader's disk stays slow"};
   char text[400];
   std::snprintf(text, sizeof text, "seed %llu%s: %d members, %d clients on %d keys for %.0f s, snapshots every %llu entries, trouble every %.1f s",
                 static_cast<unsigned long long>(profile.seed), kSceneNames[static_cast<std::size_t>(profile.scene)], profile.members, profile.clients, profile.keys,

@@ -27,8 +27,10 @@ enum class Scene : std::uint8_t {
   kSuspendedHost,
   kDamagedSnapshot,
   kDamageUnderIndexFile,
+  kLogFallsBehind,
+  kLeaderDiskStaysSlow,
 };
-inline constexpr int kScenes = 19;
+inline constexpr int kScenes = 21;
 
 struct Profile {
   std::uint64_t seed = 0;
@@ -47,6 +49,7 @@ struct Profile {
   std::size_t compaction_deletes = 0;  // one batch of the records that a compaction removes
   std::uint64_t segment_bytes = 0;
   std::uint64_t max_message_bytes = 0;  // entries in one message
+  std::uint64_t apply_ahead_bytes = 0;  // A member applies so much before its own WAL has it.
 
   // The work.
   int clients = 0;
@@ -64,6 +67,7 @@ struct Profile {
 
   // How long things take.
   std::int64_t sync_ns = 0;      // a step of the disk stage
+  std::int64_t slow_sync_ns = 0;  // If it is above sync_ns, one disk in three takes up to so long.
   std::int64_t latency_ns = 0;   // of a link
   std::int64_t jitter_ns = 0;    // on top, at most
   std::uint64_t clock_drift_ppm = 0;
@@ -84,6 +88,7 @@ struct Profile {
   std::uint64_t cluster_power_loss = 0;
   std::uint64_t pause = 0;
   std::uint64_t slow_disk = 0;
+  std::uint64_t stalled_disk = 0;
   std::uint64_t failing_disk = 0;
   std::uint64_t failing_sync = 0;
   std::uint64_t partition = 0;
@@ -103,8 +108,8 @@ struct Profile {
 
   std::uint64_t total_trouble() const {
     return kill + power_loss + power_loss_in_write + cluster_power_loss + pause + slow_disk +
-           failing_disk + failing_sync + partition + one_way_cut + isolate + slow_link +
-           clock_jump + lost_disk + bit_flip;
+           stalled_disk + failing_disk + failing_sync + partition + one_way_cut + isolate +
+           slow_link + clock_jump + lost_disk + bit_flip;
   }
   std::uint64_t total_acts() const { return move_leader + defragment + compact + change_members; }
 };

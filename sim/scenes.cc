@@ -46,6 +46,8 @@ void World::play_scene() {
     case Scene::kSuspendedHost: return suspend_host();
     case Scene::kDamagedSnapshot: return damaged_snapshot();
     case Scene::kDamageUnderIndexFile: return damage_under_index_file();
+    case Scene::kLogFallsBehind: return log_falls_behind();
+    case Scene::kLeaderDiskStaysSlow: return leader_disk_stays_slow();
   }
 }
 

@@ -49,6 +49,12 @@ TEST(Scenes, RefusesADamagedSnapshot) {
 TEST(Scenes, FindsDamageUnderAnIndexFile) {
   play(Scene::kDamageUnderIndexFile);
 }
+TEST(Scenes, LosesNothingThatAMemberAppliedAheadOfItsLog) {
+  play(Scene::kLogFallsBehind);
+}
+TEST(Scenes, ReplacesALeaderWhoseDiskStaysSlow) {
+  play(Scene::kLeaderDiskStaysSlow);
+}
 TEST(Scenes, AllLosePowerAtAnyStepOfAnInstallation) { play(Scene::kPowerLossDuringInstallation); }
 
 }  // namespace

@@ -53,6 +53,11 @@ void World::make_trouble() {
     trace_.add(now_ns, member->number(), "has a slow disk");
     return member->slow_disk(now_ns + lasts_ns, 2 + static_cast<std::int64_t>(rng_.below(200)));
   }
+  if (chosen(profile_.stalled_disk)) {
+    trace_.add(now_ns, member->number(), "has a disk that stalls for ns",
+               static_cast<std::uint64_t>(lasts_ns));
+    return rng_.one_in(2) ? member->hang_log(lasts_ns) : member->hang_disk(lasts_ns);
+  }
   if (chosen(profile_.failing_disk)) {
     trace_.add(now_ns, member->number(), "has a failing disk");
     return member->trouble_disk(rng_.one_in(2) ? DiskTrouble::kErrors : DiskTrouble::kFull, now_ns + lasts_ns);

@@ -109,7 +109,8 @@ class World {
   void replace_damaged();
   bool is_known(const Member& member);
 
-  // Scenes (scenes.cc, figure_eight.cc, space_scenes.cc, suspended_host.cc, damage_scenes.cc).
+  // Scenes (scenes.cc, figure_eight.cc, space_scenes.cc, suspended_host.cc, damage_scenes.cc,
+  // disk_scenes.cc).
   void play();
   void play_scene();
   Member* leave_behind();
@@ -139,6 +140,8 @@ class World {
   void suspend_host();
   void damaged_snapshot();
   void damage_under_index_file();
+  void log_falls_behind();
+  void leader_disk_stays_slow();
 
   // The end (settle.cc).
   void settle();

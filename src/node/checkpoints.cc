@@ -79,7 +79,9 @@ void Checkpoints::start_flush(std::int64_t now_ns) {
   if (!PLANTED(archive_delta_after_the_cut)) hand_out_delta(now_ns);
   apply::Flush flush = parts_.machine.take_flush();
   const mvcc::IndexFileId file = parts_.index == nullptr ? 0 : parts_.index->name(flush);
-  parts_.inboxes.flush.push(WriteFlush{std::move(flush), file});
+  WriteFlush job{std::move(flush), file};
+  if (PLANTED(flushes_ahead_of_the_log)) return parts_.inboxes.flush.push(std::move(job));
+  parts_.inboxes.disk.push(std::move(job));
 }
 
 void Checkpoints::hand_out_delta(std::int64_t now_ns) {

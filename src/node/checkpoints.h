@@ -1,5 +1,6 @@
 // Checkpoints: decides when applied state goes to the db, becomes a raft snapshot, or yields to a
-// leader's snapshot. The flush stage does the writing.
+// leader's snapshot. The flush stage does the writing. Applied state may be ahead of the member's
+// WAL, so each flush goes there by way of the disk stage (see WriteFlush).
 //
 // Owner: ApplyStage, on its thread.
 // Invariants: flushed <= applied; at most one flush or installation is under way; a raft snapshot

@@ -36,8 +36,18 @@ struct CheckpointsTest : ::testing::Test {
   void put() { put(state); }
   LogIndex applied() { return state.machine().applied(); }
 
+  // Plays the disk stage: passes flushes on, and keeps the index of the last snapshot.
+  void step_disk() {
+    std::vector<DiskInput> writes;
+    inboxes.disk.drain(writes);
+    for (DiskInput& write : writes) {
+      if (auto* flush = std::get_if<WriteFlush>(&write)) inboxes.flush.push(std::move(*flush));
+      if (auto* save = std::get_if<SaveSnapshot>(&write)) saved = save->snapshot.metadata.index;
+    }
+  }
   // The message that the last step has sent to the flush stage; nothing if there is none.
   std::optional<FlushInput> next_job() {
+    step_disk();
     std::vector<FlushInput> jobs;
     inboxes.flush.drain(jobs);
     EXPECT_LE(jobs.size(), 1U);
@@ -57,12 +67,11 @@ struct CheckpointsTest : ::testing::Test {
     checkpoints.on(FlushDone{std::move(*flush), state.db().begin_read(), state.db_size()}, now_ns);
   }
   std::optional<LogIndex> saved_snapshot() {
-    std::vector<DiskInput> writes;
-    inboxes.disk.drain(writes);
-    if (writes.empty()) return std::nullopt;
-    return std::get<SaveSnapshot>(writes.back()).snapshot.metadata.index;
+    step_disk();
+    return std::exchange(saved, std::nullopt);
   }
 
+  std::optional<LogIndex> saved;
   apply::testing::Replica leader;  // before `state`, which may hold its db to the end
   apply::testing::Replica state;
   Wakeup wakeup;
@@ -83,6 +92,14 @@ TEST_F(CheckpointsTest, FlushesOnceAnInterval) {
   EXPECT_EQ(checkpoints.next_step_ns(Pace::kUsual), 1000 + kInterval);
   EXPECT_FALSE(step(1099));
   EXPECT_TRUE(step(1100));
+}
+
+TEST_F(CheckpointsTest, SendsAFlushByWayOfTheDiskStage) {
+  put();
+  checkpoints.step(1000, Pace::kUsual);
+  std::vector<FlushInput> jobs;
+  EXPECT_FALSE(inboxes.flush.drain(jobs));
+  EXPECT_TRUE(next_job());
 }
 
 TEST_F(CheckpointsTest, FlushesSoonerDuringACompaction) {

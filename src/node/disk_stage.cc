@@ -36,17 +36,14 @@ DiskStage::DiskStage(base::FileSystem& files, std::unique_ptr<wal::Wal> wal, Opt
 
 void DiskStage::step() {
   if (!outlets_.inboxes.disk.drain(drained_)) return;
-  const std::int64_t start_ns = clock_.monotonic_ns();
-  for (const DiskInput& input : drained_) {
-    if (const auto* batch = std::get_if<raft::PersistBatch>(&input)) append(*batch);
-  }
-  metrics_.wal_write_s.observe(seconds_between(start_ns, clock_.monotonic_ns()));
-  if (std::exchange(must_sync_, false) && !PLANTED(acknowledges_before_fsync)) sync();
-  FAILPOINT(raftAfterSave);
-  wal_bytes_written_.store(wal_->bytes_written(), std::memory_order_relaxed);
-  confirm();
+  const auto is_batch = [](const DiskInput& input) {
+    return std::holds_alternative<raft::PersistBatch>(input);
+  };
+  if (std::ranges::any_of(drained_, is_batch)) write_batches();
   // Snapshots come last, so that no entry waits for them.
-  for (const DiskInput& input : drained_) {
+  for (DiskInput& input : drained_) {
+    if (auto* flush = std::get_if<WriteFlush>(&input))
+      outlets_.inboxes.flush.push(std::move(*flush));
     if (const auto* save = std::get_if<SaveSnapshot>(&input)) save_snapshot(save->snapshot);
   }
   drained_.clear();
@@ -59,6 +56,18 @@ void DiskStage::step() {
   if (make_room(prepared, files_, options_.spare_log, logger_))
     prepared = wal_->prepare_next_segment();
   if (!prepared) logger_.warn("failed to preallocate space when creating a new WAL", {base::LogField(prepared.error())});
+}
+
+void DiskStage::write_batches() {
+  const std::int64_t start_ns = clock_.monotonic_ns();
+  for (const DiskInput& input : drained_) {
+    if (const auto* batch = std::get_if<raft::PersistBatch>(&input)) append(*batch);
+  }
+  metrics_.wal_write_s.observe(seconds_between(start_ns, clock_.monotonic_ns()));
+  if (std::exchange(must_sync_, false) && !PLANTED(acknowledges_before_fsync)) sync();
+  FAILPOINT(raftAfterSave);
+  wal_bytes_written_.store(wal_->bytes_written(), std::memory_order_relaxed);
+  confirm();
 }
 
 void DiskStage::append(const raft::PersistBatch& batch) {

@@ -1,6 +1,7 @@
 // DiskStage: the only writer of WAL and .snap files. One fdatasync makes all writes durable that
 // have gathered. Only after it are the messages sent that depend on these writes, is a leader's
-// snapshot installed, and does the replica count the entries as persisted.
+// snapshot installed, does the replica count the entries as persisted, and may their effects go to
+// the db.
 //
 // Owner: the disk's thread. A write or sync that fails ends the process (STYLE.md, Errors): after
 // it, the state of the log on the disk is unknown.
@@ -49,6 +50,7 @@ class DiskStage {
   std::uint64_t wal_bytes_written() const { return wal_bytes_written_.load(std::memory_order_relaxed); }
 
  private:
+  void write_batches();
   void append(const raft::PersistBatch& batch);
   void begin_log_at(const raft::PersistBatch& batch);
   void begin_anew(const raft::Snapshot& snapshot);

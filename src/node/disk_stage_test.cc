@@ -271,5 +271,32 @@ TEST(DiskStage, KeepsEachReceivedDbUntilItIsInstalled) {
   EXPECT_TRUE(disk.exists(apply::received_db_path(kSnap, LogIndex(100))));
 }
 
+TEST(DiskStage, PassesAFlushOnOnlyAfterTheEarlierEntriesAreDurable) {
+  for (const bool sync_fails : {true, false}) {
+    base::CrashFs disk;
+    Surroundings around;
+    auto log = wal::Wal::create(disk, kWal, {MemberId(1), ClusterId(1)}, kOptions);
+    ASSERT_TRUE(log);
+    DiskStage stage = around.stage(disk, std::move(*log), {});
+    raft::PersistBatch batch;
+    batch.number = 1;
+    batch.append = raft::Entries({entry_of(1, 1)});
+    batch.must_sync = true;
+    around.inboxes.disk.push(std::move(batch));
+    around.inboxes.disk.push(WriteFlush{});
+    disk.set_fault_rule([&](const base::FileOperation& operation) {
+      const bool fails = sync_fails && operation.call == base::FileCall::kSyncData;
+      return fails ? std::optional(base::Fault{}) : std::nullopt;
+    });
+    if (sync_fails) {
+      EXPECT_THROW(stage.step(), testing::ProcessEnded);
+    } else {
+      stage.step();
+    }
+    std::vector<FlushInput> jobs;
+    EXPECT_EQ(around.inboxes.flush.drain(jobs), !sync_fails);
+  }
+}
+
 }  // namespace
 }  // namespace etcd::node

@@ -91,14 +91,16 @@ struct SaveSnapshot {
   raft::Snapshot snapshot;
 };
 
-using DiskInput = std::variant<raft::PersistBatch, SaveSnapshot>;
-
-// To FlushStage.
-
+// The disk stage passes a flush on to FlushStage once all earlier batches are in the WAL. These
+// hold every entry that the flush has the effects of, so the db is never ahead of the WAL.
 struct WriteFlush {
   apply::Flush flush;
   mvcc::IndexFileId index_file = 0;  // that the db names from then on; 0: none
 };
+
+using DiskInput = std::variant<raft::PersistBatch, SaveSnapshot, WriteFlush>;
+
+// To FlushStage.
 
 struct Defragment {
   std::int64_t deadline_ns = 0;  // monotonic; after it the caller no longer waits. 0: none

@@ -17,6 +17,9 @@ namespace {
 
 // A leader steps down when one write takes so many election timeouts.
 constexpr std::uint32_t kStalledElections = 5;
+// A follower whose disk stalls keeps getting entries, and serving, for so many messages. With the
+// empty messages between them they fit into the 4,096 that a transport queues for one member.
+constexpr std::uint32_t kMaxInflightMessages = 2048;
 // Reads wait for a leader until there has been none for so many election timeouts, and for one
 // more.
 constexpr std::int64_t kElectionsWithoutLeader = 3;
@@ -104,6 +107,8 @@ raft::Config raft_config(const NodeOptions& options, MemberId member) {
   config.max_message_bytes = options.max_message_bytes;
   config.max_inflight_bytes =
       std::max<std::uint64_t>(kHeldForOneMember / 2, options.max_message_bytes);
+  config.max_inflight_messages = kMaxInflightMessages;
+  config.max_apply_ahead_bytes = options.max_apply_ahead_bytes;
   // A leader that can't write steps down, so that another member is elected: its heartbeats would
   // prevent that.
   config.disk_stall_ticks = kStalledElections * config.election_tick;
@@ -228,7 +233,9 @@ Replica::Options LocalNode::replica_options() {
           .leaderless_patience_ns = kElectionsWithoutLeader * options_.election_ns,
           .least_read_wait_ns = options_.election_ns,
           .max_tail_bytes = options_.limits.max_tail_bytes,
-          .skipped_ticks = skips ? election_ticks(options_) - 2 : 0};
+          .skipped_ticks = skips ? election_ticks(options_) - 2 : 0,
+          .slow_leader = {.election_timeout = std::chrono::nanoseconds(options_.election_ns),
+                          .max_apply_ahead_bytes = options_.max_apply_ahead_bytes}};
 }
 
 Replica::Outlets LocalNode::replica_outlets() {
@@ -303,6 +310,7 @@ void LocalNode::stop_waiting() {
 
 void LocalNode::close() {
   const auto step = [this] {
+    disk_.step();
     flush_.step();
     apply_.step(clock_.monotonic_ns());
   };

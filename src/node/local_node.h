@@ -46,6 +46,8 @@ struct NodeOptions {
   bool pre_vote = true;
   // Entries in one message to another member; a single larger entry is sent all the same.
   std::uint64_t max_message_bytes = 1 << 20;
+  // The member applies so many bytes of committed entries before its own WAL has them.
+  std::uint64_t max_apply_ahead_bytes = std::uint64_t{64} << 20;
   AutoCompactionMode auto_compaction;
   ProposalLimits limits;
   ApplyStage::Options apply;

@@ -35,7 +35,7 @@ inline constexpr const char* kRestoreDb =
 
 // The index up to which the db may be ahead of the log: snapshot.db_index, or, where only Go's etcd
 // has written to the log, the db's own. kCorrupt if the db is at a later entry: this program
-// applies nothing before it is durable in the log, so a part of the log is lost, with what the
+// flushes nothing before it is durable in the log, so a part of the log is lost, with what the
 // member may have promised.
 Result<LogIndex> check_log_reaches(const LogFound& log, LogIndex db);
 

@@ -58,6 +58,16 @@ bool changes_voters(const raft::ConfChange& change, const raft::ConfState& conf)
                          change.type == raft::ConfChangeType::kRemoveNode);
 }
 
+// Of the other voters, the one that has acknowledged most entries.
+MemberId fastest_follower(const raft::RaftStatus& status) {
+  std::pair<LogIndex, MemberId> fastest;
+  for (const raft::ProgressStatus& member : status.progress) {
+    if (member.id == status.id || member.learner) continue;
+    fastest = std::max(fastest, {member.match, member.id});
+  }
+  return fastest.second;
+}
+
 bool is_only_voter(const raft::ConfState& state, MemberId id) {
   return state.voters.size() == 1 && state.voters.front() == id && state.voters_outgoing.empty();
 }
@@ -74,6 +84,7 @@ Replica::Replica(raft::Raft raft, const Options& options, Outlets outlets, Board
       logger_(logger),
       paused_ns_(outlets_.paused_ns()),
       pace_(2 * options.tick_ns),
+      slow_leader_(options.slow_leader),
       barrier_(options.first_question) {
   const raft::RaftStatus status = raft_.status();
   applied_ = status.applied;
@@ -114,6 +125,7 @@ std::int64_t Replica::step(std::int64_t now_ns) {
     carry_out_all();
   }
   report_reads(before);
+  hand_over_if_disk_is_slow();
   settle_transfer(now_ns);
   publish();
   if (!is_unsure()) board_.replica_ran_ns.store(real_ns());
@@ -468,6 +480,7 @@ void Replica::on_soft_state(const raft::SoftState& state) {
   if (!leads) {
     board_.reads_are_local.store(false);
     pace_.forget();
+    slow_leader_.reset();
   }
   if (state.leader != MemberId(0) && state.leader.value != board_.leader.load()) {
     board_.leader_changes.fetch_add(1);
@@ -522,6 +535,30 @@ void Replica::begin_transfer(TransferLeader transfer) {
   transfer.begun_ns = now_ns_;
   raft_.feed(raft::TransferLeadership{transfer.to});
   transfers_.push_back(std::move(transfer));
+}
+
+void Replica::hand_over_if_disk_is_slow() {
+  if (raft_.role() != raft::Role::kLeader || only_voter_ || !transfers_.empty()) return;
+  const auto timing =
+      slow_leader_.observe({.now = std::chrono::nanoseconds(now_ns_),
+                            .last = raft_.last_index(),
+                            .durable = raft_.durable(),
+                            .committed = raft_.committed(),
+                            .unpersisted_committed_bytes = raft_.unpersisted_committed_bytes()});
+  if (!timing) return;
+  logger_.warn("slow disk on the leader; transferring leadership",
+               {{"local-member-id", cluster::to_hex(id_)},
+                {"local-write-took", base::format_duration(timing->local)},
+                {"quorum-write-took", base::format_duration(timing->quorum)}});
+  begin_transfer(
+      {.to = fastest_follower(raft_.status()),
+       .deadline_ns = now_ns_ + options_.slow_leader.election_timeout.count(),
+       .done = [this](const Status& outcome) {
+         if (outcome) return;
+         logger_.warn("leadership transfer failed",
+                      {{"local-member-id", cluster::to_hex(id_)}, base::LogField(outcome.error())});
+       }});
+  carry_out_all();
 }
 
 void Replica::settle_transfer(std::int64_t now_ns) {

@@ -25,6 +25,7 @@
 #include "node/heartbeat_pace.h"
 #include "node/inboxes.h"
 #include "node/read_barrier.h"
+#include "node/slow_leader.h"
 #include "node/transport.h"
 #include "node/waiters.h"
 #include "raft/raft.h"
@@ -50,6 +51,7 @@ class Replica {
     // Ticks that are left out of the first wait for a leader, once other members answer: etcd's
     // --initial-election-tick-advance.
     std::uint32_t skipped_ticks = 0;
+    SlowLeader::Options slow_leader = {};
   };
   struct Outlets {
     Inboxes& inboxes;
@@ -109,6 +111,7 @@ class Replica {
   void on_conf_state(const raft::ConfState& state);
   void on_applied(LogIndex index);
   void begin_transfer(TransferLeader transfer);
+  void hand_over_if_disk_is_slow();
   void settle_transfer(std::int64_t now_ns);
   void ask_for_readers();
   void log_slow_read();
@@ -128,6 +131,7 @@ class Replica {
   std::int64_t paused_ns_;   // as of this step
   std::int64_t next_tick_ns_ = 0;
   HeartbeatPace pace_;
+  SlowLeader slow_leader_;
   std::int64_t first_wait_ends_ns_ = 0;
   ReadBarrier barrier_;
   MemberId asked_leader_;                 // got the barrier's last question

@@ -529,5 +529,21 @@ TEST(Replica, ProposesByItselfAfterAFailedTransfer) {
   EXPECT_EQ(member.outcome().rejected, 0U);
 }
 
+TEST(Replica, HandsOverToTheFastestFollowerIfItsDiskIsFarBehind) {
+  constexpr std::int64_t kMs = 1'000'000;
+  Member leader({.slow_leader = {.election_timeout = std::chrono::milliseconds(50),
+                                 .max_apply_ahead_bytes = 100}});
+  leader.lead();
+  leader.propose(1, Member::kNever, base::SharedBytes(std::string(60, 'x')));
+  leader.replica.step(1);
+  for (const std::uint64_t other : {2, 3})
+    leader.receive(other, 2, raft::AppendAccepted{LogIndex(3)});
+  leader.replica.step(1 + kMs);
+  EXPECT_FALSE(leader.log->has("slow disk"));
+  leader.replica.step(1 + 60 * kMs);
+  EXPECT_TRUE(leader.log->has(R"("local-write-took":"60ms","quorum-write-took":"1ms")"));
+  EXPECT_TRUE(std::holds_alternative<raft::TimeoutNow>(leader.transport.last[3]));
+}
+
 }  // namespace
 }  // namespace etcd::node

@@ -26,6 +26,10 @@ struct Config {
   // Payload proposed and not yet handed out to apply; an empty log takes any proposal.
   std::uint64_t max_uncommitted_bytes = kUnlimited;
 
+  // Committed entries are handed out to apply before they are durable here, up to this weight. A
+  // membership change, and all that follows it, waits until it is durable. 0: all entries wait.
+  std::uint64_t max_apply_ahead_bytes = 0;
+
   // A leader (of more than one voter) whose oldest write is not Persisted for this many ticks steps
   // down. 0: never.
   std::uint32_t disk_stall_ticks = 0;
@@ -46,8 +50,8 @@ struct Config {
   bool validate_conf_changes = true;
   // A leader that applies its own removal or demotion becomes a follower.
   bool step_down_on_removal = false;
-  // Hand out committed entries before they are durable here, as etcd does: the applied state may
-  // then be ahead of the member's own log.
+  // Hand out all committed entries before they are durable here, as etcd does: without a limit,
+  // and membership changes too.
   bool apply_before_persisted = false;
   // Also make the notes that etcd logs at level debug (some for each message).
   bool debug_notes = false;

@@ -54,6 +54,7 @@ class Raft::Core {
   void on(SnapshotTaken event);
   void on(Compact event);
   bool has_batch() const;
+  LogIndex last_applicable() const;
   LogIndex next_handout() const;
   void flush_persist(Output& out);
   void flush_committed(Output& out);

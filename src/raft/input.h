@@ -88,7 +88,8 @@ struct SnapshotTaken {
   Snapshot snapshot;
 };
 
-// Entries up to `index` may be forgotten; <= the index of the last snapshot (taken, installed or recovered).
+// Entries up to `index` may be forgotten; <= the index of the last snapshot (taken, installed or
+// recovered). Entries that are not durable here stay.
 struct Compact {
   LogIndex index;
 };

@@ -55,6 +55,11 @@ bool Log::has_conf_change(LogIndex after, LogIndex upto) const {
   return next != conf_changes_.end() && *next <= upto;
 }
 
+LogIndex Log::before_conf_change(LogIndex after, LogIndex upto) const {
+  auto next = std::upper_bound(conf_changes_.begin(), conf_changes_.end(), after);
+  return next == conf_changes_.end() ? upto : std::min(upto, next->prev());
+}
+
 LogIndex Log::last_conf_change_but_one() const { return conf_changes_.size() < 2 ? LogIndex(0) : *(conf_changes_.end() - 2); }
 
 Log::Block& Log::open_block(std::size_t weight) {

@@ -48,6 +48,8 @@ class Log {
   EntryId guess_match(LogIndex index, Term term) const;
   // Is there a membership change in (after, upto]?
   bool has_conf_change(LogIndex after, LogIndex upto) const;
+  // The index before the first membership change in (after, upto]; `upto` if there is none.
+  LogIndex before_conf_change(LogIndex after, LogIndex upto) const;
   // 0 if there are not two in memory.
   LogIndex last_conf_change_but_one() const;
 

@@ -1,18 +1,25 @@
 // What the core wants done. This comment is the contract between core and caller.
 //
 // Ordering, where stages work in parallel (disk, peers, apply) and the core steps on meanwhile:
-//  1. `send_now` may go out at once, before anything in the same Output is durable. Messages to one member stay in order, across send_now
+//  1. `send_now` may go out at once, before anything in the same Output is durable. Messages to one
+//  member stay in order, across send_now
 //     and then_send of all Outputs as each becomes sendable; losing or repeating one is harmless.
-//  2. `persist` batches are written in order of their numbers; several may share one fsync. Within a batch: snapshot, then truncate the log
-//     from append.front().index on and append, then the hard state. When the batch is durable (an fsync is needed only if must_sync, for this
-//     batch or one before), send its `then_send` and give the core Persisted{number}; for each batch, also one that writes nothing.
-//  3. `persist->snapshot` is also the state machine's: once its batch is durable, apply installs it and gives Applied{its index}. No `committed`
+//  2. `persist` batches are written in order of their numbers; several may share one fsync. Within
+//  a batch: snapshot, then truncate the log
+//     from append.front().index on and append, then the hard state. When the batch is durable (an
+//     fsync is needed only if must_sync, for this batch or one before), send its `then_send` and
+//     give the core Persisted{number}; for each batch, also one that writes nothing.
+//  3. `persist->snapshot` is also the state machine's: once its batch is durable, apply installs it
+//  and gives Applied{its index}. No `committed`
 //     comes between.
-//  4. `committed` is applied in order. It is already durable here (unless Config::apply_before_persisted), and on a quorum: a client may be
-//     answered as soon as it is applied. Nothing waits for the hard state that carries the commit index: after a crash, applied may be above
-//     the recovered commit, and Raft::create accepts that.
+//  4. `committed` is applied in order. It is durable on a quorum: a client may be answered as soon
+//     as it is applied. It may not be durable here yet (Config::max_apply_ahead_bytes), but this
+//     Output or an earlier one has its batch. The caller must not make applied state durable before
+//     that batch. Nothing waits for the hard state that carries the commit index: after a crash,
+//     applied may be above the recovered commit, and Raft::create accepts that.
 //  5. `reads` may be answered when their index is applied. `soft_state` is news, no order.
-// The core never counts its own vote or its own entries before Persisted, so a slow disk delays only what depends on it.
+// The core never counts its own vote or its own entries before Persisted, so a slow disk delays
+// only what depends on it.
 #pragma once
 
 #include <cstdint>

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/plant.h"
 #include "raft/core.h"
 #include "raft/hard_state.h"
 
@@ -86,6 +87,12 @@ bool Raft::has_unapplied_conf_change() const {
 }
 LogIndex Raft::committed() const { return core_->committed_; }
 LogIndex Raft::last_index() const { return core_->log_.last(); }
+LogIndex Raft::durable() const {
+  return core_->log_.durable();
+}
+std::uint64_t Raft::unpersisted_committed_bytes() const {
+  return core_->log_.weight_of(durable(), committed());
+}
 RaftStatus Raft::status() const { return core_->status(); }
 
 bool Output::empty() const {
@@ -169,7 +176,8 @@ void Raft::Core::on(SnapshotTaken event) {
 
 void Raft::Core::on(Compact event) {
   CHECK(event.index <= snapshot_.metadata.index && event.index <= log_.last(), event.index, snapshot_.metadata.index);
-  if (event.index > log_.compacted()) log_.compact(event.index);
+  const LogIndex index = std::min(event.index, log_.durable());
+  if (index > log_.compacted()) log_.compact(index);
 }
 
 Output Raft::Core::flush() {
@@ -205,10 +213,20 @@ void Raft::Core::flush_persist(Output& out) {
   batch.number = writes_.add(log_.last(), std::exchange(own_vote_, std::nullopt), ticks_);
 }
 
+// The last committed entry that need not wait for this member's disk. A membership change waits: a
+// restart must not return to an older configuration than the member has acted on.
+LogIndex Raft::Core::last_applicable() const {
+  const LogIndex durable = log_.durable();
+  if (committed_ <= durable || config_.apply_before_persisted) return committed_;
+  const LogIndex last = log_.fit(durable.next(), committed_, config_.max_apply_ahead_bytes);
+  return PLANTED(changes_members_before_the_sync) ? last : log_.before_conf_change(durable, last);
+}
+
 // The index up to which committed entries may be handed out now; applying_ if none. A single entry always goes, however large.
 LogIndex Raft::Core::next_handout() const {
-  LogIndex last = config_.apply_before_persisted ? committed_ : std::min(committed_, log_.durable());
-  if (!installing_.empty() || last <= applying_ || applying_weight_ >= config_.max_applying_bytes) return applying_;
+  if (!installing_.empty() || committed_ == applying_) return applying_;
+  LogIndex last = last_applicable();
+  if (last <= applying_ || applying_weight_ >= config_.max_applying_bytes) return applying_;
   LogIndex fitting = log_.fit(applying_.next(), last, config_.max_applying_bytes - applying_weight_);
   return applying_weight_ == 0 ? std::max(fitting, applying_.next()) : fitting;
 }

@@ -53,6 +53,10 @@ class Raft {
   bool has_unapplied_conf_change() const;
   LogIndex committed() const;
   LogIndex last_index() const;
+  // The member's own log is on disk up to this index.
+  LogIndex durable() const;
+  // The weight of the committed entries after durable(); see Config::max_apply_ahead_bytes.
+  std::uint64_t unpersisted_committed_bytes() const;
   // A copy of everything an observer may want; some microseconds.
   RaftStatus status() const;
 

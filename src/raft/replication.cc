@@ -32,10 +32,12 @@ void Raft::Core::own_log_persisted() {
 
 // Only an entry of the own term is committed by counting; those before it follow (thesis figure 3.7).
 bool Raft::Core::maybe_commit() {
-  LogIndex reached(joint_reached(members_.conf.voters, members_.conf.voters_outgoing, [&](MemberId id) {
-    const Progress* progress = progress_of(id);
-    return progress ? progress->match().value : 0;
-  }));
+  LogIndex reached(
+      joint_reached(members_.conf.voters, members_.conf.voters_outgoing, [&](MemberId id) {
+        if (PLANTED(counts_its_unsynced_entries) && id == config_.id) return log_.last().value;
+        const Progress* progress = progress_of(id);
+        return progress ? progress->match().value : 0;
+      }));
   if (reached <= committed_ || (log_.term(reached) != term_ && !PLANTED(commits_older_terms_by_counting))) return false;
   committed_ = reached;
   return true;

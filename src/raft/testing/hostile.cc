@@ -106,6 +106,7 @@ class Hostile {
     config.max_message_bytes = 100;
     config.max_inflight_messages = 3;
     config.max_applying_bytes = 100;
+    config.max_apply_ahead_bytes = 100;
     Recovered recovered;
     recovered.conf_state.voters = {MemberId(1)};
     for (std::uint64_t n = source_.below(3); n > 0; --n) recovered.conf_state.voters.emplace_back(recovered.conf_state.voters.size() + 1);

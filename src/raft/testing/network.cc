@@ -46,6 +46,7 @@ Network::Network(const NetworkOptions& options) : options_(options), rng_(option
     m.config.max_message_bytes = 200;
     m.config.max_inflight_messages = 4;
     m.config.max_applying_bytes = 400;
+    m.config.max_apply_ahead_bytes = rng_.below(3) * 300;
     m.config.disk_stall_ticks = rng_.one_in(2) ? 30 : 0;
     m.config.names_successor = m.config.disk_stall_ticks > 0;
     m.config.step_down_on_removal = true;
@@ -118,7 +119,9 @@ void Network::random_event(Member& m) {
       if (rng_.one_in(20)) feed(m, ReportGone{any().config.id});
       return;
     case 11: return feed(m, ReportUnreachable{any().config.id});
-    default: m.disk.machine = m.machine; return;
+    default:
+      if (m.machine.applied <= m.last_status.durable) m.disk.machine = m.machine;
+      return;
   }
 }
 
