@@ -13,5 +13,11 @@ TEST(DiskOf, FindsWhereADiskBegins) {
   EXPECT_NE(disk_of("/proc"), disk_of("/"));
 }
 
+TEST(DiskOf, KnowsThatTmpfsHasNoBlocksToOverwrite) {
+  EXPECT_FALSE(overwrites_in_place("/dev/shm"));
+  EXPECT_FALSE(overwrites_in_place("/dev/shm/no/such/folder"));
+  EXPECT_TRUE(overwrites_in_place("/proc")) << "an unknown file system may overwrite";
+}
+
 }  // namespace
 }  // namespace etcd::base

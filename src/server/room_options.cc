@@ -8,6 +8,7 @@
 #include <type_traits>
 #include <variant>
 
+#include "base/disk_of.h"
 #include "cluster/learner_limit.h"
 #include "server/build_info.h"
 #include "server/header_trace.h"
@@ -37,6 +38,13 @@ std::uint64_t map_bytes_for(std::int64_t quota_bytes) {
   return quota_bytes <= 0 || quota >= kMost ? kMost : std::min(quota + quota / 4, kMost);
 }
 
+// A mebibyte of zeros serves a thousand small syncs, and delays one of them about as much as a
+// commit of the db does.
+std::uint64_t zero_fill_bytes_for(const MemberConfig& member) {
+  const std::string& folder = member.wal_dir.empty() ? member.data_dir : member.wal_dir;
+  return !folder.empty() && base::overwrites_in_place(folder) ? kMiB : 0;
+}
+
 Result<node::AutoCompactionMode> auto_compaction(const ClusterConfig& config) {
   TRY_ASSIGN(const Retention retention, compaction_retention(config));
   if (const auto* periodic = std::get_if<PeriodicRetention>(&retention)) return node::PeriodicCompaction{periodic->period.count()};
@@ -58,6 +66,7 @@ Result<node::NodeOptions> node_options(const Config& config, base::Metrics& metr
 
   options.start.data_folder = config.member.data_dir;
   options.start.wal_folder = config.member.wal_dir;
+  options.start.wal.zero_fill_bytes = zero_fill_bytes_for(config.member);
   options.start.name = config.member.name;
   options.start.initial_cluster_token = config.discovery.endpoints.empty() ? config.cluster.initial_cluster_token : config.discovery.token;
   options.start.force_new_cluster = config.maintenance.force_new_cluster;

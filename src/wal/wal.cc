@@ -25,6 +25,8 @@ constexpr const char* kNextNamesOfGo[] = {"0.tmp", "1.tmp"};
 // Not one of those: Go's etcd would take the file as it is.
 constexpr const char* kNextName = "next.tmp";
 constexpr std::size_t kRewriteBytes = 256 * 1024;
+// The page cache may keep one write as one folio, and each later sync looks through all of that.
+constexpr std::size_t kZerosInOneWrite = 32 * 1024;
 
 std::uint64_t draw_marker_key() {
   std::random_device device;
@@ -207,6 +209,7 @@ Status Wal::save_snapshot(const Snapshot& snapshot) {
 Status Wal::sync() {
   return guarded([&]() -> Status {
     if (synced_) return {};
+    fill_ahead();
     FAILPOINT(walBeforeSync);
     TRY(tail().sync_data());
     FAILPOINT(walAfterSync);
@@ -255,6 +258,17 @@ Status Wal::flush(base::File& file) {
   return {};
 }
 
+// The zeros never make the file longer. A write that fails leaves zeros too, so it does no harm.
+void Wal::fill_ahead() {
+  const std::optional<ZeroFill::Range> range = zero_fill_.before_sync(offset_);
+  if (!range) return;
+  const std::uint64_t end = std::min(range->end, tail().size().value_or(0));
+  const std::string zeros(kZerosInOneWrite, '\0');
+  for (std::uint64_t at = range->begin; at < end; at += zeros.size()) {
+    if (!tail().pwrite(at, std::string_view(zeros).substr(0, end - at))) return;
+  }
+}
+
 Status Wal::prepare_next_segment() {
   if (next_) return {};
   prepare_failed_ = true;  // unless it comes to the end
@@ -281,6 +295,7 @@ Status Wal::cut() {
   }
   prepare_failed_ = false;
   offset_ = 0;
+  zero_fill_.restart();
   append_head();
   TRY(flush(*next_));
   TRY(next_->sync());

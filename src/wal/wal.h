@@ -23,6 +23,7 @@
 #include "wal/log_reader.h"
 #include "wal/record.h"
 #include "wal/segment.h"
+#include "wal/zero_fill.h"
 
 namespace etcd::wal {
 
@@ -32,6 +33,8 @@ struct Options {
   // A number that no client can guess; it tells our markers from bytes that a client put into a value. 0: drawn from the machine's random
   // source. Used only for a log that has none yet.
   std::uint64_t marker_key = 0;
+  // The log writes so many zeros at a time ahead of its records (zero_fill.h). 0: none.
+  std::uint64_t zero_fill_bytes = 0;
 };
 
 // Unsynced writes at the end of the log that a crash had left incomplete, and that were removed when it was opened.
@@ -101,6 +104,7 @@ class Wal {
   void append_hard_state();
   void append_snapshot(const Snapshot& snapshot);
   Status flush(base::File& file);
+  void fill_ahead();
   Status cut();
   Status add_segment(const SegmentName& name);
 
@@ -113,6 +117,7 @@ class Wal {
   Metadata metadata_;
   Options options_;
   std::uint64_t marker_key_;
+  ZeroFill zero_fill_{options_.zero_fill_bytes};
   std::vector<OpenSegment> segments_;  // those with a lock, oldest first; the last is appended to
   std::unique_ptr<base::File> next_;   // prepared, not yet part of the log
   bool prepare_failed_ = false;        // since the last cut

@@ -16,6 +16,8 @@ using base::Rng;
 using raft::Entries;
 
 constexpr Options kTinyOptions{.segment_bytes = 8192, .marker_key = 7};  // cuts are common
+constexpr Options kFillingOptions{
+    .segment_bytes = 8192, .marker_key = 7, .zero_fill_bytes = 1 << 20};
 
 // The log as a model: what was saved, in order, and how much of it is promised.
 struct Model {
@@ -110,7 +112,8 @@ std::vector<raft::Entry> next_batch(const Model& model, Rng& rng) {
 
 // A life of the log: saves, syncs and cuts, until the power cut makes a call fail.
 Status live(CrashFs& disk, Rng& rng, Model& model) {
-  TRY_ASSIGN(auto opened, Wal::open(disk, kFolder, {}, kTinyOptions));
+  TRY_ASSIGN(auto opened,
+             Wal::open(disk, kFolder, {}, rng.one_in(2) ? kTinyOptions : kFillingOptions));
   for (int step = 0; step < 30; ++step) {
     const auto added = next_batch(model, rng);
     std::optional<raft::HardState> state;
