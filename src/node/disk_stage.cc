@@ -60,11 +60,14 @@ void DiskStage::step() {
 
 void DiskStage::write_batches() {
   const std::int64_t start_ns = clock_.monotonic_ns();
+  slow_disk_.begin(std::chrono::nanoseconds(start_ns));
   for (const DiskInput& input : drained_) {
     if (const auto* batch = std::get_if<raft::PersistBatch>(&input)) append(*batch);
   }
   metrics_.wal_write_s.observe(seconds_between(start_ns, clock_.monotonic_ns()));
-  if (std::exchange(must_sync_, false) && !PLANTED(acknowledges_before_fsync)) sync();
+  const bool syncs = std::exchange(must_sync_, false) && !PLANTED(acknowledges_before_fsync);
+  if (syncs) sync();
+  slow_disk_.end(std::chrono::nanoseconds(clock_.monotonic_ns()), syncs);
   FAILPOINT(raftAfterSave);
   wal_bytes_written_.store(wal_->bytes_written(), std::memory_order_relaxed);
   confirm();

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -20,6 +21,7 @@
 #include "node/board.h"
 #include "node/inboxes.h"
 #include "node/metrics.h"
+#include "node/slow_disk_log.h"
 #include "node/transport.h"
 #include "wal/wal.h"
 
@@ -32,6 +34,7 @@ class DiskStage {
     std::string spare_log = {};    // see make_room()
     LogIndex snapshot_index = {};  // of the newest snapshot that the WAL names
     LogIndex db_index = {};        // of the record of that snapshot, see wal::Snapshot
+    MemberId member = {};          // Log lines name it.
   };
   struct Outlets {
     Inboxes& inboxes;
@@ -47,6 +50,8 @@ class DiskStage {
 
   // Handles the inbox. Blocks for the disk.
   void step();
+  // Logs a write that hangs. Call it now and then from one other thread.
+  void report_stall(std::chrono::nanoseconds now) { slow_disk_.report_stall(now); }
   std::uint64_t wal_bytes_written() const { return wal_bytes_written_.load(std::memory_order_relaxed); }
 
  private:
@@ -69,6 +74,7 @@ class DiskStage {
   DiskMetrics metrics_;
   base::Clock& clock_;
   base::Logger& logger_;
+  SlowDiskLog slow_disk_{options_.member, logger_};
   std::vector<DiskInput> drained_;
   bool must_sync_ = false;
   std::string segment_;      // that the WAL appends to

@@ -86,7 +86,7 @@ NodeOptions complete(NodeOptions options, const Recovery& recovery) {
   options.disk.spare_log = options.purge.spare_log();
   options.disk.snapshot_index = recovery.snapshot_index;
   options.disk.db_index = recovery.db_index;
-  options.apply.member = recovery.member_id;
+  options.disk.member = options.apply.member = recovery.member_id;
   options.apply.snapshot_index = recovery.snapshot_index;
   const std::vector<raft::Entry>& log = recovery.raft.entries;
   options.apply.found_in_log = log.empty() ? LogIndex(0) : log.back().index;
@@ -285,6 +285,11 @@ ApplyStage::Options LocalNode::apply_options() {
 
 apply::LoadState LocalNode::state_loader() {
   return [this](const bolt::ReadTx& db) { return machine_->load(db); };
+}
+
+std::int64_t LocalNode::step_replica(std::int64_t now_ns) {
+  disk_.report_stall(std::chrono::nanoseconds(now_ns));
+  return replica_.step(now_ns);
 }
 
 std::int64_t LocalNode::step_disk() {

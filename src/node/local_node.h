@@ -85,7 +85,7 @@ class LocalNode : public Node {
   ~LocalNode() override;
 
   // Each steps one stage. They return when to call again if nothing arrives.
-  std::int64_t step_replica(std::int64_t now_ns) { return replica_.step(now_ns); }
+  std::int64_t step_replica(std::int64_t now_ns);
   std::int64_t step_apply(std::int64_t now_ns) { return apply_.step(now_ns); }
   std::int64_t step_disk();
   std::int64_t step_flush();
