@@ -9,6 +9,7 @@
 #include "base/go_text.h"
 #include "base/url.h"
 #include "server/journal_log.h"
+#include "server/queued_log.h"
 #include "server/rotating_log.h"
 
 namespace etcd::server {
@@ -106,7 +107,20 @@ Result<std::shared_ptr<base::LogSink>> open_output(const std::string& output, co
   return log;
 }
 
-Result<std::shared_ptr<base::LogSink>> open_outputs(const LoggingConfig& config, const LogWorld& world) {
+std::shared_ptr<base::LogSink> queued(const std::shared_ptr<base::LogSink>& output,
+                                      base::LogFormat format, const LogWorld& world) {
+  return world.queues == nullptr ? output : world.queues->queue_for(output, format);
+}
+
+std::unique_ptr<base::Logger> logger_for(std::shared_ptr<base::LogSink> sink, base::LogLevel level,
+                                         base::LogFormat format, const LogWorld& world) {
+  auto logger = std::make_unique<base::Logger>(std::move(sink), level, format, world.clock);
+  if (world.queues != nullptr) logger->on_fatal([queues = world.queues] { queues->flush(); });
+  return logger;
+}
+
+Result<std::shared_ptr<base::LogSink>> open_outputs(const LoggingConfig& config,
+                                                    base::LogFormat format, const LogWorld& world) {
   const std::set<std::string>& outputs = config.outputs;
   if (outputs.size() > 1 && outputs.count(std::string(kDefault)) != 0) {
     return fail(Errc::kInvalid, "multi logoutput for \"default\" is not supported yet");
@@ -119,15 +133,15 @@ Result<std::shared_ptr<base::LogSink>> open_outputs(const LoggingConfig& config,
   if (outputs.count(std::string(kJournal)) != 0) {
     if (outputs.size() > 1) return fail(Errc::kInvalid, "running with systemd/journal but other '--log-outputs' values are configured too");
     TRY_ASSIGN(std::shared_ptr<base::LogSink> journal, JournalLog::open(world.standard_error));
-    return journal;
+    return queued(journal, format, world);
   }
   std::vector<std::shared_ptr<base::LogSink>> sinks;
   for (const std::string& output : outputs) {
     if (output == "/dev/null") return std::shared_ptr<base::LogSink>(std::make_shared<Tee>(std::vector<std::shared_ptr<base::LogSink>>()));
     TRY_ASSIGN(std::shared_ptr<base::LogSink> sink, open_output(output, rotation, world));
-    sinks.push_back(std::move(sink));
+    sinks.push_back(queued(sink, format, world));
   }
-  if (sinks.empty()) return world.standard_error;
+  if (sinks.empty()) return queued(world.standard_error, format, world);
   return std::shared_ptr<base::LogSink>(std::make_shared<Tee>(std::move(sinks)));
 }
 
@@ -141,14 +155,16 @@ Result<std::unique_ptr<base::Logger>> make_logger(const LoggingConfig& config, c
   const auto level = parse_level(config.level);
   if (!level) return fail(Errc::kInvalid, "unrecognized level: " + base::go_quote(config.level));
   TRY_ASSIGN(const base::LogFormat format, parse_format(config.format));
-  TRY_ASSIGN(std::shared_ptr<base::LogSink> sink, open_outputs(config, world));
-  auto logger = std::make_unique<base::Logger>(std::move(sink), *level, format, world.clock);
+  TRY_ASSIGN(std::shared_ptr<base::LogSink> sink, open_outputs(config, format, world));
+  auto logger = logger_for(std::move(sink), *level, format, world);
   logger->thin_out();
   return logger;
 }
 
 std::unique_ptr<base::Logger> make_default_logger(const LogWorld& world) {
-  return std::make_unique<base::Logger>(world.standard_error, base::LogLevel::kInfo, base::LogFormat::kJson, world.clock);
+  const base::LogFormat format = base::LogFormat::kJson;
+  return logger_for(queued(world.standard_error, format, world), base::LogLevel::kInfo, format,
+                    world);
 }
 
 }  // namespace etcd::server

@@ -12,12 +12,15 @@
 
 namespace etcd::server {
 
+class LogQueues;
+
 // What log lines may go to; all must outlive the logger.
 struct LogWorld {
   std::shared_ptr<base::LogSink> standard_output;
   std::shared_ptr<base::LogSink> standard_error;
   base::FileSystem& files;
   base::Clock& clock;
+  LogQueues* queues = nullptr;  // If it is null, the thread that logs a line also writes it.
 };
 
 bool is_log_level(std::string_view name);

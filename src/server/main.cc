@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include <cstdio>
+#include <cstdlib>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,7 @@
 #include "server/failpoint_endpoint.h"
 #include "server/load_config.h"
 #include "server/proxy_commands.h"
+#include "server/queued_log.h"
 #include "server/server.h"
 #include "server/startup.h"
 #include "server/stop_signal.h"
@@ -31,10 +33,13 @@ std::vector<std::string> strings_of(char** texts) {
   return strings;
 }
 
-int end(const server::Exit& exit) {
+// The destructors of the queues would wait for an output that hangs.
+[[noreturn]] void end(const server::Exit& exit, const server::LogQueues& log_queues) {
+  log_queues.flush();
   std::fputs(exit.standard_output.c_str(), stdout);
   std::fputs(exit.standard_error.c_str(), stderr);
-  return exit.code;
+  std::fflush(nullptr);
+  std::_Exit(exit.code);
 }
 
 }  // namespace
@@ -48,13 +53,16 @@ int main(int, char** argv) {
   const server::Invocation invocation{strings_of(argv), strings_of(environ), server::default_host()};
   if (const auto status = server::run_proxy_command(invocation.args)) return *status;
   const auto files = base::posix_file_system();
-  const server::LogWorld log_world{base::fd_log_sink(STDOUT_FILENO), base::fd_log_sink(STDERR_FILENO), *files, base::system_clock()};
+  server::LogQueues log_queues(base::system_clock());
+  const server::LogWorld log_world{base::fd_log_sink(STDOUT_FILENO),
+                                   base::fd_log_sink(STDERR_FILENO), *files, base::system_clock(),
+                                   &log_queues};
   auto outcome = server::load_config(invocation, log_world);
-  if (const auto* exit = std::get_if<server::Exit>(&outcome)) return end(*exit);
+  if (const auto* exit = std::get_if<server::Exit>(&outcome)) end(*exit, log_queues);
 
   const auto& [config, logger] = std::get<server::Loaded>(outcome);
   if (const auto inspected = server::inspect_data_dir(config, *files, *logger); !inspected.has_value()) {
     logger->fatal("cannot use the data directory", {base::LogField(inspected.error())});
   }
-  server::run(config, *logger);
+  server::run(config, *logger, base::posix_file_system(), [&] { log_queues.flush(); });
 }

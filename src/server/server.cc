@@ -421,7 +421,8 @@ void Server::drain(rpc::Server& server) {
 
 }  // namespace
 
-void run(Config config, base::Logger& logger, std::unique_ptr<base::FileSystem> files) {
+void run(Config config, base::Logger& logger, std::unique_ptr<base::FileSystem> files,
+         const std::function<void()>& flush_log) {
   if (const Status read = read_etcdpp_variables(config); !read)
     logger.fatal("discovery failed", {base::LogField(read.error())});
   Server server(config, logger, std::move(files));
@@ -435,6 +436,7 @@ void run(Config config, base::Logger& logger, std::unique_ptr<base::FileSystem> 
   const int signal = stop_signal.wait();
   logger.info("received signal; shutting down", {{"signal", signal == SIGTERM ? "terminated" : "interrupt"}});
   server.stop();
+  flush_log();
   // Not by way of destructors: they would wait for look-ups of names, and a dead name service takes a minute.
   if (!server.is_removed()) end_as_stopped(signal);
   ::_exit(0);
