@@ -1,10 +1,12 @@
 #include "bench/load/clients.h"
 
+#include <poll.h>
 #include <sys/epoll.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <utility>
 
 #include "base/clock.h"
@@ -12,7 +14,7 @@
 namespace etcd::bench {
 
 Result<Clients> Clients::open(const ClientsOptions& options, CallSource& source) {
-  Clients clients(::epoll_create1(EPOLL_CLOEXEC), options.rate);
+  Clients clients(::epoll_create1(EPOLL_CLOEXEC), options);
   const auto count = static_cast<std::size_t>(options.connections);
   clients.connections_.reserve(count);
   clients.blocked_.resize(count);
@@ -28,10 +30,11 @@ Result<Clients> Clients::open(const ClientsOptions& options, CallSource& source)
 Clients::Clients(Clients&& other) noexcept
     : epoll_(std::exchange(other.epoll_, -1)),
       rate_(other.rate_),
+      random_times_(other.random_times_),
       connections_(std::move(other.connections_)),
       blocked_(std::move(other.blocked_)),
       began_ns_(other.began_ns_),
-      begun_calls_(other.begun_calls_),
+      next_call_ns_(other.next_call_ns_),
       turn_(other.turn_) {}
 
 Clients::~Clients() {
@@ -45,6 +48,7 @@ bool Clients::is_done() const {
 
 Status Clients::step(int wait_ms) {
   TRY(begin_calls());
+  if (random_times_) wait_for_next_call(std::exchange(wait_ms, 0));
   std::array<epoll_event, 256> events;
   const int ready = ::epoll_wait(epoll_, events.data(), static_cast<int>(events.size()), wait_ms);
   const std::int64_t now_ns = base::system_clock().monotonic_ns();
@@ -76,14 +80,30 @@ Status Clients::begin_calls() {
 // A call that is late because all are in flight counts its time from when it was due.
 void Clients::begin_due_calls(std::int64_t now_ns) {
   for (std::size_t full = 0; full < connections_.size();) {
-    const double after_ns = static_cast<double>(begun_calls_) / rate_ * 1e9;
-    const std::int64_t due_ns = began_ns_ + static_cast<std::int64_t>(after_ns);
+    const std::int64_t due_ns = began_ns_ + static_cast<std::int64_t>(next_call_ns_);
     if (due_ns > now_ns) return;
     const bool begun = connections_[turn_].start_call(due_ns);
     turn_ = (turn_ + 1) % connections_.size();
-    begun_calls_ += begun;
+    if (begun) next_call_ns_ += next_gap_ns();
     full = begun ? 0 : full + 1;
   }
+}
+
+double Clients::next_gap_ns() {
+  constexpr std::uint64_t kSteps = std::uint64_t{1} << 32;
+  if (!random_times_) return 1e9 / rate_;
+  return -std::log(static_cast<double>(1 + random_times_->below(kSteps)) / kSteps) * 1e9 / rate_;
+}
+
+// epoll_wait() counts in milliseconds, and a call that begins late counts as slow.
+void Clients::wait_for_next_call(int wait_ms) const {
+  const std::int64_t due_ns = began_ns_ + static_cast<std::int64_t>(next_call_ns_);
+  const std::int64_t left_ns = due_ns - base::system_clock().monotonic_ns();
+  const std::int64_t wait_ns =
+      std::clamp<std::int64_t>(left_ns, 0, wait_ms * std::int64_t{1'000'000});
+  const timespec timeout{.tv_sec = wait_ns / 1'000'000'000, .tv_nsec = wait_ns % 1'000'000'000};
+  pollfd answers{.fd = epoll_, .events = POLLIN, .revents = 0};
+  ::ppoll(&answers, 1, &timeout, nullptr);
 }
 
 Status Clients::flush(std::size_t number) {

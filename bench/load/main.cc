@@ -24,7 +24,7 @@ constexpr const char* kUsage = R"(etcd_load [--name=value ...]
   --op=put | put-mixed | range | range-serializable | range-limit | range-all | count | lease-grant | lease-keepalive
   --keys=100000 (or leases)  --sequential=0|1  --value-bytes=256  --limit=500  --ttl=60 (seconds)  --seed=1
   --calls=N (stop after N)  --seconds=5 (or after this time, or at SIGINT)  --pid=N (of the server: CPU and memory)
-  --rate=0 (calls a second; 0: as they are answered)
+  --rate=0 (calls a second; 0: as they are answered)  --random-times=0|1 (with a rate)
   --histogram=0|1 (also print the latencies, as pairs of microseconds and calls)
 )";
 
@@ -36,6 +36,7 @@ struct Settings {
   bool histogram = false;
   double seconds = 5;
   double rate = 0;
+  bool random_times = false;
   int pid = 0;
 };
 
@@ -67,6 +68,8 @@ bool parse(int argc, char** argv, Settings& settings) {
     else if (name == "histogram") settings.histogram = number != 0;
     else if (name == "seconds") settings.seconds = std::atof(value.c_str());
     else if (name == "rate") settings.rate = std::atof(value.c_str());
+    else if (name == "random-times")
+      settings.random_times = number != 0;
     else if (name == "pid") settings.pid = static_cast<int>(number);
     else return false;
   }
@@ -100,9 +103,11 @@ class Run : public CallSource {
 };
 
 Status drive(const Settings& settings, Run& run) {
-  const ClientsOptions options{.connection = settings.connection,
-                               .connections = settings.connections,
-                               .rate = settings.rate};
+  ClientsOptions options{.connection = settings.connection,
+                         .connections = settings.connections,
+                         .rate = settings.rate};
+  if (settings.random_times && settings.rate > 0)
+    options.random_times.emplace(settings.workload.seed);
   const int wait_ms = settings.rate > 0 ? 1 : settings.pid != 0 ? 3 : 100;
   TRY_ASSIGN(Clients clients, Clients::open(options, run));
   std::int64_t sampled_ns = 0;
