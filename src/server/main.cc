@@ -59,6 +59,7 @@ int main(int, char** argv) {
                                    &log_queues};
   auto outcome = server::load_config(invocation, log_world);
   if (const auto* exit = std::get_if<server::Exit>(&outcome)) end(*exit, log_queues);
+  log_queues.flush_on_signals();
 
   const auto& [config, logger] = std::get<server::Loaded>(outcome);
   if (const auto inspected = server::inspect_data_dir(config, *files, *logger); !inspected.has_value()) {

@@ -2,9 +2,11 @@
 
 #include <pthread.h>
 
+#include <array>
 #include <csignal>
 #include <limits>
 #include <system_error>
+#include <thread>
 #include <utility>
 
 namespace etcd::server {
@@ -14,6 +16,22 @@ namespace {
 // The queue of an output holds about 20,000 lines.
 constexpr std::size_t kMaxQueuedLogBytes = std::size_t{4} << 20;
 constexpr std::chrono::seconds kLogFlushTimeout(2);
+constexpr std::chrono::microseconds kLogFlushPoll(200);
+
+// A signal handler has no other way to its state.
+struct SignalFlush {
+  const LogQueues* queues = nullptr;
+  std::array<struct sigaction, NSIG> earlier_actions = {};
+};
+SignalFlush g_signal_flush;  // NOLINT(cppcoreguidelines-avoid-non-const-global-variables)
+
+// The signal is blocked until this returns, and then meets the action that it had before.
+void flush_and_raise(int signal) {
+  g_signal_flush.queues->flush();
+  (void)::sigaction(signal, &g_signal_flush.earlier_actions[static_cast<std::size_t>(signal)],
+                    nullptr);
+  (void)::raise(signal);
+}
 
 // The thread starts before the server waits for SIGTERM, and must not get that signal.
 bool start_without_signals(StageThread& thread) {
@@ -52,6 +70,7 @@ void QueuedLog::write(std::string_view line) {
     }
     lines_.emplace_back(line);
     bytes_ += line.size();
+    is_drained_ = false;
   }
   thread_.wakeup().notify();
 }
@@ -61,19 +80,18 @@ void QueuedLog::set_format(base::LogFormat format) {
   format_ = format;
 }
 
-bool QueuedLog::flush(std::chrono::steady_clock::time_point deadline) {
-  std::unique_lock lock(mutex_);
-  return emptied_.wait_until(lock, deadline, [this] { return lines_.empty() && !is_writing_; });
+bool QueuedLog::flush(std::chrono::steady_clock::time_point deadline) const {
+  while (!is_drained_ && std::chrono::steady_clock::now() < deadline) {
+    std::this_thread::sleep_for(kLogFlushPoll);
+  }
+  return is_drained_;
 }
 
 // Returns false if the queue is empty.
 bool QueuedLog::write_next() {
   std::unique_lock lock(mutex_);
-  is_writing_ = !lines_.empty();
-  if (!is_writing_) {
-    emptied_.notify_all();
-    return false;
-  }
+  is_drained_ = lines_.empty();
+  if (lines_.empty()) return false;
   const std::string line = std::move(lines_.front());
   lines_.pop_front();
   bytes_ -= line.size();
@@ -99,6 +117,16 @@ std::shared_ptr<base::LogSink> LogQueues::queue_for(const std::shared_ptr<base::
 void LogQueues::flush() const {
   const auto deadline = std::chrono::steady_clock::now() + kLogFlushTimeout;
   for (const auto& [output, queue] : queues_) queue->flush(deadline);
+}
+
+void LogQueues::flush_on_signals() const {
+  g_signal_flush.queues = this;
+  struct sigaction action {};
+  action.sa_handler = flush_and_raise;
+  for (const int signal : {SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGINT, SIGTERM}) {
+    (void)::sigaction(signal, &action,
+                      &g_signal_flush.earlier_actions[static_cast<std::size_t>(signal)]);
+  }
 }
 
 }  // namespace etcd::server

@@ -7,8 +7,8 @@
 // Safe from any thread. If the system refuses the thread, write() writes the line itself.
 #pragma once
 
+#include <atomic>
 #include <chrono>
-#include <condition_variable>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -33,7 +33,8 @@ class QueuedLog : public base::LogSink {
   // Sets the format of the line that counts dropped lines.
   void set_format(base::LogFormat format);
   // Waits until the output has all lines, but not past `deadline`. Returns whether it has them.
-  bool flush(std::chrono::steady_clock::time_point deadline);
+  // A signal handler may call it.
+  bool flush(std::chrono::steady_clock::time_point deadline) const;
 
  private:
   bool write_next();
@@ -42,13 +43,12 @@ class QueuedLog : public base::LogSink {
   const std::size_t max_bytes_;
   base::Clock& clock_;
   bool has_thread_ = false;
+  std::atomic<bool> is_drained_{true};  // It changes under the mutex.
 
   std::mutex mutex_;  // It guards the members down to `format_`.
-  std::condition_variable emptied_;
   std::deque<std::string> lines_;
   std::size_t bytes_ = 0;
   std::uint64_t dropped_ = 0;
-  bool is_writing_ = false;
   base::LogFormat format_ = base::LogFormat::kJson;
 
   StageThread thread_;
@@ -65,6 +65,9 @@ class LogQueues {
                                            base::LogFormat format);
   // Call it before the process exits. Waits for the outputs, for two seconds at most.
   void flush() const;
+  // Makes a crash, or a signal that ends the process, call flush() first. Call it once, when all
+  // queues are made; the object must then live as long as the process.
+  void flush_on_signals() const;
 
  private:
   base::Clock& clock_;

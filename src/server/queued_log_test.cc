@@ -4,9 +4,11 @@
 #include <unistd.h>
 
 #include <chrono>
+#include <csignal>
 #include <future>
 #include <memory>
 #include <string>
+#include <thread>
 
 #include "base/testing/crash_fs.h"
 #include "base/testing/kept_lines.h"
@@ -93,6 +95,30 @@ TEST(QueuedLogDeathTest, WritesAFatalLineBeforeTheProcessExits) {
     logger->fatal("the last line");
   };
   EXPECT_EXIT(die(), ::testing::ExitedWithCode(1), "the last line");
+}
+
+// An output that takes a millisecond for each line.
+struct SlowOutput : base::LogSink {
+  void write(std::string_view line) override {
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    errors->write(line);
+  }
+
+  std::shared_ptr<base::LogSink> errors = base::fd_log_sink(STDERR_FILENO);
+};
+
+TEST(QueuedLogDeathTest, WritesItsLinesBeforeASignalEndsTheProcess) {
+  const auto die = [](int signal) {
+    LogQueues queues(base::system_clock());
+    const auto log = queues.queue_for(std::make_shared<SlowOutput>(), base::LogFormat::kJson);
+    queues.flush_on_signals();
+    for (int i = 0; i < 50; ++i) log->write("an earlier line\n");
+    log->write("the last line\n");
+    (void)std::raise(signal);
+  };
+  for (const int signal : {SIGABRT, SIGTERM}) {
+    EXPECT_EXIT(die(signal), ::testing::KilledBySignal(signal), "the last line");
+  }
 }
 
 }  // namespace
