@@ -476,6 +476,7 @@ void Member::lose_power_in(std::uint64_t operations) {
 void Member::heal() {
   pause(0);
   slow_until_ns_ = hung_until_ns_ = log_hung_until_ns_ = trouble_until_ns_ = 0;
+  sync_ns_ = around_.profile.sync_ns;
   trouble_ = DiskTrouble::kNone;
 }
 
