@@ -143,8 +143,8 @@ Result<bool> CompactedCopy::step(std::uint64_t bytes) {
   return state_->done;
 }
 
-Status CompactedCopy::write_back() {
-  return state_->file->write_back();
+std::uint64_t CompactedCopy::size_bytes() const {
+  return state_->out.high_water().value * state_->out.page_size();
 }
 
 Status CompactedCopy::keep_writing_back() {

@@ -28,10 +28,10 @@ class CompactedCopy {
 
   // Copies about `bytes` more; true when all is copied.
   Result<bool> step(std::uint64_t bytes);
-  // Writes out what was copied so far, without making it durable: called now and then, it keeps finish() from leaving
-  // the disk busy for long at once.
-  Status write_back();
-  // The same, but waits only for what the call before has begun.
+  // The size of the copy so far. A step ends with a whole record, however large that is.
+  std::uint64_t size_bytes() const;
+  // Begins to write out what was copied so far, and waits for what the call before has begun. That
+  // keeps finish() from leaving the disk busy for long at once.
   Status keep_writing_back();
   // Once step() has answered true: writes the meta pages and syncs.
   Status finish();

@@ -20,8 +20,8 @@
 #include "base/log.h"
 #include "node/board.h"
 #include "node/inboxes.h"
-#include "node/index_keeper.h"
-#include "node/index_verifier.h"
+#include "node/maintenance/index_keeper.h"
+#include "node/maintenance/index_verifier.h"
 #include "node/transport.h"
 
 namespace etcd::node {

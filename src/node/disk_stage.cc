@@ -8,7 +8,7 @@
 #include "base/failpoint.h"
 #include "base/go_text.h"
 #include "base/plant.h"
-#include "node/spare_log.h"
+#include "node/maintenance/spare_log.h"
 #include "wal/snap_file.h"
 
 namespace etcd::node {
@@ -99,10 +99,12 @@ void DiskStage::begin_log_at(const raft::PersistBatch& batch) {
 }
 
 void DiskStage::sync() {
+  outlets_.budget.begin_sync();
   const std::int64_t start_ns = clock_.monotonic_ns();
   must(wal_->sync(), "failed to sync the WAL");
   const std::int64_t took_ns = clock_.monotonic_ns() - start_ns;
   metrics_.wal_fsync_s.observe(static_cast<double>(took_ns) / 1e9);
+  outlets_.budget.record_sync(std::chrono::nanoseconds(took_ns));
   if (took_ns > kSlowSyncNs) {
     logger_.warn("slow fdatasync", {{"took", base::format_duration(base::Duration(took_ns))},
                                     {"expected-duration", "1s"}});

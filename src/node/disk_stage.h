@@ -20,6 +20,7 @@
 #include "base/log.h"
 #include "node/board.h"
 #include "node/inboxes.h"
+#include "node/maintenance/io_budget.h"
 #include "node/metrics.h"
 #include "node/slow_disk_log.h"
 #include "node/transport.h"
@@ -43,6 +44,7 @@ class DiskStage {
     // been told that the log is durable.
     std::function<void(raft::SnapshotMetadata)> install;
     Board& board;
+    IoBudget& budget;  // It learns how long each sync takes.
   };
 
   DiskStage(base::FileSystem& files, std::unique_ptr<wal::Wal> wal, Options options,

@@ -4,7 +4,7 @@
 
 #include "apply/snapshot.h"
 #include "base/testing/crash_fs.h"
-#include "node/purger.h"
+#include "node/maintenance/purger.h"
 #include "node/testing/single_node.h"
 #include "wal/segment.h"
 #include "wal/snap_file.h"
@@ -59,13 +59,14 @@ struct Surroundings {
                   std::function<void(raft::SnapshotMetadata)> install = {}) {
     options.snap_folder = kSnap;
     return DiskStage(disk, std::move(log), std::move(options),
-                     {inboxes, nobody, std::move(install), board}, DiskMetrics(), clock, logger);
+                     {inboxes, nobody, std::move(install), board, budget}, DiskMetrics(), clock,
+                     logger);
   }
 
   Purger purger(base::CrashFs& disk) {
     return Purger(disk,
                   {.wal_folder = kWal, .snap_folder = kSnap, .keep_wals = 1, .keep_snapshots = 1},
-                  board, clock, logger);
+                  board, budget, clock, logger);
   }
 
   testing::ManualClock clock;
@@ -73,6 +74,7 @@ struct Surroundings {
                       clock};
   NoOne nobody;
   Board board;
+  IoBudget budget{{}, clock};
   Wakeup wakeup;
   Inboxes inboxes{testing::shared_by_all(wakeup)};
 };

@@ -1,6 +1,6 @@
 // FlushStage: writes applied state to the db file, and replaces that file by a compacted copy
 // (Defragment) or by the db that came with a leader's snapshot. Readers and apply never wait for
-// it.
+// it. Between flushes it steps the jobs of maintenance/ that need the db's writer.
 //
 // Owner: the flush thread; db_size() and begin_read() from any thread. One flush is under way at a
 // time (apply's rule). During a Defragment the next flush waits: entries that are applied meanwhile
@@ -12,6 +12,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <limits>
 #include <map>
@@ -27,10 +28,13 @@
 #include "base/log.h"
 #include "bolt/db.h"
 #include "node/board.h"
-#include "node/copy_guard.h"
 #include "node/inboxes.h"
+#include "node/maintenance/defragmenter.h"
+#include "node/maintenance/file_shrinker.h"
+#include "node/maintenance/free_page_search.h"
+#include "node/maintenance/io_budget.h"
+#include "node/maintenance/space_keeper.h"
 #include "node/metrics.h"
-#include "node/space_keeper.h"
 
 namespace etcd::node {
 
@@ -52,7 +56,7 @@ class FlushStage {
     // StateMachine::load(), the only function of the state machine that this stage may use.
     apply::LoadState load;
     const Board& board;
-    std::function<void(std::int64_t ns)> sleep;
+    IoBudget& budget;
   };
 
   FlushStage(base::FileSystem& files, std::unique_ptr<bolt::Db> db, Options options,
@@ -71,26 +75,28 @@ class FlushStage {
   Status name_index_file(mvcc::IndexFileId id);
 
  private:
-  void begin_search();
-  std::int64_t search_free_pages();
+  // A Defragment that is under way.
+  struct Defragmentation {
+    Defragment job;
+    std::int64_t begun_ns = 0;
+    apply::DbSize before;
+    Defragmenter copy;
+  };
+
+  void handle(FlushInput& input);
+  void search_free_pages();
   bool waits_for_free_pages() const;
   void write(WriteFlush& job);
-  std::int64_t rest();
+  Status commit(const WriteFlush& job);
+  Status commit_moved_pages(bolt::WriteTx& tx);
   Status name_index_file(bolt::WriteTx& tx, mvcc::IndexFileId id) const;
-  SpaceKeeper::Look look_at_space();
-  bool may_shrink();
-  Status move_pages(bolt::WriteTx& tx, std::uint64_t cut_bytes, std::uint64_t pages);
-  std::int64_t give_space_back();
-  Status commit_space(std::optional<std::uint64_t> cut_bytes);
-  std::int64_t cut_file();
-  void defragment(Defragment& job);
+  void begin_defragment(Defragment& job);
+  void continue_defragment();
   void keep(KeepReceivedDb& job);
   void install(const InstallDb& job);
   void remove_received_dbs_below(LogIndex index);
   void use(std::unique_ptr<bolt::Db> db);
   std::int64_t let_go_of_replaced();
-  Status exchange_db(std::int64_t deadline_ns);
-  Status copy_db(const std::string& path, std::int64_t deadline_ns);
   double pressure() const;
   std::string db_path() const;
 
@@ -102,20 +108,17 @@ class FlushStage {
   base::Logger& logger_;
   mvcc::IndexFileId index_file_;  // that the db names
   std::vector<FlushInput> drained_;
+  std::deque<FlushInput> waiting_;  // These wait for the end of a Defragment.
   std::atomic<bool> stopping_{false};
-  bool is_searched_ = false;  // apply knows how much of the db is free
-  SpaceKeeper space_;
-  CopyGuard copy_guard_;
-  bolt::SinkPlace place_;  // where the search for pages to move goes on
-  std::int64_t committed_ns_ = 0;
-  std::int64_t next_cut_ns_ = 0;
-  std::int64_t next_move_ns_ = 0;                    // flushes before that move no pages
+  FreePageSearch search_;
+  FileShrinker shrinker_;
   std::vector<std::unique_ptr<bolt::Db>> replaced_;  // and still read
   // By snapshot; not installed yet. Only the last to arrive stays open: its index takes memory.
   std::map<LogIndex, apply::ReceivedDb> received_;
 
   mutable std::mutex mutex_;          // guards the pointer, not what it points to
   std::unique_ptr<bolt::Db> db_;
+  std::optional<Defragmentation> defragmentation_;  // It reads db_, so it is destroyed first.
 };
 
 }  // namespace etcd::node

@@ -39,10 +39,11 @@ TEST(FlushStage, MeasuresACommitWithoutTheChangesBeforeIt) {
   options.db.map_bytes = 64 << 20;
   Inboxes inboxes(testing::shared_by_all(wakeup));
   const Board board;
+  IoBudget budget({}, base::system_clock());
   base::Metrics registry;
   auto db = bolt::Db::open(disk, apply::db_path(options.snap_folder), options.db);
   ASSERT_TRUE(db);
-  FlushStage stage(disk, std::move(*db), options, {inboxes, {}, board, {}},
+  FlushStage stage(disk, std::move(*db), options, {inboxes, {}, board, budget},
                    make_metrics(registry).db, clock, base::null_logger());
 
   WriteFlush job;
@@ -70,8 +71,7 @@ struct SpaceRig {
     newest.reset();
     auto db = bolt::Db::open(disk, apply::db_path(options.snap_folder), options.db);
     CHECK(db);
-    const auto sleep = [this](std::int64_t ns) { clock.now_ns += ns; };
-    stage.emplace(disk, std::move(*db), options, FlushStage::Outlets{inboxes, {}, board, sleep},
+    stage.emplace(disk, std::move(*db), options, FlushStage::Outlets{inboxes, {}, board, budget},
                   make_metrics(registry).db, clock, log.logger);
   }
 
@@ -123,6 +123,8 @@ struct SpaceRig {
   Wakeup wakeup;
   Inboxes inboxes{testing::shared_by_all(wakeup)};
   Board board;
+  static constexpr std::int64_t kBytesPerSecond = 500 * (128 << 10);  // A slice has 128 KiB.
+  IoBudget budget{{.max_bytes_per_s = kBytesPerSecond}, clock};
   base::KeptLog log;
   base::Metrics registry;
   std::int64_t interval_ns = 100'000'000;  // between flushes
@@ -132,17 +134,6 @@ struct SpaceRig {
   LogIndex index;
   int commits_of_its_own = 0;
 };
-
-TEST(FlushStage, RestsInALargeCommitAndDoesNotMeasureThat) {
-  SpaceRig rig;
-  rig.interval_ns = 0;
-  const std::int64_t begun_ns = rig.clock.now_ns;
-  rig.write(0, 8000, 1, true);
-  EXPECT_GT(rig.clock.now_ns, begun_ns);
-  const std::string text = rig.registry.text();
-  EXPECT_NE(text.find("backend_commit_duration_seconds_sum 0\n"), std::string::npos);
-  EXPECT_NE(text.find("backend_commit_write_duration_seconds_sum 0\n"), std::string::npos);
-}
 
 TEST(FlushStage, MovesNoMorePagesInASecondIfFlushesComeFaster) {
   const auto written_by_ten_flushes = [](std::int64_t interval_ns) {
@@ -181,11 +172,14 @@ TEST(FlushStage, CutsTheFileInSlicesWithPausesBetweenThem) {
   rig.write(0, 8000, 1, true);
   std::uint64_t size = rig.disk.file_size("/db").value();
   std::vector<std::int64_t> cut_ns;
+  std::int64_t pause_ns = 0;  // The budget asks for it after the last slice.
   rig.disk.set_fault_rule([&](const base::FileOperation& call) -> std::optional<base::Fault> {
     if (call.call == base::FileCall::kAllocate) size = call.size;
     if (call.call != base::FileCall::kTruncate) return std::nullopt;
-    EXPECT_LE(std::exchange(size, call.size) - call.size, 128u << 10);
-    EXPECT_TRUE(cut_ns.empty() || rig.clock.now_ns >= cut_ns.back() + 4'000'000);
+    EXPECT_TRUE(cut_ns.empty() || rig.clock.now_ns >= cut_ns.back() + pause_ns);
+    const std::uint64_t slice = std::exchange(size, call.size) - call.size;
+    EXPECT_LE(slice, 128u << 10);
+    pause_ns = static_cast<std::int64_t>(slice) * 1'000'000'000 / SpaceRig::kBytesPerSecond - 1;
     cut_ns.push_back(rig.clock.now_ns);
     return std::nullopt;
   });
@@ -356,6 +350,28 @@ TEST(FlushStage, RemovesAReceivedDbOnceTheLogHasPassedIt) {
   EXPECT_TRUE(rig.disk.exists(path)) << "raft may still take the snapshot";
   rig.write(0, 100, 1, true);
   EXPECT_FALSE(rig.disk.exists(path));
+}
+
+TEST(FlushStage, ChargesADefragmentWithTheSizeOfLargeRecords) {
+  constexpr std::int64_t kRecords = 16;
+  constexpr std::int64_t kRecordBytes = 1 << 20;
+  SpaceRig rig;
+  WriteFlush job;
+  for (int i = 0; i < kRecords; ++i) {
+    job.flush.others.put(bolt::schema::kLease, std::to_string(i), std::string(kRecordBytes, 'v'));
+  }
+  job.flush.index = LogIndex(1);
+  job.flush.term = Term(1);
+  rig.inboxes.flush.push(std::move(job));
+  rig.rest();
+  const std::int64_t begun_ns = rig.clock.now_ns;
+  std::int64_t ended_ns = 0;
+  rig.inboxes.flush.push(Defragment{.done = [&](const Status& outcome) {
+    if (outcome) ended_ns = rig.clock.now_ns;
+  }});
+  rig.rest();
+  EXPECT_GT(ended_ns - begun_ns,
+            kRecords / 2 * kRecordBytes * 1'000'000'000 / SpaceRig::kBytesPerSecond);
 }
 
 }  // namespace

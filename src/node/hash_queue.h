@@ -5,6 +5,7 @@
 // Invariant: hashes are computed in the order in which they were added.
 #pragma once
 
+#include <chrono>
 #include <deque>
 #include <utility>
 
@@ -22,21 +23,32 @@ class HashQueue {
   // `worker` must outlive the queue.
   explicit HashQueue(Worker& worker) : worker_(worker) {}
 
-  void add(Slice slice) {
-    worker_.inbox().push([this, slice = std::move(slice)]() mutable {
-      slices_.push_back(std::move(slice));
-      if (slices_.size() == 1) go_on();
+  // The hash pauses for `pause` between two slices.
+  void add(Slice slice, std::chrono::nanoseconds pause = {}) {
+    worker_.inbox().push([this, hash = Hash{std::move(slice), pause}]() mutable {
+      hashes_.push_back(std::move(hash));
+      if (hashes_.size() == 1) run_slice();
     });
   }
 
  private:
-  void go_on() {
-    if (slices_.front()()) slices_.pop_front();
-    if (!slices_.empty()) worker_.inbox().push([this] { go_on(); });
+  struct Hash {
+    Slice slice;
+    std::chrono::nanoseconds pause;
+  };
+
+  void run_slice() {
+    std::chrono::nanoseconds pause{};
+    if (hashes_.front().slice()) {
+      hashes_.pop_front();
+    } else {
+      pause = hashes_.front().pause;
+    }
+    if (!hashes_.empty()) worker_.schedule(worker_.now() + pause, [this] { run_slice(); });
   }
 
   Worker& worker_;
-  std::deque<Slice> slices_;  // one for each hash
+  std::deque<Hash> hashes_;
 };
 
 }  // namespace etcd::node

@@ -2,7 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <string>
+
+#include "node/testing/single_node.h"
 
 namespace etcd::node {
 namespace {
@@ -28,9 +31,33 @@ TEST(HashQueue, ComputesOneHashAfterTheOtherBetweenOtherJobs) {
   EXPECT_EQ(done, "a.");
   worker.inbox().push([&] { done += '.'; });
   worker.step();
-  EXPECT_EQ(done, "a.a.");
+  EXPECT_EQ(done, "a..a");
   worker.finish();
-  EXPECT_EQ(done, "a.a.abcc");
+  EXPECT_EQ(done, "a..aabcc");
+}
+
+TEST(HashQueue, LetsOtherJobsRunWhileAHashPauses) {
+  Wakeup wakeup;
+  testing::ManualClock clock;
+  Worker worker(wakeup, clock);
+  HashQueue hashes(worker);
+  std::string done;
+  hashes.add(
+      [&] {
+        done += 'a';
+        return done.size() > 3;
+      },
+      std::chrono::nanoseconds(50));
+  EXPECT_EQ(worker.step(), clock.now_ns + 50);
+  clock.now_ns += 49;
+  worker.inbox().push([&] { done += '.'; });
+  worker.step();
+  EXPECT_EQ(done, "a.");
+  clock.now_ns += 1;
+  worker.step();
+  EXPECT_EQ(done, "a.a");
+  worker.finish();
+  EXPECT_EQ(done, "a.aa") << "the end does not wait for a pause";
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "node/hashes.h"
 
+#include <chrono>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -16,7 +17,7 @@ constexpr int kStepsOfASlice = 600;
 constexpr std::size_t kRecordsOfAStep = 16;
 // The hash of a compaction leaves its core for so long after each slice. Otherwise a thread that
 // handles a put, and was woken on the same core, waits for milliseconds.
-constexpr std::int64_t kHashRestNs = 50'000;
+constexpr std::chrono::microseconds kHashPause(50);
 
 // Computes one slice of a hash. Returns nothing until the hash is finished.
 template <typename Hash>
@@ -105,7 +106,8 @@ bool Hashes::wants_compactions() const {
 }
 
 void Hashes::hash_compaction(HashCompaction job) {
-  queue_.add([this, job = std::move(job), hash = std::unique_ptr<mvcc::KeySpaceHash>()]() mutable {
+  auto slice = [this, job = std::move(job),
+                hash = std::unique_ptr<mvcc::KeySpaceHash>()]() mutable {
     if (!hash && !wants_compactions()) {
       parts_.inboxes.apply.push(CompactionHashed{job.revision, {}});
       return true;
@@ -115,10 +117,7 @@ void Hashes::hash_compaction(HashCompaction job) {
           mvcc::KeySpaceHash::of_compaction(std::move(job.view), job.revision, job.previous));
     }
     const auto outcome = go_on_with(*hash, parts_.clock);
-    if (!outcome && !stopping_) {
-      parts_.sleep(kHashRestNs);
-      return false;
-    }
+    if (!outcome && !stopping_) return false;
     CompactionHashed hashed{job.revision, {}};
     if (outcome && !*outcome) {
       parts_.logger.warn("failed to hash a compaction",
@@ -134,7 +133,8 @@ void Hashes::hash_compaction(HashCompaction job) {
     }
     parts_.inboxes.apply.push(hashed);
     return true;
-  });
+  };
+  queue_.add(std::move(slice), kHashPause);
 }
 
 }  // namespace etcd::node

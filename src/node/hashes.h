@@ -8,7 +8,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <functional>
 #include <vector>
 
 #include "base/clock.h"
@@ -47,7 +46,6 @@ class Hashes {
     const FlushStage& flush;
     const mvcc::ViewPublisher& views;
     Inboxes& inboxes;
-    std::function<void(std::int64_t ns)> sleep;  // of the worker's thread
     base::Clock& clock;
     base::Logger& logger;
   };

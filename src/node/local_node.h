@@ -22,12 +22,12 @@
 #include "node/flush_stage.h"
 #include "node/hashes.h"
 #include "node/inboxes.h"
-#include "node/index_keeper.h"
-#include "node/index_verifier.h"
+#include "node/maintenance/index_keeper.h"
+#include "node/maintenance/index_verifier.h"
+#include "node/maintenance/purger.h"
 #include "node/metrics.h"
 #include "node/node.h"
 #include "node/proposer.h"
-#include "node/purger.h"
 #include "node/recovery.h"
 #include "node/replica.h"
 #include "node/snapshot_receiver.h"
@@ -52,6 +52,7 @@ struct NodeOptions {
   ProposalLimits limits;
   ApplyStage::Options apply;
   DiskStage::Options disk;
+  IoController::Options background_io;
   Purger::Options purge;
   SpaceKeeper::Options space;
   Hashes::Options hashes;
@@ -65,8 +66,6 @@ struct NodeOptions {
   Contact::ActiveSince active_since_ns = {};
   bool shorten_first_wait = false;                  // --initial-election-tick-advance
   std::int64_t downgrade_check_ns = 5'000'000'000;  // --downgrade-check-time
-  // How the flush thread and the worker rest in their long jobs; the simulation does not.
-  std::function<void(std::int64_t ns)> sleep = [](std::int64_t) {};
   Metrics metrics = {};
 };
 
@@ -192,6 +191,7 @@ class LocalNode : public Node {
   std::set<LogIndex> received_snapshots_;
   SnapshotRefusals refusals_{board_, logger_};
   std::atomic<bool> stopping_ = false;
+  IoBudget budget_{options_.background_io, clock_};
   Replica replica_;
   DiskStage disk_;
   Purger purger_;

@@ -237,17 +237,7 @@ TEST(LocalNode, ClosesAReplacedDbOnceItHasNoReaders) {
 
 TEST(LocalNode, CancelsADefragmentBeforeItRefusesWrites) {
   base::CrashFs disk;
-  SingleNode* running = nullptr;
-  int written = 0;
-  const auto write = [&](std::int64_t) {
-    for (int i = 0; i < 20; ++i) {
-      const auto outcome = running->put("during" + std::to_string(++written), std::string(1000, 'x'));
-      running->settle_writes();
-      EXPECT_TRUE(outcome->ok());
-    }
-  };
-  auto node = start(disk, {.max_tail_bytes = 100'000, .sleep = write});
-  running = node.get();
+  auto node = start(disk, {.max_tail_bytes = 100'000, .background_io = {}});
   for (int i = 0; i < 600; ++i) {
     EXPECT_TRUE(node->put_now("key" + std::to_string(i), std::string(1000, 'x')));
     if (i % 20 == 0) node->pass(kSecond / 5);
@@ -256,31 +246,52 @@ TEST(LocalNode, CancelsADefragmentBeforeItRefusesWrites) {
   Status defragmented;
   node->node().defragment(0, [&](Status status) { defragmented = std::move(status); });
   node->settle();
+  // No time passes, so all these writes come between two slices of the copy.
+  for (int i = 1; i <= 75; ++i) {
+    EXPECT_TRUE(node->put_now("during" + std::to_string(i), std::string(1000, 'x')));
+  }
+  node->pass(kSecond);
   ASSERT_FALSE(defragmented);
   EXPECT_EQ(defragmented.error().code, Errc::kTooManyRequests);
-  EXPECT_GE(written, 60);
-  node->pass(kSecond);
-  EXPECT_TRUE(node->get("during" + std::to_string(written)));
+  EXPECT_TRUE(node->get("during75"));
   EXPECT_TRUE(node->put_now("after", std::string(90'000, 'x'))) << "there is room again";
 }
 
 // A second process, started on the same folder by mistake, may take the copy for a leftover.
 TEST(LocalNode, KeepsTheDbWhenTheCopyOfADefragmentIsRemoved) {
   base::CrashFs disk;
-  int taken = 0;
-  auto node = start(disk, {.sleep = [&](std::int64_t) { taken += disk.remove("/one.etcd/member/snap/db.tmp.defragment") ? 1 : 0; }});
+  auto node = start(disk, {.background_io = {.max_bytes_per_s = 1 << 20}});
   for (int i = 0; i < 200; ++i) EXPECT_TRUE(node->put_now("key" + std::to_string(i), std::string(1000, 'x')));
   node->pass(kSecond);
   Status defragmented;
   node->node().defragment(0, [&](Status status) { defragmented = std::move(status); });
   node->settle();
-  EXPECT_EQ(taken, 1);
+  ASSERT_TRUE(disk.remove("/one.etcd/member/snap/db.tmp.defragment"));
+  node->pass(kSecond);
   EXPECT_FALSE(defragmented);
   EXPECT_TRUE(node->put_now("after", "1"));
   node.reset();
   auto again = start(disk);
   EXPECT_EQ(again->get("key5"), std::string(1000, 'x'));
   EXPECT_EQ(again->get("after"), "1");
+}
+
+TEST(LocalNode, CancelsAPausedDefragmentAtTheEndAndFlushesWhatWaitedForIt) {
+  base::CrashFs disk;
+  auto node = start(disk, {.background_io = {.max_bytes_per_s = 1 << 20}});
+  for (int i = 0; i < 600; ++i)
+    EXPECT_TRUE(node->put_now("key" + std::to_string(i), std::string(1000, 'x')));
+  node->pass(kSecond);
+  Status defragmented;
+  node->node().defragment(0, [&](Status status) { defragmented = std::move(status); });
+  EXPECT_TRUE(node->put_now("during", "1"));
+  node->pass(kSecond / 5);
+  node->node().stop_waiting();
+  node->node().close();
+  ASSERT_FALSE(defragmented);
+  EXPECT_EQ(defragmented.error().code, Errc::kStopped);
+  EXPECT_FALSE(disk.exists("/one.etcd/member/snap/db.tmp.defragment"));
+  EXPECT_FALSE(node->node().machine().needs_flush());
 }
 
 TEST(LocalNode, FindsTheFreePagesBeforeTheFirstFlush) {
@@ -413,19 +424,21 @@ TEST(LocalNode, HashesCompactionsOfALargeDbOnceSomeoneAsksForThem) {
   EXPECT_EQ(hashes_of_two_compactions({}), std::pair(true, true));
 }
 
-TEST(LocalNode, RestsInTheHashOfACompactionOnlyIfThatTakesLong) {
+TEST(LocalNode, PausesInTheHashOfACompactionOnlyIfThatTakesLong) {
   base::CrashFs disk;
-  int rests = 0;
-  auto node = start(disk, {.sleep = [&](std::int64_t) { ++rests; }});
+  auto node = start(disk);
   for (int i = 0; i < 200; ++i) EXPECT_TRUE(node->put_now("key" + std::to_string(i), "value"));
-  node->compact(Revision(100));
-  node->pass(kSecond);
-  EXPECT_EQ(rests, 0);
-
+  const auto pauses_of_compaction = [&](Revision revision) {
+    node->compact(revision);
+    node->settle_writes();
+    int pauses = 0;
+    while (node->node().step_worker() != std::numeric_limits<std::int64_t>::max()) ++pauses;
+    node->pass(kSecond);
+    return pauses;
+  };
+  EXPECT_EQ(pauses_of_compaction(Revision(100)), 0);
   node->clock().reading_ns = 100'000;  // as with large records
-  node->compact(Revision(200));
-  node->pass(kSecond);
-  EXPECT_GE(rests, 3);
+  EXPECT_GE(pauses_of_compaction(Revision(200)), 3);
   EXPECT_EQ(hash_kv(*node, 200).compact_revision, Revision(100)) << "the hash is stored";
 }
 

@@ -22,7 +22,7 @@
 #include "base/result.h"
 #include "bolt/db.h"
 #include "cluster/bootstrap.h"
-#include "node/index_files.h"
+#include "node/maintenance/index_files.h"
 #include "raft/config.h"
 #include "wal/wal.h"
 

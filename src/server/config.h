@@ -178,6 +178,7 @@ struct ExtensionConfig {
   std::string move_pages{kAutomatic};   // or "never"
   std::string space_alarm{kAutomatic};  // or "manual"
   bool progress_on_read = true;
+  std::uint64_t background_io_limit = 0;  // It counts bytes a second; 0 means no limit.
 };
 
 struct Config {

@@ -318,6 +318,10 @@ std::vector<Flag> extension_flags(Config& config) {
     return Choice{.at = &at, .allowed = std::move(allowed), .is_checked_in_file = true};
   };
   return {
+      {kSection, "background-io-limit", &e.background_io_limit,
+       "Bytes a second that defragmentation, index files and freeing space may use of the disk, at "
+       "least 1048576; 0 for no limit. They also back off by themselves when the WAL's syncs get "
+       "slower. See [Background work](operations.md#background-work)."},
       {kSection, "index-file", choice(e.index_file, {kAutomatic, "always", "never"}),
        "Which dbs have an index file, which a start reads instead of the whole db: `auto` (those "
        "of 64 MiB or more), `always` or `never`."},

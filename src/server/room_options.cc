@@ -1,10 +1,8 @@
 #include "server/room_options.h"
 
 #include <algorithm>
-#include <chrono>
 #include <cstdio>
 #include <string_view>
-#include <thread>
 #include <type_traits>
 #include <variant>
 
@@ -108,7 +106,7 @@ Result<node::NodeOptions> node_options(const Config& config, base::Metrics& metr
   options.apply.checkpoints.compaction_pause_ns = options.apply.background_pause_ns;
   options.purge.keep_wals = config.member.max_wals;
   options.purge.keep_snapshots = config.member.max_snapshots;
-  options.sleep = [](std::int64_t ns) { std::this_thread::sleep_for(std::chrono::nanoseconds(ns)); };
+  options.background_io.max_bytes_per_s = config.extensions.background_io_limit;
   return options;
 }
 

@@ -169,6 +169,10 @@ Status validate(const Config& config, base::Logger& logger) {
     return invalid("--archive-keep must not be negative (set to " +
                    base::format_duration(config.archive.keep) + ")");
   }
+  if (const auto limit = config.extensions.background_io_limit; limit > 0 && limit < (1 << 20)) {
+    return invalid("--background-io-limit must be 0 or at least 1048576 bytes a second (set to " +
+                   std::to_string(limit) + ")");
+  }
   if (config.member.name == "default") {
     logger.warn("it isn't recommended to use default name, please set a value for --name. Note that etcd might run into issue when multiple "
                 "members have the same default name",

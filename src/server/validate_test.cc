@@ -59,5 +59,16 @@ TEST(ListenUrls, GrpcAndHttpNeedAddressesOfTheirOwn) {
             "cannot bind both --listen-client-urls and --listen-client-http-urls on the same url http://localhost:2379");
 }
 
+TEST(Validate, RejectsABackgroundIoLimitBelowAMebibyte) {
+  Config config;
+  config.extensions.background_io_limit = 50;
+  const Status refused = validate(config, base::null_logger());
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().detail,
+            "--background-io-limit must be 0 or at least 1048576 bytes a second (set to 50)");
+  config.extensions.background_io_limit = 1 << 20;
+  EXPECT_TRUE(validate(config, base::null_logger()));
+}
+
 }  // namespace
 }  // namespace etcd::server

@@ -2,7 +2,6 @@
 // It steps the stages one after the other.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -58,7 +57,8 @@ class SingleNode {
     std::vector<std::string> other_members = {};  // in the initial cluster; nobody answers for them
     bool force_new_cluster = false;
     Contact::ActiveSince active_since_ns = {};  // of those others
-    std::function<void(std::int64_t ns)> sleep = [](std::int64_t) {};  // see NodeOptions
+    // By default the budget is so large that background work never has to pause.
+    IoController::Options background_io = {.min_bytes_per_s = std::uint64_t{1} << 60};
   };
 
   // `disk` must outlive it. CHECKs that the node opens, unless open() is used.
@@ -70,7 +70,7 @@ class SingleNode {
   ManualClock& clock() { return clock_; }
   // Steps every stage until none has anything left to do at this moment.
   void settle();
-  // Steps only the stages that a write passes, as beside a Defragment. For `sleep`.
+  // Steps only the stages that a write passes, as beside a Defragment.
   void settle_writes();
   // Moves the clock by steps of a tick, settling after each.
   void pass(std::int64_t ns);

@@ -1,4 +1,4 @@
-#include "node/purger.h"
+#include "node/maintenance/purger.h"
 
 #include <algorithm>
 #include <memory>
@@ -15,15 +15,15 @@ constexpr std::int64_t kIntervalNs = 30'000'000'000;  // etcd's
 
 }  // namespace
 
-Purger::Purger(base::FileSystem& files, Options options, const Board& board, base::Clock& clock,
-               base::Logger& logger)
+Purger::Purger(base::FileSystem& files, Options options, const Board& board, IoBudget& budget,
+               base::Clock& clock, base::Logger& logger)
     : files_(files),
       options_(std::move(options)),
       board_(board),
       clock_(clock),
       logger_(logger),
       purged_ns_(clock.monotonic_ns()),
-      removed_(clock) {
+      removed_(budget, clock) {
   announce("snap.db", options_.snap_folder, options_.keep_snapshots);
   announce("snap", options_.snap_folder, options_.keep_snapshots);
   announce("wal", options_.wal_folder, options_.keep_wals);

@@ -1,6 +1,7 @@
-#include "node/index_keeper.h"
+#include "node/maintenance/index_keeper.h"
 
 #include <algorithm>
+#include <chrono>
 #include <memory>
 #include <utility>
 
@@ -13,9 +14,10 @@ namespace etcd::node {
 
 namespace {
 
-// While the server runs, a file is written at 50 MB/s: the disk is there for the log.
-constexpr std::uint64_t kBytesAtOnce = 512 << 10;
-constexpr std::int64_t kNsAtOnce = 10'000'000;
+// A compaction may wait for the file, so it is written within this time. Its size is taken to be
+// that of the last file, or so many bytes for each key if that is more.
+constexpr std::chrono::duration<double> kMaxIndexWriteTime = std::chrono::minutes(1);
+constexpr std::uint64_t kIndexFileBytesPerKey = 16;
 // The disk has the space of an old file back after this time at the latest.
 constexpr std::int64_t kFreedWithinNs = 60'000'000'000;
 // An init system kills a process that takes much longer to end.
@@ -27,43 +29,49 @@ constexpr std::int64_t kPartForLast = 10;
 
 }  // namespace
 
-// Writes a file in slices, so that the worker's other jobs need not wait.
+// Writes a file in slices within the budget. The worker's other jobs run between them.
 class IndexKeeper::Job {
  public:
-  Job(IndexKeeper& keeper, mvcc::IndexFileId id, mvcc::ReadViewRef view)
-      : keeper_(keeper), id_(id), view_(std::move(view)) {}
+  Job(IndexKeeper& keeper, mvcc::IndexFileId id, mvcc::ReadViewRef view,
+      std::uint64_t expected_bytes)
+      : keeper_(keeper),
+        id_(id),
+        view_(std::move(view)),
+        floor_(static_cast<double>(expected_bytes) / kMaxIndexWriteTime.count()),
+        throttle_(keeper.parts_.budget) {}
 
-  static void go_on(std::unique_ptr<Job> job) {
-    Inbox<node::Job>& inbox = job->keeper_.parts_.worker.inbox();
-    inbox.push([job = std::move(job)]() mutable {
-      auto written = job->write_some();
-      if (written && !*written) return go_on(std::move(job));
+  static node::Job next_slice(std::unique_ptr<Job> job) {
+    return [job = std::move(job)]() mutable {
+      const Parts& parts = job->keeper_.parts_;
+      auto written = job->write_slice();
+      const auto due = job->throttle_.due();
+      if (written && !*written) return parts.worker.schedule(due, next_slice(std::move(job)));
       IndexWritten done{.id = job->id_, .file = fail(Errc::kUnknownOutcome)};
       done.file = written ? Result<IndexFile>(**written) : Result<IndexFile>(fail(written.error()));
-      Inboxes& inboxes = job->keeper_.parts_.inboxes;
       job.reset();
-      inboxes.apply.push(std::move(done));
-    });
+      parts.inboxes.apply.push(std::move(done));
+    };
   }
 
  private:
-  Result<std::optional<IndexFile>> write_some() {
+  Result<std::optional<IndexFile>> write_slice() {
     if (keeper_.stopping_) return fail(Errc::kStopped);
     const Parts& parts = keeper_.parts_;
-    const std::int64_t begun_ns = parts.clock.monotonic_ns();
     if (!file_) {
       TRY_ASSIGN(file_, NewIndexFile::create(parts.files, parts.snap_folder, id_, view_->index(),
                                              view_->revision()));
     }
-    TRY_ASSIGN(auto written, file_->step(kBytesAtOnce));
-    const std::int64_t rest_ns = begun_ns + kNsAtOnce - parts.clock.monotonic_ns();
-    if (!written && rest_ns > 0) parts.sleep(rest_ns);
+    const std::uint64_t bytes = throttle_.begin_slice(floor_);
+    TRY_ASSIGN(auto written, file_->step(bytes));
+    throttle_.end_slice(bytes);
     return written;
   }
 
   IndexKeeper& keeper_;
   mvcc::IndexFileId id_;
   mvcc::ReadViewRef view_;
+  double floor_;
+  Throttle throttle_;
   std::unique_ptr<NewIndexFile> file_;
 };
 
@@ -82,7 +90,10 @@ void IndexKeeper::step(apply::StateMachine& machine) {
   writing_ = Writing{.id = new_id(machine), .compacts_to = scheduled};
   attempted_ = store.revision();
   entry_bytes_ = 0;
-  Job::go_on(std::make_unique<Job>(*this, writing_->id, machine.publish()));
+  const std::uint64_t bytes =
+      std::max(last_bytes_, store.index().key_count() * kIndexFileBytesPerKey);
+  parts_.worker.inbox().push(
+      Job::next_slice(std::make_unique<Job>(*this, writing_->id, machine.publish(), bytes)));
 }
 
 bool IndexKeeper::is_worth_it(const apply::StateMachine& machine) const {
@@ -161,7 +172,7 @@ void IndexKeeper::remove(mvcc::IndexFileId id) const {
     return parts_.logger.warn("failed to remove an index file",
                               {{"path", path}, base::LogField(file.error())});
   }
-  RemovedFiles removed(parts_.clock);
+  RemovedFiles removed(parts_.budget, parts_.clock);
   removed.add(std::move(*file), kFreedWithinNs);
   free_slices(std::move(removed));
 }
@@ -170,8 +181,8 @@ void IndexKeeper::remove(mvcc::IndexFileId id) const {
 void IndexKeeper::free_slices(RemovedFiles removed) const {
   const std::int64_t again_ns = removed.step();
   if (again_ns == RemovedFiles::kAllFreed || stopping_) return;
-  parts_.sleep(again_ns - parts_.clock.monotonic_ns());
-  parts_.worker.inbox().push(
+  parts_.worker.schedule(
+      std::chrono::nanoseconds(again_ns),
       [this, removed = std::move(removed)]() mutable { free_slices(std::move(removed)); });
 }
 
@@ -197,7 +208,7 @@ std::optional<IndexFile> IndexKeeper::write_last(const apply::StateMachine& mach
                NewIndexFile::create(parts_.files, parts_.snap_folder, new_id(machine),
                                     store.state().index(), store.revision()));
     while (parts_.clock.monotonic_ns() - begun_ns < kLastFileNs) {
-      TRY_ASSIGN(const auto written, file->step(kBytesAtOnce));
+      TRY_ASSIGN(const auto written, file->step(Throttle::kMaxSliceBytes));
       if (written) return *written;
     }
     return fail(Errc::kTimeout);

@@ -1,4 +1,4 @@
-#include "node/spare_log.h"
+#include "node/maintenance/spare_log.h"
 
 #include "wal/segment.h"
 

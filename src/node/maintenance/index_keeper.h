@@ -16,7 +16,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -26,8 +25,9 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "node/inboxes.h"
-#include "node/index_files.h"
-#include "node/removed_files.h"
+#include "node/maintenance/index_files.h"
+#include "node/maintenance/io_budget.h"
+#include "node/maintenance/removed_files.h"
 #include "node/worker.h"
 
 namespace etcd::node {
@@ -48,7 +48,7 @@ class IndexKeeper {
     std::string snap_folder;
     Worker& worker;
     Inboxes& inboxes;
-    std::function<void(std::int64_t ns)> sleep;  // of the worker's thread
+    IoBudget& budget;
     base::Clock& clock;
     base::Logger& logger;
     MemberId member;  // this one

@@ -1,4 +1,4 @@
-#include "node/removed_files.h"
+#include "node/maintenance/removed_files.h"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 
 #include "base/testing/crash_fs.h"
 #include "base/testing/units.h"
-#include "node/purger.h"
+#include "node/maintenance/purger.h"
 #include "node/testing/single_node.h"
 #include "wal/segment.h"
 
@@ -41,13 +41,18 @@ struct RemovedFilesTest : ::testing::Test {
   Sizes cut_to;
   std::optional<base::Fault> fault;
   testing::ManualClock clock;
-  RemovedFiles removed{clock};
+  IoBudget budget{{.max_bytes_per_s = 250 * kMiB}, clock};  // A slice has half a mebibyte.
+  RemovedFiles removed{budget, clock};
 };
 
-TEST_F(RemovedFilesTest, FreesHalfAMegabyteWithEachStep) {
+TEST_F(RemovedFilesTest, FreesOneSliceOfTheBudgetAtATime) {
   remove(create("/a", 2 * kMiB));
   remove(create("/b", kMiB));
-  for (int i = 0; i < 5; ++i) EXPECT_EQ(removed.step(), clock.now_ns + 5 * base::kMs);
+  for (int i = 0; i < 5; ++i) {
+    EXPECT_EQ(removed.step(), clock.now_ns + 2 * base::kMs);
+    EXPECT_EQ(removed.step(), clock.now_ns + 2 * base::kMs) << "an early step frees nothing";
+    clock.now_ns += 2 * base::kMs;
+  }
   EXPECT_EQ(removed.step(), RemovedFiles::kAllFreed);
   EXPECT_EQ(cut_to, (Sizes{kMiB / 2, 3 * kMiB / 2, kMiB, kMiB / 2}));
 }
@@ -79,14 +84,14 @@ TEST_F(RemovedFilesTest, ClosesAFileThatCannotBeCut) {
 TEST_F(RemovedFilesTest, FreesPurgedSegmentsInHalfTheTimeSinceTheLastPurge) {
   const Board board;
   base::Logger logger(nullptr, base::LogLevel::kFatal, base::LogFormat::kJson, clock);
-  Purger purger(disk, {.wal_folder = "/", .snap_folder = "/", .keep_wals = 1}, board, clock,
+  Purger purger(disk, {.wal_folder = "/", .snap_folder = "/", .keep_wals = 1}, board, budget, clock,
                 logger);
   purger.step();
   for (std::uint64_t i = 0; i < 2; ++i) {
     create("/" + wal::SegmentName{i, LogIndex(i)}.text(), 4 * kMiB);
   }
   clock.now_ns += 30 * kSecond;
-  EXPECT_EQ(purger.step(), clock.now_ns + 5 * base::kMs);
+  EXPECT_EQ(purger.step(), clock.now_ns + 2 * base::kMs);
   EXPECT_EQ(wal::list_segments(disk, "/")->size(), 1u);
   EXPECT_EQ(cut_to, Sizes{7 * kMiB / 2});
   clock.now_ns += 15 * kSecond;

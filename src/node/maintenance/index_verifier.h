@@ -10,7 +10,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 
@@ -30,8 +29,7 @@ class IndexVerifier {
     base::FileSystem& files;
     std::string snap_folder;
     Worker& worker;
-    Inboxes& inboxes;                            // The apply stage gets IndexVerified.
-    std::function<void(std::int64_t ns)> sleep;  // Pauses the worker's thread.
+    Inboxes& inboxes;  // The apply stage gets IndexVerified.
     base::Clock& clock;
     base::Logger& logger;
   };
@@ -49,7 +47,7 @@ class IndexVerifier {
  private:
   struct Progress;
 
-  void schedule(std::unique_ptr<Progress> progress);
+  Job next_slice(std::unique_ptr<Progress> progress);
   void run_slice(std::unique_ptr<Progress> progress);
 
   Dependencies with_;

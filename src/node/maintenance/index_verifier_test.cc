@@ -1,5 +1,5 @@
 // A whole node that starts from an index file, with a db that has changed under it.
-#include "node/index_verifier.h"
+#include "node/maintenance/index_verifier.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "node/space_keeper.h"
+#include "node/maintenance/space_keeper.h"
 
 #include <gtest/gtest.h>
 

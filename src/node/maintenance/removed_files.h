@@ -1,10 +1,11 @@
-// RemovedFiles: gives the space of files that have lost their names back to the disk, in slices.
+// RemovedFiles: gives the space of files that have lost their names back to the disk, in slices
+// within the budget.
 //
 // A file system frees all blocks of such a file when the file is closed. A disk that is told of
 // free blocks (the mount option `discard`) then holds up the WAL's syncs: for half a millisecond
 // for each megabyte.
 //
-// Owner: one thread. The destructor frees the rest at once.
+// Owner: one thread. The destructor frees the remainder at once.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +15,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "node/maintenance/io_budget.h"
 
 namespace etcd::node {
 
@@ -21,13 +23,13 @@ class RemovedFiles {
  public:
   static constexpr std::int64_t kAllFreed = std::numeric_limits<std::int64_t>::max();
 
-  explicit RemovedFiles(base::Clock& clock) : clock_(clock) {}
+  RemovedFiles(IoBudget& budget, base::Clock& clock) : throttle_(budget), clock_(clock) {}
 
   // The removal of `file` must be durable, or a crash could bring it back with a part missing. All
   // space is free after `within_ns`: the slices grow if that takes it. A file that another program
   // can still read is closed, and stays whole.
   void add(std::unique_ptr<base::File> file, std::int64_t within_ns);
-  // Frees a slice, and blocks for the disk. Returns when to step again, or kAllFreed.
+  // Frees a slice if one is due, and blocks for the disk. Returns when to step again, or kAllFreed.
   std::int64_t step();
 
  private:
@@ -38,6 +40,7 @@ class RemovedFiles {
 
   std::uint64_t bytes_left() const;
 
+  Throttle throttle_;
   base::Clock& clock_;
   std::vector<Removed> files_;
   std::int64_t deadline_ns_ = 0;

@@ -1,4 +1,4 @@
-#include "node/copy_guard.h"
+#include "node/maintenance/copy_guard.h"
 
 namespace etcd::node {
 

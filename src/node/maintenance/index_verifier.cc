@@ -1,4 +1,4 @@
-#include "node/index_verifier.h"
+#include "node/maintenance/index_verifier.h"
 
 #include <chrono>
 #include <utility>
@@ -6,13 +6,13 @@
 #include "base/go_text.h"
 #include "base/plant.h"
 #include "mvcc/index_comparison.h"
-#include "node/index_files.h"
+#include "node/maintenance/index_files.h"
 
 namespace etcd::node {
 
 namespace {
 
-// The worker's other jobs wait for one slice and its pause. The pause is as long as the slice
+// The worker's other jobs wait for one slice. The pause after it is as long as the slice
 // took, which leaves half of the disk's time and of a core to requests.
 constexpr std::chrono::nanoseconds kVerifierSlice = std::chrono::milliseconds(1);
 constexpr int kMaxVerifierSteps = 1'000;
@@ -33,12 +33,12 @@ IndexVerifier::IndexVerifier(apply::StateMachine& machine, Dependencies dependen
     : with_(std::move(dependencies)),
       is_pending_(machine.store().needs_verification() && !PLANTED(trusts_the_db_under_its_index)) {
   if (!is_pending()) return;
-  schedule(std::make_unique<Progress>(machine.publish(), with_.clock.monotonic_ns()));
+  with_.worker.inbox().push(
+      next_slice(std::make_unique<Progress>(machine.publish(), with_.clock.monotonic_ns())));
 }
 
-void IndexVerifier::schedule(std::unique_ptr<Progress> progress) {
-  with_.worker.inbox().push(
-      [this, progress = std::move(progress)]() mutable { run_slice(std::move(progress)); });
+Job IndexVerifier::next_slice(std::unique_ptr<Progress> progress) {
+  return [this, progress = std::move(progress)]() mutable { run_slice(std::move(progress)); };
 }
 
 void IndexVerifier::run_slice(std::unique_ptr<Progress> progress) {
@@ -63,8 +63,8 @@ void IndexVerifier::run_slice(std::unique_ptr<Progress> progress) {
     stop();
     return with_.inboxes.apply.push(IndexVerified{});
   }
-  with_.sleep(took_ns);
-  schedule(std::move(progress));
+  with_.worker.schedule(std::chrono::nanoseconds(begun_ns + 2 * took_ns),
+                        next_slice(std::move(progress)));
 }
 
 // If a power loss brings a file back, the next comparison discards it again.

@@ -14,7 +14,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "node/board.h"
-#include "node/removed_files.h"
+#include "node/maintenance/removed_files.h"
 
 namespace etcd::node {
 
@@ -31,8 +31,8 @@ class Purger {
   };
 
   // All must outlive the object.
-  Purger(base::FileSystem& files, Options options, const Board& board, base::Clock& clock,
-         base::Logger& logger);
+  Purger(base::FileSystem& files, Options options, const Board& board, IoBudget& budget,
+         base::Clock& clock, base::Logger& logger);
 
   // Removes old files in the first step, and then every 30 seconds; segments also after each new
   // raft snapshot. Blocks for the disk, and returns when to step again.
