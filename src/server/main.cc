@@ -12,7 +12,7 @@
 #include "server/default_host.h"
 #include "server/failpoint_endpoint.h"
 #include "server/load_config.h"
-#include "server/proxy_commands.h"
+#include "server/proxy/proxy_commands.h"
 #include "server/queued_log.h"
 #include "server/server.h"
 #include "server/startup.h"

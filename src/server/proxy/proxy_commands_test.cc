@@ -1,4 +1,4 @@
-#include "server/proxy_commands.h"
+#include "server/proxy/proxy_commands.h"
 
 #include <gtest/gtest.h>
 #include <sys/resource.h>

@@ -10,7 +10,7 @@
 #include "client/client.h"
 #include "rpc/options.h"
 #include "server/config.h"
-#include "server/found_endpoints.h"
+#include "server/proxy/found_endpoints.h"
 #include "tls/settings.h"
 
 namespace etcd::server {

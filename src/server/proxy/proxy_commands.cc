@@ -1,4 +1,4 @@
-#include "server/proxy_commands.h"
+#include "server/proxy/proxy_commands.h"
 
 #include <unistd.h>
 
@@ -6,8 +6,8 @@
 #include "base/log.h"
 #include "cli/output.h"
 #include "server/descriptors.h"
-#include "server/gateway_command.h"
-#include "server/grpc_proxy_command.h"
+#include "server/proxy/gateway_command.h"
+#include "server/proxy/grpc_proxy_command.h"
 
 namespace etcd::server {
 

@@ -1,4 +1,4 @@
-#include "server/grpc_proxy_flags.h"
+#include "server/proxy/grpc_proxy_flags.h"
 
 #include <gtest/gtest.h>
 

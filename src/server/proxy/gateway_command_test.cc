@@ -1,5 +1,5 @@
 // Command lines that `etcd gateway start` refuses, with etcd's texts. proxy/ tests the gateway.
-#include "server/gateway_command.h"
+#include "server/proxy/gateway_command.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "server/grpc_proxy_command.h"
+#include "server/proxy/grpc_proxy_command.h"
 
 #include <unistd.h>
 
@@ -15,9 +15,9 @@
 #include "dns/name_service.h"
 #include "proxy/grpc_proxy.h"
 #include "rpc/server.h"
-#include "server/grpc_proxy_flags.h"
 #include "server/init_notice.h"
-#include "server/proxy_commands.h"
+#include "server/proxy/grpc_proxy_flags.h"
+#include "server/proxy/proxy_commands.h"
 #include "server/threads.h"
 #include "server/validate.h"
 #include "server/worker_threads.h"

@@ -1,4 +1,4 @@
-#include "server/gateway_command.h"
+#include "server/proxy/gateway_command.h"
 
 #include <algorithm>
 #include <chrono>
@@ -12,9 +12,9 @@
 #include "dns/name_service.h"
 #include "proxy/gateway.h"
 #include "rpc/port.h"
-#include "server/found_endpoints.h"
 #include "server/init_notice.h"
-#include "server/proxy_commands.h"
+#include "server/proxy/found_endpoints.h"
+#include "server/proxy/proxy_commands.h"
 #include "server/threads.h"
 #include "server/worker_threads.h"
 

@@ -1,4 +1,4 @@
-#include "server/found_endpoints.h"
+#include "server/proxy/found_endpoints.h"
 
 #include <memory>
 #include <optional>
