@@ -5,11 +5,9 @@
 
 #include "api/api.h"
 #include "api/messages.h"
-#include "api/process_stats.h"
 #include "apply/space_quota.h"
 #include "cluster/version_text.h"
 #include "mvcc/key_range.h"
-#include "rpc/status.h"
 
 namespace etcd::api {
 
@@ -18,12 +16,10 @@ struct NodeMetrics::Sample {
   node::DbStatus db;
   double space_level = 0;
   bool has_no_space = false;  // the alarm of any member is up
-  ProcessStats process;
   Revision revision;
   Revision compact_revision;
   std::uint64_t auth_revision = 0;
   std::int64_t keys = 0;
-  std::vector<rpc::Counters> servers;
   double bytes_received = 0;
   double bytes_sent = 0;
 };
@@ -32,12 +28,14 @@ NodeMetrics::NodeMetrics(Context& context, base::Metrics& metrics)
     : context_(context),
       metrics_(metrics),
       sample_(std::make_shared<Sample>()),
-      space_(context, metrics) {
+      space_(context, metrics),
+      serving_(metrics,
+               context.options.extensive_metrics ? handling_buckets() : std::vector<double>()) {
   add_server_series();
   add_node_series();
   add_read_index_series();
   add_store_series();
-  add_process_series();
+  add_log_series();
 }
 
 void NodeMetrics::gauge(const char* name, const char* help, std::function<double(const Sample&)> read) {
@@ -127,73 +125,20 @@ void NodeMetrics::add_store_series() {
         [](const Sample& s) { return static_cast<double>(s.compact_revision.value); });
 }
 
-void NodeMetrics::add_process_series() {
-  gauge("os_fd_limit", "The file descriptor limit.", [](const Sample& s) { return s.process.descriptor_limit; });
-  gauge("os_fd_used", "The number of used file descriptors.", [](const Sample& s) { return s.process.open_descriptors; });
-  counter("process_cpu_seconds_total", "Total user and system CPU time spent in seconds.",
-          [](const Sample& s) { return s.process.cpu_seconds; });
-  gauge("process_max_fds", "Maximum number of open file descriptors.", [](const Sample& s) { return s.process.descriptor_limit; });
-  gauge("process_open_fds", "Number of open file descriptors.", [](const Sample& s) { return s.process.open_descriptors; });
-  counter("process_network_receive_bytes_total", "Number of bytes received by the process over the network.",
-          [](const Sample& s) { return s.process.received_bytes; });
-  counter("process_network_transmit_bytes_total", "Number of bytes sent by the process over the network.",
-          [](const Sample& s) { return s.process.sent_bytes; });
-  gauge("process_resident_memory_bytes", "Resident memory size in bytes.", [](const Sample& s) { return s.process.resident_bytes; });
-  gauge("process_start_time_seconds", "Start time of the process since unix epoch in seconds.",
-        [](const Sample& s) { return s.process.start_unix_seconds; });
-  gauge("process_virtual_memory_bytes", "Virtual memory size in bytes.", [](const Sample& s) { return s.process.virtual_bytes; });
-  gauge("process_virtual_memory_max_bytes", "Maximum amount of virtual memory available in bytes.",
-        [](const Sample& s) { return s.process.virtual_limit_bytes; });
+void NodeMetrics::add_log_series() {
   counter("etcdpp_log_lines_left_out_total", "How many lines were not logged since many equal ones had been.",
           [&logger = context_.logger](const Sample&) { return static_cast<double>(logger.left_out()); });
 }
 
 void NodeMetrics::observe(const rpc::Server& server) {
   const std::lock_guard lock(mutex_);
-  if (servers_.empty()) {
+  if (!std::exchange(has_server_, true)) {
     counter("etcd_network_client_grpc_received_bytes_total", "The total number of bytes received from grpc clients.",
             [](const Sample& s) { return s.bytes_received; });
     counter("etcd_network_client_grpc_sent_bytes_total", "The total number of bytes sent to grpc clients.",
             [](const Sample& s) { return s.bytes_sent; });
   }
-  servers_.push_back(&server);
-  sample_->servers.push_back(server.counters());
-  const std::size_t number = servers_.size() - 1;
-  for (std::size_t method = 0; method < sample_->servers[number].methods.size(); ++method) add_method_series(number, method);
-}
-
-void NodeMetrics::add_method_series(std::size_t server, std::size_t method) {
-  const rpc::Method& described = *sample_->servers[server].methods[method].method;
-  const base::Metrics::Labels labels = {
-      {"grpc_method", described.name}, {"grpc_service", described.service}, {"grpc_type", std::string(described.kind())}};
-  const auto add = [&](const char* name, const char* help, auto read, const base::Metrics::Labels& with) {
-    metrics_.counter_function(name, help, [sample = sample_, server, method, read] {
-      return static_cast<double>(read(sample->servers[server].methods[method]));
-    }, with);
-  };
-  add("grpc_server_started_total", "Total number of RPCs started on the server.",
-      [](const rpc::MethodCounters& counters) { return counters.started; }, labels);
-  add("grpc_server_msg_received_total", "Total number of RPC stream messages received on the server.",
-      [](const rpc::MethodCounters& counters) { return counters.messages_received; }, labels);
-  add("grpc_server_msg_sent_total", "Total number of gRPC stream messages sent by the server.",
-      [](const rpc::MethodCounters& counters) { return counters.messages_sent; }, labels);
-  if (context_.options.extensive_metrics) {
-    metrics_.histogram_function(
-        "grpc_server_handling_seconds",
-        "Histogram of response latency (seconds) of gRPC that had been application-level handled by the server.",
-        handling_buckets(),
-        [sample = sample_, server, method] {
-          const rpc::MethodCounters& counters = sample->servers[server].methods[method];
-          return base::HistogramSample{counters.handling, counters.handling_seconds};
-        },
-        labels);
-  }
-  for (std::size_t code = 0; code < rpc::kGrpcCodes; ++code) {
-    base::Metrics::Labels with_code = labels;
-    with_code.emplace_back("grpc_code", std::string(name_of(static_cast<rpc::GrpcCode>(code))));
-    add("grpc_server_handled_total", "Total number of RPCs completed on the server, regardless of success or failure.",
-        [code](const rpc::MethodCounters& counters) { return counters.handled[code]; }, with_code);
-  }
+  serving_.observe(server);
 }
 
 std::vector<double> handling_buckets() { return {0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10}; }
@@ -219,7 +164,6 @@ void NodeMetrics::take_sample() {
   sample.space_level = quota.level({.total = sample.db.size, .in_use = sample.db.in_use});
   sample.has_no_space = std::ranges::count(context_.node.cluster()->alarms,
                                            cluster::AlarmType::kNoSpace, &cluster::Alarm::type) > 0;
-  sample.process = read_process_stats();
   {
     const mvcc::ReadViewRef view = context_.node.view();
     sample.revision = view->revision();
@@ -229,10 +173,9 @@ void NodeMetrics::take_sample() {
   sample.auth_revision = context_.node.auth_view()->revision();
   sample.bytes_received = 0;
   sample.bytes_sent = 0;
-  for (std::size_t i = 0; i < servers_.size(); ++i) {
-    sample.servers[i] = servers_[i]->counters();
-    sample.bytes_received += static_cast<double>(sample.servers[i].bytes_received);
-    sample.bytes_sent += static_cast<double>(sample.servers[i].bytes_sent);
+  for (const rpc::Counters& server : serving_.update().servers) {
+    sample.bytes_received += static_cast<double>(server.bytes_received);
+    sample.bytes_sent += static_cast<double>(server.bytes_sent);
   }
 }
 

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "api/context.h"
+#include "api/serving_metrics.h"
 #include "api/space_metrics.h"
 #include "base/metrics.h"
-#include "rpc/counters.h"
 #include "rpc/server.h"
 
 namespace etcd::api {
@@ -34,8 +34,7 @@ class NodeMetrics {
   void add_read_index_series();
   void add_store_series();
   void add_server_series();
-  void add_process_series();
-  void add_method_series(std::size_t server, std::size_t method);
+  void add_log_series();
   void gauge(const char* name, const char* help, std::function<double(const Sample&)> read);
   void counter(const char* name, const char* help, std::function<double(const Sample&)> read);
   void take_sample();
@@ -48,7 +47,8 @@ class NodeMetrics {
   std::mutex mutex_;  // guards what follows
   std::shared_ptr<Sample> sample_;
   SpaceMetrics space_;
-  std::vector<const rpc::Server*> servers_;
+  ServingMetrics serving_;
+  bool has_server_ = false;
   std::string cluster_version_;
   std::set<node::Alarm> raised_;  // alarms that any text has shown
   std::shared_ptr<const node::ClusterView> cluster_;  // as the last text showed it
