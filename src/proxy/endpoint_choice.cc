@@ -17,17 +17,17 @@ std::vector<std::size_t> EndpointChoice::best() const {
 }
 
 std::optional<std::size_t> EndpointChoice::next() {
-  constexpr std::uint64_t kRarely = 100;
+  constexpr std::uint64_t kUnweightedOneIn = 100;
   std::vector<std::size_t> best = this->best();
   if (best.empty()) return std::nullopt;
   const auto has_weight = [&](std::size_t endpoint) { return endpoints_[endpoint].weight > 0; };
   const auto unweighted = std::stable_partition(best.begin(), best.end(), has_weight);
-  // Beside others with weights, those without have a very small chance.
-  const bool takes_turns =
-      unweighted == best.begin() || (unweighted != best.end() && rng_.one_in(kRarely));
-  if (takes_turns)
+  // Endpoints of weight 0 are rarely chosen if others have a weight.
+  const bool picks_unweighted =
+      unweighted == best.begin() || (unweighted != best.end() && rng_.one_in(kUnweightedOneIn));
+  if (picks_unweighted)
     return unweighted[static_cast<std::ptrdiff_t>(
-        turn_++ % static_cast<std::size_t>(best.end() - unweighted))];
+        round_robin_++ % static_cast<std::size_t>(best.end() - unweighted))];
   std::uint64_t sum = 0;
   for (auto at = best.begin(); at != unweighted; ++at) sum += endpoints_[*at].weight;
   std::uint64_t share = rng_.below(sum);

@@ -1,7 +1,7 @@
-// EndpointChoice: which server gets the next connection.
+// EndpointChoice: picks the endpoint for the gateway's next connection.
 //
-// Pure: randomness is an input. Only the endpoints of the best priority that has an active one are
-// chosen. Among them a weight is a share (RFC 2782), and those without weights take turns.
+// It picks among the active endpoints with the best priority, in proportion to their weights
+// (RFC 2782). Endpoints without weights are picked round-robin. Pure: randomness is an input.
 #pragma once
 
 #include <cstddef>
@@ -16,9 +16,9 @@ namespace etcd::proxy {
 
 struct Endpoint {
   std::string address = {};    // "host:port"
-  std::uint16_t priority = 0;  // the lowest number first
+  std::uint16_t priority = 0;  // Lower numbers are preferred.
   std::uint16_t weight = 0;
-  bool is_active = true;  // false after a failure
+  bool is_active = true;
 };
 
 class EndpointChoice {
@@ -26,7 +26,7 @@ class EndpointChoice {
   EndpointChoice(std::vector<Endpoint> endpoints, base::Rng rng)
       : endpoints_(std::move(endpoints)), rng_(rng) {}
 
-  // A place in endpoints(); nothing if none is active.
+  // Returns an index into endpoints(), or nothing if no endpoint is active.
   std::optional<std::size_t> next();
   void set_active(std::size_t endpoint, bool is_active) {
     endpoints_[endpoint].is_active = is_active;
@@ -38,7 +38,7 @@ class EndpointChoice {
 
   std::vector<Endpoint> endpoints_;
   base::Rng rng_;
-  std::size_t turn_ = 0;
+  std::size_t round_robin_ = 0;
 };
 
 }  // namespace etcd::proxy

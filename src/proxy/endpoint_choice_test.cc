@@ -17,14 +17,14 @@ std::map<std::size_t, int> count(EndpointChoice& choice, int times) {
   return counts;
 }
 
-TEST(EndpointChoice, TakesTurnsWithoutWeights) {
+TEST(EndpointChoice, PicksRoundRobinWithoutWeights) {
   EndpointChoice choice = choice_of(std::vector<Endpoint>(3));
   EXPECT_EQ(count(choice, 30), (std::map<std::size_t, int>{{0, 10}, {1, 10}, {2, 10}}));
   choice.set_active(1, false);
   EXPECT_EQ(count(choice, 30), (std::map<std::size_t, int>{{0, 15}, {2, 15}}));
 }
 
-TEST(EndpointChoice, GoesToTheNextPriorityOnlyWhenTheBestIsGone) {
+TEST(EndpointChoice, UsesALowerPriorityOnlyIfTheBestIsInactive) {
   EndpointChoice choice = choice_of({{.priority = 2}, {.priority = 1}, {.priority = 2}});
   EXPECT_EQ(count(choice, 10), (std::map<std::size_t, int>{{1, 10}}));
   choice.set_active(1, false);

@@ -1,50 +1,34 @@
 #include "proxy/endpoint_sync.h"
 
 #include <algorithm>
-#include <chrono>
-#include <utility>
-
-#include "client/core.h"
+#include <string>
+#include <vector>
 
 namespace etcd::proxy {
 
-EndpointSync::EndpointSync(Clients& clients, base::Duration interval,
-                           std::function<void()> on_change, base::Logger& log)
-    : clients_(clients),
-      interval_(interval),
-      on_change_(std::move(on_change)),
-      log_(log),
-      timer_([this] { ask(); }) {
-  if (interval_.count() > 0) wait();
+EndpointSync::EndpointSync(Upstream& upstream, std::chrono::nanoseconds interval, base::Logger& log)
+    : upstream_(upstream), interval_(interval), log_(log) {
+  if (interval_.count() > 0) start_timer(upstream_.loop(), timer_, interval_);
 }
 
-void EndpointSync::wait() {
-  rpc::Loop& loop = clients_.own()->core().loop();
-  loop.timers().start(timer_, loop.clock().monotonic_ns() + interval_.count());
+void EndpointSync::list_members() {
+  upstream_.ask<client::MemberListResponse>(client::MemberListRequest::kMethod,
+                                            client::MemberListRequest(), std::chrono::seconds(5),
+                                            [this](const auto& list) {
+                                              start_timer(upstream_.loop(), timer_, interval_);
+                                              if (list) use(*list);
+                                            });
 }
 
-void EndpointSync::ask() {
-  asked_ = clients_.own();
-  asked_->start(
-      client::MemberListRequest(),
-      [this](const client::Result<client::MemberListResponse>& members) { take(members); },
-      {.timeout = std::chrono::seconds(5)});
-}
-
-void EndpointSync::take(const client::Result<client::MemberListResponse>& members) {
-  // It may have no other owner, and must not go while it calls this.
-  asked_->core().loop().post([answered = std::move(asked_)] {});
-  wait();
-  if (!members) return;
+void EndpointSync::use(const client::MemberListResponse& list) {
   std::vector<std::string> endpoints;
-  for (const client::Member& member : members->members) {
+  for (const client::Member& member : list.members) {
     if (member.isLearner) continue;
     endpoints.insert(endpoints.end(), member.clientURLs.begin(), member.clientURLs.end());
   }
   std::ranges::sort(endpoints);
-  if (endpoints.empty() || !clients_.use_endpoints(endpoints)) return;
+  if (endpoints.empty() || !upstream_.members().use_endpoints(endpoints)) return;
   log_.info("the cluster's endpoints have changed", {{"endpoints", endpoints}});
-  on_change_();
 }
 
 }  // namespace etcd::proxy

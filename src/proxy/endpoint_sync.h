@@ -1,38 +1,31 @@
-// EndpointSync: keeps the proxy's endpoints those that the cluster's members have
+// EndpointSync: replaces the proxy's endpoints with the client URLs of the cluster's voting members
 // (--endpoints-auto-sync-interval).
 //
 // Owner: the proxy, on its loop.
 #pragma once
 
-#include <functional>
-#include <string>
-#include <vector>
+#include <chrono>
 
-#include "base/go_text.h"
 #include "base/log.h"
-#include "proxy/clients.h"
+#include "client/messages.h"
+#include "proxy/upstream.h"
 #include "rpc/timer_wheel.h"
 
 namespace etcd::proxy {
 
 class EndpointSync {
  public:
-  // `clients` and `log` must outlive it. `on_change` is called once new clients have other
-  // endpoints: streams that live long should be begun again with one of them.
-  EndpointSync(Clients& clients, base::Duration interval, std::function<void()> on_change,
-               base::Logger& log);
+  // An interval of zero turns it off. `upstream` and `log` must outlive it.
+  EndpointSync(Upstream& upstream, std::chrono::nanoseconds interval, base::Logger& log);
 
  private:
-  void ask();
-  void take(const client::Result<client::MemberListResponse>& members);
-  void wait();
+  void list_members();
+  void use(const client::MemberListResponse& list);
 
-  Clients& clients_;
-  const base::Duration interval_;
-  const std::function<void()> on_change_;
+  Upstream& upstream_;
+  const std::chrono::nanoseconds interval_;
   base::Logger& log_;
-  std::shared_ptr<client::Client> asked_;
-  rpc::Timer timer_;
+  rpc::Timer timer_{[this] { list_members(); }};
 };
 
 }  // namespace etcd::proxy

@@ -1,5 +1,6 @@
 #include "proxy/forwarded.h"
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -8,81 +9,88 @@ namespace etcd::proxy {
 
 namespace {
 
-// May another server be asked when one fails?
-enum class Repeat : std::uint8_t { kNo, kYes };
+enum class Handling : std::uint8_t {
+  kRetried,      // A second execution does no harm, so the call moves to another member if need be.
+  kOnce,         // The call is retried only if no member can have executed it.
+  kClearsCache,  // The call is made once, and may change the response to any read.
+  kStream,       // The call has a stream of responses, and is retried until the first one.
+};
 
-struct Forwarded {
-  std::string_view service;
-  std::string_view name;
+struct ForwardedMethod {
   std::string_view path;
-  Repeat repeat = Repeat::kNo;
-  bool is_stream = false;
+  Handling handling;
 };
 
-#define FORWARDED(service, name, ...)                \
-  Forwarded {                                        \
-    service, name, "/" service "/" name, __VA_ARGS__ \
-  }
-
-constexpr Forwarded kForwarded[] = {
-    FORWARDED("etcdserverpb.KV", "RangeStream", Repeat::kYes, true),
-    FORWARDED("etcdserverpb.Lease", "LeaseGrant", Repeat::kYes),
-    FORWARDED("etcdserverpb.Lease", "LeaseTimeToLive", Repeat::kYes),
-    FORWARDED("etcdserverpb.Lease", "LeaseLeases", Repeat::kYes),
-    FORWARDED("etcdserverpb.Cluster", "MemberAdd"),
-    FORWARDED("etcdserverpb.Cluster", "MemberRemove"),
-    FORWARDED("etcdserverpb.Cluster", "MemberUpdate"),
-    FORWARDED("etcdserverpb.Cluster", "MemberPromote"),
-    FORWARDED("etcdserverpb.Maintenance", "Alarm", Repeat::kYes),
-    FORWARDED("etcdserverpb.Maintenance", "Status", Repeat::kYes),
-    FORWARDED("etcdserverpb.Maintenance", "Defragment"),
-    FORWARDED("etcdserverpb.Maintenance", "Hash", Repeat::kYes),
-    FORWARDED("etcdserverpb.Maintenance", "HashKV", Repeat::kYes),
-    FORWARDED("etcdserverpb.Maintenance", "Snapshot", Repeat::kYes, true),
-    FORWARDED("etcdserverpb.Maintenance", "MoveLeader"),
-    FORWARDED("etcdserverpb.Maintenance", "Downgrade"),
-    FORWARDED("etcdserverpb.Auth", "AuthEnable"),
-    FORWARDED("etcdserverpb.Auth", "AuthDisable"),
-    FORWARDED("etcdserverpb.Auth", "AuthStatus", Repeat::kYes),
-    FORWARDED("etcdserverpb.Auth", "Authenticate", Repeat::kYes),
-    FORWARDED("etcdserverpb.Auth", "UserAdd"),
-    FORWARDED("etcdserverpb.Auth", "UserGet", Repeat::kYes),
-    FORWARDED("etcdserverpb.Auth", "UserList", Repeat::kYes),
-    FORWARDED("etcdserverpb.Auth", "UserDelete"),
-    FORWARDED("etcdserverpb.Auth", "UserChangePassword"),
-    FORWARDED("etcdserverpb.Auth", "UserGrantRole"),
-    FORWARDED("etcdserverpb.Auth", "UserRevokeRole"),
-    FORWARDED("etcdserverpb.Auth", "RoleAdd"),
-    FORWARDED("etcdserverpb.Auth", "RoleGet", Repeat::kYes),
-    FORWARDED("etcdserverpb.Auth", "RoleList", Repeat::kYes),
-    FORWARDED("etcdserverpb.Auth", "RoleDelete"),
-    FORWARDED("etcdserverpb.Auth", "RoleGrantPermission"),
-    FORWARDED("etcdserverpb.Auth", "RoleRevokePermission"),
-    FORWARDED("v3lockpb.Lock", "Lock"),
-    FORWARDED("v3lockpb.Lock", "Unlock"),
-    FORWARDED("v3electionpb.Election", "Campaign"),
-    FORWARDED("v3electionpb.Election", "Proclaim"),
-    FORWARDED("v3electionpb.Election", "Leader", Repeat::kYes),
-    FORWARDED("v3electionpb.Election", "Resign"),
-    FORWARDED("v3electionpb.Election", "Observe", Repeat::kYes, true),
+constexpr ForwardedMethod kForwarded[] = {
+    {"/etcdserverpb.KV/RangeStream", Handling::kStream},
+    {"/etcdserverpb.KV/Compact", Handling::kClearsCache},
+    {"/etcdserverpb.Lease/LeaseGrant", Handling::kOnce},
+    {"/etcdserverpb.Lease/LeaseRevoke", Handling::kClearsCache},
+    {"/etcdserverpb.Lease/LeaseTimeToLive", Handling::kRetried},
+    {"/etcdserverpb.Lease/LeaseLeases", Handling::kRetried},
+    {"/etcdserverpb.Cluster/MemberAdd", Handling::kOnce},
+    {"/etcdserverpb.Cluster/MemberRemove", Handling::kOnce},
+    {"/etcdserverpb.Cluster/MemberUpdate", Handling::kOnce},
+    {"/etcdserverpb.Cluster/MemberPromote", Handling::kOnce},
+    {"/etcdserverpb.Maintenance/Alarm", Handling::kRetried},
+    {"/etcdserverpb.Maintenance/Status", Handling::kRetried},
+    {"/etcdserverpb.Maintenance/Defragment", Handling::kOnce},
+    {"/etcdserverpb.Maintenance/Hash", Handling::kRetried},
+    {"/etcdserverpb.Maintenance/HashKV", Handling::kRetried},
+    {"/etcdserverpb.Maintenance/Snapshot", Handling::kStream},
+    {"/etcdserverpb.Maintenance/MoveLeader", Handling::kOnce},
+    {"/etcdserverpb.Maintenance/Downgrade", Handling::kOnce},
+    {"/etcdserverpb.Auth/AuthEnable", Handling::kClearsCache},
+    {"/etcdserverpb.Auth/AuthDisable", Handling::kOnce},
+    {"/etcdserverpb.Auth/AuthStatus", Handling::kRetried},
+    {"/etcdserverpb.Auth/Authenticate", Handling::kRetried},
+    {"/etcdserverpb.Auth/UserAdd", Handling::kOnce},
+    {"/etcdserverpb.Auth/UserGet", Handling::kRetried},
+    {"/etcdserverpb.Auth/UserList", Handling::kRetried},
+    {"/etcdserverpb.Auth/UserDelete", Handling::kOnce},
+    {"/etcdserverpb.Auth/UserChangePassword", Handling::kOnce},
+    {"/etcdserverpb.Auth/UserGrantRole", Handling::kOnce},
+    {"/etcdserverpb.Auth/UserRevokeRole", Handling::kOnce},
+    {"/etcdserverpb.Auth/RoleAdd", Handling::kOnce},
+    {"/etcdserverpb.Auth/RoleGet", Handling::kRetried},
+    {"/etcdserverpb.Auth/RoleList", Handling::kRetried},
+    {"/etcdserverpb.Auth/RoleDelete", Handling::kOnce},
+    {"/etcdserverpb.Auth/RoleGrantPermission", Handling::kOnce},
+    {"/etcdserverpb.Auth/RoleRevokePermission", Handling::kOnce},
+    {"/v3lockpb.Lock/Lock", Handling::kClearsCache},
+    {"/v3lockpb.Lock/Unlock", Handling::kClearsCache},
+    {"/v3electionpb.Election/Campaign", Handling::kClearsCache},
+    {"/v3electionpb.Election/Proclaim", Handling::kClearsCache},
+    {"/v3electionpb.Election/Leader", Handling::kRetried},
+    {"/v3electionpb.Election/Resign", Handling::kClearsCache},
+    {"/v3electionpb.Election/Observe", Handling::kStream},
+    {"/grpc.health.v1.Health/Check", Handling::kRetried},
+    {"/grpc.health.v1.Health/List", Handling::kRetried},
+    {"/grpc.health.v1.Health/Watch", Handling::kStream},
 };
-
-#undef FORWARDED
 
 }  // namespace
 
-void register_forwarded(Upstream& upstream, rpc::ServiceTable& services) {
-  for (const Forwarded& one : kForwarded) {
-    const client::Method method{one.path, one.repeat == Repeat::kYes};
-    if (one.is_stream) {
-      services.add(std::string(one.service), std::string(one.name),
+void register_forwarded(Upstream& upstream, KvService& kv, rpc::ServiceTable& services) {
+  for (const auto& [path, handling] : kForwarded) {
+    const std::size_t slash = path.rfind('/');
+    const std::string service(path.substr(1, slash - 1));
+    const std::string name(path.substr(slash + 1));
+    const client::Method method{path,
+                                handling == Handling::kRetried || handling == Handling::kStream};
+    if (handling == Handling::kStream) {
+      services.add(service, name,
                    [&upstream, method](rpc::StreamCall call, const base::SharedBytes& request) {
                      upstream.forward(method, std::move(call), request);
                    });
+    } else if (handling == Handling::kClearsCache) {
+      services.add(service, name, [&kv, method](rpc::UnaryCall call) {
+        kv.forward_and_clear_cache(method, std::move(call));
+      });
     } else {
-      services.add(
-          std::string(one.service), std::string(one.name),
-          [&upstream, method](rpc::UnaryCall call) { upstream.forward(method, std::move(call)); });
+      services.add(service, name, [&upstream, method](rpc::UnaryCall call) {
+        upstream.forward(method, std::move(call));
+      });
     }
   }
 }

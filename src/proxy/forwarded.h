@@ -1,13 +1,14 @@
-// The methods that the proxy passes on as they are.
+// The methods that the proxy forwards without looking at their messages.
 #pragma once
 
+#include "proxy/kv_service.h"
 #include "proxy/upstream.h"
 #include "rpc/service.h"
 
 namespace etcd::proxy {
 
-// Auth, Maintenance, Lock, Election; of KV RangeStream; of Cluster all but MemberList; of Lease all
-// but LeaseKeepAlive and LeaseRevoke. `upstream` must outlive the table.
-void register_forwarded(Upstream& upstream, rpc::ServiceTable& services);
+// Adds all methods of a member that no other service of the proxy has. `upstream` and `kv` must
+// outlive the table.
+void register_forwarded(Upstream& upstream, KvService& kv, rpc::ServiceTable& services);
 
 }  // namespace etcd::proxy

@@ -1,20 +1,18 @@
-// GrpcProxy: etcd's API in front of a cluster, with watches, reads and renewals of leases that
-// clients share.
+// GrpcProxy: serves etcd's API in front of a cluster. Its clients share watches, reads and lease
+// renewals; all other calls are forwarded. Each call reaches the cluster with the client's token.
 //
-// Owner: one event loop, on which everything runs. All services of a member are there; what is not
-// shared or kept here is passed on with the client's own token.
+// Owner: one event loop, on which everything runs.
 #pragma once
 
-#include <memory>
+#include <chrono>
 #include <string>
 
 #include "base/log.h"
 #include "base/metrics.h"
-#include "proxy/clients.h"
 #include "proxy/endpoint_sync.h"
 #include "proxy/keep_alives.h"
-#include "proxy/key_prefix.h"
 #include "proxy/kv_service.h"
+#include "proxy/members.h"
 #include "proxy/membership.h"
 #include "proxy/pages.h"
 #include "proxy/watch_service.h"
@@ -26,21 +24,19 @@ namespace etcd::proxy {
 class GrpcProxy {
  public:
   struct Options {
-    std::string key_prefix = {};  // --namespace
-    bool orders_reads = false;    // see KvService
+    std::string key_prefix = {};  // This is --namespace.
+    KvService::Options kv = {};
     Membership::Options membership = {};
     Pages::Options pages = {};
-    base::Duration sync_interval{0};  // 0: the endpoints stay
+    std::chrono::nanoseconds sync_interval{0};  // With zero, the endpoints never change.
   };
-  // All must outlive it.
-  GrpcProxy(Clients& clients, Options options, const Reach::RunApart& run_apart,
-            base::Metrics& metrics, base::Logger& log);
+  // The references must outlive the proxy, and the proxy must outlive the server that uses it.
+  GrpcProxy(Members& members, Options options, base::Metrics& metrics, base::Logger& log);
 
   const rpc::ServiceTable& services() const { return services_; }
   rpc::HttpHandler http_handler();
 
  private:
-  const KeyPrefix prefix_;
   Upstream upstream_;
   KvService kv_;
   WatchService watches_;

@@ -1,96 +1,79 @@
 #include "proxy/keep_alives.h"
 
+#include <deque>
+#include <memory>
+#include <optional>
 #include <utility>
-
-#include "client/encoding.h"
 
 namespace etcd::proxy {
 
 namespace {
 
-constexpr client::Method kKeepAlive{"/etcdserverpb.Lease/LeaseKeepAlive", true};
-constexpr std::int64_t kReopenPauseNs = 500'000'000;
-constexpr int kMostFailures = 10;
-constexpr int kMostUnanswered = 1000;  // renewals of one client's stream
-
-std::string request_for(std::int64_t lease) {
-  return client::encode(client::LeaseKeepAliveRequest{lease});
-}
-
-bool can_go_on(const rpc::GrpcStatus& status) {
-  return status.ok() || status.code == rpc::GrpcCode::kUnavailable ||
-         status.code == rpc::GrpcCode::kInternal;
-}
+constexpr std::size_t kMaxRenewalsInFlight = 1000;  // This limit applies to each stream.
 
 }  // namespace
 
-// Asks for each renewal that the client asks for. The call's events hold it.
+// Answers the renewals of one client in the order of their requests. The call's events own it.
 class KeepAlives::Stream : public std::enable_shared_from_this<Stream> {
  public:
   Stream(KeepAlives& owner, rpc::StreamCall call)
-      : owner_(owner), call_(std::move(call)), token_(token_of(call_.info())) {
-    ++owner_.lines_[token_].streams;
-  }
-  ~Stream() {
-    const auto line = owner_.lines_.find(token_);
-    if (--line->second.streams == 0) owner_.lines_.erase(line);
-  }
-  Stream(const Stream&) = delete;
-  Stream& operator=(const Stream&) = delete;
+      : owner_(owner), call_(std::move(call)), caller_(caller_of(call_.info())) {}
 
   void start() {
-    call_.set_events(
-        {.on_message = [self = shared_from_this()](const base::SharedBytes& m) { self->take(m); },
-         .on_half_close = [self = shared_from_this()] { self->end_input(); },
-         .on_writable =
-             [self = shared_from_this()] {
-               self->is_full_ = false;
-               self->read_next();
-             }});
+    const auto self = shared_from_this();
+    call_.set_events({.on_message = [self](const base::SharedBytes& bytes) { self->renew(bytes); },
+                      .on_half_close =
+                          [self] {
+                            self->is_half_closed_ = true;
+                            self->send_answers();
+                          },
+                      .on_writable =
+                          [self] {
+                            self->is_full_ = false;
+                            self->read_next();
+                          }});
     read_next();
   }
 
  private:
-  // A client that asks without reading its answers has to wait.
+  using Slot = std::optional<Upstream::Answer>;
+
+  // A client that sends requests without reading the responses has to wait.
   void read_next() {
-    if (is_full_ || asked_ >= kMostUnanswered || std::exchange(is_reading_, true)) return;
-    call_.read(1);
+    if (is_full_ || answers_.size() >= kMaxRenewalsInFlight) return;
+    if (!std::exchange(is_reading_, true)) call_.read(1);
   }
 
-  void take(const base::SharedBytes& message) {
+  void renew(const base::SharedBytes& request) {
     is_reading_ = false;
-    client::LeaseKeepAliveRequest request;
-    if (!client::decode(message.view(), request)) {
-      return call_.finish({rpc::GrpcCode::kInternal, "grpc: error unmarshalling request"});
+    Slot& slot = answers_.emplace_back();
+    owner_.renew({std::string(request.view()), caller_},
+                 [weak = weak_from_this(), &slot](Upstream::Answer answer) {
+                   const auto self = weak.lock();
+                   if (!self) return;
+                   slot = std::move(answer);
+                   self->send_answers();
+                 });
+    read_next();
+  }
+
+  void send_answers() {
+    for (; !answers_.empty() && answers_.front(); answers_.pop_front()) {
+      const Upstream::Answer& answer = *answers_.front();
+      if (!answer) return call_.finish(answer.error());
+      if (!call_.send(rope_of(*answer))) is_full_ = true;
     }
-    ++asked_;
-    owner_.renew(token_, request.ID, [weak = weak_from_this()](const Upstream::Answer& answer) {
-      if (const auto self = weak.lock()) self->tell(answer);
-    });
+    if (answers_.empty() && is_half_closed_) return call_.finish({});
     read_next();
-  }
-
-  void tell(const Upstream::Answer& answer) {
-    if (!answer) return call_.finish(answer.error());
-    base::Rope message;
-    message.append(*answer);
-    if (!call_.send(std::move(message))) is_full_ = true;
-    if (--asked_ == 0 && has_ended_) return call_.finish({});
-    read_next();
-  }
-
-  void end_input() {
-    has_ended_ = true;
-    if (asked_ == 0) call_.finish({});
   }
 
   KeepAlives& owner_;
   rpc::StreamCall call_;
-  const std::string token_;
-  int asked_ = 0;  // and not answered
+  const Caller caller_;
+  std::deque<Slot> answers_;  // A slot is empty while its renewal is in flight.
   bool is_reading_ = false;
-  bool is_full_ = false;  // the client has many answers to read
-  bool has_ended_ = false;
+  bool is_full_ = false;
+  bool is_half_closed_ = false;
 };
 
 void KeepAlives::register_methods(rpc::ServiceTable& services) {
@@ -99,65 +82,13 @@ void KeepAlives::register_methods(rpc::ServiceTable& services) {
   });
 }
 
-void KeepAlives::renew(const std::string& token, std::int64_t lease, OnAnswer on_answer) {
-  Line& line = lines_.at(token);
-  std::vector<OnAnswer>& sharing = line.asked[lease];
-  sharing.push_back(std::move(on_answer));
-  if (sharing.size() > 1 || line.again.started()) return;
-  if (!line.call) return open(token);
-  if (line.has_answer) line.call->send(request_for(lease));
-}
-
-// With the first open request; the others follow once the stream answers.
-void KeepAlives::open(const std::string& token) {
-  Line& line = lines_.at(token);
-  client::Exchange::Spec spec{.method = kKeepAlive,
-                              .message = request_for(line.asked.begin()->first)};
-  spec.kind = client::Exchange::Kind::kTwoStreams;
-  line.has_answer = false;
-  UpstreamCall::Events events;
-  events.on_message = [this, token](const base::SharedBytes& message) {
-    on_answer(token, message);
+void KeepAlives::renew(const SharedCalls::Key& renewal, Upstream::OnAnswer on_answer) {
+  const auto start = [this, renewal](Upstream::OnAnswer on_renewed) {
+    upstream_.call_for_many(
+        {.method = kKeepAliveMethod, .message = renewal.request, .caller = renewal.caller},
+        std::move(on_renewed));
   };
-  events.on_end = [this, token](const rpc::GrpcStatus& status) { on_end(token, status); };
-  line.call = std::make_unique<UpstreamCall>(upstream_.clients().of(token), std::move(spec),
-                                             std::move(events));
-}
-
-void KeepAlives::open_again() {
-  for (auto& [token, line] : lines_) {
-    line.call.reset();
-    if (!line.asked.empty() && !line.again.started()) open(token);
-  }
-}
-
-void KeepAlives::on_answer(const std::string& token, const base::SharedBytes& message) {
-  Line& line = lines_.at(token);
-  line.failures = 0;
-  client::LeaseKeepAliveResponse response;
-  if (!client::decode(message.view(), response)) return;
-  const auto answered = line.asked.extract(response.ID);
-  if (!std::exchange(line.has_answer, true)) {
-    for (const auto& [lease, sharing] : line.asked) line.call->send(request_for(lease));
-  }
-  if (answered.empty()) return;
-  for (const OnAnswer& one : answered.mapped()) one(message);
-}
-
-void KeepAlives::on_end(const std::string& token, const rpc::GrpcStatus& status) {
-  Line& line = lines_.at(token);
-  const auto ended = std::move(line.call);
-  if (line.asked.empty()) return;
-  if (can_go_on(status) && ++line.failures < kMostFailures) {
-    line.again.set_callback([this, token] { open(token); });
-    rpc::Loop& loop = upstream_.clients().own()->core().loop();
-    return loop.timers().start(line.again, loop.clock().monotonic_ns() + kReopenPauseNs);
-  }
-  line.failures = 0;
-  const auto asked = std::exchange(line.asked, {});
-  for (const auto& [lease, sharing] : asked) {
-    for (const OnAnswer& one : sharing) one(tl::unexpected(status));
-  }
+  renewals_.add(renewal, start, std::move(on_answer));
 }
 
 }  // namespace etcd::proxy

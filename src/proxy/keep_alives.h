@@ -1,51 +1,33 @@
-// KeepAlives: renewals of leases for all clients of the proxy, over one stream to the cluster for
-// each user, as long as the user's clients have streams here.
+// KeepAlives: serves LeaseKeepAlive streams.
 //
-// Requests for a lease that is being renewed share the answer. A stream that breaks is
-// begun again, and open requests are sent once more: to renew a lease twice does no harm.
+// Each renewal is a call of its own to the cluster, shared by the clients that renew the same lease
+// at the same time. So an error reaches only the streams that asked for that lease, and a renewal
+// can be retried like a read: renewing a lease twice does no harm.
+//
 // Owner: the proxy, on its loop.
 #pragma once
 
-#include <cstdint>
-#include <functional>
-#include <map>
-#include <memory>
-#include <string>
-#include <vector>
-
-#include "client/messages.h"
+#include "proxy/shared_calls.h"
 #include "proxy/upstream.h"
 #include "rpc/service.h"
 
 namespace etcd::proxy {
 
+inline constexpr client::Method kKeepAliveMethod{"/etcdserverpb.Lease/LeaseKeepAlive", true};
+
 class KeepAlives {
  public:
-  explicit KeepAlives(Upstream& upstream) : upstream_(upstream) {}  // must outlive it
+  // `upstream` must outlive it.
+  explicit KeepAlives(Upstream& upstream) : upstream_(upstream) {}
   void register_methods(rpc::ServiceTable& services);
-  // Begins all streams to the cluster again: it has other endpoints.
-  void open_again();
 
  private:
-  using OnAnswer = std::function<void(const Upstream::Answer&)>;
-  // Of one user.
-  struct Line {
-    int streams = 0;  // of clients
-    std::unique_ptr<UpstreamCall> call;
-    bool has_answer = false;                              // and so takes more requests
-    std::map<std::int64_t, std::vector<OnAnswer>> asked;  // by lease
-    int failures = 0;                                     // in a row
-    rpc::Timer again;
-  };
   class Stream;
 
-  void renew(const std::string& token, std::int64_t lease, OnAnswer on_answer);
-  void open(const std::string& token);
-  void on_answer(const std::string& token, const base::SharedBytes& message);
-  void on_end(const std::string& token, const rpc::GrpcStatus& status);
+  void renew(const SharedCalls::Key& renewal, Upstream::OnAnswer on_answer);
 
   Upstream& upstream_;
-  std::map<std::string, Line> lines_;  // by token
+  SharedCalls renewals_;
 };
 
 }  // namespace etcd::proxy

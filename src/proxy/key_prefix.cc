@@ -5,6 +5,7 @@
 #include <span>
 
 #include "base/wire.h"
+#include "client/messages.h"
 
 namespace etcd::proxy {
 
@@ -13,7 +14,7 @@ namespace {
 enum class Kind : std::uint8_t {
   kKey,
   kOptionalKey,
-  kKeyOfLease,  // may belong to any namespace, because all of them share the leases
+  kKeyOfLease,  // It may belong to any namespace, because all namespaces share the leases.
   kRangeEnd,
   kMessage,
 };
@@ -42,9 +43,8 @@ struct MessageShape {
 namespace {
 
 constexpr int kMaxDepth = 100;
-constexpr std::string_view kToTheEnd("\0", 1);
 
-// Requests.
+// These are the shapes of requests.
 constexpr KeyField kKeyAndEndFields[] = {{1, Kind::kKey}, {2, Kind::kRangeEnd}};
 constexpr MessageShape kKeyAndEnd{kKeyAndEndFields};
 constexpr KeyField kPutFields[] = {{1, Kind::kKey}};
@@ -66,15 +66,15 @@ constexpr MessageShape kWatchCreate{kWatchCreateFields};
 constexpr KeyField kWatchFields[] = {{1, Kind::kMessage, &kWatchCreate}};
 constexpr MessageShape kWatch{kWatchFields};
 
-// Responses.
+// These are the shapes of responses.
 constexpr KeyField kKeyValueFields[] = {{1, Kind::kKey}};
 constexpr MessageShape kKeyValue{kKeyValueFields};
 constexpr KeyField kSecondFields[] = {{2, Kind::kMessage, &kKeyValue}};
-constexpr MessageShape kKeyValuesInField2{kSecondFields};  // of Range and Put
+constexpr MessageShape kKeyValuesInField2{kSecondFields};  // Range and Put use it.
 constexpr KeyField kStreamedFields[] = {{1, Kind::kMessage, &kKeyValuesInField2}};
 constexpr MessageShape kStreamedRange{kStreamedFields};
 constexpr KeyField kThirdFields[] = {{3, Kind::kMessage, &kKeyValue}};
-constexpr MessageShape kKeyValuesInField3{kThirdFields};  // of DeleteRange
+constexpr MessageShape kKeyValuesInField3{kThirdFields};  // DeleteRange uses it.
 extern const MessageShape kTxnResponse;
 const KeyField kResponseOpFields[] = {{1, Kind::kMessage, &kKeyValuesInField2},
                                       {2, Kind::kMessage, &kKeyValuesInField2},
@@ -91,20 +91,12 @@ constexpr MessageShape kWatchResponse{kWatchResponseFields};
 constexpr KeyField kTimeToLiveFields[] = {{5, Kind::kKeyOfLease}};
 constexpr MessageShape kTimeToLive{kTimeToLiveFields};
 
-// The first key that is greater than all that begin with `prefix`.
-std::string end_of(std::string prefix) {
-  while (!prefix.empty() && prefix.back() == '\xff') prefix.pop_back();
-  if (prefix.empty()) return std::string(kToTheEnd);
-  ++prefix.back();
-  return prefix;
-}
-
 void copy(const base::WireField& field, base::WireWriter& out) {
   if (field.type == base::WireType::kBytes) out.bytes(field.number, field.bytes);
   if (field.type == base::WireType::kVarint) out.varint(field.number, field.varint);
 }
 
-// Of a repeated field, the last one counts.
+// If a field occurs more than once, its last value counts.
 bool ends_empty(std::string_view message, std::uint32_t number) {
   bool is_empty = false;
   base::WireReader reader(message);
@@ -115,8 +107,8 @@ bool ends_empty(std::string_view message, std::uint32_t number) {
   return is_empty;
 }
 
-// `change` gives the new value of each key and range end, also of a key that the message leaves
-// out. If it returns nothing, the field is dropped.
+// `change` returns the new value of each key and range end, even of an optional key that the
+// message omits. If it returns nothing, the field is dropped.
 template <typename Change>
 Result<std::string> rewrite(std::string_view message, const MessageShape& shape,
                             const Change& change, int depth = 0) {
@@ -129,7 +121,7 @@ Result<std::string> rewrite(std::string_view message, const MessageShape& shape,
     if (changed) out.bytes(field.number, *changed);
   };
   base::WireReader reader(message);
-  const KeyField* left_out = shape.find(Kind::kOptionalKey);
+  const KeyField* omitted = shape.find(Kind::kOptionalKey);
   // etcd 3.6.17 takes a range end that is present but empty for "all keys from here on".
   const KeyField* const end = shape.find(Kind::kRangeEnd);
   const bool has_empty_end = end != nullptr && ends_empty(message, end->number);
@@ -142,16 +134,16 @@ Result<std::string> rewrite(std::string_view message, const MessageShape& shape,
       TRY_ASSIGN(const std::string inner, rewrite(field->bytes, *keys->message, change, depth + 1));
       out.bytes(field->number, inner);
     } else if (keys != end || !has_empty_end) {
-      if (keys == left_out) left_out = nullptr;
+      if (keys == omitted) omitted = nullptr;
       write_changed(*keys, field->bytes);
     }
   }
   if (reader.failed()) return fail(Errc::kInvalid, "malformed message");
-  if (left_out != nullptr) write_changed(*left_out, {});
+  if (omitted != nullptr) write_changed(*omitted, {});
   return bytes;
 }
 
-// Whether each key that must be there is.
+// Fails if a required key is missing.
 Status check_keys(std::string_view message, const MessageShape& shape, int depth = 0) {
   if (depth > kMaxDepth) return fail(Errc::kInvalid, "transactions are nested too deep");
   const KeyField* const needed = shape.find(Kind::kKey);
@@ -180,18 +172,20 @@ MethodShape shape_of(std::string_view path) {
   return {};
 }
 
-KeyPrefix::KeyPrefix(std::string prefix) : prefix_(std::move(prefix)), end_(end_of(prefix_)) {}
+KeyPrefix::KeyPrefix(std::string prefix)
+    : prefix_(std::move(prefix)), end_(client::end_of_prefix(prefix_)) {}
 
 Result<std::string> KeyPrefix::add_to(std::string_view request, const MessageShape* shape) const {
   if (prefix_.empty() || shape == nullptr) return std::string(request);
   TRY(check_keys(request, *shape));
   return rewrite(request, *shape, [&](Kind kind, std::string_view value) {
-    return kind == Kind::kRangeEnd && value == kToTheEnd ? end_ : prefix_ + std::string(value);
+    return kind == Kind::kRangeEnd && value == client::kToTheEnd ? end_
+                                                                 : prefix_ + std::string(value);
   });
 }
 
-Result<std::string> KeyPrefix::cut_from(std::string_view response,
-                                        const MessageShape* shape) const {
+Result<std::string> KeyPrefix::strip_from(std::string_view response,
+                                          const MessageShape* shape) const {
   if (prefix_.empty() || shape == nullptr) return std::string(response);
   return rewrite(response, *shape, [&](Kind kind, std::string_view value) {
     if (value.starts_with(prefix_)) return std::optional(std::string(value.substr(prefix_.size())));

@@ -1,4 +1,4 @@
-// Messages are rewritten or refused. A key that has got the prefix loses it again.
+// A message is rewritten or rejected. A prefix that was added can be stripped again.
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
@@ -13,9 +13,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (const char* path : {"/etcdserverpb.KV/Range", "/etcdserverpb.KV/Txn",
                            "/etcdserverpb.Watch/Watch", "/etcdserverpb.Lease/LeaseTimeToLive"}) {
     const MethodShape shape = shape_of(path);
-    (void)prefix.cut_from(message, shape.response);
+    (void)prefix.strip_from(message, shape.response);
     const auto added = prefix.add_to(message, shape.request);
-    if (added) CHECK(prefix.cut_from(*added, shape.request).has_value());
+    if (added) CHECK(prefix.strip_from(*added, shape.request).has_value());
   }
   return 0;
 }

@@ -28,7 +28,7 @@ RangeRequest range(std::string key, std::string end) {
   return request;
 }
 
-TEST(KeyPrefix, StaysWithinItsKeys) {
+TEST(KeyPrefix, ConfinesRangesToThePrefix) {
   const std::string to_the_end(1, '\0');
   EXPECT_EQ(sent(range("a", "")).key, "app/a");
   EXPECT_EQ(sent(range("a", "")).range_end, "");
@@ -42,7 +42,7 @@ TEST(KeyPrefix, StaysWithinItsKeys) {
   EXPECT_EQ(request.range_end, to_the_end);
 }
 
-TEST(KeyPrefix, LeavesOutAnEmptyRangeEnd) {
+TEST(KeyPrefix, OmitsAnEmptyRangeEnd) {
   const std::string empty_end("\x12\x00", 2);
   for (const std::string& request : {encode(range("a", "")), encode(range("a", "b"))}) {
     const auto bytes =
@@ -52,7 +52,7 @@ TEST(KeyPrefix, LeavesOutAnEmptyRangeEnd) {
   }
 }
 
-TEST(KeyPrefix, ReachesEachKeyOfATransaction) {
+TEST(KeyPrefix, PrefixesEachKeyOfATransaction) {
   TxnRequest inner;
   RequestOp put;
   put.request_put.emplace();
@@ -72,7 +72,7 @@ TEST(KeyPrefix, ReachesEachKeyOfATransaction) {
   EXPECT_EQ(changed.success[0].request_txn[0].failure[0].request_put->key, "app/c");
 }
 
-TEST(KeyPrefix, RefusesRequestsWithoutAKey) {
+TEST(KeyPrefix, RejectsRequestsWithoutAKey) {
   EXPECT_EQ(
       kPrefix.add_to(encode(PutRequest()), shape_of(PutRequest::kMethod.path).request).error().code,
       Errc::kEmptyKey);
@@ -82,7 +82,7 @@ TEST(KeyPrefix, RefusesRequestsWithoutAKey) {
             Errc::kEmptyKey);
 }
 
-TEST(KeyPrefix, KeepsAWatchWithoutAKeyInside) {
+TEST(KeyPrefix, ConfinesAWatchWithoutAKey) {
   WatchRequest watch;
   watch.create_request.emplace();
   const auto bytes = kPrefix.add_to(encode(watch), shape_of("/etcdserverpb.Watch/Watch").request);
@@ -91,7 +91,7 @@ TEST(KeyPrefix, KeepsAWatchWithoutAKeyInside) {
   EXPECT_EQ(changed.create_request->key, "app/");
 }
 
-TEST(KeyPrefix, CutsThePrefixFromAnswers) {
+TEST(KeyPrefix, StripsThePrefixFromResponses) {
   TxnResponse response;
   response.header.revision = 7;
   ResponseOp op;
@@ -100,7 +100,7 @@ TEST(KeyPrefix, CutsThePrefixFromAnswers) {
   op.response_range->kvs.back().value = "app/ stays in a value";
   response.responses.push_back(op);
   const auto bytes =
-      kPrefix.cut_from(encode(response), shape_of(TxnRequest::kMethod.path).response);
+      kPrefix.strip_from(encode(response), shape_of(TxnRequest::kMethod.path).response);
   TxnResponse changed;
   ASSERT_TRUE(bytes && decode(*bytes, changed));
   EXPECT_EQ(changed.header.revision, 7);
@@ -113,14 +113,14 @@ TEST(KeyPrefix, HidesTheKeysOfALeaseThatAreInOtherNamespaces) {
   response.TTL = 7;
   response.keys = {"other/secret", "app/a", "app", "application/b", "app/c"};
   const auto bytes =
-      kPrefix.cut_from(encode(response), shape_of(LeaseTimeToLiveRequest::kMethod.path).response);
+      kPrefix.strip_from(encode(response), shape_of(LeaseTimeToLiveRequest::kMethod.path).response);
   LeaseTimeToLiveResponse changed;
   ASSERT_TRUE(bytes && decode(*bytes, changed));
   EXPECT_EQ(changed.TTL, 7);
   EXPECT_EQ(changed.keys, (std::vector<std::string>{"a", "c"}));
 }
 
-TEST(KeyPrefix, RefusesEndlessNesting) {
+TEST(KeyPrefix, RejectsDeepNesting) {
   TxnRequest txn;
   for (int depth = 0; depth < 200; ++depth) {
     TxnRequest outer;

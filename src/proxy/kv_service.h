@@ -1,16 +1,20 @@
-// KvService: reads from the cache or shared with others, and writes, which pass through.
+// KvService: serves reads from the cache or from a shared call, and forwards writes.
 //
-// Owner: the proxy, on its loop. Answers are kept for serializable reads without a token; etcd
-// judges each request that has one.
+// Only serializable reads without a token are answered from the cache, because etcd must check the
+// permissions of each request that has one.
+//
+// Owner: the proxy, on its loop.
 #pragma once
 
 #include <cstdint>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "base/metrics.h"
 #include "client/messages.h"
 #include "proxy/read_cache.h"
-#include "proxy/shared_reads.h"
+#include "proxy/shared_calls.h"
 #include "proxy/upstream.h"
 #include "rpc/service.h"
 
@@ -18,33 +22,37 @@ namespace etcd::proxy {
 
 class KvService {
  public:
-  // Both must outlive it. With `orders_reads` no answer is older than one before
-  // (--experimental-serializable-ordering).
-  KvService(Upstream& upstream, bool orders_reads, base::Metrics& metrics);
+  struct Options {
+    // No response is older than an earlier one (--experimental-serializable-ordering).
+    bool orders_reads = false;
+  };
+  using Ranges = std::vector<std::pair<std::string, std::string>>;  // Each is key and range_end.
+
+  // The references must outlive it.
+  KvService(Upstream& upstream, const Options& options, base::Metrics& metrics);
   void register_methods(rpc::ServiceTable& services);
-  // A read for another part of the proxy.
-  void read(const client::RangeRequest& request, const std::string& token, std::int64_t until_ns,
-            Upstream::OnAnswer on_answer);
+  // Forwards a call that may change any cached response, and empties the cache.
+  void forward_and_clear_cache(const client::Method& method, rpc::UnaryCall call);
 
  private:
   void range(rpc::UnaryCall call);
-  void ask(const client::RangeRequest& request, const std::string& token, std::int64_t until_ns,
-           Upstream::OnAnswer on_answer);
-  void write(const client::Method& method, rpc::UnaryCall call,
-             std::vector<std::pair<std::string, std::string>> ranges);
+  const base::SharedBytes* find_cached(const std::string& cache_key);
+  void read(const client::RangeRequest& request, Upstream::Request forwarded,
+            Upstream::OnAnswer on_answer);
+  void read_in_order(client::RangeRequest request, Upstream::Request forwarded,
+                     Upstream::OnAnswer on_answer);
+  void write(const client::Method& method, rpc::UnaryCall call, Ranges ranges);
   void put(rpc::UnaryCall call);
   void delete_range(rpc::UnaryCall call);
   void txn(rpc::UnaryCall call);
-  void compact(rpc::UnaryCall call);
-  void drop(const std::vector<std::pair<std::string, std::string>>& ranges);
-  void note_size() { keys_.set(static_cast<double>(cache_.size())); }
+  std::int64_t real_time_ns();
+  void update_size() { keys_.set(static_cast<double>(cache_.size())); }
 
   Upstream& upstream_;
-  SharedReads shared_;
+  const Options options_;
+  SharedCalls reads_;
   ReadCache cache_{{}};
-  const bool orders_reads_;
-  std::int64_t newest_ = 0;      // revision of an answer, if reads are ordered
-  std::int64_t compacted_ = -1;  // through this proxy
+  std::int64_t newest_revision_ = 0;  // It is tracked only if reads are ordered.
   base::Gauge keys_, hits_, misses_;
 };
 

@@ -5,13 +5,15 @@
 #include "client/encoding.h"
 #include "cluster/json.h"
 #include "cluster/json_reader.h"
+#include "proxy/keep_alives.h"
 
 namespace etcd::proxy {
 
 namespace {
 
-constexpr std::int64_t kRegisterPauseNs = 1'000'000'000;
-constexpr client::Method kMemberList{"/etcdserverpb.Cluster/MemberList", true};
+constexpr std::chrono::seconds kRegistrationTimeout{5};
+constexpr std::chrono::seconds kRegistrationBackoff{1};
+constexpr std::chrono::seconds kListTimeout{1};
 
 }  // namespace
 
@@ -41,21 +43,8 @@ std::optional<Registered> parse_registration(std::string_view json) {
 }
 
 Membership::Membership(Upstream& upstream, Options options, base::Logger& log)
-    : upstream_(upstream),
-      options_(std::move(options)),
-      log_(log),
-      again_([this] { enter(); }),
-      read_again_([this] { read_others(); }) {}
-
-void Membership::begin() {
-  if (options_.prefix.empty()) return;
-  again_.cancel();
-  read_again_.cancel();
-  lease_.reset();
-  watch_.reset();
-  client_ = upstream_.clients().own();
-  enter();
-  read_others();
+    : upstream_(upstream), options_(std::move(options)), log_(log) {
+  if (!options_.prefix.empty()) grant_lease();
 }
 
 void Membership::register_methods(rpc::ServiceTable& services) {
@@ -64,99 +53,82 @@ void Membership::register_methods(rpc::ServiceTable& services) {
 }
 
 void Membership::list(rpc::UnaryCall call) {
-  if (options_.advertised_url.empty()) return upstream_.forward(kMemberList, std::move(call));
+  if (options_.advertised_url.empty())
+    return upstream_.forward(client::MemberListRequest::kMethod, std::move(call));
+  if (options_.prefix.empty()) return respond_with_proxies(std::move(call));
+  client::RangeRequest request;
+  request.key = options_.prefix + "/";
+  request.range_end = client::end_of_prefix(request.key);
+  request.serializable = true;
+  auto on_read = [this, call = std::move(call)](const auto& found) mutable {
+    if (found) {
+      proxies_.clear();
+      for (const client::KeyValue& kv : found->kvs) {
+        if (auto proxy = parse_registration(kv.value)) proxies_.push_back(std::move(*proxy));
+      }
+    }
+    respond_with_proxies(std::move(call));
+  };
+  upstream_.ask<client::RangeResponse>(client::RangeRequest::kMethod, request, kListTimeout,
+                                       std::move(on_read));
+}
+
+void Membership::respond_with_proxies(rpc::UnaryCall call) const {
   client::MemberListResponse response;
   const auto add = [&](const Registered& proxy) {
     client::Member& member = response.members.emplace_back();
     member.name = proxy.name;
     member.clientURLs = {proxy.address};
   };
-  for (const auto& [key, proxy] : proxies_) add(proxy);
+  for (const Registered& proxy : proxies_) add(proxy);
   if (proxies_.empty()) add({options_.advertised_url, options_.host_name});
   std::move(call).respond(base::Rope(client::encode(response)));
 }
 
-template <typename Request, typename Take>
-void Membership::ask(const Request& request, Take take) {
-  client_->start(request, [this, asked = client_.get(), take](const auto& answer) {
-    if (asked == client_.get()) take(answer);
-  });
-}
-
-void Membership::enter() {
-  lease_.reset();
+void Membership::grant_lease() {
   client::LeaseGrantRequest request;
   request.TTL = options_.ttl_s;
-  ask(request, [this](const client::Result<client::LeaseGrantResponse>& granted) {
-    granted ? enter_with(granted->ID) : enter_later(granted.error().text());
-  });
+  const auto on_granted = [this](const auto& granted) {
+    if (!granted) return retry_registration(granted.error());
+    put_registration(granted->ID);
+  };
+  upstream_.ask<client::LeaseGrantResponse>(client::LeaseGrantRequest::kMethod, request,
+                                            kRegistrationTimeout, on_granted);
 }
 
-void Membership::enter_with(std::int64_t lease) {
+void Membership::put_registration(std::int64_t lease) {
   client::PutRequest put;
-  put.key = upstream_.prefix().text() + options_.prefix + "/" + options_.advertised_url;
+  put.key = options_.prefix + "/" + options_.advertised_url;
   put.value = registration_json({options_.advertised_url, options_.host_name});
-  put.lease = lease;
-  ask(put, [this, lease](const client::Result<client::PutResponse>& written) {
-    if (!written) return enter_later(written.error().text());
+  put.lease = lease_ = lease;
+  const auto on_written = [this](const auto& written) {
+    if (!written) return retry_registration(written.error());
     log_.info("registered session with lease",
               {{"addr", options_.advertised_url}, {"lease-ttl", options_.ttl_s}});
-    client::KeepAlive::Events events;
-    events.on_lost = [this](const client::Error&) {
-      log_.warn("session expired; possible network partition or server restart");
-      log_.warn("creating a new session to rejoin");
-      start_soon(again_);
-    };
-    lease_.emplace(*client_, lease, std::move(events));
-  });
+    renew_lease();
+  };
+  upstream_.ask<client::PutResponse>(client::PutRequest::kMethod, put, kRegistrationTimeout,
+                                     on_written);
 }
 
-void Membership::enter_later(const std::string& why) {
-  log_.warn("failed to create a session", {{"error", why}});
-  start_soon(again_);
+void Membership::retry_registration(const rpc::GrpcStatus& error) {
+  log_.warn("failed to create a session", {{"error", error.message}});
+  start_timer(upstream_.loop(), register_timer_, kRegistrationBackoff);
 }
 
-void Membership::start_soon(rpc::Timer& timer) {
-  rpc::Loop& loop = client_->core().loop();
-  loop.timers().start(timer, loop.clock().monotonic_ns() + kRegisterPauseNs);
-}
-
-// All that are there, then each change.
-void Membership::read_others() {
-  watch_.reset();
-  client::RangeRequest request;
-  request.key = upstream_.prefix().text() + options_.prefix + "/";
-  request.range_end = client::end_of_prefix(request.key);
-  ask(request, [this, request](const client::Result<client::RangeResponse>& found) {
-    if (!found) return start_soon(read_again_);
-    proxies_.clear();
-    for (const client::KeyValue& kv : found->kvs) {
-      if (auto proxy = parse_registration(kv.value))
-        proxies_.insert_or_assign(kv.key, std::move(*proxy));
+void Membership::renew_lease() {
+  const auto on_renewed = [this](const auto& renewed) {
+    rpc::Loop& loop = upstream_.loop();
+    if (!renewed) return start_timer(loop, renew_timer_, kRegistrationBackoff);
+    if (renewed->TTL > 0) {
+      return start_timer(loop, renew_timer_, Time(std::chrono::seconds(renewed->TTL)) / 3);
     }
-    client::WatchCreateRequest changes;
-    changes.key = request.key;
-    changes.range_end = request.range_end;
-    changes.start_revision = found->header.revision + 1;
-    client::Watch::Events events;
-    events.on_response = [this](const client::WatchResponse& response) { take(response); };
-    events.on_end = [this](const client::Error&, const client::WatchResponse&) {
-      start_soon(read_again_);
-    };
-    watch_.emplace(*client_, std::move(changes), std::move(events));
-  });
-}
-
-void Membership::take(const client::WatchResponse& response) {
-  for (const client::Event& event : response.events) {
-    auto proxy =
-        event.type == client::EventType::kPut ? parse_registration(event.kv.value) : std::nullopt;
-    if (proxy) {
-      proxies_.insert_or_assign(event.kv.key, std::move(*proxy));
-    } else {
-      proxies_.erase(event.kv.key);
-    }
-  }
+    log_.warn("session expired; possible network partition or server restart");
+    log_.warn("creating a new session to rejoin");
+    start_timer(loop, register_timer_, kRegistrationBackoff);
+  };
+  upstream_.ask<client::LeaseKeepAliveResponse>(
+      kKeepAliveMethod, client::LeaseKeepAliveRequest{lease_}, kRegistrationTimeout, on_renewed);
 }
 
 }  // namespace etcd::proxy

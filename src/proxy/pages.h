@@ -1,18 +1,16 @@
-// Pages: the proxy's HTTP pages: its metrics and health, and those of the cluster behind it.
+// Pages: the proxy's HTTP endpoints, which show its own metrics and health and those of the
+// cluster.
 //
 // Owner: the proxy, on its loop.
 #pragma once
 
-#include <cstdint>
 #include <functional>
-#include <map>
+#include <list>
 #include <memory>
 #include <string>
 
 #include "base/log.h"
-#include "base/metrics.h"
-#include "client/watch.h"
-#include "proxy/reach.h"
+#include "proxy/connector.h"
 #include "proxy/upstream.h"
 #include "rpc/http.h"
 #include "rpc/http_client.h"
@@ -22,31 +20,40 @@ namespace etcd::proxy {
 class Pages {
  public:
   struct Options {
-    std::string endpoint = {};  // whose /metrics are shown: "127.0.0.1:2379", without a scheme
-    std::shared_ptr<tls::Context> tls = {};  // for that one
-    bool is_advertised = true;               // false: there is no /proxy/health
+    std::function<std::string()> own_metrics = {};  // It returns the text of /proxy/metrics.
+    std::shared_ptr<tls::Context> tls = {};         // It secures the request for /metrics.
+    RunBlocking run_blocking = {};
+    bool is_advertised = true;  // As in etcd, /proxy/health fails without an advertised URL.
   };
-  // All must outlive it.
-  Pages(Upstream& upstream, Options options, const Reach::RunApart& run_apart,
-        const base::Metrics& metrics, base::Logger& log);
+  // The references must outlive it.
+  Pages(Upstream& upstream, Options options, base::Logger& log);
 
   void serve(const rpc::HttpRequest& request, rpc::HttpResponder responder);
 
  private:
-  using Verdict = std::function<void(std::string fault)>;  // empty: healthy
-  struct Fetch;
-  struct WatchCheck;
+  // The argument is empty if the check has passed.
+  using OnChecked = std::function<void(const std::string& fault)>;
+  // A request for the metrics of the current member.
+  struct Fetch {
+    rpc::HttpResponder responder;
+    std::string address;
+    std::string body = {};
+    std::unique_ptr<rpc::HttpClientCall> call = {};
+  };
+  using FetchPosition = std::list<Fetch>::iterator;
 
-  void health(rpc::HttpResponder responder, bool with_watch);
-  void check_read(Verdict verdict);
-  void check_watch(Verdict verdict);
+  OnChecked health_responder(rpc::HttpResponder responder);
+  void check_read(OnChecked on_checked);
+  void check_watch(const OnChecked& on_checked);
   void fetch_metrics(rpc::HttpResponder responder);
+  void send(FetchPosition fetch, const std::vector<rpc::SocketAddress>& addresses);
+  void finish(FetchPosition fetch, const Status& outcome);
 
   Upstream& upstream_;
   const Options options_;
-  const Reach::RunApart run_apart_;
-  const base::Metrics& metrics_;
   base::Logger& log_;
+  std::list<std::unique_ptr<UpstreamCall>> watch_checks_;
+  std::list<Fetch> fetches_;
 };
 
 }  // namespace etcd::proxy

@@ -11,8 +11,8 @@ using mvcc::KeyRange;
 
 constexpr std::size_t kRememberedChanges = 4096;
 
-// Whether `range` begins behind the last key of `other`.
-bool is_behind(const KeyRange& range, const KeyRange& other) {
+// Returns true if `range` begins after the last key of `other`.
+bool is_after(const KeyRange& range, const KeyRange& other) {
   if (other.kind == KeyRange::Kind::kFrom) return false;
   return other.kind == KeyRange::Kind::kSingle ? range.begin > other.begin
                                                : range.begin >= other.end;
@@ -22,8 +22,8 @@ bool is_empty(const KeyRange& range) {
   return range.kind == KeyRange::Kind::kInterval && range.end <= range.begin;
 }
 
-bool meet(const KeyRange& a, const KeyRange& b) {
-  return !is_empty(a) && !is_empty(b) && !is_behind(a, b) && !is_behind(b, a);
+bool overlap(const KeyRange& a, const KeyRange& b) {
+  return !is_empty(a) && !is_empty(b) && !is_after(a, b) && !is_after(b, a);
 }
 
 }  // namespace
@@ -31,7 +31,10 @@ bool meet(const KeyRange& a, const KeyRange& b) {
 const base::SharedBytes* ReadCache::find(std::string_view request, std::int64_t now_ns) {
   const auto found = by_request_.find(request);
   if (found == by_request_.end()) return nullptr;
-  if (found->second->good_until_ns < now_ns) return remove(found->second), nullptr;
+  if (found->second->expires_at_ns < now_ns) {
+    remove(found->second);
+    return nullptr;
+  }
   answers_.splice(answers_.begin(), answers_, found->second);
   return &found->second->bytes;
 }
@@ -39,6 +42,7 @@ const base::SharedBytes* ReadCache::find(std::string_view request, std::int64_t 
 void ReadCache::add(const Ticket& ticket, std::string request, const std::optional<KeyRange>& keys,
                     base::SharedBytes answer) {
   const std::size_t bytes = request.size() + answer.size();
+  if (ticket.change < cleared_at_change_) return;
   if (bytes > limits_.bytes || (keys && has_changed_since(ticket, *keys))) return;
   if (const auto before = by_request_.find(request); before != by_request_.end())
     remove(before->second);
@@ -46,7 +50,7 @@ void ReadCache::add(const Ticket& ticket, std::string request, const std::option
                        std::move(answer), ticket.begun_ns + limits_.age_ns});
   const Answers::iterator added = answers_.begin();
   by_request_.emplace(added->request, added);
-  if (added->keys) places_of(*added->keys).emplace(added->keys->begin, added);
+  if (added->keys) index_of(*added->keys).emplace(added->keys->begin, added);
   bytes_ += bytes;
   while (answers_.size() > limits_.answers || bytes_ > limits_.bytes)
     remove(std::prev(answers_.end()));
@@ -56,30 +60,36 @@ void ReadCache::drop(const KeyRange& keys) {
   ++changes_made_;
   changes_.emplace_back(keys);
   if (changes_.size() > kRememberedChanges) changes_.pop_front();
-  const auto drop_from = [&](Places& places, Places::iterator at) {
-    while (at != places.end() && !is_behind(at->second->keys->view(), keys)) {
+  const auto drop_from = [&](Index& index, Index::iterator at) {
+    while (at != index.end() && !is_after(at->second->keys->view(), keys)) {
       const Answers::iterator answer = (at++)->second;
-      if (meet(answer->keys->view(), keys)) remove(answer);
+      if (overlap(answer->keys->view(), keys)) remove(answer);
     }
   };
   drop_from(single_, single_.lower_bound(keys.begin));
   drop_from(ranges_, ranges_.begin());
 }
 
+void ReadCache::clear() {
+  cleared_at_change_ = ++changes_made_;
+  changes_.clear();
+  while (!answers_.empty()) remove(answers_.begin());
+}
+
 bool ReadCache::has_changed_since(const Ticket& ticket, const KeyRange& keys) const {
   const std::uint64_t since = changes_made_ - ticket.change;
-  if (since > changes_.size()) return true;  // not known any more
+  if (since > changes_.size()) return true;  // Some of the writes are forgotten.
   return std::any_of(changes_.end() - static_cast<std::ptrdiff_t>(since), changes_.end(),
-                     [&](const Keys& change) { return meet(change.view(), keys); });
+                     [&](const Keys& change) { return overlap(change.view(), keys); });
 }
 
 void ReadCache::remove(Answers::iterator answer) {
   by_request_.erase(answer->request);
   if (answer->keys) {
-    Places& places = places_of(*answer->keys);
-    auto [at, end] = places.equal_range(answer->keys->begin);
+    Index& index = index_of(*answer->keys);
+    auto [at, end] = index.equal_range(answer->keys->begin);
     while (at != end && at->second != answer) ++at;
-    if (at != end) places.erase(at);
+    if (at != end) index.erase(at);
   }
   bytes_ -= answer->request.size() + answer->bytes.size();
   answers_.erase(answer);

@@ -1,9 +1,9 @@
-// ReadCache: answers to reads that may be given again, as long as nothing has changed through this
-// proxy.
+// ReadCache: responses to serializable reads, kept until their keys are written through this proxy.
 //
-// The cache does not notice changes that come another way: it is for serializable reads, which may
-// be old, and forgets answers after some seconds. Pure: time is an input. One owner. Invariant: an
-// answer that was under way while its keys were written is not kept.
+// The cache does not notice writes that bypass the proxy, so its entries expire after some seconds.
+// Invariant: a response is not kept if its keys were written while the read was in flight.
+//
+// Pure: time is an input. It has one owner.
 #pragma once
 
 #include <cstddef>
@@ -30,26 +30,28 @@ class ReadCache {
   };
   explicit ReadCache(const Limits& limits) : limits_(limits) {}
 
-  // By the encoded request; null if there is none. Valid until the next change.
+  // Returns null if there is no entry for the encoded request. The result is valid until the cache
+  // changes.
   const base::SharedBytes* find(std::string_view request, std::int64_t now_ns);
 
-  // Taken when a read sets out, and given back with its answer.
+  // The caller takes a ticket when it starts a read, and passes it to add() with the response.
   struct Ticket {
     std::uint64_t change = 0;
     std::int64_t begun_ns = 0;
   };
   Ticket begin_read(std::int64_t now_ns) const { return {changes_made_, now_ns}; }
-  // `keys` are what the answer depends on; none for one at a fixed revision, which never changes.
+  // The response depends on `keys`. A read at a fixed revision has none, since no write changes it.
   void add(const Ticket& ticket, std::string request, const std::optional<mvcc::KeyRange>& keys,
            base::SharedBytes answer);
-  // Keys are being written or may have been: called before a write sets out, and again when it is
-  // over.
+  // Invalidates the entries and the reads in flight that depend on the keys.
   void drop(const mvcc::KeyRange& keys);
+  // Invalidates all entries and all reads in flight.
+  void clear();
 
   std::size_t size() const { return answers_.size(); }
 
  private:
-  // A range that keeps its own bytes.
+  // Unlike a KeyRange, this owns its bytes.
   struct Keys {
     explicit Keys(const mvcc::KeyRange& range)
         : begin(range.begin), end(range.end), kind(range.kind) {}
@@ -63,25 +65,27 @@ class ReadCache {
     std::string request;
     std::optional<Keys> keys;
     base::SharedBytes bytes;
-    std::int64_t good_until_ns;
+    std::int64_t expires_at_ns;
   };
-  using Answers = std::list<Answer>;  // the one used last first
-  using Places = std::multimap<std::string, Answers::iterator, std::less<>>;
+  using Answers = std::list<Answer>;  // The most recently used entry is first.
+  using Index = std::multimap<std::string, Answers::iterator, std::less<>>;
 
   bool has_changed_since(const Ticket& ticket, const mvcc::KeyRange& keys) const;
   void remove(Answers::iterator answer);
-  Places& places_of(const Keys& keys) {
+  Index& index_of(const Keys& keys) {
     return keys.kind == mvcc::KeyRange::Kind::kSingle ? single_ : ranges_;
   }
 
   const Limits limits_;
   Answers answers_;
   std::unordered_map<std::string_view, Answers::iterator> by_request_;
-  Places single_;  // by key
-  Places ranges_;  // by first key
+  // Both indexes are ordered by the first key of an entry.
+  Index single_;
+  Index ranges_;
   std::size_t bytes_ = 0;
-  std::deque<Keys> changes_;  // the last ones
+  std::deque<Keys> changes_;  // Only the latest writes are remembered.
   std::uint64_t changes_made_ = 0;
+  std::uint64_t cleared_at_change_ = 0;
 };
 
 }  // namespace etcd::proxy

@@ -16,7 +16,7 @@ base::SharedBytes bytes(std::string text) {
   return base::SharedBytes(std::move(text));
 }
 
-TEST(ReadCache, ForgetsTheAnswerUsedLeastRecently) {
+TEST(ReadCache, EvictsTheLeastRecentlyUsedEntry) {
   ReadCache cache({.answers = 2});
   for (const char* request : {"a", "b"})
     cache.add(cache.begin_read(0), request, std::nullopt, bytes(request));
@@ -27,7 +27,7 @@ TEST(ReadCache, ForgetsTheAnswerUsedLeastRecently) {
   EXPECT_EQ(cache.size(), 2u);
 }
 
-TEST(ReadCache, KeepsWithinItsBytes) {
+TEST(ReadCache, StaysWithinItsByteLimit) {
   ReadCache cache({.answers = 100, .bytes = 100});
   cache.add(cache.begin_read(0), "a", std::nullopt, bytes(std::string(60, 'x')));
   cache.add(cache.begin_read(0), "b", std::nullopt, bytes(std::string(60, 'x')));
@@ -37,7 +37,7 @@ TEST(ReadCache, KeepsWithinItsBytes) {
   EXPECT_NE(cache.find("b", 0), nullptr);
 }
 
-TEST(ReadCache, ForgetsOldAnswers) {
+TEST(ReadCache, ExpiresOldEntries) {
   ReadCache cache({.answers = 10, .bytes = 100, .age_ns = 5});
   cache.add(cache.begin_read(7), "a", std::nullopt, bytes("a"));
   EXPECT_NE(cache.find("a", 12), nullptr);
@@ -45,7 +45,7 @@ TEST(ReadCache, ForgetsOldAnswers) {
   EXPECT_EQ(cache.size(), 0u);
 }
 
-TEST(ReadCache, DoesNotKeepWhatWasUnderWayDuringAWrite) {
+TEST(ReadCache, IgnoresAReadThatOverlappedAWrite) {
   ReadCache cache({});
   const ReadCache::Ticket ticket = cache.begin_read(0);
   cache.drop(KeyRange::of("k", ""));
@@ -53,6 +53,17 @@ TEST(ReadCache, DoesNotKeepWhatWasUnderWayDuringAWrite) {
   cache.add(ticket, "of j", KeyRange::of("j", ""), bytes("good"));
   EXPECT_EQ(cache.find("of k", 0), nullptr);
   EXPECT_NE(cache.find("of j", 0), nullptr);
+}
+
+TEST(ReadCache, ClearsAllEntriesAndReadsInFlight) {
+  ReadCache cache({});
+  const ReadCache::Ticket ticket = cache.begin_read(0);
+  cache.add(ticket, "before", std::nullopt, bytes("old"));
+  cache.clear();
+  cache.add(ticket, "in flight", std::nullopt, bytes("old"));
+  EXPECT_EQ(cache.size(), 0U);
+  cache.add(cache.begin_read(0), "after", KeyRange::of("k", ""), bytes("new"));
+  EXPECT_EQ(cache.size(), 1U);
 }
 
 KeyRange random_range(base::Rng& rng, std::string& begin, std::string& end) {
@@ -65,11 +76,11 @@ KeyRange random_range(base::Rng& rng, std::string& begin, std::string& end) {
   return KeyRange::of(begin, end);
 }
 
-TEST(ReadCache, DropsJustWhatAWriteTouches) {
+TEST(ReadCache, DropsOnlyTheEntriesThatAWriteAffects) {
   base::Rng rng(11);
   for (int round = 0; round < 300; ++round) {
     ReadCache cache({});
-    std::vector<std::set<char>> keys;  // what each answer depends on
+    std::vector<std::set<char>> keys;  // Each entry depends on these keys.
     std::string begin, end;
     const auto letters = [](const KeyRange& range) {
       std::set<char> all;

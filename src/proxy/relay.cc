@@ -8,7 +8,7 @@ namespace etcd::proxy {
 
 namespace {
 
-constexpr int kReadsAtOnce = 4;  // then others have their turn
+constexpr int kMaxReadsPerPass = 4;
 using Outcome = rpc::Channel::Outcome;
 
 }  // namespace
@@ -30,10 +30,10 @@ Relay::~Relay() {
 }
 
 void Relay::on_ready(Side& side, std::uint32_t events) {
-  bool is_whole = true;
-  if ((events & EPOLLOUT) != 0) is_whole = write(side, std::exchange(side.waiting, {}));
-  if (is_whole && (events & ~EPOLLOUT) != 0) is_whole = carry(side);
-  if (is_whole && !is_over()) {
+  bool is_intact = true;
+  if ((events & EPOLLOUT) != 0) is_intact = write(side, std::exchange(side.unsent, {}));
+  if (is_intact && (events & ~EPOLLOUT) != 0) is_intact = copy_from(side);
+  if (is_intact && !is_finished()) {
     for (Side& each : sides_) watch(each);
     return;
   }
@@ -42,9 +42,9 @@ void Relay::on_ready(Side& side, std::uint32_t events) {
 }
 
 // Returns false if a connection is broken.
-bool Relay::carry(Side& from) {
+bool Relay::copy_from(Side& from) {
   Side& to = opposite(from);
-  for (int i = 0; i < kReadsAtOnce && to.waiting.empty() && !from.input_ended; ++i) {
+  for (int i = 0; i < kMaxReadsPerPass && to.unsent.empty() && !from.input_ended; ++i) {
     const rpc::Channel::Transfer read = from.channel->read(scratch_);
     if (read.outcome == Outcome::kWouldBlock) return true;
     from.input_ended = read.outcome == Outcome::kEnded;
@@ -53,14 +53,14 @@ bool Relay::carry(Side& from) {
   return true;
 }
 
-// Keeps what the connection does not take yet. The end goes out behind the last byte.
+// Buffers the bytes that the socket does not accept yet. A half-close follows the last byte.
 bool Relay::write(Side& to, std::string_view bytes) {
   while (!bytes.empty()) {
     const iovec piece{const_cast<char*>(bytes.data()), bytes.size()};
     const rpc::Channel::Transfer written = to.channel->write({&piece, 1});
     if (written.outcome == Outcome::kEnded) return false;
     if (written.outcome == Outcome::kWouldBlock) {
-      to.waiting = bytes;
+      to.unsent = bytes;
       return true;
     }
     bytes.remove_prefix(written.bytes);
@@ -69,12 +69,12 @@ bool Relay::write(Side& to, std::string_view bytes) {
   return true;
 }
 
-// A connection that is neither read nor written is not watched at all: its end would be told again
-// and again.
+// A socket that is neither read nor written is not watched, because epoll would report its hangup
+// in every pass.
 void Relay::watch(Side& side) {
   std::uint32_t wanted = 0;
-  if (!side.waiting.empty()) wanted |= EPOLLOUT;
-  if (!side.input_ended && opposite(side).waiting.empty()) wanted |= EPOLLIN;
+  if (!side.unsent.empty()) wanted |= EPOLLOUT;
+  if (!side.input_ended && opposite(side).unsent.empty()) wanted |= EPOLLIN;
   const std::uint32_t before = std::exchange(side.interest, wanted);
   if (before == wanted) return;
   const int fd = side.channel->fd();
@@ -83,7 +83,7 @@ void Relay::watch(Side& side) {
   loop_.watch(fd, wanted, [this, &side](std::uint32_t events) { on_ready(side, events); });
 }
 
-bool Relay::is_over() const {
+bool Relay::is_finished() const {
   return sides_[0].output_ended && sides_[1].output_ended;
 }
 

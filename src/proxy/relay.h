@@ -1,8 +1,10 @@
-// Relay: carries bytes between two connections, both ways, without looking at them.
+// Relay: copies bytes between two connections in both directions.
 //
-// Owner: its maker, on the loop's thread. When one side sends no more, the other one is told so and
-// may still answer. It reads from a side only while the other one takes what came before: so a
-// relay holds at most one buffer each way, and an idle one none.
+// A half-close is forwarded, and the other side may still answer. The relay reads from a side only
+// after the other side has accepted the previous bytes. So it holds at most one buffer in each
+// direction, and none while it is idle.
+//
+// Owner: its creator, on the loop's thread.
 #pragma once
 
 #include <cstdint>
@@ -19,8 +21,8 @@ namespace etcd::proxy {
 
 class Relay {
  public:
-  // `on_end` comes once, when both sides have ended or one is broken; it may destroy the relay.
-  // `scratch` may be shared by all relays of a loop.
+  // `on_end` is called once, when both sides have closed or one is broken. It may destroy the
+  // relay. `scratch` may be shared by all relays of a loop.
   Relay(rpc::Loop& loop, std::unique_ptr<rpc::Channel> one, std::unique_ptr<rpc::Channel> other,
         std::span<char> scratch, std::function<void()> on_end);
   ~Relay();
@@ -30,18 +32,18 @@ class Relay {
  private:
   struct Side {
     std::unique_ptr<rpc::Channel> channel;
-    std::string waiting = {};  // for the channel to take
+    std::string unsent = {};
     bool input_ended = false;
     bool output_ended = false;
-    std::uint32_t interest = 0;  // 0: not watched
+    std::uint32_t interest = 0;  // Zero means that the loop does not watch the socket.
   };
 
   Side& opposite(Side& side) { return &side == &sides_[0] ? sides_[1] : sides_[0]; }
   void on_ready(Side& side, std::uint32_t events);
-  bool carry(Side& from);
+  bool copy_from(Side& from);
   bool write(Side& to, std::string_view bytes);
   void watch(Side& side);
-  bool is_over() const;
+  bool is_finished() const;
 
   rpc::Loop& loop_;
   Side sides_[2];

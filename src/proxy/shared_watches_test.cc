@@ -2,153 +2,281 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <list>
+
 #include "base/rng.h"
+#include "client/encoding.h"
 
 namespace etcd::proxy {
 namespace {
 
-// A cluster with one key, each of whose revisions is an event. Watches bring them when the test
-// says so.
-class Cluster {
- public:
-  struct Watch {
-    std::int64_t next;
-    client::Watch::Events events;
+// Records what a watcher gets.
+struct Recorder : SharedWatches::Watcher {
+  explicit Recorder(std::int64_t start) : first(start) { next_revision = start; }
+
+  void on_created(const client::WatchResponse& response) override {
+    if (first == 0) first = response.header.revision + 1;
+    if (response.canceled) outcome = "refused";
+  }
+  void on_events(const EventBatch& batch, std::int64_t first_revision) override {
+    for (const WatchMessage& message : batch) {
+      for (const auto& event : message.events) {
+        if (event.revision >= first_revision) revisions.push_back(event.revision);
+      }
+    }
+  }
+  void on_notification(const client::ResponseHeader&) override {}
+  void on_progress(const client::ResponseHeader& header) override { progress = header.revision; }
+  void on_canceled(const client::WatchResponse&) override { outcome = "compacted"; }
+  void on_failure(const rpc::GrpcStatus& status) override { outcome = name_of(status.code); }
+
+  std::int64_t first;
+  std::vector<std::int64_t> revisions;
+  std::int64_t progress = 0;
+  std::string outcome;
+};
+
+// Simulates a member with one key. Its streams send a response only when the test steps them.
+class SharedWatchesTest : public ::testing::Test {
+ protected:
+  struct FakeStream {
+    std::int64_t start = 0;
+    std::int64_t next = 0;
+    UpstreamCall::Events events;
+    bool is_created = false;
+    bool owes_progress = false;
   };
+  struct Handle : SharedWatches::Stream {
+    void request_progress() override { stream->owes_progress = true; }
+    std::shared_ptr<FakeStream> stream = std::make_shared<FakeStream>();
+  };
+  using Revisions = std::vector<std::int64_t>;
 
-  SharedWatches::Open open() {
-    return [this](const WatchedKeys&, std::int64_t from_revision, client::Watch::Events events) {
-      auto watch = std::make_shared<Watch>(Watch{from_revision, std::move(events)});
-      watches_.push_back(watch);
-      return watch;
-    };
+  ~SharedWatchesTest() override { remove_all(); }
+
+  Recorder& watch(std::int64_t start, const WatchKey& key = {"k"}) {
+    shared_.add(key, recorders_.emplace_back(start));
+    return recorders_.back();
   }
-  void write() { ++revision; }
-  std::vector<std::shared_ptr<Watch>> watches() {
-    std::vector<std::shared_ptr<Watch>> alive;
-    for (const auto& weak : watches_) {
-      if (auto watch = weak.lock()) alive.push_back(std::move(watch));
-    }
-    return alive;
+  void remove_all() {
+    for (Recorder& recorder : recorders_) shared_.remove(recorder);
+    recorders_.clear();
   }
-  // The next events of a watch, at most `count`.
-  void bring(Watch& watch, std::int64_t count) {
+  void write() { history_.push_back(++revision_); }
+  std::vector<std::shared_ptr<FakeStream>> streams() {
+    std::erase_if(streams_, [](const auto& stream) { return stream.expired(); });
+    return {streams_.begin(), streams_.end()};
+  }
+  bool has_started(const FakeStream& stream) const {
+    return stream.start <= (is_go_member_ ? revision_ : revision_ + 1);
+  }
+  // Sends the stream's next response, and returns false if there is none.
+  bool step(FakeStream& stream, std::size_t max_events = 100) {
     client::WatchResponse response;
-    response.header.revision = revision;
-    for (; count > 0 && watch.next <= revision; --count) {
-      response.events.emplace_back().kv.mod_revision = watch.next++;
+    response.header.revision = revision_;
+    auto event = std::ranges::lower_bound(history_, stream.next);
+    if (!std::exchange(stream.is_created, true)) {
+      response.created = true;
+      response.canceled = refuses_;
+      if (stream.next == 0) stream.next = revision_ + 1;
+    } else if (stream.next < compacted_) {
+      response.canceled = true;
+      response.compact_revision = compacted_;
+    } else if (event != history_.end()) {
+      for (; event != history_.end() && response.events.size() < max_events; ++event)
+        response.events.emplace_back().kv.mod_revision = *event;
+      stream.next = response.events.back().kv.mod_revision + 1;
+    } else if (std::exchange(stream.owes_progress, false) && has_started(stream)) {
+      response.watch_id = kNoWatchId;
+    } else {
+      return false;
     }
-    const auto tell = watch.events.on_response;
-    if (!response.events.empty()) tell(response);
+    stream.events.on_message(base::SharedBytes(client::encode(response)));
+    return true;
+  }
+  void settle() {
+    for (bool is_busy = true; std::exchange(is_busy, false);) {
+      for (const auto& stream : streams()) is_busy |= step(*stream);
+    }
+  }
+  void end_streams(const UpstreamCall::End& end = {.status = {}, .is_interruption = true}) {
+    for (const auto& stream : streams()) stream->events.on_end(end);
+  }
+  void compact_after_writes_of_other_keys() {
+    revision_ += 10;
+    compacted_ = revision_;
+    for (const auto& stream : streams()) stream->next = revision_ + 1;
   }
 
-  std::int64_t revision = 1;
-
- private:
-  std::vector<std::weak_ptr<Watch>> watches_;
+  std::int64_t revision_ = 1;
+  std::int64_t compacted_ = 0;
+  Revisions history_;
+  bool refuses_ = false;
+  bool is_go_member_ = false;
+  std::vector<std::weak_ptr<FakeStream>> streams_;
+  base::Metrics metrics_;
+  SharedWatches shared_{
+      [this](const SharedWatches::OpenRequest& request, UpstreamCall::Events events) {
+        auto handle = std::make_unique<Handle>();
+        handle->stream->start = handle->stream->next = request.start_revision;
+        handle->stream->events = std::move(events);
+        streams_.push_back(handle->stream);
+        return handle;
+      },
+      metrics_};
+  std::list<Recorder> recorders_;
 };
 
-// Notes the revisions that it gets.
-struct Listener : SharedWatches::Watcher {
-  explicit Listener(std::int64_t from) : begun(from) { next_revision = from; }
-
-  void on_response(const Delivery& delivery, std::int64_t from_revision) override {
-    for (const client::Event& event : delivery.response().events) {
-      if (event.kv.mod_revision >= from_revision) got.push_back(event.kv.mod_revision);
-    }
-  }
-  void on_end(const client::Error& error, const client::WatchResponse&) override {
-    ended = error.message;
-  }
-
-  std::int64_t begun;
-  std::vector<std::int64_t> got;
-  std::string ended;
-};
-
-TEST(SharedWatches, BringsEachWatcherAllOnceAndEndsUpWithOneWatch) {
-  for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+TEST_F(SharedWatchesTest, DeliversEachEventOnceAndEndsUpWithOneSource) {
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
     base::Rng rng(seed);
-    base::Metrics metrics;
-    Cluster cluster;
-    SharedWatches shared(cluster.open(), metrics);
-    std::vector<std::unique_ptr<Listener>> listeners;
-    const WatchedKeys keys{"k", "", ""};
-    for (int step = 0; step < 200; ++step) {
-      const auto watches = cluster.watches();
-      switch (rng.below(4)) {
-        case 0: cluster.write(); break;
-        case 1: {  // from the past, from now on, or from the future
-          const auto from = static_cast<std::int64_t>(
-              1 + rng.below(static_cast<std::uint64_t>(cluster.revision) + 3));
-          listeners.push_back(std::make_unique<Listener>(from));
-          shared.add(keys, *listeners.back());
-          break;
-        }
-        default:
-          if (!watches.empty())
-            cluster.bring(*watches[rng.below(watches.size())],
-                          1 + static_cast<std::int64_t>(rng.below(5)));
+    revision_ = 1;
+    history_.clear();
+    for (int i = 0; i < 200; ++i) {
+      const auto open = streams();
+      const std::uint64_t choice = rng.below(10);
+      if (choice < 2) {
+        write();
+      } else if (choice < 4 || open.empty()) {
+        watch(static_cast<std::int64_t>(rng.below(static_cast<std::uint64_t>(revision_) + 4)));
+      } else if (choice == 4) {
+        open[rng.below(open.size())]->events.on_end({.status = {}, .is_interruption = true});
+      } else {
+        step(*open[rng.below(open.size())], 1 + rng.below(5));
       }
     }
-    for (int i = 0; i < 3; ++i) {
-      cluster.write();
-      for (const auto& watch : cluster.watches()) cluster.bring(*watch, 1000);
+    for (int i = 0; i < 4; ++i) {
+      write();
+      settle();
     }
-    EXPECT_LE(shared.sources(), 1u) << seed;
-    for (const auto& listener : listeners) {
-      std::vector<std::int64_t> all;
-      for (std::int64_t revision = std::max<std::int64_t>(listener->begun, 1);
-           revision <= cluster.revision; ++revision) {
-        all.push_back(revision);
-      }
-      EXPECT_EQ(listener->got, all) << seed;
-      shared.remove(*listener);
+    EXPECT_EQ(shared_.sources(), 1U) << seed;
+    for (const Recorder& recorder : recorders_) {
+      const Revisions expected(std::ranges::lower_bound(history_, recorder.first), history_.end());
+      EXPECT_EQ(recorder.revisions, expected) << seed;
     }
-    EXPECT_EQ(shared.sources(), 0u);
-    EXPECT_TRUE(cluster.watches().empty());
+    remove_all();
+    EXPECT_TRUE(streams().empty());
   }
 }
 
-TEST(SharedWatches, LetsNobodyWaitForTheHistoryOfAnother) {
-  base::Metrics metrics;
-  Cluster cluster;
-  cluster.revision = 1000;
-  SharedWatches shared(cluster.open(), metrics);
-  Listener current(1001), late(1);
-  shared.add({"k", "", ""}, current);
-  const std::weak_ptr<Cluster::Watch> watch = cluster.watches().front();
-  shared.add({"k", "", ""}, late);
-  for (int i = 0; i < 2; ++i) {
-    cluster.write();
-    if (const auto alive = watch.lock()) cluster.bring(*alive, 1);
-  }
-  EXPECT_EQ(current.got, (std::vector<std::int64_t>{1001, 1002}));
+TEST_F(SharedWatchesTest, DoesNotDelayAWatcherWithTheHistoryOfAnother) {
+  for (int i = 0; i < 10; ++i) write();
+  watch(2);
+  step(*streams().at(0));
+  const Recorder& current = watch(0);
+  step(*streams().at(1));
+  write();
+  step(*streams().at(1));
+  EXPECT_EQ(current.revisions, Revisions{12});
 }
 
-TEST(SharedWatches, TellsAllWatchersThatTheClusterHasEndedTheWatch) {
-  base::Metrics metrics;
-  Cluster cluster;
-  SharedWatches shared(cluster.open(), metrics);
-  Listener one(5), two(5);
-  shared.add({"k", "", ""}, one);
-  shared.add({"k", "", ""}, two);
-  ASSERT_EQ(cluster.watches().size(), 1u);
-  const auto end = cluster.watches().front()->events.on_end;
-  end({client::Code::kOutOfRange, "compacted"}, {});
-  EXPECT_EQ(one.ended, "compacted");
-  EXPECT_EQ(two.ended, "compacted");
-  EXPECT_EQ(shared.sources(), 0u);
+TEST_F(SharedWatchesTest, CancelsOnlyTheWatchersThatNeedCompactedRevisions) {
+  const Recorder& old = watch(0);
+  settle();
+  compact_after_writes_of_other_keys();
+  const Recorder& recent = watch(0);
+  settle();
+  ASSERT_EQ(shared_.sources(), 1U);
+  end_streams();
+  write();
+  settle();
+  EXPECT_EQ(old.outcome, "compacted");
+  EXPECT_EQ(recent.revisions, Revisions{revision_});
 }
 
-TEST(SharedWatches, KeepsUsersApart) {
-  base::Metrics metrics;
-  Cluster cluster;
-  SharedWatches shared(cluster.open(), metrics);
-  Listener one(5), two(5);
-  shared.add({"k", "", "token"}, one);
-  shared.add({"k", "", "other token"}, two);
-  EXPECT_EQ(cluster.watches().size(), 2u);
+TEST_F(SharedWatchesTest, ResumesAQuietWatchThatWasRefreshed) {
+  const Recorder& quiet = watch(0);
+  settle();
+  compact_after_writes_of_other_keys();
+  shared_.refresh(1);
+  settle();
+  end_streams();
+  write();
+  settle();
+  EXPECT_EQ(quiet.revisions, Revisions{revision_});
+  EXPECT_EQ(quiet.progress, 0);
+}
+
+TEST_F(SharedWatchesTest, ReportsACompactedStartRevisionDespiteAnOlderSource) {
+  watch(0);
+  settle();
+  compact_after_writes_of_other_keys();
+  const Recorder& late = watch(5);
+  settle();
+  EXPECT_EQ(late.outcome, "compacted");
+}
+
+TEST_F(SharedWatchesTest, ChecksEachNewWatcherAndBreaksTheStreamsOfThoseThatCannotResume) {
+  const Recorder& old = watch(0);
+  settle();
+  refuses_ = true;
+  const Recorder& recent = watch(0);
+  settle();
+  EXPECT_EQ(recent.outcome, "refused");
+  EXPECT_EQ(old.outcome, "");
+  end_streams();
+  settle();
+  EXPECT_EQ(old.outcome, "Unavailable");
+}
+
+TEST_F(SharedWatchesTest, PassesAMembersErrorToAllWatchers) {
+  const Recorder& one = watch(0);
+  const Recorder& two = watch(0);
+  settle();
+  end_streams({{rpc::GrpcCode::kResourceExhausted, "too large"}});
+  EXPECT_EQ(one.outcome, "ResourceExhausted");
+  EXPECT_EQ(two.outcome, "ResourceExhausted");
+  EXPECT_EQ(shared_.sources(), 0U);
+}
+
+TEST_F(SharedWatchesTest, IgnoresProgressThatWasRequestedEarlier) {
+  Recorder& recorder = watch(0);
+  settle();
+  shared_.refresh(1);
+  shared_.request_progress(recorder);
+  step(*streams().at(0));
+  EXPECT_EQ(recorder.progress, 0);
+  ++revision_;
+  settle();
+  EXPECT_EQ(recorder.progress, revision_);
+}
+
+TEST_F(SharedWatchesTest, GetsProgressFromAQuietGoMemberAfterResuming) {
+  is_go_member_ = true;
+  Recorder& recorder = watch(0);
+  settle();
+  write();
+  settle();
+  end_streams();
+  settle();
+  shared_.request_progress(recorder);
+  settle();
+  ASSERT_EQ(recorder.progress, 0);
+  shared_.retry_progress(recorder);
+  settle();
+  EXPECT_EQ(recorder.progress, revision_);
+  EXPECT_EQ(recorder.revisions, Revisions{revision_});
+}
+
+TEST_F(SharedWatchesTest, DeliversNoPartOfAnInterruptedResponse) {
+  const Recorder& recorder = watch(0);
+  settle();
+  write();
+  client::WatchResponse fragment;
+  fragment.fragment = true;
+  fragment.events.emplace_back().kv.mod_revision = revision_;
+  streams().at(0)->events.on_message(base::SharedBytes(client::encode(fragment)));
+  end_streams();
+  settle();
+  EXPECT_EQ(recorder.revisions, Revisions{revision_});
+}
+
+TEST_F(SharedWatchesTest, KeepsUsersApart) {
+  watch(0, {"k", {.token = "one"}});
+  watch(0, {"k", {.token = "two"}});
+  settle();
+  EXPECT_EQ(shared_.sources(), 2U);
 }
 
 }  // namespace

@@ -1,141 +1,132 @@
 #include "proxy/upstream.h"
 
-#include <utility>
+#include <algorithm>
 
 namespace etcd::proxy {
 
 namespace {
 
-rpc::GrpcStatus refusal_of(const Error& error) {
+constexpr std::chrono::seconds kMinSharedCallTimeout{30};
+
+rpc::GrpcStatus status_of(const Error& error) {
   if (error.code == Errc::kEmptyKey)
     return {rpc::GrpcCode::kInvalidArgument, "etcdserver: key is not provided"};
   return {rpc::GrpcCode::kInternal, describe(error)};
 }
 
-// A request that keeps itself until it is answered.
-struct Pending {
-  std::unique_ptr<UpstreamCall> call;
-  Upstream::OnAnswer on_answer;
-  base::SharedBytes answer;
-};
+// Wraps the events, so that they get responses without the prefix. A malformed response ends the
+// call for them.
+UpstreamCall::Events stripping(const KeyPrefix& prefix, const MessageShape* shape,
+                               UpstreamCall::Events events) {
+  const auto inner = std::make_shared<UpstreamCall::Events>(std::move(events));
+  const auto finish = [inner](UpstreamCall::End end) {
+    if (auto on_end = std::exchange(inner->on_end, {})) on_end(std::move(end));
+  };
+  return {.on_message =
+              [&prefix, shape, inner, finish](const base::SharedBytes& message) {
+                auto stripped = prefix.strip_from(message.view(), shape);
+                if (!stripped) return finish({status_of(stripped.error())});
+                if (inner->on_end) inner->on_message(base::SharedBytes(std::move(*stripped)));
+              },
+          .on_end = finish};
+}
 
 }  // namespace
 
-UpstreamCall::UpstreamCall(std::shared_ptr<client::Client> client, client::Exchange::Spec spec,
-                           Events events)
-    : client_(std::move(client)) {
-  auto on_end = [end =
-                     std::move(events.on_end)](const std::optional<client::Error>& error) mutable {
-    end(error ? status_of(*error) : rpc::GrpcStatus());
+tl::expected<std::unique_ptr<UpstreamCall>, rpc::GrpcStatus> Upstream::open(
+    Request request, UpstreamCall::Events events) {
+  const MethodShape shape = prefix_.is_empty() ? MethodShape() : shape_of(request.method.path);
+  if (shape.request != nullptr) {
+    auto message = prefix_.add_to(request.message, shape.request);
+    if (!message) return tl::unexpected(status_of(message.error()));
+    request.message = std::move(*message);
+  }
+  if (shape.response != nullptr) events = stripping(prefix_, shape.response, std::move(events));
+  return std::make_unique<UpstreamCall>(members_, std::move(request), std::move(events));
+}
+
+void Upstream::call(Request request, OnAnswer on_answer) {
+  start(++last_id_, std::move(request), std::move(on_answer));
+}
+
+void Upstream::start(CallId id, Request request, OnAnswer on_answer) {
+  struct Pending {
+    OnAnswer on_answer;
+    base::SharedBytes response;
   };
-  exchange_ =
-      client_->core().start(std::move(spec), {std::move(events.on_message), std::move(on_end)});
-}
-
-// This may be the last owner, and an event of the client.
-UpstreamCall::~UpstreamCall() {
-  if (client_.use_count() == 1) {
-    rpc::Loop& loop = client_->core().loop();
-    loop.post([client = std::move(client_)] {});
-  }
-}
-
-Upstream::GiveUp Upstream::call(Request request, OnAnswer on_answer) {
-  const MethodShape shape = shape_of(request.method.path);
-  auto message = prefix_.add_to(request.message.view(), shape.request);
-  if (!message) {
-    on_answer(tl::unexpected(refusal_of(message.error())));
-    return [] {};
-  }
-  client::Exchange::Spec spec{.method = request.method, .message = std::move(*message)};
-  spec.until_ns = request.until_ns;
   const auto pending = std::make_shared<Pending>();
   pending->on_answer = std::move(on_answer);
   UpstreamCall::Events events;
-  events.on_message = [pending](base::SharedBytes bytes) { pending->answer = std::move(bytes); };
-  events.on_end = [this, pending, shape](rpc::GrpcStatus status) {
-    const auto call = std::move(pending->call);  // its events hold `pending`
-    if (!status.ok()) return pending->on_answer(tl::unexpected(std::move(status)));
-    pending->on_answer(shown(std::move(pending->answer), shape));
+  events.on_message = [pending](base::SharedBytes bytes) { pending->response = std::move(bytes); };
+  events.on_end = [this, id, pending](UpstreamCall::End end) {
+    unary_calls_.erase(id);
+    if (!end.status.ok()) return pending->on_answer(tl::unexpected(std::move(end.status)));
+    pending->on_answer(std::move(pending->response));
   };
-  pending->call = std::make_unique<UpstreamCall>(clients_.of(request.token), std::move(spec),
-                                                 std::move(events));
-  return [weak = std::weak_ptr(pending)] {
-    if (const auto given_up = weak.lock()) given_up->call.reset();
-  };
+  auto opened = open(std::move(request), std::move(events));
+  if (!opened) return pending->on_answer(tl::unexpected(std::move(opened.error())));
+  unary_calls_.emplace_hint(unary_calls_.end(), id, std::move(*opened));
 }
 
-Upstream::Answer Upstream::shown(base::SharedBytes answer, const MethodShape& shape) const {
-  if (prefix_.is_empty() || shape.response == nullptr) return answer;
-  auto cut = prefix_.cut_from(answer.view(), shape.response);
-  if (!cut) return tl::unexpected(refusal_of(cut.error()));
-  return base::SharedBytes(std::move(*cut));
+void Upstream::call_for_many(Request request, OnAnswer on_answer) {
+  request.deadline =
+      std::max(request.deadline.value_or(Time()), now(loop()) + kMinSharedCallTimeout);
+  call(std::move(request), [on_answer = std::move(on_answer)](Answer answer) mutable {
+    if (!answer && answer.error().code == rpc::GrpcCode::kDeadlineExceeded) {
+      answer.error() = {rpc::GrpcCode::kUnavailable, "etcdserver: request timed out"};
+    }
+    on_answer(std::move(answer));
+  });
 }
 
-void Upstream::forward(const client::Method& method, rpc::UnaryCall call) {
-  Request request = request_of(method, call);
-  const auto give_up = std::make_shared<GiveUp>();
-  call.on_cancel([give_up] {
-    if (*give_up) (*give_up)();
+void Upstream::forward(const client::Method& method, rpc::UnaryCall call,
+                       std::function<void()> on_done) {
+  const CallId id = ++last_id_;
+  call.on_cancel([this, id, on_done] {
+    if (on_done) on_done();
+    unary_calls_.erase(id);
   });
-  *give_up = this->call(std::move(request), [call = std::move(call)](Answer answer) mutable {
-    respond(std::move(call), std::move(answer));
-  });
+  Request request = request_of(method, call.info(), call.request());
+  start(id, std::move(request),
+        [call = std::move(call), on_done = std::move(on_done)](Answer answer) mutable {
+          if (on_done) on_done();
+          respond(std::move(call), std::move(answer));
+        });
 }
 
 void Upstream::forward(const client::Method& method, rpc::StreamCall call,
                        const base::SharedBytes& request) {
-  const MethodShape shape = shape_of(method.path);
-  auto asked = prefix_.add_to(request.view(), shape.request);
-  if (!asked) return call.finish(refusal_of(asked.error()));
-  client::Exchange::Spec spec{.method = method, .message = std::move(*asked)};
-  spec.kind = client::Exchange::Kind::kAnswerStream;
-  spec.until_ns = limit_of(call.info());
-  const auto held = std::make_shared<std::unique_ptr<UpstreamCall>>();
+  // The events of the client's call own the upstream call, so both end together.
+  const auto owned = std::make_shared<std::unique_ptr<UpstreamCall>>();
   UpstreamCall::Events events;
-  events.on_message = [this, shape, call, held](base::SharedBytes bytes) mutable {
-    Answer answer = shown(std::move(bytes), shape);
-    if (!answer) {
-      call.finish(std::move(answer.error()));
-      const auto given_up = std::move(*held);
-      return;
-    }
-    base::Rope message;
-    message.append(std::move(*answer));
-    if (!call.send(std::move(message)) && *held) (*held)->hold_answers(true);
+  events.on_message = [call, weak = std::weak_ptr(owned)](base::SharedBytes bytes) mutable {
+    if (call.send(rope_of(std::move(bytes)))) return;
+    if (const auto upstream = weak.lock()) (*upstream)->hold_responses(true);
   };
-  events.on_end = [call, held](rpc::GrpcStatus status) mutable {
-    call.finish(std::move(status));
-    const auto ended = std::move(*held);
-  };
-  const auto go_on = [held] {
-    if (*held) (*held)->hold_answers(false);
-  };
-  call.set_events({.on_writable = go_on, .on_cancel = [held] { held->reset(); }});
-  *held = std::make_unique<UpstreamCall>(clients_.of(token_of(call.info())), std::move(spec),
-                                         std::move(events));
+  events.on_end = [call](UpstreamCall::End end) mutable { call.finish(std::move(end.status)); };
+  auto opened = open(request_of(method, call.info(), request), std::move(events));
+  if (!opened) return call.finish(std::move(opened.error()));
+  *owned = std::move(*opened);
+  call.set_events({.on_writable = [owned] { (*owned)->hold_responses(false); }});
 }
 
-Upstream::Request request_of(const client::Method& method, const rpc::UnaryCall& call) {
-  return {.method = method,
-          .message = call.request(),
-          .token = token_of(call.info()),
-          .until_ns = limit_of(call.info())};
+Upstream::Request request_of(const client::Method& method, const rpc::CallInfo& info,
+                             const base::SharedBytes& message) {
+  Upstream::Request request{
+      .method = method, .message = std::string(message.view()), .caller = caller_of(info)};
+  if (info.deadline_ns != rpc::kNoDeadline) request.deadline = Time(info.deadline_ns);
+  return request;
 }
 
 void respond(rpc::UnaryCall call, Upstream::Answer answer) {
   if (!answer) return std::move(call).fail(std::move(answer.error()));
-  base::Rope bytes;
-  bytes.append(std::move(*answer));
-  std::move(call).respond(std::move(bytes));
+  std::move(call).respond(rope_of(std::move(*answer)));
 }
 
-std::int64_t limit_of(const rpc::CallInfo& info) {
-  return info.deadline_ns == rpc::kNoDeadline ? 0 : info.deadline_ns;
-}
-
-rpc::GrpcStatus status_of(const client::Error& error) {
-  return {static_cast<rpc::GrpcCode>(error.code), error.message};
+base::Rope rope_of(base::SharedBytes bytes) {
+  base::Rope rope;
+  rope.append(std::move(bytes));
+  return rope;
 }
 
 }  // namespace etcd::proxy

@@ -1,86 +1,92 @@
-// Upstream: calls to the cluster on behalf of the proxy's clients, with messages as they are on the
-// wire.
+// Upstream: makes the proxy's calls to the cluster. It adds the namespace to the keys of requests
+// and strips it from responses; messages stay encoded.
 //
-// Owner: the proxy, on its loop. Repetitions are those of the client library: a read goes to the
-// next server, a write only if no server has begun with it.
+// Owner: the proxy, on its loop. Destroying it cancels its calls without running their callbacks.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <tl/expected.hpp>
+#include <utility>
 
 #include "base/bytes.h"
 #include "base/unique_function.h"
-#include "client/core.h"
-#include "proxy/clients.h"
+#include "client/encoding.h"
 #include "proxy/key_prefix.h"
+#include "proxy/upstream_call.h"
 #include "rpc/call.h"
 #include "rpc/status.h"
 
 namespace etcd::proxy {
 
-// A call under way. Dropping it gives the call up, without an event.
-class UpstreamCall {
- public:
-  struct Events {
-    base::UniqueFunction<void(base::SharedBytes message)> on_message;
-    base::UniqueFunction<void(rpc::GrpcStatus status)> on_end;  // once, the last event
-  };
-  UpstreamCall(std::shared_ptr<client::Client> client, client::Exchange::Spec spec, Events events);
-  ~UpstreamCall();
-  UpstreamCall(const UpstreamCall&) = delete;
-  UpstreamCall& operator=(const UpstreamCall&) = delete;
-
-  // Of a stream both ways, once the first answer is there.
-  void send(std::string_view message) { exchange_->send(message); }
-  void hold_answers(bool held_up) { exchange_->hold_answers(held_up); }
-
- private:
-  std::shared_ptr<client::Client> client_;  // outlives the exchange
-  std::shared_ptr<client::Exchange> exchange_;
-};
-
 class Upstream {
  public:
-  // Both must outlive it.
-  Upstream(Clients& clients, const KeyPrefix& prefix) : clients_(clients), prefix_(prefix) {}
-
+  using Request = UpstreamCall::Request;
   using Answer = tl::expected<base::SharedBytes, rpc::GrpcStatus>;
   using OnAnswer = base::UniqueFunction<void(Answer)>;
-  struct Request {
-    client::Method method;
-    base::SharedBytes message;
-    std::string token = {};
-    std::int64_t until_ns = 0;  // monotonic; 0: no limit
-  };
-  // One request and its answer, with the prefix put before keys and cut off again. What it returns
-  // gives it up, if it is not answered yet: then nothing more is called.
-  using GiveUp = std::function<void()>;
-  GiveUp call(Request request, OnAnswer on_answer);
-  // Answers `call` as the cluster does. If the client goes away, the cluster learns of it.
-  void forward(const client::Method& method, rpc::UnaryCall call);
-  // The same for a stream of answers.
+
+  // `members` must outlive it.
+  Upstream(Members& members, std::string key_prefix)
+      : members_(members), prefix_(std::move(key_prefix)) {}
+
+  // Starts a call of any kind. The caller owns it.
+  tl::expected<std::unique_ptr<UpstreamCall>, rpc::GrpcStatus> open(Request request,
+                                                                    UpstreamCall::Events events);
+  // Makes a call with one response. If the request is invalid, `on_answer` runs before this
+  // returns.
+  void call(Request request, OnAnswer on_answer);
+  // Like call(), for a response that several clients may wait for. The call lasts at least 30
+  // seconds, and then fails with kUnavailable, because the clients' own deadlines may be later.
+  void call_for_many(Request request, OnAnswer on_answer);
+  // Makes a call of the proxy's own. `on_response` gets the decoded response or the error.
+  template <typename Response, typename Message, typename OnResponse>
+  void ask(const client::Method& method, const Message& request, std::chrono::nanoseconds timeout,
+           OnResponse on_response);
+
+  // Gives the client the cluster's answer, and cancels the upstream call if the client cancels.
+  // `on_done` runs in either case, before the client is answered.
+  void forward(const client::Method& method, rpc::UnaryCall call,
+               std::function<void()> on_done = {});
+  // Forwards a call with a stream of responses.
   void forward(const client::Method& method, rpc::StreamCall call,
                const base::SharedBytes& request);
 
-  Clients& clients() { return clients_; }
-  const KeyPrefix& prefix() const { return prefix_; }
+  Members& members() { return members_; }
+  rpc::Loop& loop() { return members_.loop(); }
 
  private:
-  // Without the prefix of its keys.
-  Answer shown(base::SharedBytes answer, const MethodShape& shape) const;
+  using CallId = std::uint64_t;
+  void start(CallId id, Request request, OnAnswer on_answer);
 
-  Clients& clients_;
-  const KeyPrefix& prefix_;
+  Members& members_;
+  const KeyPrefix prefix_;
+  std::map<CallId, std::unique_ptr<UpstreamCall>> unary_calls_;
+  CallId last_id_ = 0;
 };
 
-// A client's call as it is passed on.
-Upstream::Request request_of(const client::Method& method, const rpc::UnaryCall& call);
+// Returns the request with which a client's call is forwarded.
+Upstream::Request request_of(const client::Method& method, const rpc::CallInfo& info,
+                             const base::SharedBytes& message);
 void respond(rpc::UnaryCall call, Upstream::Answer answer);
-// When the client stops waiting; 0: never.
-std::int64_t limit_of(const rpc::CallInfo& info);
-rpc::GrpcStatus status_of(const client::Error& error);
+base::Rope rope_of(base::SharedBytes bytes);
+
+template <typename Response, typename Message, typename OnResponse>
+void Upstream::ask(const client::Method& method, const Message& request,
+                   std::chrono::nanoseconds timeout, OnResponse on_response) {
+  call({.method = method, .message = client::encode(request), .deadline = now(loop()) + timeout},
+       [on_response = std::move(on_response)](const Answer& answer) mutable {
+         tl::expected<Response, rpc::GrpcStatus> response;
+         if (!answer) {
+           response = tl::unexpected(answer.error());
+         } else if (!client::decode(answer->view(), *response)) {
+           response = tl::unexpected(rpc::GrpcStatus{rpc::GrpcCode::kInternal, "malformed answer"});
+         }
+         on_response(response);
+       });
+}
 
 }  // namespace etcd::proxy

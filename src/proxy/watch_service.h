@@ -1,10 +1,9 @@
-// WatchService: the watches of the proxy's clients, fed by those that they share.
+// WatchService: serves Watch streams, and connects their shared watches to the cluster.
 //
-// Owner: the proxy, on its loop. A client that reads slowly is taken off its shared watches and put
-// back, from where it was, once it has read: it costs no memory to speak of and misses nothing.
+// Owner: the proxy, on its loop.
 #pragma once
 
-#include "proxy/kv_service.h"
+#include "base/metrics.h"
 #include "proxy/shared_watches.h"
 #include "proxy/upstream.h"
 #include "rpc/service.h"
@@ -13,17 +12,16 @@ namespace etcd::proxy {
 
 class WatchService {
  public:
-  // All must outlive it. `reads` says at which revision a watch begins, and whether the client may
-  // read its keys.
-  WatchService(Upstream& upstream, KvService& reads, base::Metrics& metrics);
+  // The references must outlive it.
+  WatchService(Upstream& upstream, base::Metrics& metrics);
   void register_methods(rpc::ServiceTable& services);
-  void open_again() { watches_.open_again(); }
 
  private:
-  class Stream;
+  void refresh();
 
-  KvService& reads_;
+  rpc::Loop& loop_;
   SharedWatches watches_;
+  rpc::Timer refresh_timer_{[this] { refresh(); }};
 };
 
 }  // namespace etcd::proxy

@@ -29,7 +29,7 @@ struct GatewayFlags {
   SrvDiscovery discovery;
 };
 
-// etcd tells these errors on stdout.
+// etcd prints these errors to stdout.
 tl::unexpected<cli::Failure> refused(const std::string& text) {
   cli::print_line(text);
   return cli::failed(cli::kExitError);
@@ -63,8 +63,8 @@ tl::expected<std::vector<proxy::Endpoint>, cli::Failure> gateway_endpoints(
 }
 
 // A gateway that is its own server would connect to itself without end.
-cli::Outcome check_places(const std::string& listen_address,
-                          const std::vector<proxy::Endpoint>& endpoints) {
+cli::Outcome check_addresses(const std::string& listen_address,
+                             const std::vector<proxy::Endpoint>& endpoints) {
   const auto listen = base::split_host_port(listen_address);
   if (!listen) return refused("failed to validate listen address: " + listen_address);
   if (const Status port = rpc::check_port(listen->port); !port)
@@ -88,7 +88,7 @@ cli::Outcome check_places(const std::string& listen_address,
 
 cli::Outcome run_gateway(const GatewayFlags& flags, base::Logger& log) {
   TRY_ASSIGN(const std::vector<proxy::Endpoint> endpoints, gateway_endpoints(flags, log));
-  TRY(check_places(flags.listen_address, endpoints));
+  TRY(check_addresses(flags.listen_address, endpoints));
   auto listener = rpc::Listener::bind(flags.listen_address);
   if (!listener) return proxy_failure(describe(listener.error()));
   if (const Status listens = listener->listen(); !listens) {
@@ -100,11 +100,11 @@ cli::Outcome run_gateway(const GatewayFlags& flags, base::Logger& log) {
   ProcessClock clock;
   clock.start();
   rpc::Loop loop(clock);
-  const proxy::Gateway gateway(
+  proxy::Gateway gateway(
       loop, *listener,
       {.endpoints = endpoints,
        .retry_delay = flags.retry_delay,
-       .run_apart = [&](proxy::Reach::Job job) { names.push(std::move(job)); },
+       .run_blocking = [&](proxy::BlockingJob job) { names.push(std::move(job)); },
        .rng = base::Rng(std::random_device()())},
       log);
   loop.run();
@@ -132,14 +132,13 @@ cli::Command gateway_command(base::Logger& log, std::vector<std::string> process
        .help = "Also use members without TLS that SRV records name."},
       {.name = "trusted-ca-file",
        .value = &discovery.trusted_ca_file,
-       .help =
-           "Authorities that must have signed the certificates of members that SRV records name."},
+       .help = "CA bundle that verifies the certificates of members found in SRV records."},
       {.name = "endpoints",
        .value = &flags->endpoints,
        .help = "Addresses of the members, separated by commas."},
       {.name = "retry-delay",
        .value = &flags->retry_delay,
-       .help = "Pause before a member that failed is tried again."}};
+       .help = "How long a member that refused a connection is avoided while others work."}};
   start.run = [flags, &log, arguments = std::move(process_arguments)](const cli::Arguments&) {
     log.info("Running: ", {{"args", arguments}});
     return run_gateway(*flags, log);

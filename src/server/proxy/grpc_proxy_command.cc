@@ -5,13 +5,14 @@
 #include <array>
 #include <functional>
 #include <memory>
+#include <random>
 #include <thread>
 #include <utility>
 
+#include "api/serving_metrics.h"
 #include "base/metrics.h"
 #include "base/url.h"
 #include "cli/output.h"
-#include "client/endpoint.h"
 #include "dns/name_service.h"
 #include "proxy/grpc_proxy.h"
 #include "rpc/server.h"
@@ -55,13 +56,10 @@ cli::Outcome check(const GrpcProxyFlags& flags) {
     return proxy_failure("invalid resolver-prefix \"\"");
   if (!flags.resolver_prefix.empty() && flags.advertised_url.empty())
     return proxy_failure("invalid advertise-client-url \"\"");
-  // Other proxies with this flag count on being asked before one of their keys is written.
-  if (!flags.leasing_prefix.empty())
-    return proxy_failure("--experimental-leasing-prefix is not supported");
   return check_tls(flags);
 }
 
-// The certificate for clients; none: there is no TLS for them.
+// Returns null if clients connect without TLS.
 Result<std::shared_ptr<tls::Context>> open_listen_tls(const GrpcProxyFlags& flags,
                                                       base::FileSystem& files, base::Logger& log) {
   tls::Settings settings = flags.listen_tls;
@@ -92,15 +90,14 @@ std::string host_name() {
   return name.data();
 }
 
-proxy::GrpcProxy::Options proxy_options(const GrpcProxyFlags& flags, const std::string& endpoint) {
+proxy::GrpcProxy::Options proxy_options(const GrpcProxyFlags& flags) {
   return {.key_prefix = flags.key_prefix,
-          .orders_reads = flags.orders_reads,
+          .kv = {.orders_reads = flags.orders_reads},
           .membership = {.advertised_url = flags.advertised_url,
                          .prefix = flags.resolver_prefix,
                          .ttl_s = flags.resolver_ttl,
                          .host_name = host_name()},
-          .pages = {.endpoint = client::parse_endpoint(endpoint).address,
-                    .is_advertised = !flags.advertised_url.empty()},
+          .pages = {.is_advertised = !flags.advertised_url.empty()},
           .sync_interval = flags.sync_interval};
 }
 
@@ -111,7 +108,7 @@ Result<std::vector<std::string>> endpoints_of(const GrpcProxyFlags& flags, base:
   return endpoints.empty() ? flags.endpoints : endpoints;
 }
 
-// The page of a member behind TLS is asked for with the same files.
+// The request for a member's /metrics uses the same TLS files as gRPC.
 Result<std::shared_ptr<tls::Context>> pages_tls(const GrpcProxyFlags& flags,
                                                 const std::string& endpoint, base::Logger& log) {
   if (!endpoint.starts_with("https://") && (endpoint.starts_with("http://") || !flags.tls.is_set()))
@@ -132,7 +129,7 @@ Status listen(rpc::Server& server, const std::string& address, rpc::Serves serve
   return {};
 }
 
-// With a name in it, etcd would take all of the proxy's clients for that user.
+// If the certificate had a common name, etcd would treat all of the proxy's clients as that user.
 Status check_own_certificate(const client::TlsFiles& tls) {
   if (tls.cert.empty()) return {};
   TRY_ASSIGN(const std::string name, tls::common_name_in(tls.cert));
@@ -147,22 +144,26 @@ Status run(const GrpcProxyFlags& flags, base::Logger& log) {
   TRY_ASSIGN(const std::shared_ptr<tls::Context> tls, open_listen_tls(flags, *files, log));
   ProcessClock clock;
   clock.start();
-  client::EventLoop loop(clock);
-  WorkerThreads apart("names", std::thread::hardware_concurrency(), base::system_clock());
-  apart.start();
+  rpc::Loop loop(clock);
+  WorkerThreads names("names", std::thread::hardware_concurrency(), base::system_clock());
+  names.start();
   client::Options to_cluster = client_options(flags, endpoints);
-  to_cluster.run_apart = [&](std::function<void()> job) { apart.push(std::move(job)); };
-  const auto clients = proxy::Clients::open(loop, to_cluster);
-  if (!clients) return fail(Errc::kInvalid, clients.error().message);
+  to_cluster.run_apart = [&](std::function<void()> job) { names.push(std::move(job)); };
+  to_cluster.first_endpoint = std::random_device()();
   base::Metrics metrics;
-  proxy::GrpcProxy::Options options = proxy_options(flags, endpoints.front());
+  TRY_ASSIGN(const auto members, proxy::Members::open(loop, to_cluster, {}, metrics, log));
+  api::ServingMetrics serving(metrics);
+  proxy::GrpcProxy::Options options = proxy_options(flags);
   TRY_ASSIGN(options.pages.tls, pages_tls(flags, endpoints.front(), log));
-  proxy::GrpcProxy proxy(
-      **clients, std::move(options), [&](proxy::Reach::Job job) { apart.push(std::move(job)); },
-      metrics, log);
+  options.pages.run_blocking = [&](proxy::BlockingJob job) { names.push(std::move(job)); };
+  options.pages.own_metrics = [&] {
+    serving.update();
+    return metrics.text();
+  };
+  proxy::GrpcProxy proxy(*members, std::move(options), metrics, log);
 
-  rpc::Server server(server_options(flags), proxy.services(), proxy.http_handler(), {&loop.inner()},
-                     log);
+  rpc::Server server(server_options(flags), proxy.services(), proxy.http_handler(), {&loop}, log);
+  serving.observe(server);
   TRY(listen(server, flags.listen_address, rpc::Serves::kBoth, tls));
   log.info("listening for gRPC proxy client requests", {{"address", flags.listen_address}});
   log.info("create proxy client", {{"grpcProxyAdvertiseClientURL", flags.advertised_url}});
@@ -175,7 +176,7 @@ Status run(const GrpcProxyFlags& flags, base::Logger& log) {
   }
   log.info("started gRPC proxy", {{"address", flags.listen_address}});
   notify_init_daemon(log);
-  loop.inner().run();
+  loop.run();
   return {};
 }
 
@@ -184,6 +185,11 @@ cli::Outcome start(const GrpcProxyFlags& flags) {
   const auto level = flags.logs_debug ? base::LogLevel::kDebug : base::LogLevel::kInfo;
   base::Logger log(base::fd_log_sink(STDERR_FILENO), level, base::LogFormat::kJson,
                    base::system_clock());
+  if (!flags.leasing_prefix.empty()) {
+    log.warn(
+        "--experimental-leasing-prefix has no effect; writes through this proxy do not revoke "
+        "the keys that Go's proxies have leased");
+  }
   const Status ended = run(flags, log);
   return ended ? cli::Outcome() : proxy_failure(describe(ended.error()));
 }
@@ -219,7 +225,7 @@ std::vector<cli::Flag> general_flags(GrpcProxyFlags& flags) {
            .help = "Never answer a serializable read with an older revision than the one before."},
           {.name = "experimental-leasing-prefix",
            .value = &flags.leasing_prefix,
-           .help = "Not supported"},
+           .help = "Accepted for compatibility, has no effect: linearizable reads go to a member."},
           {.name = "experimental-enable-grpc-logging",
            .value = &flags.logs_requests,
            .help = "Accepted for compatibility, has no effect"}};
@@ -245,7 +251,7 @@ std::vector<cli::Flag> cluster_flags(GrpcProxyFlags& flags) {
           {.name = "key", .value = &flags.tls.key, .help = "Key of that certificate."},
           {.name = "cacert",
            .value = &flags.tls.ca,
-           .help = "Authorities that may have signed the certificates of the members."},
+           .help = "CA bundle that verifies the certificates of members."},
           {.name = "insecure-skip-tls-verify",
            .value = &flags.tls.skips_verification,
            .help = "Trust any certificate of a member. Only for tests: anybody could answer."},
@@ -260,7 +266,8 @@ std::vector<cli::Flag> cluster_flags(GrpcProxyFlags& flags) {
            .help = "Accepted for compatibility, has no effect"},
           {.name = "max-send-bytes",
            .value = &flags.max_request_bytes,
-           .help = "Size of the largest request to a member, in bytes."},
+           .help = "Size of the largest request to a member, in bytes. 0: the member's limit, up "
+                   "to 64 MiB."},
           {.name = "max-recv-bytes",
            .value = &flags.max_answer_bytes,
            .help = "Size of the largest answer of a member, in bytes."}};
@@ -274,7 +281,7 @@ std::vector<cli::Flag> client_flags(GrpcProxyFlags& flags) {
       {.name = "key-file", .value = &flags.listen_tls.key_file, .help = "Key of that certificate."},
       {.name = "trusted-ca-file",
        .value = &flags.listen_tls.trusted_ca_file,
-       .help = "Authorities that must have signed the certificates of clients."},
+       .help = "CA bundle that verifies the certificates of clients, which are then required."},
       {.name = "client-crl-file",
        .value = &flags.listen_tls.crl_file,
        .help = "List of revoked certificates of clients."},

@@ -7,15 +7,23 @@
 
 namespace etcd::server {
 
+namespace {
+
+// Without --max-send-bytes the member decides, but the proxy's memory needs some bound.
+std::size_t max_request_bytes(const GrpcProxyFlags& flags) {
+  constexpr std::size_t kDefault = std::size_t{64} * 1024 * 1024;
+  return flags.max_request_bytes > 0 ? static_cast<std::size_t>(flags.max_request_bytes) : kDefault;
+}
+
+}  // namespace
+
 client::Options client_options(const GrpcProxyFlags& flags, std::vector<std::string> endpoints) {
   client::Options options;
   options.endpoints = std::move(endpoints);
   options.tls = flags.tls;
-  options.request_timeout = {};
   options.keepalive_time = flags.ping_after;
   if (flags.ping_timeout.count() > 0) options.keepalive_timeout = flags.ping_timeout;
-  if (flags.max_request_bytes > 0)
-    options.max_request_bytes = static_cast<std::size_t>(flags.max_request_bytes);
+  options.max_request_bytes = max_request_bytes(flags);
   if (flags.max_answer_bytes > 0)
     options.max_answer_bytes = static_cast<std::size_t>(flags.max_answer_bytes);
   return options;
@@ -23,6 +31,12 @@ client::Options client_options(const GrpcProxyFlags& flags, std::vector<std::str
 
 rpc::Options server_options(const GrpcProxyFlags& flags) {
   rpc::Options options;
+  options.max_receive_message_bytes =
+      std::max(options.max_receive_message_bytes, max_request_bytes(flags));
+  options.max_unfinished_request_bytes =
+      std::max(options.max_unfinished_request_bytes, options.max_receive_message_bytes);
+  options.max_unfinished_bytes_of_all =
+      std::max(options.max_unfinished_bytes_of_all, options.max_receive_message_bytes);
   if (flags.max_streams != 0) {
     options.max_concurrent_streams = static_cast<std::uint32_t>(
         std::min<std::uint64_t>(flags.max_streams, rpc::kUnlimitedStreams));

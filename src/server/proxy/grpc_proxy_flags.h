@@ -26,17 +26,17 @@ struct GrpcProxyFlags {
   std::string data_folder = "default.proxy";
   bool logs_debug = false;
 
-  // Towards etcd.
+  // These flags concern the connections to members.
   std::vector<std::string> endpoints = {"127.0.0.1:2379"};
   SrvDiscovery discovery;
   client::TlsFiles tls;
   base::Duration sync_interval{0};
   base::Duration ping_after{0};
   base::Duration ping_timeout = std::chrono::seconds(20);
-  std::int64_t max_request_bytes = 1'572'864;
+  std::int64_t max_request_bytes = 0;
   std::int64_t max_answer_bytes = std::numeric_limits<std::int32_t>::max();
 
-  // Towards clients.
+  // These flags concern the connections of clients.
   tls::Settings listen_tls;
   SecurityConfig security;
   bool auto_tls = false;
@@ -46,14 +46,15 @@ struct GrpcProxyFlags {
   base::Duration client_ping_after = std::chrono::hours(2);
   base::Duration client_ping_timeout = std::chrono::seconds(20);
 
-  // Without effect here, or not supported.
+  // These flags have no effect.
   bool pings_without_calls = false;
   bool has_profiles = false;
   bool logs_requests = false;
   std::string leasing_prefix;
 };
 
-// Towards etcd, and towards the proxy's clients. As in etcd, 0 stands for the default of a limit.
+// These return the options for connections to members and from clients. As in etcd, a limit of 0
+// stands for its default.
 client::Options client_options(const GrpcProxyFlags& flags, std::vector<std::string> endpoints);
 rpc::Options server_options(const GrpcProxyFlags& flags);
 

@@ -16,7 +16,7 @@ TEST(GrpcProxyFlags, ZeroStandsForTheDefaultOfALimit) {
   EXPECT_EQ(server_options(flags).max_concurrent_streams, rpc::kUnlimitedStreams);
   const client::Options to_etcd = client_options(flags, {"a:1"});
   const client::Options defaults;
-  EXPECT_EQ(to_etcd.max_request_bytes, defaults.max_request_bytes);
+  EXPECT_EQ(to_etcd.max_request_bytes, 64U * 1024 * 1024);
   EXPECT_EQ(to_etcd.max_answer_bytes, defaults.max_answer_bytes);
   EXPECT_EQ(to_etcd.keepalive_timeout, defaults.keepalive_timeout);
 }
@@ -29,6 +29,18 @@ TEST(GrpcProxyFlags, LimitsAreTakenAsGiven) {
   EXPECT_EQ(server_options(flags).max_concurrent_streams, 7U);
   EXPECT_EQ(client_options(flags, {}).max_request_bytes, 8U);
   EXPECT_EQ(client_options(flags, {}).max_answer_bytes, 9U);
+}
+
+TEST(GrpcProxyFlags, AcceptsAnyRequestThatItMaySend) {
+  GrpcProxyFlags flags;
+  for (const std::int64_t limit : {0, 1000, 10'000'000, 500'000'000}) {
+    flags.max_request_bytes = limit;
+    const std::size_t sent = client_options(flags, {}).max_request_bytes;
+    const rpc::Options serving = server_options(flags);
+    EXPECT_GE(serving.max_receive_message_bytes, sent);
+    EXPECT_GE(serving.max_unfinished_request_bytes, sent);
+    EXPECT_GE(serving.max_unfinished_bytes_of_all, sent);
+  }
 }
 
 // With no time for the answer, the first ping would end the connection.

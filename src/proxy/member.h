@@ -1,0 +1,71 @@
+// Member: the gRPC proxy's connection to one endpoint, and what it knows of that member's health.
+//
+// The calls of all users share the connection, because each call carries its own token. The probe
+// is a gRPC health check that requires a leader; it needs no login.
+//
+// Owner: Members and the calls in flight on it, on the proxy's loop.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "client/connections.h"
+#include "proxy/timing.h"
+#include "rpc/grpc_connection.h"
+
+namespace etcd::proxy {
+
+inline constexpr std::string_view kNoLeader = "etcdserver: no leader";
+inline constexpr std::string_view kNotForLearner = "etcdserver: rpc not supported for learner";
+inline constexpr std::string_view kServerStopped = "etcdserver: server stopped";
+
+// Returns true if a member gives this answer because of its own state, so that another member may
+// do better: it has no leader, is a learner, or is shutting down.
+bool is_from_unready_member(const rpc::GrpcStatus& status);
+// Returns true if the status stands for a broken connection, not for an answer.
+bool is_connection_failure(const rpc::GrpcStatus& status);
+
+class Member {
+ public:
+  // `settings` has one endpoint. The loop calls `on_change` when the member's health may differ.
+  Member(rpc::Loop& loop, client::Connections::Settings settings, std::function<void()> on_change);
+
+  const client::Endpoint& endpoint() const { return settings_.endpoints.front(); }
+  // Returns null while there is no connection, and starts to connect.
+  rpc::GrpcConnection* connection() { return connections_->pick(); }
+
+  // Sends a probe, unless one is in flight or there is no connection.
+  void probe();
+  // True if the last probe found the member able to serve.
+  bool is_ready() const { return is_ready_.value_or(false); }
+  // True until the first probe has ended, or the first connection has failed or is slow.
+  bool is_new() const { return !is_ready_.has_value(); }
+  // Returns for how long the member has owed the answer to a probe and sent nothing else either.
+  std::chrono::nanoseconds silence() const;
+  void note_answer() { heard_at_ = Time(loop_.now_ns()); }
+  void note_unready() { is_ready_ = false; }
+
+  // Closes the connection. Its calls get no event: they notice that disconnects() has grown.
+  void disconnect();
+  std::uint64_t disconnects() const { return disconnects_; }
+
+ private:
+  void make_connections();
+  void on_probe_end(const rpc::GrpcStatus& status);
+
+  rpc::Loop& loop_;
+  const client::Connections::Settings settings_;
+  const std::function<void()> on_change_;
+  std::optional<client::Connections> connections_;
+  std::unique_ptr<rpc::GrpcCall> probe_;
+  Time heard_at_{};
+  bool is_serving_ = true;  // A member may report NOT_SERVING while it defragments.
+  std::optional<bool> is_ready_;
+  std::uint64_t disconnects_ = 0;
+};
+
+}  // namespace etcd::proxy
