@@ -2,6 +2,7 @@
 # Runs the tests of the API server's storage layer, at the version of next/go.mod, against a server.
 # Usage: storage-tests.sh [ETCD [FLAGS OF go test]]      (default: build/release/bin/etcd)
 # KUBE_TEST_PACKAGE=storage/etcd3 picks one of the packages below k8s.io/apiserver/pkg.
+# KUBE_TEST_PROXY=1 puts `ETCD grpc-proxy` in front of each server.
 #
 # The tests run in a copy of k8s.io/apiserver in which next/testserver starts their servers.
 set -euo pipefail

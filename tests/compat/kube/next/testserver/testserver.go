@@ -1,6 +1,7 @@
 // Package testserver replaces the package of this name in a copy of k8s.io/apiserver.
 // The original runs Go's etcd inside each test. This one starts the program that the
-// variable KUBE_TEST_ETCD names, so that the same tests can judge any server.
+// variable KUBE_TEST_ETCD names, so that the same tests can judge any server. If
+// KUBE_TEST_PROXY is set, the tests reach the server through that program's gRPC proxy.
 package testserver
 
 import (
@@ -22,8 +23,9 @@ import (
 )
 
 const (
-	readyLine  = "ready to serve client requests"
-	readyLimit = time.Minute
+	readyLine      = "ready to serve client requests"
+	proxyReadyLine = "started gRPC proxy"
+	readyLimit     = time.Minute
 )
 
 // T is the part of a test or benchmark that this package uses.
@@ -42,7 +44,11 @@ func RunEtcd(t T, changes ...func(*embed.Config)) *kubernetes.Client {
 	for _, change := range changes {
 		change(config)
 	}
-	start(t, flagsOf(config))
+	if os.Getenv("KUBE_TEST_PROXY") == "" {
+		start(t, flagsOf(config), readyLine)
+	} else {
+		startBehindProxy(t, config)
+	}
 
 	tlsConfig, err := config.ClientTLSInfo.ClientConfig()
 	must(t, err)
@@ -73,8 +79,25 @@ func flagsOf(config *embed.Config) []string {
 	}
 }
 
-// start returns once the server is ready.
-func start(t T, flags []string) {
+// startBehindProxy lets a proxy take the server's client URL. TLS ends at the proxy.
+func startBehindProxy(t T, config *embed.Config) {
+	server := embed.NewConfig()
+	server.ListenClientUrls, server.ListenPeerUrls = []url.URL{freeURL(t)}, config.ListenPeerUrls
+	server.QuotaBackendBytes = config.QuotaBackendBytes
+	server.WatchProgressNotifyInterval = config.WatchProgressNotifyInterval
+	start(t, flagsOf(server), readyLine)
+	start(t, []string{
+		"grpc-proxy", "start",
+		"--endpoints=" + server.ListenClientUrls[0].String(),
+		"--listen-addr=" + config.ListenClientUrls[0].Host,
+		"--cert-file=" + config.ClientTLSInfo.CertFile,
+		"--key-file=" + config.ClientTLSInfo.KeyFile,
+		"--trusted-ca-file=" + config.ClientTLSInfo.TrustedCAFile,
+	}, proxyReadyLine)
+}
+
+// start returns once the process has logged `ready`.
+func start(t T, flags []string, ready string) {
 	folder := t.TempDir()
 	log, err := os.Create(filepath.Join(folder, "log"))
 	must(t, err)
@@ -91,7 +114,7 @@ func start(t T, flags []string) {
 	for deadline := time.Now().Add(readyLimit); ; time.Sleep(5 * time.Millisecond) {
 		text, err := os.ReadFile(log.Name())
 		must(t, err)
-		if strings.Contains(string(text), readyLine) {
+		if strings.Contains(string(text), ready) {
 			return
 		}
 		if time.Now().After(deadline) {
