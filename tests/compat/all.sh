@@ -49,8 +49,11 @@ if [[ ${1:-full} == sample ]]; then
   tool badinput
   tool loglife -only one
   tool faults -cycles 1 -only leader
+  tool proxycheck -only proxy-auth -seeds 1 -faults 5
 else
   for list in one-node-more three-members discovery variants; do suites "$list" -jobs 2; done
+  tool proxycheck
+  tool proxycheck -go-members -seeds 1
   suites proxies
   suites behind-proxies -jobs 2
   suites failpoints -etcd "$root/build/gofail/bin/etcd"
