@@ -6,12 +6,14 @@ package testserver
 
 import (
 	"fmt"
+	"math/rand"
 	"net"
 	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -26,6 +28,8 @@ const (
 	readyLine      = "ready to serve client requests"
 	proxyReadyLine = "started gRPC proxy"
 	readyLimit     = time.Minute
+	firstPort      = 21_000 // The kernel's ephemeral ports begin at 32768.
+	portCount      = 10_000
 )
 
 // T is the part of a test or benchmark that this package uses.
@@ -123,11 +127,23 @@ func start(t T, flags []string, ready string) {
 	}
 }
 
+var (
+	portOrder  = rand.Perm(portCount)
+	portsTried atomic.Int64
+)
+
+// freeURL does not let the kernel choose: it may return the same port twice in a row, or give it to
+// an outgoing connection before the server listens.
 func freeURL(t T) url.URL {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
-	defer listener.Close()
-	return url.URL{Scheme: "http", Host: listener.Addr().String()}
+	for range portCount {
+		address := fmt.Sprint("127.0.0.1:", firstPort+portOrder[portsTried.Add(1)%portCount])
+		if listener, err := net.Listen("tcp", address); err == nil {
+			must(t, listener.Close())
+			return url.URL{Scheme: "http", Host: address}
+		}
+	}
+	t.Fatal("no port is free")
+	return url.URL{}
 }
 
 func must(t T, err error) {
