@@ -30,6 +30,7 @@ Result<Connections::Settings> settings_of(const Options& options) {
   settings.uses_all = options.uses_all_endpoints;
   settings.first = options.first_endpoint;
   settings.patience_ns = options.patience.count();
+  settings.connect_timeout_ns = clamped_ns(options.connect_timeout);
   settings.run_apart = options.run_apart;
   settings.limits.ping_after_ns = clamped_ns(options.keepalive_time);
   settings.limits.ping_timeout_ns = clamped_ns(options.keepalive_timeout);

@@ -12,6 +12,15 @@ constexpr std::int64_t kFirstPauseNs = 50 * kMs;
 constexpr std::int64_t kLongestPauseNs = 1000 * kMs;
 constexpr std::int64_t kSlowNs = 300 * kMs;  // then another endpoint is tried in parallel
 
+// Returns a hint if the failure is typical of a wrong port or scheme.
+std::string hint_for(const etcd::Error& failure) {
+  if (failure.detail == "error reading server preface: EOF")
+    return "; is this the port for peers or metrics, or does it need https://?";
+  if (failure.detail == "authentication handshake failed: EOF")
+    return "; is this a port without TLS, which needs http://?";
+  return "";
+}
+
 }  // namespace
 
 struct Connections::Slot {
@@ -90,7 +99,8 @@ std::string Connections::trouble() const {
   std::string text;
   for (const auto& slot : slots_) {
     if (slot->failing_since_ns == 0 && !slot->is_connecting()) continue;
-    const std::string why = slot->failing_since_ns != 0 ? slot->failure.detail : "no answer";
+    const std::string why =
+        slot->failing_since_ns != 0 ? slot->failure.detail + hint_for(slot->failure) : "no answer";
     text += (text.empty() ? "" : "; ") + slot->endpoint.text + ": " + why;
   }
   return text;
@@ -136,7 +146,7 @@ void Connections::connect(Slot& slot, etcd::Result<std::vector<rpc::SocketAddres
   rpc::Dial::Target target{std::move(*addresses), settings_.tls, slot.endpoint.host()};
   slot.number = ++begun_;
   const auto on_ready = [this, &slot] {
-    slot.is_ready = true;
+    slot.is_ready = has_ever_connected_ = true;
     slot.failing_since_ns = slot.retry_at_ns = 0;
     slot.pause_ns = kFirstPauseNs;
     on_change_();

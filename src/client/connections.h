@@ -30,6 +30,7 @@ class Connections {
     std::int64_t patience_ns = 0;            // see is_hopeless()
     std::function<void(std::function<void()>)> run_apart = {};  // see client::Options
     rpc::GrpcConnection::Limits limits = {};
+    std::int64_t connect_timeout_ns = 0;  // see client::Options
   };
   // The loop calls `on_change` when pick() may return something else, never from within a call to
   // this object.
@@ -47,6 +48,7 @@ class Connections {
   bool is_hopeless() const;
   // Why no endpoint can be used: "127.0.0.1:2379: connect: connection refused". Can be empty.
   std::string trouble() const;
+  bool has_ever_connected() const { return has_ever_connected_; }
   std::size_t count() const { return slots_.size(); }
   const Settings& settings() const { return settings_; }
 
@@ -74,6 +76,7 @@ class Connections {
   std::map<std::uint64_t, std::unique_ptr<rpc::GrpcConnection>> leaving_;
   std::uint64_t begun_ = 0;  // connections; also the number of the last
   std::size_t turn_ = 0;
+  bool has_ever_connected_ = false;
   rpc::Timer timer_;
   std::int64_t timer_at_ns_ = 0;
   // For what comes back from the other thread.

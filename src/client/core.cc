@@ -1,5 +1,6 @@
 #include "client/core.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/rng.h"
@@ -36,13 +37,25 @@ Exchange::Exchange(Core& core, Spec spec, Events events)
       pause_([this] { failure_ ? end(std::exchange(failure_, {})) : attempt(); }) {}
 
 void Exchange::begin() {
-  if (spec_.until_ns != 0) core_.loop_.timers().start(limit_, spec_.until_ns);
+  if (until_ns_ != 0) start_timeout();
   if (spec_.message.size() > core_.max_request_bytes_) {
     return end_soon({Code::kResourceExhausted, "trying to send message larger than max (" +
                                                    std::to_string(spec_.message.size()) + " vs. " +
                                                    std::to_string(core_.max_request_bytes_) + ")"});
   }
   attempt();
+}
+
+void Exchange::start_timeout() {
+  const std::int64_t connect_ns = core_.connections_.settings().connect_timeout_ns;
+  if (connect_ns > 0 && !core_.connections_.has_ever_connected()) {
+    const std::int64_t now_ns = core_.loop_.clock().monotonic_ns();
+    postponed_timeout_ns_ = until_ns_ - now_ns;
+    until_ns_ = std::max(until_ns_, now_ns + connect_ns);
+    std::erase_if(core_.postponed_, [](const auto& one) { return one.expired(); });
+    core_.postponed_.push_back(weak_from_this());
+  }
+  core_.loop_.timers().start(limit_, until_ns_);
 }
 
 void Exchange::send(std::string_view message) {
@@ -77,7 +90,7 @@ void Exchange::start_on(rpc::GrpcConnection& connection) {
   token_ = spec_.is_login ? "" : core_.login_.token;
   if (!token_.empty()) request.metadata.emplace_back("token", token_);
   sent_at_ = LeaseClock::now();
-  if (spec_.until_ns != 0) request.limit_ns = spec_.until_ns - core_.loop_.clock().monotonic_ns();
+  if (until_ns_ != 0) request.limit_ns = until_ns_ - core_.loop_.clock().monotonic_ns();
   call_ = connection.start(request,
                            {[this](base::SharedBytes message) { on_message(std::move(message)); },
                             [this](const rpc::GrpcEnd& end) { on_end(end); }});
@@ -141,7 +154,21 @@ Core::Core(rpc::Loop& loop, Connections::Settings connections, Login login,
       login_(std::move(login)),
       max_request_bytes_(max_request_bytes),
       has_token_(!login_.token.empty()),
-      connections_(loop, std::move(connections), [this] { resume(waiting_); }) {}
+      connections_(loop, std::move(connections), [this] { on_connections_changed(); }) {}
+
+void Core::on_connections_changed() {
+  if (connections_.has_ever_connected()) start_postponed_timeouts();
+  resume(waiting_);
+}
+
+void Core::start_postponed_timeouts() {
+  for (const auto& one : std::exchange(postponed_, {})) {
+    const auto exchange = one.lock();
+    if (!exchange || !exchange->events_.on_end) continue;
+    exchange->until_ns_ = loop_.clock().monotonic_ns() + exchange->postponed_timeout_ns_;
+    exchange->start_timeout();
+  }
+}
 
 std::unique_ptr<Core> Core::with_token(std::string token) const {
   Connections::Settings connections = connections_.settings();

@@ -59,6 +59,7 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
  private:
   friend class Core;
 
+  void start_timeout();
   void attempt();
   void start_on(rpc::GrpcConnection& connection);
   void on_message(base::SharedBytes message);
@@ -70,6 +71,8 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
 
   Core& core_;
   const Spec spec_;
+  std::int64_t until_ns_ = spec_.until_ns;
+  std::int64_t postponed_timeout_ns_ = 0;  // It begins with the client's first connection.
   Events events_;
   std::unique_ptr<rpc::GrpcCall> call_;
   std::string token_;  // that the call was sent with
@@ -106,12 +109,15 @@ class Core {
   }
 
   rpc::Loop& loop() { return loop_; }
+  const Connections& connections() const { return connections_; }
 
  private:
   friend class Exchange;
 
   // The server has refused `token`: exchanges wait for a new one. False if there is none to be had.
   bool renew(std::string_view token);
+  void on_connections_changed();
+  void start_postponed_timeouts();
   void wait(Exchange& exchange);
   void wait_for_login(Exchange& exchange);
   void end_wait_for_login(const std::optional<Error>& error, bool has_time_limit);
@@ -124,6 +130,7 @@ class Core {
   std::list<std::shared_ptr<Exchange>> logins_;   // under way
   std::vector<std::weak_ptr<Exchange>> waiting_;  // for a connection
   std::vector<std::weak_ptr<Exchange>> waiting_for_login_;
+  std::vector<std::weak_ptr<Exchange>> postponed_;  // Their timeouts have not begun yet.
   Connections connections_;
 };
 

@@ -42,10 +42,10 @@ void each_field(
   visit(1, "header", m.header);
 }
 
-void each_field(Is<WatchProgressRequest, LeaseLeasesRequest, StatusRequest, DefragmentRequest,
-                   AuthEnableRequest, AuthDisableRequest, AuthStatusRequest, AuthUserListRequest,
-                   AuthRoleListRequest> auto&,
-                auto&&) {}
+void each_field(
+    Is<WatchProgressRequest, LeaseLeasesRequest, DefragmentRequest, AuthEnableRequest,
+       AuthDisableRequest, AuthStatusRequest, AuthUserListRequest, AuthRoleListRequest> auto&,
+    auto&&) {}
 
 // ---- Keys
 
@@ -305,6 +305,11 @@ void each_field(Is<StatusResponse> auto& m, auto&& visit) {
   visit(11, "storageVersion", m.storageVersion);
   visit(12, "dbSizeQuota", m.dbSizeQuota);
   visit(13, "downgradeInfo", m.downgradeInfo);
+  visit(100, "etcdpp_version", m.etcdpp_version);
+}
+
+void each_field(Is<StatusRequest> auto& m, auto&& visit) {
+  visit(100, "wants_etcdpp_version", m.wants_etcdpp_version);
 }
 
 void each_field(Is<HashKVRequest> auto& m, auto&& visit) {

@@ -376,10 +376,14 @@ struct StatusResponse {
   std::string storageVersion;
   std::int64_t dbSizeQuota = 0;
   std::optional<DowngradeInfo> downgradeInfo;
+  std::string etcdpp_version = {};  // It is empty unless it was requested from etcd++.
 };
 struct StatusRequest {
   using Response = StatusResponse;
   static constexpr Method kMethod{"/etcdserverpb.Maintenance/Status", true};
+
+  // Asks for `etcdpp_version` in the response. Go's etcd ignores it.
+  bool wants_etcdpp_version = false;
 };
 
 struct DefragmentResponse {
