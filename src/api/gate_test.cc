@@ -21,7 +21,7 @@ std::string serializable_range() {
 
 constexpr const char* kNotForLearners = "etcdserver: rpc not supported for learner";
 
-TEST(Gate, ALearnerAnswersStatusAndSerializableRangesOnly) {
+TEST(Gate, ALearnerAnswersStatusAndSerializableRanges) {
   ApiRig rig;
   rig.node.now.is_learner = true;
   EXPECT_EQ(rig.call("Maintenance/Status", "").code, "0");
@@ -39,6 +39,19 @@ TEST(Gate, ALearnerAnswersStatusAndSerializableRangesOnly) {
     EXPECT_EQ(outcome.code, "9") << method;
     EXPECT_EQ(outcome.message, kNotForLearners) << method;
   }
+}
+
+TEST(Gate, LetsALearnerMaintainItsDb) {
+  ApiRig rig;
+  rig.node.now.is_learner = true;
+  for (const char* method : {"Maintenance/Defragment", "Maintenance/Hash", "Maintenance/HashKV"}) {
+    const std::int32_t stream = rig.begin(method, "");
+    rig.node.run_jobs();
+    for (auto& done : std::exchange(rig.node.defragments, {})) done({});
+    rig.settle();
+    EXPECT_EQ(rig.outcome_of(stream).code, "0") << method;
+  }
+  EXPECT_EQ(rig.call("Auth/Authenticate", "").message, "etcdserver: authentication is not enabled");
 }
 
 TEST(Gate, ALearnerSendsSnapshots) {

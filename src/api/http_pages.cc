@@ -79,7 +79,11 @@ std::optional<rpc::HttpResponse> HttpPages::answer_early(Pages pages, const rpc:
 rpc::HttpResponse HttpPages::page(Pages pages, const rpc::HttpRequest& request) {
   if (request.path == "/metrics") return metrics(request);
   if (pages == Pages::kMetricsAndHealth) return rpc::not_found();
-  if (request.path == "/version") return version_page(context_.node, request);
+  if (request.path == "/version") {
+    rpc::HttpResponse response = version_page(context_.node, request);
+    response.headers.emplace_back("Server", "etcdpp/" + context_.options.etcdpp_version);
+    return response;
+  }
   if (request.path == "/debug/vars") return debug_vars(request);
   if (request.path == "/debug/space") return space_page(context_, callers_, request);
   return rpc::not_found();

@@ -79,9 +79,9 @@ void Maintenance::alarm(rpc::UnaryCall call) {
 }
 
 void Maintenance::status(rpc::UnaryCall call) {
-  if (const Status decoded = decode_empty(call.request().view()); !decoded) {
-    return replies_.refuse(std::move(call), malformed_request(decoded.error()));
-  }
+  const auto wants_version = decode_status(call.request().view());
+  if (!wants_version)
+    return replies_.refuse(std::move(call), malformed_request(wants_version.error()));
   if (!admit(call, ForLearner::kAllowed)) return;
   const auto cluster = context_.node.cluster();
   StatusAnswer answer{.header = header_at(context_.node.view()->revision()),
@@ -92,13 +92,14 @@ void Maintenance::status(rpc::UnaryCall call) {
                       .downgrade = cluster->downgrade,
                       .errors = {}};
   answer.quota_bytes = answer.db.quota;
+  if (*wants_version) answer.etcdpp_version = context_.options.etcdpp_version;
   if (answer.node.leader == MemberId()) answer.errors.push_back(text_of(Error{Errc::kNoLeader}));
   for (const cluster::Alarm& alarm : cluster->alarms) answer.errors.push_back(describe(alarm));
   replies_.answer(std::move(call), RequestType::kOther, encode_status(answer));
 }
 
 void Maintenance::defragment(rpc::UnaryCall call) {
-  if (!admit(call)) return;
+  if (!admit(call, ForLearner::kAllowed)) return;
   context_.logger.info("starting defragment");
   if (context_.options.health_stops_on_defragment) health_.set_not_serving("defrag is active");
   context_.metrics.defragment_inflight.set(1);
@@ -116,7 +117,7 @@ void Maintenance::defragment(rpc::UnaryCall call) {
 }
 
 void Maintenance::hash(rpc::UnaryCall call) {
-  if (!admit(call)) return;
+  if (!admit(call, ForLearner::kAllowed)) return;
   const apply::ResponseHeader header = header_at(context_.node.view()->revision());
   const std::int64_t deadline_ns = call.info().deadline_ns;
   context_.node.hash(deadline_ns, [this, header,
@@ -130,7 +131,7 @@ void Maintenance::hash(rpc::UnaryCall call) {
 void Maintenance::hash_kv(rpc::UnaryCall call) {
   const auto revision = decode_hash_kv(call.request().view());
   if (!revision) return replies_.refuse(std::move(call), malformed_request(revision.error()));
-  if (!admit(call)) return;
+  if (!admit(call, ForLearner::kAllowed)) return;
   const apply::ResponseHeader header = header_at(Revision());
   const std::int64_t deadline_ns = call.info().deadline_ns;
   context_.node.hash_kv(

@@ -43,6 +43,17 @@ TEST(Status, SaysHowTheMemberIs) {
   EXPECT_EQ(status.downgradeinfo().targetversion(), "3.6.0");
 }
 
+TEST(Status, NamesTheVersionOfEtcdppOnlyOnRequest) {
+  Options options;
+  options.etcdpp_version = "1.2.3";
+  ApiRig rig(options);
+  const std::string asking = "\xa0\x06\x01";  // Field 100 is true.
+  EXPECT_TRUE(rig.call("Maintenance/Status", asking)
+                  .response.ends_with("\xa2\x06\x05"
+                                      "1.2.3"));
+  EXPECT_FALSE(rig.call("Maintenance/Status", "").response.ends_with("1.2.3"));
+}
+
 TEST(Status, ListsAMissingLeaderAndTheAlarms) {
   ApiRig rig;
   rig.node.now.leader = MemberId();

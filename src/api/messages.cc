@@ -7,6 +7,8 @@ namespace etcd::api {
 
 namespace {
 
+constexpr std::uint32_t kEtcdppVersionField = 100;  // etcd does not have it (docs/formats.md).
+
 using base::WireField;
 using base::WireWriter;
 
@@ -109,6 +111,15 @@ Result<SnapshotCheck> decode_snapshot(std::string_view bytes) {
   return check;
 }
 
+Result<bool> decode_status(std::string_view bytes) {
+  bool wants_version = false;
+  TRY(read_fields(bytes, [&](const WireField& field) {
+    if (is_field(field, kEtcdppVersionField, base::WireType::kVarint))
+      wants_version = field.as_bool();
+  }));
+  return wants_version;
+}
+
 Status decode_empty(std::string_view bytes) {
   return read_fields(bytes, [](const WireField&) {});
 }
@@ -129,6 +140,7 @@ base::Rope encode_status(const StatusAnswer& answer) {
   writer.bytes_if(11, answer.db.storage_version);
   writer.int64_if(12, answer.quota_bytes);
   writer.bytes(13, encode_downgrade_info(answer.downgrade));
+  writer.bytes_if(kEtcdppVersionField, answer.etcdpp_version);
   return base::Rope(std::move(out));
 }
 

@@ -42,6 +42,8 @@ enum class SnapshotCheck : std::uint8_t {
   kCrc32c,  // each message has the checksum of all bytes so far
 };
 Result<SnapshotCheck> decode_snapshot(std::string_view bytes);
+// Returns true if a StatusRequest asks for the version of etcd++, as `etcdctl top` does.
+Result<bool> decode_status(std::string_view bytes);
 // A request without fields that matter here.
 Status decode_empty(std::string_view bytes);
 
@@ -54,6 +56,7 @@ struct StatusAnswer {
   std::int64_t quota_bytes = 0;
   cluster::Downgrade downgrade;
   std::vector<std::string> errors;
+  std::string_view etcdpp_version = {};
 };
 base::Rope encode_status(const StatusAnswer& answer);
 base::Rope encode_hash(const apply::ResponseHeader& header, std::uint32_t hash);

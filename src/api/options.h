@@ -71,6 +71,8 @@ struct Options {
   std::set<std::string> cors = {"*"};            // --cors
   std::set<std::string> host_whitelist = {"*"};  // --host-whitelist
   bool json_gateway = true;                      // --enable-grpc-gateway
+  // Status and /version report it, so that tools can distinguish this server from Go's.
+  std::string etcdpp_version = {};
   // --auth-token and --auth-token-ttl; none: simple tokens with etcd's default time to live
   std::shared_ptr<Tokens> tokens = {};
   int bcrypt_cost = 10;           // --bcrypt-cost

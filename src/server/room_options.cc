@@ -128,6 +128,7 @@ api::Options api_options(const Config& config) {
   options.warn_apply_ns = config.monitoring.warning_apply_duration.count();
   options.watch_progress_interval_ns =
       or_default(config.maintenance.watch_progress_notify_interval.count(), options.watch_progress_interval_ns);
+  options.etcdpp_version = product_version();
   options.progress_on_read = config.extensions.progress_on_read;
   options.extensive_metrics = config.monitoring.metrics == "extensive";
   options.cors = config.security.cors;

@@ -66,7 +66,8 @@ bool AuthService::admit(rpc::UnaryCall& call) {
 void AuthService::authenticate(rpc::UnaryCall call) {
   const auto request = auth::decode_authenticate(call.request().view());
   if (!request) return parts_.replies.refuse(std::move(call), malformed_request(request.error()));
-  if (!admit(call)) return;
+  if (const Status admitted = parts_.gate.admit_unary(call.info(), ForLearner::kAllowed); !admitted)
+    return parts_.replies.refuse(std::move(call), admitted.error());
   const Login::Parts parts{parts_.context, parts_.replies, parts_.passwords, parts_.tokens};
   std::make_shared<Login>(parts, std::string(request->name), std::string(request->password), std::move(call))->start();
 }
