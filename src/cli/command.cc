@@ -54,28 +54,38 @@ int show_help(const Program& program, const CommandPath& path) {
   return 0;
 }
 
-int run_help(Program& program, const Arguments& arguments) {
+int report_unknown(const CommandPath& path, const std::string& word) {
+  note("Error: unknown command " + base::go_quote(word) + " for " + base::go_quote(path.text()) +
+       suggestions(path.command(), word));
+  note("Run '" + path.text() + " --help' for usage.");
+  return kExitError;
+}
+
+Outcome run_help(Program& program, const Arguments& arguments) {
   const Found found = find_command(program.root, arguments.words);
-  if (found.unknown.empty()) return show_help(program, found.path);
+  if (found.words.empty() || found.path.command().run) {
+    print(help_text(program, found.path));
+    return {};
+  }
   note("Unknown help topic [`" + base::join(arguments.words, "` `") + "`]");
-  note(usage_text(program, CommandPath(program.root)));
-  return 0;
+  note(usage_text(program, found.path));
+  return failed(kExitError);
 }
 
 void add_help(Program& program) {
-  program.root.commands.push_back({.use = "help [command]",
-                                   .summary = "Explains a command",
-                                   .group = program.groups.empty() ? "" : program.groups.back(),
-                                   .run = [&program](const Arguments& arguments) -> Outcome {
-                                     run_help(program, arguments);
-                                     return {};
-                                   }});
+  program.root.commands.push_back(
+      {.use = "help [command]",
+       .summary = "Explains a command",
+       .group = program.groups.empty() ? "" : program.groups.back(),
+       .run = [&program](const Arguments& arguments) { return run_help(program, arguments); }});
 }
 
 int run_found(const Program& program, const Found& found) {
   const Command& command = found.path.command();
   const auto read = read_flags(found.path, found.words);
   if (!read) return report_usage(program, found.path, read.error().detail);
+  if (!command.run && read->arguments.count() > 0)
+    return report_unknown(found.path, read->arguments[0]);
   if (read->asks_for_help || !command.run) return show_help(program, found.path);
   std::string error = bad_choice(found.path, read->arguments);
   if (error.empty()) error = missing_flags(found.path);
@@ -91,12 +101,8 @@ int run_words(Program& program, std::vector<std::string> words) {
     return 0;
   }
   const Found found = find_command(program.root, std::move(words));
-  if (found.unknown.empty()) return run_found(program, found);
-  const std::string name(program.root.name());
-  note("Error: unknown command " + base::go_quote(found.unknown) + " for " + base::go_quote(name) +
-       suggestions(program, found.unknown));
-  note("Run '" + name + " --help' for usage.");
-  return kExitError;
+  return found.unknown.empty() ? run_found(program, found)
+                               : report_unknown(found.path, found.unknown);
 }
 
 }  // namespace

@@ -3,7 +3,8 @@
 //
 // Command lines follow the rules of Go's cobra package, which etcd's tools use: flags and arguments
 // stand in any order, a command's flags may precede its name, any unique prefix of a name is
-// accepted, and unknown names get suggestions. Texts, streams and exit statuses are the same, too.
+// accepted, and unknown names get suggestions. Texts, streams and exit statuses are the same, too,
+// except that an unknown subcommand is an error.
 #pragma once
 
 #include <cstddef>
@@ -36,7 +37,8 @@ struct Command {
   std::vector<Command> commands = {};
   std::function<Outcome(const Arguments&)> run = {};  // empty: prints the command's help
   std::vector<std::string_view> choices = {};         // values of its one argument; empty: any
-  bool is_hidden = false;
+  bool is_hidden = false;       // Help omits it, and only its full name selects it.
+  bool completes_files = true;  // False applies to its subcommands, too.
 
   std::string_view name() const { return use.substr(0, use.find(' ')); }
 };

@@ -1,5 +1,6 @@
 #include "cli/command_line.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace etcd::cli {
@@ -41,7 +42,7 @@ Command* find_below(Command& parent, std::string_view name) {
   int matches = 0;
   for (Command& command : parent.commands) {
     if (command.name() == name) return &command;
-    if (!command.name().starts_with(name)) continue;
+    if (command.is_hidden || !command.name().starts_with(name)) continue;
     only = &command;
     ++matches;
   }
@@ -139,6 +140,10 @@ std::string CommandPath::text() const {
   for (const Command* command : commands_)
     text.append(text.empty() ? "" : " ").append(command->name());
   return text;
+}
+
+bool CommandPath::completes_files() const {
+  return std::ranges::all_of(commands_, &Command::completes_files);
 }
 
 Flag* CommandPath::find(std::string_view name) const {

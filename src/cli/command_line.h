@@ -17,6 +17,7 @@ class CommandPath {
   void add(Command& command) { commands_.push_back(&command); }
   Command& command() const { return *commands_.back(); }
   bool is_root() const { return commands_.size() == 1; }
+  bool completes_files() const;
   // "etcdctl lease grant".
   std::string text() const;
 

@@ -46,7 +46,7 @@ class CommandTest : public testing::Test {
     program_.root.commands.back().group = "Others";
   }
 
-  std::function<Outcome(const Arguments&)> logged(std::string name) {
+  std::function<Outcome(const Arguments&)> logged(const std::string& name) {
     return [this, name](const Arguments& arguments) -> Outcome {
       log_ += name + "(" + base::join(arguments.words, " ") + ")";
       if (arguments.before_dashes) log_ += "@" + std::to_string(*arguments.before_dashes);
@@ -89,6 +89,30 @@ TEST_F(CommandTest, AcceptsUniquePrefixesOfNames) {
   EXPECT_EQ(run_tool({"l"}).err,
             "Error: unknown command \"l\" for \"tool\"\n\nDid you mean this?\n\tlease\n\tlock\n\n"
             "Run 'tool --help' for usage.\n");
+}
+
+TEST_F(CommandTest, FailsOnAnUnknownSubcommand) {
+  const Ran ran = run_tool({"lease", "lost"});
+  EXPECT_EQ(ran.status, 1);
+  EXPECT_EQ(ran.err,
+            "Error: unknown command \"lost\" for \"tool lease\"\n\nDid you mean this?\n\tlist\n\n"
+            "Run 'tool lease --help' for usage.\n");
+  EXPECT_EQ(run_tool({"lease", "lost", "--help"}).status, 1);
+  EXPECT_EQ(run_tool({"help", "lost"}).status, 1);
+  EXPECT_EQ(run_tool({"help", "lease", "lost"}).status, 1);
+  EXPECT_EQ(run_tool({"lease"}).status, 0);
+}
+
+TEST_F(CommandTest, SelectsAHiddenCommandOnlyByItsFullName) {
+  program_.root.commands[2].is_hidden = true;
+  EXPECT_EQ(run_tool({"l", "list"}).log, "list()");
+  EXPECT_EQ(run_tool({"lock"}).log, "lock()");
+}
+
+TEST_F(CommandTest, CompletesNoFilesForCommandsThatTakeNone) {
+  EXPECT_EQ(run_tool({"__complete", "lease", "grant", ""}).out, ":0\n");
+  program_.root.commands[1].completes_files = false;
+  EXPECT_EQ(run_tool({"__complete", "lease", "grant", ""}).out, ":4\n");
 }
 
 TEST_F(CommandTest, TakesTheWordAfterAnUnknownFlagForItsValue) {

@@ -160,7 +160,8 @@ std::string complete_word(const CommandPath& path, std::string_view begin) {
     if (!below.is_hidden && below.name().starts_with(begin))
       lines += choice(below.name(), below.summary);
   }
-  return lines.append(command.commands.empty() && command.choices.empty() ? kFiles : kNoFiles);
+  const bool is_free = command.commands.empty() && command.choices.empty();
+  return lines.append(is_free && path.completes_files() ? kFiles : kNoFiles);
 }
 
 }  // namespace
@@ -189,7 +190,8 @@ std::string complete(const Program& program, const std::vector<std::string>& wor
     return matching(flag->choices, last).append(flag->choices.empty() ? kFiles : kNoFiles);
   const auto read = read_flags(found.path, found.words);
   if (last.starts_with('-')) return complete_flag_name(found.path, last);
-  if (!read || read->arguments.count() > 0) return std::string(kFiles);
+  if (!read || read->arguments.count() > 0)
+    return std::string(found.path.completes_files() ? kFiles : kNoFiles);
   return complete_word(found.path, last);
 }
 

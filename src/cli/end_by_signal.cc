@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <csignal>
+#include <initializer_list>
 
 namespace etcd::cli {
 
@@ -14,6 +15,17 @@ void end_by_signal(int signal) {
   (void)::raise(signal);
   (void)::pthread_sigmask(SIG_UNBLOCK, &one, nullptr);
   ::_exit(128 + signal);  // the kernel ignores the signal if this is a container's first process
+}
+
+bool is_first_process() {
+  return ::getpid() == 1;
+}
+
+void end_on_signals_as_first_process() {
+  if (!is_first_process()) return;
+  for (const int signal : {SIGTERM, SIGINT, SIGHUP, SIGQUIT}) {
+    if (::signal(signal, end_by_signal) == SIG_IGN) (void)::signal(signal, SIG_IGN);
+  }
 }
 
 }  // namespace etcd::cli

@@ -112,10 +112,10 @@ std::string help_text(const Program& program, const CommandPath& path) {
   return text;
 }
 
-std::string suggestions(const Program& program, std::string_view word) {
+std::string suggestions(const Command& parent, std::string_view word) {
   constexpr std::size_t kFurthest = 2;
   std::string text;
-  for (const Command* command : shown_below(program.root)) {
+  for (const Command* command : shown_below(parent)) {
     const bool is_prefix = base::lower_case(command->name()).starts_with(base::lower_case(word));
     if (!is_prefix && distance(word, command->name()) > kFurthest) continue;
     text.append("\t").append(command->name()).append("\n");

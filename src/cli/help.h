@@ -12,6 +12,6 @@ std::string usage_text(const Program& program, const CommandPath& path);
 // The whole text that `--help` prints.
 std::string help_text(const Program& program, const CommandPath& path);
 // "\n\nDid you mean this?..." for an unknown command; empty if no command's name is similar.
-std::string suggestions(const Program& program, std::string_view word);
+std::string suggestions(const Command& parent, std::string_view word);
 
 }  // namespace etcd::cli

@@ -19,6 +19,7 @@ namespace etcd::cli {
 namespace {
 
 constexpr std::int64_t kSecond = 1'000'000'000;
+constexpr std::size_t kMaxPasswordBytes = std::size_t{64} * 1024;
 
 std::int64_t now_ns() {
   return base::system_clock().monotonic_ns();
@@ -81,6 +82,8 @@ Result<std::string> read_line(int fd) {
     if (got < 0) return fail(Errc::kIo, "read /dev/stdin: " + base::error_text(errno));
     if (got == 0) return line.empty() ? Result<std::string>(fail(Errc::kTruncated, "EOF")) : line;
     if (c == '\n') return line;
+    if (line.size() == kMaxPasswordBytes)
+      return fail(Errc::kInvalid, "the password is longer than 64 KiB");
     line.push_back(c);
   }
 }

@@ -16,7 +16,7 @@ bool is_terminal(int fd);
 std::string printable(std::string_view bytes);
 
 // Prints `prompt` to stderr and reads a line from stdin; a terminal does not echo it. Errors:
-// kTruncated at the end of input.
+// kTruncated at the end of input, kInvalid for a line of more than 64 KiB, kIo.
 Result<std::string> ask_password(std::string_view prompt);
 
 // A progress bar on stderr. Prints nothing if stderr is not a terminal.

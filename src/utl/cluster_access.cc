@@ -34,7 +34,8 @@ std::vector<cli::Flag> ClusterAccess::flags() {
       {.name = "cacert", .value = &ca_, .help = "The authority that has signed its certificates"},
       {.name = "cert", .value = &cert_, .help = "The certificate to show"},
       {.name = "key", .value = &key_, .help = "The private key of that certificate"},
-      {.name = "user", .value = &user_, .help = "A user who may write the keys: name[:password]"}};
+      {.name = "user", .value = &user_, .help = "A user who may write the keys: name[:password]"},
+      {.name = "dial-timeout", .value = &dial_timeout_, .help = "How long to wait for a server"}};
 }
 
 tl::expected<std::unique_ptr<client::Client>, cli::Failure> ClusterAccess::connect(
@@ -44,8 +45,9 @@ tl::expected<std::unique_ptr<client::Client>, cli::Failure> ClusterAccess::conne
                                   .key = value_or_variable(key_, "ETCDCTL_KEY"),
                                   .ca = value_or_variable(ca_, "ETCDCTL_CACERT")},
                           .request_timeout = std::chrono::seconds(30),
-                          .patience = std::chrono::seconds(5),
+                          .patience = dial_timeout_,
                           .uses_all_endpoints = false};  // one connection keeps the order
+  options.connect_timeout = dial_timeout_;
   const std::string user = value_or_variable(user_, "ETCDCTL_USER");
   const std::size_t colon = std::min(user.find(':'), user.size());
   options.user = user.substr(0, colon);

@@ -1,6 +1,7 @@
 // ClusterAccess: how a command reaches a running cluster. Its flags and variables are etcdctl's.
 #pragma once
 
+#include <chrono>
 #include <memory>
 #include <string>
 #include <vector>
@@ -13,7 +14,7 @@ namespace etcd::utl {
 
 class ClusterAccess {
  public:
-  // --endpoints, --cacert, --cert, --key and --user, bound to this object.
+  // --endpoints, --cacert, --cert, --key, --user and --dial-timeout, bound to this object.
   std::vector<cli::Flag> flags();
   // What no flag has set comes from ETCDCTL_ENDPOINTS and so on. Asks for the password if there is
   // a user without one.
@@ -22,6 +23,7 @@ class ClusterAccess {
  private:
   std::vector<std::string> endpoints_;
   std::string ca_, cert_, key_, user_;
+  base::Duration dial_timeout_ = std::chrono::seconds(5);
 };
 
 }  // namespace etcd::utl

@@ -6,11 +6,13 @@
 #include "bolt/read_file.h"
 #include "cli/completion.h"
 #include "cli/output.h"
+#include "cli/product.h"
 #include "cluster/version.h"
 #include "utl/archive_commands.h"
 #include "utl/data_folder.h"
 #include "utl/db_lock.h"
 #include "utl/defragment.h"
+#include "utl/file_owner.h"
 #include "utl/history_hash.h"
 #include "utl/member_lists.h"
 #include "utl/migration.h"
@@ -89,7 +91,7 @@ Outcome run_restore(const Arguments& arguments, const Settings& given, const Wor
   if (!prepared) return failure(prepared.error());
   const auto cluster = new_cluster(flags, world);
   if (!cluster) return failure(cluster.error());
-  const RestoreOptions options{
+  RestoreOptions options{
       .snapshot = arguments[0],
       .check_digest = !flags.skip_hash_check,
       .data_folder = settings.data_folder.empty() ? flags.name + ".etcd" : settings.data_folder,
@@ -97,6 +99,8 @@ Outcome run_restore(const Arguments& arguments, const Settings& given, const Wor
       .revision_bump = flags.revision_bump,
       .initial_map_bytes = flags.initial_map_bytes,
       .replacement = host.replacement()};
+  if (const auto owner = owner_to_keep(options.data_folder))
+    options.set_owner = [owner](const std::string& path) { return set_owner(path, *owner); };
   const Status restored = restore(world.files, *cluster, options, world.log, world.progress);
   if (!restored) return failure(restored.error());
   host.report({options.data_folder});
@@ -133,6 +137,7 @@ Outcome show_version() {
   const std::string version = cluster::to_string(cluster::kServerVersion);
   cli::print_line("etcdutl version: " + version);
   cli::print_line("API version: " + version.substr(0, version.rfind('.')));
+  cli::print_product_version();
   return {};
 }
 

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "bolt/compacted_copy.h"
 #include "bolt/db.h"
+#include "cli/keep_owner.h"
 #include "node/db_exchange.h"
 #include "utl/data_folder.h"
 #include "utl/db_lock.h"
@@ -59,7 +60,12 @@ Status defragment(base::FileSystem& files, const std::string& data_folder,
                              {"current-db-size", readable(before.total)},
                              {"current-db-size-in-use-bytes", before.in_use},
                              {"current-db-size-in-use", readable(before.in_use)}});
-  const auto copy = [&](const std::string& to) { return copy_compacted(files, to, *db, progress); };
+  const auto copy = [&](const std::string& to) -> Status {
+    TRY(copy_compacted(files, to, *db, progress));
+    const Status kept = cli::keep_owner({.old_path = path, .new_path = to, .keeps_mode = true});
+    if (!kept) log.warn("failed to keep the owner of the db", {base::LogField(kept.error())});
+    return {};
+  };
   TRY_ASSIGN(const auto copied,
              node::exchange_for_copy({files, log, snap_folder, options}, *db, copy));
   TRY(files.sync_directory(snap_folder));

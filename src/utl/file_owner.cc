@@ -34,6 +34,13 @@ Result<FileOwner> nearest_owner(const std::string& path) {
   }
 }
 
+std::optional<FileOwner> owner_to_keep(const std::string& folder) {
+  struct stat info {};
+  if (::geteuid() != 0 || ::stat(folder.c_str(), &info) != 0 || info.st_uid == 0)
+    return std::nullopt;
+  return FileOwner{info.st_uid, info.st_gid};
+}
+
 Status set_owner(const std::string& path, FileOwner owner) {
   const int file = ::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
   const bool is_set =

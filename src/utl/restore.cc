@@ -65,7 +65,7 @@ class Restore {
   }
   Status put_in_place();
   Status lock_old_member();
-  Status set_owners() const;
+  Status set_owners(const std::function<Status(const std::string&)>& set_owner) const;
   std::vector<FolderSwap> swaps() const;
   Status replace_old_member();
   void remove_what_was_made() const;
@@ -133,6 +133,9 @@ Status Restore::build() {
 }
 
 Status Restore::put_in_place() {
+  // Root may lack the right to give files away, in a container or on a share.
+  if (const Status given = options_.set_owner ? set_owners(options_.set_owner) : Status(); !given)
+    log_.warn("failed to keep the owner of the data directory", {base::LogField(given.error())});
   TRY(files_.rename(unfinished_, member_));
   return files_.sync_directory(options_.data_folder);
 }
@@ -158,7 +161,7 @@ Status Restore::lock_old_member() {
 }
 
 // Folders come after their content, so that the new owner cannot change them meanwhile.
-Status Restore::set_owners() const {
+Status Restore::set_owners(const std::function<Status(const std::string&)>& set_owner) const {
   std::vector<std::string> paths = {unfinished_};
   if (!wal_in_member_) paths.push_back(built_wal_);
   for (std::size_t i = 0; i < paths.size(); ++i) {
@@ -168,7 +171,7 @@ Status Restore::set_owners() const {
   std::ranges::reverse(paths);
   std::ranges::copy_if(made_folders_, std::back_inserter(paths),
                        [&](const std::string& folder) { return files_.exists(folder); });
-  for (const std::string& path : paths) TRY(replacement_->set_owner(path));
+  for (const std::string& path : paths) TRY(set_owner(path));
   return {};
 }
 
@@ -185,7 +188,7 @@ std::vector<FolderSwap> Restore::swaps() const {
 }
 
 Status Restore::replace_old_member() {
-  if (replacement_->set_owner) TRY(set_owners());
+  if (replacement_->set_owner) TRY(set_owners(replacement_->set_owner));
   TRY(lock_old_member());  // a server may have started in an empty folder meanwhile
   const std::vector<FolderSwap> all = swaps();
   TRY(swap_folders(files_, options_.data_folder, all));

@@ -43,6 +43,8 @@ struct RestoreOptions {
   Revision new_revision = {};                // the same; with it go the alarms
   std::uint64_t initial_map_bytes = 0;       // only logged
   const Replacement* replacement = nullptr;  // with it, both folders may exist
+  // Without a replacement, it is called for each new file and folder. It may be empty.
+  std::function<Status(const std::string& path)> set_owner = {};
 };
 
 // Errors: kInvalid with etcd's texts, kCorrupt for a damaged db, kLocked if a server uses the

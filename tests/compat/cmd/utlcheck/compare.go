@@ -42,9 +42,11 @@ func (o *options) compare(results *report.Report, files string, line commandLine
 	}
 	difference := theirs.difference(ours)
 	switch {
+	case line.instead == unknown && !ours.isFailure():
+		results.Fail(line.words, "ours exits with 0")
 	case difference == "":
 		results.Pass(line.words, "")
-	case line.instead != "" && theirs.isFailure() == ours.isFailure():
+	case line.instead == unknown, line.instead != "" && theirs.isFailure() == ours.isFailure():
 		results.Pass(line.words, "differs: "+line.instead)
 	default:
 		results.Fail(line.words, difference)

@@ -15,14 +15,16 @@ const (
 	once      = "Go's prints the error twice, ours once"
 	harmless  = "Go's panics"
 	undone    = "Go's leaves half a folder behind"
+	unknown   = "an unknown command is an error"
+	product   = "ours adds the version of etcd++"
 	reference = "ours prints a help text of its own words"
 )
 
 var commandLines = parseLines(`
-version
-version extra
+version | ` + product + `
+version extra | ` + product + `
 snapshot | ` + reference + `
-snapshot bogus | ` + reference + `
+snapshot bogus | ` + unknown + `
 bogus | ` + once + `
 --bogus version | ` + once + `
 hashkv | ` + once + `
