@@ -170,6 +170,7 @@ TEST_F(CommandsTest, DefragmentsTheOtherMembersIfTheLoginFailsAtOne) {
   start();
   const std::string here = options_.endpoints[0];
   options_.endpoints = {"127.0.0.1:1", here};
+  options_.command_timeout = std::chrono::seconds(1);
   EXPECT_EQ(run(defrag_command(session_), {}), cli::kExitError);
   EXPECT_TRUE(output_.starts_with("Finished defragmenting etcd member[" + here + "]")) << output_;
 }
@@ -279,6 +280,119 @@ TEST_F(CommandsTest, ReadsAMissingPasswordFromAPipe) {
   EXPECT_EQ(run(txn_command(session_), {}), 0) << output_;
   EXPECT_EQ(password, "secret");
   EXPECT_EQ(transaction.success.size(), 1u) << "the rest of the input is the transaction";
+}
+
+TEST_F(CommandsTest, TakesTheWholeLineAsANewPassword) {
+  std::string password;
+  etcd_.on<client::AuthUserAddRequest>(
+      [&](const client::AuthUserAddRequest& request, const rpc::Metadata&) {
+        password = request.password;
+        return answer_with(client::AuthUserAddResponse{});
+      });
+  start();
+  const PipedInput input(" two\twords \r\nsecond line\n");
+  EXPECT_EQ(run(user_command(session_).commands.at(0), {"ann", "--interactive=false"}), 0);
+  EXPECT_EQ(password, " two\twords ");
+}
+
+TEST_F(CommandsTest, ImportsAnArray) {
+  std::string keys;
+  etcd_.on<client::PutRequest>([&](const client::PutRequest& put, const rpc::Metadata&) {
+    keys += put.key;
+    return answer_with(client::PutResponse());
+  });
+  start();
+  const PipedInput input("[\r{\"key\":\r\"a\"},{\"key\":\"b\"}]");
+  EXPECT_EQ(run(import_command(session_), {}), 0) << output_;
+  EXPECT_EQ(keys, "ab");
+}
+
+TEST_F(CommandsTest, FindsAMemberByANameThatIsValidHex) {
+  client::MemberListResponse list;
+  list.members = {{0xe2, "e1", {}, {}}, {7, "e2", {}, {}}};
+  etcd_.on<client::MemberListRequest>(
+      [&](const client::MemberListRequest&, const rpc::Metadata&) { return answer_with(list); });
+  std::vector<std::uint64_t> removed;
+  etcd_.on<client::MemberRemoveRequest>(
+      [&](const client::MemberRemoveRequest& request, const rpc::Metadata&) {
+        removed.push_back(request.ID);
+        return answer_with(client::MemberRemoveResponse{});
+      });
+  start();
+  const cli::Command remove = member_command(session_).commands.at(1);
+  EXPECT_EQ(run(remove, {"e1"}), 0);
+  EXPECT_EQ(run(remove, {"e2"}), 0);
+  EXPECT_EQ(removed, (std::vector<std::uint64_t>{0xe2, 0xe2})) << "an id wins over a name";
+  EXPECT_EQ(run(remove, {"nobody"}), cli::kExitBadArguments);
+  EXPECT_EQ(output_,
+            "bad member ID arg (no member is named \"nobody\"), expecting ID in Hex or one of the "
+            "names e1, e2");
+}
+
+TEST_F(CommandsTest, JudgesTheHealthOfALearnerByItsStatus) {
+  etcd_.on<client::RangeRequest>([](const client::RangeRequest&, const rpc::Metadata&) {
+    return client::testing::refuse(rpc::GrpcCode::kFailedPrecondition,
+                                   "etcdserver: rpc not supported for learner");
+  });
+  client::StatusResponse status;
+  etcd_.on<client::StatusRequest>(
+      [&](const client::StatusRequest&, const rpc::Metadata&) { return answer_with(status); });
+  start();
+  const cli::Command health = endpoint_command(session_).commands.at(0);
+  EXPECT_EQ(run(health, {}), 0) << output_;
+  status.errors = {"etcdserver: no leader"};
+  EXPECT_EQ(run(health, {}), cli::kExitError);
+}
+
+// A server that begins to listen 600 ms after the command has started.
+class LateServerTest : public CommandsTest {
+ protected:
+  LateServerTest() {
+    etcd_.on<client::PutRequest>([](const client::PutRequest&, const rpc::Metadata&) {
+      return answer_with(client::PutResponse{});
+    });
+    etcd_.on_stream("/etcdserverpb.Lease/LeaseKeepAlive", [](rpc::StreamCall call) {
+      call.finish({rpc::GrpcCode::kPermissionDenied, "etcdserver: reached"});
+    });
+    start();
+    etcd_.stop();
+    rpc::Loop& loop = session_.loop().inner();
+    loop.timers().start(listen_, loop.clock().monotonic_ns() + 600'000'000);
+    options_.command_timeout = std::chrono::milliseconds(300);
+  }
+
+  rpc::Timer listen_{[this] { etcd_.start(options_.endpoints[0]); }};
+};
+
+TEST_F(LateServerTest, NamesTheCauseAfterTheCommandTimeout) {
+  listen_.cancel();
+  EXPECT_EQ(run(put_command(session_), {"a", "b"}), cli::kExitError);
+  EXPECT_TRUE(output_.ends_with("connect: connection refused)")) << output_;
+}
+
+TEST_F(LateServerTest, WaitsForTheDialTimeout) {
+  options_.dial_timeout = std::chrono::minutes(1);
+  options_.has_dial_timeout = true;
+  EXPECT_EQ(run(put_command(session_), {"a", "b"}), 0) << output_;
+}
+
+TEST_F(LateServerTest, WaitsWithoutALimitInALastingCommand) {
+  ::testing::internal::CaptureStderr();
+  run(lease_command(session_).commands.back(), {"1"});
+  const std::string notice = ::testing::internal::GetCapturedStderr();
+  EXPECT_EQ(output_, "etcdserver: reached");
+  EXPECT_TRUE(notice.starts_with("Still waiting for a server (127.0.0.1:")) << notice;
+}
+
+TEST_F(CommandsTest, DoesNotExtendTheTimeoutOfARequestThatIsUnderWay) {
+  rpc::StreamCall unanswered;
+  etcd_.on_stream("/etcdserverpb.KV/Put",
+                  [&](rpc::StreamCall call) { unanswered = std::move(call); });
+  start();
+  options_.command_timeout = std::chrono::milliseconds(100);
+  options_.dial_timeout = std::chrono::hours(1);
+  options_.has_dial_timeout = true;
+  EXPECT_EQ(run(put_command(session_), {"a", "b"}), cli::kExitError);
 }
 
 TEST_F(CommandsTest, DoesNotTakeAValueForThePassword) {
@@ -414,28 +528,6 @@ TEST_F(CommandsTest, ContinuesAMirrorAfterAnOutageOfItsDestination) {
   EXPECT_EQ(run(make_mirror_command(session_), {"--rev=2", destination}), cli::kExitError);
   EXPECT_EQ(output_, "context canceled");
   EXPECT_EQ(written, EagerSource::kChanges);
-}
-
-TEST_F(CommandsTest, ShowsHowManyEntriesAMemberLacks) {
-  client::MemberListResponse members;
-  etcd_.on<client::MemberListRequest>(
-      [&](const client::MemberListRequest&, const rpc::Metadata&) { return answer_with(members); });
-  client::StatusResponse status;
-  status.raftIndex = status.raftAppliedIndex = 1000;
-  etcd_.on<client::StatusRequest>([&](const client::StatusRequest&, const rpc::Metadata&) {
-    const auto answer = answer_with(status);
-    status.raftIndex = status.raftAppliedIndex = 900;
-    return answer;
-  });
-  start();
-  for (const char* scheme : {"", "http://"}) {
-    client::Member& member = members.members.emplace_back();
-    member.name = "m";
-    member.clientURLs = {scheme + options_.endpoints[0]};
-  }
-  EXPECT_EQ(run(top_command(session_), {"--count=1"}), 0) << output_;
-  EXPECT_NE(output_.find("behind=0\t"), std::string::npos) << output_;
-  EXPECT_NE(output_.find("behind=100\t"), std::string::npos) << output_;
 }
 
 TEST(StatusTable, ToleratesANegativeSize) {

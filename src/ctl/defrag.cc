@@ -4,6 +4,7 @@
 
 #include "ctl/commands.h"
 #include "ctl/every_endpoint.h"
+#include "ctl/offline_commands.h"
 
 namespace etcd::ctl {
 
@@ -59,14 +60,19 @@ cli::Outcome defrag(Session& session, bool of_cluster) {
 
 cli::Command defrag_command(Session& session) {
   const auto of_cluster = std::make_shared<bool>(false);
+  const auto data_folder = std::make_shared<std::string>();
   return {.use = "defrag",
           .summary = "Releases unused space in the databases of members",
           .group = kClusterCommands,
           .flags = {{.name = "cluster",
                      .value = of_cluster.get(),
-                     .help = "use all client URLs of the cluster's members"}},
-          .run = [&session, of_cluster](const cli::Arguments&) {
-            return defrag(session, *of_cluster);
+                     .help = "use all client URLs of the cluster's members"},
+                    {.name = "data-dir",
+                     .value = data_folder.get(),
+                     .help = "run etcdutl defrag on this data folder of a stopped member"}},
+          .run = [&session, of_cluster, data_folder](const cli::Arguments&) {
+            return data_folder->empty() ? defrag(session, *of_cluster)
+                                        : defragment_offline(*data_folder);
           }};
 }
 

@@ -108,7 +108,7 @@ cli::Outcome elect(Session& session, bool listens, const cli::Arguments& argumen
     return cli::bad_arguments("no proposal argument but -l not set");
   if (arguments.count() == 2 && listens) return cli::bad_arguments("proposal given but -l is set");
   TRY(session.begin(kAllButTable));
-  TRY_ASSIGN(client::Client* const client, session.client());
+  TRY_ASSIGN(client::Client* const client, session.lasting_client());
   const Interrupts interrupts(session.loop());
   return listens ? Observer(session, *client, arguments[0]).run()
                  : campaign(session, *client, arguments);

@@ -60,9 +60,22 @@ class HealthCheck {
       const bool is_serving =
           response || response.error().message == "etcdserver: permission denied";
       if (is_serving) return check_alarms(client, std::move(health));
+      if (response.error().message == "etcdserver: rpc not supported for learner")
+        return check_learner(client, std::move(health));
       health.error = response.error().text();
       done_.push_back(std::move(health));
     });
+  }
+
+  // A learner refuses both requests. Its status lists the alarms, and says if it has no leader.
+  void check_learner(client::Client& client, Health health) {
+    client.start(client::StatusRequest{},
+                 [this, health](const client::Result<client::StatusResponse>& response) mutable {
+                   health.error =
+                       response ? base::join(response->errors, ", ") : response.error().text();
+                   health.is_good = health.error.empty();
+                   done_.push_back(std::move(health));
+                 });
   }
 
   void check_alarms(client::Client& client, Health health) {

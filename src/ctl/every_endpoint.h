@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "ctl/session.h"
+#include "rpc/loop.h"
 
 namespace etcd::ctl {
 
@@ -20,25 +21,35 @@ struct EndpointAnswer {
   client::Result<Response> response = tl::unexpected<client::Error>(client::Error{});
 };
 
-// Returns the answers in the order of `endpoints`.
+// Returns the answers in the order of `endpoints`. With a `grace_period`, it waits only that long
+// for the others once one endpoint has succeeded.
 template <typename Request>
 Answer<std::vector<EndpointAnswer<typename Request::Response>>> ask_each(
-    Session& session, const std::vector<std::string>& endpoints, const Request& request) {
+    Session& session, const std::vector<std::string>& endpoints, const Request& request,
+    std::optional<base::Duration> grace_period = {}) {
   std::vector<EndpointAnswer<typename Request::Response>> answers;
   std::vector<std::unique_ptr<client::Client>> clients;
   std::size_t missing = endpoints.size();
   for (const std::string& endpoint : endpoints) answers.push_back({endpoint});
+  bool has_success = false;
   for (auto& answer : answers) {
     TRY_ASSIGN(auto client, session.open_client({answer.endpoint}));
-    client->start(request,
-                  [&answer, &missing](client::Result<typename Request::Response> response) {
-                    answer.response = std::move(response);
-                    --missing;
-                  });
+    client->start(request, [&](client::Result<typename Request::Response> response) {
+      has_success = has_success || response.has_value();
+      answer.response = std::move(response);
+      --missing;
+    });
     clients.push_back(std::move(client));
   }
-  if (!session.loop().run_until([&] { return missing == 0; }))
-    return cli::failed(cli::kExitError, "context canceled");
+  bool is_late = false;
+  rpc::Timer grace([&] { is_late = true; });
+  rpc::Loop& loop = session.loop().inner();
+  const auto is_done = [&] {
+    if (grace_period && has_success && !is_late && !grace.started())
+      loop.timers().start(grace, loop.clock().monotonic_ns() + grace_period->count());
+    return missing == 0 || is_late;
+  };
+  if (!session.loop().run_until(is_done)) return cli::failed(cli::kExitError, "context canceled");
   return answers;
 }
 

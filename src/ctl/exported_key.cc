@@ -43,7 +43,8 @@ Result<ExportedKey> parse_exported_key(std::string_view line) {
   TRY_ASSIGN(const cluster::JsonReader object, cluster::JsonReader::parse(line));
   std::int64_t revision = 0;
   TRY(object.read("mod_revision", revision));
-  if (revision != 0) {
+  const auto kvs = object.objects("kvs");
+  if (revision != 0 || (kvs && !kvs->empty())) {
     return fail(Errc::kInvalid,
                 "the line comes from `etcdctl get`, which prints keys and values in base64; use "
                 "`etcdctl export`");

@@ -1,6 +1,8 @@
+#include <unistd.h>
+
+#include <array>
 #include <cerrno>
 #include <cstdio>
-#include <cstdlib>
 #include <memory>
 #include <unordered_map>
 
@@ -9,6 +11,7 @@
 #include "ctl/commands.h"
 #include "ctl/exported_key.h"
 #include "ctl/import_writer.h"
+#include "ctl/json_objects.h"
 
 namespace etcd::ctl {
 
@@ -45,28 +48,38 @@ class Importer {
 
  private:
   cli::Outcome read_lines(std::FILE* input) {
-    char* text = nullptr;
-    std::size_t room = 0;
-    cli::Outcome done;
-    for (std::int64_t number = 1; done; ++number) {
-      const ssize_t length = ::getline(&text, &room, input);
-      if (length < 0) {
-        if (std::feof(input) == 0)
-          done = cli::failed(cli::kExitError, "read input: " + base::error_text(errno));
-        break;
-      }
-      const std::string_view line = base::trimmed({text, static_cast<std::size_t>(length)});
-      if (!line.empty()) done = take(line, number);
+    std::array<char, kReadBytes> buffer{};
+    for (;;) {
+      const ssize_t got = ::read(::fileno(input), buffer.data(), buffer.size());
+      if (got < 0 && errno == EINTR) continue;
+      if (got < 0) return cli::failed(cli::kExitError, "read input: " + base::error_text(errno));
+      if (got == 0) break;
+      TRY(take_all({buffer.data(), static_cast<std::size_t>(got)}));
     }
-    std::free(text);
-    return done;
+    if (const Status whole = objects_.finish(); !whole) return bad_line(whole.error());
+    return {};
   }
 
-  cli::Outcome take(std::string_view line, std::int64_t number) {
-    auto key = parse_exported_key(line);
-    if (!key)
-      return cli::failed(cli::kExitInvalidInput,
-                         "line " + std::to_string(number) + ": " + key.error().detail);
+  cli::Outcome take_all(std::string_view bytes) {
+    while (!bytes.empty()) {
+      const auto object = objects_.next(bytes);
+      if (!object) return bad_line(object.error());
+      if (*object) TRY(take(**object));
+    }
+    return {};
+  }
+
+  cli::Outcome bad_line(const Error& error) const {
+    const std::string reason = error.code == Errc::kUnsupported
+                                   ? too_large("the object", session_.input_limit())
+                                   : error.detail;
+    return cli::failed(cli::kExitInvalidInput,
+                       "line " + std::to_string(objects_.line()) + ": " + reason);
+  }
+
+  cli::Outcome take(std::string_view object) {
+    auto key = parse_exported_key(object);
+    if (!key) return bad_line(key.error());
     progress_.update(static_cast<std::uint64_t>(++keys_), 0);
     client::PutRequest request;
     if (key->lease != 0) {
@@ -92,7 +105,10 @@ class Importer {
     return id;
   }
 
+  static constexpr std::size_t kReadBytes = std::size_t{64} * 1024;
+
   Session& session_;
+  JsonObjects objects_{session_.input_limit()};
   ImportWriter writer_;
   const bool is_dry_;
   cli::Progress progress_;
@@ -123,6 +139,7 @@ cli::Command import_command(Session& session) {
       .summary = "Imports keys that `etcdctl export` has written",
       .description =
           "Imports keys that `etcdctl export` has written, from a file or from stdin.\n"
+          "The objects may also be indented, or the elements of a JSON array.\n"
           "Each key gets a revision of its own. Kubernetes' objects are written after their "
           "owners, "
           "namespaces last.\n"

@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include "ctl/session.h"
 #include "rpc/loop.h"
 
 namespace etcd::ctl {
@@ -21,9 +22,8 @@ bool can_wait_for_input() {
 
 }  // namespace
 
-InputLines::InputLines(client::EventLoop& loop, std::function<void(const std::string&)> on_line,
-                       std::function<void()> on_end)
-    : loop_(loop), on_line_(std::move(on_line)), on_end_(std::move(on_end)) {
+InputLines::InputLines(client::EventLoop& loop, std::size_t limit, OnLine on_line, OnEnd on_end)
+    : loop_(loop), limit_(limit), on_line_(std::move(on_line)), on_end_(std::move(on_end)) {
   if (can_wait_for_input()) {
     loop_.inner().watch(STDIN_FILENO, EPOLLIN, [this](std::uint32_t) { read(); });
     is_watched_ = true;
@@ -48,13 +48,18 @@ void InputLines::read() {
   const ssize_t got = ::read(STDIN_FILENO, buffer.data(), buffer.size());
   if (got <= 0) {
     stop();
-    return on_end_();
+    return on_end_("EOF");
   }
-  partial_.append(buffer.data(), static_cast<std::size_t>(got));
-  for (std::size_t end; *is_open_ && (end = partial_.find('\n')) != std::string::npos;) {
-    const std::string line = partial_.substr(0, end);
-    partial_.erase(0, end + 1);
-    on_line_(line);
+  for (const char byte : std::string_view(buffer.data(), static_cast<std::size_t>(got))) {
+    if (!*is_open_) return;
+    if (byte == '\n') {
+      on_line_(std::exchange(partial_, {}));
+    } else if (partial_.size() < limit_) {
+      partial_ += byte;
+    } else {
+      stop();
+      on_end_(too_large("the line", limit_));
+    }
   }
 }
 

@@ -12,10 +12,12 @@ namespace etcd::ctl {
 
 class InputLines {
  public:
-  // `on_line` gets each line without its line break. `on_end` is called once, at the end of the
-  // input; an incomplete last line is dropped.
-  InputLines(client::EventLoop& loop, std::function<void(const std::string&)> on_line,
-             std::function<void()> on_end);
+  using OnLine = std::function<void(const std::string& line)>;
+  using OnEnd = std::function<void(const std::string& reason)>;
+
+  // `on_line` gets each line without its line break. `on_end` is called once: with "EOF" at the end
+  // of the input, or for a line that exceeds `limit` bytes. An incomplete last line is dropped.
+  InputLines(client::EventLoop& loop, std::size_t limit, OnLine on_line, OnEnd on_end);
   ~InputLines();
   InputLines(const InputLines&) = delete;
   InputLines& operator=(const InputLines&) = delete;
@@ -25,8 +27,9 @@ class InputLines {
   void stop();
 
   client::EventLoop& loop_;
-  std::function<void(const std::string&)> on_line_;
-  std::function<void()> on_end_;
+  const std::size_t limit_;
+  OnLine on_line_;
+  OnEnd on_end_;
   std::string partial_;
   bool is_watched_ = false;
   std::shared_ptr<bool> is_open_ = std::make_shared<bool>(true);

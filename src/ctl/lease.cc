@@ -181,7 +181,7 @@ cli::Outcome keep_alive(Session& session, bool once, const cli::Arguments& argum
     return cli::bad_arguments("lease keep-alive command needs lease ID as argument");
   TRY_ASSIGN(const std::int64_t id, lease_of(arguments[0]));
   TRY(session.begin(kAllButTable));
-  TRY_ASSIGN(client::Client* const client, session.client());
+  TRY_ASSIGN(client::Client* const client, once ? session.client() : session.lasting_client());
   bool is_over = false;
   std::optional<client::Error> error;
   const client::KeepAlive renewals(*client, id,

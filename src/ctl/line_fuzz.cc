@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "ctl/comparison.h"
 #include "ctl/exported_key.h"
+#include "ctl/json_objects.h"
 #include "ctl/words.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -12,5 +13,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   (void)etcd::ctl::parse_comparison(line);
   const auto key = etcd::ctl::parse_exported_key(line);
   if (key) CHECK(etcd::ctl::parse_exported_key(etcd::ctl::to_json(*key)) == *key);
+  constexpr std::size_t kLimit = 100;
+  etcd::ctl::JsonObjects objects(kLimit);
+  for (std::string_view input = line; !input.empty();) {
+    const auto object = objects.next(input);
+    if (!object) break;
+    if (*object) CHECK((*object)->size() <= kLimit && (*object)->back() == '}');
+  }
   return 0;
 }

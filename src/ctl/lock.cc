@@ -1,5 +1,6 @@
 #include <memory>
 
+#include "cli/end_by_signal.h"
 #include "client/claim.h"
 #include "ctl/claim_loss.h"
 #include "ctl/commands.h"
@@ -13,11 +14,16 @@ namespace {
 
 // Runs the program while this process holds the lock.
 cli::Outcome run_locked(Session& session, client::Claim& claim,
-                        const std::vector<std::string>& program) {
+                        const std::vector<std::string>& program, const Interrupts& interrupts) {
+  // A terminal or systemd signals the program, too. A container's runtime signals only this
+  // process.
+  const auto supervision = [&, forwards = cli::is_first_process()] {
+    return Supervision{claim.expiry(), forwards ? interrupts.signal() : 0};
+  };
   const auto ended = run_supervised(session.loop(), program,
                                     {{"ETCD_LOCK_KEY", claim.key(), true},
                                      {"ETCD_LOCK_REV", std::to_string(claim.revision()), true}},
-                                    [&] { return claim.expiry(); });
+                                    supervision);
   if (!ended) return cli::failed(cli::kExitError, ended.error().detail);
   if (ended->termination != Termination::kNone) {
     return cli::failed(cli::kExitError, "lost the lock, " + consequence_of(ended->termination) +
@@ -49,7 +55,7 @@ cli::Outcome lock(Session& session, std::int64_t ttl, const cli::Arguments& argu
     return cli::bad_arguments("lock takes a lock name argument and an optional command to execute");
   }
   TRY(session.begin(kAllButTable));
-  TRY_ASSIGN(client::Client* const client, session.client());
+  TRY_ASSIGN(client::Client* const client, session.lasting_client());
   constexpr std::int64_t kUsualTtl = 60;
   if (ttl <= 0) cli::note("Warning: --ttl must be above 0; using 60 seconds");
   const Interrupts interrupts(session.loop());
@@ -58,7 +64,7 @@ cli::Outcome lock(Session& session, std::int64_t ttl, const cli::Arguments& argu
   const std::vector<std::string> program(arguments.words.begin() + 1, arguments.words.end());
   const cli::Outcome done = !acquired         ? cli::Outcome(fail(failure_of(acquired.error())))
                             : program.empty() ? hold(session, claim)
-                                              : run_locked(session, claim, program);
+                                              : run_locked(session, claim, program, interrupts);
   claim.release();
   return done;
 }

@@ -116,6 +116,8 @@ void print_json(const std::vector<Entry>& entries, bool names_only) {
 // Prints aligned columns with readable sizes on a terminal; otherwise exact numbers between tabs.
 void print_simple(const Session& session, const std::vector<Entry>& entries, bool names_only) {
   const bool is_terminal = cli::is_terminal(STDOUT_FILENO);
+  if (is_terminal && !entries.empty())
+    cli::print_line(names_only ? "      KEYS NAME" : "      KEYS       SIZE  NAME");
   for (const Entry& entry : entries) {
     std::string keys = std::to_string(entry.keys), bytes = std::to_string(entry.bytes);
     if (is_terminal) {
@@ -129,12 +131,25 @@ void print_simple(const Session& session, const std::vector<Entry>& entries, boo
   }
 }
 
+// On a terminal, a level with a single prefix is skipped: `ls /` shows what is below /registry/.
+Answer<std::vector<Entry>> read_entries(Session& session, const ListOptions& options,
+                                        std::string prefix) {
+  const bool descends = session.format() == cli::Format::kSimple && cli::is_terminal(STDOUT_FILENO);
+  for (;;) {
+    Listing listing(session, options, prefix);
+    TRY_ASSIGN(std::vector<Entry> entries,
+               options.names_only ? listing.read_names() : listing.read_all());
+    if (!descends || entries.size() != 1 || entries[0].keys == 1 || entries[0].name == prefix)
+      return entries;
+    prefix = entries[0].name;
+  }
+}
+
 cli::Outcome list(Session& session, const ListOptions& options, const cli::Arguments& arguments) {
   if (arguments.count() > 1) return cli::bad_arguments("ls command takes one prefix at most");
   TRY(session.begin({cli::Format::kSimple, cli::Format::kJson, cli::Format::kTable}));
-  Listing listing(session, options, arguments.count() == 0 ? "" : arguments[0]);
   TRY_ASSIGN(const std::vector<Entry> entries,
-             options.names_only ? listing.read_names() : listing.read_all());
+             read_entries(session, options, arguments.count() == 0 ? "" : arguments[0]));
   if (session.format() == cli::Format::kJson) print_json(entries, options.names_only);
   if (session.format() == cli::Format::kSimple) print_simple(session, entries, options.names_only);
   if (session.format() != cli::Format::kTable) return {};

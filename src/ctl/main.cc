@@ -1,4 +1,6 @@
 // etcdctl: the command line client.
+#include <algorithm>
+#include <array>
 #include <cstdio>
 #include <string>
 #include <vector>
@@ -6,12 +8,17 @@
 #include "base/process_start.h"
 #include "cli/command.h"
 #include "cli/completion.h"
+#include "cli/end_by_signal.h"
 #include "cli/terminal.h"
 #include "ctl/commands.h"
 
 namespace etcd::ctl {
 
 namespace {
+
+// Their arguments name files or programs.
+constexpr std::array<std::string_view, 4> kCommandsWithFiles = {"import", "lock", "snapshot",
+                                                                "watch"};
 
 cli::Command options_command(const cli::Program& program) {
   return {.use = "options",
@@ -36,7 +43,8 @@ std::vector<cli::Command> all_commands(Session& session, const cli::Program& pro
         snapshot_command,    top_command,        elect_command,  lock_command,
         auth_command,        role_command,       user_command,   check_command,
         make_mirror_command, space_command}) {
-    commands.push_back(make(session));
+    cli::Command& command = commands.emplace_back(make(session));
+    command.completes_files = std::ranges::count(kCommandsWithFiles, command.name()) > 0;
   }
   commands.push_back(version_command());
   commands.push_back(options_command(program));
@@ -66,6 +74,7 @@ int run(std::vector<std::string> words) {
 
 int main(int argc, char** argv) {
   etcd::base::prepare_process();
+  etcd::cli::end_on_signals_as_first_process();
   if (!etcd::cli::is_terminal(1)) std::setvbuf(stdout, nullptr, _IOFBF, 64 * 1024);
   return etcd::ctl::run({argv + 1, argv + argc});
 }

@@ -243,7 +243,7 @@ cli::Outcome make_mirror(Session& session, const MirrorOptions& options,
   }
   TRY(session.begin(kAnyFormat));
   TRY_ASSIGN(const auto destination, open_destination(session, options, arguments[0]));
-  TRY_ASSIGN(client::Client* const source, session.client());
+  TRY_ASSIGN(client::Client* const source, session.lasting_client());
   return Mirror(session, *source, *destination, options).run();
 }
 

@@ -68,18 +68,29 @@ void show_members(const Session& session, const Response& response, const Views&
   show(session, response, views);
 }
 
-// `text` is an id in hex or the name of exactly one member.
+// `text` is an id in hex or the name of exactly one member. A short name such as "e1" is valid hex,
+// too.
 Answer<std::uint64_t> member_of(Session& session, const std::string& text) {
+  constexpr std::size_t kMinUsualIdDigits = 12;
   const auto id = cli::parse_member(text);
+  if (id && text.size() >= kMinUsualIdDigits) return *id;
+  const auto list = session.call(client::MemberListRequest{.linearizable = true});
+  if (!list) return id ? Answer<std::uint64_t>(*id) : fail(list.error());
+  std::vector<std::string> names;
+  std::vector<std::uint64_t> named;
+  for (const client::Member& member : list->members) {
+    if (id && member.ID == *id) return *id;
+    if (member.name.empty()) continue;
+    names.push_back(member.name);
+    if (member.name == text) named.push_back(member.ID);
+  }
+  if (named.size() == 1) return named.front();
   if (id) return *id;
-  const auto unknown = [&] {
-    return cli::bad_arguments("bad member ID arg (" + id.error().detail + "), expecting ID in Hex");
-  };
-  const auto members = session.call(client::MemberListRequest{.linearizable = true});
-  if (!members || text.empty()) return unknown();
-  const auto has_name = [&](const client::Member& member) { return member.name == text; };
-  if (std::ranges::count_if(members->members, has_name) != 1) return unknown();
-  return std::ranges::find_if(members->members, has_name)->ID;
+  std::ranges::sort(names);
+  return cli::bad_arguments(
+      "bad member ID arg (" + std::string(named.empty() ? "no" : "more than one") +
+      " member is named " + base::go_quote(text) + "), expecting ID in Hex or one of the names " +
+      base::join(names, ", "));
 }
 
 Answer<std::vector<std::string>> urls_of(const std::string& text) {

@@ -9,8 +9,9 @@ namespace etcd::ctl {
 namespace {
 
 cli::Outcome put(Session& session, const PutOptions& options, const cli::Arguments& arguments) {
-  TRY_ASSIGN(const client::PutRequest request, put_request(options, arguments));
   TRY(session.begin(kAllButTable));
+  TRY_ASSIGN(const client::PutRequest request,
+             put_request(options, arguments, session.input_limit()));
   TRY_ASSIGN(const client::PutResponse response, session.call(request));
   show(session, response, views_of(session, response));
   return {};

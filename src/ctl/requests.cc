@@ -80,13 +80,15 @@ cli::Outcome check_bounds(const char* name, std::int64_t least, std::int64_t mos
 }
 
 // Returns an empty text if reading fails.
-std::string read_stdin() {
+Answer<std::string> read_value(std::size_t limit) {
   std::string all;
   std::array<char, 64 * 1024> buffer;
   for (;;) {
     const ssize_t got = ::read(STDIN_FILENO, buffer.data(), buffer.size());
     if (got < 0 && errno == EINTR) continue;
     if (got <= 0) return got < 0 ? std::string() : all;
+    if (all.size() + static_cast<std::size_t>(got) > limit)
+      return cli::failed(cli::kExitError, too_large("the value", limit));
     all.append(buffer.data(), static_cast<std::size_t>(got));
   }
 }
@@ -182,7 +184,8 @@ std::vector<cli::Flag> flags_of(PutOptions& o) {
   };
 }
 
-Answer<client::PutRequest> put_request(const PutOptions& options, const cli::Arguments& arguments) {
+Answer<client::PutRequest> put_request(const PutOptions& options, const cli::Arguments& arguments,
+                                       std::size_t input_limit) {
   const auto incomplete = [] {
     return cli::bad_arguments("put command needs 1 argument and input from stdin or 2 arguments");
   };
@@ -194,7 +197,7 @@ Answer<client::PutRequest> put_request(const PutOptions& options, const cli::Arg
   request.key = arguments[0];
   if (arguments.count() > 1) request.value = arguments[1];
   if (arguments.count() == 1 && !options.ignore_value) {
-    request.value = read_stdin();
+    TRY_ASSIGN(request.value, read_value(input_limit));
     if (request.value.empty()) return incomplete();
   }
   const auto lease = cli::parse_lease(options.lease);

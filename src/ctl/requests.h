@@ -27,8 +27,9 @@ struct PutOptions {
   bool prev_kv = false, ignore_value = false, ignore_lease = false;
 };
 std::vector<cli::Flag> flags_of(PutOptions& options);
-// If the value is not among the arguments, reads all of stdin as the value.
-Answer<client::PutRequest> put_request(const PutOptions& options, const cli::Arguments& arguments);
+// If the value is not among the arguments, reads it from stdin, up to `input_limit` bytes.
+Answer<client::PutRequest> put_request(const PutOptions& options, const cli::Arguments& arguments,
+                                       std::size_t input_limit);
 
 struct DelOptions {
   bool prefix = false, prev_kv = false, from_key = false, range = false;

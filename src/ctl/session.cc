@@ -10,6 +10,7 @@
 #include "base/hex.h"
 #include "cli/environment.h"
 #include "cli/terminal.h"
+#include "client/core.h"
 #include "ctl/discovery.h"
 
 namespace etcd::ctl {
@@ -21,9 +22,7 @@ constexpr std::string_view kPrefix = "ETCDCTL";
 const std::vector<std::string_view> kOtherVariables = {"ETCDCTL_API", "ETCDCTL_WATCH_KEY",
                                                        "ETCDCTL_WATCH_RANGE_END"};
 
-// How long to wait for a server that refuses connections, as it may just be starting. If the user
-// sets --command-timeout, that applies instead.
-constexpr auto kPatience = std::chrono::seconds(1);
+constexpr std::size_t kMinInputLimitBytes = std::size_t{32} << 20;
 // Servers close connections that ping more often.
 constexpr base::Duration kLeastKeepalive = std::chrono::seconds(10);
 
@@ -65,14 +64,22 @@ cli::Outcome check_limits(std::int64_t request_bytes, std::int64_t answer_bytes)
                                                  std::to_string(request_bytes) + " bytes)");
 }
 
+void choose_any_first(client::Options& options) {
+  options.first_endpoint = std::random_device()();
+}
+
 }  // namespace
 
 cli::Failure failure_of(const client::Error& error) {
   return {cli::kExitError, error.text()};
 }
 
-cli::Outcome Session::begin(const Formats& formats) {
+void Session::read_environment() {
   cli::read_environment(kPrefix, flags_, kOtherVariables);
+}
+
+cli::Outcome Session::begin(const Formats& formats) {
+  read_environment();
   if (options_.debug) print_settings(flags_);
   const auto format = cli::parse_format(options_.write_out);
   if (!format) return cli::failed(cli::kExitBadFeature, "unsupported output format");
@@ -123,7 +130,7 @@ cli::Outcome Session::ask_for_password() {
   auto password = cli::ask_password("Password: ");
   if (password) {
     password_ = std::move(*password);
-  } else if (cli::is_terminal(STDIN_FILENO)) {
+  } else if (cli::is_terminal(STDIN_FILENO) || password.error().code == Errc::kInvalid) {
     return cli::failed(cli::kExitError, password.error().detail);
   }
   return {};
@@ -149,7 +156,9 @@ client::Options Session::client_options() const {
   options.password = password_;
   options.token = options_.token;
   options.request_timeout = options_.command_timeout;
-  options.patience = options_.has_command_timeout ? options_.command_timeout : kPatience;
+  options.connect_timeout =
+      options_.has_dial_timeout ? options_.dial_timeout : options_.command_timeout;
+  options.patience = std::max(options.connect_timeout, options_.command_timeout);
   options.keepalive_time = std::max(options_.keepalive_time, kLeastKeepalive);
   options.keepalive_timeout = options_.keepalive_timeout;
   if (options_.max_request_bytes > 0)
@@ -162,11 +171,27 @@ client::Options Session::client_options() const {
 
 Answer<client::Client*> Session::client() {
   if (!client_) {
-    const auto any_first = [](client::Options& options) {
-      options.first_endpoint = std::random_device()();
-    };
-    TRY_ASSIGN(client_, client_for(endpoints_, any_first));
+    TRY_ASSIGN(client_, client_for(endpoints_, choose_any_first));
   }
+  return client_.get();
+}
+
+Answer<client::Client*> Session::lasting_client() {
+  if (client_ || options_.has_command_timeout || options_.has_dial_timeout) return client();
+  const auto wait_without_limit = [](client::Options& options) {
+    choose_any_first(options);
+    options.patience = options.connect_timeout = std::chrono::nanoseconds::max();
+  };
+  TRY_ASSIGN(client_, open_client(endpoints_, wait_without_limit));
+  const client::Connections& connections = client_->core().connections();
+  waiting_notice_.set_callback([&connections] {
+    if (!connections.has_ever_connected())
+      cli::note("Still waiting for a server (" + connections.trouble() + ")");
+  });
+  rpc::Loop& loop = loop_.inner();
+  loop.timers().start(waiting_notice_,
+                      loop.clock().monotonic_ns() + options_.command_timeout.count());
+  TRY(log_in(*client_));
   return client_.get();
 }
 
@@ -185,8 +210,13 @@ Answer<std::unique_ptr<client::Client>> Session::open_client(
 Answer<std::unique_ptr<client::Client>> Session::client_for(
     std::vector<std::string> endpoints, const std::function<void(client::Options&)>& change) {
   TRY_ASSIGN(auto client, open_client(std::move(endpoints), change));
-  const auto known = client->log_in(options_.dial_timeout);
-  if (known) return client;
+  TRY(log_in(*client));
+  return client;
+}
+
+cli::Outcome Session::log_in(client::Client& client) const {
+  const auto known = client.log_in(options_.dial_timeout);
+  if (known) return {};
   client::Error error = known.error();
   if (error.code == client::Code::kDeadlineExceeded && error.reason.empty()) {
     error.reason = "the login got no answer within " +
@@ -198,6 +228,12 @@ Answer<std::unique_ptr<client::Client>> Session::client_for(
 client::CallOptions Session::patient() const {
   return {.timeout = options_.has_command_timeout ? options_.command_timeout
                                                   : std::chrono::nanoseconds(0)};
+}
+
+// An escape in JSON or in a transaction takes up to six bytes for one.
+std::size_t Session::input_limit() const {
+  const auto request_bytes = std::clamp<std::int64_t>(options_.max_request_bytes, 0, INT32_MAX);
+  return std::max(kMinInputLimitBytes, 8 * static_cast<std::size_t>(request_bytes));
 }
 
 void Session::print_bytes(std::string_view bytes) const {
@@ -213,6 +249,11 @@ void Session::print_bytes(std::string_view bytes) const {
 void Session::print_bytes_line(std::string_view bytes) const {
   print_bytes(bytes);
   cli::print("\n");
+}
+
+std::string too_large(std::string_view what, std::size_t limit) {
+  return std::string(what) + " is larger than " + std::to_string(limit >> 20) +
+         " MiB; a higher --max-request-bytes raises this limit";
 }
 
 std::vector<cli::Flag> global_flags(GlobalOptions& o) {
@@ -231,7 +272,10 @@ std::vector<cli::Flag> global_flags(GlobalOptions& o) {
        .value = &o.command_timeout,
        .help = "timeout of each request",
        .was_given = &o.has_command_timeout},
-      {.name = "dial-timeout", .value = &o.dial_timeout, .help = "timeout of the login"},
+      {.name = "dial-timeout",
+       .value = &o.dial_timeout,
+       .help = "timeout of the login, and of connecting if longer than --command-timeout",
+       .was_given = &o.has_dial_timeout},
       {.name = "keepalive-time",
        .value = &o.keepalive_time,
        .help = "idle time after which the connection is pinged; at least 10s"},

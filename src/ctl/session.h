@@ -13,6 +13,7 @@
 #include "cli/command.h"
 #include "cli/output.h"
 #include "client/client.h"
+#include "rpc/timer_wheel.h"
 
 namespace etcd::ctl {
 
@@ -21,6 +22,9 @@ using Answer = tl::expected<T, cli::Failure>;
 
 // "etcdserver: key not found", with exit status 1.
 cli::Failure failure_of(const client::Error& error);
+
+// The error text for input that exceeds Session::input_limit().
+std::string too_large(std::string_view what, std::size_t limit);
 
 struct GlobalOptions {
   std::vector<std::string> endpoints = {"127.0.0.1:2379"};
@@ -44,7 +48,7 @@ struct GlobalOptions {
   bool insecure_discovery = true;
 
   bool has_cert = false, has_key = false, has_cacert = false;  // set, but possibly to ""
-  bool has_command_timeout = false;
+  bool has_command_timeout = false, has_dial_timeout = false;
 };
 std::vector<cli::Flag> global_flags(GlobalOptions& options);
 
@@ -64,12 +68,17 @@ class Session {
       : options_(options), flags_(flags) {}
 
   cli::Outcome begin(const Formats& formats);
+  // Sets flags from ETCDCTL_* variables. Commands that need no server call this instead of begin().
+  void read_environment();
   cli::Format format() const { return format_; }
   const GlobalOptions& options() const { return options_; }
   const std::vector<std::string>& endpoints() const { return endpoints_; }
 
   // The client for all endpoints. The first call creates it and logs in.
   Answer<client::Client*> client();
+  // The same, for commands that run until they are stopped. Unless the user has set a timeout, it
+  // waits for its first connection without a limit, and prints the cause after five seconds.
+  Answer<client::Client*> lasting_client();
   // Creates a client for other endpoints, which logs in with its first request. `change` can adjust
   // its options.
   Answer<std::unique_ptr<client::Client>> open_client(
@@ -93,6 +102,9 @@ class Session {
   }
   // For requests that may take long: no timeout unless the user has set one.
   client::CallOptions patient() const;
+  // The maximum size of a value, transaction or line that a command reads. It is larger than any
+  // request that this session can send.
+  std::size_t input_limit() const;
   // For connections that do not go through a client.
   client::TlsFiles tls_files() const;
 
@@ -104,6 +116,7 @@ class Session {
  private:
   void read_credentials();
   cli::Outcome ask_for_password();
+  cli::Outcome log_in(client::Client& client) const;
   cli::Outcome find_endpoints();
   client::Options client_options() const;
 
@@ -116,6 +129,7 @@ class Session {
   bool lacks_password_ = false;  // it is asked for when the first client is created
   client::EventLoop loop_;
   std::unique_ptr<client::Client> client_;
+  rpc::Timer waiting_notice_;
 };
 
 }  // namespace etcd::ctl

@@ -1,5 +1,6 @@
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <cstdio>
@@ -10,11 +11,12 @@
 #include "base/clock.h"
 #include "base/go_text.h"
 #include "base/log.h"
-#include "base/url.h"
 #include "cli/end_by_signal.h"
 #include "cli/terminal.h"
 #include "ctl/commands.h"
+#include "ctl/every_endpoint.h"
 #include "ctl/interrupts.h"
+#include "ctl/offline_commands.h"
 #include "ctl/snapshot_file.h"
 #include "rpc/loop.h"
 
@@ -151,6 +153,7 @@ cli::Outcome save_to_file(Download& download, const std::string& path,
                    [&](const client::SnapshotResponse& part) { return (*file)->append(part); }));
   const Status finished = (*file)->finish();
   if (!finished) return interrupted(finished.error().detail);
+  for (const std::string& warning : (*file)->warnings()) cli::note("Warning: " + warning);
   logger.info("fetched snapshot",
               {{"endpoint", endpoint},
                {"size", base::human_bytes((*file)->size())},
@@ -166,17 +169,34 @@ cli::Outcome save_to(Download& download, const std::string& path, const std::str
   return save_to_file(download, path, endpoint);
 }
 
+// Chooses the endpoint with the newest data, so that a member that lags is not the source.
+Answer<std::string> choose_source(Session& session) {
+  const std::vector<std::string>& endpoints = session.endpoints();
+  if (endpoints.empty()) return interrupted("etcdclient: no available endpoints");
+  if (endpoints.size() == 1) return endpoints.front();
+  TRY_ASSIGN(auto answers,
+             ask_each(session, endpoints, client::StatusRequest{}, std::chrono::seconds(1)));
+  const auto failures = std::ranges::stable_partition(
+      answers, [](const auto& answer) { return answer.response.has_value(); });
+  if (failures.size() == answers.size()) return interrupted(answers[0].response.error().text());
+  answers.erase(failures.begin(), failures.end());
+  for (const auto& answer : answers) {
+    if (answer.response->header.cluster_id == answers[0].response->header.cluster_id) continue;
+    return interrupted(answers[0].endpoint + " and " + answer.endpoint +
+                       " belong to different clusters");
+  }
+  const auto applied = [](const auto& answer) { return answer.response->raftAppliedIndex; };
+  return std::ranges::max_element(answers, {}, applied)->endpoint;
+}
+
 cli::Outcome save(Session& session, const cli::Arguments& arguments) {
   if (arguments.count() != 1)
     return cli::bad_arguments("snapshot save expects one argument <filename>");
   TRY(session.begin(kAnyFormat));
-  if (session.endpoints().size() != 1) {
-    return interrupted("snapshot must be requested to one selected node, not multiple [" +
-                       base::join(session.endpoints(), " ") + "]");
-  }
-  TRY_ASSIGN(client::Client* const client, session.client());
+  TRY_ASSIGN(const std::string source, choose_source(session));
+  TRY_ASSIGN(const auto client, session.client_for({source}));
   Download download(session, *client);
-  const auto saved = save_to(download, arguments[0], session.endpoints()[0]);
+  const auto saved = save_to(download, arguments[0], source);
   if (download.signal() != 0) cli::end_by_signal(download.signal());
   return saved;
 }
@@ -186,11 +206,16 @@ cli::Outcome save(Session& session, const cli::Arguments& arguments) {
 cli::Command snapshot_command(Session& session) {
   cli::Command command{.use = "snapshot <subcommand>",
                        .summary = "Saves a member's database",
+                       .description =
+                           "Saves a member's database.\n\n"
+                           "`snapshot restore` and `snapshot status` run etcdutl.",
                        .group = kClusterCommands};
   command.commands = {
       {.use = "save <filename>",
-       .summary = "Saves the database of one endpoint to a file, or to stdout if the name is \"-\"",
-       .run = [&session](const cli::Arguments& arguments) { return save(session, arguments); }}};
+       .summary = "Saves a member's database to a file, or to stdout if the name is \"-\"",
+       .run = [&session](const cli::Arguments& arguments) { return save(session, arguments); }},
+      snapshot_restore_command(),
+      snapshot_status_command(session)};
   return command;
 }
 

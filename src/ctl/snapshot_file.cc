@@ -1,5 +1,8 @@
 #include "ctl/snapshot_file.h"
 
+#include <algorithm>
+#include <array>
+#include <cerrno>
 #include <chrono>
 #include <filesystem>
 #include <system_error>
@@ -7,6 +10,8 @@
 
 #include "base/big_endian.h"
 #include "base/crc32c.h"
+#include "base/go_text.h"
+#include "cli/keep_owner.h"
 
 namespace etcd::ctl {
 
@@ -24,6 +29,13 @@ bool is_abandoned(const std::string& path) {
   const auto written = std::filesystem::last_write_time(path, unknown);
   const auto now = std::filesystem::file_time_type::clock::now();
   return !unknown && now - written > std::chrono::minutes(3);
+}
+
+// Some shares cannot sync a folder, and a folder that may not be listed cannot be opened for it.
+bool is_unsupported_sync(const Error& error) {
+  return std::ranges::any_of(
+      std::array{EINVAL, ENOTSUP, ENOSYS, EBADF, EACCES, EPERM},
+      [&](int code) { return error.detail.ends_with(base::error_text(code)); });
 }
 
 }  // namespace
@@ -125,12 +137,18 @@ Status SnapshotFile::finish() {
   if (synced) synced = part_->sync();
   if (!synced)
     return fail(synced.error().code, "could not fsync snapshot: " + synced.error().detail);
+  if (const Status kept = cli::keep_owner({.old_path = path_, .new_path = part_path_}); !kept)
+    warnings_.push_back("could not keep the owner of " + path_ + " (" + kept.error().detail + ")");
   const Status renamed = files_->rename(part_path(), path_);
   if (!renamed)
     return fail(renamed.error().code, "could not rename " + part_path() + " to " + path_ + " (" +
                                           renamed.error().detail + ")");
   part_.reset();
-  return files_->sync_directory(base::parent_path(path_));
+  const Status named = files_->sync_directory(base::parent_path(path_));
+  if (named || !is_unsupported_sync(named.error())) return named;
+  warnings_.push_back("the snapshot is complete, but its folder cannot be synced (" +
+                      named.error().detail + ")");
+  return {};
 }
 
 }  // namespace etcd::ctl

@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/file.h"
 #include "base/parallel_sha256.h"
@@ -33,6 +34,8 @@ class SnapshotFile {
   Status append(const client::SnapshotResponse& part);
   // Errors: kCorrupt if the digest is wrong, or if something is missing.
   Status finish();
+  // What finish() could not do, although the file is complete.
+  const std::vector<std::string>& warnings() const { return warnings_; }
   std::uint64_t size() const { return size_; }
   const std::string& part_path() const { return part_path_; }
 
@@ -56,6 +59,7 @@ class SnapshotFile {
   std::string waiting_;                  // to be written; its last 32 bytes may be the digest
   std::optional<std::uint32_t> crc32c_;  // of all parts, if the server sends it
   base::ParallelSha256 digest_;
+  std::vector<std::string> warnings_;
 };
 
 }  // namespace etcd::ctl

@@ -76,7 +76,7 @@ class SnapshotTest : public testing::CommandsTest {
   }
 
   // Starts a server that sends these bytes, and ends the stream unless `stalls`.
-  void serve(std::string snapshot, bool stalls = false) {
+  void serve(const std::string& snapshot, bool stalls = false) {
     etcd_.on_answer_stream<client::SnapshotRequest>(
         [this, snapshot, stalls](const client::SnapshotRequest&, rpc::StreamCall call) {
           for (std::size_t at = 0; at < snapshot.size(); at += kPartBytes) {
@@ -125,6 +125,27 @@ TEST_F(SnapshotTest, ReplacesAnOlderFileByTheWholeSnapshot) {
   serve(whole_snapshot());
   EXPECT_EQ(save("older.db"), 0) << output_;
   EXPECT_EQ(files(), (std::map<std::string, std::string>{{"older.db", whole_snapshot()}}));
+}
+
+TEST_F(SnapshotTest, TakesTheNewestOfSeveralEndpointsOfOneCluster) {
+  client::StatusResponse newest, lagging;
+  newest.raftAppliedIndex = 2;
+  lagging.raftAppliedIndex = 1;
+  const auto answer = [](const client::StatusResponse& status) {
+    return [&status](const client::StatusRequest&, const rpc::Metadata&) {
+      return client::testing::answer_with(status);
+    };
+  };
+  client::testing::FakeEtcd other(session_.loop());
+  other.on<client::StatusRequest>(answer(lagging));
+  etcd_.on<client::StatusRequest>(answer(newest));
+  serve(whole_snapshot());
+  options_.endpoints = {"127.0.0.1:1", other.start(), options_.endpoints[0]};
+  EXPECT_EQ(save("older.db"), 0) << output_;
+  EXPECT_EQ(files().at("older.db"), whole_snapshot());
+  lagging.header.cluster_id = 7;
+  EXPECT_EQ(save("older.db"), cli::kExitInterrupted);
+  EXPECT_TRUE(output_.ends_with("belong to different clusters")) << output_;
 }
 
 TEST_F(SnapshotTest, SavesAWholeFileBesideAnotherProcess) {

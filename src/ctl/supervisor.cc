@@ -11,6 +11,7 @@
 #include <cstdio>
 #include <optional>
 #include <thread>
+#include <utility>
 
 #include "base/go_text.h"
 #include "cli/output.h"
@@ -23,7 +24,7 @@ namespace {
 
 using client::LeaseClock;
 
-// etcdctl sends deadlines to the supervisor, which sends this message before it exits.
+// etcdctl sends each Supervision to the supervisor, which sends this message before it exits.
 struct SupervisorReport {
   Termination termination = Termination::kNone;
   int wait_status = 0;
@@ -61,10 +62,13 @@ class Supervisor {
     }
   }
 
-  // Takes the newest deadline. Returns false if etcdctl has exited.
-  bool receive(Deadline& deadline) const {
+  // Takes the newest deadline, and forwards a signal. Returns false if etcdctl has exited.
+  bool receive(Deadline& deadline) {
     ssize_t got = 0;
-    while ((got = ::recv(socket_, &deadline, sizeof deadline, MSG_DONTWAIT)) > 0) {
+    for (Supervision next; (got = ::recv(socket_, &next, sizeof next, MSG_DONTWAIT)) > 0;) {
+      deadline = next.deadline;
+      if (next.signal != std::exchange(forwarded_, next.signal))
+        (void)::kill(program_, next.signal);
     }
     return got < 0 && errno == EAGAIN;
   }
@@ -109,6 +113,7 @@ class Supervisor {
 
   const int socket_;
   const pid_t program_;
+  int forwarded_ = 0;
   std::optional<int> wait_status_;  // This is set once the program has exited.
 };
 
@@ -140,13 +145,13 @@ void close_inherited_files(int except) {
   ::_exit(0);
 }
 
-// Sends each change of the deadline until the supervisor has reported or died.
-void send_deadlines(client::EventLoop& loop, int socket,
-                    const std::function<Deadline()>& deadline) {
+// Sends each change until the supervisor has reported or died.
+void send_changes(client::EventLoop& loop, int socket,
+                  const std::function<Supervision()>& supervision) {
   bool has_ended = false;
-  std::optional<Deadline> sent;
+  std::optional<Supervision> sent;
   const auto send_and_check = [&] {
-    const Deadline next = deadline();
+    const Supervision next = supervision();
     if (next != sent && ::send(socket, &next, sizeof next, MSG_DONTWAIT | MSG_NOSIGNAL) > 0)
       sent = next;
     return has_ended;
@@ -179,7 +184,7 @@ std::string consequence_of(Termination termination) {
 Result<SupervisedExit> run_supervised(client::EventLoop& loop,
                                       const std::vector<std::string>& words,
                                       const std::vector<Variable>& variables,
-                                      const std::function<Deadline()>& deadline) {
+                                      const std::function<Supervision()>& supervision) {
   int sockets[2];
   if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) != 0)
     return fail(Errc::kIo, "socketpair: " + base::error_text(errno));
@@ -187,7 +192,7 @@ Result<SupervisedExit> run_supervised(client::EventLoop& loop,
   const pid_t supervisor = ::fork();
   if (supervisor == 0) {
     ::close(sockets[0]);
-    supervise(sockets[1], words, variables, deadline());
+    supervise(sockets[1], words, variables, supervision().deadline);
   }
   const int fork_error = errno;
   ::close(sockets[1]);
@@ -195,7 +200,7 @@ Result<SupervisedExit> run_supervised(client::EventLoop& loop,
     ::close(sockets[0]);
     return fail(Errc::kIo, "fork/exec " + words[0] + ": " + base::error_text(fork_error));
   }
-  send_deadlines(loop, sockets[0], deadline);
+  send_changes(loop, sockets[0], supervision);
   auto exit = receive_report(sockets[0]);
   ::close(sockets[0]);
   (void)::waitpid(supervisor, nullptr, 0);

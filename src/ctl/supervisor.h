@@ -39,12 +39,19 @@ struct SupervisedExit {
   Exit exit = {};  // only with Termination::kNone
 };
 
-// Runs the loop until the program has ended, and calls `deadline` after each round of events.
+struct Supervision {
+  Deadline deadline;
+  int signal = 0;  // The supervisor sends it to the program once. 0: none.
+
+  friend bool operator==(const Supervision&, const Supervision&) = default;
+};
+
+// Runs the loop until the program has ended, and calls `supervision` after each round of events.
 // Interrupts don't end the wait. Call it from a process with one thread.
 // Errors: those of start_program(); kIo if the supervisor cannot be started or is killed.
 Result<SupervisedExit> run_supervised(client::EventLoop& loop,
                                       const std::vector<std::string>& words,
                                       const std::vector<Variable>& variables,
-                                      const std::function<Deadline()>& deadline);
+                                      const std::function<Supervision()>& supervision);
 
 }  // namespace etcd::ctl

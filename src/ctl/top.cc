@@ -3,16 +3,18 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
-#include <map>
+#include <cmath>
 #include <memory>
+#include <optional>
 
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/url.h"
+#include "cli/json.h"
 #include "cli/terminal.h"
 #include "ctl/answers.h"
 #include "ctl/commands.h"
-#include "ctl/every_endpoint.h"
+#include "ctl/member_sampler.h"
 
 namespace etcd::ctl {
 
@@ -23,147 +25,155 @@ struct TopOptions {
   std::int64_t count = 0;
 };
 
-// The status of one endpoint at one time.
-struct Sample {
-  std::string endpoint;
-  std::optional<client::StatusResponse> status;
-  std::string error;
-  base::Duration took{};
-  std::int64_t at_ns = 0;
+// A sample, with the figures that follow from other samples.
+struct TopRow {
+  MemberSample sample;
+  std::optional<std::uint64_t> revisions_per_second = {};
+  std::optional<std::uint64_t> entries_per_second = {};
+  std::uint64_t entries_behind = 0;
 };
 
-std::string rate(std::uint64_t now, std::uint64_t before, std::int64_t elapsed_ns) {
-  if (elapsed_ns <= 0 || now < before) return "-";
-  const double seconds = static_cast<double>(elapsed_ns) / 1e9;
-  return std::to_string(
-      static_cast<std::uint64_t>(static_cast<double>(now - before) / seconds + 0.5));
+std::optional<std::uint64_t> rate(std::int64_t increase, std::int64_t elapsed_ns) {
+  if (elapsed_ns <= 0 || increase < 0) return std::nullopt;
+  return std::llround(static_cast<double>(increase) * 1e9 / static_cast<double>(elapsed_ns));
 }
 
-std::string role_of(const client::StatusResponse& status) {
+// `before` is empty, or has the same members in the same order.
+std::vector<TopRow> rows_of(const std::vector<MemberSample>& samples,
+                            const std::vector<MemberSample>& before) {
+  std::uint64_t newest_entry = 0;
+  for (const MemberSample& sample : samples) {
+    if (sample.status) newest_entry = std::max(newest_entry, sample.status->raftIndex);
+  }
+  std::vector<TopRow> rows;
+  for (std::size_t i = 0; i < samples.size(); ++i) {
+    TopRow& row = rows.emplace_back(TopRow{samples[i]});
+    const auto& status = samples[i].status;
+    if (!status) continue;
+    row.entries_behind = newest_entry - std::min(newest_entry, status->raftAppliedIndex);
+    if (before.empty() || !before[i].status) continue;
+    const client::StatusResponse& old = *before[i].status;
+    const std::int64_t elapsed_ns = samples[i].at_ns - before[i].at_ns;
+    row.revisions_per_second = rate(status->header.revision - old.header.revision, elapsed_ns);
+    row.entries_per_second =
+        rate(static_cast<std::int64_t>(status->raftIndex - old.raftIndex), elapsed_ns);
+  }
+  return rows;
+}
+
+std::string role_of(const MemberSample& sample) {
+  if (!sample.status) return "down";
+  const client::StatusResponse& status = *sample.status;
   if (status.isLearner) return "learner";
   return status.leader == status.header.member_id ? "leader"
          : status.leader == 0                     ? "no leader"
                                                   : "follower";
 }
 
-class Top {
- public:
-  Top(Session& session, const TopOptions& options) : session_(session), options_(options) {}
+std::string server_of(const client::StatusResponse& status) {
+  return status.etcdpp_version.empty() ? "etcd " + status.version
+                                       : "etcd++ " + status.etcdpp_version;
+}
 
-  cli::Outcome run() {
-    TRY_ASSIGN(const auto members, session_.call(client::MemberListRequest{}));
-    std::vector<std::string> endpoints;
-    for (const client::Member& member : members.members) {
-      if (member.clientURLs.empty()) continue;
-      endpoints.push_back(member.clientURLs[0]);
-      names_[member.clientURLs[0]] = member.name;
-    }
-    for (const std::string& endpoint : endpoints) {
-      TRY_ASSIGN(auto client, session_.open_client({endpoint}));
-      clients_.emplace_back(endpoint, std::move(client));
-    }
-    for (std::int64_t round = 1;; ++round) {
-      const std::vector<Sample> samples = sample();
-      print(samples);
-      TRY(cli::flush());
-      for (const Sample& one : samples) last_[one.endpoint] = one;
-      if (round == options_.count || !session_.loop().run_for(options_.interval)) return {};
-    }
+std::vector<std::string> cells_of(const TopRow& row) {
+  const MemberSample& sample = row.sample;
+  if (!sample.status) return {sample.name, role_of(sample), "-", "-", "-", "-", "-", "", "-"};
+  const client::StatusResponse& status = *sample.status;
+  const auto text = [](std::optional<std::uint64_t> n) { return n ? std::to_string(*n) : "-"; };
+  return {sample.name,
+          role_of(sample),
+          text(row.revisions_per_second),
+          text(row.entries_per_second),
+          std::to_string(row.entries_behind),
+          base::format_duration(std::chrono::duration_cast<std::chrono::microseconds>(sample.took)),
+          base::human_bytes(static_cast<std::uint64_t>(status.dbSizeInUse)) + " of " +
+              base::human_bytes(static_cast<std::uint64_t>(status.dbSize)),
+          base::join(status.errors, ", "),
+          server_of(status)};
+}
+
+// Errors are long, so they follow the table.
+void print_top_table(const std::vector<TopRow>& rows) {
+  std::vector<std::vector<std::string>> cells;
+  std::string errors;
+  for (const TopRow& row : rows) {
+    cells.push_back(cells_of(row));
+    if (!row.sample.status) errors += row.sample.name + ": " + row.sample.error + "\n";
   }
+  cli::print(cli::table({"member", "role", "revs/s", "entries/s", "behind", "status took",
+                         "db in use", "alarms", "server"},
+                        cells));
+  cli::print(errors);
+}
 
- private:
-  std::vector<Sample> sample() {
-    std::vector<Sample> samples(clients_.size());
-    std::size_t missing = samples.size();
-    for (std::size_t i = 0; i < clients_.size(); ++i) {
-      Sample& sample = samples[i];
-      sample.endpoint = clients_[i].first;
-      const std::int64_t begun_ns = base::system_clock().monotonic_ns();
-      clients_[i].second->start(
-          client::StatusRequest{},
-          [&sample, &missing, begun_ns](client::Result<client::StatusResponse> response) {
-            sample.at_ns = base::system_clock().monotonic_ns();
-            sample.took = base::Duration(sample.at_ns - begun_ns);
-            if (response) sample.status = std::move(*response);
-            if (!response) sample.error = response.error().text();
-            --missing;
-          },
-          {.timeout = options_.interval});
-    }
-    (void)session_.loop().run_until([&] { return missing == 0; });
-    return samples;
+void print_top_lines(const std::string& time, const std::vector<TopRow>& rows) {
+  constexpr std::array kLabels = {
+      "", "role=", "revisions=", "entries=", "behind=", "took=", "db=", "alarms=", "server="};
+  for (const TopRow& row : rows) {
+    const std::vector<std::string> cells = cells_of(row);
+    std::string line = time;
+    for (std::size_t i = 0; i < cells.size(); ++i)
+      line.append("\t").append(kLabels[i]).append(cells[i]);
+    cli::print_line(row.sample.status ? line : line + "\terror=" + row.sample.error);
   }
+}
 
-  // The newest entry that any member has.
-  static std::uint64_t newest_entry(const std::vector<Sample>& samples) {
-    std::uint64_t newest = 0;
-    for (const Sample& sample : samples) {
-      if (sample.status) newest = std::max(newest, sample.status->raftIndex);
+void write_figures(cli::JsonWriter& json, const TopRow& row, const client::StatusResponse& status) {
+  json.key("server").text(server_of(status));
+  if (row.revisions_per_second) json.key("revisions_per_second").number(*row.revisions_per_second);
+  if (row.entries_per_second) json.key("entries_per_second").number(*row.entries_per_second);
+  json.key("entries_behind").number(row.entries_behind);
+  json.key("status_took_us").number(row.sample.took / std::chrono::microseconds(1));
+  json.key("db_in_use_bytes").number(status.dbSizeInUse).key("db_bytes").number(status.dbSize);
+  json.key("alarms").begin_array();
+  for (const std::string& alarm : status.errors) json.text(alarm);
+  json.end_array();
+}
+
+void print_top_json(const std::string& time, const std::vector<TopRow>& rows) {
+  cli::JsonWriter json;
+  json.begin_object().key("time").text(time).key("members").begin_array();
+  for (const TopRow& row : rows) {
+    const MemberSample& sample = row.sample;
+    json.begin_object().key("name").text(sample.name).key("id").text(hex_id(sample.id));
+    json.key("role").text(role_of(sample));
+    if (sample.status) {
+      write_figures(json, row, *sample.status);
+    } else {
+      json.key("error").text(sample.error);
     }
-    return newest;
+    json.end_object();
   }
+  cli::print_line(json.end_array().end_object().str());
+}
 
-  std::vector<std::string> row(const Sample& sample, std::uint64_t newest) {
-    const std::string name =
-        names_[sample.endpoint].empty() ? sample.endpoint : names_[sample.endpoint];
-    if (!sample.status) return {name, "down", "-", "-", "-", "-", "-", sample.error};
-    const client::StatusResponse& status = *sample.status;
-    std::string writes = "-", entries = "-";
-    const auto before = last_.find(sample.endpoint);
-    if (before != last_.end() && before->second.status) {
-      const client::StatusResponse& old = *before->second.status;
-      const std::int64_t elapsed_ns = sample.at_ns - before->second.at_ns;
-      writes = rate(static_cast<std::uint64_t>(status.header.revision),
-                    static_cast<std::uint64_t>(old.header.revision), elapsed_ns);
-      entries = rate(status.raftIndex, old.raftIndex, elapsed_ns);
-    }
-    return {
-        name,
-        role_of(status),
-        writes,
-        entries,
-        std::to_string(newest - std::min(newest, status.raftAppliedIndex)),
-        base::format_duration(std::chrono::duration_cast<std::chrono::microseconds>(sample.took)),
-        base::human_bytes(static_cast<std::uint64_t>(status.dbSizeInUse)) + " of " +
-            base::human_bytes(static_cast<std::uint64_t>(status.dbSize)),
-        base::join(status.errors, ", ")};
+void print_update(cli::Format format, const TopOptions& options, const std::vector<TopRow>& rows) {
+  const std::string time = base::log_time(base::system_clock().wall_ns());
+  if (format == cli::Format::kJson) return print_top_json(time, rows);
+  if (cli::is_terminal(STDOUT_FILENO)) {
+    cli::print("\x1b[H\x1b[2J" + time + "  every " + base::format_duration(options.interval) +
+               "; stop with Ctrl-C\n");
+  } else if (format != cli::Format::kTable) {
+    return print_top_lines(time, rows);
   }
-
-  void print(const std::vector<Sample>& samples) {
-    std::vector<std::vector<std::string>> rows;
-    const std::uint64_t newest = newest_entry(samples);
-    for (const Sample& sample : samples) rows.push_back(row(sample, newest));
-    const std::string time = base::log_time(base::system_clock().wall_ns());
-    if (cli::is_terminal(STDOUT_FILENO)) {
-      cli::print("\x1b[H\x1b[2J" + time + "  every " + base::format_duration(options_.interval) +
-                 "; stop with Ctrl-C\n");
-      return cli::print(cli::table(kHeadings, rows));
-    }
-    for (const auto& one : rows) {
-      std::string line = time;
-      for (std::size_t i = 0; i < one.size(); ++i)
-        line += "\t" + (i == 0 ? "" : std::string(kNames[i]) + "=") + one[i];
-      cli::print_line(line);
-    }
-  }
-
-  static inline const std::vector<std::string> kHeadings = {
-      "member", "role", "revisions/s", "entries/s", "behind", "status took", "db in use", "alarms"};
-  static constexpr std::array<const char*, 8> kNames = {"member", "role", "revisions", "entries",
-                                                        "behind", "took", "db",        "alarms"};
-
-  Session& session_;
-  const TopOptions& options_;
-  std::vector<std::pair<std::string, std::unique_ptr<client::Client>>> clients_;
-  std::map<std::string, std::string> names_;  // by endpoint
-  std::map<std::string, Sample> last_;
-};
+  print_top_table(rows);
+}
 
 cli::Outcome top(Session& session, const TopOptions& options) {
   if (options.interval <= base::Duration(0))
     return cli::bad_arguments("--interval must be above 0");
-  TRY(session.begin(kAnyFormat));
-  return Top(session, options).run();
+  TRY(session.begin({cli::Format::kSimple, cli::Format::kJson, cli::Format::kTable}));
+  TRY_ASSIGN(MemberSampler sampler, MemberSampler::open(session));
+  std::vector<MemberSample> before;
+  for (std::int64_t round = 1;; ++round) {
+    const auto next_round = std::chrono::steady_clock::now() + options.interval;
+    std::vector<MemberSample> samples = sampler.sample(options.interval);
+    print_update(session.format(), options, rows_of(samples, before));
+    TRY(cli::flush());
+    before = std::move(samples);
+    if (round == options.count) return {};
+    if (!session.loop().run_for(next_round - std::chrono::steady_clock::now())) return {};
+  }
 }
 
 }  // namespace
@@ -172,8 +182,7 @@ cli::Command top_command(Session& session) {
   const auto options = std::make_shared<TopOptions>();
   return {
       .use = "top [options]",
-      .summary =
-          "Shows leader, write rates, latency, size and alarms of the members, and updates them",
+      .summary = "Shows role, write rate, size, alarms and server of each member, and updates them",
       .group = kClusterCommands,
       .flags = {{.name = "interval", .value = &options->interval, .help = "time between updates"},
                 {.name = "count",

@@ -1,5 +1,6 @@
 #include <cstdio>
 #include <memory>
+#include <type_traits>
 
 #include "base/go_text.h"
 #include "ctl/changes.h"
@@ -16,31 +17,49 @@ tl::unexpected<cli::Failure> bad_input(const std::string& text) {
   return cli::failed(cli::kExitInvalidInput, text);
 }
 
-// Reads a line from stdin, without its line break. Returns nothing at the end of the input, also
-// after an incomplete line.
-std::optional<std::string> read_line() {
-  std::string line;
-  for (int c; (c = std::getc(stdin)) != EOF;) {
-    if (c == '\n') return line;
-    line += static_cast<char>(c);
-  }
-  return std::nullopt;
-}
+// Reads the lines of one transaction from stdin, and limits their size and number.
+class TxnInput {
+ public:
+  explicit TxnInput(std::size_t limit) : limit_(limit) {}
 
-// Reads one of the three parts of a transaction, which ends with an empty line.
-cli::Outcome read_part(const std::function<cli::Outcome(const std::string&)>& take) {
-  while (const auto line = read_line()) {
-    const std::string_view text = base::trimmed(*line);
-    if (text.empty()) return {};
-    TRY(take(std::string(text)));
+  std::size_t limit() const { return limit_; }
+
+  // Reads one of the three parts of a transaction, which ends with an empty line.
+  cli::Outcome read_part(const std::function<cli::Outcome(const std::string&)>& take) {
+    for (;;) {
+      TRY_ASSIGN(const std::string line, read_line());
+      const std::string_view text = base::trimmed(line);
+      if (text.empty()) return {};
+      TRY(take(std::string(text)));
+    }
   }
-  return bad_input("EOF");
-}
+
+ private:
+  // A parsed line takes about this much memory, however short it is.
+  static constexpr std::size_t kBytesPerLine = 512;
+
+  // Returns the line without its line break. An incomplete last line is an error.
+  Answer<std::string> read_line() {
+    if (const std::size_t max_lines = limit_ / kBytesPerLine; ++lines_ > max_lines)
+      return bad_input("the transaction has more than " + std::to_string(max_lines) + " lines");
+    std::string line;
+    for (int c = 0; (c = std::getc(stdin)) != EOF;) {
+      if (++bytes_ > limit_) return bad_input(too_large("the transaction", limit_));
+      if (c == '\n') return line;
+      line += static_cast<char>(c);
+    }
+    return bad_input("EOF");
+  }
+
+  const std::size_t limit_;
+  std::size_t bytes_ = 0;
+  std::size_t lines_ = 0;
+};
 
 // Parses the words after the command's name with the flags of that command, and builds its request.
-template <typename Options, typename Request>
-Answer<Request> request_of(const std::string& line, const std::vector<std::string>& words,
-                           Answer<Request> (*make)(const Options&, const cli::Arguments&)) {
+template <typename Options, typename Make>
+std::invoke_result_t<Make, Options, cli::Arguments> request_of(
+    const std::string& line, const std::vector<std::string>& words, Make make) {
   Options options;
   cli::Command command{.use = "request", .summary = "", .flags = flags_of(options)};
   const auto arguments = cli::read_flags(command, {words.begin() + 1, words.end()});
@@ -49,34 +68,38 @@ Answer<Request> request_of(const std::string& line, const std::vector<std::strin
   return make(options, *arguments);
 }
 
-Answer<client::RequestOp> parse_operation(const std::string& line) {
+Answer<client::RequestOp> parse_operation(const std::string& line, std::size_t input_limit) {
   const auto words = split_words(line);
   if (!words) return bad_input(words.error().detail);
   if (words->size() < 2) return bad_input("invalid txn compare request: " + line);
   const std::string& name = words->front();
   client::RequestOp operation;
   if (name == "get") {
-    TRY_ASSIGN(operation.request_range, request_of(line, *words, range_request));
+    TRY_ASSIGN(operation.request_range, request_of<GetOptions>(line, *words, range_request));
   } else if (name == "put") {
-    TRY_ASSIGN(operation.request_put, request_of(line, *words, put_request));
+    const auto make = [&](const PutOptions& options, const cli::Arguments& arguments) {
+      return put_request(options, arguments, input_limit);
+    };
+    TRY_ASSIGN(operation.request_put, request_of<PutOptions>(line, *words, make));
   } else if (name == "del") {
-    TRY_ASSIGN(operation.request_delete_range, request_of(line, *words, delete_request));
+    TRY_ASSIGN(operation.request_delete_range,
+               request_of<DelOptions>(line, *words, delete_request));
   } else {
     return bad_input("invalid txn request: " + line);
   }
   return operation;
 }
 
-cli::Outcome read_operations(std::vector<client::RequestOp>& operations) {
-  return read_part([&](const std::string& line) -> cli::Outcome {
-    TRY_ASSIGN(client::RequestOp operation, parse_operation(line));
+cli::Outcome read_operations(TxnInput& input, std::vector<client::RequestOp>& operations) {
+  return input.read_part([&](const std::string& line) -> cli::Outcome {
+    TRY_ASSIGN(client::RequestOp operation, parse_operation(line, input.limit()));
     operations.push_back(std::move(operation));
     return {};
   });
 }
 
-cli::Outcome read_comparisons(std::vector<client::Compare>& comparisons) {
-  return read_part([&](const std::string& line) -> cli::Outcome {
+cli::Outcome read_comparisons(TxnInput& input, std::vector<client::Compare>& comparisons) {
+  return input.read_part([&](const std::string& line) -> cli::Outcome {
     auto comparison = parse_comparison(line);
     if (!comparison) return bad_input(comparison.error().detail);
     comparisons.push_back(std::move(*comparison));
@@ -84,7 +107,7 @@ cli::Outcome read_comparisons(std::vector<client::Compare>& comparisons) {
   });
 }
 
-Answer<client::TxnRequest> read_request(bool is_interactive) {
+Answer<client::TxnRequest> read_request(TxnInput input, bool is_interactive) {
   const auto prompt = [is_interactive](std::string_view text) {
     if (!is_interactive) return;
     cli::print_line(text);
@@ -92,11 +115,11 @@ Answer<client::TxnRequest> read_request(bool is_interactive) {
   };
   client::TxnRequest request;
   prompt("compares:");
-  TRY(read_comparisons(request.compare));
+  TRY(read_comparisons(input, request.compare));
   prompt("success requests (get, put, del):");
-  TRY(read_operations(request.success));
+  TRY(read_operations(input, request.success));
   prompt("failure requests (get, put, del):");
-  TRY(read_operations(request.failure));
+  TRY(read_operations(input, request.failure));
   return request;
 }
 
@@ -157,7 +180,8 @@ cli::Outcome txn(Session& session, bool is_interactive, const cli::Arguments& ar
   if (arguments.count() != 0) return cli::bad_arguments("txn command does not accept argument");
   TRY(session.begin(kAllButTable));
   TRY(session.client());  // a password that it asks for comes before the transaction
-  TRY_ASSIGN(const client::TxnRequest request, read_request(is_interactive));
+  TRY_ASSIGN(const client::TxnRequest request,
+             read_request(TxnInput(session.input_limit()), is_interactive));
   TRY_ASSIGN(const client::TxnResponse response, session.call(request));
   if (session.format() == cli::Format::kJson) {
     print_json(response);

@@ -1,7 +1,6 @@
 #include <cstdio>
 #include <memory>
 
-#include "base/url.h"
 #include "cli/terminal.h"
 #include "ctl/answers.h"
 #include "ctl/commands.h"
@@ -23,12 +22,13 @@ Answer<std::string> ask(const std::string& prompt) {
   return std::move(*password);
 }
 
-// Asks for the password twice, or takes the first word of stdin, which may be empty.
+// Asks for the password twice, or takes the first line of stdin, which may be empty.
 Answer<std::string> new_password(bool is_interactive, const std::string& user) {
   if (!is_interactive) {
-    const auto line = cli::ask_password("");
-    if (!line) return std::string();
-    return std::string(base::split(base::trimmed(*line), ' ').front());
+    auto line = cli::ask_password("");
+    if (!line && line.error().code == Errc::kInvalid)
+      return cli::bad_arguments(line.error().detail);
+    return std::move(line).value_or("");
   }
   TRY_ASSIGN(std::string password, ask("Password of " + user + ": "));
   if (password.empty()) return cli::bad_arguments("empty password");

@@ -1,3 +1,4 @@
+#include "cli/product.h"
 #include "ctl/commands.h"
 
 namespace etcd::ctl {
@@ -8,6 +9,7 @@ cli::Command version_command() {
           .group = kOtherCommands,
           .run = [](const cli::Arguments&) -> cli::Outcome {
             cli::print("etcdctl version: 3.7.5\nAPI version: 3.7\n");
+            cli::print_product_version();
             return {};
           }};
 }

@@ -181,7 +181,7 @@ cli::Outcome watch(Session& session, const WatchOptions& options, const cli::Arg
     TRY_ASSIGN(order, watch_order(options, variables, arguments));
   }
   TRY(session.begin(kAllButTable));
-  TRY_ASSIGN(client::Client* const client, session.client());
+  TRY_ASSIGN(client::Client* const client, session.lasting_client());
   Watcher watcher(session, *client);
   if (!options.is_interactive) {
     watcher.begin(std::move(order));
@@ -190,9 +190,10 @@ cli::Outcome watch(Session& session, const WatchOptions& options, const cli::Arg
   watcher.is_interactive = true;
   LineReader reader(watcher, variables);
   InputLines lines(
-      session.loop(), [&reader](const std::string& line) { reader.take(line); },
-      [&watcher] {
-        watcher.end({cli::kExitInvalidInput, "error reading watch request line: EOF"});
+      session.loop(), session.input_limit(),
+      [&reader](const std::string& line) { reader.take(line); },
+      [&watcher](const std::string& reason) {
+        watcher.end({cli::kExitInvalidInput, "error reading watch request line: " + reason});
       });
   return watcher.run();
 }

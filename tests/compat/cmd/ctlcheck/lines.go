@@ -410,5 +410,9 @@ var known = map[string]string{
 	"-h":            moreCommands,
 	"help bogus":    moreCommands,
 
+	"lease bogus":      "an unknown command is an error",
+	"member remove zz": "ours accepts names, and lists them",
+	"version":          "ours adds the version of etcd++",
+
 	"watch w --rev 1 --prefix -w table": refusedFirst,
 }
