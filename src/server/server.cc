@@ -33,6 +33,7 @@
 #include "server/stop_signal.h"
 #include "server/threads.h"
 #include "server/tls_side.h"
+#include "server/unsynced_files.h"
 #include "server/validate.h"
 #include "server/worker_threads.h"
 #include "server/write_threads.h"
@@ -109,6 +110,8 @@ class Server {
   std::shared_ptr<const rpc::TlsListen> secured(const ListenPlace& place, std::shared_ptr<rpc::NameChecks> names = nullptr) const;
   rpc::Options client_options() const;
   rpc::Options monitor_options() const;
+  base::FileSystem& choose_node_files();
+  void sync_node_files();
   Status open_node(bool is_first_start);
   Status check_places() const;
   Status prepare_first_start(node::StartOptions& start);
@@ -129,6 +132,7 @@ class Server {
   DescriptorWatch descriptors_{logger_};
   ProcessClock clock_;
   std::unique_ptr<base::FileSystem> files_;
+  UnsyncedFiles unsynced_files_{*files_};  // Only the node uses it: the archive always syncs.
   base::Metrics metrics_;
   WriteThreads write_{static_cast<std::int64_t>(config_.member.heartbeat_ms) * 1'000'000, clock_};
   StageThread disk_{"disk", clock_};
@@ -195,12 +199,32 @@ Status Server::open_node(bool is_first_start) {
   const node::NodeWakeups wakeups{write_.wakeup(), write_.wakeup(), disk_.wakeup(), flush_.wakeup(),
                                   work_.wakeup()};
   auto ready = [this] { io_.front()->loop().post([this] { serve_clients(); }); };
-  TRY_ASSIGN(node_, node::LocalNode::open(*files_, options, wakeups, ready, clock_, logger_));
+  TRY_ASSIGN(node_,
+             node::LocalNode::open(choose_node_files(), options, wakeups, ready, clock_, logger_));
   log_quota(config_.member.quota_backend_bytes, logger_);
   log_request_limit(config_.member.max_request_bytes, logger_);
   log_member_starts(node_->status(), node_->cluster()->cluster_version, logger_);
   if (is_first_start || !config_.features.enabled("InitialCorruptCheck")) return {};
   return check_corruption_at_start(*node_, options.limits.timeout_ns, tls_.dial_peers, logger_);
+}
+
+base::FileSystem& Server::choose_node_files() {
+  const bool skips_syncs = config_.maintenance.unsafe_no_fsync;
+  metrics_
+      .gauge("etcdpp_unsafe_no_fsync", "Whether --unsafe-no-fsync is set. 1 if so, 0 otherwise.")
+      .set(skips_syncs ? 1 : 0);
+  if (!skips_syncs) return *files_;
+  logger_.warn(
+      "--unsafe-no-fsync is set; a power cut can lose acknowledged writes and damage the data "
+      "directory");
+  return unsynced_files_;
+}
+
+void Server::sync_node_files() {
+  const MemberConfig& member = config_.member;
+  Status synced = unsynced_files_.sync_tree(base::join_path(member.data_dir, "member"));
+  if (synced && !member.wal_dir.empty()) synced = unsynced_files_.sync_tree(member.wal_dir);
+  if (!synced) logger_.fatal("failed to sync the data directory", {base::LogField(synced.error())});
 }
 
 Status Server::open_api() {
@@ -374,6 +398,7 @@ void Server::stop() {
   peer_side_.close();
   api_.reset();
   node_.reset();  // it clears away what it has prepared in the WAL's folder
+  if (config_.maintenance.unsafe_no_fsync) sync_node_files();
   logger_.info("closed etcd server", fields);
 }
 
