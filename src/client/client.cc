@@ -20,8 +20,13 @@ tl::unexpected<Error> invalid(std::string message) {
 Result<Connections::Settings> settings_of(const Options& options) {
   if (options.endpoints.empty()) return invalid("etcdclient: no available endpoints");
   Connections::Settings settings;
-  for (const std::string& text : options.endpoints)
-    settings.endpoints.push_back(parse_endpoint(text));
+  const auto proxies = rpc::ProxyChoice::from_environment();
+  for (const std::string& text : options.endpoints) {
+    Endpoint& endpoint = settings.endpoints.emplace_back(parse_endpoint(text));
+    const auto proxy = proxies.choose(rpc::ProxyChoice::Scheme::kHttps, endpoint.address);
+    if (!proxy) return invalid(proxy.error().detail);
+    endpoint.proxy = *proxy;
+  }
   if (wants_tls(settings.endpoints.front(), options.tls)) {
     auto context = open_tls(options.tls);
     if (!context) return tl::unexpected<Error>(context.error());

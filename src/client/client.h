@@ -48,6 +48,7 @@ struct TlsFiles {
 struct Options {
   // "host:port", "http://...", "https://...", "unix:path". The scheme of the first one decides
   // whether all connections use TLS. If it has none, they use TLS if `tls` sets anything.
+  // Connections go through the proxy of HTTPS_PROXY, except to loopback and the hosts of NO_PROXY.
   std::vector<std::string> endpoints = {"127.0.0.1:2379"};
   TlsFiles tls = {};
 

@@ -124,7 +124,7 @@ void Connections::begin_if_due(Slot& slot) {
 
 void Connections::begin(Slot& slot) {
   slot.begun_ns = loop_.clock().monotonic_ns();
-  const std::string& address = slot.endpoint.address;
+  const std::string& address = slot.endpoint.next_hop();
   if (settings_.run_apart && !rpc::numeric_address(address)) return look_up_apart(slot);
   connect(slot, rpc::look_up(address));
 }
@@ -132,7 +132,7 @@ void Connections::begin(Slot& slot) {
 void Connections::look_up_apart(Slot& slot) {
   slot.is_being_looked_up = true;
   settings_.run_apart(
-      [this, &slot, is_alive = is_alive_, &loop = loop_, address = slot.endpoint.address] {
+      [this, &slot, is_alive = is_alive_, &loop = loop_, address = slot.endpoint.next_hop()] {
         loop.post([this, &slot, is_alive, addresses = rpc::look_up(address)] {
           if (!*is_alive) return;
           slot.is_being_looked_up = false;
@@ -143,7 +143,8 @@ void Connections::look_up_apart(Slot& slot) {
 
 void Connections::connect(Slot& slot, etcd::Result<std::vector<rpc::SocketAddress>> addresses) {
   if (!addresses) return fail(slot, addresses.error());
-  rpc::Dial::Target target{std::move(*addresses), settings_.tls, slot.endpoint.host()};
+  rpc::Dial::Target target{std::move(*addresses), settings_.tls, slot.endpoint.host(),
+                           slot.endpoint.proxy, slot.endpoint.address};
   slot.number = ++begun_;
   const auto on_ready = [this, &slot] {
     slot.is_ready = has_ever_connected_ = true;

@@ -3,7 +3,10 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
+
+#include "rpc/proxy_choice.h"
 
 namespace etcd::client {
 
@@ -14,7 +17,10 @@ struct Endpoint {
   std::string address;    // "host:port" or "unix:path"
   std::string authority;  // for the :authority header: host:port, or the name of the socket's file
   Tls tls = Tls::kIfSet;
+  std::optional<rpc::ForwardProxy> proxy = {};
 
+  // The address that a socket is connected to.
+  const std::string& next_hop() const { return proxy ? proxy->address : address; }
   // The host name that the server's certificate must have.
   std::string host() const;
 };

@@ -30,8 +30,7 @@ Answer<std::string> token_for(Session& session, const std::string& endpoint) {
 
 Result<Page> get_page(Session& session, const std::string& endpoint, const std::string& target,
                       const std::string& token) {
-  const client::Endpoint place = client::parse_endpoint(endpoint);
-  TRY_ASSIGN(const auto addresses, rpc::look_up(place.address));
+  client::Endpoint place = client::parse_endpoint(endpoint);
   rpc::ClientRequest request{.target = target, .host = place.authority};
   if (!token.empty()) request.fields.emplace_back("Authorization", token);
   if (const client::TlsFiles files = session.tls_files(); client::wants_tls(place, files)) {
@@ -39,6 +38,11 @@ Result<Page> get_page(Session& session, const std::string& endpoint, const std::
     if (!context) return fail(Errc::kInvalid, context.error().message);
     request.tls = std::move(*context);
   }
+  // The page must be reachable wherever gRPC is, so HTTPS_PROXY applies without TLS, too.
+  TRY_ASSIGN(place.proxy, rpc::ProxyChoice::from_environment().choose(
+                              rpc::ProxyChoice::Scheme::kHttps, place.address));
+  request.proxy = place.proxy;
+  TRY_ASSIGN(const auto addresses, rpc::look_up(place.next_hop()));
   Page page;
   std::optional<Status> outcome;
   const rpc::HttpClientCall call(

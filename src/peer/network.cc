@@ -64,12 +64,25 @@ void Network::failed(const base::Url& url, const rpc::SocketAddress& address) {
   if (host->second.addresses.empty()) host->second.until_ns = 0;
 }
 
+Result<std::optional<rpc::ForwardProxy>> proxy_for(const rpc::ProxyChoice& proxies,
+                                                   const base::Url& url) {
+  using Scheme = rpc::ProxyChoice::Scheme;
+  return proxies.choose(url.is_secure() ? Scheme::kHttps : Scheme::kHttp, rpc::address_of(url));
+}
+
 Call::Call(Network& network, base::Url url, rpc::ClientRequest request, rpc::ClientLimits limits, rpc::ClientEvents events,
            base::UniqueFunction<void(rpc::HttpClientCall&)> begun)
     : network_(network), url_(std::move(url)), events_(std::move(events)), begun_(std::move(begun)) {
   request.host = url_.host;
   if (url_.is_secure()) request.tls = network_.tls();
   request.from = network_.from();
+  const auto proxy = proxy_for(network_.proxies(), url_);
+  if (!proxy) {
+    end_at(network_.loop().now_ns(), proxy.error());
+    return;
+  }
+  request.proxy = *proxy;
+  if (request.proxy) url_.host = request.proxy->address;
   if (request.connection != nullptr) {  // where to does not matter any more
     begin(Network::Addresses(), std::move(request), limits);
     return;

@@ -17,6 +17,7 @@
 #include "rpc/http_client.h"
 #include "rpc/idle_connections.h"
 #include "rpc/loop.h"
+#include "rpc/proxy_choice.h"
 #include "tls/context.h"
 
 namespace etcd::peer {
@@ -44,6 +45,8 @@ class Network {
   // For URLs with TLS; without it they are errors.
   void use_tls(std::shared_ptr<tls::Context> context) { tls_ = std::move(context); }
   const std::shared_ptr<tls::Context>& tls() const { return tls_; }
+  void use_proxies(rpc::ProxyChoice proxies) { proxies_ = std::move(proxies); }
+  const rpc::ProxyChoice& proxies() const { return proxies_; }
   // Which of this machine's addresses connections come from; none: the system's choice.
   void dial_from(std::optional<rpc::SocketAddress> address) { from_ = address; }
   const std::optional<rpc::SocketAddress>& from() const { return from_; }
@@ -72,12 +75,17 @@ class Network {
   LookUp look_up_;
   std::int64_t dial_ns_;
   std::shared_ptr<tls::Context> tls_;
+  rpc::ProxyChoice proxies_;
   rpc::IdleConnections idle_{loop_};
   std::set<std::shared_ptr<void>> under_way_;
   std::optional<rpc::SocketAddress> from_;
   std::map<std::string, Host> hosts_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // for look-ups that end late
 };
+
+// Returns the forward proxy for a member's URL, if it has one. Errors: those of ProxyChoice.
+Result<std::optional<rpc::ForwardProxy>> proxy_for(const rpc::ProxyChoice& proxies,
+                                                   const base::Url& url);
 
 // One request to one URL. Owner and events as of rpc::HttpClientCall.
 class Call {
@@ -92,7 +100,7 @@ class Call {
   void end(const Error& error);
 
   Network& network_;
-  base::Url url_;
+  base::Url url_;  // Its host is that of the proxy, if there is one.
   rpc::ClientEvents events_;
   base::UniqueFunction<void(rpc::HttpClientCall&)> begun_;
   std::unique_ptr<rpc::HttpClientCall> call_;  // none while the name is looked up

@@ -13,7 +13,9 @@ Dial::Dial(Loop& loop, Target target, std::int64_t limit_ns, Handler handler)
       timer_([this] { end(fail(Errc::kTimeout, "i/o timeout")); }) {
   // The loop's time is that of its last pass, which may be long ago.
   loop_.timers().start(timer_, loop_.clock().monotonic_ns() + limit_ns);
-  dialing_.emplace(loop_, target_.servers, Dialing::Options(),
+  const Dialing::Options options{.proxy = target_.proxy,
+                                 .tunnel_to = target_.proxy ? target_.address : ""};
+  dialing_.emplace(loop_, target_.servers, options,
                    [this](Result<Dialing::Reached> reached) { on_reached(std::move(reached)); });
 }
 

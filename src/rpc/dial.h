@@ -28,6 +28,8 @@ class Dial {
     std::vector<SocketAddress> servers;      // not empty
     std::shared_ptr<tls::Context> tls = {};  // none: in the clear
     std::string server_name = {};            // for which the server must have a certificate
+    std::optional<ForwardProxy> proxy = {};  // With a proxy, `servers` are its addresses,
+    std::string address = {};                // and it connects to this "host:port".
   };
   // kRefused, kIo, kTimeout with Go's text ("connect: connection refused"); kInvalid if the two
   // ends can't agree on TLS, which will not change by trying again. The handler may destroy the

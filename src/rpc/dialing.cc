@@ -85,11 +85,21 @@ void Dialing::on_ready(Attempt attempt) {
   loop_.unwatch(attempt->socket.get());
   Reached reached = std::move(*attempt);
   attempts_.erase(attempt);
+  if (error == 0 && !options_.tunnel_to.empty()) return open_tunnel(std::move(reached));
   if (error == 0) return end(std::move(reached));
   note_failure(connect_error(error));
   family_ = reached.server.family();
   try_next(Family::kSame);
   if (attempts_.empty()) end(fail(*failure_));
+}
+
+void Dialing::open_tunnel(Reached proxy) {
+  give_up();
+  proxy_ = std::move(proxy);
+  tunnel_.emplace(loop_, proxy_->socket.get(), *options_.proxy, options_.tunnel_to,
+                  [this](const Status& opened) {
+                    opened ? end(std::move(*proxy_)) : end(fail(opened.error()));
+                  });
 }
 
 void Dialing::on_time() {
@@ -107,10 +117,15 @@ void Dialing::give_up() {
   timer_.cancel();
   for (const Reached& attempt : attempts_) loop_.unwatch(attempt.socket.get());
   attempts_.clear();
+  tunnel_.reset();
 }
 
 void Dialing::end(Result<Reached> outcome) {
   give_up();
+  if (!outcome && options_.proxy) {
+    outcome.error() = {Errc::kIo,
+                       "proxyconnect " + options_.proxy->address + ": " + outcome.error().detail};
+  }
   auto done = std::move(done_);
   done(std::move(outcome));
 }

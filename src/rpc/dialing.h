@@ -17,6 +17,7 @@
 #include "base/unique_function.h"
 #include "rpc/channel.h"
 #include "rpc/loop.h"
+#include "rpc/proxy_tunnel.h"
 #include "rpc/socket_address.h"
 
 namespace etcd::rpc {
@@ -26,6 +27,10 @@ class Dialing {
   struct Options {
     std::optional<SocketAddress> from = {};  // of this machine; none: the system's choice
     std::int64_t unacknowledged_ns = 0;      // see limit_unacknowledged(); 0: no limit
+    // With a proxy, `servers` are its addresses. Its failures are never kRefused, which would mean
+    // that the server is down.
+    std::optional<ForwardProxy> proxy = {};
+    std::string tunnel_to = {};  // The proxy connects to this "host:port", unless it is empty.
   };
   struct Reached {
     Descriptor socket;
@@ -47,6 +52,7 @@ class Dialing {
   void try_next(Family wanted);
   Status try_one(const SocketAddress& server);
   void on_ready(Attempt attempt);
+  void open_tunnel(Reached proxy);
   void on_time();
   void wait();
   void note_failure(Error error);
@@ -62,6 +68,8 @@ class Dialing {
   int family_;                    // of the last one
   std::optional<Error> failure_;  // the first
   Timer timer_;
+  std::optional<Reached> proxy_;
+  std::optional<ProxyTunnel> tunnel_;  // It uses the socket of proxy_.
 };
 
 }  // namespace etcd::rpc

@@ -48,7 +48,11 @@ void HttpClientCall::connect(std::vector<SocketAddress> servers, ClientRequest& 
   loop_.timers().start(timer_, begun_ns_ + limits_.connect_ns);
   if (request.connection != nullptr) return use(std::move(request.connection));
   // The limit also ends a connection whose other side reads nothing for so long, as one may that writes a large body to a slow disk: see check_time().
-  const Dialing::Options options{.from = request.from, .unacknowledged_ns = request.streams_body ? 0 : kPeerUnacknowledgedNs};
+  Dialing::Options options{.from = request.from,
+                           .unacknowledged_ns = request.streams_body ? 0 : kPeerUnacknowledgedNs,
+                           .proxy = request.proxy};
+  if (request.proxy && request.tls)
+    options.tunnel_to = base::split_host_port(request.host) ? request.host : request.host + ":443";
   dialing_ = std::make_unique<Dialing>(loop_, std::move(servers), options,
                                        [this, host = request.host, tls = request.tls](Result<Dialing::Reached> reached) {
                                          reached ? on_reached(std::move(*reached), host, tls) : end(fail(reached.error()));
@@ -72,6 +76,11 @@ void HttpClientCall::use(std::unique_ptr<Channel> channel) {
 }
 
 void HttpClientCall::queue_head(ClientRequest request) {
+  if (request.proxy && !request.tls) {
+    request.target.insert(0, "http://" + request.host);
+    if (!request.proxy->authorization.empty())
+      request.fields.emplace_back("Proxy-Authorization", request.proxy->authorization);
+  }
   std::string head = request.method + " " + request.target + " HTTP/1.1\r\nHost: " + request.host + "\r\n";
   for (const auto& [name, value] : request.fields) head.append(name).append(": ").append(value).append("\r\n");
   if (!events_.on_idle) head.append("Connection: close\r\n");

@@ -37,6 +37,9 @@ struct ClientRequest {
   std::shared_ptr<tls::Context> tls = {};  // none: in the clear; else the server must have a certificate for `host`
   std::optional<SocketAddress> from = {};  // of this machine; none: the system's choice
   std::unique_ptr<Channel> connection = {};  // as on_idle gave it, of a request to the same server; none: a new one
+  // With a proxy, the call's `servers` are its addresses. TLS goes through a tunnel; a request
+  // without TLS is sent to the proxy itself.
+  std::optional<ForwardProxy> proxy = {};
 };
 
 struct ClientLimits {

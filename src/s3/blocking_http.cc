@@ -102,11 +102,17 @@ Result<BlockingHttp::Response> BlockingHttp::call_in(Slot& slot, const Request& 
   if (endpoint.is_secure) {
     TRY_ASSIGN(message.tls, tls_context());
   }
+  if (!request.bypasses_proxy) {
+    using Scheme = rpc::ProxyChoice::Scheme;
+    TRY_ASSIGN(message.proxy, proxies_.choose(endpoint.is_secure ? Scheme::kHttps : Scheme::kHttp,
+                                              endpoint.address));
+  }
   slot.loop.run_once(0);  // drops the connections that the server has closed
   message.connection = slot.connections.take(origin);
   std::vector<rpc::SocketAddress> servers;
   if (message.connection == nullptr) {
-    TRY_ASSIGN(servers, dependencies_.resolve(endpoint.address));
+    TRY_ASSIGN(servers,
+               dependencies_.resolve(message.proxy ? message.proxy->address : endpoint.address));
     slot.loop.run_once(0);  // updates the loop's time: the lookup is not a stall
   }
   Response response;

@@ -20,6 +20,7 @@
 #include "rpc/idle_connections.h"
 #include "rpc/loop.h"
 #include "rpc/metadata.h"
+#include "rpc/proxy_choice.h"
 #include "s3/dependencies.h"
 #include "s3/endpoint.h"
 #include "tls/context.h"
@@ -35,6 +36,7 @@ class BlockingHttp {
     Endpoint endpoint = {};
     rpc::HttpFields headers = {};
     std::string_view body = {};
+    bool bypasses_proxy = false;  // The server is local to this machine or pod.
   };
   struct Limits {
     // A request fails if no byte is acknowledged or received for this long. After the upload of a
@@ -60,7 +62,7 @@ class BlockingHttp {
   // Loads the CAs on its first call. Errors: kInvalid.
   Result<std::shared_ptr<tls::Context>> tls_context();
   // Errors: kIo, kRefused, kTimeout, kStopped; kUnsupported if the response is too large; those of
-  // tls_context().
+  // tls_context() and ProxyChoice.
   Result<Response> call(const Request& request, const Limits& limits);
   // Errors: kStopped, as soon as stop() is called.
   Status sleep(Duration time);
@@ -80,6 +82,8 @@ class BlockingHttp {
 
   const Dependencies& dependencies_;
   const std::string ca_file_;
+  const rpc::ProxyChoice proxies_ =
+      rpc::ProxyChoice::from_environment(dependencies_.environment.variable);
 
   std::mutex tls_mutex_;  // It guards tls_, whose files stop() must not wait for.
   std::shared_ptr<tls::Context> tls_;

@@ -146,7 +146,7 @@ struct CredentialFetch {
     }
     if (token.find_first_of("\r\n") != token.npos)
       return fail(Errc::kInvalid, "the authorization token has more than one line");
-    BlockingHttp::Request request{.endpoint = agent.endpoint};
+    BlockingHttp::Request request{.endpoint = agent.endpoint, .bypasses_proxy = true};
     if (!token.empty()) request.headers.emplace_back("Authorization", token);
     TRY_ASSIGN(const std::string json, call(request, {token}));
     return parse_json_credentials(json);
@@ -156,12 +156,15 @@ struct CredentialFetch {
   Result<Credentials> ask(const InstanceMetadata& service) const {
     BlockingHttp::Request request{.method = "PUT",
                                   .endpoint = service.endpoint,
-                                  .headers = {{"X-aws-ec2-metadata-token-ttl-seconds", "300"}}};
+                                  .headers = {{"X-aws-ec2-metadata-token-ttl-seconds", "300"}},
+                                  .bypasses_proxy = true};
     request.endpoint.path += "latest/api/token";
     TRY_ASSIGN(const std::string text, call(request, {}));
     const std::string token(base::trimmed(text));
     if (!is_header_safe(token)) return fail(Errc::kInvalid, "the session token is malformed");
-    request = {.endpoint = service.endpoint, .headers = {{"X-aws-ec2-metadata-token", token}}};
+    request = {.endpoint = service.endpoint,
+               .headers = {{"X-aws-ec2-metadata-token", token}},
+               .bypasses_proxy = true};
     request.endpoint.path += "latest/meta-data/iam/security-credentials/";
     TRY_ASSIGN(const std::string roles, call(request, {token}));
     const std::string role(base::trimmed(std::string_view(roles).substr(0, roles.find('\n'))));

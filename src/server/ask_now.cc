@@ -14,6 +14,7 @@ Result<peer::Answer> ask_now(MemberRequest request) {
   rpc::Loop loop(clock);
   peer::Network network(loop, [](peer::Network::Job job) { job(); }, request.limit_ns);
   network.use_tls(request.tls);
+  network.use_proxies(rpc::ProxyChoice::from_environment());
   std::optional<Result<peer::Answer>> answer;
   peer::ask(network, std::move(request.urls), request.fields, "GET", std::move(request.target), std::move(request.body), request.limit_ns,
             [&](Result<peer::Answer> got) { answer = std::move(got); });

@@ -28,6 +28,8 @@ class PeerSide {
   rpc::Loop& loop() { return loop_.loop(); }
   // For the services; until stop().
   api::PeerAccess access();
+  // Call this before start().
+  void use_proxies(rpc::ProxyChoice proxies) { peers_.network().use_proxies(std::move(proxies)); }
   // See node::NodeOptions::ask_versions.
   void ask_versions(std::shared_ptr<const cluster::View> view, node::VersionsTold told);
   // Before the loop runs and before listen().

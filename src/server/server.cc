@@ -22,6 +22,7 @@
 #include "server/corruption_at_start.h"
 #include "server/descriptors.h"
 #include "server/etcdpp_variables.h"
+#include "server/forward_proxies.h"
 #include "server/init_notice.h"
 #include "server/initial_members.h"
 #include "server/joining.h"
@@ -169,6 +170,9 @@ Status Server::open() {
   log_ports(config_.member, logger_);
   TRY_ASSIGN(tls_, open_tls(config_, *files_, metrics_, clock_, logger_));
   peer_side_.use_tls(tls_);
+  const auto proxies = rpc::ProxyChoice::from_environment();
+  TRY(check_forward_proxies(proxies, config_, logger_));
+  peer_side_.use_proxies(proxies);
   log_summary(config_, !is_first_start, logger_);
   add_build_info(metrics_);
   TRY(open_node(is_first_start));

@@ -66,7 +66,8 @@ void adopt_storage_variables(const std::vector<std::string>& of_server) {
     }
   }
   for (const std::string& variable : of_server) {
-    if (!is_of_aws(variable) && !variable.starts_with("SSL_CERT_")) continue;
+    const bool is_of_proxy = base::lower_case(name_of(variable)).ends_with("_proxy");
+    if (!is_of_aws(variable) && !variable.starts_with("SSL_CERT_") && !is_of_proxy) continue;
     (void)::setenv(name_of(variable).c_str(), variable.substr(variable.find('=') + 1).c_str(), 0);
   }
 }
