@@ -24,7 +24,7 @@ function(etcd_program name)
     # others in their place, and calls getaddrinfo() by another name, of which ld does not warn if
     # that is made after the call.
     target_link_options(${name} PRIVATE
-      -static-pie -Wl,--wrap=getaddrinfo,--wrap=gethostbyname,--wrap=dlopen)
+      -static-pie -Wl,--wrap=getaddrinfo,--wrap=gethostbyname,--wrap=dlopen,--wrap=_Unwind_Backtrace)
     target_link_libraries(${name} PRIVATE -Wl,--defsym=glibc_getaddrinfo=__real_getaddrinfo)
   endif()
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)

@@ -2,6 +2,7 @@
 #include <netdb.h>
 #include <nss.h>
 #include <openssl/crypto.h>
+#include <unwind.h>
 
 #include <string_view>
 
@@ -21,9 +22,15 @@ namespace {
   if (&OPENSSL_init_crypto != nullptr) OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr);
 }
 
+bool can_unwind = false;
+
 // Before any thread: a constructor of this priority runs before those without one.
 [[gnu::constructor(101)]] void allow_threads() {
   etcd::base::allow_threads();
+}
+
+[[gnu::constructor(101)]] void allow_unwinding() {
+  can_unwind = true;
 }
 
 }  // namespace
@@ -44,6 +51,13 @@ extern "C" int __wrap_getaddrinfo(const char* host, const char* port, const addr
   const int error = glibc_getaddrinfo(host, port, hints, found);
   if (error == 0 || host == nullptr || std::string_view(host) != "localhost") return error;
   return glibc_getaddrinfo("127.0.0.1", port, hints, found);
+}
+
+// jemalloc's profiler unwinds during the first malloc(). A static glibc cannot find the program's
+// tables at that time, and libgcc would abort.
+extern "C" _Unwind_Reason_Code __real__Unwind_Backtrace(_Unwind_Trace_Fn, void*);
+extern "C" _Unwind_Reason_Code __wrap__Unwind_Backtrace(_Unwind_Trace_Fn visit, void* argument) {
+  return can_unwind ? __real__Unwind_Backtrace(visit, argument) : _URC_END_OF_STACK;
 }
 
 // OpenSSL contains calls of these two, but has no need of them here.

@@ -82,5 +82,7 @@ def _arch(program: Path) -> str:
 def _stripped(program: Path) -> bytes:
     strip = {"amd64": "x86_64", "arm64": "aarch64"}[_arch(program)] + "-linux-gnu-strip"
     with tempfile.NamedTemporaryFile() as stripped:
-        subprocess.run([strip, "-o", stripped.name, program], check=True)
+        # The server takes the names in its profiles from its symbol table.
+        extent = "--strip-debug" if program.name == "etcd" else "--strip-all"
+        subprocess.run([strip, extent, "-o", stripped.name, program], check=True)
         return Path(stripped.name).read_bytes()

@@ -55,6 +55,9 @@ void HttpPages::serve(Pages pages, rpc::HttpRequest request, rpc::HttpResponder 
   if (!early && pages == Pages::kAll && gateway_ && gateway::Gateway::serves(request.path)) {
     return gateway_->serve(std::move(request), std::move(responder), std::move(extra));
   }
+  const bool is_pprof = request.path == "/debug/pprof" || request.path.starts_with("/debug/pprof/");
+  if (!early && pages == Pages::kAll && is_pprof && context_.options.pprof)
+    return context_.options.pprof(std::move(request), std::move(responder));
   HttpAnswer answer = [extra = std::move(extra), responder = std::move(responder)](rpc::HttpResponse response) mutable {
     response.headers.insert(response.headers.begin(), extra.begin(), extra.end());
     std::move(responder).respond(std::move(response));

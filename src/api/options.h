@@ -73,6 +73,7 @@ struct Options {
   bool json_gateway = true;                      // --enable-grpc-gateway
   // Status and /version report it, so that tools can distinguish this server from Go's.
   std::string etcdpp_version = {};
+  rpc::HttpHandler pprof = {};  // It serves /debug/pprof/. Without --enable-pprof it is empty.
   // --auth-token and --auth-token-ttl; none: simple tokens with etcd's default time to live
   std::shared_ptr<Tokens> tokens = {};
   int bcrypt_cost = 10;           // --bcrypt-cost

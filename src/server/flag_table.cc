@@ -248,9 +248,8 @@ std::vector<Flag> monitoring_flags(Config& config) {
   constexpr std::string_view kTracing = "Distributed tracing";
   constexpr std::string_view kWithTracing = "goes with --enable-distributed-tracing";
   return {
-      no_effect(
-          "there is no Go runtime to profile; use perf",
-          {kSection, "enable-pprof", &o.enable_pprof, "Serve Go's profiles under /debug/pprof/."}),
+      {kSection, "enable-pprof", &o.enable_pprof,
+       "Serve CPU and heap profiles for go tool pprof under /debug/pprof/, without a login."},
       {kSection, "metrics", &o.metrics, "basic, or extensive for histograms of all gRPC calls."},
       {kSection, "listen-metrics-urls", &o.listen_metrics_urls,
        "Where to serve /metrics and the health pages besides."},

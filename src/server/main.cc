@@ -21,7 +21,9 @@
 // Read by jemalloc when the process starts: one arena, since two threads do nearly all the allocating and each has its own cache; freed pages go back to
 // the system within seconds. NOLINTNEXTLINE: the name is jemalloc's.
 extern "C" const char* malloc_conf;
-const char* malloc_conf = "narenas:1,dirty_decay_ms:2000,muzzy_decay_ms:0";
+// The heap profiler can be activated later only if it is prepared here (pprof/heap_profiler.h).
+const char* malloc_conf =
+    "narenas:1,dirty_decay_ms:2000,muzzy_decay_ms:0,prof:true,prof_active:false";
 
 namespace {
 

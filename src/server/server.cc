@@ -6,7 +6,9 @@
 #include <atomic>
 #include <csignal>
 #include <cstdlib>
+#include <functional>
 #include <future>
+#include <optional>
 #include <system_error>
 #include <thread>
 
@@ -27,7 +29,9 @@
 #include "server/initial_members.h"
 #include "server/joining.h"
 #include "server/peer_side.h"
+#include "server/pprof/pages.h"
 #include "server/room_options.h"
+#include "server/secrets.h"
 #include "server/serving_lines.h"
 #include "server/startup.h"
 #include "server/startup_pages.h"
@@ -151,6 +155,7 @@ class Server {
       tls::system_names(), [this](node::Job job) { names_.push(std::move(job)); }, clock_);
   // Two, so that one name that nobody answers for does not hold up all who ask.
   WorkerThreads names_{"metrics-names", 2, clock_};
+  std::optional<pprof::Pages> pprof_;
   TlsSide tls_;
   PeerSide peer_side_;
   std::unique_ptr<ArchiveSide> archive_;  // null: there is none
@@ -175,6 +180,8 @@ Status Server::open() {
   peer_side_.use_proxies(proxies);
   log_summary(config_, !is_first_start, logger_);
   add_build_info(metrics_);
+  if (config_.monitoring.enable_pprof)
+    pprof_.emplace(without_secrets(config_.command_line), clock_, logger_);
   TRY(open_node(is_first_start));
   TRY(open_api());
   // A port that another process has ends the start, before this member takes part in anything.
@@ -239,6 +246,7 @@ Status Server::open_api() {
   TRY_ASSIGN(const api::Tokens::Options tokens, token_options(config_.security));
   TRY_ASSIGN(options.tokens, api::Tokens::open(tokens, {metrics_, clock_, logger_, files_.get()}));
   options.peers = peer_side_.access();
+  if (pprof_) options.pprof = std::bind_front(&pprof::Pages::serve, &*pprof_);
   api_ = std::make_unique<api::Api>(*node_, std::move(options), loops(), metrics_, clock_, logger_);
   api_->register_services(services_);
   return {};
@@ -320,6 +328,7 @@ void Server::start() {
   hash_.start();
   verify_.start();
   if (monitors_ && tls_.clients) names_.start();
+  if (pprof_) pprof_->start();
   flush_.start();
   disk_.start();
   write_.start();
@@ -377,6 +386,7 @@ void Server::stop() {
   logger_.info("closing etcd server", fields);
   transfer_leadership();
   api_->stop();
+  if (pprof_) pprof_->stop();
   drain(*clients_);
   if (monitors_) drain(*monitors_);
   if (archive_) archive_->stop();
