@@ -16,6 +16,7 @@
 #include "utl/archive_listing.h"
 #include "utl/archive_removal.h"
 #include "utl/archive_restore.h"
+#include "utl/file_owner.h"
 #include "utl/opened_archive.h"
 #include "utl/past_commands.h"
 #include "utl/printing.h"
@@ -83,6 +84,7 @@ Outcome run_archive_restore(const Arguments& arguments, const Settings& given, c
   auto options = restore_options(settings);
   if (!options) return archive_failure(options.error());
   options->replacement = host.replacement();
+  options->set_owner = owner_keeper(options->data_folder);
   const auto archive = OpenedArchive::open_at(*place, settings.archive.to, settings, world);
   if (!archive) return archive_failure(archive.error());
   options->catalog = archive->catalog();

@@ -76,7 +76,8 @@ class ArchiveRestore {
                  .data_folder = folder,
                  .wal_folder = options_.wal_folder,
                  .new_revision = done_.new_revision,
-                 .replacement = options_.replacement},
+                 .replacement = options_.replacement,
+                 .set_owner = options_.set_owner},
                 log_, progress_));
     done_.data_folders.push_back(folder);
     return {};

@@ -1,6 +1,7 @@
 // Restores the members of a new cluster from an archive.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,7 @@ struct ArchiveRestoreOptions {
   // As in RestoreOptions; only with `name`.
   std::string wal_folder = {};
   const Replacement* replacement = nullptr;
+  std::function<Status(const std::string& path)> set_owner = {};  // See RestoreOptions.
 };
 
 struct ArchiveRestored {

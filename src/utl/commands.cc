@@ -99,8 +99,7 @@ Outcome run_restore(const Arguments& arguments, const Settings& given, const Wor
       .revision_bump = flags.revision_bump,
       .initial_map_bytes = flags.initial_map_bytes,
       .replacement = host.replacement()};
-  if (const auto owner = owner_to_keep(options.data_folder))
-    options.set_owner = [owner](const std::string& path) { return set_owner(path, *owner); };
+  options.set_owner = owner_keeper(options.data_folder);
   const Status restored = restore(world.files, *cluster, options, world.log, world.progress);
   if (!restored) return failure(restored.error());
   host.report({options.data_folder});

@@ -34,11 +34,11 @@ Result<FileOwner> nearest_owner(const std::string& path) {
   }
 }
 
-std::optional<FileOwner> owner_to_keep(const std::string& folder) {
+std::function<Status(const std::string& path)> owner_keeper(const std::string& folder) {
   struct stat info {};
-  if (::geteuid() != 0 || ::stat(folder.c_str(), &info) != 0 || info.st_uid == 0)
-    return std::nullopt;
-  return FileOwner{info.st_uid, info.st_gid};
+  if (::geteuid() != 0 || ::stat(folder.c_str(), &info) != 0 || info.st_uid == 0) return {};
+  const FileOwner owner{info.st_uid, info.st_gid};
+  return [owner](const std::string& path) { return set_owner(path, owner); };
 }
 
 Status set_owner(const std::string& path, FileOwner owner) {

@@ -3,6 +3,7 @@
 
 #include <sys/types.h>
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -24,8 +25,9 @@ std::optional<FileOwner> find_user(std::string_view passwd, const std::string& u
 // The owner of `path`, or of the nearest folder above it that exists.
 Result<FileOwner> nearest_owner(const std::string& path);
 
-// If root writes into an existing folder of another user, returns that user, who needs the files.
-std::optional<FileOwner> owner_to_keep(const std::string& folder);
+// If root writes into an existing folder of another user, returns a function that gives a file to
+// that user. Otherwise the function is empty.
+std::function<Status(const std::string& path)> owner_keeper(const std::string& folder);
 
 // Durably sets the owner of one file or folder. Fails on a symbolic link.
 Status set_owner(const std::string& path, FileOwner owner);

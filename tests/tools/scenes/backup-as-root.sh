@@ -28,9 +28,12 @@ etcdctl --endpoints https://127.0.0.1:1 --cacert missing.pem snapshot restore s.
 chmod 660 m1/member/snap/db
 etcdctl defrag --data-dir m1 2>defrag.log
 [[ $(stat -c '%u %g %a' m1/member/snap/db) == '65534 65534 660' ]]
-start_member 1
+install -d -o 65534 -g 65534 archive from-archive
+start_member 1 --archive-to archive
 [[ $(etcdctl get a --print-value-only) == saved ]]
 etcdctl get a -w json | grep -q '"revision":12'
+eventually etcdutl archive restore archive --name default --data-dir from-archive
+[[ -f from-archive/member/snap/db && -z $(find from-archive ! -uid 65534) ]]
 
 cp "$(command -v etcdctl)" lone/
 fails 1 'install etcdutl' env PATH=/none lone/etcdctl snapshot status s.db
