@@ -70,9 +70,8 @@ struct Options {
   // looked up there, so that a slow name service does not hold up the loop. Empty: on the loop's
   // thread.
   std::function<void(std::function<void()> job)> run_apart = {};
-  // For servers that are starting. Until the first connection is established, a request waits for
-  // this time or for its own timeout, whichever is longer. Then its timeout begins. 0: the timeout
-  // includes the wait.
+  // How long a request or stream waits for the client's first connection. Its own timeout begins
+  // when that is established. 0: its own timeout includes the wait.
   std::chrono::nanoseconds connect_timeout = {};
 };
 

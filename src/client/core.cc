@@ -1,6 +1,5 @@
 #include "client/core.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "base/rng.h"
@@ -37,7 +36,7 @@ Exchange::Exchange(Core& core, Spec spec, Events events)
       pause_([this] { failure_ ? end(std::exchange(failure_, {})) : attempt(); }) {}
 
 void Exchange::begin() {
-  if (until_ns_ != 0) start_timeout();
+  start_timeout();
   if (spec_.message.size() > core_.max_request_bytes_) {
     return end_soon({Code::kResourceExhausted, "trying to send message larger than max (" +
                                                    std::to_string(spec_.message.size()) + " vs. " +
@@ -50,12 +49,13 @@ void Exchange::start_timeout() {
   const std::int64_t connect_ns = core_.connections_.settings().connect_timeout_ns;
   if (connect_ns > 0 && !core_.connections_.has_ever_connected()) {
     const std::int64_t now_ns = core_.loop_.clock().monotonic_ns();
-    postponed_timeout_ns_ = until_ns_ - now_ns;
-    until_ns_ = std::max(until_ns_, now_ns + connect_ns);
+    postponed_at_ns_ = now_ns;
     std::erase_if(core_.postponed_, [](const auto& one) { return one.expired(); });
     core_.postponed_.push_back(weak_from_this());
+    return core_.loop_.timers().start(limit_, now_ns + connect_ns);
   }
-  core_.loop_.timers().start(limit_, until_ns_);
+  limit_.cancel();
+  if (until_ns_ != 0) core_.loop_.timers().start(limit_, until_ns_);
 }
 
 void Exchange::send(std::string_view message) {
@@ -165,7 +165,8 @@ void Core::start_postponed_timeouts() {
   for (const auto& one : std::exchange(postponed_, {})) {
     const auto exchange = one.lock();
     if (!exchange || !exchange->events_.on_end) continue;
-    exchange->until_ns_ = loop_.clock().monotonic_ns() + exchange->postponed_timeout_ns_;
+    if (exchange->until_ns_ != 0)
+      exchange->until_ns_ += loop_.clock().monotonic_ns() - exchange->postponed_at_ns_;
     exchange->start_timeout();
   }
 }

@@ -72,7 +72,7 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   Core& core_;
   const Spec spec_;
   std::int64_t until_ns_ = spec_.until_ns;
-  std::int64_t postponed_timeout_ns_ = 0;  // It begins with the client's first connection.
+  std::int64_t postponed_at_ns_ = 0;  // Since then it has waited for the first connection.
   Events events_;
   std::unique_ptr<rpc::GrpcCall> call_;
   std::string token_;  // that the call was sent with

@@ -181,6 +181,7 @@ TEST_F(CommandsTest, NamesTheFlagThatLimitsTheLogin) {
                   [&](rpc::StreamCall call) { login = std::move(call); });
   options_.user = "ann:secret";
   options_.dial_timeout = std::chrono::seconds(1);  // enough to connect
+  options_.has_dial_timeout = true;
   start();
   EXPECT_EQ(run(put_command(session_), {"a", "b"}), cli::kExitNoConnection);
   EXPECT_EQ(output_,
@@ -374,6 +375,15 @@ TEST_F(LateServerTest, WaitsForTheDialTimeout) {
   options_.dial_timeout = std::chrono::minutes(1);
   options_.has_dial_timeout = true;
   EXPECT_EQ(run(put_command(session_), {"a", "b"}), 0) << output_;
+}
+
+TEST_F(LateServerTest, GivesUpAfterAShortDialTimeout) {
+  listen_.cancel();
+  options_.command_timeout = std::chrono::hours(1);
+  options_.dial_timeout = std::chrono::milliseconds(100);
+  options_.has_dial_timeout = true;
+  EXPECT_EQ(run(put_command(session_), {"a", "b"}), cli::kExitError);
+  EXPECT_TRUE(output_.ends_with("connect: connection refused)")) << output_;
 }
 
 TEST_F(LateServerTest, WaitsWithoutALimitInALastingCommand) {

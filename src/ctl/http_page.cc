@@ -1,5 +1,6 @@
 #include "ctl/http_page.h"
 
+#include <chrono>
 #include <optional>
 #include <utility>
 
@@ -9,6 +10,8 @@
 namespace etcd::ctl {
 
 namespace {
+
+constexpr std::chrono::milliseconds kRetryPause{100};
 
 // Empty without --token and --user.
 Answer<std::string> token_for(Session& session, const std::string& endpoint) {
@@ -26,9 +29,7 @@ Answer<std::string> token_for(Session& session, const std::string& endpoint) {
   return fail(failure_of(response.error()));
 }
 
-}  // namespace
-
-Result<Page> get_page(Session& session, const std::string& endpoint, const std::string& target,
+Result<Page> ask_once(Session& session, const std::string& endpoint, const std::string& target,
                       const std::string& token) {
   client::Endpoint place = client::parse_endpoint(endpoint);
   rpc::ClientRequest request{.target = target, .host = place.authority};
@@ -54,6 +55,19 @@ Result<Page> get_page(Session& session, const std::string& endpoint, const std::
     return fail(Errc::kCanceled, "context canceled");
   TRY(*outcome);
   return page;
+}
+
+}  // namespace
+
+Result<Page> get_page(Session& session, const std::string& endpoint, const std::string& target,
+                      const std::string& token) {
+  const auto begun = std::chrono::steady_clock::now();
+  for (;;) {
+    Result<Page> page = ask_once(session, endpoint, target, token);
+    const bool is_refused = !page && page.error().code == Errc::kRefused;
+    const bool has_time = std::chrono::steady_clock::now() - begun < session.connect_timeout();
+    if (!is_refused || !has_time || !session.loop().run_for(kRetryPause)) return page;
+  }
 }
 
 Answer<std::string> read_page(Session& session, const std::string& endpoint,

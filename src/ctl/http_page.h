@@ -13,7 +13,7 @@ struct Page {
 };
 
 // Asks for ENDPOINT/TARGET, with the flags' TLS files and `token` if there is one. The detail of an
-// error is its reason.
+// error is its reason. Waits for a server that is starting.
 Result<Page> get_page(Session& session, const std::string& endpoint, const std::string& target,
                       const std::string& token = {});
 

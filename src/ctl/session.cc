@@ -156,9 +156,8 @@ client::Options Session::client_options() const {
   options.password = password_;
   options.token = options_.token;
   options.request_timeout = options_.command_timeout;
-  options.connect_timeout =
-      options_.has_dial_timeout ? options_.dial_timeout : options_.command_timeout;
-  options.patience = std::max(options.connect_timeout, options_.command_timeout);
+  if (options_.has_dial_timeout) options.connect_timeout = connect_timeout();
+  options.patience = std::max(connect_timeout(), options_.command_timeout);
   options.keepalive_time = std::max(options_.keepalive_time, kLeastKeepalive);
   options.keepalive_timeout = options_.keepalive_timeout;
   if (options_.max_request_bytes > 0)
@@ -215,12 +214,15 @@ Answer<std::unique_ptr<client::Client>> Session::client_for(
 }
 
 cli::Outcome Session::log_in(client::Client& client) const {
-  const auto known = client.log_in(options_.dial_timeout);
+  const base::Duration timeout = options_.has_dial_timeout
+                                     ? options_.dial_timeout
+                                     : std::max(options_.dial_timeout, options_.command_timeout);
+  const auto known = client.log_in(timeout);
   if (known) return {};
   client::Error error = known.error();
   if (error.code == client::Code::kDeadlineExceeded && error.reason.empty()) {
-    error.reason = "the login got no answer within " +
-                   base::format_duration(options_.dial_timeout) + ", which --dial-timeout sets";
+    error.reason = "the login got no answer within " + base::format_duration(timeout) +
+                   ", which --dial-timeout sets";
   }
   return cli::failed(cli::kExitNoConnection, error.text());
 }
@@ -228,6 +230,12 @@ cli::Outcome Session::log_in(client::Client& client) const {
 client::CallOptions Session::patient() const {
   return {.timeout = options_.has_command_timeout ? options_.command_timeout
                                                   : std::chrono::nanoseconds(0)};
+}
+
+base::Duration Session::connect_timeout() const {
+  if (!options_.has_dial_timeout) return options_.command_timeout;
+  return options_.has_command_timeout ? std::max(options_.dial_timeout, options_.command_timeout)
+                                      : options_.dial_timeout;
 }
 
 // An escape in JSON or in a transaction takes up to six bytes for one.
@@ -274,7 +282,7 @@ std::vector<cli::Flag> global_flags(GlobalOptions& o) {
        .was_given = &o.has_command_timeout},
       {.name = "dial-timeout",
        .value = &o.dial_timeout,
-       .help = "timeout of the login, and of connecting if longer than --command-timeout",
+       .help = "if set, the timeout of connecting and of the login",
        .was_given = &o.has_dial_timeout},
       {.name = "keepalive-time",
        .value = &o.keepalive_time,

@@ -102,6 +102,9 @@ class Session {
   }
   // For requests that may take long: no timeout unless the user has set one.
   client::CallOptions patient() const;
+  // How long to wait for a server that is starting: the longer of the timeouts that the user has
+  // set, or else the default of --command-timeout.
+  base::Duration connect_timeout() const;
   // The maximum size of a value, transaction or line that a command reads. It is larger than any
   // request that this session can send.
   std::size_t input_limit() const;
