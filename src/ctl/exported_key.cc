@@ -40,7 +40,9 @@ std::string to_json(const ExportedKey& key) {
 }
 
 Result<ExportedKey> parse_exported_key(std::string_view line) {
-  TRY_ASSIGN(const cluster::JsonReader object, cluster::JsonReader::parse(line));
+  const auto parsed = cluster::JsonReader::parse(line);
+  if (!parsed) return fail(Errc::kInvalid, "the object is not valid JSON");
+  const cluster::JsonReader& object = *parsed;
   std::int64_t revision = 0;
   TRY(object.read("mod_revision", revision));
   const auto kvs = object.objects("kvs");

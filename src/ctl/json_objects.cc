@@ -35,7 +35,9 @@ Result<std::optional<std::string>> JsonObjects::next(std::string_view& input) {
     previous_ = byte;
     ++offset_;
     input.remove_prefix(1);
-    if (is_after_object_) return std::exchange(object_, {});
+    if (!is_after_object_) continue;
+    gap_bytes_ = 0;
+    return std::exchange(object_, {});
   }
   return std::nullopt;
 }
@@ -46,6 +48,7 @@ Status JsonObjects::take_between_objects(std::string_view input) {
     object_line_ = line_;
     return take_in_object(byte);
   }
+  if (++gap_bytes_ > limit_) return fail(Errc::kUnsupported);
   if (byte == (is_in_array_ ? ']' : '[')) {
     is_in_array_ = !is_in_array_;
     return {};

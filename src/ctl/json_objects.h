@@ -21,7 +21,7 @@ class JsonObjects {
 
   // Consumes `input` up to the end of the next object, and returns the object's text. Returns
   // nothing if `input` ends before that. Errors: kInvalid names what it has found instead;
-  // kUnsupported if the object exceeds the limit.
+  // kUnsupported if the object, or the space before it, exceeds the limit.
   Result<std::optional<std::string>> next(std::string_view& input);
   // Call this at the end of the input. Errors: kInvalid if an object or array is incomplete.
   Status finish() const;
@@ -38,6 +38,7 @@ class JsonObjects {
   std::int64_t line_ = 1;
   std::int64_t object_line_ = 1;
   std::uint64_t offset_ = 0;
+  std::size_t gap_bytes_ = 0;  // It counts the bytes between two objects.
   char previous_ = 0;
   bool is_in_array_ = false;
   bool is_in_string_ = false;

@@ -48,6 +48,8 @@ TEST(JsonObjects, RejectsTruncatedAndOversizedInput) {
   EXPECT_EQ(split_json("\n{\"a\":1\n{}\n"), "2:the object has no closing brace ");
   EXPECT_EQ(split_json("{\"a\":\"b\n{}"), "1:the line ends within a string ");
   EXPECT_EQ(split_json("{" + std::string(39, ' ') + "}"), "1:too large ");
+  const std::string gap(40, ' ');
+  EXPECT_EQ(split_json(gap + "{}" + gap + "{}" + gap + " "), "1:{} 1:{} 1:too large ");
 }
 
 }  // namespace

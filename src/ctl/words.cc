@@ -9,6 +9,9 @@ namespace etcd::ctl {
 
 namespace {
 
+// A word takes much more memory than its text.
+constexpr std::size_t kMaxWords = 65536;
+
 bool is_space(char c) {
   return c == ' ' || (c >= '\t' && c <= '\r' && c != '\v');
 }
@@ -122,12 +125,13 @@ std::optional<std::string> take_quoted(std::string_view& rest) {
 Result<std::vector<std::string>> split_words(std::string_view line) {
   std::vector<std::string> words;
   for (std::string_view rest = line; !rest.empty();) {
-    const std::size_t partner = rest.find('\'', 1);
+    if (words.size() > kMaxWords) return fail(Errc::kInvalid, "the line has too many words");
+    const std::size_t partner = rest[0] == '\'' ? rest.find('\'', 1) : std::string_view::npos;
     if (rest[0] == '"' && is_closed(rest)) {
       auto word = take_quoted(rest);
       if (!word) return fail(Errc::kInvalid, "invalid syntax in quoted word: " + std::string(rest));
       words.push_back(std::move(*word));
-    } else if (rest[0] == '\'' && partner != std::string_view::npos) {
+    } else if (partner != std::string_view::npos) {
       words.emplace_back(rest.substr(1, partner - 1));
       rest.remove_prefix(partner + 1);
     } else if (is_space(rest[0]) || rest[0] == '"' || rest[0] == '\'') {

@@ -12,7 +12,7 @@ namespace etcd::ctl {
 
 // Splits a line at white space. Words in double quotes can have Go's escape sequences; words in
 // single quotes are taken literally; quotes within an unquoted word belong to it. Errors: kInvalid
-// for an invalid escape sequence.
+// for an invalid escape sequence, or far more words than a command can have.
 Result<std::vector<std::string>> split_words(std::string_view line);
 
 // Removes a Go string literal from the front of `rest`: "with \n escapes" or `without`. If there is

@@ -33,9 +33,18 @@ bool is_stream(const std::string& path) {
   return type == std::filesystem::file_type::fifo || type == std::filesystem::file_type::character;
 }
 
-std::string read_stream(const std::string& path) {
+tl::unexpected<Error> too_large(const std::string& path) {
+  return fail(Errc::kInvalid, path + " is too large for a configuration file");
+}
+
+Result<std::string> read_stream(const std::string& path) {
   std::ifstream stream(path, std::ios::binary);
-  return {std::istreambuf_iterator<char>(stream), {}};
+  std::string text;
+  for (std::istreambuf_iterator<char> next(stream), end; next != end; ++next) {
+    if (text.size() == kMaxConfigFileBytes) return too_large(path);
+    text += *next;
+  }
+  return text;
 }
 
 class Loading {
@@ -137,7 +146,7 @@ class Loading {
     if (is_stream(path)) return read_stream(path);
     TRY_ASSIGN(const auto file, world_.files.open(path, base::OpenMode::kRead));
     TRY_ASSIGN(const std::uint64_t size, file->size());
-    if (size > kMaxConfigFileBytes) return fail(Errc::kInvalid, path + " is too large for a configuration file");
+    if (size > kMaxConfigFileBytes) return too_large(path);
     std::string text(size, '\0');
     TRY_ASSIGN(const std::size_t got, file->pread(0, text.data(), text.size()));
     text.resize(got);
