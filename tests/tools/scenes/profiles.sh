@@ -12,7 +12,7 @@ END
 chmod +x programs/etcd
 wrapper=(env PATH="$PWD/programs")
 pages=http://127.0.0.1:2179/debug/pprof
-top() { PPROF_TMPDIR=$PWD go tool pprof -top -nodefraction 0 "$pages/$1" 2>pprof.log; }
+top() { PPROF_TMPDIR=$PWD go tool pprof -top -nodefraction 0 "${@:2}" "$pages/$1" 2>pprof.log; }
 
 start_member 1
 fails 22 404 curl -fsS "$pages/heap"
@@ -26,14 +26,15 @@ rm programs/etcd
   [[ ! -e enough ]] || break
 done) | etcdctl import >load.log 2>&1 &
 load=$!
-top 'profile?seconds=3' >cpu.log
+top 'profile?seconds=3' -sample_index samples >cpu.log
 top heap >heap.log
 touch enough
 wait $load
 
 # pprof shows samples without a name as [etcd].
-awk '$6 != "" && $6 !~ /^(\[etcd\]|<unknown>)$/ && $2 ~ /%$/ { named += $2 }
-  END { print named "% of the samples have a name"; exit named < 95 }' cpu.log
+awk '/^Showing nodes/ { total = $(NF - 1) }
+  $2 ~ /%$/ && $6 !~ /^(\[etcd\]|<unknown>|)$/ { named += $1 }
+  END { print named " of " total " samples have a name"; exit !(total > 0 && named >= 0.95 * total) }' cpu.log
 grep -q ' etcd::node::' cpu.log
 grep -q ' etcd::mvcc::' heap.log
 [[ $(grep -c -e pprof::Symbols -e prof_backtrace heap.log || :) == 0 ]]
