@@ -5,6 +5,7 @@
 
 #include "client/durations.h"
 #include "client/tls_context.h"
+#include "rpc/proxy_choice.h"
 
 namespace etcd::proxy {
 
@@ -13,12 +14,24 @@ namespace {
 // This is twice rpc::ResetLimit::rapid_ns.
 constexpr std::chrono::milliseconds kCancelDelay{100};
 
+// Errors: kUnsupported if HTTPS_PROXY names a forward proxy that cannot be used.
+Result<std::vector<client::Endpoint>> parse_endpoints(const std::vector<std::string>& texts) {
+  const auto proxies = rpc::ProxyChoice::from_environment();
+  std::vector<client::Endpoint> endpoints;
+  for (const std::string& text : texts) {
+    client::Endpoint& endpoint = endpoints.emplace_back(client::parse_endpoint(text));
+    TRY_ASSIGN(endpoint.proxy, proxies.choose(rpc::ProxyChoice::Scheme::kHttps, endpoint.address));
+  }
+  return endpoints;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Members>> Members::open(rpc::Loop& loop, const client::Options& options,
                                                const ProbeTiming& timing, base::Metrics& metrics,
                                                base::Logger& log) {
   if (options.endpoints.empty()) return fail(Errc::kInvalid, "etcdclient: no available endpoints");
+  TRY(parse_endpoints(options.endpoints));
   client::Connections::Settings settings;
   if (client::wants_tls(client::parse_endpoint(options.endpoints.front()), options.tls)) {
     auto context = client::open_tls(options.tls);
@@ -50,11 +63,14 @@ Members::Members(rpc::Loop& loop, client::Connections::Settings settings,
 }
 
 bool Members::use_endpoints(const std::vector<std::string>& endpoints) {
+  const auto parsed = parse_endpoints(endpoints);
+  if (!parsed) {
+    log_.warn("the cluster's new endpoints cannot be used", {base::LogField(parsed.error())});
+    return false;
+  }
   std::vector<std::shared_ptr<Member>> members;
   members.reserve(endpoints.size());
-  for (const std::string& text : endpoints) {
-    members.push_back(find_or_connect(client::parse_endpoint(text)));
-  }
+  for (const client::Endpoint& endpoint : *parsed) members.push_back(find_or_connect(endpoint));
   if (std::ranges::is_permutation(members, members_)) return false;
   // Among equally healthy members, the first is chosen. Each proxy starts the list elsewhere.
   const auto first = static_cast<std::ptrdiff_t>(settings_.first % members.size());

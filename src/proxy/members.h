@@ -38,7 +38,8 @@ class Members {
   using ObserverId = std::uint64_t;
 
   // Of `options`, it uses the endpoints, `first_endpoint`, the TLS files, the keepalive times, the
-  // size limits and `run_apart`. The references must outlive the result. Errors: kInvalid.
+  // size limits and `run_apart`. The references must outlive the result. Errors: kInvalid, and
+  // kUnsupported for a forward proxy that cannot be used.
   static Result<std::unique_ptr<Members>> open(rpc::Loop& loop, const client::Options& options,
                                                const ProbeTiming& timing, base::Metrics& metrics,
                                                base::Logger& log);

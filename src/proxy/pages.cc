@@ -97,9 +97,9 @@ void Pages::check_watch(const OnChecked& on_checked) {
 }
 
 void Pages::fetch_metrics(rpc::HttpResponder responder) {
-  const std::string& address = upstream_.members().current()->endpoint().address;
-  const auto fetch = fetches_.insert(fetches_.end(), Fetch{std::move(responder), address});
-  options_.run_blocking([this, &loop = upstream_.loop(), fetch, address] {
+  const client::Endpoint& member = upstream_.members().current()->endpoint();
+  const auto fetch = fetches_.insert(fetches_.end(), Fetch{std::move(responder), member});
+  options_.run_blocking([this, &loop = upstream_.loop(), fetch, address = member.next_hop()] {
     loop.post([this, fetch, addresses = rpc::look_up(address)] {
       if (!addresses) return finish(fetch, fail(addresses.error()));
       send(fetch, *addresses);
@@ -108,7 +108,10 @@ void Pages::fetch_metrics(rpc::HttpResponder responder) {
 }
 
 void Pages::send(FetchPosition fetch, const std::vector<rpc::SocketAddress>& addresses) {
-  rpc::ClientRequest request{.target = "/metrics", .host = fetch->address, .tls = options_.tls};
+  rpc::ClientRequest request{.target = "/metrics",
+                             .host = fetch->member.address,
+                             .tls = options_.tls,
+                             .proxy = fetch->member.proxy};
   rpc::ClientEvents events;
   events.on_body = [fetch](const std::string& bytes) { fetch->body += bytes; };
   events.on_end = [this, fetch](const Status& outcome) { finish(fetch, outcome); };

@@ -36,7 +36,7 @@ class Pages {
   // A request for the metrics of the current member.
   struct Fetch {
     rpc::HttpResponder responder;
-    std::string address;
+    client::Endpoint member;
     std::string body = {};
     std::unique_ptr<rpc::HttpClientCall> call = {};
   };
