@@ -44,6 +44,8 @@ Pages::Pages(Upstream& upstream, Options options, base::Logger& log)
 
 void Pages::serve(const rpc::HttpRequest& request, rpc::HttpResponder responder) {
   if (request.path == "/metrics") return fetch_metrics(std::move(responder));
+  if (options_.pprof && request.path.starts_with("/debug/pprof"))
+    return options_.pprof(request, std::move(responder));
   if (request.path == "/proxy/metrics")
     return std::move(responder).respond(metrics_page(options_.own_metrics()));
   if (request.path != "/health" && request.path != "/proxy/health")

@@ -23,6 +23,7 @@ class Pages {
     std::function<std::string()> own_metrics = {};  // It returns the text of /proxy/metrics.
     std::shared_ptr<tls::Context> tls = {};         // It secures the request for /metrics.
     RunBlocking run_blocking = {};
+    rpc::HttpHandler pprof = {};  // If it is set, it serves /debug/pprof/.
     bool is_advertised = true;  // As in etcd, /proxy/health fails without an advertised URL.
   };
   // The references must outlive it.

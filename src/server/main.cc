@@ -52,13 +52,18 @@ int main(int, char** argv) {
 #ifdef ETCD_FAILPOINTS
   const auto failpoints = server::failpoints_from_environment(base::failpoints());
 #endif
-  const server::Invocation invocation{strings_of(argv), strings_of(environ), server::default_host()};
-  if (const auto status = server::run_proxy_command(invocation.args)) return *status;
+  const server::Invocation invocation{strings_of(argv), strings_of(environ),
+                                      server::default_host()};
   const auto files = base::posix_file_system();
   server::LogQueues log_queues(base::system_clock());
   const server::LogWorld log_world{base::fd_log_sink(STDOUT_FILENO),
                                    base::fd_log_sink(STDERR_FILENO), *files, base::system_clock(),
                                    &log_queues};
+  if (server::is_proxy_command(invocation.args)) {
+    const auto output = log_queues.queue_for(log_world.standard_error, base::LogFormat::kJson);
+    log_queues.flush_on_signals();
+    end({.code = server::run_proxy_command(invocation.args, output)}, log_queues);
+  }
   auto outcome = server::load_config(invocation, log_world);
   if (const auto* exit = std::get_if<server::Exit>(&outcome)) end(*exit, log_queues);
   log_queues.flush_on_signals();

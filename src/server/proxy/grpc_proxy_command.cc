@@ -5,6 +5,7 @@
 #include <array>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <random>
 #include <thread>
 #include <utility>
@@ -17,6 +18,7 @@
 #include "proxy/grpc_proxy.h"
 #include "rpc/server.h"
 #include "server/init_notice.h"
+#include "server/pprof/pages.h"
 #include "server/proxy/grpc_proxy_flags.h"
 #include "server/proxy/proxy_commands.h"
 #include "server/threads.h"
@@ -137,7 +139,8 @@ Status check_own_certificate(const client::TlsFiles& tls) {
   return fail(Errc::kInvalid, "cert has non empty Common Name (" + name + "): " + tls.cert);
 }
 
-Status run(const GrpcProxyFlags& flags, base::Logger& log) {
+Status run(const GrpcProxyFlags& flags, const std::vector<std::string>& arguments,
+           base::Logger& log) {
   const auto files = base::posix_file_system();
   TRY(check_own_certificate(flags.tls));
   TRY_ASSIGN(const std::vector<std::string> endpoints, endpoints_of(flags, log));
@@ -160,6 +163,11 @@ Status run(const GrpcProxyFlags& flags, base::Logger& log) {
     serving.update();
     return metrics.text();
   };
+  std::optional<pprof::Pages> profiles;
+  if (flags.has_profiles) {
+    profiles.emplace(arguments, clock, log).start();
+    options.pages.pprof = std::bind_front(&pprof::Pages::serve, &*profiles);
+  }
   proxy::GrpcProxy proxy(*members, std::move(options), metrics, log);
 
   rpc::Server server(server_options(flags), proxy.services(), proxy.http_handler(), {&loop}, log);
@@ -180,17 +188,17 @@ Status run(const GrpcProxyFlags& flags, base::Logger& log) {
   return {};
 }
 
-cli::Outcome start(const GrpcProxyFlags& flags) {
+cli::Outcome start(const GrpcProxyFlags& flags, const std::shared_ptr<base::LogSink>& output,
+                   const std::vector<std::string>& arguments) {
   TRY(check(flags));
   const auto level = flags.logs_debug ? base::LogLevel::kDebug : base::LogLevel::kInfo;
-  base::Logger log(base::fd_log_sink(STDERR_FILENO), level, base::LogFormat::kJson,
-                   base::system_clock());
+  base::Logger log(output, level, base::LogFormat::kJson, base::system_clock());
   if (!flags.leasing_prefix.empty()) {
     log.warn(
         "--experimental-leasing-prefix has no effect; writes through this proxy do not revoke "
         "the keys that Go's proxies have leased");
   }
-  const Status ended = run(flags, log);
+  const Status ended = run(flags, arguments, log);
   return ended ? cli::Outcome() : proxy_failure(describe(ended.error()));
 }
 
@@ -219,7 +227,7 @@ std::vector<cli::Flag> general_flags(GrpcProxyFlags& flags) {
           {.name = "debug", .value = &flags.logs_debug, .help = "Log at level debug, too."},
           {.name = "enable-pprof",
            .value = &flags.has_profiles,
-           .help = "Accepted for compatibility, has no effect"},
+           .help = "Serve CPU and heap profiles under /debug/pprof/, without a login."},
           {.name = "experimental-serializable-ordering",
            .value = &flags.orders_reads,
            .help = "Never answer a serializable read with an older revision than the one before."},
@@ -316,7 +324,8 @@ std::vector<cli::Flag> client_flags(GrpcProxyFlags& flags) {
 
 }  // namespace
 
-cli::Command grpc_proxy_command() {
+cli::Command grpc_proxy_command(const std::shared_ptr<base::LogSink>& output,
+                                const std::vector<std::string>& arguments) {
   const auto flags = std::make_shared<GrpcProxyFlags>();
   flags->security.tls_min_version = "TLS1.2";
   cli::Command command{
@@ -324,7 +333,9 @@ cli::Command grpc_proxy_command() {
   for (const auto& more : {cluster_flags(*flags), client_flags(*flags)}) {
     command.flags.insert(command.flags.end(), more.begin(), more.end());
   }
-  command.run = [flags](const cli::Arguments&) { return start(*flags); };
+  command.run = [flags, output, arguments](const cli::Arguments&) {
+    return start(*flags, output, arguments);
+  };
   return {.use = "grpc-proxy <subcommand>",
           .summary = "grpc-proxy related command",
           .commands = {std::move(command)}};

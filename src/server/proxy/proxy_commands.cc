@@ -1,7 +1,5 @@
 #include "server/proxy/proxy_commands.h"
 
-#include <unistd.h>
-
 #include "base/clock.h"
 #include "base/log.h"
 #include "cli/output.h"
@@ -11,14 +9,16 @@
 
 namespace etcd::server {
 
-std::optional<int> run_proxy_command(const std::vector<std::string>& arguments) {
-  const std::string name = arguments.size() > 1 ? arguments[1] : "";
-  if (name != "gateway" && name != "grpc-proxy") return std::nullopt;
+bool is_proxy_command(const std::vector<std::string>& arguments) {
+  return arguments.size() > 1 && (arguments[1] == "gateway" || arguments[1] == "grpc-proxy");
+}
+
+int run_proxy_command(const std::vector<std::string>& arguments,
+                      const std::shared_ptr<base::LogSink>& output) {
   (void)raise_descriptor_limit();  // the gateway has two for each client
-  base::Logger log(base::fd_log_sink(STDERR_FILENO), base::LogLevel::kInfo, base::LogFormat::kJson,
-                   base::system_clock());
+  base::Logger log(output, base::LogLevel::kInfo, base::LogFormat::kJson, base::system_clock());
   cli::Command root{.use = "etcd", .summary = "etcd server"};
-  root.commands = {gateway_command(log, arguments), grpc_proxy_command()};
+  root.commands = {gateway_command(log, arguments), grpc_proxy_command(output, arguments)};
   cli::Program program{.root = std::move(root)};
   return cli::run(program, {arguments.begin() + 1, arguments.end()});
 }

@@ -3,6 +3,10 @@
 #include <gtest/gtest.h>
 #include <sys/resource.h>
 
+#include <memory>
+
+#include "base/testing/kept_lines.h"
+
 namespace etcd::server {
 namespace {
 
@@ -13,7 +17,9 @@ TEST(ProxyCommands, HaveAsManyDescriptorsAsTheSystemAllows) {
   for (const char* name : {"gateway", "grpc-proxy"}) {
     const rlimit low{.rlim_cur = 64, .rlim_max = before.rlim_max};
     ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &low), 0);
-    EXPECT_NE(run_proxy_command({"etcd", name, "start", "--no-such-flag"}), 0);
+    EXPECT_NE(run_proxy_command({"etcd", name, "start", "--no-such-flag"},
+                                std::make_shared<base::KeptLines>()),
+              0);
     rlimit after{};
     ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &after), 0);
     EXPECT_EQ(after.rlim_cur, before.rlim_max) << name;
@@ -22,8 +28,8 @@ TEST(ProxyCommands, HaveAsManyDescriptorsAsTheSystemAllows) {
 }
 
 TEST(ProxyCommands, AServersArgumentsAreLeftToIt) {
-  EXPECT_FALSE(run_proxy_command({"etcd"}));
-  EXPECT_FALSE(run_proxy_command({"etcd", "--name=gateway"}));
+  EXPECT_FALSE(is_proxy_command({"etcd"}));
+  EXPECT_FALSE(is_proxy_command({"etcd", "--name=gateway"}));
 }
 
 }  // namespace

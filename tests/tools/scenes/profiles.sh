@@ -45,3 +45,10 @@ eventually curl -fsS -o /dev/null "$pages/profile?seconds=1"
 fails 0 'Unknown profile' curl -sS "$pages/goroutine"
 command_line=$(curl -fsS "$pages/cmdline" | tr '\0' ' ')
 [[ $command_line == *' --enable-pprof '* && $command_line != *swordfish* ]]
+
+# The gRPC proxy has the same pages.
+stop_member 1
+etcd grpc-proxy start --listen-addr 127.0.0.1:2179 --enable-pprof 2>proxy.log &
+eventually curl -fsS "$pages/cmdline"
+top heap >proxy-heap.log
+grep -q '^Showing nodes' proxy-heap.log
