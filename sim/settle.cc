@@ -150,7 +150,11 @@ bool World::is_at_rest() {
 }
 
 void World::come_to_rest() {
-  if (!wait_until([this] { return is_at_rest(); }, kRecoveryLimitNs)) violate(nullptr, "the members do not come to one state, though nothing is wrong");
+  // A compaction that removes a few records with each flush may need thousands of flushes.
+  const std::int64_t limit_ns = kRecoveryLimitNs * (profile_.compaction_deletes < 10 ? 4 : 1);
+  if (!wait_until([this] { return is_at_rest(); }, limit_ns)) {
+    violate(nullptr, "the members do not come to one state, though nothing is wrong");
+  }
 }
 
 // A watcher that reads is told of everything, or that it was compacted, and comes to the end.
