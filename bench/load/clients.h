@@ -47,10 +47,10 @@ class Clients {
   double rate_;
   std::optional<base::Rng> random_times_;
   std::vector<Connection> connections_;
-  std::vector<bool> blocked_;     // by connection: its socket takes no more
-  std::int64_t began_ns_ = 0;     // 0: not yet
-  double next_call_ns_ = 0;       // With a rate, the next call is due so long after began_ns_.
-  std::size_t turn_ = 0;          // the connection that gets the next call
+  std::vector<bool> blocked_;  // by connection: its socket takes no more
+  std::int64_t began_ns_ = 0;  // 0: not yet
+  double next_call_ns_ = 0;    // With a rate, the next call is due so long after began_ns_.
+  std::size_t turn_ = 0;       // the connection that gets the next call
 };
 
 }  // namespace etcd::bench
