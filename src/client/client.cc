@@ -23,7 +23,7 @@ Result<Connections::Settings> settings_of(const Options& options) {
   const auto proxies = rpc::ProxyChoice::from_environment();
   for (const std::string& text : options.endpoints) {
     Endpoint& endpoint = settings.endpoints.emplace_back(parse_endpoint(text));
-    const auto proxy = proxies.choose(rpc::ProxyChoice::Scheme::kHttps, endpoint.address);
+    const auto proxy = proxies.choose(rpc::ProxyChoice::Scheme::kGrpc, endpoint.address);
     if (!proxy) return invalid(proxy.error().detail);
     endpoint.proxy = *proxy;
   }

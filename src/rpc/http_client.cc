@@ -51,8 +51,10 @@ void HttpClientCall::connect(std::vector<SocketAddress> servers, ClientRequest& 
   Dialing::Options options{.from = request.from,
                            .unacknowledged_ns = request.streams_body ? 0 : kPeerUnacknowledgedNs,
                            .proxy = request.proxy};
-  if (request.proxy && request.tls)
-    options.tunnel_to = base::split_host_port(request.host) ? request.host : request.host + ":443";
+  if (request.proxy && (request.tls || request.wants_tunnel)) {
+    options.tunnel_to = request.host;
+    if (!base::split_host_port(request.host)) options.tunnel_to += request.tls ? ":443" : ":80";
+  }
   dialing_ = std::make_unique<Dialing>(loop_, std::move(servers), options,
                                        [this, host = request.host, tls = request.tls](Result<Dialing::Reached> reached) {
                                          reached ? on_reached(std::move(*reached), host, tls) : end(fail(reached.error()));
@@ -76,7 +78,7 @@ void HttpClientCall::use(std::unique_ptr<Channel> channel) {
 }
 
 void HttpClientCall::queue_head(ClientRequest request) {
-  if (request.proxy && !request.tls) {
+  if (request.proxy && !request.tls && !request.wants_tunnel) {
     request.target.insert(0, "http://" + request.host);
     if (!request.proxy->authorization.empty())
       request.fields.emplace_back("Proxy-Authorization", request.proxy->authorization);

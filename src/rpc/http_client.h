@@ -38,8 +38,9 @@ struct ClientRequest {
   std::optional<SocketAddress> from = {};  // of this machine; none: the system's choice
   std::unique_ptr<Channel> connection = {};  // as on_idle gave it, of a request to the same server; none: a new one
   // With a proxy, the call's `servers` are its addresses. TLS goes through a tunnel; a request
-  // without TLS is sent to the proxy itself.
+  // without TLS is sent to the proxy itself, unless it wants a tunnel.
   std::optional<ForwardProxy> proxy = {};
+  bool wants_tunnel = false;
 };
 
 struct ClientLimits {

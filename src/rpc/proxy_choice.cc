@@ -53,27 +53,42 @@ std::string basic_authorization(const std::string& userinfo) {
   return "Basic " + base::base64_encode(credentials);
 }
 
-// No error quotes the value, which may have a password.
-Result<std::optional<ForwardProxy>> read_proxy(const ProxyChoice::Variables& variable,
-                                               const std::string& name) {
-  const std::string text = read_variable(variable, name);
-  const auto url =
-      base::Url::parse(text.find("://") == std::string::npos ? "http://" + text : text);
-  if (!url || url->host.empty()) return std::nullopt;
-  if (url->scheme != "http") {
-    return fail(Errc::kUnsupported, name + " has the scheme " + base::go_quote(url->scheme) +
-                                        ", but only http:// proxies are supported");
-  }
-  return ForwardProxy{.address = base::split_host_port(url->host) ? url->host : url->host + ":80",
-                      .authorization = basic_authorization(url->userinfo)};
+// An unescaped "/", "?" or "#" in a password ends the authority, so that a part of the password
+// looks like the host. An "@" after the authority reveals this.
+bool is_proxy_url(const base::Url& url) {
+  return !url.host.empty() && (url.raw_path + url.tail).find('@') == std::string::npos;
 }
 
 }  // namespace
 
+// No message quotes the value, which may have a password.
+ProxyChoice::Setting ProxyChoice::read_setting(const Variables& variable, Scheme scheme) {
+  const std::string name = scheme == Scheme::kHttp ? "HTTP_PROXY" : "HTTPS_PROXY";
+  const std::string text = read_variable(variable, name);
+  if (text.empty()) return {};
+  const auto url =
+      base::Url::parse(text.find("://") == std::string::npos ? "http://" + text : text);
+  if (!url || !is_proxy_url(*url)) {
+    return {.warning = name +
+                       " is not a valid URL and is ignored; special characters in a password "
+                       "need percent-encoding"};
+  }
+  const bool has_port = base::split_host_port(url->host).has_value();
+  const bool is_plain =
+      url->scheme == "http" || (scheme == Scheme::kGrpc && url->scheme == "https" && has_port);
+  if (!is_plain) {
+    return {.proxy =
+                fail(Errc::kUnsupported, name + " has the scheme " + base::go_quote(url->scheme) +
+                                             ", but only http:// proxies are supported")};
+  }
+  return {.proxy = ForwardProxy{.address = has_port ? url->host : url->host + ":80",
+                                .authorization = basic_authorization(url->userinfo)}};
+}
+
 ProxyChoice ProxyChoice::from_environment(const Variables& variable) {
   ProxyChoice choice;
-  choice.http_ = read_proxy(variable, "HTTP_PROXY");
-  choice.https_ = read_proxy(variable, "HTTPS_PROXY");
+  for (const Scheme scheme : {Scheme::kHttp, Scheme::kHttps, Scheme::kGrpc})
+    choice.settings_.at(static_cast<std::size_t>(scheme)) = read_setting(variable, scheme);
   for (const char* network : kLocalNetworks) choice.add_exception(network);
   const std::string exceptions = base::lower_case(read_variable(variable, "NO_PROXY"));
   for (const std::string_view entry : base::split(exceptions, ','))

@@ -2,7 +2,8 @@
 // forward proxy. Pure.
 //
 // The rules are those of Go's net/http. The upper-case variable wins over the lower-case one. A
-// proxy is a URL or "host:port"; a value that is neither is ignored. NO_PROXY is "*", or a list of:
+// proxy is a URL or "host:port"; a value that is neither is ignored with a warning. NO_PROXY is
+// "*", or a list of:
 //   10.0.0.1, 10.0.0.0/8, [::2]:2379   addresses and networks
 //   example.com                        this name and all below it
 //   .example.com, *.example.com        only the names below it
@@ -30,8 +31,9 @@ struct ForwardProxy {
 
 class ProxyChoice {
  public:
-  // gRPC uses kHttps even without TLS, as in Go.
-  enum class Scheme : std::uint8_t { kHttp, kHttps };
+  // As in Go, kGrpc follows HTTPS_PROXY even without TLS, and takes "https://host:port" for a proxy
+  // without TLS.
+  enum class Scheme : std::uint8_t { kHttp, kHttps, kGrpc };
   using Variables = std::function<const char*(const char* name)>;
 
   // Makes all connections direct.
@@ -43,8 +45,10 @@ class ProxyChoice {
   Result<std::optional<ForwardProxy>> choose(Scheme scheme, std::string_view address) const;
   // Returns the proxy for the scheme regardless of NO_PROXY, with the same errors.
   const Result<std::optional<ForwardProxy>>& configured(Scheme scheme) const {
-    return scheme == Scheme::kHttp ? http_ : https_;
+    return setting(scheme).proxy;
   }
+  // Returns a warning if the scheme's variable is invalid, or else "". It never quotes the value.
+  const std::string& warning(Scheme scheme) const { return setting(scheme).warning; }
 
  private:
   using Ip = std::array<unsigned char, 16>;  // IPv4 addresses are mapped to ::ffff:0:0/96.
@@ -58,11 +62,19 @@ class ProxyChoice {
     bool includes_itself;
     std::string port;
   };
+  struct Setting {
+    Result<std::optional<ForwardProxy>> proxy = {};
+    std::string warning = {};
+  };
 
+  static Setting read_setting(const Variables& variable, Scheme scheme);
+  const Setting& setting(Scheme scheme) const {
+    return settings_.at(static_cast<std::size_t>(scheme));
+  }
   void add_exception(const std::string& entry);
   bool is_exempt(const std::string& host, const std::string& port) const;
 
-  Result<std::optional<ForwardProxy>> http_, https_;
+  std::array<Setting, 3> settings_;
   bool exempts_all_ = false;
   std::vector<Network> networks_;
   std::vector<Domain> domains_;

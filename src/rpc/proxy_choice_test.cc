@@ -16,7 +16,7 @@ std::string chosen(const ProxyVariables& variables, const std::string& address,
   });
   const auto proxy = choice.choose(scheme, address);
   if (!proxy) return proxy.error().detail;
-  if (!*proxy) return "direct";
+  if (!*proxy) return choice.warning(scheme).empty() ? "direct" : choice.warning(scheme);
   return (*proxy)->address + ((*proxy)->authorization.empty() ? "" : " " + (*proxy)->authorization);
 }
 
@@ -30,7 +30,21 @@ TEST(ProxyChoice, ReadsTheVariableOfTheSchemeInBothSpellings) {
   EXPECT_EQ(chosen({{"http_proxy", "p:1"}}, "a:1", ProxyChoice::Scheme::kHttp), "p:1");
   EXPECT_EQ(chosen({{"HTTPS_PROXY", "http://p"}, {"https_proxy", "q:2"}}, "a:1"), "p:80");
   EXPECT_EQ(chosen({{"HTTPS_PROXY", ""}, {"https_proxy", "http://[::2]:2/"}}, "a:1"), "[::2]:2");
-  EXPECT_EQ(chosen({{"HTTPS_PROXY", "http://p:port"}}, "a:1"), "direct");
+}
+
+TEST(ProxyChoice, WarnsOfAnInvalidValueWithoutQuotingIt) {
+  for (const char* value : {"http://p:port", "http://bob:p@secret/x@p:1", "http://bob:pa#ss@p:1",
+                            "bob:123#x@p:1", "http://bob:123?x@p:1"}) {
+    EXPECT_EQ(chosen({{"HTTPS_PROXY", value}}, "a:1"),
+              "HTTPS_PROXY is not a valid URL and is ignored; special characters in a password "
+              "need percent-encoding");
+  }
+}
+
+TEST(ProxyChoice, TakesAnHttpsUrlForAPlainProxyOnlyForGrpc) {
+  const ProxyVariables variables = {{"HTTPS_PROXY", "https://p:1"}};
+  EXPECT_EQ(chosen(variables, "a:1", ProxyChoice::Scheme::kGrpc), "p:1");
+  EXPECT_TRUE(chosen(variables, "a:1").ends_with("only http:// proxies are supported"));
 }
 
 TEST(ProxyChoice, DecodesCredentials) {

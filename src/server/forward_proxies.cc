@@ -31,6 +31,8 @@ Status check_forward_proxies(const rpc::ProxyChoice& proxies, const Config& conf
   using Scheme = rpc::ProxyChoice::Scheme;
   for (const auto& [scheme, variable] :
        {std::pair(Scheme::kHttp, "HTTP_PROXY"), std::pair(Scheme::kHttps, "HTTPS_PROXY")}) {
+    if (const std::string& warning = proxies.warning(scheme); !warning.empty())
+      logger.warn("ignoring an invalid forward proxy", {{"error", warning}});
     const auto& proxy = proxies.configured(scheme);
     if (!proxy) {
       logger.warn("connections that need the forward proxy will fail",
