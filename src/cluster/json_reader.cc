@@ -75,6 +75,14 @@ Result<std::vector<JsonReader>> JsonReader::parse_list(std::string_view json) {
   return readers;
 }
 
+std::vector<std::string> JsonReader::keys() const {
+  std::vector<std::string> keys;
+  for (const auto& field : document_->object.items()) {
+    if (!field.value().is_null()) keys.push_back(field.key());
+  }
+  return keys;
+}
+
 Status JsonReader::read(std::string_view key, std::uint64_t& value) const {
   const Json* field = document_->find(key);
   if (field == nullptr) return {};

@@ -22,6 +22,8 @@ class JsonReader {
   JsonReader(JsonReader&&) noexcept;
   ~JsonReader();
 
+  // Returns the keys of all fields that are not null, as they are written.
+  std::vector<std::string> keys() const;
   // kInvalid if the field is there with a value of another kind.
   Status read(std::string_view key, std::uint64_t& value) const;
   Status read(std::string_view key, std::int64_t& value) const;

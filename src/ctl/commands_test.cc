@@ -303,7 +303,7 @@ TEST_F(CommandsTest, ImportsAnArray) {
     return answer_with(client::PutResponse());
   });
   start();
-  const PipedInput input("[\r{\"key\":\r\"a\"},{\"key\":\"b\"}]");
+  const PipedInput input("[\r{\"key\":\r\"a\",\"value\":\"\"},{\"key\":\"b\",\"value\":\"\"}]");
   EXPECT_EQ(run(import_command(session_), {}), 0) << output_;
   EXPECT_EQ(keys, "ab");
 }
@@ -328,9 +328,12 @@ TEST_F(CommandsTest, FindsAMemberByANameThatIsValidHex) {
   EXPECT_EQ(output_,
             "bad member ID arg (no member is named \"nobody\"), expecting ID in Hex or one of the "
             "names e1, e2");
+  list.members[1].name = "3f2a9c81d0be";
+  EXPECT_EQ(run(remove, {"3f2a9c81d0be"}), 0);
+  EXPECT_EQ(removed.back(), 7U);
 }
 
-TEST_F(CommandsTest, JudgesTheHealthOfALearnerByItsStatus) {
+TEST_F(CommandsTest, DoesNotCallALearnerHealthyByItsStatusAlone) {
   etcd_.on<client::RangeRequest>([](const client::RangeRequest&, const rpc::Metadata&) {
     return client::testing::refuse(rpc::GrpcCode::kFailedPrecondition,
                                    "etcdserver: rpc not supported for learner");
@@ -340,9 +343,18 @@ TEST_F(CommandsTest, JudgesTheHealthOfALearnerByItsStatus) {
       [&](const client::StatusRequest&, const rpc::Metadata&) { return answer_with(status); });
   start();
   const cli::Command health = endpoint_command(session_).commands.at(0);
-  EXPECT_EQ(run(health, {}), 0) << output_;
+  options_.write_out = "json";
+  options_.command_timeout = std::chrono::seconds(1);
+  EXPECT_EQ(run(health, {}), cli::kExitError);
+  EXPECT_NE(output_.find("does not confirm a quorum"), std::string::npos) << output_;
   status.errors = {"etcdserver: no leader"};
   EXPECT_EQ(run(health, {}), cli::kExitError);
+  EXPECT_NE(output_.find("etcdserver: no leader"), std::string::npos) << output_;
+}
+
+TEST_F(CommandsTest, RefusesToDefragmentAFolderWithAnEmptyName) {
+  start();
+  EXPECT_EQ(run(defrag_command(session_), {"--data-dir", ""}), cli::kExitBadArguments);
 }
 
 // A server that begins to listen 600 ms after the command has started.
@@ -377,12 +389,28 @@ TEST_F(LateServerTest, WaitsForTheDialTimeout) {
   EXPECT_EQ(run(put_command(session_), {"a", "b"}), 0) << output_;
 }
 
-TEST_F(LateServerTest, GivesUpAfterAShortDialTimeout) {
+TEST_F(LateServerTest, WaitsForTheCommandTimeoutDespiteAShortDialTimeout) {
+  options_.command_timeout = std::chrono::minutes(1);
+  options_.dial_timeout = std::chrono::milliseconds(100);
+  options_.has_dial_timeout = true;
+  EXPECT_EQ(run(put_command(session_), {"a", "b"}), 0) << output_;
+}
+
+TEST_F(LateServerTest, GivesUpOnALoginAfterAShortDialTimeout) {
   listen_.cancel();
+  options_.user = "ann:secret";
   options_.command_timeout = std::chrono::hours(1);
   options_.dial_timeout = std::chrono::milliseconds(100);
   options_.has_dial_timeout = true;
-  EXPECT_EQ(run(put_command(session_), {"a", "b"}), cli::kExitError);
+  EXPECT_EQ(run(put_command(session_), {"a", "b"}), cli::kExitNoConnection);
+  EXPECT_TRUE(output_.ends_with("connect: connection refused)")) << output_;
+}
+
+TEST_F(LateServerTest, GivesUpOnALoginInALastingCommand) {
+  listen_.cancel();
+  options_.user = "ann:secret";
+  options_.dial_timeout = std::chrono::milliseconds(100);
+  EXPECT_EQ(run(lease_command(session_).commands.back(), {"1"}), cli::kExitNoConnection);
   EXPECT_TRUE(output_.ends_with("connect: connection refused)")) << output_;
 }
 

@@ -61,6 +61,7 @@ cli::Outcome defrag(Session& session, bool of_cluster) {
 cli::Command defrag_command(Session& session) {
   const auto of_cluster = std::make_shared<bool>(false);
   const auto data_folder = std::make_shared<std::string>();
+  const auto is_offline = std::make_shared<bool>(false);
   return {.use = "defrag",
           .summary = "Releases unused space in the databases of members",
           .group = kClusterCommands,
@@ -69,10 +70,14 @@ cli::Command defrag_command(Session& session) {
                      .help = "use all client URLs of the cluster's members"},
                     {.name = "data-dir",
                      .value = data_folder.get(),
-                     .help = "run etcdutl defrag on this data folder of a stopped member"}},
-          .run = [&session, of_cluster, data_folder](const cli::Arguments&) {
-            return data_folder->empty() ? defrag(session, *of_cluster)
-                                        : defragment_offline(*data_folder);
+                     .help = "run etcdutl defrag on this data folder of a stopped member",
+                     .was_given = is_offline.get()}},
+          .run = [&session, of_cluster, data_folder,
+                  is_offline](const cli::Arguments&) -> cli::Outcome {
+            if (!*is_offline) return defrag(session, *of_cluster);
+            if (data_folder->empty())
+              return cli::bad_arguments("empty string is passed to --data-dir option");
+            return defragment_offline(*data_folder);
           }};
 }
 

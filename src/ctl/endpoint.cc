@@ -1,9 +1,11 @@
 #include <memory>
 
+#include "base/go_text.h"
 #include "base/url.h"
 #include "ctl/answers.h"
 #include "ctl/commands.h"
 #include "ctl/every_endpoint.h"
+#include "ctl/http_page.h"
 #include "ctl/status_table.h"
 
 namespace etcd::ctl {
@@ -17,6 +19,7 @@ struct Health {
   bool is_good = false;
   std::string took = {};
   std::string error = {};
+  bool is_learner = false;
 };
 
 std::string alarm_text(const std::vector<client::AlarmMember>& alarms) {
@@ -44,6 +47,9 @@ class HealthCheck {
     if (!session_.loop().run_until([&] { return done_.size() == endpoints.size(); })) {
       return cli::failed(cli::kExitError, "context canceled");
     }
+    for (Health& health : done_) {
+      if (health.is_learner && health.is_good) check_quorum(health);
+    }
     return std::move(done_);
   }
 
@@ -69,6 +75,7 @@ class HealthCheck {
 
   // A learner refuses both requests. Its status lists the alarms, and says if it has no leader.
   void check_learner(client::Client& client, Health health) {
+    health.is_learner = true;
     client.start(client::StatusRequest{},
                  [this, health](const client::Result<client::StatusResponse>& response) mutable {
                    health.error =
@@ -76,6 +83,16 @@ class HealthCheck {
                    health.is_good = health.error.empty();
                    done_.push_back(std::move(health));
                  });
+  }
+
+  // A learner keeps naming a leader that is dead. Only /health makes it do a linearizable read.
+  void check_quorum(Health& health) {
+    const auto page = get_page(session_, health.endpoint, "/health",
+                               {.timeout = session_.options().command_timeout});
+    health.is_good = page && page->status == 200;
+    if (health.is_good) return;
+    health.error = "the learner's /health does not confirm a quorum (" +
+                   (page ? std::string(base::trimmed(page->body)) : page.error().detail) + ")";
   }
 
   void check_alarms(client::Client& client, Health health) {

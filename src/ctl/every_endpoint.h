@@ -1,6 +1,7 @@
 // Sends one request to several endpoints in parallel, each over its own connection.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -21,21 +22,27 @@ struct EndpointAnswer {
   client::Result<Response> response = tl::unexpected<client::Error>(client::Error{});
 };
 
+template <typename Response>
+struct GracePeriod {
+  base::Duration length;
+  std::function<bool(const Response&)> begins_with;
+};
+
 // Returns the answers in the order of `endpoints`. With a `grace_period`, it waits only that long
-// for the others once one endpoint has succeeded.
+// for the others once it has a response that begins the period.
 template <typename Request>
 Answer<std::vector<EndpointAnswer<typename Request::Response>>> ask_each(
     Session& session, const std::vector<std::string>& endpoints, const Request& request,
-    std::optional<base::Duration> grace_period = {}) {
+    const std::optional<GracePeriod<typename Request::Response>>& grace_period = {}) {
   std::vector<EndpointAnswer<typename Request::Response>> answers;
   std::vector<std::unique_ptr<client::Client>> clients;
   std::size_t missing = endpoints.size();
   for (const std::string& endpoint : endpoints) answers.push_back({endpoint});
-  bool has_success = false;
+  bool has_enough = false;
   for (auto& answer : answers) {
     TRY_ASSIGN(auto client, session.open_client({answer.endpoint}));
     client->start(request, [&](client::Result<typename Request::Response> response) {
-      has_success = has_success || response.has_value();
+      if (grace_period && response && grace_period->begins_with(*response)) has_enough = true;
       answer.response = std::move(response);
       --missing;
     });
@@ -45,8 +52,8 @@ Answer<std::vector<EndpointAnswer<typename Request::Response>>> ask_each(
   rpc::Timer grace([&] { is_late = true; });
   rpc::Loop& loop = session.loop().inner();
   const auto is_done = [&] {
-    if (grace_period && has_success && !is_late && !grace.started())
-      loop.timers().start(grace, loop.clock().monotonic_ns() + grace_period->count());
+    if (grace_period && has_enough && !is_late && !grace.started())
+      loop.timers().start(grace, loop.clock().monotonic_ns() + grace_period->length.count());
     return missing == 0 || is_late;
   };
   if (!session.loop().run_until(is_done)) return cli::failed(cli::kExitError, "context canceled");

@@ -1,6 +1,11 @@
 #include "ctl/exported_key.h"
 
+#include <algorithm>
+#include <array>
+#include <vector>
+
 #include "base/base64.h"
+#include "base/go_text.h"
 #include "base/wire.h"
 #include "cli/json.h"
 #include "cli/numbers.h"
@@ -28,6 +33,28 @@ Status read_bytes(const cluster::JsonReader& object, const std::string& name, st
   return {};
 }
 
+Status check_fields(std::vector<std::string> names) {
+  constexpr std::array<std::string_view, 6> kKnown = {"key",          "key_base64", "value",
+                                                      "value_base64", "lease",      "ttl"};
+  constexpr std::size_t kShownBytes = 40;
+  const auto refuse = [](const std::string& reason) {
+    return fail(Errc::kInvalid, reason + "; import reads what `etcdctl export` writes");
+  };
+  for (std::string& name : names) name = base::lower_case(name.substr(0, kShownBytes));
+  if (std::ranges::count(names, "mod_revision") > 0) return fail(Errc::kInvalid, kComesFromGet);
+  for (const std::string& name : names) {
+    if (std::ranges::count(kKnown, name) == 0)
+      return refuse("the line has the unknown field " + base::go_quote(name));
+  }
+  for (const std::string name : {"key", "value"}) {
+    const auto count =
+        std::ranges::count(names, name) + std::ranges::count(names, name + "_base64");
+    if (count != 1)
+      return refuse((count == 0 ? "the line has no " : "the line has more than one ") + name);
+  }
+  return {};
+}
+
 }  // namespace
 
 std::string to_json(const ExportedKey& key) {
@@ -43,14 +70,7 @@ Result<ExportedKey> parse_exported_key(std::string_view line) {
   const auto parsed = cluster::JsonReader::parse(line);
   if (!parsed) return fail(Errc::kInvalid, "the object is not valid JSON");
   const cluster::JsonReader& object = *parsed;
-  std::int64_t revision = 0;
-  TRY(object.read("mod_revision", revision));
-  const auto kvs = object.objects("kvs");
-  if (revision != 0 || (kvs && !kvs->empty())) {
-    return fail(Errc::kInvalid,
-                "the line comes from `etcdctl get`, which prints keys and values in base64; use "
-                "`etcdctl export`");
-  }
+  TRY(check_fields(object.keys()));
   ExportedKey key;
   TRY(read_bytes(object, "key", key.key));
   TRY(read_bytes(object, "value", key.value));
@@ -58,10 +78,11 @@ Result<ExportedKey> parse_exported_key(std::string_view line) {
     return fail(Errc::kInvalid, "the line has no key; import reads what `etcdctl export` writes");
   std::string lease;
   TRY(object.read("lease", lease));
+  TRY(object.read("ttl", key.ttl));
+  if (lease.empty() && key.ttl != 0) return fail(Errc::kInvalid, "the ttl has no lease");
   if (lease.empty()) return key;
   TRY_ASSIGN(const std::uint64_t id, cli::parse_member(lease));
   key.lease = static_cast<std::int64_t>(id);
-  TRY(object.read("ttl", key.ttl));
   if (key.lease != 0 && key.ttl <= 0) return fail(Errc::kInvalid, "the lease has no ttl");
   return key;
 }

@@ -19,8 +19,14 @@ struct ExportedKey {
   friend bool operator==(const ExportedKey&, const ExportedKey&) = default;
 };
 
+// The error text for the JSON of `get`, whose fields have the same names.
+inline constexpr const char* kComesFromGet =
+    "the line comes from `etcdctl get`, which prints keys and values in base64; use "
+    "`etcdctl export`";
+
 std::string to_json(const ExportedKey& key);
-// Errors: kInvalid with the reason.
+// Errors: kInvalid with the reason, also for a missing value or an unknown field: another tool's
+// format may mean something else by "value".
 Result<ExportedKey> parse_exported_key(std::string_view line);
 
 }  // namespace etcd::ctl

@@ -30,24 +30,25 @@ Answer<std::string> token_for(Session& session, const std::string& endpoint) {
 }
 
 Result<Page> ask_once(Session& session, const std::string& endpoint, const std::string& target,
-                      const std::string& token) {
+                      const PageOptions& options) {
   client::Endpoint place = client::parse_endpoint(endpoint);
   rpc::ClientRequest request{.target = target, .host = place.authority};
-  if (!token.empty()) request.fields.emplace_back("Authorization", token);
+  if (!options.token.empty()) request.fields.emplace_back("Authorization", options.token);
   if (const client::TlsFiles files = session.tls_files(); client::wants_tls(place, files)) {
     auto context = client::open_tls(files);
     if (!context) return fail(Errc::kInvalid, context.error().message);
     request.tls = std::move(*context);
   }
-  // The page must be reachable wherever gRPC is, so HTTPS_PROXY applies without TLS, too.
+  // The page must be reachable wherever gRPC is, so it takes the same proxy and a tunnel.
   TRY_ASSIGN(place.proxy, rpc::ProxyChoice::from_environment().choose(
-                              rpc::ProxyChoice::Scheme::kHttps, place.address));
+                              rpc::ProxyChoice::Scheme::kGrpc, place.address));
   request.proxy = place.proxy;
+  request.wants_tunnel = true;
   TRY_ASSIGN(const auto addresses, rpc::look_up(place.next_hop()));
   Page page;
   std::optional<Status> outcome;
   const rpc::HttpClientCall call(
-      session.loop().inner(), addresses, std::move(request), {.total_ns = 10 * rpc::kSecond},
+      session.loop().inner(), addresses, std::move(request), {.total_ns = options.timeout.count()},
       {.on_head = [&](int status, const rpc::Metadata&) { page.status = status; },
        .on_body = [&](const std::string& bytes) { page.body += bytes; },
        .on_end = [&](Status end) { outcome = std::move(end); }});
@@ -60,10 +61,10 @@ Result<Page> ask_once(Session& session, const std::string& endpoint, const std::
 }  // namespace
 
 Result<Page> get_page(Session& session, const std::string& endpoint, const std::string& target,
-                      const std::string& token) {
+                      const PageOptions& options) {
   const auto begun = std::chrono::steady_clock::now();
   for (;;) {
-    Result<Page> page = ask_once(session, endpoint, target, token);
+    Result<Page> page = ask_once(session, endpoint, target, options);
     const bool is_refused = !page && page.error().code == Errc::kRefused;
     const bool has_time = std::chrono::steady_clock::now() - begun < session.connect_timeout();
     if (!is_refused || !has_time || !session.loop().run_for(kRetryPause)) return page;
@@ -76,7 +77,7 @@ Answer<std::string> read_page(Session& session, const std::string& endpoint,
     return cli::failed(cli::kExitError, endpoint + ": " + why);
   };
   TRY_ASSIGN(const std::string token, token_for(session, endpoint));
-  auto page = get_page(session, endpoint, target, token);
+  auto page = get_page(session, endpoint, target, {.token = token});
   if (!page) return failed(page.error().detail);
   while (page->status != 200 && page->body.ends_with('\n')) page->body.pop_back();
   if (page->status != 200) return failed(page->body);

@@ -1,6 +1,7 @@
 // Reads one of a server's HTTP pages.
 #pragma once
 
+#include <chrono>
 #include <string>
 
 #include "ctl/session.h"
@@ -12,10 +13,15 @@ struct Page {
   std::string body;
 };
 
-// Asks for ENDPOINT/TARGET, with the flags' TLS files and `token` if there is one. The detail of an
-// error is its reason. Waits for a server that is starting.
+struct PageOptions {
+  std::string token = {};
+  base::Duration timeout = std::chrono::seconds(10);
+};
+
+// Asks for ENDPOINT/TARGET, with the flags' TLS files. The detail of an error is its reason. Waits
+// for a server that is starting.
 Result<Page> get_page(Session& session, const std::string& endpoint, const std::string& target,
-                      const std::string& token = {});
+                      const PageOptions& options = {});
 
 // The body of ENDPOINT/TARGET, or a failure with the server's text. Sends the token of --token or
 // --user, if there is one.

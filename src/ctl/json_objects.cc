@@ -4,12 +4,14 @@
 #include <utility>
 
 #include "base/go_text.h"
+#include "ctl/exported_key.h"
 
 namespace etcd::ctl {
 
 namespace {
 
 constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
+constexpr std::size_t kMaxFields = 32;
 
 // Names the kind of data that begins with `input`.
 std::string describe_data(std::string_view input) {
@@ -30,7 +32,7 @@ Result<std::optional<std::string>> JsonObjects::next(std::string_view& input) {
   while (!input.empty()) {
     const char byte = input.front();
     is_after_object_ = false;
-    TRY(depth_ == 0 ? take_between_objects(input) : take_in_object(byte));
+    TRY(is_in_object_ ? take_in_object(byte) : take_between_objects(input));
     if (byte == '\r' || (byte == '\n' && previous_ != '\r')) ++line_;
     previous_ = byte;
     ++offset_;
@@ -46,7 +48,10 @@ Status JsonObjects::take_between_objects(std::string_view input) {
   const char byte = input.front();
   if (byte == '{') {
     object_line_ = line_;
-    return take_in_object(byte);
+    object_ = byte;
+    fields_ = 0;
+    is_in_object_ = true;
+    return {};
   }
   if (++gap_bytes_ > limit_) return fail(Errc::kUnsupported);
   if (byte == (is_in_array_ ? ']' : '[')) {
@@ -69,13 +74,25 @@ Status JsonObjects::take_in_object(char byte) {
     return {};
   }
   is_in_string_ = byte == '"';
-  if (byte == '{') ++depth_;
-  if (byte == '}') is_after_object_ = --depth_ == 0;
+  if (byte == '{' || byte == '[') return fail(Errc::kInvalid, describe_nesting());
+  if (byte == ':' && ++fields_ > kMaxFields)
+    return fail(Errc::kInvalid, "the object has too many fields");
+  is_after_object_ = byte == '}';
+  is_in_object_ = !is_after_object_;
   return {};
 }
 
+// The last byte of the object so far is a bracket or brace.
+std::string JsonObjects::describe_nesting() const {
+  const std::size_t before = object_.find_last_not_of(" \t\r\n", object_.size() - 2);
+  if (object_[before] != ':') return "the object has no closing brace";
+  const std::string_view text(object_.data(), object_.rfind('"') + 1);
+  if (text.ends_with("\"header\"") || text.ends_with("\"kvs\"")) return kComesFromGet;
+  return "the object contains an array or object; import reads what `etcdctl export` writes";
+}
+
 Status JsonObjects::finish() const {
-  if (depth_ > 0) return fail(Errc::kInvalid, "the object has no closing brace");
+  if (is_in_object_) return fail(Errc::kInvalid, "the object has no closing brace");
   if (is_in_array_) return fail(Errc::kInvalid, "the input ends within an array");
   return {};
 }

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "ctl/exported_key.h"
+
 namespace etcd::ctl {
 namespace {
 
@@ -27,8 +29,7 @@ std::string split_json(std::string_view text, std::size_t piece_bytes = 1000) {
 TEST(JsonObjects, AcceptsAnyLineEndsAndArraysInPiecesOfAnySize) {
   for (const std::size_t piece : {1, 2, 3, 1000}) {
     EXPECT_EQ(split_json("{}\n{}\r\n{}\r{}{}\n\n{}", piece), "1:{} 2:{} 3:{} 4:{} 4:{} 6:{} ");
-    EXPECT_EQ(split_json("\xef\xbb\xbf[\n {\"a\":\n{}},\n {}\n]\n[]", piece),
-              "2:{\"a\":\n{}} 4:{} ");
+    EXPECT_EQ(split_json("\xef\xbb\xbf[\n {\"a\":\n1},\n {}\n]\n[]", piece), "2:{\"a\":\n1} 4:{} ");
     EXPECT_EQ(split_json(R"({"}\"{":"\\"}{})", piece), R"(1:{"}\"{":"\\"} 1:{} )");
   }
 }
@@ -41,6 +42,14 @@ TEST(JsonObjects, NamesWhatItFindsInstead) {
   EXPECT_EQ(split_json("\x1f\x8b\x08"), found + "gzip data; unpack it ");
   EXPECT_EQ(split_json(std::string(16, '\0') + "\xed\xda\x0c\xed"),
             found + "a snapshot; use `etcdutl snapshot restore` ");
+}
+
+TEST(JsonObjects, RejectsNestingAndManyFieldsAtOnce) {
+  for (const char* text : {R"({"key":"a","x":[)", R"({"x" : {)", "{:["})
+    EXPECT_TRUE(split_json(text).starts_with("1:the object contains an array or object")) << text;
+  for (const char* text : {R"({"header":{)", R"({ "kvs": [)"})
+    EXPECT_EQ(split_json(text), std::string("1:") + kComesFromGet + " ");
+  EXPECT_EQ(split_json("{" + std::string(33, ':')), "1:the object has too many fields ");
 }
 
 TEST(JsonObjects, RejectsTruncatedAndOversizedInput) {

@@ -68,14 +68,15 @@ void show_members(const Session& session, const Response& response, const Views&
   show(session, response, views);
 }
 
-// `text` is an id in hex or the name of exactly one member. A short name such as "e1" is valid hex,
-// too.
+// `text` is an id in hex or the name of exactly one member. A name may be valid hex, too, such as
+// "e1" or a container's host name.
 Answer<std::uint64_t> member_of(Session& session, const std::string& text) {
-  constexpr std::size_t kMinUsualIdDigits = 12;
   const auto id = cli::parse_member(text);
-  if (id && text.size() >= kMinUsualIdDigits) return *id;
-  const auto list = session.call(client::MemberListRequest{.linearizable = true});
-  if (!list) return id ? Answer<std::uint64_t>(*id) : fail(list.error());
+  TRY_ASSIGN(client::Client* const client, session.client());
+  // An id must not depend on a quorum here, so that the command's own request reports its loss.
+  const auto list = client->call(client::MemberListRequest{.linearizable = !id});
+  if (!list && id && list.error().code != client::Code::kDeadlineExceeded) return *id;
+  if (!list) return fail(failure_of(list.error()));
   std::vector<std::string> names;
   std::vector<std::uint64_t> named;
   for (const client::Member& member : list->members) {

@@ -12,6 +12,7 @@
 #include "cli/terminal.h"
 #include "client/core.h"
 #include "ctl/discovery.h"
+#include "rpc/proxy_choice.h"
 
 namespace etcd::ctl {
 
@@ -64,6 +65,12 @@ cli::Outcome check_limits(std::int64_t request_bytes, std::int64_t answer_bytes)
                                                  std::to_string(request_bytes) + " bytes)");
 }
 
+void warn_of_invalid_proxy() {
+  const auto proxies = rpc::ProxyChoice::from_environment();
+  const std::string& warning = proxies.warning(rpc::ProxyChoice::Scheme::kGrpc);
+  if (!warning.empty()) cli::note("Warning: " + warning);
+}
+
 void choose_any_first(client::Options& options) {
   options.first_endpoint = std::random_device()();
 }
@@ -93,6 +100,7 @@ cli::Outcome Session::begin(const Formats& formats) {
   TRY(check_given(options_.has_key, options_.key, "key"));
   TRY(check_given(options_.has_cacert, options_.cacert, "cacert"));
   TRY(check_limits(options_.max_request_bytes, options_.max_recv_bytes));
+  warn_of_invalid_proxy();
   TRY(find_endpoints());
   read_credentials();
   return {};
@@ -176,12 +184,13 @@ Answer<client::Client*> Session::client() {
 }
 
 Answer<client::Client*> Session::lasting_client() {
-  if (client_ || options_.has_command_timeout || options_.has_dial_timeout) return client();
-  const auto wait_without_limit = [](client::Options& options) {
+  if (client_ || has_timeout()) return client();
+  const auto wait_without_limit = [this](client::Options& options) {
     choose_any_first(options);
-    options.patience = options.connect_timeout = std::chrono::nanoseconds::max();
+    options.patience = std::chrono::nanoseconds::max();
+    if (!has_login()) options.connect_timeout = options.patience;
   };
-  TRY_ASSIGN(client_, open_client(endpoints_, wait_without_limit));
+  TRY_ASSIGN(client_, client_for(endpoints_, wait_without_limit));
   const client::Connections& connections = client_->core().connections();
   waiting_notice_.set_callback([&connections] {
     if (!connections.has_ever_connected())
@@ -190,8 +199,16 @@ Answer<client::Client*> Session::lasting_client() {
   rpc::Loop& loop = loop_.inner();
   loop.timers().start(waiting_notice_,
                       loop.clock().monotonic_ns() + options_.command_timeout.count());
-  TRY(log_in(*client_));
   return client_.get();
+}
+
+cli::Outcome Session::wait_for_server() {
+  TRY(ask_for_password());
+  if (has_timeout() || has_login() || endpoints_.empty()) return {};
+  TRY_ASSIGN(client::Client* const lasting, lasting_client());
+  // The command's own request meets any error again, and reports it.
+  (void)lasting->call(client::StatusRequest{}, patient());
+  return {};
 }
 
 Answer<std::unique_ptr<client::Client>> Session::open_client(
@@ -234,8 +251,8 @@ client::CallOptions Session::patient() const {
 
 base::Duration Session::connect_timeout() const {
   if (!options_.has_dial_timeout) return options_.command_timeout;
-  return options_.has_command_timeout ? std::max(options_.dial_timeout, options_.command_timeout)
-                                      : options_.dial_timeout;
+  if (has_login() && !options_.has_command_timeout) return options_.dial_timeout;
+  return std::max(options_.dial_timeout, options_.command_timeout);
 }
 
 // An escape in JSON or in a transaction takes up to six bytes for one.
@@ -282,7 +299,7 @@ std::vector<cli::Flag> global_flags(GlobalOptions& o) {
        .was_given = &o.has_command_timeout},
       {.name = "dial-timeout",
        .value = &o.dial_timeout,
-       .help = "if set, the timeout of connecting and of the login",
+       .help = "if set, the timeout of the login, and of connecting if above --command-timeout",
        .was_given = &o.has_dial_timeout},
       {.name = "keepalive-time",
        .value = &o.keepalive_time,

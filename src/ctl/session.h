@@ -76,9 +76,13 @@ class Session {
 
   // The client for all endpoints. The first call creates it and logs in.
   Answer<client::Client*> client();
-  // The same, for commands that run until they are stopped. Unless the user has set a timeout, it
-  // waits for its first connection without a limit, and prints the cause after five seconds.
+  // The same, for commands that run until they are stopped. Unless there is a login or the user has
+  // set a timeout, it waits for its first connection without a limit, and prints the cause after
+  // five seconds.
   Answer<client::Client*> lasting_client();
+  // Where lasting_client() would wait without a limit, blocks until an endpoint answers or cannot
+  // ever be used. Otherwise returns at once.
+  cli::Outcome wait_for_server();
   // Creates a client for other endpoints, which logs in with its first request. `change` can adjust
   // its options.
   Answer<std::unique_ptr<client::Client>> open_client(
@@ -102,8 +106,8 @@ class Session {
   }
   // For requests that may take long: no timeout unless the user has set one.
   client::CallOptions patient() const;
-  // How long to wait for a server that is starting: the longer of the timeouts that the user has
-  // set, or else the default of --command-timeout.
+  // How long to wait for a server that is starting: --command-timeout, or --dial-timeout if the
+  // user has set a longer one. For a login, a shorter one counts, too.
   base::Duration connect_timeout() const;
   // The maximum size of a value, transaction or line that a command reads. It is larger than any
   // request that this session can send.
@@ -118,6 +122,8 @@ class Session {
 
  private:
   void read_credentials();
+  bool has_login() const { return !user_.empty() && !password_.empty(); }
+  bool has_timeout() const { return options_.has_command_timeout || options_.has_dial_timeout; }
   cli::Outcome ask_for_password();
   cli::Outcome log_in(client::Client& client) const;
   cli::Outcome find_endpoints();

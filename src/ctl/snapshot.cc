@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <memory>
 #include <optional>
+#include <tuple>
 
 #include "base/clock.h"
 #include "base/go_text.h"
@@ -163,19 +164,49 @@ cli::Outcome save_to_file(Download& download, const std::string& path,
   return print_saved(download, path);
 }
 
+bool is_stdout(const std::string& path) {
+  return path == "-" || path == "/dev/stdout";
+}
+
+// Reports a bad path before the wait for a server. The part file is removed again, because another
+// process would take it for abandoned during a long wait.
+cli::Outcome check_destination(const std::string& path) {
+  if (is_stdout(path)) return {};
+  std::error_code unknown;
+  if (std::filesystem::is_directory(path, unknown))
+    return interrupted("could not open " + path + " (" + base::error_text(EISDIR) + ")");
+  if (is_special(path)) return {};
+  if (const auto file = SnapshotFile::create(path); !file) return interrupted(file.error().detail);
+  return {};
+}
+
 cli::Outcome save_to(Download& download, const std::string& path, const std::string& endpoint) {
-  if (path == "-" || path == "/dev/stdout") return save_to_stdout(download);
+  if (is_stdout(path)) return save_to_stdout(download);
   if (is_special(path)) return save_to_special(download, path);
   return save_to_file(download, path, endpoint);
 }
 
-// Chooses the endpoint with the newest data, so that a member that lags is not the source.
+// Every member's status lists the alarms of all members.
+bool is_corrupt(const client::StatusResponse& status) {
+  const std::string member = "memberID:" + std::to_string(status.header.member_id) + " ";
+  return std::ranges::any_of(status.errors, [&](const std::string& error) {
+    return error.starts_with(member) && error.find("CORRUPT") != std::string::npos;
+  });
+}
+
+// A learner keeps naming its leader while it is isolated.
+bool is_good_source(const client::StatusResponse& status) {
+  return status.leader != 0 && !status.isLearner && !is_corrupt(status);
+}
+
+// Chooses the endpoint with the newest data, so that a member that lags is not the source. A member
+// with a CORRUPT alarm is the last choice.
 Answer<std::string> choose_source(Session& session) {
   const std::vector<std::string>& endpoints = session.endpoints();
   if (endpoints.empty()) return interrupted("etcdclient: no available endpoints");
   if (endpoints.size() == 1) return endpoints.front();
-  TRY_ASSIGN(auto answers,
-             ask_each(session, endpoints, client::StatusRequest{}, std::chrono::seconds(1)));
+  const GracePeriod<client::StatusResponse> grace{std::chrono::seconds(1), is_good_source};
+  TRY_ASSIGN(auto answers, ask_each(session, endpoints, client::StatusRequest{}, grace));
   const auto failures = std::ranges::stable_partition(
       answers, [](const auto& answer) { return answer.response.has_value(); });
   if (failures.size() == answers.size()) return interrupted(answers[0].response.error().text());
@@ -185,14 +216,19 @@ Answer<std::string> choose_source(Session& session) {
     return interrupted(answers[0].endpoint + " and " + answer.endpoint +
                        " belong to different clusters");
   }
-  const auto applied = [](const auto& answer) { return answer.response->raftAppliedIndex; };
-  return std::ranges::max_element(answers, {}, applied)->endpoint;
+  const auto rank = [](const auto& answer) {
+    const client::StatusResponse& status = *answer.response;
+    return std::tuple(!is_corrupt(status), status.raftAppliedIndex, status.errors.empty());
+  };
+  return std::ranges::max_element(answers, {}, rank)->endpoint;
 }
 
 cli::Outcome save(Session& session, const cli::Arguments& arguments) {
   if (arguments.count() != 1)
     return cli::bad_arguments("snapshot save expects one argument <filename>");
   TRY(session.begin(kAnyFormat));
+  TRY(check_destination(arguments[0]));
+  TRY(session.wait_for_server());
   TRY_ASSIGN(const std::string source, choose_source(session));
   TRY_ASSIGN(const auto client, session.client_for({source}));
   Download download(session, *client);

@@ -137,7 +137,9 @@ Status SnapshotFile::finish() {
   if (synced) synced = part_->sync();
   if (!synced)
     return fail(synced.error().code, "could not fsync snapshot: " + synced.error().detail);
-  if (const Status kept = cli::keep_owner({.old_path = path_, .new_path = part_path_}); !kept)
+  const Status kept =
+      cli::keep_owner({.old_path = path_, .new_path = part_path_, .keeps_mode = true});
+  if (!kept)
     warnings_.push_back("could not keep the owner of " + path_ + " (" + kept.error().detail + ")");
   const Status renamed = files_->rename(part_path(), path_);
   if (!renamed)

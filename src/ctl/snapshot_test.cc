@@ -148,6 +148,44 @@ TEST_F(SnapshotTest, TakesTheNewestOfSeveralEndpointsOfOneCluster) {
   EXPECT_TRUE(output_.ends_with("belong to different clusters")) << output_;
 }
 
+TEST_F(SnapshotTest, WaitsForAGoodSourceIfAnIsolatedOrCorruptMemberAnswersFirst) {
+  client::StatusResponse good, isolated, corrupt;
+  good.leader = corrupt.leader = good.header.member_id = 1;
+  corrupt.header.member_id = 12;
+  good.errors = corrupt.errors = {"memberID:12 alarm:CORRUPT "};
+  good.raftAppliedIndex = 2;
+  corrupt.raftAppliedIndex = 3;
+  const auto answer = [](const client::StatusResponse& status) {
+    return [&status](const client::StatusRequest&, const rpc::Metadata&) {
+      return client::testing::answer_with(status);
+    };
+  };
+  client::testing::FakeEtcd second(session_.loop()), third(session_.loop());
+  second.on<client::StatusRequest>(answer(isolated));
+  third.on<client::StatusRequest>(answer(corrupt));
+  etcd_.on<client::StatusRequest>(answer(good));
+  serve(whole_snapshot());
+  etcd_.stop();
+  options_.endpoints = {second.start(), third.start(), options_.endpoints[0]};
+  options_.command_timeout = std::chrono::minutes(1);
+  rpc::Timer listen([this] { etcd_.start(options_.endpoints[2]); });
+  rpc::Loop& loop = session_.loop().inner();
+  loop.timers().start(listen, loop.clock().monotonic_ns() + 1'300'000'000);
+  EXPECT_EQ(save("older.db"), 0) << output_;
+  EXPECT_EQ(files().at("older.db"), whole_snapshot());
+}
+
+TEST_F(SnapshotTest, WaitsForAServerWithoutALimit) {
+  serve(whole_snapshot());
+  etcd_.stop();
+  options_.command_timeout = std::chrono::milliseconds(100);
+  rpc::Timer listen([this] { etcd_.start(options_.endpoints[0]); });
+  rpc::Loop& loop = session_.loop().inner();
+  loop.timers().start(listen, loop.clock().monotonic_ns() + 600'000'000);
+  EXPECT_EQ(save("older.db"), 0) << output_;
+  EXPECT_TRUE(log_.starts_with("Still waiting for a server (127.0.0.1:")) << log_;
+}
+
 TEST_F(SnapshotTest, SavesAWholeFileBesideAnotherProcess) {
   const auto other = SnapshotFile::create((folder_ / "older.db").string());
   ASSERT_TRUE(other) << describe(other.error());
@@ -188,6 +226,12 @@ TEST_F(SnapshotTest, RejectsAFolderAtOnce) {
   EXPECT_EQ(save("."), cli::kExitInterrupted);
   EXPECT_TRUE(output_.ends_with("(is a directory)")) << output_;
   expect_only_the_older_file();
+}
+
+TEST_F(SnapshotTest, RejectsAMissingFolderBeforeItWaitsForAServer) {
+  options_.endpoints = {"127.0.0.1:1"};
+  EXPECT_EQ(save("missing/new.db"), cli::kExitInterrupted);
+  EXPECT_TRUE(output_.starts_with("could not open ")) << output_;
 }
 
 TEST_F(SnapshotTest, RejectsATruncatedSnapshot) {

@@ -80,7 +80,7 @@ TEST(Comparison, RejectsInvalidLinesWithEtcdsTexts) {
 TEST(ExportedKey, SurvivesARoundTripThroughJson) {
   for (const ExportedKey& key :
        {ExportedKey{"a", "b"}, ExportedKey{"\xff\0", "\n\"<\u00e4", 0x694d, 60},
-        ExportedKey{"k", std::string(1, '\0')}}) {
+        ExportedKey{"k", std::string(1, '\0')}, ExportedKey{"empty", ""}}) {
     const std::string line = to_json(key);
     EXPECT_EQ(line.find('\n'), std::string::npos);
     const auto read = parse_exported_key(line);
@@ -99,10 +99,26 @@ TEST(ExportedKey, RejectsTheJsonOfGet) {
   EXPECT_TRUE(key.error().detail.ends_with("use `etcdctl export`")) << key.error().detail;
 }
 
+TEST(ExportedKey, RejectsTheFormatsOfOtherTools) {
+  const auto reason = [](std::string_view line) {
+    const auto key = parse_exported_key(line);
+    return key ? "" : key.error().detail.substr(0, key.error().detail.find(';'));
+  };
+  EXPECT_EQ(reason(R"({"key":"a","val":"x"})"), "the line has the unknown field \"val\"");
+  EXPECT_EQ(reason(R"({"key":"a","flags":0,"value":"aGVsbG8="})"),
+            "the line has the unknown field \"flags\"");
+  EXPECT_EQ(reason(R"({"key":"a"})"), "the line has no value");
+  EXPECT_EQ(reason(R"({"key":"a","value":null})"), "the line has no value");
+  EXPECT_EQ(reason(R"({"key":"a","value":"b","value_base64":"Yw=="})"),
+            "the line has more than one value");
+  EXPECT_EQ(reason(R"({"key":"a","value":"b","ttl":5})"), "the ttl has no lease");
+}
+
 TEST(ExportedKey, RejectsInvalidLines) {
   for (const char* line :
-       {"", "[]", "{}", "{\"value\":\"x\"}", "{\"key\":1}", "{\"key_base64\":\"?\"}",
-        "{\"key\":\"a\",\"lease\":\"zz\"}", "{\"key\":\"a\",\"lease\":\"1\"}"}) {
+       {"", "[]", "{}", R"({"value":"x"})", R"({"key":1,"value":""})",
+        R"({"key_base64":"?","value":""})", R"({"key":"a","value":"","lease":"zz"})",
+        R"({"key":"a","value":"","lease":"1"})"}) {
     EXPECT_FALSE(parse_exported_key(line)) << line;
   }
 }

@@ -7,9 +7,9 @@ install -d -o 65534 -g 65534 -m 700 m1
 wrapper=(setpriv --reuid 65534 --regid 65534 --clear-groups env PATH="$PWD/programs")
 start_member 1
 etcdctl put a saved >/dev/null
-install -o 65534 /dev/null s.db
+install -o 65534 -m 640 /dev/null s.db
 etcdctl snapshot save s.db &>save.log
-[[ $(stat -c %u s.db) == 65534 ]]
+[[ $(stat -c '%u %a' s.db) == '65534 640' ]]
 
 # A share may not support syncing a folder. A failing disk is still an error.
 save_with_error() {

@@ -13,6 +13,9 @@ fails 3 'the line is larger than 32 MiB' capped watch -i </dev/zero
 fails 3 'line 1: expected a JSON object, but found "\x00' capped import /dev/zero
 fails 3 'line 1: the object is larger than 32 MiB' capped import < <(printf '{"key":"' && letters || :)
 fails 3 'is larger than 32 MiB' capped import < <(yes '' || :)
+fails 3 'contains an array or object' capped import < <(printf '{"key":"a","x":[' && yes 0, || :)
+fails 3 'too many fields' capped import < <(printf '{' && seq -f '"%.0f":0,' 2000000 && echo '"a":0}')
+fails 3 'prints keys and values in base64' capped import < <(etcdctl get --prefix '' -w json)
 fails 3 'line 2: the object is not valid JSON' capped import <<<$'\n{"key":"a",}'
 fails 128 'the password is longer than 64 KiB' capped user add ann --interactive=false </dev/zero
 fails 1 'the password is longer than 64 KiB' capped get a --user ann </dev/zero

@@ -42,6 +42,10 @@ NO_PROXY=10.0.0.0/16 fails 1 'network is unreachable' ctl 1 get a --command-time
 ctl 1 top --count 1 >top.log
 [[ $(grep -c 'server=etcd' top.log) == 3 ]]
 ctl 1 space >space.log
+[[ $(grep -c 'GET http://10.0.1.2:2379' tinyproxy.log || :) == 0 ]]
+HTTPS_PROXY=https://ann:swordfish@10.0.4.1:3128 ip netns exec host4 etcdctl --endpoints 10.0.1.2:2379 get a
+fails 0 'HTTPS_PROXY is not a valid URL' env 'HTTPS_PROXY=http://ann:p@secret/x@10.0.4.1:3128' \
+  etcdctl --endpoints 10.0.1.2:2379 get a
 
 # Each member leads once, renews a lease for another, and sends it a snapshot.
 for leader in 1 2 3; do

@@ -13,3 +13,10 @@ for command in defrag 'endpoint health' 'endpoint hashkv'; do
   etcdctl $command --cluster &>command.log
   grep -q 127.0.0.1:2279 command.log
 done
+
+# The learner keeps naming its leader after the only voter has died.
+unset ETCDCTL_USER
+etcdctl --user 'root:two words' auth disable >/dev/null
+eventually etcdctl --endpoints 127.0.0.1:2279 endpoint health
+stop_member 1 KILL
+fails 1 'is unhealthy' etcdctl --endpoints 127.0.0.1:2279 endpoint health --command-timeout 1s

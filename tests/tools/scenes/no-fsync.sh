@@ -4,7 +4,7 @@
 wrapper=(strace -D -f -qq --seccomp-bpf -o syncs -e signal=none
   -e 'trace=fsync,fdatasync,sync_file_range,syncfs,sync,msync')
 start_member 1 --unsafe-no-fsync --wal-dir wal
-for i in {1..1000}; do echo "{\"key\":\"k$i\"}"; done | etcdctl import >/dev/null
+for i in {1..1000}; do echo "{\"key\":\"k$i\",\"value\":\"\"}"; done | etcdctl import >/dev/null
 etcdctl defrag >/dev/null
 [[ ! -s syncs ]]
 curl -fsS http://127.0.0.1:2179/metrics >metrics
