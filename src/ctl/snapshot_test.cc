@@ -131,6 +131,7 @@ TEST_F(SnapshotTest, TakesTheNewestOfSeveralEndpointsOfOneCluster) {
   client::StatusResponse newest, lagging;
   newest.raftAppliedIndex = 2;
   lagging.raftAppliedIndex = 1;
+  newest.leader = lagging.leader = 1;
   const auto answer = [](const client::StatusResponse& status) {
     return [&status](const client::StatusRequest&, const rpc::Metadata&) {
       return client::testing::answer_with(status);

@@ -79,7 +79,7 @@ TEST(Comparison, RejectsInvalidLinesWithEtcdsTexts) {
 
 TEST(ExportedKey, SurvivesARoundTripThroughJson) {
   for (const ExportedKey& key :
-       {ExportedKey{"a", "b"}, ExportedKey{"\xff\0", "\n\"<\u00e4", 0x694d, 60},
+       {ExportedKey{"a", "b"}, ExportedKey{std::string("\xff\0", 2), "\n\"<\u00e4", 0x694d, 60},
         ExportedKey{"k", std::string(1, '\0')}, ExportedKey{"empty", ""}}) {
     const std::string line = to_json(key);
     EXPECT_EQ(line.find('\n'), std::string::npos);
