@@ -24,7 +24,7 @@ class Pages {
     std::shared_ptr<tls::Context> tls = {};         // It secures the request for /metrics.
     RunBlocking run_blocking = {};
     rpc::HttpHandler pprof = {};  // If it is set, it serves /debug/pprof/.
-    bool is_advertised = true;  // As in etcd, /proxy/health fails without an advertised URL.
+    bool is_advertised = true;    // As in etcd, /proxy/health fails without an advertised URL.
   };
   // The references must outlive it.
   Pages(Upstream& upstream, Options options, base::Logger& log);
