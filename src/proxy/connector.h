@@ -32,6 +32,8 @@ class Connector {
   Connector(const Connector&) = delete;
   Connector& operator=(const Connector&) = delete;
 
+  bool is_resolving() const { return !dial_; }
+
  private:
   void resolve(const RunBlocking& run_blocking);
   void dial(Result<std::vector<rpc::SocketAddress>> addresses);

@@ -1,6 +1,8 @@
 #include "proxy/endpoint_monitor.h"
 
 #include <algorithm>
+#include <array>
+#include <cerrno>
 #include <utility>
 
 #include "base/go_text.h"
@@ -10,6 +12,15 @@ namespace etcd::proxy {
 namespace {
 
 constexpr std::chrono::minutes kDefaultRetryDelay{5};
+
+// Returns true if the probe was sent and has had no answer. Dialing has no code for unreachable
+// hosts, so the text has to show them.
+bool shows_silence(const Error& error) {
+  constexpr std::array kUnreachable = {EHOSTUNREACH, EHOSTDOWN, ENETUNREACH, ETIMEDOUT};
+  return error.code == Errc::kTimeout || std::ranges::any_of(kUnreachable, [&](int number) {
+           return error.detail.ends_with("connect: " + base::error_text(number));
+         });
+}
 
 }  // namespace
 
@@ -63,8 +74,11 @@ void EndpointMonitor::note_failure(std::size_t endpoint, const Error& error) {
 void EndpointMonitor::tick() {
   start_timer(loop_, timer_, timing_.interval);
   for (std::size_t endpoint = 0; endpoint < states_.size(); ++endpoint) {
+    State& state = states_[endpoint];
+    if (state.probe && state.probe->is_resolving() && !state.is_silent)
+      state.unanswered_since = now(loop_);
     const bool needs_probe = states_.size() > 1 || !is_active(endpoint);
-    if (needs_probe && !states_[endpoint].probe) start_probe(endpoint);
+    if (needs_probe && !state.probe) start_probe(endpoint);
     check_silence(endpoint);
   }
 }
@@ -81,8 +95,7 @@ void EndpointMonitor::on_probe(std::size_t endpoint, const Status& outcome) {
   State& state = states_[endpoint];
   const std::unique_ptr<TcpProbe> finished = std::move(state.probe);
   if (!outcome) {
-    // Only a refusal comes from the endpoint's host. After other errors, the silence continues.
-    if (outcome.error().code == Errc::kRefused) {
+    if (!shows_silence(outcome.error())) {
       state.unanswered_since.reset();
       state.is_silent = false;
     }

@@ -2,7 +2,8 @@
 //
 // If there are several endpoints, each is probed all the time. An endpoint that refuses connections
 // is inactive for `retry_delay`, or until no other is active. An endpoint that is silent is
-// inactive until it answers. Inactive endpoints are still tried as a last resort.
+// inactive until it answers. Inactive endpoints are still tried as a last resort. A failure
+// on the gateway's own side, such as a lack of descriptors or a slow DNS server, is not silence.
 //
 // Owner: the Gateway, on its loop.
 #pragma once

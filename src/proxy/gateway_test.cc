@@ -2,6 +2,7 @@
 #include "proxy/gateway.h"
 
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 
 #include <array>
 #include <chrono>
@@ -73,14 +74,14 @@ class GatewayTest : public ::testing::Test {
              std::chrono::nanoseconds retry_delay = std::chrono::hours(1)) {
     std::vector<Endpoint> endpoints;
     for (const std::string& address : addresses) endpoints.push_back({.address = address});
-    gateway_ =
-        std::make_unique<Gateway>(loop_, gateway_listener_,
-                                  Gateway::Options{.endpoints = endpoints,
-                                                   .retry_delay = retry_delay,
-                                                   .probes = probes_,
-                                                   .run_blocking = [](BlockingJob job) { job(); },
-                                                   .rng = base::Rng(1)},
-                                  log_);
+    gateway_ = std::make_unique<Gateway>(
+        loop_, gateway_listener_,
+        Gateway::Options{.endpoints = endpoints,
+                         .retry_delay = retry_delay,
+                         .probes = probes_,
+                         .run_blocking = [this](BlockingJob job) { look_up_(std::move(job)); },
+                         .rng = base::Rng(1)},
+        log_);
   }
   bool run_until(const std::function<bool()>& done) {
     for (int i = 0; i < 2000; ++i) {
@@ -135,7 +136,22 @@ class GatewayTest : public ::testing::Test {
     const std::string line = R"("msg":")" + message + R"(","address":")" + address + '"';
     return run_until([&] { return logged_->text.find(line) != std::string::npos; });
   }
+  // Connects a client to a server with a host name, and then replaces the resolver.
+  void expect_connection_to_survive(RunBlocking faulty_look_up) {
+    const EchoServer named(loop_);
+    const EchoServer other(loop_);
+    probes_ = kQuickProbes;
+    start({"localhost" + named.address().substr(named.address().rfind(':')), other.address()});
+    const auto connection = client();
+    ASSERT_TRUE(echoes(*connection));
+    ASSERT_GT(named.bytes_echoed, 0U);
+    look_up_ = std::move(faulty_look_up);
+    const Time end = now(loop_) + 2 * kQuickProbes.disconnect_after;
+    ASSERT_TRUE(run_until([&] { return now(loop_) > end; }));
+    EXPECT_TRUE(echoes(*connection));
+  }
 
+  RunBlocking look_up_ = [](BlockingJob job) { job(); };
   std::shared_ptr<RecordedLog> logged_ = std::make_shared<RecordedLog>();
   base::Logger log_{logged_, base::LogLevel::kInfo, base::LogFormat::kJson, base::system_clock()};
   rpc::Loop loop_{base::system_clock()};
@@ -241,6 +257,22 @@ TEST_F(GatewayTest, KeepsConnectionsIfAllServersAreFrozen) {
   ASSERT_TRUE(run_until([&] { return now(loop_) > end; }));
   one.is_frozen = two.is_frozen = false;
   EXPECT_TRUE(echoes(*waiting));
+}
+
+TEST_F(GatewayTest, KeepsConnectionsIfItsProbeHasNoDescriptor) {
+  expect_connection_to_survive([](BlockingJob job) {
+    rlimit limit{};
+    ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &limit), 0);
+    const rlimit none{0, limit.rlim_max};
+    ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &none), 0);
+    job();
+    ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &limit), 0);
+  });
+  EXPECT_NE(logged_->text.find("lookup localhost"), std::string::npos);
+}
+
+TEST_F(GatewayTest, KeepsConnectionsIfALookupHangs) {
+  expect_connection_to_survive([](BlockingJob) {});
 }
 
 TEST_F(GatewayTest, DisconnectsAClientIfAllServersAreDown) {

@@ -28,6 +28,8 @@ class TcpProbe {
   TcpProbe(const TcpProbe&) = delete;
   TcpProbe& operator=(const TcpProbe&) = delete;
 
+  bool is_resolving() const { return connector_.is_resolving(); }
+
  private:
   void on_connected(Result<std::unique_ptr<rpc::Channel>> connected);
   void finish(const Status& outcome);
