@@ -1,5 +1,6 @@
 #include "proxy/member.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace etcd::proxy {
@@ -40,6 +41,9 @@ void Member::probe() {
   rpc::GrpcConnection* const open = connection();
   if (probe_ || open == nullptr) return;
   heard_at_ = now(loop_);
+  const rpc::GrpcConnection::Traffic traffic = open->traffic();
+  bytes_before_probe_ = traffic.queued_bytes;
+  delivered_bytes_ = traffic.delivered_bytes;
   is_serving_ = true;
   rpc::GrpcCallEvents events;
   events.on_message = [this](const base::SharedBytes& response) {
@@ -58,8 +62,19 @@ void Member::on_probe_end(const rpc::GrpcStatus& status) {
   on_change_();
 }
 
-std::chrono::nanoseconds Member::silence() const {
-  return probe_ ? now(loop_) - heard_at_ : std::chrono::nanoseconds(0);
+// The delivery of later output proves nothing, because the host of a frozen member accepts it too.
+std::chrono::nanoseconds Member::silence() {
+  if (!probe_) return {};
+  if (const rpc::GrpcConnection* const open = connection()) {
+    const rpc::GrpcConnection::Traffic traffic = open->traffic();
+    heard_at_ = std::max(heard_at_, Time(traffic.heard_ns));
+    const std::int64_t delivered = std::min(traffic.delivered_bytes, bytes_before_probe_);
+    if (delivered > delivered_bytes_) {
+      delivered_bytes_ = delivered;
+      heard_at_ = now(loop_);
+    }
+  }
+  return now(loop_) - heard_at_;
 }
 
 void Member::disconnect() {

@@ -44,9 +44,9 @@ class Member {
   bool is_ready() const { return is_ready_.value_or(false); }
   // True until the first probe has ended, or the first connection has failed or is slow.
   bool is_new() const { return !is_ready_.has_value(); }
-  // Returns for how long the member has owed the answer to a probe and sent nothing else either.
-  std::chrono::nanoseconds silence() const;
-  void note_answer() { heard_at_ = Time(loop_.now_ns()); }
+  // Returns for how long the member has owed the answer to a probe and sent no other byte either.
+  // The time does not count while the link is still delivering the output ahead of the probe.
+  std::chrono::nanoseconds silence();
   void note_unready() { is_ready_ = false; }
 
   // Closes the connection. Its calls get no event: they notice that disconnects() has grown.
@@ -63,6 +63,8 @@ class Member {
   std::optional<client::Connections> connections_;
   std::unique_ptr<rpc::GrpcCall> probe_;
   Time heard_at_{};
+  std::int64_t bytes_before_probe_ = 0;
+  std::int64_t delivered_bytes_ = 0;
   bool is_serving_ = true;  // A member may report NOT_SERVING while it defragments.
   std::optional<bool> is_ready_;
   std::uint64_t disconnects_ = 0;

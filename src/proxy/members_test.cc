@@ -3,6 +3,7 @@
 #include <array>
 
 #include "proxy/testing/proxy_fixture.h"
+#include "proxy/testing/slow_link.h"
 
 namespace etcd::proxy {
 namespace {
@@ -168,6 +169,28 @@ TEST_F(MembersTest, KeepsTheSharedConnectionIfManyCallsAreCanceledQuickly) {
   ASSERT_TRUE(run_until([&] { return unanswered_.back().is_cancelled(); }));
   EXPECT_FALSE(unanswered_.front().is_cancelled());
   EXPECT_FALSE(waiting->end);
+}
+
+TEST_F(MembersTest, StaysWithAMemberWhileALargeMessageCrossesASlowLink) {
+  constexpr std::string_view kEcho = "/etcdserverpb.Maintenance/Status";
+  other_etcd_.on_stream(kEcho, [](rpc::StreamCall call) {
+    call.set_events({.on_message = [call](base::SharedBytes request) mutable {
+      (void)call.send(rope_of(std::move(request)));
+      call.finish({});
+    }});
+    call.read(1);
+  });
+  const testing::SlowLink link(loop_.inner(), other_etcd_.start());
+  probes_ = {.interval = std::chrono::milliseconds(10),
+             .avoid_after = std::chrono::milliseconds(400)};
+  start();
+  members_->use_endpoints({link.address()});
+  members_->use_endpoints({link.address(), address_});
+  ASSERT_TRUE(run_until([&] { return members_->current()->is_ready(); }));
+  const auto call = open({.path = std::string(kEcho), .message = std::string(1'900'000, 'x')});
+  ASSERT_TRUE(run_until([&] { return call->end.has_value(); }));
+  EXPECT_EQ(call->responses.size(), 1U);
+  EXPECT_EQ(members_->current()->endpoint().address, link.address());
 }
 
 TEST_F(MembersTest, LeavesAnEndpointThatIsRemoved) {

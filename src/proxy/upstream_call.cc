@@ -93,7 +93,6 @@ class UpstreamCall::State final : public Members::Observer,
 
   void on_message(base::SharedBytes message) {
     has_response_ = true;
-    member_->note_answer();
     events_.on_message(std::move(message));
   }
 

@@ -1,6 +1,8 @@
 #include "rpc/grpc_connection.h"
 
+#include <linux/sockios.h>
 #include <nghttp2/nghttp2.h>
+#include <sys/ioctl.h>
 
 #include <algorithm>
 #include <array>
@@ -151,6 +153,14 @@ class GrpcConnection::Http2 : public std::enable_shared_from_this<Http2> {
   bool takes_calls() const {
     return is_ready_ && channel_ != nullptr && !is_draining_ &&
            nghttp2_session_check_request_allowed(session_) != 0;
+  }
+
+  Traffic traffic() const {
+    int in_socket = 0;
+    if (::ioctl(channel_->fd(), SIOCOUTQ, &in_socket) != 0) in_socket = 0;
+    return {.heard_ns = heard_ns_,
+            .queued_bytes = total_written_ + static_cast<std::int64_t>(output_.size() - written_),
+            .delivered_bytes = total_written_ - in_socket};
   }
 
   CallState start(const Request& request, GrpcCallEvents events) {
@@ -404,6 +414,7 @@ class GrpcConnection::Http2 : public std::enable_shared_from_this<Http2> {
       // connection.
       if (put.outcome == Channel::Outcome::kEnded) break;
       written_ += put.bytes;
+      total_written_ += static_cast<std::int64_t>(put.bytes);
       if (written_ < output_.size()) continue;
       output_.clear();
       written_ = 0;
@@ -498,6 +509,7 @@ class GrpcConnection::Http2 : public std::enable_shared_from_this<Http2> {
   const std::unique_ptr<char[]> buffer_ = std::make_unique_for_overwrite<char[]>(kGrpcReadBytes);
   std::string output_;
   std::size_t written_ = 0;
+  std::int64_t total_written_ = 0;
   bool flush_is_posted_ = false;
   std::uint32_t interest_ = 0;
 };
@@ -541,6 +553,10 @@ GrpcConnection::~GrpcConnection() {
 
 bool GrpcConnection::takes_calls() const {
   return http2_->takes_calls();
+}
+
+GrpcConnection::Traffic GrpcConnection::traffic() const {
+  return http2_->traffic();
 }
 
 std::unique_ptr<GrpcCall> GrpcConnection::start(const Request& request, GrpcCallEvents events) {

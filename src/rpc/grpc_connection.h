@@ -88,6 +88,15 @@ class GrpcConnection {
   // Only while takes_calls().
   std::unique_ptr<GrpcCall> start(const Request& request, GrpcCallEvents events);
 
+  // The counts of output show progress on a slow link. With TLS, they are approximate.
+  struct Traffic {
+    std::int64_t heard_ns = 0;  // The last byte arrived then, or a call ended an idle period.
+    std::int64_t queued_bytes = 0;
+    std::int64_t delivered_bytes = 0;  // The server's host has acknowledged these.
+  };
+  // Call it only while takes_calls().
+  Traffic traffic() const;
+
  private:
   friend class GrpcCall;
   class Http2;
