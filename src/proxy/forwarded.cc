@@ -14,6 +14,7 @@ enum class Handling : std::uint8_t {
   kOnce,         // The call is retried only if no member can have executed it.
   kClearsCache,  // The call is made once, and may change the response to any read.
   kStream,       // The call has a stream of responses, and is retried until the first one.
+  kDownload,     // The stream is large and ends, so a connection may only run some at a time.
 };
 
 struct ForwardedMethod {
@@ -22,7 +23,7 @@ struct ForwardedMethod {
 };
 
 constexpr ForwardedMethod kForwarded[] = {
-    {"/etcdserverpb.KV/RangeStream", Handling::kStream},
+    {"/etcdserverpb.KV/RangeStream", Handling::kDownload},
     {"/etcdserverpb.KV/Compact", Handling::kClearsCache},
     {"/etcdserverpb.Lease/LeaseGrant", Handling::kOnce},
     {"/etcdserverpb.Lease/LeaseRevoke", Handling::kClearsCache},
@@ -37,7 +38,7 @@ constexpr ForwardedMethod kForwarded[] = {
     {"/etcdserverpb.Maintenance/Defragment", Handling::kOnce},
     {"/etcdserverpb.Maintenance/Hash", Handling::kRetried},
     {"/etcdserverpb.Maintenance/HashKV", Handling::kRetried},
-    {"/etcdserverpb.Maintenance/Snapshot", Handling::kStream},
+    {"/etcdserverpb.Maintenance/Snapshot", Handling::kDownload},
     {"/etcdserverpb.Maintenance/MoveLeader", Handling::kOnce},
     {"/etcdserverpb.Maintenance/Downgrade", Handling::kOnce},
     {"/etcdserverpb.Auth/AuthEnable", Handling::kClearsCache},
@@ -76,13 +77,15 @@ void register_forwarded(Upstream& upstream, KvService& kv, rpc::ServiceTable& se
     const std::size_t slash = path.rfind('/');
     const std::string service(path.substr(1, slash - 1));
     const std::string name(path.substr(slash + 1));
-    const client::Method method{path,
-                                handling == Handling::kRetried || handling == Handling::kStream};
-    if (handling == Handling::kStream) {
-      services.add(service, name,
-                   [&upstream, method](rpc::StreamCall call, const base::SharedBytes& request) {
-                     upstream.forward(method, std::move(call), request);
-                   });
+    const bool is_stream = handling == Handling::kStream || handling == Handling::kDownload;
+    const client::Method method{path, handling == Handling::kRetried || is_stream};
+    if (is_stream) {
+      services.add(
+          service, name,
+          [&upstream, method](rpc::StreamCall call, const base::SharedBytes& request) {
+            upstream.forward(method, std::move(call), request);
+          },
+          handling == Handling::kDownload ? rpc::AnswerSize::kStream : rpc::AnswerSize::kAny);
     } else if (handling == Handling::kClearsCache) {
       services.add(service, name, [&kv, method](rpc::UnaryCall call) {
         kv.forward_and_clear_cache(method, std::move(call));

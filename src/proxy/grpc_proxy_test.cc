@@ -87,6 +87,65 @@ TEST_F(GrpcProxyTest, InvalidatesAKeyThatAClientWrites) {
   EXPECT_EQ(revision_read("a"), 8);
 }
 
+TEST_F(GrpcProxyTest, CachesNoResponseThatIsOlderThanAWrite) {
+  answer_reads_at({7, 8, 9});
+  etcd_.on<PutRequest>([](const PutRequest&, const rpc::Metadata&) {
+    PutResponse response;
+    response.header.revision = 8;
+    return answer_with(response);
+  });
+  start();
+  EXPECT_TRUE(client_->put("a", "1"));
+  EXPECT_EQ(revision_read("a"), 7);
+  EXPECT_EQ(revision_read("a"), 8);
+  EXPECT_EQ(revision_read("a"), 8);
+}
+
+TEST_F(GrpcProxyTest, CachesNothingAfterAWriteWithAnUnknownOutcome) {
+  answer_reads_at({7, 8});
+  etcd_.on<PutRequest>([](const PutRequest&, const rpc::Metadata&) {
+    return refuse(rpc::GrpcCode::kUnavailable, "etcdserver: request timed out");
+  });
+  start();
+  EXPECT_FALSE(client_->put("a", "1"));
+  EXPECT_EQ(revision_read("a"), 7);
+  EXPECT_EQ(revision_read("a"), 8);
+}
+
+TEST_F(GrpcProxyTest, CancelsReadsAndRenewalsWhoseClientsHaveLeft) {
+  std::vector<rpc::StreamCall> calls;
+  for (const Method& method : {RangeRequest::kMethod, kKeepAliveMethod})
+    etcd_.on_stream(method.path, [&](rpc::StreamCall call) { calls.push_back(std::move(call)); });
+  start();
+  auto read = open({.path = std::string(RangeRequest::kMethod.path)});
+  auto renewal = open_stream(kKeepAliveMethod);
+  renewal->call->send(encode(LeaseKeepAliveRequest{1}));
+  ASSERT_TRUE(run_until([&] { return calls.size() == 2; }));
+  read.reset();
+  renewal.reset();
+  EXPECT_TRUE(run_until([&] { return calls[0].is_cancelled() && calls[1].is_cancelled(); }));
+}
+
+TEST_F(GrpcProxyTest, LimitsTheDownloadsOfAConnectionButNotItsEndlessStreams) {
+  const std::string range = "/etcdserverpb.KV/RangeStream";
+  const std::string snapshot = "/etcdserverpb.Maintenance/Snapshot";
+  const std::string observe = "/v3electionpb.Election/Observe";
+  std::vector<rpc::StreamCall> calls;
+  for (const std::string& path : {range, snapshot, observe})
+    etcd_.on_stream(path, [&](rpc::StreamCall call) { calls.push_back(std::move(call)); });
+  rpc::Options serving;
+  serving.max_queued_small_bytes = serving.stream_high_water_bytes / 2;  // One download runs.
+  start({}, serving);
+  std::vector<std::unique_ptr<proxy::testing::RecordedStream>> streams;
+  for (const std::string& path : {range, range, snapshot, observe, observe})
+    streams.push_back(open({.path = path}));
+  ASSERT_TRUE(run_until([&] { return calls.size() >= 3; }));
+  run_for(std::chrono::milliseconds(50));
+  ASSERT_EQ(calls.size(), 3U);
+  calls[0].finish({});
+  EXPECT_TRUE(run_until([&] { return calls.size() == 4; }));
+}
+
 TEST_F(GrpcProxyTest, InvalidatesTheKeysOfARevokedLease) {
   answer_reads_at({7, 8});
   etcd_.on<LeaseRevokeRequest>([](const LeaseRevokeRequest& request, const rpc::Metadata&) {

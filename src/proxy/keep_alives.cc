@@ -31,12 +31,16 @@ class KeepAlives::Stream : public std::enable_shared_from_this<Stream> {
                           [self] {
                             self->is_full_ = false;
                             self->read_next();
-                          }});
+                          },
+                      .on_cancel = [self] { self->cancel_renewals(); }});
     read_next();
   }
 
  private:
-  using Slot = std::optional<Upstream::Answer>;
+  struct Slot {
+    SharedCalls::Id id = 0;
+    std::optional<Upstream::Answer> answer = {};  // It is empty while the renewal is in flight.
+  };
 
   // A client that sends requests without reading the responses has to wait.
   void read_next() {
@@ -46,21 +50,31 @@ class KeepAlives::Stream : public std::enable_shared_from_this<Stream> {
 
   void renew(const base::SharedBytes& request) {
     is_reading_ = false;
-    Slot& slot = answers_.emplace_back();
+    Slot& slot = answers_.emplace_back(Slot{owner_.upstream_.new_id()});
+    auto on_answer = [weak = weak_from_this(), &slot](Upstream::Answer answer) {
+      const auto self = weak.lock();
+      if (!self) return;
+      slot.answer = std::move(answer);
+      self->send_answers();
+    };
     owner_.renew({std::string(request.view()), caller_},
-                 [weak = weak_from_this(), &slot](Upstream::Answer answer) {
-                   const auto self = weak.lock();
-                   if (!self) return;
-                   slot = std::move(answer);
-                   self->send_answers();
-                 });
+                 {.id = slot.id, .on_answer = std::move(on_answer)});
     read_next();
   }
 
+  // The newest go first, so that a cancellation does not start the call of a later renewal.
+  void cancel_renewals() {
+    for (auto slot = answers_.rbegin(); slot != answers_.rend(); ++slot)
+      owner_.renewals_.remove(slot->id);
+  }
+
   void send_answers() {
-    for (; !answers_.empty() && answers_.front(); answers_.pop_front()) {
-      const Upstream::Answer& answer = *answers_.front();
-      if (!answer) return call_.finish(answer.error());
+    for (; !answers_.empty() && answers_.front().answer; answers_.pop_front()) {
+      const Upstream::Answer& answer = *answers_.front().answer;
+      if (!answer) {
+        cancel_renewals();
+        return call_.finish(answer.error());
+      }
       if (!call_.send(rope_of(*answer))) is_full_ = true;
     }
     if (answers_.empty() && is_half_closed_) return call_.finish({});
@@ -70,7 +84,7 @@ class KeepAlives::Stream : public std::enable_shared_from_this<Stream> {
   KeepAlives& owner_;
   rpc::StreamCall call_;
   const Caller caller_;
-  std::deque<Slot> answers_;  // A slot is empty while its renewal is in flight.
+  std::deque<Slot> answers_;
   bool is_reading_ = false;
   bool is_full_ = false;
   bool is_half_closed_ = false;
@@ -82,13 +96,14 @@ void KeepAlives::register_methods(rpc::ServiceTable& services) {
   });
 }
 
-void KeepAlives::renew(const SharedCalls::Key& renewal, Upstream::OnAnswer on_answer) {
-  const auto start = [this, renewal](Upstream::OnAnswer on_renewed) {
+void KeepAlives::renew(const SharedCalls::Key& renewal, SharedCalls::Waiter waiter) {
+  const auto start = [this, renewal](SharedCalls::Id call, std::optional<Time>,
+                                     Upstream::OnAnswer on_renewed) {
     upstream_.call_for_many(
-        {.method = kKeepAliveMethod, .message = renewal.request, .caller = renewal.caller},
+        call, {.method = kKeepAliveMethod, .message = renewal.request, .caller = renewal.caller},
         std::move(on_renewed));
   };
-  renewals_.add(renewal, start, std::move(on_answer));
+  renewals_.add(renewal, start, std::move(waiter));
 }
 
 }  // namespace etcd::proxy

@@ -24,10 +24,10 @@ class KeepAlives {
  private:
   class Stream;
 
-  void renew(const SharedCalls::Key& renewal, Upstream::OnAnswer on_answer);
+  void renew(const SharedCalls::Key& renewal, SharedCalls::Waiter waiter);
 
   Upstream& upstream_;
-  SharedCalls renewals_;
+  SharedCalls renewals_{[this](SharedCalls::Id call) { upstream_.cancel(call); }};
 };
 
 }  // namespace etcd::proxy

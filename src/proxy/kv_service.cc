@@ -1,6 +1,7 @@
 #include "proxy/kv_service.h"
 
 #include <algorithm>
+#include <chrono>
 #include <optional>
 
 #include "base/running_clock.h"
@@ -12,6 +13,15 @@ namespace etcd::proxy {
 namespace {
 
 using mvcc::KeyRange;
+
+// A member gives up on a proposal after seven seconds, if it has the default election timeout.
+constexpr std::chrono::nanoseconds kMaxCommitDelay = std::chrono::seconds(10);
+
+bool is_outcome_unknown(rpc::GrpcCode code) {
+  using enum rpc::GrpcCode;
+  return code == kUnavailable || code == kDeadlineExceeded || code == kCanceled ||
+         code == kUnknown || code == kInternal;
+}
 
 struct TxnKeys {
   KvService::Ranges written;
@@ -39,11 +49,11 @@ TxnKeys keys_of(const client::TxnRequest& txn) {
   return keys;
 }
 
-// Reads the revision of a RangeResponse without decoding its keys.
+// Reads the revision in the header of a response without decoding the remainder.
 std::int64_t revision_of(std::string_view response) {
   std::string_view header;
   std::int64_t revision = 0;
-  (void)base::read_message("RangeResponse", response, [&](const base::WireField& field) {
+  (void)base::read_message("Response", response, [&](const base::WireField& field) {
     if (field.number == 1) base::set(header, field);
   });
   (void)base::read_message("ResponseHeader", header, [&](const base::WireField& field) {
@@ -83,19 +93,23 @@ void KvService::range(rpc::UnaryCall call) {
   // The member words the error for a malformed request.
   if (!client::decode(call.request().view(), request))
     return upstream_.forward(method, std::move(call));
-  const Upstream::Request forwarded = request_of(method, call.info(), call.request());
+  Upstream::Request forwarded = request_of(method, call.info(), call.request());
   if (request.serializable && forwarded.caller == Caller()) {
     if (const base::SharedBytes* const cached = find_cached(cache_key_of(request)))
       return respond(std::move(call), *cached);
   }
-  reads_.add(
-      {forwarded.message, forwarded.caller},
-      [this, request, forwarded](Upstream::OnAnswer on_answer) {
-        read(request, forwarded, std::move(on_answer));
-      },
-      [call = std::move(call)](Upstream::Answer answer) mutable {
-        respond(std::move(call), std::move(answer));
-      });
+  const SharedCalls::Id id = upstream_.new_id();
+  call.on_cancel([this, id] { reads_.remove(id); });
+  auto start = [this, request, forwarded](SharedCalls::Id shared, std::optional<Time> deadline,
+                                          Upstream::OnAnswer on_answer) mutable {
+    forwarded.deadline = deadline;
+    read(shared, request, std::move(forwarded), std::move(on_answer));
+  };
+  auto on_answer = [call = std::move(call)](Upstream::Answer answer) mutable {
+    respond(std::move(call), std::move(answer));
+  };
+  reads_.add({std::move(forwarded.message), std::move(forwarded.caller)}, std::move(start),
+             {id, forwarded.deadline, std::move(on_answer)});
 }
 
 const base::SharedBytes* KvService::find_cached(const std::string& cache_key) {
@@ -105,37 +119,40 @@ const base::SharedBytes* KvService::find_cached(const std::string& cache_key) {
   return cached;
 }
 
-void KvService::read(const client::RangeRequest& request, Upstream::Request forwarded,
-                     Upstream::OnAnswer on_answer) {
+void KvService::read(Upstream::CallId id, const client::RangeRequest& request,
+                     Upstream::Request forwarded, Upstream::OnAnswer on_answer) {
   if (forwarded.caller.token.empty()) {
     on_answer = [this, request, ticket = cache_.begin_read(real_time_ns()),
                  next = std::move(on_answer)](Upstream::Answer answer) mutable {
       std::optional<KeyRange> keys;
       if (request.revision <= 0) keys = KeyRange::of(request.key, request.range_end);
-      if (answer) cache_.add(ticket, cache_key_of(request), keys, *answer);
+      const bool is_current = answer && revision_of(answer->view()) >= written_revision_ &&
+                              ticket.begun_ns >= in_doubt_until_ns_;
+      if (is_current) cache_.add(ticket, cache_key_of(request), keys, *answer);
       update_size();
       next(std::move(answer));
     };
   }
   if (options_.orders_reads)
-    return read_in_order(request, std::move(forwarded), std::move(on_answer));
-  upstream_.call_for_many(std::move(forwarded), std::move(on_answer));
+    return read_in_order(id, request, std::move(forwarded), std::move(on_answer));
+  upstream_.call_for_many(id, std::move(forwarded), std::move(on_answer));
 }
 
 // If a response is older than an earlier one, the read is retried as a linearizable read. That is
 // at least as new as all earlier responses.
-void KvService::read_in_order(client::RangeRequest request, Upstream::Request forwarded,
-                              Upstream::OnAnswer on_answer) {
-  auto check = [this, request = std::move(request), retry = forwarded, newest = newest_revision_,
+void KvService::read_in_order(Upstream::CallId id, client::RangeRequest request,
+                              Upstream::Request forwarded, Upstream::OnAnswer on_answer) {
+  auto check = [this, id, request = std::move(request), retry = forwarded,
+                newest = newest_revision_,
                 on_answer = std::move(on_answer)](Upstream::Answer answer) mutable {
     const std::int64_t revision = answer ? revision_of(answer->view()) : newest;
     newest_revision_ = std::max(newest_revision_, revision);
     if (revision >= newest || !request.serializable) return on_answer(std::move(answer));
     request.serializable = false;
     retry.message = client::encode(request);
-    read_in_order(std::move(request), std::move(retry), std::move(on_answer));
+    read_in_order(id, std::move(request), std::move(retry), std::move(on_answer));
   };
-  upstream_.call_for_many(std::move(forwarded), std::move(check));
+  upstream_.call_for_many(id, std::move(forwarded), std::move(check));
 }
 
 // The keys are dropped before and after the write, because it may take effect at any time between.
@@ -145,7 +162,20 @@ void KvService::write(const client::Method& method, rpc::UnaryCall call, Ranges 
     update_size();
   };
   drop();
-  upstream_.forward(method, std::move(call), drop);
+  upstream_.forward(
+      method, std::move(call),
+      [this, drop, is_read_only = method.is_repeatable](const Upstream::Answer& answer) {
+        if (answer || !is_read_only) note_write(answer);
+        drop();
+      });
+}
+
+void KvService::note_write(const Upstream::Answer& answer) {
+  if (answer) {
+    written_revision_ = std::max(written_revision_, revision_of(answer->view()));
+  } else if (is_outcome_unknown(answer.error().code)) {
+    in_doubt_until_ns_ = real_time_ns() + kMaxCommitDelay.count();
+  }
 }
 
 void KvService::forward_and_clear_cache(const client::Method& method, rpc::UnaryCall call) {
@@ -154,7 +184,10 @@ void KvService::forward_and_clear_cache(const client::Method& method, rpc::Unary
     update_size();
   };
   clear();
-  upstream_.forward(method, std::move(call), clear);
+  upstream_.forward(method, std::move(call), [this, clear](const Upstream::Answer& answer) {
+    note_write(answer);
+    clear();
+  });
 }
 
 // Only the key is decoded, because the value may be large.

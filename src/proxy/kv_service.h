@@ -1,7 +1,8 @@
 // KvService: serves reads from the cache or from a shared call, and forwards writes.
 //
 // Only serializable reads without a token are answered from the cache, because etcd must check the
-// permissions of each request that has one.
+// permissions of each request that has one. A response is not cached if it is older than a write
+// that the proxy has seen, or if a write with an unknown outcome may still be committed.
 //
 // Owner: the proxy, on its loop.
 #pragma once
@@ -37,11 +38,12 @@ class KvService {
  private:
   void range(rpc::UnaryCall call);
   const base::SharedBytes* find_cached(const std::string& cache_key);
-  void read(const client::RangeRequest& request, Upstream::Request forwarded,
+  void read(Upstream::CallId id, const client::RangeRequest& request, Upstream::Request forwarded,
             Upstream::OnAnswer on_answer);
-  void read_in_order(client::RangeRequest request, Upstream::Request forwarded,
+  void read_in_order(Upstream::CallId id, client::RangeRequest request, Upstream::Request forwarded,
                      Upstream::OnAnswer on_answer);
   void write(const client::Method& method, rpc::UnaryCall call, Ranges ranges);
+  void note_write(const Upstream::Answer& answer);
   void put(rpc::UnaryCall call);
   void delete_range(rpc::UnaryCall call);
   void txn(rpc::UnaryCall call);
@@ -50,9 +52,11 @@ class KvService {
 
   Upstream& upstream_;
   const Options options_;
-  SharedCalls reads_;
+  SharedCalls reads_{[this](SharedCalls::Id call) { upstream_.cancel(call); }};
   ReadCache cache_{{}};
   std::int64_t newest_revision_ = 0;  // It is tracked only if reads are ordered.
+  std::int64_t written_revision_ = 0;
+  std::int64_t in_doubt_until_ns_ = 0;
   base::Gauge keys_, hits_, misses_;
 };
 

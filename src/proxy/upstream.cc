@@ -46,7 +46,7 @@ tl::expected<std::unique_ptr<UpstreamCall>, rpc::GrpcStatus> Upstream::open(
 }
 
 void Upstream::call(Request request, OnAnswer on_answer) {
-  start(++last_id_, std::move(request), std::move(on_answer));
+  start(new_id(), std::move(request), std::move(on_answer));
 }
 
 void Upstream::start(CallId id, Request request, OnAnswer on_answer) {
@@ -68,10 +68,10 @@ void Upstream::start(CallId id, Request request, OnAnswer on_answer) {
   unary_calls_.emplace_hint(unary_calls_.end(), id, std::move(*opened));
 }
 
-void Upstream::call_for_many(Request request, OnAnswer on_answer) {
+void Upstream::call_for_many(CallId id, Request request, OnAnswer on_answer) {
   request.deadline =
       std::max(request.deadline.value_or(Time()), now(loop()) + kMinSharedCallTimeout);
-  call(std::move(request), [on_answer = std::move(on_answer)](Answer answer) mutable {
+  start(id, std::move(request), [on_answer = std::move(on_answer)](Answer answer) mutable {
     if (!answer && answer.error().code == rpc::GrpcCode::kDeadlineExceeded) {
       answer.error() = {rpc::GrpcCode::kUnavailable, "etcdserver: request timed out"};
     }
@@ -79,17 +79,16 @@ void Upstream::call_for_many(Request request, OnAnswer on_answer) {
   });
 }
 
-void Upstream::forward(const client::Method& method, rpc::UnaryCall call,
-                       std::function<void()> on_done) {
-  const CallId id = ++last_id_;
+void Upstream::forward(const client::Method& method, rpc::UnaryCall call, OnDone on_done) {
+  const CallId id = new_id();
   call.on_cancel([this, id, on_done] {
-    if (on_done) on_done();
-    unary_calls_.erase(id);
+    if (on_done) on_done(tl::unexpected(rpc::GrpcStatus{rpc::GrpcCode::kCanceled, {}}));
+    cancel(id);
   });
   Request request = request_of(method, call.info(), call.request());
   start(id, std::move(request),
         [call = std::move(call), on_done = std::move(on_done)](Answer answer) mutable {
-          if (on_done) on_done();
+          if (on_done) on_done(answer);
           respond(std::move(call), std::move(answer));
         });
 }

@@ -28,6 +28,8 @@ class Upstream {
   using Request = UpstreamCall::Request;
   using Answer = tl::expected<base::SharedBytes, rpc::GrpcStatus>;
   using OnAnswer = base::UniqueFunction<void(Answer)>;
+  using OnDone = std::function<void(const Answer&)>;
+  using CallId = std::uint64_t;
 
   // `members` must outlive it.
   Upstream(Members& members, std::string key_prefix)
@@ -41,16 +43,19 @@ class Upstream {
   void call(Request request, OnAnswer on_answer);
   // Like call(), for a response that several clients may wait for. The call lasts at least 30
   // seconds, and then fails with kUnavailable, because the clients' own deadlines may be later.
-  void call_for_many(Request request, OnAnswer on_answer);
+  void call_for_many(CallId id, Request request, OnAnswer on_answer);
+  // An id serves one call at a time.
+  CallId new_id() { return ++last_id_; }
+  // Ends the call, if it is in flight, without running its callback.
+  void cancel(CallId id) { unary_calls_.erase(id); }
   // Makes a call of the proxy's own. `on_response` gets the decoded response or the error.
   template <typename Response, typename Message, typename OnResponse>
   void ask(const client::Method& method, const Message& request, std::chrono::nanoseconds timeout,
            OnResponse on_response);
 
   // Gives the client the cluster's answer, and cancels the upstream call if the client cancels.
-  // `on_done` runs in either case, before the client is answered.
-  void forward(const client::Method& method, rpc::UnaryCall call,
-               std::function<void()> on_done = {});
+  // `on_done` runs in either case, before the client is answered. A cancellation is kCanceled.
+  void forward(const client::Method& method, rpc::UnaryCall call, OnDone on_done = {});
   // Forwards a call with a stream of responses.
   void forward(const client::Method& method, rpc::StreamCall call,
                const base::SharedBytes& request);
@@ -59,7 +64,6 @@ class Upstream {
   rpc::Loop& loop() { return members_.loop(); }
 
  private:
-  using CallId = std::uint64_t;
   void start(CallId id, Request request, OnAnswer on_answer);
 
   Members& members_;
