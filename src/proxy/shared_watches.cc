@@ -31,6 +31,21 @@ void SharedWatches::remove(Watcher& watcher) {
   update_gauge();
 }
 
+// Holding is better than removing, because the member checks the token again for a new source.
+void SharedWatches::pause(Watcher& watcher) {
+  const SourcePtr source = watcher.source_;
+  if (!source || source->watchers.size() > 1) return remove(watcher);
+  source->is_held = true;
+  source->stream->hold_responses(true);
+  stop_sharing(*source);
+}
+
+void SharedWatches::resume(const WatchKey& key, Watcher& watcher) {
+  if (!watcher.source_) return add(key, watcher);
+  watcher.source_->is_held = false;
+  watcher.source_->stream->hold_responses(false);
+}
+
 // The answer to a request in flight may be older than this call, so it does not count.
 void SharedWatches::request_progress(Watcher& watcher) {
   if (watcher.awaits_progress()) return;
@@ -59,7 +74,7 @@ void SharedWatches::refresh(std::size_t count) {
 }
 
 void SharedWatches::send_progress_request(Source& source) {
-  if (!source.is_created) return;
+  if (!source.is_created || source.is_held) return;
   source.is_progress_requested = true;
   source.stream->request_progress();
 }
@@ -105,6 +120,7 @@ void SharedWatches::on_created(const SourcePtr& source, const client::WatchRespo
   if (source->next_revision == 0 || starts_in_future) source->next_revision = next;
   source->is_created = true;
   source->created_at = response.header.revision;
+  if (source->is_held) source->stream->hold_responses(true);
   bool is_progress_awaited = false;
   for_each_watcher(*source, [&](Watcher& watcher) {
     is_progress_awaited |= watcher.awaits_progress();
@@ -190,7 +206,7 @@ void SharedWatches::on_end(const SourcePtr& source, const UpstreamCall::End& end
 // Both sources must have caught up. Otherwise, watchers would wait for the history of others, or
 // miss the error for a compacted start revision.
 void SharedWatches::merge(const SourcePtr& source) {
-  if (source->watchers.empty() || !source->has_caught_up()) return;
+  if (source->watchers.empty() || source->is_held || !source->has_caught_up()) return;
   Source& shared = *shared_.try_emplace(source->key, source.get()).first->second;
   if (&shared == source.get() || !shared.has_caught_up()) return;
   if (shared.next_revision > source->next_revision) return;
@@ -206,9 +222,13 @@ void SharedWatches::merge(const SourcePtr& source) {
 
 void SharedWatches::close(Source& source) {
   source.stream.reset();
+  stop_sharing(source);
+  sources_.erase(source.id);
+}
+
+void SharedWatches::stop_sharing(const Source& source) {
   const auto shared = shared_.find(source.key);
   if (shared != shared_.end() && shared->second == &source) shared_.erase(shared);
-  sources_.erase(source.id);
 }
 
 // Skips the watchers that an earlier visit has removed.

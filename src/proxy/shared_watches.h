@@ -74,6 +74,7 @@ class SharedWatches {
    public:
     virtual ~Stream() = default;
     virtual void request_progress() = 0;
+    virtual void hold_responses(bool is_held) = 0;
   };
   struct OpenRequest {
     const WatchKey& key;
@@ -89,6 +90,11 @@ class SharedWatches {
   // again continues where it was.
   void add(const WatchKey& key, Watcher& watcher);
   void remove(Watcher& watcher);
+  // Stops the events for a watcher whose client is slow. If it is alone on its source, the source
+  // is held and may still deliver one flow-control window. Otherwise, the watcher is removed.
+  void pause(Watcher& watcher);
+  // Continues a watcher that was paused or removed.
+  void resume(const WatchKey& key, Watcher& watcher);
 
   // Has on_progress() called with a revision that the member had at or after this moment.
   void request_progress(Watcher& watcher);
@@ -108,6 +114,7 @@ class SharedWatches {
     std::int64_t next_revision = 0;
     std::set<Watcher*> watchers = {};
     std::unique_ptr<Stream> stream = {};
+    bool is_held = false;  // A held source has one watcher, and does not merge.
     // The remaining fields describe the current stream.
     bool is_created = false;
     std::int64_t created_at = 0;  // This was the member's revision when it created the watch.
@@ -129,6 +136,7 @@ class SharedWatches {
   void on_end(const SourcePtr& source, const UpstreamCall::End& end);
   void merge(const SourcePtr& source);
   void close(Source& source);
+  void stop_sharing(const Source& source);
   void update_gauge();
   static void send_progress_request(Source& source);
   static void for_each_watcher(Source& source, const std::function<void(Watcher&)>& visit);

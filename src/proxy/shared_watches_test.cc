@@ -46,9 +46,11 @@ class SharedWatchesTest : public ::testing::Test {
     UpstreamCall::Events events;
     bool is_created = false;
     bool owes_progress = false;
+    bool is_held = false;
   };
   struct Handle : SharedWatches::Stream {
     void request_progress() override { stream->owes_progress = true; }
+    void hold_responses(bool is_held) override { stream->is_held = is_held; }
     std::shared_ptr<FakeStream> stream = std::make_shared<FakeStream>();
   };
   using Revisions = std::vector<std::int64_t>;
@@ -73,6 +75,7 @@ class SharedWatchesTest : public ::testing::Test {
   }
   // Sends the stream's next response, and returns false if there is none.
   bool step(FakeStream& stream, std::size_t max_events = 100) {
+    if (stream.is_held) return false;
     client::WatchResponse response;
     response.header.revision = revision_;
     auto event = std::ranges::lower_bound(history_, stream.next);
@@ -277,6 +280,23 @@ TEST_F(SharedWatchesTest, KeepsUsersApart) {
   watch(0, {"k", {.token = "two"}});
   settle();
   EXPECT_EQ(shared_.sources(), 2U);
+}
+
+TEST_F(SharedWatchesTest, FeedsNoOtherWatcherFromAHeldSource) {
+  Recorder& slow = watch(0);
+  settle();
+  shared_.pause(slow);
+  const Recorder& other = watch(0);
+  settle();
+  write();
+  settle();
+  EXPECT_EQ(other.revisions, Revisions{revision_});
+  EXPECT_TRUE(slow.revisions.empty());
+  refuses_ = true;
+  shared_.resume({"k"}, slow);
+  settle();
+  EXPECT_EQ(slow.revisions, Revisions{revision_});
+  EXPECT_EQ(shared_.sources(), 1U);
 }
 
 }  // namespace

@@ -39,6 +39,7 @@ class MemberStream final : public SharedWatches::Stream {
     request.progress_request.emplace();
     call_->send(client::encode(request));
   }
+  void hold_responses(bool is_held) override { call_->hold_responses(is_held); }
 
  private:
   std::unique_ptr<UpstreamCall> call_;

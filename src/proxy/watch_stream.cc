@@ -11,7 +11,9 @@ namespace etcd::proxy {
 namespace {
 
 // This is one flow-control window of a source, which is what a detached source wastes at most.
-constexpr std::size_t kMaxQueuedBytes = std::size_t{4} * 1024 * 1024;
+constexpr std::size_t kPauseAtBytes = std::size_t{4} * 1024 * 1024;
+// Each held source may add another window, and a stream may have thousands of them.
+constexpr std::size_t kDetachAtBytes = 8 * kPauseAtBytes;
 constexpr std::chrono::milliseconds kProgressRetryInterval{100};
 // If a source is slow to reach the target, the stream sends the deferred events and starts over.
 constexpr std::chrono::seconds kMaxDeferral{1};
@@ -107,6 +109,7 @@ void WatchStream::on_created(client::WatchResponse response) {
     response.cancel_reason = "mvcc: duplicate watch ID provided on the WatchStream";
   }
   if (response.canceled || is_detached_) shared_.remove(*watch);
+  if (is_paused_) shared_.pause(*watch);
   response.watch_id = response.canceled ? kNoWatchId : watch->id;
   if (!response.canceled) watches_.emplace(response.watch_id, std::move(watch));
   send_in_order(response);
@@ -259,7 +262,11 @@ void WatchStream::send_in_order(const client::WatchResponse& response) {
 void WatchStream::send(base::Rope response) {
   if (call_.send(std::move(response))) return;
   is_full_ = true;
-  if (!is_detached_ && call_.queued_bytes() > kMaxQueuedBytes) detach_watches();
+  const std::size_t queued = call_.queued_bytes();
+  if (queued > kPauseAtBytes && !std::exchange(is_paused_, true)) {
+    for (const auto& [id, watch] : watches_) shared_.pause(*watch);
+  }
+  if (queued > kDetachAtBytes && !is_detached_) detach_watches();
 }
 
 void WatchStream::detach_watches() {
@@ -268,9 +275,9 @@ void WatchStream::detach_watches() {
 }
 
 void WatchStream::on_writable() {
-  is_full_ = false;
-  if (std::exchange(is_detached_, false)) {
-    for (Watch* const watch : active_watches()) shared_.add(watch->key, *watch);
+  is_full_ = is_detached_ = false;
+  if (std::exchange(is_paused_, false)) {
+    for (Watch* const watch : active_watches()) shared_.resume(watch->key, *watch);
   }
   if (is_read_due_) read_next();
 }

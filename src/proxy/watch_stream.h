@@ -5,8 +5,9 @@
 // So the stream first asks each source for its progress, and takes the highest revision as the
 // target. It then defers all later events until every source has reached the target.
 //
-// Slow clients: if too much output is queued, the watches leave their sources. They resume when the
-// client has read it, so the client misses nothing and the queue stays bounded.
+// Slow clients: if too much output is queued, the watches are paused. If their sources still
+// deliver too much, the watches leave them. They resume when the client has read the output, so the
+// client misses nothing and the queue stays bounded.
 //
 // Owner: the events of its call, on the proxy's loop.
 #pragma once
@@ -88,6 +89,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
 
   bool is_full_ = false;
   bool is_read_due_ = false;
+  bool is_paused_ = false;
   bool is_detached_ = false;
 };
 

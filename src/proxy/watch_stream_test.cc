@@ -184,15 +184,46 @@ TEST_F(WatchStreamTest, AddsAWatchOnceIfItsCreationFillsTheQueueOfTheClient) {
   EXPECT_EQ(sources_.size(), 1U);
 }
 
-TEST_F(WatchStreamTest, DetachesASlowClientAndResumesWhereItWas) {
+TEST_F(WatchStreamTest, KeepsTheSourceOfASlowClientWhoseTokenHasExpired) {
+  constexpr std::size_t kEvents = 20;
+  start_watching();
+  create("a");
+  receive(1);
+  refusal_ = "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token";
+  stream_->call->hold_answers(true);
+  for (std::size_t i = 0; i < kEvents; ++i)
+    send_event(sources_.at(0), ++revision_, std::string(1'000'000, 'x'));
+  run_for(std::chrono::milliseconds(300));
+  EXPECT_GT(sources_.at(0).call.queued_bytes(), 0U);
+  stream_->call->hold_answers(false);
+  EXPECT_EQ(receive(kEvents).size(), kEvents);
+  EXPECT_FALSE(stream_->end);
+}
+
+TEST_F(WatchStreamTest, DetachesASlowClientIfItsHeldSourcesDeliverTooMuch) {
+  constexpr std::size_t kWatches = 16;
+  start_watching();
+  for (std::size_t i = 0; i < kWatches; ++i) create(std::to_string(i));
+  receive(kWatches);
+  stream_->call->hold_answers(true);
+  for (MemberWatch& source : sources_) send_event(source, 8, std::string(3'000'000, 'x'));
+  EXPECT_TRUE(run_until([&] { return sources_.at(0).call.is_cancelled(); }));
+}
+
+TEST_F(WatchStreamTest, DetachesASlowClientFromASharedSourceAndResumesWhereItWas) {
   constexpr std::int64_t kEvents = 20;
   start_watching();
   create("a");
   receive(1);
-  stream_->call->hold_answers(true);
-  for (int i = 0; i < kEvents; ++i)
+  auto slow = std::exchange(stream_, open_stream(kWatchMethod));
+  create("a");
+  receive(1);
+  slow->call->hold_answers(true);
+  for (int i = 0; i < kEvents; ++i) {
     send_event(sources_.at(0), ++revision_, std::string(1'000'000, 'x'));
-  ASSERT_TRUE(run_until([&] { return sources_.at(0).call.is_cancelled(); }));
+    ASSERT_EQ(receive(1).size(), 1U);
+  }
+  stream_ = std::move(slow);
   stream_->call->hold_answers(false);
   ASSERT_TRUE(run_until([&] { return sources_.back().request.start_revision > 0; }));
   const std::int64_t resumed_at = sources_.back().request.start_revision;
