@@ -2,8 +2,8 @@
 //
 // A read must show all writes that finished before it was requested, and a lease must be renewed
 // after the request. So a request never joins a call in flight. It waits for the next call, which
-// it shares with all equal requests that have arrived by then. A call is canceled when all
-// of its requests are.
+// it shares with all equal requests that have arrived by then.
+// A call is canceled when its last waiter is removed.
 //
 // Owner: a service of the proxy, on its loop.
 #pragma once
