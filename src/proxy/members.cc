@@ -20,7 +20,7 @@ Result<std::vector<client::Endpoint>> parse_endpoints(const std::vector<std::str
   std::vector<client::Endpoint> endpoints;
   for (const std::string& text : texts) {
     client::Endpoint& endpoint = endpoints.emplace_back(client::parse_endpoint(text));
-    TRY_ASSIGN(endpoint.proxy, proxies.choose(rpc::ProxyChoice::Scheme::kHttps, endpoint.address));
+    TRY_ASSIGN(endpoint.proxy, proxies.choose(rpc::ProxyChoice::Scheme::kGrpc, endpoint.address));
   }
   return endpoints;
 }
