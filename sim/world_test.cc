@@ -24,10 +24,10 @@ TEST(World, ASeedGivesTheSameTraceToTheByte) {
 
 TEST(Profile, PlaysEachSceneInItsTurn) {
   std::map<Scene, int> worlds;
-  for (std::uint64_t seed = 1; seed <= 110; ++seed) ++worlds[draw_profile(seed).scene];
-  EXPECT_EQ(worlds[Scene::kNone], 88);
+  for (std::uint64_t seed = 1; seed <= 120; ++seed) ++worlds[draw_profile(seed).scene];
+  EXPECT_EQ(worlds[Scene::kNone], 96);
   worlds.erase(Scene::kNone);
-  EXPECT_EQ(worlds.size(), 11U);
+  EXPECT_EQ(worlds.size(), 12U);
   for (const auto& [scene, count] : worlds) EXPECT_EQ(count, 2) << static_cast<int>(scene);
 }
 
