@@ -134,6 +134,8 @@ node::NodeOptions Member::options() {
   options.start.force_new_cluster = is_forced_;
   options.apply.archive = archivist_.get();
   options.transport = this;
+  if (!runs_without_index_files())
+    options.ask_peer = std::bind_front(&Network::ask, &around_.network, std::ref(*this));
   return options;
 }
 
@@ -382,6 +384,18 @@ void Member::after_work(bool ended) {
 
 void Member::deliver(raft::Message message) {
   run([&](node::LocalNode& node) { node.receive(std::move(message)); });
+}
+
+void Member::serve(const node::PeerRequest& request,
+                   std::function<void(const Result<node::PeerResponse>&)> respond) {
+  if (!is_up()) return respond(fail(Errc::kRefused));
+  if (request.target != node::kStatePath || runs_without_index_files())
+    return respond(node::PeerResponse{.status = 404});
+  run([&](node::LocalNode& node) {
+    node.state([respond = std::move(respond)](const node::MemberState& state) {
+      respond(node::PeerResponse{200, state.cluster, node::member_state_json(state)});
+    });
+  });
 }
 
 void Member::check_refusal(const Error& error) {

@@ -62,6 +62,7 @@ class Member : public node::Transport {
 
   int number() const { return origin_.number; }
   const std::string& name() const { return origin_.name; }
+  std::string peer_url() const { return "http://" + origin_.name + ":2380"; }
   MemberId id() const { return id_; }
   bool is_up() const { return node_ != nullptr; }
   bool is_removed() const { return removed_; }
@@ -93,6 +94,9 @@ class Member : public node::Transport {
   // Runs something of the node, if it is up.
   void run(const std::function<void(node::LocalNode&)>& work);
   void deliver(raft::Message message);
+  // Answers a request to its peer port. `respond` is not called if the process ends first.
+  void serve(const node::PeerRequest& request,
+             std::function<void(const Result<node::PeerResponse>&)> respond);
   // It has not taken a leader's snapshot. Only its disk may be the reason: no member sends a bad one.
   void check_refusal(const Error& error);
   // It is up and knows of an alarm for want of space.

@@ -95,6 +95,31 @@ void Network::deliver(Member& from, Member& to, raft::Message message) {
   });
 }
 
+Member* Network::find_by_url(const std::vector<std::string>& urls) const {
+  for (const auto& [id, member] : members_) {
+    if (std::ranges::count(urls, member->peer_url()) > 0) return member;
+  }
+  return nullptr;
+}
+
+void Network::ask(Member& from, node::PeerRequest request,
+                  std::function<void(Result<node::PeerResponse>)> done) {
+  const auto answer = [&from, life = from.life(), done = std::move(done),
+                       is_done = std::make_shared<bool>()](Result<node::PeerResponse> response) {
+    if (from.life() != life || std::exchange(*is_done, true)) return;
+    from.run([&](node::LocalNode&) { done(std::move(response)); });
+  };
+  scheduler_.after(request.timeout.count(), [answer] { answer(fail(Errc::kTimeout)); });
+  Member* const to = find_by_url(request.urls);
+  if (to == nullptr || !passes(from, *to)) return;
+  scheduler_.after(latency_ns() + queued_ns(*to), [this, &from, to, request, answer] {
+    to->serve(request, [this, &from, to, answer](const Result<node::PeerResponse>& response) {
+      if (!passes(*to, from)) return;
+      scheduler_.after(latency_ns(), [answer, response] { answer(response); });
+    });
+  });
+}
+
 // The db is ahead of the snapshot then. The members are those of either: 3.6 names the
 // former's, 3.7 the latter's.
 void Network::send_as_go(const Member& from, raft::Message& message) {

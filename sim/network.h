@@ -13,6 +13,7 @@
 
 #include "base/rng.h"
 #include "bolt/snapshot_reader.h"
+#include "node/repair/ask_peer.h"
 #include "node/snapshot_receiver.h"
 #include "node/transport.h"
 #include "raft/message.h"
@@ -32,6 +33,9 @@ class Network {
   void add(Member& member);
   void send(Member& from, raft::Message message);
   void send_snapshot(Member& from, node::OutgoingSnapshot snapshot);
+  // See node::AskPeer. `done` runs only while the asker's process lives.
+  void ask(Member& from, node::PeerRequest request,
+           std::function<void(Result<node::PeerResponse>)> done);
   // Its process is gone, and what it was sending and receiving with it. With its machine still there, whoever dials it is refused.
   void member_ended(Member& member, bool power_lost);
 
@@ -94,6 +98,7 @@ class Network {
 
   bool passes(Member& from, Member& to);
   void send_as_go(const Member& from, raft::Message& message);
+  Member* find_by_url(const std::vector<std::string>& urls) const;
   std::int64_t latency_ns();
   std::int64_t queued_ns(const Member& to) const;
   void deliver(Member& from, Member& to, raft::Message message);

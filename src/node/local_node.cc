@@ -211,6 +211,7 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
     known->members = options_.start.join->members;
     transport_.members_changed(std::move(known));
   }
+  if (!options_.repairs) board_.integrity.never_fence();
   machine_->views().free_elsewhere(
       [this](std::shared_ptr<void> large) { inboxes_.flush.push(Garbage{std::move(large)}); });
   log_first_wait({.member = member_id_,
@@ -395,6 +396,22 @@ void LocalNode::defragment(std::int64_t deadline_ns, base::UniqueFunction<void(S
 
 void LocalNode::read_db(base::UniqueFunction<void(const bolt::ReadTx& db)> done) {
   inboxes_.apply.push(WantDb{std::move(done)});
+}
+
+void LocalNode::state(base::UniqueFunction<void(MemberState)> done) {
+  auto look = [this, done = std::move(done)](const raft::RaftStatus& status) mutable {
+    done({.cluster = cluster_id_,
+          .member = member_id_,
+          .condition = board_.integrity.condition(),
+          .can_repair = options_.repairs,
+          .has_sound_log = true,
+          .term = status.term,
+          .leader = status.leader,
+          .last_index = status.last,
+          .last_term = status.last_term,
+          .applied = status.applied});
+  };
+  inboxes_.replica.push(LookAtRaft{std::move(look)});
 }
 
 void LocalNode::snapshot(base::UniqueFunction<void(Result<std::unique_ptr<SnapshotStream>>)> done) {

@@ -29,6 +29,8 @@
 #include "node/node.h"
 #include "node/proposer.h"
 #include "node/recovery.h"
+#include "node/repair/ask_peer.h"
+#include "node/repair/member_state.h"
 #include "node/replica.h"
 #include "node/snapshot_receiver.h"
 #include "node/snapshot_refusals.h"
@@ -64,6 +66,9 @@ struct NodeOptions {
   std::function<void(std::shared_ptr<const ClusterView> view, VersionsTold done)> ask_versions = {};
   // Says since when another member has answered, see Contact; any thread. None: that is not known.
   Contact::ActiveSince active_since_ns = {};
+  // Reaches the other members' pages. If it is empty, no member is asked.
+  AskPeer ask_peer = {};
+  bool repairs = true;                              // It is false with --repair=never.
   bool shorten_first_wait = false;                  // --initial-election-tick-advance
   std::int64_t downgrade_check_ns = 5'000'000'000;  // --downgrade-check-time
   Metrics metrics = {};
@@ -124,6 +129,7 @@ class LocalNode : public Node {
   NodeStatus status() override;
   DbStatus db_status() override;
   std::shared_ptr<const ClusterView> cluster() override { return board_.cluster.view(); }
+  Integrity& integrity() override { return board_.integrity; }
   const auth::ViewCell& auth_views() const override { return board_.auth_views; }
   void on_token_events(std::function<void(const auth::TokenEvent&)> listener) override {
     apply_.on_token_events(std::move(listener));
@@ -153,6 +159,9 @@ class LocalNode : public Node {
 
   // Calls back, on the apply thread, with a db that holds all that was applied at the call.
   void read_db(base::UniqueFunction<void(const bolt::ReadTx& db)> done);
+
+  // Calls back, on the replica's thread, with what the state page shows.
+  void state(base::UniqueFunction<void(MemberState)> done);
 
   // A copy of raft's state. On the replica's thread.
   raft::RaftStatus raft_status() const { return replica_.raft_status(); }

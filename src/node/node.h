@@ -19,9 +19,10 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/result.h"
-#include "cluster/cluster.h"
 #include "base/unique_function.h"
+#include "cluster/cluster.h"
 #include "mvcc/read_view.h"
+#include "node/repair/integrity.h"
 #include "node/view_signals.h"
 #include "raft/types.h"
 
@@ -165,6 +166,8 @@ class Node {
   virtual NodeStatus status() = 0;
   virtual DbStatus db_status() = 0;
   virtual std::shared_ptr<const ClusterView> cluster() = 0;
+  // The services report the damage that they find here, and ask whether the member is fenced.
+  virtual Integrity& integrity() = 0;
 
   // Users, roles and what they permit, as of the newest published state or a little later. See auth/view_cell.h for the order in which to look.
   virtual const auth::ViewCell& auth_views() const = 0;

@@ -179,6 +179,16 @@ struct ExtensionConfig {
   std::string space_alarm{kAutomatic};  // or "manual"
   bool progress_on_read = true;
   std::uint64_t background_io_limit = 0;  // It counts bytes a second; 0 means no limit.
+  std::string request_log;                // If it is empty, no request log is written.
+  std::string request_log_level = "writes";  // or "deletes", "all"
+};
+
+struct RepairConfig {
+  std::string mode = "safe";                         // or "never", "lossy"
+  std::string checksums = "enforce";                 // or "warn"
+  Duration scrub_interval = std::chrono::hours(24);  // 0 turns the scrub off.
+  Urls join;                          // If it is empty, the member never changes the membership.
+  Duration remove_absent_after = {};  // With 0, absent members stay.
 };
 
 struct Config {
@@ -190,6 +200,7 @@ struct Config {
   MonitoringConfig monitoring;
   MaintenanceConfig maintenance;
   ArchiveConfig archive;
+  RepairConfig repair;
   ExtensionConfig extensions;
   FeatureGates features;
 

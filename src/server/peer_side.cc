@@ -39,6 +39,11 @@ std::optional<cluster::Version> server_version(const Result<peer::Answer>& answe
   return cluster::parse_version(text);
 }
 
+node::PeerResponse to_response(peer::Answer answer) {
+  const auto cluster = peer::parse_hex_id(answer.fields.find("x-etcd-cluster-id").value_or(""));
+  return {answer.status, ClusterId(cluster.value_or(0)), std::move(answer.body)};
+}
+
 // The versions of members, as their answers come in.
 struct Versions {
   std::size_t missing = 0;
@@ -129,6 +134,24 @@ void PeerSide::ask_versions(std::shared_ptr<const cluster::View> view, node::Ver
     }
     log_delay(view->downgrade, peers_.identity().member, cluster::kServerVersion);
     versions->add(cluster::kServerVersion);
+  });
+}
+
+void PeerSide::ask(node::PeerRequest request,
+                   std::function<void(Result<node::PeerResponse>)> done) {
+  loop().post([this, request = std::move(request), done = std::move(done)]() mutable {
+    rpc::HttpFields fields;
+    if (request.cluster != ClusterId(0)) {
+      fields =
+          peer::request_fields({request.cluster, request.sender,
+                                base::to_strings(config_.cluster.initial_advertise_peer_urls)});
+    }
+    peer::ask(peers_.network(), std::move(request.urls), fields, std::move(request.method),
+              std::move(request.target), std::move(request.body), request.timeout.count(),
+              [done = std::move(done)](Result<peer::Answer> answer) {
+                if (!answer) return done(fail(answer.error()));
+                done(to_response(std::move(*answer)));
+              });
   });
 }
 

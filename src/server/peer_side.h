@@ -32,6 +32,8 @@ class PeerSide {
   void use_proxies(rpc::ProxyChoice proxies) { peers_.network().use_proxies(std::move(proxies)); }
   // See node::NodeOptions::ask_versions.
   void ask_versions(std::shared_ptr<const cluster::View> view, node::VersionsTold told);
+  // See node::AskPeer.
+  void ask(node::PeerRequest request, std::function<void(Result<node::PeerResponse>)> done);
   // Before the loop runs and before listen().
   void use_tls(const TlsSide& tls);
   // Binds --listen-peer-urls. `pages` serves what is not raft's. TLS handshakes happen on `handshake_loops`, which outlive this.

@@ -30,6 +30,7 @@
 #include "server/joining.h"
 #include "server/peer_side.h"
 #include "server/pprof/pages.h"
+#include "server/repair/pages.h"
 #include "server/room_options.h"
 #include "server/secrets.h"
 #include "server/serving_lines.h"
@@ -207,6 +208,7 @@ Status Server::open_node(bool is_first_start) {
   options.ask_versions = [this](std::shared_ptr<const cluster::View> view, node::VersionsTold told) {
     peer_side_.ask_versions(std::move(view), std::move(told));
   };
+  options.ask_peer = std::bind_front(&PeerSide::ask, &peer_side_);
   const node::NodeWakeups wakeups{write_.wakeup(), write_.wakeup(), disk_.wakeup(), flush_.wakeup(),
                                   work_.wakeup()};
   auto ready = [this] { io_.front()->loop().post([this] { serve_clients(); }); };
@@ -264,6 +266,7 @@ Status Server::listen_for_clients() {
 
 Status Server::listen_for_members() {
   rpc::HttpHandler pages = api_->peer_handler(peer_side_.loop());
+  pages = with_repair_pages(*node_, std::move(pages));
   if (archive_) pages = archive_->with_page(std::move(pages));
   return peer_side_.listen(std::move(pages), handshake_loops(), most_connections_.members);
 }

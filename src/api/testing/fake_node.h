@@ -88,6 +88,7 @@ class FakeNode : public node::Node {
   node::NodeStatus status() override { return now; }
   node::DbStatus db_status() override { return db; }
   std::shared_ptr<const node::ClusterView> cluster() override { return std::make_shared<const cluster::View>(cluster_state); }
+  node::Integrity& integrity() override { return board.integrity; }
   const auth::ViewCell& auth_views() const override { return auth_cell; }
   void on_token_events(std::function<void(const auth::TokenEvent&)> listener) override { token_listener = std::move(listener); }
   void defragment(std::int64_t /*deadline_ns*/, base::UniqueFunction<void(Status)> done) override { defragments.push_back(std::move(done)); }

@@ -1,0 +1,70 @@
+// Integrity: what a running member knows about the soundness of its own data.
+//
+// Owner: the Board. Any thread may report a fault or read the condition. A fault stays until the
+// process exits, since repairs happen at a start.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace etcd::node {
+
+enum class Condition : std::uint8_t {
+  kSound,
+  kDamaged,    // Its db has damage. Requests that do not need the damaged part are served.
+  kDiffers,    // Its state differs from that of the majority.
+  kLeaving,    // It is about to restart for a repair.
+  kRepairing,  // It has no node, and waits for a new db or a new id.
+  kEmpty,      // It has no data, and waits to join or to found a cluster.
+};
+
+std::string_view name_of(Condition condition);
+std::optional<Condition> parse_condition(std::string_view name);
+
+struct Fault {
+  // A later kind is worse than an earlier one.
+  enum class Kind : std::uint8_t {
+    kDamagedDb,
+    kDifferentState,
+    kDamagedLog,  // The log has lost entries or a vote that the member may have promised.
+  };
+
+  Kind kind = Kind::kDamagedDb;
+  std::string finder;  // This is a label of a metric: "range", "scrub", "apply" and so on.
+  std::string detail;
+  // The reporter cannot continue. If report() returns, no repair is possible, and it has to exit.
+  bool is_fatal = false;
+};
+
+class Integrity {
+ public:
+  // Call it before the stages are stepped. `listener` runs on the reporter's thread, for each
+  // report.
+  void on_fault(std::function<void(const Fault&)> listener) { listener_ = std::move(listener); }
+  // With --repair=never a member reports that it differs, but keeps serving.
+  void never_fence() { may_fence_ = false; }
+
+  void report(const Fault& fault);
+  // Returns the first fault of the worst kind.
+  std::optional<Fault> fault() const;
+  void set_leaving(bool is_leaving) { is_leaving_ = is_leaving; }
+
+  Condition condition() const;
+  // A fenced member serves no clients and passes none of its state on. It costs one atomic load.
+  bool is_fenced() const { return is_fenced_.load(std::memory_order_relaxed); }
+
+ private:
+  std::function<void(const Fault&)> listener_;
+  bool may_fence_ = true;
+  mutable std::mutex mutex_;
+  std::optional<Fault> fault_;
+  std::atomic<bool> is_fenced_ = false;
+  std::atomic<bool> is_leaving_ = false;
+};
+
+}  // namespace etcd::node

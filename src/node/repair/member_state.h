@@ -1,0 +1,47 @@
+// MemberState: what a member says about itself on the peer port, as JSON. Pure.
+//
+// Readers skip fields that they do not know, so later versions can add some.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "node/repair/integrity.h"
+
+namespace etcd::node {
+
+inline constexpr std::string_view kStatePath = "/etcdpp/state";
+
+struct IndexDigest {
+  LogIndex index;
+  std::uint64_t digest = 0;  // It describes the state after the entry at `index`.
+
+  friend bool operator==(const IndexDigest&, const IndexDigest&) = default;
+};
+
+struct MemberState {
+  ClusterId cluster = {};  // Both ids are 0 if the member does not know them.
+  MemberId member = {};
+  Condition condition = Condition::kSound;
+  bool can_repair = false;     // It would fetch a new db if its own turned out to be wrong.
+  bool has_sound_log = false;  // If not, the fields of its log below are 0.
+  Term term = {};
+  MemberId leader = {};
+  LogIndex last_index = {};
+  Term last_term = {};
+  LogIndex applied = {};
+  std::uint64_t digest_version = 0;       // 0 means that it has no digests.
+  std::vector<IndexDigest> digests = {};  // They are sorted by index.
+
+  friend bool operator==(const MemberState&, const MemberState&) = default;
+};
+
+std::string member_state_json(const MemberState& state);
+// Errors: kInvalid.
+Result<MemberState> parse_member_state(std::string_view json);
+
+}  // namespace etcd::node
