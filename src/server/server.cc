@@ -31,6 +31,7 @@
 #include "server/peer_side.h"
 #include "server/pprof/pages.h"
 #include "server/repair/pages.h"
+#include "server/repair/restart.h"
 #include "server/room_options.h"
 #include "server/secrets.h"
 #include "server/serving_lines.h"
@@ -467,6 +468,7 @@ void run(Config config, base::Logger& logger, std::unique_ptr<base::FileSystem> 
          const std::function<void()>& flush_log) {
   if (const Status read = read_etcdpp_variables(config); !read)
     logger.fatal("discovery failed", {base::LogField(read.error())});
+  (void)prepare_restart(config.command_line, flush_log);
   Server server(config, logger, std::move(files));
   if (Status opened = server.open(); !opened) logger.fatal("discovery failed", {base::LogField(opened.error())});
   StopSignal stop_signal;
