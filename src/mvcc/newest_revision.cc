@@ -41,4 +41,17 @@ Result<Revision> scheduled_compaction(const bolt::ReadTx& db) {
   return marked_revision(db, schema::kScheduledCompactRev);
 }
 
+Revision revision_far_above(Revision newest) {
+  constexpr std::int64_t kBillion = 1'000'000'000;
+  return Revision((newest.value / kBillion + 2) * kBillion);
+}
+
+Status bump_and_compact(bolt::WriteTx& tx, Revision revision) {
+  const RevisionKey key(RevisionPair{revision, 0});
+  TRY_ASSIGN(bolt::Bucket * keys, tx.create_bucket_if_missing(schema::kKey));
+  TRY(keys->put(key.view(), ""));
+  TRY_ASSIGN(bolt::Bucket * meta, tx.create_bucket_if_missing(schema::kMeta));
+  return meta->put(schema::kScheduledCompactRev, key.view());
+}
+
 }  // namespace etcd::mvcc

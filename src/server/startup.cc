@@ -9,8 +9,8 @@
 #include "base/check.h"
 #include "base/go_text.h"
 #include "cluster/version.h"
+#include "restore/marker.h"
 #include "server/build_info.h"
-#include "server/restore_marker.h"
 #include "server/validate.h"
 #include "wal/wal.h"
 
@@ -176,7 +176,8 @@ Status inspect_data_dir(const Config& config, base::FileSystem& files, base::Log
   if (!names.has_value() && names.error().code != Errc::kNotExist) {
     return fail(Errc::kInvalid, "failed to list data directory " + folder + ": " + describe(names.error()));
   }
-  if (const std::string marker = base::join_path(folder, kRestoreMarker); files.exists(marker)) {
+  if (const std::string marker = base::join_path(folder, restore::kRestoreMarker);
+      files.exists(marker)) {
     return fail(Errc::kInvalid, "a restore is running or was interrupted, since " + marker +
                                     " exists; run the restore again");
   }

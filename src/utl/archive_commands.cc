@@ -11,11 +11,11 @@
 #include "base/typed_time.h"
 #include "cli/output.h"
 #include "cluster/member.h"
+#include "restore/archive_restore.h"
 #include "utl/archive_check.h"
 #include "utl/archive_follow.h"
 #include "utl/archive_listing.h"
 #include "utl/archive_removal.h"
-#include "utl/archive_restore.h"
 #include "utl/file_owner.h"
 #include "utl/opened_archive.h"
 #include "utl/past_commands.h"
@@ -34,7 +34,7 @@ tl::unexpected<cli::Failure> archive_failure(const Error& error) {
   return cli::failed(cli::kExitError, text_of(error));
 }
 
-Result<ArchiveRestoreOptions> restore_options(const Settings& settings) {
+Result<restore::ArchiveRestoreOptions> restore_options(const Settings& settings) {
   const Settings::Archive& flags = settings.archive;
   if (!flags.copy.empty() && (flags.name.empty() || flags.to != "newest"))
     return fail(Errc::kInvalid, "--copy restores the newest state of the member --name");
@@ -43,13 +43,13 @@ Result<ArchiveRestoreOptions> restore_options(const Settings& settings) {
   TRY_ASSIGN(auto members, cluster::parse_initial_cluster(flags.initial_cluster));
   TRY(cluster::check_initial_cluster(members,
                                      flags.name.empty() ? members.front().name : flags.name));
-  return ArchiveRestoreOptions{.members = std::move(members),
-                               .name = flags.name,
-                               .data_folder = settings.data_folder,
-                               .wal_folder = settings.restore.wal_folder};
+  return restore::ArchiveRestoreOptions{.members = std::move(members),
+                                        .name = flags.name,
+                                        .data_folder = settings.data_folder,
+                                        .wal_folder = settings.restore.wal_folder};
 }
 
-std::string describe_restored(const ArchiveRestored& restored) {
+std::string describe_restored(const restore::ArchiveRestored& restored) {
   std::string text = "Restored revision " + std::to_string(restored.state.revision.value) +
                      " of cluster " + cluster::to_hex(restored.source.history->cluster) +
                      ", as it was at " + archive::time_text(restored.state.time_ms) + ".\n" +
@@ -62,7 +62,8 @@ std::string describe_restored(const ArchiveRestored& restored) {
 
 // A member that runs writes to the archive, so that "newest" is another state from then on. And
 // "15m ago" is another time on each host.
-void print_advice_for_other_hosts(const ArchiveRestoreOptions& options, const std::string& to) {
+void print_advice_for_other_hosts(const restore::ArchiveRestoreOptions& options,
+                                  const std::string& to) {
   if (options.name.empty() || options.members.size() == 1) return;
   cli::print_line("Restore all other members before you start the first.");
   if (options.target.time_ms && base::parse_ago(to))
@@ -96,7 +97,7 @@ Outcome run_archive_restore(const Arguments& arguments, const Settings& given, c
     options->follower = &follower;
   }
   const auto restored =
-      restore_archive(archive->store(), world.files, *options, world.log, world.progress);
+      restore::restore_archive(archive->store(), world.files, *options, world.log, world.progress);
   if (!restored) return archive_failure(restored.error());
   warn_of_shortfall(restored->source);
   cli::print(describe_restored(*restored));

@@ -1,4 +1,4 @@
-#include "utl/archive_restore.h"
+#include "restore/archive_restore.h"
 
 #include <gtest/gtest.h>
 
@@ -16,12 +16,13 @@ TEST(ArchiveRestore, GivesMembersOfOneClusterWhileTheArchiveGrows) {
   std::vector<archive::Chain> catalog = archive::read_catalog(store.list("").value());
   const auto cluster_of = [&](const std::string& name) -> Result<ClusterId> {
     base::CrashFs disk;
-    const ArchiveRestoreOptions options{.catalog = catalog,
-                                        .target = {.revision = Revision(3)},
-                                        .members = {{"a", {"http://a:1"}}, {"b", {"http://b:1"}}},
-                                        .name = name,
-                                        .data_folder = "/etcd"};
-    TRY(restore_archive(store, disk, options, base::null_logger(), testing::kGoOn));
+    const restore::ArchiveRestoreOptions options{
+        .catalog = catalog,
+        .target = {.revision = Revision(3)},
+        .members = {{"a", {"http://a:1"}}, {"b", {"http://b:1"}}},
+        .name = name,
+        .data_folder = "/etcd"};
+    TRY(restore::restore_archive(store, disk, options, base::null_logger(), testing::kGoOn));
     node::StartOptions start;
     start.data_folder = options.data_folder;
     start.name = name;

@@ -8,6 +8,8 @@
 #include "cli/output.h"
 #include "cli/product.h"
 #include "cluster/version.h"
+#include "restore/restore.h"
+#include "restore/snapshot_copy.h"
 #include "utl/archive_commands.h"
 #include "utl/data_folder.h"
 #include "utl/db_lock.h"
@@ -17,9 +19,7 @@
 #include "utl/member_lists.h"
 #include "utl/migration.h"
 #include "utl/printing.h"
-#include "utl/restore.h"
 #include "utl/restore_host.h"
-#include "utl/snapshot_copy.h"
 #include "utl/snapshot_status.h"
 #include "utl/space_command.h"
 
@@ -52,7 +52,7 @@ Outcome show_status(const Arguments& arguments, const Settings& settings, const 
   if (!db) return failure(db.error());
   const auto status = snapshot_status(*db, world.progress);
   if (!status) return failure(status.error());
-  const Status checked = check_snapshot_digest(world.files, arguments[0], world.progress);
+  const Status checked = restore::check_snapshot_digest(world.files, arguments[0], world.progress);
   if (!checked) return failure(checked.error());
   cli::print(print_status(*status, format));
   return {};
@@ -91,7 +91,7 @@ Outcome run_restore(const Arguments& arguments, const Settings& given, const Wor
   if (!prepared) return failure(prepared.error());
   const auto cluster = new_cluster(flags, world);
   if (!cluster) return failure(cluster.error());
-  RestoreOptions options{
+  restore::RestoreOptions options{
       .snapshot = arguments[0],
       .check_digest = !flags.skip_hash_check,
       .data_folder = settings.data_folder.empty() ? flags.name + ".etcd" : settings.data_folder,
@@ -100,7 +100,8 @@ Outcome run_restore(const Arguments& arguments, const Settings& given, const Wor
       .initial_map_bytes = flags.initial_map_bytes,
       .replacement = host.replacement()};
   options.set_owner = owner_keeper(options.data_folder);
-  const Status restored = restore(world.files, *cluster, options, world.log, world.progress);
+  const Status restored =
+      restore::restore(world.files, *cluster, options, world.log, world.progress);
   if (!restored) return failure(restored.error());
   host.report({options.data_folder});
   return {};

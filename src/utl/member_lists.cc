@@ -4,9 +4,6 @@
 #include <set>
 
 #include "base/url.h"
-#include "bolt/read_file.h"
-#include "bolt/schema.h"
-#include "cluster/member.h"
 
 namespace etcd::utl {
 
@@ -28,17 +25,6 @@ Result<MemberList> checked_members(const MemberFlags& flags, const cluster::Reso
     TRY(cluster::check_advertised(*local, base::to_strings(advertised), resolve));
   TRY(cluster::check_initial_cluster(initial, flags.name));
   return initial;
-}
-
-Result<MemberList> members_in_db(base::FileSystem& files, const std::string& path) {
-  TRY_ASSIGN(const bolt::ReadTx db, bolt::read_file(files, path));
-  MemberList members;
-  TRY(db.for_each(bolt::schema::kMembers, [&](std::string_view, std::string_view json) -> Status {
-    TRY_ASSIGN(const cluster::Member member, cluster::parse_member(json));
-    if (member.is_started()) members.push_back({member.name, member.peer_urls});
-    return {};
-  }));
-  return members;
 }
 
 Status check_same_members(const MemberLists& lists, const std::string& name) {

@@ -4,7 +4,6 @@
 #include <string>
 #include <vector>
 
-#include "base/file.h"
 #include "base/result.h"
 #include "cluster/bootstrap.h"
 
@@ -20,9 +19,6 @@ struct MemberFlags {
 
 // Checks the flags like a server that starts a new cluster, with the same error texts.
 Result<MemberList> checked_members(const MemberFlags& flags, const cluster::ResolveUrls& resolve);
-
-// The members that have started, by the db at `path`. Errors: those of bolt.
-Result<MemberList> members_in_db(base::FileSystem& files, const std::string& path);
 
 struct MemberLists {
   MemberList of_settings;

@@ -6,11 +6,11 @@
 #include "base/url.h"
 #include "base/wire.h"
 #include "bolt/read_file.h"
+#include "restore/restore.h"
 #include "utl/data_folder.h"
 #include "utl/defragment.h"
 #include "utl/history_hash.h"
 #include "utl/migration.h"
-#include "utl/restore.h"
 #include "utl/snapshot_status.h"
 #include "utl/testing/sample.h"
 #include "wal/wal.h"
@@ -35,8 +35,8 @@ class Offline : public ::testing::Test {
   Offline() {
     testing::write_file(disk_, "/s.db", testing::snapshot_bytes(*testing::member_with_history()));
     const auto cluster = cluster::bootstrap({{"a", {"http://a:1"}}}, "token", "a");
-    EXPECT_TRUE(
-        restore(disk_, *cluster, {.snapshot = "/s.db", .data_folder = kFolder}, log_, kGoOn));
+    EXPECT_TRUE(restore::restore(disk_, *cluster, {.snapshot = "/s.db", .data_folder = kFolder},
+                                 log_, kGoOn));
     disk_.sync_all();
     lines_->text.clear();
   }

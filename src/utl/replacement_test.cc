@@ -6,9 +6,10 @@
 #include <set>
 
 #include "node/recovery.h"
-#include "server/restore_marker.h"
+#include "restore/founding.h"
+#include "restore/marker.h"
+#include "restore/restore.h"
 #include "utl/member_lists.h"
-#include "utl/restore.h"
 #include "utl/testing/sample.h"
 
 namespace etcd::utl {
@@ -30,8 +31,8 @@ struct UsedHost {
   }
 
   Status restore_as(const std::string& token) {
-    return restore(disk, *cluster::bootstrap(kOnlyA, token, "a"), options, base::null_logger(),
-                   testing::kGoOn);
+    return restore::restore(disk, *cluster::bootstrap(kOnlyA, token, "a"), options,
+                            base::null_logger(), testing::kGoOn);
   }
   Result<node::Recovery> start() {
     node::StartOptions start;
@@ -45,7 +46,7 @@ struct UsedHost {
     const auto member = start();
     return member && member->cluster_id == cluster::bootstrap(kOnlyA, token, "a")->cluster_id;
   }
-  bool is_marked() { return disk.exists(base::join_path("/m", server::kRestoreMarker)); }
+  bool is_marked() { return disk.exists(base::join_path("/m", restore::kRestoreMarker)); }
 
   // All files and folders below the root.
   std::vector<std::string> paths() {
@@ -75,8 +76,8 @@ struct UsedHost {
   }
 
   base::CrashFs disk;
-  Replacement replacement{.label = "T"};
-  RestoreOptions options{.snapshot = "/s.db", .data_folder = "/m"};
+  restore::Replacement replacement{.label = "T"};
+  restore::RestoreOptions options{.snapshot = "/s.db", .data_folder = "/m"};
 };
 
 class ReplacementTest : public ::testing::TestWithParam<const char*> {};
@@ -86,7 +87,7 @@ TEST_P(ReplacementTest, KeepsEachOldMemberAside) {
   UsedHost host(GetParam());
   const FileContents old = host.files();
   std::string kept;
-  host.replacement.on_kept = [&](const FolderSwap& swap) { kept += swap.aside + " "; };
+  host.replacement.on_kept = [&](const restore::FolderSwap& swap) { kept += swap.aside + " "; };
   ASSERT_TRUE(host.restore_as("first"));
   ASSERT_TRUE(host.restore_as("second"));
   EXPECT_EQ(kept, host.options.wal_folder.empty()
@@ -183,7 +184,7 @@ TEST_P(ReplacementTest, LosesNothingWhenThePowerFails) {
 
 TEST(MemberLists, RejectsSettingsThatNameOtherPeersThanTheBackup) {
   UsedHost host("");
-  const MemberList backup = members_in_db(host.disk, "/m/member/snap/db").value();
+  const MemberList backup = restore::members_in_db(host.disk, "/m/member/snap/db").value();
   EXPECT_TRUE(check_same_members({{{"a", {"http://moved:1"}}}, backup}, "a"));
   EXPECT_TRUE(check_same_members({{{"x", {"http://x:1"}}}, backup}, "x"));
   const MemberList two = {{"a", {"http://a:1"}}, {"b", {"http://b:1"}}};

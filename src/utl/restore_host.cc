@@ -16,11 +16,12 @@
 #include "base/url.h"
 #include "base/whole_file.h"
 #include "cli/output.h"
+#include "restore/founding.h"
+#include "restore/snapshot_copy.h"
 #include "server/default_host.h"
 #include "utl/data_folder.h"
 #include "utl/file_owner.h"
 #include "utl/member_lists.h"
-#include "utl/snapshot_copy.h"
 
 namespace etcd::utl {
 
@@ -119,7 +120,7 @@ Status RestoreHost::take_folders(const ServerSettings& server) {
   settings_.data_folder = real_folder(settings_.data_folder);
   if (!wal.empty()) wal = real_folder(wal);
   replacement_.label = time_for_names();
-  replacement_.on_kept = [this](const FolderSwap& swap) {
+  replacement_.on_kept = [this](const restore::FolderSwap& swap) {
     kept_ += "The old " + swap.place + " is kept as " + swap.aside + "\n";
   };
   return take_owner(server);
@@ -155,7 +156,7 @@ Status RestoreHost::take_members(const ServerSettings& server, std::string& name
   }
   if (given.has_initial_cluster) return {};
   replacement_.check_db = [this, members, name](const std::string& db) -> Status {
-    TRY_ASSIGN(const auto before, members_in_db(world_.files, db));
+    TRY_ASSIGN(const auto before, restore::members_in_db(world_.files, db));
     return check_same_members({.of_settings = members, .of_backup = before}, name);
   };
   return {};
@@ -169,7 +170,7 @@ Status RestoreHost::prepare_snapshot(const std::string& snapshot) {
   TRY(take_members(server, flags.name, flags.initial_cluster));
   if (settings_.host.has_token) return {};
   // With the server's own token the cluster would keep its id, and accept members with other data.
-  TRY_ASSIGN(const std::string fingerprint, snapshot_fingerprint(world_.files, snapshot));
+  TRY_ASSIGN(const std::string fingerprint, restore::snapshot_fingerprint(world_.files, snapshot));
   flags.token = base::to_hex(fingerprint) + "/" + std::to_string(flags.revision_bump);
   return {};
 }

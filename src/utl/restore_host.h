@@ -11,8 +11,8 @@
 
 #include "base/result.h"
 #include "cli/flag.h"
+#include "restore/restore.h"
 #include "utl/commands.h"
-#include "utl/restore.h"
 #include "utl/server_settings.h"
 
 namespace etcd::utl {
@@ -31,7 +31,7 @@ class RestoreHost {
 
   const Settings& settings() const { return settings_; }
   // For RestoreOptions; null without --settings-from.
-  const Replacement* replacement() const { return is_used() ? &replacement_ : nullptr; }
+  const restore::Replacement* replacement() const { return is_used() ? &replacement_ : nullptr; }
 
   // Prints what was replaced, or a warning if the environment names other folders than these.
   void report(const std::vector<std::string>& data_folders) const;
@@ -46,7 +46,7 @@ class RestoreHost {
 
   Settings settings_;
   const World& world_;
-  Replacement replacement_;
+  restore::Replacement replacement_;
   std::string owner_;  // "uid:gid", if the files get one
   std::string kept_;   // lines about the old folders
 };

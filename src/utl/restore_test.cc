@@ -1,4 +1,4 @@
-#include "utl/restore.h"
+#include "restore/restore.h"
 
 #include <gtest/gtest.h>
 
@@ -31,8 +31,8 @@ struct RestoreWorld {
     return bytes;
   }
   Status restore(const Progress& progress = kGoOn) {
-    return utl::restore(disk, *cluster::bootstrap(initial, "token", "a"), options,
-                        base::null_logger(), progress);
+    return restore::restore(disk, *cluster::bootstrap(initial, "token", "a"), options,
+                            base::null_logger(), progress);
   }
   // Starts like a server.
   Result<node::Recovery> start() {
@@ -47,7 +47,7 @@ struct RestoreWorld {
 
   std::vector<cluster::InitialMember> initial;
   CrashFs disk;
-  RestoreOptions options{.snapshot = "/s.db", .data_folder = "/m/etcd"};
+  restore::RestoreOptions options{.snapshot = "/s.db", .data_folder = "/m/etcd"};
 };
 
 const std::vector<std::string> kSnapshotAlone = {"s.db"};

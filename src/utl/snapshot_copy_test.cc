@@ -1,4 +1,4 @@
-#include "utl/snapshot_copy.h"
+#include "restore/snapshot_copy.h"
 
 #include <gtest/gtest.h>
 
@@ -26,8 +26,8 @@ void expect_exact_copy(std::size_t size, bool check_digest) {
   base::CrashFs disk;
   const std::string db = numbered_pages(size);
   testing::write_file(disk, "/s.db", db + base::sha256(db));
-  const Status copied =
-      copy_db(disk, {.from = "/s.db", .to = "/db", .check_digest = check_digest}, testing::kGoOn);
+  const Status copied = restore::copy_db(
+      disk, {.from = "/s.db", .to = "/db", .check_digest = check_digest}, testing::kGoOn);
   ASSERT_TRUE(copied) << describe(copied.error());
   EXPECT_TRUE(disk.contents("/db") == db) << size;
 }
@@ -43,7 +43,7 @@ TEST(SnapshotCopy, ChecksTheDigestWithoutCopying) {
   const auto passes = [](const std::string& bytes) {
     base::CrashFs disk;
     testing::write_file(disk, "/s.db", bytes);
-    return check_snapshot_digest(disk, "/s.db", testing::kGoOn).has_value();
+    return restore::check_snapshot_digest(disk, "/s.db", testing::kGoOn).has_value();
   };
   const std::string db = numbered_pages(kMegabyte + kPageBytes);
   const std::string whole = db + base::sha256(db);
@@ -69,7 +69,8 @@ TEST(SnapshotCopy, NoticesAFileThatBecomesShorter) {
   const auto cut = [&](std::uint64_t, std::uint64_t) {
     return disk.open("/s.db", base::OpenMode::kReadWrite).value()->truncate(3 * kMegabyte);
   };
-  const Status copied = copy_db(disk, {.from = "/s.db", .to = "/db", .check_digest = false}, cut);
+  const Status copied =
+      restore::copy_db(disk, {.from = "/s.db", .to = "/db", .check_digest = false}, cut);
   ASSERT_FALSE(copied);
   EXPECT_EQ(copied.error().detail, "read /s.db: the file became shorter while it was read");
 }

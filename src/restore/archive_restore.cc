@@ -1,4 +1,4 @@
-#include "utl/archive_restore.h"
+#include "restore/archive_restore.h"
 
 #include <algorithm>
 #include <utility>
@@ -7,24 +7,20 @@
 #include "archive/folder_store.h"
 #include "archive/known_writers.h"
 #include "cluster/member.h"
-#include "utl/data_folder.h"
-#include "utl/snapshot_copy.h"
+#include "mvcc/newest_revision.h"
+#include "restore/snapshot_copy.h"
 
-namespace etcd::utl {
+namespace etcd::restore {
 
 namespace {
 
-constexpr std::int64_t kBillion = 1'000'000'000;
-
-// A full billion, and one at least above all revisions that clients can have seen: their watches
-// end, and caches are filled again.
 Revision revision_above(const std::vector<archive::Chain>& catalog) {
   std::int64_t newest = 0;
   for (const archive::Chain& chain : catalog) {
     for (const archive::LogFile& file : chain.logs) newest = std::max(newest, file.revision.value);
     for (const archive::Base& base : chain.bases) newest = std::max(newest, base.revision.value);
   }
-  return Revision((newest / kBillion + 2) * kBillion);
+  return mvcc::revision_far_above(Revision(newest));
 }
 
 // Hosts that restore different states must get different clusters. Later files in the archive do
@@ -91,7 +87,8 @@ class ArchiveRestore {
   // All members begin with the same db.
   Status make_db(const std::string& path) {
     if (!done_.data_folders.empty()) {
-      const std::string first = apply::db_path(snap_folder_of(done_.data_folders.front()));
+      const std::string first =
+          apply::db_path(base::join_path(done_.data_folders.front(), "member/snap"));
       return copy_db(files_, {.from = first, .to = path, .check_digest = false}, progress_);
     }
     const archive::Source& source = done_.source;
@@ -150,4 +147,4 @@ Result<ArchiveRestored> restore_archive(archive::Store& store, base::FileSystem&
   return ArchiveRestore(store, files, options, log, progress).run();
 }
 
-}  // namespace etcd::utl
+}  // namespace etcd::restore

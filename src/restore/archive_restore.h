@@ -13,10 +13,10 @@
 #include "base/log.h"
 #include "base/result.h"
 #include "cluster/bootstrap.h"
-#include "utl/progress.h"
-#include "utl/restore.h"
+#include "restore/progress.h"
+#include "restore/restore.h"
 
-namespace etcd::utl {
+namespace etcd::restore {
 
 struct ArchiveRestoreOptions {
   std::vector<archive::Chain> catalog = {};
@@ -41,9 +41,9 @@ struct ArchiveRestored {
 
 // Every machine that restores the same target gets a member of the same cluster; of another state
 // it is another cluster, whose members refuse each other. Errors: those of archive/target.h,
-// archive/rebuild.h and utl/restore.h; then nothing is left behind.
+// archive/rebuild.h and restore/restore.h; then nothing is left behind.
 Result<ArchiveRestored> restore_archive(archive::Store& store, base::FileSystem& files,
                                         const ArchiveRestoreOptions& options, base::Logger& log,
                                         const Progress& progress);
 
-}  // namespace etcd::utl
+}  // namespace etcd::restore

@@ -1,4 +1,4 @@
-#include "utl/founding.h"
+#include "restore/founding.h"
 
 #include <algorithm>
 #include <memory>
@@ -9,14 +9,14 @@
 #include "apply/db_meta.h"
 #include "base/big_endian.h"
 #include "bolt/db.h"
+#include "bolt/read_file.h"
 #include "bolt/schema.h"
 #include "cluster/v2_store.h"
 #include "mvcc/newest_revision.h"
-#include "mvcc/revision_key.h"
 #include "wal/snap_file.h"
 #include "wal/wal.h"
 
-namespace etcd::utl {
+namespace etcd::restore {
 
 namespace {
 
@@ -59,9 +59,8 @@ Status set_index(bolt::Bucket& meta, const raft::SnapshotMetadata& snapshot) {
   return meta.put(schema::kConfState, apply::conf_state_json(snapshot.conf_state));
 }
 
-// Puts an empty record at the new revision. The server compacts up to it when it starts.
-Status bump_revision(bolt::Bucket& keys, bolt::Bucket& meta, std::int64_t newest,
-                     std::uint64_t amount, base::Logger& log) {
+Status bump_revision(bolt::WriteTx& tx, std::int64_t newest, std::uint64_t amount,
+                     base::Logger& log) {
   if (newest > kMaxRevision || amount > static_cast<std::uint64_t>(kMaxRevision - newest)) {
     return fail(Errc::kInvalid, "--bump-revision " + std::to_string(amount) +
                                     " is too large for revision " + std::to_string(newest));
@@ -69,10 +68,8 @@ Status bump_revision(bolt::Bucket& keys, bolt::Bucket& meta, std::int64_t newest
   const std::int64_t bumped = newest + static_cast<std::int64_t>(amount);
   log.info("bumping latest revision",
            {{"latest-revision", newest}, {"bump-amount", amount}, {"new-latest-revision", bumped}});
-  const mvcc::RevisionKey key(RevisionPair{Revision(bumped), 0});
-  TRY(keys.put(key.view(), ""));
   log.info("marking revision compacted", {{"revision", bumped}});
-  return meta.put(schema::kScheduledCompactRev, key.view());
+  return mvcc::bump_and_compact(tx, Revision(bumped));
 }
 
 void log_members(const cluster::Bootstrap& cluster, base::Logger& log) {
@@ -90,7 +87,7 @@ void log_members(const cluster::Bootstrap& cluster, base::Logger& log) {
 Status found_db(base::FileSystem& files, const std::string& db_path, const DbFounding& founding) {
   TRY_ASSIGN(const auto db, bolt::Db::open_existing(files, db_path, {}));
   TRY_ASSIGN(bolt::WriteTx tx, db->begin_write());
-  TRY_ASSIGN(bolt::Bucket * keys, existing_bucket(tx, schema::kKey));
+  TRY(existing_bucket(tx, schema::kKey));
   TRY_ASSIGN(bolt::Bucket * meta, existing_bucket(tx, schema::kMeta));
   founding.log.info("Trimming membership information from the backend...");
   TRY(apply::replace_members(tx, founding.cluster.members));
@@ -100,7 +97,7 @@ Status found_db(base::FileSystem& files, const std::string& db_path, const DbFou
     if (raise > 0) TRY(clear_bucket(tx, schema::kAlarm));
     const std::uint64_t bump =
         raise > 0 ? static_cast<std::uint64_t>(raise) : founding.revision_bump;
-    if (bump > 0) TRY(bump_revision(*keys, *meta, newest.value, bump, founding.log));
+    if (bump > 0) TRY(bump_revision(tx, newest.value, bump, founding.log));
   }
   TRY(set_index(*meta, first_snapshot(founding.cluster)));
   TRY(tx.commit());
@@ -126,4 +123,16 @@ Status found_log(base::FileSystem& files, const std::string& snap_folder,
   return log->save_snapshot({metadata.index, metadata.term, metadata.conf_state});
 }
 
-}  // namespace etcd::utl
+Result<std::vector<cluster::InitialMember>> members_in_db(base::FileSystem& files,
+                                                          const std::string& path) {
+  TRY_ASSIGN(const bolt::ReadTx db, bolt::read_file(files, path));
+  std::vector<cluster::InitialMember> members;
+  TRY(db.for_each(bolt::schema::kMembers, [&](std::string_view, std::string_view json) -> Status {
+    TRY_ASSIGN(const cluster::Member member, cluster::parse_member(json));
+    if (member.is_started()) members.push_back({member.name, member.peer_urls});
+    return {};
+  }));
+  return members;
+}
+
+}  // namespace etcd::restore

@@ -1,6 +1,6 @@
 // Exchanges a member's folders for restored ones, and keeps the old ones under other names.
 //
-// It only renames. A marker (server/restore_marker.h) is durable before the first rename and is
+// It only renames. A marker (restore/marker.h) is durable before the first rename and is
 // removed after the last. So after any failure or power loss the folders are all old, all new, or
 // marked.
 #pragma once
@@ -11,7 +11,7 @@
 #include "base/file.h"
 #include "base/result.h"
 
-namespace etcd::utl {
+namespace etcd::restore {
 
 // Three paths in one parent folder.
 struct FolderSwap {
@@ -25,4 +25,4 @@ struct FolderSwap {
 Status swap_folders(base::FileSystem& files, const std::string& data_folder,
                     const std::vector<FolderSwap>& swaps);
 
-}  // namespace etcd::utl
+}  // namespace etcd::restore

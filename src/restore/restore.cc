@@ -1,4 +1,4 @@
-#include "utl/restore.h"
+#include "restore/restore.h"
 
 #include <algorithm>
 #include <filesystem>
@@ -10,11 +10,10 @@
 #include "apply/snapshot.h"
 #include "base/go_text.h"
 #include "base/new_folders.h"
-#include "utl/data_folder.h"
-#include "utl/founding.h"
-#include "utl/snapshot_copy.h"
+#include "restore/founding.h"
+#include "restore/snapshot_copy.h"
 
-namespace etcd::utl {
+namespace etcd::restore {
 
 namespace {
 
@@ -80,7 +79,7 @@ class Restore {
   const Replacement* const replacement_ = options_.replacement;
   const std::string member_ = base::join_path(options_.data_folder, "member");
   const std::string unfinished_ = base::join_path(options_.data_folder, kUnfinished);
-  const std::string wal_ = options_.wal_folder.empty() ? wal_folder_of(options_.data_folder)
+  const std::string wal_ = options_.wal_folder.empty() ? base::join_path(member_, "wal")
                                                        : without_slash(options_.wal_folder);
   // If the log belongs into the member's folder, it is built together with the rest of the folder.
   const std::optional<std::string> wal_in_member_ = path_below(member_, wal_);
@@ -143,7 +142,7 @@ Status Restore::put_in_place() {
 // A server locks its db and its newest WAL segment.
 Status Restore::lock_old_member() {
   locks_.clear();
-  std::vector<std::string> paths = {apply::db_path(snap_folder_of(options_.data_folder))};
+  std::vector<std::string> paths = {apply::db_path(base::join_path(member_, "snap"))};
   std::vector<std::string> segments = files_.list(wal_).value_or(std::vector<std::string>());
   std::erase_if(segments, [](const std::string& name) { return !name.ends_with(".wal"); });
   if (!segments.empty()) paths.push_back(base::join_path(wal_, segments.back()));
@@ -218,7 +217,7 @@ base::Logger::Fields Restore::description() const {
   return {{"path", options_.snapshot},
           {"wal-dir", wal_},
           {"data-dir", options_.data_folder},
-          {"snap-dir", snap_folder_of(options_.data_folder)},
+          {"snap-dir", base::join_path(member_, "snap")},
           {"initial-memory-map-size", options_.initial_map_bytes}};
 }
 
@@ -229,4 +228,4 @@ Status restore(base::FileSystem& files, const cluster::Bootstrap& cluster,
   return Restore(files, cluster, options, log, progress).run();
 }
 
-}  // namespace etcd::utl
+}  // namespace etcd::restore

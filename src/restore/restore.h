@@ -15,10 +15,10 @@
 #include "base/log.h"
 #include "base/result.h"
 #include "cluster/bootstrap.h"
-#include "utl/folder_swap.h"
-#include "utl/progress.h"
+#include "restore/folder_swap.h"
+#include "restore/progress.h"
 
-namespace etcd::utl {
+namespace etcd::restore {
 
 // For a restore into folders that may have a member. The old member becomes
 // <data_folder>/before-<label>, a WAL outside of it <wal_folder>.before-<label>.
@@ -39,7 +39,7 @@ struct RestoreOptions {
   bool check_digest = true;
   std::string data_folder = {};              // must not exist, or be empty
   std::string wal_folder = {};               // must not exist; empty: <data_folder>/member/wal
-  std::uint64_t revision_bump = 0;           // as in utl/founding.h
+  std::uint64_t revision_bump = 0;           // as in restore/founding.h
   Revision new_revision = {};                // the same; with it go the alarms
   std::uint64_t initial_map_bytes = 0;       // only logged
   const Replacement* replacement = nullptr;  // with it, both folders may exist
@@ -52,4 +52,4 @@ struct RestoreOptions {
 Status restore(base::FileSystem& files, const cluster::Bootstrap& cluster,
                const RestoreOptions& options, base::Logger& log, const Progress& progress);
 
-}  // namespace etcd::utl
+}  // namespace etcd::restore

@@ -1,11 +1,11 @@
-#include "utl/folder_swap.h"
+#include "restore/folder_swap.h"
 
 #include <ranges>
 #include <utility>
 
-#include "server/restore_marker.h"
+#include "restore/marker.h"
 
-namespace etcd::utl {
+namespace etcd::restore {
 
 namespace {
 
@@ -14,7 +14,7 @@ class Swapping {
   Swapping(base::FileSystem& files, const std::string& data_folder)
       : files_(files),
         data_folder_(data_folder),
-        marker_(base::join_path(data_folder, server::kRestoreMarker)) {}
+        marker_(base::join_path(data_folder, kRestoreMarker)) {}
 
   Status run(const std::vector<FolderSwap>& swaps) {
     const bool was_marked = files_.exists(marker_);
@@ -71,4 +71,4 @@ Status swap_folders(base::FileSystem& files, const std::string& data_folder,
   return Swapping(files, data_folder).run(swaps);
 }
 
-}  // namespace etcd::utl
+}  // namespace etcd::restore

@@ -5,8 +5,8 @@
 
 #include <string_view>
 
-namespace etcd::server {
+namespace etcd::restore {
 
 inline constexpr std::string_view kRestoreMarker = "restore-in-progress";
 
-}  // namespace etcd::server
+}  // namespace etcd::restore

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "base/file.h"
 #include "base/ids.h"
@@ -14,7 +15,7 @@
 #include "base/result.h"
 #include "cluster/bootstrap.h"
 
-namespace etcd::utl {
+namespace etcd::restore {
 
 // In one transaction, replaces the members in the db by those of the new cluster, and its
 // consistent index by the last index of the new log. A `revision_bump` above 0 is added to the
@@ -34,4 +35,8 @@ Status found_db(base::FileSystem& files, const std::string& db_path, const DbFou
 Status found_log(base::FileSystem& files, const std::string& snap_folder,
                  const std::string& wal_folder, const cluster::Bootstrap& cluster);
 
-}  // namespace etcd::utl
+// The members that have started, by the db at `path`. Errors: those of bolt.
+Result<std::vector<cluster::InitialMember>> members_in_db(base::FileSystem& files,
+                                                          const std::string& path);
+
+}  // namespace etcd::restore

@@ -9,9 +9,9 @@
 
 #include "base/file.h"
 #include "base/result.h"
-#include "utl/progress.h"
+#include "restore/progress.h"
 
-namespace etcd::utl {
+namespace etcd::restore {
 
 struct SnapshotCopy {
   std::string from;          // the snapshot file
@@ -33,4 +33,4 @@ Status check_snapshot_digest(base::FileSystem& files, const std::string& path,
 // db's meta pages and of the file's end, where the digest is.
 Result<std::string> snapshot_fingerprint(base::FileSystem& files, const std::string& path);
 
-}  // namespace etcd::utl
+}  // namespace etcd::restore

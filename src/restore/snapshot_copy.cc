@@ -1,4 +1,4 @@
-#include "utl/snapshot_copy.h"
+#include "restore/snapshot_copy.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -12,7 +12,7 @@
 #include "base/sha256.h"
 #include "base/steady_write_back.h"
 
-namespace etcd::utl {
+namespace etcd::restore {
 
 namespace {
 
@@ -126,4 +126,4 @@ Result<std::string> snapshot_fingerprint(base::FileSystem& files, const std::str
   return base::sha256(beginning + end);
 }
 
-}  // namespace etcd::utl
+}  // namespace etcd::restore
