@@ -16,6 +16,7 @@ namespace etcd::apply {
 struct Delta {
   LogIndex from;
   LogIndex to;
+  Term term;               // This is the term of the entry at `to`.
   Revision from_revision;  // as of `from`: the key space's changes are those above it in `view`
   mvcc::ReadViewRef view;  // as of `to`
   std::vector<bolt::Write> others;  // to the other buckets, in their order

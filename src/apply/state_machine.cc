@@ -152,6 +152,7 @@ Delta StateMachine::take_delta() {
   Delta delta{
       .from = delta_begin_.index,
       .to = state_.applied,
+      .term = state_.term,
       .from_revision = delta_begin_.revision,
       .view = publish(),
       .others = {others.begin() + static_cast<std::ptrdiff_t>(delta_begin_.others), others.end()},

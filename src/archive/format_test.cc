@@ -60,6 +60,15 @@ TEST(LogFormat, KeepsItsBytes) {
   EXPECT_EQ(base::to_hex(SampleLog().encoded()), kSampleHex);
 }
 
+TEST(LogFormat, KeepsTheBytesOfTermAndCompaction) {
+  std::string log;
+  append_delta(log,
+               {.from = LogIndex(4), .to = LogIndex(6), .term = Term(2), .compacted = Revision(3)});
+  EXPECT_EQ(base::to_hex(log), "0a080804100640024803");
+  EXPECT_EQ(read_log(log)->front().term, Term(2));
+  EXPECT_EQ(read_log(log)->front().compacted, Revision(3));
+}
+
 TEST(LogFormat, ReadsWhatItWrote) {
   const SampleLog sample;
   const std::string log = sample.encoded() + sample.encoded();

@@ -52,7 +52,12 @@ Piece piece_of(const Delta& delta, Revision revision) {
 Result<Piece> encode_live(const apply::Delta& live, Moment moment, ChainId chain) {
   const Revision revision = live.view->revision();
   moment.revision = revision;
-  Delta delta{.from = live.from, .to = live.to, .moments = {moment}, .chain = chain};
+  Delta delta{.from = live.from,
+              .to = live.to,
+              .moments = {moment},
+              .chain = chain,
+              .term = live.term,
+              .compacted = std::max(live.view->compact_revision(), Revision(0))};
   auto changes = mvcc::changes(*live.view, live.from_revision.next(), revision);
   while (const auto change = changes.next()) delta.changes.push_back(*change);
   TRY(changes.status());
@@ -75,7 +80,9 @@ Result<Piece> encode_catch_up(const CatchUp& catch_up) {
               .to = meta.index,
               .moments = catch_up.moments,
               .whole = !PLANTED(archive_not_whole_after_a_hand_over),
-              .chain = catch_up.chain};
+              .chain = catch_up.chain,
+              .term = meta.term};
+  TRY_ASSIGN(delta.compacted, mvcc::scheduled_compaction(catch_up.db));
   TRY(add_new_changes(catch_up, delta));
   if (delta.whole) TRY(add_all_records(catch_up.db, delta));
   const std::string version =

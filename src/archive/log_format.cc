@@ -18,7 +18,7 @@ constexpr std::uint32_t kLogDeltas = 1;
 
 namespace delta_field {
 constexpr std::uint32_t kFrom = 1, kTo = 2, kMoments = 3, kChanges = 4, kWrites = 5, kWhole = 6;
-constexpr std::uint32_t kChain = 7;
+constexpr std::uint32_t kChain = 7, kTerm = 8, kCompacted = 9;
 }  // namespace delta_field
 namespace moment_field {
 constexpr std::uint32_t kTimeMs = 1, kRevision = 2, kSinceMs = 3;
@@ -151,6 +151,8 @@ Status read_delta_field(Delta& delta, const WireField& field) {
   if (is_number(field, delta_field::kTo)) delta.to.value = field.varint;
   if (is_number(field, delta_field::kWhole)) delta.whole = field.as_bool();
   if (is_number(field, delta_field::kChain)) delta.chain = field.varint;
+  if (is_number(field, delta_field::kTerm)) delta.term.value = field.varint;
+  if (is_number(field, delta_field::kCompacted)) delta.compacted.value = field.as_int64();
   if (is_bytes(field, delta_field::kMoments)) {
     TRY_ASSIGN(const Moment moment, read_moment(field.bytes));
     delta.moments.push_back(moment);
@@ -175,6 +177,7 @@ Result<Delta> read_delta(std::string_view bytes, Changes changes) {
     const bool skips = changes == Changes::kSkip && field.number == delta_field::kChanges;
     return skips ? Status() : read_delta_field(delta, field);
   }));
+  if (delta.compacted < Revision(0)) return fail(damaged_log("a negative revision"));
   if (delta.from >= delta.to) return fail(damaged_log("a delta that leads nowhere"));
   return delta;
 }
@@ -188,6 +191,8 @@ void append_delta(std::string& log, const Delta& delta) {
   head_writer.varint_if(delta_field::kFrom, delta.from.value);
   head_writer.varint_if(delta_field::kTo, delta.to.value);
   head_writer.varint_if(delta_field::kChain, delta.chain);
+  head_writer.varint_if(delta_field::kTerm, delta.term.value);
+  head_writer.int64_if(delta_field::kCompacted, delta.compacted.value);
   for (const Moment& moment : delta.moments)
     head_writer.bytes(delta_field::kMoments, moment_bytes(moment));
   const std::size_t size =

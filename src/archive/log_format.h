@@ -49,6 +49,9 @@ struct Delta {
   std::vector<BucketWrite> writes = {};    // They are in the order of the log.
   bool whole = false;                      // `writes` are all that these buckets hold
   std::uint64_t chain = 0;                 // This id of its chain is 0 in version 1.
+  // A member's WAL can continue from `to` only with these two. Older releases leave both at 0.
+  Term term = {};           // This is the term of the entry at `to`.
+  Revision compacted = {};  // This is the compact revision at `to`, or 0 if there is none.
 };
 
 // The most that a log file may hold, decompressed.

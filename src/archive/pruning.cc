@@ -18,12 +18,16 @@ constexpr std::size_t kMaxPrunedAtOnce = 100'000;
 
 // Says for each record, from the last to the first, whether it stays. SurvivingRecords needs less
 // memory, but a collision of its hashes would lose a key here.
-Result<std::vector<bool>> find_records_to_keep(const bolt::BucketView& records) {
+Result<std::vector<bool>> find_records_to_keep(const bolt::BucketView& records, Revision below) {
   std::vector<bool> stays;
   std::unordered_set<std::string_view> seen;
   bolt::Cursor cursor = records.cursor();
   for (cursor.last(); cursor.valid(); cursor.prev()) {
     TRY_ASSIGN(const mvcc::ChangeId change, mvcc::parse_revision_key(cursor.key()));
+    if (change.revision.main >= below) {
+      stays.push_back(true);
+      continue;
+    }
     TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(cursor.value()));
     const bool is_newest = seen.insert(kv.key).second;
     stays.push_back(stays.empty() || (is_newest && !change.tombstone));
@@ -34,11 +38,11 @@ Result<std::vector<bool>> find_records_to_keep(const bolt::BucketView& records) 
 
 }  // namespace
 
-Status prune(bolt::Db& db, const Progress& progress) {
+Status prune(bolt::Db& db, Revision below, const Progress& progress) {
   const bolt::ReadTx before = db.begin_read();
   TRY_ASSIGN(const auto records, before.bucket(bolt::schema::kKey));
   if (!records) return {};
-  TRY_ASSIGN(std::vector<bool> stays, find_records_to_keep(*records));
+  TRY_ASSIGN(std::vector<bool> stays, find_records_to_keep(*records, below));
   bolt::Cursor cursor = records->cursor();
   for (cursor.first(); cursor.valid();) {
     TRY(progress(0, 0));

@@ -66,6 +66,8 @@ class Rebuild {
   Status apply_changes(bolt::WriteTx& tx, const Delta& delta);
   Status apply_part(bolt::WriteTx& tx, const Delta& delta);
   Status compare_other_writers(bolt::WriteTx& tx, const LogFile& applied);
+  Status note_member_state(bolt::Bucket& meta, const Delta& delta);
+  Status prune_history(bolt::Db& db) const;
   Status shrink(bolt::Db& db);
   Status advance(std::uint64_t bytes) { return progress_(done_ += bytes, total_); }
 
@@ -96,8 +98,10 @@ Status Rebuild::read_state(const bolt::ReadTx& db) {
   state_.index = wanted_.base.index;
   state_.revision = std::max(revision, Revision(1));
   state_.time_ms = wanted_.base.time_ms;
-  if (!wanted_.is_begun) return {};
+  if (!wanted_.is_begun && !wanted_.is_for_member) return {};
   TRY_ASSIGN(const apply::DbMeta meta, apply::read_db_meta(db));
+  state_.term = meta.term;
+  if (!wanted_.is_begun) return {};
   state_.index = std::max(state_.index, meta.index);
   for (const LogFile& file : wanted_.chain.logs) {
     if (file.to <= state_.index) state_.time_ms = std::max(state_.time_ms, file.time_ms);
@@ -154,7 +158,7 @@ Status Rebuild::apply_log() {
     TRY(apply_file(*db, *file));
     if (!wanted_.drops_history || db->in_use_bytes() < 2 * pruned_bytes_ + kMinPrunedBytes)
       continue;
-    TRY(prune(*db, progress_));
+    TRY(prune_history(*db));
     pruned_bytes_ = db->in_use_bytes();
   }
   const Goal& goal = wanted_.goal;
@@ -165,10 +169,16 @@ Status Rebuild::apply_log() {
   return wanted_.drops_history ? shrink(*db) : Status();
 }
 
+Status Rebuild::prune_history(bolt::Db& db) const {
+  if (!wanted_.is_for_member) return prune(db, Goal().revision, progress_);
+  TRY_ASSIGN(const Revision compacted, mvcc::scheduled_compaction(db.begin_read()));
+  return prune(db, compacted, progress_);
+}
+
 // The base was within the members' quota, and so must the result be.
 Status Rebuild::shrink(bolt::Db& db) {
   if (db.size_bytes() < base_bytes_ + std::max(base_bytes_ / 10, kMinPrunedBytes)) return {};
-  TRY(prune(db, progress_));
+  TRY(prune_history(db));
   if (db.size_bytes() < db.in_use_bytes() + db.in_use_bytes() / 4) return {};
   const std::string copy = db_path_ + ".tmp.pruned";
   Status done = bolt::copy_compacted(wanted_.files, copy, db.begin_read());
@@ -207,7 +217,17 @@ Status Rebuild::apply_delta(bolt::WriteTx& tx, const Delta& delta) {
   state_.index = delta.to;
   if (!delta.moments.empty()) state_.time_ms = delta.moments.back().time_ms;
   TRY_ASSIGN(bolt::Bucket * meta, tx.create_bucket_if_missing(schema::kMeta));
+  if (wanted_.is_for_member) TRY(note_member_state(*meta, delta));
   return meta->put(schema::kConsistentIndex, base::big_endian(delta.to.value));
+}
+
+// The member resumes the compaction when it starts.
+Status Rebuild::note_member_state(bolt::Bucket& meta, const Delta& delta) {
+  state_.term = delta.term;
+  TRY(meta.put(schema::kTerm, base::big_endian(delta.term.value)));
+  if (delta.compacted == Revision(0)) return {};
+  const mvcc::RevisionKey mark(RevisionPair{delta.compacted, 0});
+  return meta.put(schema::kScheduledCompactRev, mark.view());
 }
 
 tl::unexpected<Error> two_contents(Revision revision, WriterId one, WriterId other) {
@@ -247,6 +267,7 @@ Status Rebuild::apply_changes(bolt::WriteTx& tx, const Delta& delta) {
 // The goal lies within the delta, or at its beginning.
 Status Rebuild::apply_part(bolt::WriteTx& tx, const Delta& delta) {
   is_within_delta_ = true;
+  state_.term = {};
   const Reach start{state_.index, state_.revision, state_.time_ms};
   const Revision before = start.revision;
   if (before >= wanted_.goal.revision && !wanted_.goal.is_in_outage) return {};

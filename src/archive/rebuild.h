@@ -39,6 +39,9 @@ struct Rebuilt {
   // The base's digest is not the one that its description has, though the base is sound: pages that
   // the db does not use got new content between the digest and the copy.
   bool has_other_digest = false;
+  // With `is_for_member`, this is the term of `index`; 0 if the log does not have that state
+  // exactly.
+  Term term = {};
   std::string shortfall = {};  // It says what `accepts_less` has let pass.
 };
 
@@ -57,10 +60,13 @@ struct Rebuilding {
   bool accepts_less = false;
   // Old versions of keys may be left out, so that the file stays about as large as the members'.
   bool drops_history = false;
+  // The db gets the term and the compact revision of its state, so that a member's WAL can continue
+  // it. Only versions below that revision are left out.
+  bool is_for_member = false;
 };
 
 // Writes the new file `db_path`, durably, from `base` on up to the goal. It holds the buckets as a
-// member has them, but for raft's index and the marks of compactions, which are the base's.
+// member has them, but for raft's term and the marks of compactions, which are the base's.
 // Errors: kCorrupt, kUnsupported and kNotExist if an object cannot be read, beginning with its name
 // or the base's folder; kInvalid, with the choices, if the users or leases of the goal are not
 // known, or if two writers have different changes at one revision; those of `store`, `files` and

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "raft/codec.h"
+#include "wal/log_contents.h"
 #include "wal/read_entries.h"
 #include "wal/replay.h"
 #include "wal/wal.h"
@@ -43,6 +44,22 @@ struct Found {
 std::vector<Snapshot> up_to(LogIndex committed, std::vector<Snapshot> snapshots) {
   std::erase_if(snapshots, [&](const Snapshot& snapshot) { return snapshot.index > committed; });
   return snapshots;
+}
+
+Result<LogContents> read_contents_from(base::FileSystem& files, const std::string& folder,
+                                       const Snapshot& begin) {
+  TRY_ASSIGN(const auto all, list_segments(files, folder));
+  TRY_ASSIGN(const auto names, segments_from(all, begin.index));
+  TRY_ASSIGN(const auto segments, open_segments(files, folder, names, base::OpenMode::kRead));
+  Replay replay(begin);
+  TRY_ASSIGN(const LogEnd end,
+             read_log(segments, [&](const Record& record) { return replay.take(record); }));
+  if (!replay.found_snapshot()) return fail(Errc::kCorrupt, "wal: snapshot not found");
+  return LogContents{.metadata = end.metadata,
+                     .hard_state = replay.hard_state(),
+                     .snapshot = begin,
+                     .begin = begin,
+                     .entries = std::move(replay.entries())};
 }
 
 }  // namespace
@@ -88,6 +105,25 @@ Result<std::vector<raft::Entry>> read_entries(base::FileSystem& files, const std
   Replay replay(from);
   TRY(read_log(segments, [&](const Record& record) { return replay.take(record); }));
   return std::move(replay.entries());
+}
+
+Result<LogContents> read_contents(base::FileSystem& files, const std::string& folder,
+                                  std::uint64_t earlier_entries) {
+  TRY_ASSIGN(const Snapshot newest, newest_snapshot(files, folder));
+  if (earlier_entries == 0) return read_contents_from(files, folder, newest);
+  const auto snapshots = valid_snapshots(files, folder).value_or(std::vector<Snapshot>());
+  const LogIndex wanted(newest.index.value - std::min(newest.index.value, earlier_entries));
+  auto begin = std::ranges::find_if(snapshots, [&](auto& one) { return one.index > wanted; });
+  if (begin != snapshots.begin()) --begin;
+  for (; begin != snapshots.end() && begin->index < newest.index; ++begin) {
+    auto contents = read_contents_from(files, folder, *begin);
+    // A snapshot that came from a leader has made the entries before it void.
+    const auto is_passed = [&](auto& one) { return contents->term_at(one.index) == one.term; };
+    if (!contents || !std::all_of(begin, snapshots.end(), is_passed)) continue;
+    contents->snapshot = newest;
+    return contents;
+  }
+  return read_contents_from(files, folder, newest);
 }
 
 }  // namespace etcd::wal

@@ -15,18 +15,19 @@ namespace etcd::server {
 
 // Writes a db that the member's WAL continues to the new file `path`, checked and durable, and
 // returns its applied index:
-//   the WAL's newest snapshot <= index <= the WAL's last committed entry
+//   the WAL's newest snapshot <= index <= the WAL's last entry, and the entry at index is committed
 // The db is of this cluster and of this very history, so replaying the WAL gives the same results
 // as the first time. It reads the WAL, and changes no file of the member.
-// Errors: kNotExist if the archive has no such db; kCorrupt if the WAL is damaged; those of the
-// storage and of `files`. After an error there is no file at `path`.
+// Errors: kNotExist if the archive has no such db; kCorrupt if the WAL is damaged, or ends before
+// the archive; those of the storage and of `files`. After an error there is no file at `path`.
 Result<LogIndex> write_db_from_archive(const Config& config, base::FileSystem& files,
                                        const std::string& path, base::Logger& log);
 
 // For --repair=lossy: replaces the member by the only member of a new cluster with the newest state
 // of the archive, as `etcdutl archive restore` does, and keeps the old folders under other names.
-// Errors: kInvalid unless the archive has one current history, of a cluster with one member, and
-// has stopped growing; those of the storage and of `files`. The old member is never lost.
+// Errors: kNotExist if the archive is empty; kInvalid unless the archive has one current history,
+// of a cluster with one member, and has stopped growing; those of the storage and of `files`. The
+// old member is never lost.
 Status restore_member_from_archive(const Config& config, base::FileSystem& files,
                                    base::Logger& log);
 

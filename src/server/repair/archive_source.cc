@@ -1,0 +1,157 @@
+#include "server/repair/archive_source.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdlib>
+#include <memory>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "archive/listing.h"
+#include "archive/member_db.h"
+#include "base/clock.h"
+#include "base/metrics.h"
+#include "base/url.h"
+#include "base/whole_file.h"
+#include "node/repair/roll_forward.h"
+#include "restore/archive_restore.h"
+#include "restore/founding.h"
+#include "s3/open_archive.h"
+#include "server/room_options.h"
+#include "server/startup.h"
+#include "wal/log_contents.h"
+
+namespace etcd::server {
+
+namespace {
+
+// A writer stores a file in each interval in which something has changed.
+constexpr std::chrono::seconds kMinArchiveQuietTime{3};
+constexpr std::chrono::seconds kMaxArchiveQuietTime{60};
+
+Result<std::unique_ptr<archive::Store>> open_source_archive(const Config& config,
+                                                            base::FileSystem& files,
+                                                            base::Logger& log) {
+  if (config.archive.to.empty()) return fail(Errc::kNotExist, "there is no --archive-to");
+  const auto variable = [](const char* name) -> const char* { return std::getenv(name); };
+  return s3::open_archive({.target = config.archive.to, .key_file = config.archive.key_file},
+                          {.environment = {.variable = variable, .files = files},
+                           .clock = base::system_clock(),
+                           .logger = log});
+}
+
+archive::WriterList saved_archive_writers(const Config& config, base::FileSystem& files) {
+  const auto json =
+      base::read_whole_file(files, base::join_path(member_dir(config), archive::kKnownWritersFile));
+  return archive::read_writer_list(json.value_or("")).value_or(archive::WriterList());
+}
+
+// Reads the WAL further back if the archive ends before its newest snapshot.
+Status check_wal_continues(const Config& config, base::FileSystem& files, wal::LogContents& wal,
+                           const raft::SnapshotMetadata& state) {
+  if (state.index < wal.begin.index) {
+    const std::uint64_t earlier = wal.snapshot.index.value - state.index.value;
+    TRY_ASSIGN(wal, wal::read_contents(files, wal_dir(config), earlier));
+  }
+  const std::string index = std::to_string(state.index.value);
+  if (state.index < wal.begin.index) {
+    return fail(Errc::kNotExist, "the archive ends at entry " + index + ", but the WAL begins at " +
+                                     std::to_string(wal.begin.index.value));
+  }
+  if (wal.term_at(state.index) == state.term) return {};
+  return fail(Errc::kNotExist, "the archive has another entry " + index + " than the WAL");
+}
+
+std::vector<std::pair<archive::ChainId, LogIndex>> chain_ends(
+    const std::vector<archive::Chain>& catalog) {
+  std::vector<std::pair<archive::ChainId, LogIndex>> ends;
+  for (const archive::Chain& chain : catalog)
+    ends.emplace_back(chain.id, archive::end_of(chain).index);
+  return ends;
+}
+
+Result<std::vector<archive::Chain>> list_quiet_archive(archive::Store& store, Duration interval) {
+  TRY_ASSIGN(const auto before, archive::list_chains(store, {}));
+  if (before.empty()) return fail(Errc::kNotExist, "the archive is empty");
+  std::this_thread::sleep_for(
+      std::clamp<Duration>(2 * interval, kMinArchiveQuietTime, kMaxArchiveQuietTime));
+  TRY_ASSIGN(auto after, archive::list_chains(store, {}));
+  if (chain_ends(before) == chain_ends(after)) return after;
+  return fail(Errc::kInvalid, "the archive is still growing, so its cluster runs elsewhere");
+}
+
+// An idle cluster stores nothing, so a quiet archive does not show that other members are gone.
+Status check_is_only_member(base::FileSystem& files, const std::string& db,
+                            const cluster::InitialMember& self) {
+  TRY_ASSIGN(const auto members, restore::members_in_db(files, db));
+  if (members.size() == 1 && members.front().name == self.name) return {};
+  return fail(Errc::kInvalid, "the archive is of a cluster with the members " +
+                                  cluster::to_string(members) + ", not of this member alone");
+}
+
+}  // namespace
+
+Result<LogIndex> write_db_from_archive(const Config& config, base::FileSystem& files,
+                                       const std::string& path, base::Logger& log) {
+  TRY_ASSIGN(const auto store, open_source_archive(config, files, log));
+  base::Metrics unused_metrics;
+  TRY_ASSIGN(const node::NodeOptions options, node_options(config, unused_metrics));
+  TRY_ASSIGN(wal::LogContents wal, wal::read_contents(files, wal_dir(config)));
+  const auto check_continues = [&](LogIndex index, Term term) {
+    return check_wal_continues(config, files, wal,
+                               {.conf_state = {}, .index = index, .term = term});
+  };
+  TRY_ASSIGN(const LogIndex archived,
+             archive::rebuild_for_member(*store, files,
+                                         {.cluster = wal.metadata.cluster,
+                                          .writers = saved_archive_writers(config, files),
+                                          .last = wal.last_index(),
+                                          .check_continues = check_continues},
+                                         path));
+  const Result<LogIndex> index = node::roll_forward(files, path, wal, options.start);
+  if (!index) {
+    (void)files.remove(path);
+    return index;
+  }
+  log.info("rebuilt the database from the archive",
+           {{"archived-index", archived}, {"last-wal-entry-index", wal.last_index()}});
+  return index;
+}
+
+Status restore_member_from_archive(const Config& config, base::FileSystem& files,
+                                   base::Logger& log) {
+  TRY_ASSIGN(const auto store, open_source_archive(config, files, log));
+  TRY_ASSIGN(auto catalog, list_quiet_archive(*store, config.archive.interval));
+  // A choice among histories, or a lesser state, is the operator's.
+  const auto source = archive::find_target(*store, catalog, {});
+  if (!source && source.error().code == Errc::kNotExist)
+    return fail(Errc::kInvalid, source.error().detail);
+  if (!source) return fail(source.error());
+  const auto wal = wal::read_contents(files, wal_dir(config));
+  if (wal && wal->metadata.cluster != source->history->cluster)
+    return fail(Errc::kInvalid, "the archive is of another cluster than the WAL");
+  const cluster::InitialMember self{config.member.name,
+                                    base::to_strings(config.cluster.initial_advertise_peer_urls)};
+  std::vector<std::string> kept;
+  const restore::Replacement replacement{
+      .label = "repair",
+      .check_db = [&](const std::string& db) { return check_is_only_member(files, db, self); },
+      .on_kept = [&](const restore::FolderSwap& swap) { kept.push_back(swap.aside); }};
+  TRY_ASSIGN(const restore::ArchiveRestored restored,
+             restore::restore_archive(*store, files,
+                                      {.catalog = std::move(catalog),
+                                       .members = {self},
+                                       .name = self.name,
+                                       .data_folder = config.member.data_dir,
+                                       .wal_folder = config.member.wal_dir,
+                                       .replacement = &replacement},
+                                      log, [](auto, auto) { return Status(); }));
+  log.warn("restored the member from the archive; later writes are lost",
+           {{"restored-revision", restored.state.revision},
+            {"new-revision", restored.new_revision},
+            {"kept-files", kept}});
+  return {};
+}
+
+}  // namespace etcd::server
