@@ -34,6 +34,13 @@ class Agreement {
   std::optional<raft::SnapshotMetadata> position_between(LogIndex first, LogIndex end,
                                                          base::Rng& rng) const;
 
+  // The last entry that any member has applied.
+  raft::SnapshotMetadata newest_position() const {
+    if (states_.empty()) return {};
+    return {
+        .conf_state = {}, .index = states_.rbegin()->first, .term = states_.rbegin()->second.term};
+  }
+
   std::uint64_t leaders() const { return leaders_.size(); }
 
  private:

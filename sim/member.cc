@@ -134,6 +134,15 @@ node::NodeOptions Member::options() {
   options.start.force_new_cluster = is_forced_;
   options.apply.archive = archivist_.get();
   options.transport = this;
+  options.restart_process = [this] {
+    around_.scheduler.after(kMillisecond, [this, life = life_] {
+      if (life != life_) return;
+      const std::uint64_t power_loss_at = power_loss_at_;
+      end(false);
+      disk_.lose_power_at(power_loss_at_ = power_loss_at);
+      start();
+    });
+  };
   if (!runs_without_index_files())
     options.ask_peer = std::bind_front(&Network::ask, &around_.network, std::ref(*this));
   return options;
@@ -388,6 +397,10 @@ void Member::deliver(raft::Message message) {
 
 void Member::serve(const node::PeerRequest& request,
                    std::function<void(const Result<node::PeerResponse>&)> respond) {
+  if (!is_up() && answers_as_empty_) {
+    const node::MemberState empty{.condition = node::Condition::kEmpty};
+    return respond(node::PeerResponse{.status = 200, .body = node::member_state_json(empty)});
+  }
   if (!is_up()) return respond(fail(Errc::kRefused));
   if (request.target != node::kStatePath || runs_without_index_files())
     return respond(node::PeerResponse{.status = 404});

@@ -99,6 +99,10 @@ class Member : public node::Transport {
              std::function<void(const Result<node::PeerResponse>&)> respond);
   // It has not taken a leader's snapshot. Only its disk may be the reason: no member sends a bad one.
   void check_refusal(const Error& error);
+  // In this life it is another program, which has no state page either.
+  bool runs_without_index_files() const;
+  // While it is down, its peer port says that it has no data.
+  void answer_as_empty(bool is_empty) { answers_as_empty_ = is_empty; }
   // It is up and knows of an alarm for want of space.
   bool has_no_space();
 
@@ -111,6 +115,7 @@ class Member : public node::Transport {
   void hang_log(std::int64_t ns) { log_hung_until_ns_ = around_.scheduler.now_ns() + ns; }
   void trouble_disk(DiskTrouble trouble, std::int64_t until_ns);
   void lose_power_in(std::uint64_t operations);
+  void disarm_power_loss() { disk_.lose_power_at(power_loss_at_ = UINT64_MAX); }
   // As a Go member's log after a power loss: the newest entries are gone, and the db has them. Only
   // while it is down.
   void shorten_log(std::uint64_t entries);
@@ -149,7 +154,6 @@ class Member : public node::Transport {
   void remember_promise();
   void check_promise();
   void check_index();
-  bool runs_without_index_files() const;
   void put_back_index_files();
   void check_db_file();
   bool has_lost_power() const { return disk_.operations() >= power_loss_at_; }
@@ -181,6 +185,7 @@ class Member : public node::Transport {
   // Of the life before, by path, which runs without them.
   std::map<std::string, std::string> index_files_;
   bool is_forced_ = false;  // starts as the only member
+  bool answers_as_empty_ = false;
   bool removed_ = false;
   bool damaged_ = false;  // a bit was flipped
   bool has_damaged_db_ = false;

@@ -46,6 +46,7 @@ void say(int out, const std::string& text) { (void)!::write(out, text.data(), te
 // Returns kNone if random worlds show the bug often enough.
 Scene scene_that_shows(std::string_view name) {
   if (name == "ends_the_alarm_of_another_member") return Scene::kOneDbStaysFull;
+  if (name.starts_with("recovery_") || name == "obeys_an_old_order") return Scene::kAloneByForce;
   if (name == "pauses_count_against_others") return Scene::kSuspendedHost;
   if (name == "installs_a_db_before_it_reads_it") return Scene::kDamagedSnapshot;
   if (name == "keeps_an_index_file_that_does_not_fit" || name == "trusts_the_db_under_its_index") {
@@ -94,6 +95,7 @@ std::vector<std::string_view> planted_bugs() {
           "members_compact_differently",
           "new_leaders_trust_old_clocks",
           "nobody_is_judged",
+          "obeys_an_old_order",
           "old_permissions_count",
           "pauses_count_against_others",
           "progress_ahead_of_events",
@@ -101,6 +103,8 @@ std::vector<std::string_view> planted_bugs() {
           "reads_ahead_of_apply",
           "reads_without_a_quorum",
           "received_db_is_not_synced",
+          "recovery_counts_an_empty_member",
+          "recovery_drops_the_uncommitted",
           "renewals_are_forgotten",
           "renews_what_has_expired",
           "requests_of_etcd_35_are_refused",

@@ -171,6 +171,8 @@ void draw_stage(Draw& draw, Profile& profile, Scene scene) {
   if (scene == Scene::kLeaderStandsStill) profile.lease_holders = 3;
   // Who goes on alone keeps what it knows to be committed: so all is at rest before, and nobody has leases that end meanwhile.
   if (scene == Scene::kAloneByForce) profile.lease_holders = 0;
+  // Only an even number of voters can lose its quorum and provably no write.
+  if (scene == Scene::kAloneByForce) profile.members = static_cast<int>(draw.between(2, 5));
 }
 
 // One world in five plays a scene, each in its turn. A disk that hangs also comes as slow_disk.

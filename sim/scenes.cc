@@ -192,8 +192,9 @@ void World::alone_by_force() {
     add_member(true);  // it may be the one
     if (!wait_until([&] { return members_.size() > before; }, kLimitNs) || !wait_for_catching_up(*members_.back())) return;
   }
-  if (!quiet_clients() || !wait_for_a_quiet_second()) return;
-  Member* left = go_on_alone();
+  const bool is_forced = rng_.one_in(4);  // Otherwise the operator runs `etcdutl recover`.
+  if (is_forced && (!quiet_clients() || !wait_for_a_quiet_second())) return;
+  Member* left = is_forced ? go_on_alone() : recover_lost_quorum();
   for (const auto& client : clients_) client->go_on();
   if (left == nullptr) return;
   pass(static_cast<std::int64_t>(rng_.below(kSecond)));

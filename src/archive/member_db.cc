@@ -12,6 +12,7 @@
 #include "archive/rebuild.h"
 #include "archive/state_search.h"
 #include "archive/target.h"
+#include "base/whole_file.h"
 
 namespace etcd::archive {
 
@@ -90,7 +91,7 @@ class MemberRebuild {
                                 .goal = goal,
                                 .drops_history = true,
                                 .is_for_member = true},
-                               db_path_, [](auto, auto) { return Status(); }));
+                               db_path_, log_.progress));
     return {};
   }
 
@@ -103,6 +104,17 @@ class MemberRebuild {
 };
 
 }  // namespace
+
+WriterList load_writer_list(base::FileSystem& files, const std::string& member_folder) {
+  const auto json = base::read_whole_file(files, base::join_path(member_folder, kKnownWritersFile));
+  return read_writer_list(json.value_or("")).value_or(WriterList());
+}
+
+std::vector<std::pair<ChainId, LogIndex>> chain_ends(const std::vector<Chain>& catalog) {
+  std::vector<std::pair<ChainId, LogIndex>> ends;
+  for (const Chain& chain : catalog) ends.emplace_back(chain.id, end_of(chain).index);
+  return ends;
+}
 
 Result<LogIndex> rebuild_for_member(Store& store, base::FileSystem& files, const MemberLog& log,
                                     const std::string& db_path) {

@@ -7,8 +7,11 @@
 
 #include <functional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "archive/known_writers.h"
+#include "archive/rebuild.h"
 #include "archive/store.h"
 #include "base/file.h"
 #include "base/ids.h"
@@ -23,7 +26,14 @@ struct MemberLog {
   LogIndex last;  // Its WAL ends here.
   // Fails unless the WAL has this entry, or a snapshot at it, and all entries after it.
   std::function<Status(LogIndex index, Term term)> check_continues;
+  Progress progress = [](std::uint64_t, std::uint64_t) { return Status(); };
 };
+
+// Returns an empty list if the file in `member_folder` is missing or cannot be read.
+WriterList load_writer_list(base::FileSystem& files, const std::string& member_folder);
+
+// Two listings have the same result unless a writer has stored something in between.
+std::vector<std::pair<ChainId, LogIndex>> chain_ends(const std::vector<Chain>& catalog);
 
 // Writes the newest state that fits to the new file `db_path`, durably, and returns its index. The
 // db has all that the results of later entries depend on, and the history since its compaction.

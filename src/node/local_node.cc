@@ -9,6 +9,8 @@
 #include "base/running_clock.h"
 #include "bolt/snapshot_reader.h"
 #include "node/first_wait_lines.h"
+#include "node/repair/lone_start.h"
+#include "node/repair/quorum_watch.h"
 #include "raft/membership.h"
 
 namespace etcd::node {
@@ -124,7 +126,7 @@ Result<std::unique_ptr<LocalNode>> LocalNode::open(base::FileSystem& files,
                                                    const NodeWakeups& wakeups,
                                                    std::function<void()> ready, base::Clock& clock,
                                                    base::Logger& logger) {
-  auto recovered = recover(files, options.start, logger);
+  auto recovered = recover_and_obey_order(files, options.start, clock, logger);
   if (!recovered) {
     logger.error("bootstrap failed", {base::LogField(recovered.error())});
     return fail(recovered.error());
@@ -204,7 +206,8 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
               .contact = contact_,
               .board = board_,
               .clock = clock,
-              .logger = logger}) {
+              .logger = logger}),
+      quorum_watch_(make_quorum_watch()) {
   // Until the log names the members, a member that joins uses the list that the others gave it.
   if (options_.start.join && machine_->cluster_view()->members.empty()) {
     auto known = std::make_shared<ClusterView>();
@@ -286,6 +289,29 @@ apply::LoadState LocalNode::state_loader() {
   return [this](const bolt::ReadTx& db) { return machine_->load(db); };
 }
 
+std::unique_ptr<QuorumWatch> LocalNode::make_quorum_watch() {
+  const ServerPaths paths{.wal_folder = options_.start.wal_folder,
+                          .archive = options_.archive_to,
+                          .archive_key_file = options_.archive_key_file};
+  return std::make_unique<QuorumWatch>(
+      QuorumWatch::Options{cluster_id_, member_id_, options_.start.data_folder, paths},
+      QuorumWatch::Dependencies{.files = files_,
+                                .board = board_,
+                                .inboxes = inboxes_,
+                                .worker = worker_,
+                                .views = machine_->views(),
+                                .ask_peer = options_.ask_peer,
+                                .active_since_ns = options_.active_since_ns,
+                                .restart = options_.restart_process,
+                                .clock = clock_,
+                                .logger = logger_});
+}
+
+std::int64_t LocalNode::step_worker() {
+  const std::int64_t again_ns = worker_.step();
+  return std::min(again_ns, quorum_watch_->step());
+}
+
 std::int64_t LocalNode::step_replica(std::int64_t now_ns) {
   disk_.report_stall(std::chrono::nanoseconds(now_ns));
   return replica_.step(now_ns);
@@ -305,6 +331,7 @@ void LocalNode::stop_waiting() {
   flush_.stop();
   stopping_.store(true);
   hashes_.stop();
+  quorum_watch_->stop();
   index_.stop();
   verifier_.stop();
   replica_.stop();

@@ -72,7 +72,14 @@ struct NodeOptions {
   bool shorten_first_wait = false;                  // --initial-election-tick-advance
   std::int64_t downgrade_check_ns = 5'000'000'000;  // --downgrade-check-time
   Metrics metrics = {};
+  // Restarts the process, for a recovery order. It is called on the worker's thread.
+  std::function<void()> restart_process = {};
+  // `etcdutl recover` learns these two from the node.
+  std::string archive_to = {};
+  std::string archive_key_file = {};
 };
+
+class QuorumWatch;
 
 // How the node's raft behaves.
 raft::Config raft_config(const NodeOptions& options, MemberId member);
@@ -93,7 +100,7 @@ class LocalNode : public Node {
   std::int64_t step_apply(std::int64_t now_ns) { return apply_.step(now_ns); }
   std::int64_t step_disk();
   std::int64_t step_flush();
-  std::int64_t step_worker() { return worker_.step(); }
+  std::int64_t step_worker();
 
   // From the other members, any thread. A leader's snapshot comes here once its db was received.
   void receive(raft::Message message) { inboxes_.replica.push(raft::Receive{std::move(message)}); }
@@ -177,6 +184,7 @@ class LocalNode : public Node {
   FlushStage::Options flush_options(const Recovery& recovery) const;
   ApplyStage::Options apply_options();
   apply::LoadState state_loader();
+  std::unique_ptr<QuorumWatch> make_quorum_watch();
   void log_membership_changed(raft::ConfChangeType type, MemberId id);
 
   NodeOptions options_;
@@ -210,6 +218,7 @@ class LocalNode : public Node {
   IndexKeeper index_;
   IndexVerifier verifier_;
   ApplyStage apply_;
+  std::unique_ptr<QuorumWatch> quorum_watch_;
 };
 
 }  // namespace etcd::node

@@ -294,23 +294,6 @@ Status go_on_alone(Recovery& recovery, base::Logger& logger) {
   return {};
 }
 
-// As after a leader's snapshot: its file, its record, and the commit index by which that counts.
-Status begin_log_at(base::FileSystem& files, const raft::Snapshot& snapshot, Recovery& recovery) {
-  const raft::SnapshotMetadata& metadata = snapshot.metadata;
-  TRY(wal::write_snap_file(files, recovery.snap_folder, snapshot));
-  TRY(recovery.wal->save_snapshot(
-      {.index = metadata.index, .term = metadata.term, .conf_state = metadata.conf_state}));
-  raft::HardState& state = recovery.raft.hard_state;
-  state.term = metadata.term;
-  state.commit = recovery.snapshot_index = metadata.index;
-  TRY(recovery.wal->save(state, {}));
-  TRY(recovery.wal->sync());
-  recovery.raft.entries.clear();
-  recovery.raft.snapshot.metadata = metadata;
-  recovery.machine->continue_log_at(metadata);
-  return {};
-}
-
 // From here on the log says itself how far the db may be ahead: its next segments are this
 // program's.
 Status continue_log(base::FileSystem& files, wal::Snapshot snapshot, bool is_of_go,
@@ -409,6 +392,22 @@ Result<Recovery> restart(base::FileSystem& files, const StartOptions& options, c
 }
 
 }  // namespace
+
+Status begin_log_at(base::FileSystem& files, const raft::Snapshot& snapshot, Recovery& recovery) {
+  const raft::SnapshotMetadata& metadata = snapshot.metadata;
+  TRY(wal::write_snap_file(files, recovery.snap_folder, snapshot));
+  TRY(recovery.wal->save_snapshot(
+      {.index = metadata.index, .term = metadata.term, .conf_state = metadata.conf_state}));
+  raft::HardState& state = recovery.raft.hard_state;
+  state.term = metadata.term;
+  state.commit = recovery.snapshot_index = metadata.index;
+  TRY(recovery.wal->save(state, {}));
+  TRY(recovery.wal->sync());
+  recovery.raft.entries.clear();
+  recovery.raft.snapshot.metadata = metadata;
+  recovery.machine->continue_log_at(metadata);
+  return {};
+}
 
 Result<Recovery> recover(base::FileSystem& files, const StartOptions& options, base::Logger& logger) {
   const Folders folders = folders_of(options);

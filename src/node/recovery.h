@@ -66,4 +66,8 @@ struct Recovery {
 // Errors carry etcd's text where it has one. Blocks for the disk.
 Result<Recovery> recover(base::FileSystem& files, const StartOptions& options, base::Logger& logger);
 
+// Begins the log anew at the state of the db, durably. As after a leader's snapshot, it writes the
+// snapshot's file, its record, and the commit index by which that counts.
+Status begin_log_at(base::FileSystem& files, const raft::Snapshot& snapshot, Recovery& recovery);
+
 }  // namespace etcd::node

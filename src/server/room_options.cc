@@ -67,6 +67,8 @@ Result<node::NodeOptions> node_options(const Config& config, base::Metrics& metr
   options.start.wal.zero_fill_bytes = zero_fill_bytes_for(config.member);
   options.start.name = config.member.name;
   options.start.initial_cluster_token = config.discovery.endpoints.empty() ? config.cluster.initial_cluster_token : config.discovery.token;
+  options.archive_to = config.archive.to;
+  options.archive_key_file = config.archive.key_file;
   options.start.force_new_cluster = config.maintenance.force_new_cluster;
   options.start.bootstrap_defragment_bytes = config.maintenance.bootstrap_defrag_threshold_megabytes * static_cast<std::uint64_t>(kMiB);
   options.start.machine.quota_bytes = or_default(config.member.quota_backend_bytes, kDefaultQuotaBytes);

@@ -209,6 +209,7 @@ Status Server::open_node(bool is_first_start) {
   options.ask_versions = [this](std::shared_ptr<const cluster::View> view, node::VersionsTold told) {
     peer_side_.ask_versions(std::move(view), std::move(told));
   };
+  options.restart_process = restart_process;
   options.ask_peer = std::bind_front(&PeerSide::ask, &peer_side_);
   const node::NodeWakeups wakeups{write_.wakeup(), write_.wakeup(), disk_.wakeup(), flush_.wakeup(),
                                   work_.wakeup()};

@@ -19,6 +19,7 @@
 #include "utl/member_lists.h"
 #include "utl/migration.h"
 #include "utl/printing.h"
+#include "utl/recover_command.h"
 #include "utl/restore_host.h"
 #include "utl/snapshot_status.h"
 #include "utl/space_command.h"
@@ -255,6 +256,7 @@ cli::Program program(Settings& settings, const World& world) {
                    cli::completion_command("etcdutl"),
                    migrate_command(settings, world),
                    archive_command(settings, world),
+                   recover_command(settings, world),
                    space_command(settings, world)};
   return {.root = std::move(root), .describes_commands = false};
 }

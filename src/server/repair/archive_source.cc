@@ -13,7 +13,6 @@
 #include "base/clock.h"
 #include "base/metrics.h"
 #include "base/url.h"
-#include "base/whole_file.h"
 #include "node/repair/roll_forward.h"
 #include "restore/archive_restore.h"
 #include "restore/founding.h"
@@ -41,12 +40,6 @@ Result<std::unique_ptr<archive::Store>> open_source_archive(const Config& config
                            .logger = log});
 }
 
-archive::WriterList saved_archive_writers(const Config& config, base::FileSystem& files) {
-  const auto json =
-      base::read_whole_file(files, base::join_path(member_dir(config), archive::kKnownWritersFile));
-  return archive::read_writer_list(json.value_or("")).value_or(archive::WriterList());
-}
-
 // Reads the WAL further back if the archive ends before its newest snapshot.
 Status check_wal_continues(const Config& config, base::FileSystem& files, wal::LogContents& wal,
                            const raft::SnapshotMetadata& state) {
@@ -63,21 +56,13 @@ Status check_wal_continues(const Config& config, base::FileSystem& files, wal::L
   return fail(Errc::kNotExist, "the archive has another entry " + index + " than the WAL");
 }
 
-std::vector<std::pair<archive::ChainId, LogIndex>> chain_ends(
-    const std::vector<archive::Chain>& catalog) {
-  std::vector<std::pair<archive::ChainId, LogIndex>> ends;
-  for (const archive::Chain& chain : catalog)
-    ends.emplace_back(chain.id, archive::end_of(chain).index);
-  return ends;
-}
-
 Result<std::vector<archive::Chain>> list_quiet_archive(archive::Store& store, Duration interval) {
   TRY_ASSIGN(const auto before, archive::list_chains(store, {}));
   if (before.empty()) return fail(Errc::kNotExist, "the archive is empty");
   std::this_thread::sleep_for(
       std::clamp<Duration>(2 * interval, kMinArchiveQuietTime, kMaxArchiveQuietTime));
   TRY_ASSIGN(auto after, archive::list_chains(store, {}));
-  if (chain_ends(before) == chain_ends(after)) return after;
+  if (archive::chain_ends(before) == archive::chain_ends(after)) return after;
   return fail(Errc::kInvalid, "the archive is still growing, so its cluster runs elsewhere");
 }
 
@@ -102,13 +87,14 @@ Result<LogIndex> write_db_from_archive(const Config& config, base::FileSystem& f
     return check_wal_continues(config, files, wal,
                                {.conf_state = {}, .index = index, .term = term});
   };
-  TRY_ASSIGN(const LogIndex archived,
-             archive::rebuild_for_member(*store, files,
-                                         {.cluster = wal.metadata.cluster,
-                                          .writers = saved_archive_writers(config, files),
-                                          .last = wal.last_index(),
-                                          .check_continues = check_continues},
-                                         path));
+  TRY_ASSIGN(
+      const LogIndex archived,
+      archive::rebuild_for_member(*store, files,
+                                  {.cluster = wal.metadata.cluster,
+                                   .writers = archive::load_writer_list(files, member_dir(config)),
+                                   .last = wal.last_index(),
+                                   .check_continues = check_continues},
+                                  path));
   const Result<LogIndex> index = node::roll_forward(files, path, wal, options.start);
   if (!index) {
     (void)files.remove(path);

@@ -1,0 +1,25 @@
+// A start that obeys a confirmed recovery order: the member continues alone.
+//
+// It applies its whole log, removes the others in a new term and, if writes may be lost, bumps the
+// revision and marks it compacted. The steps survive a power loss at any point:
+//  1. The order notes the new index, and the WAL notes that the db may be ahead up to there.
+//  2. One transaction of the db holds the new state. From here on the order cannot expire. A db
+//     from the archive gets that transaction instead, and is then renamed over the member's.
+//  3. The log begins anew with a raft snapshot of that state.
+// The log has no entries for the last changes, so members that join get the db, and no replay can
+// skip the bump.
+#pragma once
+
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/result.h"
+#include "node/recovery.h"
+
+namespace etcd::node {
+
+// As recover(), which is all that it does without an order.
+Result<Recovery> recover_and_obey_order(base::FileSystem& files, const StartOptions& options,
+                                        base::Clock& clock, base::Logger& logger);
+
+}  // namespace etcd::node

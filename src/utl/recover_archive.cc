@@ -1,0 +1,165 @@
+#include "utl/recover_archive.h"
+
+#include <algorithm>
+#include <cctype>
+#include <chrono>
+#include <string_view>
+#include <thread>
+
+#include "archive/fetched_log.h"
+#include "archive/member_db.h"
+#include "archive/past.h"
+#include "base/url.h"
+#include "bolt/check.h"
+#include "cli/output.h"
+#include "mvcc/key_value.h"
+#include "utl/opened_archive.h"
+#include "utl/past_commands.h"
+
+namespace etcd::utl {
+
+namespace {
+
+constexpr std::size_t kMaxListedChanges = 50;
+// A writer stores a file twice a second while anything changes.
+constexpr std::chrono::milliseconds kArchiveGrowthWait{1500};
+
+std::string shell_word(const std::string& text) {
+  const auto is_plain = [](unsigned char c) {
+    return std::isalnum(c) != 0 ||
+           std::string_view("/.:=,_-").find(static_cast<char>(c)) != std::string_view::npos;
+  };
+  if (!text.empty() && std::ranges::all_of(text, is_plain)) return text;
+  std::string quoted = "'";
+  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return quoted + "'";
+}
+
+// The survivor may hold the archive's last entry without knowing that it is committed.
+Result<bool> has_later_writes(archive::Store& store, const archive::History& history,
+                              const node::Survivors& survivors, const wal::LogContents& log) {
+  const LogIndex end = archive::end_of(history).index;
+  if (end <= survivors.applied) return false;
+  const auto files = archive::last_files_with_changes(history, 0);
+  if (end > log.last_index() || files.empty() || files.front()->to != end) return true;
+  TRY_ASSIGN(const archive::FetchedLog last, archive::fetch_log(store, *files.front()));
+  return last.deltas.empty() || log.term_at(end) != last.deltas.back().term;
+}
+
+Status print_later_changes(archive::Store& store, const archive::History& history, Revision after) {
+  std::size_t count = 0;
+  const auto print = [&](const mvcc::Change& change, const archive::Moment&) -> Status {
+    TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(change.kv));
+    if (++count > kMaxListedChanges) return {};
+    cli::print_line("  " + std::to_string(change.id.revision.main.value) +
+                    (change.id.tombstone ? "  delete  " : "  put     ") + shown(kv.key));
+    return {};
+  };
+  TRY(archive::past_changes(store, history, {.after = {.revision = after}}, {.change = print}));
+  if (count == 0) cli::print_line("  Its log has no later keys; users or leases may have changed.");
+  if (count <= kMaxListedChanges) return {};
+  cli::print_line("  and " + std::to_string(count - kMaxListedChanges) + " more, which `etcdutl " +
+                  "archive log --from " + std::to_string(after.value) + "` lists");
+  return {};
+}
+
+// With --settings-from, a restore keeps the old member aside and the owner of its files.
+std::string restore_command_line(const node::Survivors& survivors, const std::string& data_folder,
+                                 const std::string& history) {
+  const node::ServerPaths& paths = survivors.paths;
+  const cluster::Member& self = survivors.own()->member;
+  std::string line =
+      "ETCD_INITIAL_ADVERTISE_PEER_URLS=" + shell_word(base::join(self.peer_urls, ","));
+  line += " etcdutl archive restore " + shell_word(paths.archive) +
+          " --settings-from environment --cluster " + cluster::to_hex(survivors.cluster) +
+          " --history " + history + " --data-dir " + shell_word(data_folder) + " --name " +
+          shell_word(self.name) + " --initial-cluster " +
+          shell_word(cluster::to_string({{self.name, self.peer_urls}}));
+  if (!paths.wal_folder.empty()) line += " --wal-dir " + shell_word(paths.wal_folder);
+  if (!paths.archive_key_file.empty()) line += " --key-file " + shell_word(paths.archive_key_file);
+  return line;
+}
+
+archive::Listing listing_after(const node::Survivors& survivors) {
+  return {.prefix = archive::cluster_folder(survivors.cluster),
+          .first = {.revision = survivors.revision}};
+}
+
+// `settings` must outlive the result.
+Result<OpenedArchive> open_archive_of(const ArchivedSurvivor& member, Settings& settings) {
+  const node::Survivors& survivors = member.survivors;
+  settings.archive.key_file = survivors.paths.archive_key_file;
+  return OpenedArchive::open(survivors.paths.archive, listing_after(survivors), settings,
+                             member.world);
+}
+
+archive::WriterList writers_known_to(const ArchivedSurvivor& member) {
+  return archive::load_writer_list(member.world.files,
+                                   base::join_path(member.data_folder, "member"));
+}
+
+Result<bool> is_growing(const OpenedArchive& archive, const node::Survivors& survivors) {
+  std::this_thread::sleep_for(kArchiveGrowthWait);
+  TRY_ASSIGN(const auto later, archive::list_chains(archive.store(), listing_after(survivors)));
+  return archive::chain_ends(later) != archive::chain_ends(archive.catalog());
+}
+
+}  // namespace
+
+Result<std::optional<LaterWrites>> look_for_later_writes(const ArchivedSurvivor& member) {
+  const node::Survivors& survivors = member.survivors;
+  Settings settings;
+  TRY_ASSIGN(const OpenedArchive archive, open_archive_of(member, settings));
+  TRY_ASSIGN(const std::vector<archive::HistoryPtr> histories, archive.histories());
+  if (histories.empty()) return fail(Errc::kNotExist, "it has nothing of this cluster");
+  const std::vector<archive::KnownWriter> known = writers_known_to(member).writers;
+  std::optional<LaterWrites> later;
+  for (const archive::HistoryPtr& history : histories) {
+    TRY_ASSIGN(const bool is_later,
+               has_later_writes(archive.store(), *history, survivors, member.log));
+    if (!is_later) continue;
+    const archive::Reach end = archive::end_of(*history);
+    cli::print_line("In the archive, " + describe_history(*history, histories) +
+                    " reaches further, to " + archive::describe_state(end) + ":");
+    TRY(print_later_changes(archive.store(), *history, survivors.revision));
+    const bool is_own =
+        histories.size() == 1 &&
+        std::ranges::count(known, archive::writer_of(history->id), &archive::KnownWriter::id) > 0;
+    const std::string id = archive::id_among(*history, histories);
+    later = {.index = end.index,
+             .revision = end.revision,
+             .is_own = is_own,
+             .restore_commands = later.value_or(LaterWrites()).restore_commands + "\n  " +
+                                 restore_command_line(survivors, member.data_folder, id)};
+  }
+  if (later) {
+    TRY_ASSIGN(later->is_growing, is_growing(archive, survivors));
+  }
+  return later;
+}
+
+Status fetch_archived_db(const ArchivedSurvivor& member, const LaterWrites& later,
+                         const std::string& path) {
+  Settings settings;
+  TRY_ASSIGN(const OpenedArchive archive, open_archive_of(member, settings));
+  const auto check_is_end = [&](LogIndex index, Term term) -> Status {
+    if (term < member.log.term_at(member.survivors.applied))
+      return fail(Errc::kNotExist, "this member has left that history");
+    if (index == later.index) return {};
+    return fail(Errc::kNotExist, "its log is damaged, has grown, or is of an older release");
+  };
+  base::FileSystem& files = member.world.files;
+  TRY(archive::rebuild_for_member(archive.store(), files,
+                                  {.cluster = member.survivors.cluster,
+                                   .writers = writers_known_to(member),
+                                   .last = archive::kMaxIndex,
+                                   .check_continues = check_is_end,
+                                   .progress = member.world.progress},
+                                  path));
+  TRY_ASSIGN(const bolt::CheckReport report, bolt::check_file(files, path));
+  if (report.faults.empty()) return {};
+  (void)files.remove(path);
+  return fail(Errc::kCorrupt, report.faults.front());
+}
+
+}  // namespace etcd::utl

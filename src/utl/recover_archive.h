@@ -1,0 +1,38 @@
+// The acknowledged writes that an archive has, and the survivor of `etcdutl recover` lacks.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "base/result.h"
+#include "node/repair/recovery_files.h"
+#include "utl/commands.h"
+#include "wal/log_contents.h"
+
+namespace etcd::utl {
+
+struct ArchivedSurvivor {
+  const node::Survivors& survivors;  // Its paths name the archive.
+  const wal::LogContents& log;
+  std::string data_folder;
+  const World& world;
+};
+
+struct LaterWrites {
+  LogIndex index = {};  // The archive ends here.
+  Revision revision = {};
+  // There is one history, and the survivor knows the process that has written its end.
+  bool is_own = false;
+  bool is_growing = false;
+  std::string restore_commands = {};  // Each begins a line, and restores one history.
+};
+
+// If the archive reaches further than the log, prints the keys in between.
+// Errors: those of opening and reading the archive.
+Result<std::optional<LaterWrites>> look_for_later_writes(const ArchivedSurvivor& member);
+
+// Writes the archive's db at `later.index` to `path`, checked and durable. Errors: as above.
+Status fetch_archived_db(const ArchivedSurvivor& member, const LaterWrites& later,
+                         const std::string& path);
+
+}  // namespace etcd::utl

@@ -1,0 +1,350 @@
+#include "utl/recover_command.h"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "apply/snapshot.h"
+#include "archive/folder_store.h"
+#include "archive/known_writers.h"
+#include "archive/time_stamp.h"
+#include "base/clock.h"
+#include "base/url.h"
+#include "bolt/read_file.h"
+#include "cli/output.h"
+#include "cli/terminal.h"
+#include "node/repair/quorum_assessment.h"
+#include "utl/data_folder.h"
+#include "utl/file_owner.h"
+#include "utl/past_commands.h"
+#include "utl/peer_probe.h"
+#include "utl/recover_archive.h"
+
+namespace etcd::utl {
+
+namespace {
+
+using OrderStep = node::RecoveryOrder::Step;
+using SteadyClock = std::chrono::steady_clock;
+
+constexpr std::chrono::milliseconds kRecoverPollInterval{50};
+// A server needs three surveys at most to confirm an order.
+constexpr std::chrono::seconds kConfirmationTimeout{60};
+
+struct RecoverFlags {
+  bool yes = false;
+  bool ignores_archive = false;
+  node::ServerPaths paths;
+};
+
+std::string describe_answer(const node::Survivor& one) {
+  using Answer = node::Survivor::Answer;
+  switch (one.answer) {
+    case Answer::kNone: return "no answer";
+    case Answer::kUnknownLog: return "runs, state unknown";
+    case Answer::kOtherMember: return "replaced by another member";
+    case Answer::kNoLog: return std::string(node::name_of(one.condition)) + ", no log";
+    case Answer::kLog:
+      return one.has_data() ? std::string(node::name_of(one.condition)) : "no data";
+  }
+  return {};
+}
+
+std::string survivors_table(const node::Survivors& survivors) {
+  std::vector<std::vector<std::string>> rows;
+  for (const node::Survivor& one : survivors.members) {
+    const bool has_log = one.last.index != LogIndex(0);
+    rows.push_back(
+        {cluster::to_hex(one.member.id),
+         cli::printable(one.member.name) + (one.member.id == survivors.self ? " (this one)" : ""),
+         one.member.is_learner ? "learner" : "voter", describe_answer(one),
+         has_log ? std::to_string(one.last.term.value) : "",
+         has_log ? std::to_string(one.last.index.value) : ""});
+  }
+  return cli::table({"id", "name", "role", "condition", "last term", "last index"}, rows);
+}
+
+class Recover {
+ public:
+  Recover(std::string folder, const RecoverFlags& flags, const Settings& settings,
+          const World& world)
+      : folder_(std::move(folder)), flags_(flags), settings_(settings), world_(world) {}
+
+  Status run() {
+    TRY(read_member());
+    TRY_ASSIGN(const node::QuorumVerdict verdict, node::assess(survivors_, log_));
+    cli::print(survivors_table(survivors_));
+    if (verdict.is_refusal()) return refuse(verdict);
+    if (verdict.kind == node::QuorumVerdict::Kind::kNothingLost) {
+      cli::print_line("Nothing acknowledged is lost: every quorum includes a survivor.");
+    } else {
+      TRY(check_archive());
+      print_loss(verdict);
+    }
+    print_warning();
+    if (flags_.yes) return give_order(verdict);
+    cli::print_line("Nothing was changed. With --yes, this member continues alone.");
+    return {};
+  }
+
+ private:
+  // A running server holds the lock of its db.
+  Status read_member() {
+    if (const auto size = world_.files.file_size(db_path_); !size) {
+      return fail(Errc::kInvalid,
+                  "cannot read a member's data in " + folder_ + ": " + describe(size.error()));
+    }
+    const auto db = bolt::read_file(world_.files, db_path_);
+    is_running_ = !db && db.error().code == Errc::kLocked;
+    if (!db && !is_running_) return fail(db.error());
+    if (is_running_) {
+      TRY_ASSIGN(survivors_, wait_for_fresh_answers());
+      return read_log(survivors_.paths);
+    }
+    const auto stale = files_.read_survivors().value_or(node::Survivors());
+    TRY(read_log(stale.paths));
+    auto described = node::describe_stopped_member(*db, log_);
+    if (!described) {
+      return fail(described.error().code,
+                  describe(described.error()) + "; check --wal-dir, or start the server first");
+    }
+    described->paths = survivors_.paths;
+    described->last_contact = stale.last_contact;
+    survivors_ = std::move(*described);
+    ask_others();
+    return {};
+  }
+
+  // Flags win over the server's paths, which may be those of a container.
+  Status read_log(node::ServerPaths paths) {
+    const node::ServerPaths& given = flags_.paths;
+    if (!given.wal_folder.empty()) paths.wal_folder = given.wal_folder;
+    if (!given.archive.empty()) paths.archive = given.archive;
+    if (!given.archive_key_file.empty()) paths.archive_key_file = given.archive_key_file;
+    const std::string folder = paths.wal_folder.empty() ? wal_folder_of(folder_) : paths.wal_folder;
+    survivors_.paths = std::move(paths);
+    auto log = wal::read_contents(world_.files, folder, node::kMaxApplyLag);
+    if (!log) {
+      const bool is_missing = log.error().code == Errc::kNotExist;
+      return fail(log.error().code, "cannot read the WAL in " + folder + ": " +
+                                        describe(log.error()) +
+                                        (is_missing ? "; if it is elsewhere, give --wal-dir" : ""));
+    }
+    log_ = std::move(*log);
+    return {};
+  }
+
+  void ask_others() {
+    std::vector<cluster::Member> others;
+    for (const node::Survivor& one : survivors_.members) {
+      if (one.member.id != survivors_.self) others.push_back(one.member);
+    }
+    for (const node::MemberReport& report : probe_members(survivors_.cluster, others)) {
+      *std::ranges::find(survivors_.members, report.member, &node::Survivor::member) =
+          node::survivor_of(report);
+    }
+  }
+
+  // The survey that causes the second change has begun after the first, and so after this call.
+  Result<node::Survivors> wait_for_fresh_answers() const {
+    const base::Duration timeout = settings_.lock_timeout;
+    std::optional<std::uint64_t> round;
+    if (const auto first = files_.read_survivors()) round = first->round;
+    auto since = SteadyClock::now();
+    for (int changes = 0; timeout.count() == 0 || SteadyClock::now() - since < timeout;) {
+      TRY(pause());
+      auto survivors = files_.read_survivors();
+      if (!survivors || std::exchange(round, survivors->round) == survivors->round) continue;
+      if (++changes == 2) return survivors;
+      since = SteadyClock::now();
+    }
+    return fail(Errc::kInvalid,
+                "refused: the server runs and reports no lost quorum. If it has a leader, a quorum "
+                "is alive. If it is Go's etcd or an older release, or its disk is full, stop it "
+                "and run this command again");
+  }
+
+  Status pause() const {
+    std::this_thread::sleep_for(kRecoverPollInterval);
+    return world_.progress(0, 0);
+  }
+
+  Status refuse(const node::QuorumVerdict& verdict) const {
+    std::string text = "refused: " + node::describe_refusal(verdict, survivors_.members);
+    const auto is_unknown = [](auto& one) {
+      return one.answer == node::Survivor::Answer::kUnknownLog;
+    };
+    if (!is_running_ && std::ranges::any_of(survivors_.members, is_unknown))
+      text += ". Members with TLS show their logs only to a running server";
+    return fail(Errc::kInvalid, cli::printable(text));
+  }
+
+  void print_loss(const node::QuorumVerdict& verdict) const {
+    const Revision kept = later_ ? later_->revision : survivors_.revision;
+    cli::print_line(
+        "Writes after revision " + std::to_string(kept.value) + " may be lost: " +
+        (verdict.is_due_to_change
+             ? "the survivors do not meet every quorum of an earlier or later membership."
+             : "the missing members are a quorum by themselves."));
+    if (survivors_.last_contact.count() > 0) {
+      cli::print_line("This member's last contact with a leader was at " +
+                      archive::time_text(survivors_.last_contact.count()) + ".");
+    } else {
+      cli::print_line("This member last wrote to its database at " +
+                      archive::time_text(archive::file_changed_ms(db_path_)) + ".");
+    }
+    cli::print_line("The revision will be bumped and marked compacted, so that clients notice.");
+  }
+
+  Status check_archive() {
+    if (flags_.ignores_archive) return {};
+    if (survivors_.paths.archive.empty()) {
+      const std::string writers =
+          base::join_path(base::join_path(folder_, "member"), archive::kKnownWritersFile);
+      if (is_running_ || !world_.files.exists(writers)) return {};
+      return fail(Errc::kInvalid,
+                  "refused: this member has had an archive, which may hold later writes; give "
+                  "--archive-to, or --ignore-archive");
+    }
+    auto later = look_for_later_writes({survivors_, log_, folder_, world_});
+    if (!later) {
+      return fail(Errc::kInvalid, "refused: the archive may hold later writes, but " +
+                                      survivors_.paths.archive +
+                                      " cannot be read: " + describe(later.error()) +
+                                      "; give --archive-to and --key-file, or --ignore-archive");
+    }
+    later_ = std::move(*later);
+    if (!later_) return {};
+    if (later_->is_growing)
+      return fail(Errc::kInvalid, "refused: the archive is growing, so a quorum is alive");
+    if (!later_->is_own) return refuse_archive("they may be those of a clone");
+    cli::print_line("This member will continue with the archive's database.");
+    return {};
+  }
+
+  Status refuse_archive(const std::string& reason) const {
+    return fail(Errc::kInvalid, "refused: the archive has later writes, but " + reason +
+                                    ". --ignore-archive gives them up. To keep them, stop the "
+                                    "server and restore the archive:" +
+                                    later_->restore_commands);
+  }
+
+  void print_warning() const {
+    std::vector<std::string> others;
+    for (const node::Survivor& one : survivors_.members) {
+      if (one.member.id != survivors_.self) others.push_back(node::name_and_id(one.member));
+    }
+    cli::print_line("These members will be removed: " + cli::printable(base::join(others, ", ")) +
+                    ".");
+    cli::print_line(
+        "Make sure that the missing ones are down, and not just cut off. Removed members that run "
+        "and cannot reach this one may form a second cluster.");
+  }
+
+  static node::WallTime wall_time() {
+    return std::chrono::floor<node::WallTime>(
+        std::chrono::nanoseconds(base::system_clock().wall_ns()));
+  }
+
+  // An earlier order must not find the db of this one half written.
+  Status withdraw_earlier_order() const {
+    const auto earlier = files_.read_order();
+    if (!earlier || earlier->is_finished()) return {};
+    if (is_running_ && earlier->step != OrderStep::kGiven && !earlier->has_expired(wall_time()))
+      return fail(Errc::kInvalid, "refused: the server is carrying out an earlier order");
+    TRY(world_.files.remove(files_.order_path()));
+    if (earlier->uses_archived_db) (void)world_.files.remove(files_.archived_db_path());
+    return {};
+  }
+
+  Status give_order(const node::QuorumVerdict& verdict) const {
+    TRY(withdraw_earlier_order());
+    const auto set_owner = owner_keeper(base::parent_path(files_.order_path()));
+    if (later_) {
+      const std::string path = files_.archived_db_path();
+      const Status fetched = fetch_archived_db({survivors_, log_, folder_, world_}, *later_, path);
+      if (!fetched) return refuse_archive("no database was made: " + describe(fetched.error()));
+      if (set_owner) TRY(set_owner(path));
+      TRY(world_.files.sync_directory(base::parent_path(path)));
+    }
+    node::RecoveryOrder order = node::order_for(survivors_, verdict, wall_time());
+    order.uses_archived_db = later_.has_value();
+    TRY(files_.write_order(order, set_owner));
+    if (is_running_) return wait_for_outcome(order);
+    cli::print_line(
+        "The order is written. Start the server, with etcd++, within ten minutes: it asks the "
+        "others once more, and then continues alone.");
+    return {};
+  }
+
+  // This must not touch the db's lock, which the restarting server needs.
+  Status wait_for_outcome(const node::RecoveryOrder& given) const {
+    cli::note("The order is written; waiting for the server to restart.");
+    for (const auto begun = SteadyClock::now();;) {
+      TRY(pause());
+      TRY_ASSIGN(const node::RecoveryOrder order, files_.read_order());
+      if (order.last != given.last || order.may_lose_writes != given.may_lose_writes)
+        return fail(Errc::kInvalid, "another order has replaced this one");
+      if (order.step == OrderStep::kDropped)
+        return fail(Errc::kInvalid,
+                    "the server has dropped the order: " + cli::printable(order.reason));
+      if (order.step == OrderStep::kDone) {
+        cli::print_line("This member continues alone, at revision " +
+                        std::to_string(order.revision.value) + ".");
+        return {};
+      }
+      const std::chrono::seconds limit =
+          order.step == OrderStep::kGiven ? kConfirmationTimeout : node::RecoveryOrder::kLifetime;
+      if (SteadyClock::now() - begun < limit) continue;
+      return fail(Errc::kTimeout, "the server has not finished; see its log. The order stays in " +
+                                      files_.order_path());
+    }
+  }
+
+  const std::string folder_;
+  const RecoverFlags& flags_;
+  const Settings& settings_;
+  const World& world_;
+  const std::string db_path_ = apply::db_path(snap_folder_of(folder_));
+  const node::RecoveryFiles files_{world_.files, folder_};
+  bool is_running_ = false;
+  node::Survivors survivors_;
+  wal::LogContents log_;
+  std::optional<LaterWrites> later_;
+};
+
+}  // namespace
+
+cli::Command recover_command(Settings& settings, const World& world) {
+  const auto flags = std::make_shared<RecoverFlags>();
+  return {.use = "recover <data folder> [options]",
+          .summary = "Says what a lost quorum costs, and lets a surviving member continue alone",
+          .flags = {{.name = "yes",
+                     .value = &flags->yes,
+                     .help = "remove the other members; without it, nothing is changed"},
+                    {.name = "wal-dir",
+                     .value = &flags->paths.wal_folder,
+                     .help = "the server's --wal-dir, if it is stopped or has other paths"},
+                    {.name = "archive-to",
+                     .value = &flags->paths.archive,
+                     .help = "the server's --archive-to, likewise"},
+                    {.name = "key-file",
+                     .value = &flags->paths.archive_key_file,
+                     .help = "the server's --archive-key-file, likewise"},
+                    {.name = "ignore-archive",
+                     .value = &flags->ignores_archive,
+                     .help = "do not look for later writes in the archive"}},
+          .run = [flags, &settings, &world](const cli::Arguments& words) -> cli::Outcome {
+            if (words.count() != 1) return cli::bad_arguments("recover requires one data folder");
+            if (settings.format != "simple" && settings.format != "table")
+              return cli::bad_arguments("recover has no output format " + settings.format);
+            return outcome_of(Recover(words[0], *flags, settings, world).run());
+          }};
+}
+
+}  // namespace etcd::utl

@@ -1,0 +1,180 @@
+#!/usr/bin/env bash
+# Tests `etcdutl recover` with real processes.
+# Usage: tests/repair/lost-quorum.sh [BIN_DIR [SCENE]]
+# shellcheck source=tests/repair/scenes.bash
+source "$(dirname "${BASH_SOURCE[0]}")/scenes.bash"
+
+# found COUNT [FLAG...] starts a cluster. A flag's @ becomes the member's number.
+found() {
+  local number cluster='' flags=("${@:2}")
+  for number in $(seq "$1"); do cluster+=,m$number=$(peer_url "$number"); done
+  for number in $(seq "$1"); do
+    start "$number" --initial-cluster "${cluster#,}" "${flags[@]//@/$number}"
+  done
+  eventually ctl 1 put first value
+  for number in $(seq "$1"); do eventually ctl "$number" get first; done
+}
+
+# accepts TEXT NUMBER [FLAG...] and refuses TEXT NUMBER [FLAG...] run the command on a member.
+accepts() {
+  "$bin/etcdutl" recover "$work/m$2" "${@:3}" >"$work/out" 2>&1 || fail "recover has failed"
+  grep -qF -- "$1" "$work/out" || fail "recover does not say: $1"
+}
+refuses() {
+  ! "$bin/etcdutl" recover "$work/m$2" "${@:3}" >"$work/out" 2>&1 || fail "recover has succeeded"
+  grep -qF -- "$1" "$work/out" || fail "recover does not say: $1"
+}
+
+count_members() { ctl "$1" member list | wc -l; }
+
+# Root runs the command on the folder of another user.
+one_of_two_loses_nothing_with_tls_and_auth() {
+  use_tls
+  local as_nobody=(setpriv --reuid 65534 --regid 65534 --clear-groups)
+  if "${as_nobody[@]}" "$bin/etcd" --version >/dev/null 2>&1; then
+    run_as=("${as_nobody[@]}")
+    chmod 777 "$work"
+  fi
+  found 2
+  enable_auth 1
+  local leader=1 follower=2
+  [[ $(field 1 Leader) == "$(field 1 MemberID)" ]] || leader=2 follower=1
+  write_until_failure "$leader" key &
+  eventually has_acknowledged 10
+  crash "$follower" "$leader"
+  start "$follower"
+  eventually test -e "$work/m$follower/member/survivors"
+  accepts "Nothing acknowledged is lost" "$follower" --yes
+  eventually ctl "$follower" put again value
+  check_acknowledged "$follower"
+  (($(field "$follower" Revision) < 1000000)) || fail "the revision was bumped"
+  ! ETCDCTL_USER='' ctl "$follower" get first 2>/dev/null || fail "authentication is off"
+  start "$leader"
+  eventually has_logged "$leader" "permanently removed from the cluster"
+}
+
+a_stopped_survivor_of_three_bumps_and_grows() {
+  found 3 --wal-dir "$work/wal@"
+  refuses "cannot read a member's data" 9
+  crash 1
+  refuses "give --wal-dir" 1 --yes
+  refuses "a quorum is alive" 1 --yes --wal-dir "$work/wal1"
+  crash 2 3
+  accepts "may be lost" 1 --wal-dir "$work/wal1"
+  [[ ! -e $work/m1/member/recovery-order ]] || fail "there is an order without --yes"
+  accepts "Start the server" 1 --yes --wal-dir "$work/wal1"
+  start 1 --wal-dir "$work/wal1"
+  eventually ctl 1 put again value
+  [[ $(field 1 Revision) == 2000000001 ]] || fail "the revision was not bumped"
+  ! ctl 1 get first --rev 2 2>/dev/null || fail "old revisions are not compacted"
+  eventually ctl 1 member add m4 --peer-urls "$(peer_url 4)" --learner
+  start 4 --initial-cluster "m1=$(peer_url 1),m4=$(peer_url 4)" --initial-cluster-state existing
+  eventually ctl 4 get first --consistency s
+  [[ $(field 4 Revision) == 2000000001 ]] || fail "a new member lacks the bump"
+  crash 1 4
+  refuses "a quorum is alive" 1 --yes --wal-dir "$work/wal1"
+  [[ -x $theirs ]] || return 0
+  program=$theirs start 1 --wal-dir "$work/wal1"
+  eventually ctl 1 put under-go value
+  [[ $(field 1 Revision) == 2000000002 ]] || fail "Go's etcd has another revision"
+}
+
+a_living_quorum_is_left_alone() {
+  found 3
+  refuses "reports no lost quorum" 1 --yes --timeout 3s
+  crash 1 2 3
+  accepts "Start the server" 1 --yes
+  # The others were not lost after all. Go's members show no state.
+  [[ ! -x $theirs ]] || local program=$theirs
+  start 2
+  start 3
+  eventually ctl 2 get first
+  refuses "a quorum is alive" 1
+  program='' start 1
+  eventually has_logged 1 "dropped the recovery order"
+  eventually ctl 1 put again value
+  [[ $(count_members 1) == 3 ]] || fail "members were removed"
+}
+
+# Until its election timeout, the other survivor still has a leader.
+is_refused_for_newer_log() {
+  ! "$bin/etcdutl" recover "$work/m$1" --yes >"$work/out" 2>&1 && grep -q "newer log" "$work/out"
+}
+
+only_one_of_two_survivors_continues() {
+  found 5
+  crash 1
+  eventually ctl 2 put later value
+  eventually ctl 3 get later
+  crash 3 4 5
+  eventually is_refused_for_newer_log 1
+  crash 2
+  start 2
+  start 3
+  local number commands=() succeeded=()
+  eventually test -e "$work/m2/member/survivors" -a -e "$work/m3/member/survivors"
+  for number in 2 3; do
+    "$bin/etcdutl" recover "$work/m$number" --yes >"$work/recover$number.log" 2>&1 &
+    commands[number]=$!
+  done
+  for number in 2 3; do ! wait "${commands[number]}" || succeeded+=("$number"); done
+  ((${#succeeded[@]} == 1)) || fail "${#succeeded[@]} survivors continue alone"
+  eventually ctl "${succeeded[0]}" get later
+  eventually has_logged $((5 - succeeded[0])) "permanently removed from the cluster"
+}
+
+is_archived() { "$bin/etcdutl" archive get --at newest "$work/archive" "$1" | grep -q value; }
+
+# Member 1 stops, and the others are lost after they have archived one more key.
+fall_behind_the_archive() {
+  found 3 --archive-to "$work/archive"
+  eventually knows_all_writers 1
+  crash 1
+  eventually ctl 2 put only-archived value
+  eventually is_archived only-archived
+}
+
+knows_all_writers() { [[ $(grep -o '"live"' "$work/m$1/member/archive.json" | wc -l) == 3 ]]; }
+
+later_writes_are_taken_from_the_archive() {
+  fall_behind_the_archive
+  local cluster
+  cluster=$(field 2 ClusterID)
+  crash 2 3
+  refuses "--archive-to, or --ignore-archive" 1 --yes
+  refuses "cannot be read" 1 --yes --archive-to "$work/elsewhere"
+  accepts "may be lost" 1 --ignore-archive
+  start 1 --archive-to "$work/archive"
+  eventually test -e "$work/m1/member/survivors"
+  accepts "put     only-archived" 1 --yes
+  eventually ctl 1 put again value
+  [[ $(count_keys 1 only-archived) == 1 ]] || fail "the archived key is lost"
+  [[ $(field 1 ClusterID) == "$cluster" ]] || fail "the cluster has another id"
+  eventually is_archived again
+}
+
+later_writes_of_an_unknown_writer_need_a_restore() {
+  fall_behind_the_archive
+  crash 2 3
+  rm "$work/m1/member/archive.json"
+  refuses "put     only-archived" 1 --yes --archive-to "$work/archive"
+  PATH=$bin:$PATH bash -c "$(grep 'etcdutl archive restore' "$work/out")" \
+    >"$work/restore.log" 2>&1 || fail "the command that recover names has failed"
+  start 1 --archive-to "$work/archive"
+  eventually ctl 1 put again value
+  [[ $(count_keys 1 only-archived) == 1 ]] || fail "the archived key is lost"
+}
+
+# Member 1 is in a network of its own, and only the archive shows that the others work.
+a_growing_archive_reveals_a_partition() {
+  fall_behind_the_archive
+  write_until_failure 2 key &
+  ! unshare --net "$bin/etcdutl" recover "$work/m1" --yes --archive-to "$work/archive" \
+    >"$work/out" 2>&1 || fail "recover has succeeded"
+  grep -q "the archive is growing" "$work/out" || fail "recover does not say why it refuses"
+}
+
+play one_of_two_loses_nothing_with_tls_and_auth a_stopped_survivor_of_three_bumps_and_grows \
+  a_living_quorum_is_left_alone only_one_of_two_survivors_continues \
+  later_writes_are_taken_from_the_archive later_writes_of_an_unknown_writer_need_a_restore \
+  a_growing_archive_reveals_a_partition

@@ -1,0 +1,98 @@
+# Shared by lost-quorum.sh and from-archive.sh. Each scene is a function that runs in namespaces of
+# its own, beside the others.
+set -euo pipefail
+
+root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
+bin=$(realpath "${1:-$root/build/release/bin}")
+theirs=$root/build/reference/etcd
+scene=${2:-}
+scheme=http
+pids=()
+run_as=()
+export ETCD_BCRYPT_COST=4
+
+fail() {
+  echo "FAILED: $scene: $*"
+  tail -n 8 "$work"/*.log "$work"/out 2>/dev/null | cut -c1-400
+  exit 1
+}
+
+eventually() {
+  local end=$((SECONDS + 40))
+  until "$@" >/dev/null 2>&1; do
+    ((SECONDS < end)) || fail "timed out: $*"
+    sleep 0.1
+  done
+}
+
+ctl() { "$bin/etcdctl" --endpoints "$scheme://127.0.0.1:2379$1" --command-timeout 2s "${@:2}"; }
+field() { ctl "$1" endpoint status -w fields | sed -n "s/^\"$2\" : //p"; }
+count_keys() { ctl "$1" get --prefix --keys-only "$2" | grep -c . || true; }
+has_logged() { grep -qF "$2" "$work/m$1.log"; }
+peer_url() { echo "$scheme://127.0.0.1:2380$1"; }
+
+# start NUMBER [FLAG...] runs $program, or our server.
+start() {
+  local client=$scheme://127.0.0.1:2379$1
+  "${run_as[@]}" "${program:-$bin/etcd}" --name "m$1" --data-dir "$work/m$1" \
+    --listen-client-urls "$client" --advertise-client-urls "$client" \
+    --listen-peer-urls "$(peer_url "$1")" --initial-advertise-peer-urls "$(peer_url "$1")" \
+    "${@:2}" >>"$work/m$1.log" 2>&1 &
+  pids[$1]=$!
+}
+
+use_tls() {
+  scheme=https
+  export ETCDCTL_INSECURE_SKIP_TLS_VERIFY=true ETCD_AUTO_TLS=true ETCD_PEER_AUTO_TLS=true
+}
+
+enable_auth() {
+  ctl "$1" role add root
+  ctl "$1" user add root:secret
+  ctl "$1" user grant-role root root
+  ctl "$1" auth enable
+  export ETCDCTL_USER=root:secret
+} >/dev/null
+
+crash() {
+  local number
+  for number; do kill -9 "${pids[$number]}"; done
+  for number; do wait "${pids[$number]}" || true; done
+} 2>/dev/null
+
+# write_until_failure NUMBER PREFIX notes each acknowledged key in $work/acknowledged.
+write_until_failure() {
+  local i=0
+  while ctl "$1" put "$2$((++i))" value >/dev/null 2>&1; do echo "$2$i" >>"$work/acknowledged"; done
+}
+
+has_acknowledged() { (($(wc -l <"$work/acknowledged") >= $1)); }
+
+check_acknowledged() {
+  ctl "$1" get --prefix --keys-only '' >"$work/keys"
+  ! grep -vxFf "$work/keys" "$work/acknowledged" || fail "these acknowledged writes are lost"
+}
+
+# play SCENE... runs all of them, or the one that the second argument of the script names.
+play() {
+  if [[ $$ == 1 ]]; then
+    ip link set lo up
+    work=$(mktemp -d)
+    trap '{ kill -9 "${pids[@]}" || true; wait "${pids[@]}" || true; } 2>/dev/null; rm -rf "$work"' EXIT
+    "$scene"
+    echo "ok: ${scene//_/ }"
+    return
+  fi
+  if ! unshare --net --pid --fork true 2>/dev/null; then
+    echo "skipped: $0 needs namespaces"
+    return
+  fi
+  local name jobs=() job status=0
+  for name in ${scene:-"$@"}; do
+    # All ports and processes end with these namespaces.
+    unshare --net --pid --fork --kill-child --mount-proc bash "$0" "$bin" "$name" &
+    jobs+=($!)
+  done
+  for job in "${jobs[@]}"; do wait "$job" || status=1; done
+  return "$status"
+}
