@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "cluster/json.h"
+#include "cluster/json_reader.h"
 
 namespace etcd::cluster {
 
@@ -158,7 +159,31 @@ std::string Store::json() const {
   return out;
 }
 
+Result<JsonReader> v2_child(const JsonReader& folder, std::string_view name) {
+  TRY_ASSIGN(const JsonReader children, folder.object("Children"));
+  return children.object(name);
+}
+
 }  // namespace
+
+Result<std::vector<Member>> members_in_v2_store(std::string_view json) {
+  TRY_ASSIGN(const JsonReader store, JsonReader::parse(json));
+  TRY_ASSIGN(const JsonReader root, store.object("Root"));
+  TRY_ASSIGN(const JsonReader cluster, v2_child(root, "0"));
+  TRY_ASSIGN(const JsonReader folder, v2_child(cluster, "members"));
+  TRY_ASSIGN(const JsonReader children, folder.object("Children"));
+  std::vector<Member> members;
+  for (const std::string& name : children.keys()) {
+    TRY_ASSIGN(const JsonReader child, children.object(name));
+    TRY_ASSIGN(const JsonReader attributes, v2_child(child, "raftAttributes"));
+    std::string value;
+    TRY(attributes.read("Value", value));
+    TRY_ASSIGN(Member member, parse_member(value));
+    member.id = MemberId(parse_hex_id(name).value_or(0));
+    members.push_back(std::move(member));
+  }
+  return members;
+}
 
 std::string v2_store_json(const View& view) {
   Store store;

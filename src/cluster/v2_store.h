@@ -3,6 +3,8 @@
 #pragma once
 
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "cluster/cluster.h"
 
@@ -11,5 +13,8 @@ namespace etcd::cluster {
 // Members in the order of their ids. (Go walks a map: its bytes differ from run to run in the *Index numbers, ours do
 // not.)
 std::string v2_store_json(const View& view);
+
+// Returns the members with their ids and peer URLs. Errors: kInvalid.
+Result<std::vector<Member>> members_in_v2_store(std::string_view json);
 
 }  // namespace etcd::cluster

@@ -78,10 +78,15 @@ struct LookAtRaft {
   base::UniqueFunction<void(const raft::RaftStatus&)> look;
 };
 
+// A repairing member has asked for this member's db.
+struct SendDb {
+  MemberId to;
+};
+
 using ReplicaInput =
     std::variant<ProposedBatch, ReadBarrier::Reader, raft::Persisted, raft::Applied,
                  raft::ApplyConfChange, ProposedChange, raft::Receive, SnapshotMade, TransferLeader,
-                 ReportUnreachable, ReportGone, ReportSnapshot, LookAtRaft>;
+                 ReportUnreachable, ReportGone, ReportSnapshot, LookAtRaft, SendDb>;
 
 // To DiskStage.
 

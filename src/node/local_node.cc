@@ -130,6 +130,7 @@ Result<std::unique_ptr<LocalNode>> LocalNode::open(base::FileSystem& files,
     return fail(recovered.error());
   }
   logger.info("bootstrap successfully");
+  TRY(close_repair({files, options.start, options.repair, clock, logger}, recovered->member_id));
   Recovery recovery = std::move(*recovered);
   NodeOptions completed = complete(options, recovery);
   const base::Rng rng(recovery.member_id.value ^ static_cast<std::uint64_t>(clock.wall_ns()));
@@ -204,14 +205,23 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
               .contact = contact_,
               .board = board_,
               .clock = clock,
-              .logger = logger}) {
+              .logger = logger}),
+      caretaker_({.node = *this,
+                  .board = board_,
+                  .contact = contact_,
+                  .jobs = repair_jobs_,
+                  .ask = options_.ask_peer,
+                  .site = {files, options_.start, options_.repair, clock, logger},
+                  .cluster_id = cluster_id_,
+                  .id = member_id_,
+                  .election_timeout = std::chrono::nanoseconds(options_.election_ns)}) {
   // Until the log names the members, a member that joins uses the list that the others gave it.
   if (options_.start.join && machine_->cluster_view()->members.empty()) {
     auto known = std::make_shared<ClusterView>();
     known->members = options_.start.join->members;
     transport_.members_changed(std::move(known));
   }
-  if (!options_.repairs) board_.integrity.never_fence();
+  caretaker_.begin();
   machine_->views().free_elsewhere(
       [this](std::shared_ptr<void> large) { inboxes_.flush.push(Garbage{std::move(large)}); });
   log_first_wait({.member = member_id_,
@@ -304,6 +314,7 @@ std::int64_t LocalNode::step_flush() {
 void LocalNode::stop_waiting() {
   flush_.stop();
   stopping_.store(true);
+  repair_jobs_.stop();
   hashes_.stop();
   index_.stop();
   verifier_.stop();
@@ -403,7 +414,7 @@ void LocalNode::state(base::UniqueFunction<void(MemberState)> done) {
     done({.cluster = cluster_id_,
           .member = member_id_,
           .condition = board_.integrity.condition(),
-          .can_repair = options_.repairs,
+          .can_repair = options_.repair.is_enabled,
           .has_sound_log = true,
           .term = status.term,
           .leader = status.leader,
@@ -412,6 +423,13 @@ void LocalNode::state(base::UniqueFunction<void(MemberState)> done) {
           .applied = status.applied});
   };
   inboxes_.replica.push(LookAtRaft{std::move(look)});
+}
+
+Status LocalNode::send_db(MemberId to) {
+  if (to == member_id_ || cluster()->find(to) == nullptr) return fail(Errc::kMemberNotFound);
+  if (board_.integrity.condition() != Condition::kSound) return fail(Errc::kUnhealthy);
+  inboxes_.replica.push(SendDb{to});
+  return {};
 }
 
 void LocalNode::snapshot(base::UniqueFunction<void(Result<std::unique_ptr<SnapshotStream>>)> done) {

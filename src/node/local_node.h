@@ -30,6 +30,7 @@
 #include "node/proposer.h"
 #include "node/recovery.h"
 #include "node/repair/ask_peer.h"
+#include "node/repair/caretaker.h"
 #include "node/repair/member_state.h"
 #include "node/replica.h"
 #include "node/snapshot_receiver.h"
@@ -68,7 +69,7 @@ struct NodeOptions {
   Contact::ActiveSince active_since_ns = {};
   // Reaches the other members' pages. If it is empty, no member is asked.
   AskPeer ask_peer = {};
-  bool repairs = true;                              // It is false with --repair=never.
+  RepairOptions repair = {};
   bool shorten_first_wait = false;                  // --initial-election-tick-advance
   std::int64_t downgrade_check_ns = 5'000'000'000;  // --downgrade-check-time
   Metrics metrics = {};
@@ -163,6 +164,12 @@ class LocalNode : public Node {
   // Calls back, on the replica's thread, with what the state page shows.
   void state(base::UniqueFunction<void(MemberState)> done);
 
+  // Sends the db to a member that repairs itself. Errors: kMemberNotFound; kUnhealthy unless this
+  // member is sound.
+  Status send_db(MemberId to);
+  // See Caretaker::on_removed().
+  void on_removed() { caretaker_.on_removed(); }
+
   // A copy of raft's state. On the replica's thread.
   raft::RaftStatus raft_status() const { return replica_.raft_status(); }
   // On the apply thread.
@@ -210,6 +217,8 @@ class LocalNode : public Node {
   IndexKeeper index_;
   IndexVerifier verifier_;
   ApplyStage apply_;
+  RepairJobs repair_jobs_{worker_};
+  Caretaker caretaker_;
 };
 
 }  // namespace etcd::node

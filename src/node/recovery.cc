@@ -44,24 +44,16 @@ Result<T> with_remedy(Result<T> result) {
   return fail(Errc::kCorrupt, describe(result.error()) + "; " + kReplaceMember);
 }
 
-// Removes unfinished files of an earlier run. It takes the db's lock first: the files may belong to
-// another process that uses the folder. If there is no db yet, no process can have left such files.
-Status remove_leftovers(base::FileSystem& files, const Folders& folders, base::Logger& logger) {
-  const std::string db = apply::db_path(folders.snap);
-  if (!files.exists(db)) return {};
-  TRY_ASSIGN(const auto locked, files.open(db, base::OpenMode::kReadWrite));
-  TRY(locked->try_lock());
-  TRY_ASSIGN(const std::vector<std::string> names, files.list(folders.snap));
-  for (const std::string& name : names) {
-    if (!apply::is_unfinished(name)) continue;
-    const std::string path = base::join_path(folders.snap, name);
-    if (const Status removed = files.remove(path); removed) {
-      logger.info("removed orphaned temporary file", {{"path", path}});
-    } else {
-      logger.warn("failed to remove orphaned temporary file", {{"path", path}, base::LogField(removed.error())});
-    }
-  }
-  return {};
+// Reports an error that shows damage as a fault of this kind.
+template <typename T>
+Result<T> blame(Fault::Kind kind, const StartOptions& options, Result<T> result) {
+  if (result) return result;
+  const Errc code = result.error().code;
+  const bool is_outdated = code == Errc::kNotExist && kind == Fault::Kind::kDamagedDb;
+  if (code != Errc::kCorrupt && !is_outdated) return result;
+  options.on_fault(
+      {kind, is_outdated ? std::string(kFoundOutdated) : "start", describe(result.error()), true});
+  return result;
 }
 
 // Copies the db to a new file at start if that gives back enough space: etcd's
@@ -362,18 +354,21 @@ Status complete_first_log(const StartOptions& options, Recovery& recovery, base:
 
 Result<Recovery> restart(base::FileSystem& files, const StartOptions& options, const Folders& folders, base::Logger& logger) {
   const DataFolder folder = for_repairs(files, options, folders, logger);
-  TRY(with_remedy(drop_blank_segments(folder)));
-  TRY_ASSIGN(const wal::Snapshot recorded, with_remedy(wal::newest_snapshot(files, folders.wal)));
+  const auto of_log = [&](auto result) {
+    return blame(Fault::Kind::kDamagedLog, options, with_remedy(std::move(result)));
+  };
+  TRY(of_log(drop_blank_segments(folder)));
+  TRY_ASSIGN(const wal::Snapshot recorded, of_log(wal::newest_snapshot(files, folders.wal)));
   const wal::Snapshot snapshot = with_conf_state(folder, recorded);
-  TRY_ASSIGN(wal::Opened opened,
-             with_remedy(wal::Wal::open(files, folders.wal, snapshot, options.wal)));
+  TRY_ASSIGN(wal::Opened opened, of_log(wal::Wal::open(files, folders.wal, snapshot, options.wal)));
   if (const auto& repair = opened.repair) {
     logger.warn("removed the end of the WAL that a crash had left incomplete",
                 {{"path", repair->path}, {"offset", repair->offset}, {"removed-bytes", repair->removed}});
   }
   // Only now that the log is durable: after a power loss it might not know the snapshot, and the db would be ahead of it.
-  TRY(catch_up_with_snapshot(files, options, folders, snapshot.index,
-                             std::move(opened.later_snapshots), logger));
+  TRY(blame(Fault::Kind::kDamagedDb, options,
+            catch_up_with_snapshot(files, options, folders, snapshot.index,
+                                   std::move(opened.later_snapshots), logger)));
   TRY(replace_members_of_backup(folder, recorded));
 
   Recovery recovery;
@@ -382,7 +377,8 @@ Result<Recovery> restart(base::FileSystem& files, const StartOptions& options, c
   recovery.snapshot_index = snapshot.index;
   recovery.wal = std::move(opened.wal);
   recovery.snap_folder = folders.snap;
-  TRY(open_state(files, options, folders, recovery, logger));
+  TRY(blame(Fault::Kind::kDamagedDb, options,
+            open_state(files, options, folders, recovery, logger)));
 
   apply::ClusterLines(logger, recovery.cluster_id, recovery.member_id).recovered(recovery.machine->cluster());
 
@@ -399,8 +395,9 @@ Result<Recovery> restart(base::FileSystem& files, const StartOptions& options, c
   recovery.raft.entries = std::move(opened.entries);
   recovery.raft.snapshot.metadata = {
       .conf_state = snapshot.conf_state, .index = snapshot.index, .term = snapshot.term};
-  TRY(complete_first_log(options, recovery, logger));
-  TRY(continue_log(files, snapshot, opened.is_of_go, recovery, logger));
+  TRY(blame(Fault::Kind::kDamagedLog, options, complete_first_log(options, recovery, logger)));
+  TRY(blame(Fault::Kind::kDamagedLog, options,
+            continue_log(files, snapshot, opened.is_of_go, recovery, logger)));
   TRY(wal::remove_segments_prepared_by_go(files, folders.wal));
   if (options.force_new_cluster) TRY(go_on_alone(recovery, logger));
   recovery.raft.applied = recovery.machine->log_position().index;
@@ -410,13 +407,35 @@ Result<Recovery> restart(base::FileSystem& files, const StartOptions& options, c
 
 }  // namespace
 
+// It takes the db's lock first: the files may belong to another process that uses the folder.
+Status remove_unfinished_files(base::FileSystem& files, const std::string& snap_folder,
+                               base::Logger& logger) {
+  std::unique_ptr<base::File> locked;
+  if (const std::string db = apply::db_path(snap_folder); files.exists(db)) {
+    TRY_ASSIGN(locked, files.open(db, base::OpenMode::kReadWrite));
+    TRY(locked->try_lock());
+  }
+  TRY_ASSIGN(const std::vector<std::string> names, files.list(snap_folder));
+  for (const std::string& name : names) {
+    if (!apply::is_unfinished(name)) continue;
+    const std::string path = base::join_path(snap_folder, name);
+    if (const Status removed = files.remove(path); removed) {
+      logger.info("removed orphaned temporary file", {{"path", path}});
+    } else {
+      logger.warn("failed to remove orphaned temporary file",
+                  {{"path", path}, base::LogField(removed.error())});
+    }
+  }
+  return {};
+}
+
 Result<Recovery> recover(base::FileSystem& files, const StartOptions& options, base::Logger& logger) {
   const Folders folders = folders_of(options);
   if (const Status made = base::make_durable_folder(files, folders.snap); !made) {
     return fail(made.error().code, "cannot access data directory: " + describe(made.error()));
   }
   TRY(base::make_durable_folder(files, base::parent_path(folders.wal)));
-  TRY(remove_leftovers(files, folders, logger));
+  TRY(remove_unfinished_files(files, folders.snap, logger));
   TRY(clear_unwritten_db(for_repairs(files, options, folders, logger)));
   const bool have_wal = wal::exists(files, folders.wal);
   TRY_ASSIGN(Recovery recovery, have_wal ? restart(files, options, folders, logger) : start_new(files, options, folders, logger));

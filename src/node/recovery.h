@@ -23,6 +23,7 @@
 #include "bolt/db.h"
 #include "cluster/bootstrap.h"
 #include "node/maintenance/index_files.h"
+#include "node/repair/integrity.h"
 #include "raft/config.h"
 #include "wal/wal.h"
 
@@ -47,6 +48,8 @@ struct StartOptions {
   // False: index files are neither read nor written, but removed, as by Go's etcd.
   bool uses_index_files = true;
   std::uint64_t bootstrap_defragment_bytes = 0;  // defragment at start if that many bytes would be freed; 0: never
+  // It is called before recover() fails with an error that a repair could fix.
+  std::function<void(const Fault&)> on_fault = [](const Fault&) {};
 };
 
 struct Recovery {
@@ -62,6 +65,10 @@ struct Recovery {
   std::optional<IndexFile> index_file;  // that the index was loaded from
   raft::Recovered raft;
 };
+
+// Removes unfinished files of an earlier run. kLocked if another process has the db open.
+Status remove_unfinished_files(base::FileSystem& files, const std::string& snap_folder,
+                               base::Logger& logger);
 
 // Errors carry etcd's text where it has one. Blocks for the disk.
 Result<Recovery> recover(base::FileSystem& files, const StartOptions& options, base::Logger& logger);

@@ -228,7 +228,9 @@ void Replica::take_in(ReplicaInput& input) {
                  [&](raft::Receive& received) { receive(std::move(received)); },
                  [&](ReportUnreachable& report) { raft_.feed(report); },
                  [&](ReportGone& report) { raft_.feed(report); },
+                 [&](SendDb& request) { send_db(request.to); },
                  [&](ReportSnapshot& report) {
+                   if (report.term == Term(0)) sending_db_.erase(report.member);
                    raft_.feed(report);
                    catch_ups_.sent(report, now_ns_);
                    compact();
@@ -406,7 +408,10 @@ void Replica::carry_out(raft::Output output) {
   for (const raft::Note& note : output.notes) take_note(note);
   // This member has lost entries that it had confirmed. Its messages may be wrong, so it sends
   // none.
-  if (output.fatal) logger_.fatal(*output.fatal);
+  if (output.fatal) {
+    board_.integrity.report({Fault::Kind::kDamagedLog, "leader", *output.fatal, true});
+    logger_.fatal(*output.fatal);
+  }
   if (output.soft_state) on_soft_state(*output.soft_state);
   if (output.conf_state) on_conf_state(*output.conf_state);
   if (output.conf_change_error) logger_.warn("ignored a membership change", {{"error", *output.conf_change_error}});
@@ -445,6 +450,12 @@ void Replica::send(std::vector<raft::Message> messages) {
     if (std::holds_alternative<raft::Heartbeat>(message.body)) note_heartbeat(message.to);
   }
   if (!messages.empty()) outlets_.transport.send(std::move(messages));
+}
+
+// It takes the way of a snapshot, so a leader keeps the entries that follow the db.
+void Replica::send_db(MemberId to) {
+  if (!sending_db_.insert(to).second) return;
+  send({{.from = id_, .to = to, .term = Term(0), .body = raft::InstallSnapshot()}});
 }
 
 void Replica::note_heartbeat(MemberId to) {

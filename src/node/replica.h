@@ -17,6 +17,7 @@
 #include <functional>
 #include <limits>
 #include <map>
+#include <set>
 #include <vector>
 
 #include "base/log.h"
@@ -104,6 +105,7 @@ class Replica {
   void admit_as_leader();
   void carry_out(raft::Output output);
   void send(std::vector<raft::Message> messages);
+  void send_db(MemberId to);
   void note_heartbeat(MemberId to);
   void compact();
   void take_note(const raft::Note& note);
@@ -153,6 +155,7 @@ class Replica {
   std::map<MemberId, std::int64_t> heard_ns_;
   std::vector<std::uint64_t> fed_ids_;
   std::vector<ProposedChange> held_changes_;  // wait like held_
+  std::set<MemberId> sending_db_;             // These repairing members are getting the db.
   CatchUps catch_ups_;
   LogIndex compact_to_;  // entries up to here may go when no member is being caught up
   std::vector<TransferLeader> transfers_;

@@ -45,7 +45,10 @@ Status SnapshotReceiver::check_leader() const {
 
 Status SnapshotReceiver::write(std::string_view bytes) {
   TRY(check_leader());
-  TRY(file_->pwrite(written_, bytes));
+  if (Status written = file_->pwrite(written_, bytes); !written) {
+    options_.write_failed(written.error());
+    return written;
+  }
   written_ += bytes.size();
   if (written_ - written_back_ < kWriteBackBytes) return {};
   written_back_ = written_;

@@ -40,6 +40,7 @@ class SnapshotReceiver {
     std::function<bool(LogIndex db)> wanted = [](LogIndex) { return true; };
     // Gets the db and its state once the db has its name, so that it need not be read again.
     std::function<void(apply::ReceivedDb received)> keep = [](apply::ReceivedDb) {};
+    std::function<void(const Error& error)> write_failed = [](const Error&) {};
     // Called by finish() with its result.
     std::function<void(const Status& outcome)> finished = [](const Status&) {};
   };

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <string_view>
 #include <vector>
 
 #include "bolt/read_tx.h"
@@ -16,6 +17,16 @@ struct OutgoingSnapshot {
   raft::Message message;
   bolt::ReadTx db;
 };
+
+// A repairing member posts its id to the first path of a source. The source then posts a snapshot
+// to the second path, at the asker's registered peer URL, so that no stranger can fetch the db.
+inline constexpr std::string_view kDbRequestPath = "/etcdpp/db-request";
+inline constexpr std::string_view kDbPath = "/etcdpp/db";
+
+// Such a snapshot has no term, since it is not raft's.
+inline bool is_for_repair(const raft::Message& snapshot) {
+  return snapshot.term == Term(0);
+}
 
 // Bytes of entries that a Transport takes for one member before it drops anything. A leader sends half of that ahead of the member's answers: of what is
 // dropped it hears only that the member is out of reach, and would send all of it again and again.

@@ -162,7 +162,16 @@ void Peers::deliver(raft::Message message) {
   node_.receive(std::move(message));
 }
 
-bool Peers::streams_body(std::string_view method, std::string_view target) { return method == "POST" && target == "/raft/snapshot"; }
+bool Peers::streams_body(std::string_view method, std::string_view target) {
+  return method == "POST" && (target == "/raft/snapshot" || target == node::kDbPath);
+}
+
+void Peers::serve_db(const rpc::HttpRequest& request, rpc::HttpResponder responder) {
+  Reply reply(std::move(responder), shared_.identity);
+  if (stopped_) return reply.send(rpc::plain_error(503, "stopping"));
+  if (auto refused = refuse(request)) return reply.send(std::move(*refused));
+  serve_snapshot(request, std::move(reply));
+}
 
 void Peers::serve(rpc::HttpRequest request, rpc::HttpResponder responder) {
   if (stopped_) return std::move(responder).respond(rpc::plain_error(503, "stopping"));

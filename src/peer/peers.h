@@ -56,6 +56,8 @@ class Peers : public node::Transport {
 
   // Serves /raft and what is below it. On the loop's thread.
   void serve(rpc::HttpRequest request, rpc::HttpResponder responder);
+  // Serves node::kDbPath, for a member that repairs itself. On the loop's thread.
+  void serve_db(const rpc::HttpRequest& request, rpc::HttpResponder responder);
   // Whether the body of a request is taken as it comes (rpc::Options::streams_body).
   static bool streams_body(std::string_view method, std::string_view target);
 

@@ -45,6 +45,7 @@ SnapshotSending::~SnapshotSending() {
 void SnapshotSending::begin() {
   check_progress();
   rpc::ClientRequest request{.method = "POST", .target = "/raft/snapshot", .fields = request_fields(shared_.identity), .streams_body = true};
+  if (node::is_for_repair(message_)) request.target = node::kDbPath;
   request.fields.emplace_back("Content-Type", "application/octet-stream");
   encode_framed(message_, request.body);
   rpc::ClientEvents events;

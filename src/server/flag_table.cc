@@ -316,6 +316,23 @@ std::vector<Flag> archive_flags(Config& config) {
   };
 }
 
+std::vector<Flag> repair_flags(Config& config) {
+  RepairConfig& r = config.repair;
+  constexpr std::string_view kSection = "Repair";
+  return {
+      {kSection, "repair", Choice{&r.mode, {"safe", "never", "lossy"}, true},
+       "Whether a member repairs its own data: `safe`, `never` (it only reports), or `lossy` (a "
+       "single member may also restore its archive, and lose its last writes). See "
+       "[Repairs](repair.md)."},
+      {kSection, "join", &r.join,
+       "Peer URLs of the cluster. With them, a member adds and promotes itself, and returns under "
+       "a new id if it loses its WAL. See [Joining](repair.md#joining)."},
+      {kSection, "remove-absent-after", &r.remove_absent_after,
+       "The leader removes members that have not answered for so long, down to three voters; 0 "
+       "for never."},
+  };
+}
+
 std::vector<Flag> extension_flags(Config& config) {
   ExtensionConfig& e = config.extensions;
   constexpr std::string_view kSection = "Extensions";
@@ -366,9 +383,10 @@ std::vector<Flag> settings_of_the_file_alone(Config& config) {
 
 std::vector<Flag> flag_table(Config& config) {
   std::vector<Flag> table;
-  for (const auto flags_of : {member_flags, clustering_flags, discovery_flags, client_tls_flags,
-                              peer_tls_flags, other_security_flags, logging_flags, monitoring_flags,
-                              maintenance_flags, archive_flags, extension_flags, ignored_flags}) {
+  for (const auto flags_of :
+       {member_flags, clustering_flags, discovery_flags, client_tls_flags, peer_tls_flags,
+        other_security_flags, logging_flags, monitoring_flags, maintenance_flags, archive_flags,
+        repair_flags, extension_flags, ignored_flags}) {
     const std::vector<Flag> section = flags_of(config);
     table.insert(table.end(), section.begin(), section.end());
   }

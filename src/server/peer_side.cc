@@ -10,6 +10,7 @@
 #include "cluster/version_policy.h"
 #include "peer/message_stream.h"
 #include "rpc/tcp_options.h"
+#include "server/repair/pages.h"
 
 namespace etcd::server {
 
@@ -90,16 +91,20 @@ std::optional<rpc::SocketAddress> member_local_address(const Config& config, bas
 
 }  // namespace
 
-PeerSide::PeerSide(const Config& config, std::function<void()> removed, base::Metrics& metrics, base::Clock& clock, base::Logger& logger)
+PeerSide::PeerSide(const Config& config, std::function<void()> removed, base::Metrics& metrics,
+                   base::Clock& clock, base::Logger& logger)
     : config_(config),
       logger_(logger),
       loop_("peer", clock),
       file_thread_("peer-files", clock),
       dialled_names_("peer-dial", kNameThreads, clock),
-      name_checks_(std::make_shared<rpc::NameChecks>(tls::system_names(), [this](node::Job job) { accepted_names_.push(std::move(job)); }, clock)),
+      name_checks_(std::make_shared<rpc::NameChecks>(
+          tls::system_names(), [this](node::Job job) { accepted_names_.push(std::move(job)); },
+          clock)),
       accepted_names_("peer-names", kNameThreads, clock),
-      files_(file_thread_.wakeup()),
-      peers_(loop_.loop(), peer_options(config, files_, dialled_names_, metrics, std::move(removed)), logger) {}
+      files_(file_thread_.wakeup(), clock),
+      peers_(loop_.loop(),
+             peer_options(config, files_, dialled_names_, metrics, std::move(removed)), logger) {}
 
 api::PeerAccess PeerSide::access() {
   return {.active_since_ns = [this](MemberId id) { return peers_.active_since_ns(id); },
@@ -192,6 +197,7 @@ Status PeerSide::listen(rpc::HttpHandler pages, std::vector<rpc::Loop*> handshak
   server_ = std::make_unique<rpc::Server>(
       options, no_services_,
       [this, pages = std::move(pages)](rpc::HttpRequest request, rpc::HttpResponder responder) {
+        if (repairer_ != nullptr) return serve_without_node(request, std::move(responder));
         const bool is_raft = request.path == "/raft" || request.path.starts_with("/raft/");
         is_raft ? peers_.serve(std::move(request), std::move(responder)) : pages(std::move(request), std::move(responder));
       },
@@ -221,6 +227,32 @@ void PeerSide::start(node::LocalNode& node) {
        .begin_receiving = [&node](const raft::SnapshotMetadata& metadata,
                                   Term term) { return node.begin_receiving(metadata, term); }},
       status.cluster_id, status.member_id);
+  start_threads();
+}
+
+void PeerSide::start(node::Repairer& repairer) {
+  repairer_ = &repairer;
+  const node::MemberState state = repairer.state();
+  peers_.start(
+      {.receive = [](const raft::Message&) {},
+       .unreachable = [](MemberId) {},
+       .gone = [](MemberId) {},
+       .snapshot_sent = [](const raft::ReportSnapshot&) {},
+       .begin_receiving = [&repairer](const raft::SnapshotMetadata& metadata,
+                                      Term) { return repairer.begin_receiving(metadata); }},
+      state.cluster, state.member);
+  start_threads();
+}
+
+// To raft's requests the member has to look absent, or the others would count on it.
+void PeerSide::serve_without_node(const rpc::HttpRequest& request, rpc::HttpResponder responder) {
+  if (request.path == node::kDbPath) return peers_.serve_db(request, std::move(responder));
+  std::move(responder).respond(request.path == node::kStatePath
+                                   ? state_page(repairer_->state())
+                                   : rpc::plain_error(503, "this member has no data yet"));
+}
+
+void PeerSide::start_threads() {
   file_thread_.add([this](std::int64_t) { return files_.step(); });
   dialled_names_.start();
   if (tls_ != nullptr) accepted_names_.start();

@@ -9,6 +9,7 @@
 #include "api/options.h"
 #include "base/log.h"
 #include "node/local_node.h"
+#include "node/repair/repairer.h"
 #include "node/worker.h"
 #include "peer/peers.h"
 #include "rpc/server.h"
@@ -40,12 +41,18 @@ class PeerSide {
   Status listen(rpc::HttpHandler pages, std::vector<rpc::Loop*> handshake_loops, std::size_t max_connections);
   // `node` must outlive stop().
   void start(node::LocalNode& node);
+  // For a member without a node, which takes no part in raft. `repairer` runs on file_worker(), and
+  // must outlive stop().
+  void start(node::Repairer& repairer);
+  node::Worker& file_worker() { return files_; }
   // Look-ups of names may go on until the end of this object, which waits for them.
   void stop();
   // After stop(): nobody holds anything of the node any more.
   void close();
 
  private:
+  void start_threads();
+  void serve_without_node(const rpc::HttpRequest& request, rpc::HttpResponder responder);
   std::shared_ptr<const rpc::TlsListen> secured(const ListenPlace& place);
   void log_no_version(const cluster::Member& member, const Error& why);
   void log_delay(const cluster::Downgrade& downgrade, MemberId member,
@@ -60,6 +67,7 @@ class PeerSide {
   WorkerThreads accepted_names_;  // those in certificates of members that connect: neither waits for the other
   node::Worker files_;
   peer::Peers peers_;
+  node::Repairer* repairer_ = nullptr;
   std::shared_ptr<tls::Context> tls_;  // for those who connect
   rpc::ServiceTable no_services_;
   std::unique_ptr<rpc::Server> server_;

@@ -31,7 +31,9 @@
 #include "server/peer_side.h"
 #include "server/pprof/pages.h"
 #include "server/repair/pages.h"
+#include "server/repair/repair_options.h"
 #include "server/repair/restart.h"
+#include "server/repair/standby.h"
 #include "server/room_options.h"
 #include "server/secrets.h"
 #include "server/serving_lines.h"
@@ -103,12 +105,15 @@ class Server {
     }
   }
 
-  Status open();
+  // `found` is a fault that has made the process restart.
+  Status open(std::optional<node::Fault> found);
   void start();
   // Hands leadership over, ends the clients' calls, stops the threads, and closes the node last.
   void stop();
   // It was asked to stop because the cluster has removed it.
   bool is_removed() const { return is_removed_.load(); }
+  // After stop(): stays alive until the next signal, and returns it.
+  int idle(StopSignal& stop_signal);
 
  private:
   std::vector<rpc::Loop*> loops() { return loops_of(io_); }
@@ -119,7 +124,10 @@ class Server {
   rpc::Options monitor_options() const;
   base::FileSystem& choose_node_files();
   void sync_node_files();
-  Status open_node(bool is_first_start);
+  Status open_node(std::optional<node::Fault> found);
+  Result<node::RepairOutcome> repair(const node::NodeOptions& options,
+                                     const std::optional<node::Fault>& found);
+  Status try_open_node(node::NodeOptions options, const node::RepairOutcome& repaired);
   Status check_places() const;
   Status prepare_first_start(node::StartOptions& start);
   Status open_api();
@@ -169,9 +177,11 @@ class Server {
   std::vector<ClientPort> client_ports_;
   std::unique_ptr<rpc::Server> monitors_;  // --listen-metrics-urls
   std::atomic<bool> is_removed_ = false;
+  node::Condition standby_ = node::Condition::kEmpty;  // It counts while there is no node.
+  std::optional<RestartOnUnreadablePage> restart_on_unreadable_page_;
 };
 
-Status Server::open() {
+Status Server::open(std::optional<node::Fault> found) {
   const bool is_first_start = !is_member_initialized(config_, *files_);
   TRY(check_listen_urls(config_.member));
   log_ports(config_.member, logger_);
@@ -184,7 +194,7 @@ Status Server::open() {
   add_build_info(metrics_);
   if (config_.monitoring.enable_pprof)
     pprof_.emplace(without_secrets(config_.command_line), clock_, logger_);
-  TRY(open_node(is_first_start));
+  TRY(open_node(std::move(found)));
   TRY(open_api());
   // A port that another process has ends the start, before this member takes part in anything.
   TRY(listen_for_clients());
@@ -192,17 +202,58 @@ Status Server::open() {
   return listen_for_monitors();
 }
 
-Status Server::open_node(bool is_first_start) {
+// A fault that keeps the node from opening leads to a repair, and then to another attempt.
+Status Server::open_node(std::optional<node::Fault> found) {
   TRY_ASSIGN(node::NodeOptions options, node_options(config_, metrics_));
-  if (is_first_start) {
+  options.repair = repair_options(config_, *files_, metrics_, logger_);
+  options.start.on_fault = [&found](const node::Fault& fault) { found = fault; };
+  node::export_condition(metrics_,
+                         [this] { return node_ ? node_->integrity().condition() : standby_; });
+  bool is_first_start = false;
+  for (;;) {
+    TRY_ASSIGN(const node::RepairOutcome outcome, repair(options, std::exchange(found, {})));
+    is_first_start = !is_member_initialized(config_, *files_);
+    const Status opened = try_open_node(options, outcome);
+    if (opened) break;
+    if (!found) return opened;
+  }
+  log_quota(config_.member.quota_backend_bytes, logger_);
+  log_request_limit(config_.member.max_request_bytes, logger_);
+  log_member_starts(node_->status(), node_->cluster()->cluster_version, logger_);
+  if (is_first_start || !config_.features.enabled("InitialCorruptCheck")) return {};
+  return check_corruption_at_start(*node_, options.limits.timeout_ns, tls_.dial_peers, logger_);
+}
+
+Result<node::RepairOutcome> Server::repair(const node::NodeOptions& options,
+                                           const std::optional<node::Fault>& found) {
+  restart_on_unreadable_page_.reset();
+  node::StartOptions start = options.start;
+  start.initial_cluster = cluster::parse_initial_cluster(config_.cluster.initial_cluster)
+                              .value_or(start.initial_cluster);
+  const node::RepairSite site{*files_, start, options.repair, clock_, logger_};
+  TRY_ASSIGN(std::optional<node::RepairNote> note, node::choose_repair(site, found));
+  if (!note) return node::RepairOutcome();
+  TRY(check_places());
+  standby_ = note->pending ? node::Condition::kRepairing : node::Condition::kEmpty;
+  Standby standby(config_, tls_, metrics_, logger_);
+  TRY(standby.start());
+  return standby.repair(site, std::move(*note));
+}
+
+Status Server::try_open_node(node::NodeOptions options, const node::RepairOutcome& repaired) {
+  options.repair.known_fault = repaired.known_fault;
+  options.start.join = repaired.join;
+  if (is_member_initialized(config_, *files_)) {
+    options.start.initial_cluster = configured_members(config_);
+  } else if (!repaired.join) {
     TRY(check_places());
     const Status prepared = prepare_first_start(options.start);
     if (!prepared) logger_.error("bootstrap failed", {base::LogField(prepared.error())});
     TRY(prepared);
-  } else {
-    options.start.initial_cluster = configured_members(config_);
   }
-  TRY_ASSIGN(archive_, ArchiveSide::open(config_, *files_, metrics_, clock_, logger_));
+  if (!archive_) {
+    TRY_ASSIGN(archive_, ArchiveSide::open(config_, *files_, metrics_, clock_, logger_));
+  }
   options.apply.archive = archive_.get();
   options.transport = &peer_side_.peers();
   options.active_since_ns = [this](MemberId id) { return peer_side_.peers().active_since_ns(id); };
@@ -213,13 +264,10 @@ Status Server::open_node(bool is_first_start) {
   const node::NodeWakeups wakeups{write_.wakeup(), write_.wakeup(), disk_.wakeup(), flush_.wakeup(),
                                   work_.wakeup()};
   auto ready = [this] { io_.front()->loop().post([this] { serve_clients(); }); };
+  if (options.repair.restart) restart_on_unreadable_page_.emplace();
   TRY_ASSIGN(node_,
              node::LocalNode::open(choose_node_files(), options, wakeups, ready, clock_, logger_));
-  log_quota(config_.member.quota_backend_bytes, logger_);
-  log_request_limit(config_.member.max_request_bytes, logger_);
-  log_member_starts(node_->status(), node_->cluster()->cluster_version, logger_);
-  if (is_first_start || !config_.features.enabled("InitialCorruptCheck")) return {};
-  return check_corruption_at_start(*node_, options.limits.timeout_ns, tls_.dial_peers, logger_);
+  return {};
 }
 
 base::FileSystem& Server::choose_node_files() {
@@ -450,10 +498,22 @@ void Server::skip_transfer(const node::NodeStatus& status, const std::string& wh
 
 // Ends the process in the same way as etcd.
 void Server::end_removed() {
+  node_->on_removed();
   logger_.warn("server error", {{"error", "the member has been permanently removed from the cluster"}});
   logger_.warn("data-dir used by this member must be removed");
   is_removed_.store(true);
   ::kill(::getpid(), SIGTERM);
+}
+
+// An init system would restart a process that exits, and with --join that would undo the removal.
+int Server::idle(StopSignal& stop_signal) {
+  logger_.warn("this member was removed and idles; restart it to join the cluster again");
+  base::Metrics metrics;
+  node::export_condition(metrics, [] { return node::Condition::kEmpty; });
+  Standby standby(config_, tls_, metrics, logger_);
+  if (const Status started = standby.start(); !started)
+    logger_.warn("failed to serve metrics", {base::LogField(started.error())});
+  return stop_signal.wait();
 }
 
 void Server::drain(rpc::Server& server) {
@@ -468,21 +528,31 @@ void run(Config config, base::Logger& logger, std::unique_ptr<base::FileSystem> 
          const std::function<void()>& flush_log) {
   if (const Status read = read_etcdpp_variables(config); !read)
     logger.fatal("discovery failed", {base::LogField(read.error())});
-  (void)prepare_restart(config.command_line, flush_log);
+  std::optional<node::Fault> found;
+  if (prepare_restart(config.command_line, flush_log)) {
+    found = {node::Fault::Kind::kDamagedDb, "sigbus",
+             "a file that is mapped into memory could not be read, most likely the database: its "
+             "disk has failed, or another program has truncated it",
+             true};
+  }
   Server server(config, logger, std::move(files));
-  if (Status opened = server.open(); !opened) logger.fatal("discovery failed", {base::LogField(opened.error())});
+  if (Status opened = server.open(std::move(found)); !opened)
+    logger.fatal("discovery failed", {base::LogField(opened.error())});
   StopSignal stop_signal;
   try {
     server.start();
   } catch (const std::system_error& error) {
     logger.fatal("failed to start a thread", {{"error", error.what()}});
   }
-  const int signal = stop_signal.wait();
+  int signal = stop_signal.wait();
+  stop_restarting();
   logger.info("received signal; shutting down", {{"signal", signal == SIGTERM ? "terminated" : "interrupt"}});
   server.stop();
+  const bool idles = server.is_removed() && !config.repair.join.empty();
+  if (idles) signal = server.idle(stop_signal);
   flush_log();
   // Not by way of destructors: they would wait for look-ups of names, and a dead name service takes a minute.
-  if (!server.is_removed()) end_as_stopped(signal);
+  if (idles || !server.is_removed()) end_as_stopped(signal);
   ::_exit(0);
 }
 

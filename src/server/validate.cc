@@ -173,6 +173,11 @@ Status validate(const Config& config, base::Logger& logger) {
     return invalid("--background-io-limit must be 0 or at least 1048576 bytes a second (set to " +
                    std::to_string(limit) + ")");
   }
+  if (const Duration absent = config.repair.remove_absent_after;
+      absent != Duration(0) && absent < std::chrono::seconds(1)) {
+    return invalid("--remove-absent-after must be 0 or at least 1s (set to " +
+                   base::format_duration(absent) + ")");
+  }
   if (config.member.name == "default") {
     logger.warn("it isn't recommended to use default name, please set a value for --name. Note that etcd might run into issue when multiple "
                 "members have the same default name",

@@ -41,6 +41,9 @@ struct Fault {
   bool is_fatal = false;
 };
 
+// A start has found a db that ends before the WAL's snapshot.
+inline constexpr std::string_view kFoundOutdated = "outdated";
+
 class Integrity {
  public:
   // Call it before the stages are stepped. `listener` runs on the reporter's thread, for each

@@ -53,6 +53,7 @@ std::string member_state_json(const MemberState& state) {
   object.text("cluster", cluster::to_hex(state.cluster));
   object.text("member", cluster::to_hex(state.member));
   object.text("condition", name_of(state.condition));
+  object.text("process", cluster::to_hex(state.process));
   object.flag("canRepair", state.can_repair);
   object.flag("hasSoundLog", state.has_sound_log);
   object.number("term", state.term.value);
@@ -77,6 +78,7 @@ Result<MemberState> parse_member_state(std::string_view json) {
   state.condition = *condition;
   TRY(read_hex_field(object, "cluster", state.cluster.value));
   TRY(read_hex_field(object, "member", state.member.value));
+  TRY(read_hex_field(object, "process", state.process));
   TRY(object.read("canRepair", state.can_repair));
   TRY(object.read("hasSoundLog", state.has_sound_log));
   TRY(object.read("term", state.term.value));

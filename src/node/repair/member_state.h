@@ -27,6 +27,7 @@ struct MemberState {
   ClusterId cluster = {};  // Both ids are 0 if the member does not know them.
   MemberId member = {};
   Condition condition = Condition::kSound;
+  std::uint64_t process = 0;   // A member without a node recognizes its own page by this number.
   bool can_repair = false;     // It would fetch a new db if its own turned out to be wrong.
   bool has_sound_log = false;  // If not, the fields of its log below are 0.
   Term term = {};

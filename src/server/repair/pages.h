@@ -6,6 +6,8 @@
 
 namespace etcd::server {
 
+rpc::HttpResponse state_page(const node::MemberState& state);
+
 // Passes other requests to `others`. `node` must outlive the handler.
 rpc::HttpHandler with_repair_pages(node::LocalNode& node, rpc::HttpHandler others);
 

@@ -5,6 +5,7 @@
 #include <sys/time.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <csignal>
 #include <cstdlib>
 #include <string_view>
@@ -28,6 +29,7 @@ struct PreparedRestart {
   std::vector<char*> argv;
   std::vector<char*> envp;
   std::function<void()> flush_log;
+  std::atomic<bool> is_stopping = false;
   struct sigaction earlier_action = {};
 };
 PreparedRestart g_restart;  // NOLINT: a signal handler has no other way to it
@@ -41,6 +43,7 @@ std::vector<char*> null_terminated(std::vector<std::string>& texts) {
 
 [[noreturn]] void execute_again(char* const* environment) {
   g_restart.flush_log();
+  if (g_restart.is_stopping) ::_exit(1);
   // The profiler's timer and the signal mask would outlive the program.
   const itimerval off = {};
   (void)::setitimer(ITIMER_PROF, &off, nullptr);
@@ -81,6 +84,10 @@ bool prepare_restart(const std::vector<std::string>& command_line,
   g_restart.envp = null_terminated(g_restart.variables);
   g_restart.flush_log = std::move(flush_log);
   return has_marker;
+}
+
+void stop_restarting() {
+  g_restart.is_stopping = true;
 }
 
 void restart_process() { execute_again(g_restart.envp.data() + 1); }

@@ -15,6 +15,9 @@ bool prepare_restart(const std::vector<std::string>& command_line, std::function
 // Any thread may call it. If the program cannot be executed, the process exits with status 1.
 [[noreturn]] void restart_process();
 
+// The process has been asked to stop, so from here on it exits instead of restarting.
+void stop_restarting();
+
 // While this object lives, a SIGBUS in a mapped file restarts the process instead of killing it.
 class RestartOnUnreadablePage {
  public:

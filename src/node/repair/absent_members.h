@@ -1,0 +1,32 @@
+// AbsentMembers: with --remove-absent-after, the leader removes members that have not answered for
+// that long, one at a time, down to three voters.
+//
+// Owner: Caretaker, on the worker's thread. Each leader counts from its own election.
+#pragma once
+
+#include <chrono>
+#include <map>
+#include <vector>
+
+#include "node/repair/running_member.h"
+
+namespace etcd::node {
+
+class AbsentMembers {
+ public:
+  explicit AbsentMembers(const RunningMember& member) : member_(member) {}
+
+  void begin_round();
+
+ private:
+  void take_reports(const std::vector<MemberReport>& reports);
+  bool is_present(const MemberReport& report) const;
+  void remove(MemberId id);
+  void next_round();
+
+  const RunningMember& member_;
+  std::uint64_t term_ = 0;  // The times below were noted while this member led in that term.
+  std::map<MemberId, std::chrono::nanoseconds> absent_since_;
+};
+
+}  // namespace etcd::node

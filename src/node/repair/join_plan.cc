@@ -1,0 +1,132 @@
+#include "node/repair/join_plan.h"
+
+#include <algorithm>
+
+#include "base/plant.h"
+
+namespace etcd::node {
+
+namespace {
+
+using Probes = std::vector<PeerProbe>;
+
+bool has_url(const std::vector<std::string>& urls, const std::string& url) {
+  return std::ranges::count(urls, url) > 0;
+}
+
+bool is_this_process(const JoinFacts& facts, const PeerProbe& probe) {
+  return probe.state && probe.state->process == facts.process;
+}
+
+const cluster::Member* find_holder(const JoinFacts& facts, const PeerProbe& list) {
+  const auto found = std::ranges::find_if(list.members, [&](const cluster::Member& member) {
+    return std::ranges::find_first_of(member.peer_urls, facts.peer_urls) != member.peer_urls.end();
+  });
+  return found == list.members.end() ? nullptr : &*found;
+}
+
+// A member that has joined and got no entry yet is as good as empty.
+bool has_no_entries(const JoinFacts& facts, const PeerProbe& probe) {
+  if (!probe.state) return false;
+  const MemberState& state = *probe.state;
+  if (state.condition == Condition::kEmpty) return true;
+  return facts.founding && state.cluster == facts.founding->cluster_id && state.has_sound_log &&
+         state.last_index == LogIndex(0);
+}
+
+// Silence proves nothing, so each other founder has to say that it is empty. A lone founder has
+// only the URLs of --join to go by; those of members that do not exist yet refuse the connection.
+join::Step plan_without_cluster(const JoinFacts& facts, const Probes& probes) {
+  if (facts.note.pending && PLANTED(repair_founds_a_cluster)) return join::Found{};
+  if (facts.note.pending || !facts.founding) return join::Wait{"no member of the cluster answers"};
+  const std::vector<cluster::Member>& founders = facts.founding->members;
+  for (const PeerProbe& probe : probes) {
+    if (has_url(facts.peer_urls, probe.url) || has_no_entries(facts, probe)) continue;
+    if (probe.has_answered) return join::Wait{probe.url + " has data, but does not list members"};
+    const bool is_founder = std::ranges::any_of(founders, [&](const cluster::Member& founder) {
+      return has_url(founder.peer_urls, probe.url);
+    });
+    const bool must_answer = is_founder || (founders.size() == 1 && !probe.is_refused);
+    if (must_answer && !PLANTED(founds_after_a_timeout))
+      return join::Wait{probe.url + " does not answer, and may hold a cluster"};
+  }
+  return join::Found{};
+}
+
+cluster::Bootstrap bootstrap_as(const cluster::Member& self, const PeerProbe& list) {
+  cluster::Bootstrap joined{list.cluster, self.id, list.members};
+  if (PLANTED(rejoins_under_its_old_id)) {
+    for (cluster::Member& member : joined.members) member.client_urls.clear();
+  }
+  return joined;
+}
+
+// A founder, or the second voter of a cluster, is needed for a quorum. Any list may be stale then,
+// so every other voter has to confirm that the id has never been used.
+join::Step plan_without_quorum(const JoinFacts& facts, const Probes& probes,
+                               const PeerProbe& list) {
+  const join::Wait wait{"the cluster has no quorum; if it is lost for good, see 'etcdutl recover'"};
+  const cluster::Member* const holder = find_holder(facts, list);
+  if (facts.note.pending || holder == nullptr) return wait;
+  const auto confirms = [&](const PeerProbe& probe) {
+    if (probe.members.empty()) return has_no_entries(facts, probe);
+    const cluster::Member* const there = find_holder(facts, probe);
+    return probe.members.size() == list.members.size() && there != nullptr &&
+           there->id == holder->id && there->client_urls.empty();
+  };
+  for (const cluster::Member& member : list.members) {
+    if (member.id == holder->id || member.is_learner) continue;
+    const bool has_confirmed = std::ranges::any_of(probes, [&](const PeerProbe& probe) {
+      return has_url(member.peer_urls, probe.url) && confirms(probe);
+    });
+    if (!has_confirmed) return wait;
+  }
+  if (!holder->client_urls.empty()) return wait;
+  return join::TakeId{bootstrap_as(*holder, list)};
+}
+
+join::Step plan_with_quorum(const JoinFacts& facts, const PeerProbe& list) {
+  if (!list.is_compatible) return join::Refuse{"incompatible with current running cluster"};
+  const cluster::Member* const holder = find_holder(facts, list);
+  const RepairNote& note = facts.note;
+  for (const cluster::Member& member : list.members) {
+    if (!note.pending || member.id != note.member || &member == holder) continue;
+    return join::Refuse{"the data belongs to member " + cluster::to_hex(member.id) +
+                        ", which has other peer URLs than --initial-advertise-peer-urls"};
+  }
+  if (holder == nullptr) {
+    const auto learners = std::ranges::count(list.members, true, &cluster::Member::is_learner);
+    if (static_cast<std::size_t>(learners) < facts.max_learners) return join::AddLearner{&list};
+    return join::Wait{"the cluster has as many learners as --max-learners allows"};
+  }
+  const bool is_used = !holder->client_urls.empty() || note.is_retired(holder->id) ||
+                       (note.pending && note.pending->is_id_unknown);
+  if (!is_used || PLANTED(rejoins_under_its_old_id))
+    return join::TakeId{bootstrap_as(*holder, list)};
+  if (facts.may_replace) return join::Remove{holder->id, &list};
+  return join::Refuse{"member " + cluster::to_hex(holder->id) + " has already been bootstrapped"};
+}
+
+}  // namespace
+
+join::Step plan_join(const JoinFacts& facts, const std::vector<PeerProbe>& probes) {
+  const ClusterId own = facts.note.pending ? facts.note.cluster : ClusterId(0);
+  const PeerProbe* best = nullptr;
+  for (const PeerProbe& probe : probes) {
+    if (has_url(facts.peer_urls, probe.url) && probe.has_answered && !is_this_process(facts, probe))
+      return join::Wait{"another process answers at " + probe.url};
+    if (probe.members.empty()) continue;
+    if (own != ClusterId(0) && probe.cluster != own) {
+      return join::Wait{probe.url + " belongs to cluster " + cluster::to_hex(probe.cluster) +
+                        ", but this member's data to " + cluster::to_hex(own)};
+    }
+    if (best != nullptr && best->cluster != probe.cluster)
+      return join::Wait{best->url + " and " + probe.url + " belong to different clusters"};
+    if (best == nullptr || (probe.is_current && !best->is_current)) best = &probe;
+  }
+  if (best == nullptr) return plan_without_cluster(facts, probes);
+  return best->is_current ? plan_with_quorum(facts, *best)
+                          : plan_without_quorum(facts, probes, *best);
+}
+
+}  // namespace etcd::node

@@ -1,0 +1,196 @@
+#include "node/repair/member_folder.h"
+
+#include <algorithm>
+#include <functional>
+#include <map>
+
+#include "apply/db_meta.h"
+#include "apply/snapshot.h"
+#include "base/new_folders.h"
+#include "base/plant.h"
+#include "base/whole_number.h"
+#include "cluster/v2_store.h"
+#include "raft/codec.h"
+#include "wal/snap_file.h"
+
+namespace etcd::node {
+
+namespace {
+
+constexpr std::string_view kKeptFolder = "damaged";
+
+using UrlsById = std::map<MemberId, std::vector<std::string>>;
+
+// Returns the newest .snap file that can be read and is not after `limit`.
+std::optional<raft::Snapshot> newest_snap_file(base::FileSystem& files, const std::string& folder,
+                                               LogIndex limit) {
+  const auto names = wal::list_snap_files(files, folder);
+  if (!names) return std::nullopt;
+  for (const std::string& name : *names) {
+    auto snapshot = wal::read_snap_file(files, base::join_path(folder, name));
+    if (snapshot && snapshot->metadata.index <= limit) return std::move(*snapshot);
+  }
+  return std::nullopt;
+}
+
+// An entry may be uncommitted or refused. That costs at most a question to a wrong URL.
+void follow_member_change(const raft::Entry& entry, UrlsById& members) {
+  if (entry.type != raft::EntryType::kConfChange) return;
+  const auto change = raft::decode_conf_change(entry.data);
+  if (!change) return;
+  if (change->type == raft::ConfChangeType::kRemoveNode) {
+    members.erase(change->node_id);
+  } else if (const auto described = cluster::parse_member_change(change->context.view())) {
+    if (!described->is_promote) members[change->node_id] = described->member.peer_urls;
+  }
+}
+
+Result<bool> remove_sets_if(base::FileSystem& files, const std::string& folder,
+                            const std::function<bool(std::int64_t)>& is_useless) {
+  if (!files.exists(folder)) return false;
+  TRY_ASSIGN(const std::vector<std::string> names, files.list(folder));
+  bool has_removed = false;
+  for (const std::string& name : names) {
+    const auto set = base::whole_number<std::int64_t>(name);
+    if (!set || !is_useless(*set)) continue;
+    TRY(files.remove_all(base::join_path(folder, name)));
+    has_removed = true;
+  }
+  return has_removed;
+}
+
+}  // namespace
+
+MemberFolder::MemberFolder(base::FileSystem& files, const StartOptions& start)
+    : files_(files), start_(start) {
+  const std::string member = base::join_path(start.data_folder, "member");
+  snap_ = base::join_path(member, "snap");
+  wal_ = start.wal_folder.empty() ? base::join_path(member, "wal") : start.wal_folder;
+  kept_ = base::join_path(member, kKeptFolder);
+  kept_wal_ = start.wal_folder.empty() ? kept_ : base::join_path(wal_, kKeptFolder);
+}
+
+bool MemberFolder::has_data() const {
+  if (has_log()) return true;
+  const auto snapshots = wal::list_snap_files(files_, snap_);
+  if (snapshots && !snapshots->empty()) return true;
+  const std::string path = apply::db_path(snap_);
+  if (!files_.exists(path) || files_.file_size(path).value_or(1) == 0) return false;
+  const auto db = bolt::Db::open_existing(files_, path, start_.db);
+  if (!db) return true;
+  const auto meta = apply::read_db_meta((*db)->begin_read());
+  return !meta || meta->index != LogIndex(0);
+}
+
+wal::Metadata MemberFolder::ids() const {
+  const auto names = wal::list_segments(files_, wal_);
+  if (!names) return {};
+  wal::Metadata found;
+  for (const wal::SegmentName& name : *names) {
+    const auto segments = wal::open_segments(files_, wal_, {name}, base::OpenMode::kRead);
+    if (!segments) continue;
+    (void)wal::read_last_segment(segments->front(), [&](const wal::Record& record) -> Status {
+      if (!record.is(wal::RecordType::kMetadata)) return {};
+      found = wal::decode_metadata(record.data).value_or(wal::Metadata());
+      return fail(Errc::kCanceled);
+    });
+    if (found.member != MemberId(0)) break;
+  }
+  return found;
+}
+
+Result<MemberFolder::Log> MemberFolder::read_log() const {
+  if (!has_log()) return fail(Errc::kCorrupt, "there is no WAL in " + wal_);
+  TRY_ASSIGN(wal::Snapshot snapshot, wal::newest_snapshot(files_, wal_));
+  TRY_ASSIGN(wal::Opened opened, wal::Wal::open(files_, wal_, snapshot, start_.wal));
+  return Log{std::move(snapshot), std::move(opened)};
+}
+
+std::optional<std::vector<std::string>> MemberFolder::other_members(MemberId self,
+                                                                    const Log* log) const {
+  const LogIndex start = log != nullptr ? log->snapshot.index : LogIndex(UINT64_MAX);
+  const auto file = newest_snap_file(files_, snap_, start);
+  const bool fits_log = file ? file->metadata.index == start : start == LogIndex(0);
+  if (log != nullptr && !fits_log) return std::nullopt;
+  UrlsById members;
+  if (file) {
+    const auto listed = cluster::members_in_v2_store(file->data.view());
+    if (!listed) return std::nullopt;
+    for (const cluster::Member& member : *listed) members[member.id] = member.peer_urls;
+  }
+  if (log != nullptr) {
+    for (const raft::Entry& entry : log->opened.entries) follow_member_change(entry, members);
+  }
+  if (members.empty()) return std::nullopt;
+  members.erase(self);
+  std::vector<std::string> urls;
+  for (const auto& [id, of_member] : members)
+    urls.insert(urls.end(), of_member.begin(), of_member.end());
+  return urls;
+}
+
+// The WAL first records how far the db may be ahead of it (log_and_state.h). A crash between the
+// two renames leaves no db; the note is still pending then, and the repair is repeated.
+Status MemberFolder::install_db(const std::string& path, LogIndex index, std::int64_t set) {
+  TRY_ASSIGN(Log read, read_log());
+  auto& [snapshot, log] = read;
+  if (index < snapshot.index && !PLANTED(takes_a_db_older_than_its_log)) {
+    return fail(Errc::kInvalid, "the new database ends at index " + std::to_string(index.value) +
+                                    ", before the WAL's snapshot");
+  }
+  if (PLANTED(new_db_resets_the_vote)) {
+    const raft::HardState& state = log.hard_state;
+    TRY(log.wal->save(raft::HardState{.term = state.term, .vote = {}, .commit = state.commit}, {}));
+  }
+  snapshot.db_index = std::max(snapshot.db_index, index);
+  TRY(log.wal->save_snapshot(snapshot));
+  TRY(remove_other_sets(set));
+  const std::string db = apply::db_path(snap_);
+  if (files_.exists(db)) {
+    TRY(base::make_durable_folder(files_, kept_path(set)));
+    TRY(files_.rename(db, base::join_path(kept_path(set), "db")));
+    TRY(files_.sync_directory(kept_path(set)));
+  }
+  TRY(files_.rename(path, db));
+  return files_.sync_directory(snap_);
+}
+
+// The WAL goes last: as long as a part of it is there, the folder says which id it had.
+Status MemberFolder::set_aside(std::int64_t set) {
+  TRY(remove_other_sets(set));
+  TRY(move_files(snap_, base::join_path(kept_path(set), "snap")));
+  return move_files(wal_, base::join_path(base::join_path(kept_wal_, std::to_string(set)), "wal"));
+}
+
+// The folder itself stays, since it may be a mount point.
+Status MemberFolder::move_files(const std::string& from, const std::string& to) {
+  if (!files_.exists(from)) return {};
+  TRY_ASSIGN(std::vector<std::string> names, files_.list(from));
+  std::erase_if(
+      names, [](const std::string& name) { return name == kKeptFolder || name == "lost+found"; });
+  if (names.empty()) return {};
+  TRY(base::make_durable_folder(files_, to));
+  for (const std::string& name : names)
+    TRY(files_.rename(base::join_path(from, name), base::join_path(to, name)));
+  TRY(files_.sync_directory(to));
+  return files_.sync_directory(from);
+}
+
+std::string MemberFolder::kept_path(std::int64_t set) const {
+  return base::join_path(kept_, std::to_string(set));
+}
+
+Status MemberFolder::remove_other_sets(std::int64_t set) {
+  for (const std::string& folder : {kept_, kept_wal_})
+    TRY(remove_sets_if(files_, folder, [&](std::int64_t other) { return other != set; }));
+  return {};
+}
+
+Result<bool> MemberFolder::remove_kept_before(std::int64_t time_s) {
+  const auto is_old = [&](std::int64_t set) { return set < time_s; };
+  TRY_ASSIGN(const bool of_db, remove_sets_if(files_, kept_, is_old));
+  TRY_ASSIGN(const bool of_wal, remove_sets_if(files_, kept_wal_, is_old));
+  return of_db || of_wal;
+}
+
+}  // namespace etcd::node

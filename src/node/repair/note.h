@@ -1,0 +1,71 @@
+// RepairNote: the file `member/repair`, which carries a repair across restarts and crashes.
+//
+// Format: one line of JSON, then a line with its CRC-32C in hex (docs/formats.md). Go's etcd
+// ignores the file. A member that has never needed a repair has none.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/ids.h"
+#include "base/result.h"
+#include "node/repair/integrity.h"
+
+namespace etcd::node {
+
+enum class RepairKind : std::uint8_t { kNewDb, kNewMember };
+
+// Returns "new-db" or "new-member".
+std::string_view name_of(RepairKind kind);
+
+// These finders of a kDamagedLog have met no damage: the folder was empty, or the id was removed.
+inline constexpr std::string_view kFoundEmpty = "empty";
+inline constexpr std::string_view kFoundRemoved = "removed";
+
+struct RepairNote {
+  struct Pending {
+    RepairKind kind = RepairKind::kNewDb;
+    Fault fault;
+    std::int64_t since_s = 0;  // All times are Unix times.
+    // The log is too damaged to say its id, so any id at this member's URLs may be the old one.
+    bool is_id_unknown = false;
+  };
+
+  std::optional<Pending> pending;
+  ClusterId cluster;  // Both ids are those of the folder when the repair began, or 0.
+  MemberId member;
+  std::vector<MemberId> retired;         // The member never uses these ids again.
+  std::vector<std::int64_t> repaired_s;  // These are the times of the latest repairs.
+  std::int64_t failed_s = 0;             // The last attempt that found no source ended then.
+
+  // Marks a repair as pending. A new member retires `member`.
+  void begin(RepairKind kind, const Fault& fault, std::int64_t now_s);
+  void finish(std::int64_t now_s);
+  void retire(MemberId id);
+  bool is_retired(MemberId id) const;
+  // A disk that keeps damaging data needs a person, so three repairs in 24 hours are the limit.
+  bool has_too_many_repairs(std::int64_t now_s) const;
+  bool has_failed_within(std::chrono::seconds period, std::int64_t now_s) const;
+};
+
+inline std::int64_t unix_seconds(base::Clock& clock) {
+  return clock.wall_ns() / 1'000'000'000;
+}
+
+std::string encode_note(const RepairNote& note);
+// Errors: kCorrupt; kUnsupported for a later version.
+Result<RepairNote> decode_note(std::string_view bytes);
+
+std::string note_path(const std::string& data_folder);
+// Returns an empty note if the file is missing or damaged. Errors: kIo, kUnsupported.
+Result<RepairNote> read_note(base::FileSystem& files, const std::string& data_folder);
+// Replaces the file durably and atomically.
+Status write_note(base::FileSystem& files, const std::string& data_folder, const RepairNote& note);
+
+}  // namespace etcd::node

@@ -1,0 +1,144 @@
+#include "node/repair/repairer.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace etcd::node {
+
+namespace {
+
+constexpr std::chrono::milliseconds kRoundPause{300};
+constexpr std::chrono::seconds kWaitLineInterval{30};
+constexpr std::size_t kMaxProbedUrls = 64;
+
+}  // namespace
+
+Repairer::Repairer(const RepairSite& site, RepairNote note, Worker& worker, AskPeer ask)
+    : site_(site),
+      note_(std::move(note)),
+      jobs_(worker),
+      ask_(std::move(ask)),
+      folder_(site.files, site.start),
+      intake_(site.files, site.start, folder_.snap(), site.clock),
+      rng_(site.options.process) {
+  state_ = {.cluster = note_.cluster,
+            .member = needs_db() ? note_.member : MemberId(0),
+            .condition = note_.pending ? Condition::kRepairing : Condition::kEmpty,
+            .process = site.options.process,
+            .can_repair = site.options.is_enabled};
+}
+
+// `etcdutl recover` on another member has to know how far this log reaches.
+Status Repairer::read_files() {
+  const auto log = folder_.read_log();
+  if (!log && log.error().code != Errc::kCorrupt) return fail(log.error());
+  if (log && needs_db()) {
+    const std::vector<raft::Entry>& entries = log->opened.entries;
+    snapshot_index_ = log->snapshot.index;
+    const std::lock_guard lock(state_mutex_);
+    state_.has_sound_log = true;
+    state_.term = log->opened.hard_state.term;
+    state_.last_index = entries.empty() ? log->snapshot.index : entries.back().index;
+    state_.last_term = entries.empty() ? log->snapshot.term : entries.back().term;
+  }
+  find_peers(folder_.other_members(note_.member, log ? &*log : nullptr));
+  return {};
+}
+
+// --initial-cluster may be long outdated, so it counts only if the files do not name the members.
+void Repairer::find_peers(const std::optional<std::vector<std::string>>& in_files) {
+  const RepairOptions& options = site_.options;
+  if (in_files) urls_.insert(in_files->begin(), in_files->end());
+  const bool is_alone_by_log = in_files && in_files->empty() && state_.has_sound_log;
+  urls_.insert(options.join.begin(), options.join.end());
+  for (const cluster::InitialMember& member : site_.start.initial_cluster) {
+    if (!in_files && member.name != site_.start.name)
+      urls_.insert(member.peer_urls.begin(), member.peer_urls.end());
+  }
+  for (const std::string& url : options.peer_urls) urls_.erase(url);
+  is_alone_ = is_alone_by_log || urls_.empty();
+}
+
+MemberState Repairer::state() const {
+  const std::lock_guard lock(state_mutex_);
+  return state_;
+}
+
+void Repairer::begin(Done done) {
+  done_ = std::move(done);
+  jobs_.post([this] {
+    begun_ = jobs_.now();
+    if (const Status read = read_files(); !read) return end(fail(read.error()));
+    if (note_.pending) {
+      site_.logger.warn("repair is starting", {{"kind", name_of(note_.pending->kind)},
+                                               {"finder", note_.pending->fault.finder},
+                                               {"reason", note_.pending->fault.detail}});
+    }
+    begin_round();
+  });
+}
+
+void Repairer::begin_round() {
+  if (needs_db() && intake_.is_busy()) return next_round();
+  if (const auto received = intake_.take()) {
+    if (const Status taken = take_received_db(*received); !taken) end(fail(taken.error()));
+    if (!done_) return;
+  }
+  std::vector<std::string> urls;
+  if (!is_alone_) {
+    urls.assign(urls_.begin(), urls_.end());
+    urls.insert(urls.end(), site_.options.peer_urls.begin(), site_.options.peer_urls.end());
+  }
+  probe_peers(ask_, urls, jobs_.then([this](const Probes& probes) { continue_round(probes); }));
+}
+
+// Returns true if a list names URLs that have not been probed yet.
+bool Repairer::learn_urls(const Probes& probes) {
+  const std::size_t known = urls_.size();
+  for (const PeerProbe& probe : probes) {
+    if (note_.cluster != ClusterId(0) && probe.cluster != note_.cluster) continue;
+    for (const cluster::Member& member : probe.members) {
+      if (urls_.size() < kMaxProbedUrls)
+        urls_.insert(member.peer_urls.begin(), member.peer_urls.end());
+    }
+  }
+  for (const std::string& url : site_.options.peer_urls) urls_.erase(url);
+  return urls_.size() > known;
+}
+
+void Repairer::continue_round(const Probes& probes) {
+  if (learn_urls(probes)) return begin_round();
+  const Status stepped = needs_db() ? step_to_new_db(probes) : step_to_new_member(probes);
+  if (!stepped) return end(fail(stepped.error()));
+  next_round();
+}
+
+void Repairer::next_round() {
+  jobs_.after(kRoundPause, [this] { begin_round(); });
+}
+
+void Repairer::wait(const std::string& reason) {
+  if (reason == wait_reason_ && jobs_.now() < wait_logged_ + kWaitLineInterval) return;
+  wait_reason_ = reason;
+  wait_logged_ = jobs_.now();
+  if (!note_.pending) return site_.logger.info("waiting to join a cluster", {{"reason", reason}});
+  site_.logger.warn("repair is waiting",
+                    {{"kind", name_of(note_.pending->kind)}, {"reason", reason}});
+}
+
+void Repairer::end(Result<RepairOutcome> outcome) {
+  jobs_.stop();
+  intake_.cancel();
+  std::exchange(done_, nullptr)(std::move(outcome));
+}
+
+Status Repairer::save_note() {
+  return write_note(site_.files, site_.start.data_folder, note_);
+}
+
+Result<std::unique_ptr<SnapshotReceiver>> Repairer::begin_receiving(
+    const raft::SnapshotMetadata& metadata) {
+  return intake_.begin_receiving(metadata);
+}
+
+}  // namespace etcd::node

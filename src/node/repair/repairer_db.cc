@@ -1,0 +1,197 @@
+// The steps of a Repairer whose member has a sound log and needs a new db.
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "apply/snapshot.h"
+#include "base/new_folders.h"
+#include "base/plant.h"
+#include "node/repair/log_replay.h"
+#include "node/repair/repairer.h"
+#include "node/transport.h"
+
+namespace etcd::node {
+
+namespace {
+
+// After a power loss the other members may start a moment later than this one.
+constexpr std::chrono::seconds kWaitForSource{5};
+// A member that can still run is of more use with its vote than waiting without it.
+constexpr std::chrono::seconds kWaitBeforeRunningAsItIs{60};
+
+bool is_sound_peer(const PeerProbe& probe, const RepairNote& note) {
+  return probe.state && probe.state->condition == Condition::kSound &&
+         probe.state->cluster == note.cluster && probe.state->member != note.member;
+}
+
+// Go's members cannot say, and count as sound.
+bool has_sound_quorum(const PeerProbe& list, const std::vector<PeerProbe>& probes) {
+  std::size_t voters = 0;
+  std::set<MemberId> sound;
+  for (const cluster::Member& member : list.members) voters += member.is_learner ? 0 : 1;
+  for (const PeerProbe& probe : probes) {
+    const cluster::Member* const self = probe.cluster == list.cluster ? probe.self() : nullptr;
+    if (self == nullptr || self->is_learner) continue;
+    if (!probe.state || probe.state->condition == Condition::kSound) sound.insert(self->id);
+  }
+  return sound.size() > voters / 2;
+}
+
+}  // namespace
+
+Status Repairer::step_to_new_db(const Probes& probes) {
+  const auto current = std::ranges::find_if(probes, [&](const PeerProbe& probe) {
+    return probe.is_current && probe.cluster == note_.cluster;
+  });
+  const bool has_quorum = current != probes.end();
+  is_quorum_sound_ = has_quorum && has_sound_quorum(*current, probes);
+  if (!state_.has_sound_log) return replace_member_instead("its WAL is damaged too");
+  if (has_quorum && std::ranges::count(current->members, note_.member, &cluster::Member::id) == 0)
+    return replace_member_instead("it has been removed from the cluster");
+  if (const PeerProbe* const source = choose_source(probes)) {
+    TRY(base::make_durable_folder(site_.files, folder_.snap()));
+    TRY(remove_unfinished_files(site_.files, folder_.snap(), site_.logger));
+    request_db(*source);
+    return {};
+  }
+  const std::chrono::nanoseconds waited = jobs_.now() - begun_;
+  if (is_alone_ || waited >= kWaitForSource) {
+    TRY_ASSIGN(const bool is_repaired, try_own_sources());
+    if (is_repaired) return {};
+    if (is_alone_) return give_up(own_sources_error_);
+    const auto is_ours = [&](const PeerProbe& probe) { return is_sound_peer(probe, note_); };
+    if (is_quorum_sound_ && std::ranges::none_of(probes, is_ours))
+      return replace_member_instead("no other member can send a database");
+  }
+  const std::string reason =
+      "no sound member answers that has applied index " + std::to_string(snapshot_index_.value);
+  if (!note_.pending->fault.is_fatal && waited >= kWaitBeforeRunningAsItIs) return give_up(reason);
+  wait(reason);
+  return {};
+}
+
+// The leader is best, since it keeps its log for the transfer. Sources take turns if they fail.
+const PeerProbe* Repairer::choose_source(const Probes& probes) const {
+  const PeerProbe* best = nullptr;
+  const auto rank = [&](const PeerProbe& probe) {
+    return std::pair(!tried_sources_.contains(probe.url),
+                     probe.state->leader == probe.state->member);
+  };
+  for (const PeerProbe& probe : probes) {
+    if (!is_sound_peer(probe, note_)) continue;
+    const bool knows_this_member =
+        std::ranges::count(probe.members, note_.member, &cluster::Member::id) > 0;
+    const bool is_recent =
+        probe.state->applied >= snapshot_index_ || PLANTED(takes_a_db_older_than_its_log);
+    if (knows_this_member && is_recent && (best == nullptr || rank(probe) > rank(*best)))
+      best = &probe;
+  }
+  return best;
+}
+
+void Repairer::request_db(const PeerProbe& source) {
+  if (tried_sources_.contains(source.url)) {
+    wait("no database has arrived from " + source.url + "; can it reach this member's peer URL?");
+    tried_sources_.clear();
+  }
+  tried_sources_.insert(source_url_ = source.url);
+  intake_.expect();
+  ask_({.urls = {source.url},
+        .method = "POST",
+        .target = std::string(kDbRequestPath),
+        .cluster = note_.cluster,
+        .sender = note_.member},
+       [](const Result<PeerResponse>&) {});
+}
+
+Status Repairer::take_received_db(const Result<DbIntake::NewDb>& received) {
+  const Status installed = received ? install(*received, source_url_) : fail(received.error());
+  if (installed) return {};
+  if (received && installed.error().code != Errc::kInvalid) return installed;
+  if (received) TRY(site_.files.remove(received->path));
+  wait("the database from " + source_url_ + " was not taken: " + describe(installed.error()));
+  return installed.error().code == Errc::kNoSpace ? make_space() : Status();
+}
+
+// The kept files go first, then the damaged db. Either may hold the last copy of some data unless a
+// quorum of the others is sound.
+Status Repairer::make_space() {
+  if (!is_quorum_sound_) return {};
+  TRY_ASSIGN(const bool has_removed,
+             folder_.remove_kept_before(std::numeric_limits<std::int64_t>::max()));
+  const std::string db = apply::db_path(folder_.snap());
+  if (has_removed || !site_.files.exists(db)) return {};
+  site_.logger.warn("removing the damaged database to make space for a new one", {{"path", db}});
+  note_.pending->fault.is_fatal = true;
+  TRY(site_.files.remove(db));
+  return save_note();
+}
+
+// A state that differs may follow from the member's own log, so only others can correct it. An
+// unreadable page would end the process again, so only a db that a start has opened is continued.
+Result<bool> Repairer::try_own_sources() {
+  const Fault& fault = note_.pending->fault;
+  if (fault.kind == Fault::Kind::kDifferentState) own_sources_error_ = "no other member answers";
+  if (!own_sources_error_.empty()) return false;
+  TRY(base::make_durable_folder(site_.files, folder_.snap()));
+  TRY(remove_unfinished_files(site_.files, folder_.snap(), site_.logger));
+  const std::string path = apply::unfinished_copy_path(folder_.snap());
+  const auto replay = [&](const std::string& old_db) {
+    return replay_log(site_.files, site_.start, {folder_.wal(), old_db, path});
+  };
+  Result<LogIndex> index = fail(Errc::kNotExist);
+  if (fault.finder == kFoundOutdated) index = replay(apply::db_path(folder_.snap()));
+  if (!index) index = replay("");
+  std::string_view source = "WAL";
+  if (!index && site_.options.write_db_from_archive) {
+    own_sources_error_ = describe(index.error()) + "; ";
+    source = "archive";
+    index = site_.options.write_db_from_archive(path);
+  }
+  if (!index) {
+    own_sources_error_ += describe(index.error());
+    return false;
+  }
+  TRY(install({path, *index}, source));
+  return true;
+}
+
+Status Repairer::install(const DbIntake::NewDb& db, std::string_view source) {
+  TRY(save_note());
+  TRY(folder_.install_db(db.path, db.index, note_.pending->since_s));
+  TRY(finish_repair(site_, note_, note_.member, source));
+  end(RepairOutcome());
+  return {};
+}
+
+// The note is not written yet: until the removal is proposed, the old id can still be used.
+Status Repairer::replace_member_instead(const std::string& reason) {
+  if (!site_.options.may_change_id() || is_alone_) {
+    const std::string hint = "; with --join, this member would return under a new id by itself";
+    return give_up(is_alone_ ? reason : reason + hint);
+  }
+  site_.logger.warn("repair needs a new member id", {{"reason", reason}});
+  note_.pending->kind = RepairKind::kNewMember;
+  note_.retire(note_.member);
+  intake_.cancel();
+  const std::lock_guard lock(state_mutex_);
+  state_ = {.cluster = state_.cluster, .condition = state_.condition, .process = state_.process};
+  return {};
+}
+
+Status Repairer::give_up(const std::string& reason) {
+  const RepairNote::Pending pending = *note_.pending;
+  if (is_alone_ && pending.fault.is_fatal && site_.options.restore_from_archive)
+    return step_alone();
+  count_repair(site_.options, pending.kind, "failed");
+  site_.logger.error("repair has failed", {{"kind", name_of(pending.kind)}, {"error", reason}});
+  note_.pending.reset();
+  note_.failed_s = unix_seconds(site_.clock);
+  if (site_.files.exists(note_path(site_.start.data_folder))) TRY(save_note());
+  if (pending.fault.is_fatal)
+    return fail(Errc::kCorrupt, pending.fault.detail + " (cannot repair it: " + reason + ")");
+  end(RepairOutcome{.known_fault = pending.fault});
+  return {};
+}
+
+}  // namespace etcd::node

@@ -1,0 +1,51 @@
+#include "node/repair/self_promotion.h"
+
+#include <utility>
+
+#include "base/plant.h"
+
+namespace etcd::node {
+
+namespace {
+
+constexpr std::chrono::seconds kProbation{5};
+
+}  // namespace
+
+// A member that has published its client URLs is never taken for a new one if it loses its disk.
+bool SelfPromotion::is_candidate() const {
+  const auto view = member_.node.cluster();
+  const cluster::Member* const self = view->find(member_.id);
+  const bool has_consent =
+      !member_.site.options.join.empty() || PLANTED(promotes_a_foreign_learner);
+  return has_consent && self != nullptr && self->is_learner && !self->client_urls.empty() &&
+         member_.node.integrity().condition() == Condition::kSound;
+}
+
+void SelfPromotion::step() {
+  if (is_waiting_) return;
+  if (!is_candidate()) return keeps_up_since_.reset();
+  is_waiting_ = true;
+  member_.node.read_barrier(member_.jobs.then(
+      [this, asked = member_.jobs.now()](const Status& passed) { take_barrier(asked, passed); }));
+}
+
+void SelfPromotion::take_barrier(std::chrono::nanoseconds asked, const Status& passed) {
+  is_waiting_ = false;
+  const std::chrono::nanoseconds now = member_.jobs.now();
+  if (!passed || now - asked > member_.election_timeout || !is_candidate())
+    return keeps_up_since_.reset();
+  if (!keeps_up_since_) keeps_up_since_ = asked;
+  if (now - *keeps_up_since_ < kProbation) return;
+  member_.site.logger.info("promoting the local learner",
+                           {{"local-member-id", cluster::to_hex(member_.id)}});
+  const cluster::MemberChange promotion{.member = {.id = member_.id}, .is_promote = true};
+  is_waiting_ = true;
+  member_.node.change_membership(
+      {.type = raft::ConfChangeType::kAddNode,
+       .node_id = member_.id,
+       .context = base::SharedBytes(cluster::member_change_json(promotion))},
+      0, member_.jobs.then([this](const Status&) { is_waiting_ = false; }));
+}
+
+}  // namespace etcd::node

@@ -1,0 +1,27 @@
+#include "server/repair/repair_options.h"
+
+#include <random>
+
+#include "server/repair/restart.h"
+
+namespace etcd::server {
+
+// With --force-new-cluster nothing is repaired: a restart would force a new cluster once more, and
+// split the one that has grown from it.
+node::RepairOptions repair_options(const Config& config, base::FileSystem& /*files*/,
+                                   base::Metrics& metrics, base::Logger& /*logger*/) {
+  std::random_device random;
+  const bool is_forced = config.maintenance.force_new_cluster;
+  node::RepairOptions options{
+      .is_enabled = config.repair.mode != "never" && !is_forced,
+      .join = is_forced ? Texts() : base::to_strings(config.repair.join),
+      .peer_urls = base::to_strings(config.cluster.initial_advertise_peer_urls),
+      .may_found = config.cluster.is_new() && config.is_set("initial-cluster"),
+      .remove_absent_after = config.repair.remove_absent_after,
+      .process = std::uint64_t{random()} << 32 | random() | 1,
+      .metrics = &metrics};
+  if (options.is_enabled) options.restart = restart_process;
+  return options;
+}
+
+}  // namespace etcd::server
