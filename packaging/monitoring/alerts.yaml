@@ -116,6 +116,27 @@ groups:
         annotations:
           summary: "The archive of {{ $labels.job }} has not been restored for a check for more than a day."
           action: "Remove this rule if --archive-check=false is set. Else look for 'archive check failed' and 'the archive could not be checked' in the logs, and whether the data disk has room for another database."
+      - alert: EtcdMemberDamaged
+        expr: etcdpp_condition{condition=~"damaged|leaving"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has damaged data and has not begun its repair."
+          action: "Look for 'repair is waiting' in its log, and see docs/repair.md."
+      - alert: EtcdMemberWaitsForData
+        expr: etcdpp_condition{condition=~"repairing|empty"} == 1
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has been {{ $labels.condition }} for 15 minutes."
+          action: "Look for 'repair is waiting' or 'waiting to join a cluster' in its log, and see docs/repair.md."
+      - alert: EtcdMemberRepaired
+        # The counter begins with the process, and repairs happen at its start.
+        expr: etcdpp_repairs_total > 0 unless etcdpp_repairs_total offset 1h > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A repair of {{ $labels.instance }} has {{ $labels.outcome }} ({{ $labels.kind }})."
+          action: "Look for 'repair is starting' in its log, and check its disk and memory."
       - alert: EtcdRestarts
         expr: changes(process_start_time_seconds{job=~".*etcd.*"}[30m]) >= 3
         labels: {severity: warning}
