@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "mvcc/testing/damaged_records.h"
+#include "node/repair/report_damage.h"
 #include "raft/message_codec.h"
 #include "sim/member.h"
 
@@ -164,7 +165,15 @@ void Network::send_next_part(std::uint64_t number) {
   Transfer& transfer = found->second;
   Member& to = *transfer.to;
   if (cuts_.contains({transfer.from->number(), to.number()}) || to.life() != transfer.to_life || !to.is_up()) return finish(number, false);
-  std::string part(transfer.db.next(std::max<std::uint64_t>(4096, transfer.db.total_bytes() / 6)));
+  const auto read = transfer.db.next(std::max<std::uint64_t>(4096, transfer.db.total_bytes() / 6));
+  if (!read) {
+    transfer.from->run([&](node::LocalNode& node) {
+      node::report_damage(node.integrity(), "snapshot", read.error());
+    });
+    if (transfers_.contains(number)) finish(number, false);
+    return;
+  }
+  std::string part(*read);
   if (transfer.put_to_damage &&
       mvcc::testing::flip_revision(part, *transfer.put_to_damage, rng_.below(64))) {
     transfer.is_damaged = true;

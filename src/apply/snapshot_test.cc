@@ -76,7 +76,9 @@ void follow(Replica& replica) {
 std::string stream_of(const bolt::ReadTx& db) {
   bolt::SnapshotReader reader(db);
   std::string bytes;
-  for (std::string_view piece = reader.next(1 << 20); !piece.empty(); piece = reader.next(1 << 20)) bytes += piece;
+  for (std::string_view piece = reader.next(1 << 20).value(); !piece.empty();
+       piece = reader.next(1 << 20).value())
+    bytes += piece;
   return bytes;
 }
 

@@ -57,8 +57,9 @@ Status store_base(Store& store, const NewBase& wanted, const Base& base, PartWri
   bolt::SnapshotReader reader(wanted.db);
   // Copies: pages that are free in this version get new content while it is read, and the digest
   // must be that of the stored bytes.
-  for (std::string bytes(reader.next(kSliceBytes)); !bytes.empty();
-       bytes = reader.next(kSliceBytes)) {
+  while (reader.position() < reader.total_bytes()) {
+    TRY_ASSIGN(const std::string_view mapped, reader.next(kSliceBytes));
+    const std::string bytes(mapped);
     digest.update(bytes);
     TRY(parts.add(bytes));
   }

@@ -34,6 +34,11 @@ class File {
 
   // Reads exactly out.size() bytes at offset, fewer only at the end of the file; returns how many.
   virtual Result<std::size_t> pread(std::uint64_t offset, char* out, std::size_t size) = 0;
+  // The same, but from the disk and not from the system's cache, where the file system can do that.
+  // No other thread may use the file meanwhile, except through a mapping.
+  virtual Result<std::size_t> pread_uncached(std::uint64_t offset, char* out, std::size_t size) {
+    return pread(offset, out, size);
+  }
   // Writes all of `bytes` at offset, growing the file as needed; after an error any part may have been written.
   virtual Status pwrite(std::uint64_t offset, std::string_view bytes) = 0;
   // The pieces one after the other at offset, in one call where the system has it.

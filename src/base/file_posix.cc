@@ -11,7 +11,9 @@
 #include <climits>
 #include <csignal>
 #include <cstdio>
+#include <cstring>
 #include <filesystem>
+#include <memory>
 #include <system_error>
 
 #include "base/file.h"
@@ -73,6 +75,7 @@ class PosixFile : public File {
   PosixFile& operator=(const PosixFile&) = delete;
 
   Result<std::size_t> pread(std::uint64_t offset, char* out, std::size_t size) override;
+  Result<std::size_t> pread_uncached(std::uint64_t offset, char* out, std::size_t size) override;
   Status pwrite(std::uint64_t offset, std::string_view bytes) override;
   Status pwritev(std::uint64_t offset, const std::vector<std::string_view>& pieces) override;
   Status sync_data() override { return done(retry_interrupted([&] { return ::fdatasync(descriptor_); }), "fdatasync"); }
@@ -123,6 +126,29 @@ Result<std::size_t> PosixFile::pread(std::uint64_t offset, char* out, std::size_
     got += static_cast<std::size_t>(n);
   }
   return got;
+}
+
+// The flag is set on this descriptor for a moment: a second descriptor would look like a copy of
+// the file, see is_open_elsewhere(). A file system without O_DIRECT answers EINVAL.
+Result<std::size_t> PosixFile::pread_uncached(std::uint64_t offset, char* out, std::size_t size) {
+  constexpr std::size_t kAlignment = 4096;
+  const int flags = ::fcntl(descriptor_, F_GETFL);
+  if (flags < 0) return pread(offset, out, size);
+  const std::size_t skipped = offset % kAlignment;
+  const std::size_t length = (skipped + size + kAlignment - 1) / kAlignment * kAlignment;
+  std::size_t space = length + kAlignment;
+  const auto buffer = std::make_unique_for_overwrite<char[]>(space);
+  void* aligned = buffer.get();
+  std::align(kAlignment, length, aligned, space);
+  if (::fcntl(descriptor_, F_SETFL, flags | O_DIRECT) != 0) return pread(offset, out, size);
+  const ssize_t got = retry_interrupted(
+      [&] { return ::pread(descriptor_, aligned, length, static_cast<off_t>(offset - skipped)); });
+  const int error_number = errno;
+  TRY(done(::fcntl(descriptor_, F_SETFL, flags), "fcntl"));
+  if (got < 0 && error_number == EIO) return system_error(error_number, "pread", path_);
+  if (got < static_cast<ssize_t>(skipped + size)) return pread(offset, out, size);
+  std::memcpy(out, static_cast<const char*>(aligned) + skipped, size);
+  return size;
 }
 
 Status PosixFile::pwrite(std::uint64_t offset, std::string_view bytes) {

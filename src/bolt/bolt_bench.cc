@@ -204,7 +204,8 @@ void BM_SnapshotStream(benchmark::State& state) {
   std::uint64_t bytes = 0;
   for (auto _ : state) {
     SnapshotReader reader(stored().db().begin_read());
-    for (std::string_view piece = reader.next(64 * 1024); !piece.empty(); piece = reader.next(64 * 1024)) {
+    for (std::string_view piece = reader.next(64 * 1024).value(); !piece.empty();
+         piece = reader.next(64 * 1024).value()) {
       std::string copy(piece);
       benchmark::DoNotOptimize(copy.data());
       bytes += copy.size();

@@ -26,7 +26,7 @@ Result<BucketState*> BucketState::open(std::string_view name) {
   if (const auto found = open_buckets.find(name); found != open_buckets.end()) return found->second.get();
   TRY_ASSIGN(const auto element, tree.find(name));
   if (!element || !element->is_bucket()) return nullptr;
-  const auto view = BucketView::parse(context.base, element->value);
+  const auto view = BucketView::parse(context.base, *element);
   if (!view || depth + 1 >= kMaxBucketDepth) return fail(Errc::kCorrupt, "db: a bucket's header is damaged");
   auto bucket = std::make_unique<BucketState>(context, view->root(), view->sequence(), depth + 1);
   return open_buckets.emplace(name, std::move(bucket)).first->second.get();
@@ -54,28 +54,29 @@ Status BucketState::give_up() {
 Status BucketState::write(DirtyPages& out, CommitTimer* timer) {
   for (auto& [name, bucket] : open_buckets) {
     TRY(bucket->write(out, timer));
-    if (bucket->changed()) TRY(tree.put(name, bucket->written_value, kBucketElement));
+    if (bucket->changed())
+      TRY(tree.put(name, bucket->written_value, kBucketElement, bucket->written_root.sum));
   }
   {
     const CommitTimer::Span balancing(timer, &CommitTimer::balance_ns);
     TRY(tree.balance());
   }
   const CommitTimer::Span spilling(timer, &CommitTimer::spill_ns);
-  write_tree(out);
-  return {};
+  return write_tree(out);
 }
 
-void BucketState::write_tree(DirtyPages& out) {
+Status BucketState::write_tree(DirtyPages& out) {
   const TreeRoot root = tree.root();
   if (!tree.changed()) {
-    written_root = root.page;
+    written_root = root.ref();
     written_value = bucket_value(root.page, sequence).append(root.inline_page);
   } else if (depth > 0 && fits_inline(*root.node, context.base.page_size())) {
     written_value = inline_bucket_value(*root.node, sequence);
   } else {
-    written_root = tree.write_pages(out);
-    written_value = bucket_value(written_root, sequence);
+    TRY_ASSIGN(written_root, tree.write_pages(out));
+    written_value = bucket_value(written_root.page, sequence);
   }
+  return {};
 }
 
 Status Bucket::put(std::string_view key, std::string_view value) {

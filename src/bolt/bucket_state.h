@@ -44,12 +44,12 @@ struct BucketState {
   Bucket handle{*this};
 
   // After write(): the root page, 0 if the bucket is inline, and the bucket's value in the one above.
-  PageId written_root;
+  PageRef written_root;
   std::string written_value;
 
  private:
   Status give_up();
-  void write_tree(DirtyPages& out);
+  Status write_tree(DirtyPages& out);
 };
 
 struct WriteTxState {

@@ -29,6 +29,7 @@ struct Visit {
   std::uint32_t index = 0;
   std::uint32_t depth = 0;         // 0: the root of its bucket
   std::uint32_t bucket_depth = 0;  // 0: the root bucket
+  std::string_view bucket = {};
 };
 
 class Checker {
@@ -37,24 +38,42 @@ class Checker {
 
   CheckReport run() {
     check_stored_list();
-    enter(meta_.root, {}, 0, 0);
+    enter(meta_.root_ref(), {}, 0, 0, {});
     while (!stack_.empty()) step();
     count_pages();
     return std::move(report_);
   }
 
  private:
-  void fault(PageId id, const std::string& what) { note(report_.faults, id, what); }
+  void fault(PageId id, const std::string& what) {
+    ++faults_;
+    note(report_.faults, id, what);
+  }
   void untidy(PageId id, const std::string& what) { note(report_.untidy, id, what); }
   static void note(std::vector<std::string>& list, PageId id, const std::string& what) {
     if (list.size() < kMaxFaults) list.push_back("page " + std::to_string(id.value) + ": " + what);
   }
 
-  void enter(PageId id, const Bounds& bounds, std::uint32_t depth, std::uint32_t bucket_depth) {
+  void enter(PageRef ref, const Bounds& bounds, std::uint32_t depth, std::uint32_t bucket_depth,
+             std::string_view bucket) {
+    const std::uint64_t before = faults_;
+    check_page(ref, bounds, depth, bucket_depth, bucket);
+    if (faults_ == before || report_.damaged.size() == kMaxFaults) return;
+    report_.damaged.push_back({.page = ref.page,
+                               .bucket = std::string(bucket),
+                               .low = std::string(bounds.low.value_or("")),
+                               .high = std::string(bounds.high.value_or(""))});
+  }
+
+  void check_page(PageRef ref, const Bounds& bounds, std::uint32_t depth,
+                  std::uint32_t bucket_depth, std::string_view bucket) {
+    const PageId id = ref.page;
     const auto page = pages_.find(id);
     if (!page) return fault(id, "not a leaf or branch page below the high-water mark");
     if (depth >= kMaxTreeDepth || bucket_depth >= kMaxBucketDepth) return fault(id, "too deep");
     if (!reached_.insert(id, page->bytes().size() / pages_.page_size())) return fault(id, "in use twice");
+    if (ref.sum == kNoSum) report_.pages_unsummed += page->bytes().size() / pages_.page_size();
+    if (!pages_.accepts(page->bytes(), ref)) fault(id, "its checksum does not match");
     check_elements(id, *page, bounds);
     if (page->count() == 0 && !page->is_leaf()) fault(id, "a branch without children");
     if (page->count() == 1 && !page->is_leaf()) untidy(id, "a branch with a single child");
@@ -62,7 +81,12 @@ class Checker {
     if (bounds.low && page->count() > 0 && page->key(0) != bounds.low) {
       untidy(id, "its first key is not its parent's key for it");
     }
-    stack_.push_back({.id = id, .page = *page, .bounds = bounds, .depth = depth, .bucket_depth = bucket_depth});
+    stack_.push_back({.id = id,
+                      .page = *page,
+                      .bounds = bounds,
+                      .depth = depth,
+                      .bucket_depth = bucket_depth,
+                      .bucket = bucket});
   }
 
   // Goes below the next element of the page on top of the stack.
@@ -85,7 +109,7 @@ class Checker {
     if (!element) return;  // reported by check_elements
     Bounds bounds{.low = element->key, .high = visit.bounds.high};
     if (index + 1 < visit.page.count()) bounds.high = visit.page.key(index + 1);
-    enter(element->page, bounds, visit.depth + 1, visit.bucket_depth);
+    enter(element->ref(), bounds, visit.depth + 1, visit.bucket_depth, visit.bucket);
   }
 
   void below_leaf_element(const Visit& visit, std::uint32_t index) {
@@ -99,7 +123,8 @@ class Checker {
     ++report_.buckets;
     const auto root = bucket_target(element->value);
     if (!root) return fault(visit.id, "a damaged bucket header");
-    if (*root != PageId(0)) return enter(*root, {}, 0, visit.bucket_depth + 1);
+    if (*root != PageId(0))
+      return enter({*root, element->sum}, {}, 0, visit.bucket_depth + 1, element->key);
     const auto page = PageView::parse(element->value.substr(kBucketHeaderBytes));
     check_elements(visit.id, *page, {});
     report_.keys += page->count();
@@ -158,6 +183,7 @@ class Checker {
   const Pages& pages_;
   const Meta& meta_;
   CheckReport report_;
+  std::uint64_t faults_ = 0;
   PageSet reached_;
   std::optional<StoredFreelist> list_;
   PageSet listed_;

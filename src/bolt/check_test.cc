@@ -179,7 +179,8 @@ TEST(Damage, NothingInAFileCanCrashTheEngine) {
     renew_checksums(file);
     base::CrashFs disk;
     ASSERT_TRUE(disk.open("/db", base::OpenMode::kCreate).value()->pwrite(0, file));
-    exercise(disk, "/db");
+    exercise(
+        disk, "/db", round % 4 == 0 ? OnMismatch() : [](const Error&) {});
   }
 }
 

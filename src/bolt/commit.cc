@@ -67,11 +67,14 @@ Status sync(const Db::State& db) {
   return db.options.no_sync ? Status() : db.store->file->sync_data();
 }
 
-Status write_meta(const Db::State& db, const Meta& meta) {
-  const PageId slot = meta_slot(meta.txid);
-  TRY(db.store->file->pwrite(slot.value * meta.page_size, meta_page(slot, meta)));
-  FAILPOINT(beforeSyncMetaPage);
-  return sync(db);
+// Each of our commits has a sum of the root, even if another program has written that page.
+Result<PageSum> sum_of_root(WriteTxState& tx) {
+  const PageRef root = tx.root.written_root;
+  if (root.sum != kNoSum) return root.sum;
+  const auto page = tx.base->pages().find(root.page);
+  if (!page) return fail(corrupt_page(root.page));
+  tx.context.summed_pages += page->bytes().size() / tx.base->meta().page_size;
+  return page_sum(page->bytes());
 }
 
 // The version that was found at open may be one whose commit ended in a failed sync of its meta page: then it is in the
@@ -95,6 +98,13 @@ Status write_durably(Db::State& db, DirtyPages& pages, const Meta& base, const M
 
 }  // namespace
 
+Status write_meta(const Db::State& db, const Meta& meta) {
+  const PageId slot = meta_slot(meta.txid);
+  TRY(db.store->file->pwrite(slot.value * meta.page_size, meta_page(slot, meta)));
+  FAILPOINT(beforeSyncMetaPage);
+  return sync(db);
+}
+
 Status commit_changes(WriteTxState& tx, CommitTimer* timer, const Rest& rest) {
   Db::State& db = tx.db;
   const Meta& base = tx.base->meta();
@@ -106,14 +116,16 @@ Status commit_changes(WriteTxState& tx, CommitTimer* timer, const Rest& rest) {
   }
   TRY_ASSIGN(const auto stored_list, stored_freelist(tx.base->pages(), base));
   if (stored_list) TRY(tx.space.give_up(stored_list->page, stored_list->pages));
+  TRY_ASSIGN(const PageSum root_sum, sum_of_root(tx));
 
   const Meta meta{.page_size = base.page_size,
                   .flags = base.flags,
-                  .root = tx.root.written_root,
+                  .root = tx.root.written_root.page,
                   .root_sequence = tx.root.sequence,
                   .freelist = kNoFreelist,
                   .high_water = tx.space.high_water(),
-                  .txid = base.txid + 1};
+                  .txid = base.txid + 1,
+                  .root_sum = root_sum};
   TRY(grow_file(db, meta.high_water.value * meta.page_size));
   const CommitTimer::Span writing(timer, &CommitTimer::write_ns);
   if (Status written = write_durably(db, pages, base, meta, rest); !written) {
@@ -122,6 +134,7 @@ Status commit_changes(WriteTxState& tx, CommitTimer* timer, const Rest& rest) {
   }
   auto version = std::make_shared<const Version>(db.store, meta);
   tx.space.commit(version->pin());
+  db.summed_pages += tx.context.summed_pages;
   db.publish(std::move(version));
   db.needed_bytes = needed_pages(tx, meta).value * meta.page_size;
   if (!rest) db.cut_file(kCutByACommit);

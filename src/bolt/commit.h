@@ -2,6 +2,8 @@
 #pragma once
 
 #include "base/result.h"
+#include "bolt/db.h"
+#include "bolt/meta.h"
 #include "bolt/rest.h"
 
 namespace etcd::bolt {
@@ -15,5 +17,7 @@ struct WriteTxState;
 // nothing is written and no version is made. On an error the caller rolls back; if anything was
 // written by then, the Db is broken. `timer` may be null.
 Status commit_changes(WriteTxState& tx, CommitTimer* timer, const Rest& rest);
+// Writes the meta page of a version, and syncs.
+Status write_meta(const Db::State& db, const Meta& meta);
 
 }  // namespace etcd::bolt

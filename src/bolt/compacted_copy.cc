@@ -55,7 +55,7 @@ struct CompactedCopy::State {
   Status copy_element(OpenBucket& bucket);
   Status open_sub_bucket(const OpenBucket& bucket);
   Status close_bucket();
-  Result<std::string> value_of(OpenBucket& bucket);
+  Result<LeafItem> item_of(OpenBucket& bucket);
 
   std::unique_ptr<base::File> file;
   ReadTx source;
@@ -64,7 +64,7 @@ struct CompactedCopy::State {
   std::vector<std::unique_ptr<OpenBucket>> buckets;
   std::uint64_t copied = 0;
   std::uint64_t pages_entered = 0;  // of buckets that are done
-  PageId root;
+  PageRef root;
   bool done = false;
 };
 
@@ -89,7 +89,7 @@ Status CompactedCopy::State::copy_element(OpenBucket& bucket) {
 }
 
 Status CompactedCopy::State::open_sub_bucket(const OpenBucket& bucket) {
-  const auto view = BucketView::parse(source.version().pages(), bucket.source.value());
+  const auto view = BucketView::parse(source.version().pages(), bucket.source.element());
   if (!view || buckets.size() == kMaxBucketDepth) return fail(Errc::kCorrupt, "db: the header of a bucket is damaged");
   open(bucket.source.key(), *view);
   return {};
@@ -106,18 +106,25 @@ Status CompactedCopy::State::close_bucket() {
     done = true;
     return out.flush();
   }
-  TRY_ASSIGN(const std::string value, value_of(*bucket));
+  TRY_ASSIGN(const LeafItem item, item_of(*bucket));
   OpenBucket& parent = *buckets.back();
-  TRY(parent.tree.add(leaf_item(bucket->name, arena.copy(bucket->name, value), value.size(), kBucketElement)));
+  TRY(parent.tree.add(item));
   parent.source.next();
   return {};
 }
 
-Result<std::string> CompactedCopy::State::value_of(OpenBucket& bucket) {
+Result<LeafItem> CompactedCopy::State::item_of(OpenBucket& bucket) {
+  const auto with_value = [&](const std::string& value) {
+    return leaf_item(bucket.name, arena.copy(bucket.name, value), value.size(), kBucketElement);
+  };
   const Node* leaf = bucket.tree.single_leaf();
-  if (leaf != nullptr && fits_inline(*leaf, out.page_size())) return inline_bucket_value(*leaf, bucket.sequence);
-  TRY_ASSIGN(const PageId page, bucket.tree.finish());
-  return bucket_value(page, bucket.sequence);
+  if (leaf != nullptr && fits_inline(*leaf, out.page_size())) {
+    return with_value(inline_bucket_value(*leaf, bucket.sequence));
+  }
+  TRY_ASSIGN(const PageRef top, bucket.tree.finish());
+  LeafItem item = with_value(bucket_value(top.page, bucket.sequence));
+  item.sum = top.sum;
+  return item;
 }
 
 CompactedCopy::CompactedCopy(std::unique_ptr<State> state) : state_(std::move(state)) {}
@@ -154,7 +161,8 @@ Status CompactedCopy::keep_writing_back() {
 Status CompactedCopy::finish() {
   CHECK(state_->done);
   Meta meta = state_->source.version().meta();
-  meta.root = state_->root;
+  meta.root = state_->root.page;
+  meta.root_sum = state_->root.sum;
   meta.freelist = kNoFreelist;
   meta.high_water = state_->out.high_water();
   const std::uint64_t txid = txid_of_copy(meta.txid);

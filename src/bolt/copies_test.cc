@@ -29,7 +29,8 @@ class Copies : public testing::TestWithParam<std::uint32_t> {
   std::string stream(const ReadTx& tx, std::size_t piece_bytes) {
     SnapshotReader reader(tx);
     std::string bytes;
-    for (auto piece = reader.next(piece_bytes); !piece.empty(); piece = reader.next(piece_bytes)) {
+    for (auto piece = reader.next(piece_bytes).value(); !piece.empty();
+         piece = reader.next(piece_bytes).value()) {
       EXPECT_LE(piece.size(), piece_bytes);
       bytes += piece;
     }
@@ -62,7 +63,7 @@ TEST_P(Copies, ASnapshotTakenWhileTheDbGoesOnIsWhole) {
   const ModelBucket then = model_;
   SnapshotReader reader(db_->begin_read());
   std::string bytes;
-  for (auto piece = reader.next(5000); !piece.empty(); piece = reader.next(5000)) {
+  for (auto piece = reader.next(5000).value(); !piece.empty(); piece = reader.next(5000).value()) {
     bytes += piece;
     change(50);
   }

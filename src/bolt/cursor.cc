@@ -85,7 +85,7 @@ bool Cursor::restart() {
   entered_ = 0;
   backward_ = false;
   if (root_.node != nullptr) return push_node(*root_.node);
-  if (root_.inline_page.empty()) return push_page(root_.page);
+  if (root_.inline_page.empty()) return push_page(root_.ref());
   current_page_ = PageId(0);
   const auto page = PageView::parse(root_.inline_page);
   if (!page || !page->is_leaf()) return damaged();
@@ -103,10 +103,10 @@ bool Cursor::push_child() {
   const Frame& branch = top();
   if (branch.node != nullptr) {
     const BranchItem& child = branch.node->children[branch.index];
-    return child.node ? push_node(*child.node) : push_page(child.page);
+    return child.node ? push_node(*child.node) : push_page(child.ref());
   }
   const auto element = branch.page.branch_element(branch.index);
-  return element ? push_page(element->page) : damaged();
+  return element ? push_page(element->ref()) : damaged();
 }
 
 bool Cursor::push_node(const Node& node) {
@@ -116,9 +116,9 @@ bool Cursor::push_node(const Node& node) {
   return true;
 }
 
-bool Cursor::push_page(PageId id) {
-  current_page_ = id;
-  const auto page = pages_->find(id);
+bool Cursor::push_page(PageRef ref) {
+  current_page_ = ref.page;
+  const auto page = pages_->find(root_.to_read(ref));
   if (!page || depth_ == kMaxTreeDepth || ++entered_ > pages_->high_water().value) return damaged();
   if (!page->is_leaf() && page->count() == 0) return damaged();
   stack_[depth_++] = {.node = nullptr, .page = *page, .index = 0, .count = page->count(), .leaf = page->is_leaf()};

@@ -1,14 +1,15 @@
-// Cursor: walks the leaf elements of one bucket in order of their keys, over pages of the file and nodes changed in
-// memory alike.
+// Cursor: walks the leaf elements of one bucket in order of their keys, over pages of the file and
+// nodes changed in memory alike.
 //
-// Owner: whoever made it; one thread. It reads only: any number of cursors may walk one bucket at once. A cursor of a
-// ReadTx is valid while a copy of that ReadTx lives; one of a WriteTx until the next change of the transaction, after
-// which it must seek again.
-// Errors: on a page that can't be what it claims to be the cursor becomes invalid and status() says kCorrupt, so a
-// loop reads
+// Owner: whoever made it; one thread. It reads only: any number of cursors may walk one bucket at
+// once. A cursor of a ReadTx is valid while a copy of that ReadTx lives; one of a WriteTx until the
+// next change of the transaction, after which it must seek again. It checks each page against its
+// sum when it enters it, unless its root says otherwise. Errors: on a page that can't be what it
+// claims to be the cursor becomes invalid and status() says kCorrupt, so a loop reads
 //   for (cursor.seek(from); cursor.valid(); cursor.next()) ...
 //   TRY(cursor.status());
-// Damaged pages never make a walk endless: it ends with kCorrupt after as many pages as the file has.
+// Damaged pages never make a walk endless: it ends with kCorrupt after as many pages as the file
+// has.
 #pragma once
 
 #include <array>
@@ -28,6 +29,12 @@ struct TreeRoot {
   PageId page;  // used if the others are empty
   std::string_view inline_page = {};
   const Node* node = nullptr;
+  PageSum sum = kNoSum;    // It belongs to `page`.
+  bool is_checked = true;  // Readers of the tree compare its pages with their sums.
+
+  // Returns `ref` as a reader of this tree passes it to Pages::find().
+  PageRef to_read(PageRef ref) const { return is_checked ? ref : PageRef{ref.page}; }
+  PageRef ref() const { return {page, sum}; }
 };
 
 class Cursor {
@@ -55,6 +62,7 @@ class Cursor {
   // A bucket's raw header if is_bucket().
   std::string_view value() const { return element_.value; }
   bool is_bucket() const { return element_.is_bucket(); }
+  const LeafElement& element() const { return element_; }
   // Success unless the walk met damage.
   Status status() const;
   // kCorrupt if seek() would miss the element under the cursor, since a key of a branch page is
@@ -78,7 +86,7 @@ class Cursor {
   void turn(bool backward);
   bool push_child();
   bool push_node(const Node& node);
-  bool push_page(PageId id);
+  bool push_page(PageRef ref);
   bool settle_forward();
   bool settle_backward();
   bool load_element(const Frame& leaf);

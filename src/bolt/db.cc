@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "bolt/bucket_state.h"
+#include "bolt/commit.h"
 #include "bolt/db_state.h"
 #include "bolt/open_file.h"
 #include "bolt/reachable.h"
@@ -29,7 +30,8 @@ Result<std::unique_ptr<Db>> Db::open_existing(base::FileSystem& fs, const std::s
   state->options = options;
   state->path = path;
   state->file_size = opened.file_size;
-  state->store = std::make_shared<const Store>(Store{std::move(opened.file), std::move(opened.mapping)});
+  state->store = std::make_shared<const Store>(
+      Store{std::move(opened.file), std::move(opened.mapping), options.on_mismatch});
   state->publish(std::make_shared<const Version>(state->store, opened.meta));
   return std::unique_ptr<Db>(new Db(std::move(state)));
 }
@@ -68,6 +70,7 @@ Status Db::State::end_search(const Status& outcome) {
   if (!outcome) broken = outcome.error();
   TRY(outcome);
   freelist->put_back(search->reachable.others());
+  found_unsummed_pages = search->reachable.unsummed();
   search.reset();
   update_sizes();
   return {};
@@ -100,6 +103,9 @@ std::uint64_t Db::size_bytes() const {
 std::uint64_t Db::in_use_bytes() const {
   return state_->in_use_bytes.load(std::memory_order_relaxed);
 }
+std::uint64_t Db::unsummed_bytes() const {
+  return state_->unsummed_bytes.load(std::memory_order_relaxed);
+}
 std::uint32_t Db::page_size() const {
   return state_->newest_version()->meta().page_size;
 }
@@ -109,6 +115,26 @@ const std::string& Db::path() const {
 
 bool Db::is_open_elsewhere() {
   return state_->store->file->is_open_elsewhere();
+}
+
+Result<std::size_t> Db::read_uncached(std::uint64_t offset, char* out, std::size_t size) {
+  return state_->store->file->pread_uncached(offset, out, size);
+}
+
+// A snapshot has its newest meta in page 0, whatever its transaction id is.
+Result<bool> Db::restore_meta() {
+  CHECK(!state_->writing, state_->path);
+  if (state_->broken) return fail(*state_->broken);
+  const Meta meta = state_->newest_version()->meta();
+  for (const std::uint64_t slot : {0U, 1U}) {
+    char bytes[kMetaPageBytes];
+    const auto got = read_uncached(slot * meta.page_size, bytes, sizeof bytes);
+    if (got && parse_meta({bytes, *got}) == meta) return false;
+  }
+  const Status written = write_meta(*state_, meta);
+  if (!written) state_->broken = written.error();
+  TRY(written);
+  return true;
 }
 
 std::uint64_t Db::awaiting_bytes() {
@@ -167,7 +193,8 @@ Status Db::State::make_room(std::uint64_t size) {
   if (!mapping) {
     return fail(Errc::kNoSpace, "no address space to grow in: " + mapping.error().detail);
   }
-  auto wider = std::make_shared<const Store>(Store{store->file, std::move(*mapping)});
+  auto wider =
+      std::make_shared<const Store>(Store{store->file, std::move(*mapping), options.on_mismatch});
   const std::lock_guard lock(mutex);
   outgrown.push_back(std::exchange(store, std::move(wider)));
   return {};
@@ -210,6 +237,9 @@ void Db::State::update_sizes() {
   const std::uint64_t size = newest->size_bytes();
   const std::uint64_t unused =
       knows_free_pages() ? freelist->free().size() + freelist->awaiting() : 0;
+  const std::uint64_t unsummed =
+      found_unsummed_pages - std::min(found_unsummed_pages, summed_pages);
+  unsummed_bytes.store(unsummed * newest->meta().page_size, std::memory_order_relaxed);
   // In this order, since in_use == size means that the free pages are not known. A thread that reads
   // the size first must not find an older, smaller number of bytes in use.
   in_use_bytes.store(size - unused * newest->meta().page_size, std::memory_order_relaxed);

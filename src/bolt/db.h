@@ -23,6 +23,7 @@
 
 #include "base/file.h"
 #include "base/result.h"
+#include "bolt/page_sums.h"
 #include "bolt/read_tx.h"
 #include "bolt/write_tx.h"
 
@@ -33,6 +34,7 @@ struct Options {
   std::uint64_t map_bytes = std::uint64_t{64} << 30;     // address space to begin with
   std::uint64_t growth_bytes = std::uint64_t{16} << 20;  // the file grows by this; a smaller file doubles
   bool no_sync = false;  // commits are not durable: for files that are synced by other means, or thrown away
+  OnMismatch on_mismatch = {};  // It is set with --checksums=warn.
 };
 
 class Db {
@@ -72,10 +74,17 @@ class Db {
   std::uint64_t size_bytes() const;
   // The part of it that the newest version uses; equal to size_bytes() until the free pages are known.
   std::uint64_t in_use_bytes() const;
+  // Returns the part of that which has no sums; 0 until the free pages are known.
+  std::uint64_t unsummed_bytes() const;
   std::uint32_t page_size() const;
   const std::string& path() const;
   // See base::File::is_open_elsewhere(). For the writer.
   bool is_open_elsewhere();
+  // See base::File::pread_uncached(). For the writer.
+  Result<std::size_t> read_uncached(std::uint64_t offset, char* out, std::size_t size);
+  // Writes the newest meta page again if the disk has lost it, and returns whether it had. For the
+  // writer, between transactions. After an error nothing can be written any more.
+  Result<bool> restore_meta();
 
   // For the writer; 0 and false until the free pages are known. What readers of older versions hold
   // of the pages that the newest version does not use.

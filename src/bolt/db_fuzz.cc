@@ -51,6 +51,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string file = data[0] % 4 == 0 ? std::string(input) : damaged_file(input);
   etcd::base::CrashFs disk;
   CHECK(disk.open("/db", etcd::base::OpenMode::kCreate).value()->pwrite(0, file));
-  etcd::bolt::exercise(disk, "/db");
+  const auto ignore = [](const etcd::Error&) {};
+  etcd::bolt::exercise(disk, "/db", data[0] % 8 == 1 ? etcd::bolt::OnMismatch() : ignore);
   return 0;
 }

@@ -44,6 +44,9 @@ struct Db::State {
   std::uint64_t file_size = 0;
   std::optional<std::uint64_t> needed_bytes;  // of the file, as of the last commit
   std::uint32_t small_growths = 0;  // left before the file grows by a whole step again
+  // The search has found so many pages without a sum, and commits have dealt with so many of them.
+  std::uint64_t found_unsummed_pages = 0;
+  std::uint64_t summed_pages = 0;
   bool writing = false;
   // The newest version's meta page is on the disk for sure. Of one that was found at open only its pages are.
   bool newest_is_durable = false;
@@ -51,6 +54,7 @@ struct Db::State {
 
   std::atomic<std::uint64_t> size_bytes{0};
   std::atomic<std::uint64_t> in_use_bytes{0};
+  std::atomic<std::uint64_t> unsummed_bytes{0};
 
   bool knows_free_pages() const { return freelist && !search; }
   std::shared_ptr<const Version> newest_version() const {

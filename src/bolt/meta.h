@@ -1,8 +1,12 @@
 // Meta: one of the two pages that say where the newest version of the db is.
 //
-// After the page header, little endian: magic u32, version u32, page size u32, flags u32, root bucket {page u64,
-// sequence u64}, free list page u64, high-water mark u64 (the first page never used), transaction id u64, FNV-1a-64
-// of all that. A transaction's meta goes to page txid % 2; the valid one with the larger txid counts.
+// After the page header, little endian: magic u32, version u32, page size u32, flags u32, root
+// bucket {page u64, sequence u64}, free list page u64, high-water mark u64 (the first page never
+// used), transaction id u64, FNV-1a-64 of all that. A transaction's meta goes to page txid % 2; the
+// valid one with the larger txid counts.
+//
+// We add the root page's sum u32 at byte 80, and a CRC-32C u32 of the meta and that sum. If the CRC
+// does not match, the root has no sum: another program has written the page, or the sum is damaged.
 #pragma once
 
 #include <cstdint>
@@ -11,14 +15,15 @@
 #include <string_view>
 
 #include "base/ids.h"
+#include "bolt/page_sums.h"
 
 namespace etcd::bolt {
 
 // The free list is not stored; it is what no page in use covers.
 inline constexpr PageId kNoFreelist{0xFFFFFFFFFFFFFFFFu};
 inline constexpr std::uint32_t kMetaBytes = 64;
-// With header and meta, what must be read of a meta page.
-inline constexpr std::uint32_t kMetaPageBytes = 80;
+// With header, meta and the root's sum, what must be read of a meta page.
+inline constexpr std::uint32_t kMetaPageBytes = 88;
 
 struct Meta {
   std::uint32_t page_size = 0;
@@ -28,7 +33,9 @@ struct Meta {
   PageId freelist = kNoFreelist;
   PageId high_water;
   std::uint64_t txid = 0;
+  PageSum root_sum = kNoSum;
 
+  PageRef root_ref() const { return {root, root_sum}; }
   friend bool operator==(const Meta&, const Meta&) = default;
 };
 

@@ -14,6 +14,30 @@ constexpr std::size_t kMinPerPage = 2;
 // No more than fit a page are written to one, so that their number always fits the header.
 static_assert(kMaxPageSize / (kElementBytes + 1) < 0xFFFF);
 
+// Returns the size of the gap in a page with the elements [from, to).
+std::uint64_t gap_bytes(const Node& node, std::size_t from, std::size_t to) {
+  for (std::size_t i = from; i < to; ++i) {
+    if (node.has_child(i)) return sums_bytes(to - from);
+  }
+  return 0;
+}
+
+std::uint64_t bytes_without_gap(const Node& node, std::size_t from, std::size_t to) {
+  std::uint64_t size = kPageHeaderBytes;
+  for (std::size_t i = from; i < to; ++i) size += node.page_bytes(i);
+  return size;
+}
+
+// Returns the end of the gap, which begins at `out`.
+char* encode_gap(const Node& node, std::size_t from, std::size_t to, char* out) {
+  if (gap_bytes(node, from, to) == 0) return out;
+  store(out, kSumsMark);
+  for (std::size_t i = from; i < to; ++i) {
+    store(out + sums_bytes(i - from), node.is_leaf ? node.items[i].sum : node.children[i].sum);
+  }
+  return out + sums_bytes(to - from);
+}
+
 }  // namespace
 
 std::size_t Node::lower_bound(std::string_view wanted) const {
@@ -68,7 +92,7 @@ void Node::append(Node&& right) {
 std::unique_ptr<Node> Node::split_off(std::size_t index) {
   auto right = std::make_unique<Node>();
   right->is_leaf = is_leaf;
-  right->bytes = encoded_bytes(*this, index, count());
+  right->bytes = bytes_without_gap(*this, index, count());
   bytes -= right->bytes - kPageHeaderBytes;
   const auto at = static_cast<std::ptrdiff_t>(index);
   if (is_leaf) {
@@ -98,14 +122,16 @@ Result<std::unique_ptr<Node>> load_node(const PageView& page, PageId id) {
       node->insert_item(i, {.bytes = element->key.data(),
                             .key_size = static_cast<std::uint32_t>(element->key.size()),
                             .value_size = static_cast<std::uint32_t>(element->value.size()),
-                            .flags = element->flags});
+                            .flags = element->flags,
+                            .sum = element->sum});
     }
   } else {
     node->children.reserve(page.count() + 4);
     for (std::uint32_t i = 0; i < page.count(); ++i) {
       const auto element = page.branch_element(i);
       if (!element || !in_order(element->key)) return fail(corrupt_page(id));
-      node->insert_child(i, {.key = element->key, .page = element->page, .node = nullptr});
+      node->insert_child(
+          i, {.key = element->key, .page = element->page, .node = nullptr, .sum = element->sum});
     }
     if (node->children.empty()) return fail(corrupt_page(id));
   }
@@ -118,10 +144,13 @@ std::size_t cut_point(const Node& node, std::size_t from, std::uint32_t page_siz
   const std::size_t count = node.count();
   if (count - from <= 2 * kMinPerPage) return count;
   const auto threshold = static_cast<std::uint64_t>(page_size * std::clamp(fill, 0.1, 1.0));
-  std::uint64_t size = kPageHeaderBytes;
+  std::uint64_t without_gap = kPageHeaderBytes;
+  bool has_gap = false;
   std::size_t cut = 0;
   for (std::size_t i = from; i < count; ++i) {
-    size += node.page_bytes(i);
+    without_gap += node.page_bytes(i);
+    has_gap = has_gap || node.has_child(i);
+    const std::uint64_t size = without_gap + (has_gap ? sums_bytes(i + 1 - from) : 0);
     if (cut == 0 && i - from >= kMinPerPage && size > threshold) cut = i;
     if (cut != 0 && size > page_size) return std::min(cut, count - kMinPerPage);
   }
@@ -129,9 +158,7 @@ std::size_t cut_point(const Node& node, std::size_t from, std::uint32_t page_siz
 }
 
 std::uint64_t encoded_bytes(const Node& node, std::size_t from, std::size_t to) {
-  std::uint64_t size = kPageHeaderBytes;
-  for (std::size_t i = from; i < to; ++i) size += node.page_bytes(i);
-  return size;
+  return bytes_without_gap(node, from, to) + gap_bytes(node, from, to);
 }
 
 void encode_page(const Node& node, std::size_t from, std::size_t to, PageId id, std::uint32_t overflow, char* out,
@@ -141,7 +168,7 @@ void encode_page(const Node& node, std::size_t from, std::size_t to, PageId id, 
                           .count = static_cast<std::uint16_t>(to - from),
                           .overflow = overflow});
   char* element = out + kPageHeaderBytes;
-  char* data = element + (to - from) * kElementBytes;
+  char* data = encode_gap(node, from, to, element + (to - from) * kElementBytes);
   for (std::size_t i = from; i < to; ++i, element += kElementBytes) {
     CHECK(data - element <= 0xFFFFFFFF, id);
     const auto pos = static_cast<std::uint32_t>(data - element);

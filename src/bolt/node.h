@@ -1,12 +1,12 @@
-// Node: a leaf or branch of a bucket's tree in memory, made from a page or new, to be written to new pages.
+// Node: a leaf or branch of a bucket's tree in memory, made from a page or new, to be written to
+// new pages.
 //
-// Bytes of keys and values stay where they are: in the mapping, or in the transaction's arena. A node owns the nodes
-// below it.
-// Invariants: keys ascend; a branch's child, unless it is the first, holds no key below the child's own; `bytes` is
-// what the node would take on a page.
-// How it is cut into pages follows bbolt, whose code relies upon it: a branch never gets fewer than two children, a
-// page that is cut keeps at least two elements on either side, and up to four elements share one page however large
-// they are.
+// Bytes of keys and values stay where they are: in the mapping, or in the transaction's arena. A
+// node owns the nodes below it. Invariants: keys ascend; a branch's child, unless it is the first,
+// holds no key below the child's own; `bytes` is what the node would take on a page without sums.
+// How it is cut into pages follows bbolt, whose code relies upon it: a branch never gets fewer than
+// two children, a page that is cut keeps at least two elements on either side, and up to four
+// elements share one page however large they are.
 #pragma once
 
 #include <cstdint>
@@ -28,11 +28,12 @@ struct LeafItem {
   std::uint32_t key_size = 0;
   std::uint32_t value_size = 0;
   std::uint32_t flags = 0;
+  PageSum sum = kNoSum;  // It belongs to the root page of a bucket.
 
   std::string_view key() const { return {bytes, key_size}; }
   std::string_view value() const { return {bytes + key_size, value_size}; }
   bool is_bucket() const { return bolt::is_bucket(flags); }
-  LeafElement element() const { return {key(), value(), flags}; }
+  LeafElement element() const { return {key(), value(), flags, sum}; }
   std::uint64_t page_bytes() const { return kElementBytes + std::uint64_t{key_size} + value_size; }
 };
 
@@ -41,7 +42,9 @@ struct BranchItem {
   std::string_view key;
   PageId page;
   std::unique_ptr<Node> node;
+  PageSum sum = kNoSum;  // It belongs to `page`.
 
+  PageRef ref() const { return {page, sum}; }
   std::uint64_t page_bytes() const { return kElementBytes + key.size(); }
 };
 
@@ -62,6 +65,9 @@ struct Node {
     return is_leaf ? items[index].page_bytes() : children[index].page_bytes();
   }
 
+  // Returns whether the element may lead to another page, so that its own page needs sums.
+  bool has_child(std::size_t index) const { return !is_leaf || items[index].is_bucket(); }
+
   void insert_item(std::size_t index, const LeafItem& item);
   void replace_item(std::size_t index, const LeafItem& item);
   void erase_item(std::size_t index);
@@ -81,7 +87,7 @@ Result<std::unique_ptr<Node>> load_node(const PageView& page, PageId id);
 // Where to cut a node whose elements [from, count()) are to be written: the end of the first page's share; count() if
 // one page takes all. `fill` is the share of a page to use when there is more than one.
 std::size_t cut_point(const Node& node, std::size_t from, std::uint32_t page_size, double fill);
-// What elements [from, to) take on a page, header included.
+// What elements [from, to) take on a page, header and sums included.
 std::uint64_t encoded_bytes(const Node& node, std::size_t from, std::size_t to);
 // Writes the elements [from, to) as page `id` to `out`, which has `size` >= encoded_bytes() bytes, a multiple of
 // page_size (or, for an inline page with id 0, exactly encoded_bytes()); what is left is zeroed. Children must be

@@ -50,6 +50,16 @@ std::optional<std::uint32_t> PageView::child_for(std::string_view wanted) const 
   return low;
 }
 
+bool Pages::accepts(std::string_view bytes, PageRef ref) const {
+  return matches_sum(bytes, ref.sum) || tolerates(corrupt_page(ref.page));
+}
+
+bool Pages::tolerates(const Error& mismatch) const {
+  if (on_mismatch_ == nullptr || !*on_mismatch_) return false;
+  (*on_mismatch_)(mismatch);
+  return true;
+}
+
 Error corrupt_page(PageId id) {
   return Error{Errc::kCorrupt, "db: page " + std::to_string(id.value) + " is damaged"};
 }

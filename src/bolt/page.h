@@ -1,15 +1,17 @@
-// What a page looks like: bbolt's page header and the elements of leaf and branch pages, read in place.
+// What a page looks like: bbolt's page header and the elements of leaf and branch pages, read in
+// place.
 //
-// Page = 16 bytes of header {id u64, flags u16, count u16, overflow u32}, then `count` elements of 16 bytes, then
-// their keys and values, all little endian. A leaf element is {flags u32, pos u32, key size u32, value size u32}, a
-// branch element {pos u32, key size u32, page u64};
-// pos counts from the element's own first byte to its key, and the value follows the key. A page that needs more room
-// than one page is followed by `overflow` further pages.
+// Page = 16 bytes of header {id u64, flags u16, count u16, overflow u32}, then `count` elements of
+// 16 bytes, then their keys and values, all little endian. A leaf element is {flags u32, pos u32,
+// key size u32, value size u32}, a branch element {pos u32, key size u32, page u64}; pos counts
+// from the element's own first byte to its key, and the value follows the key. A page that needs
+// more room than one page is followed by `overflow` further pages. Between the elements and the
+// keys a page may hold the sums of its children, see page_sums.h.
 //
-// Every byte may be hostile. Pages::find() checks what concerns the page as a whole, and each access to an element
-// checks that the element lies inside the page; both answer "nothing" for bytes that can't be what they claim to be.
-// So a damaged file gives errors or wrong contents, never an access outside the mapping. That keys are in order is
-// not checked here, see check.h.
+// Every byte may be hostile. Pages::find() checks what concerns the page as a whole, and each
+// access to an element checks that the element lies inside the page; both answer "nothing" for
+// bytes that can't be what they claim to be. So a damaged file gives errors or wrong contents,
+// never an access outside the mapping. That keys are in order is not checked here, see check.h.
 #pragma once
 
 #include <bit>
@@ -20,6 +22,7 @@
 
 #include "base/error.h"
 #include "base/ids.h"
+#include "bolt/page_sums.h"
 
 namespace etcd::bolt {
 
@@ -97,6 +100,7 @@ struct LeafElement {
   std::string_view key;
   std::string_view value;
   std::uint32_t flags = 0;
+  PageSum sum = kNoSum;  // It belongs to the root page of a bucket.
 
   bool is_bucket() const { return bolt::is_bucket(flags); }
 };
@@ -104,6 +108,9 @@ struct LeafElement {
 struct BranchElement {
   std::string_view key;  // not greater than any key below `page`
   PageId page;
+  PageSum sum = kNoSum;
+
+  PageRef ref() const { return {page, sum}; }
 };
 
 // A leaf or branch page, its overflow pages included; the bytes belong to the mapping or to whoever holds the buffer.
@@ -141,14 +148,27 @@ class PageView {
     const std::uint64_t key_size = load<std::uint32_t>(element + 8);
     const std::uint64_t value_size = load<std::uint32_t>(element + 12);
     if (from + key_size + value_size > size_) return std::nullopt;
-    return LeafElement{{data_ + from, key_size}, {data_ + from + key_size, value_size}, load<std::uint32_t>(element)};
+    const auto flags = load<std::uint32_t>(element);
+    return LeafElement{{data_ + from, key_size},
+                       {data_ + from + key_size, value_size},
+                       flags,
+                       is_bucket(flags) ? child_sum(index) : kNoSum};
   }
   // index < count(), on a branch.
   std::optional<BranchElement> branch_element(std::uint32_t index) const {
     const auto found = key(index);
     if (!found) return std::nullopt;
     const char* element = data_ + kPageHeaderBytes + std::size_t{index} * kElementBytes;
-    return BranchElement{*found, PageId(load<std::uint64_t>(element + 8))};
+    return BranchElement{*found, PageId(load<std::uint64_t>(element + 8)), child_sum(index)};
+  }
+  // Returns whether the page has a gap with sums.
+  bool has_sums() const {
+    const std::uint64_t elements = std::uint64_t{count_} * kElementBytes;
+    const std::uint64_t first_key = elements + sums_bytes(count_);
+    const char* first = data_ + kPageHeaderBytes;
+    return count_ > 0 && kPageHeaderBytes + first_key <= size_ &&
+           load<std::uint32_t>(first + (leaf_ ? 4 : 0)) == first_key &&
+           load<std::uint32_t>(first + elements) == kSumsMark;
   }
 
   // The first index in [0, count()] whose key is not less than `key`; nothing if an element leaves the page.
@@ -161,6 +181,12 @@ class PageView {
   PageView(std::string_view bytes, const PageHeader& header)
       : data_(bytes.data()), size_(bytes.size()), count_(header.count), leaf_(header.flags == kLeafPage) {}
 
+  PageSum child_sum(std::uint32_t index) const {
+    if (!has_sums()) return kNoSum;
+    const char* gap = data_ + kPageHeaderBytes + std::size_t{count_} * kElementBytes;
+    return load<PageSum>(gap + sums_bytes(index));
+  }
+
   const char* data_ = nullptr;
   std::uint64_t size_ = 0;
   std::uint32_t count_ = 0;
@@ -170,10 +196,11 @@ class PageView {
 // The pages of one version of the file: [2, high_water) of a mapping.
 class Pages {
  public:
-  // The mapping behind `base` must hold high_water * page_size bytes and outlive this and all that is read through
-  // it.
-  Pages(const char* base, std::uint32_t page_size, PageId high_water)
-      : base_(base), page_size_(page_size), high_water_(high_water) {}
+  // The mapping behind `base` must hold high_water * page_size bytes and outlive this and all that
+  // is read through it. The same holds for `on_mismatch`, which may be null.
+  Pages(const char* base, std::uint32_t page_size, PageId high_water,
+        const OnMismatch* on_mismatch = nullptr)
+      : base_(base), page_size_(page_size), high_water_(high_water), on_mismatch_(on_mismatch) {}
 
   std::uint32_t page_size() const { return page_size_; }
   PageId high_water() const { return high_water_; }
@@ -190,6 +217,15 @@ class Pages {
     if (header.id != id || header.overflow >= high_water_.value - id.value) return std::nullopt;
     return PageView::parse({page, (std::uint64_t{header.overflow} + 1) * page_size_});
   }
+  // The same, but also nothing if the page does not match its sum.
+  std::optional<PageView> find(PageRef ref) const {
+    const auto page = find(ref.page);
+    return !page || ref.sum == kNoSum || accepts(page->bytes(), ref) ? page : std::nullopt;
+  }
+  // Returns whether `bytes`, a page with its overflow pages, match the sum or may be used anyway.
+  bool accepts(std::string_view bytes, PageRef ref) const;
+  // Returns whether a reader may continue after this mismatch, see OnMismatch.
+  bool tolerates(const Error& mismatch) const;
   // The raw bytes of pages [first, first + count); the range must lie below high_water().
   std::string_view raw(PageId first, std::uint64_t count) const {
     return {base_ + first.value * page_size_, count * page_size_};
@@ -199,6 +235,7 @@ class Pages {
   const char* base_;
   std::uint32_t page_size_;
   PageId high_water_;
+  const OnMismatch* on_mismatch_;
 };
 
 // kCorrupt, naming the page.

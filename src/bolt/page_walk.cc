@@ -6,7 +6,7 @@ namespace etcd::bolt {
 
 bool PageWalk::next() {
   if (next_) {
-    const PageId root = *next_;
+    const PageRef root = *next_;
     next_.reset();
     return enter(root);
   }
@@ -19,31 +19,35 @@ bool PageWalk::next() {
     const auto to = target(frame);
     if (!to) return damaged(frame.id);
     ++frame.visited;
-    if (*to != PageId(0)) return enter(*to);
+    if (to->page != PageId(0)) return enter(*to);
   }
   return false;
 }
 
-bool PageWalk::enter(PageId id) {
-  const auto page = pages_.find(id);
+bool PageWalk::enter(PageRef ref) {
+  const PageId id = ref.page;
+  const auto page = pages_.find(ref);
   if (!page || stack_.size() == std::size_t{kMaxTreeDepth} * kMaxBucketDepth) return damaged(id);
   page_ = id;
+  has_sum_ = ref.sum != kNoSum;
   count_ = page->bytes().size() / pages_.page_size();
   stack_.push_back({.id = id, .page = *page, .is_backward = is_backward_});
   return true;
 }
 
-std::optional<PageId> PageWalk::target(const Frame& frame) const {
+std::optional<PageRef> PageWalk::target(const Frame& frame) const {
   const std::uint32_t index =
       frame.is_backward ? frame.page.count() - 1 - frame.visited : frame.visited;
   if (!frame.page.is_leaf()) {
     const auto element = frame.page.branch_element(index);
     if (!element || element->page == PageId(0)) return std::nullopt;
-    return element->page;
+    return element->ref();
   }
   const auto element = frame.page.leaf_element(index);
   if (!element) return std::nullopt;
-  return element->is_bucket() ? bucket_target(element->value) : PageId(0);
+  if (!element->is_bucket()) return PageRef{};
+  const auto root = bucket_target(element->value);
+  return root ? std::optional(PageRef{*root, element->sum}) : std::nullopt;
 }
 
 bool PageWalk::damaged(PageId id) {

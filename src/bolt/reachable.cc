@@ -20,6 +20,7 @@ Result<bool> ReachableSearch::step(std::uint64_t pages) {
       return true;
     }
     if (!found_.insert(walk_.page(), walk_.count())) return fail(page_used_twice(walk_.page()));
+    if (!walk_.has_sum()) unsummed_ += walk_.count();
   }
   return false;
 }

@@ -18,7 +18,7 @@ class ReachableSearch {
  public:
   // `pages` must outlive the search.
   ReachableSearch(const Pages& pages, const Meta& meta)
-      : pages_(pages), meta_(meta), walk_(pages, meta.root) {}
+      : pages_(pages), meta_(meta), walk_(pages, meta.root_ref()) {}
 
   // Visits so many more pages; true once it has found all. Errors: kCorrupt, also if a page is used
   // twice.
@@ -28,6 +28,8 @@ class ReachableSearch {
   PageSet take() { return std::move(found_); }
   // The pages that the version does not use.
   PageSet others() const;
+  // Returns how many of the pages that were visited have no sum.
+  std::uint64_t unsummed() const { return unsummed_; }
 
  private:
   const Pages& pages_;
@@ -35,6 +37,7 @@ class ReachableSearch {
   PageWalk walk_;
   bool has_begun_ = false;
   PageSet found_;
+  std::uint64_t unsummed_ = 0;
 };
 
 // The same at once.

@@ -8,11 +8,11 @@
 
 namespace etcd::bolt {
 
-Result<ReadTx> read_file(base::FileSystem& fs, const std::string& path) {
+Result<ReadTx> read_file(base::FileSystem& fs, const std::string& path, OnMismatch on_mismatch) {
   const Options options{.map_bytes = 0};  // the file does not grow
   TRY_ASSIGN(OpenedFile opened, open_file(fs, path, options, base::OpenMode::kRead));
-  auto store =
-      std::make_shared<const Store>(Store{std::move(opened.file), std::move(opened.mapping)});
+  auto store = std::make_shared<const Store>(
+      Store{std::move(opened.file), std::move(opened.mapping), std::move(on_mismatch)});
   return ReadTx(std::make_shared<const Version>(std::move(store), opened.meta));
 }
 

@@ -12,6 +12,7 @@ namespace etcd::bolt {
 // The newest version in the file, which is never written, so it may be read-only. Others may read
 // it at the same time; a server may not open it while a copy of the ReadTx lives. `fs` must outlive
 // that. Errors: kNotExist, kLocked (a process writes it), kCorrupt, kUnsupported (page size), kIo.
-Result<ReadTx> read_file(base::FileSystem& fs, const std::string& path);
+Result<ReadTx> read_file(base::FileSystem& fs, const std::string& path,
+                         OnMismatch on_mismatch = {});
 
 }  // namespace etcd::bolt

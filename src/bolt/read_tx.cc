@@ -1,13 +1,16 @@
 #include "bolt/read_tx.h"
 
+#include <utility>
+
 #include "bolt/search.h"
 #include "bolt/version.h"
 
 namespace etcd::bolt {
 
-std::optional<BucketView> BucketView::parse(const Pages& pages, std::string_view value) {
+std::optional<BucketView> BucketView::parse(const Pages& pages, const LeafElement& element) {
+  const std::string_view value = element.value;
   if (value.size() < kBucketHeaderBytes) return std::nullopt;
-  TreeRoot root{.page = PageId(load<std::uint64_t>(value.data()))};
+  TreeRoot root{.page = PageId(load<std::uint64_t>(value.data())), .sum = element.sum};
   if (root.page == PageId(0)) {
     root.inline_page = value.substr(kBucketHeaderBytes);
     const auto page = PageView::parse(root.inline_page);
@@ -25,7 +28,7 @@ Result<std::optional<std::string_view>> BucketView::get(std::string_view key) co
 Result<std::optional<BucketView>> BucketView::bucket(std::string_view name) const {
   TRY_ASSIGN(const auto element, find_element(*pages_, root_, name));
   if (!element || !element->is_bucket()) return std::nullopt;
-  const auto view = parse(*pages_, element->value);
+  const auto view = parse(*pages_, *element);
   if (!view) return fail(Errc::kCorrupt, "db: the header of a bucket is damaged");
   return view;
 }
@@ -40,7 +43,13 @@ Status ReadTx::for_each(std::string_view bucket, const std::function<Status(std:
 
 BucketView ReadTx::root() const {
   const Meta& meta = version_->meta();
-  return BucketView(version_->pages(), {.page = meta.root}, meta.root_sequence);
+  return BucketView(version_->pages(), {.page = meta.root, .sum = meta.root_sum},
+                    meta.root_sequence);
+}
+
+Status ReadTx::on_mismatch(Error mismatch) const {
+  if (version_->pages().tolerates(mismatch)) return {};
+  return fail(std::move(mismatch));
 }
 
 std::uint64_t ReadTx::txid() const {

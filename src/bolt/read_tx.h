@@ -25,8 +25,16 @@ class BucketView {
  public:
   BucketView(const Pages& pages, TreeRoot root, std::uint64_t sequence)
       : pages_(&pages), root_(root), sequence_(sequence) {}
-  // From a bucket element's value; nothing if it is not a bucket header with, if inline, a leaf page behind it.
-  static std::optional<BucketView> parse(const Pages& pages, std::string_view value);
+  // From a bucket's element; nothing if it is not a bucket header with, if inline, a leaf page
+  // behind it.
+  static std::optional<BucketView> parse(const Pages& pages, const LeafElement& element);
+  // Returns the same bucket, but its lookups and cursors do not compare pages with their sums. That
+  // is for a caller that has checksums of the values.
+  BucketView unchecked() const {
+    BucketView view = *this;
+    view.root_.is_checked = false;
+    return view;
+  }
 
   // The key's value; nothing if there is no such key, or if it names a bucket. Errors: kCorrupt.
   Result<std::optional<std::string_view>> get(std::string_view key) const;
@@ -56,6 +64,9 @@ class ReadTx {
   std::uint64_t txid() const;
   // The size of the db as this version has it: what SnapshotReader streams.
   std::uint64_t size_bytes() const;
+  // For a caller with checksums of its own, one of which does not match. Returns `mismatch`, unless
+  // the db was opened with Options::on_mismatch: then it calls that, and returns success.
+  Status on_mismatch(Error mismatch) const;
   const Version& version() const { return *version_; }
 
  private:

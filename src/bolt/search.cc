@@ -18,17 +18,18 @@ Found find_on_leaf(const PageView& leaf, PageId id, std::string_view key) {
   return element;
 }
 
-Found find_on_pages(const Pages& pages, PageId id, std::string_view key) {
+Found find_on_pages(const Pages& pages, const TreeRoot& root, PageRef ref, std::string_view key) {
   for (std::uint32_t depth = 0; depth < kMaxTreeDepth; ++depth) {
-    const auto page = pages.find(id);
+    const PageId id = ref.page;
+    const auto page = pages.find(root.to_read(ref));
     if (!page) return fail(corrupt_page(id));
     if (page->is_leaf()) return find_on_leaf(*page, id, key);
     const auto index = page->count() > 0 ? page->child_for(key) : std::nullopt;
     const auto child = index ? page->branch_element(*index) : std::nullopt;
     if (!child) return fail(corrupt_page(id));
-    id = child->page;
+    ref = child->ref();
   }
-  return fail(corrupt_page(id));
+  return fail(corrupt_page(ref.page));
 }
 
 }  // namespace
@@ -37,7 +38,7 @@ Found find_element(const Pages& pages, const TreeRoot& root, std::string_view ke
   const Node* node = root.node;
   while (node != nullptr && !node->is_leaf) {
     const BranchItem& child = node->children[node->child_for(key)];
-    if (!child.node) return find_on_pages(pages, child.page, key);
+    if (!child.node) return find_on_pages(pages, root, child.ref(), key);
     node = child.node.get();
   }
   if (node != nullptr) {
@@ -45,7 +46,7 @@ Found find_element(const Pages& pages, const TreeRoot& root, std::string_view ke
     if (index == node->items.size() || node->items[index].key() != key) return std::nullopt;
     return node->items[index].element();
   }
-  if (root.inline_page.empty()) return find_on_pages(pages, root.page, key);
+  if (root.inline_page.empty()) return find_on_pages(pages, root, root.ref(), key);
   const auto page = PageView::parse(root.inline_page);
   if (!page || !page->is_leaf()) return fail(corrupt_page(PageId(0)));
   return find_on_leaf(*page, PageId(0), key);

@@ -310,7 +310,7 @@ class Tide {
   // True when the snapshot has arrived and was what the reader saw.
   bool read_on(View& view) {
     expect_equal(view.tx.root(), view.model);
-    const std::string_view piece = view.stream.next(1 + view.stream.total_bytes() / 6);
+    const std::string_view piece = view.stream.next(1 + view.stream.total_bytes() / 6).value();
     view.received += piece;
     if (!piece.empty()) return false;
     base::CrashFs other;

@@ -3,12 +3,16 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/plant.h"
 #include "bolt/cache_hints.h"
 #include "bolt/version.h"
 
 namespace etcd::bolt {
 
-SnapshotReader::SnapshotReader(ReadTx tx) : tx_(std::move(tx)), reading_(tx_.version().pages()) {
+SnapshotReader::SnapshotReader(ReadTx tx)
+    : tx_(std::move(tx)),
+      reading_(tx_.version().pages()),
+      check_(tx_.version().pages(), tx_.version().meta()) {
   Meta meta = tx_.version().meta();
   metas_ = meta_page(PageId(0), meta);
   if (meta.txid > 0) --meta.txid;
@@ -19,7 +23,7 @@ std::uint64_t SnapshotReader::total_bytes() const {
   return tx_.size_bytes();
 }
 
-std::string_view SnapshotReader::next(std::size_t max_bytes) {
+Result<std::string_view> SnapshotReader::next(std::size_t max_bytes) {
   CHECK(max_bytes > 0);
   const Pages& pages = tx_.version().pages();
   const std::string_view file = pages.raw(PageId(0), pages.high_water().value);
@@ -28,6 +32,10 @@ std::string_view SnapshotReader::next(std::size_t max_bytes) {
   std::string_view rest = (is_in_metas ? std::string_view(metas_) : file).substr(position_);
   if (!is_in_metas) reading_.reach(rest.data());
   rest = rest.substr(0, max_bytes);
+  if (checked_ && !PLANTED(sends_a_snapshot_unchecked)) {
+    checked_ = check_.check_until(position_ + rest.size());
+  }
+  TRY(checked_);
   position_ += rest.size();
   return rest;
 }

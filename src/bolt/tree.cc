@@ -3,6 +3,7 @@
 #include <string>
 
 #include "base/check.h"
+#include "base/plant.h"
 #include "bolt/search.h"
 
 namespace etcd::bolt {
@@ -20,7 +21,7 @@ Result<std::optional<LeafElement>> Tree::find(std::string_view key) const {
   return find_element(context_.base, root(), key);
 }
 
-Status Tree::put(std::string_view key, std::string_view value, std::uint32_t flags) {
+Status Tree::put(std::string_view key, std::string_view value, std::uint32_t flags, PageSum sum) {
   TRY_ASSIGN(Node* const leaf, leaf_for(key));
   const std::size_t index = leaf->lower_bound(key);
   const bool there = index < leaf->items.size() && leaf->items[index].key() == key;
@@ -28,7 +29,8 @@ Status Tree::put(std::string_view key, std::string_view value, std::uint32_t fla
   const LeafItem item{.bytes = context_.arena.copy(key, value),
                       .key_size = static_cast<std::uint32_t>(key.size()),
                       .value_size = static_cast<std::uint32_t>(value.size()),
-                      .flags = flags};
+                      .flags = flags,
+                      .sum = sum};
   if (there) {
     leaf->replace_item(index, item);
   } else {
@@ -86,7 +88,7 @@ void Tree::narrow_path(const Node& branch, std::size_t child) {
 
 Status Tree::load_root() {
   if (root_.inline_page.empty()) {
-    TRY_ASSIGN(root_node_, load_page(root_.page));
+    TRY_ASSIGN(root_node_, load_page(root_.ref()));
     return {};
   }
   const auto page = PageView::parse(root_.inline_page);
@@ -96,15 +98,18 @@ Status Tree::load_root() {
 }
 
 Status Tree::load_child(BranchItem& child) {
-  TRY_ASSIGN(child.node, load_page(child.page));
+  TRY_ASSIGN(child.node, load_page(child.ref()));
   return {};
 }
 
-Result<std::unique_ptr<Node>> Tree::load_page(PageId id) {
-  const auto page = context_.base.find(id);
+Result<std::unique_ptr<Node>> Tree::load_page(PageRef ref) {
+  const PageId id = ref.page;
+  const auto page = context_.base.find(PLANTED(rewrites_a_damaged_page) ? PageRef{id} : ref);
   if (!page) return fail(corrupt_page(id));
   TRY_ASSIGN(auto node, load_node(*page, id));
-  TRY(context_.space.give_up(id, page->bytes().size() / context_.base.page_size()));
+  const std::uint64_t count = page->bytes().size() / context_.base.page_size();
+  TRY(context_.space.give_up(id, count));
+  if (ref.sum == kNoSum) context_.summed_pages += count;
   return node;
 }
 

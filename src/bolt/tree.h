@@ -29,10 +29,15 @@ struct TreeContext {
   const Pages& base;
   TxSpace& space;
   Arena& arena;
+  // So many pages had no sum in the base, and have one or are not in use after the commit.
+  std::uint64_t summed_pages = 0;
 };
 
-// A search for pages that can sink, see WriteTx::sink().
-struct SinkSearch {
+// A search for pages by the branches alone, see WriteTx::sink() and WriteTx::add_sums().
+struct PageSearch {
+  enum class Goal : std::uint8_t { kSink, kAddSums };
+
+  Goal goal;
   std::string key;              // where in the tree it begins; where it stopped
   std::uint64_t pages_left;     // to find
   std::uint64_t branches_left;  // to look through
@@ -45,25 +50,26 @@ class Tree {
   Tree(TreeContext& context, TreeRoot root) : context_(context), root_(root) {}
 
   // Adds or replaces. kInvalid if the key is there and `flags` differ from its own.
-  Status put(std::string_view key, std::string_view value, std::uint32_t flags);
+  Status put(std::string_view key, std::string_view value, std::uint32_t flags,
+             PageSum sum = kNoSum);
   // True if the key was there. kInvalid if its flags differ.
   Result<bool> erase(std::string_view key, std::uint32_t flags);
   Result<std::optional<LeafElement>> find(std::string_view key) const;
 
   void set_fill(double fill) { fill_ = fill; }
   // Where a Cursor starts.
-  TreeRoot root() const { return {root_.page, root_.inline_page, root_node_.get()}; }
+  TreeRoot root() const { return {root_.page, root_.inline_page, root_node_.get(), root_.sum}; }
   bool changed() const { return root_node_ != nullptr; }
   // Of the base: how many branches are on the way to a leaf.
   Result<std::uint32_t> branch_levels() const;
 
-  // Finds pages behind the cut by the branch pages alone, and brings the branches above them into
-  // memory: then write_pages() moves them.
-  Status sink(SinkSearch& search);
+  // Finds pages behind the cut, or without a sum, and brings the branches above them into memory:
+  // then write_pages() moves them, or writes their sums.
+  Status search(PageSearch& search);
   // Merges nodes that got small and drops empty ones.
   Status balance();
   // Writes all that changed to new pages; the root's. The tree is over.
-  PageId write_pages(DirtyPages& out);
+  Result<PageRef> write_pages(DirtyPages& out);
   // Gives up all pages, those of the buckets inside it too. The tree is over.
   Status give_up_pages();
 
@@ -76,15 +82,17 @@ class Tree {
   Result<Node*> leaf_for(std::string_view key);
   Status load_root();
   Status load_child(BranchItem& child);
-  Result<std::unique_ptr<Node>> load_page(PageId id);
+  Result<std::unique_ptr<Node>> load_page(PageRef ref);
   bool on_path(std::string_view key) const;
   void narrow_path(const Node& branch, std::size_t child);
   void split_path();
 
-  Status sink_below(PageId branch, std::uint32_t levels, SinkSearch& search);
-  Status look_at(const BranchElement& child, SinkSearch& search);
-  Status load_above(const BranchElement& child);
-  void move_page(BranchItem& child, DirtyPages& out);
+  Status search_below(PageRef ref, std::uint32_t levels, PageSearch& search);
+  Status sink_if_possible(const BranchElement& child, PageSearch& search);
+  Status add_sum_if_missing(const BranchElement& child, PageSearch& search);
+  // Returns the element that refers to the page; nullptr if the transaction has replaced the page.
+  Result<BranchItem*> load_above(const BranchElement& wanted);
+  Status move_page(BranchItem& child, DirtyPages& out);
 
   Status balance_below(Node& branch);
   Status merge_children(Node& branch);
@@ -93,9 +101,9 @@ class Tree {
   Result<std::uint64_t> child_bytes(const BranchItem& child) const;
   Status collapse_root();
 
-  void write_node(Node& node, std::vector<BranchItem>& written, DirtyPages& out);
+  Status write_node(Node& node, std::vector<BranchItem>& written, DirtyPages& out);
   Status give_up_below(const Node& node);
-  Status give_up_tree(PageId root);
+  Status give_up_tree(PageRef root);
 
   TreeContext& context_;
   TreeRoot root_;  // as in the base; `node` unused

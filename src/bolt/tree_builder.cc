@@ -4,15 +4,16 @@
 
 namespace etcd::bolt {
 
-Result<PageId> PageAppender::append(const Node& node, std::size_t from, std::size_t to) {
+Result<PageRef> PageAppender::append(const Node& node, std::size_t from, std::size_t to) {
   const std::uint64_t count = (encoded_bytes(node, from, to) + page_size_ - 1) / page_size_;
   const PageId id = next_;
   const std::size_t at = buffer_.size();
   buffer_.resize(at + count * page_size_);
   encode_page(node, from, to, id, static_cast<std::uint32_t>(count - 1), &buffer_[at], count * page_size_);
+  const PageSum sum = page_sum(std::string_view(buffer_).substr(at));
   next_ = PageId(next_.value + count);
   if (buffer_.size() >= kBufferBytes) TRY(flush());
-  return id;
+  return PageRef{id, sum};
 }
 
 Status PageAppender::flush() {
@@ -30,7 +31,7 @@ Status TreeBuilder::add(const LeafItem& item) {
   return write_first_pages(0, false);
 }
 
-Result<PageId> TreeBuilder::finish() {
+Result<PageRef> TreeBuilder::finish() {
   for (std::size_t level = 0;; ++level) {
     const bool top = level + 1 == levels_.size();
     const bool fits_one_page = cut_point(levels_[level], 0, out_.page_size(), fill_) == levels_[level].count();
@@ -46,8 +47,8 @@ Status TreeBuilder::write_first_pages(std::size_t level, bool all) {
     const std::size_t cut = cut_point(node, 0, out_.page_size(), fill_);
     if (cut == node.count() && !all) return {};
     auto rest = node.split_off(cut);
-    TRY_ASSIGN(const PageId page, out_.append(node, 0, cut));
-    BranchItem written{.key = node.key(0), .page = page, .node = nullptr};
+    TRY_ASSIGN(const PageRef page, out_.append(node, 0, cut));
+    BranchItem written{.key = node.key(0), .page = page.page, .node = nullptr, .sum = page.sum};
     node = std::move(*rest);
     TRY(add_child(level + 1, std::move(written)));
   }

@@ -22,7 +22,7 @@ class PageAppender {
   PageAppender(base::File& file, std::uint32_t page_size) : file_(file), page_size_(page_size) {}
 
   // Writes the node's elements [from, to) to the next pages; returns the first of them.
-  Result<PageId> append(const Node& node, std::size_t from, std::size_t to);
+  Result<PageRef> append(const Node& node, std::size_t from, std::size_t to);
   // Everything appended goes to the file; not durable.
   Status flush();
   PageId high_water() const { return next_; }
@@ -47,7 +47,7 @@ class TreeBuilder {
   // The only leaf so far; nullptr if there is more than one.
   const Node* single_leaf() const { return levels_.size() == 1 && !leaf_written_ ? &levels_[0] : nullptr; }
   // Writes what is left and returns the tree's root.
-  Result<PageId> finish();
+  Result<PageRef> finish();
 
  private:
   Status write_first_pages(std::size_t level, bool all);

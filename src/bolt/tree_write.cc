@@ -6,13 +6,13 @@
 
 namespace etcd::bolt {
 
-PageId Tree::write_pages(DirtyPages& out) {
+Result<PageRef> Tree::write_pages(DirtyPages& out) {
   CHECK(root_node_);
   path_leaf_ = nullptr;
   for (;;) {
     std::vector<BranchItem> written;
-    write_node(*root_node_, written, out);
-    if (written.size() == 1) return written[0].page;
+    TRY(write_node(*root_node_, written, out));
+    if (written.size() == 1) return written[0].ref();
     // The root was cut: it needs one above it.
     auto root = std::make_unique<Node>();
     root->is_leaf = false;
@@ -23,20 +23,19 @@ PageId Tree::write_pages(DirtyPages& out) {
 
 // Writes the node and all below it that is in memory; appends the pages it became with their first keys. Recursion is
 // as deep as the tree is high, at most kMaxTreeDepth.
-void Tree::write_node(Node& node, std::vector<BranchItem>& written, DirtyPages& out) {
+Status Tree::write_node(Node& node, std::vector<BranchItem>& written, DirtyPages& out) {
   if (!node.is_leaf) {
     std::vector<BranchItem> pages;
     pages.reserve(node.children.size());
     for (BranchItem& child : node.children) {
       if (child.node) {
-        write_node(*child.node, pages, out);
+        TRY(write_node(*child.node, pages, out));
       } else {
-        move_page(child, out);
+        TRY(move_page(child, out));
         pages.push_back(std::move(child));
       }
     }
     node.children = std::move(pages);
-    node.bytes = encoded_bytes(node, 0, node.count());
   }
   const std::uint32_t page_size = context_.base.page_size();
   std::size_t from = 0;
@@ -44,16 +43,22 @@ void Tree::write_node(Node& node, std::vector<BranchItem>& written, DirtyPages& 
     const std::size_t to = cut_point(node, from, page_size, fill_);
     const std::uint64_t count = (encoded_bytes(node, from, to) + page_size - 1) / page_size;
     const PageId id = context_.space.take(count);
-    encode_page(node, from, to, id, static_cast<std::uint32_t>(count - 1), out.add(id, count), count * page_size);
-    written.push_back({.key = node.count() > 0 ? node.key(from) : std::string_view(), .page = id, .node = nullptr});
+    char* const image = out.add(id, count);
+    encode_page(node, from, to, id, static_cast<std::uint32_t>(count - 1), image,
+                count * page_size);
+    written.push_back({.key = node.count() > 0 ? node.key(from) : std::string_view(),
+                       .page = id,
+                       .node = nullptr,
+                       .sum = page_sum({image, count * page_size})});
     from = to;
   } while (from < node.count());
+  return {};
 }
 
 Status Tree::give_up_pages() {
   path_leaf_ = nullptr;
   if (root_node_) return give_up_below(*root_node_);
-  return root_.inline_page.empty() ? give_up_tree(root_.page) : Status();
+  return root_.inline_page.empty() ? give_up_tree(root_.ref()) : Status();
 }
 
 // The pages of nodes in memory were given up when they were loaded. Recursion is as deep as the tree is high, at most
@@ -63,17 +68,20 @@ Status Tree::give_up_below(const Node& node) {
     if (!item.is_bucket()) continue;
     const auto root = bucket_target(item.value());
     if (!root) return fail(Errc::kCorrupt, "db: a bucket's header is damaged");
-    if (*root != PageId(0)) TRY(give_up_tree(*root));
+    if (*root != PageId(0)) TRY(give_up_tree({*root, item.sum}));
   }
   for (const BranchItem& child : node.children) {
-    TRY(child.node ? give_up_below(*child.node) : give_up_tree(child.page));
+    TRY(child.node ? give_up_below(*child.node) : give_up_tree(child.ref()));
   }
   return {};
 }
 
-Status Tree::give_up_tree(PageId root) {
+Status Tree::give_up_tree(PageRef root) {
   PageWalk walk(context_.base, root);
-  while (walk.next()) TRY(context_.space.give_up(walk.page(), walk.count()));
+  while (walk.next()) {
+    TRY(context_.space.give_up(walk.page(), walk.count()));
+    if (!walk.has_sum()) context_.summed_pages += walk.count();
+  }
   return walk.status();
 }
 

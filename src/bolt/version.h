@@ -19,6 +19,7 @@ namespace etcd::bolt {
 struct Store {
   std::shared_ptr<base::File> file;
   std::unique_ptr<base::Mapping> mapping;
+  OnMismatch on_mismatch = {};
 };
 
 // What the writer has to know of a version: whether readers may still use it, and how much of the
@@ -35,7 +36,7 @@ class Version {
   Version(std::shared_ptr<const Store> store, const Meta& meta)
       : store_(std::move(store)),
         meta_(meta),
-        pages_(store_->mapping->data(), meta.page_size, meta.high_water) {
+        pages_(store_->mapping->data(), meta.page_size, meta.high_water, &store_->on_mismatch) {
     CHECK(size_bytes() <= store_->mapping->reserved(), size_bytes());
   }
   // Released: all reads through the version come before the writer's reuse of its pages.

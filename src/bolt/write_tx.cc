@@ -13,7 +13,8 @@ WriteTxState::WriteTxState(Db::State& owner, std::shared_ptr<const Version> base
       base(std::move(base_version)),
       space(*owner.freelist, base->meta().high_water),
       context{base->pages(), space, arena},
-      root(context, {.page = base->meta().root}, base->meta().root_sequence, 0) {}
+      root(context, {.page = base->meta().root, .sum = base->meta().root_sum},
+           base->meta().root_sequence, 0) {}
 
 WriteTx::WriteTx(std::unique_ptr<WriteTxState> state) : state_(std::move(state)) {}
 WriteTx::WriteTx(WriteTx&&) noexcept = default;

@@ -55,7 +55,7 @@ class Bucket {
   BucketState& state_;
 };
 
-// Where a search for pages to move goes on; empty: at the beginning of the db.
+// Where a search for pages to move, or to sum, goes on; empty: at the beginning of the db.
 struct SinkPlace {
   std::string bucket;
   std::string key;
@@ -82,12 +82,16 @@ class WriteTx {
   // begins. Comes after all changes. Such a commit makes a version though nothing else has changed,
   // so that the free pages at the end leave the file. Errors: kCorrupt.
   Result<std::uint64_t> sink(std::uint64_t cut_bytes, std::uint64_t pages, SinkPlace& place);
+  // Has commit() write the sums of about `pages` pages that have none, and returns how many it has
+  // found. It reads those pages, but only their parents are written. `place` is as for sink(). It
+  // leaves out buckets in buckets. Errors: kCorrupt.
+  Result<std::uint64_t> add_sums(std::uint64_t pages, SinkPlace& place);
   // Makes the changes durable and visible to begin_read(); blocks for two syncs. The transaction is
   // over either way. `timer`, if there is one, learns how long it took. `rest` is called 31 times
   // at most; a commit with it leaves the end of the file to Db::cut_file().
-  // Errors: kNoSpace when the file can't grow, with the Db as before and usable. After any other
-  // error, and after a write that has found the disk full, begin_write() fails, and the caller must
-  // stop the process.
+  // Errors: kCorrupt, and kNoSpace when the file can't grow, with the Db as before and usable.
+  // After any other error, and after a write that has found the disk full, begin_write() fails, and
+  // the caller must stop the process.
   Status commit(CommitTimer* timer = nullptr, const Rest& rest = {});
   void rollback();
 

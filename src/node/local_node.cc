@@ -9,6 +9,7 @@
 #include "base/running_clock.h"
 #include "bolt/snapshot_reader.h"
 #include "node/first_wait_lines.h"
+#include "node/repair/report_damage.h"
 #include "raft/membership.h"
 
 namespace etcd::node {
@@ -36,16 +37,22 @@ class NoTransport : public Transport {
 
 class DbSnapshotStream : public SnapshotStream {
  public:
-  DbSnapshotStream(bolt::ReadTx db, std::string version)
-      : reader_(std::move(db)), version_(std::move(version)) {}
+  DbSnapshotStream(bolt::ReadTx db, std::string version, Integrity& integrity)
+      : reader_(std::move(db)), version_(std::move(version)), integrity_(integrity) {}
 
   std::uint64_t total_bytes() const override { return reader_.total_bytes(); }
-  Result<std::string> read(std::size_t limit) override { return std::string(reader_.next(limit)); }
+  Result<std::string> read(std::size_t limit) override {
+    const auto bytes = reader_.next(limit);
+    if (bytes) return std::string(*bytes);
+    report_damage(integrity_, "snapshot", bytes.error());
+    return fail(bytes.error());
+  }
   const std::string& storage_version() const override { return version_; }
 
  private:
   bolt::SnapshotReader reader_;
   std::string version_;
+  Integrity& integrity_;
 };
 
 // etcd's rule: nine tenths of the leader's entries.
@@ -417,7 +424,8 @@ void LocalNode::state(base::UniqueFunction<void(MemberState)> done) {
 void LocalNode::snapshot(base::UniqueFunction<void(Result<std::unique_ptr<SnapshotStream>>)> done) {
   inboxes_.apply.push(WantDb{[this, done = std::move(done)](const bolt::ReadTx& db) mutable {
     if (stopping_) return done(fail(Errc::kStopped));
-    done(std::make_unique<DbSnapshotStream>(db, board_.cluster.storage_version()));
+    done(
+        std::make_unique<DbSnapshotStream>(db, board_.cluster.storage_version(), board_.integrity));
   }});
 }
 

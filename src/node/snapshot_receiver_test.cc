@@ -45,7 +45,9 @@ struct Sent {
     auto tx = (*db)->begin_write();
     EXPECT_TRUE(tx && (*machine)->take_flush().write_to(*tx) && tx->commit());
     bolt::SnapshotReader reader((*db)->begin_read());
-    for (std::string_view part = reader.next(1000); !part.empty(); part = reader.next(1000)) bytes += part;
+    for (std::string_view part = reader.next(1000).value(); !part.empty();
+         part = reader.next(1000).value())
+      bytes += part;
   }
 
   raft::SnapshotMetadata metadata;

@@ -62,9 +62,11 @@ void Peers::start(NodeSide node, ClusterId cluster, MemberId member) {
                      .snapshot_sent = node_.snapshot_sent,
                      .stop =
                          [this] {
-                           if (!std::exchange(told_removed_, true)) loop_.post([this] { options_.stop(); });
+                           if (!std::exchange(told_removed_, true))
+                             loop_.post([this] { options_.stop(); });
                          },
-                     .read_files_apart = options_.read_files_apart};
+                     .read_files_apart = options_.read_files_apart,
+                     .on_damage = node_.on_damage};
 }
 
 void Peers::stop() {

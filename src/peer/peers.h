@@ -42,6 +42,7 @@ class Peers : public node::Transport {
     std::function<void(MemberId)> gone;
     std::function<void(raft::ReportSnapshot)> snapshot_sent;
     BeginReceiving begin_receiving;
+    std::function<void(const Error&)> on_damage = [](const Error&) {};  // See Outlets.
   };
 
   // While the loop does not run yet.

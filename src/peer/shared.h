@@ -24,6 +24,8 @@ struct Outlets {
   std::function<void()> stop;  // this member is no longer part of the cluster
   // Runs a job that reads or writes files on another thread, in order.
   std::function<void(base::UniqueFunction<void()>)> read_files_apart;
+  // It is called when a db that is being sent turns out to be damaged.
+  std::function<void(const Error&)> on_damage = [](const Error&) {};
 };
 
 struct Shared {

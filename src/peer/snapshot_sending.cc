@@ -15,6 +15,16 @@ constexpr std::size_t kSliceBytes = 512 * 1024;
 constexpr std::size_t kMaxReplyBytes = 1024;
 constexpr std::int64_t kProgressLookNs = 5 * rpc::kSecond;  // between two looks whether it goes on
 
+Result<std::string> read_slice(bolt::SnapshotReader& reader) {
+  std::string slice;
+  while (slice.size() < kSliceBytes) {
+    TRY_ASSIGN(const std::string_view bytes, reader.next(kSliceBytes - slice.size()));
+    if (bytes.empty()) break;
+    slice += bytes;
+  }
+  return slice;
+}
+
 }  // namespace
 
 SnapshotSending::SnapshotSending(Shared& shared, Remote& remote, node::OutgoingSnapshot snapshot)
@@ -65,29 +75,29 @@ void SnapshotSending::begin() {
 
 void SnapshotSending::read_next() {
   if (read_all_ || std::exchange(reading_, true)) return;
-  shared_.outlets.read_files_apart([this, reader = reader_, alive = std::weak_ptr<bool>(alive_), &loop = shared_.network.loop()]() mutable {
-    std::string slice;
-    while (slice.size() < kSliceBytes) {
-      const std::string_view bytes = reader->next(kSliceBytes - slice.size());
-      if (bytes.empty()) break;
-      slice += bytes;
-    }
-    loop.post([this, slice = std::move(slice), alive = std::move(alive)]() mutable {
+  shared_.outlets.read_files_apart([this, reader = reader_, alive = std::weak_ptr<bool>(alive_),
+                                    &loop = shared_.network.loop()]() mutable {
+    loop.post([this, slice = read_slice(*reader), alive = std::move(alive)]() mutable {
       if (!alive.expired()) send_slice(std::move(slice));
     });
   });
 }
 
 // The connection has taken most of what there was before.
-void SnapshotSending::send_slice(std::string slice) {
+void SnapshotSending::send_slice(Result<std::string> slice) {
+  if (over_) return;
+  if (!slice) {
+    shared_.outlets.on_damage(slice.error());
+    return ended(fail(slice.error()));
+  }
   reading_ = false;
   patience_.went_on(shared_.network.loop().now_ns());
-  if (slice.empty()) {
+  if (slice->empty()) {
     read_all_ = true;
     return http_->end_body();
   }
-  shared_.metrics.sent(remote_.id(), slice.size());
-  if (http_->write(base::Rope(std::move(slice)))) read_next();
+  shared_.metrics.sent(remote_.id(), slice->size());
+  if (http_->write(base::Rope(std::move(*slice)))) read_next();
 }
 
 // One that never ended would keep the log, and the db's old pages, for ever. A remote that counts

@@ -20,7 +20,7 @@ class SnapshotSending {
  private:
   void begin();
   void read_next();
-  void send_slice(std::string slice);
+  void send_slice(Result<std::string> slice);
   void check_progress();
   void ended(const Status& connection);
 

@@ -8,6 +8,7 @@
 
 #include "cluster/json_reader.h"
 #include "cluster/version_policy.h"
+#include "node/repair/report_damage.h"
 #include "peer/message_stream.h"
 #include "rpc/tcp_options.h"
 
@@ -219,7 +220,11 @@ void PeerSide::start(node::LocalNode& node) {
        .gone = [&node](MemberId id) { node.gone(id); },
        .snapshot_sent = [&node](const raft::ReportSnapshot& report) { node.snapshot_sent(report); },
        .begin_receiving = [&node](const raft::SnapshotMetadata& metadata,
-                                  Term term) { return node.begin_receiving(metadata, term); }},
+                                  Term term) { return node.begin_receiving(metadata, term); },
+       .on_damage =
+           [&node](const Error& error) {
+             node::report_damage(node.integrity(), "snapshot", error);
+           }},
       status.cluster_id, status.member_id);
   file_thread_.add([this](std::int64_t) { return files_.step(); });
   dialled_names_.start();

@@ -17,6 +17,9 @@ class UnsyncedFile : public base::File {
   Result<std::size_t> pread(std::uint64_t offset, char* out, std::size_t size) override {
     return file_->pread(offset, out, size);
   }
+  Result<std::size_t> pread_uncached(std::uint64_t offset, char* out, std::size_t size) override {
+    return file_->pread_uncached(offset, out, size);
+  }
   Status pwrite(std::uint64_t offset, std::string_view bytes) override {
     return file_->pwrite(offset, bytes);
   }

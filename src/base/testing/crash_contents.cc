@@ -98,8 +98,24 @@ void CrashContents::fail_sync(Rng& rng) {
 }
 
 void CrashContents::corrupt(std::size_t offset, std::string_view bytes) {
-  CHECK(offset + bytes.size() <= size_, offset, bytes.size(), size_);
+  corrupt_below_cache(offset, bytes);
   std::memcpy(region_.data() + offset, bytes.data(), bytes.size());
+}
+
+void CrashContents::read_below_cache(std::size_t offset, char* out, std::size_t size) const {
+  for (std::size_t at = offset; at < offset + size;) {
+    const std::size_t number = at / kSectorBytes;
+    const std::size_t count = std::min(offset + size, (number + 1) * kSectorBytes) - at;
+    const auto durable = durable_.sectors.find(number);
+    const bool is_on_disk = durable != durable_.sectors.end() && !dirty_.contains(number);
+    std::memcpy(out + (at - offset), is_on_disk ? &durable->second[at % kSectorBytes] : data() + at,
+                count);
+    at += count;
+  }
+}
+
+void CrashContents::corrupt_below_cache(std::size_t offset, std::string_view bytes) {
+  CHECK(offset + bytes.size() <= size_, offset, bytes.size(), size_);
   for (std::size_t i = 0; i < bytes.size(); ++i) {
     const std::size_t at = offset + i;
     durable_.sectors[at / kSectorBytes][at % kSectorBytes] = bytes[i];

@@ -55,6 +55,11 @@ class CrashContents {
   // Damage at rest: changes the durable bytes and what readers see. Inside the file.
   void corrupt(std::size_t offset, std::string_view bytes);
 
+  // Damages only the durable bytes: readers of the cache see nothing of it before a crash.
+  void corrupt_below_cache(std::size_t offset, std::string_view bytes);
+  // Reads what the disk has, or will have after a sync. The range must be inside the file.
+  void read_below_cache(std::size_t offset, char* out, std::size_t size) const;
+
   // What is left of the file after a power cut.
   std::shared_ptr<CrashContents> after_crash(const std::string& path, const CrashPolicy& policy) const;
 

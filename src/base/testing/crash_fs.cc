@@ -61,6 +61,7 @@ class CrashFile : public File {
   ~CrashFile() override;
 
   Result<std::size_t> pread(std::uint64_t offset, char* out, std::size_t size) override;
+  Result<std::size_t> pread_uncached(std::uint64_t offset, char* out, std::size_t size) override;
   Status pwrite(std::uint64_t offset, std::string_view bytes) override { return write("pwrite", offset, bytes); }
   Status pwritev(std::uint64_t offset, const std::vector<std::string_view>& pieces) override;
   Status sync_data() override { return sync_with(FileCall::kSyncData, "fdatasync"); }
@@ -108,6 +109,15 @@ Result<std::size_t> CrashFile::pread(std::uint64_t offset, char* out, std::size_
   if (offset >= file_->size()) return std::size_t{0};
   const std::size_t count = std::min<std::size_t>(size, file_->size() - offset);
   std::memcpy(out, file_->data() + offset, count);
+  return count;
+}
+
+Result<std::size_t> CrashFile::pread_uncached(std::uint64_t offset, char* out, std::size_t size) {
+  const std::lock_guard lock(disk_.mutex_);
+  TRY(begin("pread", FileCall::kRead, offset, size));
+  if (offset >= file_->size()) return std::size_t{0};
+  const std::size_t count = std::min<std::size_t>(size, file_->size() - offset);
+  file_->read_below_cache(offset, out, count);
   return count;
 }
 
@@ -216,6 +226,12 @@ void CrashFs::sync_all() {
 void CrashFs::corrupt(const std::string& path, std::uint64_t offset, std::string_view bytes) {
   const std::lock_guard lock(mutex_);
   file_at(path)->corrupt(offset, bytes);
+}
+
+void CrashFs::corrupt_below_cache(const std::string& path, std::uint64_t offset,
+                                  std::string_view bytes) {
+  const std::lock_guard lock(mutex_);
+  file_at(path)->corrupt_below_cache(offset, bytes);
 }
 
 std::string CrashFs::contents(const std::string& path) const {

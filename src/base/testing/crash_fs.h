@@ -1,23 +1,32 @@
-// CrashFs: a FileSystem in memory that knows which of its state is durable, can lose the rest as a power cut does, and can make any call fail.
+// CrashFs: a FileSystem in memory that knows which of its state is durable, can lose the rest as a
+// power cut does, and can make any call fail.
 //
-// Fault model (what a disk under a journalling file system may do to a program that trusts only what it synced):
-//  - A write is seen by readers at once and durable after sync_data() or sync() of that file succeeded. Until then each of its 512-byte sectors
-//    survives a crash or not, independently of all others; a sector that was written several times may be found as it was after any of the
-//    writes. A sector itself is never torn.
-//  - The size of a file (grown by writes, allocate, truncate) survives independently of the data: sectors that did not survive in a size
+// Fault model (what a disk under a journalling file system may do to a program that trusts only
+// what it synced):
+//  - A write is seen by readers at once and durable after sync_data() or sync() of that file
+//  succeeded. Until then each of its 512-byte sectors
+//    survives a crash or not, independently of all others; a sector that was written several times
+//    may be found as it was after any of the writes. A sector itself is never torn.
+//  - The size of a file (grown by writes, allocate, truncate) survives independently of the data:
+//  sectors that did not survive in a size
 //    that did read as zeros. Sizes survive in order: a later one never without the earlier ones.
-//  - Names (create, remove, rename, folders) are durable after sync_directory() of their folder. Until then each name survives or not,
-//    independently; a rename is atomic; changes of the same name survive in order. Syncing a file does not make its name durable.
-//  - A sync that fails leaves any subset written and forgets that the rest is dirty: the next sync succeeds without writing it, and readers
+//  - Names (create, remove, rename, folders) are durable after sync_directory() of their folder.
+//  Until then each name survives or not,
+//    independently; a rename is atomic; changes of the same name survive in order. Syncing a file
+//    does not make its name durable.
+//  - A sync that fails leaves any subset written and forgets that the rest is dirty: the next sync
+//  succeeds without writing it, and readers
 //    see the new bytes until the crash.
 //  - A short write leaves a prefix in the cache. ENOSPC and EIO come where the test says.
 //  - After power is lost every call fails, until crash() starts the machine again.
-//  - Damage at rest (bit rot) comes only from corrupt().
-// Not modelled: torn sectors, misdirected writes, writes that reach the disk late although a sync succeeded (a lying disk).
+//  - Damage at rest (bit rot) comes only from corrupt() and corrupt_below_cache().
+// Not modelled: torn sectors, misdirected writes, writes that reach the disk late although a sync
+// succeeded (a lying disk).
 //
-// Owner: the test or simulator. Calls may come from several threads. Files and mappings must not outlive the CrashFs; after crash() the old
-// ones fail. A file holds at most CrashRegion::kMaxBytes (1 GiB): a write past that is kNoSpace. A rename from one folder to another is
-// kUnsupported. "/" is there from the start; all paths are taken from it.
+// Owner: the test or simulator. Calls may come from several threads. Files and mappings must not
+// outlive the CrashFs; after crash() the old ones fail. A file holds at most CrashRegion::kMaxBytes
+// (1 GiB): a write past that is kNoSpace. A rename from one folder to another is kUnsupported. "/"
+// is there from the start; all paths are taken from it.
 #pragma once
 
 #include <cstdint>
@@ -74,6 +83,8 @@ class CrashFs : public FileSystem {
   void sync_all();
   // Damage at rest; inside the file, which must be there.
   void corrupt(const std::string& path, std::uint64_t offset, std::string_view bytes);
+  // The same, but the cache keeps the sound bytes until a crash. Only pread_uncached() sees it.
+  void corrupt_below_cache(const std::string& path, std::uint64_t offset, std::string_view bytes);
   // All bytes of a file, which must be there.
   std::string contents(const std::string& path) const;
 

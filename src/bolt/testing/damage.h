@@ -41,7 +41,7 @@ inline std::string valid_file() {
 inline void renew_checksums(std::string& file) {
   for (const std::uint64_t slot : {0u, 1u}) {
     const std::size_t at = slot * kDamagePageSize + kPageHeaderBytes;
-    if (file.size() < at + kMetaBytes) return;
+    if (file.size() < at - kPageHeaderBytes + kMetaPageBytes) return;
     const char* body = file.data() + at;
     const Meta meta{.page_size = kDamagePageSize,
                     .flags = load<std::uint32_t>(body + 12),
@@ -49,7 +49,8 @@ inline void renew_checksums(std::string& file) {
                     .root_sequence = load<std::uint64_t>(body + 24),
                     .freelist = PageId(load<std::uint64_t>(body + 32)),
                     .high_water = PageId(load<std::uint64_t>(body + 40)),
-                    .txid = load<std::uint64_t>(body + 48)};
+                    .txid = load<std::uint64_t>(body + 48),
+                    .root_sum = load<PageSum>(body + kMetaBytes)};
     file.replace(slot * kDamagePageSize, kMetaPageBytes, meta_page(PageId(slot), meta), 0, kMetaPageBytes);
   }
 }

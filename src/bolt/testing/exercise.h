@@ -10,6 +10,7 @@
 #include "bolt/check.h"
 #include "bolt/compacted_copy.h"
 #include "bolt/db.h"
+#include "bolt/page_scrub.h"
 #include "bolt/snapshot_reader.h"
 
 namespace etcd::bolt {
@@ -58,8 +59,9 @@ inline bool change_buckets(WriteTx& tx) {
 }
 
 // The same before the free pages are known, so that damage may show in the middle of a change.
-inline void change_beside_search(base::FileSystem& disk, const std::string& path, bool sound) {
-  const auto db = Db::open(disk, path, {.map_bytes = 16 << 20});
+inline void change_beside_search(base::FileSystem& disk, const std::string& path,
+                                 const Options& options, bool sound) {
+  const auto db = Db::open(disk, path, options);
   if (!db) return;
   (void)(*db)->search_free_pages(1);
   auto changes = (*db)->begin_write();
@@ -70,9 +72,8 @@ inline void change_beside_search(base::FileSystem& disk, const std::string& path
 }
 
 // Whether the checker found no fault with the file; false if it can't be opened.
-inline bool read_and_change(base::FileSystem& disk, const std::string& path) {
-  Options options;
-  options.map_bytes = 16 << 20;
+inline bool read_and_change(base::FileSystem& disk, const std::string& path,
+                            const Options& options) {
   const auto db = Db::open(disk, path, options);
   if (!db) return false;
   const ReadTx tx = (*db)->begin_read();
@@ -83,11 +84,21 @@ inline bool read_and_change(base::FileSystem& disk, const std::string& path) {
   const bool copied = copy_compacted(disk, path + ".copy", tx).has_value();
   SnapshotReader reader(tx);
   std::uint64_t streamed = 0;
-  for (auto piece = reader.next(1 << 16); !piece.empty(); piece = reader.next(1 << 16)) streamed += piece.size();
-  CHECK(streamed == reader.total_bytes());
+  for (auto piece = reader.next(1 << 16); piece && !piece->empty(); piece = reader.next(1 << 16)) {
+    streamed += piece->size();
+  }
+  CHECK(!sound || streamed == reader.total_bytes());
+  base::Rng rng(streamed);
+  for (PageScrub scrub(tx, rng); !scrub.is_finished();) {
+    (void)scrub.step(**db, [](std::uint64_t bytes) { return bytes >= 8192; });
+  }
   // What the checker finds no fault with must work.
   CHECK(!sound || (walked && copied), walked, copied);
 
+  if (auto sums = (*db)->begin_write()) {
+    SinkPlace place;
+    if (sums->add_sums(8, place)) (void)sums->commit();
+  }
   auto changes = (*db)->begin_write();
   const bool changed = changes && change_buckets(*changes) && changes->commit().has_value();
   CHECK(!sound || changed);
@@ -95,9 +106,12 @@ inline bool read_and_change(base::FileSystem& disk, const std::string& path) {
   return sound;
 }
 
-inline void exercise(base::FileSystem& disk, const std::string& path) {
-  const bool sound = read_and_change(disk, path);
-  change_beside_search(disk, path, sound);
+// With `on_mismatch`, damage gets past the sums and reaches the code behind them.
+inline void exercise(base::FileSystem& disk, const std::string& path,
+                     const OnMismatch& on_mismatch = {}) {
+  const Options options{.map_bytes = 16 << 20, .on_mismatch = on_mismatch};
+  const bool sound = read_and_change(disk, path, options);
+  change_beside_search(disk, path, options, sound);
 }
 
 }  // namespace etcd::bolt

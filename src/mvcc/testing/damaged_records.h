@@ -15,7 +15,7 @@
 
 namespace etcd::mvcc::testing {
 
-inline constexpr bolt::Options kDamagedDbOptions{.map_bytes = 256 << 20, .growth_bytes = 64 << 10};
+inline const bolt::Options kDamagedDbOptions{.map_bytes = 256 << 20, .growth_bytes = 64 << 10};
 
 // Flips a bit, from 0 to 63, in each copy of the revision under which a put is stored. `bytes` are
 // a db file, or a part of one. Returns whether they had that record.
