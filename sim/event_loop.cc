@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "node/repair/report_damage.h"
 #include "sim/member.h"
 
 namespace etcd::sim {
@@ -32,6 +33,10 @@ EventLoop::EventLoop(Member& member, Scheduler& scheduler, std::uint64_t seed)
 EventLoop::~EventLoop() { node_.remove_signal(signal_); }
 
 mvcc::ReadViewRef EventLoop::view() { return node_.view(); }
+
+void EventLoop::report_damage(const Error& error) {
+  node::report_damage(node_.integrity(), "watch", error);
+}
 
 void EventLoop::wake() {
   if (std::exchange(is_scheduled_, true)) return;

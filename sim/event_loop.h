@@ -25,6 +25,7 @@ class EventLoop : private watch::Host {
  private:
   mvcc::ReadViewRef view() override;
   void wake() override;
+  void report_damage(const Error& error) override;
   void run();
 
   Member& member_;

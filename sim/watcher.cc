@@ -37,6 +37,7 @@ void Watcher::read_later() {
 }
 
 void Watcher::read() {
+  if (has_met_damage_) hang_up();
   if (member_ != nullptr && !settling_ && rng_.one_in(60)) hang_up();
   if (member_ == nullptr) connect();
   if (member_ == nullptr) return;
@@ -102,7 +103,7 @@ std::int64_t Watcher::draw_start() {
 void Watcher::hang_up() {
   look_at(rng_.below(arrived_.size() + 1));
   arrived_.clear();
-  is_full_ = false;
+  is_full_ = has_met_damage_ = false;
   for (auto& [id, watch] : watches_) waiting_.push_back(std::move(watch));
   watches_.clear();
   over_.clear();
@@ -133,6 +134,11 @@ bool Watcher::on_events(const watch::Delivery& delivery) {
 
 bool Watcher::on_compacted(watch::WatchId id, Revision compact_revision) {
   return take({Arrival::Kind::kCompacted, id, compact_revision.value});
+}
+
+void Watcher::on_damaged(watch::WatchId id, const Error& error) {
+  has_met_damage_ = true;
+  if (!member_->has_damaged_db()) violate(watches_.at(id), "ends with: " + describe(error));
 }
 
 bool Watcher::on_progress(watch::WatchId id, Revision revision) { return take({Arrival::Kind::kProgress, id, revision.value}); }

@@ -53,6 +53,7 @@ class Watcher : private watch::Sink {
   // watch::Sink.
   bool on_events(const watch::Delivery& delivery) override;
   bool on_compacted(watch::WatchId id, Revision compact_revision) override;
+  void on_damaged(watch::WatchId id, const Error& error) override;
   bool on_progress(watch::WatchId id, Revision revision) override;
   bool take(Arrival arrival);
 
@@ -87,6 +88,7 @@ class Watcher : private watch::Sink {
   std::set<watch::WatchId> over_;                // ids of the stream that are of no watch any more
   std::vector<Arrival> arrived_;
   bool is_full_ = false;
+  bool has_met_damage_ = false;  // The member ends such a stream.
 
   std::uint64_t events_ = 0;
   std::uint64_t compacted_ = 0;

@@ -116,6 +116,19 @@ groups:
         annotations:
           summary: "The archive of {{ $labels.job }} has not been restored for a check for more than a day."
           action: "Remove this rule if --archive-check=false is set. Else look for 'archive check failed' and 'the archive could not be checked' in the logs, and whether the data disk has room for another database."
+      - alert: EtcdScrubOverdue
+        expr: time() - (etcdpp_scrub_finished_time_seconds > 0 or process_start_time_seconds) > 2 * (etcdpp_scrub_interval_seconds > 0) + 6 * 3600
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has not finished a scrub for {{ $value | humanizeDuration }}, so damage may go unnoticed."
+          action: "The scrub gives way to the WAL. Check whether the disk is overloaded, or --background-io-limit too low."
+      - alert: EtcdScrubRepairedDamage
+        expr: increase(etcdpp_scrub_repairs_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has repaired damage in its {{ $labels.file }} file."
+          action: "No data was lost, but the disk has returned wrong bytes. Check it, and replace it if this happens again."
       - alert: EtcdRestarts
         expr: changes(process_start_time_seconds{job=~".*etcd.*"}[30m]) >= 3
         labels: {severity: warning}

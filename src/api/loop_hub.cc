@@ -1,5 +1,7 @@
 #include "api/loop_hub.h"
 
+#include "node/repair/report_damage.h"
+
 namespace etcd::api {
 
 namespace {
@@ -48,6 +50,10 @@ void LoopHub::wake() {
     is_scheduled_ = false;
     run();
   });
+}
+
+void LoopHub::report_damage(const Error& error) {
+  node::report_damage(node_.integrity(), "watch", error);
 }
 
 // Where there is more to do the next step is another task. Else the node's signal brings the next one, armed before the last look for news.

@@ -39,6 +39,7 @@ class LoopHub : private watch::Host {
  private:
   mvcc::ReadViewRef view() override { return node_.view(); }
   void wake() override;
+  void report_damage(const Error& error) override;
   void run();
   void step();
   void await_history(std::int64_t now_ns);

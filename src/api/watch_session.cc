@@ -174,6 +174,12 @@ bool WatchSession::on_compacted(watch::WatchId id, Revision compact_revision) {
   return takes_more();
 }
 
+// The whole stream ends, so that the client resumes its watches on another member. It cannot end
+// here, where the hub is at work.
+void WatchSession::on_damaged(watch::WatchId, const Error& error) {
+  lane_.lane().loop().post([self = shared_from_this(), error] { self->finish(to_status(error)); });
+}
+
 bool WatchSession::on_progress(watch::WatchId id, Revision revision) {
   write(revision, {.id = id});
   return takes_more();

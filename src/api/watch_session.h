@@ -75,6 +75,7 @@ class WatchSession : private watch::Sink, public std::enable_shared_from_this<Wa
  private:
   bool on_events(const watch::Delivery& delivery) override;
   bool on_compacted(watch::WatchId id, Revision compact_revision) override;
+  void on_damaged(watch::WatchId id, const Error& error) override;
   bool on_progress(watch::WatchId id, Revision revision) override;
 
   void receive(const base::SharedBytes& bytes);

@@ -110,9 +110,9 @@ Result<ReceivedDb> open_received_db(base::FileSystem& files, const std::string& 
                                     ", older than its snapshot at " +
                                     std::to_string(metadata.index.value));
   }
-  TRY(db->load_freelist());  // visits every page
   ReceivedDb received{.index = meta.index, .db = std::move(db), .state = nullptr};
   if (PLANTED(installs_a_db_before_it_reads_it)) return received;
+  TRY(received.db->load_freelist());  // This checks every page against its sum.
   TRY_ASSIGN(received.state, load(received.db->begin_read()));
   return received;
 }

@@ -51,6 +51,12 @@ class PartWriter {
   std::size_t count_ = 0;
 };
 
+template <typename Value>
+Result<Value> reported(const NewBase& wanted, Result<Value> read) {
+  if (!read) wanted.on_damage(read.error());
+  return read;
+}
+
 // The parts, then base.json.
 Status store_base(Store& store, const NewBase& wanted, const Base& base, PartWriter& parts) {
   base::Sha256 digest;
@@ -58,7 +64,7 @@ Status store_base(Store& store, const NewBase& wanted, const Base& base, PartWri
   // Copies: pages that are free in this version get new content while it is read, and the digest
   // must be that of the stored bytes.
   while (reader.position() < reader.total_bytes()) {
-    TRY_ASSIGN(const std::string_view mapped, reader.next(kSliceBytes));
+    TRY_ASSIGN(const std::string_view mapped, reported(wanted, reader.next(kSliceBytes)));
     const std::string bytes(mapped);
     digest.update(bytes);
     TRY(parts.add(bytes));
@@ -79,8 +85,8 @@ Status store_base(Store& store, const NewBase& wanted, const Base& base, PartWri
 }  // namespace
 
 Result<Base> write_base(Store& store, const NewBase& wanted) {
-  TRY_ASSIGN(const apply::DbMeta meta, apply::read_db_meta(wanted.db));
-  TRY_ASSIGN(const Revision newest, mvcc::newest_revision(wanted.db));
+  TRY_ASSIGN(const apply::DbMeta meta, reported(wanted, apply::read_db_meta(wanted.db)));
+  TRY_ASSIGN(const Revision newest, reported(wanted, mvcc::newest_revision(wanted.db)));
   Base base{.index = meta.index,
             .revision = std::max(newest, Revision(1)),
             .time_ms = wanted.time_ms,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 
 #include "archive/base_description.h"
@@ -18,11 +19,13 @@ struct NewBase {
   MemberId member;
   std::int64_t time_ms = 0;
   std::optional<BaseHash> hash = {};
+  // It gets the errors of reading `db`, as opposed to those of the store.
+  std::function<void(const Error&)> on_damage = [](const Error&) {};
 };
 
 // Stores the parts and then base.json, which makes them count. Returns the base without its parts.
-// Errors: those of `store`. What is stored by then stays, and counts for nothing; but a full
-// storage (kNoSpace) gets its space back.
+// Errors: kCorrupt, and those of `store`. What is stored by then stays, and counts for nothing; but
+// a full storage (kNoSpace) gets its space back.
 Result<Base> write_base(Store& store, const NewBase& base);
 
 }  // namespace etcd::archive

@@ -24,6 +24,28 @@ void fill(bolt::Db& db, char letter) {
   ASSERT_TRUE(tx.commit());
 }
 
+TEST(BaseWriter, StoresNoBaseOfADamagedDb) {
+  testing::TestClock clock;
+  base::CrashFs disk;
+  FolderStore store{disk, "/archive", [](const std::string&) { return 0; }};
+  testing::ArchivedReplica member(store, clock, 1);
+  bolt::Db& db = member.replica.db();
+  fill(db, 'a');
+  const std::string file = member.replica.disk().contents(db.path());
+  member.replica.disk().corrupt(db.path(), file.find(std::string(100, 'a'), file.size() / 3), "b");
+  const Chain chain{.cluster = ClusterId(1), .number = 1, .member = MemberId(1)};
+  int reports = 0;
+  const auto base = write_base(store, {.chain = chain,
+                                       .db = db.begin_read(),
+                                       .member = MemberId(1),
+                                       .on_damage = [&](const Error&) { ++reports; }});
+  ASSERT_FALSE(base);
+  EXPECT_EQ(base.error().code, Errc::kCorrupt);
+  EXPECT_EQ(reports, 1);
+  const std::vector<StoredObject> objects = store.list("").value();
+  for (const StoredObject& object : objects) EXPECT_FALSE(object.name.ends_with(".json"));
+}
+
 TEST(BaseWriter, DescribesWhatItHasStoredWhileClientsWrite) {
   testing::TestClock clock;
   base::CrashFs disk;

@@ -149,7 +149,8 @@ Status Keeper::store_base() {
                                                   .db = *base_->db,
                                                   .member = options_.member,
                                                   .time_ms = base_->state.time_ms,
-                                                  .hash = *base_->hash}));
+                                                  .hash = *base_->hash,
+                                                  .on_damage = dependencies_.on_damage}));
   metrics_.bytes.add(static_cast<double>(base.size));
   log_.info("stored a copy of the db in the archive",
             {{"folder", base.folder}, {"revision", base.revision}, {"bytes", base.size}});

@@ -47,6 +47,8 @@ class Keeper {
     std::function<void()> wake = [] {};
     // An error of it cancels a check.
     std::function<Status()> may_continue = [] { return Status(); };
+    // It is called when a base fails because the db is damaged.
+    std::function<void(const Error&)> on_damage = [](const Error&) {};
   };
 
   Keeper(Store& store, base::FileSystem& files, LogWriter& writer, Options options,

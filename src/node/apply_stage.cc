@@ -10,6 +10,7 @@
 #include "base/go_text.h"
 #include "base/plant.h"
 #include "base/running_clock.h"
+#include "node/repair/report_damage.h"
 #include "node/slow_entry.h"
 #include "raft/membership.h"
 
@@ -93,6 +94,7 @@ void ApplyStage::take_in(ApplyInput& input, std::int64_t now_ns) {
                    unpublished_ = true;
                  },
                  [&](InstallSnapshot& install) { checkpoints_.on(std::move(install)); },
+                 [&](WantSnapshot& want) { checkpoints_.force_snapshot(want.index); },
                  [&](WantDb& want) { checkpoints_.on(std::move(want)); },
                  [&](WantCompacted& want) {
                    if (stopped_) return want.done(fail(Errc::kStopped));
@@ -210,6 +212,7 @@ void ApplyStage::measure(const raft::Entry& entry, const apply::Applied& applied
 void ApplyStage::follow_db(const DbMoved& moved) {
   const Status taken = machine_.move_to(moved.db, moved.db_size);
   if (!taken) {
+    report_fatal_damage(board_.integrity, "flush", taken.error());
     logger_.fatal("failed to read the defragmented database", {base::LogField(taken.error())});
   }
   unpublished_ = true;

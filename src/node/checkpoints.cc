@@ -8,6 +8,7 @@
 #include "base/go_text.h"
 #include "base/plant.h"
 #include "cluster/v2_store.h"
+#include "node/repair/report_damage.h"
 
 namespace etcd::node {
 
@@ -101,6 +102,7 @@ void Checkpoints::on(FlushDone done, std::int64_t now_ns) {
   const Cut cut = *std::exchange(flushing_, std::nullopt);
   const Status taken = parts_.machine.flushed(std::move(done.flush), done.db, done.db_size);
   if (!taken) {
+    report_fatal_damage(parts_.board.integrity, "flush", taken.error());
     parts_.logger.fatal("failed to read the database that was just written",
                         {base::LogField(taken.error())});
   }

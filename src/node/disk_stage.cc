@@ -32,6 +32,17 @@ DiskStage::DiskStage(base::FileSystem& files, std::unique_ptr<wal::Wal> wal, Opt
       segment_(wal_->segment_path()),
       snapshot_index_(options_.snapshot_index) {
   outlets_.board.saved_snapshot.store(snapshot_index_.value);
+  publish_durable_end();
+}
+
+wal::Position DiskStage::durable_end() const {
+  const std::lock_guard lock(mutex_);
+  return durable_end_;
+}
+
+void DiskStage::publish_durable_end() {
+  const std::lock_guard lock(mutex_);
+  durable_end_ = wal_->durable_end().value_or(durable_end_);
 }
 
 void DiskStage::step() {
@@ -45,7 +56,11 @@ void DiskStage::step() {
     if (auto* flush = std::get_if<WriteFlush>(&input))
       outlets_.inboxes.flush.push(std::move(*flush));
     if (const auto* save = std::get_if<SaveSnapshot>(&input)) save_snapshot(save->snapshot);
+    if (std::holds_alternative<BeginSegment>(input)) {
+      must(wal_->begin_segment(), "failed to sync the WAL");
+    }
   }
+  publish_durable_end();
   drained_.clear();
   if (wal_->segment_path() != segment_) {
     segment_ = wal_->segment_path();
@@ -155,6 +170,7 @@ void DiskStage::record_snapshot(const raft::Snapshot& snapshot, LogIndex db_inde
 void DiskStage::save_snapshot(const raft::Snapshot& snapshot) {
   if (snapshot.metadata.index <= snapshot_index_) return;
   record_snapshot(snapshot);
+  publish_durable_end();  // It must not name a segment that may be purged.
   wal_->release_to(snapshot.metadata.index);
   FAILPOINT(raftAfterWALRelease);
   outlets_.board.saved_snapshot.store(snapshot.metadata.index.value);

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <vector>
 
@@ -55,8 +56,11 @@ class DiskStage {
   // Logs a write that hangs. Call it now and then from one other thread.
   void report_stall(std::chrono::nanoseconds now) { slow_disk_.report_stall(now); }
   std::uint64_t wal_bytes_written() const { return wal_bytes_written_.load(std::memory_order_relaxed); }
+  // Returns a place up to which the WAL is durable. Any thread may call it.
+  wal::Position durable_end() const;
 
  private:
+  void publish_durable_end();
   void write_batches();
   void append(const raft::PersistBatch& batch);
   void begin_log_at(const raft::PersistBatch& batch);
@@ -82,6 +86,8 @@ class DiskStage {
   std::string segment_;      // that the WAL appends to
   LogIndex snapshot_index_;  // of the newest snapshot in the log
   std::atomic<std::uint64_t> wal_bytes_written_{0};
+  mutable std::mutex mutex_;  // It guards durable_end_.
+  wal::Position durable_end_;
 };
 
 }  // namespace etcd::node

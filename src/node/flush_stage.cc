@@ -10,6 +10,7 @@
 #include "base/plant.h"
 #include "node/db_lines.h"
 #include "node/maintenance/spare_log.h"
+#include "node/repair/report_damage.h"
 
 namespace etcd::node {
 
@@ -70,12 +71,25 @@ FlushStage::FlushStage(base::FileSystem& files, std::unique_ptr<bolt::Db> db, Op
       clock_(clock),
       logger_(logger),
       index_file_(options_.index_file),
-      search_(clock, logger),
+      search_(clock, logger, outlets_.board.integrity),
       shrinker_(options_.space,
                 {.budget = outlets_.budget,
                  .clock = clock,
                  .logger = logger,
+                 .integrity = outlets_.board.integrity,
                  .commit = [this](bolt::WriteTx& tx) { return commit_moved_pages(tx); }}),
+      filler_(
+          {.budget = outlets_.budget,
+           .clock = clock,
+           .logger = logger,
+           .integrity = outlets_.board.integrity,
+           .commit =
+               [this](bolt::WriteTx& tx) {
+                 Status done = commit_moved_pages(tx);
+                 shrinker_.on_other_commit();
+                 return done;
+               },
+           .is_near_quota = [this](const bolt::Db& of) { return shrinker_.is_near_quota(of); }}),
       db_(std::move(db)) {
   search_.begin(*db_);
 }
@@ -91,6 +105,8 @@ std::int64_t FlushStage::step() {
   for (; !defragmentation_ && !waiting_.empty(); waiting_.pop_front()) handle(waiting_.front());
   auto due = defragmentation_ ? defragmentation_->copy.due() : shrinker_.step(*db_);
   if (!search_.is_finished()) due = std::min(due, search_.due());
+  if (bolt::Db* const db = idle_db()) due = std::min(due, filler_.step(*db));
+  metrics_.unsummed_bytes.set(static_cast<double>(db_->unsummed_bytes()));
   return std::min(due.count(), let_go_of_replaced());
 }
 
@@ -125,7 +141,10 @@ void FlushStage::write(WriteFlush& job) {
     done = commit(job);
   }
   if (make_room(done, files_, options_.spare_log, logger_)) done = commit(job);
-  if (!done) logger_.fatal("failed to commit to the database", {base::LogField(done.error())});
+  if (!done) {
+    report_fatal_damage(outlets_.board.integrity, "flush", done.error());
+    logger_.fatal("failed to commit to the database", {base::LogField(done.error())});
+  }
   index_file_ = job.index_file;
   shrinker_.on_flush();
   const LogIndex index = job.flush.index;
@@ -197,11 +216,12 @@ void FlushStage::begin_defragment(Defragment& job) {
   std::optional<std::chrono::nanoseconds> deadline;
   if (job.deadline_ns != 0) deadline.emplace(job.deadline_ns);
   const DbPlace place{files_, logger_, options_.snap_folder, options_.db};
-  defragmentation_.emplace(
-      Defragmentation{.job = std::move(job),
-                      .begun_ns = start_ns,
-                      .before = before,
-                      .copy = {{place, *db_, outlets_.budget, clock_}, deadline, pressure()}});
+  defragmentation_.emplace(Defragmentation{
+      .job = std::move(job),
+      .begun_ns = start_ns,
+      .before = before,
+      .copy = {
+          {place, *db_, outlets_.budget, clock_, outlets_.board.integrity}, deadline, pressure()}});
   continue_defragment();
 }
 
@@ -275,6 +295,7 @@ void FlushStage::remove_received_dbs_below(LogIndex index) {
 // large file takes up to a second.
 void FlushStage::use(std::unique_ptr<bolt::Db> db) {
   shrinker_.on_new_db();
+  filler_.on_new_db();
   db_->end_writing();
   std::unique_lock lock(mutex_);
   db_.swap(db);

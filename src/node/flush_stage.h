@@ -34,6 +34,7 @@
 #include "node/maintenance/free_page_search.h"
 #include "node/maintenance/io_budget.h"
 #include "node/maintenance/space_keeper.h"
+#include "node/maintenance/sum_filler.h"
 #include "node/metrics.h"
 
 namespace etcd::node {
@@ -55,7 +56,7 @@ class FlushStage {
     Inboxes& inboxes;
     // StateMachine::load(), the only function of the state machine that this stage may use.
     apply::LoadState load;
-    const Board& board;
+    Board& board;
     IoBudget& budget;
   };
 
@@ -68,6 +69,9 @@ class FlushStage {
   // and gives space back. Returns when to call again if nothing arrives.
   std::int64_t step();
 
+  // Returns the db for a job of the flush thread, until the next step(). Returns nullptr while its
+  // free pages are being searched, and during a Defragment.
+  bolt::Db* idle_db() { return search_.is_finished() && !defragmentation_ ? db_.get() : nullptr; }
   apply::DbSize db_size() const;
   // The db as of the last flush.
   bolt::ReadTx begin_read() const;
@@ -112,6 +116,7 @@ class FlushStage {
   std::atomic<bool> stopping_{false};
   FreePageSearch search_;
   FileShrinker shrinker_;
+  SumFiller filler_;
   std::vector<std::unique_ptr<bolt::Db>> replaced_;  // and still read
   // By snapshot; not installed yet. Only the last to arrive stays open: its index takes memory.
   std::map<LogIndex, apply::ReceivedDb> received_;

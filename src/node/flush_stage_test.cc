@@ -38,7 +38,7 @@ TEST(FlushStage, MeasuresACommitWithoutTheChangesBeforeIt) {
   options.snap_folder = "/";
   options.db.map_bytes = 64 << 20;
   Inboxes inboxes(testing::shared_by_all(wakeup));
-  const Board board;
+  Board board;
   IoBudget budget({}, base::system_clock());
   base::Metrics registry;
   auto db = bolt::Db::open(disk, apply::db_path(options.snap_folder), options.db);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "mvcc/hash.h"
+#include "node/repair/report_damage.h"
 
 namespace etcd::node {
 
@@ -21,12 +22,17 @@ constexpr std::chrono::microseconds kHashPause(50);
 
 // Computes one slice of a hash. Returns nothing until the hash is finished.
 template <typename Hash>
-auto go_on_with(Hash& hash, base::Clock& clock) -> std::optional<Result<decltype(hash.result())>> {
+auto go_on_with(Hash& hash, const Hashes::Parts& parts)
+    -> std::optional<Result<decltype(hash.result())>> {
+  base::Clock& clock = parts.clock;
   using Outcome = Result<decltype(hash.result())>;
   const std::int64_t end_ns = clock.monotonic_ns() + kHashSliceNs;
   for (int step = 0; step < kStepsOfASlice && clock.monotonic_ns() < end_ns; ++step) {
     const Result<bool> finished = hash.step(kRecordsOfAStep);
-    if (!finished) return Outcome(fail(finished.error()));
+    if (!finished) {
+      report_damage(parts.integrity, "hash", finished.error());
+      return Outcome(fail(finished.error()));
+    }
     if (*finished) return Outcome(hash.result());
   }
   return std::nullopt;
@@ -52,7 +58,7 @@ void Hashes::hash_db(std::int64_t deadline_ns,
           const Status wanted = check_wanted(deadline_ns);
           if (!wanted) return done(fail(wanted.error())), true;
           if (!hash) hash = std::make_unique<mvcc::BucketsHash>(parts_.flush.begin_read());
-          auto outcome = go_on_with(*hash, parts_.clock);
+          auto outcome = go_on_with(*hash, parts_);
           if (outcome) done(std::move(*outcome));
           return outcome.has_value();
         });
@@ -76,7 +82,7 @@ void Hashes::hash_keys(Revision revision, std::int64_t deadline_ns,
       if (!begun) return done(fail(begun.error())), true;
       hash = std::make_unique<mvcc::KeySpaceHash>(std::move(*begun));
     }
-    const auto outcome = go_on_with(*hash, parts_.clock);
+    const auto outcome = go_on_with(*hash, parts_);
     if (!outcome) return false;
     *outcome ? done(answer_of(**outcome, current)) : done(fail(outcome->error()));
     return true;
@@ -116,7 +122,7 @@ void Hashes::hash_compaction(HashCompaction job) {
       hash = std::make_unique<mvcc::KeySpaceHash>(
           mvcc::KeySpaceHash::of_compaction(std::move(job.view), job.revision, job.previous));
     }
-    const auto outcome = go_on_with(*hash, parts_.clock);
+    const auto outcome = go_on_with(*hash, parts_);
     if (!outcome && !stopping_) return false;
     CompactionHashed hashed{job.revision, {}};
     if (outcome && !*outcome) {

@@ -48,6 +48,7 @@ class Hashes {
     Inboxes& inboxes;
     base::Clock& clock;
     base::Logger& logger;
+    Integrity& integrity;
   };
 
   Hashes(const Options& options, const Parts& parts)

@@ -98,7 +98,10 @@ struct WriteFlush {
   mvcc::IndexFileId index_file = 0;  // that the db names from then on; 0: none
 };
 
-using DiskInput = std::variant<raft::PersistBatch, SaveSnapshot, WriteFlush>;
+// The WAL is damaged, and has to continue in a new segment.
+struct BeginSegment {};
+
+using DiskInput = std::variant<raft::PersistBatch, SaveSnapshot, WriteFlush, BeginSegment>;
 
 // To FlushStage.
 
@@ -180,6 +183,11 @@ struct IndexWritten {
 // From IndexVerifier's job: the index matches the db.
 struct IndexVerified {};
 
+// From WalRenewal: a raft snapshot is wanted, of this index or a later one.
+struct WantSnapshot {
+  LogIndex index;
+};
+
 // From Replica: raft will never accept these proposals.
 struct Rejected {
   std::vector<std::uint64_t> ids;
@@ -201,9 +209,9 @@ struct MemberVersions {
 struct Stop {};
 
 using ApplyInput =
-    std::variant<raft::Entries, FlushDone, DbMoved, DbInstalled, InstallSnapshot, WantDb,
-                 WantCompacted, CompactionHashed, IndexWritten, IndexVerified, LeaseBatch, Rejected,
-                 SendSnapshot, MemberVersions, Stop>;
+    std::variant<raft::Entries, WantSnapshot, FlushDone, DbMoved, DbInstalled, InstallSnapshot,
+                 WantDb, WantCompacted, CompactionHashed, IndexWritten, IndexVerified, LeaseBatch,
+                 Rejected, SendSnapshot, MemberVersions, Stop>;
 
 // The Wakeup of the thread that steps each stage.
 struct NodeWakeups {

@@ -5,6 +5,7 @@
 #include <numeric>
 #include <utility>
 
+#include "apply/request.h"
 #include "base/rng.h"
 #include "base/running_clock.h"
 #include "bolt/snapshot_reader.h"
@@ -177,13 +178,16 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
       flush_(files, std::move(recovery.db), flush_options(recovery),
              {.inboxes = inboxes_, .load = state_loader(), .board = board_, .budget = budget_},
              options_.metrics.db, clock, logger),
+      scrub_(options_.scrub, scrub_dependencies(),
+             base::Rng(member_id_.value + static_cast<std::uint64_t>(clock.wall_ns()))),
       worker_(wakeups.worker, clock),
       hashes_(options_.hashes, {.worker = worker_,
                                 .flush = flush_,
                                 .views = machine_->views(),
                                 .inboxes = inboxes_,
                                 .clock = clock,
-                                .logger = logger}),
+                                .logger = logger,
+                                .integrity = board_.integrity}),
       index_(options_.index, recovery.index_file,
              {.files = files,
               .snap_folder = options_.disk.snap_folder,
@@ -198,7 +202,8 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
                             .worker = worker_,
                             .inboxes = inboxes_,
                             .clock = clock,
-                            .logger = logger}),
+                            .logger = logger,
+                            .integrity = board_.integrity}),
       apply_(apply_options(), make_proposer(), std::move(ready),
              {.machine = *machine_,
               .inboxes = inboxes_,
@@ -289,6 +294,29 @@ ApplyStage::Options LocalNode::apply_options() {
   return options;
 }
 
+// A request for the alarms goes through the log, as in etcd, and changes nothing.
+Scrub::Dependencies LocalNode::scrub_dependencies() {
+  const auto propose_nothing = [this] {
+    const std::unique_ptr<Proposer> proposer = make_proposer();
+    const apply::AlarmRequest request{apply::AlarmAction::kGet, MemberId(),
+                                      cluster::AlarmType::kNone};
+    proposer->propose({.kind = RequestKind::kAlarm,
+                       .request = base::SharedBytes(apply::encode_alarm(request)),
+                       .done = [](const Result<base::Rope>&) {}});
+    proposer->submit();
+  };
+  return {.member = {.files = files_,
+                     .wal_folder = options_.purge.wal_folder,
+                     .inboxes = inboxes_,
+                     .board = board_,
+                     .wal_end = [this] { return disk_.durable_end(); },
+                     .propose_nothing = propose_nothing},
+          .budget = budget_,
+          .clock = clock_,
+          .logger = logger_,
+          .metrics = options_.metrics.scrub};
+}
+
 apply::LoadState LocalNode::state_loader() {
   return [this](const bolt::ReadTx& db) { return machine_->load(db); };
 }
@@ -304,7 +332,9 @@ std::int64_t LocalNode::step_disk() {
 }
 
 std::int64_t LocalNode::step_flush() {
-  const std::int64_t again_ns = flush_.step();
+  std::int64_t again_ns = flush_.step();
+  if (bolt::Db* const db = flush_.idle_db())
+    again_ns = std::min(again_ns, scrub_.step(*db).count());
   return std::min(again_ns, purger_.step());
 }
 

@@ -25,6 +25,7 @@
 #include "node/maintenance/index_keeper.h"
 #include "node/maintenance/index_verifier.h"
 #include "node/maintenance/purger.h"
+#include "node/maintenance/scrub.h"
 #include "node/metrics.h"
 #include "node/node.h"
 #include "node/proposer.h"
@@ -56,6 +57,7 @@ struct NodeOptions {
   DiskStage::Options disk;
   IoController::Options background_io;
   Purger::Options purge;
+  Scrub::Options scrub;
   SpaceKeeper::Options space;
   Hashes::Options hashes;
   IndexKeeper::Options index;
@@ -176,6 +178,7 @@ class LocalNode : public Node {
   Replica::Outlets replica_outlets();
   FlushStage::Options flush_options(const Recovery& recovery) const;
   ApplyStage::Options apply_options();
+  Scrub::Dependencies scrub_dependencies();
   apply::LoadState state_loader();
   void log_membership_changed(raft::ConfChangeType type, MemberId id);
 
@@ -205,6 +208,7 @@ class LocalNode : public Node {
   DiskStage disk_;
   Purger purger_;
   FlushStage flush_;
+  Scrub scrub_;
   Worker worker_;
   Hashes hashes_;
   IndexKeeper index_;

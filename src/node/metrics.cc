@@ -50,7 +50,24 @@ DbMetrics make_db_metrics(base::Metrics& registry) {
           .compaction_pause_ms =
               registry.histogram("etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds",
                                  "Bucketed histogram of db compaction pause duration.",
-                                 base::exponential_buckets(1, 2, 13))};
+                                 base::exponential_buckets(1, 2, 13)),
+          .unsummed_bytes = registry.gauge(
+              "etcdpp_unsummed_bytes", "Bytes of the database's pages that have no checksum yet.")};
+}
+
+ScrubMetrics make_scrub_metrics(base::Metrics& registry) {
+  const auto repairs = [&](const char* file) {
+    return registry.counter("etcdpp_scrub_repairs_total",
+                            "Damage that the scrub has repaired from the member's memory.",
+                            {{"file", file}});
+  };
+  return {.interval_s = registry.gauge("etcdpp_scrub_interval_seconds",
+                                       "The value of --scrub-interval; 0 if there is no scrub."),
+          .finished = registry.gauge(
+              "etcdpp_scrub_finished_time_seconds",
+              "The unix time at which the last scrub has finished. Resets to 0 on start."),
+          .meta_repairs = repairs("db"),
+          .wal_repairs = repairs("wal")};
 }
 
 ReceivedDbMetrics make_received_db_metrics(base::Metrics& registry) {
@@ -144,7 +161,8 @@ void ApplyMetrics::count(const apply::OperationCounts& counts) const {
 
 Metrics make_metrics(base::Metrics& registry) {
   add_unused(registry);
-  return {.disk = make_disk_metrics(registry),
+  return {.scrub = make_scrub_metrics(registry),
+          .disk = make_disk_metrics(registry),
           .db = make_db_metrics(registry),
           .received_db = make_received_db_metrics(registry),
           .apply = make_apply_metrics(registry)};

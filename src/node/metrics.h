@@ -28,6 +28,14 @@ struct DiskMetrics {
   base::Histogram snap_total_s;
 };
 
+// Scrub.
+struct ScrubMetrics {
+  base::Gauge interval_s;
+  base::Gauge finished;  // It counts seconds of the Unix epoch.
+  base::Counter meta_repairs;
+  base::Counter wal_repairs;
+};
+
 // FlushStage.
 struct DbMetrics {
   void committed(double seconds, const bolt::CommitTimer& parts) const;
@@ -38,6 +46,7 @@ struct DbMetrics {
   base::Histogram write_s;
   base::Histogram defragment_s;
   base::Histogram compaction_pause_ms;  // a flush that removes revisions
+  base::Gauge unsummed_bytes;
 };
 
 // SnapshotReceiver, on the thread that receives.
@@ -83,6 +92,7 @@ struct ApplyMetrics {
 };
 
 struct Metrics {
+  ScrubMetrics scrub;
   DiskMetrics disk;
   DbMetrics db;
   ReceivedDbMetrics received_db;

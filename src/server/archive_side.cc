@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/disk_of.h"
+#include "node/repair/report_damage.h"
 #include "s3/open_archive.h"
 #include "server/startup.h"
 
@@ -190,7 +191,11 @@ std::unique_ptr<archive::Keeper> ArchiveSide::make_keeper() {
           .may_continue = [this]() -> Status {
             if (is_stopping_.load()) return fail(Errc::kStopped);
             return {};
-          }},
+          },
+          .on_damage =
+              [this](const Error& error) {
+                node::report_damage(node_->integrity(), "archive", error);
+              }},
       metrics_, clock_, log_);
 }
 

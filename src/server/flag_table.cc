@@ -327,6 +327,10 @@ std::vector<Flag> extension_flags(Config& config) {
        "Bytes a second that defragmentation, index files and freeing space may use of the disk, at "
        "least 1048576; 0 for no limit. They also back off by themselves when the WAL's syncs get "
        "slower. See [Background work](operations.md#background-work)."},
+      {kSection, "checksums", choice(config.repair.checksums, {"enforce", "warn"}),
+       "What happens if a checksum of the database does not match: `enforce` (the request or the "
+       "start fails) or `warn` (it is logged, and the damaged bytes are used). `warn` is for "
+       "rescuing a last copy."},
       {kSection, "index-file", choice(e.index_file, {kAutomatic, "always", "never"}),
        "Which dbs have an index file, which a start reads instead of the whole db: `auto` (those "
        "of 64 MiB or more), `always` or `never`."},
@@ -335,6 +339,8 @@ std::vector<Flag> extension_flags(Config& config) {
        "pages at its very end leave the file; the others need `etcdctl defrag`, as in etcd."},
       {kSection, "progress-on-read", &e.progress_on_read,
        "A read of a key that does not exist sends progress notifications to the watches below it."},
+      {kSection, "scrub-interval", &config.repair.scrub_interval,
+       "How often the database and the WAL are read from the disk to find damage; 0 for never."},
       {kSection, "space-alarm", choice(e.space_alarm, {kAutomatic, "manual"}),
        "How the alarm NOSPACE ends: `auto` (once there is free space) or `manual` (it is raised "
        "and stays as in etcd)."},

@@ -104,6 +104,7 @@ Result<node::NodeOptions> node_options(const Config& config, base::Metrics& metr
   options.apply.background_keys = static_cast<std::size_t>(or_default(config.maintenance.compaction_batch_limit, 1000));
   options.apply.background_pause_ns = or_default(config.maintenance.compaction_sleep_interval.count(), options.apply.background_pause_ns);
   options.apply.checkpoints.compaction_pause_ns = options.apply.background_pause_ns;
+  options.scrub.interval = config.repair.scrub_interval;
   options.purge.keep_wals = config.member.max_wals;
   options.purge.keep_snapshots = config.member.max_snapshots;
   options.background_io.max_bytes_per_s = config.extensions.background_io_limit;

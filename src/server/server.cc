@@ -203,6 +203,8 @@ Status Server::open_node(bool is_first_start) {
   }
   TRY_ASSIGN(archive_, ArchiveSide::open(config_, *files_, metrics_, clock_, logger_));
   options.apply.archive = archive_.get();
+  if (config_.repair.checksums == "warn")
+    options.start.db.on_mismatch = bolt::log_mismatches(logger_);
   options.transport = &peer_side_.peers();
   options.active_since_ns = [this](MemberId id) { return peer_side_.peers().active_since_ns(id); };
   options.ask_versions = [this](std::shared_ptr<const cluster::View> view, node::VersionsTold told) {

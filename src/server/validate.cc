@@ -169,6 +169,10 @@ Status validate(const Config& config, base::Logger& logger) {
     return invalid("--archive-keep must not be negative (set to " +
                    base::format_duration(config.archive.keep) + ")");
   }
+  if (config.repair.scrub_interval < Duration(0)) {
+    return invalid("--scrub-interval must not be negative (set to " +
+                   base::format_duration(config.repair.scrub_interval) + ")");
+  }
   if (const auto limit = config.extensions.background_io_limit; limit > 0 && limit < (1 << 20)) {
     return invalid("--background-io-limit must be 0 or at least 1048576 bytes a second (set to " +
                    std::to_string(limit) + ")");

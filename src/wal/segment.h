@@ -24,6 +24,12 @@ struct SegmentName {
   friend bool operator==(const SegmentName&, const SegmentName&) = default;
 };
 
+// Position is a place in a log.
+struct Position {
+  std::uint64_t sequence = 0;  // It names the segment.
+  std::uint64_t offset = 0;
+};
+
 // The segments in a folder, oldest first; other files are passed over. Empty where there is no folder.
 Result<std::vector<SegmentName>> list_segments(base::FileSystem& files, const std::string& folder);
 

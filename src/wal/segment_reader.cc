@@ -12,7 +12,9 @@ Result<std::string_view> ReadWindow::read(std::uint64_t offset, std::size_t size
   if (!inside) {
     buffer_.resize(std::max(size, kAhead));
     begin_ = offset;
-    TRY_ASSIGN(const std::size_t got, file_.pread(offset, buffer_.data(), buffer_.size()));
+    TRY_ASSIGN(const std::size_t got,
+               from_ == From::kDisk ? file_.pread_uncached(offset, buffer_.data(), buffer_.size())
+                                    : file_.pread(offset, buffer_.data(), buffer_.size()));
     buffer_.resize(got);
   }
   return std::string_view(buffer_).substr(offset - begin_, size);

@@ -18,13 +18,16 @@ namespace etcd::wal {
 // Reads any part of a file through a buffer that is good at reading on.
 class ReadWindow {
  public:
+  enum class From : std::uint8_t { kCache, kDisk };
+
   // `file` must outlive the window.
-  explicit ReadWindow(base::File& file) : file_(file) {}
+  explicit ReadWindow(base::File& file, From from = From::kCache) : file_(file), from_(from) {}
   // The bytes [offset, offset + size), fewer only at the end of the file; valid until the next call.
   Result<std::string_view> read(std::uint64_t offset, std::size_t size);
 
  private:
   base::File& file_;
+  From from_;
   std::uint64_t begin_ = 0;
   std::string buffer_;
 };
@@ -43,7 +46,9 @@ enum class StopReason : std::uint8_t {
 class SegmentReader {
  public:
   // `crc`: the chain of the segments before; 0: this is the first to be read, believe what it says. `file` must outlive the reader.
-  SegmentReader(base::File& file, std::uint64_t size, std::uint32_t crc) : window_(file), size_(size), crc_(crc) {}
+  SegmentReader(base::File& file, std::uint64_t size, std::uint32_t crc,
+                ReadWindow::From from = ReadWindow::From::kCache)
+      : window_(file, from), size_(size), crc_(crc) {}
 
   // The next record, its data valid until the next call; nothing where the reader stops, for good. Errors are those of the file.
   Result<std::optional<Record>> next();

@@ -218,6 +218,10 @@ Status Wal::sync() {
   });
 }
 
+Status Wal::begin_segment() {
+  return guarded([&] { return cut(); });
+}
+
 // What a segment begins with. Its marker gives the log's key to those who read on from here.
 void Wal::append_head() {
   std::string metadata;

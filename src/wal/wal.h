@@ -76,6 +76,14 @@ class Wal {
   // Makes everything saved durable; does nothing if it is.
   Status sync();
 
+  // Syncs, and continues in a new segment though this one is not full. It fails as sync() does.
+  Status begin_segment();
+  // Returns where the last record ends, if everything is durable.
+  std::optional<Position> durable_end() const {
+    return synced_ ? std::optional(Position{segments_.back().name.sequence, offset_})
+                   : std::nullopt;
+  }
+
   // Allocates the next segment beforehand, so that save() need not. For a quiet moment, when wants_next_segment(). A failure (kNoSpace, above all)
   // does no harm yet: the log goes on in the segment that it has, and when that is full in one that takes its space as it grows.
   Status prepare_next_segment();

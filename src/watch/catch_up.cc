@@ -121,6 +121,7 @@ void Hub::advance(Walk& walk, const mvcc::ReadView& view, const SliceLimits& lim
       if (watcher->walk == &walk) deliver(*watcher, *range, &told);
     }
   }
+  end_damaged(from, &walk);
   slice_.clear();
   park_refused(from);
 }

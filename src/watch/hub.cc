@@ -132,6 +132,7 @@ bool Hub::tell_synced(const mvcc::ReadView& view) {
   for (WatchedRange* range : slice_.matched()) {
     for (Watcher* watcher : range->synced.items()) deliver(*watcher, *range, nullptr);
   }
+  end_damaged(from, nullptr);
   slice_.clear();
   park_refused(from);
   return next_ <= view.revision();
@@ -156,6 +157,9 @@ void Hub::deliver(Watcher& watcher, const WatchedRange& range, const Revision* r
   if (watcher.next >= read_to) return;  // it starts in the future: it misses nothing, whether its sink takes more or not
   Stream& stream = *watcher.stream;
   if (!stream.ready_) return refused_.push_back(&watcher);
+  if (const Error* damage = slice_.damage_for(range, watcher.flavor, watcher.next)) {
+    return damaged_.push_back({&watcher, *damage});
+  }
   const Payload& events = slice_.payload(range, watcher.flavor, watcher.next);
   if (events.empty()) return;
   told_ += events.count();
@@ -176,6 +180,27 @@ void Hub::park_refused(Revision from) {
     watcher->stream->parked_.add(*watcher);
   }
   refused_.clear();
+}
+
+// Ends the watchers that need a damaged part of the slice, which began at `from`. The slice was for
+// the members of `walk`, or without one for the synced watchers.
+void Hub::end_damaged(Revision from, const Walk* walk) {
+  if (const std::optional<Error>& error = slice_.unreadable()) {
+    host_.report_damage(*error);
+    const auto add = [&](const std::vector<Watcher*>& watchers) {
+      for (Watcher* watcher : watchers) {
+        if (watcher->next <= from) damaged_.emplace_back(watcher, *error);
+      }
+    };
+    if (walk != nullptr) add(walk->members.items());
+    if (walk == nullptr) ranges_.for_each([&](WatchedRange& range) { add(range.synced.items()); });
+  }
+  if (damaged_.empty()) return;
+  slice_.clear();  // It points to ranges, which go with their last watcher.
+  for (const auto& [watcher, error] : std::exchange(damaged_, {})) {
+    leave_range(*watcher);
+    watcher->stream->sink_.on_damaged(watcher->id, error);
+  }
 }
 
 // Out of the list of its walk, or out of the synced ones.

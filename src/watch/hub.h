@@ -18,6 +18,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "base/ids.h"
@@ -44,6 +45,8 @@ class Host {
   virtual mvcc::ReadViewRef view() = 0;
   // Has step() called soon, not from within this call. Often called when that is already under way.
   virtual void wake() = 0;
+  // The log of events cannot be read, since the db is damaged.
+  virtual void report_damage(const Error& /*error*/) {}
 };
 
 struct Delivery {
@@ -63,6 +66,8 @@ class Sink {
   virtual bool on_events(const Delivery& delivery) = 0;
   // The watch ends: what it needs is compacted up to there. Its id stays taken until it is cancelled.
   virtual bool on_compacted(WatchId id, Revision compact_revision) = 0;
+  // The watch ends, since it needs a damaged part of the db. Its id stays taken, too.
+  virtual void on_damaged(WatchId id, const Error& error) = 0;
   // Everything up to `revision` has been delivered: to that watch, or with kNoWatchId to all of the stream.
   virtual bool on_progress(WatchId id, Revision revision) = 0;
 };
@@ -172,6 +177,7 @@ class Hub {
 
   void deliver(Watcher& watcher, const WatchedRange& range, const Revision* revision);
   void park_refused(Revision from);
+  void end_damaged(Revision from, const Walk* walk);
   void fall_behind(Watcher& watcher);
   void end_missed(const mvcc::ReadView& view);
   void end(Watcher& watcher, Revision compact_revision);
@@ -194,6 +200,7 @@ class Hub {
   WatcherList waiting_;   // for a walk: all are ahead of them
   Revision waiting_from_;  // none of those needs anything below
   std::vector<Watcher*> refused_;
+  std::vector<std::pair<Watcher*, Error>> damaged_;  // They need damaged records of the slice.
   std::vector<Stream*> resumed_;         // their sinks are ready again, and they have parked watchers
   std::vector<Stream*> asking_;          // for progress
   std::vector<LocalWatch*> to_call_;     // null: gone meanwhile

@@ -28,6 +28,7 @@ class CopyingSink : public Sink {
     return true;
   }
   bool on_compacted(WatchId, Revision) override { return true; }
+  void on_damaged(WatchId, const Error&) override {}
   bool on_progress(WatchId, Revision) override { return true; }
   void drop() { out_.clear(); }
 

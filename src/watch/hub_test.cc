@@ -118,6 +118,7 @@ struct MeasuringSink final : Sink {
     return true;
   }
   bool on_compacted(WatchId, Revision) override { return true; }
+  void on_damaged(WatchId, const Error&) override {}
   bool on_progress(WatchId, Revision) override { return true; }
 };
 

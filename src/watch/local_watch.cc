@@ -45,6 +45,11 @@ bool LocalWatch::on_compacted(WatchId, Revision compact_revision) {
   return true;
 }
 
+void LocalWatch::on_damaged(WatchId, const Error&) {
+  is_damaged_ = true;
+  call_later();
+}
+
 void LocalWatch::call_later() {
   if (!std::exchange(is_to_be_called_, true)) hub_.to_call_.push_back(this);
 }
@@ -52,7 +57,7 @@ void LocalWatch::call_later() {
 void LocalWatch::call() {
   is_to_be_called_ = false;
   const std::string bytes = std::exchange(gathered_, {});
-  LocalUpdate update{.events = {}, .compacted = compacted_};
+  LocalUpdate update{.events = {}, .compacted = compacted_, .is_damaged = is_damaged_};
   base::WireReader reader(bytes);
   while (const auto field = reader.next()) update.events.push_back(decode_event(field->bytes));
   bool gone = false;

@@ -23,6 +23,7 @@ struct LocalEvent {
 struct LocalUpdate {
   std::vector<LocalEvent> events;  // in order of revision; revisions are whole
   Revision compacted;              // not 0: the watch has ended, since what it needs is compacted up to there
+  bool is_damaged = false;         // The watch has ended, since it needs a damaged part of the db.
 };
 
 class LocalWatch : private Sink {
@@ -42,6 +43,7 @@ class LocalWatch : private Sink {
 
   bool on_events(const Delivery& delivery) override;
   bool on_compacted(WatchId id, Revision compact_revision) override;
+  void on_damaged(WatchId id, const Error& error) override;
   bool on_progress(WatchId, Revision) override { return true; }
   void call_later();
   void call();
@@ -52,6 +54,7 @@ class LocalWatch : private Sink {
   Revision revision_;
   std::string gathered_;  // events as delivered, for the next call
   Revision compacted_;
+  bool is_damaged_ = false;
   bool is_to_be_called_ = false;
   bool* gone_ = nullptr;  // set while the callback runs: tells that it destroyed this
 };

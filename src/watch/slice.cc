@@ -1,6 +1,5 @@
 #include "watch/slice.h"
 
-#include "base/check.h"
 #include "base/wire.h"
 #include "mvcc/key_value.h"
 
@@ -33,21 +32,31 @@ Revision Slice::read(const mvcc::ReadView& view, Revision from, Revision to, Wat
   std::size_t changes = 0;
   Revision revision = from;
   auto cursor = mvcc::changes(view, from, to);
+  // The revisions before the damage are read once more, since the last one may be incomplete.
+  const auto end_at_damage = [&](const Error& error) {
+    if (revision > from) return read(view, from, revision.prev(), ranges, audience, limits);
+    clear();
+    unreadable_ = error;
+    return from.next();
+  };
   while (const auto change = cursor.next()) {
     const bool is_full = changes >= limits.changes || deliveries_ >= limits.deliveries || bytes_ >= limits.bytes;
     if (is_full && change->id.revision.main != revision) return change->id.revision.main;
     revision = change->id.revision.main;
     ++changes;
-    bytes_ += add(*change, ranges, audience);
+    const Result<std::size_t> bytes = add(*change, ranges, audience);
+    if (!bytes) return end_at_damage({Errc::kCorrupt, describe(bytes.error())});
+    bytes_ += *bytes;
   }
-  CHECK(cursor.status(), describe(cursor.status().error()));
+  if (!cursor.status()) return end_at_damage(cursor.status().error());
   return to.next();
 }
 
 // Returns how many bytes it matched.
-std::size_t Slice::add(const mvcc::Change& change, WatchedRanges& ranges, Audience audience) {
+Result<std::size_t> Slice::add(const mvcc::Change& change, WatchedRanges& ranges,
+                               Audience audience) {
   const auto kv = mvcc::decode_key_value(change.kv);
-  CHECK(kv, describe(kv.error()));
+  if (!kv) return fail(kv.error());
   const auto event = static_cast<std::uint32_t>(events_.size());
   bool is_matched = false;
   bool wants_prev_kv = false;
@@ -63,11 +72,18 @@ std::size_t Slice::add(const mvcc::Change& change, WatchedRanges& ranges, Audien
   const Revision revision = change.id.revision.main;
   const bool is_create = !change.id.tombstone && kv->create_revision == revision;
   std::optional<std::string_view> prev_kv;
-  if (wants_prev_kv && !is_create) prev_kv = value_before(kv->key, revision);
+  bool is_prev_kv_damaged = false;
+  if (wants_prev_kv && !is_create) {
+    const auto before = value_before(kv->key, revision);
+    prev_kv = before.value_or(std::nullopt);
+    is_prev_kv_damaged = !before;
+    if (!before) damaged_prev_kv_ = before.error();
+  }
   events_.push_back({.revision = revision,
                      .kv = change.kv,
                      .prev_kv = prev_kv,
-                     .is_delete = change.id.tombstone});
+                     .is_delete = change.id.tombstone,
+                     .is_prev_kv_damaged = is_prev_kv_damaged});
   return change.kv.size() + (prev_kv ? prev_kv->size() : 0);
 }
 
@@ -86,6 +102,8 @@ void Slice::add_match(WatchedRange& range, std::uint32_t event) {
 void Slice::clear() {
   for (WatchedRange* range : matched_) range->first_match = range->last_match = 0;
   matched_.clear();
+  unreadable_.reset();
+  damaged_prev_kv_.reset();
   matches_.resize(1);
   const bool was_large = bytes_ > kKeptBytes || events_.size() > kKeptEvents;
   events_.clear();
@@ -99,6 +117,18 @@ void Slice::clear() {
   texts_used_ = bytes_ = deliveries_ = 0;
   range_ = nullptr;
   view_ = nullptr;
+}
+
+const Error* Slice::damage_for(const WatchedRange& range, std::uint8_t flavor,
+                               Revision next) const {
+  if (!damaged_prev_kv_ || (flavor & kPrevKv) == 0) return nullptr;
+  for (std::uint32_t at = range.first_match; at != 0; at = matches_[at].next) {
+    const Event& event = events_[matches_[at].event];
+    const bool is_filtered = (flavor & (event.is_delete ? kNoDelete : kNoPut)) != 0;
+    if (event.is_prev_kv_damaged && event.revision >= next && !is_filtered)
+      return &*damaged_prev_kv_;
+  }
+  return nullptr;
 }
 
 const Payload& Slice::payload(const WatchedRange& range, std::uint8_t flavor, Revision next) {
@@ -169,13 +199,14 @@ std::string& Slice::new_text() {
 }
 
 // As etcd does it: nothing where the revision before is compacted.
-std::optional<std::string_view> Slice::value_before(std::string_view key, Revision revision) const {
+Result<std::optional<std::string_view>> Slice::value_before(std::string_view key,
+                                                            Revision revision) const {
   const Revision before = revision.prev();
   if (before < view_->compact_revision()) return std::nullopt;
   const auto state = view_->index().find(key, before);
   if (!state) return std::nullopt;
   const auto kv = view_->read(state->modified);
-  CHECK(kv, describe(kv.error()));
+  if (!kv) return fail(kv.error());
   return *kv;
 }
 

@@ -35,11 +35,16 @@ struct SliceLimits {
 
 class Slice {
  public:
-  // Reads changes with from <= revision <= to. Returns the first revision that was not read. `from` >=
-  // view.complete_from(). A damaged db ends the process: watchers could only be told less than happened.
+  // Reads changes with from <= revision <= to. Returns the first revision that was not read. `from`
+  // >= view.complete_from(). If the revision `from` cannot be read, the slice has no events, see
+  // unreadable().
   Revision read(const mvcc::ReadView& view, Revision from, Revision to, WatchedRanges& ranges, Audience audience,
                 const SliceLimits& limits);
 
+  // Returns why the first revision could not be read, if the db is damaged there.
+  const std::optional<Error>& unreadable() const { return unreadable_; }
+  // Returns the error if such a watcher needs a previous value that is damaged, and else nullptr.
+  const Error* damage_for(const WatchedRange& range, std::uint8_t flavor, Revision next) const;
   // The ranges of that audience in which something changed, in order of their first change.
   const std::vector<WatchedRange*>& matched() const { return matched_; }
   // What a watcher of a matched range is told who has that flavor and is told nothing below `next`; may be empty. Valid
@@ -54,6 +59,7 @@ class Slice {
     std::string_view kv;
     std::optional<std::string_view> prev_kv;  // if it exists and a watcher wants it
     bool is_delete = false;
+    bool is_prev_kv_damaged = false;
     // Encoded, once somebody asked for it; of one that has no value before it both are the same.
     const std::string* plain = nullptr;
     const std::string* with_prev_kv = nullptr;
@@ -64,14 +70,17 @@ class Slice {
     std::uint32_t next;
   };
 
-  std::size_t add(const mvcc::Change& change, WatchedRanges& ranges, Audience audience);
+  Result<std::size_t> add(const mvcc::Change& change, WatchedRanges& ranges, Audience audience);
   void add_match(WatchedRange& range, std::uint32_t event);
   void fill(Payload& payload, const WatchedRange& range, std::uint8_t flavor, Revision next);
   const std::string& encoded(Event& event, bool prev_kv);
   std::string& new_text();
-  std::optional<std::string_view> value_before(std::string_view key, Revision revision) const;
+  Result<std::optional<std::string_view>> value_before(std::string_view key,
+                                                       Revision revision) const;
 
   const mvcc::ReadView* view_ = nullptr;
+  std::optional<Error> unreadable_;
+  std::optional<Error> damaged_prev_kv_;
   std::vector<Event> events_;
   std::vector<Match> matches_{{}};  // the first stands for none
   std::vector<WatchedRange*> matched_;

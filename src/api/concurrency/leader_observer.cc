@@ -38,7 +38,7 @@ void LeaderObserver::follow(const mvcc::KeyValue& leader, Revision revision) {
 }
 
 void LeaderObserver::on_leader_update(const watch::LocalUpdate& update) {
-  bool leads_on = update.compacted == Revision(0);
+  bool leads_on = update.compacted == Revision(0) && !update.is_damaged;
   for (const watch::LocalEvent& event : update.events) {
     leads_on = leads_on && !event.is_delete;
     if (!leads_on || client_is_slow_) break;

@@ -71,6 +71,7 @@ void CrashContents::note_sector(std::size_t number) {
   const std::size_t begin = number * kSectorBytes;
   if (begin < size_) std::memcpy(version.bytes.data(), region_.data() + begin, std::min(kSectorBytes, size_ - begin));
   dirty_[number].push_back(version);
+  unreadable_.erase(number);
 }
 
 // After a cut: every sector that ever held something from there on has changed.
@@ -100,6 +101,11 @@ void CrashContents::fail_sync(Rng& rng) {
 void CrashContents::corrupt(std::size_t offset, std::string_view bytes) {
   corrupt_below_cache(offset, bytes);
   std::memcpy(region_.data() + offset, bytes.data(), bytes.size());
+}
+
+bool CrashContents::is_readable(std::size_t offset, std::size_t size) const {
+  const auto bad = unreadable_.lower_bound(offset / kSectorBytes);
+  return bad == unreadable_.end() || *bad * kSectorBytes >= offset + size;
 }
 
 void CrashContents::read_below_cache(std::size_t offset, char* out, std::size_t size) const {
@@ -149,6 +155,7 @@ std::shared_ptr<CrashContents> CrashContents::after_crash(const std::string& pat
   left->durable_ = survivors(path, policy);
   const std::size_t size = left->durable_.size;
   left->size_ = size;
+  left->unreadable_ = unreadable_;
   left->region_.resize(size);
   auto& sectors = left->durable_.sectors;
   sectors.erase(sectors.lower_bound((size + kSectorBytes - 1) / kSectorBytes), sectors.end());

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -57,6 +58,9 @@ class CrashContents {
 
   // Damages only the durable bytes: readers of the cache see nothing of it before a crash.
   void corrupt_below_cache(std::size_t offset, std::string_view bytes);
+  // The disk cannot read the sector at `offset` until it is written again.
+  void make_unreadable(std::size_t offset) { unreadable_.insert(offset / kSectorBytes); }
+  bool is_readable(std::size_t offset, std::size_t size) const;
   // Reads what the disk has, or will have after a sync. The range must be inside the file.
   void read_below_cache(std::size_t offset, char* out, std::size_t size) const;
 
@@ -94,6 +98,7 @@ class CrashContents {
   Durable durable_;
   std::map<std::size_t, std::vector<Version>> dirty_;
   std::vector<SizeChange> size_changes_;
+  std::set<std::size_t> unreadable_;  // It holds numbers of sectors.
 };
 
 }  // namespace etcd::base

@@ -117,6 +117,8 @@ Result<std::size_t> CrashFile::pread_uncached(std::uint64_t offset, char* out, s
   TRY(begin("pread", FileCall::kRead, offset, size));
   if (offset >= file_->size()) return std::size_t{0};
   const std::size_t count = std::min<std::size_t>(size, file_->size() - offset);
+  if (!file_->is_readable(offset, count))
+    return error_of(Errc::kIo, "pread", path_, "input/output error");
   file_->read_below_cache(offset, out, count);
   return count;
 }
@@ -232,6 +234,11 @@ void CrashFs::corrupt_below_cache(const std::string& path, std::uint64_t offset,
                                   std::string_view bytes) {
   const std::lock_guard lock(mutex_);
   file_at(path)->corrupt_below_cache(offset, bytes);
+}
+
+void CrashFs::make_unreadable(const std::string& path, std::uint64_t offset) {
+  const std::lock_guard lock(mutex_);
+  file_at(path)->make_unreadable(offset);
 }
 
 std::string CrashFs::contents(const std::string& path) const {

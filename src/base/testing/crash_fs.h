@@ -85,6 +85,8 @@ class CrashFs : public FileSystem {
   void corrupt(const std::string& path, std::uint64_t offset, std::string_view bytes);
   // The same, but the cache keeps the sound bytes until a crash. Only pread_uncached() sees it.
   void corrupt_below_cache(const std::string& path, std::uint64_t offset, std::string_view bytes);
+  // pread_uncached() fails for the sector at `offset`, until that is written again.
+  void make_unreadable(const std::string& path, std::uint64_t offset);
   // All bytes of a file, which must be there.
   std::string contents(const std::string& path) const;
 

@@ -1,6 +1,7 @@
-// What the pages of a db look like to a test that damages them, or that plays a writer without sums.
+// Finds the pages of a db for a test that damages them, or that plays a writer without sums.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -14,9 +15,19 @@ namespace etcd::bolt {
 struct UsedPage {
   std::uint64_t offset = 0;
   std::uint64_t size = 0;  // It includes the overflow pages.
+  bool has_sum = false;
 };
 
-// `file` must have both meta pages.
+// Returns whether both meta pages are valid, and the file is as long as they say.
+inline bool is_whole(std::string_view file) {
+  const auto first = parse_meta(file);
+  if (!first || file.size() < std::size_t{2} * first->page_size) return false;
+  const auto second = parse_meta(file.substr(first->page_size));
+  return second &&
+         std::max(first->high_water, second->high_water).value * first->page_size <= file.size();
+}
+
+// The functions below need a file that is whole.
 inline Meta newest_meta_of(std::string_view file) {
   const Meta first = parse_meta(file).value();
   const Meta second = parse_meta(file.substr(first.page_size)).value();
@@ -29,7 +40,8 @@ inline std::vector<UsedPage> used_pages(std::string_view file) {
   const Pages pages(file.data(), meta.page_size, meta.high_water);
   std::vector<UsedPage> used;
   for (PageWalk walk(pages, meta.root_ref()); walk.next();) {
-    used.push_back({walk.page().value * meta.page_size, walk.count() * meta.page_size});
+    used.push_back(
+        {walk.page().value * meta.page_size, walk.count() * meta.page_size, walk.has_sum()});
   }
   return used;
 }

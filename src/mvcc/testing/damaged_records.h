@@ -10,6 +10,7 @@
 #include "base/testing/crash_fs.h"
 #include "bolt/db.h"
 #include "bolt/schema.h"
+#include "bolt/testing/foreign_writer.h"
 #include "mvcc/index_file.h"
 #include "mvcc/revision_key.h"
 
@@ -32,9 +33,11 @@ inline bool flip_revision(std::string& bytes, Revision revision, std::uint64_t b
   return is_found;
 }
 
+// The same in a file, which loses its page sums first, as if Go's etcd had written it.
 inline bool flip_revision(base::CrashFs& disk, const std::string& path, Revision revision,
                           std::uint64_t bit) {
   std::string bytes = disk.contents(path);
+  bolt::drop_sums(bytes);
   if (!flip_revision(bytes, revision, bit)) return false;
   disk.corrupt(path, 0, bytes);
   return true;

@@ -4,6 +4,7 @@
 
 #include "apply/snapshot.h"
 #include "base/failpoint.h"
+#include "node/repair/report_damage.h"
 
 namespace etcd::node {
 
@@ -24,7 +25,10 @@ CopyDeadline::Progress Defragmenter::progress(double pressure) const {
 std::optional<Defragmenter::Outcome> Defragmenter::step(double pressure) {
   if (!throttle_.is_due()) return std::nullopt;
   const Result<bool> is_complete = copy_slice(pressure);
-  if (!is_complete) return cancel(is_complete.error());
+  if (!is_complete) {
+    report_damage(with_.integrity, "defragment", is_complete.error());
+    return cancel(is_complete.error());
+  }
   if (!*is_complete) return std::nullopt;
   return finish(copy_->finish());
 }

@@ -15,6 +15,7 @@
 #include "node/db_exchange.h"
 #include "node/maintenance/copy_deadline.h"
 #include "node/maintenance/io_budget.h"
+#include "node/repair/integrity.h"
 
 namespace etcd::node {
 
@@ -26,6 +27,7 @@ class Defragmenter {
     const bolt::Db& db;
     IoBudget& budget;
     base::Clock& clock;
+    Integrity& integrity;
   };
   // It holds the new db, whose name is not durable yet.
   using Outcome = Result<std::unique_ptr<bolt::Db>>;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/repair/report_damage.h"
+
 namespace etcd::node {
 
 namespace {
@@ -59,6 +61,7 @@ FileShrinker::Duration FileShrinker::commit_if_due(bolt::Db& db) {
   const Status done = boundary ? move_pages(db, *boundary) : release_end(db);
   // A file that cannot grow does no harm. A write that finds the disk full does.
   if (!done && (done.error().code != Errc::kNoSpace || !db.begin_write())) {
+    report_fatal_damage(with_.integrity, "shrink", done.error());
     with_.logger.fatal("failed to commit to the database", {base::LogField(done.error())});
   }
   committed_ = now();

@@ -18,6 +18,7 @@
 #include "node/maintenance/copy_guard.h"
 #include "node/maintenance/io_budget.h"
 #include "node/maintenance/space_keeper.h"
+#include "node/repair/integrity.h"
 
 namespace etcd::node {
 
@@ -29,6 +30,7 @@ class FileShrinker {
     IoBudget& budget;
     base::Clock& clock;
     base::Logger& logger;
+    Integrity& integrity;
     // Commits a transaction that changes no state, and publishes the new version of the db.
     std::function<Status(bolt::WriteTx& tx)> commit;
   };
@@ -39,6 +41,8 @@ class FileShrinker {
   Duration step(bolt::Db& db);
   // A flush was committed.
   void on_flush() { flushed_ = now(); }
+  // Another job has committed without a change of state. A copy must not meet a second such commit.
+  void on_other_commit() { committed_ = now(); }
   // Another file has replaced the db.
   void on_new_db() { place_ = {}; }
   bool is_near_quota(const bolt::Db& db) const { return space_.is_nearly_full(db.size_bytes()); }

@@ -1,5 +1,7 @@
 #include "node/maintenance/free_page_search.h"
 
+#include "node/repair/report_damage.h"
+
 namespace etcd::node {
 
 namespace {
@@ -22,6 +24,7 @@ void FreePageSearch::step(bolt::Db& db) {
   for (int i = 0; i < kPagesInSearchSlice && !is_finished_ && took < kMaxSearchSlice; ++i) {
     const Result<bool> found = db.search_free_pages(1);
     if (!found) {
+      report_fatal_damage(integrity_, "start", found.error());
       logger_.fatal("failed to find the free pages of the database",
                     {base::LogField(found.error())});
     }

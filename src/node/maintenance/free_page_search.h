@@ -3,7 +3,7 @@
 // The search only reads, mostly from the page cache, so it draws nothing from the IoBudget. After
 // each slice it pauses as long as the slice took.
 //
-// Owner: FlushStage. A damaged db ends the process.
+// Owner: FlushStage. It checks each page against its sum, and a damaged db ends the process.
 #pragma once
 
 #include <chrono>
@@ -11,12 +11,14 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "bolt/db.h"
+#include "node/repair/integrity.h"
 
 namespace etcd::node {
 
 class FreePageSearch {
  public:
-  FreePageSearch(base::Clock& clock, base::Logger& logger) : clock_(clock), logger_(logger) {}
+  FreePageSearch(base::Clock& clock, base::Logger& logger, Integrity& integrity)
+      : clock_(clock), logger_(logger), integrity_(integrity) {}
 
   // Call it before the first transaction of `db`, which would otherwise wait for the whole search.
   void begin(bolt::Db& db);
@@ -29,6 +31,7 @@ class FreePageSearch {
  private:
   base::Clock& clock_;
   base::Logger& logger_;
+  Integrity& integrity_;
   bool is_finished_ = false;
   std::chrono::nanoseconds due_{};
 };

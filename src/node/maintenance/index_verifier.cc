@@ -7,6 +7,7 @@
 #include "base/plant.h"
 #include "mvcc/index_comparison.h"
 #include "node/maintenance/index_files.h"
+#include "node/repair/report_damage.h"
 
 namespace etcd::node {
 
@@ -50,6 +51,7 @@ void IndexVerifier::run_slice(std::unique_ptr<Progress> progress) {
     took_ns = with_.clock.monotonic_ns() - begun_ns;
     if (!matches) {
       discard_index_files();
+      report_fatal_damage(with_.integrity, "index", matches.error());
       with_.logger.fatal("the database is damaged or differs from its index file",
                          {base::LogField(matches.error()),
                           {"what-to-do",

@@ -18,6 +18,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "node/inboxes.h"
+#include "node/repair/integrity.h"
 #include "node/worker.h"
 
 namespace etcd::node {
@@ -32,6 +33,7 @@ class IndexVerifier {
     Inboxes& inboxes;  // The apply stage gets IndexVerified.
     base::Clock& clock;
     base::Logger& logger;
+    Integrity& integrity;
   };
 
   // `machine` has just been opened. Begins the comparison if its store needs one.

@@ -51,6 +51,7 @@ Result<std::unique_ptr<SingleNode>> SingleNode::open(base::CrashFs& disk, const 
   node.start.machine.store = options.store;
   node.auto_compaction = options.auto_compaction;
   node.hashes = options.hashes;
+  node.scrub = options.scrub;
   node.index = options.index;
   node.start.uses_index_files = options.uses_index_files;
   node.apply.checkpoints.snapshot_count = options.snapshot_count;

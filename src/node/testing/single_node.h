@@ -57,6 +57,7 @@ class SingleNode {
     std::vector<std::string> other_members = {};  // in the initial cluster; nobody answers for them
     bool force_new_cluster = false;
     Contact::ActiveSince active_since_ns = {};  // of those others
+    Scrub::Options scrub = {};
     // By default the budget is so large that background work never has to pause.
     IoController::Options background_io = {.min_bytes_per_s = std::uint64_t{1} << 60};
   };

@@ -44,7 +44,7 @@ inline SeenEvent decode_event(std::string_view bytes) {
 
 // One call of a sink.
 struct Seen {
-  enum class What { kEvents, kCompacted, kProgress };
+  enum class What { kEvents, kCompacted, kProgress, kDamaged };
   What what;
   std::int64_t id;
   std::int64_t revision;
@@ -55,6 +55,7 @@ struct Seen {
   std::string text() const {
     std::string out = std::to_string(id);
     if (what == What::kCompacted) return out + " compacted " + std::to_string(revision);
+    if (what == What::kDamaged) return out + " damaged";
     if (what == What::kProgress) return out + " progress " + std::to_string(revision);
     out += "@" + std::to_string(revision) + ":";
     for (const SeenEvent& event : events) out += event.is_delete ? " -" + event.key : " +" + event.key + "=" + event.value;
@@ -78,6 +79,9 @@ class KeepingSink : public Sink {
     EXPECT_EQ(joined, delivery.events.shared().view());
     EXPECT_FALSE(one.events.empty());
     return keep(std::move(one));
+  }
+  void on_damaged(WatchId id, const Error&) override {
+    keep({Seen::What::kDamaged, id.value, 0, {}});
   }
   bool on_compacted(WatchId id, Revision compact_revision) override {
     return keep({Seen::What::kCompacted, id.value, compact_revision.value, {}});
@@ -104,7 +108,8 @@ class KeepingSink : public Sink {
 
  private:
   bool keep(Seen one) {
-    EXPECT_TRUE(takes_ || one.what == Seen::What::kCompacted) << "given more than it said it takes: " << one.text();
+    EXPECT_TRUE(takes_ || one.what == Seen::What::kCompacted || one.what == Seen::What::kDamaged)
+        << "given more than it said it takes: " << one.text();
     seen.push_back(std::move(one));
     takes_ = seen.size() < room_;
     return takes_;
