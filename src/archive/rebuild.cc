@@ -13,6 +13,7 @@
 #include "archive/zstd.h"
 #include "base/big_endian.h"
 #include "base/sha256.h"
+#include "bolt/all_sums.h"
 #include "bolt/check.h"
 #include "bolt/compacted_copy.h"
 #include "bolt/db.h"
@@ -147,6 +148,7 @@ Status Rebuild::apply_log() {
   // A new file needs no sync before it is whole. An earlier copy must survive a power loss.
   TRY_ASSIGN(const auto db,
              bolt::Db::open_existing(wanted_.files, db_path_, {.no_sync = !wanted_.is_begun}));
+  if (!wanted_.is_begun) TRY(bolt::add_all_sums(*db));
   TRY(read_state(db->begin_read()));
   if (wanted_.is_begun) find_files(state_.index);
   for (const LogFile* file : files_) {

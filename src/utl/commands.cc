@@ -9,6 +9,7 @@
 #include "cli/product.h"
 #include "cluster/version.h"
 #include "utl/archive_commands.h"
+#include "utl/check_command.h"
 #include "utl/data_folder.h"
 #include "utl/db_lock.h"
 #include "utl/defragment.h"
@@ -35,10 +36,25 @@ tl::unexpected<cli::Failure> failure(const Error& error) {
   return cli::failed(cli::kExitError, text_of(error));
 }
 
+cli::Flag checksums_flag(Settings& settings) {
+  return {
+      .name = "checksums",
+      .value = &settings.checksums,
+      .help = "enforce, or warn: use pages whose checksum does not match, to rescue a last copy",
+      .choices = {"enforce", "warn"}};
+}
+
+Result<bolt::OnMismatch> on_mismatch_of(const Settings& settings, const World& world) {
+  if (settings.checksums == "enforce") return bolt::OnMismatch();
+  if (settings.checksums == "warn") return bolt::log_mismatches(world.log);
+  return fail(Errc::kInvalid, "--checksums must be enforce or warn");
+}
+
 Result<bolt::ReadTx> read_db(const std::string& path, const Settings& settings,
                              const World& world) {
   TRY(world.files.file_size(path));
-  const auto open = [&] { return bolt::read_file(world.files, path); };
+  TRY_ASSIGN(const bolt::OnMismatch on_mismatch, on_mismatch_of(settings, world));
+  const auto open = [&] { return bolt::read_file(world.files, path, on_mismatch); };
   auto db = open_once_unlocked(open, settings.lock_timeout, world.progress);
   if (db || db.error().code != Errc::kCorrupt) return db;
   return fail(Errc::kCorrupt, "invalid database (" + db.error().detail + ")");
@@ -87,6 +103,8 @@ Outcome run_restore(const Arguments& arguments, const Settings& given, const Wor
   if ((flags.revision_bump > 0) != flags.mark_compacted) {
     return cli::bad_arguments("--mark-compacted required if --revision-bump > 0");
   }
+  const auto on_mismatch = on_mismatch_of(given, world);
+  if (!on_mismatch) return failure(on_mismatch.error());
   const Status prepared = host.prepare_snapshot(arguments[0]);
   if (!prepared) return failure(prepared.error());
   const auto cluster = new_cluster(flags, world);
@@ -94,6 +112,7 @@ Outcome run_restore(const Arguments& arguments, const Settings& given, const Wor
   RestoreOptions options{
       .snapshot = arguments[0],
       .check_digest = !flags.skip_hash_check,
+      .on_mismatch = *on_mismatch,
       .data_folder = settings.data_folder.empty() ? flags.name + ".etcd" : settings.data_folder,
       .wal_folder = flags.wal_folder,
       .revision_bump = flags.revision_bump,
@@ -110,7 +129,9 @@ Outcome run_defrag(const Settings& settings, const World& world) {
   const std::string& folder = settings.data_folder;
   const Status done = [&]() -> Status {
     TRY(world.files.file_size(apply::db_path(snap_folder_of(folder))));
-    return defragment(world.files, folder, settings.lock_timeout, world.log, world.progress);
+    TRY_ASSIGN(const bolt::OnMismatch on_mismatch, on_mismatch_of(settings, world));
+    return defragment(world.files, folder, settings.lock_timeout, world.log, world.progress,
+                      on_mismatch);
   }();
   if (done) return {};
   return cli::failed(cli::kExitError, "Failed to defragment etcd data[" + folder + "] (" +
@@ -179,6 +200,7 @@ Command restore_command(Settings& settings, const World& world) {
                 {.name = "mark-compacted",
                  .value = &flags.mark_compacted,
                  .help = "mark older revisions as compacted; required with --bump-revision"},
+                checksums_flag(settings),
                 settings_from_flag(settings)},
       .run = [&](const Arguments& arguments) { return run_restore(arguments, settings, world); }};
 }
@@ -190,6 +212,7 @@ Command snapshot_command(Settings& settings, const World& world) {
               restore_command(settings, world),
               {.use = "status <filename>",
                .summary = "Prints hash, revision, number of keys, size and version of a snapshot",
+               .flags = {checksums_flag(settings)},
                .run = [&](const Arguments& arguments) {
                  return show_status(arguments, settings, world);
                }}}};
@@ -200,7 +223,8 @@ Command hashkv_command(Settings& settings, const World& world) {
           .summary = "Prints a hash of all keys and their history in a db or snapshot",
           .flags = {{.name = "rev",
                      .value = &settings.hash_revision,
-                     .help = "hash the state of this revision; 0: the latest"}},
+                     .help = "hash the state of this revision; 0: the latest"},
+                    checksums_flag(settings)},
           .run = [&](const Arguments& arguments) { return show_hash(arguments, settings, world); }};
 }
 
@@ -210,7 +234,8 @@ Command defrag_command(Settings& settings, const World& world) {
           .flags = {{.name = "data-dir",
                      .value = &settings.data_folder,
                      .help = "data folder of the stopped member",
-                     .is_required = true}},
+                     .is_required = true},
+                    checksums_flag(settings)},
           .run = [&](const Arguments&) { return run_defrag(settings, world); }};
 }
 
@@ -254,6 +279,7 @@ cli::Program program(Settings& settings, const World& world) {
                    cli::completion_command("etcdutl"),
                    migrate_command(settings, world),
                    archive_command(settings, world),
+                   check_command(settings, world),
                    space_command(settings, world)};
   return {.root = std::move(root), .describes_commands = false};
 }

@@ -63,6 +63,8 @@ struct Settings {
     bool has_token = false;
   } host;
 
+  std::string checksums = "enforce";  // or "warn"
+  std::string checked_wal_folder;
   std::int64_t hash_revision = 0;
   std::string target_version;
   bool force = false;

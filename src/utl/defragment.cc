@@ -9,6 +9,7 @@
 #include "bolt/db.h"
 #include "cli/keep_owner.h"
 #include "node/db_exchange.h"
+#include "node/maintenance/index_files.h"
 #include "utl/data_folder.h"
 #include "utl/db_lock.h"
 
@@ -46,14 +47,17 @@ std::string readable(std::int64_t bytes) {
 }  // namespace
 
 Status defragment(base::FileSystem& files, const std::string& data_folder,
-                  base::Duration lock_timeout, base::Logger& log, const Progress& progress) {
+                  base::Duration lock_timeout, base::Logger& log, const Progress& progress,
+                  const bolt::OnMismatch& on_mismatch) {
   const std::int64_t begun_ns = base::system_clock().monotonic_ns();
   const std::string snap_folder = snap_folder_of(data_folder);
   const std::string path = apply::db_path(snap_folder);
-  const bolt::Options options;
+  const bolt::Options options{.on_mismatch = on_mismatch};
   const auto open = [&] { return bolt::Db::open_existing(files, path, options); };
   TRY_ASSIGN(const auto db, open_once_unlocked(open, lock_timeout, progress));
   TRY(db->load_freelist());
+  // The index file has the sums of the records as they were.
+  if (on_mismatch) node::remove_other_index_files(files, snap_folder, 0, log);
   const Sizes before(*db);
   log.info("defragmenting", {{"path", path},
                              {"current-db-size-bytes", before.total},

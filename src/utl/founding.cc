@@ -8,6 +8,7 @@
 #include "apply/bootstrap.h"
 #include "apply/db_meta.h"
 #include "base/big_endian.h"
+#include "bolt/all_sums.h"
 #include "bolt/db.h"
 #include "bolt/schema.h"
 #include "cluster/v2_store.h"
@@ -89,6 +90,7 @@ void log_members(const cluster::Bootstrap& cluster, base::Logger& log) {
 
 Status found_db(base::FileSystem& files, const std::string& db_path, const DbFounding& founding) {
   TRY_ASSIGN(const auto db, bolt::Db::open_existing(files, db_path, {}));
+  TRY(bolt::add_all_sums(*db));
   TRY_ASSIGN(bolt::WriteTx tx, db->begin_write());
   TRY_ASSIGN(bolt::Bucket * keys, existing_bucket(tx, schema::kKey));
   TRY_ASSIGN(bolt::Bucket * meta, existing_bucket(tx, schema::kMeta));

@@ -10,6 +10,8 @@
 #include "apply/snapshot.h"
 #include "base/go_text.h"
 #include "base/new_folders.h"
+#include "bolt/compacted_copy.h"
+#include "bolt/read_file.h"
 #include "utl/data_folder.h"
 #include "utl/founding.h"
 #include "utl/snapshot_copy.h"
@@ -63,6 +65,7 @@ class Restore {
                    {.from = options_.snapshot, .to = db, .check_digest = options_.check_digest},
                    progress_);
   }
+  Status renew_sums(const std::string& db) const;
   Status put_in_place();
   Status lock_old_member();
   Status set_owners(const std::function<Status(const std::string&)>& set_owner) const;
@@ -120,6 +123,7 @@ Status Restore::build() {
   TRY(base::make_durable_folder(files_, snap));
   const std::string db = apply::db_path(snap);
   TRY(options_.make_db ? options_.make_db(db) : copy_snapshot(db));
+  if (options_.on_mismatch) TRY(renew_sums(db));
   if (replacement_ != nullptr && replacement_->check_db) TRY(replacement_->check_db(db));
   TRY(found_db(files_, db,
                {.cluster = cluster_,
@@ -130,6 +134,14 @@ Status Restore::build() {
   TRY(found_log(files_, snap, built_wal_, cluster_));
   TRY(progress_(1, 1));
   return replacement_ != nullptr ? replace_old_member() : put_in_place();
+}
+
+Status Restore::renew_sums(const std::string& db) const {
+  const std::string copy = db + ".tmp.rescue";
+  TRY_ASSIGN(const bolt::ReadTx damaged, bolt::read_file(files_, db, options_.on_mismatch));
+  TRY(bolt::copy_compacted(files_, copy, damaged));
+  TRY(files_.rename(copy, db));
+  return files_.sync_directory(base::parent_path(db));
 }
 
 Status Restore::put_in_place() {

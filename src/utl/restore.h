@@ -14,6 +14,7 @@
 #include "base/ids.h"
 #include "base/log.h"
 #include "base/result.h"
+#include "bolt/page_sums.h"
 #include "cluster/bootstrap.h"
 #include "utl/folder_swap.h"
 #include "utl/progress.h"
@@ -37,6 +38,8 @@ struct RestoreOptions {
   // Writes the db to the new file at `path`, instead of copying the snapshot's.
   std::function<Status(const std::string& path)> make_db = {};
   bool check_digest = true;
+  // If it is set, the db is copied once more in spite of damage, and gets new sums.
+  bolt::OnMismatch on_mismatch = {};
   std::string data_folder = {};              // must not exist, or be empty
   std::string wal_folder = {};               // must not exist; empty: <data_folder>/member/wal
   std::uint64_t revision_bump = 0;           // as in utl/founding.h
