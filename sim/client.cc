@@ -161,6 +161,7 @@ void Client::read(const CallRef& call) {
   call->member->run([&](node::LocalNode& node) {
     const mvcc::ReadViewRef view = node.view();
     const auto found = view->find(key_name(call->key));
+    if (!found && call->member->has_damaged_db()) return failed(call, found.error());
     if (!found) return service_.around.violation(*call->member, "can't read a key: " + describe(found.error()));
     Operation& operation = service_.history.operation(call->number);
     std::optional<std::string>& text = found_[call->key];
@@ -187,6 +188,7 @@ void Client::look_back(Member& member, int key) {
     const std::int64_t revision = low + static_cast<std::int64_t>(rng_.below(static_cast<std::uint64_t>(view->revision().value - low + 1)));
     const std::string name = key_name(key);
     const auto result = mvcc::range(*view, {.key = name, .revision = Revision(revision)});
+    if (!result && member.has_damaged_db()) return;
     if (!result) return service_.around.violation(member, "can't read the past: " + describe(result.error()));
     PastRead read{key, revision, 0};
     if (!result->kvs.empty()) {

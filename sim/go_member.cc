@@ -7,6 +7,7 @@
 #include "base/wire.h"
 #include "bolt/db.h"
 #include "bolt/schema.h"
+#include "bolt/testing/foreign_writer.h"
 #include "wal/testing/go_log.h"
 #include "wal/wal.h"
 
@@ -34,6 +35,20 @@ void make_db_with_stranger(base::CrashFs& disk, const std::string& snap_folder) 
   CHECK(members && (*members)->put(cluster::to_hex(kStranger), cluster::member_json(stranger)) &&
         tx->commit());
   disk.sync_all();
+}
+
+void drop_page_sums(base::CrashFs& disk, const std::string& db_path, base::Rng& rng) {
+  constexpr std::size_t kPageBytes = 4096;
+  const std::string before = disk.exists(db_path) ? disk.contents(db_path) : std::string();
+  if (!bolt::is_whole(before) || bolt::newest_meta_of(before).root_sum == bolt::kNoSum) return;
+  std::string after = before;
+  bolt::drop_sums(after, rng.one_in(2) ? after.size() : rng.below(4));
+  const auto file = disk.open(db_path, base::OpenMode::kReadWrite);
+  if (!file || !(*file)->sync()) return;
+  for (std::size_t at = 0; at < after.size(); at += kPageBytes) {
+    const std::string_view page = std::string_view(after).substr(at, kPageBytes);
+    if (before.compare(at, kPageBytes, page) != 0) disk.corrupt(db_path, at, page);
+  }
 }
 
 raft::Message legacy_proposal(MemberId leader) {

@@ -24,6 +24,8 @@ std::vector<MemberId> without_stranger(std::vector<MemberId> members);
 
 // Makes the db of a member that has not been started yet, with nothing in it but the stranger.
 void make_db_with_stranger(base::CrashFs& disk, const std::string& snap_folder);
+// Takes the sums from some or all pages of a stopped member's db, as Go's writes do.
+void drop_page_sums(base::CrashFs& disk, const std::string& db_path, base::Rng& rng);
 
 // A proposal of etcd 3.5 on its way to the leader.
 raft::Message legacy_proposal(MemberId leader);

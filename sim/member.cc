@@ -111,6 +111,7 @@ node::NodeOptions Member::options() {
   options.start.db.growth_bytes = 64 << 10;
   options.start.db.no_sync = PLANTED(db_commits_are_not_durable);
   options.space.spare_bytes = 64 << 10;
+  if (!runs_without_index_files()) options.scrub.interval = std::chrono::seconds(3);
   options.start.machine.quota_bytes = profile.quota_bytes * (number() % 2 == 1 ? 1 : 4);
   options.space.quota_bytes = static_cast<std::uint64_t>(options.start.machine.quota_bytes);
   options.start.machine.store.compaction_deletes_per_flush = profile.compaction_deletes;
@@ -152,6 +153,8 @@ void Member::start() {
   step_at_.fill(0);
   faulted_ = false;
   check_db_file();
+  if (runs_without_index_files() && !has_damaged_db_)
+    drop_page_sums(disk_, "/data/member/snap/db", rng_);
   disk_.set_fault_rule([this](const base::FileOperation& operation) { return fault(operation); });
   note("starts", life_);
   put_back_index_files();

@@ -118,6 +118,7 @@ class Member : public node::Transport {
   void damage_log();
   // The caller has damaged its db while it was down. It may start, and then has to notice.
   void expect_damaged_db() { damaged_ = has_damaged_db_ = true; }
+  bool has_damaged_db() const { return has_damaged_db_; }
   void heal();
   // A member that has been told of its removal, or has none any more, stays down.
   void remove() { removed_ = true; }

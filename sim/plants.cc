@@ -47,6 +47,10 @@ void say(int out, const std::string& text) { (void)!::write(out, text.data(), te
 Scene scene_that_shows(std::string_view name) {
   if (name == "ends_the_alarm_of_another_member") return Scene::kOneDbStaysFull;
   if (name == "pauses_count_against_others") return Scene::kSuspendedHost;
+  if (name == "rewrites_a_damaged_page" || name == "moves_a_page_unchecked" ||
+      name == "sends_a_snapshot_unchecked" || name == "scrubs_the_cache") {
+    return Scene::kRottingDb;
+  }
   if (name == "installs_a_db_before_it_reads_it") return Scene::kDamagedSnapshot;
   if (name == "keeps_an_index_file_that_does_not_fit" || name == "trusts_the_db_under_its_index") {
     return Scene::kDamageUnderIndexFile;
@@ -92,6 +96,7 @@ std::vector<std::string_view> planted_bugs() {
           "leaders_snapshot_is_not_recorded",
           "lessor_recovered_after_the_key_store",
           "members_compact_differently",
+          "moves_a_page_unchecked",
           "new_leaders_trust_old_clocks",
           "nobody_is_judged",
           "old_permissions_count",
@@ -105,7 +110,10 @@ std::vector<std::string_view> planted_bugs() {
           "renews_what_has_expired",
           "requests_of_etcd_35_are_refused",
           "revokes_without_its_term",
+          "rewrites_a_damaged_page",
           "saves_a_trimmed_index",
+          "scrubs_the_cache",
+          "sends_a_snapshot_unchecked",
           "strangers_in_the_db_vote",
           "the_index_of_a_received_db_is_lost",
           "trusts_the_db_under_its_index",

@@ -133,6 +133,10 @@ void draw_stage(Draw& draw, Profile& profile, Scene scene) {
   profile.clock_drift_ppm = std::min<std::uint64_t>(profile.clock_drift_ppm, 1000);
   profile.trouble_every_ns = profile.act_every_ns = 1000 * kSecond;
   profile.duration_ns = 10 * kSecond;
+  if (scene == Scene::kRottingDb && draw.one_in(3)) {
+    draw_small_quota(draw, profile);  // With such values, pages move after a compaction.
+    profile.quota_bytes = 0;
+  }
   if (scene == Scene::kOneDbStaysFull || scene == Scene::kShrinkUnderSnapshots) {
     draw_small_quota(draw, profile);
     if (scene == Scene::kShrinkUnderSnapshots) profile.quota_bytes = 0;
@@ -203,6 +207,7 @@ Profile draw_scene(std::uint64_t seed, Scene scene) {
   draw_stage(draw, profile, scene);
   // Go's etcd has no index files, and cannot notice a lost record.
   profile.go_members = draw.one_in(2) && scene != Scene::kDamageUnderIndexFile;
+  if (scene == Scene::kRottingDb) profile.go_members = false;  // They write pages without sums.
   profile.archive = draw.one_in(4);
   profile.index_revisions = static_cast<std::int64_t>(draw.between(5, 200));
   profile.compaction_deletes = draw.one_in(4) ? draw.between(1, 4) : 1000;
@@ -252,7 +257,8 @@ std::string describe(const Profile& profile) {
                                                        ", a damaged snapshot",
                                                        ", damage under an index file",
                                                        ", a log falls behind",
-                                                       ", the leader's disk stays slow"};
+                                                       ", the leader's disk stays slow",
+                                                       ", a db rots"};
   char text[400];
   std::snprintf(text, sizeof text, "seed %llu%s: %d members, %d clients on %d keys for %.0f s, snapshots every %llu entries, trouble every %.1f s",
                 static_cast<unsigned long long>(profile.seed), kSceneNames[static_cast<std::size_t>(profile.scene)], profile.members, profile.clients, profile.keys,

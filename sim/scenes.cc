@@ -44,6 +44,7 @@ void World::play_scene() {
     case Scene::kOneDbStaysFull: return one_db_stays_full();
     case Scene::kShrinkUnderSnapshots: return shrink_under_snapshots();
     case Scene::kSuspendedHost: return suspend_host();
+    case Scene::kRottingDb: return rotting_db();
     case Scene::kDamagedSnapshot: return damaged_snapshot();
     case Scene::kDamageUnderIndexFile: return damage_under_index_file();
     case Scene::kLogFallsBehind: return log_falls_behind();

@@ -46,6 +46,9 @@ TEST(Scenes, AnswersEveryRequestAfterTheHostWasSuspended) {
 TEST(Scenes, RefusesADamagedSnapshot) {
   play(Scene::kDamagedSnapshot);
 }
+TEST(Scenes, NoticesThatADbRots) {
+  play(Scene::kRottingDb);
+}
 TEST(Scenes, FindsDamageUnderAnIndexFile) {
   play(Scene::kDamageUnderIndexFile);
 }

@@ -32,6 +32,8 @@
 
 namespace etcd::sim {
 
+class SoundRecords;
+
 // What happened in a world.
 struct Counts {
   std::uint64_t operations = 0;
@@ -139,6 +141,8 @@ class World {
   void shrink_under_snapshots();
   void suspend_host();
   void damaged_snapshot();
+  void rotting_db();
+  void check_copies(Member& member, const std::shared_ptr<const SoundRecords>& sound);
   void damage_under_index_file();
   void log_falls_behind();
   void leader_disk_stays_slow();
