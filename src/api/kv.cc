@@ -66,12 +66,14 @@ void Kv::range_now(rpc::UnaryCall call, const apply::RangeRequest& request) {
   if (const Status may = callers_.check_read(call.info(), request.key, request.range_end); !may) {
     return replies_.answer(std::move(call), RequestType::kRange, fail(may.error()));
   }
-  const mvcc::RangeOptions options = apply::range_options(request);
+  mvcc::RangeOptions options = apply::range_options(request);
+  options.max_bytes = long_reads_.max_bytes_on_loop();
   if (is_long(context_, *view, options)) return long_reads_.run(std::move(call), request);
   const std::int64_t begun_ns = context_.clock.monotonic_ns();
   auto result = mvcc::range(*view, options);
   const std::size_t bytes = result ? LargeRange::bytes_of(*result) : 0;
-  if (long_reads_.takes(bytes)) return long_reads_.run(std::move(call), request);
+  const bool is_too_large = !result && result.error().code == Errc::kRequestTooLarge;
+  if (is_too_large || long_reads_.takes(bytes)) return long_reads_.run(std::move(call), request);
   context_.metrics.observe_range(result.has_value(), context_.clock.monotonic_ns() - begun_ns);
   if (!result) return replies_.answer(std::move(call), RequestType::kRange, fail(result.error()));
   if (result->count == 0 && !request.serializable && context_.progress_on_read.has_listeners()) {

@@ -43,6 +43,10 @@ class LongReads {
 
   // Few keys may be many bytes. False also where there is no thread for it.
   bool takes(std::size_t answer_bytes) const { return context_.options.read_elsewhere && answer_bytes > kBytesOnLoop; }
+  // Returns how many bytes of records a Range may read on the loop.
+  std::size_t max_bytes_on_loop() const {
+    return context_.options.read_elsewhere ? kBytesOnLoop : mvcc::RangeOptions().max_bytes;
+  }
   // The keys of its compares and of the ranges in both branches count together: which branch is taken takes reading to know. It has passed check_txn.
   bool takes(const mvcc::ReadView& view, const apply::TxnRequest& request) const;
   // On the call's loop. `request` looks into the call's bytes. The newest view at the time of reading is read, if the caller may read it then.

@@ -68,7 +68,8 @@ Result<Applied> StateMachine::apply_normal(const raft::Entry& entry, const Apply
                   .applied = applied};
   Result<Rope> response = execute_within_limits(decoded->request, call);
   // A record that the request needs is damaged, in this member's db alone.
-  if (!response && response.error().code == Errc::kCorrupt) return fail(response.error());
+  has_met_damage_ = !response && response.error().code == Errc::kCorrupt;
+  if (has_met_damage_) return fail(response.error());
   applied.operation = operation_name(decoded->request);
   applied.succeeded = response.has_value() || response.error().code == Errc::kCompacted;
   if (options.wants_reply || !applied.succeeded) applied.reply = Reply{std::move(response)};

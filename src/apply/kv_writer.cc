@@ -24,21 +24,22 @@ Status KvWriter::commit() {
   return damage_;
 }
 
-std::string_view KvWriter::read(RevisionPair revision) {
-  return or_note_damage(txn_.read(revision));
+std::string_view KvWriter::read(const mvcc::KeyState& state) {
+  return or_note_damage(txn_.read(state));
 }
 
 std::optional<KvWriter::Previous> KvWriter::previous(std::string_view key) {
   const auto state = txn_.state(key);
   if (!state) return std::nullopt;
-  const std::string_view bytes = read(state->modified);
+  const std::string_view bytes = read(*state);
   return Previous{bytes, or_note_damage(mvcc::decode_key_value(bytes))};
 }
 
 Rope KvWriter::put(const PutRequest& request, ResponseHeader header) {
   std::optional<Previous> before;
   if (request.prev_kv || request.ignore_value || request.ignore_lease) {
-    before = previous(request.key);
+    const bool is_needed = wants_responses_ || request.ignore_value || request.ignore_lease;
+    if (is_needed) before = previous(request.key);
     ++counts_.ranges;
     ++looks_before_puts_;
   }

@@ -50,7 +50,7 @@ class KvWriter {
   base::Rope range(const RangeRequest& request, ResponseHeader header);
   base::Rope run_op(const TxnRequest& request, const TxnOp& op);
   std::optional<Previous> previous(std::string_view key);
-  std::string_view read(RevisionPair revision);
+  std::string_view read(const mvcc::KeyState& state);
   template <typename Value>
   Value or_note_damage(Result<Value> result);
 

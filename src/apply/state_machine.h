@@ -116,6 +116,9 @@ class StateMachine {
   // state, since the other members have applied the entry.
   Result<Applied> apply(const raft::Entry& entry, const ApplyOptions& options);
 
+  // Returns whether the last error of apply() was caused by the db, and not by the entry.
+  bool has_met_damage() const { return has_met_damage_; }
+
   LogIndex applied() const { return state_.applied; }
   Term applied_term() const { return state_.term; }
   // The last entry that was given to apply(), or the snapshot that the log begins with.
@@ -186,6 +189,8 @@ class StateMachine {
   // Parts, for the primary's duties and for questions.
 
   lease::Lessor& lessor() { return state_.lessor; }
+  const lease::Lessor& lessor() const { return state_.lessor; }
+  const auth::Store& auth() const { return state_.auth; }
   const cluster::Cluster& cluster() const { return state_.cluster; }
   mvcc::Store& store() { return *state_.store; }
   const mvcc::Store& store() const { return *state_.store; }
@@ -265,6 +270,7 @@ class StateMachine {
   LogIndex cut_;  // applied() at the last take_flush()
   DeltaBegin delta_begin_;
   std::vector<Revision> revisions_of_others_;  // The next delta gets them.
+  bool has_met_damage_ = false;
   bool flushing_ = false;
   bool storage_version_changed_ = false;  // since the last cut
   std::size_t flushing_bytes_ = 0;        // of the other buckets, in the flush under way

@@ -195,8 +195,35 @@ TEST(StateMachine, WhatNeedsADamagedRecordIsNotPassedOver) {
     const auto applied = replica.machine().apply(replica.next_entry(raft::EntryType::kNormal, request), {});
     ASSERT_FALSE(applied);
     EXPECT_EQ(applied.error().code, Errc::kCorrupt);
+    EXPECT_TRUE(replica.machine().has_met_damage());
   }
   EXPECT_EQ(replica.machine().applied(), LogIndex(1));
+}
+
+TEST(StateMachine, TakesNoDecisionFromAValueWithAFlippedBit) {
+  PutRequest keeping;
+  keeping.key = "a";
+  keeping.ignore_value = true;
+  PutRequest replacing;
+  replacing.key = "a";
+  replacing.prev_kv = true;
+  const std::string compare =
+      testing::TxnBuilder().compare(testing::compare_value("a", "sound value")).bytes();
+  const std::string with_previous =
+      encode_internal(1, RequestKind::kPut, testing::encode(replacing));
+  const auto applies = [](const std::string& request, const ApplyOptions& options) {
+    Replica replica;
+    replica.apply_normal(put_text("a", "sound value")).value();
+    replica.settle();
+    replica.disk().corrupt("/db", replica.disk().contents("/db").find("sound value"), "r");
+    const bool is_applied = replica.apply_normal(request, options).has_value();
+    EXPECT_EQ(replica.machine().has_met_damage(), !is_applied);
+    return is_applied;
+  };
+  EXPECT_FALSE(applies(encode_internal(1, RequestKind::kPut, testing::encode(keeping)), {}));
+  EXPECT_FALSE(applies(encode_internal(1, RequestKind::kTxn, compare), {}));
+  EXPECT_FALSE(applies(with_previous, {.wants_reply = true}));
+  EXPECT_TRUE(applies(with_previous, {.wants_reply = false}));
 }
 
 // Kubernetes compares the revision of each object before it writes. That must not wait for the

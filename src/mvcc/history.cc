@@ -28,7 +28,7 @@ KeyChange next_put(const KeyChange* before, RevisionPair revision, std::uint32_t
 }
 
 std::size_t History::bytes(std::uint32_t capacity) {
-  return sizeof(History) + capacity * sizeof(Entry);
+  return sizeof(History) + capacity * (sizeof(Entry) + sizeof(std::uint32_t));
 }
 
 History* History::make(std::uint64_t born, std::uint32_t capacity) {
@@ -43,8 +43,10 @@ KeyState History::state_of(std::uint32_t index) const {
   const Entry& entry = entries()[index];
   const std::uint32_t puts_before = index - entry.generation;
   const RevisionPair modified = entry.id().revision;
-  if (entry.generation > 0) return {modified, entries()[entry.generation].main, 1 + puts_before};
-  return {modified, base_created_, add_wrapping(base_version_, puts_before)};
+  const std::uint32_t sum = sums()[index];
+  if (entry.generation > 0)
+    return {modified, entries()[entry.generation].main, 1 + puts_before, sum};
+  return {modified, base_created_, add_wrapping(base_version_, puts_before), sum};
 }
 
 KeyChange History::change(std::uint32_t index) const {
@@ -68,12 +70,14 @@ void History::set(std::uint32_t index, const KeyChange& change) {
                       .tombstone = change.tombstone ? 1u : 0u,
                       .generation = begins ? index : before->generation,
                       .total_value_bytes = bytes_before + change.value_bytes};
+  sums()[index] = change.state.sum;
 }
 
 void History::copy(const History& other, std::uint32_t count) {
   base_created_ = other.base_created_;
   base_version_ = other.base_version_;
   std::copy_n(other.entries(), count, entries());
+  std::copy_n(other.sums(), count, sums());
 }
 
 std::optional<std::uint32_t> HistoryView::find(Revision at) const {

@@ -34,6 +34,7 @@ struct KeyState {
   RevisionPair modified;
   Revision created;
   std::int64_t version = 0;
+  std::uint32_t sum = 0;  // This is the record_sum() of the put at `modified`.
 
   friend bool operator==(const KeyState&, const KeyState&) = default;
 };
@@ -54,7 +55,7 @@ inline std::int64_t add_wrapping(std::int64_t a, std::int64_t b) {
 }
 
 // The change that a put or a deletion at `revision` makes; `before` is the key's newest change
-// until then, nothing for a new key.
+// until then, nothing for a new key. The caller fills in the sum of a put.
 KeyChange next_put(const KeyChange* before, RevisionPair revision, std::uint32_t value_bytes,
                    LeaseId lease = {});
 inline KeyChange next_tombstone(RevisionPair revision) {
@@ -95,6 +96,11 @@ class History {
   History(std::uint64_t born, std::uint32_t capacity) : born_(born), capacity_(capacity) {}
   const Entry* entries() const { return reinterpret_cast<const Entry*>(this + 1); }
   Entry* entries() { return reinterpret_cast<Entry*>(this + 1); }
+  // The sums follow the entries, since an Entry with a sum would need padding.
+  const std::uint32_t* sums() const {
+    return reinterpret_cast<const std::uint32_t*>(entries() + capacity_);
+  }
+  std::uint32_t* sums() { return reinterpret_cast<std::uint32_t*>(entries() + capacity_); }
 
   std::uint64_t born_;
   std::uint32_t capacity_;

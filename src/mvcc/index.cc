@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "mvcc/index_branch.h"
 #include "mvcc/packed_leaf.h"
+#include "mvcc/record_sum.h"
 
 namespace etcd::mvcc {
 namespace {
@@ -71,6 +72,7 @@ Index::~Index() {
 void Index::clear() {
   free_tree(std::exchange(root_, PackedLeaf::pack(building(), {})));
   key_count_ = 0;
+  digest_ = 0;
 }
 
 void Index::retire_all() {
@@ -125,20 +127,27 @@ void Index::replace_leaf(Path& path, PackedLeaf* leaf) {
 }
 
 std::optional<KeyState> Index::put(std::string_view key, RevisionPair revision,
-                                   std::size_t value_bytes, LeaseId lease) {
+                                   std::size_t value_bytes, LeaseId lease,
+                                   const WriteRecord& write_record) {
   constexpr std::size_t kMost = std::numeric_limits<std::uint32_t>::max();
   const auto value = static_cast<std::uint32_t>(std::min(value_bytes, kMost));
+  const auto change_after = [&](const KeyChange* before) {
+    KeyChange change = next_put(before, revision, value, lease);
+    if (write_record) change.state.sum = write_record(change.state);
+    return change;
+  };
   Path path = own_path(key);
   const auto [slot, exact] = path.leaf->find(key);
   if (!exact) {
     CHECK(revision.sub <= kMaxSub, revision.main, revision.sub);
-    const HistoryView history{next_put(nullptr, revision, value, lease)};
+    const HistoryView history{change_after(nullptr)};
+    digest_ += digest_share(history.newest.state.sum);
     const NodeSummary change{usage_of(key.size(), history), revision.main, kNeverDropped};
     note_change(path, change, insert(path, slot, key, history));
     return std::nullopt;
   }
   const KeyChange before = path.leaf->history(slot).newest;
-  append(path, slot, key.size(), next_put(&before, revision, value, lease));
+  append(path, slot, key.size(), change_after(&before));
   return before.tombstone ? std::nullopt : std::optional(before.state);
 }
 
@@ -156,6 +165,7 @@ void Index::append(Path& path, std::uint32_t slot, std::size_t key_size, const K
   const RevisionPair revision = change.state.modified;
   CHECK(before.newest.state.modified < revision && revision.sub <= kMaxSub,
         before.newest.state.modified.main, revision.main);
+  digest_ += digest_share(change.state.sum) - digest_share(before.newest.state.sum);
   const KeyUsage usage_before = usage_of(key_size, before);
   const HistoryView after = longer(before, change);  // may free what `before` looks at
   if (path.leaf->born != building() || !path.leaf->change(slot, after)) {

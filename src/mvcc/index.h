@@ -129,9 +129,12 @@ class Index {
   // The working state; changes show in it at once.
   IndexView view() const { return IndexView(root_); }
 
+  // Gets the key's state after a put, writes the put's record, and returns the record's sum.
+  using WriteRecord = std::function<std::uint32_t(const KeyState&)>;
   // `revision` must be above all revisions of the key. Returns the key as it was before, nothing if it did not exist.
   std::optional<KeyState> put(std::string_view key, RevisionPair revision,
-                              std::size_t value_bytes = 0, LeaseId lease = {});
+                              std::size_t value_bytes = 0, LeaseId lease = {},
+                              const WriteRecord& write_record = {});
   // The same for a deletion; the key must exist.
   void tombstone(std::string_view key, RevisionPair revision);
 
@@ -151,6 +154,8 @@ class Index {
 
   // Every key of the tree, live or not.
   std::size_t key_count() const { return key_count_; }
+  // Returns the sum of digest_share() over the live keys. Compactions do not change it.
+  std::uint64_t digest() const { return digest_; }
   // Bytes that the working state takes, the keys' own and the allocator's overhead included; walks the whole tree.
   std::size_t allocated_bytes() const;
   // Tests all invariants; a line for each broken one. For tests.
@@ -200,6 +205,7 @@ class Index {
   Reclaimer& reclaimer_;
   IndexNode* root_;
   std::size_t key_count_ = 0;
+  std::uint64_t digest_ = 0;
 };
 
 }  // namespace etcd::mvcc

@@ -11,6 +11,7 @@
 #include "mvcc/index_records.h"
 #include "mvcc/index_sort.h"
 #include "mvcc/packed_leaf.h"
+#include "mvcc/record_sum.h"
 
 namespace etcd::mvcc {
 namespace {
@@ -58,6 +59,7 @@ bool add_change(const IndexRecord& record, std::vector<KeyChange>& changes) {
   KeyChange change = next_put(before, id.revision, record.value_bytes, record.lease());
   // The changes before the first may be gone.
   if (before == nullptr) change.state = {id.revision, record.created, record.version};
+  change.state.sum = record.sum;
   changes.push_back(change);
   return true;
 }
@@ -71,6 +73,7 @@ class IndexBuilder {
 
   // Keys ascend, and so do the changes of each, of which there is at least one.
   void add(std::string_view key, std::span<const KeyChange> changes) {
+    index_.digest_ += digest_share(changes.back().state.sum);
     if (changes.size() > 1 || changes.back().tombstone) return add_trimmed(key, changes);
     // Most keys have one put and nothing else, which each compaction keeps.
     HistoryView& history = add_to_leaf(key);

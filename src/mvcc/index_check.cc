@@ -4,6 +4,7 @@
 #include "mvcc/index.h"
 #include "mvcc/index_branch.h"
 #include "mvcc/packed_leaf.h"
+#include "mvcc/record_sum.h"
 
 namespace etcd::mvcc {
 namespace {
@@ -11,9 +12,11 @@ namespace {
 // Recurses once a level of the tree.
 class Checker {
  public:
-  std::vector<std::string> check(const IndexNode& root, std::size_t key_count) {
+  std::vector<std::string> check(const IndexNode& root, std::size_t key_count,
+                                 std::uint64_t digest) {
     visit(root, 0, std::nullopt, std::nullopt);
     expect(keys_ == key_count, "key count");
+    expect(digest_ == digest, "digest");
     return std::move(faults_);
   }
 
@@ -47,6 +50,7 @@ class Checker {
     expect(leaf.is_live(slot) == !history.newest.tombstone, "live mark of a key");
     expect(history.newest.state.modified.main <= leaf.newest(), "newest change of a leaf");
     visit_history(history);
+    digest_ += digest_share(history.newest.state.sum);
     last_ = key;
   }
 
@@ -65,7 +69,9 @@ class Checker {
     if (history.newest.tombstone) return;
     const KeyChange before = history.earlier->change(earlier - 1);
     const KeyChange& newest = history.newest;
-    expect(newest.state == next_put(&before, newest.state.modified, 0).state, "state of a key");
+    KeyState expected = next_put(&before, newest.state.modified, 0).state;
+    expected.sum = newest.state.sum;
+    expect(newest.state == expected, "state of a key");
   }
 
   void visit_branch(const IndexBranch& branch, std::uint32_t depth, Bound begin, Bound end) {
@@ -87,6 +93,7 @@ class Checker {
   std::optional<std::uint32_t> leaf_depth_;
   std::optional<std::string> last_;
   std::size_t keys_ = 0;
+  std::uint64_t digest_ = 0;
 };
 
 // What the usual allocators take for a request: 8 bytes of their own, rounded up to 16.
@@ -115,7 +122,7 @@ std::size_t allocated_below(const IndexNode& node) {
 }  // namespace
 
 std::vector<std::string> Index::check() const {
-  return Checker().check(*root_, key_count_);
+  return Checker().check(*root_, key_count_, digest_);
 }
 
 std::size_t Index::allocated_bytes() const {

@@ -16,7 +16,7 @@ namespace etcd::mvcc {
 namespace {
 
 constexpr std::string_view kMark = "etcd++ index";
-constexpr std::uint64_t kVersion = 1;
+constexpr std::uint64_t kVersion = 2;
 constexpr std::size_t kFileBlockBytes = 256 << 10;
 constexpr std::size_t kBlockHead = 8;
 constexpr std::size_t kMostPayload = std::numeric_limits<std::uint32_t>::max();
@@ -63,6 +63,15 @@ class Numbers {
     is_sound_ = false;
     return 0;
   }
+  std::uint32_t take_u32() {
+    if (rest_.size() < sizeof(std::uint32_t)) {
+      is_sound_ = false;
+      return 0;
+    }
+    const std::uint32_t number = load_u32(rest_.data());
+    rest_.remove_prefix(sizeof number);
+    return number;
+  }
   bool is_sound() const { return is_sound_; }
 
  private:
@@ -100,13 +109,15 @@ bool take_change(Numbers& numbers, Revision newest, std::vector<KeyChange>& chan
   const auto value_bytes =
       static_cast<std::uint32_t>(numbers.take(std::numeric_limits<std::uint32_t>::max()));
   const LeaseId lease(static_cast<std::int64_t>(numbers.take()));
+  const std::uint32_t sum = numbers.take_u32();
   if (earlier > 0) {
     changes.push_back(next_put(&changes.back(), revision, value_bytes, lease));
+    changes.back().state.sum = sum;
     return true;
   }
   const std::uint64_t created = static_cast<std::uint64_t>(main.value) - numbers.take();
   const KeyState state{revision, Revision(static_cast<std::int64_t>(created)),
-                       add_wrapping(static_cast<std::int64_t>(numbers.take()), 1)};
+                       add_wrapping(static_cast<std::int64_t>(numbers.take()), 1), sum};
   changes.emplace_back() = {state, false, value_bytes, lease};
   return true;
 }
@@ -193,6 +204,7 @@ void IndexFileWriter::add_change(const KeyChange& change, const KeyChange* befor
   if (change.tombstone) return;
   base::put_varint(payload_, change.value_bytes);
   base::put_varint(payload_, static_cast<std::uint64_t>(change.lease.value));
+  put_u32(payload_, state.sum);
   if (before != nullptr) return;
   put_difference(payload_, main, state.created.value);
   put_difference(payload_, state.version, 1);

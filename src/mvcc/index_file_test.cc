@@ -27,8 +27,11 @@ struct IndexFileTest : ::testing::Test {
     put(std::string("k\0", 2), 0);
   }
 
+  static std::uint32_t sum_of(const KeyState& state) {
+    return static_cast<std::uint32_t>(state.modified.main.value) * 2'654'435'761U;
+  }
   void put(const std::string& key, std::int64_t lease) {
-    index.put(key, next(), key.size(), LeaseId(lease));
+    index.put(key, next(), key.size(), LeaseId(lease), sum_of);
   }
   // A change that only the db has.
   void change_later(const std::string& key, bool deletes) {
@@ -37,9 +40,9 @@ struct IndexFileTest : ::testing::Test {
       index.tombstone(key, revision);
       return later.add(key, {revision, true}, Revision(), 0);
     }
-    index.put(key, revision, 7, LeaseId(now % 2));
+    index.put(key, revision, 7, LeaseId(now % 2), sum_of);
     const KeyState state = *index.view().find(key, revision.main);
-    later.add(key, {revision, false}, state.created, state.version, 7, LeaseId(now % 2));
+    later.add(key, {revision, false}, state.created, state.version, 7, LeaseId(now % 2), state.sum);
   }
   RevisionPair next() { return {Revision(++now), now % 3}; }
 

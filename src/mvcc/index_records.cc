@@ -11,7 +11,8 @@
 namespace etcd::mvcc {
 
 void IndexRecords::add(std::string_view key, const ChangeId& change, Revision created,
-                       std::int64_t version, std::size_t value_bytes, LeaseId lease) {
+                       std::int64_t version, std::size_t value_bytes, LeaseId lease,
+                       std::uint32_t sum) {
   CHECK(change.revision.sub <= kMaxSub, change.revision.main);
   CHECK(empty() || back().change().revision < change.revision, change.revision.main);
   const IndexRecord record{.main = change.revision.main,
@@ -21,7 +22,8 @@ void IndexRecords::add(std::string_view key, const ChangeId& change, Revision cr
                            .is_leased = lease != LeaseId(0) ? 1u : 0u,
                            .created = created,
                            .version = version,
-                           .value_bytes = static_cast<std::uint32_t>(value_bytes)};
+                           .value_bytes = static_cast<std::uint32_t>(value_bytes),
+                           .sum = sum};
   const Place place = reserve(units_of(record));
   char* memory = chunks_.back().memory.get() + place % kChunkUnits * kUnit;
   new (memory) IndexRecord(record);

@@ -22,6 +22,7 @@ struct IndexRecord {
   Revision created;
   std::int64_t version;
   std::uint32_t value_bytes;
+  std::uint32_t sum;
 
   ChangeId change() const { return {{main, sub}, tombstone != 0}; }
   std::string_view key() const { return {reinterpret_cast<const char*>(this + 1), key_size}; }
@@ -41,7 +42,7 @@ class IndexRecords {
   // Copies the key. The revision must be above that of the last record and its sub at most kMaxSub; 32 GiB in all
   // (CHECK).
   void add(std::string_view key, const ChangeId& change, Revision created, std::int64_t version,
-           std::size_t value_bytes = 0, LeaseId lease = {});
+           std::size_t value_bytes = 0, LeaseId lease = {}, std::uint32_t sum = 0);
 
   std::size_t size() const { return size_; }
   bool empty() const { return size_ == 0; }

@@ -406,14 +406,14 @@ class IndexMemory : public ::testing::TestWithParam<std::size_t> {
   static constexpr std::uint64_t kKeys = 100'000;
 };
 
-TEST_P(IndexMemory, TakesSixteenBytesBesideAKeyAtMost) {
+TEST_P(IndexMemory, TakesTwentyBytesBesideAKeyAtMost) {
   Reclaimer reclaimer;
   Index index(reclaimer);
   for (std::uint64_t i = 0; i < kKeys; ++i) {
     index.put(key(i, GetParam()), revision(static_cast<std::int64_t>(i) + 2), 256);
   }
   ASSERT_EQ(index.key_count(), kKeys);
-  EXPECT_LE(index.allocated_bytes(), kKeys * (16 + GetParam()));
+  EXPECT_LE(index.allocated_bytes(), kKeys * (20 + GetParam()));
 }
 
 TEST_P(IndexMemory, TakesLessAfterARestart) {
@@ -426,7 +426,7 @@ TEST_P(IndexMemory, TakesLessAfterARestart) {
   }
   index.build(records);
   ASSERT_EQ(index.key_count(), kKeys);
-  EXPECT_LE(index.allocated_bytes(), kKeys * (15 + GetParam()));
+  EXPECT_LE(index.allocated_bytes(), kKeys * (19 + GetParam()));
 }
 
 TEST_P(IndexMemory, FillsLeavesWithKeysThatComeInOrder) {
@@ -438,7 +438,7 @@ TEST_P(IndexMemory, FillsLeavesWithKeysThatComeInOrder) {
   for (std::uint64_t i = 0; i < kKeys; ++i) {
     index.put(keys[i], revision(static_cast<std::int64_t>(i) + 2), 256);
   }
-  EXPECT_LE(index.allocated_bytes(), kKeys * (12 + GetParam()));
+  EXPECT_LE(index.allocated_bytes(), kKeys * (16 + GetParam()));
 }
 
 // Half of them written again, and compacted.
@@ -451,7 +451,7 @@ TEST_P(IndexMemory, TakesLittleMoreForAKeyThatWasWrittenAgain) {
   Index::Trim trim{.at = Revision(kKeys * 2), .cursor = {}, .dropped = {}};
   while (!index.trim(trim, 1000)) continue;
   EXPECT_EQ(trim.dropped.size(), kKeys / 2);
-  EXPECT_LE(index.allocated_bytes(), kKeys * (20 + GetParam()));
+  EXPECT_LE(index.allocated_bytes(), kKeys * (24 + GetParam()));
 }
 
 // Kubernetes renews each Lease some sixty times between two compactions.
@@ -462,7 +462,8 @@ TEST(IndexHistories, LeaveAQuarterOfTheirRoomUnusedAtMost) {
   for (std::int64_t round = 0; round < 200; ++round) {
     for (std::int64_t key = 0; key < kKeys; ++key)
       index.put(std::to_string(key), revision(2 + round * kKeys + key), 256);
-    const auto entry_bytes = static_cast<std::size_t>(round) * sizeof(History::Entry);
+    const auto entry_bytes =
+        static_cast<std::size_t>(round) * (History::bytes(1) - History::bytes(0));
     ASSERT_LE(index.allocated_bytes(), kKeys * (entry_bytes * 5 / 4 + 200)) << round;
   }
 }

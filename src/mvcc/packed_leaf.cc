@@ -15,8 +15,13 @@ constexpr std::size_t kMostShort = std::numeric_limits<std::uint16_t>::max();
 
 // Widths that a number in a row may have. The first is for zero everywhere. The others leave room
 // for numbers that grow with each write, so that a leaf rarely has to be laid out again.
-constexpr std::array<std::array<std::uint8_t, 4>, 6> kWidths = {
-    {{3, 4, 8, 8}, {0, 1, 4, 4}, {0, 3, 4, 8}, {0, 1, 4, 8}, {0, 2, 3, 4}, {0, 4, 8, 8}}};
+constexpr std::array<std::array<std::uint8_t, 4>, 7> kWidths = {{{3, 4, 8, 8},
+                                                                 {0, 1, 4, 4},
+                                                                 {0, 3, 4, 8},
+                                                                 {0, 1, 4, 8},
+                                                                 {0, 2, 3, 4},
+                                                                 {0, 4, 8, 8},
+                                                                 {4, 4, 4, 4}}};
 
 // Of numbers with that many bytes.
 constexpr std::array<std::uint64_t, 9> kMasks = {0,
@@ -67,14 +72,11 @@ PackedLeaf::Numbers PackedLeaf::numbers_of(const KeyChange& change, Revision bas
   const KeyState& state = change.state;
   const std::uint64_t modified = number(state.modified.main.value) - number(base.value);
   const std::uint64_t sub = number(state.modified.sub);
-  if (change.tombstone) return {modified, sub, 0, 0, 0, 0};
+  if (change.tombstone) return {modified, sub, 0, 0, 0, 0, 0};
   const std::uint64_t age = number(state.modified.main.value) - number(state.created.value);
-  return {modified,
-          sub,
-          age,
-          number(state.version) - 1,
-          change.value_bytes,
-          number(change.lease.value)};
+  return {
+      modified, sub, age, number(state.version) - 1, change.value_bytes, number(change.lease.value),
+      state.sum};
 }
 
 PackedLeaf* PackedLeaf::pack(std::uint64_t born, std::span<const LeafKey> keys) {
@@ -195,7 +197,8 @@ HistoryView PackedLeaf::history(std::uint32_t slot) const {
   // Wraps as numbers_of() does.
   const auto created = static_cast<std::int64_t>(static_cast<std::uint64_t>(main) -
                                                  static_cast<std::uint64_t>(number(kAge)));
-  const KeyState state{modified, Revision(created), add_wrapping(number(kVersion), 1)};
+  const KeyState state{modified, Revision(created), add_wrapping(number(kVersion), 1),
+                       static_cast<std::uint32_t>(number(kSum))};
   return {{state, false, static_cast<std::uint32_t>(number(kValueBytes)), LeaseId(number(kLease))},
           before.history,
           before.count};

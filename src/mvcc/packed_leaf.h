@@ -4,9 +4,10 @@
 //   head | earlier changes | ends | rows | shared bytes | each key's own bytes | 8 unused bytes
 //
 // "Earlier changes" has a History and a length, for those keys alone that have been written more
-// than once. "Ends" says where each key's own bytes end. A row has six numbers of one key's newest
-// change; all rows have the same width, which follows from the largest numbers. Reading key i is a
-// matter of some additions, and a change of a published leaf copies one block of mostly 1 to 2 kB.
+// than once. "Ends" says where each key's own bytes end. A row has seven numbers of one key's
+// newest change; all rows have the same width, which follows from the largest numbers. Reading key
+// i is a matter of some additions, and a change of a published leaf copies one block of mostly 1 to
+// 2 kB.
 //
 // Owner: the index. A published leaf never changes.
 // Invariants: keys ascend; all begin with the `shared` bytes; no change is newer than newest().
@@ -85,8 +86,8 @@ class PackedLeaf : public IndexNode {
 
  private:
   // Of a row; `kAge` is how many revisions ago the key was created, `kVersion` one less than that.
-  enum Field : std::uint8_t { kModified, kSub, kAge, kVersion, kValueBytes, kLease };
-  static constexpr std::size_t kFields = 6;
+  enum Field : std::uint8_t { kModified, kSub, kAge, kVersion, kValueBytes, kLease, kSum };
+  static constexpr std::size_t kFields = 7;
   using Numbers = std::array<std::uint64_t, kFields>;
   struct Earlier {
     History* history;

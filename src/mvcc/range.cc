@@ -177,10 +177,10 @@ class Range {
   }
 
   Status read(const std::vector<Found>& found) {
-    std::vector<RevisionPair> revisions;
-    revisions.reserve(found.size());
-    for (const Found& f : found) revisions.push_back(f.state.modified);
-    TRY_ASSIGN(result_.kvs, read_records(view_, revisions));
+    std::vector<KeyState> states;
+    states.reserve(found.size());
+    for (const Found& f : found) states.push_back(f.state);
+    TRY_ASSIGN(result_.kvs, read_records(view_, states, options_.max_bytes));
     return {};
   }
 

@@ -1,8 +1,10 @@
 // range(): the read of etcd's Range, on a ReadView.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <limits>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,6 +37,9 @@ struct RangeOptions {
   Revision max_create_revision = {};
   // Off: the result's count is of the keys that were looked at. For who reads a range in parts.
   bool with_count = true;
+  // Checking the records takes time in proportion to their bytes. A range that has to read more
+  // than this fails with kRequestTooLarge.
+  std::size_t max_bytes = std::numeric_limits<std::size_t>::max();
 };
 
 struct RangeResult {

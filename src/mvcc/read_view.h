@@ -25,6 +25,10 @@
 
 namespace etcd::mvcc {
 
+// Gets the error when a record that the index names is missing, cannot be reached, or does not
+// match its sum. It runs on the thread that reads.
+using DamageListener = std::function<void(const Error&)>;
+
 // Immutable once published; reading is safe from any thread. Everything it returns is valid as long as the view.
 // Invariants: the db holds every change at or below flushed(), the tail every change above; compact_revision() <=
 //   revision().
@@ -51,19 +55,26 @@ class ReadView {
   // What flushes have carried to the db until now: not of this view's moment.
   PrefixWrites& writes() const { return *writes_; }
 
-  // The encoded KeyValue that the index says is at `revision`. Errors: kCorrupt if the db does not have it.
-  Result<std::string_view> read(RevisionPair revision) const;
+  // Returns the encoded KeyValue of a state from the index, checked against the state's sum.
+  // Errors: kCorrupt, which a published view also passes to its publisher's DamageListener.
+  Result<std::string_view> read(const KeyState& state) const;
+  // These are the two halves of read(), for a reader of many records.
+  Result<std::string_view> read_unchecked(RevisionPair revision) const;
+  Status check(const KeyState& state, std::string_view record) const;
   // The encoded KeyValue of `key` now; nothing if it does not exist. Errors: kCorrupt.
   Result<std::optional<std::string_view>> find(std::string_view key) const;
 
  private:
   friend class Store;
+  friend class ViewPublisher;
+  tl::unexpected<Error> report(Error damage) const;
 
   IndexView index_;
   TailView tail_;
   bolt::ReadTx db_;
   std::optional<bolt::BucketView> keys_;
   PrefixWrites* writes_;
+  const DamageListener* on_damage_ = nullptr;  // The owner of a working state handles its errors.
   Revision revision_{1};
   Revision compact_revision_{-1};
   Revision flushed_{0};
@@ -136,6 +147,8 @@ class ViewPublisher {
   // What takes long to free - the index of a store that was replaced - goes to `take` instead, which lets go of it on
   // another thread. Without one it is freed here.
   void free_elsewhere(std::function<void(std::shared_ptr<void>)> take) { free_elsewhere_ = std::move(take); }
+  // Call it before any other thread reads a view.
+  void on_damage(DamageListener listener) { on_damage_ = std::move(listener); }
   // Views that are held or newest: 1 when nobody reads an old one.
   std::size_t live_views() const { return live_.size(); }
   Reclaimer& reclaimer() { return reclaimer_; }
@@ -160,6 +173,7 @@ class ViewPublisher {
   std::vector<PublishedView*> live_;  // ascending by version; the last is the newest
   std::vector<Retired> dead_;         // seen by no view
   std::function<void(std::shared_ptr<void>)> free_elsewhere_;
+  DamageListener on_damage_;
   Reclaimer reclaimer_;
   PrefixWrites writes_;
 };

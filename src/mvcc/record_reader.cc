@@ -37,10 +37,9 @@ class ForwardReader {
     }
     at_ = revision;
     if (cursor_.valid() && cursor_.key() == key.view()) return cursor_.value();
-    TRY(cursor_.status());
     cursor_.seek(key.view());  // the guess was too far off
     if (cursor_.valid() && cursor_.key() == key.view()) return cursor_.value();
-    return view_.read(revision);  // says what is missing
+    return view_.read_unchecked(revision);  // This reports the damage.
   }
 
  private:
@@ -59,23 +58,39 @@ class ForwardReader {
   double density_ = 1;  // records a main revision
 };
 
-}  // namespace
-
-Result<std::vector<std::string_view>> read_records(const ReadView& view, const std::vector<RevisionPair>& revisions) {
-  std::vector<std::string_view> records(revisions.size());
+Result<std::vector<std::string_view>> find_records(const ReadView& view,
+                                                   const std::vector<KeyState>& states) {
+  std::vector<std::string_view> records(states.size());
   std::vector<Wanted> in_db;
-  for (std::size_t i = 0; i < revisions.size(); ++i) {
-    if (view.keys() && revisions.size() >= kManyRecords && revisions[i].main <= view.flushed()) {
-      in_db.push_back({revisions[i], i});
+  for (std::size_t i = 0; i < states.size(); ++i) {
+    const RevisionPair revision = states[i].modified;
+    if (view.keys() && states.size() >= kManyRecords && revision.main <= view.flushed()) {
+      in_db.push_back({revision, i});
     } else {
-      TRY_ASSIGN(records[i], view.read(revisions[i]));
+      TRY_ASSIGN(records[i], view.read_unchecked(revision));
     }
   }
   if (in_db.empty()) return records;
   if (!std::ranges::is_sorted(in_db, {}, &Wanted::revision)) std::ranges::sort(in_db, {}, &Wanted::revision);
-  ForwardReader reader(view, *view.keys());
+  ForwardReader reader(view, view.keys()->unchecked());
   for (const Wanted& wanted : in_db) {
     TRY_ASSIGN(records[wanted.place], reader.read(wanted.revision));
+  }
+  return records;
+}
+
+}  // namespace
+
+Result<std::vector<std::string_view>> read_records(const ReadView& view,
+                                                   const std::vector<KeyState>& states,
+                                                   std::size_t max_bytes) {
+  TRY_ASSIGN(std::vector<std::string_view> records, find_records(view, states));
+  std::size_t bytes = 0;
+  for (const std::string_view record : records) bytes += record.size();
+  if (bytes > max_bytes) return fail(Errc::kRequestTooLarge);
+  for (std::size_t i = 0; i < records.size(); ++i) {
+    if (i + 1 < records.size()) __builtin_prefetch(records[i + 1].data());
+    TRY(view.check(states[i], records[i]));
   }
   return records;
 }

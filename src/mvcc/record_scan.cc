@@ -57,6 +57,7 @@ Result<bool> RecordScan::next() {
   }
   TRY(cursor_.check_branch_keys());
   change_ = change;
+  record_ = cursor_.value();
   cursor_.next();
   return true;
 }

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string_view>
 
 #include "base/ids.h"
 #include "base/result.h"
@@ -34,6 +35,7 @@ class RecordScan {
   Result<bool> next();
   const ChangeId& change() const { return change_; }
   const KeyValue& kv() const { return kv_; }
+  std::string_view record() const { return record_; }
 
  private:
   bolt::Cursor cursor_;
@@ -41,6 +43,7 @@ class RecordScan {
   std::uint64_t unread_bytes_;  // The records cannot be larger than the file.
   ChangeId change_{.revision = {Revision(-1), 0}};
   KeyValue kv_;
+  std::string_view record_;
 };
 
 }  // namespace etcd::mvcc

@@ -38,10 +38,10 @@ namespace etcd::mvcc {
 class RecordScan;
 class Store;
 
-// A key that a transaction deleted, and the revision of the value it had: WriteTxn::read(previous) is that value.
+// A key that a transaction deleted, and the state it had: WriteTxn::read(previous) is that value.
 struct DeletedKey {
   std::string_view key;
-  RevisionPair previous;
+  KeyState previous;
 };
 
 // One transaction: all its changes get one main revision, and subs from 0 in order. It sees its own changes. Nothing
@@ -63,9 +63,8 @@ class WriteTxn {
   Result<RangeResult> range(const RangeOptions& options) const;
   // The key as it is now: nothing if it does not exist. From the index alone.
   std::optional<KeyState> state(std::string_view key) const;
-  // The encoded KeyValue at a revision that state(), put() or delete_range() named. Errors: kCorrupt if the db does not
-  // have it.
-  Result<std::string_view> read(RevisionPair revision) const;
+  // As ReadView::read(), for a state that state() or delete_range() named.
+  Result<std::string_view> read(const KeyState& state) const;
 
   // Returns the revision of the value that was replaced; nothing if the key did not exist. `key` must not be empty.
   std::optional<RevisionPair> put(std::string_view key, std::string_view value, LeaseId lease);

@@ -110,11 +110,13 @@ class StoreStory {
       const auto lease = static_cast<std::int64_t>(rng_.one_in(4) ? rng_.next() : 0);
       const std::string value = random_value();
       const auto before = model_.state(model_.revision + 1);
+      const auto state = txn.state(key);
       const auto previous = txn.put(key, value, LeaseId(lease));
       model_.put(key, value, lease);
       ASSERT_EQ(previous.has_value(), before.contains(key));
       if (previous) {
-        ASSERT_EQ(*txn.read(*previous), before.at(key).encoded());
+        ASSERT_EQ(*previous, state->modified);
+        ASSERT_EQ(*txn.read(*state), before.at(key).encoded());
       }
     }
     ASSERT_EQ(txn.revision().value, model_.revision + (model_.changes_in_txn() > 0 ? 1 : 0));

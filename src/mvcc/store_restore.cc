@@ -9,6 +9,7 @@
 #include "mvcc/index_records.h"
 #include "mvcc/key_value.h"
 #include "mvcc/record_scan.h"
+#include "mvcc/record_sum.h"
 #include "mvcc/revision_key.h"
 #include "mvcc/store.h"
 
@@ -130,7 +131,8 @@ Result<IndexRecords> Store::read_records(RecordScan scan, std::vector<Leased>& l
     if (!has_record) return records;
     const ChangeId& change = scan.change();
     const KeyValue& kv = scan.kv();
-    records.add(kv.key, change, kv.create_revision, kv.version, kv.value.size(), kv.lease);
+    records.add(kv.key, change, kv.create_revision, kv.version, kv.value.size(), kv.lease,
+                record_sum(scan.record()));
     const bool has_lease = kv.lease != LeaseId(0) && !change.tombstone;
     if (has_lease) leased.push_back({change.revision, {std::string(kv.key), kv.lease}});
   }

@@ -6,6 +6,7 @@
 #include <string>
 #include <thread>
 
+#include "mvcc/record_sum.h"
 #include "mvcc/testing/store_rig.h"
 
 namespace etcd::mvcc::testing {
@@ -46,6 +47,7 @@ TEST(Store, ReadsOfATransactionSeeItsOwnChanges) {
   StoreRig rig;
   rig.put("a", "1");
   WriteTxn txn = rig.store().begin();
+  const KeyState first = *txn.state("a");
   EXPECT_EQ(txn.put("a", "2", LeaseId(0)), (RevisionPair{Revision(2), 0}));
   EXPECT_EQ(txn.put("a", "3", LeaseId(0)), (RevisionPair{Revision(3), 0}));
   EXPECT_EQ(txn.put("b", "4", LeaseId(0)), std::nullopt);
@@ -53,12 +55,13 @@ TEST(Store, ReadsOfATransactionSeeItsOwnChanges) {
   ASSERT_TRUE(result);
   ASSERT_EQ(result->kvs.size(), 2u);
   EXPECT_EQ(decode_key_value(result->kvs[0])->version, 3);
-  EXPECT_EQ(decode_key_value(*txn.read({Revision(2), 0}))->value, "1");
-  EXPECT_EQ(txn.state("b"), (KeyState{{Revision(3), 2}, Revision(3), 1}));
+  EXPECT_EQ(decode_key_value(*txn.read(first))->value, "1");
+  EXPECT_EQ(txn.state("b"),
+            (KeyState{{Revision(3), 2}, Revision(3), 1, record_sum(result->kvs[1])}));
   const std::vector<DeletedKey> deleted = txn.delete_range("a", "z");
   ASSERT_EQ(deleted.size(), 2u);
   EXPECT_EQ(deleted[0].key, "a");
-  EXPECT_EQ(deleted[0].previous, (RevisionPair{Revision(3), 1}));
+  EXPECT_EQ(deleted[0].previous.modified, (RevisionPair{Revision(3), 1}));
   EXPECT_TRUE(txn.delete_range("a", "z").empty());
   EXPECT_EQ(txn.changes(), 5);
   EXPECT_EQ(txn.commit(), Revision(3));

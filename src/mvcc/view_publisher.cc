@@ -40,6 +40,7 @@ ReadViewRef ViewPublisher::acquire() const {
 void ViewPublisher::publish(ReadView view) {
   CHECK(view.compact_revision() <= view.revision(), view.compact_revision(), view.revision());
   PublishedView* next = take_slot();
+  view.on_damage_ = &on_damage_;
   next->view.emplace(std::move(view));
   next->version = reclaimer_.building();
   std::vector<Retired> garbage = reclaimer_.publish();

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "mvcc/key_range.h"
+#include "mvcc/record_sum.h"
 #include "mvcc/store.h"
 
 namespace etcd::mvcc {
@@ -28,8 +29,8 @@ std::optional<KeyState> WriteTxn::state(std::string_view key) const {
   return store_->state_.index().find(key, revision());
 }
 
-Result<std::string_view> WriteTxn::read(RevisionPair revision) const {
-  return store_->state_.read(revision);
+Result<std::string_view> WriteTxn::read(const KeyState& state) const {
+  return store_->state_.read(state);
 }
 
 ChangeId WriteTxn::next_change(bool tombstone) {
@@ -37,16 +38,15 @@ ChangeId WriteTxn::next_change(bool tombstone) {
 }
 
 std::optional<RevisionPair> WriteTxn::put(std::string_view key, std::string_view value, LeaseId lease) {
-  const ChangeId change = next_change(false);
-  const Revision revision = change.revision.main;
+  KeyValue kv{.key = key, .value = value, .lease = lease};
+  const auto write_record = [this, &kv](const KeyState& state) {
+    kv.create_revision = state.created;
+    kv.mod_revision = state.modified.main;
+    kv.version = state.version;
+    return record_sum(store_->append({state.modified, false}, kv));
+  };
   const std::optional<KeyState> before =
-      store_->index_.put(key, change.revision, value.size(), lease);
-  store_->append(change, {.key = key,
-                          .create_revision = before ? before->created : revision,
-                          .mod_revision = revision,
-                          .version = before ? add_wrapping(before->version, 1) : 1,
-                          .value = value,
-                          .lease = lease});
+      store_->index_.put(key, next_change(false).revision, value.size(), lease, write_record);
   store_->refresh();
   return before ? std::optional(before->modified) : std::nullopt;
 }
@@ -56,7 +56,7 @@ std::vector<DeletedKey> WriteTxn::delete_range(std::string_view key, std::string
   std::vector<DeletedKey> deleted;
   if (range.kind == KeyRange::Kind::kSingle) {
     if (const auto before = store_->index_.view().find(key); before && !before->newest.tombstone) {
-      deleted.push_back({erase(key), before->newest.state.modified});
+      deleted.push_back({erase(key), before->newest.state});
     }
     store_->refresh();
     return deleted;
@@ -67,7 +67,7 @@ std::vector<DeletedKey> WriteTxn::delete_range(std::string_view key, std::string
     const std::string_view found = cursor.key();
     if (!range.contains(found)) break;
     if (!cursor.live()) continue;
-    deleted.push_back({{}, cursor.history().newest.state.modified});
+    deleted.push_back({{}, cursor.history().newest.state});
     keys += found;
     sizes.push_back(found.size());
   }

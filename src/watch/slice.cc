@@ -174,7 +174,7 @@ std::optional<std::string_view> Slice::value_before(std::string_view key, Revisi
   if (before < view_->compact_revision()) return std::nullopt;
   const auto state = view_->index().find(key, before);
   if (!state) return std::nullopt;
-  const auto kv = view_->read(state->modified);
+  const auto kv = view_->read(*state);
   CHECK(kv, describe(kv.error()));
   return *kv;
 }

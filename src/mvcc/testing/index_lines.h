@@ -27,7 +27,7 @@ inline std::vector<std::string> lines_of(const IndexView& index,
       line << ", " << change.revision.main << "." << change.revision.sub;
       if (change.tombstone) continue;
       const KeyState state = history.state_of(i);
-      line << " from " << state.created << " version " << state.version;
+      line << " from " << state.created << " version " << state.version << " sum " << state.sum;
     }
     lines.push_back(line.str());
   }
@@ -59,6 +59,7 @@ inline std::string difference_from_records(const Store& store) {
   const auto scanned = Store::open(views, store.state().db(), {});
   if (!scanned) return "the records can't be read: " + scanned.error().detail;
   if (store.revision() != (*scanned)->revision()) return "another revision";
+  if (store.index().digest() != (*scanned)->index().digest()) return "another digest";
   const Revision compacted = store.compact_revision();
   const auto has = lines_of(store.index().view(), compacted);
   const auto wanted = lines_of((*scanned)->index().view(), compacted);
