@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "apply/check.h"
+#include "apply/digest.h"
 #include "apply/testing/describe.h"
 #include "apply/testing/encode.h"
 #include "apply/testing/model.h"
@@ -170,6 +171,7 @@ TEST_P(AgainstTheModel, EveryAnswerAndTheBytesInTheEndAgree) {
         << "step " << step;
     ASSERT_TRUE(never.apply_normal(entry, {.wants_reply = false, .now_ns = 5}));
     disturb(requests, often);
+    ASSERT_EQ(digest_of(often.machine()), digest_of(never.machine())) << "step " << step;
   }
   EXPECT_GT(errors[true], 100);
   EXPECT_GT(errors[false], 1'000);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "auth/digest.h"
 #include "base/big_endian.h"
 #include "base/check.h"
 #include "bolt/schema.h"
@@ -55,6 +56,8 @@ Result<Store> Store::load(const bolt::ReadTx& db, bolt::WriteBatch& changes) {
   }));
   if (store.revision_ == 0) store.bump_revision(changes);
   for (const auto& [name, user] : store.users_) store.changed_users_.insert(name);
+  for (const auto& [name, user] : store.users_) store.digest_ += digest_share(user);
+  for (const auto& [name, role] : store.roles_) store.digest_ += digest_share(role);
   return store;
 }
 
@@ -110,6 +113,8 @@ void Store::bump_revision(bolt::WriteBatch& changes) {
 void Store::put_user(User user, bolt::WriteBatch& changes) {
   changed_users_.insert(user.name);
   changes.put(schema::kAuthUsers, user.name, encode(user));
+  if (const User* before = find_user(user.name)) digest_ -= digest_share(*before);
+  digest_ += digest_share(user);
   std::string name = user.name;
   users_.insert_or_assign(std::move(name), std::move(user));
 }
@@ -120,6 +125,8 @@ void Store::put_role(Role role, bolt::WriteBatch& changes) {
     if (user.has_role(role.name)) changed_users_.insert(name);
   }
   changes.put(schema::kAuthRoles, role.name, encode(role));
+  if (const Role* before = find_role(role.name)) digest_ -= digest_share(*before);
+  digest_ += digest_share(role);
   std::string name = role.name;
   roles_.insert_or_assign(std::move(name), std::move(role));
 }

@@ -43,6 +43,8 @@ class Store {
 
   bool enabled() const { return enabled_; }
   std::uint64_t revision() const { return revision_; }
+  // Returns the sum of digest_share() over all users and roles.
+  std::uint64_t digest() const { return digest_; }
   // The present state; made when something has changed since the last call, else the same object.
   const std::shared_ptr<const View>& view();
 
@@ -101,6 +103,7 @@ class Store {
 
   bool enabled_ = false;
   std::uint64_t revision_ = 0;
+  std::uint64_t digest_ = 0;
   Users users_;
   Roles roles_;
   std::vector<TokenEvent> token_events_;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "auth/digest.h"
 #include "auth/permission_order.h"
 #include "auth/store.h"
 #include "bolt/schema.h"
@@ -41,6 +42,7 @@ Status Store::delete_role(std::string_view name, bolt::WriteBatch& changes) {
     std::erase(stripped.emplace_back(user).roles, name);
   }
   for (User& user : stripped) put_user(std::move(user), changes);
+  digest_ -= digest_share(role->second);
   roles_.erase(role);
   bump_revision(changes);
   return {};

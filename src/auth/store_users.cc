@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "auth/digest.h"
 #include "auth/store.h"
 #include "base/base64.h"
 #include "bolt/schema.h"
@@ -43,6 +44,7 @@ Status Store::delete_user(std::string_view name, bolt::WriteBatch& changes) {
   changes.erase(bolt::schema::kAuthUsers, user->first);
   changed_users_.insert(user->first);
   token_events_.emplace_back(UserTokensRevoked{user->first});
+  digest_ -= digest_share(user->second);
   users_.erase(user);
   bump_revision(changes);
   return {};

@@ -7,6 +7,7 @@
 #include "base/big_endian.h"
 #include "base/check.h"
 #include "base/plant.h"
+#include "base/rng.h"
 #include "base/wire.h"
 #include "bolt/schema.h"
 
@@ -29,6 +30,15 @@ std::int64_t seconds_to_ns(std::int64_t seconds) {
 
 std::string stored_key(LeaseId id) {
   return base::big_endian(static_cast<std::uint64_t>(id.value));
+}
+
+// This is the min_ttl_s of a member with the longest --election-timeout, 50 s.
+constexpr std::int64_t kMaxMinTtlSeconds = 75;
+
+std::uint64_t digest_share(LeaseId id, std::int64_t ttl_s) {
+  const std::uint64_t mixed_id = base::Rng(static_cast<std::uint64_t>(id.value)).next();
+  return base::Rng(mixed_id + static_cast<std::uint64_t>(std::max(ttl_s, kMaxMinTtlSeconds)))
+      .next();
 }
 
 // Entries of revoked leases that may be in the queue of expiries beside as many as there are leases.
@@ -70,6 +80,7 @@ Status Lessor::load(std::string_view key, std::string_view value) {
   if (reader.failed() || stored_id != id || id == LeaseId(0))
     return fail(Errc::kCorrupt, "lease bucket: a record is no lease");
   lease.ttl_s = std::clamp(lease.ttl_s, options_.min_ttl_s, kMaxTtlSeconds);
+  digest_ += digest_share(id, lease.ttl_s);
   leases_.insert_or_assign(id, std::move(lease));
   return {};
 }
@@ -81,6 +92,7 @@ Result<std::int64_t> Lessor::grant(LeaseId id, std::int64_t ttl_s, std::int64_t 
   if (!made) return fail(Errc::kLeaseExists);
   Lease& lease = place->second;
   lease.ttl_s = std::max(ttl_s, options_.min_ttl_s);
+  digest_ += digest_share(id, lease.ttl_s);
   store(id, lease, changes);
   options_.metrics.granted.add();
   options_.metrics.ttl_s.observe(static_cast<double>(lease.ttl_s));
@@ -97,6 +109,7 @@ Status Lessor::revoke(LeaseId id, bolt::WriteBatch& changes) {
     --expiring_;
     options_.metrics.expired.add();
   }
+  digest_ -= digest_share(id, found->second.ttl_s);
   leases_.erase(found);
   drop_revoked_expiries();
   changes.erase(bolt::schema::kLease, stored_key(id));

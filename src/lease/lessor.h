@@ -143,6 +143,9 @@ class Lessor {
     for (const Keys::value_type* key : found->second.keys) visit(std::string_view(key->first));
   }
   std::size_t size() const { return leases_.size(); }
+  // Returns a sum over the leases' ids and granted TTLs that is equal on every member at equal
+  // index. Short TTLs all count alike, since each member raises them to its own min_ttl_s.
+  std::uint64_t digest() const { return digest_; }
   // kLeaseNotFound.
   Result<LeaseInfo> find(LeaseId id, std::int64_t now_ns) const;
   // All leases, in any order.
@@ -216,6 +219,7 @@ class Lessor {
   Term primary_term_;
   std::unordered_map<LeaseId, Lease> leases_;
   Keys keys_;
+  std::uint64_t digest_ = 0;
   std::size_t expiring_ = 0;
   DeadlineQueue expiries_;  // of leases that were not reported yet, and of some that are revoked
   DeadlineQueue reports_;   // when to report again

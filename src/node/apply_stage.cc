@@ -4,12 +4,14 @@
 #include <limits>
 #include <utility>
 
+#include "apply/digest.h"
 #include "apply/snapshot.h"
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/go_text.h"
 #include "base/plant.h"
 #include "base/running_clock.h"
+#include "node/repair/report_damage.h"
 #include "node/slow_entry.h"
 #include "raft/membership.h"
 
@@ -48,6 +50,7 @@ ApplyStage::ApplyStage(const Options& options, std::unique_ptr<Proposer> propose
   publish_auth();
   board_.applied.store(reported_.value);
   machine_.publish();
+  note_digest();
   look_for_strangers();
 }
 
@@ -85,7 +88,9 @@ void ApplyStage::take_in(ApplyInput& input, std::int64_t now_ns) {
                  },
                  [&](DbMoved& moved) { follow_db(moved); },
                  [&](DbInstalled& done) {
+                   if (done.state) board_.digests.clear();
                    checkpoints_.on(std::move(done));
+                   note_digest();
                    looks_for_strangers_ = true;
                    duties_.on_snapshot();
                    duties_at_ns_ = 0;
@@ -137,9 +142,11 @@ void ApplyStage::apply_one(const raft::Entry& entry, ProposeCallback waiter, std
   auto applied = machine_.apply(entry, {.wants_reply = wanted, .now_ns = now_ns});
   if (!applied) {
     if (applied.error().code == Errc::kCorrupt) parts_.verifier.discard_index_files();
+    if (machine_.has_met_damage()) report_fatal_damage(board_.integrity, "apply", applied.error());
     logger_.fatal("failed to apply an entry that the cluster has committed",
                   {{"index", entry.index}, base::LogField(applied.error())});
   }
+  note_digest();
   checkpoints_.count_entry(entry.data.size());
   parts_.index.count_entry(entry.data.size());
   measure(entry, *applied);
@@ -160,6 +167,11 @@ void ApplyStage::apply_one(const raft::Entry& entry, ProposeCallback waiter, std
   if (!wanted) return;
   if (!applied->reply) return waiter(fail(Errc::kUnknownOutcome));
   answers_.push_back({std::move(waiter), std::move(applied->reply->response)});
+}
+
+// The digest belongs to the state's own index, which may be ahead of the log.
+void ApplyStage::note_digest() {
+  board_.digests.add({machine_.applied(), apply::digest_of(machine_)});
 }
 
 // The caller gets its answer once the alarm is applied, or its proposal has failed.

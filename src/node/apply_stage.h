@@ -102,6 +102,7 @@ class ApplyStage {
   void take_in(ApplyInput& input, std::int64_t now_ns);
   void apply_entries(const raft::Entries& entries, std::int64_t now_ns);
   void apply_one(const raft::Entry& entry, ProposeCallback waiter, std::int64_t now_ns);
+  void note_digest();
   void raise_no_space(std::optional<apply::Reply> reply, ProposeCallback waiter);
   void on_conf_change(apply::ConfChangeOutcome& outcome, ProposeCallback waiter);
   void measure(const raft::Entry& entry, const apply::Applied& applied);

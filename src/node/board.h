@@ -12,6 +12,7 @@
 #include "auth/view_cell.h"
 #include "base/ids.h"
 #include "cluster/cluster.h"
+#include "node/repair/digest_history.h"
 #include "node/repair/integrity.h"
 
 namespace etcd::node {
@@ -72,6 +73,7 @@ struct Board {
   std::atomic<std::uint64_t> saved_snapshot{0};
   PublishedCluster cluster;
   auth::ViewCell auth_views;
+  DigestHistory digests;
   Integrity integrity;
 };
 

@@ -116,6 +116,8 @@ void Checkpoints::on(FlushDone done, std::int64_t now_ns) {
 
 // The snapshot that raft has put into the message may be old by now, and has no data.
 void Checkpoints::send(raft::Message message, const bolt::ReadTx& db, const Cut& cut) {
+  if (parts_.board.integrity.is_fenced() && !PLANTED(fenced_member_sends_a_snapshot))
+    return parts_.inboxes.replica.push(ReportSnapshot{message.to, message.term, false});
   parts_.logger.info("sending merged snapshot", {{"from", cluster::to_hex(parts_.member)},
                                                  {"to", cluster::to_hex(message.to)},
                                                  {"bytes", db.size_bytes()},

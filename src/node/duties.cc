@@ -62,8 +62,11 @@ std::int64_t Duties::step(apply::StateMachine& machine, std::int64_t now_ns) {
   if (leads) decide_cluster_version(*view, now_ns);
   follow_storage_version(machine);
   keep_leases(machine, now_ns);
-  const std::int64_t compaction_ns = auto_compaction_.step({.revision = machine.store().revision(), .leads = leads, .ns = now_ns});
-  const std::int64_t space_ns = space_watch_.step(machine, leads, now_ns);
+  // The revision of a fenced member may be ahead of the others', so it must not compact for them.
+  const bool compacts = leads && !board_.integrity.is_fenced();
+  const std::int64_t compaction_ns = auto_compaction_.step(
+      {.revision = machine.store().revision(), .leads = compacts, .ns = now_ns});
+  const std::int64_t space_ns = space_watch_.step(machine, compacts, now_ns);
   proposer_->submit();
   const bool settled = is_published_ && !view->cluster_version.empty();
   return std::min({now_ns + (settled ? kStepNs : kSoonNs), leases_due_ns(machine.lessor(), now_ns),
@@ -200,7 +203,7 @@ void Duties::follow_storage_version(apply::StateMachine& machine) {
 
 void Duties::keep_leases(apply::StateMachine& machine, std::int64_t now_ns) {
   lease::Lessor& lessor = machine.lessor();
-  const Term led(board_.led_term.load());
+  const Term led(board_.integrity.is_fenced() ? 0 : board_.led_term.load());
   if (lessor.is_primary() && lessor.primary_term() != led) lessor.demote();
   if (led != Term(0) && !lessor.is_primary() && machine.applied_term() == led) {
     lessor.promote({.term = led, .extend_ns = options_.election_ns, .now_ns = now_ns});

@@ -5,6 +5,7 @@
 #include <numeric>
 #include <utility>
 
+#include "apply/digest.h"
 #include "base/rng.h"
 #include "base/running_clock.h"
 #include "bolt/snapshot_reader.h"
@@ -199,7 +200,16 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
                             .inboxes = inboxes_,
                             .clock = clock,
                             .logger = logger}),
-      apply_(apply_options(), make_proposer(), std::move(ready),
+      comparison_({.cluster = cluster_id_,
+                   .member = member_id_,
+                   .ask = options_.ask_peer,
+                   .worker = worker_,
+                   .board = board_,
+                   .metrics = options_.metrics.comparison,
+                   .clock = clock,
+                   .logger = logger}),
+      apply_(apply_options(), make_proposer(),
+             [this, ready = std::move(ready)] { comparison_.begin_serving(ready); },
              {.machine = *machine_,
               .inboxes = inboxes_,
               .transport = transport_,
@@ -219,6 +229,8 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
     transport_.members_changed(std::move(known));
   }
   if (!options_.repairs) board_.integrity.never_fence();
+  machine_->views().on_damage(
+      [this](const Error& error) { report_damage(board_.integrity, "range", error); });
   machine_->views().free_elsewhere(
       [this](std::shared_ptr<void> large) { inboxes_.flush.push(Garbage{std::move(large)}); });
   log_first_wait({.member = member_id_,
@@ -314,6 +326,7 @@ void LocalNode::stop_waiting() {
   hashes_.stop();
   index_.stop();
   verifier_.stop();
+  comparison_.stop();
   replica_.stop();
   waiters_.stop();
   inboxes_.apply.push(Stop{});
@@ -416,7 +429,9 @@ void LocalNode::state(base::UniqueFunction<void(MemberState)> done) {
           .leader = status.leader,
           .last_index = status.last,
           .last_term = status.last_term,
-          .applied = status.applied});
+          .applied = status.applied,
+          .digest_version = apply::kDigestVersion,
+          .digests = board_.digests.list()});
   };
   inboxes_.replica.push(LookAtRaft{std::move(look)});
 }

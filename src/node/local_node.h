@@ -30,6 +30,7 @@
 #include "node/proposer.h"
 #include "node/recovery.h"
 #include "node/repair/ask_peer.h"
+#include "node/repair/comparison.h"
 #include "node/repair/member_state.h"
 #include "node/replica.h"
 #include "node/snapshot_receiver.h"
@@ -79,7 +80,7 @@ raft::Config raft_config(const NodeOptions& options, MemberId member);
 
 class LocalNode : public Node {
  public:
-  // Recovers or bootstraps. `ready` is called once, on the apply thread, when the member has
+  // Recovers or bootstraps. `ready` is called once, on the thread of a stage, when the member has
   // published itself and may serve clients.
   static Result<std::unique_ptr<LocalNode>> open(base::FileSystem& files,
                                                  const NodeOptions& options,
@@ -209,6 +210,7 @@ class LocalNode : public Node {
   Hashes hashes_;
   IndexKeeper index_;
   IndexVerifier verifier_;
+  Comparison comparison_;
   ApplyStage apply_;
 };
 

@@ -53,6 +53,15 @@ DbMetrics make_db_metrics(base::Metrics& registry) {
                                  base::exponential_buckets(1, 2, 13))};
 }
 
+ComparisonMetrics make_comparison_metrics(base::Metrics& registry) {
+  return {.agreed_time_s = registry.gauge("etcdpp_digest_agreed_time_seconds",
+                                          "When a majority of the voters last had this member's "
+                                          "digest; 0 if none has since the start."),
+          .disputed = registry.gauge(
+              "etcdpp_digest_disputed",
+              "1 if another voter's digest differs and no majority shows which is right, else 0.")};
+}
+
 ReceivedDbMetrics make_received_db_metrics(base::Metrics& registry) {
   return {.sync_s = usual_histogram(registry, "etcd_snap_db_fsync_duration_seconds",
                                     "The latency distributions of fsyncing .snap.db file"),
@@ -147,7 +156,8 @@ Metrics make_metrics(base::Metrics& registry) {
   return {.disk = make_disk_metrics(registry),
           .db = make_db_metrics(registry),
           .received_db = make_received_db_metrics(registry),
-          .apply = make_apply_metrics(registry)};
+          .apply = make_apply_metrics(registry),
+          .comparison = make_comparison_metrics(registry)};
 }
 
 lease::LessorMetrics make_lessor_metrics(base::Metrics& registry) {

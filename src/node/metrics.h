@@ -82,11 +82,18 @@ struct ApplyMetrics {
   CompactionMetrics compactions;
 };
 
+// Comparison.
+struct ComparisonMetrics {
+  base::Gauge agreed_time_s;  // It counts seconds of the Unix epoch.
+  base::Gauge disputed;
+};
+
 struct Metrics {
   DiskMetrics disk;
   DbMetrics db;
   ReceivedDbMetrics received_db;
   ApplyMetrics apply;
+  ComparisonMetrics comparison;
 };
 
 // `registry` must outlive the handles. Also registers the families that etcd shows and that stay 0.

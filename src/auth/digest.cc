@@ -1,0 +1,38 @@
+#include "auth/digest.h"
+
+#include <string_view>
+
+#include "base/crc32c.h"
+#include "base/rng.h"
+
+namespace etcd::auth {
+
+namespace {
+
+enum DigestSeed : std::uint8_t { kUserWithPassword = 1, kUserWithoutPassword, kRole };
+
+std::uint64_t mix_in(std::uint64_t digest, std::string_view bytes) {
+  return base::Rng(base::Rng(digest).next() + base::crc32c(0, bytes)).next();
+}
+
+}  // namespace
+
+std::uint64_t digest_share(const User& user) {
+  const std::uint64_t own =
+      mix_in(user.no_password() ? kUserWithoutPassword : kUserWithPassword, user.name);
+  std::uint64_t share = own;
+  for (const std::string& role : user.roles) share += mix_in(own, role);
+  return share;
+}
+
+std::uint64_t digest_share(const Role& role) {
+  const std::uint64_t own = mix_in(kRole, role.name);
+  std::uint64_t share = own;
+  for (const Permission& permission : role.permissions) {
+    const std::uint64_t typed = own + static_cast<std::uint64_t>(permission.type);
+    share += mix_in(mix_in(typed, permission.key), permission.range_end);
+  }
+  return share;
+}
+
+}  // namespace etcd::auth

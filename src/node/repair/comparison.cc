@@ -1,0 +1,126 @@
+#include "node/repair/comparison.h"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "apply/digest.h"
+#include "cluster/member.h"
+#include "node/repair/survey.h"
+
+namespace etcd::node {
+
+namespace {
+
+constexpr std::chrono::seconds kFirstRoundDelay{3};
+constexpr std::chrono::milliseconds kMaxServingDelay{250};
+constexpr std::chrono::seconds kRoundRetryDelay{1};
+constexpr int kRoundRetries = 5;
+
+struct Electorate {
+  bool is_voter = false;
+  std::vector<cluster::Member> other_voters;
+
+  friend bool operator==(const Electorate&, const Electorate&) = default;
+};
+
+// A member that joins replays the memberships of the past. Those voters may belong to another
+// cluster by now, so it asks nobody until the log has named it.
+std::optional<Electorate> electorate_of(MemberId self, const cluster::View& view) {
+  const cluster::Member* const own = view.find(self);
+  if (own == nullptr) return std::nullopt;
+  Electorate electorate{.is_voter = !own->is_learner, .other_voters = {}};
+  for (const cluster::Member& member : view.members) {
+    if (member.id == self || member.is_learner) continue;
+    electorate.other_voters.push_back({.id = member.id, .peer_urls = member.peer_urls});
+  }
+  return electorate;
+}
+
+}  // namespace
+
+Comparison::Comparison(Dependencies dependencies) : with_(std::move(dependencies)) {
+  if (with_.ask) with_.worker.inbox().push([this] { compare_regularly(kFirstRoundDelay); });
+}
+
+void Comparison::begin_serving(std::function<void()> serve) {
+  if (!with_.ask) return serve();
+  with_.worker.inbox().push([this, serve = std::move(serve)] {
+    const auto serve_once = [this, serve, has_served = std::make_shared<bool>()] {
+      if (!is_stopped_ && !std::exchange(*has_served, true)) serve();
+    };
+    with_.worker.schedule(with_.worker.now() + kMaxServingDelay, serve_once);
+    compare_until_settled(kRoundRetries, serve_once);
+  });
+}
+
+void Comparison::compare_regularly(std::chrono::nanoseconds delay) {
+  if (is_stopped_) return;
+  with_.worker.schedule(with_.worker.now() + delay, [this] {
+    compare([](Verdict::Kind) {});
+    compare_regularly(kInterval);
+  });
+}
+
+void Comparison::compare_until_settled(int retries, const std::function<void()>& after_round) {
+  compare([this, retries, after_round](Verdict::Kind kind) {
+    after_round();
+    if (retries == 0 || kind == Verdict::Kind::kAgreed || kind == Verdict::Kind::kDiffers) return;
+    with_.worker.schedule(with_.worker.now() + kRoundRetryDelay,
+                          [this, retries] { compare_until_settled(retries - 1, [] {}); });
+  });
+}
+
+void Comparison::compare(RoundDone done) {
+  if (is_stopped_) return;
+  const auto asked = electorate_of(with_.member, *with_.board.cluster.view());
+  if (!asked) return done(Verdict::Kind::kUnknown);
+  const auto judge = [this, asked, done = std::move(done)](const std::vector<MemberReport>& reports) {
+    if (is_stopped_) return;
+    // A majority of the voters that were asked may not be one any more.
+    if (electorate_of(with_.member, *with_.board.cluster.view()) != asked)
+      return done(Verdict::Kind::kUnknown);
+    const Verdict verdict = judge_digests({.version = apply::kDigestVersion,
+                                           .is_voter = asked->is_voter,
+                                           .digests = with_.board.digests.list()},
+                                          reports);
+    act_on(verdict);
+    done(verdict.kind);
+  };
+  survey(with_.ask, with_.cluster, asked->other_voters,
+         [&worker = with_.worker, judge](std::vector<MemberReport> reports) {
+           worker.inbox().push([judge, reports = std::move(reports)] { judge(reports); });
+         });
+}
+
+void Comparison::act_on(const Verdict& verdict) {
+  using Kind = Verdict::Kind;
+  if (verdict.kind == Kind::kUnknown) return;
+  const bool was_disputed = std::exchange(is_disputed_, verdict.kind == Kind::kNoMajority);
+  with_.metrics.disputed.set(is_disputed_ ? 1 : 0);
+  if (is_disputed_ && !was_disputed)
+    with_.logger.error("members differ, and no majority shows which is right", fields_of(verdict));
+  if (verdict.kind == Kind::kAgreed) {
+    const std::chrono::duration<double> now = std::chrono::nanoseconds(with_.clock.wall_ns());
+    with_.metrics.agreed_time_s.set(now.count());
+  }
+  if (verdict.kind != Kind::kDiffers || std::exchange(has_reported_, true)) return;
+  with_.logger.error("state differs from the majority", fields_of(verdict));
+  with_.board.integrity.report(
+      {.kind = Fault::Kind::kDifferentState,
+       .finder = "digest",
+       .detail = "the state differs from the majority at index " + std::to_string(verdict.index.value)});
+}
+
+base::Logger::Fields Comparison::fields_of(const Verdict& verdict) const {
+  std::vector<std::string> others;
+  for (const MemberId id : verdict.others) others.push_back(cluster::to_hex(id));
+  return {{"local-member-id", cluster::to_hex(with_.member)},
+          {"index", verdict.index},
+          {"local-digest", cluster::to_hex(verdict.own_digest)},
+          {"remote-digest", cluster::to_hex(verdict.other_digest)},
+          {"remote-peer-ids", others}};
+}
+
+}  // namespace etcd::node
