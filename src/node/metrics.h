@@ -91,12 +91,19 @@ struct ApplyMetrics {
   CompactionMetrics compactions;
 };
 
+// Comparison.
+struct ComparisonMetrics {
+  base::Gauge agreed_time_s;  // It counts seconds of the Unix epoch.
+  base::Gauge disputed;
+};
+
 struct Metrics {
   ScrubMetrics scrub;
   DiskMetrics disk;
   DbMetrics db;
   ReceivedDbMetrics received_db;
   ApplyMetrics apply;
+  ComparisonMetrics comparison;
 };
 
 // `registry` must outlive the handles. Also registers the families that etcd shows and that stay 0.

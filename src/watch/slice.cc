@@ -205,7 +205,7 @@ Result<std::optional<std::string_view>> Slice::value_before(std::string_view key
   if (before < view_->compact_revision()) return std::nullopt;
   const auto state = view_->index().find(key, before);
   if (!state) return std::nullopt;
-  const auto kv = view_->read(state->modified);
+  const auto kv = view_->read(*state);
   if (!kv) return fail(kv.error());
   return *kv;
 }
