@@ -5,10 +5,13 @@
 #include <numeric>
 #include <utility>
 
+#include "apply/digest.h"
+#include "apply/request.h"
 #include "base/rng.h"
 #include "base/running_clock.h"
 #include "bolt/snapshot_reader.h"
 #include "node/first_wait_lines.h"
+#include "node/repair/report_damage.h"
 #include "raft/membership.h"
 
 namespace etcd::node {
@@ -36,16 +39,22 @@ class NoTransport : public Transport {
 
 class DbSnapshotStream : public SnapshotStream {
  public:
-  DbSnapshotStream(bolt::ReadTx db, std::string version)
-      : reader_(std::move(db)), version_(std::move(version)) {}
+  DbSnapshotStream(bolt::ReadTx db, std::string version, Integrity& integrity)
+      : reader_(std::move(db)), version_(std::move(version)), integrity_(integrity) {}
 
   std::uint64_t total_bytes() const override { return reader_.total_bytes(); }
-  Result<std::string> read(std::size_t limit) override { return std::string(reader_.next(limit)); }
+  Result<std::string> read(std::size_t limit) override {
+    const auto bytes = reader_.next(limit);
+    if (bytes) return std::string(*bytes);
+    report_damage(integrity_, "snapshot", bytes.error());
+    return fail(bytes.error());
+  }
   const std::string& storage_version() const override { return version_; }
 
  private:
   bolt::SnapshotReader reader_;
   std::string version_;
+  Integrity& integrity_;
 };
 
 // etcd's rule: nine tenths of the leader's entries.
@@ -171,13 +180,16 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
       flush_(files, std::move(recovery.db), flush_options(recovery),
              {.inboxes = inboxes_, .load = state_loader(), .board = board_, .budget = budget_},
              options_.metrics.db, clock, logger),
+      scrub_(options_.scrub, scrub_dependencies(),
+             base::Rng(member_id_.value + static_cast<std::uint64_t>(clock.wall_ns()))),
       worker_(wakeups.worker, clock),
       hashes_(options_.hashes, {.worker = worker_,
                                 .flush = flush_,
                                 .views = machine_->views(),
                                 .inboxes = inboxes_,
                                 .clock = clock,
-                                .logger = logger}),
+                                .logger = logger,
+                                .integrity = board_.integrity}),
       index_(options_.index, recovery.index_file,
              {.files = files,
               .snap_folder = options_.disk.snap_folder,
@@ -192,8 +204,18 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
                             .worker = worker_,
                             .inboxes = inboxes_,
                             .clock = clock,
-                            .logger = logger}),
-      apply_(apply_options(), make_proposer(), std::move(ready),
+                            .logger = logger,
+                            .integrity = board_.integrity}),
+      comparison_({.cluster = cluster_id_,
+                   .member = member_id_,
+                   .ask = options_.ask_peer,
+                   .worker = worker_,
+                   .board = board_,
+                   .metrics = options_.metrics.comparison,
+                   .clock = clock,
+                   .logger = logger}),
+      apply_(apply_options(), make_proposer(),
+             [this, ready = std::move(ready)] { comparison_.begin_serving(ready); },
              {.machine = *machine_,
               .inboxes = inboxes_,
               .transport = transport_,
@@ -222,6 +244,8 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
     transport_.members_changed(std::move(known));
   }
   caretaker_.begin();
+  machine_->views().on_damage(
+      [this](const Error& error) { report_damage(board_.integrity, "range", error); });
   machine_->views().free_elsewhere(
       [this](std::shared_ptr<void> large) { inboxes_.flush.push(Garbage{std::move(large)}); });
   log_first_wait({.member = member_id_,
@@ -292,6 +316,29 @@ ApplyStage::Options LocalNode::apply_options() {
   return options;
 }
 
+// A request for the alarms goes through the log, as in etcd, and changes nothing.
+Scrub::Dependencies LocalNode::scrub_dependencies() {
+  const auto propose_nothing = [this] {
+    const std::unique_ptr<Proposer> proposer = make_proposer();
+    const apply::AlarmRequest request{apply::AlarmAction::kGet, MemberId(),
+                                      cluster::AlarmType::kNone};
+    proposer->propose({.kind = RequestKind::kAlarm,
+                       .request = base::SharedBytes(apply::encode_alarm(request)),
+                       .done = [](const Result<base::Rope>&) {}});
+    proposer->submit();
+  };
+  return {.member = {.files = files_,
+                     .wal_folder = options_.purge.wal_folder,
+                     .inboxes = inboxes_,
+                     .board = board_,
+                     .wal_end = [this] { return disk_.durable_end(); },
+                     .propose_nothing = propose_nothing},
+          .budget = budget_,
+          .clock = clock_,
+          .logger = logger_,
+          .metrics = options_.metrics.scrub};
+}
+
 apply::LoadState LocalNode::state_loader() {
   return [this](const bolt::ReadTx& db) { return machine_->load(db); };
 }
@@ -307,7 +354,9 @@ std::int64_t LocalNode::step_disk() {
 }
 
 std::int64_t LocalNode::step_flush() {
-  const std::int64_t again_ns = flush_.step();
+  std::int64_t again_ns = flush_.step();
+  if (bolt::Db* const db = flush_.idle_db())
+    again_ns = std::min(again_ns, scrub_.step(*db).count());
   return std::min(again_ns, purger_.step());
 }
 
@@ -318,6 +367,7 @@ void LocalNode::stop_waiting() {
   hashes_.stop();
   index_.stop();
   verifier_.stop();
+  comparison_.stop();
   replica_.stop();
   waiters_.stop();
   inboxes_.apply.push(Stop{});
@@ -420,7 +470,9 @@ void LocalNode::state(base::UniqueFunction<void(MemberState)> done) {
           .leader = status.leader,
           .last_index = status.last,
           .last_term = status.last_term,
-          .applied = status.applied});
+          .applied = status.applied,
+          .digest_version = apply::kDigestVersion,
+          .digests = board_.digests.list()});
   };
   inboxes_.replica.push(LookAtRaft{std::move(look)});
 }
@@ -435,7 +487,8 @@ Status LocalNode::send_db(MemberId to) {
 void LocalNode::snapshot(base::UniqueFunction<void(Result<std::unique_ptr<SnapshotStream>>)> done) {
   inboxes_.apply.push(WantDb{[this, done = std::move(done)](const bolt::ReadTx& db) mutable {
     if (stopping_) return done(fail(Errc::kStopped));
-    done(std::make_unique<DbSnapshotStream>(db, board_.cluster.storage_version()));
+    done(
+        std::make_unique<DbSnapshotStream>(db, board_.cluster.storage_version(), board_.integrity));
   }});
 }
 

@@ -25,12 +25,14 @@
 #include "node/maintenance/index_keeper.h"
 #include "node/maintenance/index_verifier.h"
 #include "node/maintenance/purger.h"
+#include "node/maintenance/scrub.h"
 #include "node/metrics.h"
 #include "node/node.h"
 #include "node/proposer.h"
 #include "node/recovery.h"
 #include "node/repair/ask_peer.h"
 #include "node/repair/caretaker.h"
+#include "node/repair/comparison.h"
 #include "node/repair/member_state.h"
 #include "node/replica.h"
 #include "node/snapshot_receiver.h"
@@ -57,6 +59,7 @@ struct NodeOptions {
   DiskStage::Options disk;
   IoController::Options background_io;
   Purger::Options purge;
+  Scrub::Options scrub;
   SpaceKeeper::Options space;
   Hashes::Options hashes;
   IndexKeeper::Options index;
@@ -80,7 +83,7 @@ raft::Config raft_config(const NodeOptions& options, MemberId member);
 
 class LocalNode : public Node {
  public:
-  // Recovers or bootstraps. `ready` is called once, on the apply thread, when the member has
+  // Recovers or bootstraps. `ready` is called once, on the thread of a stage, when the member has
   // published itself and may serve clients.
   static Result<std::unique_ptr<LocalNode>> open(base::FileSystem& files,
                                                  const NodeOptions& options,
@@ -183,6 +186,7 @@ class LocalNode : public Node {
   Replica::Outlets replica_outlets();
   FlushStage::Options flush_options(const Recovery& recovery) const;
   ApplyStage::Options apply_options();
+  Scrub::Dependencies scrub_dependencies();
   apply::LoadState state_loader();
   void log_membership_changed(raft::ConfChangeType type, MemberId id);
 
@@ -212,10 +216,12 @@ class LocalNode : public Node {
   DiskStage disk_;
   Purger purger_;
   FlushStage flush_;
+  Scrub scrub_;
   Worker worker_;
   Hashes hashes_;
   IndexKeeper index_;
   IndexVerifier verifier_;
+  Comparison comparison_;
   ApplyStage apply_;
   RepairJobs repair_jobs_{worker_};
   Caretaker caretaker_;

@@ -50,7 +50,33 @@ DbMetrics make_db_metrics(base::Metrics& registry) {
           .compaction_pause_ms =
               registry.histogram("etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds",
                                  "Bucketed histogram of db compaction pause duration.",
-                                 base::exponential_buckets(1, 2, 13))};
+                                 base::exponential_buckets(1, 2, 13)),
+          .unsummed_bytes = registry.gauge(
+              "etcdpp_unsummed_bytes", "Bytes of the database's pages that have no checksum yet.")};
+}
+
+ScrubMetrics make_scrub_metrics(base::Metrics& registry) {
+  const auto repairs = [&](const char* file) {
+    return registry.counter("etcdpp_scrub_repairs_total",
+                            "Damage that the scrub has repaired from the member's memory.",
+                            {{"file", file}});
+  };
+  return {.interval_s = registry.gauge("etcdpp_scrub_interval_seconds",
+                                       "The value of --scrub-interval; 0 if there is no scrub."),
+          .finished = registry.gauge(
+              "etcdpp_scrub_finished_time_seconds",
+              "The unix time at which the last scrub has finished. Resets to 0 on start."),
+          .meta_repairs = repairs("db"),
+          .wal_repairs = repairs("wal")};
+}
+
+ComparisonMetrics make_comparison_metrics(base::Metrics& registry) {
+  return {.agreed_time_s = registry.gauge("etcdpp_digest_agreed_time_seconds",
+                                          "When a majority of the voters last had this member's "
+                                          "digest; 0 if none has since the start."),
+          .disputed = registry.gauge(
+              "etcdpp_digest_disputed",
+              "1 if another voter's digest differs and no majority shows which is right, else 0.")};
 }
 
 ReceivedDbMetrics make_received_db_metrics(base::Metrics& registry) {
@@ -144,10 +170,12 @@ void ApplyMetrics::count(const apply::OperationCounts& counts) const {
 
 Metrics make_metrics(base::Metrics& registry) {
   add_unused(registry);
-  return {.disk = make_disk_metrics(registry),
+  return {.scrub = make_scrub_metrics(registry),
+          .disk = make_disk_metrics(registry),
           .db = make_db_metrics(registry),
           .received_db = make_received_db_metrics(registry),
-          .apply = make_apply_metrics(registry)};
+          .apply = make_apply_metrics(registry),
+          .comparison = make_comparison_metrics(registry)};
 }
 
 lease::LessorMetrics make_lessor_metrics(base::Metrics& registry) {

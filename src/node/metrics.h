@@ -28,6 +28,14 @@ struct DiskMetrics {
   base::Histogram snap_total_s;
 };
 
+// Scrub.
+struct ScrubMetrics {
+  base::Gauge interval_s;
+  base::Gauge finished;  // It counts seconds of the Unix epoch.
+  base::Counter meta_repairs;
+  base::Counter wal_repairs;
+};
+
 // FlushStage.
 struct DbMetrics {
   void committed(double seconds, const bolt::CommitTimer& parts) const;
@@ -38,6 +46,7 @@ struct DbMetrics {
   base::Histogram write_s;
   base::Histogram defragment_s;
   base::Histogram compaction_pause_ms;  // a flush that removes revisions
+  base::Gauge unsummed_bytes;
 };
 
 // SnapshotReceiver, on the thread that receives.
@@ -82,11 +91,19 @@ struct ApplyMetrics {
   CompactionMetrics compactions;
 };
 
+// Comparison.
+struct ComparisonMetrics {
+  base::Gauge agreed_time_s;  // It counts seconds of the Unix epoch.
+  base::Gauge disputed;
+};
+
 struct Metrics {
+  ScrubMetrics scrub;
   DiskMetrics disk;
   DbMetrics db;
   ReceivedDbMetrics received_db;
   ApplyMetrics apply;
+  ComparisonMetrics comparison;
 };
 
 // `registry` must outlive the handles. Also registers the families that etcd shows and that stay 0.
