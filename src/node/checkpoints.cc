@@ -8,6 +8,7 @@
 #include "base/go_text.h"
 #include "base/plant.h"
 #include "cluster/v2_store.h"
+#include "node/repair/report_damage.h"
 
 namespace etcd::node {
 
@@ -101,6 +102,7 @@ void Checkpoints::on(FlushDone done, std::int64_t now_ns) {
   const Cut cut = *std::exchange(flushing_, std::nullopt);
   const Status taken = parts_.machine.flushed(std::move(done.flush), done.db, done.db_size);
   if (!taken) {
+    report_fatal_damage(parts_.board.integrity, "flush", taken.error());
     parts_.logger.fatal("failed to read the database that was just written",
                         {base::LogField(taken.error())});
   }
@@ -116,6 +118,8 @@ void Checkpoints::on(FlushDone done, std::int64_t now_ns) {
 
 // The snapshot that raft has put into the message may be old by now, and has no data.
 void Checkpoints::send(raft::Message message, const bolt::ReadTx& db, const Cut& cut) {
+  if (parts_.board.integrity.is_fenced() && !PLANTED(fenced_member_sends_a_snapshot))
+    return parts_.inboxes.replica.push(ReportSnapshot{message.to, message.term, false});
   parts_.logger.info("sending merged snapshot", {{"from", cluster::to_hex(parts_.member)},
                                                  {"to", cluster::to_hex(message.to)},
                                                  {"bytes", db.size_bytes()},

@@ -5,12 +5,15 @@
 #include <numeric>
 #include <utility>
 
+#include "apply/digest.h"
+#include "apply/request.h"
 #include "base/rng.h"
 #include "base/running_clock.h"
 #include "bolt/snapshot_reader.h"
 #include "node/first_wait_lines.h"
 #include "node/repair/lone_start.h"
 #include "node/repair/quorum_watch.h"
+#include "node/repair/report_damage.h"
 #include "raft/membership.h"
 
 namespace etcd::node {
@@ -38,16 +41,22 @@ class NoTransport : public Transport {
 
 class DbSnapshotStream : public SnapshotStream {
  public:
-  DbSnapshotStream(bolt::ReadTx db, std::string version)
-      : reader_(std::move(db)), version_(std::move(version)) {}
+  DbSnapshotStream(bolt::ReadTx db, std::string version, Integrity& integrity)
+      : reader_(std::move(db)), version_(std::move(version)), integrity_(integrity) {}
 
   std::uint64_t total_bytes() const override { return reader_.total_bytes(); }
-  Result<std::string> read(std::size_t limit) override { return std::string(reader_.next(limit)); }
+  Result<std::string> read(std::size_t limit) override {
+    const auto bytes = reader_.next(limit);
+    if (bytes) return std::string(*bytes);
+    report_damage(integrity_, "snapshot", bytes.error());
+    return fail(bytes.error());
+  }
   const std::string& storage_version() const override { return version_; }
 
  private:
   bolt::SnapshotReader reader_;
   std::string version_;
+  Integrity& integrity_;
 };
 
 // etcd's rule: nine tenths of the leader's entries.
@@ -132,6 +141,7 @@ Result<std::unique_ptr<LocalNode>> LocalNode::open(base::FileSystem& files,
     return fail(recovered.error());
   }
   logger.info("bootstrap successfully");
+  TRY(close_repair({files, options.start, options.repair, clock, logger}, recovered->member_id));
   Recovery recovery = std::move(*recovered);
   NodeOptions completed = complete(options, recovery);
   const base::Rng rng(recovery.member_id.value ^ static_cast<std::uint64_t>(clock.wall_ns()));
@@ -172,13 +182,16 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
       flush_(files, std::move(recovery.db), flush_options(recovery),
              {.inboxes = inboxes_, .load = state_loader(), .board = board_, .budget = budget_},
              options_.metrics.db, clock, logger),
+      scrub_(options_.scrub, scrub_dependencies(),
+             base::Rng(member_id_.value + static_cast<std::uint64_t>(clock.wall_ns()))),
       worker_(wakeups.worker, clock),
       hashes_(options_.hashes, {.worker = worker_,
                                 .flush = flush_,
                                 .views = machine_->views(),
                                 .inboxes = inboxes_,
                                 .clock = clock,
-                                .logger = logger}),
+                                .logger = logger,
+                                .integrity = board_.integrity}),
       index_(options_.index, recovery.index_file,
              {.files = files,
               .snap_folder = options_.disk.snap_folder,
@@ -193,8 +206,18 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
                             .worker = worker_,
                             .inboxes = inboxes_,
                             .clock = clock,
-                            .logger = logger}),
-      apply_(apply_options(), make_proposer(), std::move(ready),
+                            .logger = logger,
+                            .integrity = board_.integrity}),
+      comparison_({.cluster = cluster_id_,
+                   .member = member_id_,
+                   .ask = options_.ask_peer,
+                   .worker = worker_,
+                   .board = board_,
+                   .metrics = options_.metrics.comparison,
+                   .clock = clock,
+                   .logger = logger}),
+      apply_(apply_options(), make_proposer(),
+             [this, ready = std::move(ready)] { comparison_.begin_serving(ready); },
              {.machine = *machine_,
               .inboxes = inboxes_,
               .transport = transport_,
@@ -207,6 +230,15 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
               .board = board_,
               .clock = clock,
               .logger = logger}),
+      caretaker_({.node = *this,
+                  .board = board_,
+                  .contact = contact_,
+                  .jobs = repair_jobs_,
+                  .ask = options_.ask_peer,
+                  .site = {files, options_.start, options_.repair, clock, logger},
+                  .cluster_id = cluster_id_,
+                  .id = member_id_,
+                  .election_timeout = std::chrono::nanoseconds(options_.election_ns)}),
       quorum_watch_(make_quorum_watch()) {
   // Until the log names the members, a member that joins uses the list that the others gave it.
   if (options_.start.join && machine_->cluster_view()->members.empty()) {
@@ -214,7 +246,9 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
     known->members = options_.start.join->members;
     transport_.members_changed(std::move(known));
   }
-  if (!options_.repairs) board_.integrity.never_fence();
+  caretaker_.begin();
+  machine_->views().on_damage(
+      [this](const Error& error) { report_damage(board_.integrity, "range", error); });
   machine_->views().free_elsewhere(
       [this](std::shared_ptr<void> large) { inboxes_.flush.push(Garbage{std::move(large)}); });
   log_first_wait({.member = member_id_,
@@ -285,6 +319,29 @@ ApplyStage::Options LocalNode::apply_options() {
   return options;
 }
 
+// A request for the alarms goes through the log, as in etcd, and changes nothing.
+Scrub::Dependencies LocalNode::scrub_dependencies() {
+  const auto propose_nothing = [this] {
+    const std::unique_ptr<Proposer> proposer = make_proposer();
+    const apply::AlarmRequest request{apply::AlarmAction::kGet, MemberId(),
+                                      cluster::AlarmType::kNone};
+    proposer->propose({.kind = RequestKind::kAlarm,
+                       .request = base::SharedBytes(apply::encode_alarm(request)),
+                       .done = [](const Result<base::Rope>&) {}});
+    proposer->submit();
+  };
+  return {.member = {.files = files_,
+                     .wal_folder = options_.purge.wal_folder,
+                     .inboxes = inboxes_,
+                     .board = board_,
+                     .wal_end = [this] { return disk_.durable_end(); },
+                     .propose_nothing = propose_nothing},
+          .budget = budget_,
+          .clock = clock_,
+          .logger = logger_,
+          .metrics = options_.metrics.scrub};
+}
+
 apply::LoadState LocalNode::state_loader() {
   return [this](const bolt::ReadTx& db) { return machine_->load(db); };
 }
@@ -323,17 +380,21 @@ std::int64_t LocalNode::step_disk() {
 }
 
 std::int64_t LocalNode::step_flush() {
-  const std::int64_t again_ns = flush_.step();
+  std::int64_t again_ns = flush_.step();
+  if (bolt::Db* const db = flush_.idle_db())
+    again_ns = std::min(again_ns, scrub_.step(*db).count());
   return std::min(again_ns, purger_.step());
 }
 
 void LocalNode::stop_waiting() {
   flush_.stop();
   stopping_.store(true);
+  repair_jobs_.stop();
   hashes_.stop();
   quorum_watch_->stop();
   index_.stop();
   verifier_.stop();
+  comparison_.stop();
   replica_.stop();
   waiters_.stop();
   inboxes_.apply.push(Stop{});
@@ -430,21 +491,31 @@ void LocalNode::state(base::UniqueFunction<void(MemberState)> done) {
     done({.cluster = cluster_id_,
           .member = member_id_,
           .condition = board_.integrity.condition(),
-          .can_repair = options_.repairs,
+          .can_repair = options_.repair.is_enabled,
           .has_sound_log = true,
           .term = status.term,
           .leader = status.leader,
           .last_index = status.last,
           .last_term = status.last_term,
-          .applied = status.applied});
+          .applied = status.applied,
+          .digest_version = apply::kDigestVersion,
+          .digests = board_.digests.list()});
   };
   inboxes_.replica.push(LookAtRaft{std::move(look)});
+}
+
+Status LocalNode::send_db(MemberId to) {
+  if (to == member_id_ || cluster()->find(to) == nullptr) return fail(Errc::kMemberNotFound);
+  if (board_.integrity.condition() != Condition::kSound) return fail(Errc::kUnhealthy);
+  inboxes_.replica.push(SendDb{to});
+  return {};
 }
 
 void LocalNode::snapshot(base::UniqueFunction<void(Result<std::unique_ptr<SnapshotStream>>)> done) {
   inboxes_.apply.push(WantDb{[this, done = std::move(done)](const bolt::ReadTx& db) mutable {
     if (stopping_) return done(fail(Errc::kStopped));
-    done(std::make_unique<DbSnapshotStream>(db, board_.cluster.storage_version()));
+    done(
+        std::make_unique<DbSnapshotStream>(db, board_.cluster.storage_version(), board_.integrity));
   }});
 }
 

@@ -25,11 +25,14 @@
 #include "node/maintenance/index_keeper.h"
 #include "node/maintenance/index_verifier.h"
 #include "node/maintenance/purger.h"
+#include "node/maintenance/scrub.h"
 #include "node/metrics.h"
 #include "node/node.h"
 #include "node/proposer.h"
 #include "node/recovery.h"
 #include "node/repair/ask_peer.h"
+#include "node/repair/caretaker.h"
+#include "node/repair/comparison.h"
 #include "node/repair/member_state.h"
 #include "node/replica.h"
 #include "node/snapshot_receiver.h"
@@ -56,6 +59,7 @@ struct NodeOptions {
   DiskStage::Options disk;
   IoController::Options background_io;
   Purger::Options purge;
+  Scrub::Options scrub;
   SpaceKeeper::Options space;
   Hashes::Options hashes;
   IndexKeeper::Options index;
@@ -68,7 +72,7 @@ struct NodeOptions {
   Contact::ActiveSince active_since_ns = {};
   // Reaches the other members' pages. If it is empty, no member is asked.
   AskPeer ask_peer = {};
-  bool repairs = true;                              // It is false with --repair=never.
+  RepairOptions repair = {};
   bool shorten_first_wait = false;                  // --initial-election-tick-advance
   std::int64_t downgrade_check_ns = 5'000'000'000;  // --downgrade-check-time
   Metrics metrics = {};
@@ -86,7 +90,7 @@ raft::Config raft_config(const NodeOptions& options, MemberId member);
 
 class LocalNode : public Node {
  public:
-  // Recovers or bootstraps. `ready` is called once, on the apply thread, when the member has
+  // Recovers or bootstraps. `ready` is called once, on the thread of a stage, when the member has
   // published itself and may serve clients.
   static Result<std::unique_ptr<LocalNode>> open(base::FileSystem& files,
                                                  const NodeOptions& options,
@@ -170,6 +174,12 @@ class LocalNode : public Node {
   // Calls back, on the replica's thread, with what the state page shows.
   void state(base::UniqueFunction<void(MemberState)> done);
 
+  // Sends the db to a member that repairs itself. Errors: kMemberNotFound; kUnhealthy unless this
+  // member is sound.
+  Status send_db(MemberId to);
+  // See Caretaker::on_removed().
+  void on_removed() { caretaker_.on_removed(); }
+
   // A copy of raft's state. On the replica's thread.
   raft::RaftStatus raft_status() const { return replica_.raft_status(); }
   // On the apply thread.
@@ -183,6 +193,7 @@ class LocalNode : public Node {
   Replica::Outlets replica_outlets();
   FlushStage::Options flush_options(const Recovery& recovery) const;
   ApplyStage::Options apply_options();
+  Scrub::Dependencies scrub_dependencies();
   apply::LoadState state_loader();
   std::unique_ptr<QuorumWatch> make_quorum_watch();
   void log_membership_changed(raft::ConfChangeType type, MemberId id);
@@ -213,11 +224,15 @@ class LocalNode : public Node {
   DiskStage disk_;
   Purger purger_;
   FlushStage flush_;
+  Scrub scrub_;
   Worker worker_;
   Hashes hashes_;
   IndexKeeper index_;
   IndexVerifier verifier_;
+  Comparison comparison_;
   ApplyStage apply_;
+  RepairJobs repair_jobs_{worker_};
+  Caretaker caretaker_;
   std::unique_ptr<QuorumWatch> quorum_watch_;
 };
 

@@ -42,6 +42,7 @@ class Peers : public node::Transport {
     std::function<void(MemberId)> gone;
     std::function<void(raft::ReportSnapshot)> snapshot_sent;
     BeginReceiving begin_receiving;
+    std::function<void(const Error&)> on_damage = [](const Error&) {};  // See Outlets.
   };
 
   // While the loop does not run yet.
@@ -56,6 +57,8 @@ class Peers : public node::Transport {
 
   // Serves /raft and what is below it. On the loop's thread.
   void serve(rpc::HttpRequest request, rpc::HttpResponder responder);
+  // Serves node::kDbPath, for a member that repairs itself. On the loop's thread.
+  void serve_db(const rpc::HttpRequest& request, rpc::HttpResponder responder);
   // Whether the body of a request is taken as it comes (rpc::Options::streams_body).
   static bool streams_body(std::string_view method, std::string_view target);
 

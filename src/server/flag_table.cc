@@ -316,6 +316,23 @@ std::vector<Flag> archive_flags(Config& config) {
   };
 }
 
+std::vector<Flag> repair_flags(Config& config) {
+  RepairConfig& r = config.repair;
+  constexpr std::string_view kSection = "Repair";
+  return {
+      {kSection, "repair", Choice{&r.mode, {"safe", "never", "lossy"}, true},
+       "Whether a member repairs its own data: `safe`, `never` (it only reports), or `lossy` (a "
+       "single member may also restore its archive, and lose its last writes). See "
+       "[Repairs](repair.md)."},
+      {kSection, "join", &r.join,
+       "Peer URLs of the cluster. With them, a member adds and promotes itself, and returns under "
+       "a new id if it loses its WAL. See [Joining](repair.md#joining)."},
+      {kSection, "remove-absent-after", &r.remove_absent_after,
+       "The leader removes members that have not answered for so long, down to three voters; 0 "
+       "for never."},
+  };
+}
+
 std::vector<Flag> extension_flags(Config& config) {
   ExtensionConfig& e = config.extensions;
   constexpr std::string_view kSection = "Extensions";
@@ -327,6 +344,10 @@ std::vector<Flag> extension_flags(Config& config) {
        "Bytes a second that defragmentation, index files and freeing space may use of the disk, at "
        "least 1048576; 0 for no limit. They also back off by themselves when the WAL's syncs get "
        "slower. See [Background work](operations.md#background-work)."},
+      {kSection, "checksums", choice(config.repair.checksums, {"enforce", "warn"}),
+       "What happens if a checksum of the database does not match: `enforce` (the request or the "
+       "start fails) or `warn` (it is logged, and the damaged bytes are used). `warn` is for "
+       "rescuing a last copy."},
       {kSection, "index-file", choice(e.index_file, {kAutomatic, "always", "never"}),
        "Which dbs have an index file, which a start reads instead of the whole db: `auto` (those "
        "of 64 MiB or more), `always` or `never`."},
@@ -335,6 +356,8 @@ std::vector<Flag> extension_flags(Config& config) {
        "pages at its very end leave the file; the others need `etcdctl defrag`, as in etcd."},
       {kSection, "progress-on-read", &e.progress_on_read,
        "A read of a key that does not exist sends progress notifications to the watches below it."},
+      {kSection, "scrub-interval", &config.repair.scrub_interval,
+       "How often the database and the WAL are read from the disk to find damage; 0 for never."},
       {kSection, "space-alarm", choice(e.space_alarm, {kAutomatic, "manual"}),
        "How the alarm NOSPACE ends: `auto` (once there is free space) or `manual` (it is raised "
        "and stays as in etcd)."},
@@ -366,9 +389,10 @@ std::vector<Flag> settings_of_the_file_alone(Config& config) {
 
 std::vector<Flag> flag_table(Config& config) {
   std::vector<Flag> table;
-  for (const auto flags_of : {member_flags, clustering_flags, discovery_flags, client_tls_flags,
-                              peer_tls_flags, other_security_flags, logging_flags, monitoring_flags,
-                              maintenance_flags, archive_flags, extension_flags, ignored_flags}) {
+  for (const auto flags_of :
+       {member_flags, clustering_flags, discovery_flags, client_tls_flags, peer_tls_flags,
+        other_security_flags, logging_flags, monitoring_flags, maintenance_flags, archive_flags,
+        repair_flags, extension_flags, ignored_flags}) {
     const std::vector<Flag> section = flags_of(config);
     table.insert(table.end(), section.begin(), section.end());
   }

@@ -71,6 +71,7 @@ void CrashContents::note_sector(std::size_t number) {
   const std::size_t begin = number * kSectorBytes;
   if (begin < size_) std::memcpy(version.bytes.data(), region_.data() + begin, std::min(kSectorBytes, size_ - begin));
   dirty_[number].push_back(version);
+  unreadable_.erase(number);
 }
 
 // After a cut: every sector that ever held something from there on has changed.
@@ -98,8 +99,29 @@ void CrashContents::fail_sync(Rng& rng) {
 }
 
 void CrashContents::corrupt(std::size_t offset, std::string_view bytes) {
-  CHECK(offset + bytes.size() <= size_, offset, bytes.size(), size_);
+  corrupt_below_cache(offset, bytes);
   std::memcpy(region_.data() + offset, bytes.data(), bytes.size());
+}
+
+bool CrashContents::is_readable(std::size_t offset, std::size_t size) const {
+  const auto bad = unreadable_.lower_bound(offset / kSectorBytes);
+  return bad == unreadable_.end() || *bad * kSectorBytes >= offset + size;
+}
+
+void CrashContents::read_below_cache(std::size_t offset, char* out, std::size_t size) const {
+  for (std::size_t at = offset; at < offset + size;) {
+    const std::size_t number = at / kSectorBytes;
+    const std::size_t count = std::min(offset + size, (number + 1) * kSectorBytes) - at;
+    const auto durable = durable_.sectors.find(number);
+    const bool is_on_disk = durable != durable_.sectors.end() && !dirty_.contains(number);
+    std::memcpy(out + (at - offset), is_on_disk ? &durable->second[at % kSectorBytes] : data() + at,
+                count);
+    at += count;
+  }
+}
+
+void CrashContents::corrupt_below_cache(std::size_t offset, std::string_view bytes) {
+  CHECK(offset + bytes.size() <= size_, offset, bytes.size(), size_);
   for (std::size_t i = 0; i < bytes.size(); ++i) {
     const std::size_t at = offset + i;
     durable_.sectors[at / kSectorBytes][at % kSectorBytes] = bytes[i];
@@ -133,6 +155,7 @@ std::shared_ptr<CrashContents> CrashContents::after_crash(const std::string& pat
   left->durable_ = survivors(path, policy);
   const std::size_t size = left->durable_.size;
   left->size_ = size;
+  left->unreadable_ = unreadable_;
   left->region_.resize(size);
   auto& sectors = left->durable_.sectors;
   sectors.erase(sectors.lower_bound((size + kSectorBytes - 1) / kSectorBytes), sectors.end());

@@ -10,12 +10,13 @@
 #include "base/testing/crash_fs.h"
 #include "bolt/db.h"
 #include "bolt/schema.h"
+#include "bolt/testing/foreign_writer.h"
 #include "mvcc/index_file.h"
 #include "mvcc/revision_key.h"
 
 namespace etcd::mvcc::testing {
 
-inline constexpr bolt::Options kDamagedDbOptions{.map_bytes = 256 << 20, .growth_bytes = 64 << 10};
+inline const bolt::Options kDamagedDbOptions{.map_bytes = 256 << 20, .growth_bytes = 64 << 10};
 
 // Flips a bit, from 0 to 63, in each copy of the revision under which a put is stored. `bytes` are
 // a db file, or a part of one. Returns whether they had that record.
@@ -32,9 +33,11 @@ inline bool flip_revision(std::string& bytes, Revision revision, std::uint64_t b
   return is_found;
 }
 
+// The same in a file, which loses its page sums first, as if Go's etcd had written it.
 inline bool flip_revision(base::CrashFs& disk, const std::string& path, Revision revision,
                           std::uint64_t bit) {
   std::string bytes = disk.contents(path);
+  bolt::drop_sums(bytes);
   if (!flip_revision(bytes, revision, bit)) return false;
   disk.corrupt(path, 0, bytes);
   return true;

@@ -75,6 +75,36 @@ Status check_is_only_member(base::FileSystem& files, const std::string& db,
                                   cluster::to_string(members) + ", not of this member alone");
 }
 
+Status restore_only_member(const Config& config, base::FileSystem& files, archive::Store& store,
+                           std::vector<archive::Chain> catalog, base::Logger& log) {
+  // A choice among histories, or a lesser state, is the operator's.
+  TRY_ASSIGN(const archive::Source source, archive::find_target(store, catalog, {}));
+  const auto wal = wal::read_contents(files, wal_dir(config));
+  if (wal && wal->metadata.cluster != source.history->cluster)
+    return fail(Errc::kInvalid, "the archive is of another cluster than the WAL");
+  const cluster::InitialMember self{config.member.name,
+                                    base::to_strings(config.cluster.initial_advertise_peer_urls)};
+  std::vector<std::string> kept;
+  const restore::Replacement replacement{
+      .label = "repair",
+      .check_db = [&](const std::string& db) { return check_is_only_member(files, db, self); },
+      .on_kept = [&](const restore::FolderSwap& swap) { kept.push_back(swap.aside); }};
+  TRY_ASSIGN(const restore::ArchiveRestored restored,
+             restore::restore_archive(store, files,
+                                      {.catalog = std::move(catalog),
+                                       .members = {self},
+                                       .name = self.name,
+                                       .data_folder = config.member.data_dir,
+                                       .wal_folder = config.member.wal_dir,
+                                       .replacement = &replacement},
+                                      log, [](auto, auto) { return Status(); }));
+  log.warn("restored the member from the archive; later writes are lost",
+           {{"restored-revision", restored.state.revision},
+            {"new-revision", restored.new_revision},
+            {"kept-files", kept}});
+  return {};
+}
+
 }  // namespace
 
 Result<LogIndex> write_db_from_archive(const Config& config, base::FileSystem& files,
@@ -107,37 +137,13 @@ Result<LogIndex> write_db_from_archive(const Config& config, base::FileSystem& f
 
 Status restore_member_from_archive(const Config& config, base::FileSystem& files,
                                    base::Logger& log) {
-  TRY_ASSIGN(const auto store, open_source_archive(config, files, log));
-  TRY_ASSIGN(auto catalog, list_quiet_archive(*store, config.archive.interval));
-  // A choice among histories, or a lesser state, is the operator's.
-  const auto source = archive::find_target(*store, catalog, {});
-  if (!source && source.error().code == Errc::kNotExist)
-    return fail(Errc::kInvalid, source.error().detail);
-  if (!source) return fail(source.error());
-  const auto wal = wal::read_contents(files, wal_dir(config));
-  if (wal && wal->metadata.cluster != source->history->cluster)
-    return fail(Errc::kInvalid, "the archive is of another cluster than the WAL");
-  const cluster::InitialMember self{config.member.name,
-                                    base::to_strings(config.cluster.initial_advertise_peer_urls)};
-  std::vector<std::string> kept;
-  const restore::Replacement replacement{
-      .label = "repair",
-      .check_db = [&](const std::string& db) { return check_is_only_member(files, db, self); },
-      .on_kept = [&](const restore::FolderSwap& swap) { kept.push_back(swap.aside); }};
-  TRY_ASSIGN(const restore::ArchiveRestored restored,
-             restore::restore_archive(*store, files,
-                                      {.catalog = std::move(catalog),
-                                       .members = {self},
-                                       .name = self.name,
-                                       .data_folder = config.member.data_dir,
-                                       .wal_folder = config.member.wal_dir,
-                                       .replacement = &replacement},
-                                      log, [](auto, auto) { return Status(); }));
-  log.warn("restored the member from the archive; later writes are lost",
-           {{"restored-revision", restored.state.revision},
-            {"new-revision", restored.new_revision},
-            {"kept-files", kept}});
-  return {};
+  const auto store = open_source_archive(config, files, log);
+  if (!store) return fail(Errc::kInvalid, describe(store.error()));
+  TRY_ASSIGN(auto catalog, list_quiet_archive(**store, config.archive.interval));
+  Status restored = restore_only_member(config, files, **store, std::move(catalog), log);
+  // A missing object must not pass for an empty archive, beside which a new cluster may begin.
+  if (!restored && restored.error().code == Errc::kNotExist) restored.error().code = Errc::kInvalid;
+  return restored;
 }
 
 }  // namespace etcd::server
