@@ -77,7 +77,7 @@ Member::Member(Surroundings& around, Origin origin, std::uint64_t seed)
 }
 
 Member::~Member() {
-  if (is_up()) end(false);
+  if (is_up() || is_repairing()) end(false);
 }
 
 void Member::tick_clock() {
@@ -144,44 +144,58 @@ node::NodeOptions Member::options() {
       start();
     });
   };
-  if (!runs_without_index_files())
+  options.repair = repair_options();
+  if (has_repair_pages())
     options.ask_peer = std::bind_front(&Network::ask, &around_.network, std::ref(*this));
   return options;
 }
 
-Result<std::unique_ptr<node::LocalNode>> Member::open_node(base::FileSystem& disk) {
+Result<std::unique_ptr<node::LocalNode>> Member::open_node(base::FileSystem& disk,
+                                                           const node::NodeOptions& options) {
   const node::NodeWakeups wakeups{wakeups_[kReplica], wakeups_[kApply], wakeups_[kDisk],
                                   wakeups_[kFlush], wakeups_[kWorker]};
   return node::LocalNode::open(
-      disk, options(), wakeups, [] {}, clock_, logger_);
+      disk, options, wakeups, [] {}, clock_, logger_);
 }
 
 void Member::start() {
-  if (is_up() || removed_ || broken_) return;
+  if (is_up() || is_repairing() || removed_ || broken_) return;
   ++life_;
-  step_at_.fill(0);
   faulted_ = false;
-  check_db_file();
+  if (!has_damaged_db_) check_db_file();
   if (runs_without_index_files() && !has_damaged_db_)
     drop_page_sums(disk_, "/data/member/snap/db", rng_);
   disk_.set_fault_rule([this](const base::FileOperation& operation) { return fault(operation); });
   note("starts", life_);
   put_back_index_files();
+  if (!around_.profile.repairs || !begin_repair(std::nullopt)) open({});
+}
+
+void Member::open(const node::RepairOutcome& repaired) {
+  step_at_.fill(0);
   if (around_.archive != nullptr) {
     const auto process = static_cast<std::uint32_t>(origin_.number * 1000) + static_cast<std::uint32_t>(life_);
     archivist_ = std::make_unique<Archivist>(*around_.archive, clock_, logger_, process);
   }
   Result<std::unique_ptr<node::LocalNode>> opened = fail(Errc::kIo);
+  std::optional<node::Fault> found;
+  node::NodeOptions now = options();
+  now.start.on_fault = [&found](const node::Fault& fault) { found = fault; };
+  if (repaired.join) now.start.join = repaired.join;
+  if (repaired.join) now.start.ask_members = {};
+  now.repair.known_fault = repaired.known_fault;
   try {
-    opened = open_node(disk_);
+    opened = open_node(disk_, now);
   } catch (const ProcessEnded&) {
     opened = fail(Errc::kIo, last_words_->last());
   }
   if (opened) node_ = std::move(*opened);
   if (has_lost_power()) return end(true);
+  if (found && damaged_ && around_.profile.repairs && begin_repair(found)) return;
   if (!opened && !faulted_ && damaged_) return give_up();
   if (!opened && !faulted_) return around_.violation(*this, "can't start: " + describe(opened.error()));
   if (!opened) return restart_after(kSecond);
+  is_away_by_choice_ = false;
   check_promise();
   position_ = node_->machine().log_position();
   members_changed_ = LogIndex(0);
@@ -302,7 +316,7 @@ void Member::damage_log() {
   // That is as a write leaves it that failed one byte early: nobody can tell.
   if (place + 1 == used && flipped == '\0') return;
   disk_.corrupt(path, place, {&flipped, 1});
-  damaged_ = true;
+  damaged_ = has_damaged_log_ = true;
   note("has a bit flipped at", place, used);
 }
 
@@ -324,7 +338,7 @@ std::string Member::log_file_to_damage() {
 
 Status Member::try_empty_disk() {
   base::CrashFs empty;
-  const auto opened = open_node(empty);
+  const auto opened = open_node(empty, options());
   if (!opened) return fail(opened.error());
   (*opened)->stop_waiting();
   return {};
@@ -341,6 +355,7 @@ void Member::end(bool power_lost) {
   if (node_) node_->stop_waiting();
   archivist_.reset();  // it holds views of the node
   node_.reset();
+  repairing_.reset();
   ending_ = false;
   ++life_;
   power_loss_at_ = UINT64_MAX;
@@ -378,6 +393,9 @@ void Member::run(const std::function<void(node::LocalNode&)>& work) {
     work(*node_);
   } catch (const ProcessEnded&) {
     ended = true;
+  } catch (const ProcessRestarts&) {
+    end(has_lost_power());
+    return restart_after(kMillisecond);
   }
   after_work(ended);
 }
@@ -396,22 +414,6 @@ void Member::after_work(bool ended) {
 
 void Member::deliver(raft::Message message) {
   run([&](node::LocalNode& node) { node.receive(std::move(message)); });
-}
-
-void Member::serve(const node::PeerRequest& request,
-                   std::function<void(const Result<node::PeerResponse>&)> respond) {
-  if (!is_up() && answers_as_empty_) {
-    const node::MemberState empty{.condition = node::Condition::kEmpty};
-    return respond(node::PeerResponse{.status = 200, .body = node::member_state_json(empty)});
-  }
-  if (!is_up()) return respond(fail(Errc::kRefused));
-  if (request.target != node::kStatePath || runs_without_index_files())
-    return respond(node::PeerResponse{.status = 404});
-  run([&](node::LocalNode& node) {
-    node.state([respond = std::move(respond)](const node::MemberState& state) {
-      respond(node::PeerResponse{200, state.cluster, node::member_state_json(state)});
-    });
-  });
 }
 
 void Member::check_refusal(const Error& error) {
@@ -465,6 +467,8 @@ void Member::step(std::size_t stage) {
     }
   });
   if (life != life_) return;
+  if (stage == kWorker && !may_differ_ && node_->integrity().is_fenced())
+    around_.violation(*this, "is fenced, though its state is sound");
   if (stage == kApply) follow_members();
   if (stage == kApply) around_.applied(*this);
   if (again_ns == kNever) return;
@@ -504,6 +508,7 @@ void Member::lose_power_in(std::uint64_t operations) {
 }
 
 void Member::heal() {
+  is_healed_ = true;
   pause(0);
   slow_until_ns_ = hung_until_ns_ = log_hung_until_ns_ = trouble_until_ns_ = 0;
   sync_ns_ = around_.profile.sync_ns;
@@ -527,17 +532,21 @@ std::optional<base::Fault> Member::fault(const base::FileOperation& operation) {
 
 void Member::send(std::vector<raft::Message> messages) {
   if (stopping_) return;
+  if (std::ranges::count(lost_ids_, id_) > 0)
+    return around_.violation(*this, "sends a message under an id whose log it has lost");
   for (raft::Message& message : messages) around_.network.send(*this, std::move(message));
 }
 
 void Member::send_snapshot(node::OutgoingSnapshot snapshot) {
   if (stopping_) return;
+  if (node_->integrity().is_fenced())
+    return around_.violation(*this, "sends a snapshot though it is fenced");
   around_.network.send_snapshot(*this, std::move(snapshot));
 }
 
 // The server stops a while after it has learnt that it is no member any more.
 void Member::members_changed(std::shared_ptr<const cluster::View> members) {
-  if (std::ranges::count(members->removed, id_) == 0) return;
+  if (std::ranges::count(members->removed, id_) == 0 || around_.profile.repairs) return;
   around_.scheduler.after(kSecond, [this] {
     removed_ = true;
     if (is_up()) end(false);

@@ -18,6 +18,7 @@
 #include "base/running_clock.h"
 #include "base/testing/crash_fs.h"
 #include "node/local_node.h"
+#include "node/repair/repairer.h"
 #include "sim/archivist.h"
 #include "sim/event_loop.h"
 #include "sim/profile.h"
@@ -43,6 +44,8 @@ struct Surroundings {
   std::function<void(Member&)> damaged;                        // it has noticed that its disk is damaged, and does not run
   std::function<void(const Member&, const std::string&)> violation;
   std::function<std::vector<cluster::Member>()> ask_members;   // what a member that is up says who is in the cluster; empty if none is
+  std::function<void(Member&)> left = {};          // It has left for a repair by choice.
+  std::function<bool(MemberId)> was_removed = {};  // Some member has applied that removal.
 };
 
 // How a member came to be.
@@ -65,6 +68,12 @@ class Member : public node::Transport {
   std::string peer_url() const { return "http://" + origin_.name + ":2380"; }
   MemberId id() const { return id_; }
   bool is_up() const { return node_ != nullptr; }
+  // A Repairer runs in the place of the node.
+  bool is_repairing() const { return repairing_ != nullptr; }
+  bool is_away_by_choice() const { return is_away_by_choice_; }
+  // Go's members and older releases have none, and never repair themselves.
+  bool has_repair_pages() const;
+  const std::vector<cluster::InitialMember>& founders() const { return origin_.initial_cluster; }
   bool is_removed() const { return removed_; }
   // Grows with each start: what belongs to an earlier life is void.
   std::uint64_t life() const { return life_; }
@@ -93,6 +102,10 @@ class Member : public node::Transport {
   Status try_empty_disk();
   // Runs something of the node, if it is up.
   void run(const std::function<void(node::LocalNode&)>& work);
+  // The same for the node or the Repairer, whichever runs.
+  void run_process(const std::function<void()>& work);
+  // Only inside run_process().
+  Result<std::unique_ptr<node::SnapshotReceiver>> begin_receiving(const raft::Message& message);
   void deliver(raft::Message message);
   // Answers a request to its peer port. `respond` is not called if the process ends first.
   void serve(const node::PeerRequest& request,
@@ -124,6 +137,14 @@ class Member : public node::Transport {
   // The caller has damaged its db while it was down. It may start, and then has to notice.
   void expect_damaged_db() { damaged_ = has_damaged_db_ = true; }
   bool has_damaged_db() const { return has_damaged_db_; }
+  // The caller makes its state differ from the others', so it may be fenced.
+  void expect_difference() { may_differ_ = true; }
+  bool may_differ() const { return may_differ_; }
+  // A file or a folder is gone. Only while the member is down.
+  void lose_files(const std::string& path);
+  void forget_repairs();
+  // A pod that is scaled down stops, and keeps its volume.
+  void set_scaled_down(bool is_scaled_down);
   void heal();
   // A member that has been told of its removal, or has none any more, stays down.
   void remove() { removed_ = true; }
@@ -136,6 +157,20 @@ class Member : public node::Transport {
  private:
   enum Stage : std::size_t { kReplica, kApply, kDisk, kFlush, kWorker, kStages };
   class LastWords;
+  // It is thrown where the process would have restarted itself.
+  struct ProcessRestarts {};
+  struct Repairing {
+    Repairing(Member& member, node::NodeOptions given, node::RepairNote note);
+
+    node::NodeOptions options;
+    node::Wakeup wakeup;
+    node::Worker worker;
+    node::Repairer repairer;
+    std::int64_t step_at_ns = 0;
+    bool had_log = false;
+    bool is_repair = false;  // Otherwise it joins for the first time.
+    std::optional<Result<node::RepairOutcome>> outcome;
+  };
   // What it had made durable when its process ended: others may count on it.
   struct Promise {
     LogIndex last;
@@ -145,7 +180,17 @@ class Member : public node::Transport {
   };
 
   node::NodeOptions options();
-  Result<std::unique_ptr<node::LocalNode>> open_node(base::FileSystem& disk);
+  void open(const node::RepairOutcome& repaired);
+  Result<std::unique_ptr<node::LocalNode>> open_node(base::FileSystem& disk,
+                                                     const node::NodeOptions& options);
+  // These are in member_repairs.cc.
+  node::RepairOptions repair_options();
+  bool begin_repair(const std::optional<node::Fault>& found);
+  void interrupt_repair();
+  void step_repair_at(std::int64_t at_ns);
+  void end_repair();
+  void exit_from_repair(const Error& error);
+
   base::Logger logger();
   std::optional<base::Fault> fault(const base::FileOperation& operation);
   void after_work(bool ended);
@@ -180,6 +225,12 @@ class Member : public node::Transport {
   std::array<node::Wakeup, kStages> wakeups_;
   std::array<std::int64_t, kStages> step_at_{};  // 0: not asked for
   std::unique_ptr<node::LocalNode> node_;
+  std::unique_ptr<Repairing> repairing_;
+  std::vector<MemberId> lost_ids_;  // It has lost its log under these.
+  int repairs_ = 0;
+  bool is_away_by_choice_ = false;
+  bool is_healed_ = false;
+  bool has_damaged_log_ = false;
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<Archivist> archivist_;
   std::uint64_t life_ = 0;
@@ -190,6 +241,7 @@ class Member : public node::Transport {
   bool removed_ = false;
   bool damaged_ = false;  // a bit was flipped
   bool has_damaged_db_ = false;
+  bool may_differ_ = false;
   bool broken_ = false;   // and it has noticed
   std::optional<Promise> promise_;
   raft::SnapshotMetadata position_;  // This is where the last step of the apply stage has ended.

@@ -26,7 +26,10 @@ raft::Message through_the_wire(const raft::Message& message) {
 Network::Network(Scheduler& scheduler, Trace& trace, const Profile& profile, std::uint64_t seed)
     : scheduler_(scheduler), trace_(trace), profile_(profile), rng_(seed) {}
 
-void Network::add(Member& member) { members_[member.id()] = &member; }
+void Network::add(Member& member) {
+  members_[member.id()] = &member;
+  by_url_[member.peer_url()] = &member;
+}
 
 void Network::cut(Member& from, Member& to) {
   cuts_[{from.number(), to.number()}] = true;
@@ -91,16 +94,15 @@ void Network::deliver(Member& from, Member& to, raft::Message message) {
   }
   scheduler_.at(at_ns, [this, &from, &to, message = std::move(message)]() mutable {
     if (cuts_.contains({from.number(), to.number()}) || (filter_ && !filter_(from, to, message))) return;
+    if (message.to != to.id()) return;  // The member has a new id.
     trace_.add(scheduler_.now_ns(), to.number(), "gets message of kind", message.body.index(), message.term.value);
     to.deliver(std::move(message));
   });
 }
 
 Member* Network::find_by_url(const std::vector<std::string>& urls) const {
-  for (const auto& [id, member] : members_) {
-    if (std::ranges::count(urls, member->peer_url()) > 0) return member;
-  }
-  return nullptr;
+  const auto found = urls.empty() ? by_url_.end() : by_url_.find(urls.front());
+  return found == by_url_.end() ? nullptr : found->second;
 }
 
 void Network::ask(Member& from, node::PeerRequest request,
@@ -108,7 +110,7 @@ void Network::ask(Member& from, node::PeerRequest request,
   const auto answer = [&from, life = from.life(), done = std::move(done),
                        is_done = std::make_shared<bool>()](Result<node::PeerResponse> response) {
     if (from.life() != life || std::exchange(*is_done, true)) return;
-    from.run([&](node::LocalNode&) { done(std::move(response)); });
+    from.run_process([&] { done(std::move(response)); });
   };
   scheduler_.after(request.timeout.count(), [answer] { answer(fail(Errc::kTimeout)); });
   Member* const to = find_by_url(request.urls);
@@ -164,7 +166,10 @@ void Network::send_next_part(std::uint64_t number) {
   if (found == transfers_.end()) return;
   Transfer& transfer = found->second;
   Member& to = *transfer.to;
-  if (cuts_.contains({transfer.from->number(), to.number()}) || to.life() != transfer.to_life || !to.is_up()) return finish(number, false);
+  if (cuts_.contains({transfer.from->number(), to.number()}) || to.life() != transfer.to_life)
+    return finish(number, false);
+  const bool listens = node::is_for_repair(transfer.message) ? to.is_repairing() : to.is_up();
+  if (!listens || to.id() != transfer.message.to) return finish(number, false);
   const auto read = transfer.db.next(std::max<std::uint64_t>(4096, transfer.db.total_bytes() / 6));
   if (!read) {
     transfer.from->run([&](node::LocalNode& node) {
@@ -182,11 +187,9 @@ void Network::send_next_part(std::uint64_t number) {
   Status taken;
   bool arrived = false;
   // It may end the receiver's process, and with it this transfer.
-  to.run([&](node::LocalNode& node) {
+  to.run_process([&] {
     if (!transfer.receiver) {
-      const raft::Message& message = transfer.message;
-      auto begun = node.begin_receiving(
-          std::get<raft::InstallSnapshot>(message.body).snapshot.metadata, message.term);
+      auto begun = to.begin_receiving(transfer.message);
       taken = begun ? Status() : Status(fail(begun.error()));
       if (begun) transfer.receiver = std::move(*begun);
     }
@@ -210,11 +213,11 @@ void Network::finish(std::uint64_t number, bool arrived) {
   Member& to = *transfer.to;
   const raft::ReportSnapshot report{to.id(), transfer.message.term, arrived};
   trace_.add(scheduler_.now_ns(), to.number(), arrived ? "has received a snapshot" : "has not received a snapshot", number);
-  if (arrived) {
+  if (arrived && !node::is_for_repair(transfer.message)) {
     ++snapshots_delivered_;
     announce({&to, to.life(), std::move(transfer.message)});
   }
-  to.run([&](node::LocalNode&) { transfer.receiver.reset(); });
+  to.run_process([&] { transfer.receiver.reset(); });
   scheduler_.after(latency_ns(), [&from, report, life = from.life()] {
     if (from.life() == life) from.run([&](node::LocalNode& node) { node.snapshot_sent(report); });
   });
@@ -248,7 +251,9 @@ void Network::Arrived::deliver() {
 // To give up one may end another process, so each is looked for anew.
 void Network::member_ended(Member& member, bool power_lost) {
   for (const auto& [id, other] : members_) {
-    if (!power_lost && other != &member && !cuts_.contains({other->number(), member.number()})) refuse(*other, member);
+    if (!power_lost && id == other->id() && other != &member &&
+        !cuts_.contains({other->number(), member.number()}))
+      refuse(*other, member);
   }
   std::vector<std::uint64_t> numbers;
   for (const auto& [number, transfer] : transfers_) numbers.push_back(number);
@@ -261,7 +266,7 @@ void Network::member_ended(Member& member, bool power_lost) {
     } else if (found->second.from == &member) {
       Transfer over = std::move(found->second);
       transfers_.erase(found);
-      over.to->run([&](node::LocalNode&) { over.receiver.reset(); });
+      over.to->run_process([&] { over.receiver.reset(); });
     }
   }
 }

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -112,7 +113,8 @@ class Network {
   Trace& trace_;
   const Profile& profile_;
   base::Rng rng_;
-  std::map<MemberId, Member*> members_;
+  std::map<MemberId, Member*> members_;  // A member is also listed under its earlier ids.
+  std::map<std::string, Member*> by_url_;
   std::map<std::pair<int, int>, std::int64_t> last_arrival_ns_;  // by link, where messages keep their order
   std::map<std::pair<int, int>, bool> cuts_;
   std::map<int, Queue> queues_;  // by the member behind each

@@ -47,6 +47,13 @@ void say(int out, const std::string& text) { (void)!::write(out, text.data(), te
 Scene scene_that_shows(std::string_view name) {
   if (name == "ends_the_alarm_of_another_member") return Scene::kOneDbStaysFull;
   if (name.starts_with("recovery_") || name == "obeys_an_old_order") return Scene::kAloneByForce;
+  if (name == "founds_after_a_timeout" || name == "removes_below_three") return Scene::kStatefulSet;
+  for (const std::string_view of_repairs :
+       {"asks_before_it_announces", "drops_its_files_before_the_removal", "new_db_resets_the_vote",
+        "promotes_a_foreign_learner", "rejoins_under_its_old_id", "repair_founds_a_cluster",
+        "repairs_for_ever", "takes_a_db_older_than_its_log"}) {
+    if (name == of_repairs) return Scene::kRottingDisks;
+  }
   if (name == "pauses_count_against_others") return Scene::kSuspendedHost;
   if (name == "rewrites_a_damaged_page" || name == "moves_a_page_unchecked" ||
       name == "sends_a_snapshot_unchecked" || name == "scrubs_the_cache") {
@@ -55,6 +62,10 @@ Scene scene_that_shows(std::string_view name) {
   if (name == "installs_a_db_before_it_reads_it") return Scene::kDamagedSnapshot;
   if (name == "keeps_an_index_file_that_does_not_fit" || name == "trusts_the_db_under_its_index") {
     return Scene::kDamageUnderIndexFile;
+  }
+  if (name == "judges_without_a_majority" || name == "fenced_member_sends_a_snapshot" ||
+      name == "serves_a_record_unchecked") {
+    return Scene::kOneMemberDiffers;
   }
   return name == "cuts_under_a_snapshot" ? Scene::kShrinkUnderSnapshots : Scene::kNone;
 }
@@ -74,6 +85,7 @@ std::vector<std::string_view> planted_bugs() {
           "archive_not_whole_after_a_hand_over",
           "archive_removes_before_it_merges",
           "asks_again_with_the_same_context",
+          "asks_before_it_announces",
           "awaited_progress_ahead_of_events",
           "calls_the_unknown_refused",
           "changes_members_before_the_sync",
@@ -81,44 +93,58 @@ std::vector<std::string_view> planted_bugs() {
           "commits_older_terms_by_counting",
           "compaction_drops_its_tombstone",
           "compacts_before_its_index_file",
+          "compares_different_indexes",
           "counts_its_unsynced_entries",
           "cuts_for_the_newest_meta_alone",
           "cuts_under_a_snapshot",
           "damage_looks_torn",
           "db_commits_are_not_durable",
+          "digest_follows_compaction",
+          "drops_its_files_before_the_removal",
           "ends_the_alarm_of_another_member",
           "every_leader_reads_alone",
+          "fenced_member_sends_a_snapshot",
           "flushes_ahead_of_the_log",
+          "founds_after_a_timeout",
           "heartbeats_commit_what_may_differ",
           "ignores_failed_writes",
           "index_committed_before_its_effects",
           "installs_a_db_before_it_reads_it",
+          "judges_without_a_majority",
           "keeps_an_index_file_that_does_not_fit",
           "leaders_snapshot_is_not_recorded",
           "lessor_recovered_after_the_key_store",
           "members_compact_differently",
           "moves_a_page_unchecked",
+          "new_db_resets_the_vote",
           "new_leaders_trust_old_clocks",
           "nobody_is_judged",
           "obeys_an_old_order",
           "old_permissions_count",
           "pauses_count_against_others",
           "progress_ahead_of_events",
+          "promotes_a_foreign_learner",
           "raft_does_not_hear_of_learners",
           "reads_ahead_of_apply",
           "reads_without_a_quorum",
           "received_db_is_not_synced",
           "recovery_counts_an_empty_member",
           "recovery_drops_the_uncommitted",
+          "rejoins_under_its_old_id",
+          "removes_below_three",
           "renewals_are_forgotten",
           "renews_what_has_expired",
+          "repair_founds_a_cluster",
+          "repairs_for_ever",
           "requests_of_etcd_35_are_refused",
           "revokes_without_its_term",
           "rewrites_a_damaged_page",
           "saves_a_trimmed_index",
           "scrubs_the_cache",
           "sends_a_snapshot_unchecked",
+          "serves_a_record_unchecked",
           "strangers_in_the_db_vote",
+          "takes_a_db_older_than_its_log",
           "the_index_of_a_received_db_is_lost",
           "trusts_the_db_under_its_index",
           "trusts_the_file_after_other_writers",

@@ -160,6 +160,15 @@ void draw_stage(Draw& draw, Profile& profile, Scene scene) {
     profile.catchup_entries = 500;
     return;
   }
+  if (scene == Scene::kOneMemberDiffers) {
+    profile.members = draw.one_in(3) ? 5 : 3;
+    profile.pre_vote = true;
+    // A snapshot before the verdict would repair the difference, or spread it.
+    profile.reorders = false;
+    profile.catchup_entries = profile.members == 5 ? 200 : 2000;
+    profile.watchers = 0;  // They would be told of the wrong value before the verdict.
+    return;
+  }
   if (scene == Scene::kFigureEight) {
     profile.max_message_bytes = 1;
     profile.snapshot_count = 1000;
@@ -177,6 +186,43 @@ void draw_stage(Draw& draw, Profile& profile, Scene scene) {
   if (scene == Scene::kAloneByForce) profile.lease_holders = 0;
   // Only an even number of voters can lose its quorum and provably no write.
   if (scene == Scene::kAloneByForce) profile.members = static_cast<int>(draw.between(2, 5));
+}
+
+// These worlds are short and lightly loaded, so that tens of thousands can be run.
+void draw_repairs(Draw& draw, Profile& profile) {
+  profile.repairs = profile.pre_vote = true;
+  profile.go_members = false;
+  profile.duration_ns = 3 * kSecond;
+  profile.think_ns = draw.ns(40 * kMillisecond, 300 * kMillisecond);
+  profile.value_bytes = std::min<std::uint64_t>(profile.value_bytes, 3000);
+  profile.keys = std::min(profile.keys, 3);
+  profile.lease_holders = draw.one_in(6) ? 1 : 0;
+  profile.watchers = std::min(profile.watchers, 1);
+  profile.archive = draw.one_in(10);
+  profile.compaction_deletes = 1000;
+  profile.joins = profile.scene == Scene::kStatefulSet || !draw.one_in(4);
+  if (profile.scene == Scene::kStatefulSet) {
+    profile.remove_absent_after_ns = draw.ns(2 * kSecond, 6 * kSecond);
+    profile.interrupts_repairs = draw.one_in(2);
+    return;
+  }
+  profile.members = draw.one_in(4) ? 5 : 3;
+  if (draw.one_in(4)) profile.rot = static_cast<RotPattern>(draw.between(1, 4));
+  if (profile.rot == RotPattern::kDifference) {
+    // Before the verdict, a snapshot, a watch or the archive would pass the difference on.
+    profile.catchup_entries = 2000;
+    profile.watchers = 0;
+    profile.archive = profile.reorders = false;
+  }
+  if (profile.rot != RotPattern::kMinority) return;
+  draw_trouble(draw, profile);
+  profile.trouble_every_ns = draw.ns(500 * kMillisecond, 4 * kSecond);
+  profile.act_every_ns = draw.ns(500 * kMillisecond, 4 * kSecond);
+  profile.lost_disk = profile.bit_flip = profile.change_members = 0;
+  profile.lose_one_in = draw.one_in(3) ? draw.between(10, 200) : 0;
+  profile.interrupts_repairs = draw.one_in(2);
+  if (profile.joins && draw.one_in(4))
+    profile.members_with_pages = static_cast<int>(draw.between(1, 2));
 }
 
 // One world in five plays a scene, each in its turn. A disk that hangs also comes as slow_disk.
@@ -211,9 +257,11 @@ Profile draw_scene(std::uint64_t seed, Scene scene) {
   profile.go_members = draw.one_in(2) && scene != Scene::kDamageUnderIndexFile;
   if (scene == Scene::kRottingDb) profile.go_members = false;  // They write pages without sums.
   profile.archive = draw.one_in(4);
+  if (scene == Scene::kOneMemberDiffers) profile.go_members = profile.archive = false;
   profile.index_revisions = static_cast<std::int64_t>(draw.between(5, 200));
   profile.compaction_deletes = draw.one_in(4) ? draw.between(1, 4) : 1000;
   draw_disks(draw, profile);
+  if (scene == Scene::kRottingDisks || scene == Scene::kStatefulSet) draw_repairs(draw, profile);
   return profile;
 }
 
@@ -260,7 +308,10 @@ std::string describe(const Profile& profile) {
                                                        ", damage under an index file",
                                                        ", a log falls behind",
                                                        ", the leader's disk stays slow",
-                                                       ", a db rots"};
+                                                       ", a db rots",
+                                                       ", one member differs",
+                                                       ", disks rot and members repair themselves",
+                                                       ", a StatefulSet"};
   char text[400];
   std::snprintf(text, sizeof text, "seed %llu%s: %d members, %d clients on %d keys for %.0f s, snapshots every %llu entries, trouble every %.1f s",
                 static_cast<unsigned long long>(profile.seed), kSceneNames[static_cast<std::size_t>(profile.scene)], profile.members, profile.clients, profile.keys,

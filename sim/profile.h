@@ -30,8 +30,20 @@ enum class Scene : std::uint8_t {
   kLogFallsBehind,
   kLeaderDiskStaysSlow,
   kRottingDb,
+  kOneMemberDiffers,
+  kRottingDisks,
+  kStatefulSet,
 };
-inline constexpr int kScenes = 22;
+inline constexpr int kScenes = 25;
+
+// Which members are hit in the scene kRottingDisks; repair_scenes.cc has each pattern.
+enum class RotPattern : std::uint8_t {
+  kMinority,
+  kAllButOne,
+  kBesideALaggingMember,
+  kAgainAndAgain,
+  kDifference,
+};
 
 struct Profile {
   std::uint64_t seed = 0;
@@ -51,6 +63,14 @@ struct Profile {
   std::uint64_t segment_bytes = 0;
   std::uint64_t max_message_bytes = 0;  // entries in one message
   std::uint64_t apply_ahead_bytes = 0;  // A member applies so much before its own WAL has it.
+
+  // Members repair themselves only in the scenes for that. Elsewhere the operator replaces them.
+  bool repairs = false;
+  bool joins = false;  // They have --join.
+  bool interrupts_repairs = false;
+  int members_with_pages = 1000;  // Members with higher numbers answer as Go's do.
+  std::int64_t remove_absent_after_ns = 0;
+  RotPattern rot = RotPattern::kMinority;
 
   // The work.
   int clients = 0;

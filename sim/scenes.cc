@@ -45,10 +45,13 @@ void World::play_scene() {
     case Scene::kShrinkUnderSnapshots: return shrink_under_snapshots();
     case Scene::kSuspendedHost: return suspend_host();
     case Scene::kRottingDb: return rotting_db();
+    case Scene::kRottingDisks: return play_rotting_disks();
+    case Scene::kStatefulSet: return play_stateful_set();
     case Scene::kDamagedSnapshot: return damaged_snapshot();
     case Scene::kDamageUnderIndexFile: return damage_under_index_file();
     case Scene::kLogFallsBehind: return log_falls_behind();
     case Scene::kLeaderDiskStaysSlow: return leader_disk_stays_slow();
+    case Scene::kOneMemberDiffers: return one_member_differs();
   }
 }
 

@@ -49,8 +49,17 @@ TEST(Scenes, RefusesADamagedSnapshot) {
 TEST(Scenes, NoticesThatADbRots) {
   play(Scene::kRottingDb);
 }
+TEST(Scenes, RepairsMembersWhoseDisksRot) {
+  play(Scene::kRottingDisks);
+}
+TEST(Scenes, MakesThePodsOfAStatefulSetTheVoters) {
+  play(Scene::kStatefulSet);
+}
 TEST(Scenes, FindsDamageUnderAnIndexFile) {
   play(Scene::kDamageUnderIndexFile);
+}
+TEST(Scenes, FencesAMemberWhoseStateDiffers) {
+  play(Scene::kOneMemberDiffers);
 }
 TEST(Scenes, LosesNothingThatAMemberAppliedAheadOfItsLog) {
   play(Scene::kLogFallsBehind);

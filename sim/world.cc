@@ -22,7 +22,9 @@ World::World(const Profile& profile, std::size_t kept_trace)
               [this](Member& member) { observe(member); },
               [this](Member& member) { damage_noticed(member); },
               [this](const Member& member, const std::string& what) { violate(&member, what); },
-              [this] { return members_known(); }},
+              [this] { return members_known(); },
+              [this](Member& member) { check_departure(member); },
+              [this](MemberId id) { return removed_ids_.contains(id); }},
       service_{around_, members_, history_},
       users_(around_, members_, profile_.seed ^ 0x7573657273) {
   network_.set_positions([this](LogIndex first, LogIndex end, base::Rng& rng) {
@@ -34,7 +36,7 @@ World::World(const Profile& profile, std::size_t kept_trace)
 
 World::~World() {
   for (const auto& member : members_) {
-    if (member->is_up()) member->end(false);
+    if (member->is_up() || member->is_repairing()) member->end(false);
   }
 }
 
@@ -73,6 +75,7 @@ Report World::run() {
     }
   });
   every(2 * kSecond, [this] { compare_hashes(); });
+  if (profile_.repairs) every(500 * kMillisecond, [this] { tell_the_removed(); });
   const bool rests_at_times = profile_.scene != Scene::kNone;
   if (profile_.go_members && !rests_at_times) every(kSecond, [this] { propose_as_etcd_35(); });
   act_later();
@@ -137,13 +140,19 @@ void World::every(std::int64_t ns, const std::function<void()>& action) {
 // After each step of a member's apply stage.
 void World::observe(Member& member) {
   member.run([&](node::LocalNode& node) {
-    if (auto fault = agreement_.see_state(node.machine())) violate(&member, *fault);
+    if (!member.may_differ()) {
+      if (auto fault = agreement_.see_state(node.machine())) violate(&member, *fault);
+      const lease::Lessor& lessor = node.machine().lessor();
+      if (auto fault = lease_ends_.see(member.number(), lessor, member.monotonic_ns()))
+        violate(&member, *fault);
+    }
     if (auto fault = event_log_.see(*node.view())) violate(&member, *fault);
     if (auto fault = alarm_check_.see(member, node)) violate(&member, *fault);
     if (auto fault = local_reads_.see(member, node)) violate(&member, *fault);
-    const lease::Lessor& lessor = node.machine().lessor();
-    if (auto fault = lease_ends_.see(member.number(), lessor, member.monotonic_ns()))
-      violate(&member, *fault);
+    if (profile_.repairs) {
+      const auto view = node.machine().cluster_view();
+      removed_ids_.insert(view->removed.begin(), view->removed.end());
+    }
     const node::NodeStatus status = node.status();
     if (auto fault = agreement_.see_leader(status.term, status.leader)) violate(&member, *fault);
   });

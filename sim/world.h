@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -113,7 +114,7 @@ class World {
   bool is_known(const Member& member);
 
   // Scenes (scenes.cc, figure_eight.cc, space_scenes.cc, suspended_host.cc, damage_scenes.cc,
-  // disk_scenes.cc).
+  // difference_scene.cc, disk_scenes.cc).
   void play();
   void play_scene();
   Member* leave_behind();
@@ -150,8 +151,31 @@ class World {
   void rotting_db();
   void check_copies(Member& member, const std::shared_ptr<const SoundRecords>& sound);
   void damage_under_index_file();
+  void one_member_differs();
+  bool keep_behind(Member& leading, Member& behind);
+  bool takes_a_write(Member& member);
   void log_falls_behind();
   void leader_disk_stays_slow();
+
+  // Members that repair themselves (repair_scenes.cc).
+  void play_rotting_disks();
+  std::vector<Member*> choose_victims(std::size_t count);
+  bool has_published(const Member& member);
+  void damage_db_of(Member& member);
+  void damage_log_of(Member& member);
+  void rot_in_a_minority();
+  void rot_in_all_but_one();
+  void rot_beside_a_lagging_member();
+  void rot_again_and_again();
+  void differ_and_repair();
+  void check_departure(const Member& member);
+  void play_stateful_set();
+  void scale_to(std::size_t count);
+  void lose_a_volume();
+  void stop_one_of_three();
+  void start_pods(std::size_t count);
+  void wait_for_voters(std::size_t count);
+  void tell_the_removed();
 
   // The end (settle.cc).
   void settle();
@@ -198,6 +222,8 @@ class World {
   AlarmCheck alarm_check_;
   LocalReads local_reads_;
   std::optional<std::string> violation_;
+  std::set<MemberId> removed_ids_;
+  std::map<MemberId, std::string> old_dbs_;
   ClusterId cluster_id_;
   bool troubled_ = true;  // trouble and acts go on
   bool changing_members_ = false;

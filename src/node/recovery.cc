@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "apply/bootstrap.h"
+#include "apply/db_meta.h"
 #include "apply/snapshot.h"
 #include "base/new_folders.h"
 #include "bolt/compacted_copy.h"
@@ -253,6 +254,18 @@ Status catch_up_with_snapshot(base::FileSystem& files, const StartOptions& optio
   return apply::remove_other_received_dbs(files, folders.snap, later);
 }
 
+// In term 1 a log only adds members, so a db with keys in that term comes from a restore. A repair
+// would undo that restore.
+bool is_just_restored(const DataFolder& folder) {
+  const auto db =
+      bolt::Db::open_existing(folder.files, apply::db_path(folder.snap), folder.db_options);
+  if (!db) return false;
+  const auto meta = apply::read_db_meta((*db)->begin_read());
+  if (!meta || meta->term > Term(1)) return false;
+  const auto machine = apply::StateMachine::open((*db)->begin_read(), {});
+  return machine && (*machine)->store().revision() > Revision(1);
+}
+
 // No other member is left that could send the entries that only the db has.
 Status check_lone_log_reaches(LogIndex committed, LogIndex last, base::Logger& logger) {
   if (committed <= last) return {};
@@ -349,9 +362,13 @@ Result<Recovery> restart(base::FileSystem& files, const StartOptions& options, c
                 {{"path", repair->path}, {"offset", repair->offset}, {"removed-bytes", repair->removed}});
   }
   // Only now that the log is durable: after a power loss it might not know the snapshot, and the db would be ahead of it.
-  TRY(blame(Fault::Kind::kDamagedDb, options,
-            catch_up_with_snapshot(files, options, folders, snapshot.index,
-                                   std::move(opened.later_snapshots), logger)));
+  const Status caught_up = catch_up_with_snapshot(files, options, folders, snapshot.index,
+                                                  std::move(opened.later_snapshots), logger);
+  if (!caught_up && is_just_restored(folder)) {
+    return fail(Errc::kCorrupt, describe(caught_up.error()) + "; the WAL in " + folders.wal +
+                                    " may be from before the restore of the database");
+  }
+  TRY(blame(Fault::Kind::kDamagedDb, options, caught_up));
   TRY(replace_members_of_backup(folder, recorded));
 
   Recovery recovery;

@@ -380,10 +380,15 @@ Status CrashFs::rename(const std::string& from, const std::string& to) {
   if (admission.fault) return admission.error("rename", from);
   const FolderPointer folder = folder_of(from);
   if (!find(from) || !folder_of(to)) return missing("rename", from);
-  if (folder != folder_of(to)) return error_of(Errc::kUnsupported, "rename", from, "to another folder");
   const auto target = find(to);
   if (target && std::holds_alternative<FolderPointer>(*target)) return error_of(Errc::kIo, "rename", from, "Directory not empty");
-  folder->rename(name_of(from), name_of(to));
+  if (folder == folder_of(to)) {
+    folder->rename(name_of(from), name_of(to));
+    return {};
+  }
+  // Until both folders are synced, a power cut may leave both names, or neither.
+  folder_of(to)->link(name_of(to), *find(from));
+  folder->unlink(name_of(from));
   return {};
 }
 

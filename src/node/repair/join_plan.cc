@@ -34,20 +34,22 @@ bool has_no_entries(const JoinFacts& facts, const PeerProbe& probe) {
          state.last_index == LogIndex(0);
 }
 
-// Silence proves nothing, so each other founder has to say that it is empty. A lone founder has
-// only the URLs of --join to go by; those of members that do not exist yet refuse the connection.
+// Silence proves nothing, so each other founder has to say that it is empty. Other URLs may refuse
+// the connection instead: their members do not exist yet.
 join::Step plan_without_cluster(const JoinFacts& facts, const Probes& probes) {
   if (facts.note.pending && PLANTED(repair_founds_a_cluster)) return join::Found{};
   if (facts.note.pending || !facts.founding) return join::Wait{"no member of the cluster answers"};
   const std::vector<cluster::Member>& founders = facts.founding->members;
   for (const PeerProbe& probe : probes) {
-    if (has_url(facts.peer_urls, probe.url) || has_no_entries(facts, probe)) continue;
+    if (has_url(facts.peer_urls, probe.url)) continue;
+    if (founders.size() == 1 && is_this_process(facts, probe))
+      return join::Wait{probe.url + " leads to this member, and may also lead to a cluster"};
+    if (has_no_entries(facts, probe)) continue;
     if (probe.has_answered) return join::Wait{probe.url + " has data, but does not list members"};
     const bool is_founder = std::ranges::any_of(founders, [&](const cluster::Member& founder) {
       return has_url(founder.peer_urls, probe.url);
     });
-    const bool must_answer = is_founder || (founders.size() == 1 && !probe.is_refused);
-    if (must_answer && !PLANTED(founds_after_a_timeout))
+    if ((is_founder || !probe.is_refused) && !PLANTED(founds_after_a_timeout))
       return join::Wait{probe.url + " does not answer, and may hold a cluster"};
   }
   return join::Found{};
@@ -107,22 +109,50 @@ join::Step plan_with_quorum(const JoinFacts& facts, const PeerProbe& list) {
   return join::Refuse{"member " + cluster::to_hex(holder->id) + " has already been bootstrapped"};
 }
 
+// Otherwise a copy of another member's settings would remove that member when it is silent.
+std::optional<join::Wait> check_own_urls(const JoinFacts& facts, const Probes& probes) {
+  bool is_reached = false;
+  for (const PeerProbe& probe : probes) {
+    if (!has_url(facts.peer_urls, probe.url) || !probe.has_answered) continue;
+    if (!is_this_process(facts, probe))
+      return join::Wait{"another process answers at " + probe.url};
+    is_reached = true;
+  }
+  if (is_reached) return std::nullopt;
+  return join::Wait{"this process cannot reach itself at --initial-advertise-peer-urls"};
+}
+
+// A member that was forced to continue alone rejects the others, though they may still have a
+// quorum.
+bool is_removal_disputed(const RepairNote& note, const PeerProbe& probe) {
+  return note.pending && note.pending->fault.finder == kFoundRemoved && probe.is_current &&
+         std::ranges::count(probe.members, note.member, &cluster::Member::id) > 0;
+}
+
 }  // namespace
 
 join::Step plan_join(const JoinFacts& facts, const std::vector<PeerProbe>& probes) {
+  if (auto wait = check_own_urls(facts, probes)) return std::move(*wait);
   const ClusterId own = facts.note.pending ? facts.note.cluster : ClusterId(0);
   const PeerProbe* best = nullptr;
+  const PeerProbe* foreign = nullptr;
   for (const PeerProbe& probe : probes) {
-    if (has_url(facts.peer_urls, probe.url) && probe.has_answered && !is_this_process(facts, probe))
-      return join::Wait{"another process answers at " + probe.url};
     if (probe.members.empty()) continue;
     if (own != ClusterId(0) && probe.cluster != own) {
-      return join::Wait{probe.url + " belongs to cluster " + cluster::to_hex(probe.cluster) +
-                        ", but this member's data to " + cluster::to_hex(own)};
+      foreign = &probe;
+      continue;
+    }
+    if (is_removal_disputed(facts.note, probe)) {
+      return join::Refuse{"but " + probe.url + " has a quorum and still lists it. Was a member " +
+                          "started with --force-new-cluster? Then stop that one"};
     }
     if (best != nullptr && best->cluster != probe.cluster)
       return join::Wait{best->url + " and " + probe.url + " belong to different clusters"};
     if (best == nullptr || (probe.is_current && !best->is_current)) best = &probe;
+  }
+  if (best == nullptr && foreign != nullptr) {
+    return join::Wait{foreign->url + " belongs to cluster " + cluster::to_hex(foreign->cluster) +
+                      ", but this member's data to " + cluster::to_hex(own)};
   }
   if (best == nullptr) return plan_without_cluster(facts, probes);
   return best->is_current ? plan_with_quorum(facts, *best)

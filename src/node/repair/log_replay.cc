@@ -17,8 +17,8 @@ tl::unexpected<Error> log_lacks_entries(LogIndex after) {
               "the WAL does not have all changes after index " + std::to_string(after.value));
 }
 
-// A restore or a forced recovery changes the db beside the log. It leaves a snapshot of a
-// membership change: in term 1, where a log has no other entries, or with `is_db_rewritten`.
+// A restore brings keys that the log does not have. It leaves a snapshot in term 1, in which a log
+// only adds the first members.
 bool is_beyond_the_log(const wal::Snapshot& snapshot) {
   return snapshot.term == Term(1);
 }

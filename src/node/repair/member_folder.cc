@@ -146,9 +146,10 @@ Status MemberFolder::install_db(const std::string& path, LogIndex index, std::in
   TRY(log.wal->save_snapshot(snapshot));
   TRY(remove_other_sets(set));
   const std::string db = apply::db_path(snap_);
-  if (files_.exists(db)) {
+  const std::string kept = base::join_path(kept_path(set), "db");
+  if (files_.exists(db) && !files_.exists(kept)) {
     TRY(base::make_durable_folder(files_, kept_path(set)));
-    TRY(files_.rename(db, base::join_path(kept_path(set), "db")));
+    TRY(files_.rename(db, kept));
     TRY(files_.sync_directory(kept_path(set)));
   }
   TRY(files_.rename(path, db));
@@ -170,8 +171,12 @@ Status MemberFolder::move_files(const std::string& from, const std::string& to) 
       names, [](const std::string& name) { return name == kKeptFolder || name == "lost+found"; });
   if (names.empty()) return {};
   TRY(base::make_durable_folder(files_, to));
-  for (const std::string& name : names)
-    TRY(files_.rename(base::join_path(from, name), base::join_path(to, name)));
+  for (const std::string& name : names) {
+    // After a crash, a file of that name may be one that the new member has begun.
+    const std::string path = base::join_path(from, name);
+    const std::string kept = base::join_path(to, name);
+    TRY(files_.exists(kept) ? files_.remove_all(path) : files_.rename(path, kept));
+  }
   TRY(files_.sync_directory(to));
   return files_.sync_directory(from);
 }

@@ -1,5 +1,7 @@
 #include "node/repair/member_state.h"
 
+#include "base/go_text.h"
+#include "base/whole_number.h"
 #include "cluster/json.h"
 #include "cluster/json_reader.h"
 #include "cluster/member.h"
@@ -19,28 +21,30 @@ Status read_hex_field(const cluster::JsonReader& object, std::string_view key,
   return {};
 }
 
-void append_digests(const std::vector<IndexDigest>& digests, std::string& out) {
-  out += '[';
+// One string is much faster to read than hundreds of objects.
+std::string digests_text(const std::vector<IndexDigest>& digests) {
+  std::string text;
   for (const IndexDigest& one : digests) {
-    if (&one != digests.data()) out += ',';
-    cluster::JsonObject object(out);
-    object.number("index", one.index.value);
-    object.text("digest", cluster::to_hex(one.digest));
-    object.end();
+    if (!text.empty()) text += ',';
+    text += std::to_string(one.index.value) + ':' + cluster::to_hex(one.digest);
   }
-  out += ']';
+  return text;
 }
 
 Result<std::vector<IndexDigest>> read_digests(const cluster::JsonReader& state) {
-  TRY_ASSIGN(const std::vector<cluster::JsonReader> objects, state.objects("digests"));
+  std::string text;
+  TRY(state.read("digests", text));
   std::vector<IndexDigest> digests;
-  for (const cluster::JsonReader& object : objects) {
-    IndexDigest one;
-    TRY(object.read("index", one.index.value));
-    TRY(read_hex_field(object, "digest", one.digest));
-    if (!digests.empty() && one.index <= digests.back().index)
+  if (text.empty()) return digests;
+  for (const std::string_view pair : base::split(text, ',')) {
+    const std::size_t colon = pair.find(':');
+    const auto index = base::whole_number<std::uint64_t>(pair.substr(0, colon));
+    const auto digest = cluster::parse_hex_id(pair.substr(colon + 1));
+    if (colon == std::string_view::npos || !index || !digest)
+      return fail(Errc::kInvalid, "a digest is malformed");
+    if (!digests.empty() && LogIndex(*index) <= digests.back().index)
       return fail(Errc::kInvalid, "the digests are not sorted by index");
-    digests.push_back(one);
+    digests.push_back({LogIndex(*index), *digest});
   }
   return digests;
 }
@@ -62,8 +66,7 @@ std::string member_state_json(const MemberState& state) {
   object.number("lastTerm", state.last_term.value);
   object.number("applied", state.applied.value);
   object.number("digestVersion", state.digest_version);
-  object.key("digests");
-  append_digests(state.digests, out);
+  object.text("digests", digests_text(state.digests));
   object.end();
   return out;
 }

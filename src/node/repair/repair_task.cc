@@ -8,11 +8,17 @@ namespace etcd::node {
 
 namespace {
 
-// An operator may have replaced the files since the note was written.
-bool is_still_pending(const RepairNote& note, const wal::Metadata& ids) {
+constexpr std::chrono::seconds kDamageNoteLifetime{60};
+
+// An operator or Go's etcd may have changed the files since the note was written. So an old note of
+// a damaged db is void; if the damage is still there, it is found again.
+bool is_still_pending(const RepairNote& note, const wal::Metadata& ids, std::int64_t now_s) {
   if (!note.pending) return false;
-  if (note.pending->kind == RepairKind::kNewDb) return ids.member == note.member;
-  return ids.member == MemberId(0) || note.is_retired(ids.member);
+  if (note.pending->kind == RepairKind::kNewMember)
+    return ids.member == MemberId(0) || note.is_retired(ids.member);
+  const bool is_recent = note.pending->since_s >= now_s - kDamageNoteLifetime.count();
+  return ids.member == note.member &&
+         (is_recent || note.pending->fault.kind == Fault::Kind::kDifferentState);
 }
 
 // Keeps the ids of an earlier repair if the log cannot say its own.
@@ -53,12 +59,14 @@ Result<std::optional<RepairNote>> choose_repair(const RepairSite& site,
   if (!found && !has_note && (folder.has_log() || !may_join)) return Task();
   TRY_ASSIGN(RepairNote note, read_note(site.files, site.start.data_folder));
   const wal::Metadata ids = folder.ids();
-  if (is_still_pending(note, ids)) {
+  if (is_still_pending(note, ids, unix_seconds(site.clock))) {
     const Status allowed = check_may_repair(site, RepairNote(), note.pending->kind);
     if (allowed) return Task(std::move(note));
     if (note.pending->kind == RepairKind::kNewMember) {
       return fail(Errc::kCorrupt, "this member has given up its id (" + note.pending->fault.detail +
-                                      "); " + allowed.error().detail);
+                                      "); " + allowed.error().detail +
+                                      ". To rescue a last copy, remove " +
+                                      note_path(site.start.data_folder));
     }
   }
   std::optional<Fault> fault = found;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/new_folders.h"
+
 namespace etcd::node {
 
 namespace {
@@ -30,6 +32,10 @@ Repairer::Repairer(const RepairSite& site, RepairNote note, Worker& worker, AskP
 
 // `etcdutl recover` on another member has to know how far this log reaches.
 Status Repairer::read_files() {
+  if (needs_db()) TRY(base::make_durable_folder(site_.files, folder_.snap()));
+  // This fails if another process has the db open.
+  if (site_.files.exists(folder_.snap()))
+    TRY(remove_unfinished_files(site_.files, folder_.snap(), site_.logger));
   const auto log = folder_.read_log();
   if (!log && log.error().code != Errc::kCorrupt) return fail(log.error());
   if (log && needs_db()) {
@@ -134,6 +140,13 @@ void Repairer::end(Result<RepairOutcome> outcome) {
 
 Status Repairer::save_note() {
   return write_note(site_.files, site_.start.data_folder, note_);
+}
+
+// The week of the kept files begins when they are moved, however long the repair has waited.
+Status Repairer::prepare_to_keep_files() {
+  if (!site_.files.exists(folder_.kept_path(note_.pending->since_s)))
+    note_.pending->since_s = unix_seconds(site_.clock);
+  return save_note();
 }
 
 Result<std::unique_ptr<SnapshotReceiver>> Repairer::begin_receiving(

@@ -57,6 +57,7 @@ class Repairer {
   void wait(const std::string& reason);
   void end(Result<RepairOutcome> outcome);
   Status save_note();
+  Status prepare_to_keep_files();
 
   // These steps are in repairer_db.cc.
   Status step_to_new_db(const Probes& probes);

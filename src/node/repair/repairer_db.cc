@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "apply/snapshot.h"
-#include "base/new_folders.h"
 #include "base/plant.h"
 #include "node/repair/log_replay.h"
 #include "node/repair/repairer.h"
@@ -48,13 +47,13 @@ Status Repairer::step_to_new_db(const Probes& probes) {
   if (!state_.has_sound_log) return replace_member_instead("its WAL is damaged too");
   if (has_quorum && std::ranges::count(current->members, note_.member, &cluster::Member::id) == 0)
     return replace_member_instead("it has been removed from the cluster");
+  const std::chrono::nanoseconds waited = jobs_.now() - begun_;
+  if (!note_.pending->fault.is_fatal && waited >= kWaitBeforeRunningAsItIs)
+    return give_up(wait_reason_);
   if (const PeerProbe* const source = choose_source(probes)) {
-    TRY(base::make_durable_folder(site_.files, folder_.snap()));
-    TRY(remove_unfinished_files(site_.files, folder_.snap(), site_.logger));
     request_db(*source);
     return {};
   }
-  const std::chrono::nanoseconds waited = jobs_.now() - begun_;
   if (is_alone_ || waited >= kWaitForSource) {
     TRY_ASSIGN(const bool is_repaired, try_own_sources());
     if (is_repaired) return {};
@@ -63,10 +62,7 @@ Status Repairer::step_to_new_db(const Probes& probes) {
     if (is_quorum_sound_ && std::ranges::none_of(probes, is_ours))
       return replace_member_instead("no other member can send a database");
   }
-  const std::string reason =
-      "no sound member answers that has applied index " + std::to_string(snapshot_index_.value);
-  if (!note_.pending->fault.is_fatal && waited >= kWaitBeforeRunningAsItIs) return give_up(reason);
-  wait(reason);
+  wait("no sound member answers that has applied index " + std::to_string(snapshot_index_.value));
   return {};
 }
 
@@ -133,8 +129,6 @@ Result<bool> Repairer::try_own_sources() {
   const Fault& fault = note_.pending->fault;
   if (fault.kind == Fault::Kind::kDifferentState) own_sources_error_ = "no other member answers";
   if (!own_sources_error_.empty()) return false;
-  TRY(base::make_durable_folder(site_.files, folder_.snap()));
-  TRY(remove_unfinished_files(site_.files, folder_.snap(), site_.logger));
   const std::string path = apply::unfinished_copy_path(folder_.snap());
   const auto replay = [&](const std::string& old_db) {
     return replay_log(site_.files, site_.start, {folder_.wal(), old_db, path});
@@ -157,7 +151,7 @@ Result<bool> Repairer::try_own_sources() {
 }
 
 Status Repairer::install(const DbIntake::NewDb& db, std::string_view source) {
-  TRY(save_note());
+  TRY(prepare_to_keep_files());
   TRY(folder_.install_db(db.path, db.index, note_.pending->since_s));
   TRY(finish_repair(site_, note_, note_.member, source));
   end(RepairOutcome());

@@ -61,6 +61,11 @@ Status Repairer::take(const join::Wait& step) {
 
 Status Repairer::take(const join::Refuse& step) {
   const std::string fault = note_.pending ? note_.pending->fault.detail + "; " : "";
+  if (note_.pending && note_.pending->fault.finder == kFoundRemoved && folder_.has_log()) {
+    std::erase(note_.retired, note_.member);  // Its log is sound, so it may keep that id.
+    note_.pending.reset();
+    TRY(save_note());
+  }
   return fail(Errc::kInvalid, fault + step.reason);
 }
 
@@ -111,7 +116,7 @@ Status Repairer::take(const join::AddLearner& step) {
 // A current list has shown that no retired id is a member, so the cluster needs none of the files.
 Status Repairer::take(const join::TakeId& step) {
   if (note_.pending) {
-    TRY(save_note());
+    TRY(prepare_to_keep_files());
     TRY(folder_.set_aside(note_.pending->since_s));
   }
   end(RepairOutcome{.join = step.cluster});

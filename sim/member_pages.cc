@@ -1,0 +1,67 @@
+// What a simulated member answers on its peer port, apart from raft's streams.
+#include <utility>
+
+#include "cluster/version.h"
+#include "raft/message_codec.h"
+#include "sim/member.h"
+
+namespace etcd::sim {
+
+namespace {
+
+using Respond = std::function<void(const Result<node::PeerResponse>&)>;
+
+node::PeerResponse members_page(node::LocalNode& node) {
+  const node::NodeStatus status = node.status();
+  const auto view = node.cluster();
+  if (view->find(status.member_id) == nullptr) return {.status = 503};
+  return {200, status.cluster_id, cluster::member_list_json(view->members)};
+}
+
+node::PeerResponse take_message(node::LocalNode& node, const std::string& body) {
+  auto message = raft::decode_message(base::SharedBytes(body));
+  if (!message || message->to != node.status().member_id) return {.status = 412};
+  node.receive(std::move(*message));
+  return {.status = 204};
+}
+
+// Go's members have these pages too.
+void serve_as_etcd(node::LocalNode& node, const node::PeerRequest& request, Respond respond) {
+  if (request.target == "/members") return respond(members_page(node));
+  if (request.target == "/raft") return respond(take_message(node, request.body));
+  if (request.target == "/version") {
+    const std::string version = node.cluster()->cluster_version;
+    return respond(node::PeerResponse{200, {}, R"({"etcdcluster":")" + version + R"("})"});
+  }
+  if (request.target != "/downgrade/enabled") return respond(node::PeerResponse{.status = 404});
+  node.read_barrier([respond = std::move(respond)](const Status& passed) {
+    respond(node::PeerResponse{passed ? 200 : 500, {}, "false"});
+  });
+}
+
+node::PeerResponse state_page(const node::MemberState& state) {
+  return {200, state.cluster, node::member_state_json(state)};
+}
+
+}  // namespace
+
+void Member::serve(const node::PeerRequest& request, Respond respond) {
+  if (is_repairing()) {
+    return respond(request.target == node::kStatePath ? state_page(repairing_->repairer.state())
+                                                      : node::PeerResponse{.status = 503});
+  }
+  if (!is_up() && answers_as_empty_)
+    return respond(state_page({.condition = node::Condition::kEmpty}));
+  if (!is_up()) return respond(fail(Errc::kRefused));
+  run([&](node::LocalNode& node) {
+    if (has_repair_pages() && request.target == node::kDbRequestPath)
+      return respond(node::PeerResponse{.status = node.send_db(request.sender) ? 202 : 503});
+    if (!has_repair_pages() || request.target != node::kStatePath)
+      return serve_as_etcd(node, request, std::move(respond));
+    node.state([respond = std::move(respond)](const node::MemberState& state) {
+      respond(state_page(state));
+    });
+  });
+}
+
+}  // namespace etcd::sim

@@ -1,0 +1,167 @@
+// These tests repair a single member. The simulator has the repairs that need others.
+#include "node/repair/repairer.h"
+
+#include <gtest/gtest.h>
+
+#include "apply/snapshot.h"
+#include "bolt/schema.h"
+#include "node/testing/single_node.h"
+#include "wal/snap_file.h"
+
+namespace etcd::node {
+namespace {
+
+using testing::SingleNode;
+
+class LoneRepair : public ::testing::Test {
+ protected:
+  static constexpr int kKeys = 40;
+
+  void SetUp() override {
+    start_.data_folder = "/one.etcd";
+    start_.db.map_bytes = 16 << 20;
+    start_.wal.segment_bytes = 64 << 10;
+    start_.on_fault = [this](const Fault& fault) { found_ = fault; };
+    put_keys(0, kKeys / 2);
+    outdated_ = disk_.contents(db_);
+    put_keys(kKeys / 2, kKeys);
+  }
+
+  void put_keys(int first, int end) {
+    const auto single = SingleNode::open(disk_, {.snapshot_count = 5}).value();
+    ASSERT_TRUE(single->wait_ready());
+    for (int key = first; key < end; ++key) {
+      ASSERT_TRUE(single->put_now("key" + std::to_string(key), "value"));
+      single->pass(100'000'000);
+    }
+  }
+
+  void set_db(const std::string& bytes) {
+    ASSERT_TRUE(disk_.open(db_, base::OpenMode::kCreateTruncate).value()->pwrite(0, bytes));
+    disk_.sync_all();
+  }
+
+  // Does what the server's start does before it opens the node.
+  Status repair(base::CrashFs& disk) {
+    const RepairSite site{disk, start_, options_, clock_, base::null_logger()};
+    found_.reset();
+    (void)recover(disk, start_, base::null_logger());
+    TRY_ASSIGN(auto note, choose_repair(site, found_));
+    if (!note) return {};
+    Wakeup wakeup;
+    Worker worker(wakeup, clock_);
+    Repairer repairer(site, std::move(*note), worker, {});
+    Result<RepairOutcome> outcome = fail(Errc::kTimeout);
+    repairer.begin([&](Result<RepairOutcome> ended) { outcome = std::move(ended); });
+    while (wakeup.consume()) worker.step();
+    return outcome ? Status() : fail(outcome.error());
+  }
+
+  static void expect_all_keys(base::CrashFs& disk) {
+    const auto single = SingleNode::open(disk, {});
+    ASSERT_TRUE(single && (*single)->wait_ready());
+    EXPECT_EQ((*single)->revision(), Revision(kKeys + 1));
+    for (int key = 0; key < kKeys; ++key)
+      EXPECT_EQ((*single)->get("key" + std::to_string(key)), "value");
+  }
+
+  base::CrashFs disk_;
+  testing::ManualClock clock_;
+  StartOptions start_;
+  RepairOptions options_;
+  const std::string db_ = "/one.etcd/member/snap/db";
+  std::string outdated_;
+  std::optional<Fault> found_;
+};
+
+TEST_F(LoneRepair, RebuildsTheDbFromTheLogDespiteAPowerLossAtAnyStep) {
+  for (const std::string& damaged : {outdated_, std::string(), std::string(20'000, 'x')}) {
+    set_db(damaged);
+    bool is_repaired = false;
+    for (std::uint64_t operations = 1; !is_repaired; ++operations) {
+      const auto disk = disk_.after_crash(base::keep_all());
+      disk->lose_power_at(disk->operations() + operations);
+      is_repaired = repair(*disk) && found_;
+      base::Rng rng(operations);
+      disk->crash(base::survive_at_random(rng));
+      ASSERT_TRUE(repair(*disk)) << operations;
+      expect_all_keys(*disk);
+    }
+  }
+}
+
+TEST_F(LoneRepair, KeepsTheDamagedDbForAWeek) {
+  set_db(outdated_);
+  ASSERT_TRUE(repair(disk_));
+  MemberFolder folder(disk_, start_);
+  const std::int64_t now_s = unix_seconds(clock_);
+  EXPECT_EQ(disk_.contents(folder.kept_path(now_s) + "/db"), outdated_);
+  EXPECT_FALSE(folder.remove_kept_before(now_s).value());
+  EXPECT_TRUE(folder.remove_kept_before(now_s + 1).value());
+}
+
+// Such a log is whole, but the keys came with the backup.
+TEST_F(LoneRepair, DoesNotReplayTheLogOfARestoredMember) {
+  const std::string wal = "/one.etcd/member/wal";
+  const wal::Opened old_log = wal::Wal::open(disk_, wal, {}, start_.wal).value();
+  ASSERT_TRUE(disk_.remove_all(wal));
+  const raft::Entries first(std::vector{old_log.entries.front()});
+  {
+    const auto log = wal::Wal::create(disk_, wal, old_log.metadata, start_.wal,
+                                      {{Term(1), MemberId(0), LogIndex(1)}, first});
+    ASSERT_TRUE(log.value()->save_snapshot({.index = LogIndex(1), .term = Term(1)}));
+  }
+  set_db("");
+  const Status repaired = repair(disk_);
+  ASSERT_FALSE(repaired);
+  EXPECT_NE(repaired.error().detail.find("does not have all changes"), std::string::npos);
+  EXPECT_FALSE(disk_.exists(note_path("/one.etcd")));
+}
+
+// `etcdutl snapshot restore` was not given the member's --wal-dir.
+TEST_F(LoneRepair, DoesNotReplayAnOldLogOntoARestoredDb) {
+  {
+    const auto db = bolt::Db::open(disk_, db_, start_.db).value();
+    bolt::WriteTx tx = db->begin_write().value();
+    bolt::Bucket* const meta = tx.create_bucket_if_missing(bolt::schema::kMeta).value();
+    const std::string one("\0\0\0\0\0\0\0\1", 8);
+    ASSERT_TRUE(meta->put("consistent_index", one) && meta->put("term", one) && tx.commit());
+  }
+  const auto started = recover(disk_, start_, base::null_logger());
+  ASSERT_FALSE(started);
+  EXPECT_NE(started.error().detail.find("from before the restore"), std::string::npos);
+  EXPECT_FALSE(found_);
+}
+
+TEST_F(LoneRepair, IgnoresAnOldNoteOfDamage) {
+  const wal::Metadata ids = MemberFolder(disk_, start_).ids();
+  RepairNote note;
+  note.member = ids.member;
+  note.begin(RepairKind::kNewDb, {}, unix_seconds(clock_));
+  ASSERT_TRUE(write_note(disk_, start_.data_folder, note));
+  const RepairSite site{disk_, start_, options_, clock_, base::null_logger()};
+  EXPECT_TRUE(choose_repair(site, std::nullopt).value());
+  clock_.now_ns += 3'600'000'000'000;
+  EXPECT_FALSE(choose_repair(site, std::nullopt).value());
+}
+
+TEST_F(LoneRepair, LeavesTheDbOfAnotherProcessAlone) {
+  const auto single = SingleNode::open(disk_, {}).value();
+  start_.wal_folder = "/other-wal";
+  options_.join = {"http://other"};
+  EXPECT_EQ(repair(disk_).error().code, Errc::kLocked);
+}
+
+TEST_F(LoneRepair, ChangesNothingIfRepairsAreOffOrTheLogIsLost) {
+  set_db(outdated_);
+  options_.is_enabled = false;
+  EXPECT_FALSE(repair(disk_));
+  options_ = {.join = {"http://self"}, .peer_urls = {"http://self"}};
+  ASSERT_TRUE(disk_.remove_all("/one.etcd/member/wal"));
+  EXPECT_FALSE(repair(disk_));
+  EXPECT_EQ(disk_.contents(db_), outdated_);
+  EXPECT_EQ(disk_.list("/one.etcd/member").value(), std::vector<std::string>{"snap"});
+}
+
+}  // namespace
+}  // namespace etcd::node
