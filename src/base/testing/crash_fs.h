@@ -25,7 +25,7 @@
 //
 // Owner: the test or simulator. Calls may come from several threads. Files and mappings must not
 // outlive the CrashFs; after crash() the old ones fail. A file holds at most CrashRegion::kMaxBytes
-// (1 GiB): a write past that is kNoSpace. A rename from one folder to another is kUnsupported. "/"
+// (1 GiB): a write past that is kNoSpace. A rename between folders is not atomic. "/"
 // is there from the start; all paths are taken from it.
 #pragma once
 
