@@ -9,6 +9,8 @@
 #include <string>
 
 #include "base/testing/crash_fs.h"
+#include "base/testing/flipped_bit.h"
+#include "bolt/check.h"
 #include "mvcc/newest_revision.h"
 #include "node/testing/single_node.h"
 
@@ -61,6 +63,21 @@ TEST(ReleasedFolders, OpensALogWhoseSnapshotRecordSaysThatTheDbIsAhead) {
   const auto member = testing::SingleNode::open(*disk, {});
   ASSERT_TRUE(member) << describe(member.error());
   expect_data_of_sample(**member);
+}
+
+// The db has a branch page.
+TEST(ReleasedFolders, ChecksPageSums) {
+  const auto disk = disk_with("d5fb685");
+  const std::string db = "/one.etcd/member/snap/db";
+  const bolt::CheckReport report = bolt::check_file(*disk, db).value();
+  EXPECT_TRUE(report.clean());
+  EXPECT_EQ(report.pages_unsummed, 0U);
+  auto member = testing::SingleNode::open(*disk, {});
+  ASSERT_TRUE(member) << describe(member.error());
+  expect_data_of_sample(**member);
+  member->reset();
+  base::flip_bit_in(*disk, db, "value3");
+  EXPECT_EQ(testing::SingleNode::open(*disk, {}).error().code, Errc::kCorrupt);
 }
 
 // The index file has all but the newest record.
