@@ -141,7 +141,10 @@ void Watcher::on_damaged(watch::WatchId id, const Error& error) {
   if (!member_->has_damaged_db()) violate(watches_.at(id), "ends with: " + describe(error));
 }
 
-bool Watcher::on_progress(watch::WatchId id, Revision revision) { return take({Arrival::Kind::kProgress, id, revision.value}); }
+bool Watcher::on_progress(watch::WatchId id, Revision revision) {
+  if (has_met_damage_) return !is_full_;
+  return take({Arrival::Kind::kProgress, id, revision.value});
+}
 
 bool Watcher::take(Arrival arrival) {
   if (is_full_ && arrival.kind != Arrival::Kind::kCompacted) around_.violation(*member_, "gives a stream more after it has said that it is full");

@@ -174,10 +174,15 @@ bool WatchSession::on_compacted(watch::WatchId id, Revision compact_revision) {
   return takes_more();
 }
 
-// The whole stream ends, so that the client resumes its watches on another member. It cannot end
-// here, where the hub is at work.
+// The whole stream ends, so that the client resumes its watches on another member. Nothing more is
+// written: a progress notice would make the client skip the events that this watch has missed. The
+// call cannot end here, where the hub is at work.
 void WatchSession::on_damaged(watch::WatchId, const Error& error) {
-  lane_.lane().loop().post([self = shared_from_this(), error] { self->finish(to_status(error)); });
+  if (std::exchange(is_finished_, true)) return;
+  lane_.lane().loop().post([self = shared_from_this(), error] {
+    self->flush();
+    self->call_.finish(to_status(error));
+  });
 }
 
 bool WatchSession::on_progress(watch::WatchId id, Revision revision) {
