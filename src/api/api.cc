@@ -15,6 +15,7 @@
 #include "api/concurrency/lock_service.h"
 #include "api/context.h"
 #include "api/corruption_checks.h"
+#include "api/fence.h"
 #include "api/gate.h"
 #include "api/health_service.h"
 #include "api/http_pages.h"
@@ -75,7 +76,18 @@ struct Api::Parts {
         auth({context, gate, callers, passwords, *tokens, replies}),
         pages(context, callers, [this] { return node_metrics.text(); }),
         peer_pages(node, changes, callers, options, clock, logger),
-        corruption_checks(context) {}
+        corruption_checks(context),
+        fence_watch(context, [this] {
+          health.set_not_serving("the member's state differs from the majority");
+          end_waiting_calls();
+        }) {}
+
+  void end_waiting_calls() {
+    watches.stop();
+    lease.stop();
+    locks.stop();
+    elections.stop();
+  }
 
   const Options options;
   const WatchMetrics watch_metrics;
@@ -108,6 +120,7 @@ struct Api::Parts {
   HttpPages pages;
   PeerPages peer_pages;
   CorruptionChecks corruption_checks;
+  FenceWatch fence_watch;
   std::optional<LeasePages> lease_pages;  // once there is a peer port
 };
 
@@ -144,6 +157,8 @@ rpc::HttpHandler Api::peer_handler(rpc::Loop& loop) {
   parts_->lease_pages.emplace(parts_->context.node, loop);
   return [this](rpc::HttpRequest request, rpc::HttpResponder responder) {
     if (LeasePages::serves(request.path)) return parts_->lease_pages->serve(request, std::move(responder));
+    if (request.path == kJudgePath)
+      return std::move(responder).respond(parts_->corruption_checks.serve(request));
     parts_->peer_pages.serve(std::move(request), std::move(responder));
   };
 }
@@ -152,10 +167,7 @@ void Api::observe(const rpc::Server& server) { parts_->node_metrics.observe(serv
 
 void Api::stop() {
   parts_->health.stop();
-  parts_->watches.stop();
-  parts_->lease.stop();
-  parts_->locks.stop();
-  parts_->elections.stop();
+  parts_->end_waiting_calls();
 }
 
 }  // namespace etcd::api

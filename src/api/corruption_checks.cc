@@ -4,7 +4,10 @@
 #include <utility>
 
 #include "api/errors.h"
+#include "api/http_pages.h"
 #include "apply/request.h"
+#include "cluster/json_reader.h"
+#include "node/repair/survey.h"
 
 namespace etcd::api {
 
@@ -20,6 +23,23 @@ struct Answers {
     if (--missing == 0) done(std::move(hashes));
   }
 };
+
+node::AskPeer through(const PeerAccess& peers) {
+  return [&peers](node::PeerRequest request, std::function<void(Result<node::PeerResponse>)> done) {
+    peers.ask({.urls = std::move(request.urls),
+               .method = std::move(request.method),
+               .target = std::move(request.target),
+               .limit_ns = request.timeout.count()},
+              [done = std::move(done)](Result<PeerAnswer> answer) {
+                if (!answer) return done(fail(answer.error()));
+                done(node::PeerResponse{.status = answer->status, .body = std::move(answer->body)});
+              });
+  };
+}
+
+bool can_repair_itself(const node::MemberReport& report) {
+  return report.own_state() != nullptr && report.own_state()->can_repair;
+}
 
 }  // namespace
 
@@ -41,7 +61,7 @@ void CorruptionChecks::wait_periodic() { loop_.timers().start(periodic_timer_, l
 
 void CorruptionChecks::compare_all() {
   if (!leads()) return wait_periodic();
-  hash_here([this](Result<Hash> before) {
+  hash_here(Revision(0), [this](Result<Hash> before) {
     if (!before) {
       context_.logger.warn("failed to check hash KV", {{"error", text_of(before.error())}});
       return wait_periodic();
@@ -61,10 +81,10 @@ void CorruptionChecks::compare_now(std::shared_ptr<Periodic> check) {
         context_.logger.warn("failed to check hash KV", {{"error", text_of(barrier.error())}});
         return wait_periodic();
       }
-      hash_here([this, check](Result<Hash> after) {
+      hash_here(Revision(0), [this, check](Result<Hash> after) {
         if (after) {
           const auto corrupt = find_corrupt(context_.node.status().member_id, check->before, *after, check->others, context_.logger);
-          if (corrupt) raise_alarm(*corrupt);
+          if (corrupt) handle_mismatch({*corrupt}, check->before, check->others);
         }
         wait_periodic();
       });
@@ -101,16 +121,16 @@ void CorruptionChecks::compare_next_compaction(std::shared_ptr<std::vector<Hash>
     using Kind = CompactionVerdict::Kind;
     if (others.empty()) return compare_next_compaction(unchecked, place + 1);
     const CompactionVerdict verdict = compare_compaction(context_.node.status().member_id, own, others, context_.logger);
-    for (const MemberId corrupt : verdict.corrupt) raise_alarm(corrupt);
+    if (!verdict.corrupt.empty()) handle_mismatch(verdict.corrupt, own, others);
     if (verdict.kind == Kind::kUnsettled) return compare_next_compaction(unchecked, place + 1);
     if (verdict.kind == Kind::kEqual) checked_ = std::max(checked_, own.hash_revision);
     end_compaction_check(place + 1);
   });
 }
 
-void CorruptionChecks::hash_here(base::UniqueFunction<void(Result<Hash>)> done) {
+void CorruptionChecks::hash_here(Revision revision, base::UniqueFunction<void(Result<Hash>)> done) {
   context_.node.hash_kv(
-      Revision(0), 0, [&loop = loop_, done = std::move(done)](Result<Hash> hash) mutable {
+      revision, 0, [&loop = loop_, done = std::move(done)](Result<Hash> hash) mutable {
         loop.post(
             [done = std::move(done), hash = std::move(hash)]() mutable { done(std::move(hash)); });
       });
@@ -146,6 +166,82 @@ void CorruptionChecks::ask_others(Revision revision, base::UniqueFunction<void(s
                                  });
                                });
   }
+}
+
+// `suspects` are those for which etcd raises the alarm. An outvoted leader suspects the wrong ones.
+void CorruptionChecks::handle_mismatch(const std::vector<MemberId>& suspects, const Hash& own,
+                                       const std::vector<MemberHash>& others) {
+  const auto raise_alarms = [this, suspects] {
+    for (const MemberId suspect : suspects) raise_alarm(suspect);
+  };
+  const auto view = context_.node.cluster();
+  const node::NodeStatus status = context_.node.status();
+  const std::vector<MemberId> outvoted = find_outvoted(status.member_id, own, others, *view);
+  const auto is_outvoted = [&](MemberId id) { return std::ranges::count(outvoted, id) > 0; };
+  if (!is_outvoted(status.member_id) && !std::ranges::all_of(suspects, is_outvoted))
+    return raise_alarms();
+  std::vector<cluster::Member> members = view->members;
+  std::erase_if(members, [&](const cluster::Member& member) { return !is_outvoted(member.id); });
+  const auto decide = [this, raise_alarms, revision = own.hash_revision](
+                          const std::vector<node::MemberReport>& reports) {
+    if (!std::ranges::all_of(reports, can_repair_itself)) return raise_alarms();
+    for (const node::MemberReport& report : reports) ask_to_judge(report.member, revision);
+  };
+  node::survey(through(context_.options.peers), status.cluster_id, members,
+               [&loop = loop_, decide](std::vector<node::MemberReport> reports) {
+                 loop.post([decide, reports = std::move(reports)] { decide(reports); });
+               });
+}
+
+// If the request is lost, the next check finds the member again.
+void CorruptionChecks::ask_to_judge(const cluster::Member& member, Revision revision) {
+  context_.logger.warn("a member's hash differs from the majority; it will repair itself",
+                       {{"remote-peer-id", cluster::to_hex(member.id)}, {"revision", revision}});
+  context_.options.peers.ask({.urls = member.peer_urls,
+                              .method = "POST",
+                              .target = kJudgePath,
+                              .fields = hash_kv_fields(context_.node.status().cluster_id),
+                              .body = hash_kv_request(revision),
+                              .limit_ns = context_.options.request_timeout_ns},
+                             [](const Result<PeerAnswer>&) {});
+}
+
+rpc::HttpResponse CorruptionChecks::serve(const rpc::HttpRequest& request) {
+  if (request.method != "POST") return rpc::method_not_allowed("POST");
+  if (request.header("x-etcd-cluster-id") != cluster::to_hex(context_.node.status().cluster_id))
+    return rpc::plain_error(412, "cluster ID mismatch");
+  if (auto refused = refuse_large(request)) return std::move(*refused);
+  const auto object = cluster::JsonReader::parse(request.body.view());
+  Revision revision;
+  if (!object || !object->read("revision", revision.value) || revision <= Revision(0))
+    return rpc::plain_error(400, "the request needs a revision above 0");
+  loop_.post([this, revision] { judge_self(revision); });
+  return {.status = 200};
+}
+
+// The member does not take the leader's word: it asks the voters itself.
+void CorruptionChecks::judge_self(Revision revision) {
+  if (context_.node.integrity().is_fenced() || std::exchange(is_judging_, true)) return;
+  hash_here(revision, [this, revision](const Result<Hash>& own) {
+    if (!own) {
+      is_judging_ = false;
+      return context_.logger.warn("failed to check hash KV", {{"error", text_of(own.error())}});
+    }
+    ask_others(revision, [this, revision, own = *own](const std::vector<MemberHash>& others) {
+      is_judging_ = false;
+      const MemberId self = context_.node.status().member_id;
+      if (std::ranges::count(find_outvoted(self, own, others, *context_.node.cluster()), self) == 0)
+        return;
+      context_.logger.error("state differs from the majority",
+                            {{"local-member-id", cluster::to_hex(self)},
+                             {"revision", revision},
+                             {"local-member-hash", own.hash}});
+      context_.node.integrity().report({.kind = node::Fault::Kind::kDifferentState,
+                                        .finder = "hashkv",
+                                        .detail = "HashKV differs from the majority at revision " +
+                                                  std::to_string(revision.value)});
+    });
+  });
 }
 
 void CorruptionChecks::raise_alarm(MemberId corrupt) {

@@ -2,11 +2,13 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <deque>
 
 #include "api/testing/api_rig.h"
 #include "apply/request.h"
 #include "base/testing/units.h"
+#include "node/repair/member_state.h"
 
 namespace etcd::api {
 namespace {
@@ -26,7 +28,7 @@ struct CorruptionChecksTest : ::testing::Test {
     options.compact_hash_check_ns = 30 * kSecond;
     options.peers.ask = [this](PeerQuestion question, std::function<void(Result<PeerAnswer>)> done) {
       asked.push_back(question);
-      done(other);
+      done(answer ? answer(question) : other);
     };
     return options;
   }
@@ -45,6 +47,7 @@ struct CorruptionChecksTest : ::testing::Test {
 
   std::deque<PeerQuestion> asked;
   Result<PeerAnswer> other = PeerAnswer{200, hash_kv_json({}, hash(1))};
+  std::function<Result<PeerAnswer>(const PeerQuestion&)> answer;  // It replaces `other`.
   testing::ApiRig rig{options()};
 };
 
@@ -98,6 +101,59 @@ TEST_F(CorruptionChecksTest, WithoutAMajorityAMismatchOfCompactionsIsTheClusters
   rig.node.hash_kv_answer = fail(Errc::kTimeout);  // no periodic check
   pass(31 * kSecond);
   expect_alarm_for(0);
+}
+
+// The leader's hash is 1, and the two other voters have `second` and `third`.
+struct ThreeVotersTest : CorruptionChecksTest {
+  ThreeVotersTest() {
+    rig.node.cluster_state.members.front().peer_urls = {"http://p:1"};
+    rig.node.cluster_state.members.push_back({.id = MemberId(0xc3), .peer_urls = {"http://p:3"}});
+    answer = [this](const PeerQuestion& question) -> Result<PeerAnswer> {
+      const auto& members = rig.node.cluster_state.members;
+      const MemberId id =
+          std::ranges::find(members, question.urls, &cluster::Member::peer_urls)->id;
+      if (question.target == kJudgePath) asked_to_judge.push_back(id);
+      if (question.target == kHashKvPath)
+        return PeerAnswer{200, hash_kv_json({}, hash(id == MemberId(0xb2) ? second : third))};
+      if (!can_repair) return PeerAnswer{404, {}};
+      return PeerAnswer{200, node::member_state_json({.member = id, .can_repair = *can_repair})};
+    };
+  }
+
+  std::uint32_t second = 1;
+  std::uint32_t third = 2;
+  std::optional<bool> can_repair = true;  // Go's members have no state page.
+  std::vector<MemberId> asked_to_judge;
+};
+
+TEST_F(ThreeVotersTest, AsksAnOutvotedMemberToJudgeItselfAndRaisesNoAlarm) {
+  rig.node.compaction_hashes_answer = {hash(1, 8)};
+  pass(31 * kSecond);
+  EXPECT_TRUE(rig.node.proposed.empty());
+  EXPECT_EQ(asked_to_judge, std::vector(2, MemberId(0xc3)));
+}
+
+TEST_F(ThreeVotersTest, BlamesNoFollowerIfTheLeaderIsOutvoted) {
+  second = 2;
+  pass(11 * kSecond);
+  EXPECT_TRUE(rig.node.proposed.empty());
+  EXPECT_EQ(asked_to_judge, std::vector{rig.node.now.member_id});
+}
+
+TEST_F(ThreeVotersTest, RaisesTheAlarmForAMemberThatDoesNotRepairItself) {
+  for (const std::optional<bool> says : {std::optional(false), std::optional<bool>()}) {
+    can_repair = says;
+    rig.node.proposed.clear();
+    pass(11 * kSecond);
+    expect_alarm_for(0xc3);
+  }
+  EXPECT_TRUE(asked_to_judge.empty());
+}
+
+TEST_F(ThreeVotersTest, RaisesTheAlarmIfThereIsNoMajority) {
+  second = 3;
+  pass(11 * kSecond);
+  expect_alarm_for(0xb2);
 }
 
 }  // namespace

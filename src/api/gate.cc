@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "api/errors.h"
+#include "api/fence.h"
 #include "base/wire.h"
 
 namespace etcd::api {
@@ -58,6 +59,8 @@ Result<LeaderWatch> Gate::admit_stream(const rpc::StreamCall& call, ForLearner f
 Status Gate::admit(const rpc::CallInfo& info, Lane& lane, Lane::RequestCounts& counts, const char* kind, ForLearner for_learner) {
   if (for_learner == ForLearner::kRefused && lane.status().is_learner) return fail(Errc::kNotSupportedForLearner);
   TRY(count(info, counts, kind));
+  if (Status open = check_not_fenced(context_.node); !open && !passes_fence(*info.method))
+    return open;
   if (insists_on_leader(info) && lane.status().leader == MemberId()) return fail(Errc::kNoLeader);
   return check_rule(info);
 }

@@ -1,5 +1,7 @@
-// Gate: what every call has to pass before its service sees it, in etcd's order: this member is no learner, the client names its version in
-// proper text, a client that insists on a leader finds one, and the caller may call this method at all (api/auth/methods.h).
+// Gate: what every call has to pass before its service sees it, in etcd's order: this member is no
+// learner, the client names its version in proper text, a client that insists on a leader finds
+// one, and the caller may call this method at all (api/auth/methods.h). A fenced member refuses
+// most calls (api/fence.h).
 #pragma once
 
 #include <map>

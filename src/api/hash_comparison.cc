@@ -152,6 +152,30 @@ std::optional<MemberId> find_corrupt(MemberId self, const HashKvResult& before, 
   return corrupt;
 }
 
+std::vector<MemberId> find_outvoted(MemberId self, const HashKvResult& own,
+                                    const std::vector<MemberHash>& others,
+                                    const cluster::View& view) {
+  std::map<MemberId, std::uint32_t> hashes = {{self, own.hash}};
+  for (const MemberHash& other : others) {
+    if (!other.answer || other.answer->compact_revision != own.compact_revision) continue;
+    hashes[other.id] = own.agrees_with(*other.answer) ? own.hash : other.answer->hash;
+  }
+  std::size_t voters = 0;
+  std::map<std::uint32_t, std::size_t> votes;
+  for (const cluster::Member& member : view.members) {
+    if (member.is_learner) continue;
+    ++voters;
+    if (hashes.contains(member.id)) ++votes[hashes.at(member.id)];
+  }
+  const auto majority =
+      std::ranges::find_if(votes, [&](const auto& one) { return one.second > voters / 2; });
+  std::vector<MemberId> outvoted;
+  for (const auto& [id, hash] : hashes) {
+    if (majority != votes.end() && hash != majority->first) outvoted.push_back(id);
+  }
+  return outvoted;
+}
+
 CompactionVerdict compare_compaction(MemberId self, const HashKvResult& own, const std::vector<MemberHash>& others, base::Logger& logger) {
   std::map<std::uint32_t, std::vector<MemberId>> by_hash = {{own.hash, {self}}};
   std::size_t checked = 0;

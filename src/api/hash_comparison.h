@@ -37,6 +37,12 @@ std::size_t count_mismatches(MemberId self, const node::HashKvResult& own, const
 std::optional<MemberId> find_corrupt(MemberId self, const node::HashKvResult& before, const node::HashKvResult& after,
                                      const std::vector<MemberHash>& others, base::Logger& logger);
 
+// Returns the members whose hash differs from one that a majority of the voters in `view` has, this
+// member among them perhaps. It returns none if there is no such majority.
+std::vector<MemberId> find_outvoted(MemberId self, const node::HashKvResult& own,
+                                    const std::vector<MemberHash>& others,
+                                    const cluster::View& view);
+
 // In the leader. `own`: the hash that it made at a compaction, the others' of the same one. kUnsettled: not all could be compared, and those that could are
 // equal. kMismatch: `corrupt` are those that differ from a majority, or member 0, which stands for all, if there is no majority.
 struct CompactionVerdict {

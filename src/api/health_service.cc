@@ -28,6 +28,7 @@ void HealthService::register_methods(Methods& methods) {
 }
 
 void HealthService::set_serving() {
+  if (context_.node.integrity().is_fenced()) return;
   context_.logger.info("grpc service status changed", {{"service", ""}, {"status", "SERVING"}});
   change(Health::kServing);
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/errors.h"
+#include "api/fence.h"
 #include "api/messages.h"
 #include "base/go_text.h"
 #include "base/url.h"
@@ -73,6 +74,8 @@ bool HttpHealth::serve(const rpc::HttpRequest& request, HttpAnswer& answer) {
 void HttpHealth::health(const rpc::HttpRequest& request, HttpAnswer answer) {
   const std::string alarm = alarm_reason(query_set(request, "exclude"));
   if (!alarm.empty()) return finish_health(alarm, std::move(answer));
+  if (context_.node.integrity().is_fenced())
+    return finish_health("STATE DIFFERS", std::move(answer));
   const auto serializable = request.query_values("serializable");
   if (!serializable.empty() && serializable.front() == "true") return finish_health("", std::move(answer));
   if (context_.node.status().leader == MemberId()) {
@@ -153,6 +156,8 @@ void HttpHealth::finish(Run& run) {
 // --- The checks ---
 
 void HttpHealth::check_corruption(Verdict verdict) {
+  if (const Status open = check_not_fenced(context_.node); !open)
+    return verdict(text_of(open.error()));
   const auto cluster = context_.node.cluster();
   const bool corrupt = std::any_of(cluster->alarms.begin(), cluster->alarms.end(),
                                    [](const cluster::Alarm& alarm) { return alarm.type == cluster::AlarmType::kCorrupt; });

@@ -4,6 +4,7 @@
 
 #include "api/enum_checks.h"
 #include "api/errors.h"
+#include "api/fence.h"
 #include "api/snapshot_sender.h"
 #include "apply/request.h"
 #include "base/go_text.h"
@@ -95,6 +96,8 @@ void Maintenance::status(rpc::UnaryCall call) {
   if (*wants_version) answer.etcdpp_version = context_.options.etcdpp_version;
   if (answer.node.leader == MemberId()) answer.errors.push_back(text_of(Error{Errc::kNoLeader}));
   for (const cluster::Alarm& alarm : cluster->alarms) answer.errors.push_back(describe(alarm));
+  std::string condition = describe_condition(context_.node.integrity());
+  if (!condition.empty()) answer.errors.push_back(std::move(condition));
   replies_.answer(std::move(call), RequestType::kOther, encode_status(answer));
 }
 

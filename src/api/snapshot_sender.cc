@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "api/errors.h"
+#include "api/fence.h"
 #include "base/big_endian.h"
 #include "base/crc32c.h"
 #include "base/go_text.h"
@@ -54,6 +55,7 @@ void SnapshotSender::step() {
 }
 
 Result<bool> SnapshotSender::send_message() {
+  TRY(check_not_fenced(context_.node));
   TRY_ASSIGN(std::string bytes, snapshot_->read(kMessageBytes));
   if (bytes.empty() || bytes.size() > left_) return fail(Errc::kCorrupt, "the snapshot is not as long as it said");
   left_ -= bytes.size();

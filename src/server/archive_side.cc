@@ -218,9 +218,15 @@ std::int64_t ArchiveSide::step_log(std::int64_t now_ns) {
     ask_others(*view);
   }
   turn_->look(*view, leader, now_ns);
-  is_checker_.store(turn_->is_checker());
-  writer_->set_turn(turn_->is_writer());
+  const bool is_fenced = node_->integrity().is_fenced();
+  if (is_fenced) work_store_->stop();  // This cancels a copy of the db that is being stored.
+  is_checker_.store(turn_->is_checker() && !is_fenced);
+  writer_->set_turn(turn_->is_writer() && !is_fenced);
   const std::int64_t next_ns = writer_->step();
+  if (const auto writing = writer_->writing()) {
+    has_written_.store(true);
+    if (turn_->take_need_for_base()) writer_->base_lost(writing->chain.id);
+  }
   // Clients write as soon as there is a leader, so the archive begins soon after the election.
   return leader == MemberId(0) ? std::min(next_ns, now_ns + kLookForLeaderNs) : next_ns;
 }
@@ -250,7 +256,8 @@ void ArchiveSide::ask_others(const cluster::View& view) {
 ArchiveReport ArchiveSide::report() const {
   return {.is_writing = writer_->writing().has_value(),
           .behind_ms = static_cast<std::int64_t>(writer_->lag_seconds() * 1000),
-          .writers = writers_->to_report(node_->status().applied)};
+          .writers = writers_->to_report(node_->status().applied),
+          .wrote_wrong_state = has_written_.load() && node_->integrity().is_fenced()};
 }
 
 rpc::HttpHandler ArchiveSide::with_page(rpc::HttpHandler others) {

@@ -1,6 +1,7 @@
 #include "server/archive_turn.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "cluster/json_reader.h"
 
@@ -26,6 +27,7 @@ std::vector<MemberId> order_of(const cluster::View& view, MemberId leader) {
 std::string to_json(const ArchiveReport& report) {
   return std::string("{\"writing\":") + (report.is_writing ? "true" : "false") +
          ",\"behindMilliseconds\":" + std::to_string(report.behind_ms) + "," +
+         (report.wrote_wrong_state ? "\"wroteWrongState\":true," : "") +
          archive::to_json(report.writers).substr(1) + "\n";
 }
 
@@ -34,6 +36,7 @@ std::optional<ArchiveReport> read_archive_report(std::string_view json) {
   ArchiveReport report;
   if (!reader || !reader->read("writing", report.is_writing)) return std::nullopt;
   if (!reader->read("behindMilliseconds", report.behind_ms)) return std::nullopt;
+  if (!reader->read("wroteWrongState", report.wrote_wrong_state)) return std::nullopt;
   // Earlier releases report no writers.
   report.writers = archive::read_writer_list(json).value_or(archive::WriterList());
   return report;
@@ -41,7 +44,14 @@ std::optional<ArchiveReport> read_archive_report(std::string_view json) {
 
 void ArchiveTurn::heard(MemberId member, const ArchiveReport& report, std::int64_t now_ns) {
   const std::lock_guard lock(mutex_);
-  heard_[member] = {report, now_ns};
+  Heard& heard = heard_[member];
+  if (report.wrote_wrong_state && !heard.report.wrote_wrong_state) needs_base_ = true;
+  heard = {report, now_ns};
+}
+
+bool ArchiveTurn::take_need_for_base() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(needs_base_, false);
 }
 
 std::optional<ArchiveReport> ArchiveTurn::report_of(MemberId member, std::int64_t now_ns) const {

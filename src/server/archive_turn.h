@@ -27,6 +27,8 @@ struct ArchiveReport {
   bool is_writing = false;
   std::int64_t behind_ms = 0;
   archive::WriterList writers = {};
+  // The member is fenced and has written before, so the archive may end with a wrong state.
+  bool wrote_wrong_state = false;
 };
 std::string to_json(const ArchiveReport& report);
 std::optional<ArchiveReport> read_archive_report(std::string_view json);
@@ -42,6 +44,9 @@ class ArchiveTurn {
   bool is_writer() const { return is_writer_; }
   // The last in the order that has an archive: one that stands by, unless it is alone.
   bool is_checker() const { return is_checker_; }
+  // Returns true once for each member that has reported `wrote_wrong_state`. The writer then needs
+  // a new copy of the db.
+  bool take_need_for_base();
 
  private:
   struct Heard {
@@ -54,8 +59,9 @@ class ArchiveTurn {
   std::int64_t begun_ns_;
   bool is_writer_ = false;
   bool is_checker_ = false;
-  mutable std::mutex mutex_;  // It guards heard_.
+  mutable std::mutex mutex_;  // It guards the members below.
   std::map<MemberId, Heard> heard_;
+  bool needs_base_ = false;
 };
 
 }  // namespace etcd::server

@@ -89,5 +89,16 @@ TEST(ArchiveReport, ReadsWhatItWrote) {
     EXPECT_FALSE(read_archive_report(json)) << json;
 }
 
+TEST(ArchiveTurnAfterAFence, AsksOnceForANewBase) {
+  ArchiveTurn turn(MemberId(1), 0);
+  turn.heard(MemberId(2), *read_archive_report(to_json(ArchiveReport{.is_writing = true})), 1);
+  EXPECT_FALSE(turn.take_need_for_base());
+  const auto fenced = *read_archive_report(to_json(ArchiveReport{.wrote_wrong_state = true}));
+  turn.heard(MemberId(2), fenced, 2);
+  EXPECT_TRUE(turn.take_need_for_base());
+  turn.heard(MemberId(2), fenced, 3);
+  EXPECT_FALSE(turn.take_need_for_base());
+}
+
 }  // namespace
 }  // namespace etcd::server

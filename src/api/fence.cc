@@ -1,0 +1,60 @@
+#include "api/fence.h"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <string_view>
+#include <utility>
+
+namespace etcd::api {
+
+namespace {
+
+constexpr std::chrono::nanoseconds kFencePollInterval = std::chrono::milliseconds(200);
+
+// Changes of the membership are not among them: only the member that gets such a request checks
+// the caller's permission, and its users may be wrong.
+constexpr std::array<std::pair<std::string_view, std::string_view>, 7> kMethodsOfFencedMembers = {{
+    {"etcdserverpb.Auth", "Authenticate"},
+    {"etcdserverpb.Cluster", "MemberList"},
+    {"etcdserverpb.Maintenance", "Alarm"},
+    {"etcdserverpb.Maintenance", "Hash"},
+    {"etcdserverpb.Maintenance", "HashKV"},
+    {"etcdserverpb.Maintenance", "MoveLeader"},
+    {"etcdserverpb.Maintenance", "Status"},
+}};
+
+}  // namespace
+
+Status check_not_fenced(node::Node& node) {
+  if (!node.integrity().is_fenced()) return {};
+  return fail(Errc::kCorrupt, "etcdserver: this member's state differs from the majority");
+}
+
+bool passes_fence(const rpc::Method& method) {
+  const std::pair<std::string_view, std::string_view> name(method.service, method.name);
+  return method.service == "grpc.health.v1.Health" ||
+         std::ranges::find(kMethodsOfFencedMembers, name) != kMethodsOfFencedMembers.end();
+}
+
+std::string describe_condition(const node::Integrity& integrity) {
+  const node::Condition condition = integrity.condition();
+  if (condition == node::Condition::kSound) return {};
+  std::string text = "condition:" + std::string(node::name_of(condition));
+  if (const auto fault = integrity.fault()) text += " (" + fault->detail + ")";
+  return text;
+}
+
+FenceWatch::FenceWatch(Context& context, std::function<void()> on_fenced)
+    : context_(context), on_fenced_(std::move(on_fenced)), timer_([this] {
+        context_.node.integrity().is_fenced() ? on_fenced_() : start_timer();
+      }) {
+  start_timer();
+}
+
+void FenceWatch::start_timer() {
+  rpc::Loop& loop = context_.lanes.first().loop();
+  loop.timers().start(timer_, loop.now_ns() + kFencePollInterval.count());
+}
+
+}  // namespace etcd::api
