@@ -1,6 +1,6 @@
 #include "node/repair/member_state.h"
 
-#include "base/go_text.h"
+#include "base/url.h"
 #include "base/whole_number.h"
 #include "cluster/json.h"
 #include "cluster/json_reader.h"
