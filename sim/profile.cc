@@ -193,6 +193,8 @@ void draw_repairs(Draw& draw, Profile& profile) {
   profile.repairs = profile.pre_vote = true;
   profile.go_members = false;
   profile.duration_ns = 3 * kSecond;
+  profile.heartbeat_ns = 100 * kMillisecond;
+  profile.snapshot_count = draw.between(5, 40);
   profile.think_ns = draw.ns(40 * kMillisecond, 300 * kMillisecond);
   profile.value_bytes = std::min<std::uint64_t>(profile.value_bytes, 3000);
   profile.keys = std::min(profile.keys, 3);
