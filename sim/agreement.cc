@@ -2,6 +2,7 @@
 
 #include <iterator>
 
+#include "apply/digest.h"
 #include "sim/go_member.h"
 
 namespace etcd::sim {
@@ -18,16 +19,21 @@ Agreement::Fault Agreement::see_state(apply::StateMachine& machine) {
   State state{
       machine.applied_term(), machine.store().revision(), machine.store().compact_revision(),
       users->revision(),      users->enabled(),           without_stranger(members.voters()),
-      members.learners()};
+      members.learners(),     apply::digest_of(machine)};
   const auto [known, is_new] = states_.emplace(machine.applied(), state);
   if (is_new) return see_order(known);
   if (known->second == state) return std::nullopt;
-  return "has another state than an other member" + at(machine.applied()) + ": term " + std::to_string(state.term.value) + " and " +
-         std::to_string(known->second.term.value) + ", revision " + std::to_string(state.revision.value) + " and " +
-         std::to_string(known->second.revision.value) + ", compacted " + std::to_string(state.compacted.value) + " and " +
-         std::to_string(known->second.compacted.value) + ", users " + std::to_string(state.auth_revision) + " and " +
-         std::to_string(known->second.auth_revision) + ", voters " + std::to_string(state.voters.size()) + " and " +
-         std::to_string(known->second.voters.size());
+  return "has another state than an other member" + at(machine.applied()) + ": term " +
+         std::to_string(state.term.value) + " and " + std::to_string(known->second.term.value) +
+         ", revision " + std::to_string(state.revision.value) + " and " +
+         std::to_string(known->second.revision.value) + ", compacted " +
+         std::to_string(state.compacted.value) + " and " +
+         std::to_string(known->second.compacted.value) + ", users " +
+         std::to_string(state.auth_revision) + " and " +
+         std::to_string(known->second.auth_revision) + ", voters " +
+         std::to_string(state.voters.size()) + " and " +
+         std::to_string(known->second.voters.size()) +
+         (state.digest == known->second.digest ? "" : ", another digest");
 }
 
 // What only grows has not gone back from the state before, and not to the one after.

@@ -45,6 +45,7 @@ class Agreement {
     bool auth_enabled = false;
     std::vector<MemberId> voters;
     std::vector<MemberId> learners;
+    std::uint64_t digest = 0;
     friend bool operator==(const State&, const State&) = default;
   };
   using States = std::map<LogIndex, State>;

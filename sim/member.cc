@@ -449,6 +449,8 @@ void Member::step(std::size_t stage) {
     }
   });
   if (life != life_) return;
+  if (stage == kWorker && !may_differ_ && node_->integrity().is_fenced())
+    around_.violation(*this, "is fenced, though its state is sound");
   if (stage == kApply) follow_members();
   if (stage == kApply) around_.applied(*this);
   if (again_ns == kNever) return;
@@ -516,6 +518,8 @@ void Member::send(std::vector<raft::Message> messages) {
 
 void Member::send_snapshot(node::OutgoingSnapshot snapshot) {
   if (stopping_) return;
+  if (node_->integrity().is_fenced())
+    return around_.violation(*this, "sends a snapshot though it is fenced");
   around_.network.send_snapshot(*this, std::move(snapshot));
 }
 

@@ -118,6 +118,9 @@ class Member : public node::Transport {
   void damage_log();
   // The caller has damaged its db while it was down. It may start, and then has to notice.
   void expect_damaged_db() { damaged_ = has_damaged_db_ = true; }
+  // The caller makes its state differ from the others', so it may be fenced.
+  void expect_difference() { may_differ_ = true; }
+  bool may_differ() const { return may_differ_; }
   void heal();
   // A member that has been told of its removal, or has none any more, stays down.
   void remove() { removed_ = true; }
@@ -184,6 +187,7 @@ class Member : public node::Transport {
   bool removed_ = false;
   bool damaged_ = false;  // a bit was flipped
   bool has_damaged_db_ = false;
+  bool may_differ_ = false;
   bool broken_ = false;   // and it has noticed
   std::optional<Promise> promise_;
   raft::SnapshotMetadata position_;  // This is where the last step of the apply stage has ended.

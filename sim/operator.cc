@@ -248,11 +248,12 @@ void World::propose_as_etcd_35() {
 void World::compare_hashes() {
   const Revision revision(history_.newest_revision());
   for (const auto& member : members_) {
+    if (member->may_differ()) continue;
     member->run([&](node::LocalNode& node) {
       const mvcc::ReadViewRef view = node.view();
       if (view->revision() < revision || revision < view->compact_revision() || revision.value == 0) return;
       node.hash_kv(revision, 0, [this, raw = member.get()](Result<node::HashKvResult> hash) {
-        if (!hash) return;
+        if (!hash || raw->may_differ()) return;
         if (auto fault = agreement_.see_hash(*hash)) violate(raw, *fault);
       });
     });

@@ -51,6 +51,10 @@ Scene scene_that_shows(std::string_view name) {
   if (name == "keeps_an_index_file_that_does_not_fit" || name == "trusts_the_db_under_its_index") {
     return Scene::kDamageUnderIndexFile;
   }
+  if (name == "judges_without_a_majority" || name == "fenced_member_sends_a_snapshot" ||
+      name == "serves_a_record_unchecked") {
+    return Scene::kOneMemberDiffers;
+  }
   return name == "cuts_under_a_snapshot" ? Scene::kShrinkUnderSnapshots : Scene::kNone;
 }
 
@@ -76,18 +80,22 @@ std::vector<std::string_view> planted_bugs() {
           "commits_older_terms_by_counting",
           "compaction_drops_its_tombstone",
           "compacts_before_its_index_file",
+          "compares_different_indexes",
           "counts_its_unsynced_entries",
           "cuts_for_the_newest_meta_alone",
           "cuts_under_a_snapshot",
           "damage_looks_torn",
           "db_commits_are_not_durable",
+          "digest_follows_compaction",
           "ends_the_alarm_of_another_member",
           "every_leader_reads_alone",
+          "fenced_member_sends_a_snapshot",
           "flushes_ahead_of_the_log",
           "heartbeats_commit_what_may_differ",
           "ignores_failed_writes",
           "index_committed_before_its_effects",
           "installs_a_db_before_it_reads_it",
+          "judges_without_a_majority",
           "keeps_an_index_file_that_does_not_fit",
           "leaders_snapshot_is_not_recorded",
           "lessor_recovered_after_the_key_store",
@@ -106,6 +114,7 @@ std::vector<std::string_view> planted_bugs() {
           "requests_of_etcd_35_are_refused",
           "revokes_without_its_term",
           "saves_a_trimmed_index",
+          "serves_a_record_unchecked",
           "strangers_in_the_db_vote",
           "the_index_of_a_received_db_is_lost",
           "trusts_the_db_under_its_index",

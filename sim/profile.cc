@@ -156,6 +156,15 @@ void draw_stage(Draw& draw, Profile& profile, Scene scene) {
     profile.catchup_entries = 500;
     return;
   }
+  if (scene == Scene::kOneMemberDiffers) {
+    profile.members = draw.one_in(3) ? 5 : 3;
+    profile.pre_vote = true;
+    // A snapshot before the verdict would repair the difference, or spread it.
+    profile.reorders = false;
+    profile.catchup_entries = profile.members == 5 ? 200 : 2000;
+    profile.watchers = 0;  // They would be told of the wrong value before the verdict.
+    return;
+  }
   if (scene == Scene::kFigureEight) {
     profile.max_message_bytes = 1;
     profile.snapshot_count = 1000;
@@ -204,6 +213,7 @@ Profile draw_scene(std::uint64_t seed, Scene scene) {
   // Go's etcd has no index files, and cannot notice a lost record.
   profile.go_members = draw.one_in(2) && scene != Scene::kDamageUnderIndexFile;
   profile.archive = draw.one_in(4);
+  if (scene == Scene::kOneMemberDiffers) profile.go_members = profile.archive = false;
   profile.index_revisions = static_cast<std::int64_t>(draw.between(5, 200));
   profile.compaction_deletes = draw.one_in(4) ? draw.between(1, 4) : 1000;
   draw_disks(draw, profile);
@@ -252,7 +262,8 @@ std::string describe(const Profile& profile) {
                                                        ", a damaged snapshot",
                                                        ", damage under an index file",
                                                        ", a log falls behind",
-                                                       ", the leader's disk stays slow"};
+                                                       ", the leader's disk stays slow",
+                                                       ", one member differs"};
   char text[400];
   std::snprintf(text, sizeof text, "seed %llu%s: %d members, %d clients on %d keys for %.0f s, snapshots every %llu entries, trouble every %.1f s",
                 static_cast<unsigned long long>(profile.seed), kSceneNames[static_cast<std::size_t>(profile.scene)], profile.members, profile.clients, profile.keys,

@@ -29,8 +29,9 @@ enum class Scene : std::uint8_t {
   kDamageUnderIndexFile,
   kLogFallsBehind,
   kLeaderDiskStaysSlow,
+  kOneMemberDiffers,
 };
-inline constexpr int kScenes = 21;
+inline constexpr int kScenes = 22;
 
 struct Profile {
   std::uint64_t seed = 0;

@@ -48,6 +48,7 @@ void World::play_scene() {
     case Scene::kDamageUnderIndexFile: return damage_under_index_file();
     case Scene::kLogFallsBehind: return log_falls_behind();
     case Scene::kLeaderDiskStaysSlow: return leader_disk_stays_slow();
+    case Scene::kOneMemberDiffers: return one_member_differs();
   }
 }
 

@@ -49,6 +49,9 @@ TEST(Scenes, RefusesADamagedSnapshot) {
 TEST(Scenes, FindsDamageUnderAnIndexFile) {
   play(Scene::kDamageUnderIndexFile);
 }
+TEST(Scenes, FencesAMemberWhoseStateDiffers) {
+  play(Scene::kOneMemberDiffers);
+}
 TEST(Scenes, LosesNothingThatAMemberAppliedAheadOfItsLog) {
   play(Scene::kLogFallsBehind);
 }

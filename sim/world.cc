@@ -137,13 +137,15 @@ void World::every(std::int64_t ns, const std::function<void()>& action) {
 // After each step of a member's apply stage.
 void World::observe(Member& member) {
   member.run([&](node::LocalNode& node) {
-    if (auto fault = agreement_.see_state(node.machine())) violate(&member, *fault);
+    if (!member.may_differ()) {
+      if (auto fault = agreement_.see_state(node.machine())) violate(&member, *fault);
+      const lease::Lessor& lessor = node.machine().lessor();
+      if (auto fault = lease_ends_.see(member.number(), lessor, member.monotonic_ns()))
+        violate(&member, *fault);
+    }
     if (auto fault = event_log_.see(*node.view())) violate(&member, *fault);
     if (auto fault = alarm_check_.see(member, node)) violate(&member, *fault);
     if (auto fault = local_reads_.see(member, node)) violate(&member, *fault);
-    const lease::Lessor& lessor = node.machine().lessor();
-    if (auto fault = lease_ends_.see(member.number(), lessor, member.monotonic_ns()))
-      violate(&member, *fault);
     const node::NodeStatus status = node.status();
     if (auto fault = agreement_.see_leader(status.term, status.leader)) violate(&member, *fault);
   });

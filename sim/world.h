@@ -110,7 +110,7 @@ class World {
   bool is_known(const Member& member);
 
   // Scenes (scenes.cc, figure_eight.cc, space_scenes.cc, suspended_host.cc, damage_scenes.cc,
-  // disk_scenes.cc).
+  // difference_scene.cc, disk_scenes.cc).
   void play();
   void play_scene();
   Member* leave_behind();
@@ -140,6 +140,9 @@ class World {
   void suspend_host();
   void damaged_snapshot();
   void damage_under_index_file();
+  void one_member_differs();
+  bool keep_behind(Member& leading, Member& behind);
+  bool takes_a_write(Member& member);
   void log_falls_behind();
   void leader_disk_stays_slow();
 
