@@ -158,6 +158,10 @@ func (p *place) execute(t test, folder string) ([]byte, error) {
 		"-bin-dir="+filepath.Join(p.work, "bin"))
 	command.Dir = folder
 	command.Env = append(os.Environ(), "TMPDIR="+temporary)
+	// These tests expect the alarm CORRUPT, which a member that repairs itself does not get.
+	if strings.Contains(strings.ToLower(t.pattern()), "corrupt") {
+		command.Env = append(command.Env, "ETCD_REPAIR=never")
+	}
 	command.WaitDelay = time.Second
 	return command.CombinedOutput()
 }
