@@ -57,6 +57,19 @@ groups:
         annotations:
           summary: "The members of {{ $labels.job }} hold different data; the cluster refuses writes."
           action: "See 'Members with different data' in docs/operations.md."
+      - alert: EtcdMembersDifferWithoutMajority
+        expr: etcdpp_digest_disputed == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} and another member hold different data, and no majority shows which is right."
+          action: "Start the members that are down. See 'Members that differ' in docs/repair.md."
+      - alert: EtcdStateNotCompared
+        expr: etcdpp_digest_agreed_time_seconds > 0 and time() - etcdpp_digest_agreed_time_seconds > 900
+        labels: {severity: warning}
+        annotations:
+          summary: "No majority has confirmed the state of {{ $labels.instance }} for 15 minutes."
+          action: "Check whether the member lags, and whether it reaches the others' peer URLs."
       - alert: EtcdFailedProposals
         expr: increase(etcd_server_proposals_failed_total[15m]) > 20
         for: 5m

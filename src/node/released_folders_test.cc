@@ -63,9 +63,24 @@ TEST(ReleasedFolders, OpensALogWhoseSnapshotRecordSaysThatTheDbIsAhead) {
   expect_data_of_sample(**member);
 }
 
+// That version has no record sums.
+TEST(ReleasedFolders, ReadsTheWholeDbBesideAnIndexFileOfVersion1) {
+  const auto disk = disk_with("e02d2dc");
+  const std::string folder = "/one.etcd/member/snap";
+  {
+    const auto db = *bolt::Db::open(*disk, folder + "/db", {.map_bytes = 64 << 20});
+    const FoundIndex found = find_index_file(*disk, folder, db->begin_read());
+    ASSERT_FALSE(found.status);
+    EXPECT_EQ(found.status.error().detail, "index file: version 1");
+  }
+  const auto member = testing::SingleNode::open(*disk, {});
+  ASSERT_TRUE(member) << describe(member.error());
+  expect_data_of_sample(**member);
+}
+
 // The index file has all but the newest record.
 TEST(ReleasedFolders, LoadsAnIndexFile) {
-  const auto disk = disk_with("e02d2dc");
+  const auto disk = disk_with("f835793");
   const std::string folder = "/one.etcd/member/snap";
   {
     const auto db = *bolt::Db::open(*disk, folder + "/db", {.map_bytes = 64 << 20});
