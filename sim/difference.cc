@@ -45,9 +45,10 @@ QuietState propose_quiet_state(Surroundings& around, Member& member, int number)
   writer.bytes_if(1, state.key);
   writer.bytes_if(2, "value of " + state.key);
   propose(around, member, {node::RequestKind::kPut, std::move(put)}, [](const Status&) {});
-  propose(around, member,
-          {node::RequestKind::kLeaseGrant, apply::encode_lease_grant({kQuietTtlSeconds, state.lease})},
-          [](const Status&) {});
+  propose(
+      around, member,
+      {node::RequestKind::kLeaseGrant, apply::encode_lease_grant({kQuietTtlSeconds, state.lease})},
+      [](const Status&) {});
   return state;
 }
 
@@ -57,7 +58,8 @@ bool has_quiet_state(Member& member, const QuietState& state) {
   member.run([&](node::LocalNode& node) {
     const mvcc::ReadViewRef view = node.view();
     const auto found = view->index().find(state.key, view->revision());
-    has = found && found->modified.main < view->flushed() && node.machine().lessor().exists(state.lease);
+    has = found && found->modified.main < view->flushed() &&
+          node.machine().lessor().exists(state.lease);
   });
   return has;
 }

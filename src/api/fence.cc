@@ -46,9 +46,9 @@ std::string describe_condition(const node::Integrity& integrity) {
 }
 
 FenceWatch::FenceWatch(Context& context, std::function<void()> on_fenced)
-    : context_(context), on_fenced_(std::move(on_fenced)), timer_([this] {
-        context_.node.integrity().is_fenced() ? on_fenced_() : start_timer();
-      }) {
+    : context_(context),
+      on_fenced_(std::move(on_fenced)),
+      timer_([this] { context_.node.integrity().is_fenced() ? on_fenced_() : start_timer(); }) {
   start_timer();
 }
 

@@ -20,10 +20,12 @@ class FenceTest : public ::testing::Test {
   FenceTest() { rig_.node.answer_barriers_with = Status(); }
 
   void fence() {
-    rig_.node.integrity().report({.kind = node::Fault::Kind::kDifferentState, .finder = "digest", .detail = "why"});
+    rig_.node.integrity().report(
+        {.kind = node::Fault::Kind::kDifferentState, .finder = "digest", .detail = "why"});
   }
   std::string status_errors() {
-    const auto status = testing::parse<etcdserverpb::StatusResponse>(rig_.call("Maintenance/Status", "").response);
+    const auto status =
+        testing::parse<etcdserverpb::StatusResponse>(rig_.call("Maintenance/Status", "").response);
     return status.errors().empty() ? "" : status.errors(0);
   }
   bool is_ok(const std::string& page) { return rig_.http("GET", page).starts_with("HTTP/1.1 200"); }
@@ -40,8 +42,9 @@ class FenceTest : public ::testing::Test {
 TEST_F(FenceTest, RefusesClientsAsUnavailable) {
   fence();
   testing::expect_refused(rig_.call("KV/Range", local_range()), "14", kFencedText);
-  for (const char* method : {"KV/Put", "KV/Txn", "KV/Compact", "KV/RangeStream", "Lease/LeaseGrant",
-        "Lease/LeaseLeases", "Maintenance/Snapshot", "Cluster/MemberRemove", "Auth/UserList"}) {
+  for (const char* method :
+       {"KV/Put", "KV/Txn", "KV/Compact", "KV/RangeStream", "Lease/LeaseGrant", "Lease/LeaseLeases",
+        "Maintenance/Snapshot", "Cluster/MemberRemove", "Auth/UserList"}) {
     SCOPED_TRACE(method);
     testing::expect_refused(rig_.call(method, ""), "14", kFencedText);
   }
@@ -57,7 +60,8 @@ TEST_F(FenceTest, StaysAliveButIsNotReady) {
   EXPECT_FALSE(is_ok("/health?serializable=true"));
   using grpc::health::v1::HealthCheckResponse;
   const auto health = rig_.call("grpc.health.v1.Health/Check", "");
-  EXPECT_EQ(testing::parse<HealthCheckResponse>(health.response).status(), HealthCheckResponse::NOT_SERVING);
+  EXPECT_EQ(testing::parse<HealthCheckResponse>(health.response).status(),
+            HealthCheckResponse::NOT_SERVING);
   EXPECT_EQ(rig_.call("Cluster/MemberList", "").code, "0");
   EXPECT_EQ(status_errors(), "condition:differs (why)");
 }
@@ -87,7 +91,8 @@ TEST_F(FenceTest, LetsADamagedMemberServeAllButTheDamage) {
   store.flush();
   EXPECT_EQ(rig_.call("KV/Range", local_range()).code, "0");
   store.disk().corrupt("/db", store.disk().contents("/db").find("sound value"), "r");
-  testing::expect_refused(rig_.call("KV/Range", local_range()), "14", "the record of revision 2_0 does not match its checksum");
+  testing::expect_refused(rig_.call("KV/Range", local_range()), "14",
+                          "the record of revision 2_0 does not match its checksum");
   rig_.node.integrity().report({.finder = "range", .detail = "why"});
   store.put("a", "new value");
   EXPECT_EQ(rig_.call("KV/Range", local_range()).code, "0");

@@ -100,7 +100,9 @@ TEST(Digest, ShowsEachDifferenceOfUsersAndRoles) {
 TEST(Digest, IgnoresTheSettingsOfAMember) {
   LeaseCheckpointRequest checkpoint;
   checkpoint.checkpoints.push_back({.id = LeaseId(2), .remaining_ttl_s = 30});
-  const DigestedRequests history = {digested_grant(1, 1), digested_grant(2, 100),
+  const DigestedRequests history = {
+      digested_grant(1, 1),
+      digested_grant(2, 100),
       {RequestKind::kLeaseCheckpoint, encode_lease_checkpoint(checkpoint)}};
   Options other = testing::test_options();
   other.member = MemberId(2);
@@ -121,13 +123,15 @@ TEST(Digest, IgnoresAQuotaThatOnlyOneMemberExceeds) {
 // If this fails, members of two releases would fence each other: raise kDigestVersion.
 TEST(Digest, KeepsItsValueWithinAVersion) {
   EXPECT_EQ(kDigestVersion, 1U);
-  EXPECT_EQ(digest_after({digested_grant(1, 100), digested_put("a", "1", 1),
-                          with_strings(RequestKind::kAuthUserAdd, {"user"}),
-                          with_strings(RequestKind::kAuthRoleAdd, {"role"}),
-                          with_strings(RequestKind::kAuthUserGrantRole, {"user", "role"}),
-                          with_strings(RequestKind::kAuthRoleGrantPermission,
-                                       {"role", auth::encode(auth::Permission{.key = "a", .range_end = "b"})})}),
-            15863519349860185129U);
+  EXPECT_EQ(
+      digest_after(
+          {digested_grant(1, 100), digested_put("a", "1", 1),
+           with_strings(RequestKind::kAuthUserAdd, {"user"}),
+           with_strings(RequestKind::kAuthRoleAdd, {"role"}),
+           with_strings(RequestKind::kAuthUserGrantRole, {"user", "role"}),
+           with_strings(RequestKind::kAuthRoleGrantPermission,
+                        {"role", auth::encode(auth::Permission{.key = "a", .range_end = "b"})})}),
+      15863519349860185129U);
 }
 
 }  // namespace

@@ -98,7 +98,7 @@ expect_only_m3_to_differ() {
   eventually logged 3 "$verdict"
   eventually ctl 1 put other value
   eventually is_fenced_or_repaired
-  ! logged 1 "$verdict" && ! logged 2 "$verdict" || fail "a sound member was fenced"
+  ! grep -qF "$verdict" "$work"/m[12].log || fail "a sound member was fenced"
   [[ -z $(ctl 1 alarm list) ]] || fail "there is an alarm"
 }
 

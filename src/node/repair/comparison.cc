@@ -76,7 +76,8 @@ void Comparison::compare(RoundDone done) {
   if (is_stopped_) return;
   const auto asked = electorate_of(with_.member, *with_.board.cluster.view());
   if (!asked) return done(Verdict::Kind::kUnknown);
-  const auto judge = [this, asked, done = std::move(done)](const std::vector<MemberReport>& reports) {
+  const auto judge = [this, asked,
+                      done = std::move(done)](const std::vector<MemberReport>& reports) {
     if (is_stopped_) return;
     // A majority of the voters that were asked may not be one any more.
     if (electorate_of(with_.member, *with_.board.cluster.view()) != asked)
@@ -107,10 +108,10 @@ void Comparison::act_on(const Verdict& verdict) {
   }
   if (verdict.kind != Kind::kDiffers || std::exchange(has_reported_, true)) return;
   with_.logger.error("state differs from the majority", fields_of(verdict));
-  with_.board.integrity.report(
-      {.kind = Fault::Kind::kDifferentState,
-       .finder = "digest",
-       .detail = "the state differs from the majority at index " + std::to_string(verdict.index.value)});
+  with_.board.integrity.report({.kind = Fault::Kind::kDifferentState,
+                                .finder = "digest",
+                                .detail = "the state differs from the majority at index " +
+                                          std::to_string(verdict.index.value)});
 }
 
 base::Logger::Fields Comparison::fields_of(const Verdict& verdict) const {

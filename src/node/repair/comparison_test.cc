@@ -21,7 +21,8 @@ class ComparisonTest : public ::testing::Test {
  protected:
   ComparisonTest() {
     for (std::uint64_t id = 1; id <= 4; ++id) {
-      view_.members.push_back({.id = MemberId(id), .peer_urls = {std::to_string(id)}, .is_learner = id == 4});
+      view_.members.push_back(
+          {.id = MemberId(id), .peer_urls = {std::to_string(id)}, .is_learner = id == 4});
     }
     publish_view();
     board_.digests.add({LogIndex(5), 1});
@@ -47,7 +48,9 @@ class ComparisonTest : public ::testing::Test {
     asked_.clear();
     worker_.step();
   }
-  bool has_metric(const std::string& line) { return registry_.text().find("\n" + line) != std::string::npos; }
+  bool has_metric(const std::string& line) {
+    return registry_.text().find("\n" + line) != std::string::npos;
+  }
 
   testing::ManualClock clock_;
   Wakeup wakeup_;
@@ -57,14 +60,16 @@ class ComparisonTest : public ::testing::Test {
   base::Metrics registry_;
   std::vector<std::pair<std::string, std::function<void(Result<PeerResponse>)>>> asked_;
   int faults_ = 0;
-  Comparison comparison_{{.cluster = ClusterId(9),
-                          .member = MemberId(1),
-                          .ask = [this](const PeerRequest& request, auto done) { asked_.emplace_back(request.urls.front(), std::move(done)); },
-                          .worker = worker_,
-                          .board = board_,
-                          .metrics = make_metrics(registry_).comparison,
-                          .clock = clock_,
-                          .logger = base::null_logger()}};
+  Comparison comparison_{
+      {.cluster = ClusterId(9),
+       .member = MemberId(1),
+       .ask = [this](const PeerRequest& request,
+                     auto done) { asked_.emplace_back(request.urls.front(), std::move(done)); },
+       .worker = worker_,
+       .board = board_,
+       .metrics = make_metrics(registry_).comparison,
+       .clock = clock_,
+       .logger = base::null_logger()}};
 };
 
 TEST_F(ComparisonTest, ShowsEachVerdictAndReportsADifferenceOnce) {

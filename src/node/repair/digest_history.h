@@ -1,6 +1,6 @@
 // DigestHistory: the member's digests (apply/digest.h) after each of its newest entries, and at the
-// newest multiples of kCoarseInterval. Members that are idle or close together share an index of the
-// first kind, and busy or lagging ones an index of the second.
+// newest multiples of kCoarseInterval. Members that are idle or close together share an index of
+// the first kind, and busy or lagging ones an index of the second.
 //
 // Owner: the Board. The apply stage adds digests; any thread may list them.
 #pragma once

@@ -1,8 +1,8 @@
 // The verdict on a member's state, from its own digests and those of the other voters. Pure.
 //
 // Only digests of one version and one index are compared. Every digest describes committed entries,
-// so it does not matter when a member answered, or how far it lags. A majority is one of all voters:
-// members that give no digests, such as Go's, count as voters but take no side.
+// so it does not matter when a member answered, or how far it lags. A majority is one of all
+// voters: members that give no digests, such as Go's, count as voters but take no side.
 #pragma once
 
 #include <cstdint>

@@ -17,7 +17,8 @@ using VerdictKind = Verdict::Kind;
 std::vector<IndexDigest> digests_of(std::string_view letters) {
   std::vector<IndexDigest> digests;
   for (std::uint64_t i = 0; i < letters.size(); ++i) {
-    if (letters[i] != '.') digests.push_back({LogIndex(i + 1), static_cast<std::uint8_t>(letters[i])});
+    if (letters[i] != '.')
+      digests.push_back({LogIndex(i + 1), static_cast<std::uint8_t>(letters[i])});
   }
   return digests;
 }
@@ -93,10 +94,14 @@ TEST(Verdict, CountsOnlyDigestsThatAreComparable) {
     change(*voters[0].state);
     return judge_digests({.version = 1, .digests = digests_of("x")}, voters).kind;
   };
-  EXPECT_EQ(kind_after([](MemberState& state) { state.digest_version = 2; }), VerdictKind::kNoMajority);
-  EXPECT_EQ(kind_after([](MemberState& state) { state.member = MemberId(3); }), VerdictKind::kNoMajority);
-  EXPECT_EQ(kind_after([](MemberState& state) { state.condition = Condition::kDiffers; }), VerdictKind::kNoMajority);
-  EXPECT_EQ(kind_after([](MemberState& state) { state.condition = Condition::kDamaged; }), VerdictKind::kDiffers);
+  EXPECT_EQ(kind_after([](MemberState& state) { state.digest_version = 2; }),
+            VerdictKind::kNoMajority);
+  EXPECT_EQ(kind_after([](MemberState& state) { state.member = MemberId(3); }),
+            VerdictKind::kNoMajority);
+  EXPECT_EQ(kind_after([](MemberState& state) { state.condition = Condition::kDiffers; }),
+            VerdictKind::kNoMajority);
+  EXPECT_EQ(kind_after([](MemberState& state) { state.condition = Condition::kDamaged; }),
+            VerdictKind::kDiffers);
 }
 
 TEST(DigestHistory, KeepsTheNewestEntriesAndTheNewestMultiples) {
