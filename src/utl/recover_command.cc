@@ -33,8 +33,8 @@ using OrderStep = node::RecoveryOrder::Step;
 using SteadyClock = std::chrono::steady_clock;
 
 constexpr std::chrono::milliseconds kRecoverPollInterval{50};
-// A server needs three surveys at most to confirm an order.
-constexpr std::chrono::seconds kConfirmationTimeout{60};
+// A server needs three surveys at most to confirm an order, and then opens its db twice.
+constexpr std::chrono::seconds kRestartTimeout{90};
 
 struct RecoverFlags {
   bool yes = false;
@@ -298,9 +298,9 @@ class Recover {
                         std::to_string(order.revision.value) + ".");
         return {};
       }
-      const std::chrono::seconds limit =
-          order.step == OrderStep::kGiven ? kConfirmationTimeout : node::RecoveryOrder::kLifetime;
-      if (SteadyClock::now() - begun < limit) continue;
+      const base::Duration limit =
+          std::max<base::Duration>(settings_.lock_timeout, kRestartTimeout);
+      if (settings_.lock_timeout.count() == 0 || SteadyClock::now() - begun < limit) continue;
       return fail(Errc::kTimeout, "the server has not finished; see its log. The order stays in " +
                                       files_.order_path());
     }

@@ -3,6 +3,7 @@
 # Usage: tests/repair/lost-quorum.sh [BIN_DIR [SCENE]]
 # shellcheck source=tests/repair/scenes.bash
 source "$(dirname "${BASH_SOURCE[0]}")/scenes.bash"
+theirs=$root/build/reference/etcd
 
 # found COUNT [FLAG...] starts a cluster. A flag's @ becomes the member's number.
 found() {
@@ -125,6 +126,24 @@ only_one_of_two_survivors_continues() {
 
 is_archived() { "$bin/etcdutl" archive get --at newest "$work/archive" "$1" | grep -q value; }
 
+has_voters() { [[ $(ctl "$1" member list | grep -c 'started.*false$') == "$2" ]]; }
+
+# Member 2 has lost its disk, and member 3 was only down.
+members_with_join_return() {
+  export ETCD_JOIN
+  ETCD_JOIN=$(peer_url 1),$(peer_url 2),$(peer_url 3)
+  found 3
+  crash 2 3
+  rm -r "$work/m2"
+  start 2
+  accepts "continues alone" 1 --yes
+  grep -q "empty, no log" "$work/out" || fail "the empty member is not shown"
+  start 3
+  eventually has_voters 1 3
+  [[ $(ctl 1 endpoint hashkv --cluster | cut -d, -f2 | sort -u | wc -l) == 1 ]] ||
+    fail "the members differ"
+}
+
 # Member 1 stops, and the others are lost after they have archived one more key.
 fall_behind_the_archive() {
   found 3 --archive-to "$work/archive"
@@ -177,4 +196,4 @@ a_growing_archive_reveals_a_partition() {
 play one_of_two_loses_nothing_with_tls_and_auth a_stopped_survivor_of_three_bumps_and_grows \
   a_living_quorum_is_left_alone only_one_of_two_survivors_continues \
   later_writes_are_taken_from_the_archive later_writes_of_an_unknown_writer_need_a_restore \
-  a_growing_archive_reveals_a_partition
+  a_growing_archive_reveals_a_partition members_with_join_return

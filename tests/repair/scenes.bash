@@ -4,7 +4,6 @@ set -euo pipefail
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 bin=$(realpath "${1:-$root/build/release/bin}")
-theirs=$root/build/reference/etcd
 scene=${2:-}
 scheme=http
 pids=()

@@ -115,6 +115,8 @@ class LoneStart {
     if (order_.may_lose_writes) TRY(mvcc::bump_and_compact(tx, order_.revision));
     TRY(tx.commit());
     if (!order_.uses_archived_db) return {};
+    recovery_.machine = std::move(archived_machine_);
+    recovery_.db = std::move(archived_db_);
     return files_.rename(order_files_.archived_db_path(), apply::db_path(recovery_.snap_folder));
   }
 
