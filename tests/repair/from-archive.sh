@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Tests with real processes that a single member repairs itself from its archive.
 # Usage: [RUNS=100] tests/repair/from-archive.sh [BIN_DIR [SCENE]]
-# shellcheck source=tests/repair/scenes.bash
+# shellcheck disable=SC1091,SC2034,SC2154 # scenes.bash shares its variables.
 source "$(dirname "${BASH_SOURCE[0]}")/scenes.bash"
 
 # A restore is the founding here, so that the WAL alone cannot rebuild the db.

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Tests `etcdutl recover` with real processes.
 # Usage: tests/repair/lost-quorum.sh [BIN_DIR [SCENE]]
-# shellcheck source=tests/repair/scenes.bash
+# shellcheck disable=SC1091,SC2034,SC2154 # scenes.bash shares its variables.
 source "$(dirname "${BASH_SOURCE[0]}")/scenes.bash"
 theirs=$root/build/reference/etcd
 
