@@ -142,6 +142,10 @@ void LeaseHolder::look_at(const LeaseRef& lease, Member& member) {
     const mvcc::ReadViewRef view = node.view();
     const auto first = view->find(lease_key(lease->id, 'a'));
     const auto second = view->find(lease_key(lease->id, 'b'));
+    if ((!first || !second) && member.has_damaged_db()) {
+      has_first = has_second = true;  // The holder looks again later.
+      return;
+    }
     if (!first || !second) return around_.violation(member, "can't read a key of a lease");
     has_first = first->has_value();
     has_second = second->has_value();

@@ -12,15 +12,12 @@ namespace {
 
 constexpr std::chrono::nanoseconds kFencePollInterval = std::chrono::milliseconds(200);
 
-// Changes of the membership are not among them: only the member that gets such a request checks
-// the caller's permission, and its users may be wrong.
-constexpr std::array<std::pair<std::string_view, std::string_view>, 7> kMethodsOfFencedMembers = {{
-    {"etcdserverpb.Auth", "Authenticate"},
+// Logins and changes of the cluster are not among them: only the member that gets such a request
+// checks the password or the permission, and its users may be wrong.
+constexpr std::array<std::pair<std::string_view, std::string_view>, 4> kMethodsOfFencedMembers = {{
     {"etcdserverpb.Cluster", "MemberList"},
-    {"etcdserverpb.Maintenance", "Alarm"},
     {"etcdserverpb.Maintenance", "Hash"},
     {"etcdserverpb.Maintenance", "HashKV"},
-    {"etcdserverpb.Maintenance", "MoveLeader"},
     {"etcdserverpb.Maintenance", "Status"},
 }};
 

@@ -44,7 +44,8 @@ TEST_F(FenceTest, RefusesClientsAsUnavailable) {
   testing::expect_refused(rig_.call("KV/Range", local_range()), "14", kFencedText);
   for (const char* method :
        {"KV/Put", "KV/Txn", "KV/Compact", "KV/RangeStream", "Lease/LeaseGrant", "Lease/LeaseLeases",
-        "Maintenance/Snapshot", "Cluster/MemberRemove", "Auth/UserList"}) {
+        "Maintenance/Snapshot", "Cluster/MemberRemove", "Auth/UserList", "Auth/Authenticate",
+        "Maintenance/Alarm", "Maintenance/MoveLeader"}) {
     SCOPED_TRACE(method);
     testing::expect_refused(rig_.call(method, ""), "14", kFencedText);
   }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "bolt/schema.h"
+
 namespace etcd::mvcc {
 
 ChangesCursor changes(const ReadView& view, Revision from, Revision to) {
@@ -11,6 +13,14 @@ ChangesCursor changes(const ReadView& view, Revision from, Revision to) {
 ChangesCursor::ChangesCursor(const ReadView& view, Revision from, Revision to)
     : db_to_(std::min(to, view.flushed())), tail_(view.tail().seek(std::max(from, view.flushed().next()))), to_(to) {
   if (!view.keys() || from > db_to_) return;
+  // A small bucket lies inside the root page, which only a new lookup checks.
+  if (view.keys()->root().page == PageId(0)) {
+    const auto checked = view.db().bucket(bolt::schema::kKey);
+    if (!checked) {
+      status_ = fail(checked.error());
+      return;
+    }
+  }
   db_.emplace(view.keys()->cursor());
   db_->seek(RevisionKey(RevisionPair{std::max(from, Revision(0)), 0}).view());
 }

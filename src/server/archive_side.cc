@@ -229,7 +229,6 @@ std::int64_t ArchiveSide::step_log(std::int64_t now_ns) {
   writer_->set_turn(turn_->is_writer() && !is_fenced);
   const std::int64_t next_ns = writer_->step();
   if (const auto writing = writer_->writing()) {
-    has_written_.store(true);
     if (turn_->take_need_for_base()) writer_->base_lost(writing->chain.id);
   }
   // Clients write as soon as there is a leader, so the archive begins soon after the election.
@@ -262,7 +261,7 @@ ArchiveReport ArchiveSide::report() const {
   return {.is_writing = writer_->writing().has_value(),
           .behind_ms = static_cast<std::int64_t>(writer_->lag_seconds() * 1000),
           .writers = writers_->to_report(node_->status().applied),
-          .wrote_wrong_state = has_written_.load() && node_->integrity().is_fenced()};
+          .wrote_wrong_state = node_->integrity().is_fenced()};
 }
 
 rpc::HttpHandler ArchiveSide::with_page(rpc::HttpHandler others) {

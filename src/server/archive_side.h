@@ -88,7 +88,6 @@ class ArchiveSide : public apply::DeltaSink {
   LogIndex committed_then_;
   std::shared_ptr<ArchiveTurn> turn_;  // Questions in flight share it.
   std::atomic<bool> is_checker_{false};
-  std::atomic<bool> has_written_{false};
   std::atomic<bool> is_started_{false};
   std::unique_ptr<archive::LogWriter> writer_;
   std::unique_ptr<archive::Keeper> keeper_;

@@ -12,6 +12,7 @@
 #include "bolt/schema.h"
 #include "bolt/version.h"
 #include "mvcc/revision_key.h"
+#include "node/log_and_state.h"
 #include "restore/snapshot_copy.h"
 #include "utl/data_folder.h"
 #include "utl/db_lock.h"
@@ -76,15 +77,19 @@ Result<std::optional<LogIndex>> check_db(base::FileSystem& files, base::Duration
 }
 
 // Reads what a start reads, and returns the index of the snapshot that it begins with.
-Result<LogIndex> read_wal(base::FileSystem& files, const std::string& folder) {
+Result<LogIndex> read_wal(base::FileSystem& files, const std::string& folder, LogIndex db) {
   TRY_ASSIGN(const auto all, wal::list_segments(files, folder));
   if (all.empty()) return fail(Errc::kCorrupt, "there is no WAL in " + folder + "; see --wal-dir");
   TRY_ASSIGN(const wal::Snapshot snapshot, wal::newest_snapshot(files, folder));
   TRY_ASSIGN(const auto names, wal::segments_from(all, snapshot.index));
   TRY_ASSIGN(const auto segments, wal::open_segments(files, folder, names, base::OpenMode::kRead));
   wal::Replay replay(snapshot);
-  TRY(wal::read_log(segments, [&](const wal::Record& record) { return replay.take(record); }));
+  TRY_ASSIGN(const wal::LogEnd end, wal::read_log(segments, [&](const wal::Record& record) {
+               return replay.take(record);
+             }));
   if (!replay.found_snapshot()) return fail(Errc::kCorrupt, "wal: snapshot not found");
+  const bool is_of_go = end.is_of_go || wal::has_segments_prepared_by_go(files, folder);
+  TRY(node::check_log_reaches({snapshot, replay.hard_state(), replay.entries(), is_of_go}, db));
   return snapshot.index;
 }
 
@@ -99,7 +104,8 @@ Result<FileCheck> check_folder(base::FileSystem& files, const FilesToCheck& want
   } else {
     check.db_faults.emplace_back("the file is missing");
   }
-  const Result<LogIndex> snapshot = read_wal(files, check.wal_folder);
+  const Result<LogIndex> snapshot =
+      read_wal(files, check.wal_folder, db_index.value_or(LogIndex(0)));
   if (!snapshot) {
     TRY(note_damage(snapshot.error(), check.wal_faults));
   } else if (db_index && *db_index < *snapshot && !files.exists(apply::received_db_path(snap_folder, *snapshot))) {

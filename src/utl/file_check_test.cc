@@ -86,6 +86,16 @@ TEST_F(DamagedFiles, CheckFindsMissingAndTruncatedFiles) {
   EXPECT_EQ(found.wal_faults.size(), 1U);
 }
 
+TEST_F(DamagedFiles, CheckFindsAWalThatEndsBeforeTheDb) {
+  {
+    const auto opened = bolt::Db::open(disk, db, {.map_bytes = 64 << 20}).value();
+    bolt::WriteTx tx = opened->begin_write().value();
+    bolt::Bucket* const meta = tx.create_bucket_if_missing(bolt::schema::kMeta).value();
+    ASSERT_TRUE(meta->put(bolt::schema::kConsistentIndex, std::string(8, 1)) && tx.commit());
+  }
+  EXPECT_EQ(check("/m").wal_faults.size(), 1U);
+}
+
 TEST_F(DamagedFiles, ToolsRefuseADamagedDb) {
   base::flip_bit_in(disk, db, marked);
   EXPECT_EQ(restore_from(db, "/new").error().code, Errc::kCorrupt);

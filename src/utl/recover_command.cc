@@ -18,6 +18,7 @@
 #include "bolt/read_file.h"
 #include "cli/output.h"
 #include "cli/terminal.h"
+#include "node/repair/note.h"
 #include "node/repair/quorum_assessment.h"
 #include "utl/data_folder.h"
 #include "utl/file_owner.h"
@@ -76,14 +77,17 @@ class Recover {
       : folder_(std::move(folder)), flags_(flags), settings_(settings), world_(world) {}
 
   Status run() {
+    TRY(check_no_repair());
     TRY(read_member());
-    TRY_ASSIGN(const node::QuorumVerdict verdict, node::assess(survivors_, log_));
+    TRY_ASSIGN(node::QuorumVerdict verdict, node::assess(survivors_, log_));
     cli::print(survivors_table(survivors_));
     if (verdict.is_refusal()) return refuse(verdict);
+    // The archive may show that another survivor has continued alone before.
+    TRY(check_archive());
+    if (later_) verdict.kind = node::QuorumVerdict::Kind::kMayLoseWrites;
     if (verdict.kind == node::QuorumVerdict::Kind::kNothingLost) {
       cli::print_line("Nothing acknowledged is lost: every quorum includes a survivor.");
     } else {
-      TRY(check_archive());
       print_loss(verdict);
     }
     print_warning();
@@ -93,6 +97,15 @@ class Recover {
   }
 
  private:
+  // Only the note may know that the log is too short, or that the state is wrong.
+  Status check_no_repair() const {
+    TRY_ASSIGN(const node::RepairNote note, node::read_note(world_.files, folder_));
+    if (!note.pending) return {};
+    return fail(Errc::kInvalid, "refused: this member waits for a repair (" +
+                                    cli::printable(note.pending->fault.detail) +
+                                    "); use another survivor, or restore a backup");
+  }
+
   // A running server holds the lock of its db.
   Status read_member() {
     if (const auto size = world_.files.file_size(db_path_); !size) {
@@ -188,7 +201,8 @@ class Recover {
     const Revision kept = later_ ? later_->revision : survivors_.revision;
     cli::print_line(
         "Writes after revision " + std::to_string(kept.value) + " may be lost: " +
-        (verdict.is_due_to_change
+        (later_ ? "the archive shows that the cluster has continued without this member."
+         : verdict.is_due_to_change
              ? "the survivors do not meet every quorum of an earlier or later membership."
              : "the missing members are a quorum by themselves."));
     if (survivors_.last_contact.count() > 0) {

@@ -60,12 +60,6 @@ Status remove_if_there(FileSystem& files, const std::string& path) {
   return files.exists(path) ? files.remove(path) : Status();
 }
 
-bool has_segments_prepared_by_go(FileSystem& files, const std::string& folder) {
-  return std::ranges::any_of(kNextNamesOfGo, [&](const char* name) {
-    return files.exists(base::join_path(folder, name));
-  });
-}
-
 std::string without_slash(std::string path) {
   while (path.size() > 1 && path.back() == '/') path.pop_back();
   return path;
@@ -325,6 +319,12 @@ void Wal::release_to(LogIndex index) {
     break;
   }
   segments_.erase(segments_.begin(), std::next(segments_.begin(), static_cast<std::ptrdiff_t>(released)));
+}
+
+bool has_segments_prepared_by_go(FileSystem& files, const std::string& folder) {
+  return std::ranges::any_of(kNextNamesOfGo, [&](const char* name) {
+    return files.exists(base::join_path(folder, name));
+  });
 }
 
 Status remove_segments_prepared_by_go(FileSystem& files, const std::string& folder) {

@@ -155,6 +155,7 @@ struct Opened {
 // Removes the segments that Go's etcd had prepared when it was killed. It may have gone on in a
 // segment of this implementation: only these files show that, so open() leaves them there.
 Status remove_segments_prepared_by_go(base::FileSystem& files, const std::string& folder);
+bool has_segments_prepared_by_go(base::FileSystem& files, const std::string& folder);
 
 // True if there is a log in the folder, or if the folder cannot be read: a new log must not take
 // the place of one that is there. A first segment that is blank (blank_segments.h) is not a log.

@@ -90,14 +90,12 @@ restore_all() {
   restore 3 "$1"
 }
 
-is_fenced_or_repaired() {
-  [[ $(field 3 Errors) == *condition:differs* || $(value 3) == right ]]
-}
+is_repaired() { logged 3 "repair has finished" && [[ $(value 3) == right ]]; }
 
 expect_only_m3_to_differ() {
   eventually logged 3 "$verdict"
   eventually ctl 1 put other value
-  eventually is_fenced_or_repaired
+  eventually is_repaired
   ! grep -qF "$verdict" "$work"/m[12].log || fail "a sound member was fenced"
   [[ -z $(ctl 1 alarm list) ]] || fail "there is an alarm"
 }

@@ -122,9 +122,10 @@ void CrashContents::read_below_cache(std::size_t offset, char* out, std::size_t 
 
 void CrashContents::corrupt_below_cache(std::size_t offset, std::string_view bytes) {
   CHECK(offset + bytes.size() <= size_, offset, bytes.size(), size_);
-  for (std::size_t i = 0; i < bytes.size(); ++i) {
-    const std::size_t at = offset + i;
-    durable_.sectors[at / kSectorBytes][at % kSectorBytes] = bytes[i];
+  for (std::size_t done = 0; done < bytes.size();) {
+    const std::size_t at = offset + done;
+    char* const place = &durable_.sectors[at / kSectorBytes][at % kSectorBytes];
+    done += bytes.copy(place, kSectorBytes - at % kSectorBytes, done);
   }
 }
 

@@ -11,6 +11,8 @@ namespace etcd::node {
 namespace {
 
 constexpr int kMaxTransfersBeforeLeaving = 3;
+// The others ask once a second whether this member may have written its state to the archive.
+constexpr std::chrono::seconds kMinTimeFenced{3};
 constexpr std::chrono::minutes kPauseAfterFailedRepair{10};
 
 RepairKind repair_for(const Fault& fault) {
@@ -28,6 +30,8 @@ void Departure::on_fault(const Fault& fault) {
   const RepairSite& site = member_.site;
   if (!site.options.is_enabled) return;
   if (!fault.is_fatal) {
+    if (fault.kind == Fault::Kind::kDifferentState)
+      member_.jobs.post([this, fault] { note_difference(fault); });
     if (!has_begun_.exchange(true)) member_.jobs.post([this] { begin_round(); });
     return;
   }
@@ -41,16 +45,32 @@ void Departure::on_fault(const Fault& fault) {
                     {base::LogField(left.error())});
 }
 
-Status Departure::leave(RepairKind kind, const Fault& fault) {
-  const RepairSite& site = member_.site;
+// Nothing in the files shows a difference, so without the note a restart would lift the fence.
+void Departure::note_difference(const Fault& fault) {
+  if (fenced_since_ || !member_.site.options.restart) return;
+  fenced_since_ = member_.jobs.now();
   const std::lock_guard lock(note_mutex_);
+  (void)write_pending(RepairKind::kNewDb, fault);  // leave() reports why this fails.
+}
+
+Status Departure::write_pending(RepairKind kind, const Fault& fault) {
+  const RepairSite& site = member_.site;
   TRY_ASSIGN(RepairNote note, read_note(site.files, site.start.data_folder));
   TRY(check_may_repair(site, fault.finder == kFoundRemoved ? RepairNote() : note, kind));
   if (!site.options.restart) return fail(Errc::kUnsupported, "this process cannot restart itself");
   note.cluster = member_.cluster_id;
   note.member = member_.id;
   note.begin(kind, fault, unix_seconds(site.clock));
-  TRY(write_note(site.files, site.start.data_folder, note));
+  return write_note(site.files, site.start.data_folder, note);
+}
+
+Status Departure::leave(RepairKind kind, const Fault& fault) {
+  const RepairSite& site = member_.site;
+  const std::lock_guard lock(note_mutex_);
+  // A fatal fault in the db must not hide that the state differs.
+  const Fault worst = member_.node.integrity().fault().value_or(fault);
+  TRY(write_pending(
+      kind, {std::max(worst.kind, fault.kind), fault.finder, fault.detail, fault.is_fatal}));
   site.logger.warn("restarting for a repair", {{"kind", name_of(kind)}, {"reason", fault.detail}});
   site.options.restart();
   return fail(Errc::kIo, "the restart has failed");
@@ -63,6 +83,8 @@ void Departure::begin_round() {
 void Departure::consider_leaving(const Reports& reports) {
   if (hand_over_leadership(reports)) return;
   if (!member_.site.options.restart) return retry("this process cannot restart itself");
+  if (fenced_since_ && member_.jobs.now() - *fenced_since_ < kMinTimeFenced)
+    return retry("the other members have to learn that this one differs");
   if (const Status source = check_source(reports); !source) {
     if (source.error().code == Errc::kTooManyRequests && wait_reason_ != source.error().detail)
       member_.site.logger.error("too many repairs", {base::LogField(source.error())});

@@ -6,7 +6,9 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,6 +31,8 @@ class Departure {
  private:
   using Reports = std::vector<MemberReport>;
 
+  void note_difference(const Fault& fault);
+  Status write_pending(RepairKind kind, const Fault& fault);
   void begin_round();
   void consider_leaving(const Reports& reports);
   void leave_if_quorum_remains(const Reports& reports);
@@ -42,6 +46,7 @@ class Departure {
   std::atomic<bool> has_begun_ = false;
   std::mutex note_mutex_;
   int transfers_ = 0;  // It counts the latest attempts in a row to hand the leadership over.
+  std::optional<std::chrono::nanoseconds> fenced_since_;
   std::string wait_reason_;
 };
 

@@ -80,7 +80,12 @@ class LoneStart {
 
   // This changes only the memory. A db that is ahead of the log has all that counts.
   Status apply_log_and_removals() {
-    const bool is_ahead = machine_->is_ahead_of_log() || order_.uses_archived_db;
+    const auto is_last_of_db = [&](const raft::Entry& entry) {
+      return entry.index == machine_->applied() && entry.term == machine_->applied_term();
+    };
+    const bool is_ahead = order_.uses_archived_db
+                              ? std::ranges::none_of(recovery_.raft.entries, is_last_of_db)
+                              : machine_->is_ahead_of_log();
     machine_->continue_log_at(machine_->position_of_db());
     for (const raft::Entry& entry : recovery_.raft.entries) {
       const bool is_planted =

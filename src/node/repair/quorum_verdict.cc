@@ -167,7 +167,10 @@ std::string describe_refusal(const QuorumVerdict& verdict, const std::vector<Sur
              "run and reach each other";
     case VerdictKind::kHasLeader:
       return other + " has a leader, so a quorum is alive; check the network";
-    case VerdictKind::kNewerLog: return other + " has a newer log; run this command there";
+    case VerdictKind::kNewerLog:
+      if (found != members.end() && found->condition == Condition::kDiffers)
+        return other + " has a newer log but wrong data; stop it, and run this command again";
+      return other + " has a newer log; run this command there";
     case VerdictKind::kUnknownLog:
       return other + " runs but does not show its log, which may be newer; run etcd++ there and " +
              "here, or stop that member";

@@ -111,7 +111,7 @@ Status finish_repair(const RepairSite& site, RepairNote& note, MemberId member,
 
 Status close_repair(const RepairSite& site, MemberId member) {
   TRY_ASSIGN(RepairNote note, read_note(site.files, site.start.data_folder));
-  if (!note.pending) return {};
+  if (!note.pending || site.options.known_fault) return {};
   if (note.pending->kind == RepairKind::kNewMember)
     return finish_repair(site, note, member, "leader");
   note.pending.reset();

@@ -179,7 +179,7 @@ Status Repairer::give_up(const std::string& reason) {
     return step_alone();
   count_repair(site_.options, pending.kind, "failed");
   site_.logger.error("repair has failed", {{"kind", name_of(pending.kind)}, {"error", reason}});
-  note_.pending.reset();
+  if (pending.fault.kind != Fault::Kind::kDifferentState) note_.pending.reset();
   note_.failed_s = unix_seconds(site_.clock);
   if (site_.files.exists(note_path(site_.start.data_folder))) TRY(save_note());
   if (pending.fault.is_fatal)
