@@ -124,7 +124,7 @@ class PageScrub::Step {
         range != nullptr && branch.count() > 0 ? branch.child_for(range->from).value_or(0) : 0;
     for (std::uint32_t i = first; i < branch.count() && !is_stopped_; ++i) {
       const auto child = branch.branch_element(i);
-      if (!child) return note(corrupt_page(load_page_header(branch.bytes().data()).id));
+      if (!child) return note(corrupt_page(load_page_header(&branch.bytes().front()).id));
       if (range != nullptr && i > first) {
         if (range->to && child->key > *range->to) return;
         // The step uses up the pages that it has read ahead before it stops.
@@ -186,7 +186,7 @@ class PageScrub::Step {
   bool is_plausible(const PageHeader& header) const {
     if (header.overflow >= pages_.high_water().value - header.id.value) return false;
     return std::uint64_t{header.overflow} * pages_.page_size() <= kMaxUnconfirmedBytes ||
-           load_page_header(pages_.raw(header.id, 1).data()).overflow == header.overflow;
+           load_page_header(&pages_.raw(header.id, 1).front()).overflow == header.overflow;
   }
 
   // If a run cannot be read, each of its pages is tried alone.

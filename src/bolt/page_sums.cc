@@ -21,7 +21,7 @@ constexpr std::size_t kMaxLoggedMismatches = 100;
 // elements and the parent as they are. The elements still show what the header said. If one flipped
 // bit could explain the difference, the leaf counts as damaged.
 bool is_cleared_by_surgery(std::string_view page) {
-  const PageHeader header = load_page_header(page.data());
+  const PageHeader header = load_page_header(&page.front());
   if (header.flags != kLeafPage || header.count != 0 || header.overflow != 0) return false;
   const auto elements_bytes = load<std::uint32_t>(page.data() + kPageHeaderBytes + 4);
   if (elements_bytes == 0 || elements_bytes % kElementBytes != 0 ||
