@@ -20,7 +20,8 @@ constexpr std::size_t kRotSectorBytes = base::CrashContents::kSectorBytes;
 class FileImage {
  public:
   explicit FileImage(const std::string& bytes)
-      : meta_(bolt::newest_meta_of(bytes)), pages_(bytes.data(), meta_.page_size, meta_.high_water) {}
+      : meta_(bolt::newest_meta_of(bytes)),
+        pages_(bytes.data(), meta_.page_size, meta_.high_water) {}
 
   const bolt::Pages& pages() const { return pages_; }
   bolt::PageWalk walk() const { return {pages_, meta_.root_ref()}; }
@@ -47,7 +48,8 @@ std::vector<bolt::UsedPage> leaves_of_records(const std::string& file) {
   return leaves;
 }
 
-std::optional<bolt::UsedPage> choose_page(const std::string& file, Rot::Target target, base::Rng& rng) {
+std::optional<bolt::UsedPage> choose_page(const std::string& file, Rot::Target target,
+                                          base::Rng& rng) {
   if (target == Rot::Target::kAnyPage) {
     std::vector<bolt::UsedPage> pages = bolt::used_pages(file);
     std::erase_if(pages, [](const bolt::UsedPage& page) { return !page.has_sum; });
@@ -111,7 +113,8 @@ bool is_db_sound(base::CrashFs& disk, const std::string& path) {
     const std::string_view page = image.pages().raw(walk.page(), walk.count());
     std::string on_disk(page.size(), '\0');
     const auto offset = static_cast<std::uint64_t>(page.data() - cached.data());
-    if (!(*file)->pread_uncached(offset, on_disk.data(), on_disk.size()) || on_disk != page) return false;
+    if (!(*file)->pread_uncached(offset, on_disk.data(), on_disk.size()) || on_disk != page)
+      return false;
   }
   return walk.status().has_value();
 }
@@ -122,7 +125,8 @@ SoundRecords::SoundRecords(base::CrashFs& disk, const std::string& path) {
   const auto records = image.records();
   if (!records) return;
   bolt::Cursor cursor = records->cursor();
-  for (cursor.first(); cursor.valid(); cursor.next()) records_.emplace(cursor.key(), cursor.value());
+  for (cursor.first(); cursor.valid(); cursor.next())
+    records_.emplace(cursor.key(), cursor.value());
   CHECK(cursor.status(), path);
 }
 
@@ -133,7 +137,8 @@ bool SoundRecords::is_contradicted_by(const bolt::ReadTx& db) const {
   (void)db.for_each(bolt::schema::kKey, [&](std::string_view key, std::string_view value) {
     const auto sound = records_.find(key);
     const bool is_old = key <= records_.rbegin()->first;
-    is_contradicted = is_contradicted || (is_old && (sound == records_.end() || sound->second != value));
+    is_contradicted =
+        is_contradicted || (is_old && (sound == records_.end() || sound->second != value));
     return Status();
   });
   return is_contradicted;

@@ -34,7 +34,8 @@ Rot draw_rot_of_scene(const Profile& profile, base::Rng& rng) {
 void World::check_copies(Member& member, const std::shared_ptr<const SoundRecords>& sound) {
   member.run([&](node::LocalNode& node) {
     node.read_db([this, &member, sound](const bolt::ReadTx& db) {
-      if (sound->is_contradicted_by(db)) violate(&member, "has given a checksum to a damaged record");
+      if (sound->is_contradicted_by(db))
+        violate(&member, "has given a checksum to a damaged record");
     });
     node.snapshot([this, &member, sound](Result<std::unique_ptr<node::SnapshotStream>> stream) {
       const auto bytes = stream ? read_snapshot(**stream) : std::nullopt;

@@ -155,7 +155,8 @@ class PageScrub::Step {
     const PageId first = branch.branch_element(index)->page;
     if (!in_run(first).empty()) return 1;
     std::uint32_t count = 1;
-    for (; index + count < branch.count() && count < kMaxScrubRunBytes / pages_.page_size(); ++count) {
+    for (; index + count < branch.count() && count < kMaxScrubRunBytes / pages_.page_size();
+         ++count) {
       const auto next = branch.branch_element(index + count);
       if (!next || next->page.value != first.value + count || next->page >= pages_.high_water()) {
         break;
@@ -213,7 +214,8 @@ class PageScrub::Step {
       return {};
     }
     bytes.resize(bytes.size() + size);
-    const auto got = db_.read_uncached(first.value * pages_.page_size(), &bytes[bytes.size() - size], size);
+    const auto got =
+        db_.read_uncached(first.value * pages_.page_size(), &bytes[bytes.size() - size], size);
     if (got && *got == size) return {};
     return fail(Errc::kCorrupt, "db: page " + std::to_string(first.value) + " cannot be read: " +
                                     (got ? "the file ends" : got.error().detail));

@@ -35,7 +35,9 @@ struct PageRef {
 };
 
 // Returns the size of the gap in a page with `count` elements.
-constexpr std::uint64_t sums_bytes(std::uint64_t count) { return kSumBytes * (count + 1); }
+constexpr std::uint64_t sums_bytes(std::uint64_t count) {
+  return kSumBytes * (count + 1);
+}
 
 // Returns the CRC-32C of a page and its overflow pages, but 1 for 0. It leaves out the page's id,
 // so a page that moves keeps its sum.

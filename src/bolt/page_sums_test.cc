@@ -24,7 +24,8 @@ class PageSums : public testing::Test {
 
   void open(std::uint32_t page_size = 1024) {
     db_.reset();
-    db_ = Db::open(disk_, "/db", {.page_size = page_size, .map_bytes = 64 << 20, .on_mismatch = on_mismatch_})
+    db_ = Db::open(disk_, "/db",
+                   {.page_size = page_size, .map_bytes = 64 << 20, .on_mismatch = on_mismatch_})
               .value();
   }
   void open_file(const std::string& bytes) {
@@ -227,7 +228,8 @@ TEST_F(PageSums, RestoresALostMetaPage) {
   make_small_db();
   const Meta meta = newest_meta_of(file());
   EXPECT_FALSE(db_->restore_meta().value());
-  disk_.corrupt_below_cache("/db", meta_slot(meta.txid).value * meta.page_size, std::string(512, 0));
+  disk_.corrupt_below_cache("/db", meta_slot(meta.txid).value * meta.page_size,
+                            std::string(512, 0));
   EXPECT_TRUE(db_->restore_meta().value());
   EXPECT_FALSE(db_->restore_meta().value());
 }

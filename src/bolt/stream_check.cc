@@ -9,7 +9,8 @@ namespace etcd::bolt {
 
 Status StreamCheck::check_until(std::uint64_t end) {
   if (sums_.empty()) TRY(gather());
-  for (; next_.value < sums_.size() && next_.value * pages_->page_size() < end; next_ = next_.next()) {
+  for (; next_.value < sums_.size() && next_.value * pages_->page_size() < end;
+       next_ = next_.next()) {
     if (sums_[next_.value] != kNoSum) TRY(check_page({next_, sums_[next_.value]}));
   }
   return {};

@@ -31,7 +31,7 @@ class StreamCheck {
 
   const Pages* pages_;
   PageRef root_;
-  std::vector<PageSum> sums_;  // It has one for each page, and is empty before the first call.
+  std::vector<PageSum> sums_;      // It has one for each page, and is empty before the first call.
   std::vector<bool> is_gathered_;  // It marks the branches that were read.
   PageId next_{2};
 };

@@ -36,7 +36,8 @@ std::string check_text(const FileCheck& check) {
   return check.wal_folder.empty() ? text : text + verdict_text(check.wal_folder, check.wal_faults);
 }
 
-void append_faults(cli::JsonWriter& json, const std::string& path, const std::vector<std::string>& faults) {
+void append_faults(cli::JsonWriter& json, const std::string& path,
+                   const std::vector<std::string>& faults) {
   json.key("path").text(path);
   json.key("faults").begin_array();
   for (const std::string& fault : faults) json.text(fault);
@@ -71,7 +72,8 @@ std::string check_json(const FileCheck& check) {
   return json.end_object().take() + "\n";
 }
 
-cli::Outcome run_file_check(const cli::Arguments& words, const Settings& settings, const World& world) {
+cli::Outcome run_file_check(const cli::Arguments& words, const Settings& settings,
+                            const World& world) {
   if (words.count() != 1) return cli::bad_arguments("check requires a data folder or a snapshot");
   TRY_ASSIGN(const cli::Format format, format_of(settings.format));
   const FilesToCheck wanted{.place = words[0],
@@ -87,12 +89,13 @@ cli::Outcome run_file_check(const cli::Arguments& words, const Settings& setting
 }  // namespace
 
 cli::Command check_command(Settings& settings, const World& world) {
-  return {.use = "check <data folder or snapshot>",
-          .summary = "Looks for damage in a stopped member's database and log, or in a snapshot",
-          .flags = {{.name = "wal-dir",
-                     .value = &settings.checked_wal_folder,
-                     .help = "folder of the log, if it is not in the data folder"}},
-          .run = [&](const cli::Arguments& words) { return run_file_check(words, settings, world); }};
+  return {
+      .use = "check <data folder or snapshot>",
+      .summary = "Looks for damage in a stopped member's database and log, or in a snapshot",
+      .flags = {{.name = "wal-dir",
+                 .value = &settings.checked_wal_folder,
+                 .help = "folder of the log, if it is not in the data folder"}},
+      .run = [&](const cli::Arguments& words) { return run_file_check(words, settings, world); }};
 }
 
 }  // namespace etcd::utl

@@ -1,5 +1,5 @@
-// LogScrub: one pass over the segments that a start would need, which it reads from the disk and not
-// from the cache, while the log's owner appends to it.
+// LogScrub: one pass over the segments that a start would need, which it reads from the disk and
+// not from the cache, while the log's owner appends to it.
 //
 // Owner: one thread. A step blocks for the disk. After an error the pass cannot continue.
 #pragma once
@@ -24,7 +24,8 @@ class LogScrub {
   LogScrub(base::FileSystem& files, std::string folder, LogIndex snapshot, Position end);
 
   // Checks about `bytes` more, and returns how many it has. Errors: kCorrupt for damage, for a
-  // missing segment, and for a read that fails; other codes if a file or the folder cannot be opened.
+  // missing segment, and for a read that fails; other codes if a file or the folder cannot be
+  // opened.
   Result<std::uint64_t> step(std::uint64_t bytes);
   bool is_finished() const { return has_begun_ && names_.empty(); }
 

@@ -18,8 +18,10 @@ inline void flip_bit_in(CrashFs& disk, const std::string& path, std::string_view
   const std::string bytes = disk.contents(path);
   const std::string flipped(1, static_cast<char>(text[0] ^ 1));
   CHECK(bytes.find(text) != std::string::npos, path);
-  for (auto at = bytes.find(text); at != std::string::npos; at = bytes.find(text, at + text.size())) {
-    where == DamageIn::kDiskOnly ? disk.corrupt_below_cache(path, at, flipped) : disk.corrupt(path, at, flipped);
+  for (auto at = bytes.find(text); at != std::string::npos;
+       at = bytes.find(text, at + text.size())) {
+    where == DamageIn::kDiskOnly ? disk.corrupt_below_cache(path, at, flipped)
+                                 : disk.corrupt(path, at, flipped);
   }
 }
 

@@ -48,7 +48,8 @@ inline std::vector<UsedPage> used_pages(std::string_view file) {
 
 // Rewrites a page as bbolt writes it: the keys follow the elements without a gap.
 inline void drop_gap(std::string& file, const UsedPage& used) {
-  const PageView page = PageView::parse(std::string_view(file).substr(used.offset, used.size)).value();
+  const PageView page =
+      PageView::parse(std::string_view(file).substr(used.offset, used.size)).value();
   if (!page.has_sums()) return;
   const auto gap = static_cast<std::uint32_t>(sums_bytes(page.count()));
   std::string bytes(page.bytes());

@@ -44,11 +44,14 @@ void Scrub::scrub_slice(bolt::Db& db) {
     pass_.emplace(Pass{.begun = begun, .pages = bolt::PageScrub(db.begin_read(), rng_)});
   }
   const std::uint64_t wanted = std::min(throttle_.begin_slice(), kMaxScrubSliceBytes);
-  const std::optional<std::uint64_t> bytes = pass_->pages.is_finished() ? scrub_log(wanted) : scrub_pages(db, wanted);
+  const std::optional<std::uint64_t> bytes =
+      pass_->pages.is_finished() ? scrub_log(wanted) : scrub_pages(db, wanted);
   throttle_.end_slice(bytes.value_or(0));
   pass_->bytes += bytes.value_or(0);
-  const std::chrono::duration<double> at_max_rate(static_cast<double>(bytes.value_or(0)) / options_.max_bytes_per_s);
-  due_ = std::max({throttle_.due(), begun + std::chrono::duration_cast<Duration>(at_max_rate), begun + 2 * (now() - begun)});
+  const std::chrono::duration<double> at_max_rate(static_cast<double>(bytes.value_or(0)) /
+                                                  options_.max_bytes_per_s);
+  due_ = std::max({throttle_.due(), begun + std::chrono::duration_cast<Duration>(at_max_rate),
+                   begun + 2 * (now() - begun)});
   if (!bytes) finish_pass();
 }
 
@@ -86,7 +89,8 @@ std::optional<std::uint64_t> Scrub::scrub_log(std::uint64_t bytes) {
   if (checked) return *checked;
   if (checked.error().code == Errc::kCorrupt) {
     ++pass_->faults;
-    with_.logger.warn("WAL is damaged; continuing in a new segment", {base::LogField(checked.error())});
+    with_.logger.warn("WAL is damaged; continuing in a new segment",
+                      {base::LogField(checked.error())});
     renewal_.emplace(with_.member, pass_->last_segment);
   } else {
     with_.logger.warn("failed to scrub the WAL", {base::LogField(checked.error())});
@@ -107,7 +111,8 @@ void Scrub::renew_wal() {
   const Result<bool> is_done = renewal_->step();
   renewal_due_ = now() + (is_done ? kRenewalStep : kRenewalRetry);
   if (!is_done) {
-    return with_.logger.warn("failed to remove damaged WAL segments", {base::LogField(is_done.error())});
+    return with_.logger.warn("failed to remove damaged WAL segments",
+                             {base::LogField(is_done.error())});
   }
   if (!*is_done) return;
   renewal_.reset();

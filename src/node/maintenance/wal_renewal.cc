@@ -13,13 +13,16 @@ WalRenewal::WalRenewal(const Dependencies& dependencies, std::uint64_t last_dama
 // The WAL keeps a lock on each segment that a start needs, and a purge stops at the first lock.
 Result<bool> WalRenewal::step() {
   if (with_.wal_end().sequence == last_damaged_) return false;
-  const auto is_damaged = [&](const wal::SegmentName& name) { return name.sequence <= last_damaged_; };
+  const auto is_damaged = [&](const wal::SegmentName& name) {
+    return name.sequence <= last_damaged_;
+  };
   TRY_ASSIGN(const auto names, wal::list_segments(with_.files, with_.wal_folder));
   const auto damaged = static_cast<std::size_t>(std::ranges::count_if(names, is_damaged));
   if (damaged == names.size()) return fail(Errc::kNotExist, "wal: the new segment is missing");
   const LogIndex saved(with_.board.saved_snapshot.load());
   if (saved > names[damaged].first_index) {
-    TRY_ASSIGN(const auto removed, wal::purge_segments(with_.files, with_.wal_folder, names.size() - damaged));
+    TRY_ASSIGN(const auto removed,
+               wal::purge_segments(with_.files, with_.wal_folder, names.size() - damaged));
     if (removed.size() >= damaged) return true;
   }
   const LogIndex wanted = std::max(saved, names[damaged].first_index).next();

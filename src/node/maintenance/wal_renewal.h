@@ -1,9 +1,9 @@
 // WalRenewal: makes a running member independent of WAL segments that are damaged.
 //
-// The member still has everything in memory or in its db. So the WAL continues in a new segment, the
-// member takes a raft snapshot of an entry in that segment, and the older segments are removed. If
-// no client writes, the renewal proposes requests that change nothing to get such an entry. Until
-// it has finished, a start would refuse the WAL.
+// The member still has everything in memory or in its db. So the WAL continues in a new segment,
+// the member takes a raft snapshot of an entry in that segment, and the older segments are removed.
+// If no client writes, the renewal proposes requests that change nothing to get such an entry.
+// Until it has finished, a start would refuse the WAL.
 //
 // Owner: Scrub, on the flush thread.
 #pragma once
