@@ -469,6 +469,11 @@ void Member::step(std::size_t stage) {
   if (life != life_) return;
   if (stage == kWorker && !may_differ_ && node_->integrity().is_fenced())
     around_.violation(*this, "is fenced, though its state is sound");
+  const bool may_have_fault = damaged_ || may_differ_ || has_had_disk_error_;
+  if (stage == kWorker && !may_have_fault && node_->integrity().fault()) {
+    around_.violation(
+        *this, "reports damage that it does not have: " + node_->integrity().fault()->detail);
+  }
   if (stage == kApply) follow_members();
   if (stage == kApply) around_.applied(*this);
   if (again_ns == kNever) return;
@@ -526,7 +531,7 @@ std::optional<base::Fault> Member::fault(const base::FileOperation& operation) {
   if (trouble_ == DiskTrouble::kErrors && operation.number != 0 && rng_.one_in(20)) fault = base::Fault{Errc::kIo, part};
   if (trouble_ == DiskTrouble::kFull && takes_space && rng_.one_in(2)) fault = base::Fault{Errc::kNoSpace, part};
   if (trouble_ == DiskTrouble::kFailingSync && is_sync && rng_.one_in(4)) fault = base::Fault{Errc::kIo};
-  if (fault) faulted_ = true;
+  if (fault) faulted_ = has_had_disk_error_ = true;
   return fault;
 }
 

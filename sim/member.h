@@ -230,6 +230,7 @@ class Member : public node::Transport {
   int repairs_ = 0;
   bool is_away_by_choice_ = false;
   bool is_healed_ = false;
+  bool has_had_disk_error_ = false;
   bool has_damaged_log_ = false;
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<Archivist> archivist_;

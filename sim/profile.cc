@@ -194,6 +194,9 @@ void draw_repairs(Draw& draw, Profile& profile) {
   profile.go_members = false;
   profile.duration_ns = 3 * kSecond;
   profile.heartbeat_ns = 100 * kMillisecond;
+  // A founder may join with an empty log. As in the server and in etcd, the entries that add the
+  // founders then reach it in one message: with a part of them it would count a wrong quorum.
+  profile.max_message_bytes = std::max<std::uint64_t>(profile.max_message_bytes, 2000);
   profile.snapshot_count = draw.between(5, 40);
   profile.think_ns = draw.ns(40 * kMillisecond, 300 * kMillisecond);
   profile.value_bytes = std::min<std::uint64_t>(profile.value_bytes, 3000);

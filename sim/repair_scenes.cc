@@ -129,6 +129,7 @@ void World::rot_again_and_again() {
   Member& victim = *victims.front();
   for (int time = 0; time < 4 && wait_until([&] { return is_sound_voter(victim); }, 10 * kSecond);
        ++time) {
+    victim.expect_damaged_db();
     victim.run([](node::LocalNode& node) {
       node.integrity().report({node::Fault::Kind::kDamagedDb, "scrub", "a page is damaged"});
     });

@@ -182,8 +182,10 @@ Status Repairer::give_up(const std::string& reason) {
   if (pending.fault.kind != Fault::Kind::kDifferentState) note_.pending.reset();
   note_.failed_s = unix_seconds(site_.clock);
   if (site_.files.exists(note_path(site_.start.data_folder))) TRY(save_note());
-  if (pending.fault.is_fatal)
-    return fail(Errc::kCorrupt, pending.fault.detail + " (cannot repair it: " + reason + ")");
+  if (pending.fault.is_fatal) {
+    return fail(Errc::kCorrupt, pending.fault.detail + " (cannot repair it: " + reason +
+                                    "; for a last copy, see 'etcdutl check' and --checksums=warn)");
+  }
   end(RepairOutcome{.known_fault = pending.fault});
   return {};
 }
