@@ -38,7 +38,8 @@ AffectedPart affected_part(const bolt::DamagedPage& page) {
   if (const auto high = mvcc::parse_revision_key(page.high)) {
     // The next page may begin in the middle of a transaction.
     const RevisionPair next = high->revision;
-    part.last_revision = std::max(next.sub > 0 ? next.main : next.main.prev(), *part.first_revision);
+    part.last_revision =
+        std::max(next.sub > 0 ? next.main : next.main.prev(), *part.first_revision);
   }
   return part;
 }
@@ -54,7 +55,8 @@ void check_pages(const bolt::ReadTx& db, FileCheck& check) {
   check.pages = report.pages_in_use;
   check.unsummed_pages = report.pages_unsummed;
   check.db_faults.insert(check.db_faults.end(), report.faults.begin(), report.faults.end());
-  for (const bolt::DamagedPage& page : report.damaged) check.affected.push_back(affected_part(page));
+  for (const bolt::DamagedPage& page : report.damaged)
+    check.affected.push_back(affected_part(page));
 }
 
 // Returns the index of the db, if that can be read.
@@ -91,8 +93,9 @@ Result<LogIndex> read_wal(base::FileSystem& files, const std::string& folder) {
 Result<FileCheck> check_folder(base::FileSystem& files, const FilesToCheck& wanted,
                                const Progress& progress) {
   const std::string snap_folder = snap_folder_of(wanted.place);
-  FileCheck check{.db_path = apply::db_path(snap_folder),
-                  .wal_folder = wanted.wal_folder.empty() ? wal_folder_of(wanted.place) : wanted.wal_folder};
+  FileCheck check{
+      .db_path = apply::db_path(snap_folder),
+      .wal_folder = wanted.wal_folder.empty() ? wal_folder_of(wanted.place) : wanted.wal_folder};
   std::optional<LogIndex> db_index;
   if (files.exists(check.db_path)) {
     TRY_ASSIGN(db_index, check_db(files, wanted.lock_timeout, progress, check));
@@ -102,9 +105,11 @@ Result<FileCheck> check_folder(base::FileSystem& files, const FilesToCheck& want
   const Result<LogIndex> snapshot = read_wal(files, check.wal_folder);
   if (!snapshot) {
     TRY(note_damage(snapshot.error(), check.wal_faults));
-  } else if (db_index && *db_index < *snapshot && !files.exists(apply::received_db_path(snap_folder, *snapshot))) {
+  } else if (db_index && *db_index < *snapshot &&
+             !files.exists(apply::received_db_path(snap_folder, *snapshot))) {
     check.db_faults.push_back("it ends at index " + std::to_string(db_index->value) +
-                              ", but the WAL continues from index " + std::to_string(snapshot->value));
+                              ", but the WAL continues from index " +
+                              std::to_string(snapshot->value));
   }
   return check;
 }
@@ -114,8 +119,10 @@ Result<FileCheck> check_folder(base::FileSystem& files, const FilesToCheck& want
 Result<FileCheck> check_files(base::FileSystem& files, const FilesToCheck& wanted,
                               const Progress& progress) {
   if (files.list(wanted.place)) {
-    if (files.exists(base::join_path(wanted.place, "member"))) return check_folder(files, wanted, progress);
-    return fail(Errc::kNotExist, wanted.place + " is not a data folder: it has no folder \"member\"");
+    if (files.exists(base::join_path(wanted.place, "member")))
+      return check_folder(files, wanted, progress);
+    return fail(Errc::kNotExist,
+                wanted.place + " is not a data folder: it has no folder \"member\"");
   }
   TRY(files.file_size(wanted.place));
   FileCheck check{.db_path = wanted.place, .wal_folder = {}};

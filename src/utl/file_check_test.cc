@@ -20,7 +20,8 @@ struct DamagedFiles : ::testing::Test {
   // The marked value is at revision 52. The snapshot is as Go's etcd writes it.
   DamagedFiles() {
     mvcc::testing::StoreRig rig;
-    for (int i = 0; i < 100; ++i) rig.put(std::to_string(i), i == 50 ? marked : std::string(900, 'v'));
+    for (int i = 0; i < 100; ++i)
+      rig.put(std::to_string(i), i == 50 ? marked : std::string(900, 'v'));
     rig.flush();
     bolt::WriteTx tx = rig.db().begin_write().value();
     EXPECT_TRUE(tx.create_bucket_if_missing("meta") && tx.commit());
@@ -30,9 +31,11 @@ struct DamagedFiles : ::testing::Test {
     EXPECT_TRUE(restore_from("/go.db", "/m"));
     disk.sync_all();
   }
-  Status restore_from(const std::string& file, const std::string& folder, const bolt::OnMismatch& on_mismatch = {}) {
+  Status restore_from(const std::string& file, const std::string& folder,
+                      const bolt::OnMismatch& on_mismatch = {}) {
     const auto cluster = cluster::bootstrap({{"a", {"http://a:1"}}}, "token", "a");
-    const restore::RestoreOptions options{.snapshot = file, .check_digest = false, .on_mismatch = on_mismatch, .data_folder = folder};
+    const restore::RestoreOptions options{
+        .snapshot = file, .check_digest = false, .on_mismatch = on_mismatch, .data_folder = folder};
     return restore::restore(disk, *cluster, options, base::null_logger(), testing::kGoOn);
   }
   Status defragment_with(const bolt::OnMismatch& on_mismatch) {
