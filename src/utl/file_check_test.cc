@@ -34,7 +34,8 @@ struct DamagedFiles : ::testing::Test {
   Status restore_from(const std::string& file, const std::string& folder,
                       const bolt::OnMismatch& on_mismatch = {}) {
     const auto cluster = cluster::bootstrap({{"a", {"http://a:1"}}}, "token", "a");
-    const restore::RestoreOptions options{.snapshot = file, .check_digest = false, .on_mismatch = on_mismatch, .data_folder = folder};
+    const restore::RestoreOptions options{
+        .snapshot = file, .check_digest = false, .on_mismatch = on_mismatch, .data_folder = folder};
     return restore::restore(disk, *cluster, options, base::null_logger(), testing::kGoOn);
   }
   Status defragment_with(const bolt::OnMismatch& on_mismatch) {
