@@ -16,7 +16,8 @@ namespace etcd::sim {
 
 namespace {
 
-constexpr std::int64_t kThreeRoundsNs = 3 * std::chrono::nanoseconds(node::Comparison::kInterval).count();
+constexpr std::int64_t kThreeRoundsNs =
+    3 * std::chrono::nanoseconds(node::Comparison::kInterval).count();
 constexpr std::int64_t kDifferenceLimitNs = 20 * kSecond;
 
 bool is_fenced(Member& member) {
@@ -32,7 +33,8 @@ bool notices_a_flipped_bit(Member& member, const std::string& key) {
     member.disk().corrupt(path, at, "w");
   bool has_noticed = false;
   member.run([&](node::LocalNode& node) {
-    has_noticed = !node.view()->find(key) && node.integrity().condition() == node::Condition::kDamaged;
+    has_noticed =
+        !node.view()->find(key) && node.integrity().condition() == node::Condition::kDamaged;
   });
   member.disk().corrupt(path, 0, sound);
   return has_noticed;
@@ -43,9 +45,11 @@ bool notices_a_flipped_bit(Member& member, const std::string& key) {
 void World::one_member_differs() {
   Member* const leading = wait_for_leader();
   if (leading == nullptr || hit_ != nullptr) return;
-  const QuietState quiet = propose_quiet_state(around_, *leading, static_cast<int>(scheduler_.now_ns() / kSecond));
+  const QuietState quiet =
+      propose_quiet_state(around_, *leading, static_cast<int>(scheduler_.now_ns() / kSecond));
   const auto has_it = [&](const auto& member) { return has_quiet_state(*member, quiet); };
-  if (!wait_until([&] { return std::ranges::all_of(members_, has_it); }, kDifferenceLimitNs)) return;
+  if (!wait_until([&] { return std::ranges::all_of(members_, has_it); }, kDifferenceLimitNs))
+    return;
 
   // Among five, a majority remains without the leader and without one that needs its snapshot.
   const bool owes_a_snapshot = members_.size() == 5;
@@ -55,8 +59,10 @@ void World::one_member_differs() {
   Member& sound = *members_[static_cast<std::size_t>(next.number()) % members_.size()];
   if (owes_a_snapshot && !keep_behind(*odd, next)) return;
   hit_ = odd;
-  if (!notices_a_flipped_bit(*odd, quiet.key)) return violate(odd, "serves a record with a flipped bit");
-  const auto difference = owes_a_snapshot ? Difference::kLostLease : static_cast<Difference>(rng_.below(kDifferences));
+  if (!notices_a_flipped_bit(*odd, quiet.key))
+    return violate(odd, "serves a record with a flipped bit");
+  const auto difference =
+      owes_a_snapshot ? Difference::kLostLease : static_cast<Difference>(rng_.below(kDifferences));
   if (!make_differ(*odd, quiet, difference)) return violate(odd, "can't be made to differ");
   if (!wait_until([&] { return is_fenced(*odd); }, kThreeRoundsNs))
     return violate(odd, "is not fenced within three rounds, though its state differs");
@@ -77,11 +83,14 @@ void World::one_member_differs() {
 // Returns true once it needs a snapshot from `leading`, which cannot hand its leadership over.
 bool World::keep_behind(Member& leading, Member& behind) {
   network_.set_filter([&behind](Member& from, Member& to, const raft::Message& message) {
-    return &from != &behind && &to != &behind && !std::holds_alternative<raft::TimeoutNow>(message.body);
+    return &from != &behind && &to != &behind &&
+           !std::holds_alternative<raft::TimeoutNow>(message.body);
   });
   // The clients write little meanwhile, since they wait for `behind`.
   const auto is_behind = [&] {
-    propose(around_, leading, {node::RequestKind::kLeaseRevoke, apply::encode_lease_revoke(LeaseId(-1))}, [](const Status&) {});
+    propose(around_, leading,
+            {node::RequestKind::kLeaseRevoke, apply::encode_lease_revoke(LeaseId(-1))},
+            [](const Status&) {});
     return status_of(leading).compacted > status_of(behind).last;
   };
   return wait_until(is_behind, kDifferenceLimitNs) && leader() == &leading;
@@ -91,7 +100,8 @@ bool World::takes_a_write(Member& member) {
   const auto is_acknowledged = std::make_shared<bool>();
   const auto try_again = [&] {
     if (!*is_acknowledged && clients_[0]->is_idle())
-      clients_[0]->put_now(0, member, [is_acknowledged](bool answered) { *is_acknowledged |= answered; });
+      clients_[0]->put_now(0, member,
+                           [is_acknowledged](bool answered) { *is_acknowledged |= answered; });
     return *is_acknowledged;
   };
   clients_[0]->stop();

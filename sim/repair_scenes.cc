@@ -70,11 +70,12 @@ void World::damage_log_of(Member& member) {
 std::vector<Member*> World::choose_victims(std::size_t count) {
   std::vector<Member*> victims;
   // A founder that has not started yet has no log either, and would make a minority a majority.
-  const auto has_started = [&](const auto& member) { return member->is_removed() || has_published(*member); };
+  const auto has_started = [&](const auto& member) {
+    return member->is_removed() || has_published(*member);
+  };
   if (!std::ranges::all_of(members_, has_started)) return victims;
   for (const auto& member : members_) {
-    if (member->has_repair_pages() && is_sound_voter(*member))
-      victims.push_back(member.get());
+    if (member->has_repair_pages() && is_sound_voter(*member)) victims.push_back(member.get());
   }
   for (std::size_t i = victims.size(); i > 1; --i)
     std::swap(victims[i - 1], victims[rng_.below(i)]);

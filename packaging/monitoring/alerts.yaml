@@ -130,11 +130,11 @@ groups:
           summary: "The archive of {{ $labels.job }} has not been restored for a check for more than a day."
           action: "Remove this rule if --archive-check=false is set. Else look for 'archive check failed' and 'the archive could not be checked' in the logs, and whether the data disk has room for another database."
       - alert: EtcdMemberDamaged
-        expr: etcdpp_condition{condition=~"damaged|leaving"} == 1
+        expr: etcdpp_condition{condition=~"damaged|differs|leaving"} == 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has damaged data and has not begun its repair."
+          summary: "{{ $labels.instance }} has wrong data ({{ $labels.condition }}) and has not begun its repair."
           action: "Look for 'repair is waiting' in its log, and see docs/repair.md."
       - alert: EtcdMemberWaitsForData
         expr: etcdpp_condition{condition=~"repairing|empty"} == 1

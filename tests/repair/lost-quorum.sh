@@ -61,6 +61,9 @@ a_stopped_survivor_of_three_bumps_and_grows() {
   refuses "give --wal-dir" 1 --yes
   refuses "a quorum is alive" 1 --yes --wal-dir "$work/wal1"
   crash 2 3
+  cp "$root/src/node/repair/testdata/note-1" "$work/m1/member/repair"
+  refuses "waits for a repair" 1 --yes --wal-dir "$work/wal1"
+  rm "$work/m1/member/repair"
   accepts "may be lost" 1 --wal-dir "$work/wal1"
   [[ ! -e $work/m1/member/recovery-order ]] || fail "there is an order without --yes"
   accepts "Start the server" 1 --yes --wal-dir "$work/wal1"

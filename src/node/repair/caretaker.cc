@@ -15,6 +15,14 @@ constexpr std::chrono::seconds kKeptFilesAge = std::chrono::days(7);
 // A member that has had a leader so recently was present at its removal.
 constexpr std::chrono::seconds kPresence{5};
 
+base::Counter damage_counter(const RepairOptions& options, const Fault& fault) {
+  if (options.metrics == nullptr) return {};
+  const char* const file = fault.kind == Fault::Kind::kDamagedLog ? "wal" : "db";
+  return options.metrics->counter("etcdpp_damage_total",
+                                  "The number of times that damaged data was met.",
+                                  {{"file", file}, {"finder", fault.finder}});
+}
+
 }  // namespace
 
 void export_condition(base::Metrics& metrics, const std::function<Condition()>& read) {
@@ -32,6 +40,10 @@ void Caretaker::begin() {
   const RepairOptions& options = member_.site.options;
   Integrity& integrity = member_.node.integrity();
   if (!options.is_enabled) integrity.never_fence();
+  // The counters are exported from the start, so that dashboards find them.
+  repair_counter(options, RepairKind::kNewDb, "finished");
+  repair_counter(options, RepairKind::kNewMember, "finished");
+  damage_counter(options, {.finder = "scrub", .detail = {}});
   integrity.on_fault([this](const Fault& fault) {
     log_fault(fault);
     departure_.on_fault(fault);
@@ -48,12 +60,7 @@ void Caretaker::begin() {
 void Caretaker::log_fault(const Fault& fault) {
   if (fault.kind == Fault::Kind::kDifferentState) return;
   const bool is_of_db = fault.kind == Fault::Kind::kDamagedDb;
-  if (base::Metrics* const metrics = member_.site.options.metrics) {
-    metrics
-        ->counter("etcdpp_damage_total", "The number of times that damaged data was met.",
-                  {{"file", is_of_db ? "db" : "wal"}, {"finder", fault.finder}})
-        .add();
-  }
+  damage_counter(member_.site.options, fault).add();
   const std::lock_guard lock(logged_mutex_);
   if (!logged_finders_.insert(fault.finder).second) return;
   member_.site.logger.error(is_of_db ? "database is damaged" : "WAL is damaged",

@@ -84,12 +84,12 @@ Result<std::optional<RepairNote>> choose_repair(const RepairSite& site,
   return fail(Errc::kCorrupt, fault->detail + "; " + allowed.error().detail);
 }
 
-void count_repair(const RepairOptions& options, RepairKind kind, std::string_view outcome) {
-  if (options.metrics == nullptr) return;
-  options.metrics
-      ->counter("etcdpp_repairs_total", "The number of repairs at the start of this process.",
-                {{"kind", std::string(name_of(kind))}, {"outcome", std::string(outcome)}})
-      .add();
+base::Counter repair_counter(const RepairOptions& options, RepairKind kind,
+                             std::string_view outcome) {
+  if (options.metrics == nullptr) return {};
+  return options.metrics->counter(
+      "etcdpp_repairs_total", "The number of repairs at the start of this process.",
+      {{"kind", std::string(name_of(kind))}, {"outcome", std::string(outcome)}});
 }
 
 Status finish_repair(const RepairSite& site, RepairNote& note, MemberId member,
@@ -98,7 +98,7 @@ Status finish_repair(const RepairSite& site, RepairNote& note, MemberId member,
   const MemberId old_id = std::exchange(note.member, member);
   note.finish(unix_seconds(site.clock));
   TRY(write_note(site.files, site.start.data_folder, note));
-  count_repair(site.options, pending.kind, "finished");
+  repair_counter(site.options, pending.kind, "finished").add();
   const std::string kept = MemberFolder(site.files, site.start).kept_path(pending.since_s);
   site.logger.warn("repair has finished", {{"kind", name_of(pending.kind)},
                                            {"reason", pending.fault.detail},

@@ -37,6 +37,7 @@ Status check_may_repair(const RepairSite& site, const RepairNote& note, RepairKi
 // Logs the end of the pending repair, counts it, and stores the note without it.
 Status finish_repair(const RepairSite& site, RepairNote& note, MemberId member,
                      std::string_view source);
-void count_repair(const RepairOptions& options, RepairKind kind, std::string_view outcome);
+base::Counter repair_counter(const RepairOptions& options, RepairKind kind,
+                             std::string_view outcome);
 
 }  // namespace etcd::node

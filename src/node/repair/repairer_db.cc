@@ -177,7 +177,7 @@ Status Repairer::give_up(const std::string& reason) {
   const RepairNote::Pending pending = *note_.pending;
   if (is_alone_ && pending.fault.is_fatal && site_.options.restore_from_archive)
     return step_alone();
-  count_repair(site_.options, pending.kind, "failed");
+  repair_counter(site_.options, pending.kind, "failed").add();
   site_.logger.error("repair has failed", {{"kind", name_of(pending.kind)}, {"error", reason}});
   if (pending.fault.kind != Fault::Kind::kDifferentState) note_.pending.reset();
   note_.failed_s = unix_seconds(site_.clock);

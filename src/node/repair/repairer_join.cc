@@ -24,7 +24,7 @@ Status Repairer::step_alone() {
   Status restored = fail(Errc::kNotExist, "there is no other member");
   if (site_.options.restore_from_archive) restored = site_.options.restore_from_archive();
   if (restored) {
-    count_repair(site_.options, RepairKind::kNewMember, "restored");
+    repair_counter(site_.options, RepairKind::kNewMember, "restored").add();
     RepairNote fresh;
     fresh.repaired_s = note_.repaired_s;
     fresh.begin(RepairKind::kNewMember, {}, 0);

@@ -90,7 +90,9 @@ void stop_restarting() {
   g_restart.is_stopping = true;
 }
 
-void restart_process() { execute_again(g_restart.envp.data() + 1); }
+void restart_process() {
+  execute_again(g_restart.envp.data() + 1);
+}
 
 RestartOnUnreadablePage::RestartOnUnreadablePage() {
   struct sigaction action = {};
