@@ -161,7 +161,7 @@ Status Repairer::install(const DbIntake::NewDb& db, std::string_view source) {
 // The note is not written yet: until the removal is proposed, the old id can still be used.
 Status Repairer::replace_member_instead(const std::string& reason) {
   if (!site_.options.may_change_id() || is_alone_) {
-    const std::string hint = "; with --join, this member would return under a new id by itself";
+    const std::string hint = "; with --join, this member would return under a new id";
     return give_up(is_alone_ ? reason : reason + hint);
   }
   site_.logger.warn("repair needs a new member id", {{"reason", reason}});

@@ -65,6 +65,11 @@ func run(o options, f fault) error {
 			return err
 		}
 	}
+	for _, member := range s.Members {
+		if err := member.CheckNoRepair(); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 

@@ -141,6 +141,7 @@ func play(ctx context.Context, o options, results *report.Report) error {
 	}
 	api.stop()
 	results.Outcome("etcd ends when told to", "", etcd.Stop())
+	results.Outcome("etcd has begun no repair", "", etcd.CheckNoRepair())
 	if !o.keep {
 		_ = os.RemoveAll(etcd.DataDir)
 	}
