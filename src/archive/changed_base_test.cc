@@ -10,6 +10,7 @@
 #include "archive/testing/archived_replica.h"
 #include "archive/testing/same_state.h"
 #include "archive/zstd.h"
+#include "bolt/testing/foreign_writer.h"
 #include "mvcc/hash.h"
 
 namespace etcd::archive {
@@ -65,6 +66,7 @@ class ChangedBase : public ::testing::Test {
     ASSERT_EQ(text.size(), other.size());
     const std::string name = base().parts.at(0);
     std::string bytes = decompress(store_.get(name).value(), kBaseBytes).value();
+    bolt::drop_sums(bytes);  // As in a copy by an earlier release, only HashKV can notice.
     int count = 0;
     for (std::size_t at = 0; (at = bytes.find(text, at)) != std::string::npos; ++count)
       bytes.replace(at, other.size(), other);

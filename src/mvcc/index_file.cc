@@ -68,6 +68,7 @@ class Numbers {
       is_sound_ = false;
       return 0;
     }
+    // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): the size is checked above.
     const std::uint32_t number = load_u32(rest_.data());
     rest_.remove_prefix(sizeof number);
     return number;

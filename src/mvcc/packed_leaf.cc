@@ -47,6 +47,7 @@ void store_word(char* to, std::uint64_t word) {
 // Of a key's own bytes. May read up to 8 bytes behind them.
 std::uint64_t own_word(std::string_view own) {
   const std::size_t size = std::min(own.size(), sizeof(std::uint64_t));
+  // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): the mask applies the size.
   return __builtin_bswap64(load_word(own.data()) & kMasks[size]);
 }
 

@@ -432,7 +432,8 @@ TEST(LocalNode, PausesInTheHashOfACompactionOnlyIfThatTakesLong) {
     node->compact(revision);
     node->settle_writes();
     int pauses = 0;
-    while (node->node().step_worker() != std::numeric_limits<std::int64_t>::max()) ++pauses;
+    // Only the hourly removal of kept files is due later than this.
+    while (node->node().step_worker() < node->clock().now_ns + 60 * kSecond) ++pauses;
     node->pass(kSecond);
     return pauses;
   };

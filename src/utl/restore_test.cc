@@ -197,7 +197,7 @@ TEST(Restore, AcceptsTheRootOfADisk) {
 
 TEST(Restore, RejectsAChangedSnapshotUnlessTheHashCheckIsOff) {
   std::string bytes = RestoreWorld::snapshot();
-  bytes[bytes.size() - 40] ^= 1;  // in the last page, which has no data
+  bytes[bytes.size() - 8] ^= 1;  // This is in the hash; the pages have checksums of their own.
   RestoreWorld world;
   testing::write_file(world.disk, "/s.db", bytes);
   const Status refused = world.restore();

@@ -37,6 +37,7 @@ inline Meta newest_meta_of(std::string_view file) {
 // Returns the pages of the newest version, parents first. It stops at the first damaged page.
 inline std::vector<UsedPage> used_pages(std::string_view file) {
   const Meta meta = newest_meta_of(file);
+  // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): the meta has the size.
   const Pages pages(file.data(), meta.page_size, meta.high_water);
   std::vector<UsedPage> used;
   for (PageWalk walk(pages, meta.root_ref()); walk.next();) {

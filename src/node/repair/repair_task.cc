@@ -47,7 +47,8 @@ Status check_may_repair(const RepairSite& site, const RepairNote& note, RepairKi
   }
   if (kind == RepairKind::kNewDb || options.may_change_id() || options.restore_from_archive)
     return {};
-  return fail(Errc::kUnsupported, "with --join and other members, this one would return under a new id");
+  return fail(Errc::kUnsupported,
+              "with --join and other members, this one would return under a new id");
 }
 
 Result<std::optional<RepairNote>> choose_repair(const RepairSite& site,

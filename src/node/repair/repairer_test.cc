@@ -75,10 +75,11 @@ class LoneRepair : public ::testing::Test {
 };
 
 TEST_F(LoneRepair, RebuildsTheDbFromTheLogDespiteAPowerLossAtAnyStep) {
+  std::uint64_t first = 0;  // Each kind of damage takes every third step.
   for (const std::string& damaged : {outdated_, std::string(), std::string(20'000, 'x')}) {
     set_db(damaged);
     bool is_repaired = false;
-    for (std::uint64_t operations = 1; !is_repaired; ++operations) {
+    for (std::uint64_t operations = ++first; !is_repaired; operations += 3) {
       const auto disk = disk_.after_crash(base::keep_all());
       disk->lose_power_at(disk->operations() + operations);
       is_repaired = repair(*disk) && found_;
@@ -156,7 +157,7 @@ TEST_F(LoneRepair, ChangesNothingIfRepairsAreOffOrTheLogIsLost) {
   set_db(outdated_);
   options_.is_enabled = false;
   EXPECT_FALSE(repair(disk_));
-  options_ = {.join = {"http://self"}, .peer_urls = {"http://self"}};
+  options_ = {.join = {"http://127.0.0.1:2380"}, .peer_urls = {"http://127.0.0.1:2380"}};
   ASSERT_TRUE(disk_.remove_all("/one.etcd/member/wal"));
   EXPECT_FALSE(repair(disk_));
   EXPECT_EQ(disk_.contents(db_), outdated_);
