@@ -55,7 +55,7 @@ void Archivist::start(node::LocalNode& node) {
   const node::NodeStatus status = node.status();
   const auto read_db = [&node](auto done) { node.read_db(std::move(done)); };
   const auto new_id = [this] { return static_cast<archive::WriterId>(ids_.next()); };
-  writers_.emplace(new_id(), archive::WriterList(), status.committed, status.term);
+  writers_.emplace(new_id(), store_.saved_writers(status.member_id), status.committed, status.term);
   writer_ = std::make_unique<archive::LogWriter>(
       store_, *writers_,
       archive::LogWriter::Options{.cluster = status.cluster_id, .member = status.member_id},
@@ -88,6 +88,7 @@ void Archivist::step() {
   writers_->add(store_.writers());
   writer_->step();
   store_.writers() = writers_->to_report(status.applied).writers;
+  store_.saved_writers(status.member_id) = writers_->to_save(status.term);
   keeper_->step();
 }
 

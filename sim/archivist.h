@@ -30,6 +30,8 @@ class SharedArchive : public archive::Store {
   std::int64_t keeps_ms() const { return keeps_ms_; }
   // It stands for the members' reports to each other, which arrive at once here.
   std::vector<archive::KnownWriter>& writers() { return writers_; }
+  // It stands for the file in which a member keeps its list across its lives.
+  archive::WriterList& saved_writers(MemberId member) { return saved_writers_[member]; }
   // How long the next calls of a member take.
   std::int64_t delay_ns();
 
@@ -53,6 +55,7 @@ class SharedArchive : public archive::Store {
   std::int64_t gone_until_ns_ = 0;
   std::map<std::string, Object> objects_;
   std::vector<archive::KnownWriter> writers_;
+  std::map<MemberId, archive::WriterList> saved_writers_;
 };
 
 // Owner: the Member, one for each of its lives. The leader writes.

@@ -218,6 +218,7 @@ void draw_repairs(Draw& draw, Profile& profile) {
     profile.catchup_entries = 2000;
     profile.watchers = 0;
     profile.archive = profile.reorders = false;
+    profile.lease_checkpoints = false;  // Those of its long lease would never let the cluster rest.
   }
   if (profile.rot != RotPattern::kMinority) return;
   draw_trouble(draw, profile);

@@ -87,6 +87,9 @@ Replica::Replica(raft::Raft raft, const Options& options, Outlets outlets, Board
       slow_leader_(options.slow_leader),
       barrier_(options.first_question) {
   const raft::RaftStatus status = raft_.status();
+  // The archive's writer reads these before the first step.
+  board_.term.store(status.term.value);
+  board_.committed.store(status.committed.value);
   applied_ = status.applied;
   barrier_.applied(applied_);
   only_voter_ = is_only_voter(status.conf_state, id_);
