@@ -25,8 +25,8 @@ struct Electorate {
   friend bool operator==(const Electorate&, const Electorate&) = default;
 };
 
-// A member that joins replays the memberships of the past. Those voters may belong to another
-// cluster by now, so it asks nobody until the log has named it.
+// A joining member replays old memberships, whose voters may have moved to another cluster. So it
+// compares digests only after it has applied the entry that adds it.
 std::optional<Electorate> electorate_of(MemberId self, const cluster::View& view) {
   const cluster::Member* const own = view.find(self);
   if (own == nullptr) return std::nullopt;
