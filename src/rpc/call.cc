@@ -16,6 +16,15 @@ const GrpcStatus& dropped() {
 }
 }  // namespace
 
+const Client& CallInfo::client() const {
+  static const Client kNobody;
+  return origin.account != nullptr ? origin.account->client : kNobody;
+}
+
+std::uint16_t CallInfo::client_port() const {
+  return peer != nullptr ? port_of_peer(peer->address) : 0;
+}
+
 UnaryCall& UnaryCall::operator=(UnaryCall&& other) noexcept {
   if (this == &other) return *this;
   if (exchange_ != nullptr) std::move(*this).fail(dropped());
@@ -32,6 +41,9 @@ const base::SharedBytes& UnaryCall::request() const {
 }
 const CallInfo& UnaryCall::info() const {
   return exchange_->info;
+}
+void UnaryCall::set_client_name(std::string_view name) {
+  exchange_->shard->set_client_name(*exchange_, name);
 }
 bool UnaryCall::is_cancelled() const {
   return exchange_->cancelled.load(std::memory_order_relaxed);
@@ -62,6 +74,9 @@ const CallInfo& StreamCall::info() const {
 }
 bool StreamCall::is_cancelled() const {
   return (*handle_)->cancelled.load(std::memory_order_relaxed);
+}
+void StreamCall::set_client_name(std::string_view name) {
+  (*handle_)->shard->set_client_name(**handle_, name);
 }
 void StreamCall::set_events(StreamEvents events) {
   (*handle_)->set_events(std::move(events));

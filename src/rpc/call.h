@@ -11,10 +11,12 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/bytes.h"
 #include "base/unique_function.h"
+#include "rpc/client.h"
 #include "rpc/metadata.h"
 #include "rpc/status.h"
 
@@ -24,6 +26,8 @@ class UnaryExchange;  // a call and its answer (exchange.h)
 class StreamHandle;   // what the copies of a StreamCall share (exchange.h)
 class Shard;          // one loop's part of a server (shard.h)
 class MessageBatch;   // message_batch.h
+class Account;        // account.h
+class TurnQueue;      // turns.h
 struct Method;
 
 // The other end of a connection; shared by all its calls.
@@ -37,6 +41,12 @@ struct Peer {
   int socket = -1;  // to ask the system about the connection: on its loop's thread, and while it is open
 };
 
+// The client and the connection that pay for the work of a call. A server always sets both.
+struct Origin {
+  std::shared_ptr<Account> account = {};
+  std::shared_ptr<TurnQueue> turns = {};  // Only the connection's loop may use it.
+};
+
 inline constexpr std::int64_t kNoDeadline = std::numeric_limits<std::int64_t>::max();
 
 // What is known of a request when its handler is called; unchanged from then on, so that any thread may read it.
@@ -46,6 +56,12 @@ struct CallInfo {
   Metadata metadata = {};
   std::int64_t started_ns = 0;             // monotonic
   std::int64_t deadline_ns = kNoDeadline;  // monotonic
+  Origin origin = {};
+
+  // Without an origin, the client's name and host are empty.
+  const Client& client() const;
+  // Returns 0 for a unix socket.
+  std::uint16_t client_port() const;
 };
 
 // A unary call: answered exactly once. Movable, one owner at a time.
@@ -60,6 +76,10 @@ class UnaryCall {
   const base::SharedBytes& request() const;
   // Lives as long as the handle.
   const CallInfo& info() const;
+
+  // Counts this call, and the connection from here on, for the client of that name on the same
+  // host. Call it on the loop, before the handle goes elsewhere.
+  void set_client_name(std::string_view name);
 
   // True once nobody waits for the answer (reset, deadline, connection gone). Any thread.
   bool is_cancelled() const;
@@ -99,6 +119,8 @@ class StreamCall {
 
   const CallInfo& info() const;
   bool is_cancelled() const;
+  // As UnaryCall::set_client_name().
+  void set_client_name(std::string_view name);
 
   // Only inside the handler or another event of this call.
   void set_events(StreamEvents events);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <utility>
 
 #include "rpc/h1_calls.h"
@@ -74,10 +75,32 @@ void Connection::on_ready(std::uint32_t events) {
     more_to_write_ = false;
     note_output();
   }
-  if ((events & (EPOLLIN | EPOLLHUP | EPOLLERR)) != 0) read_some();
+  if ((events & (EPOLLIN | EPOLLHUP | EPOLLERR)) != 0) read_in_turn();
+}
+
+// Parking costs two system calls. So a connection is parked only if epoll reports it a second time
+// while it waits, and only if its events could crowd out those of another client.
+void Connection::read_in_turn() {
+  if (waits_to_read_) {
+    is_parked_ = !shard_.has_one_client();
+    return update_interest();
+  }
+  if (protocol_ == nullptr || !protocol_->turns().must_wait()) return read_some();
+  waits_to_read_ = true;
+  protocol_->turns().defer([this] { resume_reading(); });
+}
+
+void Connection::resume_reading() {
+  if (stage_ == Stage::kDead) return;
+  if (protocol_->has_backlog()) return protocol_->turns().defer([this] { resume_reading(); });
+  waits_to_read_ = is_parked_ = false;
+  read_some();
+  update_interest();
 }
 
 void Connection::read_some() {
+  std::optional<TurnMeter> meter;
+  if (protocol_ != nullptr) meter.emplace(protocol_->turns(), Work::kRequests);
   for (int i = 0; i < kReadsAtOnce; ++i) {
     const auto got = channel_->read(owner_.read_buffer_);
     if (got.outcome == Channel::Outcome::kWouldBlock) return;
@@ -85,6 +108,7 @@ void Connection::read_some() {
     if (stage_ == Stage::kOpen) receive({owner_.read_buffer_.data(), got.bytes});
     if (stage_ == Stage::kDead) return;
     if (got.bytes < owner_.read_buffer_.size() && !channel_->has_input()) return;
+    if (protocol_ != nullptr && protocol_->turns().must_wait()) break;
   }
   note_unread();
 }
@@ -129,11 +153,12 @@ void Connection::sniff(std::string_view bytes) {
   } else {
     protocol_ = std::make_unique<H1Calls>(shard_, peer_, note);
   }
+  const TurnMeter meter(protocol_->turns(), Work::kRequests);
   receive(std::exchange(first_bytes_, std::string()));
 }
 
 bool Connection::wants_input() const {
-  if (input_ended_) return false;
+  if (input_ended_ || is_parked_) return false;
   return protocol_ == nullptr || protocol_->wants_input(socket_state());
 }
 
@@ -164,11 +189,17 @@ bool Connection::flush() {
   return true;
 }
 
+bool Connection::must_postpone_output() const {
+  return wants_output() && protocol_->turns().is_turn_over(Work::kOutput);
+}
+
 void Connection::write_some() {
+  std::optional<TurnMeter> meter;
+  if (wants_output()) meter.emplace(protocol_->turns(), Work::kOutput);
   if (blocked_ != nullptr && !write_out(*blocked_)) return;
   blocked_.reset();
   for (int i = 0; wants_output(); ++i) {
-    if (i == kBatchesAtOnce) {
+    if (i == kBatchesAtOnce || (i > 0 && must_postpone_output())) {
       more_to_write_ = true;
       return;
     }
@@ -286,14 +317,22 @@ void Connections::read_unread() {
 }
 
 // Handlers that run during a flush may answer calls of other connections. Their output leaves in
-// the same pass.
+// the same pass, unless their client has used its turn for output.
 void Connections::flush() {
   while (!noted_.empty()) {
     flushing_.swap(noted_);
     for (Connection* connection : flushing_) {
-      if (!connection->flush()) destroy(connection);
+      if (connection->must_postpone_output()) {
+        postponed_.push_back(connection);
+      } else if (!connection->flush()) {
+        destroy(connection);
+      }
     }
     flushing_.clear();
+  }
+  if (!postponed_.empty()) {
+    noted_.swap(postponed_);
+    shard_->post([] {});  // The next pass begins at once, and they come first.
   }
   shard_->end_pass();
 }

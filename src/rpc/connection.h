@@ -3,7 +3,7 @@
 //
 // Owner: Connections, on one loop. Output is written once for each pass of the loop, in flush(),
 // and only so much that other connections get their turn. Reading stops while the protocol wants no
-// input. An idle connection holds no buffers.
+// input, and while the client waits for its turn (turns.h). An idle connection holds no buffers.
 #pragma once
 
 #include <cstdint>
@@ -45,12 +45,15 @@ class Connection {
   enum class Stage : std::uint8_t { kOpen, kLingering, kDead };
 
   void on_ready(std::uint32_t events);
+  void read_in_turn();
+  void resume_reading();
   void read_some();
   void note_unread();
   void end_input();
   void receive(std::string_view bytes);
   void sniff(std::string_view bytes);
   void note_output();
+  bool must_postpone_output() const;
   void write_some();
   bool write_out(OutputBatch& batch);
   bool wants_output() const;
@@ -79,6 +82,8 @@ class Connection {
   bool input_ended_ = false;              // the client has shut its side
   bool noted_ = false;                    // in the owner's list for flush()
   bool more_to_write_ = false;            // flush() left output for the next pass
+  bool waits_to_read_ = false;            // resume_reading() is in the TurnQueue
+  bool is_parked_ = false;                // Until that task runs, epoll reports no input.
 
   Timer timer_;
   std::int64_t timer_at_ns_ = kNoDeadline;
@@ -115,6 +120,7 @@ class Connections {
   Connection* first_ = nullptr;
   std::vector<Connection*> noted_;     // have output
   std::vector<Connection*> flushing_;  // the part of noted_ that flush() is working on
+  std::vector<Connection*> postponed_;  // have output that waits for the next pass
   std::vector<Connection*> unread_;    // have input that their descriptors don't show
   OutputBatch scratch_;
   std::vector<char> read_buffer_;

@@ -52,6 +52,8 @@ struct Exchange {
   H2Stream* stream = nullptr;   // (loop) of HTTP/2; null once the exchange is over
   bool handed_out = false;      // (loop) a handler has it
   std::size_t held_bytes = 0;   // (loop) of its request, as counted by H2Budget
+  // (loop) The size of the last request that was counted in the client's account.
+  std::optional<std::size_t> counted_bytes = {};
   // (loop) While it waits in H2Budget to be handed out.
   std::optional<std::list<Exchange*>::iterator> place_in_line = {};
 };
@@ -131,6 +133,7 @@ class StreamExchange : public Exchange, public std::enable_shared_from_this<Stre
   bool begun = false;                    // the answer's header was sent
   bool client_ended = false;
   bool pumping = false;
+  bool waits_for_turn = false;  // Messages have arrived, but the client's turn was over.
   bool answers_head = false;  // HTTP: a HEAD request, whose body is not sent
 
  private:

@@ -21,7 +21,7 @@ std::string one_line(std::string_view value) {
 }  // namespace
 
 H1Calls::H1Calls(Shard& shard, std::shared_ptr<const Peer> peer, base::UniqueFunction<void()> on_output)
-    : shard_(shard), peer_(std::move(peer)), on_output_(std::move(on_output)), waiting_since_ns_(shard.now_ns()) {}
+    : Protocol(shard, *peer), shard_(shard), peer_(std::move(peer)), on_output_(std::move(on_output)), waiting_since_ns_(shard.now_ns()) {}
 
 H1Calls::~H1Calls() {
   shard_.hold(held_bytes_, 0);
@@ -82,16 +82,33 @@ bool H1Calls::check_time() {
 void H1Calls::advance() {
   if (advancing_) return;
   advancing_ = true;
-  while (exchange_ == nullptr && !closing_ && !is_behind() && read_ < input_.size() && advance_once()) {
+  if (read_ < input_.size()) {
+    const TurnMeter meter(turns(), Work::kRequests);
+    while (exchange_ == nullptr && !closing_ && !is_behind() && read_ < input_.size() &&
+           has_turn() && advance_once()) {
+    }
   }
   advancing_ = false;
   input_.erase(0, std::exchange(read_, 0));
   if (input_.empty()) input_.shrink_to_fit();
   // The rest of the input is not a whole request.
-  if (input_ended_ && exchange_ == nullptr && !is_behind()) closing_ = true;
+  if (input_ended_ && exchange_ == nullptr && !is_behind() && !has_backlog_) closing_ = true;
   pump_tunnel();
   pump_body();
   hold();
+}
+
+// If the client's turn is over, advance() is called again in the next one.
+bool H1Calls::has_turn() {
+  if (has_backlog_) return false;
+  if (!turns().must_wait()) return true;
+  has_backlog_ = true;
+  turns().defer([this] {
+    has_backlog_ = false;
+    advance();
+    on_output_();
+  });
+  return false;
 }
 
 // False when more bytes are needed.
@@ -154,6 +171,7 @@ bool H1Calls::hand_over(H1Request parsed, bool streams_body) {
   request.streams_body = streams_body;
   exchange_ = std::make_shared<StreamExchange>(ExchangeKind::kHttp, shard_.shared_from_this());
   exchange_->link = this;
+  exchange_->info.origin = origin();
   exchange_->handed_out = true;
   exchange_->answers_head = request.method == "HEAD";
   shard_.loop().calls_handler();

@@ -59,6 +59,7 @@ class H1Calls final : public Protocol {
   bool is_behind() const { return output_.size() >= kMaxWaitingOutput; }
   void hold();
   void advance();
+  bool has_turn();
   bool advance_once();
   bool start_request();
   bool start_streamed_request();

@@ -50,13 +50,18 @@ H2Budget::Line& H2Budget::line_of(const Exchange& exchange) {
 bool H2Budget::admit(Exchange& exchange) {
   Line& line = line_of(exchange);
   if (line.waiting.empty() && line.queued_bytes <= line.mark) return true;
-  exchange.place_in_line = line.waiting.insert(line.waiting.end(), &exchange);
+  enqueue(exchange);
   return false;
 }
 
-Exchange* H2Budget::next(AnswerSize size) {
+void H2Budget::enqueue(Exchange& exchange) {
+  Line& line = line_of(exchange);
+  exchange.place_in_line = line.waiting.insert(line.waiting.end(), &exchange);
+}
+
+Exchange* H2Budget::next(AnswerSize size, Limit limit) {
+  if (!has_next(size, limit)) return nullptr;
   Line& line = lines_[static_cast<std::size_t>(size)];
-  if (line.waiting.empty() || line.queued_bytes > line.mark / 2) return nullptr;
   Exchange* const first = line.waiting.front();
   line.waiting.pop_front();
   first->place_in_line.reset();

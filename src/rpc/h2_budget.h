@@ -11,6 +11,7 @@
 
 #include <array>
 #include <cstddef>
+#include <cstdint>
 #include <list>
 
 #include "rpc/exchange.h"
@@ -37,9 +38,18 @@ class H2Budget {
 
   // Whether a complete request may go to its handler. If not, it waits until next() returns it.
   bool admit(Exchange& exchange);
-  // Takes the oldest request out of a line. Null if none waits, or while the line's answers hold
-  // more than half of their limit, so that several requests go on together.
-  Exchange* next(AnswerSize size);
+  // Makes a complete request wait although its line may have room.
+  void enqueue(Exchange& exchange);
+  // With kHalf, requests that have waited for answers go on several at a time.
+  enum class Limit : std::uint8_t { kHalf, kWhole };
+  // True if a request waits in the line, and the line's answers hold no more than the limit.
+  bool has_next(AnswerSize size, Limit limit) const {
+    const Line& line = lines_[static_cast<std::size_t>(size)];
+    return !line.waiting.empty() &&
+           line.queued_bytes <= (limit == Limit::kHalf ? line.mark / 2 : line.mark);
+  }
+  // Takes the oldest request out of a line. Null unless has_next().
+  Exchange* next(AnswerSize size, Limit limit = Limit::kHalf);
 
   // Counts what the stream's answer costs until it has left. The first charge chooses the line.
   void charge(H2Stream& stream, AnswerSize size, std::size_t bytes);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <utility>
 
 #include "base/check.h"
@@ -64,7 +65,8 @@ std::size_t weight_of(const base::Rope& answer) {
 
 H2Calls::H2Calls(Shard& shard, std::shared_ptr<const Peer> peer, bool with_http,
                  base::UniqueFunction<void()> on_output)
-    : shard_(shard),
+    : Protocol(shard, *peer),
+      shard_(shard),
       peer_(std::move(peer)),
       with_http_(with_http),
       on_output_(std::move(on_output)),
@@ -234,6 +236,7 @@ void H2Calls::fill(Exchange& exchange, H2Stream& stream, const Method* method, c
   exchange.reader.reset(shard_.options().max_receive_message_bytes, head.message_encoding());
   exchange.info.method = method;
   exchange.info.peer = peer_;
+  exchange.info.origin = origin();
   exchange.info.started_ns = shard_.now_ns();
   exchange.info.deadline_ns = deadline_of(shard_.now_ns(), head);
   if (exchange.info.deadline_ns != kNoDeadline)
@@ -291,15 +294,59 @@ void H2Calls::unary_end(UnaryExchange& exchange) {
   fail(exchange, {GrpcCode::kUnknown, exchange.reader.is_empty() ? "EOF" : "unexpected EOF"});
 }
 
-// A complete request goes to its handler, or waits until earlier answers have left.
+// A complete request goes to its handler, or waits for its client's turn and until earlier answers
+// have left.
 void H2Calls::take_turn(Exchange& exchange, std::size_t request_bytes) {
-  if (budget_.admit(exchange)) return dispatch(exchange);
+  if (turns().must_wait()) {
+    budget_.enqueue(exchange);
+    wait_for_turn();
+  } else if (budget_.admit(exchange)) {
+    return dispatch(exchange);
+  }
   if (look_ns_ == 0) look_ns_ = later(shard_.now_ns(), kLook);
   hold(exchange, request_bytes);
 }
 
 void H2Calls::dispatch_waiting(AnswerSize size) {
-  while (Exchange* const exchange = budget_.next(size)) dispatch(*exchange);
+  while (!has_backlog_ && budget_.has_next(size, H2Budget::Limit::kHalf)) {
+    if (turns().must_wait()) return wait_for_turn();
+    dispatch(*budget_.next(size));
+  }
+}
+
+void H2Calls::wait_for_turn() {
+  if (!std::exchange(has_backlog_, true)) turns().defer([this] { serve_backlog(); });
+}
+
+// The sources of the backlog take turns: the budget's queue for each AnswerSize, then the streams.
+void H2Calls::serve_backlog() {
+  constexpr std::size_t kSources = kAnswerSizes + 1;
+  has_backlog_ = false;
+  on_output_();
+  for (std::size_t empty = 0; empty < kSources; next_source_ = (next_source_ + 1) % kSources) {
+    if (!has_backlog_in(next_source_)) {
+      ++empty;
+      continue;
+    }
+    if (turns().must_wait()) return wait_for_turn();
+    serve_first_of(next_source_);
+    empty = 0;
+  }
+}
+
+bool H2Calls::has_backlog_in(std::size_t source) const {
+  if (source == kAnswerSizes) return !paused_.empty();
+  return budget_.has_next(static_cast<AnswerSize>(source), H2Budget::Limit::kWhole);
+}
+
+void H2Calls::serve_first_of(std::size_t source) {
+  if (source != kAnswerSizes) {
+    return dispatch(*budget_.next(static_cast<AnswerSize>(source), H2Budget::Limit::kWhole));
+  }
+  const std::shared_ptr<StreamExchange> stream = std::move(paused_.front());
+  paused_.pop_front();
+  stream->waits_for_turn = false;
+  pump_now(*stream);
 }
 
 void H2Calls::dispatch(Exchange& exchange) {
@@ -322,7 +369,7 @@ void H2Calls::dispatch_unary(UnaryExchange& exchange) {
   hand_out(exchange);
   const Method& method = *exchange.info.method;
   shard_.count_started(method);
-  shard_.count_received(method, exchange.request.size());
+  shard_.count_received(exchange, exchange.request.size());
   std::get<UnaryHandler>(method.handler)(UnaryCall(&exchange));
 }
 
@@ -371,7 +418,7 @@ void H2Calls::dispatch_stream(StreamExchange& exchange) {
   }
   hand_out(exchange);
   shard_.count_started(method);
-  shard_.count_received(method, exchange.request.size());
+  shard_.count_received(exchange, exchange.request.size());
   std::get<ServerStreamHandler>(method.handler)(StreamHandle::call_of(exchange.shared_from_this()),
                                                 std::move(exchange.request));
 }
@@ -381,8 +428,27 @@ void H2Calls::dispatch_stream(StreamExchange& exchange) {
 void H2Calls::pump(StreamExchange& exchange) {
   if (exchange.pumping) return;
   const auto keep = exchange.shared_from_this();
+  if (!may_pump(exchange)) return;
+  std::optional<TurnMeter> meter;
+  if (!exchange.unread.view().empty()) meter.emplace(turns(), Work::kRequests);
+  pump_now(exchange);
+}
+
+// False if the stream is over, or if its next message has to wait for the client's turn.
+bool H2Calls::may_pump(StreamExchange& exchange) {
+  if (exchange.stream == nullptr) return false;
+  if (exchange.credit == 0 || exchange.unread.view().empty()) return true;
+  if (!exchange.waits_for_turn && !turns().must_wait()) return true;
+  if (!hold(exchange, exchange.unread.size() + exchange.reader.held_bytes())) return false;
+  if (!std::exchange(exchange.waits_for_turn, true)) paused_.push_back(exchange.shared_from_this());
+  wait_for_turn();
+  return false;
+}
+
+void H2Calls::pump_now(StreamExchange& exchange) {
+  if (exchange.stream == nullptr) return;
   exchange.pumping = true;
-  while (exchange.stream != nullptr && pump_one(exchange)) {
+  while (pump_one(exchange) && may_pump(exchange)) {
   }
   exchange.pumping = false;
 }
@@ -409,7 +475,7 @@ bool H2Calls::pump_one(StreamExchange& exchange) {
   session_.consume(*exchange.stream, taken);
   if (!message) return true;
   --exchange.credit;
-  shard_.count_received(*exchange.info.method, message->size());
+  shard_.count_received(exchange, message->size());
   if (exchange.events->on_message) exchange.events->on_message(std::move(*message));
   return true;
 }
@@ -497,7 +563,7 @@ void H2Calls::answer(UnaryExchange& exchange) {
     budget_.charge(stream, exchange.info.method->answers, cost);
     begin_grpc(stream, exchange.content_subtype);
     write_message(stream, std::move(exchange.response));
-    shard_.count_sent(*exchange.info.method, size);
+    shard_.count_sent(exchange.info, size);
   }
   end_grpc(exchange, /*begun=*/ok, exchange.status);
   shard_.count_handled(exchange.info, exchange.status.code);
@@ -516,7 +582,7 @@ void H2Calls::carry_out(StreamExchange& exchange, StreamOrders orders) {
 void H2Calls::write(StreamExchange& exchange, MessageBatch messages) {
   if (exchange.stream == nullptr || messages.empty()) return;
   if (!std::exchange(exchange.begun, true)) begin_grpc(*exchange.stream, exchange.content_subtype);
-  shard_.count_sent(*exchange.info.method, messages.payload_size(), messages.count());
+  shard_.count_sent(exchange.info, messages.payload_size(), messages.count());
   session_.write(*exchange.stream, {}, messages.take_framed());
   on_output_();
 }
@@ -526,7 +592,7 @@ void H2Calls::carry_out_grpc(StreamExchange& exchange, StreamOrders orders) {
   for (base::Rope& message : orders.messages) {
     if (message.size() > kMaxSendBytes) return fail(exchange, answer_too_large(message.size()));
     if (!std::exchange(exchange.begun, true)) begin_grpc(stream, exchange.content_subtype);
-    shard_.count_sent(*exchange.info.method, message.size());
+    shard_.count_sent(exchange.info, message.size());
     write_message(stream, std::move(message));
   }
   if (orders.end) {

@@ -3,12 +3,13 @@
 //
 // Owner: one connection, on its loop. Invariants: every H2Stream that is not over here has its
 // Exchange in `user`; an exchange whose stream is gone has no link to it. Handlers are called from
-// receive(), produce() and check_time(). Their answers come back through answer() and carry_out(),
+// receive(), produce(), check_time() and the TurnQueue. Their answers come back through answer() and carry_out(),
 // at any time between. H2Budget counts what requests and answers hold, and says when a request has to
 // wait.
 #pragma once
 
 #include <cstdint>
+#include <list>
 #include <memory>
 #include <string_view>
 
@@ -88,6 +89,10 @@ class H2Calls final : public Protocol {
   void unary_end(UnaryExchange& exchange);
   void take_turn(Exchange& exchange, std::size_t request_bytes);
   void dispatch_waiting(AnswerSize size);
+  void wait_for_turn();
+  void serve_backlog();
+  bool has_backlog_in(std::size_t source) const;
+  void serve_first_of(std::size_t source);
   void dispatch(Exchange& exchange);
   void dispatch_unary(UnaryExchange& exchange);
   void dispatch_stream(StreamExchange& exchange);
@@ -96,6 +101,8 @@ class H2Calls final : public Protocol {
   void server_stream_data(StreamExchange& exchange, std::string_view bytes);
   void server_stream_end(StreamExchange& exchange);
   void pump(StreamExchange& exchange);
+  bool may_pump(StreamExchange& exchange);
+  void pump_now(StreamExchange& exchange);
   bool pump_one(StreamExchange& exchange);
   void tell_half_close(StreamExchange& exchange);
   void http_data(StreamExchange& exchange, std::string_view bytes);
@@ -120,6 +127,8 @@ class H2Calls final : public Protocol {
   base::UniqueFunction<void()> on_output_;
   H2Session session_;
   H2Budget budget_;
+  std::list<std::shared_ptr<StreamExchange>> paused_;  // Their messages wait for the client's turn.
+  std::size_t next_source_ = 0;                        // See serve_backlog().
 
   std::uint64_t pings_ = 0;
   std::uint64_t pongs_ = 0;

@@ -104,7 +104,7 @@ void HttpResponder::read(std::uint32_t times) {
 }
 
 LocalClient HttpResponder::client() const {
-  return LocalClient((*handle_)->shard);
+  return LocalClient((*handle_)->shard, (*handle_)->info.origin);
 }
 
 void HttpResponder::respond(HttpResponse response) && {

@@ -58,6 +58,7 @@ void LocalCall::fill(CallInfo& info) {
   info.metadata = std::move(head_.metadata);
   info.started_ns = shard_->now_ns();
   info.deadline_ns = head_.deadline_ns;
+  info.origin = head_.origin.turns != nullptr ? std::move(head_.origin) : shard_->own_origin();
   shard_->count_started(method_);
 }
 
@@ -68,7 +69,7 @@ void LocalCall::begin_unary() {
   exchange.handed_out = true;
   fill(exchange.info);
   exchange.request = std::move(request_);
-  shard_->count_received(method_, exchange.request.size());
+  shard_->count_received(exchange, exchange.request.size());
   std::get<UnaryHandler>(method_.handler)(UnaryCall(&exchange));
 }
 
@@ -80,7 +81,7 @@ void LocalCall::begin_stream() {
   exchange->handed_out = true;
   fill(exchange->info);
   if (const auto* const handler = std::get_if<ServerStreamHandler>(&method_.handler)) {
-    shard_->count_received(method_, request_.size());
+    shard_->count_received(*exchange, request_.size());
     return (*handler)(StreamHandle::call_of(exchange), std::move(request_));
   }
   std::get<BidiHandler>(method_.handler)(StreamHandle::call_of(exchange));
@@ -104,7 +105,7 @@ void LocalCall::send(base::SharedBytes message) {
   if (refuse_large(message)) return;
   const auto keep = stream_;
   --keep->credit;
-  shard_->count_received(method_, message.size());
+  shard_->count_received(*keep, message.size());
   if (keep->events->on_message) keep->events->on_message(std::move(message));
 }
 
@@ -127,7 +128,7 @@ void LocalCall::answer(UnaryExchange& exchange) {
   exchange.local = nullptr;
   shard_->count_handled(exchange.info, exchange.status.code);
   if (exchange.status.ok()) {
-    shard_->count_sent(method_, exchange.response.size());
+    shard_->count_sent(exchange.info, exchange.response.size());
     messages_.push_back(std::move(exchange.response));
   }
   end(std::move(exchange.status));
@@ -135,7 +136,7 @@ void LocalCall::answer(UnaryExchange& exchange) {
 
 void LocalCall::carry_out(StreamExchange& exchange, StreamOrders orders) {
   for (base::Rope& message : orders.messages) {
-    shard_->count_sent(method_, message.size());
+    shard_->count_sent(exchange.info, message.size());
     messages_.push_back(std::move(message));
   }
   if (orders.end) {
@@ -218,6 +219,7 @@ bool LocalClient::hold(std::size_t& held, std::size_t bytes) const { return shar
 void LocalClient::post(base::UniqueFunction<void()> task) const { shard_->post(std::move(task)); }
 
 std::unique_ptr<LocalCall> LocalClient::make(const Method& method, LocalCallHead head, LocalCallEvents events) const {
+  head.origin = origin_;
   return std::make_unique<LocalCall>(shard_, method, std::move(head), std::move(events));
 }
 

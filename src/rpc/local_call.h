@@ -40,6 +40,7 @@ struct LocalCallHead {
   Metadata metadata = {};
   std::shared_ptr<const Peer> peer = {};
   std::int64_t deadline_ns = kNoDeadline;  // monotonic
+  Origin origin = {};  // LocalClient::make() sets it.
 };
 
 class LocalCall {
@@ -108,7 +109,11 @@ class LocalCall {
 // Makes calls on the loop of the request that it came from. A cheap handle.
 class LocalClient {
  public:
-  explicit LocalClient(std::shared_ptr<Shard> shard) : shard_(std::move(shard)) {}
+  explicit LocalClient(std::shared_ptr<Shard> shard, Origin origin = {})
+      : shard_(std::move(shard)), origin_(std::move(origin)) {}
+
+  // Its calls are counted for this client and connection.
+  const Origin& origin() const { return origin_; }
 
   // As ServiceTable's.
   const Method* find(std::string_view path) const;
@@ -123,6 +128,7 @@ class LocalClient {
 
  private:
   std::shared_ptr<Shard> shard_;
+  Origin origin_;
 };
 
 }  // namespace etcd::rpc

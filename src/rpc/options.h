@@ -1,6 +1,7 @@
 // Options: the limits of a server. Times in nanoseconds, sizes in bytes; 0 means "none" only where it says so.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <string_view>
@@ -41,6 +42,9 @@ struct Options {
   std::size_t max_http_head_bytes = 1024 * 1024 + 4096;  // of an HTTP/1.1 request; what Go's server reads
   std::size_t max_http_body_bytes = 4 * 1024 * 1024;
   std::size_t max_connections = 0;  // 0: as many as descriptors; above it a connection waits unaccepted
+
+  // Each client gets this much of each pass of a loop (turns.h). With 0, there is no limit.
+  std::chrono::nanoseconds turn{0};
 
   // TLS handshakes: for how long each may last, and how many there may be at once, on all loops. While there are that
   // many, a new one takes the place of the one that has been silent longest; if none is silent, only at four times as many.

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string_view>
 
 #include "rpc/call.h"
@@ -19,7 +20,15 @@ enum class SocketState : std::uint8_t { kFree, kBlocked };
 
 class Protocol {
  public:
-  virtual ~Protocol() = default;
+  // Adds the connection to its client's account in `shard`, which must outlive it.
+  Protocol(Shard& shard, const Peer& peer);
+  virtual ~Protocol();
+  Protocol(const Protocol&) = delete;
+  Protocol& operator=(const Protocol&) = delete;
+
+  TurnQueue& turns() const { return *turns_; }
+  // True while requests that were read wait for the client's turn.
+  bool has_backlog() const { return has_backlog_; }
 
   virtual void receive(std::string_view bytes) = 0;
   // The client will send no more. False if its requests cannot be answered any more.
@@ -38,6 +47,15 @@ class Protocol {
   virtual std::int64_t next_check_ns(SocketState socket) const = 0;
   // False if the client has been silent for too long.
   virtual bool check_time() = 0;
+
+ protected:
+  Origin origin() const;
+
+  bool has_backlog_ = false;
+
+ private:
+  Shard& home_;
+  const std::shared_ptr<TurnQueue> turns_;
 };
 
 // `by_ns` after `from_ns`; kNoDeadline if the clock never shows that time.

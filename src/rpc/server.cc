@@ -209,6 +209,14 @@ void Server::drain(std::int64_t grace_ns, base::UniqueFunction<void()> drained) 
   });
 }
 
+ClientsUsage Server::clients() const {
+  ClientsUsage sum;
+  for (const auto& shard : core_->shards) shard->add_to(sum);
+  return sum;
+}
+
+const ServiceTable& Server::services() const { return core_->parts->services; }
+
 Counters Server::counters() const {
   Counters sum;
   for (const auto& shard : core_->shards) shard->add_to(sum);

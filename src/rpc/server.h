@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "base/result.h"
 #include "base/unique_function.h"
+#include "rpc/accounts.h"
 #include "rpc/counters.h"
 #include "rpc/http.h"
 #include "rpc/loop.h"
@@ -57,6 +58,10 @@ class Server {
 
   // A sum over all loops, at most a pass old.
   Counters counters() const;
+  // Returns what each client has used. Any thread.
+  ClientsUsage clients() const;
+  // Their order is that of ClientUsage::requests_by_method.
+  const ServiceTable& services() const;
 
  private:
   struct Core;

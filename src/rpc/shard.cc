@@ -38,6 +38,8 @@ Shard::Shard(std::shared_ptr<const ServerParts> parts, Loop& loop)
     : parts_(std::move(parts)),
       loop_(loop),
       runner_(loop.runner()),
+      accounts_(parts_->services.methods().size()),
+      turns_(loop.clock(), parts_->options.turn),
       cells_(std::make_unique<Cell[]>(parts_->services.methods().size())) {
   const std::size_t bounds = options().handling_buckets.size();
   for (std::size_t i = 0; bounds > 0 && i < services().methods().size(); ++i) {
@@ -124,6 +126,7 @@ void Shard::recycle(UnaryExchange* exchange) {
     return;
   }
   exchange->info.peer.reset();
+  exchange->info.origin = {};
   exchange->info.metadata.clear();
   exchange->cancelled.store(false, std::memory_order_relaxed);
   exchange->content_subtype.clear();
@@ -152,6 +155,7 @@ void Shard::close() {
     streams.swap(streams_);
   }
   while (inbox != nullptr) delete std::exchange(inbox, inbox->next);
+  if (own_turns_ != nullptr) own_turns_->close();
   end_pass();
   for (UnaryExchange* exchange : std::exchange(free_, {})) delete exchange;
 }
@@ -162,6 +166,54 @@ void Shard::end_pass() {
     discarding_.swap(discarded_);
     discarding_.clear();
   }
+  if (closed_) return;
+  accounts_.tick(pass_time());
+  set_turn_length();
+  turns_.begin_pass();
+  if (turns_.has_tasks()) post([this] { turns_.run_tasks(); });
+}
+
+void Shard::set_turn_length() {
+  turns_.set_company(accounts_.has_one_client(pass_time()) ? Turns::Company::kOneClient
+                                                           : Turns::Company::kSeveralClients);
+}
+
+std::shared_ptr<Account> Shard::enter(Client client) {
+  auto account = accounts_.enter(std::move(client), pass_time());
+  set_turn_length();
+  return account;
+}
+
+std::shared_ptr<TurnQueue> Shard::connect_client(const Peer& peer) {
+  Client client = Client::of(peer.verified_common_name.value_or(""), host_of_peer(peer.address));
+  return std::make_shared<TurnQueue>(turns_, enter(std::move(client)));
+}
+
+void Shard::disconnect_client(TurnQueue& connection) {
+  connection.close();
+  accounts_.leave(*connection.account(), pass_time());
+}
+
+void Shard::set_client_name(Exchange& exchange, std::string_view name) {
+  name = name.substr(0, kMaxClientNameBytes);
+  Origin& origin = exchange.info.origin;
+  TurnQueue& connection = *origin.turns;
+  if (origin.account->client.name == name || connection.is_closed()) return;
+  if (connection.account()->client.name != name) {
+    accounts_.leave(*connection.account(), pass_time());
+    connection.move_to(enter(Client::of(name, origin.account->client.host)));
+  }
+  if (exchange.counted_bytes) {
+    const std::size_t method = exchange.info.method->index;
+    origin.account->count_request(method, *exchange.counted_bytes, -1);
+    connection.account()->count_request(method, *exchange.counted_bytes);
+  }
+  origin.account = connection.account();
+}
+
+Origin Shard::own_origin() {
+  if (own_turns_ == nullptr) own_turns_ = connect_client({});
+  return {own_turns_->account(), own_turns_};
 }
 
 bool Shard::hold(std::size_t& held, std::size_t bytes) {
@@ -186,19 +238,25 @@ void Shard::count_started(const Method& method) {
   add(cells_[method.index].started);
 }
 
-void Shard::count_received(const Method& method, std::size_t bytes) {
-  add(cells_[method.index].received);
+void Shard::count_received(Exchange& exchange, std::size_t bytes) {
+  const std::size_t method = exchange.info.method->index;
+  exchange.info.origin.account->count_request(method, bytes);
+  exchange.counted_bytes = bytes;
+  add(cells_[method].received);
   add(bytes_received_, bytes);
 }
 
-void Shard::count_sent(const Method& method, std::size_t bytes, std::uint32_t messages) {
-  add(cells_[method.index].sent, messages);
+void Shard::count_sent(const CallInfo& info, std::size_t bytes, std::uint32_t messages) {
+  info.origin.account->count_sent(bytes);
+  add(cells_[info.method->index].sent, messages);
   add(bytes_sent_, bytes);
 }
 
 void Shard::count_handled(const CallInfo& info, GrpcCode code) {
   Cell& cell = cells_[info.method->index];
   add(cell.handled[static_cast<std::size_t>(code)]);
+  // Cancelling is the usual end of a stream.
+  if (code != GrpcCode::kOk && code != GrpcCode::kCanceled) info.origin.account->count_error();
   if (!cell.buckets) return;
   const std::int64_t took_ns = std::max<std::int64_t>(0, loop_.clock().monotonic_ns() - info.started_ns);
   const auto& bounds = options().handling_buckets;
@@ -211,6 +269,10 @@ void Shard::count_handled(const CallInfo& info, GrpcCode code) {
 void Shard::count_connection(bool opened) {
   if (opened) add(connections_accepted_);
   add(connections_open_, opened ? 1 : ~std::uint64_t{0});
+}
+
+void Shard::add_to(ClientsUsage& sum) const {
+  accounts_.add_to(sum, std::chrono::nanoseconds(loop_.clock().monotonic_ns()));
 }
 
 void Shard::add_to(Counters& sum) const {

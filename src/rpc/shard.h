@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/log.h"
+#include "rpc/accounts.h"
 #include "rpc/call_slots.h"
 #include "rpc/counters.h"
 #include "rpc/exchange.h"
@@ -23,6 +24,7 @@
 #include "rpc/loop.h"
 #include "rpc/options.h"
 #include "rpc/service.h"
+#include "rpc/turns.h"
 
 namespace etcd::rpc {
 
@@ -57,6 +59,7 @@ class Shard : public std::enable_shared_from_this<Shard> {
   // Runs `task` on the loop, unless the shard is closed by then.
   void post(base::UniqueFunction<void()> task);
   void add_to(Counters& sum) const;
+  void add_to(ClientsUsage& sum) const;
 
   // The loop's thread from here on.
   const Options& options() const { return parts_->options; }
@@ -73,6 +76,15 @@ class Shard : public std::enable_shared_from_this<Shard> {
   void destroy_later(std::unique_ptr<StreamEvents> events) { discarded_.push_back(std::move(events)); }
   void end_pass();
 
+  // Adds a connection to the account of the client that its certificate and address name.
+  std::shared_ptr<TurnQueue> connect_client(const Peer& peer);
+  void disconnect_client(TurnQueue& connection);
+  // See UnaryCall::set_client_name().
+  void set_client_name(Exchange& exchange, std::string_view name);
+  // Returns the origin of local calls that no connection has caused.
+  Origin own_origin();
+  bool has_one_client() const { return turns_.has_one_client(); }
+
   H2StreamPool& h2_streams() { return h2_streams_; }
   // What all connections hold of requests that no handler has yet, and of the fields of all calls.
   std::size_t held_bytes() const { return held_bytes_; }
@@ -82,8 +94,8 @@ class Shard : public std::enable_shared_from_this<Shard> {
   const std::string& http_date();
 
   void count_started(const Method& method);
-  void count_received(const Method& method, std::size_t bytes);
-  void count_sent(const Method& method, std::size_t bytes, std::uint32_t messages = 1);
+  void count_received(Exchange& exchange, std::size_t bytes);
+  void count_sent(const CallInfo& info, std::size_t bytes, std::uint32_t messages = 1);
   void count_handled(const CallInfo& info, GrpcCode code);
   void count_connection(bool opened);
 
@@ -96,10 +108,16 @@ class Shard : public std::enable_shared_from_this<Shard> {
   void drain_inbox();
   void post_drain();
   void settle(UnaryExchange* exchange);
+  std::chrono::nanoseconds pass_time() const { return std::chrono::nanoseconds(now_ns()); }
+  std::shared_ptr<Account> enter(Client client);
+  void set_turn_length();
 
   std::shared_ptr<const ServerParts> parts_;
   Loop& loop_;
   Loop::Runner runner_;
+  Accounts accounts_;
+  Turns turns_;
+  std::shared_ptr<TurnQueue> own_turns_;  // null until own_origin() is called
   H2StreamPool h2_streams_;
   std::size_t held_bytes_ = 0;
   std::vector<UnaryExchange*> free_;
