@@ -20,8 +20,13 @@ std::string one_line(std::string_view value) {
 
 }  // namespace
 
-H1Calls::H1Calls(Shard& shard, std::shared_ptr<const Peer> peer, base::UniqueFunction<void()> on_output)
-    : Protocol(shard, *peer), shard_(shard), peer_(std::move(peer)), on_output_(std::move(on_output)), waiting_since_ns_(shard.now_ns()) {}
+H1Calls::H1Calls(Shard& shard, std::shared_ptr<const Peer> peer,
+                 base::UniqueFunction<void()> on_output)
+    : Protocol(shard, *peer),
+      shard_(shard),
+      peer_(std::move(peer)),
+      on_output_(std::move(on_output)),
+      waiting_since_ns_(shard.now_ns()) {}
 
 H1Calls::~H1Calls() {
   shard_.hold(held_bytes_, 0);

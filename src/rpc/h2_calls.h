@@ -3,9 +3,9 @@
 //
 // Owner: one connection, on its loop. Invariants: every H2Stream that is not over here has its
 // Exchange in `user`; an exchange whose stream is gone has no link to it. Handlers are called from
-// receive(), produce(), check_time() and the TurnQueue. Their answers come back through answer() and carry_out(),
-// at any time between. H2Budget counts what requests and answers hold, and says when a request has to
-// wait.
+// receive(), produce(), check_time() and the TurnQueue. Their answers come back through answer()
+// and carry_out(), at any time between. H2Budget counts what requests and answers hold, and says
+// when a request has to wait.
 #pragma once
 
 #include <cstdint>

@@ -40,7 +40,7 @@ struct LocalCallHead {
   Metadata metadata = {};
   std::shared_ptr<const Peer> peer = {};
   std::int64_t deadline_ns = kNoDeadline;  // monotonic
-  Origin origin = {};  // LocalClient::make() sets it.
+  Origin origin = {};                      // LocalClient::make() sets it.
 };
 
 class LocalCall {

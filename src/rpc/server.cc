@@ -215,7 +215,9 @@ ClientsUsage Server::clients() const {
   return sum;
 }
 
-const ServiceTable& Server::services() const { return core_->parts->services; }
+const ServiceTable& Server::services() const {
+  return core_->parts->services;
+}
 
 Counters Server::counters() const {
   Counters sum;
