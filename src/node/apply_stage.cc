@@ -133,6 +133,7 @@ void ApplyStage::apply_one(const raft::Entry& entry, ProposeCallback waiter, std
   entry.type == raft::EntryType::kNormal ? FAILPOINT(beforeApplyOneEntryNormal)
                                          : FAILPOINT(beforeApplyOneConfChange);
   const bool wanted = static_cast<bool>(waiter);
+  if (!wanted) board_.foreign_entry_ns.store(now_ns, std::memory_order_relaxed);
   const Revision compacted = machine_.store().compact_revision();
   auto applied = machine_.apply(entry, {.wants_reply = wanted, .now_ns = now_ns});
   if (!applied) {

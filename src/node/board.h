@@ -65,6 +65,7 @@ struct Board {
   std::atomic<std::uint64_t> slow_reads{0};    // questions whose answer came too late, or never
   // Revisions in memory that the db does not hold yet, in bytes.
   std::atomic<std::int64_t> tail_bytes{0};
+  std::atomic<std::int64_t> foreign_entry_ns{0};  // See NodeStatus::foreign_entry_at; 0: never.
   std::atomic<std::int64_t> db_bytes{0};  // the db's file
   // Views of the state that are in use, the newest included. Each keeps a version of the db.
   std::atomic<std::uint64_t> live_views{0};

@@ -367,6 +367,10 @@ NodeStatus LocalNode::status() {
   status.snapshots_refused = board_.snapshots_refused.load();
   status.reads_failed = board_.reads_failed.load();
   status.slow_reads = board_.slow_reads.load();
+  if (const std::int64_t at_ns = board_.foreign_entry_ns.load(); at_ns != 0) {
+    status.foreign_entry_at = std::chrono::nanoseconds(at_ns);
+  }
+  status.is_flush_behind = board_.tail_bytes.load() > options_.limits.max_tail_bytes / 2;
   return status;
 }
 

@@ -5,6 +5,7 @@
 // the node synchronously. After LocalNode::close() every pending callback has run.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -63,6 +64,11 @@ struct NodeStatus {
   std::uint64_t snapshots_refused = 0;     // a leader's, that could not be installed
   std::uint64_t reads_failed = 0;  // questions for the read index that got no answer
   std::uint64_t slow_reads = 0;    // that got it too late
+  // The monotonic time at which this member last applied an entry that none of its clients waited
+  // for. Most such entries are writes through other members.
+  std::optional<std::chrono::nanoseconds> foreign_entry_at = {};
+  // Unflushed changes take more than half of the memory at which the member refuses proposals.
+  bool is_flush_behind = false;
 };
 
 struct DbStatus {
