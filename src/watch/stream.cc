@@ -1,5 +1,6 @@
 #include "watch/stream.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "mvcc/key_range.h"
@@ -76,6 +77,28 @@ void Stream::tick() {
     ticked_ |= watcher.progress_asked;
   }
   if (ticked_) hub_.ask_progress(*this);
+}
+
+std::optional<std::size_t> Stream::visit(std::size_t place, std::size_t limit,
+                                         const std::function<void(const Lag&)>& visitor) const {
+  const Revision newest = revision();
+  for (std::size_t seen = 0; place < watchers_.bucket_count(); ++place) {
+    if (seen >= limit) return place;
+    for (auto at = watchers_.begin(place); at != watchers_.end(place); ++at, ++seen) {
+      if (!at->second.is_ended()) visitor(lag_of(at->second, newest));
+    }
+  }
+  return std::nullopt;
+}
+
+Lag Stream::lag_of(const Watcher& watcher, Revision newest) const {
+  Revision next = watcher.next;
+  if (watcher.is_synced()) next = std::max(next, hub_.next());
+  if (watcher.walk != nullptr) next = std::max(next, watcher.walk->next);
+  const mvcc::KeyRange range = WatchedRanges::keys_of(*watcher.range);
+  return {.key = range.begin,
+          .range_end = range.kind == mvcc::KeyRange::Kind::kFrom ? kLowestKey : range.end,
+          .revisions = std::max<std::int64_t>(newest.next().value - next.value, 0)};
 }
 
 void Stream::sink_is_ready() {

@@ -4,6 +4,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <optional>
+#include <string_view>
 #include <unordered_map>
 #include <vector>
 
@@ -14,6 +17,13 @@
 #include "watch/watcher.h"
 
 namespace etcd::watch {
+
+// How far one watch is behind. The key and the range's end are as in a WatchRequest.
+struct Lag {
+  std::string_view key;
+  std::string_view range_end;
+  std::int64_t revisions = 0;  // published, and not yet searched for its events
+};
 
 class Stream {
  public:
@@ -46,6 +56,12 @@ class Stream {
   // The sink takes more again.
   void sink_is_ready();
 
+  // Calls `visitor` for about `limit` watches that have not ended. `place` is 0, or what the last
+  // call returned: where to continue, or nothing at the end. If watches were added between two
+  // calls, some may be missed or visited twice.
+  std::optional<std::size_t> visit(std::size_t place, std::size_t limit,
+                                   const std::function<void(const Lag&)>& visitor) const;
+
   std::size_t watches() const { return watchers_.size(); }
   // The newest published revision, for headers.
   Revision revision() const { return hub_.host_.view()->revision(); }
@@ -54,6 +70,7 @@ class Stream {
   friend class Hub;
 
   WatchId next_free_id();
+  Lag lag_of(const Watcher& watcher, Revision newest) const;
 
   Hub& hub_;
   Sink& sink_;

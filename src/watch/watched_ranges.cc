@@ -25,6 +25,13 @@ WatchedRange& WatchedRanges::get(const mvcc::KeyRange& range) {
   return *made;
 }
 
+mvcc::KeyRange WatchedRanges::keys_of(const WatchedRange& range) {
+  using Kind = mvcc::KeyRange::Kind;
+  if (range.is_single) return {range.key, {}, Kind::kSingle};
+  const auto& interval = static_cast<const Interval&>(range);
+  return {interval.begin, interval.end, interval.is_open ? Kind::kFrom : Kind::kInterval};
+}
+
 void WatchedRanges::release(WatchedRange& range) {
   if (range.is_watched()) return;
   if (range.is_single) {

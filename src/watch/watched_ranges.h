@@ -70,6 +70,9 @@ class WatchedRanges {
   // Forgets the range if nobody watches it any more.
   void release(WatchedRange& range);
 
+  // The result refers to the bytes of `range`.
+  static mvcc::KeyRange keys_of(const WatchedRange& range);
+
   // Calls visit(WatchedRange&) for each range that has `key` in it. `visit` must not get or release ranges.
   template <typename Visit>
   void match(std::string_view key, Visit&& visit) {
