@@ -73,7 +73,7 @@ struct Api::Parts {
         maintenance(context, gate, callers, replies, health),
         passwords(usable_bcrypt_cost(options.bcrypt_cost, logger), options.hash_elsewhere, clock),
         auth({context, gate, callers, passwords, *tokens, replies}),
-        pages(context, callers, [this] { return node_metrics.text(); }),
+        pages(context, callers, watches, [this] { return node_metrics.text(); }),
         peer_pages(node, changes, callers, options, clock, logger),
         corruption_checks(context) {}
 
@@ -148,7 +148,10 @@ rpc::HttpHandler Api::peer_handler(rpc::Loop& loop) {
   };
 }
 
-void Api::observe(const rpc::Server& server) { parts_->node_metrics.observe(server); }
+void Api::observe(const rpc::Server& server) {
+  parts_->node_metrics.observe(server);
+  parts_->pages.observe(server);
+}
 
 void Api::stop() {
   parts_->health.stop();

@@ -34,7 +34,8 @@ class Api {
   rpc::HttpHandler http_handler(bool metrics_and_health_only = false);
   // What other members ask over the peer port: /members, /version, /leases and the like. Once. `loop`: the one that serves it, which does not run yet.
   rpc::HttpHandler peer_handler(rpc::Loop& loop);
-  // Where grpc_server_* and client byte counts are read when /metrics is asked for.
+  // Where grpc_server_* and client byte counts are read when /metrics is asked for, and the clients
+  // of /debug/clients. Once, before the loops run.
   void observe(const rpc::Server& server);
   // The node is stopping: ends streams, health answers NOT_SERVING.
   void stop();

@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include "api/clients_page.h"
+#include "api/debug_page.h"
 #include "api/http_encoding.h"
 #include "api/http_path.h"
 #include "api/messages.h"
@@ -36,21 +38,30 @@ bool shows_certificate_to_gateway(Context& context, const rpc::HttpRequest& requ
   return request.peer != nullptr && !request.peer->verified_common_name.value_or("").empty() && context.node.auth_view()->enabled();
 }
 
+gateway::RunElsewhere on_read_threads(Context& context) {
+  if (!context.options.read_elsewhere) return {};
+  return [&context](const rpc::Origin& origin, base::UniqueFunction<void()> job) {
+    context.lanes.read_turns().run(origin.account, std::move(job));
+  };
+}
+
 }  // namespace
 
-HttpPages::HttpPages(Context& context, const Callers& callers,
+HttpPages::HttpPages(Context& context, const Callers& callers, WatchService& watches,
                      std::function<std::string()> metrics_text)
     : context_(context),
       callers_(callers),
+      watches_(watches),
       metrics_text_(std::move(metrics_text)),
       access_(context.options.host_whitelist, context.options.cors, context.logger),
       health_(context) {
-  if (context.options.json_gateway) gateway_.emplace(context.options.read_elsewhere);
+  if (context.options.json_gateway) gateway_.emplace(on_read_threads(context));
 }
 
 void HttpPages::serve(Pages pages, rpc::HttpRequest request, rpc::HttpResponder responder) {
   gateway::Gateway::rename(request.path);
-  rpc::HttpFields extra = pages == Pages::kAll ? access_.cors_fields(request) : rpc::HttpFields();
+  const bool has_cors = pages == Pages::kAll && !is_private_page(request.path);
+  rpc::HttpFields extra = has_cors ? access_.cors_fields(request) : rpc::HttpFields();
   std::optional<rpc::HttpResponse> early = answer_early(pages, request);
   if (!early && pages == Pages::kAll && gateway_ && gateway::Gateway::serves(request.path)) {
     return gateway_->serve(std::move(request), std::move(responder), std::move(extra));
@@ -64,6 +75,11 @@ void HttpPages::serve(Pages pages, rpc::HttpRequest request, rpc::HttpResponder 
   };
   if (early) return answer(std::move(*early));
   if (health_.serve(request, answer)) return;
+  if (pages == Pages::kAll && request.path == "/debug/watches") {
+    return watches_.report([answer = std::move(answer)](std::string json) mutable {
+      answer(private_json(std::move(json)));
+    });
+  }
   answer(page(pages, request));
 }
 
@@ -74,6 +90,7 @@ std::optional<rpc::HttpResponse> HttpPages::answer_early(Pages pages, const rpc:
     if (shows_certificate_to_gateway(context_, request)) {
       return rpc::plain_error(400, "CommonName of client sending a request against gateway will be ignored and not used as expected");
     }
+    if (is_private_page(request.path)) return refuse_private_page(context_, callers_, request);
   }
   if (pages == Pages::kAll && gateway_ && request.path == "/v3") return redirect_to(request, "/v3/");
   return redirect_to_clean_path(request);
@@ -88,7 +105,10 @@ rpc::HttpResponse HttpPages::page(Pages pages, const rpc::HttpRequest& request) 
     return response;
   }
   if (request.path == "/debug/vars") return debug_vars(request);
-  if (request.path == "/debug/space") return space_page(context_, callers_, request);
+  if (request.path == "/debug/space") return space_page(context_, request);
+  if (request.path == "/debug/clients" && server_ != nullptr) {
+    return private_json(clients_json(context_, *server_));
+  }
   return rpc::not_found();
 }
 

@@ -9,9 +9,11 @@
 #include "api/context.h"
 #include "api/http_access.h"
 #include "api/http_health.h"
+#include "api/watch_service.h"
 #include "base/metrics.h"
 #include "gateway/gateway.h"
 #include "rpc/http.h"
+#include "rpc/server.h"
 
 namespace etcd::api {
 
@@ -23,7 +25,11 @@ enum class Pages : std::uint8_t {
 class HttpPages {
  public:
   // All must outlive it; `metrics_text` is called on a loop's thread.
-  HttpPages(Context& context, const Callers& callers, std::function<std::string()> metrics_text);
+  HttpPages(Context& context, const Callers& callers, WatchService& watches,
+            std::function<std::string()> metrics_text);
+
+  // /debug/clients shows the clients of `server`. Call it before the loops run.
+  void observe(const rpc::Server& server) { server_ = &server; }
 
   // On a loop's thread.
   void serve(Pages pages, rpc::HttpRequest request, rpc::HttpResponder responder);
@@ -36,6 +42,8 @@ class HttpPages {
 
   Context& context_;
   const Callers& callers_;
+  WatchService& watches_;
+  const rpc::Server* server_ = nullptr;
   std::function<std::string()> metrics_text_;
   HttpAccess access_;
   HttpHealth health_;

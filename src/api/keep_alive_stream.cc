@@ -23,6 +23,7 @@ void KeepAliveStream::on_message(const base::SharedBytes& message) {
   const auto id = decode_lease_keep_alive(message.view());
   if (!id) return finish(malformed_request(id.error()));
   Lane& lane = context_.lanes.here();
+  lane.note_active(call_.info());
   ++under_way_;
   const Revision revision = context_.node.view()->revision();
   auto judged = [self = shared_from_this(), id = *id, revision, term = lane.status().term](const Status& may) {
@@ -32,9 +33,11 @@ void KeepAliveStream::on_message(const base::SharedBytes& message) {
 }
 
 void KeepAliveStream::renew(LeaseId id, Revision revision, Term term) {
-  context_.lanes.here().leases().renew(id, [self = shared_from_this(), id, revision, term](Result<std::int64_t> ttl_s) {
-    self->on_renewed(id, revision, term, std::move(ttl_s));
-  });
+  context_.lanes.here().leases().renew(
+      call_.info().client(), id,
+      [self = shared_from_this(), id, revision, term](Result<std::int64_t> ttl_s) {
+        self->on_renewed(id, revision, term, std::move(ttl_s));
+      });
 }
 
 void KeepAliveStream::on_renewed(LeaseId id, Revision revision, Term term, Result<std::int64_t> ttl_s) {

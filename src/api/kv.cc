@@ -12,6 +12,7 @@
 #include "apply/request.h"
 #include "apply/response.h"
 #include "mvcc/range.h"
+#include "rpc/turns.h"
 
 namespace etcd::api {
 
@@ -55,9 +56,13 @@ void Kv::range(rpc::UnaryCall call) {
 bool Kv::may_read_now(bool serializable) { return serializable || context_.node.view_is_linearizable(); }
 
 void Kv::after_barrier(rpc::UnaryCall call, RequestType type, Read read) {
-  context_.lanes.here().read_barrier([this, call = std::move(call), type, read](const Status& barrier) mutable {
+  Lane& lane = context_.lanes.here();
+  lane.note_active(call.info());
+  lane.read_barrier([this, call = std::move(call), type, read](const Status& barrier) mutable {
     if (!barrier) return replies_.answer(std::move(call), type, fail(barrier.error()));
-    read(*this, std::move(call));
+    // One barrier releases the reads of all clients.
+    rpc::TurnQueue& turns = *call.info().origin.turns;
+    turns.run([this, call = std::move(call), read]() mutable { read(*this, std::move(call)); });
   });
 }
 
@@ -81,6 +86,7 @@ void Kv::range_now(rpc::UnaryCall call, const apply::RangeRequest& request) {
   apply::ResponseHeader header = lane.header();
   header.revision = view->revision();
   const std::int64_t count = result->count;
+  lane.note_keys(call.info(), {request.key, keys_read(options, count), bytes});
   base::Rope response;
   if (bytes >= LargeRange::kLargeBytes) {
     response = base::Rope(std::make_unique<LargeRange>(header, std::move(view), std::move(*result), bytes, lane.loop()));
@@ -98,7 +104,8 @@ void Kv::put(rpc::UnaryCall call) {
   }
   if (!quota_.admit(call, apply::quota_cost(*request))) return;
   if (const Status checked = apply::check_put(*request); !checked) return replies_.refuse(std::move(call), checked.error());
-  propose(std::move(call), RequestType::kPut, node::RequestKind::kPut);
+  const Write write{request->key, {write_cost(call.request().size())}};
+  propose(std::move(call), RequestType::kPut, node::RequestKind::kPut, write);
 }
 
 void Kv::delete_range(rpc::UnaryCall call) {
@@ -108,7 +115,8 @@ void Kv::delete_range(rpc::UnaryCall call) {
     return replies_.refuse(std::move(call), admitted.error());
   }
   if (const Status checked = apply::check_delete_range(*request); !checked) return replies_.refuse(std::move(call), checked.error());
-  propose(std::move(call), RequestType::kDeleteRange, node::RequestKind::kDeleteRange);
+  const Write write{request->key, write_cost(context_.node, *request, call.request().size())};
+  propose(std::move(call), RequestType::kDeleteRange, node::RequestKind::kDeleteRange, write);
 }
 
 void Kv::txn(rpc::UnaryCall call) {
@@ -122,7 +130,11 @@ void Kv::txn(rpc::UnaryCall call) {
     return replies_.refuse(std::move(call), checked.error());
   }
   if (auto refused = refuse_unknown_values(*request)) return replies_.refuse(std::move(call), std::move(*refused));
-  if (!request->is_read_only()) return propose(std::move(call), RequestType::kTxn, node::RequestKind::kTxn);
+  if (!request->is_read_only()) {
+    const Write write{first_key_of(*request),
+                      write_cost(context_.node, *request, call.request().size())};
+    return propose(std::move(call), RequestType::kTxn, node::RequestKind::kTxn, write);
+  }
   if (may_read_now(request->is_serializable())) return txn_now(std::move(call), std::move(*request));
   after_barrier(std::move(call), RequestType::kReadonlyTxn, [](Kv& kv, rpc::UnaryCall waited) {
     auto again = apply::decode_txn(waited.request().view());
@@ -144,6 +156,8 @@ void Kv::txn_now(rpc::UnaryCall call, apply::TxnRequest request) {
   auto result = apply::run_read_txn(*view, request, context_.lanes.here().header(), counts);
   context_.metrics.count(counts);
   if (!result) return replies_.answer(std::move(call), RequestType::kReadonlyTxn, fail(result.error()));
+  context_.lanes.here().note_keys(call.info(),
+                                  {.key = first_key_of(request), .bytes = result->response.size()});
   replies_.answer(std::move(call), RequestType::kReadonlyTxn, std::move(result->response), result->succeeded ? 1 : 0);
 }
 
@@ -182,16 +196,24 @@ void Kv::wait_for_compaction(rpc::UnaryCall call, Result<base::Rope> response) {
   });
 }
 
-void Kv::propose(rpc::UnaryCall call, RequestType type, node::RequestKind kind) {
+void Kv::propose(rpc::UnaryCall call, RequestType type, node::RequestKind kind,
+                 const std::optional<Write>& write) {
   auto who = callers_.identity(call.info());
   if (!who) return replies_.refuse(std::move(call), who.error());
   const base::SharedBytes request = call.request();
-  const std::int64_t deadline_ns = call.info().deadline_ns;
+  const rpc::CallInfo& info = call.info();
   auto done = [this, type, call = std::move(call)](Result<base::Rope> response) mutable {
     replies_.answer(std::move(call), type, std::move(response));
   };
-  context_.lanes.here().propose(
-      {.kind = kind, .request = request, .deadline_ns = deadline_ns, .done = std::move(done), .who = std::move(*who)});
+  node::Proposal proposal{.kind = kind,
+                          .request = request,
+                          .deadline_ns = info.deadline_ns,
+                          .done = std::move(done),
+                          .who = std::move(*who)};
+  Lane& lane = context_.lanes.here();
+  if (!write) return lane.propose(std::move(proposal));
+  lane.note_keys(info, {write->key, write->cost.keys, request.size()});
+  lane.write(info.origin, write->cost.cost, std::move(proposal));
 }
 
 }  // namespace etcd::api

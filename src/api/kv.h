@@ -4,11 +4,15 @@
 // is built.
 #pragma once
 
+#include <optional>
+#include <string_view>
+
 #include "api/context.h"
 #include "api/gate.h"
 #include "api/long_reads.h"
 #include "api/quota_gate.h"
 #include "api/replies.h"
+#include "api/write_cost.h"
 #include "apply/request.h"
 #include "rpc/service.h"
 
@@ -36,7 +40,13 @@ class Kv {
   void after_barrier(rpc::UnaryCall call, RequestType type, Read read);
   void range_now(rpc::UnaryCall call, const apply::RangeRequest& request);
   void txn_now(rpc::UnaryCall call, apply::TxnRequest request);
-  void propose(rpc::UnaryCall call, RequestType type, node::RequestKind kind);
+  struct Write {
+    std::string_view key;
+    WriteCost cost;
+  };
+  // Without `write`, the proposal does not wait for the client's window.
+  void propose(rpc::UnaryCall call, RequestType type, node::RequestKind kind,
+               const std::optional<Write>& write = {});
   void wait_for_compaction(rpc::UnaryCall call, Result<base::Rope> response);
 
   Context& context_;

@@ -6,17 +6,29 @@
 
 namespace etcd::api {
 
-Lane::Lane(rpc::Loop& loop, node::Node& node, const Options& options, const WatchMetrics& metrics)
+Lane::Lane(rpc::Loop& loop, node::Node& node, const Options& options, const WatchMetrics& metrics,
+           WriteWindows& windows, std::size_t number)
     : loop_(loop),
       node_(node),
       hub_(loop, node, metrics),
       proposer_(node.make_proposer()),
-      leases_(node.make_lease_questions([&loop](rpc::Loop::Task answers) { loop.post(std::move(answers)); }), node, options, loop),
+      writes_({.windows = windows,
+               .lane = number,
+               .proposer = *proposer_,
+               .clock = loop.clock(),
+               .timeout = std::chrono::nanoseconds(options.request_timeout_ns),
+               .status = [this]() -> const node::NodeStatus& { return status(); },
+               .wake = [&loop] { loop.post([] {}); }}),
+      busy_keys_(number),
+      leases_(node.make_lease_questions(
+                  [&loop](rpc::Loop::Task answers) { loop.post(std::move(answers)); }),
+              node, options, loop),
       users_(node.auth_views()) {
   loop_.at_end_of_pass([this] { end_pass(); });
 }
 
 void Lane::end_pass() {
+  if (writes_.has_waiting()) loop_.timers().start(writes_timer_, writes_.serve().count());
   proposer_->submit();
   leases_.submit();
   ask_for_readers();
@@ -50,9 +62,13 @@ apply::ResponseHeader Lane::header() {
   return {.cluster = now.cluster_id, .member = now.member_id, .revision = {}, .term = now.term};
 }
 
-Lanes::Lanes(const std::vector<rpc::Loop*>& loops, node::Node& node, const Options& options, const WatchMetrics& metrics) {
-  CHECK(!loops.empty());
-  for (rpc::Loop* loop : loops) lanes_.push_back(std::make_unique<Lane>(*loop, node, options, metrics));
+Lanes::Lanes(const std::vector<rpc::Loop*>& loops, node::Node& node, const Options& options,
+             const WatchMetrics& metrics)
+    : windows_(loops.size()), read_turns_(options.read_elsewhere, loops.at(0)->clock()) {
+  for (rpc::Loop* loop : loops) {
+    lanes_.push_back(
+        std::make_unique<Lane>(*loop, node, options, metrics, windows_, lanes_.size()));
+  }
 }
 
 Lane& Lanes::here() {

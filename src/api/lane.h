@@ -3,6 +3,7 @@
 // Owner of a Lane: its loop's thread. Lanes is built before the loops run and finds the lane of the thread that asks.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -11,8 +12,12 @@
 #include <vector>
 
 #include "api/auth/caller.h"
+#include "api/busy_keys.h"
+#include "api/client_slots.h"
 #include "api/leader_leases.h"
 #include "api/loop_hub.h"
+#include "api/read_turns.h"
+#include "api/write_queues.h"
 #include "apply/response.h"
 #include "auth/view_cell.h"
 #include "base/metrics.h"
@@ -25,14 +30,28 @@ class Lane {
  public:
   using AfterBarrier = base::UniqueFunction<void(const Status&)>;
 
-  Lane(rpc::Loop& loop, node::Node& node, const Options& options, const WatchMetrics& metrics);
+  // `number` is below windows.lanes().
+  Lane(rpc::Loop& loop, node::Node& node, const Options& options, const WatchMetrics& metrics,
+       WriteWindows& windows, std::size_t number);
 
   rpc::Loop& loop() { return loop_; }
   watch::Hub& hub() { return hub_.hub(); }
-  // Gathers; the loop hands over at the end of the pass.
+  // Returns when the hub's current or last step began.
+  std::chrono::nanoseconds hub_step_began() const { return hub_.step_began(); }
+  // Proposes a client's write once its window has room. See WriteQueues::write().
+  void write(const rpc::Origin& origin, std::int64_t cost, node::Proposal proposal) {
+    writes_.write(origin, cost, std::move(proposal), now());
+  }
+  // Notes that the call waits for the log or for the apply thread, although it does not write.
+  void note_active(const rpc::CallInfo& call) { writes_.note_active(call.client(), now()); }
+  void note_keys(const rpc::CallInfo& call, const KeyUse& use) {
+    busy_keys_.note(call, use, now());
+  }
+  const BusyKeys& busy_keys() const { return busy_keys_; }
+  // For proposals that no window holds up. Gathers; the loop hands over at the end of the pass.
   void propose(node::Proposal proposal) { proposer_->propose(std::move(proposal)); }
   // Likewise.
-  node::LeaseQuestions& leases() { return leases_; }
+  LeaderLeases& leases() { return leases_; }
   // Calls back on this loop, not at once, when the node's newest view is linearizable as of now, or with the error of node.read_barrier(). All who ask in
   // one pass are one reader to the node.
   void read_barrier(AfterBarrier done) { readers_.push_back(std::move(done)); }
@@ -54,8 +73,12 @@ class Lane {
   };
   RequestCounts unary_counts;
   RequestCounts stream_counts;
+  // The apply thread copies these lists, so a flood of them would delay all writes and renewals.
+  ClientSlots lease_lists{1};
+  ClientSlots lease_key_lists{8};
 
  private:
+  std::chrono::nanoseconds now() const { return std::chrono::nanoseconds(loop_.now_ns()); }
   void end_pass();
   void ask_for_readers();
 
@@ -63,6 +86,9 @@ class Lane {
   node::Node& node_;
   LoopHub hub_;
   std::unique_ptr<node::Proposer> proposer_;
+  WriteQueues writes_;
+  rpc::Timer writes_timer_{[] {}};  // It only causes a pass, at whose end the queues are served.
+  BusyKeys busy_keys_;
   LeaderLeases leases_;
   std::vector<AfterBarrier> readers_;  // of this pass
   auth::ViewReader users_;
@@ -82,8 +108,11 @@ class Lanes {
   Lane& here();
   Lane& first() { return *lanes_.front(); }
   const std::vector<std::unique_ptr<Lane>>& all() const { return lanes_; }
+  ReadTurns& read_turns() { return read_turns_; }
 
  private:
+  WriteWindows windows_;
+  ReadTurns read_turns_;
   std::vector<std::unique_ptr<Lane>> lanes_;
 };
 

@@ -18,19 +18,24 @@ node::LeaseDescription renewed_for(std::int64_t ttl_s) { return {.left_s = ttl_s
 LeaderLeases::LeaderLeases(std::unique_ptr<node::LeaseQuestions> here, node::Node& node, const Options& options, rpc::Loop& loop)
     : here_(std::move(here)), node_(node), options_(options), loop_(loop), timer_([this] { look_again(); }) {}
 
-void LeaderLeases::renew(LeaseId id, base::UniqueFunction<void(Result<std::int64_t>)> done) {
+void LeaderLeases::renew(const rpc::Client& client, LeaseId id,
+                         base::UniqueFunction<void(Result<std::int64_t>)> done) {
   const std::int64_t deadline_ns = loop_.now_ns() + options_.request_timeout_ns;
-  here_->renew(id, [this, id, deadline_ns, done = std::move(done)](const Result<std::int64_t>& ttl_s) mutable {
+  here_->renew(id, [this, client = client.id, id, deadline_ns,
+                    done = std::move(done)](const Result<std::int64_t>& ttl_s) mutable {
     if (!is_for_leader(ttl_s)) return done(ttl_s);  // by far the most
     auto renewed = [done = std::move(done)](const Result<node::LeaseDescription>& lease) mutable {
       lease ? done(lease->left_s) : done(fail(lease.error()));
     };
-    ask_leader(std::make_shared<Question>(Question{id, {}, deadline_ns, std::move(renewed)}));
+    ask_leader(
+        std::make_shared<Question>(Question{client, id, {}, deadline_ns, std::move(renewed)}));
   });
 }
 
-void LeaderLeases::describe(LeaseId id, Keys keys, base::UniqueFunction<void(Result<node::LeaseDescription>)> done) {
-  ask_here(std::make_shared<Question>(Question{id, keys, loop_.now_ns() + options_.request_timeout_ns, std::move(done)}));
+void LeaderLeases::describe(const rpc::Client& client, LeaseId id, Keys keys,
+                            base::UniqueFunction<void(Result<node::LeaseDescription>)> done) {
+  ask_here(std::make_shared<Question>(Question{
+      client.id, id, keys, loop_.now_ns() + options_.request_timeout_ns, std::move(done)}));
 }
 
 void LeaderLeases::ask_here(const SharedQuestion& question) {
@@ -48,7 +53,7 @@ void LeaderLeases::on_own_answer(const SharedQuestion& question, Result<node::Le
 }
 
 void LeaderLeases::ask_leader(const SharedQuestion& question) {
-  waiting_.push_back(question);
+  waiting_.push(question->client, question);
   send_waiting();
 }
 
@@ -62,9 +67,8 @@ void LeaderLeases::send_waiting() {
   const auto view = node_.cluster();
   const cluster::Member* const leader = status.leader == status.member_id ? nullptr : view->find(status.leader);
   const auto is_late = [&](const SharedQuestion& question) { return loop_.now_ns() >= question->deadline_ns; };
-  while (!waiting_.empty() && (with_leader_.size() < places_ || is_late(waiting_.front()))) {
-    const SharedQuestion question = std::move(waiting_.front());
-    waiting_.pop_front();
+  while (!waiting_.empty() && with_leader_.size() < places_) {
+    const SharedQuestion question = *waiting_.pop();
     leader != nullptr && !is_late(question) ? send(question, *leader) : ask_again_later(question);
   }
 }
@@ -111,6 +115,12 @@ void LeaderLeases::start_timer() {
 }
 
 void LeaderLeases::look_again() {
+  const auto is_late = [&](const auto& question) {
+    return loop_.now_ns() >= question->deadline_ns;
+  };
+  for (const SharedQuestion& question : waiting_.take_while(is_late)) {
+    question->done(fail(Errc::kTimeout));
+  }
   send_waiting();
   for (const SharedQuestion& question : std::exchange(again_, {})) ask_here(question);
   if (!with_leader_.empty()) start_timer();

@@ -17,37 +17,48 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string_view>
 #include <vector>
 
+#include "api/fair_queue.h"
 #include "api/options.h"
 #include "node/node.h"
+#include "rpc/client.h"
 #include "rpc/loop.h"
 
 namespace etcd::api {
 
-class LeaderLeases : public node::LeaseQuestions {
+// Its functions are those of node::LeaseQuestions. Questions that wait take turns by `client`.
+class LeaderLeases {
  public:
+  using Keys = node::LeaseQuestions::Keys;
+  using JudgeKey = node::LeaseQuestions::JudgeKey;
+
   // `here`: this member's own. All must outlive it.
   LeaderLeases(std::unique_ptr<node::LeaseQuestions> here, node::Node& node, const Options& options, rpc::Loop& loop);
 
-  void renew(LeaseId id, base::UniqueFunction<void(Result<std::int64_t>)> done) override;
-  void describe(LeaseId id, Keys keys, base::UniqueFunction<void(Result<node::LeaseDescription>)> done) override;
-  void judge_keys(std::optional<LeaseId> lease, JudgeKey judge, base::UniqueFunction<void(Status)> done) override {
+  void renew(const rpc::Client& client, LeaseId id,
+             base::UniqueFunction<void(Result<std::int64_t>)> done);
+  void describe(const rpc::Client& client, LeaseId id, Keys keys,
+                base::UniqueFunction<void(Result<node::LeaseDescription>)> done);
+  void judge_keys(std::optional<LeaseId> lease, JudgeKey judge,
+                  base::UniqueFunction<void(Status)> done) {
     here_->judge_keys(lease, std::move(judge), std::move(done));
   }
-  void list(base::UniqueFunction<void(Result<std::vector<LeaseId>>)> done) override { here_->list(std::move(done)); }
-  void submit() override { here_->submit(); }
+  void list(base::UniqueFunction<void(Result<std::vector<LeaseId>>)> done) {
+    here_->list(std::move(done));
+  }
+  void submit() { here_->submit(); }
 
  private:
   static constexpr std::size_t kFirstPlaces = 16;
   static constexpr std::size_t kMostPlaces = 32;
 
   struct Question {
+    std::uint64_t client;
     LeaseId id;
     std::optional<Keys> keys;  // none: a renewal, after which as much is left as was granted
     std::int64_t deadline_ns = 0;
@@ -75,7 +86,8 @@ class LeaderLeases : public node::LeaseQuestions {
   node::Node& node_;
   const Options& options_;
   rpc::Loop& loop_;
-  std::deque<SharedQuestion> waiting_;  // for a place among those that are with the leader
+  FairQueue<std::uint64_t, SharedQuestion>
+      waiting_;                         // for a place among those that are with the leader
   MemberId leader_;                     // whom they were put to
   std::map<std::uint64_t, SharedQuestion> with_leader_;
   std::size_t places_ = kFirstPlaces;  // how many may be there

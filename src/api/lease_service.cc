@@ -10,6 +10,7 @@
 #include "api/lease_ids.h"
 #include "api/lease_messages.h"
 #include "api/messages.h"
+#include "api/write_cost.h"
 #include "apply/check.h"
 #include "apply/request.h"
 
@@ -70,11 +71,17 @@ void LeaseService::propose(rpc::UnaryCall call, RequestType type, node::RequestK
   auto who = callers_.identity(call.info());
   if (!who) return replies_.refuse(std::move(call), who.error());
   const std::int64_t deadline_ns = call.info().deadline_ns;
+  const rpc::Origin& origin = call.info().origin;
+  const std::int64_t cost = write_cost(request.size());
   auto done = [this, type, call = std::move(call)](Result<base::Rope> response) mutable {
     replies_.answer(std::move(call), type, std::move(response));
   };
-  context_.lanes.here().propose(
-      {.kind = kind, .request = std::move(request), .deadline_ns = deadline_ns, .done = std::move(done), .who = std::move(*who)});
+  context_.lanes.here().write(origin, cost,
+                              {.kind = kind,
+                               .request = std::move(request),
+                               .deadline_ns = deadline_ns,
+                               .done = std::move(done),
+                               .who = std::move(*who)});
 }
 
 // A lease that is not there is no error.
@@ -85,15 +92,33 @@ void LeaseService::time_to_live(rpc::UnaryCall call) {
     return replies_.refuse(std::move(call), admitted.error());
   }
   using Keys = node::LeaseQuestions::Keys;
-  auto done = [this, id = request->id, call = std::move(call)](Result<node::LeaseDescription> lease) mutable {
-    if (!lease && lease.error().code == Errc::kLeaseNotFound) lease = node::LeaseDescription{.left_s = -1, .granted_s = 0, .keys = {}};
+  Lane& lane = context_.lanes.here();
+  lane.note_active(call.info());
+  if (!request->keys) return describe(std::move(call), request->id, Keys::kLeaveOut);
+  const std::uint64_t client = call.info().client().id;
+  lane.lease_key_lists.take(client, [this, id = request->id, call = std::move(call)]() mutable {
+    if (call.is_cancelled()) return false;
+    describe(std::move(call), id, Keys::kInclude);
+    return true;
+  });
+}
+
+void LeaseService::describe(rpc::UnaryCall call, LeaseId id, node::LeaseQuestions::Keys keys) {
+  const rpc::Client& client = call.info().client();
+  auto done = [this, id, keys,
+               call = std::move(call)](Result<node::LeaseDescription> lease) mutable {
+    if (keys == node::LeaseQuestions::Keys::kInclude) {
+      context_.lanes.here().lease_key_lists.give_back(call.info().client().id);
+    }
+    if (!lease && lease.error().code == Errc::kLeaseNotFound)
+      lease = node::LeaseDescription{.left_s = -1, .granted_s = 0, .keys = {}};
     if (!lease) return replies_.answer(std::move(call), RequestType::kOther, fail(lease.error()));
     if (const Status may = callers_.check_lease_keys(call.info(), lease->keys, auth::Access::Kind::kRead); !may) {
       return replies_.answer(std::move(call), RequestType::kOther, fail(may.error()));
     }
     replies_.answer(std::move(call), RequestType::kOther, encode_lease_time_to_live(header_now(context_), id, *lease));
   };
-  context_.lanes.here().leases().describe(request->id, request->keys ? Keys::kInclude : Keys::kLeaveOut, std::move(done));
+  context_.lanes.here().leases().describe(client, id, keys, std::move(done));
 }
 
 void LeaseService::leases(rpc::UnaryCall call) {
@@ -104,13 +129,23 @@ void LeaseService::leases(rpc::UnaryCall call) {
     return replies_.refuse(std::move(call), admitted.error());
   }
   const rpc::CallInfo& info = call.info();
-  callers_.check_lease(info, std::nullopt, auth::Access::Kind::kRead, [this, call = std::move(call)](const Status& may) mutable {
-    may ? list(std::move(call)) : replies_.answer(std::move(call), RequestType::kOther, fail(may.error()));
-  });
+  callers_.check_lease(
+      info, std::nullopt, auth::Access::Kind::kRead,
+      [this, call = std::move(call)](const Status& may) mutable {
+        if (!may) return replies_.answer(std::move(call), RequestType::kOther, fail(may.error()));
+        const std::uint64_t client = call.info().client().id;
+        context_.lanes.here().lease_lists.take(client, [this, call = std::move(call)]() mutable {
+          if (call.is_cancelled()) return false;
+          list(std::move(call));
+          return true;
+        });
+      });
 }
 
 void LeaseService::list(rpc::UnaryCall call) {
-  context_.lanes.here().leases().list([this, call = std::move(call)](Result<std::vector<LeaseId>> all) mutable {
+  context_.lanes.here().leases().list([this, call = std::move(call)](
+                                          Result<std::vector<LeaseId>> all) mutable {
+    context_.lanes.here().lease_lists.give_back(call.info().client().id);
     if (!all) return replies_.answer(std::move(call), RequestType::kOther, fail(all.error()));
     replies_.answer(std::move(call), RequestType::kOther, encode_lease_leases(header_now(context_), *all));
   });

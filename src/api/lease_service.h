@@ -30,6 +30,7 @@ class LeaseService {
   void keep_alive(rpc::StreamCall call);
 
  private:
+  void describe(rpc::UnaryCall call, LeaseId id, node::LeaseQuestions::Keys keys);
   void list(rpc::UnaryCall call);
   void propose(rpc::UnaryCall call, RequestType type, node::RequestKind kind, base::SharedBytes request);
 

@@ -25,17 +25,6 @@ std::int64_t most_keys(const mvcc::RangeOptions& options) {
   return options.limit > 0 && cut_by_key && !bounded && !options.count_only ? options.limit : std::numeric_limits<std::int64_t>::max();
 }
 
-// How many keys the range looks at, `limit` if that is fewer. To count them at an older revision may mean to look at all of them, however few are asked for.
-std::int64_t keys_read(const mvcc::ReadView& view, const mvcc::RangeOptions& options, std::int64_t limit) {
-  if (options.range_end.empty()) return std::min<std::int64_t>(limit, 1);
-  const Revision at = options.revision <= Revision(0) ? view.revision() : options.revision;
-  if (at > view.revision() || at < view.compact_revision()) return 0;
-  const auto range = mvcc::KeyRange::of(options.key, options.range_end);
-  const std::int64_t counted = view.index().keys_counted(range, at, limit);
-  if (counted == limit || options.count_only) return counted;
-  return std::max(counted, std::min({limit, most_keys(options), view.index().count(range, at)}));
-}
-
 // An answer that says when it has left or was given up, and when that takes long.
 class WatchedAnswer final : public base::RopeSource {
  public:
@@ -123,6 +112,22 @@ LongReads::LongReads(Context& context, Callers& callers, const Replies& replies)
     : context_(context), callers_(callers), replies_(replies) {}
 LongReads::~LongReads() = default;
 
+// To count keys at an older revision may mean to look at all of them, however few are asked for.
+std::int64_t keys_read(const mvcc::ReadView& view, const mvcc::RangeOptions& options,
+                       std::int64_t limit) {
+  if (options.range_end.empty()) return std::min<std::int64_t>(limit, 1);
+  const Revision at = options.revision <= Revision(0) ? view.revision() : options.revision;
+  if (at > view.revision() || at < view.compact_revision()) return 0;
+  const auto range = mvcc::KeyRange::of(options.key, options.range_end);
+  const std::int64_t counted = view.index().keys_counted(range, at, limit);
+  if (counted == limit || options.count_only) return counted;
+  return std::max(counted, std::min({limit, most_keys(options), view.index().count(range, at)}));
+}
+
+std::int64_t keys_read(const mvcc::RangeOptions& options, std::int64_t count) {
+  return options.count_only ? 1 : std::min(count, most_keys(options));
+}
+
 bool is_long(const Context& context, const mvcc::ReadView& view, const mvcc::RangeOptions& options) {
   const bool is_newest = options.revision <= Revision(0) || options.revision == view.revision();
   if (!context.options.read_elsewhere || (is_newest && most_keys(options) <= LongReads::kKeysOnLoop)) return false;
@@ -168,7 +173,7 @@ void LongReads::start(Read& read) {
     std::visit([&](auto& job) { job.result = fail(may.error()); }, read.job);
     return read.loop.post([this, &read] { finish(read); });
   }
-  context_.options.read_elsewhere([this, &read] {
+  context_.lanes.read_turns().run(read.call.info().origin.account, [this, &read] {
     // Nobody waits for what was cancelled, but its turn has to end.
     if (!read.call.is_cancelled()) carry_out(read);
     read.loop.post([this, &read] { finish(read); });
@@ -215,6 +220,8 @@ void LongReads::finish(Read& read) {
 void LongReads::answer(Read& read, RangeJob& job) {
   if (!job.result) return reply(read, RequestType::kRange, fail(job.result.error()), 0);
   const std::int64_t count = job.result->count;
+  const std::int64_t keys = keys_read(apply::range_options(job.request), count);
+  context_.lanes.here().note_keys(read.call.info(), {job.request.key, keys, job.bytes});
   if (job.bytes < LargeRange::kLargeBytes) return reply(read, RequestType::kRange, apply::encode_range_response(read.header, *job.result), count);
   auto large = std::make_unique<LargeRange>(read.header, std::move(read.view), std::move(*job.result), job.bytes, read.loop);
   reply(read, RequestType::kRange, base::Rope(std::move(large)), count);
@@ -223,6 +230,8 @@ void LongReads::answer(Read& read, RangeJob& job) {
 void LongReads::answer(Read& read, TxnJob& job) {
   context_.metrics.count(job.counts);
   if (!job.result) return reply(read, RequestType::kReadonlyTxn, fail(job.result.error()), 0);
+  context_.lanes.here().note_keys(
+      read.call.info(), {first_key_of(job.request), kKeysOnLoop, job.result->response.size()});
   reply(read, RequestType::kReadonlyTxn, std::move(job.result->response), job.result->succeeded ? 1 : 0);
 }
 

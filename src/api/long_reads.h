@@ -1,9 +1,11 @@
-// LongReads: Ranges, and transactions that only read, over so many keys that they would hold up their loop. They are read on a thread of their own, and of
-// each connection one at a time: the next begins when the answer of the one before has left. So a client that asks for much and reads little holds no more
-// than one. If that takes long, the next begins nevertheless: behind a proxy several clients share
-// a connection, and one that is slow must not hold up the others.
+// LongReads: Ranges, and transactions that only read, over so many keys that they would hold up
+// their loop. They are read on the read threads (read_turns.h), and of each connection one at a
+// time: the next begins when the answer of the one before has left. So a client that asks for much
+// and reads little holds no more than one. If that takes long, the next begins nevertheless: behind
+// a proxy several clients share a connection, and one that is slow must not hold up the others.
 //
-// Called on the loops; the reading runs where Options::read_elsewhere has it run. Invariant: whoever is in a line is started once, in order.
+// Called on the loops; the reading runs where Options::read_elsewhere has it run. Invariant:
+// whoever is in a line is started once, in order.
 #pragma once
 
 #include <deque>
@@ -82,6 +84,12 @@ class LongReads {
   // reads stays while it has slow answers.
   std::map<Peer, Line> lines_;
 };
+
+// Returns how many keys the range looks at, or `limit` if that is fewer.
+std::int64_t keys_read(const mvcc::ReadView& view, const mvcc::RangeOptions& options,
+                       std::int64_t limit);
+// Returns about how many keys a range has looked at that has counted `count`.
+std::int64_t keys_read(const mvcc::RangeOptions& options, std::int64_t count);
 
 // Whether a range has, or counts, so many keys that it would hold up its loop, and there is a thread for it: Options::read_elsewhere.
 bool is_long(const Context& context, const mvcc::ReadView& view, const mvcc::RangeOptions& options);

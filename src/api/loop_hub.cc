@@ -63,6 +63,7 @@ void LoopHub::step() {
   const std::uint64_t told_before = hub_.told();
   const std::uint64_t bytes_before = hub_.told_bytes();
   const std::int64_t began_ns = loop_.clock().monotonic_ns();
+  step_began_ = std::chrono::nanoseconds(began_ns);
   if (hub_.step(pace_.next(node_.view()->revision(), began_ns))) wake();
   const std::int64_t ended_ns = loop_.clock().monotonic_ns();
   pace_.ended(ended_ns, hub_.told_bytes() - bytes_before, hub_.has_history());

@@ -3,6 +3,7 @@
 // Owner: the loop's Lane. Steps of the hub are tasks of the loop, one at a time: between two of them the loop serves its connections.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 
 #include "base/metrics.h"
@@ -35,6 +36,7 @@ class LoopHub : private watch::Host {
   LoopHub& operator=(const LoopHub&) = delete;
 
   watch::Hub& hub() { return hub_; }
+  std::chrono::nanoseconds step_began() const { return step_began_; }
 
  private:
   mvcc::ReadViewRef view() override { return node_.view(); }
@@ -48,6 +50,7 @@ class LoopHub : private watch::Host {
   const WatchMetrics& metrics_;
   watch::Hub hub_;
   bool is_scheduled_ = false;
+  std::chrono::nanoseconds step_began_{0};
   watch::Pace pace_;
   rpc::Timer pause_;  // until the next slice of history
   node::ViewSignal signal_;

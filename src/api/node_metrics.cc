@@ -30,7 +30,8 @@ NodeMetrics::NodeMetrics(Context& context, base::Metrics& metrics)
       sample_(std::make_shared<Sample>()),
       space_(context, metrics),
       serving_(metrics,
-               context.options.extensive_metrics ? handling_buckets() : std::vector<double>()) {
+               context.options.extensive_metrics ? handling_buckets() : std::vector<double>()),
+      clients_(metrics) {
   add_server_series();
   add_node_series();
   add_read_index_series();
@@ -132,7 +133,9 @@ void NodeMetrics::add_log_series() {
 
 void NodeMetrics::observe(const rpc::Server& server) {
   const std::lock_guard lock(mutex_);
-  if (!std::exchange(has_server_, true)) {
+  if (server_ == nullptr) {
+    server_ = &server;
+    measure_passes();
     counter("etcd_network_client_grpc_received_bytes_total", "The total number of bytes received from grpc clients.",
             [](const Sample& s) { return s.bytes_received; });
     counter("etcd_network_client_grpc_sent_bytes_total", "The total number of bytes sent to grpc clients.",
@@ -141,12 +144,33 @@ void NodeMetrics::observe(const rpc::Server& server) {
   serving_.observe(server);
 }
 
+// The server has added its hooks already, so a pass includes the writing of its output.
+void NodeMetrics::measure_passes() {
+  const base::Histogram passes = metrics_.histogram(
+      "etcdpp_loop_pass_seconds",
+      "How long a pass of an event loop takes. A request may wait that long in its socket.",
+      base::exponential_buckets(0.00025, 2, 14));
+  for (const auto& lane : context_.lanes.all()) {
+    lane->loop().at_flush([passes, &loop = lane->loop()] {
+      passes.observe(static_cast<double>(loop.clock().monotonic_ns() - loop.now_ns()) * 1e-9);
+    });
+  }
+}
+
+void NodeMetrics::update_clients() {
+  if (server_ == nullptr) return;
+  const rpc::ClientsUsage usage = server_->clients();
+  if (!context_.node.auth_view()->enabled()) clients_.name_busy_clients(usage);
+  clients_.update(usage);
+}
+
 std::vector<double> handling_buckets() { return {0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10}; }
 
 std::string NodeMetrics::text() {
   const std::lock_guard lock(mutex_);
   take_sample();
   space_.update();
+  update_clients();
   update_cluster_version();
   if (auto cluster = context_.node.cluster(); cluster != cluster_) {
     cluster_ = std::move(cluster);

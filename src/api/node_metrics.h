@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "api/client_metrics.h"
 #include "api/context.h"
 #include "api/serving_metrics.h"
 #include "api/space_metrics.h"
@@ -38,6 +39,8 @@ class NodeMetrics {
   void gauge(const char* name, const char* help, std::function<double(const Sample&)> read);
   void counter(const char* name, const char* help, std::function<double(const Sample&)> read);
   void take_sample();
+  void measure_passes();
+  void update_clients();
   void update_cluster_version();
   void update_known_peers();
   void update_alarms();
@@ -48,7 +51,8 @@ class NodeMetrics {
   std::shared_ptr<Sample> sample_;
   SpaceMetrics space_;
   ServingMetrics serving_;
-  bool has_server_ = false;
+  ClientMetrics clients_;
+  const rpc::Server* server_ = nullptr;
   std::string cluster_version_;
   std::set<node::Alarm> raised_;  // alarms that any text has shown
   std::shared_ptr<const node::ClusterView> cluster_;  // as the last text showed it

@@ -48,7 +48,7 @@ struct PeerAccess {
   std::function<void(PeerQuestion question, std::function<void(Result<PeerAnswer>)> done)> ask = {};
 };
 
-// Runs a job on a thread of its kind, after the jobs given before it, until the Api is destroyed.
+// Runs a job on a thread of its kind, oldest job first, until the Api is destroyed.
 using RunElsewhere = std::function<void(base::UniqueFunction<void()> job)>;
 
 struct Options {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/errors.h"
+#include "api/large_range.h"
 #include "api/long_reads.h"
 #include "apply/check.h"
 #include "apply/read_only.h"
@@ -15,6 +16,7 @@
 #include "base/wire.h"
 #include "mvcc/key_value.h"
 #include "mvcc/range.h"
+#include "rpc/turns.h"
 
 namespace etcd::api {
 
@@ -56,13 +58,19 @@ class Streamer : public std::enable_shared_from_this<Streamer> {
         left_(request.limit > 0 ? request.limit : std::numeric_limits<std::int64_t>::max()) {}
 
   void start() {
-    call_.set_events({.on_writable = [self = shared_from_this()] { self->next_chunk(); }});
+    call_.set_events({.on_writable = [self = shared_from_this()] { self->continue_in_turn(); }});
     if (request_.serializable || context_.node.view_is_linearizable()) return next_chunk();
-    context_.lanes.here().read_barrier(
-        [self = shared_from_this()](const Status& barrier) { barrier ? self->next_chunk() : self->end(barrier.error()); });
+    context_.lanes.here().note_active(call_.info());
+    context_.lanes.here().read_barrier([self = shared_from_this()](const Status& barrier) {
+      barrier ? self->continue_in_turn() : self->end(barrier.error());
+    });
   }
 
  private:
+  void continue_in_turn() {
+    call_.info().origin.turns->run([self = shared_from_this()] { self->next_chunk(); });
+  }
+
   // One in each pass of the loop, until the range is at its end or the client does not read.
   void next_chunk() {
     if (call_.is_cancelled()) return finish({});
@@ -74,11 +82,14 @@ class Streamer : public std::enable_shared_from_this<Streamer> {
     const mvcc::RangeOptions chunk = next_options();
     if (!is_long(context_, *view_, chunk)) return send(read(chunk));
     // Weak, since a job that never runs must not hold the view.
-    context_.options.read_elsewhere([weak = weak_from_this(), chunk, &loop = context_.lanes.here().loop()] {
-      const auto self = weak.lock();
-      if (self == nullptr) return;
-      loop.post([self, result = self->read(chunk)]() mutable { self->send(std::move(result)); });
-    });
+    context_.lanes.read_turns().run(
+        call_.info().origin.account,
+        [weak = weak_from_this(), chunk, &loop = context_.lanes.here().loop()] {
+          const auto self = weak.lock();
+          if (self == nullptr) return;
+          loop.post(
+              [self, result = self->read(chunk)]() mutable { self->send(std::move(result)); });
+        });
   }
 
   mvcc::RangeOptions next_options() const {
@@ -102,6 +113,8 @@ class Streamer : public std::enable_shared_from_this<Streamer> {
   void send(Result<mvcc::RangeResult> chunk) {
     if (!chunk) return end(chunk.error());
     const auto keys = static_cast<std::int64_t>(chunk->kvs.size());
+    context_.lanes.here().note_keys(call_.info(),
+                                    {request_.key, keys, LargeRange::bytes_of(*chunk)});
     left_ -= keys;
     if (!chunk->more || left_ == 0) return send_last(std::move(*chunk));
     sent_ += keys;
@@ -111,7 +124,8 @@ class Streamer : public std::enable_shared_from_this<Streamer> {
     base::Rope message = encode_chunk(*chunk);
     view_ = {};
     chunk_limit_ = std::min(next_chunk_limit(chunk_limit_, message.size(), context_.options.max_request_bytes), LongReads::kKeysOnLoop);
-    if (call_.send(wrap(std::move(message)))) context_.lanes.here().loop().post([self = shared_from_this()] { self->next_chunk(); });
+    if (call_.send(wrap(std::move(message))))
+      context_.lanes.here().loop().post([self = shared_from_this()] { self->continue_in_turn(); });
   }
 
   void send_last(mvcc::RangeResult chunk) {

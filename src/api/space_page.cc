@@ -2,7 +2,6 @@
 
 #include <string>
 
-#include "api/errors.h"
 #include "mvcc/space_report.h"
 
 namespace etcd::api {
@@ -14,25 +13,9 @@ std::string parameter(const rpc::HttpRequest& request, std::string_view name) {
   return values.empty() ? std::string() : values.front();
 }
 
-// As for a gRPC call, the token names the user. Without a token, the certificate does.
-Status check_admin(const Context& context, const Callers& callers,
-                   const rpc::HttpRequest& request) {
-  const std::string token = request.header("authorization");
-  rpc::CallInfo call;
-  call.peer = request.peer;
-  const auto certified = certificate_user(call, context.options);
-  if (token.empty() && certified) return context.node.auth_view()->check_admin({*certified, 0});
-  return callers.check_admin(token);
-}
-
 }  // namespace
 
-rpc::HttpResponse space_page(const Context& context, const Callers& callers,
-                             const rpc::HttpRequest& request) {
-  if (request.method != "GET") return rpc::method_not_allowed("GET");
-  if (const Status may = check_admin(context, callers, request); !may) {
-    return rpc::plain_error(403, text_of(may.error()));
-  }
+rpc::HttpResponse space_page(const Context& context, const rpc::HttpRequest& request) {
   const std::string prefix = parameter(request, "prefix");
   const std::string format = parameter(request, "format");
   if (!format.empty() && format != "json" && format != "text") {

@@ -2,8 +2,10 @@
 
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "api/errors.h"
+#include "api/watches_page.h"
 
 namespace etcd::api {
 
@@ -27,6 +29,12 @@ WatchService::WatchService(Context& context, Gate& gate, Callers& callers) : con
 
 void WatchService::register_methods(Methods& methods) {
   methods.add("etcdserverpb.Watch", "Watch", Rule::kByKeys, [this](rpc::StreamCall call) { watch(std::move(call)); });
+}
+
+void WatchService::report(base::UniqueFunction<void(std::string)> done) {
+  std::vector<WatchLane*> lanes;
+  for (auto& [lane, watch_lane] : lanes_) lanes.push_back(&watch_lane);
+  collect_watches(std::move(lanes), std::move(done));
 }
 
 void WatchService::watch(rpc::StreamCall call) {

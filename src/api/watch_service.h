@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <string>
 
 #include "api/context.h"
 #include "api/gate.h"
@@ -18,6 +19,8 @@ class WatchService {
 
   void register_methods(Methods& methods);
   void watch(rpc::StreamCall call);
+  // Makes the JSON of /debug/watches, and calls `done` with it on one of the loops. Any thread.
+  void report(base::UniqueFunction<void(std::string)> done);
   // The node is stopping: ends all streams. Any thread.
   void stop() { streams_.stop(); }
 

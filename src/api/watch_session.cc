@@ -1,11 +1,13 @@
 #include "api/watch_session.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "api/errors.h"
 #include "apply/response.h"
 #include "base/failpoint.h"
 #include "rpc/message_reader.h"
+#include "rpc/turns.h"
 
 namespace etcd::api {
 
@@ -58,12 +60,33 @@ std::int64_t WatchLane::progress_interval_ns() {
   return progress_interval_ns_ + static_cast<std::int64_t>(rng_.below(static_cast<std::uint64_t>(progress_interval_ns_ / 10)));
 }
 
+void WatchLane::measure_delivery(rpc::TurnQueue& turns) {
+  if (++unmeasured_deliveries_ < kDeliveriesPerReading) return;
+  unmeasured_deliveries_ = 0;
+  const std::chrono::nanoseconds began = std::max(measured_until_, lane_.hub_step_began());
+  measured_until_ = std::chrono::nanoseconds(context_.clock.monotonic_ns());
+  turns.charge(rpc::Work::kEvents, measured_until_ - began);
+}
+
 WatchSession::WatchSession(WatchLane& lane, rpc::StreamCall call)
     : lane_(lane),
       call_(std::move(call)),
+      turns_(*call_.info().origin.turns),
+      number_(lane.next_session_number()),
       stream_(lane.lane().hub(), *this),
       progress_timer_([this] { tick(); }),
-      repeat_timer_([this] { repeat_progress(); }) {}
+      repeat_timer_([this] { repeat_progress(); }) {
+  lane_.sessions().emplace(number_, this);
+}
+
+WatchSession::~WatchSession() {
+  lane_.sessions().erase(number_);
+}
+
+bool WatchSession::has_stopped_reading() const {
+  const std::chrono::nanoseconds now(lane_.lane().loop().now_ns());
+  return full_since_ && now - *full_since_ > std::chrono::seconds(1);
+}
 
 void WatchSession::start(OpenStreams::Place place) {
   // Nothing is to be done when the client will ask no more: it still listens.
@@ -165,6 +188,7 @@ void WatchSession::tick() {
 bool WatchSession::on_events(const watch::Delivery& delivery) {
   const WatchAnswer answer{.id = delivery.id};
   delivery.fragment ? write_fragments(delivery.revision, answer, delivery.events) : write(delivery.revision, answer, &delivery.events);
+  lane_.measure_delivery(turns_);
   return takes_more();
 }
 
@@ -179,8 +203,10 @@ bool WatchSession::on_progress(watch::WatchId id, Revision revision) {
   return takes_more();
 }
 
+// If only the turn is over, flush() resumes the stream at the end of the pass.
 bool WatchSession::takes_more() {
-  is_stalled_ |= unsent_bytes() > kMaxUnsentBytes || is_finished_;
+  is_stalled_ |=
+      unsent_bytes() > kMaxUnsentBytes || is_finished_ || turns_.is_turn_over(rpc::Work::kEvents);
   return !is_stalled_;
 }
 
@@ -246,11 +272,13 @@ void WatchSession::flush() {
   is_to_be_flushed_ = false;
   if (batch_.empty()) return;
   FAILPOINT(beforeSendWatchResponse);
-  if (call_.send(std::exchange(batch_, {}))) resume();
+  if (call_.send(std::exchange(batch_, {}))) return resume();
+  if (!full_since_) full_since_ = std::chrono::nanoseconds(lane_.lane().loop().now_ns());
 }
 
 // Output has left, or did not fill the stream after all.
 void WatchSession::resume() {
+  full_since_.reset();
   if (is_finished_) return;
   if (std::exchange(is_stalled_, false)) stream_.sink_is_ready();
   if (owed_reads_ > 0) call_.read(std::exchange(owed_reads_, 0));

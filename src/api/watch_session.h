@@ -1,14 +1,20 @@
 // WatchSession: one Watch stream of one client. WatchLane: what the streams of one loop share.
 //
-// Requests come in, responses go out: those to requests at once, events when the hub steps. Both gather in one batch of messages that leaves at the
-// end of the loop's pass. A client that does not read is sent no more than kMaxUnsentBytes and one response: above that the hub holds its events
-// back, in the log where they are anyway, and its requests are not read.
+// Requests come in, responses go out: those to requests at once, events when the hub steps. Both
+// gather in one batch of messages that leaves at the end of the loop's pass. A client that does not
+// read is sent no more than kMaxUnsentBytes and one response: above that the hub holds its events
+// back, in the log where they are anyway, and its requests are not read. The hub also holds them
+// back until the next pass once the client has used its turn for events (rpc/turns.h).
 //
-// Owner of a session: the events of its call; it goes when the call is over. Everything on the loop's thread.
+// Owner of a session: the events of its call; it goes when the call is over. Everything on the
+// loop's thread.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -44,8 +50,16 @@ class WatchLane {
   // The time between two progress notices of one stream: a little longer for each, so that they don't all fall together.
   std::int64_t progress_interval_ns();
   std::string& scratch() { return scratch_; }
+  // Call this for each delivery of the hub. Reading the clock costs as much as a delivery, so the
+  // client of every kDeliveriesPerReading-th one pays for all since the last reading.
+  void measure_delivery(rpc::TurnQueue& turns);
+  // The sessions add and remove themselves. The key is a number that grows.
+  std::map<std::uint64_t, const WatchSession*>& sessions() { return sessions_; }
+  std::uint64_t next_session_number() { return ++sessions_made_; }
 
  private:
+  static constexpr int kDeliveriesPerReading = 61;  // a prime, so that no pattern escapes
+
   void flush();
 
   Context& context_;
@@ -53,6 +67,10 @@ class WatchLane {
   Lane& lane_;
   const std::int64_t progress_interval_ns_;
   base::Rng rng_;
+  std::map<std::uint64_t, const WatchSession*> sessions_;
+  std::uint64_t sessions_made_ = 0;
+  int unmeasured_deliveries_ = 0;
+  std::chrono::nanoseconds measured_until_{0};
   std::vector<std::shared_ptr<WatchSession>> to_flush_;
   std::vector<std::shared_ptr<WatchSession>> flushing_;
   std::string scratch_;
@@ -66,11 +84,18 @@ class WatchSession : private watch::Sink, public std::enable_shared_from_this<Wa
   static constexpr std::size_t kMaxUnsentBytes = 1024 * 1024;
 
   WatchSession(WatchLane& lane, rpc::StreamCall call);
+  ~WatchSession() override;
 
   // On the call's loop, from its handler. `place`: the call's.
   void start(OpenStreams::Place place);
   // Sends what has gathered.
   void flush();
+
+  const rpc::CallInfo& info() const { return call_.info(); }
+  const watch::Stream& stream() const { return stream_; }
+  std::size_t unsent_bytes() const { return batch_.size() + call_.queued_bytes(); }
+  // True if the stream's output has been full for more than a second.
+  bool has_stopped_reading() const;
 
  private:
   bool on_events(const watch::Delivery& delivery) override;
@@ -92,13 +117,14 @@ class WatchSession : private watch::Sink, public std::enable_shared_from_this<Wa
   void write_fragments(Revision revision, WatchAnswer answer, const watch::Payload& events);
   void write_part(Revision revision, const WatchAnswer& answer, const watch::Payload& events, std::size_t from, std::size_t to);
   bool begin_message(std::size_t bytes);
-  std::size_t unsent_bytes() const { return batch_.size() + call_.queued_bytes(); }
   bool takes_more();
   void resume();
   void finish(rpc::GrpcStatus status);
 
   WatchLane& lane_;
   rpc::StreamCall call_;
+  rpc::TurnQueue& turns_;
+  const std::uint64_t number_;
   watch::Stream stream_;
   // Of the watches that want progress notices.
   std::unordered_map<watch::WatchId, ProgressOnRead::Listening> listening_;
@@ -110,6 +136,7 @@ class WatchSession : private watch::Sink, public std::enable_shared_from_this<Wa
   std::int64_t repeat_until_ns_ = 0;
   Revision repeated_;  // the newest one that was told so
   std::uint32_t owed_reads_ = 0;  // messages that may be read once output has left
+  std::optional<std::chrono::nanoseconds> full_since_;
   bool is_to_be_flushed_ = false;
   bool is_stalled_ = false;  // the hub was told to wait
   bool is_finished_ = false;

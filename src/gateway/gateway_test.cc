@@ -135,7 +135,9 @@ struct World {
   rpc::testing::ManualClock clock;
   rpc::Loop loop{clock};
   std::deque<base::UniqueFunction<void()>> jobs;  // that the gateway has somebody else do
-  Gateway gateway{[this](base::UniqueFunction<void()> job) { jobs.push_back(std::move(job)); }};
+  Gateway gateway{[this](const rpc::Origin&, base::UniqueFunction<void()> job) {
+    jobs.push_back(std::move(job));
+  }};
   rpc::ServiceTable services;
   std::shared_ptr<rpc::Shard> shard;
   std::optional<rpc::H1Calls> calls;

@@ -113,7 +113,9 @@ void JsonCall::on_message(const base::Rope& message) {
   std::string bytes = message.flatten();
   if (run_elsewhere_ == nullptr || bytes.size() <= kBytesOnLoop) return tell(messages_.response.to_json(bytes));
   call_->pause();  // the end waits, too
-  (*run_elsewhere_)([this, client = client_, type = messages_.response, bytes = std::move(bytes), alive = std::weak_ptr(is_posted_)] {
+  (*run_elsewhere_)(client_.origin(), [this, client = client_, type = messages_.response,
+                                       bytes = std::move(bytes),
+                                       alive = std::weak_ptr(is_posted_)] {
     client.post([this, alive, json = type.to_json(bytes)]() mutable {
       if (alive.expired() || over_) return;
       tell(std::move(json));

@@ -20,8 +20,8 @@
 
 namespace etcd::gateway {
 
-// Runs a job on a thread that has time for it.
-using RunElsewhere = std::function<void(base::UniqueFunction<void()>)>;
+// Runs a client's job on a thread that has time for it.
+using RunElsewhere = std::function<void(const rpc::Origin&, base::UniqueFunction<void()>)>;
 
 struct JsonCallEvents {
   // A message of the method, as JSON without a line break.

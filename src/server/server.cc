@@ -144,8 +144,8 @@ class Server {
   StageThread disk_{"disk", clock_};
   StageThread flush_{"flush", clock_};
   StageThread work_{"work", clock_};
-  StageThread read_{"read", clock_};
-  node::Worker reader_{read_.wakeup()};
+  // A client uses one at a time, so its long reads leave the other to the rest.
+  WorkerThreads read_{"read", 2, clock_, Share::kWhole};
   WorkerThreads hash_{"hash", std::thread::hardware_concurrency(), clock_};  // passwords
   StageThread verify_{"verify", clock_};
   node::Worker verifier_{verify_.wakeup()};  // of signed tokens; not behind passwords, which take a thousand times as long
@@ -242,7 +242,7 @@ void Server::sync_node_files() {
 
 Status Server::open_api() {
   api::Options options = api_options(config_);
-  options.read_elsewhere = [this](node::Job job) { reader_.inbox().push(std::move(job)); };
+  options.read_elsewhere = [this](node::Job job) { read_.push(std::move(job)); };
   options.hash_elsewhere = [this](node::Job job) { hash_.push(std::move(job)); };
   options.verify_elsewhere = [this](node::Job job) { verifier_.inbox().push(std::move(job)); };
   TRY_ASSIGN(const api::Tokens::Options tokens, token_options(config_.security));
@@ -319,7 +319,6 @@ void Server::start() {
   flush_.add([this](std::int64_t) { return node_->step_flush(); });
   work_.add([this](std::int64_t) { return node_->step_worker(); });
   work_.add([this](std::int64_t now_ns) { return descriptors_.step(now_ns); });
-  read_.add([this](std::int64_t) { return reader_.step(); });
   verify_.add([this](std::int64_t) { return verifier_.step(); });
   clock_.start();
   peer_side_.start(*node_);
@@ -340,6 +339,7 @@ void Server::start() {
 
 rpc::Options Server::client_options() const {
   rpc::Options options = rpc_options(config_);
+  options.turn = std::chrono::milliseconds(1);
   options.max_connections = most_connections_.clients;
   if (options.max_connections == 0) {
     logger_.fatal("file descriptor limit of etcd process is too low; please set higher",

@@ -5,9 +5,10 @@
 
 namespace etcd::server {
 
-WorkerThreads::WorkerThreads(const std::string& name, unsigned cores, base::Clock& clock) {
+WorkerThreads::WorkerThreads(const std::string& name, unsigned cores, base::Clock& clock,
+                             Share share) {
   for (std::size_t i = 0; i < computing_thread_count(cores); ++i) {
-    threads_.push_back(std::make_unique<StageThread>(name + "-" + std::to_string(i), clock, Share::kHalf));
+    threads_.push_back(std::make_unique<StageThread>(name + "-" + std::to_string(i), clock, share));
     threads_.back()->add([this](std::int64_t) { return work(); });
   }
 }

@@ -15,12 +15,13 @@
 
 namespace etcd::server {
 
-// Threads for jobs that may take long and that nobody orders: whichever is free takes the oldest. They give way to all other threads of the process
-// where cores are scarce.
+// Threads for jobs that may take long and that nobody orders: whichever is free takes the oldest.
+// By default they give way to all other threads of the process where cores are scarce.
 class WorkerThreads {
  public:
   // As many as computing_thread_count() says; `name` as StageThread's. `clock` must outlive them.
-  WorkerThreads(const std::string& name, unsigned cores, base::Clock& clock);
+  WorkerThreads(const std::string& name, unsigned cores, base::Clock& clock,
+                Share share = Share::kHalf);
   ~WorkerThreads() { stop(); }
   WorkerThreads(const WorkerThreads&) = delete;
   WorkerThreads& operator=(const WorkerThreads&) = delete;

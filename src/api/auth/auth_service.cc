@@ -5,6 +5,7 @@
 
 #include "api/enum_checks.h"
 #include "api/errors.h"
+#include "api/write_cost.h"
 #include "auth/request.h"
 #include "base/base64.h"
 
@@ -130,15 +131,18 @@ void AuthService::propose(rpc::UnaryCall call, const Kind& kind, base::SharedByt
   auto who = parts_.callers.identity(call.info());
   if (!who) return parts_.replies.refuse(std::move(call), who.error());
   const std::int64_t deadline_ns = call.info().deadline_ns;
+  const rpc::Origin& origin = call.info().origin;
+  const std::int64_t cost = write_cost(request.size());
   auto done = [this, name = kind.name, call = std::move(call)](Result<base::Rope> response) mutable {
     parts_.context.metrics.observe_auth(name, response.has_value(), parts_.replies.since_start_ns(call));
     parts_.replies.answer(std::move(call), RequestType::kOther, std::move(response));
   };
-  parts_.context.lanes.here().propose({.kind = kind.kind,
-                                       .request = std::move(request),
-                                       .deadline_ns = deadline_ns,
-                                       .done = std::move(done),
-                                       .who = std::move(*who)});
+  parts_.context.lanes.here().write(origin, cost,
+                                    {.kind = kind.kind,
+                                     .request = std::move(request),
+                                     .deadline_ns = deadline_ns,
+                                     .done = std::move(done),
+                                     .who = std::move(*who)});
 }
 
 }  // namespace etcd::api

@@ -52,6 +52,11 @@ Result<auth::Who> Caller::who(const auth::View& view, const Moment& now) const {
   return auth::Who(simple_->user(), view.revision());
 }
 
+std::string_view Caller::name() const {
+  if (simple_ != nullptr) return simple_->user();
+  return claims_ != nullptr ? std::string_view(claims_->username) : std::string_view();
+}
+
 bool Caller::is_good(const Moment& now) const {
   switch (proof_) {
     case Proof::kSimpleToken: return simple_->is_good(now.monotonic_ns);

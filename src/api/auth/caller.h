@@ -41,6 +41,8 @@ class Caller {
 
   // Who that is as of `view`. Tokens mean nothing while auth is disabled. Borrowed from this. kInvalidAuthToken.
   Result<auth::Who> who(const auth::View& view, const Moment& now) const;
+  // Returns the user that its token or certificate names, even if that is worth nothing by now.
+  std::string_view name() const;
   // False once its token is worth nothing any more.
   bool is_good(const Moment& now) const;
 

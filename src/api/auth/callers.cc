@@ -199,14 +199,28 @@ bool Callers::has_verified_signature(const rpc::CallInfo& info) {
   return (known != nullptr && known->is_good(now)) || lane.callers().find_refused(*token, now) != nullptr;
 }
 
+// Returns null for a token that is unknown, or whose signature would take long to verify.
+const Caller* Callers::find_quietly(std::string_view token) {
+  CallerMemory& memory = context_.lanes.here().callers();
+  const Caller* const known = memory.find(token);
+  if (known != nullptr || !tokens_.are_cheap_to_read()) return known;
+  auto read = look_up(token);
+  return read ? &memory.add(token, std::move(*read), now()) : nullptr;
+}
+
+std::string_view Callers::client_name(const rpc::CallInfo& info) {
+  if (const auto token = is_auth_enabled() ? token_of(info.metadata) : std::nullopt) {
+    const Caller* const caller = find_quietly(*token);
+    if (caller != nullptr && caller->is_good(now())) return caller->name();
+  }
+  if (info.peer == nullptr || !info.peer->verified_common_name) return {};
+  return *info.peer->verified_common_name;
+}
+
 // Whether a signed token that is good was made for users and roles that this member has not applied yet.
 bool Callers::is_ahead(std::string_view token) {
   Lane& lane = context_.lanes.here();
-  const Caller* caller = lane.callers().find(token);
-  if (caller == nullptr && tokens_.are_cheap_to_read()) {
-    auto read = look_up(token);
-    if (read) caller = &lane.callers().add(token, std::move(*read), now());
-  }
+  const Caller* const caller = find_quietly(token);
   if (caller == nullptr) return false;
   const auto who = caller->who(lane.users(), now());
   return who && who->revision > lane.users().revision();

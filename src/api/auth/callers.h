@@ -39,6 +39,10 @@ class Callers {
   Result<auth::Identity> identity(const rpc::CallInfo& info);
   Result<auth::Identity> identity(const Caller& caller);
 
+  // Returns the name of the call's rpc::Client, which is valid until the next call of anything
+  // here. Call it once the call is settled. It neither renews a token nor logs a bad one.
+  std::string_view client_name(const rpc::CallInfo& info);
+
   bool is_auth_enabled() { return context_.lanes.here().users().enabled(); }
   // Success while auth is disabled; else kInvalidAuthToken, and:
   // kUserEmpty if they don't say who they are.
@@ -78,6 +82,7 @@ class Callers {
   Result<const Caller*> find(std::string_view token);
   Result<Caller> look_up(std::string_view token) const;
   bool has_verified_signature(const rpc::CallInfo& info);
+  const Caller* find_quietly(std::string_view token);
   bool is_ahead(std::string_view token);
   void verify(const std::string& token, CallerMemory::Next next);
   void on_verified(Lane& lane, const std::string& token, Result<Tokens::Verified> verified);

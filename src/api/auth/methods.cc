@@ -16,11 +16,17 @@ void refuse(rpc::StreamCall call, const Error& error) { call.finish(to_status(er
 template <typename Call, typename... Request>
 std::function<void(Call, Request...)> once_settled(Callers& callers, std::function<void(Call, Request...)> handler) {
   using Handler = const std::function<void(Call, Request...)>;
-  return [&callers, handler = std::make_shared<Handler>(std::move(handler))](Call call, Request... request) {
-    if (callers.is_settled(call.info())) return (*handler)(std::move(call), std::move(request)...);
+  return [&callers, handler = std::make_shared<Handler>(std::move(handler))](Call call,
+                                                                             Request... request) {
+    if (callers.is_settled(call.info())) {
+      call.set_client_name(callers.client_name(call.info()));
+      return (*handler)(std::move(call), std::move(request)...);
+    }
     const rpc::CallInfo& info = call.info();
-    callers.settle(info, [handler, call = std::move(call), ... request = std::move(request)](const Status& settled) mutable {
+    callers.settle(info, [&callers, handler, call = std::move(call),
+                          ... request = std::move(request)](const Status& settled) mutable {
       if (call.is_cancelled()) return;
+      call.set_client_name(callers.client_name(call.info()));
       settled ? (*handler)(std::move(call), std::move(request)...) : refuse(std::move(call), settled.error());
     });
   };

@@ -72,9 +72,10 @@ void Contender::announce() {
 
 void Contender::wait_for_turn() {
   if (const Status may = parts_.client.check_read(prefix()); !may) return give_up(may.error());
-  turn_.emplace(parts_.context, prefix(), created_.prev(), [self = shared_from_this()](const Status& status) {
-    status ? self->on_turn() : self->fail_in_line(status.error());
-  });
+  turn_.emplace(parts_.context, parts_.client.account(), prefix(), created_.prev(),
+                [self = shared_from_this()](const Status& status) {
+                  status ? self->on_turn() : self->fail_in_line(status.error());
+                });
   turn_->wait();
 }
 

@@ -33,7 +33,7 @@ class ElectionService {
   void resign(rpc::UnaryCall call);
 
  private:
-  LocalClient client_for(const rpc::CallInfo& info) { return {context_, callers_, callers_.caller(info)}; }
+  LocalClient client_for(const rpc::CallInfo& info) { return {context_, callers_, info}; }
   bool admit(rpc::UnaryCall& call);
   // Does one thing to the leader's key if it is still the one that was created when the caller says.
   void change_leader(rpc::UnaryCall call, const CreatedTxn& txn, const char* error_if_not);

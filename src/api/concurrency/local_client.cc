@@ -7,6 +7,7 @@
 #include "api/long_reads.h"
 #include "api/quota_gate.h"
 #include "api/wire_fields.h"
+#include "api/write_cost.h"
 #include "apply/check.h"
 #include "apply/request.h"
 #include "base/wire.h"
@@ -40,13 +41,16 @@ struct Search {
 };
 
 // What runs elsewhere takes a view of its own: one held by a job that never runs would outlive its store.
-void look_for(Context& context, Search search, FoundCallback done) {
+void look_for(Context& context, std::shared_ptr<rpc::Account> account, Search search,
+              FoundCallback done) {
   {
     const mvcc::ReadViewRef view = context.node.view();
     if (!is_long(context, *view, search.options())) return done(search.run(*view));
   }
   rpc::Loop& loop = context.lanes.here().loop();
-  context.options.read_elsewhere([&node = context.node, &loop, search = std::move(search), done = std::move(done)]() mutable {
+  context.lanes.read_turns().run(std::move(account), [&node = context.node, &loop,
+                                                      search = std::move(search),
+                                                      done = std::move(done)]() mutable {
     const mvcc::ReadViewRef view = node.view();
     loop.post([done = std::move(done), found = search.run(*view)]() mutable { done(std::move(found)); });
   });
@@ -108,7 +112,8 @@ Status LocalClient::check_read(std::string_view prefix) const { return callers_.
 // They are asked before, so that nothing is looked through for strangers, and again of the users as of what was looked at.
 void LocalClient::find_oldest(const std::string& prefix, FoundCallback done) const {
   if (const Status may = check_read(prefix); !may) return done(fail(may.error()));
-  look_for(context_, {.begin = prefix, .end = prefix_end(prefix), .order = mvcc::SortOrder::kAscend},
+  look_for(context_, account_,
+           {.begin = prefix, .end = prefix_end(prefix), .order = mvcc::SortOrder::kAscend},
            [client = *this, prefix, done = std::move(done)](Result<FoundKey> found) mutable {
              if (const Status may = client.check_read(prefix); !may) found = fail(may.error());
              done(std::move(found));
@@ -129,11 +134,19 @@ void LocalClient::propose(node::Proposal proposal, std::int64_t quota_cost) cons
     loop.post([done = std::move(done), response = std::move(response)]() mutable { done(std::move(response)); });
   };
   if (!fits_quota(lane, quota_cost)) return refuse_for_quota(lane, proposal.deadline_ns, std::move(proposal.done));
-  lane.propose(std::move(proposal));
+  // The write has no connection, because the key of a caller that has gone must still be deleted.
+  const std::int64_t cost = write_cost(proposal.request.size());
+  lane.write({.account = account_}, cost, std::move(proposal));
 }
 
-void find_newest(Context& context, const std::string& prefix, Revision limit, FoundCallback done) {
-  look_for(context, {.begin = prefix, .end = prefix_end(prefix), .order = mvcc::SortOrder::kDescend, .created_up_to = limit}, std::move(done));
+void find_newest(Context& context, std::shared_ptr<rpc::Account> account, const std::string& prefix,
+                 Revision limit, FoundCallback done) {
+  look_for(context, std::move(account),
+           {.begin = prefix,
+            .end = prefix_end(prefix),
+            .order = mvcc::SortOrder::kDescend,
+            .created_up_to = limit},
+           std::move(done));
 }
 
 rpc::GrpcStatus client_status(const Error& error) {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "api/auth/callers.h"
@@ -24,7 +25,13 @@ using FoundCallback = base::UniqueFunction<void(Result<FoundKey>)>;
 class LocalClient {
  public:
   // `context` and `callers` must outlive it.
-  LocalClient(Context& context, Callers& callers, Caller caller) : context_(context), callers_(callers), caller_(std::move(caller)) {}
+  LocalClient(Context& context, Callers& callers, const rpc::CallInfo& call)
+      : context_(context),
+        callers_(callers),
+        caller_(callers.caller(call)),
+        account_(call.origin.account) {}
+
+  const std::shared_ptr<rpc::Account>& account() const { return account_; }
 
   using TxnCallback = base::UniqueFunction<void(Result<TxnAnswer>)>;
   // `deadline_ns` as in node::Proposal.
@@ -47,10 +54,12 @@ class LocalClient {
   Context& context_;
   Callers& callers_;
   Caller caller_;
+  std::shared_ptr<rpc::Account> account_;
 };
 
 // Of the keys under `prefix` that were created up to `limit`, the one that was created last.
-void find_newest(Context& context, const std::string& prefix, Revision limit, FoundCallback done);
+void find_newest(Context& context, std::shared_ptr<rpc::Account> account, const std::string& prefix,
+                 Revision limit, FoundCallback done);
 // As the client library that these services are made of in etcd hands errors on: the text stays, the code is lost.
 rpc::GrpcStatus client_status(const Error& error);
 // An encoded ResponseHeader.

@@ -26,7 +26,7 @@ class LockService {
   void unlock(rpc::UnaryCall call);
 
  private:
-  LocalClient client_for(const rpc::UnaryCall& call) { return {context_, callers_, callers_.caller(call.info())}; }
+  LocalClient client_for(const rpc::UnaryCall& call) { return {context_, callers_, call.info()}; }
 
   Context& context_;
   Gate& gate_;

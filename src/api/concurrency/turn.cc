@@ -8,9 +8,10 @@ namespace etcd::api {
 
 void Turn::wait() {
   watch_.reset();
-  find_newest(context_, prefix_, up_to_, [self = std::weak_ptr(self_)](const Result<FoundKey>& youngest) {
-    if (const auto turn = self.lock()) (*turn)->on_found(youngest);
-  });
+  find_newest(context_, account_, prefix_, up_to_,
+              [self = std::weak_ptr(self_)](const Result<FoundKey>& youngest) {
+                if (const auto turn = self.lock()) (*turn)->on_found(youngest);
+              });
 }
 
 void Turn::on_found(const Result<FoundKey>& youngest) {

@@ -18,8 +18,13 @@ namespace etcd::api {
 class Turn {
  public:
   // `done` runs once, from wait() or later on the loop; it may destroy this. An error is the db's.
-  Turn(Context& context, std::string prefix, Revision up_to, base::UniqueFunction<void(Status)> done)
-      : context_(context), prefix_(std::move(prefix)), up_to_(up_to), done_(std::move(done)) {}
+  Turn(Context& context, std::shared_ptr<rpc::Account> account, std::string prefix, Revision up_to,
+       base::UniqueFunction<void(Status)> done)
+      : context_(context),
+        account_(std::move(account)),
+        prefix_(std::move(prefix)),
+        up_to_(up_to),
+        done_(std::move(done)) {}
   Turn(const Turn&) = delete;
   Turn& operator=(const Turn&) = delete;
 
@@ -32,6 +37,7 @@ class Turn {
   void end(Status status);
 
   Context& context_;
+  const std::shared_ptr<rpc::Account> account_;
   const std::string prefix_;
   const Revision up_to_;
   base::UniqueFunction<void(Status)> done_;

@@ -54,7 +54,9 @@ struct ApiRig::Socket {
 ApiRig::ApiRig(Options options, base::LogLevel level) : logger_(lines, level, base::LogFormat::kJson, clock), loop_(clock) {
   api_ = std::make_unique<Api>(node, std::move(options), std::vector<rpc::Loop*>{&loop_}, metrics_, clock, logger_);
   api_->register_services(services_);
-  server_ = std::make_unique<rpc::Server>(rpc::Options{}, services_, http_handler(), std::vector<rpc::Loop*>{&loop_}, logger_);
+  server_ =
+      std::make_unique<rpc::Server>(rpc::Options{.turn = std::chrono::milliseconds(1)}, services_,
+                                    http_handler(), std::vector<rpc::Loop*>{&loop_}, logger_);
   metrics_server_ = std::make_unique<rpc::Server>(rpc::Options{}, no_services_, api_->http_handler(true), std::vector<rpc::Loop*>{&loop_}, logger_);
   api_->observe(*server_);
   address_ = socket_path("clients");
@@ -93,14 +95,18 @@ ApiRig::~ApiRig() {
 
 void ApiRig::settle() {
   for (int idle = 0; idle < kIdlePasses; ++idle) {
-    socket_->unsent += client_->take_output();
-    const std::size_t before = socket_->unsent.size();
-    socket_->send_some(socket_->unsent);
-    loop_.run_once(0);
-    const std::string received = socket_->receive_some();
-    client_->receive(received);
-    if (!received.empty() || before != socket_->unsent.size()) idle = -1;
+    if (run_pass()) idle = -1;
   }
+}
+
+bool ApiRig::run_pass() {
+  socket_->unsent += client_->take_output();
+  const std::size_t before = socket_->unsent.size();
+  socket_->send_some(socket_->unsent);
+  loop_.run_once(0);
+  const std::string received = socket_->receive_some();
+  client_->receive(received);
+  return !received.empty() || before != socket_->unsent.size();
 }
 
 std::int32_t ApiRig::begin(const std::string& method, const std::string& message, const rpc::testing::Fields& extra) {

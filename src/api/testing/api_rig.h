@@ -49,6 +49,8 @@ class ApiRig {
   rpc::testing::Answer& answer_of(std::int32_t stream) { return client_->answer(stream); }
   // Carries bytes until nothing moves any more.
   void settle();
+  // Runs one pass of the loop and carries its bytes. Returns false if none moved.
+  bool run_pass();
   void pass(std::int64_t ns) {
     clock.now_ns += ns;
     settle();

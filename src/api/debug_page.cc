@@ -1,0 +1,46 @@
+#include "api/debug_page.h"
+
+#include <utility>
+
+#include "api/errors.h"
+
+namespace etcd::api {
+
+namespace {
+
+// As for a gRPC call, the token names the user. Without a token, the certificate does.
+Status check_admin(const Context& context, const Callers& callers,
+                   const rpc::HttpRequest& request) {
+  const std::string token = request.header("authorization");
+  rpc::CallInfo call;
+  call.peer = request.peer;
+  const auto certified = certificate_user(call, context.options);
+  if (token.empty() && certified) return context.node.auth_view()->check_admin({*certified, 0});
+  return callers.check_admin(token);
+}
+
+}  // namespace
+
+bool is_private_page(std::string_view path) {
+  return path == "/debug/space" || path == "/debug/clients" || path == "/debug/watches" ||
+         path == "/debug/requests";
+}
+
+std::optional<rpc::HttpResponse> refuse_private_page(const Context& context, const Callers& callers,
+                                                     const rpc::HttpRequest& request) {
+  if (request.method != "GET") return rpc::method_not_allowed("GET");
+  if (const Status may = check_admin(context, callers, request); !may) {
+    return rpc::plain_error(403, text_of(may.error()));
+  }
+  return std::nullopt;
+}
+
+rpc::HttpResponse private_json(std::string json) {
+  return {.status = 200,
+          .headers = {{"Content-Type", "application/json"},
+                      {"Cache-Control", "no-store"},
+                      {"X-Content-Type-Options", "nosniff"}},
+          .body = base::Rope(std::move(json) + '\n')};
+}
+
+}  // namespace etcd::api

@@ -1,0 +1,165 @@
+#include "api/write_queues.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "rpc/turns.h"
+
+namespace etcd::api {
+
+namespace {
+
+// A lane is not notified of the end of a pause or of another lane's burst, so it looks that often.
+constexpr std::chrono::milliseconds kHeavyPollInterval{1};
+constexpr std::chrono::milliseconds kExpiryInterval{100};
+
+bool is_heavy_write(std::int64_t cost) {
+  return cost > WriteWindow::kMaxLightCost;
+}
+std::int64_t weight_of_write(std::int64_t cost) {
+  return std::max(cost, WriteWindow::kMinWeight);
+}
+
+// A call takes about a kilobyte beside its request.
+std::int64_t bytes_held_by(const node::Proposal& proposal) {
+  return static_cast<std::int64_t>(proposal.request.size()) + 1024;
+}
+
+std::optional<Errc> reason_to_drop(const rpc::Origin& origin, const node::Proposal& proposal,
+                                   std::chrono::nanoseconds now) {
+  if (now.count() >= proposal.deadline_ns) return Errc::kTimeout;
+  if (origin.turns != nullptr && origin.turns->is_closed()) return Errc::kCanceled;
+  return std::nullopt;
+}
+
+}  // namespace
+
+void WriteQueues::write(const rpc::Origin& origin, std::int64_t cost, node::Proposal proposal,
+                        std::chrono::nanoseconds now) {
+  const rpc::Client& client = origin.account->client;
+  note_active(client, now);
+  Flow& flow = flow_of(client.id);
+  if (flow.queue.empty() && has_room(flow) && (!is_heavy_write(cost) || admits_heavy(flow, now))) {
+    return propose(flow, cost, std::move(proposal), now);
+  }
+  if (!flow.queue.empty() && deps_.windows.waiting_bytes > kMaxWaitingBytes) {
+    return proposal.done(fail(Errc::kTooManyRequests));
+  }
+  const std::int64_t limit_ns = (now + deps_.timeout).count();
+  if (proposal.deadline_ns == 0 || proposal.deadline_ns > limit_ns) proposal.deadline_ns = limit_ns;
+  enqueue(flow, {origin, cost, std::move(proposal), now});
+}
+
+// Idle flows are removed whenever the number of flows has doubled.
+WriteQueues::Flow& WriteQueues::flow_of(std::uint64_t client) {
+  if (last_flow_ != nullptr && last_flow_->client == client) return *last_flow_;
+  if (flows_.size() >= sweep_at_) {
+    std::erase_if(flows_, [](const auto& entry) {
+      return entry.second->weight == 0 && !entry.second->is_backlogged;
+    });
+    sweep_at_ = 2 * flows_.size() + 64;
+  }
+  std::unique_ptr<Flow>& flow = flows_[client];
+  if (flow == nullptr) {
+    flow = std::make_unique<Flow>();
+    flow->client = client;
+    flow->window = deps_.windows.window_of(client);
+  }
+  last_flow_ = flow.get();
+  return *flow;
+}
+
+bool WriteQueues::has_room(const Flow& flow) const {
+  return flow.window->weight < WriteWindow::kSize ||
+         flow.weight * static_cast<std::int64_t>(deps_.windows.lanes()) < WriteWindow::kSize;
+}
+
+// If heavy writes filled the memory for unflushed changes, the node would refuse all clients.
+bool WriteQueues::admits_heavy(const Flow& flow, std::chrono::nanoseconds now) const {
+  return !deps_.status().is_flush_behind && flow.window->admits_heavy(flow.last_burst, now);
+}
+
+void WriteQueues::propose(Flow& flow, std::int64_t cost, node::Proposal proposal,
+                          std::chrono::nanoseconds now) {
+  flow.weight += weight_of_write(cost);
+  flow.window->weight += weight_of_write(cost);
+  if (is_heavy_write(cost)) {
+    const auto foreign = deps_.status().foreign_entry_at;
+    const bool are_active = (foreign && now - *foreign < WriteWindows::kActiveFor) ||
+                            deps_.windows.are_others_active(flow.client, now);
+    flow.last_burst = flow.window->begin_heavy(
+        cost, are_active ? WriteWindow::Others::kActive : WriteWindow::Others::kIdle, now);
+  }
+  proposal.done = [this, &flow, cost,
+                   done = std::move(proposal.done)](Result<base::Rope> response) mutable {
+    release(flow, cost);
+    done(std::move(response));
+  };
+  deps_.proposer.propose(std::move(proposal));
+}
+
+// Any thread. Once the flow's weight is 0, the lane may remove the flow at any moment.
+void WriteQueues::release(Flow& flow, std::int64_t cost) {
+  if (is_heavy_write(cost)) flow.window->end_heavy(cost, deps_.clock);
+  flow.window->weight -= weight_of_write(cost);
+  flow.weight -= weight_of_write(cost);
+  if (wants_wake_ && wants_wake_.exchange(false)) deps_.wake();
+}
+
+void WriteQueues::enqueue(Flow& flow, Waiting write) {
+  deps_.windows.waiting_bytes += bytes_held_by(write.proposal);
+  const rpc::TurnQueue* const connection = write.origin.turns.get();
+  flow.queue.push(connection, std::move(write));
+  if (!std::exchange(flow.is_backlogged, true)) backlogged_.push_back(&flow);
+}
+
+// The wake is requested before the windows are looked at, so that no release goes unnoticed.
+// Callbacks may write, so backlogged_ may grow meanwhile.
+std::chrono::nanoseconds WriteQueues::serve() {
+  wants_wake_ = true;
+  const std::chrono::nanoseconds now(deps_.clock.monotonic_ns());
+  const bool expires = now >= next_expiry_;
+  if (expires) next_expiry_ = now + kExpiryInterval;
+  bool polls = false;
+  for (std::size_t i = 0; i < backlogged_.size(); ++i) {
+    Flow& flow = *backlogged_[i];
+    if (expires) drop_unwanted(flow, now);
+    polls |= serve(flow, now);
+  }
+  std::erase_if(backlogged_, [](Flow* flow) {
+    flow->is_backlogged = !flow->queue.empty();
+    return !flow->is_backlogged;
+  });
+  return polls ? now + kHeavyPollInterval : next_expiry_;
+}
+
+// Returns true if the window has room, but the next writes are heavy and have to wait.
+bool WriteQueues::serve(Flow& flow, std::chrono::nanoseconds now) {
+  while (!flow.queue.empty() && has_room(flow)) {
+    const bool takes_heavy = admits_heavy(flow, now);
+    std::optional<Waiting> write = flow.queue.pop_if(
+        [&](const Waiting& first) { return takes_heavy || !is_heavy_write(first.cost); });
+    if (!write) return true;
+    end_wait(flow, std::move(*write), now);
+  }
+  return false;
+}
+
+void WriteQueues::drop_unwanted(Flow& flow, std::chrono::nanoseconds now) {
+  const auto is_unwanted = [&](const Waiting& write) {
+    return reason_to_drop(write.origin, write.proposal, now).has_value();
+  };
+  for (Waiting& write : flow.queue.take_while(is_unwanted)) end_wait(flow, std::move(write), now);
+}
+
+void WriteQueues::end_wait(Flow& flow, Waiting write, std::chrono::nanoseconds now) {
+  deps_.windows.waiting_bytes -= bytes_held_by(write.proposal);
+  write.origin.account->add_waited(now - write.since);
+  if (const auto reason = reason_to_drop(write.origin, write.proposal, now)) {
+    return write.proposal.done(fail(*reason));
+  }
+  deps_.windows.note_active(deps_.lane, flow.client, now);
+  propose(flow, write.cost, std::move(write.proposal), now);
+}
+
+}  // namespace etcd::api
