@@ -24,6 +24,7 @@ cli::Command export_command(Session& session);
 cli::Command import_command(Session& session);
 
 cli::Command alarm_command(Session& session);
+cli::Command clients_command(Session& session);
 cli::Command defrag_command(Session& session);
 cli::Command downgrade_command(Session& session);
 cli::Command endpoint_command(Session& session);

@@ -20,6 +20,7 @@ struct MemberSampler::Round {
       if (sample.status) continue;
       if (response && response->header.member_id == sample.id) {
         sample.status = *response;
+        sample.endpoint = endpoint;
         sample.error.clear();
         sample.at_ns = base::system_clock().monotonic_ns();
         sample.took = base::Duration(sample.at_ns - begun_ns);

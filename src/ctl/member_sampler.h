@@ -21,7 +21,8 @@ struct MemberSample {
   std::uint64_t id = 0;
   std::string name;
   std::optional<client::StatusResponse> status = {};
-  std::string error = {};  // It says why there is no status.
+  std::string error = {};     // It says why there is no status.
+  std::string endpoint = {};  // The status came from there.
   base::Duration took = {};
   std::int64_t at_ns = 0;
 };

@@ -13,12 +13,15 @@
 #include "cli/json.h"
 #include "cli/terminal.h"
 #include "ctl/answers.h"
+#include "ctl/client_lists.h"
 #include "ctl/commands.h"
 #include "ctl/member_sampler.h"
 
 namespace etcd::ctl {
 
 namespace {
+
+constexpr std::size_t kTopClients = 5;
 
 struct TopOptions {
   base::Duration interval = std::chrono::seconds(2);
@@ -130,7 +133,18 @@ void write_figures(cli::JsonWriter& json, const TopRow& row, const client::Statu
   json.end_array();
 }
 
-void print_top_json(const std::string& time, const std::vector<TopRow>& rows) {
+void write_top_clients(cli::JsonWriter& json, const std::vector<ClientRow>& clients) {
+  json.key("clients").begin_array();
+  for (const ClientRow& row : clients) {
+    json.begin_object().key("member").text(row.cells[0]).key("client").text(row.cells[1]);
+    json.key("requests_per_second").number(row.requests_per_second);
+    json.key("busy_us_per_second").number(row.busy_us_per_second).end_object();
+  }
+  json.end_array();
+}
+
+void print_top_json(const std::string& time, const std::vector<TopRow>& rows,
+                    const std::vector<ClientRow>& clients) {
   cli::JsonWriter json;
   json.begin_object().key("time").text(time).key("members").begin_array();
   for (const TopRow& row : rows) {
@@ -144,12 +158,15 @@ void print_top_json(const std::string& time, const std::vector<TopRow>& rows) {
     }
     json.end_object();
   }
-  cli::print_line(json.end_array().end_object().str());
+  write_top_clients(json.end_array(), clients);
+  cli::print_line(json.end_object().str());
 }
 
-void print_update(cli::Format format, const TopOptions& options, const std::vector<TopRow>& rows) {
+void print_update(cli::Format format, const TopOptions& options, const std::vector<TopRow>& rows,
+                  std::vector<MemberPage> pages) {
   const std::string time = base::log_time(base::system_clock().wall_ns());
-  if (format == cli::Format::kJson) return print_top_json(time, rows);
+  const std::vector<ClientRow> clients = merge_rows(ClientList::kClients, pages, kTopClients);
+  if (format == cli::Format::kJson) return print_top_json(time, rows, clients);
   if (cli::is_terminal(STDOUT_FILENO)) {
     cli::print("\x1b[H\x1b[2J" + time + "  every " + base::format_duration(options.interval) +
                "; stop with Ctrl-C\n");
@@ -157,6 +174,7 @@ void print_update(cli::Format format, const TopOptions& options, const std::vect
     return print_top_lines(time, rows);
   }
   print_top_table(rows);
+  if (!clients.empty()) cli::print(client_table(ClientList::kClients, clients));
 }
 
 cli::Outcome top(Session& session, const TopOptions& options) {
@@ -164,11 +182,19 @@ cli::Outcome top(Session& session, const TopOptions& options) {
     return cli::bad_arguments("--interval must be above 0");
   TRY(session.begin({cli::Format::kSimple, cli::Format::kJson, cli::Format::kTable}));
   TRY_ASSIGN(MemberSampler sampler, MemberSampler::open(session));
+  // Scripts read the plain format as one line for each member, so it has no clients.
+  const bool shows_clients =
+      session.format() != cli::Format::kSimple || cli::is_terminal(STDOUT_FILENO);
+  MemberPages member_pages(session);
   std::vector<MemberSample> before;
   for (std::int64_t round = 1;; ++round) {
     const auto next_round = std::chrono::steady_clock::now() + options.interval;
     std::vector<MemberSample> samples = sampler.sample(options.interval);
-    print_update(session.format(), options, rows_of(samples, before));
+    std::vector<MemberPage> pages;
+    if (shows_clients) {
+      pages = member_pages.read(samples, page_of(ClientList::kClients), options.interval);
+    }
+    print_update(session.format(), options, rows_of(samples, before), std::move(pages));
     TRY(cli::flush());
     before = std::move(samples);
     if (round == options.count) return {};

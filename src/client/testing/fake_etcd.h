@@ -58,10 +58,16 @@ class FakeEtcd {
         }));
   }
 
+  // Without this, every HTTP page is missing. Call it before start().
+  void on_page(std::function<rpc::HttpResponse(const rpc::HttpRequest&)> answer) {
+    page_ = std::move(answer);
+  }
+
   // Listens on `address`, by default on a free port, and returns it: "127.0.0.1:34567".
   std::string start(const std::string& address = "127.0.0.1:0") {
-    const rpc::HttpHandler http = [](rpc::HttpRequest, rpc::HttpResponder responder) {
-      std::move(responder).respond(rpc::not_found());
+    const rpc::HttpHandler http = [this](const rpc::HttpRequest& request,
+                                         rpc::HttpResponder responder) {
+      std::move(responder).respond(page_ ? page_(request) : rpc::not_found());
     };
     server_ = std::make_unique<rpc::Server>(rpc::Options(), services_, http,
                                             std::vector{&loop_.inner()}, base::null_logger());
@@ -82,6 +88,7 @@ class FakeEtcd {
 
   EventLoop& loop_;
   rpc::ServiceTable services_;
+  std::function<rpc::HttpResponse(const rpc::HttpRequest&)> page_;
   std::unique_ptr<rpc::Server> server_;
 };
 
