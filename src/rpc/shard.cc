@@ -198,11 +198,12 @@ void Shard::set_client_name(Exchange& exchange, std::string_view name) {
   name = name.substr(0, kMaxClientNameBytes);
   Origin& origin = exchange.info.origin;
   TurnQueue& connection = *origin.turns;
-  if (origin.account->client.name == name || connection.is_closed()) return;
+  if (connection.is_closed()) return;
   if (connection.account()->client.name != name) {
     accounts_.leave(*connection.account(), pass_time());
     connection.move_to(enter(Client::of(name, origin.account->client.host)));
   }
+  if (origin.account == connection.account()) return;
   if (exchange.counted_bytes) {
     const std::size_t method = exchange.info.method->index;
     origin.account->count_request(method, *exchange.counted_bytes, -1);
