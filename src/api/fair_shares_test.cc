@@ -60,9 +60,10 @@ TEST_F(FairSharesTest, ProposesAnotherClientsWriteBeforeWaitingPutsAndGrants) {
   EXPECT_EQ(rig_.node.proposed.back().who.name, "root");
 }
 
-TEST_F(FairSharesTest, ProposesACompactionAlthoughTheWindowIsFull) {
+TEST_F(FairSharesTest, GivesCompactionsAWindowOfTheirOwn) {
   flood("KV/Put", small_put(), 1100);
-  flood("KV/Compact", etcdserverpb::CompactionRequest(), 1);
+  flood("KV/Compact", etcdserverpb::CompactionRequest(), 1100);
+  EXPECT_EQ(rig_.node.proposed.size(), 2 * 1024U);
   EXPECT_EQ(rig_.node.proposed.back().kind, node::RequestKind::kCompaction);
 }
 
@@ -109,7 +110,7 @@ TEST_F(FairSharesTest, SpreadsTheReadsThatOneBarrierReleasesOverSeveralPasses) {
     for (std::int32_t stream = 1; stream < 400; stream += 2) count += rig_.answer_of(stream).ended;
     return count;
   };
-  rig_.clock.step_ns = 100'000;
+  rig_.clock.step_ns = 2'000'000;  // a tenth of a lone client's turn
   rig_.run_pass();
   EXPECT_LE(answered(), 10);
   rig_.settle();
@@ -130,7 +131,7 @@ TEST_F(FairSharesTest, SpreadsOneRevisionForManyWatchesOverSeveralPasses) {
   rig_.settle();
   rig_.node.store.put("k", "v");
   rig_.node.signals.published();
-  rig_.clock.step_ns = 100'000;
+  rig_.clock.step_ns = 2'000'000;  // a tenth of a lone client's turn
   rig_.run_pass();
   EXPECT_LT(rig_.answer_of(stream).messages().size(), kWatches + 1000);
   rig_.settle();

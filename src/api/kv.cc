@@ -174,6 +174,7 @@ void Kv::compact(rpc::UnaryCall call) {
   Lane& lane = context_.lanes.here();
   const base::SharedBytes bytes = call.request();
   const std::int64_t deadline_ns = call.info().deadline_ns;
+  const rpc::Origin& origin = call.info().origin;
   auto done = [this, &lane, call = std::move(call)](Result<base::Rope> response) mutable {
     // As in etcd, also who comes too late is told once the db is rid of the revisions.
     const bool waits = response || response.error().code == Errc::kCompacted;
@@ -182,11 +183,11 @@ void Kv::compact(rpc::UnaryCall call) {
       wait_for_compaction(std::move(call), std::move(response));
     });
   };
-  lane.propose({.kind = node::RequestKind::kCompaction,
-                .request = bytes,
-                .deadline_ns = deadline_ns,
-                .done = std::move(done),
-                .who = std::move(*who)});
+  lane.write_maintenance(origin, {.kind = node::RequestKind::kCompaction,
+                                  .request = bytes,
+                                  .deadline_ns = deadline_ns,
+                                  .done = std::move(done),
+                                  .who = std::move(*who)});
 }
 
 void Kv::wait_for_compaction(rpc::UnaryCall call, Result<base::Rope> response) {
@@ -211,7 +212,7 @@ void Kv::propose(rpc::UnaryCall call, RequestType type, node::RequestKind kind,
                           .done = std::move(done),
                           .who = std::move(*who)};
   Lane& lane = context_.lanes.here();
-  if (!write) return lane.propose(std::move(proposal));
+  if (!write) return lane.write_maintenance(info.origin, std::move(proposal));
   lane.note_keys(info, {write->key, write->cost.keys, request.size()});
   lane.write(info.origin, write->cost.cost, std::move(proposal));
 }

@@ -44,7 +44,7 @@ class Kv {
     std::string_view key;
     WriteCost cost;
   };
-  // Without `write`, the proposal does not wait for the client's window.
+  // Without `write`, the proposal counts as maintenance.
   void propose(rpc::UnaryCall call, RequestType type, node::RequestKind kind,
                const std::optional<Write>& write = {});
   void wait_for_compaction(rpc::UnaryCall call, Result<base::Rope> response);

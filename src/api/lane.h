@@ -42,6 +42,11 @@ class Lane {
   void write(const rpc::Origin& origin, std::int64_t cost, node::Proposal proposal) {
     writes_.write(origin, cost, std::move(proposal), now());
   }
+  // The same for a compaction or an alarm, which the client's other writes do not hold up.
+  void write_maintenance(const rpc::Origin& origin, node::Proposal proposal) {
+    const auto cost = static_cast<std::int64_t>(proposal.request.size());
+    writes_.write(origin, cost, std::move(proposal), now(), WritePurpose::kMaintenance);
+  }
   // Notes that the call waits for the log or for the apply thread, although it does not write.
   void note_active(const rpc::CallInfo& call) { writes_.note_active(call.client(), now()); }
   void note_keys(const rpc::CallInfo& call, const KeyUse& use) {

@@ -68,14 +68,15 @@ void Maintenance::alarm(rpc::UnaryCall call) {
   if (!who) return replies_.refuse(std::move(call), who.error());
   const base::SharedBytes bytes = call.request();
   const std::int64_t deadline_ns = call.info().deadline_ns;
+  const rpc::Origin& origin = call.info().origin;
   auto done = [this, call = std::move(call)](Result<base::Rope> response) mutable {
     replies_.answer(std::move(call), RequestType::kAlarm, std::move(response));
   };
-  context_.lanes.here().propose({.kind = node::RequestKind::kAlarm,
-                                 .request = bytes,
-                                 .deadline_ns = deadline_ns,
-                                 .done = std::move(done),
-                                 .who = std::move(*who)});
+  context_.lanes.here().write_maintenance(origin, {.kind = node::RequestKind::kAlarm,
+                                                   .request = bytes,
+                                                   .deadline_ns = deadline_ns,
+                                                   .done = std::move(done),
+                                                   .who = std::move(*who)});
 }
 
 void Maintenance::status(rpc::UnaryCall call) {

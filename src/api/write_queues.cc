@@ -16,9 +16,6 @@ constexpr std::chrono::milliseconds kExpiryInterval{100};
 bool is_heavy_write(std::int64_t cost) {
   return cost > WriteWindow::kMaxLightCost;
 }
-std::int64_t weight_of_write(std::int64_t cost) {
-  return std::max(cost, WriteWindow::kMinWeight);
-}
 
 // A call takes about a kilobyte beside its request.
 std::int64_t bytes_held_by(const node::Proposal& proposal) {
@@ -35,10 +32,10 @@ std::optional<Errc> reason_to_drop(const rpc::Origin& origin, const node::Propos
 }  // namespace
 
 void WriteQueues::write(const rpc::Origin& origin, std::int64_t cost, node::Proposal proposal,
-                        std::chrono::nanoseconds now) {
+                        std::chrono::nanoseconds now, WritePurpose purpose) {
   const rpc::Client& client = origin.account->client;
   note_active(client, now);
-  Flow& flow = flow_of(client.id);
+  Flow& flow = flow_of(client.id, purpose);
   if (flow.queue.empty() && has_room(flow) && (!is_heavy_write(cost) || admits_heavy(flow, now))) {
     return propose(flow, cost, std::move(proposal), now);
   }
@@ -51,19 +48,21 @@ void WriteQueues::write(const rpc::Origin& origin, std::int64_t cost, node::Prop
 }
 
 // Idle flows are removed whenever the number of flows has doubled.
-WriteQueues::Flow& WriteQueues::flow_of(std::uint64_t client) {
-  if (last_flow_ != nullptr && last_flow_->client == client) return *last_flow_;
+WriteQueues::Flow& WriteQueues::flow_of(std::uint64_t client, WritePurpose purpose) {
+  const std::uint64_t key = purpose == WritePurpose::kData ? client : ~client;
+  if (last_flow_ != nullptr && last_flow_->key == key) return *last_flow_;
   if (flows_.size() >= sweep_at_) {
     std::erase_if(flows_, [](const auto& entry) {
       return entry.second->weight == 0 && !entry.second->is_backlogged;
     });
     sweep_at_ = 2 * flows_.size() + 64;
   }
-  std::unique_ptr<Flow>& flow = flows_[client];
+  std::unique_ptr<Flow>& flow = flows_[key];
   if (flow == nullptr) {
     flow = std::make_unique<Flow>();
+    flow->key = key;
     flow->client = client;
-    flow->window = deps_.windows.window_of(client);
+    flow->window = deps_.windows.window_of(key);
   }
   last_flow_ = flow.get();
   return *flow;
@@ -81,28 +80,35 @@ bool WriteQueues::admits_heavy(const Flow& flow, std::chrono::nanoseconds now) c
 
 void WriteQueues::propose(Flow& flow, std::int64_t cost, node::Proposal proposal,
                           std::chrono::nanoseconds now) {
-  flow.weight += weight_of_write(cost);
-  flow.window->weight += weight_of_write(cost);
-  if (is_heavy_write(cost)) {
-    const auto foreign = deps_.status().foreign_entry_at;
-    const bool are_active = (foreign && now - *foreign < WriteWindows::kActiveFor) ||
-                            deps_.windows.are_others_active(flow.client, now);
-    flow.last_burst = flow.window->begin_heavy(
-        cost, are_active ? WriteWindow::Others::kActive : WriteWindow::Others::kIdle, now);
-  }
-  proposal.done = [this, &flow, cost,
+  check_others(flow, now);
+  const bool is_shared = flow.others == WriteWindow::Others::kActive;
+  const std::int64_t weight =
+      std::max(cost, is_shared ? WriteWindow::kMinSharedWeight : WriteWindow::kMinWeight);
+  flow.weight += weight;
+  flow.window->weight += weight;
+  if (is_heavy_write(cost)) flow.last_burst = flow.window->begin_heavy(cost, flow.others, now);
+  proposal.done = [this, &flow, cost, weight,
                    done = std::move(proposal.done)](Result<base::Rope> response) mutable {
-    release(flow, cost);
+    release(flow, cost, weight);
     done(std::move(response));
   };
   deps_.proposer.propose(std::move(proposal));
 }
 
+// The writes of one pass have the same time, so they share one look at the other lanes.
+void WriteQueues::check_others(Flow& flow, std::chrono::nanoseconds now) const {
+  if (std::exchange(flow.others_checked, now) == now) return;
+  const auto foreign = deps_.status().foreign_entry_at;
+  const bool are_active = (foreign && now - *foreign < WriteWindows::kActiveFor) ||
+                          deps_.windows.are_others_active(flow.client, now);
+  flow.others = are_active ? WriteWindow::Others::kActive : WriteWindow::Others::kIdle;
+}
+
 // Any thread. Once the flow's weight is 0, the lane may remove the flow at any moment.
-void WriteQueues::release(Flow& flow, std::int64_t cost) {
+void WriteQueues::release(Flow& flow, std::int64_t cost, std::int64_t weight) {
   if (is_heavy_write(cost)) flow.window->end_heavy(cost, deps_.clock);
-  flow.window->weight -= weight_of_write(cost);
-  flow.weight -= weight_of_write(cost);
+  flow.window->weight -= weight;
+  flow.weight -= weight;
   if (wants_wake_ && wants_wake_.exchange(false)) deps_.wake();
 }
 

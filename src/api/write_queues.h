@@ -30,6 +30,9 @@
 
 namespace etcd::api {
 
+// A client has a second window for compactions and alarms, so that they never wait for its data.
+enum class WritePurpose : std::uint8_t { kData, kMaintenance };
+
 class WriteQueues {
  public:
   // While more bytes wait on all lanes, a client that has a queue gets kTooManyRequests.
@@ -50,7 +53,7 @@ class WriteQueues {
   // `proposal` needs a callback; write_cost.h has its `cost`. If the origin's connection closes
   // while the write waits, the write gets kCanceled. Without a connection, it is proposed anyway.
   void write(const rpc::Origin& origin, std::int64_t cost, node::Proposal proposal,
-             std::chrono::nanoseconds now);
+             std::chrono::nanoseconds now, WritePurpose purpose = WritePurpose::kData);
   // Notes that the client waits for the log without writing, as a lease renewal does.
   void note_active(const rpc::Client& client, std::chrono::nanoseconds now) {
     deps_.windows.note_active(deps_.lane, client.id, now);
@@ -71,29 +74,33 @@ class WriteQueues {
     node::Proposal proposal;
     std::chrono::nanoseconds since;
   };
-  // The writes of one client on this lane.
+  // The writes of one client and purpose on this lane.
   struct Flow {
+    std::uint64_t key = 0;
     std::uint64_t client = 0;
     std::shared_ptr<WriteWindow> window;
     std::atomic<std::int64_t> weight = 0;  // in flight
     bool is_backlogged = false;
     std::uint64_t last_burst = 0;
+    WriteWindow::Others others = WriteWindow::Others::kIdle;
+    std::chrono::nanoseconds others_checked = std::chrono::nanoseconds::min();
     FairQueue<const rpc::TurnQueue*, Waiting> queue;
   };
 
-  Flow& flow_of(std::uint64_t client);
+  Flow& flow_of(std::uint64_t client, WritePurpose purpose);
   bool has_room(const Flow& flow) const;
   bool admits_heavy(const Flow& flow, std::chrono::nanoseconds now) const;
   void propose(Flow& flow, std::int64_t cost, node::Proposal proposal,
                std::chrono::nanoseconds now);
-  void release(Flow& flow, std::int64_t cost);
+  void check_others(Flow& flow, std::chrono::nanoseconds now) const;
+  void release(Flow& flow, std::int64_t cost, std::int64_t weight);
   void enqueue(Flow& flow, Waiting write);
   bool serve(Flow& flow, std::chrono::nanoseconds now);
   void drop_unwanted(Flow& flow, std::chrono::nanoseconds now);
   void end_wait(Flow& flow, Waiting write, std::chrono::nanoseconds now);
 
   const Dependencies deps_;
-  std::unordered_map<std::uint64_t, std::unique_ptr<Flow>> flows_;  // by rpc::Client::id
+  std::unordered_map<std::uint64_t, std::unique_ptr<Flow>> flows_;  // by Flow::key
   Flow* last_flow_ = nullptr;
   std::size_t sweep_at_ = 0;  // a size of flows_
   std::vector<Flow*> backlogged_;

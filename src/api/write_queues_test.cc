@@ -18,6 +18,8 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr std::int64_t kSmallWritesInWindow = WriteWindow::kSize / WriteWindow::kMinWeight;
+constexpr std::int64_t kSmallWritesInSharedWindow =
+    WriteWindow::kSize / WriteWindow::kMinSharedWeight;
 constexpr std::int64_t kMebibyteCost = 1 << 20;
 
 // Two lanes in front of a log that applies entries only when the test says so.
@@ -118,7 +120,7 @@ struct ModelFlow {
     waiting[connection].push_back(number);
   }
   void fill_window() {
-    while (!order.empty() && std::ssize(in_flight) < kSmallWritesInWindow) {
+    while (!order.empty() && std::ssize(in_flight) < kSmallWritesInSharedWindow) {
       const std::size_t connection = order.front();
       order.pop_front();
       in_flight.push_back(waiting[connection].front());
@@ -133,6 +135,7 @@ struct ModelFlow {
 };
 
 TEST_F(WriteQueuesTest, ProposesAsANaiveModelDoes) {
+  status_.foreign_entry_at = now();
   std::array<ModelFlow, 2> model;
   std::vector<rpc::Origin> connections;
   for (const char* name : {"a", "a", "a", "b", "b", "b"}) connections.push_back(connect(name));
@@ -194,6 +197,17 @@ TEST_F(WriteQueuesTest, LetsAnotherClientPassTenThousandWaitingWrites) {
   const int modest = write(connect("modest"), {});
   EXPECT_EQ(std::ssize(log_), kSmallWritesInWindow + 1);
   EXPECT_EQ(numbers_in_log().back(), modest);
+}
+
+TEST_F(WriteQueuesTest, AdmitsFewerSmallWritesWhileAnotherClientIsActive) {
+  flood(connect("greedy"), 10'000, {});
+  write(connect("modest"), {.lane = 1});
+  pass(milliseconds(1));
+  apply(log_.size());
+  EXPECT_EQ(std::ssize(log_), kSmallWritesInSharedWindow);
+  pass(WriteWindows::kActiveFor);
+  apply(log_.size());
+  EXPECT_EQ(std::ssize(log_), kSmallWritesInWindow);
 }
 
 TEST_F(WriteQueuesTest, GivesEachLaneItsPartOfAClientsWindow) {

@@ -30,13 +30,13 @@ void WriteWindow::end_heavy(std::int64_t cost, base::Clock& clock) {
   paused_until_ = now + std::min<std::chrono::nanoseconds>(now - burst_began_, kMaxPause);
 }
 
-std::shared_ptr<WriteWindow> WriteWindows::window_of(std::uint64_t client) {
+std::shared_ptr<WriteWindow> WriteWindows::window_of(std::uint64_t key) {
   const std::lock_guard lock(mutex_);
   if (windows_.size() >= sweep_at_) {
     std::erase_if(windows_, [](const auto& entry) { return entry.second.expired(); });
     sweep_at_ = 2 * windows_.size() + 64;
   }
-  std::weak_ptr<WriteWindow>& known = windows_[client];
+  std::weak_ptr<WriteWindow>& known = windows_[key];
   std::shared_ptr<WriteWindow> window = known.lock();
   if (window == nullptr) known = window = std::make_shared<WriteWindow>();
   return window;

@@ -24,9 +24,12 @@ namespace etcd::api {
 
 class WriteWindow {
  public:
-  // A write weighs its cost (write_cost.h), but at least kMinWeight.
+  // A write weighs its cost (write_cost.h), but at least kMinWeight. While other clients are
+  // active, it weighs at least kMinSharedWeight: their requests wait until the whole window is
+  // applied.
   static constexpr std::int64_t kSize = 8 << 20;
   static constexpr std::int64_t kMinWeight = 8 << 10;
+  static constexpr std::int64_t kMinSharedWeight = 32 << 10;
   // A write that costs more is heavy.
   static constexpr std::int64_t kMaxLightCost = 2 << 10;
   static constexpr std::int64_t kBurstCost = kSize / 2;
@@ -60,10 +63,10 @@ class WriteWindows {
   explicit WriteWindows(std::size_t lanes) : activity_(lanes) {}
 
   std::size_t lanes() const { return activity_.size(); }
-  // `client` is a rpc::Client::id. A window exists for as long as some lane holds it.
-  std::shared_ptr<WriteWindow> window_of(std::uint64_t client);
+  // A window exists for as long as some lane holds it.
+  std::shared_ptr<WriteWindow> window_of(std::uint64_t key);
 
-  // Only the thread of `lane` may call this.
+  // Only the thread of `lane` may call this. `client` is a rpc::Client::id.
   void note_active(std::size_t lane, std::uint64_t client, std::chrono::nanoseconds now);
   bool are_others_active(std::uint64_t client, std::chrono::nanoseconds now) const;
 
