@@ -1,4 +1,4 @@
-"""The group `instructions` of bench/e2e/run: the instructions that one member needs for a put.
+"""The group `instructions` of bench/e2e/run: the instructions that one member needs for a call.
 
 Valgrind counts them, because virtual machines seldom have the processor's counters. It sees only
 the server's own code, not the kernel's. It cannot run Go's etcd, so compare two builds of etcd++:
@@ -13,11 +13,12 @@ import pathlib
 import re
 from typing import Any
 
-PUTS = 200_000
+CALLS = 200_000
+KEYS_TO_READ = 1000
 
 
-def count(server: Any, puts: int) -> int:
-    """Returns the instructions of a server's whole life with so many puts, 1,000 at a time."""
+def count(server: Any, op: str, calls: int) -> int:
+    """Returns the instructions of a server's whole life with so many calls, 1,000 at a time."""
     counts = pathlib.Path(f"{server.folder}.counts")
     server.runner = [
         "valgrind",
@@ -27,12 +28,19 @@ def count(server: Any, puts: int) -> int:
         f"--cachegrind-out-file={counts}",
     ]
     server.restart_empty()
-    server.load(op="put", connections=50, streams=20, calls=puts, seconds=600)
+    keys = {"keys": KEYS_TO_READ} if op == "range" else {}
+    if keys:
+        server.load(op="put", sequential=1, calls=KEYS_TO_READ, seconds=600, **keys)
+    server.load(op=op, connections=50, streams=20, calls=calls, seconds=600, **keys)
     server.stop()
     return int(re.findall(r"^summary: (\d+)", counts.read_text(), re.MULTILINE)[0])
 
 
 def instructions_group(server: Any, _: argparse.Namespace) -> dict[str, float]:
-    few = PUTS // 10
-    each = (count(server, few + PUTS) - count(server, few)) / PUTS
-    return {"Put 256 B c=50 m=20: instructions a call": each}
+    few = CALLS // 10
+    return {
+        f"{title} c=50 m=20: instructions a call": (
+            (count(server, op, few + CALLS) - count(server, op, few)) / CALLS
+        )
+        for title, op in (("Put 256 B", "put"), ("Range", "range"))
+    }
