@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "client/tls_context.h"
-#include "rpc/http_client.h"
 
 namespace etcd::ctl {
 
@@ -13,24 +12,28 @@ namespace {
 
 constexpr std::chrono::milliseconds kRetryPause{100};
 
-// Empty without --token and --user.
-Answer<std::string> token_for(Session& session, const std::string& endpoint) {
-  if (!session.options().token.empty()) return session.options().token;
-  client::AuthenticateRequest request;
-  const auto take_name = [&](client::Options& options) {
-    request.name = options.user;
-    request.password = options.password;
-  };
-  TRY_ASSIGN(const auto client, session.open_client({endpoint}, take_name));
-  if (request.name.empty()) return std::string();
-  auto response = client->call(request);
-  if (response) return std::move(response->token);
-  if (response.error().message == "etcdserver: authentication is not enabled") return std::string();
-  return fail(failure_of(response.error()));
-}
-
 Result<Page> ask_once(Session& session, const std::string& endpoint, const std::string& target,
                       const PageOptions& options) {
+  Page page;
+  std::optional<Status> outcome;
+  TRY_ASSIGN(const auto call,
+             start_page(session, endpoint, target, options,
+                        {.on_head = [&](int status, const rpc::Metadata&) { page.status = status; },
+                         .on_body = [&](const std::string& bytes) { page.body += bytes; },
+                         .on_end = [&](Status end) { outcome = std::move(end); }}));
+  if (!session.loop().run_until([&] { return outcome.has_value(); }))
+    return fail(Errc::kCanceled, "context canceled");
+  TRY(*outcome);
+  return page;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<rpc::HttpClientCall>> start_page(Session& session,
+                                                        const std::string& endpoint,
+                                                        const std::string& target,
+                                                        const PageOptions& options,
+                                                        rpc::ClientEvents events) {
   client::Endpoint place = client::parse_endpoint(endpoint);
   rpc::ClientRequest request{.target = target, .host = place.authority};
   if (!options.token.empty()) request.fields.emplace_back("Authorization", options.token);
@@ -45,20 +48,25 @@ Result<Page> ask_once(Session& session, const std::string& endpoint, const std::
   request.proxy = place.proxy;
   request.wants_tunnel = true;
   TRY_ASSIGN(const auto addresses, rpc::look_up(place.next_hop()));
-  Page page;
-  std::optional<Status> outcome;
-  const rpc::HttpClientCall call(
-      session.loop().inner(), addresses, std::move(request), {.total_ns = options.timeout.count()},
-      {.on_head = [&](int status, const rpc::Metadata&) { page.status = status; },
-       .on_body = [&](const std::string& bytes) { page.body += bytes; },
-       .on_end = [&](Status end) { outcome = std::move(end); }});
-  if (!session.loop().run_until([&] { return outcome.has_value(); }))
-    return fail(Errc::kCanceled, "context canceled");
-  TRY(*outcome);
-  return page;
+  return std::make_unique<rpc::HttpClientCall>(
+      session.loop().inner(), addresses, std::move(request),
+      rpc::ClientLimits{.total_ns = options.timeout.count()}, std::move(events));
 }
 
-}  // namespace
+Answer<std::string> token_for(Session& session, const std::string& endpoint) {
+  if (!session.options().token.empty()) return session.options().token;
+  client::AuthenticateRequest request;
+  const auto take_name = [&](client::Options& options) {
+    request.name = options.user;
+    request.password = options.password;
+  };
+  TRY_ASSIGN(const auto client, session.open_client({endpoint}, take_name));
+  if (request.name.empty()) return std::string();
+  auto response = client->call(request);
+  if (response) return std::move(response->token);
+  if (response.error().message == "etcdserver: authentication is not enabled") return std::string();
+  return fail(failure_of(response.error()));
+}
 
 Result<Page> get_page(Session& session, const std::string& endpoint, const std::string& target,
                       const PageOptions& options) {

@@ -2,9 +2,11 @@
 #pragma once
 
 #include <chrono>
+#include <memory>
 #include <string>
 
 #include "ctl/session.h"
+#include "rpc/http_client.h"
 
 namespace etcd::ctl {
 
@@ -17,6 +19,17 @@ struct PageOptions {
   std::string token = {};
   base::Duration timeout = std::chrono::seconds(10);
 };
+
+// Returns the token for PageOptions, after a login if that is needed. It is empty without --token
+// and --user.
+Answer<std::string> token_for(Session& session, const std::string& endpoint);
+
+// Starts a request for ENDPOINT/TARGET on the session's loop. A timeout of 0 means none.
+Result<std::unique_ptr<rpc::HttpClientCall>> start_page(Session& session,
+                                                        const std::string& endpoint,
+                                                        const std::string& target,
+                                                        const PageOptions& options,
+                                                        rpc::ClientEvents events);
 
 // Asks for ENDPOINT/TARGET, with the flags' TLS files. The detail of an error is its reason. Waits
 // for a server that is starting.

@@ -42,7 +42,7 @@ std::vector<cli::Command> all_commands(Session& session, const cli::Program& pro
         downgrade_command,   endpoint_command,   member_command, move_leader_command,
         snapshot_command,    top_command,        elect_command,  lock_command,
         auth_command,        role_command,       user_command,   check_command,
-        make_mirror_command, space_command}) {
+        make_mirror_command, space_command,      doctor_command}) {
     cli::Command& command = commands.emplace_back(make(session));
     command.completes_files = std::ranges::count(kCommandsWithFiles, command.name()) > 0;
   }

@@ -149,7 +149,9 @@ bool HttpClientCall::finish_connecting() {
 
 bool HttpClientCall::finish_handshake() {
   switch (session_->handshake()) {
-    case tls::Session::Outcome::kDone: session_ = nullptr; return true;
+    case tls::Session::Outcome::kDone:
+      server_certificate_ = std::exchange(session_, nullptr)->shown();
+      return true;
     case tls::Session::Outcome::kWantsInput: watch(EPOLLIN); break;
     case tls::Session::Outcome::kWantsOutput: watch(EPOLLOUT); break;
     case tls::Session::Outcome::kEnded:

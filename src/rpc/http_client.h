@@ -76,6 +76,8 @@ class HttpClientCall {
   void end_body();
   // The address that was reached; none before that.
   const std::optional<SocketAddress>& server() const { return server_; }
+  // It is empty until a TLS handshake has succeeded.
+  const std::optional<tls::Certificate>& server_certificate() const { return server_certificate_; }
   // The bytes of the request that the server's system has not acknowledged yet. Unlike the bytes
   // that were written to the socket, this follows the progress of an upload on a slow link.
   std::size_t unacknowledged_bytes() const;
@@ -103,6 +105,7 @@ class HttpClientCall {
   ClientEvents events_;
   std::unique_ptr<Dialing> dialing_;  // until the host is reached
   std::optional<SocketAddress> server_;
+  std::optional<tls::Certificate> server_certificate_;
   std::unique_ptr<Channel> channel_;  // from then on, until the call has ended
   tls::Session* session_ = nullptr;   // channel_'s, until its handshake is done
   Timer timer_;

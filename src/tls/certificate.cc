@@ -90,6 +90,8 @@ Certificate describe(const X509* certificate) {
       .common_name = text_in_name(X509_get_subject_name(certificate), NID_commonName),
       .dns_names = {},
       .ip_addresses = {}};
+  if (std::tm expires{}; ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &expires) == 1)
+    described.expires_s = ::timegm(&expires);
   if (X509_get_version(certificate) < X509_VERSION_3) return described;
   auto* const names = static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr));
   if (names == nullptr) return described;

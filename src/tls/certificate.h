@@ -2,6 +2,7 @@
 // the rules and with the words of Go's crypto/x509. Values; any thread.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,6 +18,7 @@ struct Certificate {
   std::string common_name;
   std::vector<std::string> dns_names;
   std::vector<std::string> ip_addresses;  // "127.0.0.1", "::1"
+  std::int64_t expires_s = 0;             // It counts from 1970, and is 0 if it is unreadable.
 };
 
 Certificate describe(const X509* certificate);

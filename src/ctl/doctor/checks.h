@@ -1,0 +1,65 @@
+// The doctor's checks, and what they share. Each check returns its findings. Pure.
+//
+// diagnosis.cc has their order, what each of them needs, and which of them hide others.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "ctl/doctor/diagnosis.h"
+#include "ctl/doctor/facts.h"
+
+namespace etcd::ctl::doctor {
+
+using Findings = std::vector<Finding>;
+
+// These checks are in member_checks.cc.
+Findings check_endpoints(const Facts& facts);
+Findings check_cluster_ids(const Facts& facts);
+Findings check_conditions(const Facts& facts);
+Findings check_quorum(const Facts& facts);
+Findings check_reachable(const Facts& facts);
+Findings check_started(const Facts& facts);
+Findings check_partitions(const Facts& facts);
+Findings check_lag(const Facts& facts);
+Findings check_learners(const Facts& facts);
+Findings check_voter_count(const Facts& facts);
+Findings check_versions(const Facts& facts);
+
+// These checks are in speed_checks.cc.
+Findings check_disks(const Facts& facts);
+Findings check_commits(const Facts& facts);
+Findings check_links(const Facts& facts);
+Findings check_heartbeats(const Facts& facts);
+Findings check_elections(const Facts& facts);
+Findings check_clocks(const Facts& facts);
+Findings check_clients(const Facts& facts);
+Findings check_watches(const Facts& facts);
+
+// These checks are in data_checks.cc.
+Findings check_alarms(const Facts& facts);
+Findings check_quota(const Facts& facts);
+Findings check_compaction(const Facts& facts);
+Findings check_hashes(const Facts& facts);
+Findings check_descriptors(const Facts& facts);
+Findings check_certificates(const Facts& facts);
+Findings check_archive(const Facts& facts);
+Findings check_fsync(const Facts& facts);
+
+// Returns the member's name for a sentence, or its id if it has no name.
+std::string label_of(const MemberFacts& member);
+std::string label_of(const Facts& facts, std::uint64_t id);
+// Returns "a", "a and b" or "a, b and c".
+std::string in_words(const std::vector<std::string>& items);
+// Returns "0.4 ms", "31 ms" or "2.5 s".
+std::string rounded(Duration duration);
+
+// Returns null if no member says that it leads.
+const MemberFacts* leader_of(const Facts& facts);
+// Returns the words of an etcdctl command that is sent to `member`.
+std::vector<std::string> command_for(const Facts& facts, const MemberFacts& member,
+                                     const std::vector<std::string>& words);
+// The same for a command that any voter serves. Some member must have answered.
+std::vector<std::string> command_for(const Facts& facts, const std::vector<std::string>& words);
+
+}  // namespace etcd::ctl::doctor

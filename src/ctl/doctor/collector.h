@@ -1,0 +1,19 @@
+// Collects the facts about a cluster: from the user's endpoints, and from the URLs that its members
+// advertise. It needs no quorum. Without a login it still has the metrics.
+#pragma once
+
+#include "ctl/doctor/facts.h"
+#include "ctl/session.h"
+
+namespace etcd::ctl::doctor {
+
+struct CollectOptions {
+  Duration interval = std::chrono::seconds(5);
+  bool compares_hashes = false;
+};
+
+// Blocks for the interval, and for the timeouts of members that do not answer. Fails only if the
+// session's flags are invalid or the loop is interrupted.
+Answer<Facts> collect(Session& session, const CollectOptions& options);
+
+}  // namespace etcd::ctl::doctor

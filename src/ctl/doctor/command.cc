@@ -1,0 +1,50 @@
+// `etcdctl doctor`: collects facts, diagnoses them and prints the report.
+#include <memory>
+
+#include "ctl/commands.h"
+#include "ctl/doctor/collector.h"
+#include "ctl/doctor/diagnosis.h"
+#include "ctl/doctor/report.h"
+
+namespace etcd::ctl {
+
+namespace {
+
+cli::Outcome run_doctor(Session& session, const doctor::CollectOptions& options) {
+  if (options.interval < std::chrono::seconds(1))
+    return cli::bad_arguments("--interval must be at least 1s");
+  TRY(session.begin({cli::Format::kSimple, cli::Format::kJson}));
+  TRY_ASSIGN(const doctor::Facts facts, doctor::collect(session, options));
+  const doctor::Diagnosis diagnosis = doctor::diagnose(facts);
+  if (session.format() == cli::Format::kJson) {
+    cli::print_line(doctor::report_json(facts, diagnosis));
+  } else {
+    cli::print(doctor::report_text(diagnosis));
+  }
+  if (diagnosis.has_problem()) return cli::failed(cli::kExitError);
+  return {};
+}
+
+}  // namespace
+
+cli::Command doctor_command(Session& session) {
+  const auto options = std::make_shared<doctor::CollectOptions>();
+  return {.use = "doctor [options]",
+          .summary = "Examines the cluster, and says what is wrong and what to do",
+          .description =
+              "Examines all members, and says what is wrong and what to do. It changes no data and\n"
+              "needs no quorum. The exit status is 1 if there is a problem, and 0 for warnings.",
+          .group = kClusterCommands,
+          .flags = {{.name = "interval",
+                     .value = &options->interval,
+                     .help = "for how long the members are observed"},
+                    {.name = "deep",
+                     .value = &options->compares_hashes,
+                     .help = "also compare the members' data; each reads its whole database"}},
+          .run = [&session, options](const cli::Arguments& arguments) -> cli::Outcome {
+            if (arguments.count() > 0) return cli::bad_arguments("doctor takes no arguments");
+            return run_doctor(session, *options);
+          }};
+}
+
+}  // namespace etcd::ctl

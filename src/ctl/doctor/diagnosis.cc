@@ -1,0 +1,111 @@
+#include "ctl/doctor/diagnosis.h"
+
+#include <algorithm>
+#include <map>
+#include <string_view>
+#include <utility>
+
+#include "ctl/doctor/checks.h"
+
+namespace etcd::ctl::doctor {
+
+namespace {
+
+enum class Needs : std::uint8_t { kNothing, kState, kMemberList, kProbes, kMetrics, kPages, kHash };
+
+struct Check {
+  std::string_view name;
+  Findings (*run)(const Facts&);
+  Needs needs;
+  // The check is left out if one of these earlier checks has a problem.
+  std::vector<std::string_view> symptom_of = {};
+};
+
+std::vector<Check> all_checks() {
+  return {
+      {"cluster-id", check_cluster_ids, Needs::kState},
+      {"certificates", check_certificates, Needs::kMetrics},
+      {"condition", check_conditions, Needs::kNothing},
+      {"endpoints", check_endpoints, Needs::kNothing},
+      {"quorum", check_quorum, Needs::kState},
+      {"started", check_started, Needs::kMemberList, {"quorum"}},
+      {"reachable", check_reachable, Needs::kState, {"quorum"}},
+      {"alarms", check_alarms, Needs::kState},
+      {"hashes", check_hashes, Needs::kHash},
+      {"disk", check_disks, Needs::kMetrics},
+      {"partition", check_partitions, Needs::kState, {"quorum", "disk"}},
+      {"commits", check_commits, Needs::kProbes, {"quorum", "disk", "partition"}},
+      {"lag", check_lag, Needs::kState, {"quorum", "condition", "disk", "partition"}},
+      {"links", check_links, Needs::kState, {"disk", "lag"}},
+      {"clients", check_clients, Needs::kPages},
+      {"heartbeats", check_heartbeats, Needs::kMetrics, {"disk"}},
+      {"elections", check_elections, Needs::kMetrics, {"quorum", "disk", "partition"}},
+      {"quota", check_quota, Needs::kState, {"alarms"}},
+      {"compaction", check_compaction, Needs::kMetrics, {"alarms"}},
+      {"watches", check_watches, Needs::kState},
+      {"descriptors", check_descriptors, Needs::kMetrics},
+      {"archive", check_archive, Needs::kMetrics, {"quorum"}},
+      {"fsync", check_fsync, Needs::kMetrics},
+      {"clocks", check_clocks, Needs::kMetrics},
+      {"learners", check_learners, Needs::kState, {"quorum"}},
+      {"voters", check_voter_count, Needs::kMemberList, {"quorum", "started", "reachable"}},
+      {"versions", check_versions, Needs::kState},
+  };
+}
+
+// Returns why the check cannot look at a member that answers; an empty text if it can.
+std::string obstacle_for(Needs needs, const MemberFacts& member) {
+  if (needs == Needs::kMetrics && !member.metrics) return "no /metrics: " + member.metrics_error;
+  if (needs == Needs::kPages && !member.pages) return "no debug pages: " + member.pages_error;
+  if (needs == Needs::kHash && !member.hash) return "HashKV failed; it needs the role root";
+  return {};
+}
+
+// Returns why the check could not look at everything; an empty text if it could.
+std::string gap_of(Needs needs, const Facts& facts) {
+  if (needs == Needs::kMemberList && !facts.member_list_error.empty())
+    return "no list of members: " + facts.member_list_error;
+  if (needs == Needs::kProbes && facts.probes.sent == 0) return "no voter accepts requests";
+  if (needs == Needs::kHash && !facts.compares_hashes) return "add --deep";
+  std::map<std::string, std::vector<std::string>> members_by_obstacle;
+  for (const MemberFacts& member : facts.members) {
+    const std::string obstacle = member.state ? obstacle_for(needs, member) : "";
+    if (!obstacle.empty()) members_by_obstacle[obstacle].push_back(label_of(member));
+  }
+  std::string gap;
+  for (const auto& [obstacle, members] : members_by_obstacle)
+    gap += (gap.empty() ? "" : "; ") + in_words(members) + ": " + obstacle;
+  return gap;
+}
+
+bool is_symptom(const Check& check, const Findings& findings) {
+  return std::ranges::any_of(findings, [&](const Finding& finding) {
+    return finding.severity == Severity::kProblem &&
+           std::ranges::count(check.symptom_of, finding.check) > 0;
+  });
+}
+
+}  // namespace
+
+Diagnosis diagnose(const Facts& facts) {
+  const bool has_answer = std::ranges::any_of(
+      facts.members, [](const MemberFacts& member) { return member.state.has_value(); });
+  Diagnosis diagnosis;
+  for (const Check& check : all_checks()) {
+    if (!has_answer && check.needs != Needs::kNothing) continue;
+    if (is_symptom(check, diagnosis.findings)) continue;
+    Findings findings = check.run(facts);
+    const std::string name(check.name);
+    const std::string gap = gap_of(check.needs, facts);
+    if (!gap.empty()) diagnosis.skipped.push_back({name, gap});
+    if (has_answer && gap.empty() && findings.empty()) diagnosis.passed.push_back(name);
+    for (Finding& finding : findings) {
+      finding.check = name;
+      diagnosis.findings.push_back(std::move(finding));
+    }
+  }
+  std::ranges::stable_sort(diagnosis.findings, {}, &Finding::severity);
+  return diagnosis;
+}
+
+}  // namespace etcd::ctl::doctor

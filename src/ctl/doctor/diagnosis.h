@@ -1,0 +1,44 @@
+// Turns facts into findings. Pure.
+//
+// Problems come before warnings, and causes before their effects. A finding hides the checks that
+// would only report its symptoms. A finding rests on a count, never on one outlier.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "ctl/doctor/facts.h"
+
+namespace etcd::ctl::doctor {
+
+enum class Severity : std::uint8_t { kProblem, kWarning };
+
+struct Finding {
+  Severity severity = Severity::kProblem;
+  std::string text = {};
+  // The commands are right only under this condition. It is set if they remove something.
+  std::string only_if = {};
+  std::vector<std::vector<std::string>> commands = {};  // Each is a list of words.
+  std::string manual = {};                              // It names a page and perhaps a section.
+  std::string check = {};
+};
+
+struct SkippedCheck {
+  std::string check;
+  std::string reason;
+};
+
+struct Diagnosis {
+  std::vector<Finding> findings;
+  std::vector<std::string> passed;
+  std::vector<SkippedCheck> skipped;
+
+  bool has_problem() const {
+    return !findings.empty() && findings.front().severity == Severity::kProblem;
+  }
+};
+
+Diagnosis diagnose(const Facts& facts);
+
+}  // namespace etcd::ctl::doctor

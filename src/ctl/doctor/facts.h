@@ -1,0 +1,180 @@
+// Facts: all that the doctor has learned about a cluster. They are plain values, so a test or
+// another front end can make them without a server.
+//
+// Counts cover the interval of the examination unless their name says otherwise. All texts come
+// from servers or their clients, and may contain any bytes.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace etcd::ctl::doctor {
+
+using Duration = std::chrono::nanoseconds;
+
+// These limits are bounds of buckets in etcd's histograms.
+inline constexpr Duration kSlowSync = std::chrono::milliseconds(64);
+inline constexpr Duration kVerySlowSync = std::chrono::milliseconds(128);
+inline constexpr Duration kSlowRoundTrip = std::chrono::microseconds(51'200);
+
+struct Timings {
+  std::int64_t count = 0;
+  std::int64_t slow = 0;  // So many took longer than one of the limits above.
+  Duration mean = {};
+};
+
+struct Alarm {
+  std::string type;  // It is "NOSPACE" or "CORRUPT".
+  std::uint64_t member = 0;
+
+  friend bool operator==(const Alarm&, const Alarm&) = default;
+};
+
+// It comes from Status or, if that call fails, from the metrics.
+struct MemberState {
+  std::string version = {};
+  bool is_etcdpp = false;
+  bool has_leader = false;
+  bool is_leader = false;
+  std::int64_t revision = 0;
+  std::int64_t committed = 0;
+  std::int64_t applied = 0;
+  std::int64_t db_bytes = 0;
+  std::int64_t db_in_use_bytes = 0;
+  std::int64_t quota_bytes = 0;
+  std::vector<Alarm> alarms = {};
+  std::vector<std::string> errors = {};  // Alarms and the lack of a leader are not among them.
+};
+
+// The connection of a member to another one.
+struct Link {
+  std::uint64_t peer = 0;
+  std::int64_t received_bytes = 0;
+  Timings round_trips_since_start = {};
+};
+
+struct CertificateExpiry {
+  std::string use;
+  std::int64_t expires_s = 0;  // It counts from 1970.
+};
+
+struct ArchiveState {
+  bool is_writer = false;
+  std::int64_t behind_s = 0;
+  std::int64_t foreign_histories = 0;
+};
+
+struct MemberMetrics {
+  std::int64_t started_s = 0;  // It counts from 1970.
+  std::string condition = {};  // It is empty for a sound member.
+  Timings syncs = {};
+  Timings syncs_since_start = {};  // Here the limit is kVerySlowSync.
+  std::vector<Link> links = {};
+  std::int64_t late_heartbeats = 0;
+  std::int64_t leader_changes = 0;
+  std::int64_t leader_changes_since_start = 0;
+  std::int64_t compact_revision = 0;
+  std::int64_t keys = 0;
+  std::int64_t lasting_slow_watchers = 0;  // It is the lower count of both readings.
+  std::int64_t open_descriptors = 0;
+  std::int64_t max_descriptors = 0;
+  bool skips_fsync = false;
+  std::vector<CertificateExpiry> certificates = {};
+  std::optional<ArchiveState> archive = {};
+};
+
+// A member's clock is ahead of the doctor's by an amount between these bounds.
+struct ClockOffset {
+  Duration min = {};
+  Duration max = {};
+};
+
+// How much longer the fastest linearizable read took than the fastest Status call.
+struct ReadDelay {
+  std::int64_t reads = 0;
+  Duration delay = {};
+};
+
+struct ClientLoad {
+  std::string name = {};
+  std::string host = {};
+  std::int64_t calls = 0;
+  Duration busy = {};
+};
+
+struct LateWatch {
+  std::string name = {};  // The name and the host are those of the client.
+  std::string host = {};
+  std::string key = {};
+  std::int64_t revisions_behind = 0;
+};
+
+struct PrefixSize {
+  std::string prefix = {};
+  std::int64_t bytes = 0;
+};
+
+// Only etcd++ has these pages, and only root may read them.
+struct DebugPages {
+  std::vector<ClientLoad> clients = {};  // The busiest client is first.
+  std::vector<LateWatch> watches = {};   // The watch that is furthest behind is first.
+  std::vector<PrefixSize> prefixes = {};
+};
+
+struct KeySpaceHash {
+  std::int64_t revision = 0;
+  std::int64_t compact_revision = 0;
+  std::uint32_t hash = 0;
+};
+
+struct MemberFacts {
+  std::uint64_t id = 0;
+  std::string name = {};
+  bool is_learner = false;
+  bool has_started = true;
+  std::string endpoint = {};  // The member answered there, or should have.
+  std::string error = {};     // It says why the last Status call failed.
+  std::optional<MemberState> state = {};
+  std::optional<MemberState> earlier_state = {};  // It is from the start of the interval.
+  std::optional<MemberMetrics> metrics = {};
+  std::string metrics_error = {};
+  std::optional<ClockOffset> clock = {};
+  std::optional<ReadDelay> read_delay = {};
+  std::optional<DebugPages> pages = {};
+  std::string pages_error = {};
+  std::optional<KeySpaceHash> hash = {};
+};
+
+// One of the user's endpoints at which no member of the cluster answers.
+struct StrayEndpoint {
+  std::string endpoint = {};
+  std::uint64_t cluster_id = 0;  // If it is not 0, a member of that other cluster answers.
+  std::string error = {};
+  std::string condition = {};  // It is set if a server without a member id reports one.
+};
+
+// The doctor asks for the list of alarms. That request passes through the log of each member like
+// a write, but changes nothing.
+struct LogProbes {
+  std::int64_t sent = 0;  // Requests that were denied do not count.
+  std::int64_t committed = 0;
+};
+
+struct Facts {
+  std::int64_t time_s = 0;  // It counts from 1970.
+  Duration interval = {};
+  std::uint64_t cluster_id = 0;
+  // If this is not empty, MemberList failed, and the members are known from metrics alone.
+  std::string member_list_error = {};
+  std::vector<MemberFacts> members = {};
+  std::vector<StrayEndpoint> strays = {};
+  LogProbes probes = {};
+  bool compares_hashes = false;
+  // Printed commands need these flags to connect. They contain no secret.
+  std::vector<std::string> connection_flags = {};
+};
+
+}  // namespace etcd::ctl::doctor

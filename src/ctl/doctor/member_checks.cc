@@ -1,0 +1,258 @@
+// The checks of who is in the cluster, and whether each member takes part.
+#include <algorithm>
+#include <map>
+
+#include "base/url.h"
+#include "cluster/member.h"
+#include "ctl/doctor/checks.h"
+#include "ctl/quoting.h"
+
+namespace etcd::ctl::doctor {
+
+namespace {
+
+constexpr const char* kMembersSection = "docs/troubleshooting.md#a-member-does-not-answer";
+constexpr const char* kChangesSection = "docs/troubleshooting.md#an-unfinished-change-of-members";
+
+bool answers(const MemberFacts& member) {
+  return member.state.has_value();
+}
+
+bool sees_leader(const MemberFacts& member) {
+  return member.state && member.state->has_leader;
+}
+
+bool is_voter(const MemberFacts& member) {
+  return !member.is_learner;
+}
+
+// Returns nothing if the member's metrics do not say.
+std::optional<bool> hears(const MemberFacts& member, std::uint64_t peer) {
+  if (!member.metrics) return std::nullopt;
+  const auto link = std::ranges::find(member.metrics->links, peer, &Link::peer);
+  if (link == member.metrics->links.end()) return std::nullopt;
+  return link->received_bytes > 0;
+}
+
+bool is_heard(const Facts& facts, const MemberFacts& silent) {
+  return std::ranges::any_of(
+      facts.members, [&](const MemberFacts& member) { return hears(member, silent.id) == true; });
+}
+
+std::string why_silent(const MemberFacts& member) {
+  if (!member.has_started) return "it has never started";
+  return member.error.empty() ? "its endpoint is unknown" : member.error;
+}
+
+bool is_unsound(const MemberFacts& member) {
+  return (member.metrics && !member.metrics->condition.empty()) ||
+         (member.state && !member.state->errors.empty());
+}
+
+Finding unsound(const std::string& who, const std::string& condition,
+                const std::vector<std::string>& errors) {
+  static const std::map<std::string, std::string> kMeanings = {
+      {"damaged", "has a damaged database"},
+      {"differs", "holds other data than the majority"},
+      {"leaving", "is about to restart for a repair"},
+      {"repairing", "is repairing itself, and serves no clients meanwhile"},
+      {"empty", "has no data, and waits to join or to found a cluster"}};
+  const auto meaning = kMeanings.find(condition);
+  std::string text = who + " " + (meaning == kMeanings.end() ? "is not sound" : meaning->second);
+  if (!errors.empty()) text += ": " + base::join(errors, "; ");
+  return {.text = text + ".", .manual = "docs/repair.md"};
+}
+
+// A member that has applied all that was committed at the start of the interval keeps up.
+std::int64_t entries_behind(const Facts& facts, const MemberFacts& member) {
+  std::int64_t committed = 0;
+  for (const MemberFacts& other : facts.members) {
+    if (other.earlier_state) committed = std::max(committed, other.earlier_state->committed);
+  }
+  return member.state ? committed - member.state->applied : 0;
+}
+
+}  // namespace
+
+Findings check_endpoints(const Facts& facts) {
+  const bool has_answer = std::ranges::any_of(facts.members, answers);
+  std::vector<std::string> causes;
+  for (const StrayEndpoint& stray : facts.strays) {
+    if (stray.cluster_id != 0) continue;
+    causes.push_back(quoted_if_odd(stray.endpoint) + " (" + stray.error + ")");
+  }
+  if (has_answer) {
+    // A member that is down has a finding of its own, perhaps under another URL.
+    if (causes.empty() || !std::ranges::all_of(facts.members, answers)) return {};
+    return {{.severity = Severity::kWarning,
+             .text = "No member of the cluster answers at " + in_words(causes) +
+                     ". Remove that from the endpoints of your clients."}};
+  }
+  for (const MemberFacts& member : facts.members)
+    causes.push_back(label_of(member) + " (" + why_silent(member) + ")");
+  return {{.text = "No member answers: " + in_words(causes) +
+                   ". A member that starts without a majority answers only on its metrics port.",
+           .manual = kMembersSection}};
+}
+
+Findings check_cluster_ids(const Facts& facts) {
+  Findings findings;
+  for (const StrayEndpoint& stray : facts.strays) {
+    if (stray.cluster_id == 0) continue;
+    findings.push_back({.text = quoted_if_odd(stray.endpoint) + " belongs to the cluster " +
+                                cluster::to_hex(stray.cluster_id) + ", not to " +
+                                cluster::to_hex(facts.cluster_id) +
+                                ". Clients that use both see different data.",
+                        .manual = "docs/troubleshooting.md#two-clusters"});
+  }
+  return findings;
+}
+
+Findings check_conditions(const Facts& facts) {
+  Findings findings;
+  for (const MemberFacts& member : facts.members) {
+    if (!is_unsound(member)) continue;
+    findings.push_back(unsound(label_of(member), member.metrics ? member.metrics->condition : "",
+                               member.state.value_or(MemberState{}).errors));
+  }
+  for (const StrayEndpoint& stray : facts.strays) {
+    if (!stray.condition.empty())
+      findings.push_back(unsound(quoted_if_odd(stray.endpoint), stray.condition, {}));
+  }
+  return findings;
+}
+
+Findings check_quorum(const Facts& facts) {
+  if (std::ranges::any_of(facts.members, sees_leader)) return {};
+  const std::int64_t voters = std::ranges::count_if(facts.members, is_voter);
+  std::vector<std::string> missing;
+  for (const MemberFacts& member : facts.members) {
+    if (is_voter(member) && !answers(member) && !is_heard(facts, member))
+      missing.push_back(label_of(member) + " (" + why_silent(member) + ")");
+  }
+  const std::int64_t running = voters - std::ssize(missing);
+  const std::string count = std::to_string(running) + " of " + std::to_string(voters) + " voters";
+  if (2 * running > voters) {
+    if (facts.probes.committed > 0) return {};  // An election has just begun.
+    return {{.text = "There is no leader, though " + count +
+                     " run: they do not reach each other. Check the network, the peer URLs and "
+                     "the peer certificates.",
+             .manual = "docs/troubleshooting.md#no-leader"}};
+  }
+  return {{.text = "There is no quorum, so writes fail: only " + count +
+                   " can be reached. Start " + in_words(missing) + ".",
+           .only_if = "those members are lost for good, run this on a survivor",
+           .commands = {{"etcdutl", "recover", "--help"}},
+           .manual = "docs/repair.md"}};
+}
+
+Findings check_reachable(const Facts& facts) {
+  Findings findings;
+  for (const MemberFacts& member : facts.members) {
+    if (answers(member) || !member.has_started || is_unsound(member)) continue;
+    if (is_heard(facts, member)) {
+      findings.push_back({.severity = Severity::kWarning,
+                          .text = label_of(member) +
+                                  " talks to the other members, but was not examined: " +
+                                  why_silent(member) + ". Add its address to --endpoints.",
+                          .manual = kMembersSection});
+    } else {
+      findings.push_back({.text = label_of(member) + " does not answer: " + why_silent(member) + ".",
+                          .manual = kMembersSection});
+    }
+  }
+  return findings;
+}
+
+Findings check_started(const Facts& facts) {
+  Findings findings;
+  for (const MemberFacts& member : facts.members) {
+    if (member.has_started || is_heard(facts, member)) continue;
+    findings.push_back(
+        {.severity = member.is_learner ? Severity::kWarning : Severity::kProblem,
+         .text = "The member " + label_of(member) + " was added, but has never started." +
+                 (member.is_learner ? "" : " It counts as a voter that is down."),
+         .only_if = "you are not about to start it",
+         .commands = {command_for(facts, {"member", "remove", cluster::to_hex(member.id)})},
+         .manual = kChangesSection});
+  }
+  return findings;
+}
+
+Findings check_partitions(const Facts& facts) {
+  Findings findings;
+  const bool has_leader = std::ranges::any_of(facts.members, sees_leader);
+  for (const MemberFacts& member : facts.members) {
+    if (!answers(member) || is_unsound(member)) continue;
+    std::vector<std::string> unheard;
+    for (const MemberFacts& other : facts.members) {
+      if (answers(other) && hears(member, other.id) == false) unheard.push_back(label_of(other));
+    }
+    const bool has_followed = member.earlier_state && member.earlier_state->has_leader;
+    if (!has_leader || sees_leader(member) || (has_followed && unheard.empty())) continue;
+    findings.push_back(
+        {.text = label_of(member) + " has no leader, though other members have one." +
+                 (unheard.empty() ? "" : " It receives nothing from " + in_words(unheard) + ".") +
+                 " Check the network, its peer URL and its peer certificate.",
+         .manual = "docs/troubleshooting.md#no-leader"});
+  }
+  return findings;
+}
+
+Findings check_lag(const Facts& facts) {
+  Findings findings;
+  for (const MemberFacts& member : facts.members) {
+    const std::int64_t behind = entries_behind(facts, member);
+    if (behind <= 0) continue;
+    findings.push_back({.severity = member.is_learner ? Severity::kWarning : Severity::kProblem,
+                        .text = label_of(member) + " lags: it has not applied " +
+                                std::to_string(behind) + " entries that were committed " +
+                                rounded(facts.interval) + " ago.",
+                        .manual = "docs/troubleshooting.md#a-member-lags"});
+  }
+  return findings;
+}
+
+Findings check_learners(const Facts& facts) {
+  Findings findings;
+  for (const MemberFacts& member : facts.members) {
+    if (!member.is_learner || !sees_leader(member) || entries_behind(facts, member) > 0) continue;
+    findings.push_back(
+        {.severity = Severity::kWarning,
+         .text = label_of(member) + " has caught up, but is still a learner and does not vote.",
+         .only_if = "it is meant to vote",
+         .commands = {command_for(facts, {"member", "promote", cluster::to_hex(member.id)})},
+         .manual = kChangesSection});
+  }
+  return findings;
+}
+
+Findings check_voter_count(const Facts& facts) {
+  const std::int64_t voters = std::ranges::count_if(facts.members, is_voter);
+  const bool has_learner = voters < std::ssize(facts.members);
+  if (voters % 2 == 1 || has_learner || !facts.member_list_error.empty()) return {};
+  return {{.severity = Severity::kWarning,
+           .text = "The cluster has " + std::to_string(voters) +
+                   " voters, and survives no more failures than with " +
+                   std::to_string(voters - 1) + ". Add a member, or remove one.",
+           .manual = kChangesSection}};
+}
+
+Findings check_versions(const Facts& facts) {
+  std::map<std::string, std::vector<std::string>> members_by_version;
+  for (const MemberFacts& member : facts.members) {
+    if (!member.state || member.state->version.empty()) continue;
+    const std::string& version = member.state->version;
+    members_by_version[version.substr(0, version.rfind('.'))].push_back(label_of(member));
+  }
+  if (members_by_version.size() < 2) return {};
+  std::vector<std::string> groups;
+  for (const auto& [version, members] : members_by_version)
+    groups.push_back(quoted_if_odd(version) + " on " + in_words(members));
+  return {{.severity = Severity::kWarning,
+           .text = "The members run different versions of etcd: " + base::join(groups, "; ") +
+                   ". Finish the upgrade.",
+           .manual = "docs/operations.md#upgrade"}};
+}
+
+}  // namespace etcd::ctl::doctor

@@ -1,0 +1,285 @@
+#include "ctl/doctor/readings.h"
+
+#include <algorithm>
+#include <cmath>
+#include <cstdlib>
+#include <ctime>
+#include <map>
+
+#include "base/url.h"
+#include "base/whole_number.h"
+#include "cluster/json_reader.h"
+
+namespace etcd::ctl::doctor {
+
+namespace {
+
+// Counts are limited, so that the checks can add and multiply them.
+constexpr std::int64_t kMaxCount = 1'000'000'000'000'000;
+constexpr std::size_t kMaxListed = 5;
+
+std::int64_t to_count(double value) {
+  return static_cast<std::int64_t>(std::clamp(value, 0.0, static_cast<double>(kMaxCount)));
+}
+
+std::int64_t count_in(const MetricsPage& page, std::string_view name) {
+  return to_count(page.value(name).value_or(0));
+}
+
+// A counter that has gone down belongs to a process that has restarted.
+std::int64_t increase_of(std::int64_t before, std::int64_t after) {
+  return after < before ? after : after - before;
+}
+
+std::int64_t increase_in(const MetricsPair& pages, std::string_view name) {
+  return increase_of(count_in(pages.before, name), count_in(pages.after, name));
+}
+
+std::uint64_t hex_label(const MetricsPage::Series& series, std::string_view label) {
+  return base::whole_number<std::uint64_t>(series.label(label), 16).value_or(0);
+}
+
+struct HistogramTotals {
+  std::int64_t count = 0;
+  std::int64_t slow = 0;
+  double seconds = 0;
+
+  Timings since(const HistogramTotals& earlier) const {
+    const HistogramTotals start = earlier.count > count ? HistogramTotals{} : earlier;
+    const std::int64_t added = count - start.count;
+    if (added == 0) return {};
+    const double mean_ns = (seconds - start.seconds) * 1e9 / static_cast<double>(added);
+    return {added, std::clamp<std::int64_t>(slow - start.slow, 0, added),
+            Duration(std::isnan(mean_ns) ? 0 : to_count(mean_ns))};
+  }
+};
+
+// `peer` selects the series by their label "To"; it is 0 for a histogram without that label.
+HistogramTotals histogram_in(const MetricsPage& page, const std::string& name, Duration limit,
+                             std::uint64_t peer = 0) {
+  const double limit_s = std::chrono::duration<double>(limit).count() * 1.001;
+  HistogramTotals totals;
+  std::int64_t fast = 0;
+  for (const MetricsPage::Series& bucket : page.all(name + "_bucket")) {
+    if (hex_label(bucket, "To") != peer) continue;
+    totals.count = std::max(totals.count, to_count(bucket.value));
+    if (std::strtod(bucket.label("le").c_str(), nullptr) <= limit_s)
+      fast = std::max(fast, to_count(bucket.value));
+  }
+  totals.slow = totals.count - fast;
+  for (const MetricsPage::Series& sum : page.all(name + "_sum")) {
+    if (hex_label(sum, "To") == peer) totals.seconds = sum.value;
+  }
+  return totals;
+}
+
+std::int64_t received_from(const MetricsPage& page, std::uint64_t peer) {
+  for (const MetricsPage::Series& series : page.all("etcd_network_peer_received_bytes_total")) {
+    if (hex_label(series, "From") == peer) return to_count(series.value);
+  }
+  return 0;
+}
+
+std::vector<Link> links_in(const MetricsPair& pages) {
+  const std::uint64_t self = member_id_of(pages.after);
+  std::vector<Link> links;
+  for (const MetricsPage::Series& series : pages.after.all("etcd_network_known_peers")) {
+    const std::uint64_t peer = hex_label(series, "Remote");
+    if (series.value == 0 || peer == self) continue;
+    const HistogramTotals round_trips = histogram_in(
+        pages.after, "etcd_network_peer_round_trip_time_seconds", kSlowRoundTrip, peer);
+    links.push_back(
+        {peer, increase_of(received_from(pages.before, peer), received_from(pages.after, peer)),
+         round_trips.since({})});
+  }
+  return links;
+}
+
+std::optional<ArchiveState> archive_in(const MetricsPage& page) {
+  if (!page.value("etcdpp_archive_active")) return std::nullopt;
+  return ArchiveState{count_in(page, "etcdpp_archive_active") > 0,
+                      count_in(page, "etcdpp_archive_behind_seconds"),
+                      count_in(page, "etcdpp_archive_foreign_histories")};
+}
+
+// Status describes an alarm as "memberID:123 alarm:NOSPACE".
+std::optional<Alarm> parse_alarm(std::string_view text) {
+  Alarm alarm;
+  for (const std::string_view word : base::split(text, ' ')) {
+    const std::string_view value = word.substr(word.find(':') + 1);
+    if (word.starts_with("alarm:")) alarm.type = value;
+    if (word.starts_with("memberID:"))
+      alarm.member = base::whole_number<std::uint64_t>(value).value_or(0);
+  }
+  return alarm.type.empty() ? std::nullopt : std::optional(alarm);
+}
+
+Status read_count(const cluster::JsonReader& object, std::string_view key, std::int64_t& count) {
+  TRY(object.read(key, count));
+  count = std::clamp<std::int64_t>(count, 0, kMaxCount);
+  return {};
+}
+
+Result<std::vector<cluster::JsonReader>> rows_in(std::string_view body, std::string_view key) {
+  TRY_ASSIGN(const auto page, cluster::JsonReader::parse(body));
+  return page.objects(key);
+}
+
+using LoadByClient = std::map<std::pair<std::string, std::string>, ClientLoad>;
+
+Result<LoadByClient> load_in(std::string_view body) {
+  TRY_ASSIGN(const auto rows, rows_in(body, "clients"));
+  LoadByClient loads;
+  for (const cluster::JsonReader& row : rows) {
+    ClientLoad load;
+    std::int64_t busy_us = 0;
+    TRY(row.read("name", load.name));
+    TRY(row.read("host", load.host));
+    TRY(read_count(row, "calls", load.calls));
+    TRY(read_count(row, "busy_us", busy_us));
+    load.busy = std::chrono::microseconds(busy_us);
+    loads[{load.name, load.host}] = load;
+  }
+  return loads;
+}
+
+Result<std::vector<ClientLoad>> busiest_clients(const DebugBodies& bodies) {
+  TRY_ASSIGN(LoadByClient earlier, load_in(bodies.earlier_clients));
+  TRY_ASSIGN(const LoadByClient later, load_in(bodies.clients));
+  std::vector<ClientLoad> clients;
+  for (const auto& [client, load] : later) {
+    const ClientLoad& start = earlier[client];
+    clients.push_back({load.name, load.host, increase_of(start.calls, load.calls),
+                       Duration(increase_of(start.busy.count(), load.busy.count()))});
+  }
+  std::ranges::sort(clients, std::greater(), &ClientLoad::busy);
+  clients.resize(std::min(clients.size(), kMaxListed));
+  return clients;
+}
+
+}  // namespace
+
+MemberState state_of(const client::StatusResponse& status) {
+  const auto count = [](auto number) { return to_count(static_cast<double>(number)); };
+  MemberState state{.version = status.version,
+                    .is_etcdpp = !status.etcdpp_version.empty(),
+                    .has_leader = status.leader != 0,
+                    .is_leader = status.leader != 0 && status.leader == status.header.member_id,
+                    .revision = count(status.header.revision),
+                    .committed = count(status.raftIndex),
+                    .applied = count(status.raftAppliedIndex),
+                    .db_bytes = count(status.dbSize),
+                    .db_in_use_bytes = count(status.dbSizeInUse),
+                    .quota_bytes = count(status.dbSizeQuota)};
+  for (const std::string& error : status.errors) {
+    if (const auto alarm = parse_alarm(error)) {
+      state.alarms.push_back(*alarm);
+    } else if (error != "etcdserver: no leader") {
+      state.errors.push_back(error);
+    }
+  }
+  return state;
+}
+
+std::optional<MemberState> state_of(const MetricsPage& page) {
+  if (!page.value("etcd_server_has_leader")) return std::nullopt;
+  MemberState state{.is_etcdpp = !page.all("etcdpp_build_info").empty(),
+                    .has_leader = count_in(page, "etcd_server_has_leader") > 0,
+                    .is_leader = count_in(page, "etcd_server_is_leader") > 0,
+                    .revision = count_in(page, "etcd_debugging_mvcc_current_revision"),
+                    .committed = count_in(page, "etcd_server_proposals_committed_total"),
+                    .applied = count_in(page, "etcd_server_proposals_applied_total"),
+                    .db_bytes = count_in(page, "etcd_mvcc_db_total_size_in_bytes"),
+                    .db_in_use_bytes = count_in(page, "etcd_mvcc_db_total_size_in_use_in_bytes"),
+                    .quota_bytes = count_in(page, "etcd_server_quota_backend_bytes")};
+  for (const MetricsPage::Series& series : page.all("etcd_server_version"))
+    state.version = series.label("server_version");
+  for (const MetricsPage::Series& series : page.all("etcd_debugging_server_alarms")) {
+    if (series.value > 0)
+      state.alarms.push_back({series.label("alarm_type"), hex_label(series, "server_id")});
+  }
+  return state;
+}
+
+std::uint64_t member_id_of(const MetricsPage& page) {
+  const auto series = page.all("etcd_server_id");
+  return series.empty() ? 0 : hex_label(series.front(), "server_id");
+}
+
+std::string condition_of(const MetricsPage& page) {
+  for (const MetricsPage::Series& series : page.all("etcdpp_condition")) {
+    if (series.value > 0 && series.label("condition") != "sound") return series.label("condition");
+  }
+  return {};
+}
+
+MemberMetrics metrics_of(const MetricsPair& pages) {
+  const std::string syncs = "etcd_disk_wal_fsync_duration_seconds";
+  const std::string_view slow_watchers = "etcd_debugging_mvcc_slow_watcher_total";
+  const MetricsPage& page = pages.after;
+  MemberMetrics metrics{
+      .started_s = count_in(page, "process_start_time_seconds"),
+      .condition = condition_of(page),
+      .syncs =
+          histogram_in(page, syncs, kSlowSync).since(histogram_in(pages.before, syncs, kSlowSync)),
+      .syncs_since_start = histogram_in(page, syncs, kVerySlowSync).since({}),
+      .links = links_in(pages),
+      .late_heartbeats = increase_in(pages, "etcd_server_heartbeat_send_failures_total"),
+      .leader_changes = increase_in(pages, "etcd_server_leader_changes_seen_total"),
+      .leader_changes_since_start = count_in(page, "etcd_server_leader_changes_seen_total"),
+      .compact_revision = count_in(page, "etcd_debugging_mvcc_compact_revision"),
+      .keys = count_in(page, "etcd_debugging_mvcc_keys_total"),
+      .lasting_slow_watchers =
+          std::min(count_in(pages.before, slow_watchers), count_in(page, slow_watchers)),
+      .open_descriptors = count_in(page, "process_open_fds"),
+      .max_descriptors = count_in(page, "process_max_fds"),
+      .skips_fsync = count_in(page, "etcdpp_unsafe_no_fsync") > 0,
+      .archive = archive_in(page)};
+  for (const MetricsPage::Series& series : page.all("etcdpp_tls_certificate_expiry_time_seconds")) {
+    if (series.value > 0)
+      metrics.certificates.push_back({series.label("use"), to_count(series.value)});
+  }
+  return metrics;
+}
+
+std::optional<ClockOffset> clock_offset_of(const std::string& date, const RequestTimes& times) {
+  std::tm parts{};
+  if (::strptime(date.c_str(), "%a, %d %b %Y %H:%M:%S GMT", &parts) == nullptr) return std::nullopt;
+  if (parts.tm_year < 70 || parts.tm_year > 200) return std::nullopt;
+  // The server has read its clock at some time during the request, and has dropped the fraction.
+  const Duration second = std::chrono::seconds(::timegm(&parts));
+  return ClockOffset{second - times.answered, second + std::chrono::seconds(1) - times.sent};
+}
+
+bool has_no_fsync_flag(std::string_view debug_vars) {
+  std::vector<std::string> words;
+  const auto page = cluster::JsonReader::parse(debug_vars);
+  if (!page || !page->read("cmdline", words)) return false;
+  return std::ranges::any_of(words, [](std::string_view word) {
+    return word.ends_with("-unsafe-no-fsync") || word.ends_with("-unsafe-no-fsync=true");
+  });
+}
+
+Result<DebugPages> debug_pages_of(const DebugBodies& bodies) {
+  DebugPages pages;
+  TRY_ASSIGN(pages.clients, busiest_clients(bodies));
+  TRY_ASSIGN(const auto watches, rows_in(bodies.watches, "watches"));
+  for (const cluster::JsonReader& row : watches) {
+    if (pages.watches.size() == kMaxListed) break;
+    LateWatch& watch = pages.watches.emplace_back();
+    TRY(row.read("name", watch.name));
+    TRY(row.read("host", watch.host));
+    TRY(row.read("key", watch.key));
+    TRY(read_count(row, "revisions_behind", watch.revisions_behind));
+  }
+  TRY_ASSIGN(const auto groups, rows_in(bodies.space, "groups"));
+  for (const cluster::JsonReader& row : groups) {
+    if (pages.prefixes.size() == kMaxListed) break;
+    PrefixSize& prefix = pages.prefixes.emplace_back();
+    TRY(row.read("prefix", prefix.prefix));
+    TRY(read_count(row, "bytes", prefix.bytes));
+  }
+  return pages;
+}
+
+}  // namespace etcd::ctl::doctor

@@ -1,0 +1,50 @@
+// Turns the responses and pages of a member into facts. Pure; any input is accepted.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "base/result.h"
+#include "client/messages.h"
+#include "ctl/doctor/facts.h"
+#include "ctl/doctor/metrics_page.h"
+
+namespace etcd::ctl::doctor {
+
+MemberState state_of(const client::StatusResponse& status);
+// Returns nothing if the page is not that of a running member.
+std::optional<MemberState> state_of(const MetricsPage& page);
+
+// Returns 0 if the page does not name the member.
+std::uint64_t member_id_of(const MetricsPage& page);
+// Returns an empty text for a sound member, and for Go's etcd.
+std::string condition_of(const MetricsPage& page);
+
+// The metrics at the start and at the end of the interval.
+struct MetricsPair {
+  const MetricsPage& before;
+  const MetricsPage& after;
+};
+MemberMetrics metrics_of(const MetricsPair& pages);
+
+// The times of a request on the doctor's wall clock.
+struct RequestTimes {
+  Duration sent;
+  Duration answered;
+};
+// `date` is the Date field of the response.
+std::optional<ClockOffset> clock_offset_of(const std::string& date, const RequestTimes& times);
+
+// Whether /debug/vars has --unsafe-no-fsync on the command line.
+bool has_no_fsync_flag(std::string_view debug_vars);
+
+// The bodies of a member's debug pages, in JSON.
+struct DebugBodies {
+  std::string_view earlier_clients;
+  std::string_view clients;
+  std::string_view watches;
+  std::string_view space;
+};
+Result<DebugPages> debug_pages_of(const DebugBodies& bodies);
+
+}  // namespace etcd::ctl::doctor

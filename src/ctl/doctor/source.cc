@@ -1,0 +1,170 @@
+#include "ctl/doctor/source.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/clock.h"
+#include "ctl/doctor/readings.h"
+
+namespace etcd::ctl::doctor {
+
+namespace {
+
+constexpr std::size_t kMaxPageBytes = std::size_t{32} << 20;
+
+Duration wall_time() {
+  return Duration(base::system_clock().wall_ns());
+}
+
+Duration monotonic_time() {
+  return Duration(base::system_clock().monotonic_ns());
+}
+
+// The cause of a timeout says more than the timeout.
+std::string cause_of(const client::Error& error) {
+  return error.reason.empty() ? error.message : error.reason;
+}
+
+bool is_denial(const client::Error& error) {
+  return error.code != client::Code::kUnavailable && error.code != client::Code::kDeadlineExceeded;
+}
+
+}  // namespace
+
+struct Source::Download {
+  std::function<void(Result<std::string>)> done;
+  Duration sent = wall_time();
+  Page page = {};
+  std::unique_ptr<rpc::HttpClientCall> call = {};
+};
+
+std::optional<MemberState> Reading::state() const {
+  std::optional<MemberState> from_metrics = state_of(metrics);
+  if (!status) return from_metrics;
+  MemberState state = state_of(*status);
+  // Older versions have the quota only in their metrics.
+  if (state.quota_bytes == 0 && from_metrics) state.quota_bytes = from_metrics->quota_bytes;
+  return state;
+}
+
+void Source::start_first_reading() {
+  start_reading(first_);
+  ++awaited_;
+  client_->start(client::MemberListRequest{}, [this](auto response) {
+    --awaited_;
+    member_list_ = std::move(response);
+  });
+  download("/debug/vars", [this](const Result<std::string>& body) {
+    has_no_fsync_flag_ = body && has_no_fsync_flag(*body);
+  });
+}
+
+void Source::start_last_reading() {
+  if (!first_.is_empty()) start_reading(last_);
+}
+
+void Source::start_reading(Reading& reading) {
+  ++awaited_;
+  client_->start(client::StatusRequest{.wants_etcdpp_version = true},
+                 [this, &reading](client::Result<client::StatusResponse> response) {
+                   --awaited_;
+                   if (is_refused_) return;
+                   reading.status_error = response ? "" : cause_of(response.error());
+                   if (response) reading.status = std::move(*response);
+                 });
+  download("/metrics", [this, &reading](const Result<std::string>& body) {
+    if (body) {
+      reading.metrics = MetricsPage::parse(*body);
+      return;
+    }
+    reading.metrics_error = body.error().detail;
+    if (body.error().code != Errc::kRefused || reading.status) return;
+    is_refused_ = true;
+    reading.status_error = endpoint_ + ": " + body.error().detail;
+  });
+}
+
+void Source::download(const std::string& target, std::function<void(Result<std::string>)> done) {
+  Download& download = *downloads_.emplace_back(std::make_shared<Download>(Download{std::move(done)}));
+  const auto on_head = [this, &download](int status, const rpc::Metadata& fields) {
+    download.page.status = status;
+    clock_ = clock_offset_of(std::string(fields.find("date").value_or("")),
+                             {.sent = download.sent, .answered = wall_time()});
+    if (const auto& shown = download.call->server_certificate(); shown && shown->expires_s > 0)
+      certificate_ = {"client", shown->expires_s};
+  };
+  const auto on_body = [&download](const std::string& bytes) {
+    if (download.page.body.size() < kMaxPageBytes) download.page.body += bytes;
+  };
+  const auto on_end = [this, &download](const Status& end) {
+    --awaited_;
+    if (!end) return download.done(fail(end.error()));
+    if (download.page.status == 200) return download.done(std::move(download.page.body));
+    download.done(fail(Errc::kInvalid, "HTTP status " + std::to_string(download.page.status)));
+  };
+  auto call = start_page(session_, endpoint_, target, {.timeout = session_.options().command_timeout},
+                         {.on_head = on_head, .on_body = on_body, .on_end = on_end});
+  if (!call) return download.done(fail(call.error()));
+  download.call = std::move(*call);
+  ++awaited_;
+}
+
+void Source::start_hash(std::int64_t revision) {
+  ++awaited_;
+  client_->start(
+      client::HashKVRequest{revision},
+      [this, revision](const client::Result<client::HashKVResponse>& response) {
+        --awaited_;
+        if (response) hash_ = {revision, response->compact_revision, response->hash};
+      },
+      session_.patient());
+}
+
+void Source::probe_log(LogProbes& probes) {
+  ++probes.sent;
+  client_->start(client::AlarmRequest{}, [&probes](const auto& response) {
+    if (response) ++probes.committed;
+    if (!response && is_denial(response.error())) --probes.sent;
+  });
+}
+
+// A linearizable MemberList waits for the leader like any read, but needs no permission for a key.
+void Source::probe_read() {
+  if (std::exchange(is_probing_read_, true)) return;
+  client_->start(client::StatusRequest{}, [this, begun = monotonic_time()](const auto& status) {
+    is_probing_read_ = status.has_value();
+    if (!status) return;
+    const Duration answered = monotonic_time();
+    fastest_status_ = std::min(fastest_status_, answered - begun);
+    client_->start(client::MemberListRequest{.linearizable = true},
+                   [this, answered](const auto& list) {
+                     is_probing_read_ = false;
+                     if (!list) return;
+                     ++reads_;
+                     fastest_read_ = std::min(fastest_read_, monotonic_time() - answered);
+                   });
+  });
+}
+
+std::uint64_t Source::member_id() const {
+  return first_.status ? first_.status->header.member_id : member_id_of(first_.metrics);
+}
+
+void Source::describe(MemberFacts& member) const {
+  const Reading& newest = first_.is_empty() ? first_ : last_;
+  member.endpoint = endpoint_;
+  member.error = newest.status_error;
+  member.metrics_error = newest.metrics_error;
+  member.earlier_state = first_.state();
+  member.state = last_.state();
+  member.clock = clock_;
+  member.hash = hash_;
+  if (reads_ > 0) member.read_delay = {reads_, fastest_read_ - fastest_status_};
+  if (first_.metrics.empty() || last_.metrics.empty()) return;
+  member.metrics = metrics_of({.before = first_.metrics, .after = last_.metrics});
+  member.metrics->skips_fsync |= has_no_fsync_flag_;
+  if (certificate_ && member.metrics->certificates.empty())
+    member.metrics->certificates = {*certificate_};
+}
+
+}  // namespace etcd::ctl::doctor

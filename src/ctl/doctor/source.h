@@ -1,0 +1,84 @@
+// Source: one endpoint that the doctor examines, with all that it has answered so far.
+//
+// Owner: the collector, on the session's loop. No call waits: the owner runs the loop while
+// is_busy().
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "ctl/doctor/facts.h"
+#include "ctl/doctor/metrics_page.h"
+#include "ctl/http_page.h"
+#include "ctl/session.h"
+
+namespace etcd::ctl::doctor {
+
+// What an endpoint says at one time.
+struct Reading {
+  std::optional<client::StatusResponse> status = {};
+  std::string status_error = {};
+  MetricsPage metrics = {};
+  std::string metrics_error = {};
+
+  bool is_empty() const { return !status && metrics.empty(); }
+  std::optional<MemberState> state() const;
+};
+
+class Source {
+ public:
+  Source(Session& session, std::string endpoint, std::unique_ptr<client::Client> client)
+      : session_(session), endpoint_(std::move(endpoint)), client_(std::move(client)) {}
+  Source(const Source&) = delete;
+  Source& operator=(const Source&) = delete;
+
+  void start_first_reading();
+  // Does nothing if the first reading is empty.
+  void start_last_reading();
+  void start_hash(std::int64_t revision);
+  bool is_busy() const { return awaited_ > 0 && !is_refused_; }
+
+  // The owner does not wait for probes. `probes` must outlive the source.
+  void probe_log(LogProbes& probes);
+  void probe_read();
+
+  const std::string& endpoint() const { return endpoint_; }
+  const Reading& first() const { return first_; }
+  const Reading& last() const { return last_; }
+  // Returns 0 if it is unknown.
+  std::uint64_t member_id() const;
+  const client::Result<client::MemberListResponse>& member_list() const { return member_list_; }
+  // Fills in all facts that come from this endpoint, except for the debug pages.
+  void describe(MemberFacts& member) const;
+
+ private:
+  struct Download;
+
+  void start_reading(Reading& reading);
+  void download(const std::string& target, std::function<void(Result<std::string>)> done);
+
+  Session& session_;
+  const std::string endpoint_;
+  int awaited_ = 0;
+  // The client would keep trying to connect until its timeout, so the owner does not wait for it.
+  bool is_refused_ = false;
+  Reading first_;
+  Reading last_;
+  client::Result<client::MemberListResponse> member_list_ = tl::unexpected(client::Error{});
+  std::optional<ClockOffset> clock_;
+  std::optional<CertificateExpiry> certificate_;
+  std::optional<KeySpaceHash> hash_;
+  bool has_no_fsync_flag_ = false;
+
+  bool is_probing_read_ = false;
+  std::int64_t reads_ = 0;
+  Duration fastest_read_ = Duration::max();
+  Duration fastest_status_ = Duration::max();
+
+  std::vector<std::shared_ptr<Download>> downloads_;
+  std::unique_ptr<client::Client> client_;
+};
+
+}  // namespace etcd::ctl::doctor

@@ -1,0 +1,263 @@
+// The checks of what makes requests slow. Their limits follow packaging/monitoring/alerts.yaml.
+#include <algorithm>
+
+#include "cluster/member.h"
+#include "ctl/doctor/checks.h"
+#include "ctl/quoting.h"
+
+namespace etcd::ctl::doctor {
+
+namespace {
+
+constexpr const char* kDiskSection = "docs/troubleshooting.md#a-slow-disk";
+constexpr const char* kElectionsSection = "docs/troubleshooting.md#the-leader-changes-often";
+constexpr const char* kClientsSection = "docs/troubleshooting.md#a-client-floods";
+constexpr std::int64_t kMinSamples = 3;
+constexpr std::int64_t kMinRareSamples = 20;
+constexpr std::int64_t kMinProbes = 10;
+constexpr std::int64_t kMinLateHeartbeats = 5;
+constexpr std::int64_t kMaxLeaderChangesInQuarterHour = 4;
+constexpr std::int64_t kMaxRevisionsBehind = 1'000;
+constexpr Duration kMaxClockDifference = std::chrono::seconds(2);
+
+bool is_mostly_slow(const Timings& timings) {
+  return timings.slow >= kMinSamples && 2 * timings.slow >= timings.count;
+}
+
+std::string slow_share(const Timings& timings, const std::string& what, Duration limit) {
+  return std::to_string(timings.slow) + " of " + std::to_string(timings.count) + " " + what +
+         " took over " + rounded(limit);
+}
+
+// Each probe asks for a sync, so a disk that finishes hardly any takes seconds for one, or hangs.
+bool has_stalled_disk(const Facts& facts, const MemberFacts& member) {
+  const MemberMetrics& metrics = *member.metrics;
+  const bool has_work = facts.probes.committed >= kMinProbes ||
+                        (facts.probes.sent >= kMinProbes && member.state->is_leader &&
+                         facts.members.size() == 1);
+  const bool is_connected =
+      facts.members.size() == 1 ||
+      std::ranges::any_of(metrics.links, [](const Link& link) { return link.received_bytes > 0; });
+  return has_work && is_connected && member.state->has_leader && !metrics.skips_fsync &&
+         metrics.syncs.count < kMinSamples && metrics.syncs.slow == metrics.syncs.count;
+}
+
+// Returns the evidence that the member's disk is slow at present; an empty text if there is none.
+std::string slow_disk_evidence(const Facts& facts, const MemberFacts& member) {
+  if (!member.state || !member.metrics) return {};
+  const MemberMetrics& metrics = *member.metrics;
+  if (is_mostly_slow(metrics.syncs)) {
+    return slow_share(metrics.syncs, "syncs", kSlowSync) + ", " + rounded(metrics.syncs.mean) +
+           " on average";
+  }
+  if (has_stalled_disk(facts, member)) {
+    return "it finished only " + std::to_string(metrics.syncs.count) + " syncs in " +
+           rounded(facts.interval) + ", though " + std::to_string(facts.probes.sent) +
+           " requests needed one";
+  }
+  if (metrics.syncs.count < kMinSamples && is_mostly_slow(metrics.syncs_since_start))
+    return slow_share(metrics.syncs_since_start, "syncs since its start", kVerySlowSync);
+  return {};
+}
+
+// Returns the voter whose disk is the fastest of those that are not slow, or null.
+const MemberFacts* fastest_voter(const Facts& facts) {
+  const MemberFacts* fastest = nullptr;
+  for (const MemberFacts& member : facts.members) {
+    if (member.is_learner || !member.state || !member.state->has_leader || !member.metrics ||
+        member.metrics->syncs.count == 0 || !member.metrics->condition.empty() ||
+        !slow_disk_evidence(facts, member).empty()) {
+      continue;
+    }
+    if (fastest == nullptr || member.metrics->syncs.mean < fastest->metrics->syncs.mean)
+      fastest = &member;
+  }
+  return fastest;
+}
+
+Finding slow_disk(const Facts& facts, const MemberFacts& member, const std::string& evidence) {
+  const bool leads = member.state->is_leader && facts.members.size() > 1;
+  Finding finding{.text = (leads ? label_of(member) + " leads, and its disk is slow: "
+                                 : "The disk of " + label_of(member) + " is slow: ") +
+                          evidence + ".",
+                  .manual = kDiskSection};
+  if (const MemberFacts* const fastest = fastest_voter(facts)) {
+    finding.text +=
+        " A sync takes " + rounded(fastest->metrics->syncs.mean) + " on " + label_of(*fastest) + ".";
+    if (leads)
+      finding.commands = {command_for(facts, member, {"move-leader", cluster::to_hex(fastest->id)})};
+  }
+  return finding;
+}
+
+Finding slow_link(const std::string& text) {
+  return {.severity = Severity::kWarning,
+          .text = text,
+          .manual = "docs/troubleshooting.md#a-slow-network"};
+}
+
+bool reads_slowly(const MemberFacts& member) {
+  return member.read_delay && member.read_delay->reads >= kMinSamples &&
+         member.read_delay->delay > kSlowRoundTrip;
+}
+
+// Returns the links that were slow in most of the members' own measurements, each once.
+Findings slow_links_since_start(const Facts& facts) {
+  Findings findings;
+  std::vector<std::pair<std::uint64_t, std::uint64_t>> reported;
+  for (const MemberFacts& member : facts.members) {
+    if (!member.metrics) continue;
+    for (const Link& link : member.metrics->links) {
+      const bool is_reported = std::ranges::count(reported, std::pair(link.peer, member.id)) > 0;
+      if (is_reported || !is_mostly_slow(link.round_trips_since_start)) continue;
+      reported.emplace_back(member.id, link.peer);
+      findings.push_back(slow_link(
+          "The link between " + label_of(member) + " and " + label_of(facts, link.peer) +
+          " is slow: " + slow_share(link.round_trips_since_start, "round trips", kSlowRoundTrip) +
+          "."));
+    }
+  }
+  return findings;
+}
+
+std::string client_label(const std::string& name, const std::string& host) {
+  return (name.empty() ? "" : quoted_if_odd(name) + " ") + "at " + quoted_if_odd(host);
+}
+
+}  // namespace
+
+Findings check_disks(const Facts& facts) {
+  Findings findings;
+  for (const MemberFacts& member : facts.members) {
+    if (!member.state || !member.metrics) continue;
+    const Timings& all = member.metrics->syncs_since_start;
+    if (const std::string evidence = slow_disk_evidence(facts, member); !evidence.empty()) {
+      findings.push_back(slow_disk(facts, member, evidence));
+    } else if (all.slow >= kMinRareSamples && 100 * all.slow > all.count) {
+      findings.push_back({.severity = Severity::kWarning,
+                          .text = "The disk of " + label_of(member) + " was slow at times: " +
+                                  slow_share(all, "syncs since its start", kVerySlowSync) + ".",
+                          .manual = kDiskSection});
+    }
+  }
+  return findings;
+}
+
+Findings check_commits(const Facts& facts) {
+  if (facts.probes.sent < kMinProbes || facts.probes.committed > 0) return {};
+  return {{.text = "The cluster has a leader, but none of " + std::to_string(facts.probes.sent) +
+                   " requests passed through its log in " + rounded(facts.interval) + ".",
+           .manual = "docs/troubleshooting.md#slow-requests"}};
+}
+
+Findings check_links(const Facts& facts) {
+  const MemberFacts* const leader = leader_of(facts);
+  if (leader != nullptr && facts.members.size() > 1 && reads_slowly(*leader)) {
+    return {slow_link("The leader " + label_of(*leader) + " needs at least " +
+                      rounded(leader->read_delay->delay) + " to hear from a majority.")};
+  }
+  Findings findings;
+  for (const MemberFacts& member : facts.members) {
+    if (leader == nullptr || &member == leader || !reads_slowly(member)) continue;
+    findings.push_back(slow_link("The link between " + label_of(member) + " and the leader " +
+                                 label_of(*leader) + " is slow: each of " +
+                                 std::to_string(member.read_delay->reads) + " reads waited " +
+                                 rounded(member.read_delay->delay) + " or longer for it."));
+  }
+  return findings.empty() ? slow_links_since_start(facts) : findings;
+}
+
+Findings check_heartbeats(const Facts& facts) {
+  Findings findings;
+  for (const MemberFacts& member : facts.members) {
+    if (!member.metrics || member.metrics->late_heartbeats < kMinLateHeartbeats) continue;
+    findings.push_back({.severity = Severity::kWarning,
+                        .text = label_of(member) + " sent " +
+                                std::to_string(member.metrics->late_heartbeats) +
+                                " heartbeats late in " + rounded(facts.interval) +
+                                ". Its host has too little CPU time, or pauses it.",
+                        .manual = kElectionsSection});
+  }
+  return findings;
+}
+
+Findings check_elections(const Facts& facts) {
+  for (const MemberFacts& member : facts.members) {
+    if (!member.metrics) continue;
+    const MemberMetrics& metrics = *member.metrics;
+    const std::int64_t minutes = std::max<std::int64_t>(facts.time_s - metrics.started_s, 0) / 60 + 1;
+    // The first leader that a member sees is not a change.
+    const std::int64_t changes = metrics.leader_changes_since_start - 1;
+    std::string count;
+    if (15 * changes >= kMaxLeaderChangesInQuarterHour * std::max<std::int64_t>(minutes, 15))
+      count = std::to_string(changes) + " times in " + std::to_string(minutes) + " min";
+    if (metrics.leader_changes >= 2)
+      count = std::to_string(metrics.leader_changes) + " times in " + rounded(facts.interval);
+    if (count.empty()) continue;
+    return {{.severity = Severity::kWarning,
+             .text = "The leader changed " + count + ", as " + label_of(member) + " saw it.",
+             .manual = kElectionsSection}};
+  }
+  return {};
+}
+
+Findings check_clocks(const Facts& facts) {
+  const MemberFacts* ahead = nullptr;
+  const MemberFacts* behind = nullptr;
+  for (const MemberFacts& member : facts.members) {
+    if (!member.clock) continue;
+    if (ahead == nullptr || member.clock->min > ahead->clock->min) ahead = &member;
+    if (behind == nullptr || member.clock->max < behind->clock->max) behind = &member;
+  }
+  if (ahead == nullptr || behind == nullptr) return {};
+  const Duration difference = ahead->clock->min - behind->clock->max;
+  if (difference <= kMaxClockDifference) return {};
+  return {{.severity = Severity::kWarning,
+           .text = "The clock of " + label_of(*ahead) + " is at least " + rounded(difference) +
+                   " ahead of the clock of " + label_of(*behind) + ". Check NTP on both hosts."}};
+}
+
+// A member is busy if its clients take a quarter of a core.
+Findings check_clients(const Facts& facts) {
+  Findings findings;
+  for (const MemberFacts& member : facts.members) {
+    if (!member.pages || member.pages->clients.empty()) continue;
+    const ClientLoad& busiest = member.pages->clients.front();
+    Duration total{};
+    for (const ClientLoad& client : member.pages->clients) total += client.busy;
+    if (total <= facts.interval / 4 || busiest.busy <= total / 2) continue;
+    findings.push_back({.severity = Severity::kWarning,
+                        .text = "The client " + client_label(busiest.name, busiest.host) +
+                                " keeps " + label_of(member) + " busy: its " +
+                                std::to_string(busiest.calls) + " calls took " +
+                                rounded(busiest.busy) + " in " + rounded(facts.interval) + ".",
+                        .commands = {command_for(facts, member, {"clients", "--by", "prefix"})},
+                        .manual = kClientsSection});
+  }
+  return findings;
+}
+
+Findings check_watches(const Facts& facts) {
+  Findings findings;
+  for (const MemberFacts& member : facts.members) {
+    Finding finding{.severity = Severity::kWarning,
+                    .manual = "docs/troubleshooting.md#watches-fall-behind"};
+    if (member.pages && !member.pages->watches.empty()) {
+      const LateWatch& watch = member.pages->watches.front();
+      if (watch.revisions_behind < kMaxRevisionsBehind) continue;
+      finding.text = "The client " + client_label(watch.name, watch.host) + " is " +
+                     std::to_string(watch.revisions_behind) +
+                     " revisions behind with its watch of " + quoted_if_odd(watch.key) + " on " +
+                     label_of(member) + ".";
+      finding.commands = {command_for(facts, member, {"clients", "--watches"})};
+    } else if (!member.pages && member.metrics && member.metrics->lasting_slow_watchers > 0) {
+      finding.text = label_of(member) + " has " +
+                     std::to_string(member.metrics->lasting_slow_watchers) +
+                     " watches that are behind.";
+    }
+    if (!finding.text.empty()) findings.push_back(std::move(finding));
+  }
+  return findings;
+}
+
+}  // namespace etcd::ctl::doctor
