@@ -78,6 +78,7 @@ std::int64_t ApplyStage::step(std::int64_t now_ns) {
 
 void ApplyStage::take_in(ApplyInput& input, std::int64_t now_ns) {
   std::visit(Overloaded{
+                 [&](CommitTime committed) { committed_ns_ = committed.ns; },
                  [&](raft::Entries& entries) { apply_entries(entries, now_ns); },
                  [&](FlushDone& done) {
                    checkpoints_.on(std::move(done), now_ns);
@@ -122,19 +123,25 @@ void ApplyStage::apply_entries(const raft::Entries& entries, std::int64_t now_ns
   ids.reserve(entries.size());
   for (const raft::Entry& entry : entries) ids.push_back(apply::request_id(entry));
   std::vector<ProposeCallback> waiting;
-  parts_.waiters.take(ids, waiting);
+  parts_.waiters.take(ids, waiting, &progress_);
   std::size_t place = 0;
   measured_ns_ = parts_.clock.monotonic_ns();
-  for (const raft::Entry& entry : entries) apply_one(entry, std::move(waiting[place++]), now_ns);
+  for (const raft::Entry& entry : entries) {
+    apply_one(entry, std::move(waiting[place]), progress_[place], now_ns);
+    ++place;
+  }
   unpublished_ = true;
 }
 
-void ApplyStage::apply_one(const raft::Entry& entry, ProposeCallback waiter, std::int64_t now_ns) {
+void ApplyStage::apply_one(const raft::Entry& entry, ProposeCallback waiter,
+                           base::RequestProgress* progress, std::int64_t now_ns) {
   entry.type == raft::EntryType::kNormal ? FAILPOINT(beforeApplyOneEntryNormal)
                                          : FAILPOINT(beforeApplyOneConfChange);
   const bool wanted = static_cast<bool>(waiter);
   if (!wanted) board_.foreign_entry_ns.store(now_ns, std::memory_order_relaxed);
   const Revision compacted = machine_.store().compact_revision();
+  const Revision revision = machine_.store().revision();
+  const std::int64_t begun_ns = measured_ns_;
   auto applied = machine_.apply(entry, {.wants_reply = wanted, .now_ns = now_ns});
   if (!applied) {
     if (applied.error().code == Errc::kCorrupt) parts_.verifier.discard_index_files();
@@ -144,6 +151,13 @@ void ApplyStage::apply_one(const raft::Entry& entry, ProposeCallback waiter, std
   checkpoints_.count_entry(entry.data.size());
   parts_.index.count_entry(entry.data.size());
   measure(entry, *applied);
+  if (progress != nullptr) {
+    progress->queued_ns = committed_ns_;
+    progress->work_ns = begun_ns;
+    progress->work_end_ns = measured_ns_;
+    if (const Revision now = machine_.store().revision(); now != revision)
+      progress->revision = now.value;
+  }
   if (!applied->dropped_request.empty()) {
     logger_.info("dropping legacy v2 WAL request", {{"request", applied->dropped_request}});
   }

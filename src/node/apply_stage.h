@@ -86,6 +86,7 @@ class ApplyStage {
   void on_token_events(std::function<void(const auth::TokenEvent&)> listener) {
     token_listener_ = std::move(listener);
   }
+  void on_lease_expired(ExpiryListener listener) { duties_.on_lease_expired(std::move(listener)); }
   // A flush or an installation is under way.
   bool is_flushing() const { return checkpoints_.is_flushing(); }
   // At the end, when is_flushing() is false: flushes what is not in the db yet; false if there is
@@ -101,7 +102,8 @@ class ApplyStage {
   Duties::Options duties_options(Duties::Options options) const;
   void take_in(ApplyInput& input, std::int64_t now_ns);
   void apply_entries(const raft::Entries& entries, std::int64_t now_ns);
-  void apply_one(const raft::Entry& entry, ProposeCallback waiter, std::int64_t now_ns);
+  void apply_one(const raft::Entry& entry, ProposeCallback waiter, base::RequestProgress* progress,
+                 std::int64_t now_ns);
   void raise_no_space(std::optional<apply::Reply> reply, ProposeCallback waiter);
   void on_conf_change(apply::ConfChangeOutcome& outcome, ProposeCallback waiter);
   void measure(const raft::Entry& entry, const apply::Applied& applied);
@@ -133,6 +135,8 @@ class ApplyStage {
   bool stopped_ = false;
   bool looks_for_strangers_ = true;  // until the log has come to the state's index
   std::int64_t measured_ns_ = 0;     // when the last request had been applied, or the batch began
+  std::int64_t committed_ns_ = 0;    // when the next entries in the inbox were committed
+  std::vector<base::RequestProgress*> progress_;  // for each entry of the batch, or null
   LogIndex reported_;                // the index of the last raft::Applied
   std::shared_ptr<const ClusterView> announced_cluster_;
   std::int64_t next_background_ns_ = 0;

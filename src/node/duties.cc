@@ -220,11 +220,19 @@ void Duties::keep_leases(apply::StateMachine& machine, std::int64_t now_ns) {
 void Duties::revoke_lease(LeaseId id, apply::StateMachine& machine) {
   auth::Identity who;
   if (const auto auth = machine.auth_view(); auth->enabled()) who = {.name = std::string(auth::kRootUser), .revision = auth->revision()};
-  proposer_->propose({.kind = RequestKind::kLeaseRevoke,
-                      .request = base::SharedBytes(apply::encode_lease_revoke(id)),
-                      .done = {},
-                      .leader_term = PLANTED(revokes_without_its_term) ? Term(0) : machine.lessor().primary_term(),
-                      .who = std::move(who)});
+  auto progress = std::make_unique<base::RequestProgress>();
+  base::RequestProgress* const kept = progress.get();
+  ProposeCallback done = [this, id,
+                          progress = std::move(progress)](const Result<base::Rope>& response) {
+    if (response) expiry_listener_(id, *progress);
+  };
+  proposer_->propose(
+      {.kind = RequestKind::kLeaseRevoke,
+       .request = base::SharedBytes(apply::encode_lease_revoke(id)),
+       .done = expiry_listener_ ? std::move(done) : nullptr,
+       .leader_term = PLANTED(revokes_without_its_term) ? Term(0) : machine.lessor().primary_term(),
+       .who = std::move(who),
+       .progress = kept});
 }
 
 void Duties::clear_lease_checkpoint(LeaseId id, Term term) {

@@ -57,6 +57,8 @@ class Duties {
     publish_at_ns_ = 0;
     space_watch_.on_snapshot();
   }
+  // See Node::on_lease_expired().
+  void on_lease_expired(ExpiryListener listener) { expiry_listener_ = std::move(listener); }
   // Does what is due; returns when it has something to do again, if nothing else happens.
   std::int64_t step(apply::StateMachine& machine, std::int64_t now_ns);
   // Brings the db's version to the cluster's, unless the log is not ready for it; step() does so,
@@ -85,6 +87,7 @@ class Duties {
   Options options_;
   std::unique_ptr<Proposer> proposer_;
   std::function<void()> published_;
+  ExpiryListener expiry_listener_;
   const Board& board_;
   base::Logger& logger_;
   AutoCompaction auto_compaction_;

@@ -180,6 +180,11 @@ struct IndexWritten {
 // From IndexVerifier's job: the index matches the db.
 struct IndexVerified {};
 
+// From Replica: the entries that follow were committed at this monotonic time.
+struct CommitTime {
+  std::int64_t ns = 0;
+};
+
 // From Replica: raft will never accept these proposals.
 struct Rejected {
   std::vector<std::uint64_t> ids;
@@ -201,9 +206,9 @@ struct MemberVersions {
 struct Stop {};
 
 using ApplyInput =
-    std::variant<raft::Entries, FlushDone, DbMoved, DbInstalled, InstallSnapshot, WantDb,
-                 WantCompacted, CompactionHashed, IndexWritten, IndexVerified, LeaseBatch, Rejected,
-                 SendSnapshot, MemberVersions, Stop>;
+    std::variant<CommitTime, raft::Entries, FlushDone, DbMoved, DbInstalled, InstallSnapshot,
+                 WantDb, WantCompacted, CompactionHashed, IndexWritten, IndexVerified, LeaseBatch,
+                 Rejected, SendSnapshot, MemberVersions, Stop>;
 
 // The Wakeup of the thread that steps each stage.
 struct NodeWakeups {

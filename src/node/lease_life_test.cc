@@ -98,6 +98,22 @@ TEST_F(LeaseLife, EndsALeaseAndItsKeysInOneRevision) {
   EXPECT_EQ(node->revision(), before.next());
 }
 
+TEST_F(LeaseLife, ReportsEachExpiryWithItsOwnRevision) {
+  std::vector<base::RequestProgress> expiries;
+  node->node().on_lease_expired(
+      [&](LeaseId, const base::RequestProgress& progress) { expiries.push_back(progress); });
+  grant_now(1, 5);
+  grant_now(2, 7);
+  put_with_lease("a", 1);
+  node->pass(8 * kSecond);
+  ASSERT_EQ(expiries.size(), 2U);
+  EXPECT_EQ(expiries[0].revision, node->revision().value);
+  EXPECT_EQ(expiries[1].revision, 0) << "the second lease has no keys";
+  EXPECT_GT(expiries[0].raft_ns, 0);
+  EXPECT_GE(expiries[0].queued_ns, expiries[0].raft_ns);
+  EXPECT_GE(expiries[0].work_ns, expiries[0].queued_ns);
+}
+
 TEST_F(LeaseLife, KeepsARenewedLease) {
   grant_now(1, 5);
   for (int i = 0; i < 5; ++i) {

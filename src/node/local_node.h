@@ -134,6 +134,9 @@ class LocalNode : public Node {
   void on_token_events(std::function<void(const auth::TokenEvent&)> listener) override {
     apply_.on_token_events(std::move(listener));
   }
+  void on_lease_expired(ExpiryListener listener) override {
+    apply_.on_lease_expired(std::move(listener));
+  }
   void defragment(std::int64_t deadline_ns, base::UniqueFunction<void(Status)> done) override;
   void snapshot(base::UniqueFunction<void(Result<std::unique_ptr<SnapshotStream>>)> done) override;
   void hash(std::int64_t deadline_ns,

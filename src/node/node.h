@@ -19,6 +19,7 @@
 #include "auth/view_cell.h"
 #include "base/bytes.h"
 #include "base/ids.h"
+#include "base/request_progress.h"
 #include "base/result.h"
 #include "base/unique_function.h"
 #include "cluster/cluster.h"
@@ -45,7 +46,11 @@ struct Proposal {
   Term leader_term = {};
   // On whose behalf: every member that applies it asks whether they may. Nobody, while auth is disabled.
   auth::Identity who = {};
+  // If it is set, the stages fill it in before they call `done`. It must live until then.
+  base::RequestProgress* progress = nullptr;
 };
+
+using ExpiryListener = std::function<void(LeaseId, const base::RequestProgress&)>;
 
 // For Status, metrics and health. Each value is the newest by itself; together they need not be of one moment.
 struct NodeStatus {
@@ -181,6 +186,9 @@ class Node {
   // Calls `listener` with what happened to tokens, on the apply thread, before anybody is answered who waits for those entries. Set once, before
   // the stages are stepped: entries that are applied again at the start are told of too.
   virtual void on_token_events(std::function<void(const auth::TokenEvent&)> listener) = 0;
+  // Calls `listener` on the apply thread for each expired lease that this member has revoked as the
+  // leader, once view() shows that. Set it before the stages are stepped.
+  virtual void on_lease_expired(ExpiryListener listener) = 0;
 
   // Copies the db to a new file in the background, swaps it in, calls back; requests go on
   // meanwhile. It hurries to be ready by `deadline_ns` (monotonic; 0: none), at the cost of those

@@ -45,7 +45,9 @@ void RaftProposer::propose(Proposal proposal) {
   const std::int64_t own_limit = now_ns + parts_.limits.timeout_ns;
   const std::int64_t deadline = proposal.deadline_ns == 0 ? own_limit : std::min(proposal.deadline_ns, own_limit);
   if (proposal.done) {
-    waiters_.push_back({id, deadline, std::move(proposal.done), now_ns, entry.size()});
+    if (proposal.progress != nullptr) proposal.progress->raft_ns = now_ns;
+    waiters_.push_back(
+        {id, deadline, std::move(proposal.done), now_ns, entry.size(), proposal.progress});
     gathered_bytes_ += entry.size();
   }
   if (proposal.leader_term != Term(0) && proposal.leader_term != leaders_batch_.leader_term) {

@@ -418,7 +418,10 @@ void Replica::carry_out(raft::Output output) {
   FAILPOINT(raftBeforeSave);
   if (output.persist) outlets_.inboxes.disk.push(std::move(*output.persist));
   catch_ups_.committed(output.committed);
-  if (!output.committed.empty()) outlets_.inboxes.apply.push(std::move(output.committed));
+  if (!output.committed.empty()) {
+    outlets_.inboxes.apply.push(CommitTime{now_ns_});
+    outlets_.inboxes.apply.push(std::move(output.committed));
+  }
   for (const raft::ReadState& read : output.reads) barrier_.answered(read.context, read.index);
   for (const base::SharedBytes& context : output.reads_dropped) barrier_.dropped(context);
   // All proposals of a step are one input of raft, so it drops all of them or none. Their callers

@@ -22,7 +22,9 @@ void Waiters::add(std::vector<Waiter>& waiters) {
   waiters.clear();
 }
 
-void Waiters::take(const std::vector<std::uint64_t>& ids, std::vector<ProposeCallback>& out) {
+void Waiters::take(const std::vector<std::uint64_t>& ids, std::vector<ProposeCallback>& out,
+                   std::vector<base::RequestProgress*>* progress) {
+  if (progress != nullptr) progress->assign(ids.size(), nullptr);
   out.clear();
   out.reserve(ids.size());
   std::lock_guard lock(mutex_);
@@ -33,6 +35,7 @@ void Waiters::take(const std::vector<std::uint64_t>& ids, std::vector<ProposeCal
       continue;
     }
     bytes_ -= found->second.bytes;
+    if (progress != nullptr) (*progress)[out.size()] = found->second.progress;
     out.push_back(std::move(found->second.done));
     waiting_.erase(found);
   }

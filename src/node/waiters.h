@@ -25,13 +25,15 @@ class Waiters {
     ProposeCallback done;
     std::int64_t asked_ns = 0;  // when the proposal was made
     std::size_t bytes = 0;      // of the proposal
+    base::RequestProgress* progress = nullptr;
   };
 
   // Takes all of `waiters` and leaves the vector empty.
   void add(std::vector<Waiter>& waiters);
   // Removes the waiters of `ids`. `out` gets the callback of each id, or an empty one; the caller
-  // must run them.
-  void take(const std::vector<std::uint64_t>& ids, std::vector<ProposeCallback>& out);
+  // must run them. `progress`, if given, gets the progress of each id, or null.
+  void take(const std::vector<std::uint64_t>& ids, std::vector<ProposeCallback>& out,
+            std::vector<base::RequestProgress*>* progress = nullptr);
   bool has(std::uint64_t id) const;
   // Fails every waiter whose deadline is not after `now_ns`; returns how many. `why` chooses the
   // error by the time at which the proposal was made.

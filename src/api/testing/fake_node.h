@@ -41,6 +41,7 @@ class FakeNode : public node::Node {
     std::int64_t deadline_ns;
     node::ProposeCallback done;
     auth::Identity who = {};
+    base::RequestProgress* progress = nullptr;
   };
   std::deque<Proposed> proposed;   // submitted, and not answered yet
   std::deque<base::UniqueFunction<void(Status)>> barriers;
@@ -67,6 +68,8 @@ class FakeNode : public node::Node {
   std::uint64_t ids_made = 0;
   std::function<void(const auth::TokenEvent&)> token_listener;  // what the services listen with
 
+  node::ExpiryListener expiry_listener;
+
   // Answers the oldest proposal; CHECKs that there is one.
   void answer(Result<base::Rope> response);
   // Runs background jobs until none is left.
@@ -91,6 +94,9 @@ class FakeNode : public node::Node {
   node::Integrity& integrity() override { return board.integrity; }
   const auth::ViewCell& auth_views() const override { return auth_cell; }
   void on_token_events(std::function<void(const auth::TokenEvent&)> listener) override { token_listener = std::move(listener); }
+  void on_lease_expired(node::ExpiryListener listener) override {
+    expiry_listener = std::move(listener);
+  }
   void defragment(std::int64_t /*deadline_ns*/, base::UniqueFunction<void(Status)> done) override { defragments.push_back(std::move(done)); }
   void snapshot(base::UniqueFunction<void(Result<std::unique_ptr<node::SnapshotStream>>)> done) override;
   void hash(std::int64_t, base::UniqueFunction<void(Result<std::uint32_t>)> done) override {
