@@ -1,4 +1,4 @@
-etcd_module(api DEPS base mvcc watch cluster apply node rpc gateway TEST_DEPS etcd_api_testing)
+etcd_module(api DEPS base mvcc watch cluster apply node rpc gateway trace TEST_DEPS etcd_api_testing)
 
 # The services over a node that answers as the test tells it.
 add_library(etcd_api_testing STATIC EXCLUDE_FROM_ALL testing/fake_node.cc testing/api_rig.cc testing/auth_world.cc)

@@ -29,6 +29,7 @@
 #include "api/range_stream.h"
 #include "api/replies.h"
 #include "api/request_stats.h"
+#include "api/requests/recorder.h"
 #include "api/slow_reads.h"
 #include "api/watch_service.h"
 
@@ -54,7 +55,8 @@ struct Api::Parts {
         node_metrics(context, all_metrics),
         stats(options.warn_request_ns, clock, logger),
         slow_reads(options.warn_apply_ns, all_metrics, logger),
-        replies(stats, slow_reads, metrics, clock),
+        recorder(context),
+        replies(context, stats, slow_reads, recorder),
         tokens(options.tokens ? options.tokens : simple_tokens(all_metrics, clock, logger)),
         key_reloader(context, tokens),
         signatures(*tokens, options.verify_elsewhere),
@@ -64,7 +66,7 @@ struct Api::Parts {
         quota(context, replies),
         kv(context, gate, callers, quota, replies),
         lease(context, gate, callers, quota, replies),
-        range_streams(context, gate, callers),
+        range_streams(context, gate, callers, recorder),
         watches(context, gate, callers),
         changes(node, options, all_metrics, clock, logger),
         locks(context, gate, callers, replies),
@@ -73,7 +75,7 @@ struct Api::Parts {
         maintenance(context, gate, callers, replies, health),
         passwords(usable_bcrypt_cost(options.bcrypt_cost, logger), options.hash_elsewhere, clock),
         auth({context, gate, callers, passwords, *tokens, replies}),
-        pages(context, callers, watches, [this] { return node_metrics.text(); }),
+        pages(context, callers, watches, recorder, [this] { return node_metrics.text(); }),
         peer_pages(node, changes, callers, options, clock, logger),
         corruption_checks(context) {}
 
@@ -86,6 +88,7 @@ struct Api::Parts {
   NodeMetrics node_metrics;
   RequestStats stats;
   SlowReads slow_reads;
+  Recorder recorder;
   Replies replies;
   const std::shared_ptr<Tokens> tokens;
   KeyReloader key_reloader;
@@ -156,6 +159,7 @@ void Api::observe(const rpc::Server& server) {
 void Api::stop() {
   parts_->health.stop();
   parts_->watches.stop();
+  parts_->recorder.followers().stop();
   parts_->lease.stop();
   parts_->locks.stop();
   parts_->elections.stop();

@@ -9,6 +9,7 @@
 #include "api/http_encoding.h"
 #include "api/http_path.h"
 #include "api/messages.h"
+#include "api/requests/page.h"
 #include "api/space_page.h"
 #include "base/go_text.h"
 #include "cluster/version.h"
@@ -48,10 +49,11 @@ gateway::RunElsewhere on_read_threads(Context& context) {
 }  // namespace
 
 HttpPages::HttpPages(Context& context, const Callers& callers, WatchService& watches,
-                     std::function<std::string()> metrics_text)
+                     Recorder& recorder, std::function<std::string()> metrics_text)
     : context_(context),
       callers_(callers),
       watches_(watches),
+      recorder_(recorder),
       metrics_text_(std::move(metrics_text)),
       access_(context.options.host_whitelist, context.options.cors, context.logger),
       health_(context) {
@@ -69,6 +71,9 @@ void HttpPages::serve(Pages pages, rpc::HttpRequest request, rpc::HttpResponder 
   const bool is_pprof = request.path == "/debug/pprof" || request.path.starts_with("/debug/pprof/");
   if (!early && pages == Pages::kAll && is_pprof && context_.options.pprof)
     return context_.options.pprof(std::move(request), std::move(responder));
+  if (!early && pages == Pages::kAll && request.path == "/debug/requests")
+    return serve_requests_page(context_, callers_, recorder_, std::move(request),
+                               std::move(responder));
   HttpAnswer answer = [extra = std::move(extra), responder = std::move(responder)](rpc::HttpResponse response) mutable {
     response.headers.insert(response.headers.begin(), extra.begin(), extra.end());
     std::move(responder).respond(std::move(response));

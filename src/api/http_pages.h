@@ -9,6 +9,7 @@
 #include "api/context.h"
 #include "api/http_access.h"
 #include "api/http_health.h"
+#include "api/requests/recorder.h"
 #include "api/watch_service.h"
 #include "base/metrics.h"
 #include "gateway/gateway.h"
@@ -25,7 +26,7 @@ enum class Pages : std::uint8_t {
 class HttpPages {
  public:
   // All must outlive it; `metrics_text` is called on a loop's thread.
-  HttpPages(Context& context, const Callers& callers, WatchService& watches,
+  HttpPages(Context& context, const Callers& callers, WatchService& watches, Recorder& recorder,
             std::function<std::string()> metrics_text);
 
   // /debug/clients shows the clients of `server`. Call it before the loops run.
@@ -43,6 +44,7 @@ class HttpPages {
   Context& context_;
   const Callers& callers_;
   WatchService& watches_;
+  Recorder& recorder_;
   const rpc::Server* server_ = nullptr;
   std::function<std::string()> metrics_text_;
   HttpAccess access_;

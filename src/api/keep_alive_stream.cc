@@ -4,6 +4,7 @@
 
 #include "api/errors.h"
 #include "api/lease_messages.h"
+#include "api/requests/call_spans.h"
 
 namespace etcd::api {
 
@@ -33,11 +34,11 @@ void KeepAliveStream::on_message(const base::SharedBytes& message) {
 }
 
 void KeepAliveStream::renew(LeaseId id, Revision revision, Term term) {
+  auto span = StreamSpan::of_renewal(context_, call_.info(), id);
   context_.lanes.here().leases().renew(
       call_.info().client(), id,
-      [self = shared_from_this(), id, revision, term](Result<std::int64_t> ttl_s) {
-        self->on_renewed(id, revision, term, std::move(ttl_s));
-      });
+      [self = shared_from_this(), id, revision, term, span = std::move(span)](
+          Result<std::int64_t> ttl_s) { self->on_renewed(id, revision, term, std::move(ttl_s)); });
 }
 
 void KeepAliveStream::on_renewed(LeaseId id, Revision revision, Term term, Result<std::int64_t> ttl_s) {

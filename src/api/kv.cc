@@ -58,6 +58,7 @@ bool Kv::may_read_now(bool serializable) { return serializable || context_.node.
 void Kv::after_barrier(rpc::UnaryCall call, RequestType type, Read read) {
   Lane& lane = context_.lanes.here();
   lane.note_active(call.info());
+  call.progress().raft_ns = lane.loop().now_ns();
   lane.read_barrier([this, call = std::move(call), type, read](const Status& barrier) mutable {
     if (!barrier) return replies_.answer(std::move(call), type, fail(barrier.error()));
     // One barrier releases the reads of all clients.
@@ -74,6 +75,7 @@ void Kv::range_now(rpc::UnaryCall call, const apply::RangeRequest& request) {
   const mvcc::RangeOptions options = apply::range_options(request);
   if (is_long(context_, *view, options)) return long_reads_.run(std::move(call), request);
   const std::int64_t begun_ns = context_.clock.monotonic_ns();
+  call.progress().work_ns = begun_ns;
   auto result = mvcc::range(*view, options);
   const std::size_t bytes = result ? LargeRange::bytes_of(*result) : 0;
   if (long_reads_.takes(bytes)) return long_reads_.run(std::move(call), request);
@@ -152,6 +154,7 @@ void Kv::txn_now(rpc::UnaryCall call, apply::TxnRequest request) {
     }
   }
   if (long_reads_.takes(*view, request)) return long_reads_.run(std::move(call), std::move(request));
+  call.progress().work_ns = context_.clock.monotonic_ns();
   apply::OperationCounts counts;
   auto result = apply::run_read_txn(*view, request, context_.lanes.here().header(), counts);
   context_.metrics.count(counts);
@@ -174,6 +177,7 @@ void Kv::compact(rpc::UnaryCall call) {
   Lane& lane = context_.lanes.here();
   const base::SharedBytes bytes = call.request();
   const std::int64_t deadline_ns = call.info().deadline_ns;
+  base::RequestProgress* const progress = &call.progress();
   auto done = [this, &lane, call = std::move(call)](Result<base::Rope> response) mutable {
     // As in etcd, also who comes too late is told once the db is rid of the revisions.
     const bool waits = response || response.error().code == Errc::kCompacted;
@@ -186,11 +190,13 @@ void Kv::compact(rpc::UnaryCall call) {
                 .request = bytes,
                 .deadline_ns = deadline_ns,
                 .done = std::move(done),
-                .who = std::move(*who)});
+                .who = std::move(*who),
+                .progress = progress});
 }
 
 void Kv::wait_for_compaction(rpc::UnaryCall call, Result<base::Rope> response) {
   context_.node.wait_compaction([this, call = std::move(call), response = std::move(response)](Status removed) mutable {
+    call.progress().work_end_ns = context_.clock.monotonic_ns();
     if (!removed) return replies_.answer(std::move(call), RequestType::kCompaction, fail(removed.error()));
     replies_.answer(std::move(call), RequestType::kCompaction, std::move(response));
   });
@@ -202,6 +208,7 @@ void Kv::propose(rpc::UnaryCall call, RequestType type, node::RequestKind kind,
   if (!who) return replies_.refuse(std::move(call), who.error());
   const base::SharedBytes request = call.request();
   const rpc::CallInfo& info = call.info();
+  base::RequestProgress* const progress = &call.progress();
   auto done = [this, type, call = std::move(call)](Result<base::Rope> response) mutable {
     replies_.answer(std::move(call), type, std::move(response));
   };
@@ -209,7 +216,8 @@ void Kv::propose(rpc::UnaryCall call, RequestType type, node::RequestKind kind,
                           .request = request,
                           .deadline_ns = info.deadline_ns,
                           .done = std::move(done),
-                          .who = std::move(*who)};
+                          .who = std::move(*who),
+                          .progress = progress};
   Lane& lane = context_.lanes.here();
   if (!write) return lane.propose(std::move(proposal));
   lane.note_keys(info, {write->key, write->cost.keys, request.size()});

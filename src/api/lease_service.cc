@@ -73,6 +73,7 @@ void LeaseService::propose(rpc::UnaryCall call, RequestType type, node::RequestK
   const std::int64_t deadline_ns = call.info().deadline_ns;
   const rpc::Origin& origin = call.info().origin;
   const std::int64_t cost = write_cost(request.size());
+  base::RequestProgress* const progress = &call.progress();
   auto done = [this, type, call = std::move(call)](Result<base::Rope> response) mutable {
     replies_.answer(std::move(call), type, std::move(response));
   };
@@ -81,7 +82,8 @@ void LeaseService::propose(rpc::UnaryCall call, RequestType type, node::RequestK
                                .request = std::move(request),
                                .deadline_ns = deadline_ns,
                                .done = std::move(done),
-                               .who = std::move(*who)});
+                               .who = std::move(*who),
+                               .progress = progress});
 }
 
 // A lease that is not there is no error.

@@ -149,6 +149,7 @@ void LongReads::run(rpc::UnaryCall call, const apply::RangeRequest& request) { e
 void LongReads::run(rpc::UnaryCall call, apply::TxnRequest request) { enqueue(std::move(call), TxnJob{std::move(request)}); }
 
 void LongReads::enqueue(rpc::UnaryCall call, Job job) {
+  call.progress().queued_ns = context_.clock.monotonic_ns();
   Peer peer = call.info().peer;
   auto read = std::unique_ptr<Read>(new Read{std::move(call), std::move(job), peer, context_.lanes.here().loop()});
   Read& added = *read;
@@ -175,7 +176,9 @@ void LongReads::start(Read& read) {
   }
   context_.lanes.read_turns().run(read.call.info().origin.account, [this, &read] {
     // Nobody waits for what was cancelled, but its turn has to end.
+    read.call.progress().work_ns = context_.clock.monotonic_ns();
     if (!read.call.is_cancelled()) carry_out(read);
+    read.call.progress().work_end_ns = context_.clock.monotonic_ns();
     read.loop.post([this, &read] { finish(read); });
   });
 }

@@ -14,9 +14,17 @@
 #include "base/unique_function.h"
 #include "rpc/http.h"
 
+namespace etcd::trace {
+class Tracer;
+}
+
 namespace etcd::api {
 
 class Tokens;
+struct RequestRecord;
+
+// Each level includes those before it.
+enum class RequestLogLevel : std::uint8_t { kDeletes, kWrites, kAll };
 
 // A feature gate as etcd_server_feature_enabled shows it.
 struct Feature {
@@ -83,6 +91,10 @@ struct Options {
   RunElsewhere read_elsewhere = {};
   RunElsewhere hash_elsewhere = {};
   RunElsewhere verify_elsewhere = {};
+  // It gets the records for the request log, on any thread. Without --request-log it is empty.
+  std::function<void(std::shared_ptr<const RequestRecord>)> log_request = {};
+  RequestLogLevel request_log_level = RequestLogLevel::kWrites;
+  trace::Tracer* tracer = nullptr;        // It is null without --enable-distributed-tracing.
   std::vector<std::string> command_line;  // for /debug/vars
   std::vector<Feature> features;          // for /metrics
   std::string toolchain;                  // for /metrics, where etcd names its Go release

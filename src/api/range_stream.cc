@@ -8,6 +8,7 @@
 #include "api/errors.h"
 #include "api/large_range.h"
 #include "api/long_reads.h"
+#include "api/requests/call_spans.h"
 #include "apply/check.h"
 #include "apply/read_only.h"
 #include "apply/request.h"
@@ -48,9 +49,11 @@ base::Rope encode_chunk(const mvcc::RangeResult& result) {
 // One call. Owner: its events on the loop, and what is posted to it.
 class Streamer : public std::enable_shared_from_this<Streamer> {
  public:
-  Streamer(Context& context, Callers& callers, rpc::StreamCall call, LeaderWatch watch, base::SharedBytes bytes, const apply::RangeRequest& request)
+  Streamer(Context& context, Callers& callers, Recorder& recorder, rpc::StreamCall call,
+           LeaderWatch watch, base::SharedBytes bytes, const apply::RangeRequest& request)
       : context_(context),
         callers_(callers),
+        recorder_(recorder),
         call_(std::move(call)),
         watch_(std::move(watch)),
         bytes_(std::move(bytes)),
@@ -58,9 +61,11 @@ class Streamer : public std::enable_shared_from_this<Streamer> {
         left_(request.limit > 0 ? request.limit : std::numeric_limits<std::int64_t>::max()) {}
 
   void start() {
+    span_ = StreamSpan::of_range(context_, call_.info(), request_);
     call_.set_events({.on_writable = [self = shared_from_this()] { self->continue_in_turn(); }});
     if (request_.serializable || context_.node.view_is_linearizable()) return next_chunk();
     context_.lanes.here().note_active(call_.info());
+    progress_.raft_ns = context_.clock.monotonic_ns();
     context_.lanes.here().read_barrier([self = shared_from_this()](const Status& barrier) {
       barrier ? self->continue_in_turn() : self->end(barrier.error());
     });
@@ -73,7 +78,8 @@ class Streamer : public std::enable_shared_from_this<Streamer> {
 
   // One in each pass of the loop, until the range is at its end or the client does not read.
   void next_chunk() {
-    if (call_.is_cancelled()) return finish({});
+    if (call_.is_cancelled()) return finish({rpc::GrpcCode::kCanceled, "context canceled"});
+    if (progress_.work_ns == 0) progress_.work_ns = context_.clock.monotonic_ns();
     FAILPOINT(beforeRangeStreamChunk);
     view_ = context_.node.view();
     // To be asked of each view anew: what the caller may read may have changed.
@@ -143,12 +149,18 @@ class Streamer : public std::enable_shared_from_this<Streamer> {
     const auto keep = shared_from_this();
     view_ = {};
     watch_ = LeaderWatch();
+    span_.reset();
+    recorder_.note({call_.info(), bytes_.view(), progress_, RequestType::kRange,
+                    context_.clock.monotonic_ns(), nullptr, status});
     call_.finish(std::move(status));
     call_.set_events({});
   }
 
   Context& context_;
   Callers& callers_;
+  Recorder& recorder_;
+  base::RequestProgress progress_;
+  std::unique_ptr<StreamSpan> span_;
   rpc::StreamCall call_;
   LeaderWatch watch_;
   const base::SharedBytes bytes_;  // what request_ looks into
@@ -174,7 +186,9 @@ void RangeStreams::start(rpc::StreamCall call, base::SharedBytes bytes) {
   const auto request = apply::decode_range(bytes.view());
   if (!request) return call.finish(malformed_request(request.error()));
   if (const Status checked = apply::check_range_stream(*request); !checked) return call.finish(to_status(checked.error()));
-  std::make_shared<Streamer>(context_, callers_, std::move(call), std::move(*admitted), std::move(bytes), *request)->start();
+  std::make_shared<Streamer>(context_, callers_, recorder_, std::move(call), std::move(*admitted),
+                             std::move(bytes), *request)
+      ->start();
 }
 
 std::int64_t next_chunk_limit(std::int64_t limit, std::size_t bytes, std::size_t target_bytes) {

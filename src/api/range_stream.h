@@ -8,6 +8,7 @@
 
 #include "api/context.h"
 #include "api/gate.h"
+#include "api/requests/recorder.h"
 #include "rpc/service.h"
 
 namespace etcd::api {
@@ -15,7 +16,8 @@ namespace etcd::api {
 class RangeStreams {
  public:
   // All must outlive it.
-  RangeStreams(Context& context, Gate& gate, Callers& callers) : context_(context), gate_(gate), callers_(callers) {}
+  RangeStreams(Context& context, Gate& gate, Callers& callers, Recorder& recorder)
+      : context_(context), gate_(gate), callers_(callers), recorder_(recorder) {}
 
   void register_methods(Methods& methods);
   void start(rpc::StreamCall call, base::SharedBytes request);
@@ -24,6 +26,7 @@ class RangeStreams {
   Context& context_;
   Gate& gate_;
   Callers& callers_;
+  Recorder& recorder_;
 };
 
 // How many keys the next chunk should have, from how large the last one was: doubled below half of `target_bytes`, halved above twice as much.

@@ -1,8 +1,10 @@
-// Replies: the last step of every unary call. Measures it, logs it if it was slow, and answers with bytes or with etcd's error.
+// Replies: the last step of every unary call. Measures and records it, logs it if it was slow, and
+// answers with bytes or with etcd's error.
 #pragma once
 
 #include "api/api_metrics.h"
 #include "api/request_stats.h"
+#include "api/requests/recorder.h"
 #include "api/slow_reads.h"
 #include "base/bytes.h"
 #include "base/clock.h"
@@ -15,8 +17,14 @@ namespace etcd::api {
 class Replies {
  public:
   // All must outlive it.
-  Replies(const RequestStats& stats, const SlowReads& slow_reads, ApiMetrics& metrics, base::Clock& clock)
-      : stats_(stats), slow_reads_(slow_reads), metrics_(metrics), clock_(clock) {}
+  Replies(const Context& context, const RequestStats& stats, const SlowReads& slow_reads,
+          Recorder& recorder)
+      : stats_(stats),
+        slow_reads_(slow_reads),
+        recorder_(recorder),
+        metrics_(context.metrics),
+        clock_(context.clock),
+        tracer_(context.options.tracer) {}
 
   // Of a request that was tried: its duration counts. `count`, for the log: how many keys a Range found, or 1 if a Txn succeeded
   // and 0 if not; -1 if the response has to be asked.
@@ -30,8 +38,10 @@ class Replies {
  private:
   const RequestStats& stats_;
   const SlowReads& slow_reads_;
+  Recorder& recorder_;
   ApiMetrics& metrics_;
   base::Clock& clock_;
+  trace::Tracer* tracer_;
 };
 
 }  // namespace etcd::api

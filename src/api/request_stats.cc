@@ -118,22 +118,32 @@ std::string_view name_of(RequestType type) {
 RequestStats::RequestStats(std::int64_t warn_after_ns, base::Clock& clock, base::Logger& logger)
     : warn_after_ns_(warn_after_ns), logs_all_(logger.enabled(base::LogLevel::kDebug)), clock_(clock), logger_(logger) {}
 
-void RequestStats::note(const rpc::UnaryCall& call, RequestType type, std::int64_t took_ns, const base::Rope* response, std::int64_t count) const {
-  if (wants(took_ns)) log(call, type, took_ns, response, count);
+Phases FinishedRequest::phases() const {
+  base::RequestProgress reached = progress;
+  // A request of a known type notes its own work. If it has not, it was still waiting for its turn.
+  if (type != RequestType::kOther) reached.handled_ns = 0;
+  return phases_of(reached, {info.started_ns, answered_ns});
 }
 
-void RequestStats::log(const rpc::UnaryCall& call, RequestType type, std::int64_t took_ns, const base::Rope* response, std::int64_t count) const {
-  const Figures figures = figures_of(type, call.request().view(), response, count);
-  const rpc::CallInfo& info = call.info();
-  const base::Logger::Fields fields = {{"start time", base::log_time(clock_.wall_ns() - took_ns)},
-                                       {"time spent", base::format_duration(base::Duration(took_ns))},
-                                       {"remote", info.peer ? info.peer->address : "No remote client info."},
-                                       {"response type", full_method(info)},
-                                       {"request count", figures.request_count},
-                                       {"request size", figures.request_size},
-                                       {"response count", figures.response_count},
-                                       {"response size", figures.response_size},
-                                       {"request content", figures.content}};
+void RequestStats::log(const FinishedRequest& finished, std::int64_t count) const {
+  const Figures figures = figures_of(finished.type, finished.request, finished.response, count);
+  const rpc::CallInfo& info = finished.info;
+  const std::int64_t took_ns = finished.took_ns();
+  const Phases phases = finished.phases();
+  const base::Logger::Fields fields = {
+      {"start time", base::log_time(clock_.wall_ns() - took_ns)},
+      {"time spent", base::format_duration(base::Duration(took_ns))},
+      {"remote", info.peer ? info.peer->address : "No remote client info."},
+      {"response type", full_method(info)},
+      {"request count", figures.request_count},
+      {"request size", figures.request_size},
+      {"response count", figures.response_count},
+      {"response size", figures.response_size},
+      {"request content", figures.content},
+      {"turn", base::format_duration(phases.turn)},
+      {"raft", base::format_duration(phases.raft)},
+      {"queue", base::format_duration(phases.queue)},
+      {"work", base::format_duration(phases.work)}};
   logs_all_ ? logger_.debug("request stats", fields) : logger_.warn("request stats", fields);
 }
 

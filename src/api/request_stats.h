@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "api/requests/phases.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/log.h"
@@ -29,20 +30,36 @@ inline constexpr std::size_t kRequestTypes = 10;
 // The label of etcd_server_request_duration_seconds; "" for kOther, which is not measured.
 std::string_view name_of(RequestType type);
 
+// A request that is about to be answered.
+struct FinishedRequest {
+  const rpc::CallInfo& info;
+  std::string_view request;
+  const base::RequestProgress& progress;
+  RequestType type;
+  std::int64_t answered_ns;
+  const base::Rope* response;  // It is null after an error, and for a stream.
+  const rpc::GrpcStatus& status;
+
+  std::int64_t took_ns() const { return answered_ns - info.started_ns; }
+  Phases phases() const;
+};
+
 class RequestStats {
  public:
   // Requests slower than `warn_after_ns` (0: none) are logged at level warn, all of them at level debug if that is on. Both must outlive it.
   RequestStats(std::int64_t warn_after_ns, base::Clock& clock, base::Logger& logger);
 
-  // Of an unary call that is about to be answered; `response` is null if it failed. Any thread; cheap unless it logs. A `count` of -1 (how many a
-  // Range found) is looked up in the response.
-  void note(const rpc::UnaryCall& call, RequestType type, std::int64_t took_ns, const base::Rope* response, std::int64_t count = -1) const;
+  // Any thread; cheap unless it logs. A `count` of -1 (how many a Range found) is looked up in the
+  // response.
+  void note(const FinishedRequest& finished, std::int64_t count = -1) const {
+    if (wants(finished.took_ns())) log(finished, count);
+  }
 
  private:
   bool wants(std::int64_t took_ns) const {
     return logs_all_ || (warn_after_ns_ > 0 && took_ns > warn_after_ns_);
   }
-  void log(const rpc::UnaryCall& call, RequestType type, std::int64_t took_ns, const base::Rope* response, std::int64_t count) const;
+  void log(const FinishedRequest& finished, std::int64_t count) const;
 
   std::int64_t warn_after_ns_;
   bool logs_all_;

@@ -34,8 +34,10 @@ TEST(RequestStats, ASlowRequestIsWarnedOfWithoutItsValue) {
   slow_put(rig, 1'500'000);
   EXPECT_TRUE(rig.lines->has("\"level\":\"warn\""));
   EXPECT_TRUE(rig.lines->has("\"msg\":\"request stats\",\"start time\":\"1970-01-01T00:16:40.000000Z\",\"time spent\":\"1.5ms\",\"remote\":\""));
-  EXPECT_TRUE(rig.lines->has("\"response type\":\"/etcdserverpb.KV/Put\",\"request count\":1,\"request size\":13,\"response count\":0,"
-                             "\"response size\":2,\"request content\":\"key:\\\"key\\\" value_size:6\"}"));
+  EXPECT_TRUE(rig.lines->has(
+      "\"response type\":\"/etcdserverpb.KV/Put\",\"request count\":1,\"request "
+      "size\":13,\"response count\":0,"
+      "\"response size\":2,\"request content\":\"key:\\\"key\\\" value_size:6\",\"turn\":"));
   EXPECT_FALSE(rig.lines->has("secret"));
 }
 
@@ -79,8 +81,9 @@ TEST(RequestStats, DescribesRequestsThatFailed) {
   const std::string put = put_request("key", "secret").SerializeAsString();
   rig.begin("KV/Put", put);
   rig.node.answer(fail(Errc::kTimeout));
-  EXPECT_TRUE(rig.lines->has("\"request count\":1,\"request size\":13,\"response count\":0,"
-                             "\"response size\":0,\"request content\":\"key:\\\"key\\\" value_size:6\"}"));
+  EXPECT_TRUE(rig.lines->has(
+      "\"request count\":1,\"request size\":13,\"response count\":0,"
+      "\"response size\":0,\"request content\":\"key:\\\"key\\\" value_size:6\",\"turn\":"));
   pb::TxnRequest txn;
   *txn.add_success()->mutable_request_put() = put_request("key", "secret");
   rig.begin("KV/Txn", txn.SerializeAsString());

@@ -122,6 +122,8 @@ void WatchSession::handle(const WatchCreate& create) {
   if (const Status may = check_caller(create.request); !may) return refuse(whole_text(may.error()));
   const auto started = stream_.watch(create.id, create.request);
   if (!started) return refuse(text_of(started.error()));
+  if (auto span = StreamSpan::of_watch(lane_.context(), call_.info(), create.request))
+    spans_[started->id] = std::move(span);
   write(started->revision, {.id = started->id, .created = true});
   if (!create.request.progress_notify) return;
   listen(started->id, create.request.key);
@@ -150,6 +152,7 @@ void WatchSession::listen(watch::WatchId id, std::string_view begin) {
 
 void WatchSession::handle(const WatchCancel& cancel) {
   listening_.erase(cancel.id);
+  spans_.erase(cancel.id);
   if (stream_.cancel(cancel.id)) write(stream_.revision(), {.id = cancel.id, .canceled = true});
 }
 

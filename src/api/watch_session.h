@@ -23,6 +23,7 @@
 #include "api/auth/callers.h"
 #include "api/context.h"
 #include "api/open_streams.h"
+#include "api/requests/call_spans.h"
 #include "api/watch_messages.h"
 #include "base/rng.h"
 #include "rpc/call.h"
@@ -128,6 +129,8 @@ class WatchSession : private watch::Sink, public std::enable_shared_from_this<Wa
   watch::Stream stream_;
   // Of the watches that want progress notices.
   std::unordered_map<watch::WatchId, ProgressOnRead::Listening> listening_;
+  // Only a call that is traced has spans.
+  std::unordered_map<watch::WatchId, std::unique_ptr<StreamSpan>> spans_;
   rpc::MessageBatch batch_;
   rpc::Timer progress_timer_;
   std::int64_t progress_interval_ns_ = 0;

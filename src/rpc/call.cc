@@ -25,6 +25,14 @@ std::uint16_t CallInfo::client_port() const {
   return peer != nullptr ? port_of_peer(peer->address) : 0;
 }
 
+UnaryCall::UnaryCall(UnaryExchange* exchange) : exchange_(exchange) {
+  exchange->progress = {.handled_ns = exchange->shard->now_ns()};
+}
+
+base::RequestProgress& UnaryCall::progress() const {
+  return exchange_->progress;
+}
+
 UnaryCall& UnaryCall::operator=(UnaryCall&& other) noexcept {
   if (this == &other) return *this;
   if (exchange_ != nullptr) std::move(*this).fail(dropped());

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/request_progress.h"
 #include "base/unique_function.h"
 #include "rpc/client.h"
 #include "rpc/metadata.h"
@@ -57,6 +58,7 @@ struct CallInfo {
   std::int64_t started_ns = 0;             // monotonic
   std::int64_t deadline_ns = kNoDeadline;  // monotonic
   Origin origin = {};
+  std::uint64_t serial = 0;  // No other call of its loop has this number.
 
   // Without an origin, the client's name and host are empty.
   const Client& client() const;
@@ -67,7 +69,7 @@ struct CallInfo {
 // A unary call: answered exactly once. Movable, one owner at a time.
 class UnaryCall {
  public:
-  explicit UnaryCall(UnaryExchange* exchange) : exchange_(exchange) {}
+  explicit UnaryCall(UnaryExchange* exchange);
   UnaryCall(UnaryCall&& other) noexcept : exchange_(other.exchange_) { other.exchange_ = nullptr; }
   UnaryCall& operator=(UnaryCall&& other) noexcept;
   ~UnaryCall();
@@ -76,6 +78,8 @@ class UnaryCall {
   const base::SharedBytes& request() const;
   // Lives as long as the handle.
   const CallInfo& info() const;
+  // The handle's owner fills it in, except for `handled_ns`. It lives as long as the handle.
+  base::RequestProgress& progress() const;
 
   // Counts this call, and the connection from here on, for the client of that name on the same
   // host. Call it on the loop, before the handle goes elsewhere.

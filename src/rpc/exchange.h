@@ -66,6 +66,7 @@ class UnaryExchange : public Exchange {
   base::SharedBytes request;
   GrpcStatus status;
   base::Rope response;
+  base::RequestProgress progress;
   UnaryExchange* next = nullptr;  // in its shard's inbox
 
   H2Calls* calls = nullptr;                // (loop)

@@ -238,6 +238,7 @@ void H2Calls::fill(Exchange& exchange, H2Stream& stream, const Method* method, c
   exchange.info.peer = peer_;
   exchange.info.origin = origin();
   exchange.info.started_ns = shard_.now_ns();
+  exchange.info.serial = shard_.next_serial();
   exchange.info.deadline_ns = deadline_of(shard_.now_ns(), head);
   if (exchange.info.deadline_ns != kNoDeadline)
     shard_.loop().timers().start(exchange.deadline, exchange.info.deadline_ns);
@@ -566,7 +567,7 @@ void H2Calls::answer(UnaryExchange& exchange) {
     shard_.count_sent(exchange.info, size);
   }
   end_grpc(exchange, /*begun=*/ok, exchange.status);
-  shard_.count_handled(exchange.info, exchange.status.code);
+  shard_.count_handled(exchange.info, exchange.status);
   detach(exchange);
   on_output_();
 }
@@ -597,7 +598,7 @@ void H2Calls::carry_out_grpc(StreamExchange& exchange, StreamOrders orders) {
   }
   if (orders.end) {
     end_grpc(exchange, exchange.begun, *orders.end);
-    shard_.count_handled(exchange.info, orders.end->code);
+    shard_.count_handled(exchange.info, *orders.end);
     detach(exchange);
     return exchange.over();
   }
@@ -660,12 +661,13 @@ void H2Calls::give_up(Exchange& exchange, GrpcCode code) {
   exchange.cancelled.store(true, std::memory_order_relaxed);
   if (exchange.kind != ExchangeKind::kUnary) {
     StreamExchange& stream = stream_of(exchange);
-    if (stream.handed_out && exchange.kind == ExchangeKind::kStream) shard_.count_handled(exchange.info, code);
+    if (stream.handed_out && exchange.kind == ExchangeKind::kStream)
+      shard_.count_handled(exchange.info, {code});
     return stream.cancel();
   }
   UnaryExchange& call = unary(exchange);
   if (!call.handed_out) return shard_.recycle(&call);
-  shard_.count_handled(call.info, code);
+  shard_.count_handled(call.info, {code});
   auto notify = std::move(call.on_cancel);  // moved: it may answer, and so destroy the exchange
   if (!notify) return;
   shard_.loop().calls_handler();

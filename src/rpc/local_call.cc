@@ -57,6 +57,7 @@ void LocalCall::fill(CallInfo& info) {
   info.peer = std::move(head_.peer);
   info.metadata = std::move(head_.metadata);
   info.started_ns = shard_->now_ns();
+  info.serial = shard_->next_serial();
   info.deadline_ns = head_.deadline_ns;
   info.origin = head_.origin.turns != nullptr ? std::move(head_.origin) : shard_->own_origin();
   shard_->count_started(method_);
@@ -126,7 +127,7 @@ void LocalCall::resume() {
 void LocalCall::answer(UnaryExchange& exchange) {
   unary_ = nullptr;
   exchange.local = nullptr;
-  shard_->count_handled(exchange.info, exchange.status.code);
+  shard_->count_handled(exchange.info, exchange.status);
   if (exchange.status.ok()) {
     shard_->count_sent(exchange.info, exchange.response.size());
     messages_.push_back(std::move(exchange.response));
@@ -140,7 +141,7 @@ void LocalCall::carry_out(StreamExchange& exchange, StreamOrders orders) {
     messages_.push_back(std::move(message));
   }
   if (orders.end) {
-    shard_->count_handled(exchange.info, orders.end->code);
+    shard_->count_handled(exchange.info, *orders.end);
     stream_ = nullptr;
     exchange.over();
     return end(std::move(*orders.end));
@@ -189,12 +190,12 @@ void LocalCall::let_go(GrpcCode code) {
   if (UnaryExchange* const exchange = std::exchange(unary_, nullptr)) {
     exchange->local = nullptr;
     exchange->cancelled.store(true, std::memory_order_relaxed);
-    shard_->count_handled(exchange->info, code);
+    shard_->count_handled(exchange->info, {code});
     auto notify = std::move(exchange->on_cancel);  // it may answer, and the exchange go
     if (notify) notify();
   }
   if (const auto exchange = std::exchange(stream_, nullptr)) {
-    shard_->count_handled(exchange->info, code);
+    shard_->count_handled(exchange->info, {code});
     exchange->cancel();
   }
   // A turn that has come already finds over_, or nobody, and gives the slot back.

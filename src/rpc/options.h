@@ -9,6 +9,9 @@
 
 namespace etcd::rpc {
 
+struct CallInfo;
+struct GrpcStatus;
+
 inline constexpr std::int64_t kSecond = 1'000'000'000;
 inline constexpr std::int64_t kMinute = 60 * kSecond;
 inline constexpr std::int64_t kHour = 60 * kMinute;
@@ -84,6 +87,8 @@ struct Options {
 
   // Upper bounds, in seconds, of the buckets of Counters::handling; empty: calls are not timed.
   std::vector<double> handling_buckets = {};
+  // If it is set, it is called on the loop once for each gRPC call that a handler had, at its end.
+  std::function<void(const CallInfo&, const GrpcStatus&)> on_call_end = {};
 };
 
 }  // namespace etcd::rpc

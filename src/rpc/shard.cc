@@ -252,7 +252,9 @@ void Shard::count_sent(const CallInfo& info, std::size_t bytes, std::uint32_t me
   add(bytes_sent_, bytes);
 }
 
-void Shard::count_handled(const CallInfo& info, GrpcCode code) {
+void Shard::count_handled(const CallInfo& info, const GrpcStatus& status) {
+  if (options().on_call_end) options().on_call_end(info, status);
+  const GrpcCode code = status.code;
   Cell& cell = cells_[info.method->index];
   add(cell.handled[static_cast<std::size_t>(code)]);
   // Cancelling is the usual end of a stream.

@@ -70,6 +70,7 @@ class Shard : public std::enable_shared_from_this<Shard> {
   Loop& loop() { return loop_; }
   std::int64_t now_ns() const { return loop_.now_ns(); }
 
+  std::uint64_t next_serial() { return ++calls_; }
   UnaryExchange* take_unary();
   void recycle(UnaryExchange* exchange);
   // Destroys it at the end of the pass: it may be what is running.
@@ -96,7 +97,7 @@ class Shard : public std::enable_shared_from_this<Shard> {
   void count_started(const Method& method);
   void count_received(Exchange& exchange, std::size_t bytes);
   void count_sent(const CallInfo& info, std::size_t bytes, std::uint32_t messages = 1);
-  void count_handled(const CallInfo& info, GrpcCode code);
+  void count_handled(const CallInfo& info, const GrpcStatus& status);
   void count_connection(bool opened);
 
   // No loop runs, or this is its thread. Connections must be gone.
@@ -120,6 +121,7 @@ class Shard : public std::enable_shared_from_this<Shard> {
   std::shared_ptr<TurnQueue> own_turns_;  // null until own_origin() is called
   H2StreamPool h2_streams_;
   std::size_t held_bytes_ = 0;
+  std::uint64_t calls_ = 0;
   std::vector<UnaryExchange*> free_;
   std::vector<std::unique_ptr<StreamEvents>> discarded_;
   std::vector<std::unique_ptr<StreamEvents>> discarding_;  // end_pass() is at them

@@ -34,7 +34,6 @@ std::string name_in_file(const Flag& flag) {
 
 std::string meaning(const Flag& flag) {
   std::string out = cell(flag.help);
-  if (flag.support == Support::kRefused) out.append(" Only the default is accepted.");
   if (flag.support == Support::kNoEffect) out.append(" Has no effect.");
   return out;
 }

@@ -15,13 +15,6 @@ Flag no_effect(std::string_view note, Flag flag) {
   return flag;
 }
 
-// Only the default is accepted.
-Flag refused_flag(std::string_view note, Flag flag) {
-  flag.support = Support::kRefused;
-  flag.note = note;
-  return flag;
-}
-
 Flag ignored(std::string_view note, Flag flag) {
   flag.support = Support::kIgnored;
   flag.note = note;
@@ -246,25 +239,21 @@ std::vector<Flag> monitoring_flags(Config& config) {
   MonitoringConfig& o = config.monitoring;
   constexpr std::string_view kSection = "Profiling and monitoring";
   constexpr std::string_view kTracing = "Distributed tracing";
-  constexpr std::string_view kWithTracing = "goes with --enable-distributed-tracing";
   return {
       {kSection, "enable-pprof", &o.enable_pprof,
        "Serve CPU and heap profiles for go tool pprof under /debug/pprof/, without a login."},
       {kSection, "metrics", &o.metrics, "basic, or extensive for histograms of all gRPC calls."},
       {kSection, "listen-metrics-urls", &o.listen_metrics_urls,
        "Where to serve /metrics and the health pages besides."},
-      refused_flag("nothing would be traced",
-                   {kTracing, "enable-distributed-tracing", &o.enable_distributed_tracing,
-                    "Send traces to an OpenTelemetry collector."}),
-      no_effect(kWithTracing,
-                {kTracing, "distributed-tracing-address", &o.tracing_address, "The collector."}),
-      no_effect(kWithTracing,
-                {kTracing, "distributed-tracing-service-name", &o.tracing_service_name,
-                 "Name of the service, the same for all members."}),
-      no_effect(kWithTracing, {kTracing, "distributed-tracing-instance-id", &o.tracing_instance_id,
-                               "Name of this member there."}),
-      no_effect(kWithTracing, {kTracing, "distributed-tracing-sampling-rate",
-                               &o.tracing_sampling_rate_per_million, "Traces sent of a million."}),
+      {kTracing, "enable-distributed-tracing", &o.enable_distributed_tracing,
+       "Send [traces](requests.md#tracing) to an OpenTelemetry collector."},
+      {kTracing, "distributed-tracing-address", &o.tracing_address, "The collector."},
+      {kTracing, "distributed-tracing-service-name", &o.tracing_service_name,
+       "Name of the service, the same for all members."},
+      {kTracing, "distributed-tracing-instance-id", &o.tracing_instance_id,
+       "Name of this member there."},
+      {kTracing, "distributed-tracing-sampling-rate", &o.tracing_sampling_rate_per_million,
+       "Of a million calls without a `traceparent`, how many are traced."},
   };
 }
 
@@ -335,6 +324,10 @@ std::vector<Flag> extension_flags(Config& config) {
        "pages at its very end leave the file; the others need `etcdctl defrag`, as in etcd."},
       {kSection, "progress-on-read", &e.progress_on_read,
        "A read of a key that does not exist sends progress notifications to the watches below it."},
+      {kSection, "request-log", &e.request_log,
+       "File for the [request log](requests.md#the-request-log); empty for none."},
+      {kSection, "request-log-level", choice(e.request_log_level, {"deletes", "writes", "all"}),
+       "Which requests the request log has: `deletes`, `writes` or `all`."},
       {kSection, "space-alarm", choice(e.space_alarm, {kAutomatic, "manual"}),
        "How the alarm NOSPACE ends: `auto` (once there is free space) or `manual` (it is raised "
        "and stays as in etcd)."},

@@ -45,7 +45,6 @@ std::string_view name_of(Support support) {
   switch (support) {
     case Support::kFull: return "supported";
     case Support::kNoEffect: return "no effect";
-    case Support::kRefused: return "refused unless default";
     case Support::kIgnored: return "ignored, as in etcd";
   }
   return "";
@@ -184,8 +183,13 @@ std::string help_text() {
     if (flag.section != section) out.append("\n").append(flag.section).append(":\n");
     section = flag.section;
     const std::string value = flag.name == "data-dir" ? "${name}.etcd" : print_value(flag.value);
-    out.append("  --").append(flag.name).append(" '").append(value).append("'\n    ").append(flag.help).append("\n");
-    if (flag.support == Support::kRefused) out.append("    Only the default is accepted: ").append(flag.note).append(".\n");
+    out.append("  --")
+        .append(flag.name)
+        .append(" '")
+        .append(value)
+        .append("'\n    ")
+        .append(flag.help)
+        .append("\n");
     if (flag.support == Support::kNoEffect) out.append("    Without effect: ").append(flag.note).append(".\n");
   }
   return out;

@@ -18,7 +18,6 @@ namespace etcd::server {
 enum class Support : std::uint8_t {
   kFull,
   kNoEffect,  // accepted: doing without it harms nobody
-  kRefused,   // only its default is accepted: ignoring another value would break a promise
   kIgnored,   // etcd ignores it too
 };
 

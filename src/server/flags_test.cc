@@ -26,7 +26,7 @@ TEST(Flags, AddThoseOfTheArchiveAndTheExtensionsToEtcds) {
     dropped += is_ignored(flag.value) ? 1 : 0;
     own += flag.section == "Archive" || flag.section == "Extensions" ? 1 : 0;
   }
-  EXPECT_EQ(own, 12u);
+  EXPECT_EQ(own, 14u);
   EXPECT_EQ(names.size() - own, 128u);
   EXPECT_EQ(dropped, 15u);
 }

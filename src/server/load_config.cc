@@ -61,7 +61,6 @@ class Loading {
     const Status read = line.rest.empty() ? read_all() : fail(Errc::kInvalid, base::go_quote(line.rest[0]) + " is not a valid flag");
     logger_->info("Running: ", {{"args", without_secrets(invocation_.args)}});
     if (!read.has_value()) return refuse(read.error());
-    if (const Status supported = check_supported(config()); !supported.has_value()) return refuse(supported.error());
     config().command_line = invocation_.args;
     config().trace_header_fields = traces_header_fields(invocation_.environment);
     use_default_host();

@@ -330,12 +330,8 @@ TEST_F(LoadConfig, HostNamesMayBeAdvertisedButNotListenedOn) {
   EXPECT_EQ(base::to_strings(config.cluster.advertise_client_urls), (Texts{"http://etcd.example:2379", "unix:///x"}));
 }
 
-TEST_F(LoadConfig, WhatCannotBeDoneSafelyIsRefused) {
-  for (const char* arg : {"--enable-distributed-tracing"}) {
-    const std::string flag(arg, std::string_view(arg).find('=') == std::string_view::npos ? std::string_view(arg).size()
-                                                                                          : std::string_view(arg).find('='));
-    EXPECT_TRUE(verify_error({arg}).starts_with("\"" + flag + " is not supported: ")) << arg;
-  }
+TEST_F(LoadConfig, AcceptsTracing) {
+  EXPECT_TRUE(config({"--enable-distributed-tracing"}).monitoring.enable_distributed_tracing);
 }
 
 TEST_F(LoadConfig, TheDefaultsOfRefusedFlagsMayBeSpelledOut) {

@@ -129,6 +129,9 @@ api::Options api_options(const Config& config) {
   options.watch_progress_interval_ns =
       or_default(config.maintenance.watch_progress_notify_interval.count(), options.watch_progress_interval_ns);
   options.etcdpp_version = product_version();
+  const std::string& logged = config.extensions.request_log_level;
+  if (logged == "deletes") options.request_log_level = api::RequestLogLevel::kDeletes;
+  if (logged == "all") options.request_log_level = api::RequestLogLevel::kAll;
   options.progress_on_read = config.extensions.progress_on_read;
   options.extensive_metrics = config.monitoring.metrics == "extensive";
   options.cors = config.security.cors;

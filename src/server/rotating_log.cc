@@ -102,11 +102,13 @@ Status RotatingLog::open_file() {
   return {};
 }
 
-void RotatingLog::write(std::string_view line) {
+Status RotatingLog::append(std::string_view lines) {
   const std::lock_guard lock(mutex_);
-  if (size_ > 0 && size_ + line.size() > limits_.max_bytes) rotate();
-  if (file_->pwrite(size_, line).has_value()) size_ += line.size();
+  if (size_ > 0 && size_ + lines.size() > limits_.max_bytes) rotate();
+  Status written = file_->pwrite(size_, lines);
+  written ? (void)(size_ += lines.size()) : (void)file_->truncate(size_);
   compressor_.step();
+  return written;
 }
 
 // If the file can't be set aside, or no new one be opened, it goes on growing: better than no log. One that somebody has removed is just followed by

@@ -36,7 +36,9 @@ class RotatingLog : public base::LogSink {
   // Goes on with the file at `path` if there is one. `files` and `clock` must outlive the log.
   static Result<std::shared_ptr<RotatingLog>> open(std::string path, RotationLimits limits, base::FileSystem& files, base::Clock& clock);
 
-  void write(std::string_view line) override;
+  void write(std::string_view line) override { (void)append(line); }
+  // If it fails, no part of `lines` stays in the file.
+  Status append(std::string_view lines);
 
  private:
   RotatingLog(std::string path, RotationLimits limits, base::FileSystem& files, base::Clock& clock);

@@ -14,6 +14,7 @@
 
 #include "api/api.h"
 #include "api/auth/tokens.h"
+#include "api/requests/call_spans.h"
 #include "base/file.h"
 #include "base/metrics.h"
 #include "dns/name_service.h"
@@ -31,6 +32,7 @@
 #include "server/peer_side.h"
 #include "server/pprof/pages.h"
 #include "server/repair/pages.h"
+#include "server/request_log.h"
 #include "server/room_options.h"
 #include "server/secrets.h"
 #include "server/serving_lines.h"
@@ -39,6 +41,7 @@
 #include "server/stop_signal.h"
 #include "server/threads.h"
 #include "server/tls_side.h"
+#include "server/trace_exporter.h"
 #include "server/unsynced_files.h"
 #include "server/validate.h"
 #include "server/worker_threads.h"
@@ -114,7 +117,7 @@ class Server {
   std::vector<rpc::Loop*> handshake_loops() { return loops_of(handshakes_); }
   void serve_clients();
   std::shared_ptr<const rpc::TlsListen> secured(const ListenPlace& place, std::shared_ptr<rpc::NameChecks> names = nullptr) const;
-  rpc::Options client_options() const;
+  rpc::Options client_options();
   rpc::Options monitor_options() const;
   base::FileSystem& choose_node_files();
   void sync_node_files();
@@ -157,6 +160,8 @@ class Server {
   // Two, so that one name that nobody answers for does not hold up all who ask.
   WorkerThreads names_{"metrics-names", 2, clock_};
   std::optional<pprof::Pages> pprof_;
+  std::unique_ptr<RequestLog> request_log_;  // Each of these two is null unless it is configured.
+  std::unique_ptr<TraceExporter> traces_;
   TlsSide tls_;
   PeerSide peer_side_;
   std::unique_ptr<ArchiveSide> archive_;  // null: there is none
@@ -183,6 +188,8 @@ Status Server::open() {
   add_build_info(metrics_);
   if (config_.monitoring.enable_pprof)
     pprof_.emplace(without_secrets(config_.command_line), clock_, logger_);
+  TRY_ASSIGN(traces_, TraceExporter::open(config_.monitoring, metrics_, logger_));
+  TRY_ASSIGN(request_log_, RequestLog::open(config_, *files_, metrics_));
   TRY(open_node(is_first_start));
   TRY(open_api());
   // A port that another process has ends the start, before this member takes part in anything.
@@ -249,6 +256,8 @@ Status Server::open_api() {
   TRY_ASSIGN(options.tokens, api::Tokens::open(tokens, {metrics_, clock_, logger_, files_.get()}));
   options.peers = peer_side_.access();
   if (pprof_) options.pprof = std::bind_front(&pprof::Pages::serve, &*pprof_);
+  if (request_log_) options.log_request = std::bind_front(&RequestLog::add, request_log_.get());
+  if (traces_) options.tracer = &traces_->tracer();
   api_ = std::make_unique<api::Api>(*node_, std::move(options), loops(), metrics_, clock_, logger_);
   api_->register_services(services_);
   return {};
@@ -331,16 +340,21 @@ void Server::start() {
   verify_.start();
   if (monitors_ && tls_.clients) names_.start();
   if (pprof_) pprof_->start();
+  if (request_log_) request_log_->start();
+  if (traces_) traces_->start();
   flush_.start();
   disk_.start();
   write_.start();
   log_serving(config_, node_->status().member_id, logger_);
 }
 
-rpc::Options Server::client_options() const {
+rpc::Options Server::client_options() {
   rpc::Options options = rpc_options(config_);
   options.turn = std::chrono::milliseconds(1);
   options.max_connections = most_connections_.clients;
+  if (traces_)
+    options.on_call_end =
+        std::bind_front(api::trace_call, std::ref(traces_->tracer()), std::ref(clock_));
   if (options.max_connections == 0) {
     logger_.fatal("file descriptor limit of etcd process is too low; please set higher",
                   {{"limit", descriptor_limit_}, {"recommended-limit", kReservedDescriptors}});
@@ -415,6 +429,8 @@ void Server::stop() {
   peer_side_.close();
   api_.reset();
   node_.reset();  // it clears away what it has prepared in the WAL's folder
+  if (request_log_) request_log_->stop(std::chrono::seconds(2));
+  if (traces_) traces_->stop();
   if (config_.maintenance.unsafe_no_fsync) sync_node_files();
   logger_.info("closed etcd server", fields);
 }

@@ -181,19 +181,6 @@ Status validate(const Config& config, base::Logger& logger) {
   return check_tls_versions(config.security);
 }
 
-Status check_supported(const Config& config) {
-  Config given = config;
-  Config defaults;
-  const std::vector<Flag> given_flags = flag_table(given);
-  const std::vector<Flag> default_flags = flag_table(defaults);
-  for (std::size_t i = 0; i < given_flags.size(); ++i) {
-    const Flag& flag = given_flags[i];
-    if (flag.support != Support::kRefused || print_value(flag.value) == print_value(default_flags[i].value)) continue;
-    return fail(Errc::kUnsupported, "--" + std::string(flag.name) + " is not supported: " + std::string(flag.note));
-  }
-  return {};
-}
-
 Status check_listen_urls(const MemberConfig& config) {
   for (const Url& http_url : config.listen_client_http_urls) {
     for (const Url& client_url : config.listen_client_urls) {

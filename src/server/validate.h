@@ -17,9 +17,6 @@ Status validate(const Config& config, base::Logger& logger);
 inline constexpr std::string_view kAdvertiseClientUrlsMissing =
     "--advertise-client-urls is required when --listen-client-urls is set explicitly";
 
-// Refuses flags that this server lacks and that can't be ignored silently (--enable-distributed-tracing). kUnsupported, naming the first such flag.
-Status check_supported(const Config& config);
-
 // gRPC and HTTP can't be served apart on one address. kInvalid.
 Status check_listen_urls(const MemberConfig& config);
 

@@ -67,6 +67,7 @@ else
   tool loglife
   tool cluster
   tool authstate
+  tool traces
   for flags in "" -mixed; do tool faults -cycles 2 $flags; done
 fi
 

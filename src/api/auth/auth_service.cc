@@ -133,6 +133,7 @@ void AuthService::propose(rpc::UnaryCall call, const Kind& kind, base::SharedByt
   const std::int64_t deadline_ns = call.info().deadline_ns;
   const rpc::Origin& origin = call.info().origin;
   const std::int64_t cost = write_cost(request.size());
+  base::RequestProgress* const progress = &call.progress();
   auto done = [this, name = kind.name, call = std::move(call)](Result<base::Rope> response) mutable {
     parts_.context.metrics.observe_auth(name, response.has_value(), parts_.replies.since_start_ns(call));
     parts_.replies.answer(std::move(call), RequestType::kOther, std::move(response));
@@ -142,7 +143,8 @@ void AuthService::propose(rpc::UnaryCall call, const Kind& kind, base::SharedByt
                                      .request = std::move(request),
                                      .deadline_ns = deadline_ns,
                                      .done = std::move(done),
-                                     .who = std::move(*who)});
+                                     .who = std::move(*who),
+                                     .progress = progress});
 }
 
 }  // namespace etcd::api

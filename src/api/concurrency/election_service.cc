@@ -84,7 +84,8 @@ void ElectionService::resign(rpc::UnaryCall call) {
 
 void ElectionService::change_leader(rpc::UnaryCall call, const CreatedTxn& txn, const char* error_if_not) {
   const std::int64_t deadline_ns = call.info().deadline_ns;
-  const LocalClient client = client_for(call.info());
+  LocalClient client = client_for(call.info());
+  client.report_to(call.progress());
   client.txn(txn, deadline_ns, [this, error_if_not, call = std::move(call)](const Result<TxnAnswer>& answer) mutable {
     if (!answer) return replies_.refuse(std::move(call), client_status(answer.error()));
     if (!answer->succeeded && error_if_not != nullptr)

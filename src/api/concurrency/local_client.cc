@@ -129,6 +129,7 @@ void LocalClient::propose(node::Proposal proposal, std::int64_t quota_cost) cons
   auto who = callers_.identity(caller_);
   if (!who) return proposal.done(fail(who.error()));
   proposal.who = std::move(*who);
+  proposal.progress = progress_;
   Lane& lane = context_.lanes.here();
   proposal.done = [&loop = lane.loop(), done = std::move(proposal.done)](Result<base::Rope> response) mutable {
     loop.post([done = std::move(done), response = std::move(response)]() mutable { done(std::move(response)); });

@@ -33,6 +33,9 @@ class LocalClient {
 
   const std::shared_ptr<rpc::Account>& account() const { return account_; }
 
+  // Its writes fill in `progress`, so their callbacks must keep that alive.
+  void report_to(base::RequestProgress& progress) { progress_ = &progress; }
+
   using TxnCallback = base::UniqueFunction<void(Result<TxnAnswer>)>;
   // `deadline_ns` as in node::Proposal.
   void txn(const CreatedTxn& txn, std::int64_t deadline_ns, TxnCallback done) const;
@@ -54,6 +57,7 @@ class LocalClient {
   Context& context_;
   Callers& callers_;
   Caller caller_;
+  base::RequestProgress* progress_ = nullptr;
   std::shared_ptr<rpc::Account> account_;
 };
 

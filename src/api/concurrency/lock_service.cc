@@ -31,7 +31,8 @@ void LockService::unlock(rpc::UnaryCall call) {
   }
   const std::string copy(*key);
   const std::int64_t deadline_ns = call.info().deadline_ns;
-  const LocalClient client = client_for(call);
+  LocalClient client = client_for(call);
+  client.report_to(call.progress());
   client.erase(copy, deadline_ns, [this, call = std::move(call)](Result<std::string> header) mutable {
     if (!header) return replies_.refuse(std::move(call), client_status(header.error()));
     replies_.answer(std::move(call), RequestType::kOther, encode_only_header(*header));

@@ -1,0 +1,30 @@
+// What the record of a request says about each method. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "api/requests/record.h"
+#include "base/bytes.h"
+
+namespace etcd::api {
+
+enum class MethodClass : std::uint8_t {
+  kRead,
+  kWrite,
+  kWait,      // It writes, and takes as long as another client holds a lock.
+  kDeletion,  // It may delete keys.
+  kRemoval,   // It revokes a lease, compacts, or changes users or members.
+};
+
+// `request` matters only for an Alarm, which may be a mere question.
+MethodClass class_of(std::string_view method, std::string_view request);
+
+// Fills in the operations, the branch, the lease and the subject, by `record.method`. It reads only
+// fields that are not secret. `response` is null if the request has failed.
+void describe_request(std::string_view request, const base::Rope* response, RequestRecord& record);
+
+// Returns a number from the start of a response, or 0. It does not copy a large response.
+std::int64_t leading_number(const base::Rope& response, std::uint32_t field);
+
+}  // namespace etcd::api

@@ -1,0 +1,17 @@
+// /debug/requests: the lists of slow requests and of deletions, or all requests as they end, as
+// lines of JSON. docs/requests.md has the parameters.
+#pragma once
+
+#include "api/auth/callers.h"
+#include "api/context.h"
+#include "api/requests/recorder.h"
+#include "rpc/http.h"
+
+namespace etcd::api {
+
+// Call it on a loop, for a request that refuse_private_page() has let pass. The first three
+// arguments must outlive the loop's run.
+void serve_requests_page(Context& context, const Callers& callers, Recorder& recorder,
+                         rpc::HttpRequest request, rpc::HttpResponder responder);
+
+}  // namespace etcd::api

@@ -1,0 +1,135 @@
+#include "api/requests/record.h"
+
+#include <algorithm>
+#include <array>
+
+#include "base/escaped_text.h"
+#include "base/time_text.h"
+#include "cluster/json.h"
+#include "cluster/member.h"
+
+namespace etcd::api {
+
+namespace {
+
+std::string recorded_key_text(std::string_view key) {
+  return base::escaped_text(key) + (key.size() == kMaxRecordedKeyBytes ? "..." : "");
+}
+
+void write_lease(cluster::JsonObject& json, LeaseId lease) {
+  if (lease == LeaseId(0)) return;
+  const std::string digits = cluster::to_hex(static_cast<std::uint64_t>(lease.value));
+  json.text("lease", std::string(16 - digits.size(), '0') + digits);
+}
+
+void append_operations(std::string& out, const std::vector<RecordedOperation>& operations) {
+  constexpr std::array<std::string_view, 4> kTypes = {"range", "put", "delete", "txn"};
+  out += '[';
+  for (const RecordedOperation& operation : operations) {
+    if (!out.ends_with('[')) out += ',';
+    cluster::JsonObject json(out);
+    json.text("type", kTypes[static_cast<std::size_t>(operation.type)]);
+    json.text_if("key", recorded_key_text(operation.key));
+    json.text_if("range_end", recorded_key_text(operation.range_end));
+    write_lease(json, operation.lease);
+    json.end();
+  }
+  out += ']';
+}
+
+void write_times(cluster::JsonObject& json, const Phases& phases) {
+  const auto microseconds = [](std::chrono::nanoseconds time) {
+    return static_cast<std::uint64_t>(time / std::chrono::microseconds(1));
+  };
+  json.number("took_us", microseconds(phases.total()));
+  json.number("turn_us", microseconds(phases.turn));
+  json.number("raft_us", microseconds(phases.raft));
+  json.number("queue_us", microseconds(phases.queue));
+  json.number("work_us", microseconds(phases.work));
+}
+
+void write_outcome(cluster::JsonObject& json, const RequestRecord& record) {
+  json.text("code", rpc::name_of(record.status.code));
+  json.text_if("error", base::escaped_text(record.status.message));
+  json.flag_if("outcome_unknown", record.is_outcome_unknown);
+  if (record.succeeded) json.flag("succeeded", *record.succeeded);
+  if (record.revision.value > 0)
+    json.number("revision", static_cast<std::uint64_t>(record.revision.value));
+  if (record.deleted.count() == 0) return;
+  json.number("deleted", record.deleted.count());
+  std::vector<std::string> keys;
+  for (const std::string& key : record.deleted.first_keys()) keys.push_back(recorded_key_text(key));
+  json.texts("deleted_keys", keys);
+}
+
+bool is_of_client(const RecordFilter& filter, const RequestRecord& record) {
+  return !filter.client || filter.client == record.client || filter.client == record.host ||
+         filter.client == record.client + "@" + record.host;
+}
+
+bool names_key(const RecordFilter& filter, const RecordedOperation& operation) {
+  const std::string_view key = recorded_part(*filter.key);
+  if (filter.is_prefix ? operation.key.starts_with(key) : operation.key == key) return true;
+  const bool has_no_end = operation.range_end == std::string_view("\0", 1);
+  return operation.key <= key && (has_no_end || key < operation.range_end);
+}
+
+bool has_deleted_key(const RecordFilter& filter, const RequestRecord& record) {
+  return filter.is_prefix ? record.deleted.has_prefix(*filter.key)
+                          : record.deleted.has(*filter.key);
+}
+
+}  // namespace
+
+std::size_t RequestRecord::bytes() const {
+  std::size_t sum = sizeof(*this) + client.size() + host.size() + subject.size() +
+                    status.message.size() + deleted.bytes();
+  for (const RecordedOperation& operation : operations)
+    sum += sizeof(operation) + operation.key.size() + operation.range_end.size();
+  return sum;
+}
+
+void append_json_line(std::string& out, const RequestRecord& record) {
+  cluster::JsonObject json(out);
+  json.text("time", base::utc_time(record.wall_ns));
+  json.text_if("client", base::escaped_text(record.client));
+  json.text_if("host", record.host);
+  if (record.port != 0) json.number("port", record.port);
+  json.text("method", record.method);
+  if (!record.operations.empty()) {
+    json.key("operations");
+    append_operations(out, record.operations);
+  }
+  if (record.omitted_operations > 0) json.number("omitted_operations", record.omitted_operations);
+  write_lease(json, record.lease);
+  json.text_if("subject", base::escaped_text(record.subject));
+  write_outcome(json, record);
+  json.number("request_bytes", record.request_bytes);
+  json.number("response_bytes", record.response_bytes);
+  write_times(json, record.phases);
+  json.end();
+  out += '\n';
+}
+
+void append_gap_line(std::string& out, std::uint64_t count) {
+  out += "{\"dropped\":" + std::to_string(count) + "}\n";
+}
+
+bool RecordFilter::matches(const RequestRecord& record) const {
+  if (!is_of_client(*this, record)) return false;
+  return !key || has_deleted_key(*this, record) ||
+         std::ranges::any_of(record.operations, [&](const RecordedOperation& operation) {
+           return operation.type != RecordedOperation::Type::kTxn && names_key(*this, operation);
+         });
+}
+
+bool RecordFilter::matches_deletion(const RequestRecord& record) const {
+  if (!is_of_client(*this, record)) return false;
+  if (!key || has_deleted_key(*this, record)) return true;
+  return record.is_outcome_unknown &&
+         std::ranges::any_of(record.operations, [&](const RecordedOperation& operation) {
+           return operation.type == RecordedOperation::Type::kDelete && names_key(*this, operation);
+         });
+}
+
+}  // namespace etcd::api
