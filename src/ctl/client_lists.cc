@@ -10,6 +10,7 @@
 #include "cli/output.h"
 #include "cli/terminal.h"
 #include "cluster/json_reader.h"
+#include "ctl/quoting.h"
 
 namespace etcd::ctl {
 
@@ -35,14 +36,6 @@ class RowFields {
   const cluster::JsonReader& object_;
   Status& status_;
 };
-
-// A member escapes its clients' text, but the terminal must not depend on that.
-std::string on_one_line(std::string_view bytes) {
-  std::string text = cli::printable(bytes);
-  std::ranges::replace(text, '\n', ' ');
-  std::ranges::replace(text, '\t', ' ');
-  return text;
-}
 
 std::string most_used_method(const cluster::JsonReader& methods, Status& status) {
   std::pair<std::uint64_t, std::string> most;

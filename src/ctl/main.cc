@@ -36,13 +36,14 @@ cli::Command options_command(const cli::Program& program) {
 std::vector<cli::Command> all_commands(Session& session, const cli::Program& program) {
   std::vector<cli::Command> commands;
   for (const auto make :
-       {get_command,         put_command,        del_command,    txn_command,
-        watch_command,       compaction_command, lease_command,  ls_command,
-        export_command,      import_command,     alarm_command,  defrag_command,
-        downgrade_command,   endpoint_command,   member_command, move_leader_command,
-        snapshot_command,    top_command,        elect_command,  lock_command,
-        auth_command,        role_command,       user_command,   check_command,
-        make_mirror_command, space_command,      clients_command, doctor_command}) {
+       {get_command,         put_command,        del_command,     txn_command,
+        watch_command,       compaction_command, lease_command,   ls_command,
+        export_command,      import_command,     alarm_command,   defrag_command,
+        downgrade_command,   endpoint_command,   member_command,  move_leader_command,
+        snapshot_command,    top_command,        elect_command,   lock_command,
+        auth_command,        role_command,       user_command,    check_command,
+        make_mirror_command, space_command,      clients_command, doctor_command,
+        requests_command}) {
     cli::Command& command = commands.emplace_back(make(session));
     command.completes_files = std::ranges::count(kCommandsWithFiles, command.name()) > 0;
   }

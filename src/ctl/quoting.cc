@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/go_text.h"
+#include "base/hex.h"
 #include "cli/terminal.h"
 
 namespace etcd::ctl {
@@ -45,8 +46,8 @@ std::string shell_word(std::string_view word) {
 
 std::string quoted_if_odd(std::string_view name) {
   std::string quoted = base::go_quote(name);
-  const bool is_plain = quoted.size() == name.size() + 2 && !name.empty() &&
-                        name.find(' ') == std::string_view::npos;
+  const bool is_plain =
+      quoted.size() == name.size() + 2 && !name.empty() && name.find(' ') == std::string_view::npos;
   return is_plain ? std::string(name) : std::move(quoted);
 }
 
@@ -55,6 +56,12 @@ std::string on_one_line(std::string_view text) {
   std::ranges::replace_if(
       line, [](char c) { return c == '\n' || c == '\t'; }, ' ');
   return line;
+}
+
+std::string query_escaped(std::string_view text) {
+  std::string out;
+  for (const char& byte : text) out += "%" + base::to_hex({&byte, 1});
+  return out;
 }
 
 std::string shell_line(const std::vector<std::string>& words) {

@@ -1,4 +1,4 @@
-// Makes text of servers and their clients harmless for a terminal and for a shell.
+// Makes text of servers and their clients harmless for a terminal, a URL and a shell.
 #pragma once
 
 #include <string>
@@ -13,6 +13,9 @@ std::string quoted_if_odd(std::string_view name);
 
 // Escapes the control characters of a sentence, including line breaks and tabs.
 std::string on_one_line(std::string_view text);
+
+// Escapes each byte, for the query of a URL.
+std::string query_escaped(std::string_view text);
 
 // Returns one line of printable ASCII that a shell splits into exactly these words.
 std::string shell_line(const std::vector<std::string>& words);

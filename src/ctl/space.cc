@@ -1,17 +1,10 @@
-#include "base/hex.h"
 #include "ctl/commands.h"
 #include "ctl/http_page.h"
+#include "ctl/quoting.h"
 
 namespace etcd::ctl {
 
 namespace {
-
-// For a URL.
-std::string escaped(std::string_view text) {
-  std::string out;
-  for (const char& byte : text) out += "%" + base::to_hex({&byte, 1});
-  return out;
-}
 
 cli::Outcome show_space(Session& session, const cli::Arguments& arguments) {
   if (arguments.count() > 1) return cli::bad_arguments("space command takes one prefix at most");
@@ -20,7 +13,7 @@ cli::Outcome show_space(Session& session, const cli::Arguments& arguments) {
   const std::string format = session.format() == cli::Format::kJson ? "json" : "text";
   TRY_ASSIGN(const std::string page,
              read_page(session, session.endpoints().front(),
-                       "/debug/space?format=" + format + "&prefix=" + escaped(prefix)));
+                       "/debug/space?format=" + format + "&prefix=" + query_escaped(prefix)));
   cli::print(page);
   return {};
 }

@@ -275,7 +275,7 @@ scene_flooding_reader() {
     (while curl -fsS --interface 127.0.0.7 "${clients[1]}/v3/kv/range?[1-100]" \
       -d '{"key": "Lw==", "range_end": "MA==", "limit": 1, "sort_target": "VALUE"}'; do :; done) &>/dev/null &
   done
-  finds warning clients 'at 127.0.0.7 keeps m1 busy'
+  finds warning clients 'client 127.0.0.7 keeps m1 busy'
   run_its_commands
   grep -q 127.0.0.7 fix.log
 }

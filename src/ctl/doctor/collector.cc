@@ -122,8 +122,7 @@ class Collector {
   }
 
   void list_unnamed(std::uint64_t id) {
-    if (std::ranges::count(members_, id, &client::Member::ID) == 0)
-      members_.emplace_back().ID = id;
+    if (std::ranges::count(members_, id, &client::Member::ID) == 0) members_.emplace_back().ID = id;
   }
 
   void add_member(const client::Member& listed) {
@@ -143,8 +142,8 @@ class Collector {
     for (const std::string& url : listed.clientURLs) {
       Source* const source = source_at(url);
       member.endpoint = url;
-      member.error = (is_foreign(*source) ? "another cluster" : "another member") +
-                     (" answers at " + url);
+      member.error =
+          (is_foreign(*source) ? "another cluster" : "another member") + (" answers at " + url);
       if (source->member_id() == 0) examined_[place] = source;
     }
   }
@@ -152,7 +151,7 @@ class Collector {
   cli::Outcome observe() {
     std::map<std::size_t, std::string> earlier_clients;
     for (const auto& [place, source] : examined_)
-      earlier_clients[place] = debug_page(place, "/debug/clients?format=json");
+      earlier_clients[place] = debug_page(place, "/debug/clients");
     const auto begun = std::chrono::steady_clock::now();
     TRY(probe());
     for (const auto& [place, source] : examined_) source->start_last_reading();
@@ -197,8 +196,8 @@ class Collector {
 
   void read_debug_pages(std::size_t place, const std::string& earlier_clients) {
     if (earlier_clients.empty() || !examined_[place]->last().status) return;
-    const std::string clients = debug_page(place, "/debug/clients?format=json");
-    const std::string watches = debug_page(place, "/debug/watches?format=json");
+    const std::string clients = debug_page(place, "/debug/clients");
+    const std::string watches = debug_page(place, "/debug/watches");
     const std::string space = debug_page(place, "/debug/space?format=json");
     MemberFacts& member = facts_.members[place];
     if (!member.pages_error.empty()) return;

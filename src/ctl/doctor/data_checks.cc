@@ -21,7 +21,7 @@ bool exceeds_four_fifths(std::int64_t used, std::int64_t limit) {
   return limit > 0 && 5 * used > 4 * limit;
 }
 
-std::string size_text(std::int64_t bytes) {
+std::string bytes_in_words(std::int64_t bytes) {
   return base::human_bytes(static_cast<std::uint64_t>(bytes));
 }
 
@@ -30,7 +30,7 @@ std::string largest_prefixes(const MemberFacts& member) {
   std::vector<std::string> prefixes;
   for (const PrefixSize& prefix : member.pages->prefixes) {
     if (prefixes.size() == 3) break;
-    prefixes.push_back(quoted_if_odd(prefix.prefix) + " (" + size_text(prefix.bytes) + ")");
+    prefixes.push_back(quoted_if_odd(prefix.prefix) + " (" + bytes_in_words(prefix.bytes) + ")");
   }
   return " The most space goes to " + in_words(prefixes) + ".";
 }
@@ -55,16 +55,17 @@ const MemberFacts& fullest_member(const Facts& facts) {
     if (!member.state) return -1.0;
     const MemberState& state = *member.state;
     const std::int64_t used = state.is_etcdpp ? state.db_in_use_bytes : state.db_bytes;
-    return state.quota_bytes > 0 ? static_cast<double>(used) / static_cast<double>(state.quota_bytes)
-                                 : 0.0;
+    return state.quota_bytes > 0
+               ? static_cast<double>(used) / static_cast<double>(state.quota_bytes)
+               : 0.0;
   });
 }
 
 std::string usage_of(const MemberFacts& member) {
   const MemberState& state = *member.state;
-  return "The database of " + label_of(member) + " takes " + size_text(state.db_bytes) +
-         " of its quota of " + size_text(state.quota_bytes) + ", and " +
-         size_text(state.db_in_use_bytes) + " are in use." + largest_prefixes(member);
+  return "The database of " + label_of(member) + " takes " + bytes_in_words(state.db_bytes) +
+         " of its quota of " + bytes_in_words(state.quota_bytes) + ", and " +
+         bytes_in_words(state.db_in_use_bytes) + " are in use." + largest_prefixes(member);
 }
 
 Finding no_space(const Facts& facts) {
@@ -88,10 +89,11 @@ Findings check_alarms(const Facts& facts) {
   Findings findings;
   for (const Alarm& alarm : alarms) {
     if (alarm.type == "NOSPACE") continue;
-    findings.push_back({.text = "The alarm " + quoted_if_odd(alarm.type) + " is up, so writes fail. " +
-                                (alarm.member == 0 ? "No majority of the members holds the same data."
-                                                   : "It names " + label_of(facts, alarm.member) + "."),
-                        .manual = "docs/repair.md"});
+    findings.push_back(
+        {.text = "The alarm " + quoted_if_odd(alarm.type) + " is up, so writes fail. " +
+                 (alarm.member == 0 ? "No majority of the members holds the same data."
+                                    : "It names " + label_of(facts, alarm.member) + "."),
+         .manual = "docs/repair.md"});
   }
   if (findings.size() < alarms.size()) {
     Finding full = no_space(facts);
@@ -141,7 +143,8 @@ Findings check_hashes(const Facts& facts) {
     std::size_t agreeing = 0;
     for (const MemberFacts& other : facts.members) {
       if (!other.hash || other.hash->compact_revision != member.hash->compact_revision) continue;
-      other.hash->hash == member.hash->hash ? (void)++agreeing : differing.push_back(label_of(other));
+      other.hash->hash == member.hash->hash ? (void)++agreeing
+                                            : differing.push_back(label_of(other));
     }
     if (differing.size() < agreeing) continue;
     findings.push_back({.text = label_of(member) + " holds other data than " + in_words(differing) +
@@ -178,7 +181,8 @@ Findings check_certificates(const Facts& facts) {
     findings.push_back({.severity = left_s <= 0 ? Severity::kProblem : Severity::kWarning,
                         .text = "The " + quoted_if_odd(first.use) + " certificate of " +
                                 label_of(member) + (left_s <= 0 ? " expired at " : " expires at ") +
-                                base::utc_time(first.expires_s * 1'000'000'000).substr(0, 19) + "Z.",
+                                base::utc_time(first.expires_s * 1'000'000'000).substr(0, 19) +
+                                "Z.",
                         .manual = "docs/operations.md#certificates-that-expire"});
   }
   return findings;
@@ -207,9 +211,10 @@ Findings check_archive(const Facts& facts) {
     }
   }
   if (!is_wanted || may_have_writer || !findings.empty()) return findings;
-  return {{.severity = Severity::kWarning,
-           .text = "No member writes the archive. Look for 'archive cannot be written' in the logs.",
-           .manual = "docs/backup.md#set-up-an-archive"}};
+  return {
+      {.severity = Severity::kWarning,
+       .text = "No member writes the archive. Look for 'archive cannot be written' in the logs.",
+       .manual = "docs/backup.md#set-up-an-archive"}};
 }
 
 Findings check_fsync(const Facts& facts) {

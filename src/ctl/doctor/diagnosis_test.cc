@@ -131,7 +131,7 @@ TEST_F(DoctorTest, PutsProblemsBeforeWarnings) {
   c_.state->version = "3.6.1";
   c_.state->applied = 90;
   a_.state->revision = 200'000;
-  a_.pages->watches = {{"app", "10.0.0.9", "/k", 5000}};
+  a_.pages->watches = {{"app@10.0.0.9", "/k", 5000}};
   a_.metrics->archive = {.is_writer = true, .behind_s = 60};
   b_.metrics->certificates = {{"peer", facts_.time_s - 1}};
   EXPECT_EQ(found(), (Checks{"certificates", "lag", "archive", "compaction", "watches", "clocks",
@@ -142,7 +142,7 @@ TEST_F(DoctorTest, KeepsHostileTextHarmless) {
   a_.name = "x\n\x1b[2J";
   a_.endpoint = "http://a;$(echo x)";
   a_.state->errors = {"\r\x1b]0;title\a\n"};
-  a_.pages->clients = {{"\xff\"</script>", "10.0.0.9", 9, 4s}};
+  a_.pages->clients = {{"\xff\"</script>", 9, 4s}};
   EXPECT_TRUE(says(" etcdctl '--endpoints=http://a;$(echo x)' clients --by prefix\n")) << text();
   EXPECT_TRUE(std::ranges::all_of(text(), [](char c) { return c == '\n' || c >= ' '; })) << text();
   const std::string json = report_json(facts_, diagnose(facts_));

@@ -99,15 +99,13 @@ struct ReadDelay {
 };
 
 struct ClientLoad {
-  std::string name = {};
-  std::string host = {};
+  std::string client = {};  // It is "name@host", or a host.
   std::int64_t calls = 0;
   Duration busy = {};
 };
 
 struct LateWatch {
-  std::string name = {};  // The name and the host are those of the client.
-  std::string host = {};
+  std::string client = {};
   std::string key = {};
   std::int64_t revisions_behind = 0;
 };

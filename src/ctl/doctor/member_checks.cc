@@ -79,7 +79,9 @@ Findings check_endpoints(const Facts& facts) {
   std::vector<std::string> causes;
   for (const StrayEndpoint& stray : facts.strays) {
     if (stray.cluster_id != 0) continue;
-    causes.push_back(quoted_if_odd(stray.endpoint) + " (" + stray.error + ")");
+    const std::string lead = stray.endpoint + ": ";
+    const std::string cause = stray.error.substr(stray.error.starts_with(lead) ? lead.size() : 0);
+    causes.push_back(quoted_if_odd(stray.endpoint) + " (" + cause + ")");
   }
   if (has_answer) {
     // A member that is down has a finding of its own, perhaps under another URL.
@@ -139,8 +141,8 @@ Findings check_quorum(const Facts& facts) {
                      "the peer certificates.",
              .manual = "docs/troubleshooting.md#no-leader"}};
   }
-  return {{.text = "There is no quorum, so writes fail: only " + count +
-                   " can be reached. Start " + in_words(missing) + ".",
+  return {{.text = "There is no quorum, so writes fail: only " + count + " can be reached. Start " +
+                   in_words(missing) + ".",
            .only_if = "those members are lost for good, run this on a survivor",
            .commands = {{"etcdutl", "recover", "--help"}},
            .manual = "docs/repair.md"}};
@@ -157,8 +159,9 @@ Findings check_reachable(const Facts& facts) {
                                   why_silent(member) + ". Add its address to --endpoints.",
                           .manual = kMembersSection});
     } else {
-      findings.push_back({.text = label_of(member) + " does not answer: " + why_silent(member) + ".",
-                          .manual = kMembersSection});
+      findings.push_back(
+          {.text = label_of(member) + " does not answer: " + why_silent(member) + ".",
+           .manual = kMembersSection});
     }
   }
   return findings;

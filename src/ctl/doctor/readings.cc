@@ -125,7 +125,7 @@ Result<std::vector<cluster::JsonReader>> rows_in(std::string_view body, std::str
   return page.objects(key);
 }
 
-using LoadByClient = std::map<std::pair<std::string, std::string>, ClientLoad>;
+using LoadByClient = std::map<std::string, ClientLoad>;
 
 Result<LoadByClient> load_in(std::string_view body) {
   TRY_ASSIGN(const auto rows, rows_in(body, "clients"));
@@ -133,12 +133,12 @@ Result<LoadByClient> load_in(std::string_view body) {
   for (const cluster::JsonReader& row : rows) {
     ClientLoad load;
     std::int64_t busy_us = 0;
-    TRY(row.read("name", load.name));
-    TRY(row.read("host", load.host));
-    TRY(read_count(row, "calls", load.calls));
-    TRY(read_count(row, "busy_us", busy_us));
+    TRY(row.read("client", load.client));
+    TRY_ASSIGN(const auto total, row.object("total"));
+    TRY(read_count(total, "requests", load.calls));
+    TRY(read_count(total, "busy_us", busy_us));
     load.busy = std::chrono::microseconds(busy_us);
-    loads[{load.name, load.host}] = load;
+    loads[load.client] = load;
   }
   return loads;
 }
@@ -149,7 +149,7 @@ Result<std::vector<ClientLoad>> busiest_clients(const DebugBodies& bodies) {
   std::vector<ClientLoad> clients;
   for (const auto& [client, load] : later) {
     const ClientLoad& start = earlier[client];
-    clients.push_back({load.name, load.host, increase_of(start.calls, load.calls),
+    clients.push_back({client, increase_of(start.calls, load.calls),
                        Duration(increase_of(start.busy.count(), load.busy.count()))});
   }
   std::ranges::sort(clients, std::greater(), &ClientLoad::busy);
@@ -267,8 +267,7 @@ Result<DebugPages> debug_pages_of(const DebugBodies& bodies) {
   for (const cluster::JsonReader& row : watches) {
     if (pages.watches.size() == kMaxListed) break;
     LateWatch& watch = pages.watches.emplace_back();
-    TRY(row.read("name", watch.name));
-    TRY(row.read("host", watch.host));
+    TRY(row.read("client", watch.client));
     TRY(row.read("key", watch.key));
     TRY(read_count(row, "revisions_behind", watch.revisions_behind));
   }

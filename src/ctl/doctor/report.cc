@@ -116,11 +116,11 @@ class FactsWriter {
     begin().field("reads", r.reads).field("delay_us", r.delay).end();
   }
   void write(const ClientLoad& c) {
-    begin().field("name", c.name).field("host", c.host).field("calls", c.calls)
+    begin().field("client", c.client).field("calls", c.calls)
         .field("busy_us", c.busy).end();
   }
   void write(const LateWatch& w) {
-    begin().field("name", w.name).field("host", w.host).field("key", w.key)
+    begin().field("client", w.client).field("key", w.key)
         .field("revisions_behind", w.revisions_behind).end();
   }
   void write(const PrefixSize& p) {

@@ -42,8 +42,9 @@ std::optional<MemberState> Reading::state() const {
   std::optional<MemberState> from_metrics = state_of(metrics);
   if (!status) return from_metrics;
   MemberState state = state_of(*status);
-  // Older versions have the quota only in their metrics.
+  // Older versions have the quota and the name of the product only in their metrics.
   if (state.quota_bytes == 0 && from_metrics) state.quota_bytes = from_metrics->quota_bytes;
+  if (from_metrics && from_metrics->is_etcdpp) state.is_etcdpp = true;
   return state;
 }
 
@@ -85,7 +86,8 @@ void Source::start_reading(Reading& reading) {
 }
 
 void Source::download(const std::string& target, std::function<void(Result<std::string>)> done) {
-  Download& download = *downloads_.emplace_back(std::make_shared<Download>(Download{std::move(done)}));
+  Download& download =
+      *downloads_.emplace_back(std::make_shared<Download>(Download{std::move(done)}));
   const auto on_head = [this, &download](int status, const rpc::Metadata& fields) {
     download.page.status = status;
     clock_ = clock_offset_of(std::string(fields.find("date").value_or("")),
@@ -102,8 +104,9 @@ void Source::download(const std::string& target, std::function<void(Result<std::
     if (download.page.status == 200) return download.done(std::move(download.page.body));
     download.done(fail(Errc::kInvalid, "HTTP status " + std::to_string(download.page.status)));
   };
-  auto call = start_page(session_, endpoint_, target, {.timeout = session_.options().command_timeout},
-                         {.on_head = on_head, .on_body = on_body, .on_end = on_end});
+  auto call =
+      start_page(session_, endpoint_, target, {.timeout = session_.options().command_timeout},
+                 {.on_head = on_head, .on_body = on_body, .on_end = on_end});
   if (!call) return download.done(fail(call.error()));
   download.call = std::move(*call);
   ++awaited_;

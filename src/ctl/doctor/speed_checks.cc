@@ -32,9 +32,9 @@ std::string slow_share(const Timings& timings, const std::string& what, Duration
 // Each probe asks for a sync, so a disk that finishes hardly any takes seconds for one, or hangs.
 bool has_stalled_disk(const Facts& facts, const MemberFacts& member) {
   const MemberMetrics& metrics = *member.metrics;
-  const bool has_work = facts.probes.committed >= kMinProbes ||
-                        (facts.probes.sent >= kMinProbes && member.state->is_leader &&
-                         facts.members.size() == 1);
+  const bool has_work =
+      facts.probes.committed >= kMinProbes ||
+      (facts.probes.sent >= kMinProbes && member.state->is_leader && facts.members.size() == 1);
   const bool is_connected =
       facts.members.size() == 1 ||
       std::ranges::any_of(metrics.links, [](const Link& link) { return link.received_bytes > 0; });
@@ -82,10 +82,11 @@ Finding slow_disk(const Facts& facts, const MemberFacts& member, const std::stri
                           evidence + ".",
                   .manual = kDiskSection};
   if (const MemberFacts* const fastest = fastest_voter(facts)) {
-    finding.text +=
-        " A sync takes " + rounded(fastest->metrics->syncs.mean) + " on " + label_of(*fastest) + ".";
+    finding.text += " A sync takes " + rounded(fastest->metrics->syncs.mean) + " on " +
+                    label_of(*fastest) + ".";
     if (leads)
-      finding.commands = {command_for(facts, member, {"move-leader", cluster::to_hex(fastest->id)})};
+      finding.commands = {
+          command_for(facts, member, {"move-leader", cluster::to_hex(fastest->id)})};
   }
   return finding;
 }
@@ -118,10 +119,6 @@ Findings slow_links_since_start(const Facts& facts) {
     }
   }
   return findings;
-}
-
-std::string client_label(const std::string& name, const std::string& host) {
-  return (name.empty() ? "" : quoted_if_odd(name) + " ") + "at " + quoted_if_odd(host);
 }
 
 }  // namespace
@@ -185,7 +182,8 @@ Findings check_elections(const Facts& facts) {
   for (const MemberFacts& member : facts.members) {
     if (!member.metrics) continue;
     const MemberMetrics& metrics = *member.metrics;
-    const std::int64_t minutes = std::max<std::int64_t>(facts.time_s - metrics.started_s, 0) / 60 + 1;
+    const std::int64_t minutes =
+        std::max<std::int64_t>(facts.time_s - metrics.started_s, 0) / 60 + 1;
     // The first leader that a member sees is not a change.
     const std::int64_t changes = metrics.leader_changes_since_start - 1;
     std::string count;
@@ -227,10 +225,10 @@ Findings check_clients(const Facts& facts) {
     for (const ClientLoad& client : member.pages->clients) total += client.busy;
     if (total <= facts.interval / 4 || busiest.busy <= total / 2) continue;
     findings.push_back({.severity = Severity::kWarning,
-                        .text = "The client " + client_label(busiest.name, busiest.host) +
-                                " keeps " + label_of(member) + " busy: its " +
-                                std::to_string(busiest.calls) + " calls took " +
-                                rounded(busiest.busy) + " in " + rounded(facts.interval) + ".",
+                        .text = "The client " + quoted_if_odd(busiest.client) + " keeps " +
+                                label_of(member) + " busy: its " + std::to_string(busiest.calls) +
+                                " calls took " + rounded(busiest.busy) + " in " +
+                                rounded(facts.interval) + ".",
                         .commands = {command_for(facts, member, {"clients", "--by", "prefix"})},
                         .manual = kClientsSection});
   }
@@ -245,7 +243,7 @@ Findings check_watches(const Facts& facts) {
     if (member.pages && !member.pages->watches.empty()) {
       const LateWatch& watch = member.pages->watches.front();
       if (watch.revisions_behind < kMaxRevisionsBehind) continue;
-      finding.text = "The client " + client_label(watch.name, watch.host) + " is " +
+      finding.text = "The client " + quoted_if_odd(watch.client) + " is " +
                      std::to_string(watch.revisions_behind) +
                      " revisions behind with its watch of " + quoted_if_odd(watch.key) + " on " +
                      label_of(member) + ".";
