@@ -43,14 +43,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The database of {{ $labels.instance }} is full; the cluster refuses writes."
-          action: "See 'Database full' in docs/operations.md."
+          action: "See 'Database full' in docs/troubleshooting.md."
       - alert: EtcdDatabaseNearlyFull
         expr: etcd_mvcc_db_total_size_in_use_in_bytes / etcd_server_quota_backend_bytes > 0.8
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "The database of {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota."
-          action: "See 'Database full' in docs/operations.md."
+          action: "See 'Database full' in docs/troubleshooting.md."
       - alert: EtcdCorrupt
         expr: sum by (job, namespace) (increase(grpc_server_handled_total{grpc_code="DataLoss"}[5m])) > 0
         labels: {severity: critical}
@@ -121,4 +121,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} restarted {{ $value }} times in 30 minutes."
-          action: "Look for the last line with level fatal in the log, and for it in docs/operations.md."
+          action: "Look for the last line with level fatal in the log, and for it in docs/troubleshooting.md."
