@@ -5,8 +5,9 @@ peer() { echo "m$1=http://127.0.0.1:2${1}80"; }
 cluster=$(peer 1),$(peer 2)
 # Neither member serves before the other one runs.
 start_member 2 --request-log m2.requests &
+second=$!
 start_member 1
-wait $!
+wait "$second"
 other() { etcdctl --endpoints 127.0.0.1:2279 "$@"; }
 blames() { etcdctl requests --deleted "$1" >blames.log && grep -E -- "$2" blames.log >/dev/null; }
 grant() { etcdctl lease grant "$1" | cut -d' ' -f2; }
