@@ -193,6 +193,11 @@ struct WantSnapshot {
   LogIndex index;
 };
 
+// From Replica: the entries that follow were committed at this monotonic time.
+struct CommitTime {
+  std::int64_t ns = 0;
+};
+
 // From Replica: raft will never accept these proposals.
 struct Rejected {
   std::vector<std::uint64_t> ids;
@@ -214,7 +219,7 @@ struct MemberVersions {
 struct Stop {};
 
 using ApplyInput =
-    std::variant<raft::Entries, WantSnapshot, FlushDone, DbMoved, DbInstalled, InstallSnapshot,
+    std::variant<CommitTime, raft::Entries, WantSnapshot, FlushDone, DbMoved, DbInstalled, InstallSnapshot,
                  WantDb, WantCompacted, CompactionHashed, IndexWritten, IndexVerified, LeaseBatch,
                  Rejected, SendSnapshot, MemberVersions, Stop>;
 
