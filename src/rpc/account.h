@@ -100,6 +100,8 @@ class Account {
   // The remaining fields belong to Turns.
   std::uint64_t pass_ = 0;  // the pass to which used_ refers
   std::array<std::chrono::nanoseconds, kKindsOfWork> used_ = {};
+  std::chrono::nanoseconds reserve_{0};  // See TurnQueue::charge().
+  std::chrono::nanoseconds reserve_filled_ = -std::chrono::hours(1);
   std::list<TurnQueue*> waiting_;  // the client's connections that have tasks
   bool is_listed_ = false;         // in Turns::waiting_
 };

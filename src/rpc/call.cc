@@ -27,6 +27,7 @@ std::uint16_t CallInfo::client_port() const {
 
 UnaryCall::UnaryCall(UnaryExchange* exchange) : exchange_(exchange) {
   exchange->progress = {.handled_ns = exchange->shard->now_ns()};
+  exchange->info.origin.is_canceled = &exchange->cancelled;
 }
 
 base::RequestProgress& UnaryCall::progress() const {

@@ -6,6 +6,7 @@
 // dropped without an answer ends the call with kInternal.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <limits>
 #include <memory>
@@ -46,6 +47,8 @@ struct Peer {
 struct Origin {
   std::shared_ptr<Account> account = {};
   std::shared_ptr<TurnQueue> turns = {};  // Only the connection's loop may use it.
+  // A unary call has this flag for as long as its handle lives.
+  const std::atomic<bool>* is_canceled = nullptr;
 };
 
 inline constexpr std::int64_t kNoDeadline = std::numeric_limits<std::int64_t>::max();

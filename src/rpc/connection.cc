@@ -14,6 +14,7 @@ namespace {
 
 constexpr std::string_view kPreface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 constexpr std::size_t kReadBytes = 64 * 1024;
+constexpr std::size_t kSmallReadBytes = 4096;
 constexpr int kReadsAtOnce = 4;    // from one connection in one pass
 constexpr int kBatchesAtOnce = 4;  // written to one connection in one pass
 constexpr std::size_t kPiecesAtOnce = 64;
@@ -98,16 +99,21 @@ void Connection::resume_reading() {
   update_interest();
 }
 
+// Requests that are read beyond the turn wait in memory, where they take far more than in the
+// socket. So a client whose connections wait for each other is read in small pieces.
 void Connection::read_some() {
   std::optional<TurnMeter> meter;
   if (protocol_ != nullptr) meter.emplace(protocol_->turns(), Work::kRequests);
-  for (int i = 0; i < kReadsAtOnce; ++i) {
-    const auto got = channel_->read(owner_.read_buffer_);
+  std::span<char> buffer = owner_.read_buffer_;
+  if (protocol_ == nullptr || protocol_->turns().has_rivals())
+    buffer = buffer.first(kSmallReadBytes);
+  for (std::size_t asked = 0; asked < kReadsAtOnce * kReadBytes; asked += buffer.size()) {
+    const auto got = channel_->read(buffer);
     if (got.outcome == Channel::Outcome::kWouldBlock) return;
     if (got.outcome == Channel::Outcome::kEnded) return end_input();
     if (stage_ == Stage::kOpen) receive({owner_.read_buffer_.data(), got.bytes});
     if (stage_ == Stage::kDead) return;
-    if (got.bytes < owner_.read_buffer_.size() && !channel_->has_input()) return;
+    if (got.bytes < buffer.size() && !channel_->has_input()) return;
     if (protocol_ != nullptr && protocol_->turns().must_wait()) break;
   }
   note_unread();

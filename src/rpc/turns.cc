@@ -13,6 +13,18 @@ std::chrono::nanoseconds& Turns::used(Account& account, Work work) const {
   return account.used_[static_cast<std::size_t>(work)];
 }
 
+std::chrono::nanoseconds Turns::take_from_reserve(Account& account,
+                                                  std::chrono::nanoseconds wanted) {
+  if (has_one_client()) return {};
+  const std::chrono::nanoseconds now = read_clock();
+  const std::chrono::nanoseconds regained =
+      (now - std::exchange(account.reserve_filled_, now)) / 10;
+  account.reserve_ = std::min(account.reserve_ + regained, kLoneFactor * shared_turn_);
+  const std::chrono::nanoseconds taken = std::min(account.reserve_, wanted);
+  account.reserve_ -= taken;
+  return taken;
+}
+
 // The first question does not read the clock, so work that has begun always makes progress.
 bool Turns::is_measured_turn_over() {
   if (!is_over_ && std::exchange(was_asked_, true)) is_over_ = read_clock() >= ends_;
@@ -74,7 +86,7 @@ void TurnQueue::defer(Task task) {
 
 void TurnQueue::charge(Work work, std::chrono::nanoseconds time) {
   account_->add_busy(time);
-  if (!is_closed_) turns_.used(*account_, work) += time;
+  if (!is_closed_) turns_.used(*account_, work) += time - turns_.take_from_reserve(*account_, time);
 }
 
 void TurnQueue::move_to(std::shared_ptr<Account> account) {

@@ -53,6 +53,7 @@ class Turns {
 
   std::chrono::nanoseconds read_clock();
   std::chrono::nanoseconds& used(Account& account, Work work) const;
+  std::chrono::nanoseconds take_from_reserve(Account& account, std::chrono::nanoseconds wanted);
   bool is_measured_turn_over();
   void list(const std::shared_ptr<Account>& account);
   void run_first_task(Account& account);
@@ -96,7 +97,11 @@ class TurnQueue : public std::enable_shared_from_this<TurnQueue> {
   // Runs `task` at once if it need not wait, and defers it otherwise.
   template <typename Function>
   void run(Function&& task);
-  // Charges work that the caller has measured itself.
+  // True if other connections of the client wait for its turn.
+  bool has_rivals() const { return !account_->waiting_.empty(); }
+  // Charges work that the caller has measured itself. Among several clients, it is taken from a
+  // reserve first, so that an occasional burst is not interrupted. The reserve is as long as a lone
+  // client's turn, and regains a tenth of the time that passes.
   void charge(Work work, std::chrono::nanoseconds time);
 
   // The connection belongs to another client from here on.

@@ -127,10 +127,25 @@ TEST_F(TurnsTest, GivesEachKindOfWorkItsOwnTurn) {
   EXPECT_EQ(steps_in_turn(*second, Work::kRequests), 0);
   EXPECT_EQ(steps_in_turn(*second, Work::kOutput), 10);
   EXPECT_FALSE(first->is_turn_over(Work::kEvents));
-  second->charge(Work::kEvents, kTurn);
+  second->charge(Work::kEvents, (Turns::kLoneFactor + 1) * kTurn);
   EXPECT_TRUE(first->is_turn_over(Work::kEvents));
   next_pass();
   EXPECT_EQ(steps_in_turn(*second, Work::kRequests), 10);
+}
+
+TEST_F(TurnsTest, AllowsABurstOfEventsButNoFlood) {
+  const auto connection = connect(account("a"));
+  const auto is_over_after = [&](microseconds events) {
+    next_pass();
+    spend(events);
+    connection->charge(Work::kEvents, events);
+    return connection->is_turn_over(Work::kEvents);
+  };
+  EXPECT_FALSE(is_over_after(15 * kTurn));
+  EXPECT_TRUE(is_over_after(15 * kTurn));
+  EXPECT_TRUE(is_over_after(2 * kTurn));
+  spend(150 * kTurn);
+  EXPECT_FALSE(is_over_after(15 * kTurn));
 }
 
 TEST_F(TurnsTest, GivesALoneClientLongerTurns) {
