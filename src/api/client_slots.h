@@ -15,9 +15,8 @@ namespace etcd::api {
 
 class ClientSlots {
  public:
-  // It returns false if the job is no longer wanted. Otherwise the job must call give_back() when
-  // it ends, but not from within this call.
-  using Start = base::UniqueFunction<bool()>;
+  // The job must call give_back() when it ends, which may be within this call.
+  using Start = base::UniqueFunction<void()>;
 
   explicit ClientSlots(std::size_t slots) : slots_(slots) {}
 
@@ -34,17 +33,20 @@ class ClientSlots {
  private:
   struct Jobs {
     std::size_t running = 0;
+    bool is_starting = false;
     std::list<Start> waiting;
   };
 
   void start_waiting(std::uint64_t client) {
     Jobs& jobs = clients_.at(client);
+    if (std::exchange(jobs.is_starting, true)) return;
     while (jobs.running < slots_ && !jobs.waiting.empty()) {
       Start start = std::move(jobs.waiting.front());
       jobs.waiting.pop_front();
       ++jobs.running;
-      if (!start()) --jobs.running;
+      start();
     }
+    jobs.is_starting = false;
     if (jobs.running == 0) clients_.erase(client);
   }
 

@@ -12,12 +12,15 @@
 #include "api/write_windows.h"
 #include "proto/kv_service.pb.h"
 #include "proto/lease.pb.h"
+#include "proto/lock.pb.h"
 #include "proto/watch.pb.h"
 
 namespace etcd::api {
 namespace {
 
 using testing::AuthWorld;
+
+constexpr std::uint32_t kCancel = 8;  // an error code of HTTP/2
 
 class FairSharesTest : public ::testing::Test, protected testing::AskedMembers {
  protected:
@@ -28,6 +31,21 @@ class FairSharesTest : public ::testing::Test, protected testing::AskedMembers {
                          AuthWorld::as("root"));
     }
     rig_.settle();
+  }
+  std::int32_t lock() {
+    v3lockpb::LockRequest request;
+    request.set_name("k");
+    request.set_lease(1);
+    return rig_.begin("v3lockpb.Lock/Lock", request.SerializeAsString(), AuthWorld::as("root"));
+  }
+  // This member is a follower from here on.
+  void follow() {
+    rig_.node.cluster_state.members.push_back(
+        {.id = MemberId(0xb2), .name = "m2", .peer_urls = {"http://p:2"}, .client_urls = {}});
+    rig_.node.board.led_term.store(0);
+    rig_.node.board.is_leader.store(false);
+    rig_.node.board.leader.store(0xb2);
+    rig_.node.now.leader = MemberId(0xb2);
   }
   void fill(int keys) {
     for (int i = 0; i < keys; ++i) rig_.node.store.put("k" + std::to_string(i), "v");
@@ -82,6 +100,34 @@ TEST_F(FairSharesTest, WeighsATxnByTheKeysThatItReads) {
   range.set_range_end("l");
   flood("KV/Txn", txn, 100);
   EXPECT_EQ(std::ssize(rig_.node.proposed), WriteWindow::kSize / (1024 * kCostOfKeyRead));
+}
+
+TEST_F(FairSharesTest, WeighsALockByTheKeysOfItsName) {
+  for (int i = 0; i < 1024; ++i) rig_.node.store.put("k/" + std::to_string(i), "");
+  for (int i = 0; i < 100; ++i) lock();
+  EXPECT_LE(std::ssize(rig_.node.proposed), WriteWindow::kSize / (1024 * kCostOfKeyRead));
+}
+
+TEST_F(FairSharesTest, DeletesTheKeyOfACanceledLockBeforeWaitingWrites) {
+  rig_.client().reset(lock(), kCancel);
+  flood("KV/Put", small_put(), 1100);
+  etcdserverpb::TxnResponse created;
+  created.set_succeeded(true);
+  rig_.node.answer(base::Rope(created.SerializeAsString()));
+  rig_.settle();
+  EXPECT_EQ(std::ranges::count(rig_.node.proposed, node::RequestKind::kTxn,
+                               &testing::FakeNode::Proposed::kind),
+            1);
+}
+
+TEST_F(FairSharesTest, DropsAWaitingWriteWhoseCallIsCanceled) {
+  flood("KV/Put", small_put(), 1024);
+  rig_.client().reset(rig_.begin("KV/Put", small_put().SerializeAsString(), AuthWorld::as("root")),
+                      kCancel);
+  rig_.settle();
+  rig_.node.answer(base::Rope());
+  rig_.settle();
+  EXPECT_EQ(rig_.node.proposed.size(), 1023U);
 }
 
 TEST_F(FairSharesTest, PausesHeavyWritesForAClientThatOnlyRenewsALease) {
@@ -152,13 +198,20 @@ TEST_F(FairSharesTest, ListsLeasesOnceAtATimeForEachClient) {
   for (const std::int32_t stream : streams) EXPECT_EQ(rig_.outcome_of(stream).code, "0");
 }
 
+TEST_F(FairSharesTest, TimesOutCallsThatWaitForASlot) {
+  follow();
+  etcdserverpb::LeaseTimeToLiveRequest request;
+  request.set_keys(true);
+  flood("Lease/LeaseTimeToLive", request, 40);
+  const std::int32_t last =
+      rig_.begin("Lease/LeaseTimeToLive", request.SerializeAsString(), AuthWorld::as("root"));
+  rig_.pass(8 * rpc::kSecond);
+  for (int i = 0; i < 8 && !asked.empty(); ++i) answer(rig_, PeerAnswer{404, ""});
+  EXPECT_EQ(rig_.outcome_of(last).message, "etcdserver: request timed out");
+}
+
 TEST_F(FairSharesTest, LetsClientsTakeTurnsInAskingTheLeaderAboutLeases) {
-  rig_.node.cluster_state.members.push_back(
-      {.id = MemberId(0xb2), .name = "m2", .peer_urls = {"http://p:2"}, .client_urls = {}});
-  rig_.node.board.led_term.store(0);
-  rig_.node.board.is_leader.store(false);
-  rig_.node.board.leader.store(0xb2);
-  rig_.node.now.leader = MemberId(0xb2);
+  follow();
   etcdserverpb::LeaseTimeToLiveRequest request;
   request.set_id(1);
   flood("Lease/LeaseTimeToLive", request, 200);

@@ -63,7 +63,10 @@ void Kv::after_barrier(rpc::UnaryCall call, RequestType type, Read read) {
     if (!barrier) return replies_.answer(std::move(call), type, fail(barrier.error()));
     // One barrier releases the reads of all clients.
     rpc::TurnQueue& turns = *call.info().origin.turns;
-    turns.run([this, call = std::move(call), read]() mutable { read(*this, std::move(call)); });
+    turns.run([this, call = std::move(call), type, read]() mutable {
+      if (call.is_cancelled()) return replies_.answer(std::move(call), type, fail(Errc::kCanceled));
+      read(*this, std::move(call));
+    });
   });
 }
 

@@ -42,7 +42,7 @@ class Lane {
   void write(const rpc::Origin& origin, std::int64_t cost, node::Proposal proposal) {
     writes_.write(origin, cost, std::move(proposal), now());
   }
-  // The same for a compaction or an alarm, which the client's other writes do not hold up.
+  // The same for a compaction, an alarm or a login, which the client's other writes do not hold up.
   void write_maintenance(const rpc::Origin& origin, node::Proposal proposal) {
     const auto cost = static_cast<std::int64_t>(proposal.request.size());
     writes_.write(origin, cost, std::move(proposal), now(), WritePurpose::kMaintenance);

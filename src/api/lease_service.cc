@@ -97,11 +97,22 @@ void LeaseService::time_to_live(rpc::UnaryCall call) {
   Lane& lane = context_.lanes.here();
   lane.note_active(call.info());
   if (!request->keys) return describe(std::move(call), request->id, Keys::kLeaveOut);
+  run_in_slot(lane.lease_key_lists, std::move(call),
+              [this, id = request->id](rpc::UnaryCall waited) {
+                describe(std::move(waited), id, Keys::kInclude);
+              });
+}
+
+void LeaseService::run_in_slot(ClientSlots& slots, rpc::UnaryCall call,
+                               base::UniqueFunction<void(rpc::UnaryCall)> run) {
   const std::uint64_t client = call.info().client().id;
-  lane.lease_key_lists.take(client, [this, id = request->id, call = std::move(call)]() mutable {
-    if (call.is_cancelled()) return false;
-    describe(std::move(call), id, Keys::kInclude);
-    return true;
+  slots.take(client, [this, &slots, client, call = std::move(call),
+                      run = std::move(run)]() mutable {
+    const bool is_overdue = replies_.since_start_ns(call) >= context_.options.request_timeout_ns;
+    if (!is_overdue && !call.is_cancelled()) return run(std::move(call));
+    slots.give_back(client);
+    replies_.answer(std::move(call), RequestType::kOther,
+                    fail(is_overdue ? Errc::kTimeout : Errc::kCanceled));
   });
 }
 
@@ -130,18 +141,19 @@ void LeaseService::leases(rpc::UnaryCall call) {
   if (const Status admitted = gate_.admit_unary(call.info(), ForLearner::kRefused); !admitted) {
     return replies_.refuse(std::move(call), admitted.error());
   }
+  run_in_slot(context_.lanes.here().lease_lists, std::move(call),
+              [this](rpc::UnaryCall waited) { check_and_list(std::move(waited)); });
+}
+
+// The check has the apply thread copy the keys of all leases, so it needs the slot, too.
+void LeaseService::check_and_list(rpc::UnaryCall call) {
   const rpc::CallInfo& info = call.info();
-  callers_.check_lease(
-      info, std::nullopt, auth::Access::Kind::kRead,
-      [this, call = std::move(call)](const Status& may) mutable {
-        if (!may) return replies_.answer(std::move(call), RequestType::kOther, fail(may.error()));
-        const std::uint64_t client = call.info().client().id;
-        context_.lanes.here().lease_lists.take(client, [this, call = std::move(call)]() mutable {
-          if (call.is_cancelled()) return false;
-          list(std::move(call));
-          return true;
-        });
-      });
+  callers_.check_lease(info, std::nullopt, auth::Access::Kind::kRead,
+                       [this, call = std::move(call)](const Status& may) mutable {
+                         if (may) return list(std::move(call));
+                         context_.lanes.here().lease_lists.give_back(call.info().client().id);
+                         replies_.answer(std::move(call), RequestType::kOther, fail(may.error()));
+                       });
 }
 
 void LeaseService::list(rpc::UnaryCall call) {

@@ -31,7 +31,11 @@ class LeaseService {
 
  private:
   void describe(rpc::UnaryCall call, LeaseId id, node::LeaseQuestions::Keys keys);
+  void check_and_list(rpc::UnaryCall call);
   void list(rpc::UnaryCall call);
+  // `run` must give the slot back. A call that is canceled or overdue by then does not run.
+  void run_in_slot(ClientSlots& slots, rpc::UnaryCall call,
+                   base::UniqueFunction<void(rpc::UnaryCall)> run);
   void propose(rpc::UnaryCall call, RequestType type, node::RequestKind kind, base::SharedBytes request);
 
   Context& context_;

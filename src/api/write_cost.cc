@@ -1,7 +1,5 @@
 #include "api/write_cost.h"
 
-#include <optional>
-
 #include "api/long_reads.h"
 #include "api/write_windows.h"
 #include "apply/read_only.h"
@@ -10,7 +8,6 @@ namespace etcd::api {
 
 namespace {
 
-// Most requests name single keys, so the view is taken only for a range.
 class CostSum {
  public:
   CostSum(node::Node& node, std::size_t bytes) : node_(node), sum_{write_cost(bytes), 0} {}
@@ -19,9 +16,8 @@ class CostSum {
     if (range.range_end.empty()) {
       add_keys(1, cost_of_key);
     } else if (sum_.cost < WriteWindow::kSize) {
-      if (!view_) view_ = node_.view();
       const std::int64_t max_keys = (WriteWindow::kSize - sum_.cost) / cost_of_key + 1;
-      add_keys(keys_read(**view_, range, max_keys), cost_of_key);
+      add_keys(keys_read(*node_.view(), range, max_keys), cost_of_key);
     }
   }
   void add_keys(std::int64_t keys, std::int64_t cost_of_key) {
@@ -32,7 +28,6 @@ class CostSum {
 
  private:
   node::Node& node_;
-  std::optional<mvcc::ReadViewRef> view_;
   WriteCost sum_;
 };
 

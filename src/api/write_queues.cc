@@ -25,6 +25,7 @@ std::int64_t bytes_held_by(const node::Proposal& proposal) {
 std::optional<Errc> reason_to_drop(const rpc::Origin& origin, const node::Proposal& proposal,
                                    std::chrono::nanoseconds now) {
   if (now.count() >= proposal.deadline_ns) return Errc::kTimeout;
+  if (origin.is_canceled != nullptr && *origin.is_canceled) return Errc::kCanceled;
   if (origin.turns != nullptr && origin.turns->is_closed()) return Errc::kCanceled;
   return std::nullopt;
 }
@@ -36,6 +37,7 @@ void WriteQueues::write(const rpc::Origin& origin, std::int64_t cost, node::Prop
   const rpc::Client& client = origin.account->client;
   note_active(client, now);
   Flow& flow = flow_of(client.id, purpose);
+  follow_term(flow);
   if (flow.queue.empty() && has_room(flow) && (!is_heavy_write(cost) || admits_heavy(flow, now))) {
     return propose(flow, cost, std::move(proposal), now);
   }
@@ -53,7 +55,7 @@ WriteQueues::Flow& WriteQueues::flow_of(std::uint64_t client, WritePurpose purpo
   if (last_flow_ != nullptr && last_flow_->key == key) return *last_flow_;
   if (flows_.size() >= sweep_at_) {
     std::erase_if(flows_, [](const auto& entry) {
-      return entry.second->weight == 0 && !entry.second->is_backlogged;
+      return entry.second->flight->weight == 0 && !entry.second->is_backlogged;
     });
     sweep_at_ = 2 * flows_.size() + 64;
   }
@@ -62,20 +64,30 @@ WriteQueues::Flow& WriteQueues::flow_of(std::uint64_t client, WritePurpose purpo
     flow = std::make_unique<Flow>();
     flow->key = key;
     flow->client = client;
-    flow->window = deps_.windows.window_of(key);
   }
   last_flow_ = flow.get();
   return *flow;
 }
 
+// Keys are hashes, so the sum with a term is as unlikely to collide as they are.
+void WriteQueues::follow_term(Flow& flow) {
+  const Term term = deps_.status().term;
+  if (flow.flight != nullptr && flow.flight->term == term) return;
+  flow.flight = std::make_shared<Flight>();
+  flow.flight->term = term;
+  flow.flight->window = deps_.windows.window_of(flow.key + term.value);
+}
+
 bool WriteQueues::has_room(const Flow& flow) const {
-  return flow.window->weight < WriteWindow::kSize ||
-         flow.weight * static_cast<std::int64_t>(deps_.windows.lanes()) < WriteWindow::kSize;
+  const Flight& flight = *flow.flight;
+  return flight.window->weight < WriteWindow::kSize ||
+         flight.weight * static_cast<std::int64_t>(deps_.windows.lanes()) < WriteWindow::kSize;
 }
 
 // If heavy writes filled the memory for unflushed changes, the node would refuse all clients.
 bool WriteQueues::admits_heavy(const Flow& flow, std::chrono::nanoseconds now) const {
-  return !deps_.status().is_flush_behind && flow.window->admits_heavy(flow.last_burst, now);
+  return !deps_.status().is_flush_behind &&
+         flow.flight->window->admits_heavy(flow.flight->last_burst, now);
 }
 
 void WriteQueues::propose(Flow& flow, std::int64_t cost, node::Proposal proposal,
@@ -84,12 +96,13 @@ void WriteQueues::propose(Flow& flow, std::int64_t cost, node::Proposal proposal
   const bool is_shared = flow.others == WriteWindow::Others::kActive;
   const std::int64_t weight =
       std::max(cost, is_shared ? WriteWindow::kMinSharedWeight : WriteWindow::kMinWeight);
-  flow.weight += weight;
-  flow.window->weight += weight;
-  if (is_heavy_write(cost)) flow.last_burst = flow.window->begin_heavy(cost, flow.others, now);
-  proposal.done = [this, &flow, cost, weight,
+  Flight& flight = *flow.flight;
+  flight.weight += weight;
+  flight.window->weight += weight;
+  if (is_heavy_write(cost)) flight.last_burst = flight.window->begin_heavy(cost, flow.others, now);
+  proposal.done = [this, kept = flow.flight, cost, weight,
                    done = std::move(proposal.done)](Result<base::Rope> response) mutable {
-    release(flow, cost, weight);
+    release(*kept, cost, weight);
     done(std::move(response));
   };
   deps_.proposer.propose(std::move(proposal));
@@ -104,11 +117,11 @@ void WriteQueues::check_others(Flow& flow, std::chrono::nanoseconds now) const {
   flow.others = are_active ? WriteWindow::Others::kActive : WriteWindow::Others::kIdle;
 }
 
-// Any thread. Once the flow's weight is 0, the lane may remove the flow at any moment.
-void WriteQueues::release(Flow& flow, std::int64_t cost, std::int64_t weight) {
-  if (is_heavy_write(cost)) flow.window->end_heavy(cost, deps_.clock);
-  flow.window->weight -= weight;
-  flow.weight -= weight;
+// Any thread.
+void WriteQueues::release(Flight& flight, std::int64_t cost, std::int64_t weight) {
+  if (is_heavy_write(cost)) flight.window->end_heavy(cost, deps_.clock);
+  flight.window->weight -= weight;
+  flight.weight -= weight;
   if (wants_wake_ && wants_wake_.exchange(false)) deps_.wake();
 }
 
@@ -129,6 +142,7 @@ std::chrono::nanoseconds WriteQueues::serve() {
   bool polls = false;
   for (std::size_t i = 0; i < backlogged_.size(); ++i) {
     Flow& flow = *backlogged_[i];
+    follow_term(flow);
     if (expires) drop_unwanted(flow, now);
     polls |= serve(flow, now);
   }

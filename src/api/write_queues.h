@@ -3,6 +3,8 @@
 // A write may be proposed while its client has less than WriteWindow::kSize in flight on all lanes,
 // or less than an equal part of that on this lane. So a lane never depends on another to wake it.
 // Other writes wait in a queue for each connection, and a client's connections take turns.
+// Each raft term has new windows, because proposals that were lost with a leader keep their weight
+// until they time out.
 //
 // Owner: a Lane, on its loop. The callbacks of proposals may run on any thread. Pure: it reads the
 // clock that it is given.
@@ -30,7 +32,7 @@
 
 namespace etcd::api {
 
-// A client has a second window for compactions and alarms, so that they never wait for its data.
+// A client has a second window for compactions, alarms and logins, which never wait for its data.
 enum class WritePurpose : std::uint8_t { kData, kMaintenance };
 
 class WriteQueues {
@@ -50,8 +52,8 @@ class WriteQueues {
   // The dependencies and this object must outlive the last answer to a proposal.
   explicit WriteQueues(Dependencies dependencies) : deps_(std::move(dependencies)) {}
 
-  // `proposal` needs a callback; write_cost.h has its `cost`. If the origin's connection closes
-  // while the write waits, the write gets kCanceled. Without a connection, it is proposed anyway.
+  // `proposal` needs a callback; write_cost.h has its `cost`. If the origin's call is canceled or
+  // its connection closes while the write waits, the write gets kCanceled.
   void write(const rpc::Origin& origin, std::int64_t cost, node::Proposal proposal,
              std::chrono::nanoseconds now, WritePurpose purpose = WritePurpose::kData);
   // Notes that the client waits for the log without writing, as a lease renewal does.
@@ -74,26 +76,32 @@ class WriteQueues {
     node::Proposal proposal;
     std::chrono::nanoseconds since;
   };
+  // The writes of a flow that were proposed in one term and are not answered yet.
+  struct Flight {
+    Term term;
+    std::shared_ptr<WriteWindow> window;
+    std::atomic<std::int64_t> weight = 0;
+    std::uint64_t last_burst = 0;
+  };
   // The writes of one client and purpose on this lane.
   struct Flow {
     std::uint64_t key = 0;
     std::uint64_t client = 0;
-    std::shared_ptr<WriteWindow> window;
-    std::atomic<std::int64_t> weight = 0;  // in flight
+    std::shared_ptr<Flight> flight;
     bool is_backlogged = false;
-    std::uint64_t last_burst = 0;
     WriteWindow::Others others = WriteWindow::Others::kIdle;
     std::chrono::nanoseconds others_checked = std::chrono::nanoseconds::min();
     FairQueue<const rpc::TurnQueue*, Waiting> queue;
   };
 
   Flow& flow_of(std::uint64_t client, WritePurpose purpose);
+  void follow_term(Flow& flow);
   bool has_room(const Flow& flow) const;
   bool admits_heavy(const Flow& flow, std::chrono::nanoseconds now) const;
   void propose(Flow& flow, std::int64_t cost, node::Proposal proposal,
                std::chrono::nanoseconds now);
   void check_others(Flow& flow, std::chrono::nanoseconds now) const;
-  void release(Flow& flow, std::int64_t cost, std::int64_t weight);
+  void release(Flight& flight, std::int64_t cost, std::int64_t weight);
   void enqueue(Flow& flow, Waiting write);
   bool serve(Flow& flow, std::chrono::nanoseconds now);
   void drop_unwanted(Flow& flow, std::chrono::nanoseconds now);

@@ -284,6 +284,17 @@ TEST_F(WriteQueuesTest, ProposesNoWriteAfterItsDeadlineOrAfterItsConnectionHasCl
   EXPECT_EQ(answers_.at(abandoned), Errc::kCanceled);
 }
 
+TEST_F(WriteQueuesTest, DoesNotWaitForWritesThatWereLostWithALeader) {
+  const rpc::Origin client = connect("a");
+  flood(client, kSmallWritesInWindow + 5, {});
+  status_.term = status_.term.next();
+  const int last = write(client, {});
+  serve();
+  const std::vector<int> numbers = numbers_in_log();
+  EXPECT_EQ(std::ssize(numbers), last + 1);
+  EXPECT_TRUE(std::ranges::is_sorted(numbers));
+}
+
 TEST_F(WriteQueuesTest, TimesWritesOutWhileTheLogStandsStill) {
   flood(connect("a"), kSmallWritesInWindow + 1, {});
   pass(std::chrono::seconds(7));

@@ -140,8 +140,34 @@ TEST_F(Logins, CheckThePasswordOnceForAllThatAreEqual) {
   const std::int32_t other = rig.begin("Auth/Authenticate", login_of("keeper", "wrong"));
   ASSERT_EQ(jobs.size(), 2U);
   hash_all();
-  EXPECT_EQ(rig.node.proposed.size(), Passwords::kMaxWaiting + 1U);
+  rig.node.answer(fail(Errc::kTimeout));  // The last login waits for room in the client's window.
+  rig.settle();
+  EXPECT_EQ(std::ssize(rig.node.proposed), Passwords::kMaxWaiting);
   EXPECT_EQ(rig.outcome_of(other).code, "3");
+}
+
+TEST(Passwords, ServeAnotherClientBesideAFloodOfWrongOnes) {
+  rpc::testing::ManualClock clock;
+  rpc::Loop loop(clock);
+  std::vector<base::UniqueFunction<void()>> jobs;
+  Passwords passwords(
+      auth::kMinBcryptCost, [&](auto job) { jobs.push_back(std::move(job)); }, clock);
+  std::map<std::uint64_t, std::vector<Errc>> answers;
+  const auto log_in = [&](std::uint64_t client, int attempt) {
+    passwords.check(
+        client, {"root", std::to_string(attempt), passwords.nobodys_hash()}, loop,
+        [] { return true; },
+        [&answers, client](const Status& status) {
+          answers[client].push_back(status.error().code);
+        });
+  };
+  for (int i = 0; i <= Passwords::kMaxWaiting; ++i) log_in(1, i);
+  EXPECT_EQ(answers[1], std::vector{Errc::kTooManyRequests});
+  log_in(2, -1);
+  jobs.at(0)();
+  jobs.at(1)();
+  loop.run_once(0);
+  EXPECT_EQ(answers[2], std::vector{Errc::kAuthFailed});
 }
 
 // As after a start, which makes all simple tokens void. Clients do not repeat a refused login.

@@ -37,8 +37,10 @@ void Login::check_password() {
   if (user != nullptr && user->no_password) return refuse(Error{Errc::kNoPasswordUser});
   checked_revision_ = view.revision();
   const std::string& hash = user != nullptr ? user->password_hash : parts_.passwords.nobodys_hash();
-  parts_.passwords.check({user_, password_, hash}, loop_, [self = shared_from_this()] { return !self->call_.is_cancelled(); },
-                         [self = shared_from_this()](const Status& status) { self->on_checked(status); });
+  parts_.passwords.check(
+      call_.info().client().id, {user_, password_, hash}, loop_,
+      [self = shared_from_this()] { return !self->call_.is_cancelled(); },
+      [self = shared_from_this()](const Status& status) { self->on_checked(status); });
 }
 
 void Login::on_checked(const Status& status) {
@@ -53,10 +55,11 @@ void Login::propose() {
   auto done = [self = shared_from_this()](Result<base::Rope> response) {
     self->loop_.post([self, response = std::move(response)]() mutable { self->on_applied(std::move(response)); });
   };
-  parts_.context.lanes.here().propose({.kind = node::RequestKind::kAuthenticate,
-                                       .request = base::SharedBytes(std::move(request)),
-                                       .deadline_ns = call_.info().deadline_ns,
-                                       .done = std::move(done)});
+  parts_.context.lanes.here().write_maintenance(call_.info().origin,
+                                                {.kind = node::RequestKind::kAuthenticate,
+                                                 .request = base::SharedBytes(std::move(request)),
+                                                 .deadline_ns = call_.info().deadline_ns,
+                                                 .done = std::move(done)});
 }
 
 void Login::on_applied(Result<base::Rope> response) {

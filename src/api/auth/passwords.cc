@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/auth/secret_bytes.h"
+#include "base/check.h"
 
 namespace etcd::api {
 
@@ -32,27 +33,42 @@ void Passwords::hash(std::string password, rpc::Loop& loop, base::UniqueFunction
   });
 }
 
-void Passwords::check(Login login, rpc::Loop& loop, base::UniqueFunction<bool()> is_wanted, base::UniqueFunction<void(Status)> done) {
+void Passwords::check(std::uint64_t client, Login login, rpc::Loop& loop,
+                      base::UniqueFunction<bool()> is_wanted,
+                      base::UniqueFunction<void(Status)> done) {
   if (cache_.has({login.user, login.password, login.hash}, clock_.monotonic_ns())) return done({});
   std::unique_lock lock(mutex_);
   const bool is_first = !waiting_.contains(login);
-  if (is_first && !elsewhere_.take_place()) {
+  if (is_first && !take_place(client)) {
     lock.unlock();
     return done(fail(Errc::kTooManyRequests));
   }
   waiting_[login].push_back({&loop, std::move(is_wanted), std::move(done)});
+  if (is_first) order_.push(client, {client, waiting_.find(login)});
   lock.unlock();
-  if (is_first) elsewhere_.run([this, login = std::move(login)] { check_waiting(login); });
+  if (is_first) elsewhere_.run([this] { check_next(); });
+}
+
+// The caller holds the mutex.
+bool Passwords::take_place(std::uint64_t client) {
+  const auto own = places_.find(client);
+  const bool has_many = own != places_.end() && own->second >= kGrantedPlaces;
+  if ((has_many && std::ssize(waiting_) >= kMaxWaiting) || !elsewhere_.take_place()) return false;
+  ++places_[client];
+  return true;
 }
 
 // Others may join those who wait until the password is checked.
-void Passwords::check_waiting(const Login& login) {
+void Passwords::check_next() {
   Status status = fail(Errc::kCanceled);
   std::unique_lock lock(mutex_);
-  const auto waiting = waiting_.find(login);
+  const std::optional<Place> place = order_.pop();
+  CHECK(place.has_value(), "each job has a login");
+  if (--places_.at(place->client) == 0) places_.erase(place->client);
+  const auto waiting = place->login;
   if (std::ranges::any_of(waiting->second, [](Asker& asker) { return asker.is_wanted(); })) {
     lock.unlock();
-    status = check_now(login);
+    status = check_now(waiting->first);
     lock.lock();
   }
   std::vector<Asker> askers = std::move(waiting->second);

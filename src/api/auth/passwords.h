@@ -1,7 +1,7 @@
 // Passwords: hashes and checks passwords where nobody else waits: bcrypt takes some 50 ms each.
 //
-// Work is done on the threads behind `elsewhere`; no more than kMaxWaiting of it waits, so that a
-// flood of wrong passwords costs others nothing but a later login. A password that was right not
+// Work is done on the threads behind `elsewhere`; clients take turns there, so that a
+// flood of wrong passwords delays only the logins of its sender. A password that was right not
 // long ago is right at once (auth::PasswordCache). Equal logins that wait are checked together:
 // after a start, all programs of one user log in at once. Any thread; answers come on the asker's
 // loop.
@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "api/auth/elsewhere.h"
+#include "api/fair_queue.h"
 #include "auth/bcrypt.h"
 #include "auth/password_cache.h"
 #include "base/clock.h"
@@ -33,10 +34,16 @@ class Passwords {
  public:
   // After a start, the programs of all users log in at once.
   static constexpr int kMaxWaiting = 1024;
+  // A client may have so many logins waiting although others have filled those places.
+  static constexpr int kGrantedPlaces = 8;
 
   // `cost`: of new hashes. `elsewhere`: threads that are there for them, see Elsewhere. All must outlive it.
   Passwords(int cost, Elsewhere::Run elsewhere, base::Clock& clock)
-      : cost_(cost), nobodys_hash_(make_nobodys_hash(cost)), elsewhere_(std::move(elsewhere), kMaxWaiting), clock_(clock), cache_(make_key()) {}
+      : cost_(cost),
+        nobodys_hash_(make_nobodys_hash(cost)),
+        elsewhere_(std::move(elsewhere), 2 * kMaxWaiting),
+        clock_(clock),
+        cache_(make_key()) {}
 
   // bcrypt's text with a new salt. kTooManyRequests, and the errors of auth::bcrypt_hash().
   void hash(std::string password, rpc::Loop& loop, base::UniqueFunction<void(Result<std::string>)> done);
@@ -49,9 +56,11 @@ class Passwords {
   };
   // What no password has as its hash. To check against it takes as long as against a user's, so that it does not show who is one.
   const std::string& nobodys_hash() const { return nobodys_hash_; }
-  // Success, kAuthFailed or kTooManyRequests. Within the call if that is known already. If `is_wanted` says no when its turn comes, nothing is computed:
-  // kCanceled. On the loop's thread.
-  void check(Login login, rpc::Loop& loop, base::UniqueFunction<bool()> is_wanted, base::UniqueFunction<void(Status)> done);
+  // Success, kAuthFailed or kTooManyRequests. Within the call if that is known already. If
+  // `is_wanted` says no when its turn comes, nothing is computed: kCanceled. On the loop's thread.
+  // `client` is a rpc::Client::id.
+  void check(std::uint64_t client, Login login, rpc::Loop& loop,
+             base::UniqueFunction<bool()> is_wanted, base::UniqueFunction<void(Status)> done);
 
  private:
   struct Asker {
@@ -60,9 +69,15 @@ class Passwords {
     base::UniqueFunction<void(Status)> done;
   };
 
+  struct Place {
+    std::uint64_t client;
+    std::map<Login, std::vector<Asker>>::iterator login;
+  };
+
   static auth::PasswordCache::Key make_key();
   static std::string make_nobodys_hash(int cost);
-  void check_waiting(const Login& login);
+  bool take_place(std::uint64_t client);
+  void check_next();
   Status check_now(const Login& login);
 
   const int cost_;
@@ -72,6 +87,8 @@ class Passwords {
   auth::PasswordCache cache_;
   std::mutex mutex_;
   std::map<Login, std::vector<Asker>> waiting_;  // under mutex_
+  FairQueue<std::uint64_t, Place> order_;        // under mutex_
+  std::map<std::uint64_t, int> places_;          // by client, under mutex_
 };
 
 }  // namespace etcd::api

@@ -137,7 +137,9 @@ void Contender::on_stop() {
 }
 
 void Contender::take_key_away(LocalClient::TxnCallback done) {
-  parts_.client.txn({.key = key_, .created = created_, .success = {delete_op(key_)}, .failure = {}}, 0, std::move(done));
+  parts_.client.undo(
+      {.key = key_, .created = created_, .success = {delete_op(key_)}, .failure = {}},
+      std::move(done));
 }
 
 }  // namespace etcd::api

@@ -68,6 +68,15 @@ std::string header_of(std::string_view response) {
 }  // namespace
 
 void LocalClient::txn(const CreatedTxn& txn, std::int64_t deadline_ns, TxnCallback done) const {
+  propose_txn(txn, deadline_ns, Queueing::kInOrder, std::move(done));
+}
+
+void LocalClient::undo(const CreatedTxn& txn, TxnCallback done) const {
+  propose_txn(txn, 0, Queueing::kNone, std::move(done));
+}
+
+void LocalClient::propose_txn(const CreatedTxn& txn, std::int64_t deadline_ns, Queueing queueing,
+                              TxnCallback done) const {
   const base::SharedBytes request(encode(txn));
   const auto decoded = apply::decode_txn(request.view());
   Status checked = decoded ? apply::check_txn(*decoded, context_.options.max_txn_ops) : Status(fail(decoded.error()));
@@ -75,7 +84,14 @@ void LocalClient::txn(const CreatedTxn& txn, std::int64_t deadline_ns, TxnCallba
   auto answered = [done = std::move(done)](const Result<base::Rope>& response) mutable {
     done(response ? decode_txn_answer(base::SharedBytes(response->flatten())) : Result<TxnAnswer>(fail(response.error())));
   };
-  propose({.kind = node::RequestKind::kTxn, .request = request, .deadline_ns = deadline_ns, .done = std::move(answered)}, apply::quota_cost(*decoded));
+  Costs costs{.quota = apply::quota_cost(*decoded)};
+  if (queueing == Queueing::kInOrder)
+    costs.window = write_cost(context_.node, *decoded, request.size()).cost;
+  propose({.kind = node::RequestKind::kTxn,
+           .request = request,
+           .deadline_ns = deadline_ns,
+           .done = std::move(answered)},
+          costs);
 }
 
 void LocalClient::erase(std::string_view key, std::int64_t deadline_ns, base::UniqueFunction<void(Result<std::string>)> done) const {
@@ -89,7 +105,7 @@ void LocalClient::erase(std::string_view key, std::int64_t deadline_ns, base::Un
            .request = base::SharedBytes(std::move(request)),
            .deadline_ns = deadline_ns,
            .done = std::move(answered)},
-          0);
+          {.window = write_cost(key.size())});
 }
 
 // The state machine makes leases for anybody: who asks is checked before, as LeaseGrant's rule has it.
@@ -101,10 +117,11 @@ void LocalClient::lease_or_new(LeaseId lease, std::int64_t deadline_ns, base::Un
     done(response ? Result<LeaseId>(id) : Result<LeaseId>(fail(response.error())));
   };
   propose({.kind = node::RequestKind::kLeaseGrant,
-           .request = base::SharedBytes(apply::encode_lease_grant({.ttl_s = kSessionTtlSeconds, .id = id})),
+           .request = base::SharedBytes(
+               apply::encode_lease_grant({.ttl_s = kSessionTtlSeconds, .id = id})),
            .deadline_ns = deadline_ns,
            .done = std::move(answered)},
-          apply::kLeaseQuotaCost);
+          {.quota = apply::kLeaseQuotaCost, .window = 0});
 }
 
 Status LocalClient::check_read(std::string_view prefix) const { return callers_.check_read(caller_, prefix, prefix_end(prefix)); }
@@ -125,7 +142,7 @@ void LocalClient::when_linearizable(Lane::AfterBarrier done) const {
   context_.lanes.here().read_barrier(std::move(done));
 }
 
-void LocalClient::propose(node::Proposal proposal, std::int64_t quota_cost) const {
+void LocalClient::propose(node::Proposal proposal, const Costs& costs) const {
   auto who = callers_.identity(caller_);
   if (!who) return proposal.done(fail(who.error()));
   proposal.who = std::move(*who);
@@ -134,10 +151,10 @@ void LocalClient::propose(node::Proposal proposal, std::int64_t quota_cost) cons
   proposal.done = [&loop = lane.loop(), done = std::move(proposal.done)](Result<base::Rope> response) mutable {
     loop.post([done = std::move(done), response = std::move(response)]() mutable { done(std::move(response)); });
   };
-  if (!fits_quota(lane, quota_cost)) return refuse_for_quota(lane, proposal.deadline_ns, std::move(proposal.done));
-  // The write has no connection, because the key of a caller that has gone must still be deleted.
-  const std::int64_t cost = write_cost(proposal.request.size());
-  lane.write({.account = account_}, cost, std::move(proposal));
+  if (!fits_quota(lane, costs.quota))
+    return refuse_for_quota(lane, proposal.deadline_ns, std::move(proposal.done));
+  if (!costs.window) return lane.propose(std::move(proposal));
+  lane.write({.account = account_}, *costs.window, std::move(proposal));
 }
 
 void find_newest(Context& context, std::shared_ptr<rpc::Account> account, const std::string& prefix,

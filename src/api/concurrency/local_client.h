@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "api/auth/callers.h"
@@ -39,6 +40,9 @@ class LocalClient {
   using TxnCallback = base::UniqueFunction<void(Result<TxnAnswer>)>;
   // `deadline_ns` as in node::Proposal.
   void txn(const CreatedTxn& txn, std::int64_t deadline_ns, TxnCallback done) const;
+  // As txn(), for one that takes back an earlier write of the call. It passes the client's queue:
+  // applied late, it could delete a key that the caller's next attempt has taken over.
+  void undo(const CreatedTxn& txn, TxnCallback done) const;
   // Calls back with the encoded header of the response.
   void erase(std::string_view key, std::int64_t deadline_ns, base::UniqueFunction<void(Result<std::string>)> done) const;
   // `lease`, or if that is 0 a new one that lives for a minute unless somebody renews it.
@@ -51,8 +55,16 @@ class LocalClient {
   void when_linearizable(Lane::AfterBarrier done) const;
 
  private:
-  // `quota_cost`: see apply/check.h.
-  void propose(node::Proposal proposal, std::int64_t quota_cost) const;
+  struct Costs {
+    std::int64_t quota = 0;  // See apply/check.h.
+    std::optional<std::int64_t> window =
+        {};  // See write_cost.h. Without it, the write never waits.
+  };
+  enum class Queueing : std::uint8_t { kInOrder, kNone };
+
+  void propose_txn(const CreatedTxn& txn, std::int64_t deadline_ns, Queueing queueing,
+                   TxnCallback done) const;
+  void propose(node::Proposal proposal, const Costs& costs) const;
 
   Context& context_;
   Callers& callers_;
