@@ -1,6 +1,7 @@
 #include "api/cluster_service.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "api/auth/callers.h"
@@ -21,6 +22,18 @@ Result<std::vector<std::string>> checked_urls(const std::vector<std::string>& te
   const auto urls = base::parse_member_urls(std::vector<std::string_view>(texts.begin(), texts.end()));
   if (!urls || urls->empty()) return fail(Errc::kMemberBadUrls);
   return base::to_strings(*urls);
+}
+
+bool may_have_taken_effect(const Error& error) {
+  constexpr std::array kUndecided = {Errc::kUnknownOutcome,
+                                     Errc::kTimeout,
+                                     Errc::kTimeoutDueToLeaderFail,
+                                     Errc::kTimeoutDueToConnectionLost,
+                                     Errc::kStopped,
+                                     Errc::kCanceled,
+                                     Errc::kDeadlineExceeded,
+                                     Errc::kLeaderChanged};
+  return std::ranges::count(kUndecided, error.code) > 0;
 }
 
 }  // namespace
@@ -59,9 +72,15 @@ void ClusterService::list_now(rpc::UnaryCall call) {
 
 MembershipChanges::Done ClusterService::answer_with_members(rpc::UnaryCall call, std::optional<cluster::Member> added) {
   rpc::Loop& loop = context_.lanes.here().loop();
-  return [this, &loop, call = std::move(call), added = std::move(added)](Result<std::vector<cluster::Member>> members) mutable {
-    loop.post([this, call = std::move(call), added = std::move(added), members = std::move(members)]() mutable {
-      if (!members) return replies_.answer(std::move(call), RequestType::kOther, fail(members.error()));
+  call.progress().raft_ns = loop.now_ns();
+  return [this, &loop, call = std::move(call),
+          added = std::move(added)](Result<std::vector<cluster::Member>> members) mutable {
+    loop.post([this, call = std::move(call), added = std::move(added),
+               members = std::move(members)]() mutable {
+      if (members || !may_have_taken_effect(members.error()))
+        call.progress().work_ns = context_.clock.monotonic_ns();
+      if (!members)
+        return replies_.answer(std::move(call), RequestType::kOther, fail(members.error()));
       const apply::ResponseHeader header = context_.lanes.here().header();
       replies_.answer(std::move(call), RequestType::kOther, added ? encode_member_add(header, *added, *members) : encode_member_list(header, *members));
     });

@@ -51,16 +51,22 @@ void note_member(const std::string& member, const std::string& text) {
 struct MergedRequests {
   std::vector<std::pair<std::string, std::string>> lines_with_times;
   std::string complete_since;
+  std::string forgetful_member;  // Its list is the shortest.
+  std::vector<std::string> members;
   std::uint64_t omitted = 0;
 
   Status add(const Session& session, const MemberPage& page) {
     for (const std::string_view json : base::split(base::trimmed(page.body), '\n')) {
       TRY_ASSIGN(const RequestLine line, parse_request_line(json));
-      complete_since = std::max(complete_since, line.complete_since);
+      if (line.complete_since > complete_since) {
+        complete_since = line.complete_since;
+        forgetful_member = page.name;
+      }
       omitted += line.omitted;
       if (!line.time.empty())
         lines_with_times.emplace_back(line.time, shown_request(session, page.name, json, line));
     }
+    members.push_back(quoted_if_odd(page.name));
     return {};
   }
 };
@@ -79,7 +85,11 @@ cli::Outcome list_requests(Session& session, std::vector<MemberPage> pages, std:
     cli::note(std::to_string(first + merged.omitted) +
               " older requests are not shown; see --limit.");
   if (lines.empty() && !merged.complete_since.empty())
-    cli::note("Found no such request since " + merged.complete_since + ".");
+    cli::note("Found no such request since " + merged.complete_since + " on " +
+              base::join(merged.members, ", ") + ".");
+  if (!lines.empty() && lines.back().first < merged.complete_since)
+    note_member(merged.forgetful_member, "has no records from before " + merged.complete_since +
+                                             ", so a newer request may be missing");
   for (const MemberPage& page : pages) {
     if (!page.error.empty()) note_member(page.name, page.error);
   }
@@ -208,7 +218,7 @@ cli::Command requests_command(Session& session) {
                 {.name = "prefix", .value = &options->prefix, .help = "take the key as a prefix"},
                 {.name = "client",
                  .value = &options->client,
-                 .help = "only the requests of this `name`, host or name@host"},
+                 .help = "only the requests of this `name`, IP address or name@address"},
                 {.name = "limit",
                  .value = &options->limit,
                  .help = "number of requests in a list; the newest are shown"}},

@@ -1,5 +1,7 @@
 #include "server/request_log.h"
 
+#include <sys/stat.h>
+
 #include <condition_variable>
 #include <mutex>
 #include <string>
@@ -92,6 +94,9 @@ Result<std::unique_ptr<RequestLog>> RequestLog::open(const Config& config, base:
                                                      base::Metrics& metrics) {
   const std::string& path = config.extensions.request_log;
   if (path.empty()) return nullptr;
+  if (struct stat about{}; ::stat(path.c_str(), &about) == 0 && !S_ISREG(about.st_mode))
+    return fail(Errc::kInvalid,
+                "--request-log must be a regular file, because it is rotated: " + path);
   auto file =
       RotatingLog::open(path, {.max_backups = kRequestLogBackups}, files, base::system_clock());
   if (!file) return fail(file.error().code, "cannot open --request-log: " + describe(file.error()));

@@ -24,6 +24,7 @@ enum class Leads : std::uint8_t {
   kLease,
   kLockName,
   kLockKey,
+  kLeaderKey,
 };
 
 struct MethodRow {
@@ -45,7 +46,7 @@ constexpr std::array<MethodRow, 30> kMethodRows = {{
     {"Unlock", MethodClass::kDeletion, Leads::kLockKey},
     {"Campaign", MethodClass::kWait, Leads::kLockName},
     {"Proclaim", MethodClass::kWrite},
-    {"Resign", MethodClass::kDeletion},
+    {"Resign", MethodClass::kDeletion, Leads::kLeaderKey},
     {"MemberAdd", MethodClass::kRemoval, Leads::kPeerUrl},
     {"MemberRemove", MethodClass::kRemoval, Leads::kMember},
     {"MemberUpdate", MethodClass::kRemoval, Leads::kMember},
@@ -151,6 +152,9 @@ void describe_leading_fields(std::string_view request, RequestRecord& record) {
     case Leads::kLease: record.lease = LeaseId(first.as_int64()); break;
     case Leads::kLockName: record.subject = "name " + text; break;
     case Leads::kLockKey: add_operation(record, RecordedOperation::Type::kDelete, text, {}); break;
+    case Leads::kLeaderKey:
+      add_operation(record, RecordedOperation::Type::kDelete, last_field(first.bytes, 2).bytes, {});
+      break;
     case Leads::kNothing: break;
   }
 }

@@ -62,9 +62,14 @@ void write_outcome(cluster::JsonObject& json, const RequestRecord& record) {
   json.texts("deleted_keys", keys);
 }
 
+// The filter may have the client as `etcdctl requests` prints it, with its port.
 bool is_of_client(const RecordFilter& filter, const RequestRecord& record) {
-  return !filter.client || filter.client == record.client || filter.client == record.host ||
-         filter.client == record.client + "@" + record.host;
+  if (!filter.client || filter.client == record.client) return true;
+  std::string_view address = *filter.client;
+  if (address.starts_with(record.client + "@")) address.remove_prefix(record.client.size() + 1);
+  const std::string port = ":" + std::to_string(record.port);
+  return address == record.host || address == record.host + port ||
+         address == "[" + record.host + "]" + port;
 }
 
 bool names_key(const RecordFilter& filter, const RecordedOperation& operation) {
@@ -126,7 +131,9 @@ bool RecordFilter::matches(const RequestRecord& record) const {
 bool RecordFilter::matches_deletion(const RequestRecord& record) const {
   if (!is_of_client(*this, record)) return false;
   if (!key || has_deleted_key(*this, record)) return true;
-  return record.is_outcome_unknown &&
+  if (!record.is_outcome_unknown) return false;
+  // The record of a revoke does not say which keys its lease had.
+  return record.method == "LeaseRevoke" ||
          std::ranges::any_of(record.operations, [&](const RecordedOperation& operation) {
            return operation.type == RecordedOperation::Type::kDelete && names_key(*this, operation);
          });

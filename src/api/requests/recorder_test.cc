@@ -59,7 +59,8 @@ TEST_F(RecorderTest, FindsEachKeyOfADeletedRangeAndNoOther) {
   for (int i = 100; i < 200; ++i) rig_.node.store.put("/a/" + std::to_string(i), "v");
   rig_.begin("KV/DeleteRange", texts({"/a/", "/a0"}));
   commit(rig_.node.store.erase("/a/", "/a0"));
-  for (const std::string query : {"key=/a/100", "key=/a/199", "prefix=/a/19", "client=127.0.0.1"})
+  const std::string by_client = "client=" + last_->host;
+  for (const std::string query : {"key=/a/100", "key=/a/199", "prefix=/a/19", by_client.c_str()})
     EXPECT_TRUE(has(page("list=deleted&" + query), R"("revision":102,"deleted":100,)")) << query;
   for (const std::string query : {"key=/a/1500", "key=/b", "prefix=/a/2", "client=10.0.0.1"})
     EXPECT_FALSE(has(page("list=deleted&" + query), "DeleteRange")) << query;
@@ -99,6 +100,39 @@ TEST_F(RecorderTest, ListsADeletionThatTimedOutButNotOneThatWasDenied) {
     EXPECT_EQ(has(page("list=deleted&key=b"), R"("outcome_unknown":true)"),
               error == Errc::kTimeout);
   }
+}
+
+TEST_F(RecorderTest, ListsARevokeAndAResignThatTimedOut) {
+  const auto time_out = [&](const std::string& method, const std::string& request) {
+    rig_.begin(method, request);
+    rig_.node.proposed.front().progress->raft_ns = rig_.clock.now_ns;
+    rig_.node.answer(fail(Errc::kTimeout));
+    rig_.settle();
+  };
+  time_out("Lease/LeaseRevoke", "\x08\x07");
+  time_out("v3electionpb.Election/Resign", texts({texts({"e", "e/1"})}));
+  EXPECT_TRUE(has(page("list=deleted&key=k"), "LeaseRevoke"));
+  EXPECT_FALSE(has(page("list=deleted&key=k"), "Resign"));
+  EXPECT_TRUE(has(page("list=deleted&key=e/1"), "Resign"));
+}
+
+TEST_F(RecorderTest, ListsARemovalThatTimedOutButNotOneThatWasRefused) {
+  rig_.node.cluster_state.members.push_back({.id = MemberId(7), .is_learner = true});
+  for (const Errc error : {Errc::kMemberNotFound, Errc::kTimeout}) {
+    rig_.begin("Cluster/MemberRemove", "\x08\x07");
+    ASSERT_EQ(rig_.node.membership_changes.size(), 1U);
+    std::exchange(rig_.node.membership_changes, {}).front().done(fail(error));
+    rig_.settle();
+    EXPECT_EQ(has(page("list=deleted"), "MemberRemove"), error == Errc::kTimeout);
+  }
+}
+
+TEST(RecordFilter, TakesAClientAsItIsPrinted) {
+  const RequestRecord record{.client = "alice", .host = "::1", .port = 80};
+  for (const char* client : {"alice", "::1", "alice@::1", "alice@[::1]:80"})
+    EXPECT_TRUE(RecordFilter{.client = client}.matches(record)) << client;
+  for (const char* client : {"bob@::1", "alice@", "alice@[::1]:81"})
+    EXPECT_FALSE(RecordFilter{.client = client}.matches(record)) << client;
 }
 
 TEST_F(RecorderTest, AttributesADelayToItsPhase) {

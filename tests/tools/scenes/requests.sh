@@ -40,3 +40,6 @@ fails 0 'Found no such request since' etcdctl requests --deleted /range/4
 eventually grep LeaseRevoke m2.requests
 [[ $(jq -s 'map(select(.method == "Put")) | length' m2.requests) == 6 ]]
 [[ $(cat m2.requests follow.log) != *hunter2* && $(<follow.log) != */range/* ]]
+
+mkfifo pipe
+fails 1 'must be a regular file' env -u ETCDCTL_USER etcd --data-dir piped --request-log pipe
