@@ -14,6 +14,7 @@ namespace etcd::ctl::doctor {
 using Findings = std::vector<Finding>;
 
 // These checks are in member_checks.cc.
+Findings check_login(const Facts& facts);
 Findings check_endpoints(const Facts& facts);
 Findings check_cluster_ids(const Facts& facts);
 Findings check_conditions(const Facts& facts);

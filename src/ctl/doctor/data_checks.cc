@@ -68,10 +68,17 @@ std::string usage_of(const MemberFacts& member) {
          bytes_in_words(state.db_in_use_bytes) + " are in use." + largest_prefixes(member);
 }
 
+bool is_nearly_full(const MemberState& state) {
+  return exceeds_four_fifths(state.is_etcdpp ? state.db_in_use_bytes : state.db_bytes,
+                             state.quota_bytes);
+}
+
+// A compaction cannot be undone, so it is advised only if space is really short.
 Finding no_space(const Facts& facts) {
   const MemberFacts& member = fullest_member(facts);
-  Finding finding{.text = "The alarm NOSPACE is up, so writes fail. " + usage_of(member)};
-  advise_compaction(facts, member, finding);
+  Finding finding{.text = "The alarm NOSPACE is up, so writes fail. " + usage_of(member),
+                  .manual = kFullSection};
+  if (is_nearly_full(*member.state)) advise_compaction(facts, member, finding);
   finding.commands.push_back(command_for(facts, {"alarm", "disarm"}));
   return finding;
 }
@@ -106,11 +113,7 @@ Findings check_alarms(const Facts& facts) {
 
 Findings check_quota(const Facts& facts) {
   const MemberFacts& member = fullest_member(facts);
-  const MemberState& state = *member.state;
-  if (!exceeds_four_fifths(state.is_etcdpp ? state.db_in_use_bytes : state.db_bytes,
-                           state.quota_bytes)) {
-    return {};
-  }
+  if (!is_nearly_full(*member.state)) return {};
   Finding finding{.severity = Severity::kWarning, .text = usage_of(member)};
   advise_compaction(facts, member, finding);
   return {finding};

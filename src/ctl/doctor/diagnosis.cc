@@ -23,13 +23,14 @@ struct Check {
 
 std::vector<Check> all_checks() {
   return {
+      {"login", check_login, Needs::kNothing},
       {"cluster-id", check_cluster_ids, Needs::kState},
       {"certificates", check_certificates, Needs::kMetrics},
       {"condition", check_conditions, Needs::kNothing},
-      {"endpoints", check_endpoints, Needs::kNothing},
+      {"endpoints", check_endpoints, Needs::kNothing, {"login"}},
       {"quorum", check_quorum, Needs::kState},
       {"started", check_started, Needs::kMemberList, {"quorum"}},
-      {"reachable", check_reachable, Needs::kState, {"quorum"}},
+      {"reachable", check_reachable, Needs::kState, {"login", "quorum"}},
       {"alarms", check_alarms, Needs::kState},
       {"hashes", check_hashes, Needs::kHash},
       {"disk", check_disks, Needs::kMetrics},

@@ -62,7 +62,7 @@ TEST_F(DoctorTest, IgnoresOutliers) {
   b_.metrics->leader_changes = 1;
   b_.read_delay = {1, 900ms};
   c_.clock = {1500ms, 4s};
-  EXPECT_EQ(text(), "OK       26 checks passed.\nSKIPPED  hashes (add --deep)\n");
+  EXPECT_EQ(text(), "OK       27 checks passed.\nSKIPPED  hashes (add --deep)\n");
 }
 
 TEST_F(DoctorTest, HidesTheSymptomsOfASlowDisk) {
@@ -91,6 +91,13 @@ TEST_F(DoctorTest, NamesEachConditionThatIsNotSound) {
   EXPECT_TRUE(says("b is not sound: the database is damaged.")) << text();
 }
 
+TEST_F(DoctorTest, ReportsADisputeAndARefusedLogin) {
+  b_.metrics->is_disputed = true;
+  EXPECT_TRUE(text().starts_with("PROBLEM  b and another member hold different data")) << text();
+  a_.error = "etcdserver: authentication failed, invalid user ID or password";
+  EXPECT_EQ(found(), (Checks{"login", "condition"}));
+}
+
 TEST_F(DoctorTest, OnlyWarnsOfAMemberThatTheOthersHear) {
   c_.state.reset();
   EXPECT_TRUE(diagnose(facts_).has_problem());
@@ -112,6 +119,8 @@ TEST_F(DoctorTest, DoesNotAdviseRecoveryWhileAMajorityRuns) {
 
 TEST_F(DoctorTest, DoesNotDisarmACorruptCluster) {
   a_.state->alarms = {{"NOSPACE", a_.id}};
+  EXPECT_TRUE(says("alarm disarm") && !says("compaction")) << text();
+  a_.state->db_in_use_bytes = 990;
   EXPECT_TRUE(says("alarm disarm") && says("If no client needs a revision before 50:")) << text();
   b_.state->alarms = {{"CORRUPT", c_.id}};
   EXPECT_TRUE(says("It names c.") && !says("alarm disarm")) << text();

@@ -74,6 +74,15 @@ std::int64_t entries_behind(const Facts& facts, const MemberFacts& member) {
 
 }  // namespace
 
+Findings check_login(const Facts& facts) {
+  for (const MemberFacts& member : facts.members) {
+    if (member.error.find("authentication failed") == std::string::npos) continue;
+    return {{.text = label_of(member) +
+                     " refuses the user or the password, so the examination is incomplete."}};
+  }
+  return {};
+}
+
 Findings check_endpoints(const Facts& facts) {
   const bool has_answer = std::ranges::any_of(facts.members, answers);
   std::vector<std::string> causes;
@@ -116,6 +125,13 @@ Findings check_conditions(const Facts& facts) {
     if (!is_unsound(member)) continue;
     findings.push_back(unsound(label_of(member), member.metrics ? member.metrics->condition : "",
                                member.state.value_or(MemberState{}).errors));
+  }
+  for (const MemberFacts& member : facts.members) {
+    if (!member.metrics || !member.metrics->is_disputed) continue;
+    findings.push_back(
+        {.text = label_of(member) +
+                 " and another member hold different data, and no majority shows which is right.",
+         .manual = "docs/repair.md#members-that-differ"});
   }
   for (const StrayEndpoint& stray : facts.strays) {
     if (!stray.condition.empty())

@@ -220,6 +220,7 @@ MemberMetrics metrics_of(const MetricsPair& pages) {
   MemberMetrics metrics{
       .started_s = count_in(page, "process_start_time_seconds"),
       .condition = condition_of(page),
+      .is_disputed = count_in(page, "etcdpp_digest_disputed") > 0,
       .syncs =
           histogram_in(page, syncs, kSlowSync).since(histogram_in(pages.before, syncs, kSlowSync)),
       .syncs_since_start = histogram_in(page, syncs, kVerySlowSync).since({}),

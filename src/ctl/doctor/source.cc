@@ -29,6 +29,15 @@ bool is_denial(const client::Error& error) {
   return error.code != client::Code::kUnavailable && error.code != client::Code::kDeadlineExceeded;
 }
 
+// Go's etcd does not show a setting that comes from the environment. It stops applying while a sync
+// hangs, so entries without any sync mean that it does not sync.
+bool applies_without_syncs(const MemberFacts& member) {
+  constexpr std::int64_t kMinEntries = 10;
+  return member.state && member.earlier_state && !member.state->is_etcdpp &&
+         member.metrics->syncs.count == 0 &&
+         member.state->applied - member.earlier_state->applied >= kMinEntries;
+}
+
 }  // namespace
 
 struct Source::Download {
@@ -165,7 +174,7 @@ void Source::describe(MemberFacts& member) const {
   if (reads_ > 0) member.read_delay = {reads_, fastest_read_ - fastest_status_};
   if (first_.metrics.empty() || last_.metrics.empty()) return;
   member.metrics = metrics_of({.before = first_.metrics, .after = last_.metrics});
-  member.metrics->skips_fsync |= has_no_fsync_flag_;
+  member.metrics->skips_fsync |= has_no_fsync_flag_ || applies_without_syncs(member);
   if (certificate_ && member.metrics->certificates.empty())
     member.metrics->certificates = {*certificate_};
 }
