@@ -13,12 +13,14 @@ import pathlib
 import re
 from typing import Any
 
-CALLS = 200_000
+CALLS = 20_000
+# With more calls in flight, Valgrind makes each one slow enough to be logged as a slow request.
+STREAMS = 16
 KEYS_TO_READ = 1000
 
 
 def count(server: Any, op: str, calls: int) -> int:
-    """Returns the instructions of a server's whole life with so many calls, 1,000 at a time."""
+    """Returns the instructions of a server's whole life with so many calls."""
     counts = pathlib.Path(f"{server.folder}.counts")
     server.runner = [
         "valgrind",
@@ -31,7 +33,7 @@ def count(server: Any, op: str, calls: int) -> int:
     keys = {"keys": KEYS_TO_READ} if op == "range" else {}
     if keys:
         server.load(op="put", sequential=1, calls=KEYS_TO_READ, seconds=600, **keys)
-    server.load(op=op, connections=50, streams=20, calls=calls, seconds=600, **keys)
+    server.load(op=op, connections=1, streams=STREAMS, calls=calls, seconds=600, **keys)
     server.stop()
     return int(re.findall(r"^summary: (\d+)", counts.read_text(), re.MULTILINE)[0])
 
@@ -39,7 +41,7 @@ def count(server: Any, op: str, calls: int) -> int:
 def instructions_group(server: Any, _: argparse.Namespace) -> dict[str, float]:
     few = CALLS // 10
     return {
-        f"{title} c=50 m=20: instructions a call": (
+        f"{title} c=1 m={STREAMS}: instructions a call": (
             (count(server, op, few + CALLS) - count(server, op, few)) / CALLS
         )
         for title, op in (("Put 256 B", "put"), ("Range", "range"))
