@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <filesystem>
 #include <span>
 
 #include "base/file.h"
@@ -54,15 +55,30 @@ std::vector<LoadedObject> loaded_objects() {
   return objects;
 }
 
+constexpr const char* kOwnProgram = "/proc/self/exe";
+
+Result<Symbols> read_symbols(const std::string& path, std::uintptr_t load_address) {
+  TRY_ASSIGN(const auto file, base::posix_file_system()->open(path, base::OpenMode::kRead));
+  TRY_ASSIGN(const std::uint64_t size, file->size());
+  TRY_ASSIGN(const auto mapping, file->map(size));
+  return Symbols::parse({mapping->data(), size}, load_address);
+}
+
+// After an upgrade, the link of the old process ends in " (deleted)". So that process never finds
+// the symbols of the new program.
+std::string separate_symbols_path() {
+  std::error_code ignored;
+  return "/usr/lib/debug" + std::filesystem::read_symlink(kOwnProgram, ignored).string() + ".debug";
+}
+
 }  // namespace
 
 Result<Symbols> Symbols::of_this_process() {
-  TRY_ASSIGN(const auto file,
-             base::posix_file_system()->open("/proc/self/exe", base::OpenMode::kRead));
-  TRY_ASSIGN(const std::uint64_t size, file->size());
-  TRY_ASSIGN(const auto mapping, file->map(size));
   const std::vector<LoadedObject> objects = loaded_objects();
-  TRY_ASSIGN(Symbols symbols, parse({mapping->data(), size}, objects.front().load_address));
+  const std::uintptr_t load_address = objects.front().load_address;
+  TRY_ASSIGN(Symbols symbols, read_symbols(kOwnProgram, load_address));
+  if (symbols.functions_.empty())
+    symbols = read_symbols(separate_symbols_path(), load_address).value_or(Symbols());
   for (const LoadedObject& object : std::span(objects).subspan(1)) {
     symbols.add({object.code_begin, object.code_end, symbols.names_.size()});
     symbols.names_ += "[" + object.name.substr(object.name.rfind('/') + 1) + "]" + '\0';

@@ -14,7 +14,8 @@ namespace etcd::server::pprof {
 
 class Symbols {
  public:
-  // Reads /proc/self/exe. Errors: those of the file system and of parse().
+  // Reads /proc/self/exe or, if that is stripped, /usr/lib/debug/PATH.debug, where the Debian
+  // package has the symbols. Errors: those of the file system and of parse().
   static Result<Symbols> of_this_process();
   // `elf` is a 64-bit file of this machine's byte order, loaded at `load_address`. A stripped file
   // results in no names. Errors: kCorrupt.
