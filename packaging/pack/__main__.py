@@ -1,4 +1,7 @@
-"""python3 -m pack TARGET BUILD...: packages of the programs in each BUILD/bin, written to TARGET."""
+"""python3 -m pack TARGET BUILD...: packages of the programs in each BUILD/bin, written to TARGET.
+
+The programs of the first BUILD must run on this machine: the man pages are made from their help.
+"""
 
 from __future__ import annotations
 
@@ -10,8 +13,10 @@ from pathlib import Path
 from .chart import chart
 from .image import image_archive, image_root
 from .libraries import libraries_in, notices
+from .manual import manual
 from .release import APACHE_TEXT, ROOT, Release, read_release
 from .sbom import spdx
+from .shell import shell_files
 from .system import installed_files, write_deb, write_rpm
 from .tree import EXECUTABLE, Tree, compress
 
@@ -20,20 +25,22 @@ def main(builds: list[Path], target: Path) -> None:
     shutil.rmtree(target, ignore_errors=True)
     target.mkdir(parents=True)
     for build in builds:
-        write_packages(build, target)
+        write_packages(build, target, native_programs=builds[0] / "bin")
     write_checksums(target)
 
 
-def write_packages(build: Path, target: Path) -> None:
+def write_packages(build: Path, target: Path, *, native_programs: Path) -> None:
     release = read_release(build / "bin")
     libraries = libraries_in(build, release.programs)
     documents = Tree()
     documents.add("LICENSE", (ROOT / "LICENSE").read_text() + "\n" + APACHE_TEXT.read_text())
     documents.add("NOTICES.gz", compress(notices(libraries).encode()))  # 2 MB, mostly of Boost
+    shell = shell_files(release, native_programs)
 
-    write(target, f"{release.name}.tar.gz", compress(archive(release, documents)))
-    installed = installed_files(release, Tree({**documents.files, **manual().files}))
-    write_deb(release, installed, target)
+    everything = Tree({**documents.files, **shell.files})
+    write(target, f"{release.name}.tar.gz", compress(archive(release, everything)))
+    installed = installed_files(release, Tree({**documents.files, **manual().files}), shell)
+    write_deb(release, installed, libraries, target)
     write_rpm(release, installed, target)
     image = image_archive(release, image_root(release, documents))
     write(target, f"{release.name}-image.tar", image)
@@ -46,20 +53,11 @@ def archive(release: Release, documents: Tree) -> bytes:
     tree = Tree()
     for name, program in release.programs.items():
         tree.add(f"{release.name}/{name}", program, EXECUTABLE)
-    tree.add(f"{release.name}/etcd.service", (ROOT / "packaging/etcd.service").read_bytes())
+    for name in ("etcd.service", "etcd.default"):
+        tree.add(f"{release.name}/{name}", (ROOT / "packaging" / name).read_bytes())
     for path, file in {**documents.files, **manual().files}.items():
         tree.add(f"{release.name}/{path}", file.data)
     return tree.tar(release.epoch)
-
-
-def manual() -> Tree:
-    """Pages and the files that they link to, placed as in the source."""
-    tree = Tree()
-    for name in ("README.md", "SECURITY.md"):
-        tree.add(name, (ROOT / name).read_bytes())
-    for folder in ("docs", "packaging/monitoring"):
-        tree.copy_folder(ROOT / folder, folder)
-    return tree
 
 
 def write(target: Path, name: str, data: bytes) -> None:

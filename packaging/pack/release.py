@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 import struct
 import subprocess
@@ -28,13 +29,18 @@ class Release:
     etcd_version: str  # the version of etcd that it speaks
     commit: str
     epoch: int  # the time of that commit, which all files carry
-    maintainer: str  # its author
+    maintainer: str  # "Name <address>": $ETCDPP_MAINTAINER, or the author of that commit
     arch: str  # amd64 or arm64
     programs: dict[str, bytes]  # stripped
 
     @property
     def name(self) -> str:
         return f"etcdpp-v{self.version}-linux-{self.arch}"
+
+    @property
+    def supplier(self) -> str:
+        """The maintainer as SPDX writes an organization."""
+        return "Organization: " + self.maintainer.replace("<", "(").replace(">", ")")
 
     @property
     def time(self) -> str:
@@ -49,7 +55,7 @@ def read_release(folder: Path) -> Release:
         etcd_version=".".join(_server_version()),
         commit=_git("rev-parse", "HEAD"),
         epoch=int(_git("log", "-1", "--format=%ct")),
-        maintainer=_git("log", "-1", "--format=%an <%ae>"),
+        maintainer=os.environ.get("ETCDPP_MAINTAINER") or _git("log", "-1", "--format=%an <%ae>"),
         arch=_arch(folder / "etcd"),
         programs=programs,
     )
@@ -79,8 +85,13 @@ def _arch(program: Path) -> str:
     return _MACHINES[machine]
 
 
+def binutils(tool: str, arch: str) -> str:
+    """The name of `strip` or `objcopy` for the programs of that architecture."""
+    return {"amd64": "x86_64", "arm64": "aarch64"}[arch] + "-linux-gnu-" + tool
+
+
 def _stripped(program: Path) -> bytes:
-    strip = {"amd64": "x86_64", "arm64": "aarch64"}[_arch(program)] + "-linux-gnu-strip"
+    strip = binutils("strip", _arch(program))
     with tempfile.NamedTemporaryFile() as stripped:
         # The server takes the names in its profiles from its symbol table.
         extent = "--strip-debug" if program.name == "etcd" else "--strip-all"

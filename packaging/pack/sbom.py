@@ -22,7 +22,7 @@ def spdx(release: Release, libraries: Iterable[Library]) -> str:
         "documentNamespace": f"https://spdx.org/spdxdocs/{release.name}-{release.commit}",
         "creationInfo": {
             "created": release.time,
-            "creators": ["Tool: etcdpp-packaging"],
+            "creators": [release.supplier, f"Tool: etcdpp-packaging-{release.version}"],
         },
         "packages": [_ours(release), *used],
         "relationships": [
@@ -34,13 +34,15 @@ def spdx(release: Release, libraries: Iterable[Library]) -> str:
 
 
 def _ours(release: Release) -> dict[str, Any]:
-    return _package(_OURS, "etcdpp", release.version, "Apache-2.0")
+    package = _package(_OURS, "etcdpp", release.version, "Apache-2.0")
+    return {**package, "supplier": release.supplier}
 
 
 def _library(library: Library) -> dict[str, Any]:
     package = _package(
         f"SPDXRef-{library.source}", library.source, library.version, library.license
     )
+    package["supplier"] = "Organization: Debian"
     place = f"pkg:deb/debian/{library.source}@{library.version}?arch=source&distro=debian-12"
     package["externalRefs"] = [
         {

@@ -2,48 +2,62 @@
 
 from __future__ import annotations
 
+import hashlib
 import os
 import subprocess
 import tempfile
+import textwrap
+from datetime import UTC, datetime
+from email.utils import format_datetime
 from pathlib import Path
 
-from .release import DESCRIPTION, ROOT, SUMMARY, Release
-from .tree import EXECUTABLE, Tree
+from .libraries import Library
+from .release import DESCRIPTION, ROOT, SUMMARY, Release, binutils
+from .tree import EXECUTABLE, Tree, compress
 
 _REVISION = "1"
+_DOCUMENTS = "usr/share/doc/etcdpp"
+_CHANGE = "See docs/release-notes.md for what is new and how to upgrade."
 
 
-def installed_files(release: Release, documents: Tree) -> Tree:
+def installed_files(release: Release, documents: Tree, shell: Tree) -> Tree:
     tree = Tree()
     for name, program in release.programs.items():
         tree.add(f"usr/bin/{name}", program, EXECUTABLE)
     unit = (ROOT / "packaging/etcd.service").read_text()
     tree.add("usr/lib/systemd/system/etcd.service", unit.replace("/usr/local/bin", "/usr/bin"))
+    # The sample is not below doc/, which minimal systems leave out.
+    tree.add("usr/share/etcdpp/etcd.default", (ROOT / "packaging/etcd.default").read_bytes())
     for path, file in documents.files.items():
-        tree.add(f"usr/share/doc/etcdpp/{path}", file.data)
+        tree.add(f"{_DOCUMENTS}/{path}", file.data)
+    for path, file in shell.files.items():
+        tree.add(f"usr/{path}", file.data)
     return tree
 
 
-def write_deb(release: Release, files: Tree, folder: Path) -> None:
+def write_deb(release: Release, files: Tree, libraries: list[Library], folder: Path) -> None:
     """Debian's etcd-server and etcd-client have the same files, so one replaces the other."""
     version = f"{release.version}-{_REVISION}"
     others = "etcd, etcd-server, etcd-client"
+    sources = sorted({f"{library.source} (= {library.version})" for library in libraries})
+    tree = _debian_files(release, files, libraries)
     control = f"""\
 Package: etcdpp
 Version: {version}
 Architecture: {release.arch}
 Maintainer: {release.maintainer}
-Installed-Size: {sum(len(file.data) for file in files.files.values()) // 1024}
+Installed-Size: {sum(len(file.data) for file in tree.files.values()) // 1024}
 Depends: passwd
 Provides: {others}
 Conflicts: {others}
 Replaces: {others}
+Built-Using: {", ".join(sources)}
 Section: database
 Priority: optional
 Description: {SUMMARY}
- {DESCRIPTION}
+{textwrap.fill(DESCRIPTION, 78, initial_indent=" ", subsequent_indent=" ")}
 """
-    tree = Tree(dict(files.files), dict(files.folders))
+    tree.add("DEBIAN/md5sums", _md5sums(tree))
     tree.add("DEBIAN/control", control)
     for name, script in _deb_scripts().items():
         tree.add(f"DEBIAN/{name}", "#!/bin/sh\nset -e\n" + script, EXECUTABLE)
@@ -57,21 +71,25 @@ Description: {SUMMARY}
 
 def write_rpm(release: Release, files: Tree, folder: Path) -> None:
     arch = {"amd64": "x86_64", "arm64": "aarch64"}[release.arch]
+    date = datetime.fromtimestamp(release.epoch, UTC)
     spec = f"""\
 Name: etcdpp
 Version: {release.version}
 Release: {_REVISION}
 Summary: {SUMMARY}
 License: Apache-2.0
+Group: Applications/Databases
+Packager: {release.maintainer}
 Requires(pre): shadow-utils
 Provides: etcd = {release.etcd_version}
 Conflicts: etcd
 AutoReqProv: no
 %description
-{DESCRIPTION}
+{textwrap.fill(DESCRIPTION, 78)}
 %pre
 {_script("create-user")}
 %post
+{_script("create-settings")}
 {_script("reload-units")}
 %preun
 if [ "$1" = 0 ]; then
@@ -80,7 +98,10 @@ fi
 %postun
 {_script("reload-units")}
 %files
-{chr(10).join("/" + path for path in sorted(files.files))}
+{chr(10).join(_rpm_file_list(files))}
+%changelog
+* {date:%a %b %d %Y} {release.maintainer} - {release.version}-{_REVISION}
+- {_CHANGE}
 """
     with tempfile.TemporaryDirectory() as top:
         files.write_below(Path(top, "root"))
@@ -101,11 +122,78 @@ fi
         (folder / built.name).write_bytes(built.read_bytes())
 
 
+def _debian_files(release: Release, files: Tree, libraries: list[Library]) -> Tree:
+    """Adds what Debian's policy asks for, and moves zsh's files to the folder that Debian uses."""
+    tree = Tree(folders=dict(files.folders))
+    for path, file in files.files.items():
+        tree.files[path.replace("zsh/site-functions", "zsh/vendor-completions")] = file
+    del tree.files[f"{_DOCUMENTS}/LICENSE"]  # The copyright file refers to Debian's copy.
+    server, symbols = _split_symbols(release)
+    tree.add("usr/bin/etcd", server, EXECUTABLE)
+    tree.add("usr/lib/debug/usr/bin/etcd.debug", symbols)
+    tree.add(f"{_DOCUMENTS}/copyright", _copyright(release, libraries))
+    date = format_datetime(datetime.fromtimestamp(release.epoch, UTC))
+    changelog = (
+        f"etcdpp ({release.version}-{_REVISION}) stable; urgency=medium\n\n"
+        f"  * {_CHANGE}\n\n -- {release.maintainer}  {date}\n"
+    )
+    tree.add(f"{_DOCUMENTS}/changelog.Debian.gz", compress(changelog.encode()))
+    overrides = (ROOT / "packaging/lintian-overrides").read_bytes()
+    tree.add("usr/share/lintian/overrides/etcdpp", overrides)
+    return tree
+
+
+def _split_symbols(release: Release) -> tuple[bytes, bytes]:
+    """Debian wants stripped programs. The server, gdb and perf all find the separate symbols."""
+    objcopy = binutils("objcopy", release.arch)
+    with tempfile.TemporaryDirectory() as folder:
+        server, symbols = Path(folder, "etcd"), Path(folder, "etcd.debug")
+        server.write_bytes(release.programs["etcd"])
+        _run(release, objcopy, "--only-keep-debug", str(server), str(symbols))
+        _run(release, objcopy, "--strip-all", f"--add-gnu-debuglink={symbols}", str(server))
+        return server.read_bytes(), symbols.read_bytes()
+
+
+def _copyright(release: Release, libraries: list[Library]) -> str:
+    used = sorted({f"  {one.source} {one.version}: {one.license}\n" for one in libraries})
+    return f"""\
+etcd++
+Copyright {release.time[:4]} The etcd++ authors
+
+Licensed under the Apache License, Version 2.0. Its text is in
+/usr/share/common-licenses/Apache-2.0.
+
+The programs contain these libraries, taken from Debian's source packages.
+NOTICES.gz in this folder has their copyright notices and licences. The texts
+of the GPL and the LGPL are also in /usr/share/common-licenses/GPL-3 and
+/usr/share/common-licenses/LGPL-2.1.
+
+{"".join(used)}"""
+
+
+def _md5sums(tree: Tree) -> str:
+    """For `dpkg --verify`."""
+    return "".join(
+        f"{hashlib.md5(file.data, usedforsecurity=False).hexdigest()}  {path}\n"
+        for path, file in sorted(tree.files.items())
+    )
+
+
+def _rpm_file_list(files: Tree) -> list[str]:
+    """The package owns its own folders, so that they go when it is removed."""
+    lines = [f"%dir /{path}" for path in files.all_folders() if "etcdpp" in path.split("/")]
+    for path in sorted(files.files):
+        is_license = path in (f"{_DOCUMENTS}/LICENSE", f"{_DOCUMENTS}/NOTICES.gz")
+        lines.append(f"%license /{path}" if is_license else f"/{path}")
+    return lines
+
+
 def _deb_scripts() -> dict[str, str]:
-    """Removal leaves the data in /var/lib/etcd and the user that owns it, also with --purge."""
+    """Removal leaves the data, the user that owns it and /etc/default/etcd, also with --purge."""
     on = 'if [ "$1" = {} ]; then\n{}fi\n'
+    configure = "".join(map(_script, ("create-user", "create-settings", "reload-units")))
     return {
-        "postinst": on.format("configure", _script("create-user") + _script("reload-units")),
+        "postinst": on.format("configure", configure),
         "prerm": on.format("remove", _script("stop-service")),
         "postrm": on.format("remove", _script("reload-units")),
     }
