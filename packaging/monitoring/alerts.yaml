@@ -1,5 +1,5 @@
 # Alert rules for Prometheus. The jobs that scrape etcd have "etcd" in their names. Each cluster has a
-# job of its own, or a namespace.
+# job of its own, or a namespace. The pages named here are in /usr/share/doc/etcdpp/.
 groups:
   - name: etcd
     rules:
@@ -9,14 +9,50 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "etcd {{ $labels.job }}: fewer than a majority of members are up; writes fail."
-          action: "Start the stopped members. If their disks are lost, see 'Lost quorum' in docs/operations.md."
+          action: "Start the stopped members. If their disks are lost, see docs/operations.md#lost-quorum."
       - alert: EtcdMemberDown
         expr: up{job=~".*etcd.*"} == 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "etcd member {{ $labels.instance }} has been down for five minutes."
-          action: "Read the member's log. See 'Replace a member' in docs/operations.md."
+          action: "Read the member's log. See docs/operations.md#replace-a-member."
+      - alert: EtcdMemberMissing
+        # A Pending or deleted pod is not a target, so it has no `up`. The other members still list it.
+        # The rule finds members that are neither scraped nor connected, if targets are missing.
+        expr: |-
+          max by (job, namespace, Remote) (etcd_network_known_peers == 1)
+          unless on (job, namespace, Remote) (
+            etcd_network_active_peers == 1 or label_replace(etcd_server_id, "Remote", "$1", "server_id", "(.*)")
+          )
+          and on (job, namespace) (
+            max by (job, namespace) (count by (job, namespace, instance) (etcd_network_known_peers == 1))
+            > count by (job, namespace) (up{job=~".*etcd.*"})
+          )
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Member {{ $labels.Remote }} of {{ $labels.job }} is gone: it is not a target, and no other member reaches it."
+          action: "Look for a Pending pod. 'etcdctl member list' has its name. See docs/troubleshooting.md#a-member-does-not-answer."
+      - alert: EtcdClusterMissing
+        expr: |-
+          count by (job, namespace) (last_over_time(etcd_server_has_leader{job=~".*etcd.*"}[1h]))
+          unless count by (job, namespace) (up{job=~".*etcd.*"})
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "All targets of {{ $labels.job }} are gone."
+          action: "Look for Pending pods. If the cluster was removed on purpose, this alert ends after an hour."
+      - alert: EtcdMembersDisconnected
+        expr: |-
+          etcd_network_active_peers == 0
+          and on (job, namespace, instance, Remote) etcd_network_known_peers == 1
+          and on (job, namespace, Remote) label_replace(etcd_server_id, "Remote", "$1", "server_id", "(.*)")
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has no connection to member {{ $labels.Remote }}, although both run."
+          action: "Look for a network partition: check the firewall, the peer URLs and the peer certificates."
       - alert: EtcdNoLeader
         expr: etcd_server_has_leader == 0
         for: 1m
@@ -39,31 +75,33 @@ groups:
           summary: "The disk of {{ $labels.instance }} needs {{ $value | humanizeDuration }} to sync the log (p99)."
           action: "Move the data to a faster disk, or other writers away from it."
       - alert: EtcdDatabaseFull
-        expr: etcdpp_space_level >= 3
+        expr: etcdpp_space_level >= 3 or max without (server_id, alarm_type) (etcd_debugging_server_alarms{alarm_type="NOSPACE"}) == 1
         labels: {severity: critical}
         annotations:
           summary: "The database of {{ $labels.instance }} is full; the cluster refuses writes."
-          action: "See 'Database full' in docs/troubleshooting.md."
+          action: "See docs/troubleshooting.md#database-full."
       - alert: EtcdDatabaseNearlyFull
         expr: etcd_mvcc_db_total_size_in_use_in_bytes / etcd_server_quota_backend_bytes > 0.8
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "The database of {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota."
-          action: "See 'Database full' in docs/troubleshooting.md."
+          action: "See docs/troubleshooting.md#database-full."
       - alert: EtcdCorrupt
-        expr: sum by (job, namespace) (increase(grpc_server_handled_total{grpc_code="DataLoss"}[5m])) > 0
+        expr: |-
+          max by (job, namespace) (etcd_debugging_server_alarms{alarm_type="CORRUPT"}) == 1
+          or sum by (job, namespace) (increase(grpc_server_handled_total{job=~".*etcd.*", grpc_code="DataLoss"}[5m])) > 0
         labels: {severity: critical}
         annotations:
           summary: "The members of {{ $labels.job }} hold different data; the cluster refuses writes."
-          action: "See 'Members with different data' in docs/operations.md."
+          action: "See docs/operations.md#members-with-different-data."
       - alert: EtcdMembersDifferWithoutMajority
         expr: etcdpp_digest_disputed == 1
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} and another member hold different data, and no majority shows which is right."
-          action: "Start the members that are down. See 'Members that differ' in docs/repair.md."
+          action: "Start the members that are down. See docs/repair.md#members-that-differ."
       - alert: EtcdStateNotCompared
         expr: etcdpp_digest_agreed_time_seconds > 0 and time() - etcdpp_digest_agreed_time_seconds > 900
         labels: {severity: warning}
@@ -95,7 +133,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The {{ $labels.use }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
-          action: "See 'Certificates that expire' in docs/operations.md."
+          action: "See docs/operations.md#certificates-that-expire."
       - alert: EtcdArchiveStopped
         expr: sum by (job, namespace) (etcdpp_archive_active) == 0
         for: 1m
@@ -115,7 +153,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The archive of {{ $labels.instance }} has data that this cluster lacks. It may have started empty, or be a clone."
-          action: "See 'Several histories' in docs/backup.md."
+          action: "See docs/backup.md#several-histories."
       - alert: EtcdArchiveDamaged
         expr: increase(etcdpp_archive_damage_found_total[1h]) > 0
         labels: {severity: warning}
@@ -128,7 +166,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The archive of {{ $labels.job }} has not been restored for a check for more than a day."
-          action: "Remove this rule if --archive-check=false is set. Else look for 'archive check failed' and 'the archive could not be checked' in the logs, and whether the data disk has room for another database."
+          action: "Remove this rule if --archive-check=false is set. Else look for 'archive check failed' and 'the archive could not be checked' in the logs, and whether the data disk has space for another database."
       - alert: EtcdMemberDamaged
         expr: etcdpp_condition{condition=~"damaged|differs|leaving"} == 1
         for: 1m
@@ -168,4 +206,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} restarted {{ $value }} times in 30 minutes."
-          action: "Look for the last line with level fatal in the log, and for it in docs/troubleshooting.md."
+          action: "Look for the last line with level fatal in the log, and see docs/troubleshooting.md#fatal-log-lines."
