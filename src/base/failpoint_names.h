@@ -1,4 +1,4 @@
-// The failpoints that there are, by etcd's names: each is a place in this server where the name means what it means in etcd. docs/compat-suites.md says
+// The failpoints that there are, by etcd's names: each is a place in this server where the name means what it means in etcd. tests/compat/suites/README.md says
 // which of etcd's have no such place, and why. Sorted.
 #pragma once
 

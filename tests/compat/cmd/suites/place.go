@@ -72,7 +72,7 @@ func newPlace(o options, isolates bool) (*place, error) {
 		return nil, err
 	}
 	// Tests of mixed versions are skipped without the first, and one test fails
-	// without the second, which etcd's modules don't have: see docs/compat-suites.md.
+	// without the second, which etcd's modules don't have: see ../../suites/README.md.
 	return p, p.linkIfThere(map[string]string{
 		"bin/etcd-last-release": "etcd-last-release",
 		"etcd.conf.yml.sample":  "etcd.conf.yml.sample",
