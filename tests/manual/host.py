@@ -7,7 +7,8 @@ import shutil
 import subprocess
 from pathlib import Path
 
-ADDRESSES = {"etcd-1": "10.0.0.1", "etcd-2": "10.0.0.2", "etcd-3": "10.0.0.3"}
+ADDRESSES = {f"etcd-{number}": f"10.0.0.{number}" for number in range(1, 6)}
+FOUNDERS = ("etcd-1", "etcd-2", "etcd-3")  # The other hosts are for growing the cluster.
 PATH = "/hosts/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 HOME = "home/admin"
 END = "end of the block"

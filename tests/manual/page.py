@@ -10,7 +10,7 @@ NOT_RUN = r"<!-- not run: \S[^>]* -->\n"
 PROGRAMS = r"^(?:\$ |sudo )*(?:\./|etcd\w* |curl |systemctl |apt|docker |kubectl |helm )"
 BLOCK = rf"^(?P<why>{NOT_RUN})?```(?P<kind>\S*)(?: (?P<host>\S+))?\n(?P<block>.*?)^```$"
 NAMES_ALL = r"^<!-- names all: (.*) -->$"
-RUN_FIRST = r"^<!-- run first: (\S+) up to (#.*) -->$"
+RUN_FIRST = r"^<!-- run first: (\S+) up to (.*) -->$"
 COMMENT = r"^<!-- run on (?P<on>\S+):\s(?P<comment>.*?)-->$"
 
 
@@ -18,7 +18,7 @@ COMMENT = r"^<!-- run on (?P<on>\S+):\s(?P<comment>.*?)-->$"
 class Step:
     page: str
     line: int
-    host: str  # the name of one, "all" for all at once, "each" for one after the other
+    host: str  # names with commas, "all" for the founders at once, "each" for one after the other
     commands: str
 
 
@@ -28,8 +28,9 @@ def read_steps(page: Path) -> list[Step]:
     steps = []
     for name, heading in re.findall(RUN_FIRST, text, re.MULTILINE):
         other = page.with_name(name)
-        end = other.read_text().splitlines().index(heading)
-        steps += [step for step in read_steps(other) if step.line <= end]
+        earlier = other.read_text()
+        end = earlier.count("\n", 0, earlier.index(f"\n{heading}") + 1)
+        steps += [step for step in read_steps(other) if step.page != name or step.line <= end]
     for match in re.finditer(f"{BLOCK}|{COMMENT}", text, re.MULTILINE | re.DOTALL):
         line = text.count("\n", 0, match.start()) + 1
         if match["on"]:
