@@ -134,6 +134,10 @@ check_debian() {
   tar -xf "$debians/$root.tar" -C "$root"
   cp "$dist"/etcdpp_*_"$arch".deb "$root/etcdpp.deb"
   chroot "$root" dpkg -i /etcdpp.deb >"$root.dpkg" 2>&1 || fail "$(cat "$root.dpkg")"
+  cmp "$here/etcd.default" "$root/etc/default/etcd" || fail "the sample settings are missing"
+  echo ETCD_NAME=mine >"$root/etc/default/etcd"
+  chroot "$root" dpkg -i /etcdpp.deb >>"$root.dpkg" 2>&1 </dev/null || fail "$(cat "$root.dpkg")"
+  [[ $(<"$root/etc/default/etcd") == ETCD_NAME=mine ]] || fail "an upgrade has changed the settings"
   install -d -m 0700 "$root/var/lib/etcd"
   chroot "$root" chown etcd:etcd /var/lib/etcd
   echo "hosts: db files dns" >"$root/etc/nsswitch.conf"
@@ -155,11 +159,49 @@ check_service() {
   tar -xf "$debians/bookworm.tar" -C service
   cp "$dist"/etcdpp_*_"$arch".deb service/etcdpp.deb
   chroot service sh -c 'dpkg -i /etcdpp.deb && systemctl enable etcd' >service.log 2>&1
+  echo ETCD_ENABLE_PPROF=true >>service/etc/default/etcd
   systemd-nspawn --quiet --boot --register=no --keep-unit --directory=service >service.log 2>&1 &
   local container=$!
   try_put_and_get service service.log
+  head -c 1000000 /dev/zero | chroot service etcdctl put large >/dev/null
+  curl --silent --fail http://127.0.0.1:2379/debug/pprof/heap | zcat -f >heap
+  grep -qa 'etcd::' heap || fail "the server has not found its symbols"
   kill "$container"
   wait "$container" || true
+}
+
+# Only static linking and the missing signature may be errors; lintian-overrides names the former.
+check_linters() {
+  lintian --allow-root --fail-on error "$dist"/etcdpp*_"$arch".deb
+  rpmlint "$dist"/etcdpp*."$(uname -m)".rpm >rpmlint.log || true
+  grep -q 'packages and 0 specfiles checked' rpmlint.log || fail "$(cat rpmlint.log)"
+  if grep ': E: ' rpmlint.log | grep -v -e statically-linked-binary -e no-signature; then
+    fail "rpmlint has found the errors above"
+  fi
+}
+
+check_contents() {
+  mkdir contents
+  tar -xzf "$dist"/etcdpp-v*-linux-"$arch".tar.gz -C contents --strip-components=1
+  "$here/check_contents" contents
+  dpkg-deb --extract "$dist"/etcdpp_*_"$arch".deb deb
+  "$here/../tools/check_docs" deb/usr/share/doc/etcdpp
+  jq -e 'all(.packages[]; .supplier | startswith("Organization: "))' \
+    "$dist"/etcdpp-v*-linux-"$arch".spdx.json >/dev/null || fail "a package has no supplier"
+}
+
+# The commands that CONTRIBUTING.md and SECURITY.md give for signatures, with a key made for this.
+check_signature() {
+  local -x GNUPGHOME=$PWD/gnupg
+  local sign verify
+  sign=$(grep '^gpg .*--detach-sign' "$here/../CONTRIBUTING.md")
+  verify=$(grep '^gpg --verify' "$here/../SECURITY.md")
+  install -d -m 0700 gnupg signed/build/dist
+  cp "$dist/SHA256SUMS" signed/build/dist/
+  gpg --quiet --batch --passphrase '' --quick-generate-key test ed25519 sign 2>/dev/null
+  (cd signed && sh -c "$sign" && cd build/dist && sh -c "$verify") 2>gpg.log || fail "$(cat gpg.log)"
+  echo >>signed/build/dist/SHA256SUMS
+  ! (cd signed/build/dist && sh -c "$verify") 2>gpg.log || fail "changed checksums pass as signed"
 }
 
 # The image as kubeadm's static pod runs it.
@@ -230,7 +272,7 @@ check_chart() {
 (cd "$dist" && sha256sum --quiet --check SHA256SUMS)
 passed=0
 checks=(empty_root hardening unit busybox "names hosts" "names dns" "debian bullseye" "debian bookworm"
-  rpm service image chart)
+  rpm service image linters contents signature chart)
 [[ $arch == arm64 || ! -e $(echo "$dist"/etcdpp-v*-linux-arm64.tar.gz) ]] || checks+=(arm64)
 for check in "${checks[@]}"; do
   echo "== $check"

@@ -17,7 +17,7 @@ _COMPLETIONS = {
 
 
 def shell_files(release: Release, programs: Path) -> Tree:
-    """`programs` is a folder with programs that run on this machine, whatever the release is for."""
+    """The programs in the folder `programs` must run on this machine; the release's need not."""
     tree = Tree()
     for name in PROGRAMS:
         page = man_page(release, programs / name)
