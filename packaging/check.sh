@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# check.sh DIST: tries the packages in DIST in fresh folders: an empty root, one with BusyBox only,
+# check.sh DIST [CHECK...]: tries the packages in DIST in fresh folders: an empty root, one with BusyBox only,
 # Debian 11 and 12, and the image with kubeadm's flags. Needs root. All that it starts runs in
 # namespaces of its own, which end with it and reach no other host.
 set -euo pipefail
@@ -22,7 +22,7 @@ if [[ -z ${ETCDPP_CHECK_ROOTS:-} ]]; then
   if command -v go >/dev/null; then
     (cd "$here/render" && go build -o "$ETCDPP_CHECK_ROOTS/render" .)
   fi
-  unshare --net --mount --pid --fork --kill-child --mount-proc "${BASH_SOURCE[0]}" "$dist"
+  unshare --net --mount --pid --fork --kill-child --mount-proc "${BASH_SOURCE[0]}" "$dist" "${@:2}"
   exit
 fi
 
@@ -274,6 +274,7 @@ passed=0
 checks=(empty_root hardening unit busybox "names hosts" "names dns" "debian bullseye" "debian bookworm"
   rpm service image linters contents signature chart)
 [[ $arch == arm64 || ! -e $(echo "$dist"/etcdpp-v*-linux-arm64.tar.gz) ]] || checks+=(arm64)
+(($# == 1)) || checks=("${@:2}")
 for check in "${checks[@]}"; do
   echo "== $check"
   # shellcheck disable=SC2086  # a name and its argument
