@@ -122,7 +122,7 @@ check_names() {
 check_unit() {
   mount -t tmpfs tmpfs /usr/local/bin  # seen from here alone
   cp empty/etcd /usr/local/bin/
-  systemd-analyze verify "$here/etcd.service"
+  systemd-analyze verify --man=no "$here/etcd.service"
   systemd-analyze security --offline=yes --threshold=20 "$here/etcd.service" >/dev/null ||
     fail "the sandbox has become wider"
 }
@@ -165,7 +165,7 @@ check_service() {
   try_put_and_get service service.log
   head -c 1000000 /dev/zero | chroot service etcdctl put large >/dev/null
   curl --silent --fail http://127.0.0.1:2379/debug/pprof/heap | zcat -f >heap
-  grep -qa 'etcd::' heap || fail "the server has not found its symbols"
+  grep -qa _ZN4etcd heap || fail "the server has not found its symbols"
   kill "$container"
   wait "$container" || true
 }
