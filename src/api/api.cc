@@ -156,6 +156,10 @@ rpc::HttpHandler Api::http_handler(bool metrics_and_health_only) {
   };
 }
 
+void Api::read_page(const rpc::HttpRequest& request, HttpAnswer done) {
+  parts_->pages.read(request, std::move(done));
+}
+
 rpc::HttpHandler Api::peer_handler(rpc::Loop& loop) {
   parts_->lease_pages.emplace(parts_->context.node, loop);
   return [this](rpc::HttpRequest request, rpc::HttpResponder responder) {

@@ -32,6 +32,10 @@ class Api {
   void register_services(rpc::ServiceTable& table);
   // /version, /health, /livez, /readyz, /metrics, /debug/vars, /v3/. `metrics_and_health_only`: what --listen-metrics-urls serve.
   rpc::HttpHandler http_handler(bool metrics_and_health_only = false);
+  // Answers a request for /metrics or for a page of debug_page.h as http_handler() does, but
+  // without the host whitelist and CORS. Call it on a loop; `done` may run on another one.
+  void read_page(const rpc::HttpRequest& request,
+                 base::UniqueFunction<void(rpc::HttpResponse)> done);
   // What other members ask over the peer port: /members, /version, /leases and the like. Once. `loop`: the one that serves it, which does not run yet.
   rpc::HttpHandler peer_handler(rpc::Loop& loop);
   // Where grpc_server_* and client byte counts are read when /metrics is asked for, and the clients

@@ -80,6 +80,19 @@ void HttpPages::serve(Pages pages, rpc::HttpRequest request, rpc::HttpResponder 
   };
   if (early) return answer(std::move(*early));
   if (health_.serve(request, answer)) return;
+  answer_with_page(pages, request, std::move(answer));
+}
+
+void HttpPages::read(const rpc::HttpRequest& request, HttpAnswer answer) {
+  if (is_private_page(request.path)) {
+    if (auto refused = refuse_private_page(context_, callers_, request))
+      return answer(std::move(*refused));
+  }
+  if (request.path == "/debug/requests") return answer(requests_list_page(recorder_, request));
+  answer_with_page(Pages::kAll, request, std::move(answer));
+}
+
+void HttpPages::answer_with_page(Pages pages, const rpc::HttpRequest& request, HttpAnswer answer) {
   if (pages == Pages::kAll && request.path == "/debug/watches") {
     return watches_.report([answer = std::move(answer)](std::string json) mutable {
       answer(private_json(std::move(json)));

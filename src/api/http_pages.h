@@ -34,8 +34,11 @@ class HttpPages {
 
   // On a loop's thread.
   void serve(Pages pages, rpc::HttpRequest request, rpc::HttpResponder responder);
+  // See Api::read_page().
+  void read(const rpc::HttpRequest& request, HttpAnswer answer);
 
  private:
+  void answer_with_page(Pages pages, const rpc::HttpRequest& request, HttpAnswer answer);
   std::optional<rpc::HttpResponse> answer_early(Pages pages, const rpc::HttpRequest& request) const;
   rpc::HttpResponse page(Pages pages, const rpc::HttpRequest& request);
   rpc::HttpResponse metrics(const rpc::HttpRequest& request);

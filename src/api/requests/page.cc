@@ -51,27 +51,29 @@ std::string list_lines(const RecordList& list, std::size_t limit, Matches matche
 
 void serve_requests_page(Context& context, const Callers& callers, Recorder& recorder,
                          rpc::HttpRequest request, rpc::HttpResponder responder) {
+  if (query_value(request, "list") != "follow")
+    return std::move(responder).respond(requests_list_page(recorder, request));
+  const RecordFilter filter = filter_in(request);
+  auto is_allowed = [&context, &callers, request = std::move(request)] {
+    return !refuse_private_page(context, callers, request);
+  };
+  recorder.followers().add({filter, std::move(is_allowed), json_lines_headers()},
+                           std::move(responder), context.lanes.here().loop());
+}
+
+rpc::HttpResponse requests_list_page(Recorder& recorder, const rpc::HttpRequest& request) {
   const std::string list = query_value(request, "list").value_or("slow");
   const auto limit = base::whole_number<std::size_t>(query_value(request, "limit").value_or("100"));
   const RecordFilter filter = filter_in(request);
-  if (list == "follow") {
-    auto is_allowed = [&context, &callers, request = std::move(request)] {
-      return !refuse_private_page(context, callers, request);
-    };
-    return recorder.followers().add({filter, std::move(is_allowed), json_lines_headers()},
-                                    std::move(responder), context.lanes.here().loop());
-  }
   if (list != "slow" && list != "deleted")
-    return std::move(responder).respond(
-        rpc::plain_error(400, "list is not slow, deleted or follow"));
-  if (!limit) return std::move(responder).respond(rpc::plain_error(400, "limit is not a number"));
+    return rpc::plain_error(400, "list is not slow, deleted or follow");
+  if (!limit) return rpc::plain_error(400, "limit is not a number");
   const bool is_slow = list == "slow";
   std::string lines = list_lines(
       is_slow ? recorder.slow() : recorder.deletions(), *limit, [&](const RequestRecord& record) {
         return is_slow ? filter.matches(record) : filter.matches_deletion(record);
       });
-  std::move(responder).respond(
-      {.headers = json_lines_headers(), .body = base::Rope(std::move(lines))});
+  return {.headers = json_lines_headers(), .body = base::Rope(std::move(lines))};
 }
 
 }  // namespace etcd::api

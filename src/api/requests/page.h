@@ -14,4 +14,7 @@ namespace etcd::api {
 void serve_requests_page(Context& context, const Callers& callers, Recorder& recorder,
                          rpc::HttpRequest request, rpc::HttpResponder responder);
 
+// Returns one of the two lists, for a request that refuse_private_page() has let pass.
+rpc::HttpResponse requests_list_page(Recorder& recorder, const rpc::HttpRequest& request);
+
 }  // namespace etcd::api
