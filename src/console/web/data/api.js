@@ -1,0 +1,89 @@
+// The requests to the host of the page; console.h lists them. The token of a login and the secret
+// of `etcdctl console` last as long as the tab.
+import { fromArray, toArray, toQuery, toText } from '../base/bytes.js';
+import { Message } from '../base/protobuf.js';
+
+/** @import { Bytes } from '../base/bytes.js' */
+
+const TIMEOUT_MS = 60_000;
+
+/** @typedef {'login' | 'denied' | 'compacted' | 'missing' | 'offline' | 'other'} FailureKind */
+
+export class Failure extends Error {
+  /** @param {string} message @param {FailureKind} kind */
+  constructor(message, kind) {
+    super(message);
+    this.kind = kind;
+  }
+}
+
+/** @param {unknown} error @param {FailureKind} kind */
+export const isFailure = (error, kind) => error instanceof Failure && error.kind === kind;
+
+/** @param {unknown} error */
+export const messageOf = (error) => (error instanceof Error ? error.message : String(error));
+
+/** @param {string} text @returns {FailureKind} */
+function kindOf(text) {
+  if (/user name is empty|invalid auth token|revision of auth store is old/.test(text))
+    return 'login';
+  if (text.endsWith('permission denied')) return 'denied';
+  return text.endsWith('has been compacted') ? 'compacted' : 'other';
+}
+
+export const session = {
+  get token() {
+    return sessionStorage.getItem('token') ?? '';
+  },
+  /** @returns {Bytes} */
+  get user() {
+    return sessionStorage.getItem('user') ?? '';
+  },
+  /** @param {Bytes} user @param {string} token */
+  begin(user, token) {
+    sessionStorage.setItem('user', user);
+    sessionStorage.setItem('token', token);
+  },
+  end() {
+    this.begin('', '');
+  },
+  /** @param {string} secret */
+  keepSecret(secret) {
+    sessionStorage.setItem('secret', secret);
+  },
+};
+
+/** @param {string} path @param {RequestInit} [options] */
+async function exchange(path, options) {
+  const headers = new Headers({ 'X-Etcd-Console': sessionStorage.getItem('secret') ?? '1' });
+  if (session.token) headers.set('Authorization', session.token);
+  try {
+    const signal = AbortSignal.timeout(TIMEOUT_MS);
+    const response = await fetch(`api/${path}`, { ...options, headers, signal });
+    return { response, body: new Uint8Array(await response.arrayBuffer()) };
+  } catch {
+    throw new Failure('The program that served this page does not answer.', 'offline');
+  }
+}
+
+/** @param {string} path @param {Record<string, Bytes | number | undefined>} parameters */
+export async function get(path, parameters = {}) {
+  const { response, body } = await exchange(`${path}?${toQuery(parameters)}`);
+  const text = new TextDecoder().decode(body);
+  if (response.ok) return text;
+  throw new Failure(text.trim(), response.status === 404 ? 'missing' : kindOf(text.trim()));
+}
+
+/**
+ * @param {string} method @param {Bytes} request
+ * @param {string} [member] Without it, any member may answer.
+ */
+export async function call(method, request, member) {
+  const { response, body } = await exchange(`call/${method}?${toQuery({ member })}`, {
+    method: 'POST',
+    body: toArray(request),
+  });
+  if (response.headers.get('Grpc-Status') === '0') return new Message(fromArray(body));
+  const text = toText(fromArray(body)).trim();
+  throw new Failure(text, kindOf(text));
+}

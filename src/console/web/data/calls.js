@@ -1,0 +1,88 @@
+// etcd's gRPC methods. The field numbers are those of src/proto.
+import { asBytes, encode } from '../base/protobuf.js';
+import { call } from './api.js';
+
+/** @import { Bytes } from '../base/bytes.js' */
+/** @typedef {Awaited<ReturnType<typeof status>>} Status */
+/** @typedef {Awaited<ReturnType<typeof range>>['kvs'][number]} KeyValue */
+/** @typedef {{ key: Bytes, end: Bytes }} Grant */
+
+const WRITE_ONLY = 1;
+
+export async function memberList() {
+  const response = await call('Cluster/MemberList', '');
+  return {
+    clusterId: response.message(1).id(1),
+    answeredBy: response.message(1).id(2),
+    members: response
+      .messages(2)
+      .map((member) => ({
+        id: member.id(1),
+        name: member.text(2) || member.id(1),
+        clientUrls: member.texts(4),
+        isLearner: member.number(5) !== 0,
+      })),
+  };
+}
+
+/** @param {string} member */
+export async function status(member) {
+  const wantsEtcdppVersion = encode({ 100: true });
+  const response = await call('Maintenance/Status', wantsEtcdppVersion, member);
+  return {
+    revision: response.message(1).number(3),
+    version: response.text(2),
+    dbBytes: response.number(3),
+    leader: response.id(4),
+    committed: response.number(5),
+    term: response.number(6),
+    applied: response.number(7),
+    errors: response.texts(8),
+    dbInUseBytes: response.number(9),
+    etcdppVersion: response.text(100),
+  };
+}
+
+/**
+ * The read is serializable, so that it works without a quorum.
+ * @param {{ key: Bytes, end?: Bytes, limit?: number, revision?: number, keysOnly?: boolean }} request
+ */
+export async function range({ key, end, limit, revision, keysOnly }) {
+  const request = encode({ 1: key || '\0', 2: end, 3: limit, 4: revision, 7: true, 8: keysOnly });
+  const response = await call('KV/Range', request);
+  return {
+    revision: revision || response.message(1).number(3),
+    count: response.number(4),
+    kvs: response
+      .messages(2)
+      .map((kv) => ({
+        key: kv.bytes(1),
+        created: kv.number(2),
+        modified: kv.number(3),
+        version: kv.number(4),
+        value: kv.bytes(5),
+        lease: kv.id(6),
+      })),
+  };
+}
+
+/** Both numbers are seconds; `remaining` is negative for an expired lease. @param {string} lease */
+export async function timeToLive(lease) {
+  const response = await call('Lease/LeaseTimeToLive', encode({ 1: BigInt(`0x${lease}`) }));
+  return { remaining: response.number(3), granted: response.number(4) };
+}
+
+/** Returns a token. @param {Bytes} user @param {Bytes} password */
+export async function authenticate(user, password) {
+  return (await call('Auth/Authenticate', encode({ 1: user, 2: password }))).text(2);
+}
+
+/** Returns the ranges that the user's roles may read. @param {Bytes} user @returns {Promise<Grant[]>} */
+export async function readGrants(user) {
+  const names = (await call('Auth/UserGet', encode({ 1: user }))).all(2).map(asBytes);
+  const roles = await Promise.all(names.map((name) => call('Auth/RoleGet', encode({ 1: name }))));
+  return roles
+    .flatMap((role) => role.messages(2))
+    .filter((permission) => permission.number(1) !== WRITE_ONLY)
+    .map((permission) => ({ key: permission.bytes(2), end: permission.bytes(3) }));
+}

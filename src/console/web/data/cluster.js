@@ -1,0 +1,127 @@
+// What the page knows of the cluster: its members, their status, and 15 minutes of their metrics.
+import { fromText } from '../base/bytes.js';
+import { get, messageOf, session } from './api.js';
+import { memberList, status } from './calls.js';
+import { parseSample } from './metrics.js';
+import { readHost } from './pages.js';
+
+/** @import { Status } from './calls.js' */
+/** @import { Sample } from './metrics.js' */
+/**
+ * A member is observed if the host can ask it: `etcd` can only ask itself.
+ * @typedef {{ id: string, name: string, clientUrls: string[], isLearner: boolean,
+ *   isObserved: boolean, samples: Sample[], status?: Status, error?: string }} Member
+ */
+
+export const POLL_MS = 2000;
+export const HISTORY_MS = 15 * 60_000;
+
+export class Cluster {
+  id = '';
+  /** @type {Member[]} */
+  members = [];
+  /** It says why the last poll failed. @type {unknown} */
+  error = null;
+  /** @type {Awaited<ReturnType<typeof readHost>> | null} */
+  host = null;
+
+  get isServedByMember() {
+    return this.host?.program === 'etcd';
+  }
+  get user() {
+    return this.isServedByMember ? session.user : fromText(this.host?.user ?? '');
+  }
+  get observed() {
+    return this.members.filter((member) => member.isObserved);
+  }
+  get answering() {
+    return this.members.filter((member) => member.status);
+  }
+
+  /** The member with the highest term knows best who leads. */
+  get leader() {
+    const views = this.members.flatMap((member) => (member.status?.leader ? [member.status] : []));
+    const newest = views.sort((a, b) => b.term - a.term).at(0);
+    return this.members.find((member) => member.id === newest?.leader);
+  }
+
+  /** Returns the observed member with this id, or else the best one to ask. @param {string} [id] */
+  choose(id) {
+    const { leader } = this;
+    return (
+      this.observed.find((member) => member.id === id) ??
+      (leader?.status ? leader : (this.answering.at(0) ?? this.observed.at(0)))
+    );
+  }
+
+  /** Returns undefined if the page cannot tell. @param {Member} member */
+  isUp(member) {
+    if (member.clientUrls.length === 0) return false;
+    if (member.isObserved) return member.status !== undefined;
+    const tables = this.observed.at(0)?.samples.at(-1)?.tables;
+    return tables && tables.peers?.get(member.id) === 1;
+  }
+
+  async poll() {
+    try {
+      this.host ??= await readHost();
+      const list = await memberList();
+      const members = list.members.map((listed) => ({
+        ...listed,
+        isObserved: this.isServedByMember
+          ? listed.id === list.answeredBy
+          : listed.clientUrls.length > 0,
+        samples: this.members.find(({ id }) => id === listed.id)?.samples ?? [],
+      }));
+      await Promise.all(members.filter((member) => member.isObserved).map(observe));
+      members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
+      Object.assign(this, { id: list.clusterId, members, error: null });
+    } catch (error) {
+      this.error = error;
+    }
+  }
+}
+
+/** @param {Member} member */
+async function observe(member) {
+  const [answer, sample] = await Promise.allSettled([
+    status(member.id),
+    get('page/metrics', { member: member.id }).then((page) => parseSample(page, Date.now())),
+  ]);
+  if (answer.status === 'fulfilled') member.status = answer.value;
+  else member.error = messageOf(answer.reason);
+  member.samples = member.samples.filter(({ time }) => time > Date.now() - HISTORY_MS);
+  if (sample.status === 'fulfilled') member.samples.push(sample.value);
+}
+
+/**
+ * Reads a page of each member that runs etcd++. It fails only if all of them fail; `gaps` says
+ * which members are left out, and why.
+ * @template T @param {Cluster} cluster @param {(member: string) => Promise<T>} read
+ */
+export async function readFromAll(cluster, read) {
+  /** @type {{ member: Member, page: T }[]} */
+  const pages = [];
+  /** @type {string[]} */
+  const gaps = [];
+  /** @type {unknown[]} */
+  const errors = [];
+  const members = cluster.observed;
+  const outcomes = await Promise.allSettled(members.map((member) => read(member.id)));
+  outcomes.forEach((outcome, at) => {
+    const member = members[at];
+    if (outcome.status === 'fulfilled') {
+      pages.push({ member, page: outcome.value });
+      return;
+    }
+    errors.push(outcome.reason);
+    const isGo = member.status && !member.status.etcdppVersion;
+    gaps.push(
+      isGo
+        ? `${member.name} runs Go's etcd, which does not record this.`
+        : `${member.name} is missing here: ${messageOf(outcome.reason)}`,
+    );
+  });
+  if (pages.length === 0) throw errors[0];
+  return { pages, gaps };
+}

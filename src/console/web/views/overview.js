@@ -1,0 +1,203 @@
+// Answers: is the cluster well, and if not, which member is not?
+import { h } from '../base/dom.js';
+import * as format from '../base/format.js';
+import { QUOTA_WARNING_SHARE, verdictOn } from '../data/health.js';
+import { quantile, rate } from '../data/metrics.js';
+import { doctorCard } from './doctor.js';
+import { link } from './route.js';
+import { badge, card, heading, manual, meter, table, tile } from './widgets.js';
+
+/** @import { Cluster, Member } from '../data/cluster.js' */
+
+const UNKNOWN = '–';
+const SAMPLES_OF_A_MINUTE = 30;
+
+/** @param {number | undefined} value @param {(value: number) => string} text */
+const orUnknown = (value, text) =>
+  value === undefined || Number.isNaN(value) ? UNKNOWN : text(value);
+
+/** @param {Member | undefined} member */
+const totalsOf = (member) => (member?.status && member.samples.at(-1)?.totals) ?? {};
+
+/** @param {Member} member */
+function requestRate({ samples }) {
+  if (samples.length < 2) return NaN;
+  return rate(
+    samples[samples.length - 2],
+    samples[samples.length - 1],
+    ({ totals }) => totals.requests,
+  );
+}
+
+/** @param {Member} member */
+function slowestSyncs({ samples, status }) {
+  const recent = samples.slice(-SAMPLES_OF_A_MINUTE);
+  return status && recent.length > 0
+    ? quantile(recent[0], recent[recent.length - 1], 'syncSeconds', 0.99)
+    : NaN;
+}
+
+/** @param {Cluster} cluster */
+function verdictBanner(cluster) {
+  const verdict = verdictOn(cluster);
+  return h(
+    `section.verdict.${verdict.tone}`,
+    { role: 'status' },
+    h('h2', {}, verdict.title),
+    h('p', {}, verdict.text),
+    verdict.manual && manual(`docs/troubleshooting.md#${verdict.manual}`),
+  );
+}
+
+/** The quota applies to each member, so the largest database counts. @param {Member[]} members */
+function databaseTile(members) {
+  const [{ dbBytes, quotaBytes = 0 } = {}] = members
+    .map(totalsOf)
+    .sort((a, b) => (b.dbBytes ?? 0) - (a.dbBytes ?? 0));
+  const share = (dbBytes ?? 0) / quotaBytes;
+  return tile(
+    'Database',
+    orUnknown(dbBytes, format.bytes),
+    quotaBytes > 0 && [
+      `${format.percent(share)} of ${format.bytes(quotaBytes)}`,
+      meter(share, share >= QUOTA_WARNING_SHARE ? 'problem' : 'accent'),
+    ],
+  );
+}
+
+/** @param {Member[]} members */
+function archiveTile(members) {
+  const archiving = members.map(totalsOf).filter((totals) => totals.writesArchive !== undefined);
+  if (archiving.length === 0) return tile('Archive', 'Off', '--archive-to turns it on');
+  const behind = archiving.find((totals) => totals.writesArchive)?.archiveBehindSeconds;
+  return tile(
+    'Archive',
+    orUnknown(behind, format.duration),
+    behind === undefined ? 'its writer is not in sight' : 'behind the newest write',
+  );
+}
+
+/** @param {Cluster} cluster */
+function tiles(cluster) {
+  const { members, answering } = cluster;
+  const chosen = cluster.choose();
+  const { keys, compactRevision = 0 } = totalsOf(chosen);
+  const sum = (/** @type {(member: Member) => number | undefined} */ of) =>
+    answering.reduce(
+      (total, member) => total + (of(member) ?? NaN),
+      answering.length > 0 ? 0 : NaN,
+    );
+  const scope = cluster.isServedByMember ? 'on this member' : 'on all members';
+  return h(
+    'dl.tiles',
+    {},
+    tile(
+      'Members up',
+      `${members.filter((member) => cluster.isUp(member)).length} of ${members.length}`,
+      chosen?.status && `term ${format.number(chosen.status.term)}`,
+    ),
+    databaseTile(answering),
+    tile(
+      'Keys',
+      orUnknown(keys, format.number),
+      chosen?.status && [
+        `revision ${format.number(chosen.status.revision)}`,
+        h('br'),
+        compactRevision > 0 ? `compacted at ${format.number(compactRevision)}` : 'never compacted',
+      ],
+    ),
+    tile(
+      'Requests',
+      orUnknown(sum(requestRate), (value) => `${format.number(value)}/s`),
+      scope,
+    ),
+    tile(
+      'Watches',
+      orUnknown(
+        sum((member) => totalsOf(member).watches),
+        format.number,
+      ),
+      scope,
+    ),
+    archiveTile(answering),
+  );
+}
+
+/** @param {Cluster} cluster @param {Member} member */
+function nameCell(cluster, member) {
+  const [url = ''] = member.clientUrls;
+  const hasConsole = !member.isObserved && /^https?:\/\/[^/]+$/.test(url);
+  const href = member.isObserved ? link('charts', { member: member.id }) : `${url}/console/`;
+  return [
+    h(member.isObserved || hasConsole ? 'a.name' : 'span.name', { href }, member.name),
+    ' ',
+    member === cluster.leader && badge('Leader', 'accent'),
+    member.isLearner && badge('Learner'),
+    h('div.muted.small', {}, member.error ?? url),
+  ];
+}
+
+/** @param {Cluster} cluster @param {Member} member */
+function stateBadge(cluster, member) {
+  if (member.clientUrls.length === 0) return badge('Never started', 'warning');
+  if (member.status?.leader === '') return badge('No leader', 'problem');
+  const isUp = cluster.isUp(member);
+  if (isUp === undefined) return badge('Unknown');
+  return isUp ? badge('Up', 'good') : badge('Unreachable', 'problem');
+}
+
+/** @param {Member} member */
+function versionOf({ status }) {
+  if (!status) return UNKNOWN;
+  return status.etcdppVersion ? `etcd++ ${status.etcdppVersion}` : `etcd ${status.version}`;
+}
+
+/** @param {Cluster} cluster */
+function membersCard(cluster) {
+  const committed = Math.max(...cluster.answering.map((member) => member.status?.committed ?? 0));
+  const note =
+    cluster.isServedByMember &&
+    cluster.members.length > 1 &&
+    'A member shows only its own figures; etcdctl console shows those of all.';
+  return card(
+    { title: 'Members', note },
+    table('Members', cluster.members, [
+      ['Member', (member) => nameCell(cluster, member), 'wide'],
+      ['State', (member) => stateBadge(cluster, member)],
+      ['ID', ({ id }) => h('code', {}, id), 'extra'],
+      ['Version', versionOf, 'extra'],
+      [
+        'Entries behind',
+        ({ status }) => orUnknown(status && Math.max(0, committed - status.applied), format.number),
+        'number.extra',
+      ],
+      ['Database', ({ status }) => orUnknown(status?.dbBytes, format.bytes), 'number'],
+      [
+        'WAL sync, p99',
+        (member) => orUnknown(slowestSyncs(member), format.duration),
+        'number.extra',
+      ],
+      [
+        'Uptime',
+        (member) =>
+          orUnknown(totalsOf(member).startedAt, (at) =>
+            format.duration(Math.max(0, Math.round(Date.now() / 1000 - at))),
+          ),
+        'number.extra',
+      ],
+    ]),
+  );
+}
+
+/** @type {import('./visit.js').View} */
+export function overviewView(visit) {
+  const { cluster } = visit;
+  const doctor = doctorCard(visit);
+  visit.redrawOnPoll();
+  return () => [
+    heading('Overview', ['Cluster ', h('code', {}, cluster.id)]),
+    verdictBanner(cluster),
+    // Without an answer, the last figures would look like present ones.
+    !cluster.error && [tiles(cluster), membersCard(cluster), doctor()],
+  ];
+}

@@ -1,0 +1,91 @@
+// The columns for records of requests, in the lists of slow requests and of deletions.
+import { NO_END, prefixEnd, shown, unescaped } from '../base/bytes.js';
+import { h } from '../base/dom.js';
+import * as format from '../base/format.js';
+import { keyLink, prefixLink } from './widgets.js';
+
+/** @import { RequestRecord } from '../data/pages.js' */
+/** @import { Column } from './widgets.js' */
+
+/** @type {[name: string, field: 'turn_us' | 'raft_us' | 'queue_us' | 'work_us'][]} */
+const PHASES = [
+  ['Turn', 'turn_us'],
+  ['Raft', 'raft_us'],
+  ['Queue', 'queue_us'],
+  ['Work', 'work_us'],
+];
+
+/** @param {number} microseconds */
+const took = (microseconds) => format.duration(microseconds / 1e6);
+
+/** Both arguments have Go's escapes. @param {string} keyText @param {string} endText */
+export function rangeLink(keyText = '', endText = '') {
+  const [key, end] = [unescaped(keyText), unescaped(endText)];
+  if (!end) return keyLink(key);
+  if (end === NO_END && key === '\0') return prefixLink('');
+  if (end === prefixEnd(key)) return [prefixLink(key), '*'];
+  return [keyLink(key), end === NO_END ? ' to the end' : [' to ', h('span.key', {}, shown(end))]];
+}
+
+/** @param {RequestRecord} record */
+function subjectOf({ operations = [], deleted_keys: deleted = [], lease, subject }) {
+  if (deleted.length === 1) return rangeLink(deleted[0]);
+  if (operations.length === 0) return h('span.key', {}, subject ?? (lease && `lease ${lease}`));
+  const more = operations.length > 1 && ` and ${operations.length - 1} more`;
+  return [rangeLink(operations[0].key, operations[0].range_end), more];
+}
+
+/** @param {RequestRecord} record */
+export const clientOf = ({ client, host }) =>
+  [client, host].filter(Boolean).join('@') || 'the cluster';
+
+/** @param {RequestRecord} record */
+function phaseBar(record) {
+  const label = PHASES.map(([name, field]) => `${name} ${took(record[field])}`).join(', ');
+  return h(
+    'span.phases',
+    { role: 'img', title: label, 'aria-label': label },
+    PHASES.map(([, field], at) =>
+      h('span', { style: { flex: String(record[field]), background: `var(--series-${at})` } }),
+    ),
+  );
+}
+
+export const phaseLegend = () =>
+  h(
+    'ul.legend',
+    {},
+    PHASES.map(([name], at) =>
+      h('li', {}, h('span.swatch', { style: { background: `var(--series-${at})` } }), name),
+    ),
+  );
+
+/** @type {Column<RequestRecord>[]} */
+const COMMON_COLUMNS = [
+  ['Time', ({ time }) => format.moment(time)],
+  [
+    'Request',
+    (record) => [record.method, ' ', subjectOf(record), h('div.muted.small', {}, record.error)],
+    'wide',
+  ],
+];
+
+/** @type {Column<RequestRecord>[]} */
+export const SLOW_COLUMNS = [
+  ...COMMON_COLUMNS,
+  ['Client', clientOf, 'extra'],
+  ['Took', (record) => took(record.took_us), 'number'],
+  ['Phases', phaseBar, 'extra'],
+];
+
+/** @type {Column<RequestRecord>[]} */
+export const DELETION_COLUMNS = [
+  ...COMMON_COLUMNS,
+  ['Client', clientOf],
+  ['Keys', ({ deleted = 0 }) => format.number(deleted), 'number.extra'],
+  ['Revision', ({ revision }) => (revision ? format.number(revision) : '–'), 'number.extra'],
+];
+
+/** @template {RequestRecord} R @param {R[]} records */
+export const newestFirst = (records) =>
+  records.sort((a, b) => Date.parse(b.time) - Date.parse(a.time));

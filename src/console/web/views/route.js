@@ -1,0 +1,21 @@
+// The URL of a view is #/VIEW?NAME=VALUE, with byte strings as values.
+import { fromQuery, toQuery } from '../base/bytes.js';
+
+/** @typedef {Record<string, string | number | undefined>} Parameters */
+
+export function currentRoute() {
+  const [, view, query] = location.hash.match(/^#\/([^?]*)\??(.*)$/) ?? [];
+  return { view: view || 'overview', params: fromQuery(query ?? '') };
+}
+
+/** @param {string} view @param {Parameters} parameters */
+export function link(view, parameters = {}) {
+  const query = toQuery(parameters);
+  return `#/${view}${query && '?'}${query}`;
+}
+
+/** Changes the URL without opening the view again. @param {Parameters} changes */
+export function amendRoute(changes) {
+  const { view, params } = currentRoute();
+  history.replaceState(null, '', link(view, { ...params, ...changes }));
+}

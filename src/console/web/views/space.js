@@ -1,0 +1,155 @@
+// Answers: which keys fill the database, and how much of that is history?
+import { fromText, shown } from '../base/bytes.js';
+import { h } from '../base/dom.js';
+import * as format from '../base/format.js';
+import { readSpace } from '../data/pages.js';
+import { link } from './route.js';
+import {
+  breadcrumbs,
+  card,
+  heading,
+  memberChoice,
+  meter,
+  notice,
+  table,
+  tile,
+  whenLoaded,
+} from './widgets.js';
+
+/** @import { Space } from '../data/pages.js' */
+/** @typedef {Space & { name: string, href?: string, keysHref: string }} Part */
+
+const REFRESH_MS = 10_000;
+const MAX_ROWS = 200;
+const COLOURS = 6;
+
+/** @param {Space[]} parts @param {keyof Space} field */
+const sumOf = (parts, field) => parts.reduce((sum, part) => sum + part[field], 0);
+
+/** @param {Space} space */
+const historyOf = (space) => space.bytes - space.current_bytes;
+
+/** @param {string | undefined} member @param {string} prefix @returns {Promise<Part[]>} */
+async function readParts(member, prefix) {
+  const { groups, others } = await readSpace(member ?? '', prefix);
+  /** @type {Part[]} */
+  const parts = groups.map((group) => {
+    // The page replaces invalid UTF-8, so such a prefix cannot be opened.
+    const isExact = !group.prefix.includes('\ufffd');
+    const path = fromText(group.prefix);
+    return {
+      ...group,
+      name: shown(path.startsWith(prefix) ? path.slice(prefix.length) : path),
+      href: isExact && path !== prefix ? link('space', { member, prefix: path }) : undefined,
+      keysHref: link('keys', { prefix: isExact ? path : prefix }),
+    };
+  });
+  if (others.bytes > 0)
+    parts.push({ ...others, name: 'other keys', keysHref: link('keys', { prefix }) });
+  return parts.sort((a, b) => b.bytes - a.bytes);
+}
+
+/** The table has the same links, so the keyboard skips the treemap. @param {Part[]} parts */
+function treemap(parts) {
+  const aspect = innerWidth < 700 ? 1 : 3;
+  const root = d3.hierarchy({ children: parts }).sum((node) => node.bytes ?? 0);
+  const boxes = d3
+    .treemap()
+    .size([aspect, 1])(root)
+    .children.map(({ data: part, x0, x1, y0, y1 }, at) => {
+      const style = {
+        left: `${(100 * x0) / aspect}%`,
+        width: `${(100 * (x1 - x0)) / aspect}%`,
+        top: `${100 * y0}%`,
+        height: `${100 * (y1 - y0)}%`,
+        '--hue': `var(--series-${at % COLOURS})`,
+        '--newest': `${(100 * part.current_bytes) / part.bytes}%`,
+      };
+      const title = `${part.name}: ${format.bytes(part.bytes)}, of which history ${format.bytes(historyOf(part))}`;
+      return h(
+        'a',
+        { href: part.href ?? part.keysHref, title, style, tabindex: -1 },
+        h('span', {}, h('strong', {}, part.name), format.bytes(part.bytes)),
+      );
+    });
+  return h(
+    'div.treemap',
+    { 'aria-hidden': true, style: { 'aspect-ratio': String(aspect) } },
+    boxes,
+  );
+}
+
+/** @param {Part[]} parts */
+function summary(parts) {
+  const [bytes, newest] = [sumOf(parts, 'bytes'), sumOf(parts, 'current_bytes')];
+  return h(
+    'dl.tiles',
+    {},
+    tile('Size', format.bytes(bytes), 'all revisions'),
+    tile('Newest values', format.bytes(newest), format.count(sumOf(parts, 'keys'), 'key')),
+    tile(
+      'History',
+      format.bytes(bytes - newest),
+      `${format.percent(1 - newest / bytes)}; compaction frees it`,
+    ),
+    tile('Largest', format.percent(parts[0].bytes / bytes), parts[0].name),
+  );
+}
+
+/** @param {Part[]} parts */
+function partsTable(parts) {
+  const total = sumOf(parts, 'bytes');
+  return table('Prefixes', parts.slice(0, MAX_ROWS), [
+    ['Prefix', ({ name, href }) => (href ? h('a.key', { href }, name) : name), 'wide'],
+    ['Size', ({ bytes }) => format.bytes(bytes), 'number'],
+    ['Share', ({ bytes }) => [format.percent(bytes / total), meter(bytes / total)], 'number.extra'],
+    ['Newest', (part) => format.bytes(part.current_bytes), 'number.extra'],
+    ['History', (part) => format.bytes(historyOf(part)), 'number.extra'],
+    ['Revisions', ({ revisions }) => format.number(revisions), 'number.extra'],
+    ['Keys', ({ keys, keysHref }) => h('a', { href: keysHref }, format.number(keys)), 'number'],
+  ]);
+}
+
+/** @type {import('./visit.js').View} */
+export function spaceView(visit) {
+  const {
+    cluster,
+    params: { prefix = '' },
+  } = visit;
+  // All members have the same keys, but only etcd++ has the page.
+  const capable = cluster.answering.find(({ status }) => status?.etcdppVersion);
+  const member = cluster.choose(visit.params.member ?? capable?.id)?.id;
+  const loading = visit.load(() => readParts(member, prefix), { everyMs: REFRESH_MS });
+  /** @param {Part[]} parts */
+  const draw = (parts) =>
+    parts.length === 0
+      ? notice('No keys here', 'Space appears here as soon as a client writes a key.')
+      : treemap(parts);
+  return () => {
+    const parts = loading.value ?? [];
+    return [
+      heading(
+        'Space',
+        'What the keys below each prefix take',
+        memberChoice(cluster, member, (other) => link('space', { member: other, prefix })),
+      ),
+      breadcrumbs(prefix, (folder) => link('space', { member, prefix: folder })),
+      parts.length > 0 && summary(parts),
+      card(
+        {
+          title: 'Map',
+          note: parts.length > 0 && 'The faint part of a box is history. Click a box to open it.',
+        },
+        whenLoaded(loading, draw),
+      ),
+      parts.length > 0 &&
+        card(
+          {
+            title: 'Prefixes',
+            note: parts.length > MAX_ROWS && `The largest ${MAX_ROWS} of ${parts.length}`,
+          },
+          partsTable(parts),
+        ),
+    ];
+  };
+}

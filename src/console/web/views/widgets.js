@@ -1,0 +1,173 @@
+// The parts that several views have.
+import { shown } from '../base/bytes.js';
+import { h } from '../base/dom.js';
+import { Failure, messageOf } from '../data/api.js';
+import { link } from './route.js';
+
+/** @import { Content } from '../base/dom.js' */
+/** @import { Cluster } from '../data/cluster.js' */
+/** @import { Loading } from './visit.js' */
+
+/** @type {Record<import('../data/api.js').FailureKind, string>} */
+const ADVICE = {
+  login: 'Log in again, or start etcdctl console with --user.',
+  denied: 'This needs a user with more rights, such as the role root.',
+  compacted: 'The history no longer reaches back so far. Open the newest revision instead.',
+  missing: "Only etcd++ records this. Go's etcd has the overview, the charts and the keys.",
+  offline: 'Start it again, and reload the page.',
+  other: 'Reload the page to try again. If the cluster is in trouble, etcdctl doctor says why.',
+};
+
+/** Says that there is nothing to show, and what to do. @param {string} title @param {Content} advice */
+export const notice = (title, advice) =>
+  h('div.notice', {}, h('strong', {}, title), h('p', {}, advice));
+
+/** @param {unknown} error */
+export function failure(error) {
+  const kind = error instanceof Failure ? error.kind : 'other';
+  if (kind === 'missing') return notice('Not recorded', ADVICE.missing);
+  return h(
+    'div.notice.failure',
+    { role: 'alert' },
+    h('strong', {}, messageOf(error)),
+    h('p', {}, ADVICE[kind]),
+  );
+}
+
+/** @template T @param {Loading<T>} loading @param {(value: T) => Content} draw */
+export function whenLoaded({ value, error }, draw) {
+  if (value !== undefined) return draw(value);
+  return error ? failure(error) : h('p.notice.loading', { role: 'status' }, 'Loading…');
+}
+
+/** @param {string} title @param {Content} subtitle @param {Content} [controls] */
+export function heading(title, subtitle, controls) {
+  return h(
+    'div.heading',
+    {},
+    h('div', {}, h('h1', {}, title), h('p.muted', {}, subtitle)),
+    controls,
+  );
+}
+
+/** @param {{ title: string, note?: Content, controls?: Content }} head @param {...Content} body */
+export function card({ title, note, controls }, ...body) {
+  return h(
+    'section.card',
+    { 'aria-label': title },
+    h('div.card-head', {}, h('h2', {}, title), h('span.muted', {}, note), controls),
+    body,
+  );
+}
+
+/** @param {string} label @param {Content} value @param {...Content} details */
+export const tile = (label, value, ...details) =>
+  h('div.tile', {}, h('dt', {}, label), h('dd.figure', {}, value), h('dd.muted', {}, details));
+
+/** @param {string} text @param {string} [tone] */
+export const badge = (text, tone = 'plain') => h(`span.badge.${tone}`, {}, text);
+
+/** @param {number} share @param {string} [tone] */
+export const meter = (share, tone = 'accent') =>
+  h(
+    `span.meter.${tone}`,
+    {},
+    h('span', { style: { width: `${Math.min(100, 100 * share) || 0}%` } }),
+  );
+
+/** @param {string} text @param {() => void} onclick */
+export const button = (text, onclick) => h('button', { type: 'button', onclick }, text);
+
+/**
+ * A narrow window does not show the columns of the kind "extra".
+ * @template Row
+ * @typedef {[title: string, cell: (row: Row) => Content, kinds?: string]} Column
+ */
+/** @template Row @param {string} label @param {Row[]} rows @param {Column<Row>[]} columns */
+export function table(label, rows, columns) {
+  return h(
+    'div.scroller',
+    { tabindex: 0, role: 'group', 'aria-label': label },
+    h(
+      'table',
+      {},
+      h(
+        'thead',
+        {},
+        h(
+          'tr',
+          {},
+          columns.map(([title, , kinds = '']) => h(`th.${kinds}`, {}, title)),
+        ),
+      ),
+      h(
+        'tbody',
+        {},
+        rows.map((row) =>
+          h(
+            'tr',
+            {},
+            columns.map(([, cell, kinds = '']) => h(`td.${kinds}`, {}, cell(row))),
+          ),
+        ),
+      ),
+    ),
+  );
+}
+
+/** @param {string | null} line */
+export function command(line) {
+  if (line === null) return null;
+  /** @param {Event} event */
+  const copy = async ({ target }) => {
+    if (!(target instanceof HTMLElement) || !target.previousSibling) return;
+    getSelection()?.selectAllChildren(target.previousSibling);
+    // A browser offers the clipboard only with TLS or on localhost.
+    await navigator.clipboard?.writeText(line).catch(() => {});
+  };
+  return h(
+    'div.command',
+    {},
+    h('code', {}, line),
+    h('button', { type: 'button', onclick: copy }, navigator.clipboard ? 'Copy' : 'Select'),
+  );
+}
+
+/** @param {string} page */
+export const manual = (page) => h('p.muted', {}, 'See ', h('code', {}, page), ' in the manual.');
+
+/** Links to each folder of a path. @param {string} path @param {(prefix: string) => string} linkTo */
+export function breadcrumbs(path, linkTo) {
+  const parts = [...path.matchAll(/[^/]*\/|[^/]+$/g)];
+  return h(
+    'nav.crumbs',
+    { 'aria-label': 'Path' },
+    h('a.root', { href: linkTo('') }, 'All keys'),
+    parts.map(({ 0: part, index }) =>
+      index + part.length === path.length
+        ? h('strong', {}, shown(part))
+        : h('a', { href: linkTo(path.slice(0, index + part.length)) }, shown(part)),
+    ),
+  );
+}
+
+/** @param {string} key */
+export const keyLink = (key) => h('a.key', { href: link('key', { key }) }, shown(key));
+
+/** @param {string} prefix */
+export const prefixLink = (prefix) =>
+  h('a.key', { href: link('keys', { prefix }) }, shown(prefix) || 'all keys');
+
+/** @param {Cluster} cluster @param {string | undefined} chosen @param {(id: string) => string} linkTo */
+export function memberChoice({ observed }, chosen, linkTo) {
+  return (
+    observed.length > 1 &&
+    h(
+      'nav.choice',
+      { 'aria-label': 'Member' },
+      observed.map(({ id, name }) =>
+        h('a', { href: linkTo(id), 'aria-current': id === chosen }, name),
+      ),
+    )
+  );
+}
