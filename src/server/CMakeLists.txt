@@ -18,7 +18,7 @@ set(settings config.cc config_file.cc config_text.cc config_value.cc default_hos
     journal_log.cc load_config.cc log_compressor.cc logging.cc rotating_log.cc secrets.cc
     static_pod.cc validate.cc)
 etcd_module(server JOIN_APART ${settings}
-            DEPS base wal lease cluster apply node peer tls rpc dns cli client proxy api archive restore s3 trace LIBRARIES yaml-cpp TEST_DEPS etcd_base_testing etcd_api_testing etcd_rpc_testing etcd_tls_testing)
+            DEPS base wal lease cluster apply node peer tls rpc dns cli client proxy api archive restore s3 trace console LIBRARIES yaml-cpp TEST_DEPS etcd_base_testing etcd_api_testing etcd_rpc_testing etcd_tls_testing)
 
 etcd_program(etcd main.cc LIBRARIES etcd_server)
 if(NOT ETCD_SANITIZE)

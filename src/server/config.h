@@ -179,6 +179,7 @@ struct ExtensionConfig {
   std::string space_alarm{kAutomatic};  // or "manual"
   bool progress_on_read = true;
   std::uint64_t background_io_limit = 0;  // It counts bytes a second; 0 means no limit.
+  std::string console = "local";          // It may also be "on" or "off".
   std::string request_log;                // If it is empty, no request log is written.
   std::string request_log_level = "writes";  // or "deletes", "all"
 };

@@ -339,6 +339,9 @@ std::vector<Flag> extension_flags(Config& config) {
        "Bytes a second that defragmentation, index files and freeing space may use of the disk, at "
        "least 1048576; 0 for no limit. They also back off by themselves when the WAL's syncs get "
        "slower. See [Background work](operations.md#background-work)."},
+      {kSection, "console", choice(e.console, {"local", "on", "off"}),
+       "Who gets the [console](console.md) at `/console/`: `local` (browsers on this machine), "
+       "`on` (all) or `off`."},
       {kSection, "index-file", choice(e.index_file, {kAutomatic, "always", "never"}),
        "Which dbs have an index file, which a start reads instead of the whole db: `auto` (those "
        "of 64 MiB or more), `always` or `never`."},

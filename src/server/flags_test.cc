@@ -28,7 +28,7 @@ TEST(Flags, AddThoseOfTheArchiveAndTheExtensionsToEtcds) {
                ? 1
                : 0;
   }
-  EXPECT_EQ(own, 19u);
+  EXPECT_EQ(own, 20u);
   EXPECT_EQ(names.size() - own, 128u);
   EXPECT_EQ(dropped, 15u);
 }

@@ -29,6 +29,7 @@
 #include "server/init_notice.h"
 #include "server/initial_members.h"
 #include "server/joining.h"
+#include "server/member_console.h"
 #include "server/peer_side.h"
 #include "server/pprof/pages.h"
 #include "server/repair/pages.h"
@@ -176,6 +177,7 @@ class Server {
   std::unique_ptr<ArchiveSide> archive_;  // null: there is none
   std::unique_ptr<node::LocalNode> node_;
   std::unique_ptr<api::Api> api_;
+  std::optional<MemberConsole> console_;
   rpc::ServiceTable services_;
   rpc::ServiceTable no_services_;
   std::unique_ptr<rpc::Server> clients_;
@@ -317,7 +319,11 @@ Status Server::open_api() {
 
 // Binds the ports; serve_clients() follows once the member has published itself.
 Status Server::listen_for_clients() {
-  clients_ = std::make_unique<rpc::Server>(client_options(), services_, api_->http_handler(), loops(), logger_, handshake_loops());
+  rpc::HttpHandler pages = api_->http_handler();
+  if (config_.extensions.console != "off")
+    pages = console_.emplace(config_, *api_).before(std::move(pages));
+  clients_ = std::make_unique<rpc::Server>(client_options(), services_, std::move(pages), loops(),
+                                           logger_, handshake_loops());
   api_->observe(*clients_);
   const Urls& http_urls = config_.member.listen_client_http_urls;
   TRY(bind(config_.member.listen_client_urls,
@@ -437,6 +443,9 @@ void Server::serve_clients() {
     logger_.info("ready to serve client requests");
     if (port.place.is_plain) logger_.info("serving client traffic insecurely; this is strongly discouraged!", fields);
     if (port.place.is_secure) logger_.info("serving client traffic securely", fields);
+    const bool has_http = port.serves != rpc::Serves::kGrpcOnly;
+    if (console_ && has_http && port.place.is_plain && port.address.starts_with("127."))
+      logger_.info("serving the console", {{"url", "http://" + port.address + "/console/"}});
   }
   notify_init_daemon(logger_);
   release_startup_pages();
