@@ -25,6 +25,7 @@ cli::Command import_command(Session& session);
 
 cli::Command alarm_command(Session& session);
 cli::Command clients_command(Session& session);
+cli::Command console_command(Session& session);
 cli::Command defrag_command(Session& session);
 cli::Command doctor_command(Session& session);
 cli::Command downgrade_command(Session& session);
