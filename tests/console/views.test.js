@@ -1,0 +1,101 @@
+// The overview, the charts, the treemap and the activity show what the cluster does.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { card, rowsOf, see, show } from './support/browser.js';
+import { browserTest } from './support/suite.js';
+
+browserTest('draws areas in proportion to `etcdctl space`', async ({ rig, visit }) => {
+  const member = await rig.member();
+  const client = rig.connect(member);
+  for (let at = 1; at <= 20; at++)
+    await client.put(`/data/${at % 7}/${at % 2}/key`, 'x'.repeat(500 * at));
+  const page = await visit(member);
+  const assertAreas = async (prefix) => {
+    const { groups } = JSON.parse(await member.ctl('space', prefix, '-wjson'));
+    const total = groups.reduce((sum, { bytes }) => sum + bytes, 0);
+    const shares = await page.locator('.treemap a').evaluateAll((boxes) => {
+      const area = (box) => box.getBoundingClientRect().width * box.getBoundingClientRect().height;
+      return boxes.map((box) => [box.hash, area(box) / area(box.parentElement)]);
+    });
+    assert.equal(shares.length, groups.length);
+    for (const group of groups) {
+      const [, share] = shares.find(([hash]) => hash.endsWith(group.prefix));
+      assert.ok(Math.abs(share - group.bytes / total) < 0.001, group.prefix);
+    }
+  };
+  await show(page, 'space');
+  await assertAreas('');
+  await page.locator('.treemap').getByText('/data/6/').click();
+  await page.locator('.treemap').getByText('0/', { exact: true }).waitFor();
+  await assertAreas('/data/6/');
+});
+
+browserTest('puts a flooding client first, and charts its calls', async ({ rig, visit }) => {
+  const member = await rig.member();
+  await rig.connect(member, '127.0.0.2').put('/quiet/a/b', '');
+  const page = await visit(member);
+  rig.defer(rig.connect(member, '127.0.0.3').flood(16, (client) => client.put('/loud/a/b', '')));
+  await show(page, 'activity');
+  await card(page, 'Clients').locator('tbody tr').first().getByText('127.0.0.3').waitFor();
+  await card(page, 'Hot keys').locator('tbody tr').first().getByText('/loud/a/b').waitFor();
+  await card(page, 'Clients').getByRole('group').focus();
+  const before = await card(page, 'Clients').textContent();
+  await page.waitForFunction(
+    (text) => document.activeElement.closest('.card')?.textContent !== text,
+    before,
+  );
+  assert.equal(await page.evaluate(() => document.activeElement.ariaLabel), 'Clients');
+
+  await show(page, 'charts');
+  await card(page, 'Requests by method')
+    .getByText(/^Put[1-9][\d,.]*\/s$/)
+    .waitFor();
+  await card(page, 'WAL sync latency')
+    .getByText(/^p99[\d.]+ m?s$/)
+    .waitFor();
+});
+
+browserTest('follows a cluster as it loses its members', async ({ rig, visit }) => {
+  const members = await rig.cluster([{}, {}, {}]);
+  await members[0].ctl('put', 'a', 'still there');
+  const page = await visit(members[0]);
+  await see(page, 'All 3 members are up');
+  assert.equal(
+    await page.getByRole('link', { name: 'etcd-2' }).getAttribute('href'),
+    members[1].console,
+  );
+  await members[2].stop();
+  await see(page, 'etcd-3 cannot be reached');
+  await members[1].stop();
+  await see(page, 'Start etcd-2 and etcd-3');
+  assert.deepEqual(
+    (await rowsOf(page, 'Members')).map(([, state]) => state),
+    ['No leader', 'Unreachable', 'Unreachable'],
+  );
+  await show(page, 'key?key=a');
+  await see(page, 'still there');
+});
+
+browserTest('reports a full database', async ({ rig, visit }) => {
+  const member = await rig.member('--quota-backend-bytes=1000000', '--space-alarm=manual');
+  await assert.rejects(rig.connect(member).put('a', 'x'.repeat(1_200_000)), /space/);
+  await see(await visit(member), 'The alarm NOSPACE is raised');
+});
+
+browserTest('costs an idle member less than 0.2 MiB', async ({ t, rig }) => {
+  const privateKib = async (flag) => {
+    const readings = [];
+    for (let attempt = 0; attempt < 5; attempt++) {
+      const member = await rig.member(flag);
+      await member.ctl('get', 'a');
+      readings.push(
+        Number(fs.readFileSync(`/proc/${member.pid}/status`, 'utf8').match(/RssAnon:\s+(\d+)/)[1]),
+      );
+      await member.stop();
+    }
+    return Math.min(...readings);
+  };
+  const [off, on] = [await privateKib('--console=off'), await privateKib('--console=local')];
+  t.diagnostic(`private memory: ${off} KiB without the console, ${on} KiB with it`);
+  assert.ok(on - off < 205);
+});
