@@ -12,6 +12,7 @@ export default [
       eqeqeq: 'error',
       'no-shadow': 'error',
       'prefer-const': 'error',
+      'max-len': ['error', 100],
       'no-control-regex': 'off',
     },
   },

@@ -131,12 +131,23 @@ browserTest('logs in again when its token has become stale', async ({ rig, visit
 
 browserTest("shows the doctor's finding when the quorum is lost", async ({ rig, visit }) => {
   const members = await rig.cluster([{}, {}, {}]);
-  const page = await visit(await rig.etcdctlConsole(members));
+  const page = await visit(await rig.etcdctlConsole([members[0], members[2]]));
   await see(page, 'checks passed');
   await Promise.all([members[0].stop(), members[1].stop()]);
   await see(page, 'No quorum');
   await card(page, 'Doctor').getByText('Problem', { exact: true }).first().waitFor();
   await card(page, 'Members').getByText('connection refused').first().waitFor();
+});
+
+browserTest('outlives its endpoint', async ({ rig, visit }) => {
+  const members = await rig.cluster([{}, {}, {}]);
+  const page = await visit(await rig.etcdctlConsole([members[0]]));
+  await see(page, 'All 3 members are up');
+  await members[0].stop();
+  await see(page, 'etcd-1 cannot be reached');
+  await members[1].ctl('put', 'a', 'still there');
+  await show(page, 'keys');
+  await see(page, '1 key');
 });
 
 browserTest('exits with an error if it cannot serve', async ({ rig }) => {

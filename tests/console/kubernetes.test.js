@@ -89,7 +89,7 @@ browserTest('names unknown fields by their numbers', async ({ rig, visit }) => {
       stored('New', [1, 5], [1, 6]),
     ]),
     [
-      '{"kind":"ConfigMap","apiVersion":"v1","immutable":true,"#99":"new"}',
+      '{"kind":"ConfigMap","apiVersion":"v1","metadata":{},"immutable":true,"#99":"new"}',
       '{"kind":"New","apiVersion":"v1","#1":[5,6]}',
     ],
   );

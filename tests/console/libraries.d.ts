@@ -5,6 +5,11 @@ interface ChartPoint {
   dataset: { label: string };
 }
 
+interface ChartAxis {
+  ticks: { value: number }[];
+  width: number;
+}
+
 declare class Chart {
   constructor(canvas: HTMLElement, config: { type: 'line'; options: object });
   options: object;

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { card, rowsOf, see, show } from './support/browser.js';
+import { message } from './support/grpc.js';
+import { freePorts } from './support/rig.js';
 import { browserTest } from './support/suite.js';
 
 browserTest('draws areas in proportion to `etcdctl space`', async ({ rig, visit }) => {
@@ -25,7 +27,7 @@ browserTest('draws areas in proportion to `etcdctl space`', async ({ rig, visit 
   };
   await show(page, 'space');
   await assertAreas('');
-  await page.locator('.treemap').getByText('/data/6/').click();
+  await page.locator('.treemap').getByText('6/', { exact: true }).click();
   await page.locator('.treemap').getByText('0/', { exact: true }).waitFor();
   await assertAreas('/data/6/');
 });
@@ -74,6 +76,62 @@ browserTest('follows a cluster as it loses its members', async ({ rig, visit }) 
   );
   await show(page, 'key?key=a');
   await see(page, 'still there');
+});
+
+browserTest('shows a watch whose client has stopped reading', async ({ rig, visit }) => {
+  const member = await rig.member();
+  rig
+    .connect(member, '127.0.0.4')
+    .start('Watch/Watch', [
+      1,
+      message([
+        [1, '/w/'],
+        [2, '/w0'],
+        [3, 1],
+      ]),
+    ])
+    .on('error', () => {});
+  const writer = rig.connect(member);
+  for (let at = 0; at < 30; at++) await writer.put('/w/key', 'x'.repeat(500_000));
+  const page = await visit(member);
+  await show(page, 'activity');
+  await see(page, 'Client stopped reading');
+  const [[watch, client]] = await rowsOf(page, 'Lagging watches');
+  assert.deepEqual([watch, client], ['/w/* Client stopped reading', '127.0.0.4']);
+});
+
+browserTest(
+  'shows the age of the archive, and a learner that never started',
+  async ({ rig, visit }) => {
+    const member = await rig.member(`--archive-to=${rig.folder}/archive`);
+    await member.ctl(
+      'member',
+      'add',
+      'new',
+      '--learner',
+      `--peer-urls=http://127.0.0.1:${await freePorts(1)}`,
+    );
+    const page = await visit(member);
+    await see(page, 'behind the newest write');
+    await see(page, 'Never started');
+    await see(page, 'Learner');
+  },
+);
+
+browserTest('works with the keyboard alone', async ({ rig, visit }) => {
+  const member = await rig.member();
+  await member.ctl('put', 'folder/name', 'the value');
+  const page = await visit(member);
+  for (const name of ['Keys', 'folder/', 'name', 'Hex']) {
+    const control = page.locator('a, button').getByText(name, { exact: true });
+    await control.waitFor();
+    for (let presses = 0; !(await control.evaluate((one) => one.matches(':focus'))); presses++) {
+      assert.ok(presses < 30, name);
+      await page.keyboard.press('Tab');
+    }
+    await page.keyboard.press('Enter');
+  }
+  await see(page, '74 68 65');
 });
 
 browserTest('reports a full database', async ({ rig, visit }) => {

@@ -26,10 +26,9 @@ const VIEWS = new Map([
   ['key', keyView],
 ]);
 
-const [banner, main] = [
-  document.body.children[0],
-  /** @type {HTMLElement} */ (document.body.children[1]),
-];
+const [banner, main] = ['header', 'main'].map(
+  (tag) => /** @type {HTMLElement} */ (document.querySelector(tag)),
+);
 const cluster = new Cluster();
 /** @type {Visit | undefined} */
 let visit;
@@ -37,10 +36,7 @@ let visit;
 /** @type {View} */
 const unavailableView = (current) => {
   current.redrawOnPoll();
-  return () => [
-    h('h1', {}, 'The cluster is not available'),
-    h('section.card', {}, failure(cluster.error)),
-  ];
+  return () => [h('h1', 'The cluster is not available'), h('section.card', failure(cluster.error))];
 };
 
 /** @type {View} */
@@ -82,4 +78,5 @@ addEventListener('hashchange', () => {
   main.focus({ preventScroll: true });
   scrollTo(0, 0);
 });
-repeatWhileVisible(poll, POLL_MS);
+// The login polls by itself, once it has a token.
+repeatWhileVisible(async () => (visit?.view === loginView ? undefined : poll()), POLL_MS);

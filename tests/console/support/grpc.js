@@ -30,7 +30,8 @@ export class Grpc {
     this.session = http2.connect(url, { createConnection }).on('error', () => {});
   }
 
-  async call(method, ...fields) {
+  /** Starts a call with one message. Nobody reads the returned stream yet. */
+  start(method, ...fields) {
     const body = message(fields);
     const head = Buffer.alloc(5);
     head.writeUInt32BE(body.length, 1);
@@ -40,10 +41,16 @@ export class Grpc {
       'content-type': 'application/grpc',
       ...(this.token && { token: this.token }),
     });
+    stream.write(Buffer.concat([head, body]));
+    return stream;
+  }
+
+  async call(method, ...fields) {
+    const stream = this.start(method, ...fields);
     const status = {};
     for (const event of ['response', 'trailers'])
       stream.on(event, (more) => Object.assign(status, more));
-    await once(stream.end(Buffer.concat([head, body])).resume(), 'close');
+    await once(stream.end().resume(), 'close');
     if (status['grpc-status'] !== '0') throw new Error(`${method}: ${status['grpc-message']}`);
   }
 

@@ -62,7 +62,10 @@ export function toEscapedText(bytes) {
   );
 }
 
-/** Escapes control and bidirectional characters, but no line breaks or tabs. @param {string} text */
+/**
+ * Escapes control and bidirectional characters, but no line breaks or tabs.
+ * @param {string} text
+ */
 export function visible(text) {
   return text.replace(INVISIBLE, (character) => {
     const digits = Number(character.codePointAt(0)).toString(16);

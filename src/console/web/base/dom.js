@@ -20,12 +20,16 @@ function nodesOf(content) {
   return content ? [document.createTextNode(visible(content))] : [];
 }
 
+/** @param {Properties | Content} value @returns {value is Properties} */
+const isProperties = (value) => value?.constructor === Object;
+
 /**
  * @param {string} selector A tag with classes, such as "td.number".
- * @param {Properties} properties
- * @param {...Content} content
+ * @param {Properties | Content} [first] The properties may be left out.
+ * @param {...Content} rest
  */
-export function h(selector, properties = {}, ...content) {
+export function h(selector, first, ...rest) {
+  const [properties, content] = isProperties(first) ? [first, rest] : [{}, [first, rest]];
   const [tag, ...classes] = selector.split('.');
   const element = document.createElement(tag);
   if (classes.length > 0) element.className = classes.join(' ').trim();
@@ -60,11 +64,12 @@ function patchNode(present, wanted) {
     present.replaceWith(wanted);
   } else if (present instanceof HTMLElement && wanted instanceof HTMLElement) {
     for (const name of present.getAttributeNames()) {
-      if (!wanted.hasAttribute(name)) present.removeAttribute(name);
+      const isSetByUser = name === 'open';
+      if (!isSetByUser && !wanted.hasAttribute(name)) present.removeAttribute(name);
     }
     for (const { name, value } of wanted.attributes) {
-      if (name === 'style')
-        present.style.cssText = value; // The policy forbids the attribute.
+      // The policy forbids the attribute `style`, but not the property.
+      if (name === 'style') present.style.cssText = value;
       else if (present.getAttribute(name) !== value) present.setAttribute(name, value);
     }
     Object.assign(present, { onclick: wanted.onclick, onsubmit: wanted.onsubmit });
@@ -74,7 +79,8 @@ function patchNode(present, wanted) {
   }
 }
 
-/** Returns a submit handler that passes on the form's fields.
+/**
+ * Returns a submit handler that passes on the form's fields.
  * @param {(fields: Record<string, string>, form: HTMLFormElement) => void} submit
  * @returns {Handler}
  */

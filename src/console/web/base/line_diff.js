@@ -9,7 +9,10 @@ const CONTEXT_LINES = 3;
 /** @param {DiffLine['kind']} kind @param {string[]} texts @returns {DiffLine[]} */
 const linesOf = (kind, texts) => texts.map((text) => ({ kind, text }));
 
-/** Replaces unchanged lines that are far from a change by their number. @param {DiffLine[]} lines */
+/**
+ * Replaces unchanged lines that are far from a change by their number.
+ * @param {DiffLine[]} lines
+ */
 function withoutDistantLines(lines) {
   /** @type {DiffLine[]} */
   const kept = [];

@@ -7,12 +7,16 @@ import { Message } from '../base/protobuf.js';
 
 const TIMEOUT_MS = 60_000;
 
-/** @typedef {'login' | 'denied' | 'compacted' | 'missing' | 'offline' | 'other'} FailureKind */
+/**
+ * @typedef {'login' | 'denied' | 'compacted' | 'learner' | 'missing' | 'offline' | 'other'
+ * } FailureKind
+ */
 
 export class Failure extends Error {
   /** @param {string} message @param {FailureKind} kind */
   constructor(message, kind) {
-    super(message);
+    // The cause of a timeout says more than the timeout.
+    super(message.replace(/^context deadline exceeded \((.*)\)$/, '$1'));
     this.kind = kind;
   }
 }
@@ -28,6 +32,7 @@ function kindOf(text) {
   if (/user name is empty|invalid auth token|revision of auth store is old/.test(text))
     return 'login';
   if (text.endsWith('permission denied')) return 'denied';
+  if (text.endsWith('not supported for learner')) return 'learner';
   return text.endsWith('has been compacted') ? 'compacted' : 'other';
 }
 

@@ -45,7 +45,8 @@ export async function status(member) {
 
 /**
  * The read is serializable, so that it works without a quorum.
- * @param {{ key: Bytes, end?: Bytes, limit?: number, revision?: number, keysOnly?: boolean }} request
+ * @param {{ key: Bytes, end?: Bytes, limit?: number, revision?: number,
+ *   keysOnly?: boolean }} selection
  */
 export async function range({ key, end, limit, revision, keysOnly }) {
   const request = encode({ 1: key || '\0', 2: end, 3: limit, 4: revision, 7: true, 8: keysOnly });
@@ -77,7 +78,10 @@ export async function authenticate(user, password) {
   return (await call('Auth/Authenticate', encode({ 1: user, 2: password }))).text(2);
 }
 
-/** Returns the ranges that the user's roles may read. @param {Bytes} user @returns {Promise<Grant[]>} */
+/**
+ * Returns the ranges that the user's roles may read.
+ * @param {Bytes} user @returns {Promise<Grant[]>}
+ */
 export async function readGrants(user) {
   const names = (await call('Auth/UserGet', encode({ 1: user }))).all(2).map(asBytes);
   const roles = await Promise.all(names.map((name) => call('Auth/RoleGet', encode({ 1: name }))));

@@ -32,8 +32,8 @@ function checkLeader(cluster) {
   const hasQuorum = voters.length - down.length >= quorum;
   const advice = hasQuorum
     ? 'An election usually takes a few seconds.'
-    : `The cluster needs ${quorum} of its ${voters.length} voting members. Start ${namesOf(down)}, ` +
-      'or repair the network.';
+    : `The cluster needs ${quorum} of its ${voters.length} voting members. ` +
+      `Start ${namesOf(down)}, or repair the network.`;
   return {
     tone: 'problem',
     title: hasQuorum ? 'No leader' : 'No quorum',
@@ -84,7 +84,8 @@ function checkQuota({ answering }) {
   for (const { name, samples } of answering) {
     const { dbBytes = 0, quotaBytes = 0 } = samples.at(-1)?.totals ?? {};
     if (quotaBytes > 0 && dbBytes >= QUOTA_WARNING_SHARE * quotaBytes) {
-      const text = `The database of ${name} uses ${format.percent(dbBytes / quotaBytes)} of its quota.`;
+      const share = format.percent(dbBytes / quotaBytes);
+      const text = `The database of ${name} uses ${share} of its quota.`;
       return { tone: 'warning', title: 'Almost full', text, manual: 'database-full' };
     }
   }
@@ -100,12 +101,16 @@ const CHECKS = [
   checkQuota,
 ];
 
-/** Returns the gravest finding. @param {Cluster} cluster @returns {Verdict} */
-export function verdictOn(cluster) {
+/**
+ * Returns the result of the first check that fails, or else the doctor's gravest finding.
+ * @param {Cluster} cluster @param {import('./pages.js').Finding[]} findings @returns {Verdict}
+ */
+export function verdictOn(cluster, [finding] = []) {
   for (const check of CHECKS) {
     const verdict = check(cluster);
     if (verdict) return verdict;
   }
+  if (finding) return { tone: finding.severity, title: 'Needs attention', text: finding.text };
   const { members, leader } = cluster;
   const text =
     members.length === 1

@@ -1,4 +1,4 @@
-// The earlier versions of a key. Each one is the key at the revision before the next one was written.
+// Finds the earlier versions of a key: each is the key one revision before its next write.
 import { isFailure } from './api.js';
 import { range } from './calls.js';
 

@@ -42,7 +42,10 @@ export const readSpace = async (member, prefix) =>
  */
 export const readClients = async (member) => JSON.parse(await get('page/clients', { member }));
 
-/** @param {string} member @returns {Promise<{ count: number, behind: number, watches: Watch[] }>} */
+/**
+ * @param {string} member
+ * @returns {Promise<{ count: number, behind: number, watches: Watch[] }>}
+ */
 export const readWatches = async (member) => JSON.parse(await get('page/watches', { member }));
 
 /**
@@ -54,3 +57,7 @@ export async function readRequests(list, member, key) {
   const [head, ...records] = lines.map((line) => JSON.parse(line));
   return { since: head.complete_since, records };
 }
+
+/** @template {RequestRecord} R @param {R[]} records */
+export const newestFirst = (records) =>
+  records.sort((a, b) => Date.parse(b.time) - Date.parse(a.time));

@@ -8,7 +8,7 @@ import { quantile, rate } from './metrics.js';
  * A line has the value NaN where nothing is known.
  * @typedef {{ label: string, values: number[] }} Line
  * @typedef {{ title: string, unit: (value: number) => string, lines: (samples: Sample[]) => Line[],
- *   isWhole?: boolean }} Figure
+ *   isWhole?: boolean, whenEmpty?: string }} Figure
  */
 
 const MAX_METHODS = 5;
@@ -49,7 +49,10 @@ const quantiles = (table) => (samples) =>
     ),
   );
 
-/** The busiest methods are sorted by name, so that they keep their colours. @type {Figure['lines']} */
+/**
+ * The busiest methods are sorted by name, so that they keep their colours.
+ * @type {Figure['lines']}
+ */
 function methods(samples) {
   const calls = (/** @type {string} */ method) => (/** @type {Sample} */ sample) =>
     sample.tables.methods?.get(method) ?? 0;
@@ -69,8 +72,18 @@ function methods(samples) {
 /** @type {Figure[]} */
 export const FIGURES = [
   { title: 'Requests by method', unit: (value) => `${format.number(value)}/s`, lines: methods },
-  { title: 'Request latency', unit: format.duration, lines: quantiles('requestSeconds') },
-  { title: 'WAL sync latency', unit: format.duration, lines: quantiles('syncSeconds') },
+  {
+    title: 'Request latency',
+    unit: format.duration,
+    lines: quantiles('requestSeconds'),
+    whenEmpty: 'No reads or writes in the last 10 s, or the member is older than etcd 3.7',
+  },
+  {
+    title: 'WAL sync latency',
+    unit: format.duration,
+    lines: quantiles('syncSeconds'),
+    whenEmpty: 'No writes in the last 10 s',
+  },
   {
     title: 'Client traffic',
     unit: (value) => `${format.bytes(value)}/s`,

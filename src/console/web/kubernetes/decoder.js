@@ -32,7 +32,10 @@ function embeddedJson(wrapper) {
   return isJson(text) ? text : quote(btoa(wrapper.bytes(1)));
 }
 
-/** These messages have their own JSON encoders in Go. @type {Record<string, (m: Message) => string>} */
+/**
+ * These messages have their own JSON encoders in Go.
+ * @type {Record<string, (m: Message) => string>}
+ */
 const SPECIAL_TYPES = {
   Time: (time) => timeJson(time, false),
   MicroTime: (time) => timeJson(time, true),
@@ -62,7 +65,10 @@ function fieldJson(type, values, walk) {
   if (type.startsWith('[]')) return `[${values.map((value) => valueJson(inner, value, walk))}]`;
   if (!type.startsWith('{}')) return valueJson(type, values.at(-1), walk);
   const entries = values.map((value) => new Message(asBytes(value)));
-  return `{${entries.map((e) => `${quote(e.text(1))}:${valueJson(inner, e.all(2).at(-1), walk)}`)}}`;
+  const members = entries.map(
+    (entry) => `${quote(entry.text(1))}:${valueJson(inner, entry.all(2).at(-1), walk)}`,
+  );
+  return `{${members}}`;
 }
 
 /** @param {Value} value */
@@ -113,6 +119,6 @@ export function decodeObject(stored, { hidesManagedFields }) {
   const [apiVersion, kind] = [envelope.message(1).text(1), envelope.message(1).text(2)];
   const type = kinds[`${apiVersion}/${kind}`] ?? '';
   const members = membersOf(type, envelope.message(2), { depth: 0, hidesManagedFields });
-  const json = `{${[`"kind":${quote(kind)}`, `"apiVersion":${quote(apiVersion)}`].concat(members)}}`;
-  return { apiVersion, kind, json };
+  const head = [`"kind":${quote(kind)}`, `"apiVersion":${quote(apiVersion)}`];
+  return { apiVersion, kind, json: `{${head.concat(members)}}` };
 }

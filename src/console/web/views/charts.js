@@ -16,12 +16,20 @@ const TICK_STEPS_MS = [15_000, 30_000, 60_000, 120_000, 300_000];
 /** @param {string} name */
 const colour = (name) => getComputedStyle(document.documentElement).getPropertyValue(`--${name}`);
 
+/** Returns up to five ticks at round times. @param {number} from @param {number} to */
+function roundTimes(from, to) {
+  const step = TICK_STEPS_MS.find((one) => to - from < 5 * one) ?? HISTORY_MS;
+  const ticks = [];
+  for (let value = Math.ceil(from / step) * step; value <= to; value += step) ticks.push({ value });
+  return ticks;
+}
+
 /** @param {Figure} figure @param {Sample[]} samples */
 function chartOptions({ unit, isWhole }, samples) {
   const max = samples.at(-1)?.time ?? Date.now();
   const min = Math.min(samples.at(0)?.time ?? max, max - MIN_SPAN_MS);
   const ticks = { color: colour('muted'), font: { family: colour('sans'), size: 11 } };
-  const stepSize = TICK_STEPS_MS.find((step) => max - min <= 5 * step);
+
   return {
     animation: false,
     maintainAspectRatio: false,
@@ -33,14 +41,22 @@ function chartOptions({ unit, isWhole }, samples) {
         min,
         max,
         grid: { display: false, borderColor: colour('border') },
-        ticks: { ...ticks, stepSize, includeBounds: false, maxRotation: 0, callback: format.clock },
+        afterBuildTicks: (/** @type {ChartAxis} */ axis) => {
+          axis.ticks = roundTimes(min, max);
+        },
+        ticks: { ...ticks, maxRotation: 0, callback: format.clock },
       },
       y: {
         min: 0,
         grace: '10%',
+        // With equal widths, the times of all charts line up.
+        afterFit: (/** @type {ChartAxis} */ axis) => {
+          axis.width = 72;
+        },
         grid: { color: colour('border'), drawBorder: false, tickLength: 0 },
         ticks: {
           ...ticks,
+          display: true,
           maxTicksLimit: 5,
           padding: 8,
           precision: isWhole ? 0 : undefined,
@@ -74,19 +90,21 @@ function datasetsOf(lines, samples) {
   }));
 }
 
-/** The legend has the newest values, so it is also the chart's text. @param {Figure} figure @param {Line[]} lines */
-function legendOf({ unit }, lines) {
+/**
+ * The legend has the newest values, so it is also the chart's text.
+ * @param {Figure} figure @param {Line[]} lines
+ */
+function legendOf({ unit, whenEmpty = 'Waiting for samples…' }, lines) {
   const known = lines.map(({ values }) => !Number.isNaN(values.at(-1) ?? NaN));
-  if (!known.includes(true)) return h('li.muted', {}, 'Nothing measured in the last seconds');
+  if (!known.includes(true)) return h('li.muted', whenEmpty);
   return lines.map(
     ({ label, values }, place) =>
       known[place] &&
       h(
         'li',
-        {},
         h('span.swatch', { style: { background: `var(--series-${place})` } }),
-        h('span.muted', {}, label),
-        h('strong', {}, unit(values[values.length - 1])),
+        h('span.muted', label),
+        h('strong', unit(values[values.length - 1])),
       ),
   );
 }
@@ -101,17 +119,19 @@ function chartCard(figure) {
     element: h(
       'section.card.chart',
       { 'aria-label': figure.title },
-      h('h2', {}, figure.title),
+      h('h2', figure.title),
       legend,
-      h('div.plot', {}, canvas),
+      h('div.plot', canvas),
     ),
     /** @param {Sample[]} samples */
     update(samples) {
       const lines = figure.lines(samples);
       patch(legend, legendOf(figure, lines));
       chart ??= new Chart(canvas, { type: 'line', options: chartOptions(figure, samples) });
-      chart.options = chartOptions(figure, samples);
-      chart.data.datasets = datasetsOf(lines, samples);
+      const [options, datasets] = [chartOptions(figure, samples), datasetsOf(lines, samples)];
+      options.scales.y.ticks.display = datasets.some(({ data }) => data.length > 0);
+      chart.options = options;
+      chart.data.datasets = datasets;
       chart.update();
     },
     destroy: () => chart?.destroy(),
@@ -125,7 +145,6 @@ export function chartsView(visit) {
   const cards = FIGURES.map(chartCard);
   const grid = h(
     'div.charts',
-    {},
     cards.map(({ element }) => element),
   );
   visit.onPoll = () => {
@@ -147,14 +166,8 @@ export function chartsView(visit) {
       ),
       h(
         'div',
-        {},
         error &&
-          h(
-            'section.verdict.problem',
-            { role: 'alert' },
-            h('h2', {}, 'No new samples'),
-            h('p', {}, error),
-          ),
+          h('section.verdict.problem', { role: 'alert' }, h('h2', 'No new samples'), h('p', error)),
       ),
       grid,
     ];

@@ -11,13 +11,11 @@ import { badge, button, card, command, manual, whenLoaded } from './widgets.js';
 function findingItem({ severity, text, only_if: condition, commands = [], manual: page }) {
   return h(
     'div.finding',
-    {},
     badge(severity === 'problem' ? 'Problem' : 'Warning', severity),
     h(
       'div',
-      {},
-      h('p', {}, text),
-      condition && h('p', {}, `If ${condition}:`),
+      h('p', text),
+      condition && h('p', `If ${condition}:`),
       commands.map(command),
       page && manual(page),
     ),
@@ -34,16 +32,13 @@ function report({ findings, passed, skipped }) {
     names.length > 0 &&
     h(
       'div.finding',
-      {},
       badge(label, label === 'OK' ? 'good' : 'plain'),
       h(
         'details',
-        {},
-        h('summary', {}, summary),
+        h('summary', summary),
         h(
           'ul.muted',
-          {},
-          names.map((name) => h('li', {}, name)),
+          names.map((name) => h('li', name)),
         ),
       ),
     );
@@ -58,46 +53,42 @@ function report({ findings, passed, skipped }) {
   ];
 }
 
+const referral = () =>
+  card(
+    { title: 'Doctor' },
+    h(
+      'div.padded',
+      h('p.muted', 'This command examines the disks, links, clocks and clients of all members:'),
+      command('etcdctl doctor'),
+    ),
+  );
+
 /**
- * The doctor runs when the view opens, when the verdict changes, and on request.
+ * The doctor runs when the view opens, when the verdict changes, and on request. Returns a function
+ * that gives the card and the findings.
  * @param {import('./visit.js').Visit} visit
+ * @returns {() => { card: HTMLElement, findings: Finding[] }}
  */
 export function doctorCard(visit) {
   const { cluster } = visit;
-  if (cluster.isServedByMember) {
-    return () =>
-      card(
-        { title: 'Doctor' },
-        h(
-          'div.padded',
-          {},
-          h(
-            'p.muted',
-            {},
-            'This command examines the disks, links, clocks and clients of all members:',
-          ),
-          command('etcdctl doctor'),
-        ),
-      );
-  }
-  let verdict = verdictOn(cluster).title;
-  let diagnosis = visit.load(readDiagnosis);
-  const examine = () => {
-    verdict = verdictOn(cluster).title;
-    diagnosis = visit.load(readDiagnosis);
-  };
+  if (cluster.isServedByMember) return () => ({ card: referral(), findings: [] });
+  const examine = () => ({ title: verdictOn(cluster).title, loading: visit.load(readDiagnosis) });
+  let last = examine();
   const examineNow = () => {
-    examine();
+    last = examine();
     visit.redraw();
   };
   return () => {
-    if ((diagnosis.value || diagnosis.error) && verdict !== verdictOn(cluster).title) examine();
-    const note = diagnosis.value
-      ? `Examined at ${format.clock(diagnosis.value.facts.time_s * 1000)}`
-      : !diagnosis.error && 'It observes all members for 5 seconds.';
-    return card(
-      { title: 'Doctor', note, controls: button('Examine again', examineNow) },
-      whenLoaded(diagnosis, report),
-    );
+    const hasEnded = last.loading.value || last.loading.error;
+    if (hasEnded && last.title !== verdictOn(cluster).title) last = examine();
+    const { value: diagnosis, error } = last.loading;
+    const note = diagnosis
+      ? `Examined at ${format.clock(diagnosis.facts.time_s * 1000)}`
+      : !error && 'It observes all members for 5 seconds.';
+    const controls = button('Examine again', examineNow);
+    return {
+      card: card({ title: 'Doctor', note, controls }, whenLoaded(last.loading, report)),
+      findings: diagnosis?.findings ?? [],
+    };
   };
 }

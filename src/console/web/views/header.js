@@ -16,7 +16,7 @@ function logOut() {
 
 /** @param {import('../data/cluster.js').Cluster} cluster */
 export function header(cluster) {
-  const brand = h('span.brand', {}, h('img', { src: 'icon.svg', alt: '' }), 'etcd++');
+  const brand = h('span.brand', h('img', { src: 'icon.svg', alt: '' }), 'etcd++');
   if (isFailure(cluster.error, 'login')) return brand;
   const view = currentRoute().view.replace(/^key$/, 'keys');
   const { tone, title } = verdictOn(cluster);
@@ -35,9 +35,8 @@ export function header(cluster) {
     ),
     h(
       'div.session',
-      {},
       h(`a.health.${tone}`, { href: link('overview') }, title),
-      h('span.user', {}, shown(cluster.user)),
+      h('span.user', shown(cluster.user)),
       session.token && button('Log out', logOut),
     ),
   ];

@@ -14,8 +14,8 @@ import {
   heading,
   keyLink,
   notice,
+  pendingCard,
   table,
-  whenLoaded,
 } from './widgets.js';
 
 /** @import { Grant } from '../data/calls.js' */
@@ -52,55 +52,48 @@ function noKeys({ prefix, from }) {
   if (prefix || from) return notice('No keys begin with this prefix', 'Try a shorter one.');
   return h(
     'div.notice',
-    {},
-    h('strong', {}, 'The cluster has no keys yet'),
-    h('p', {}, 'Write the first one:'),
+    h('strong', 'The cluster has no keys yet'),
+    h('p', 'Write the first one:'),
     command('etcdctl put /greeting hello'),
   );
 }
 
-/** @param {Selection} selection @param {Row[]} rows */
-function rowsTable({ prefix, from, to }, rows) {
+/** @param {Selection} selection @param {Row} row */
+function nameCell({ prefix, from, to }, { path, kv }) {
+  const name = shown(path.slice(folderOf(prefix).length) || path);
+  if (kv)
+    return [
+      h('a.key.leaf', { href: link('key', { key: path }) }, name),
+      ' ',
+      kv.lease && badge('Lease'),
+    ];
   // A user's range still applies inside a folder, but the start of a later page does not.
-  const folderLink = (/** @type {string} */ path) =>
-    link('keys', { prefix: path, from: to && from, to });
-  const nameOf = (/** @type {Row} */ { path }) =>
-    shown(path.slice(folderOf(prefix).length) || path);
-  return table('Keys', rows, [
-    [
-      'Name',
-      (row) => [
-        row.kv
-          ? h('a.key.leaf', { href: link('key', { key: row.path }) }, nameOf(row))
-          : h('a.key.folder', { href: folderLink(row.path) }, nameOf(row)),
-        ' ',
-        row.kv?.lease && badge('Lease'),
-      ],
-      'wide',
-    ],
-    ['Contains', ({ kv, keys }) => !kv && format.count(keys, 'key'), 'number'],
-    ['Version', ({ kv }) => kv && format.number(kv.version), 'number'],
-    ['Changed at revision', ({ kv }) => kv && format.number(kv.modified), 'number.extra'],
-  ]);
+  return h('a.key.folder', { href: link('keys', { prefix: path, from: to && from, to }) }, name);
 }
 
 /** @param {Selection} selection @param {Awaited<ReturnType<typeof listLevel>>} level */
 function levelCard(selection, { rows, revision, total, next }) {
-  const note =
-    `${format.count(total, 'key')}${selection.from ? ' from here on' : ''}, ` +
-    `at revision ${format.number(revision)}`;
-  const nextPage =
-    next &&
-    h(
-      'a.more',
-      { href: link('keys', { ...selection, from: next, revision }) },
-      `Next ${PAGE_ROWS} rows`,
-    );
-  return card(
-    { title: 'Contents', note },
-    rows.length > 0 ? rowsTable(selection, rows) : noKeys(selection),
-    nextPage,
-  );
+  const keyCount = format.count(total, 'key') + (selection.from ? ' from here on' : '');
+  const head = { title: 'Contents', note: `${keyCount}, at revision ${format.number(revision)}` };
+  if (rows.length === 0) return card(head, noKeys(selection));
+  const list = table('Keys', rows, [
+    ['Name', (row) => nameCell(selection, row), 'wide'],
+    ['Contains', ({ kv, keys }) => !kv && format.count(keys, 'key'), 'number'],
+    ['Version', ({ kv }) => kv && format.number(kv.version), 'number'],
+    ['Mod revision', ({ kv }) => kv && format.number(kv.modified), 'number.extra'],
+  ]);
+  const href = link('keys', { ...selection, from: next, revision });
+  return card(head, list, next && h('a.more', { href }, `Next ${PAGE_ROWS} rows`));
+}
+
+/** @param {string} prefix */
+function prefixForm(prefix) {
+  const onsubmit = withFields((fields) => {
+    location.hash = link('keys', { prefix: unescaped(fields.prefix) });
+  });
+  const labels = { 'aria-label': 'Prefix', placeholder: 'Prefix' };
+  const input = h('input', { name: 'prefix', value: shown(prefix), spellcheck: false, ...labels });
+  return h('form.search', { role: 'search', onsubmit }, input, h('button', 'Go'));
 }
 
 /** @type {import('./visit.js').View} */
@@ -109,39 +102,17 @@ export function keysView(visit) {
   const selection = { prefix, from, to, revision: Number.parseInt(revision ?? '', 10) || 0 };
   const loading = visit.load(async () => {
     try {
-      return { level: await listLevel(selection) };
+      const level = await listLevel(selection);
+      return () => levelCard(selection, level);
     } catch (error) {
       if (!isFailure(error, 'denied') || !visit.cluster.user) throw error;
-      return { grants: await readGrants(visit.cluster.user) };
+      const grants = await readGrants(visit.cluster.user);
+      return () => h('section.card', grantsList(grants));
     }
   });
-  const onsubmit = withFields((fields) => {
-    location.hash = link('keys', { prefix: unescaped(fields.prefix) });
-  });
   return () => [
-    heading(
-      'Keys',
-      'One level at a time',
-      h(
-        'form.search',
-        { role: 'search', onsubmit },
-        h('input', {
-          name: 'prefix',
-          value: shown(prefix),
-          'aria-label': 'Prefix',
-          placeholder: 'Prefix',
-          spellcheck: false,
-        }),
-        h('button', {}, 'Go'),
-      ),
-    ),
+    heading('Keys', 'One level at a time', prefixForm(prefix)),
     breadcrumbs(prefix, (folder) => link('keys', { prefix: folder })),
-    loading.value?.level
-      ? levelCard(selection, loading.value.level)
-      : h(
-          'section.card',
-          {},
-          whenLoaded(loading, ({ grants = [] }) => grantsList(grants)),
-        ),
+    loading.value?.() ?? pendingCard(loading),
   ];
 }

@@ -9,7 +9,7 @@ import { command } from './widgets.js';
 function explanationOf(error) {
   const text = messageOf(error);
   if (text.includes('invalid user ID or password')) return 'The user or the password is wrong.';
-  return `The login failed: ${text}. It needs a cluster with a leader; etcdctl doctor finds the cause.`;
+  return `The login failed: ${text}. It needs a quorum; etcdctl doctor can find the cause.`;
 }
 
 /** @type {import('./visit.js').View} */
@@ -18,9 +18,8 @@ export function loginView(visit) {
     return () =>
       h(
         'section.card.login',
-        {},
-        h('h1', {}, 'The cluster needs a login'),
-        h('p.muted', {}, 'Stop etcdctl console, and start it again with a user:'),
+        h('h1', 'The cluster needs a login'),
+        h('p.muted', 'Stop etcdctl console, and start it again with a user:'),
         command('etcdctl console --user root'),
       );
   }
@@ -46,21 +45,19 @@ export function loginView(visit) {
     h(
       'form.card.login',
       { onsubmit: submit },
-      h('h1', {}, 'Log in'),
-      h('p.muted', {}, 'The console only reads, with the rights of your etcd user.'),
+      h('h1', 'Log in'),
+      h('p.muted', 'The console only reads, with the rights of your etcd user.'),
       h(
         'label',
-        {},
         'User',
         h('input', { name: 'user', autocomplete: 'username', required: '', autofocus: '' }),
       ),
       h(
         'label',
-        {},
         'Password',
         h('input', { name: 'password', type: 'password', autocomplete: 'current-password' }),
       ),
       h('p.complaint', { role: 'alert' }, complaint),
-      h('button.primary', {}, isWaiting ? 'Logging in…' : 'Log in'),
+      h('button.primary', isWaiting ? 'Logging in…' : 'Log in'),
     );
 }

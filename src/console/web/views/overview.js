@@ -37,14 +37,13 @@ function slowestSyncs({ samples, status }) {
     : NaN;
 }
 
-/** @param {Cluster} cluster */
-function verdictBanner(cluster) {
-  const verdict = verdictOn(cluster);
+/** @param {import('../data/health.js').Verdict} verdict */
+function verdictBanner(verdict) {
   return h(
     `section.verdict.${verdict.tone}`,
     { role: 'status' },
-    h('h2', {}, verdict.title),
-    h('p', {}, verdict.text),
+    h('h2', verdict.title),
+    h('p', verdict.text),
     verdict.manual && manual(`docs/troubleshooting.md#${verdict.manual}`),
   );
 }
@@ -73,7 +72,7 @@ function archiveTile(members) {
   return tile(
     'Archive',
     orUnknown(behind, format.duration),
-    behind === undefined ? 'its writer is not in sight' : 'behind the newest write',
+    behind === undefined ? 'another member writes it' : 'behind the newest write',
   );
 }
 
@@ -90,7 +89,6 @@ function tiles(cluster) {
   const scope = cluster.isServedByMember ? 'on this member' : 'on all members';
   return h(
     'dl.tiles',
-    {},
     tile(
       'Members up',
       `${members.filter((member) => cluster.isUp(member)).length} of ${members.length}`,
@@ -133,7 +131,7 @@ function nameCell(cluster, member) {
     ' ',
     member === cluster.leader && badge('Leader', 'accent'),
     member.isLearner && badge('Learner'),
-    h('div.muted.small', {}, member.error ?? url),
+    h('div.muted.small', member.error ?? url),
   ];
 }
 
@@ -164,7 +162,7 @@ function membersCard(cluster) {
     table('Members', cluster.members, [
       ['Member', (member) => nameCell(cluster, member), 'wide'],
       ['State', (member) => stateBadge(cluster, member)],
-      ['ID', ({ id }) => h('code', {}, id), 'extra'],
+      ['ID', ({ id }) => h('code', id), 'extra'],
       ['Version', versionOf, 'extra'],
       [
         'Entries behind',
@@ -194,10 +192,14 @@ export function overviewView(visit) {
   const { cluster } = visit;
   const doctor = doctorCard(visit);
   visit.redrawOnPoll();
-  return () => [
-    heading('Overview', ['Cluster ', h('code', {}, cluster.id)]),
-    verdictBanner(cluster),
-    // Without an answer, the last figures would look like present ones.
-    !cluster.error && [tiles(cluster), membersCard(cluster), doctor()],
-  ];
+  return () => {
+    const { card: findingsCard, findings } = doctor();
+    return [
+      heading('Overview', ['Cluster ', h('code', cluster.id)]),
+      verdictBanner(verdictOn(cluster, findings)),
+
+      // Without an answer, the last figures would look like present ones.
+      !cluster.error && [tiles(cluster), membersCard(cluster), findingsCard],
+    ];
+  };
 }

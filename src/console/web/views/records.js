@@ -24,13 +24,13 @@ export function rangeLink(keyText = '', endText = '') {
   if (!end) return keyLink(key);
   if (end === NO_END && key === '\0') return prefixLink('');
   if (end === prefixEnd(key)) return [prefixLink(key), '*'];
-  return [keyLink(key), end === NO_END ? ' to the end' : [' to ', h('span.key', {}, shown(end))]];
+  return [keyLink(key), end === NO_END ? ' to the end' : [' to ', h('span.key', shown(end))]];
 }
 
 /** @param {RequestRecord} record */
 function subjectOf({ operations = [], deleted_keys: deleted = [], lease, subject }) {
   if (deleted.length === 1) return rangeLink(deleted[0]);
-  if (operations.length === 0) return h('span.key', {}, subject ?? (lease && `lease ${lease}`));
+  if (operations.length === 0) return h('span.key', subject ?? (lease && `lease ${lease}`));
   const more = operations.length > 1 && ` and ${operations.length - 1} more`;
   return [rangeLink(operations[0].key, operations[0].range_end), more];
 }
@@ -54,9 +54,8 @@ function phaseBar(record) {
 export const phaseLegend = () =>
   h(
     'ul.legend',
-    {},
     PHASES.map(([name], at) =>
-      h('li', {}, h('span.swatch', { style: { background: `var(--series-${at})` } }), name),
+      h('li', h('span.swatch', { style: { background: `var(--series-${at})` } }), name),
     ),
   );
 
@@ -65,7 +64,7 @@ const COMMON_COLUMNS = [
   ['Time', ({ time }) => format.moment(time)],
   [
     'Request',
-    (record) => [record.method, ' ', subjectOf(record), h('div.muted.small', {}, record.error)],
+    (record) => [record.method, ' ', subjectOf(record), h('div.muted.small', record.error)],
     'wide',
   ],
 ];
@@ -85,7 +84,3 @@ export const DELETION_COLUMNS = [
   ['Keys', ({ deleted = 0 }) => format.number(deleted), 'number.extra'],
   ['Revision', ({ revision }) => (revision ? format.number(revision) : '–'), 'number.extra'],
 ];
-
-/** @template {RequestRecord} R @param {R[]} records */
-export const newestFirst = (records) =>
-  records.sort((a, b) => Date.parse(b.time) - Date.parse(a.time));

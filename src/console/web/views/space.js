@@ -65,11 +65,12 @@ function treemap(parts) {
         '--hue': `var(--series-${at % COLOURS})`,
         '--newest': `${(100 * part.current_bytes) / part.bytes}%`,
       };
-      const title = `${part.name}: ${format.bytes(part.bytes)}, of which history ${format.bytes(historyOf(part))}`;
+      const [size, history] = [part.bytes, historyOf(part)].map(format.bytes);
+      const title = `${part.name}: ${size}, of which history ${history}`;
       return h(
         'a',
         { href: part.href ?? part.keysHref, title, style, tabindex: -1 },
-        h('span', {}, h('strong', {}, part.name), format.bytes(part.bytes)),
+        h('span', h('strong', part.name.replace(/^.*\/(?=.)/, '')), format.bytes(part.bytes)),
       );
     });
   return h(
@@ -84,13 +85,12 @@ function summary(parts) {
   const [bytes, newest] = [sumOf(parts, 'bytes'), sumOf(parts, 'current_bytes')];
   return h(
     'dl.tiles',
-    {},
     tile('Size', format.bytes(bytes), 'all revisions'),
     tile('Newest values', format.bytes(newest), format.count(sumOf(parts, 'keys'), 'key')),
     tile(
       'History',
       format.bytes(bytes - newest),
-      `${format.percent(1 - newest / bytes)}; compaction frees it`,
+      `${format.percent(1 - newest / bytes)}, until a compaction`,
     ),
     tile('Largest', format.percent(parts[0].bytes / bytes), parts[0].name),
   );
@@ -138,7 +138,7 @@ export function spaceView(visit) {
       card(
         {
           title: 'Map',
-          note: parts.length > 0 && 'The faint part of a box is history. Click a box to open it.',
+          note: parts.length > 0 && 'The hatched part of a box is history. Click a box to open it.',
         },
         whenLoaded(loading, draw),
       ),

@@ -5,7 +5,7 @@ import { tokens } from '../base/json.js';
 import { lineDiff, MAX_DIFFERING_LINES } from '../base/line_diff.js';
 import { versionBefore } from '../data/key_history.js';
 import { readValue } from '../data/value.js';
-import { button, card, notice, whenLoaded } from './widgets.js';
+import { button, card, notice, toggle, whenLoaded } from './widgets.js';
 
 /** @import { KeyValue } from '../data/calls.js' */
 /** @import { Reading } from '../data/value.js' */
@@ -29,8 +29,8 @@ export async function readVersion(kv) {
 function highlighted(json) {
   const all = [...tokens(json)];
   return all.map((token, at) => {
-    if (token[0] === '"') return h(all[at + 1] === ':' ? 'span.name' : 'span.string', {}, token);
-    return /^[\w-]/.test(token) ? h('span.literal', {}, token) : token;
+    if (token[0] === '"') return h(all[at + 1] === ':' ? 'span.name' : 'span.string', token);
+    return /^[\w-]/.test(token) ? h('span.literal', token) : token;
   });
 }
 
@@ -57,16 +57,21 @@ function changes({ kv, reading, earlier }) {
   if (!lines) {
     return notice(
       'Too many changes',
-      `They span more than ${format.number(MAX_DIFFERING_LINES)} lines. Compare the values with diff.`,
+      `They span more than ${format.number(MAX_DIFFERING_LINES)} lines. Use diff instead.`,
     );
   }
   return listing(
     CHANGES,
-    lines.map(({ kind, text }) => h(`div.line.${kind}`, {}, `${SIGNS[kind]} ${text}`)),
+    lines.map(({ kind, text }) => h(`div.line.${kind}`, `${SIGNS[kind]} ${text}`)),
   );
 }
 
-/** @param {Version} version @param {string} tab @param {Choices} choices @param {(change: Choices) => void} choose */
+/**
+ * @param {Version} version
+ * @param {string} tab
+ * @param {Choices} choices
+ * @param {(change: Choices) => void} choose
+ */
 function body(version, tab, choices, choose) {
   const isSecret = version.reading.isSecret || (tab === CHANGES && version.earlier?.isSecret);
   if (isSecret && !choices.isRevealed) {
@@ -84,12 +89,10 @@ function body(version, tab, choices, choose) {
   const hasColours = tab !== 'Text' && tab !== 'Hex' && text.length <= FIRST_CHARACTERS;
   return h(
     `div.as-${tab === 'Hex' ? 'hex' : 'text'}`,
-    {},
     listing('Value', hasColours ? highlighted(text) : text),
     isTruncated &&
       h(
         'div.padded',
-        {},
         button('Show the rest', () => choose({ isWhole: true })),
       ),
   );
@@ -111,13 +114,7 @@ export function valueCard(loading, choices, choose) {
   const controls = h(
     'div.choice',
     { role: 'group', 'aria-label': 'Format' },
-    tabs.map((name) =>
-      h(
-        'button',
-        { type: 'button', 'aria-pressed': name === tab, onclick: () => choose({ tab: name }) },
-        name,
-      ),
-    ),
+    tabs.map((name) => toggle(name, name === tab, () => choose({ tab: name }))),
   );
   const note = `${version.reading.label}, ${format.bytes(version.kv.value.length)}`;
   return card({ title: 'Value', note, controls }, body(version, tab, choices, choose));

@@ -13,14 +13,17 @@ const ADVICE = {
   login: 'Log in again, or start etcdctl console with --user.',
   denied: 'This needs a user with more rights, such as the role root.',
   compacted: 'The history no longer reaches back so far. Open the newest revision instead.',
+  learner: 'Open the console of a voting member, or promote this one.',
   missing: "Only etcd++ records this. Go's etcd has the overview, the charts and the keys.",
   offline: 'Start it again, and reload the page.',
   other: 'Reload the page to try again. If the cluster is in trouble, etcdctl doctor says why.',
 };
 
-/** Says that there is nothing to show, and what to do. @param {string} title @param {Content} advice */
-export const notice = (title, advice) =>
-  h('div.notice', {}, h('strong', {}, title), h('p', {}, advice));
+/**
+ * Says that there is nothing to show, and what to do.
+ * @param {string} title @param {Content} advice
+ */
+export const notice = (title, advice) => h('div.notice', h('strong', title), h('p', advice));
 
 /** @param {unknown} error */
 export function failure(error) {
@@ -29,8 +32,8 @@ export function failure(error) {
   return h(
     'div.notice.failure',
     { role: 'alert' },
-    h('strong', {}, messageOf(error)),
-    h('p', {}, ADVICE[kind]),
+    h('strong', messageOf(error)),
+    h('p', ADVICE[kind]),
   );
 }
 
@@ -40,14 +43,16 @@ export function whenLoaded({ value, error }, draw) {
   return error ? failure(error) : h('p.notice.loading', { role: 'status' }, 'Loading…');
 }
 
+/** Stands for a view's content while it loads or has failed. @param {Loading<unknown>} loading */
+export const pendingCard = (loading) =>
+  h(
+    'section.card',
+    whenLoaded(loading, () => null),
+  );
+
 /** @param {string} title @param {Content} subtitle @param {Content} [controls] */
 export function heading(title, subtitle, controls) {
-  return h(
-    'div.heading',
-    {},
-    h('div', {}, h('h1', {}, title), h('p.muted', {}, subtitle)),
-    controls,
-  );
+  return h('div.heading', h('div', h('h1', title), h('p.muted', subtitle)), controls);
 }
 
 /** @param {{ title: string, note?: Content, controls?: Content }} head @param {...Content} body */
@@ -55,28 +60,28 @@ export function card({ title, note, controls }, ...body) {
   return h(
     'section.card',
     { 'aria-label': title },
-    h('div.card-head', {}, h('h2', {}, title), h('span.muted', {}, note), controls),
+    h('div.card-head', h('h2', title), h('span.muted', note), controls),
     body,
   );
 }
 
 /** @param {string} label @param {Content} value @param {...Content} details */
 export const tile = (label, value, ...details) =>
-  h('div.tile', {}, h('dt', {}, label), h('dd.figure', {}, value), h('dd.muted', {}, details));
+  h('div.tile', h('dt', label), h('dd.figure', value), h('dd.muted', details));
 
 /** @param {string} text @param {string} [tone] */
-export const badge = (text, tone = 'plain') => h(`span.badge.${tone}`, {}, text);
+export const badge = (text, tone = 'plain') => h(`span.badge.${tone}`, text);
 
 /** @param {number} share @param {string} [tone] */
 export const meter = (share, tone = 'accent') =>
-  h(
-    `span.meter.${tone}`,
-    {},
-    h('span', { style: { width: `${Math.min(100, 100 * share) || 0}%` } }),
-  );
+  h(`span.meter.${tone}`, h('span', { style: { width: `${Math.min(100, 100 * share) || 0}%` } }));
 
 /** @param {string} text @param {() => void} onclick */
 export const button = (text, onclick) => h('button', { type: 'button', onclick }, text);
+
+/** @param {Content} label @param {boolean} isPressed @param {() => void} onclick */
+export const toggle = (label, isPressed, onclick) =>
+  h('button', { type: 'button', 'aria-pressed': isPressed, onclick }, label);
 
 /**
  * A narrow window does not show the columns of the kind "extra".
@@ -90,24 +95,19 @@ export function table(label, rows, columns) {
     { tabindex: 0, role: 'group', 'aria-label': label },
     h(
       'table',
-      {},
       h(
         'thead',
-        {},
         h(
           'tr',
-          {},
-          columns.map(([title, , kinds = '']) => h(`th.${kinds}`, {}, title)),
+          columns.map(([title, , kinds = '']) => h(`th.${kinds}`, title)),
         ),
       ),
       h(
         'tbody',
-        {},
         rows.map((row) =>
           h(
             'tr',
-            {},
-            columns.map(([, cell, kinds = '']) => h(`td.${kinds}`, {}, cell(row))),
+            columns.map(([, cell, kinds = '']) => h(`td.${kinds}`, cell(row))),
           ),
         ),
       ),
@@ -127,16 +127,18 @@ export function command(line) {
   };
   return h(
     'div.command',
-    {},
-    h('code', {}, line),
+    h('code', line),
     h('button', { type: 'button', onclick: copy }, navigator.clipboard ? 'Copy' : 'Select'),
   );
 }
 
 /** @param {string} page */
-export const manual = (page) => h('p.muted', {}, 'See ', h('code', {}, page), ' in the manual.');
+export const manual = (page) => h('p.muted', 'See ', h('code', page), ' in the manual.');
 
-/** Links to each folder of a path. @param {string} path @param {(prefix: string) => string} linkTo */
+/**
+ * Links to each folder of a path.
+ * @param {string} path @param {(prefix: string) => string} linkTo
+ */
 export function breadcrumbs(path, linkTo) {
   const parts = [...path.matchAll(/[^/]*\/|[^/]+$/g)];
   return h(
@@ -145,7 +147,7 @@ export function breadcrumbs(path, linkTo) {
     h('a.root', { href: linkTo('') }, 'All keys'),
     parts.map(({ 0: part, index }) =>
       index + part.length === path.length
-        ? h('strong', {}, shown(part))
+        ? h('strong', shown(part))
         : h('a', { href: linkTo(path.slice(0, index + part.length)) }, shown(part)),
     ),
   );
@@ -158,7 +160,11 @@ export const keyLink = (key) => h('a.key', { href: link('key', { key }) }, shown
 export const prefixLink = (prefix) =>
   h('a.key', { href: link('keys', { prefix }) }, shown(prefix) || 'all keys');
 
-/** @param {Cluster} cluster @param {string | undefined} chosen @param {(id: string) => string} linkTo */
+/**
+ * @param {Cluster} cluster
+ * @param {string | undefined} chosen
+ * @param {(id: string) => string} linkTo
+ */
 export function memberChoice({ observed }, chosen, linkTo) {
   return (
     observed.length > 1 &&
