@@ -19,6 +19,9 @@ _LICENSES = {
     "libzstd": "BSD-3-Clause",
     "nghttp2": "MIT",
     "nlohmann-json3": "MIT",
+    "node-chart.js": "MIT",
+    "node-d3-hierarchy": "BSD-3-Clause",
+    "node-diff": "BSD-3-Clause",
     "openssl": "Apache-2.0",
     "protobuf": "BSD-3-Clause",
     "tl-expected": "CC0-1.0",
@@ -26,6 +29,7 @@ _LICENSES = {
     "zlib": "Zlib",
 }
 _ONLY_NUMBERS = {"linux"}  # the kernel's headers: constants and layouts, no code
+_HOST = Path("/")
 _COMMON = Path("/usr/share/common-licenses")
 
 
@@ -38,7 +42,7 @@ class Library:
 
 
 def libraries_in(build: Path, programs: Iterable[str]) -> list[Library]:
-    """What the linker read for `programs`, and the headers that their objects include."""
+    """What the linker read for `programs`, the headers that they include, and their scripts."""
     rules = (build / "CMakeFiles/rules.ninja").read_text()
     sysroot = re.search(r"--sysroot=(\S+)", rules)
     root = Path(sysroot[1] if sysroot else "/")
@@ -46,6 +50,8 @@ def libraries_in(build: Path, programs: Iterable[str]) -> list[Library]:
     for program in programs:
         files |= _system_files((build / f"bin/{program}.link.d").read_text(), root)
     found = {_library(package, root) for package in _packages(files, root)}
+    # A cross build, too, takes the scripts from this machine's own packages.
+    found |= {_library(package, _HOST) for package in _packages(_scripts(build, programs), _HOST)}
     return sorted(library for library in found if library.source not in _ONLY_NUMBERS)
 
 
@@ -68,6 +74,12 @@ def _headers(build: Path, programs: Iterable[str], root: Path) -> set[str]:
     return _system_files(
         _ninja(build, "deps", *(path for path in inputs if path.endswith(".o"))), root
     )
+
+
+def _scripts(build: Path, programs: Iterable[str]) -> set[str]:
+    """The JavaScript libraries that the build embeds for the console."""
+    inputs = _ninja(build, "inputs", *programs).split()
+    return {path for path in inputs if path.startswith("/usr/share/") and path.endswith(".js")}
 
 
 def _ninja(build: Path, tool: str, *targets: str) -> str:
