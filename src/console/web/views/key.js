@@ -32,8 +32,8 @@ function facts({ version, modified, created, lease }, aboutLease) {
   return h(
     'dl.tiles',
     tile('Version', format.number(version), 'writes since its creation'),
-    tile('Mod revision', format.number(modified), 'this version was written then'),
-    tile('Create revision', format.number(created), 'version 1 was written then'),
+    tile('Mod revision', format.number(modified), 'of this version'),
+    tile('Create revision', format.number(created), 'of version 1'),
     tile('Lease', lease ? h('code', lease) : 'None', aboutLease),
   );
 }

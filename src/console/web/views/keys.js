@@ -21,6 +21,12 @@ import {
 /** @import { Grant } from '../data/calls.js' */
 /** @import { Row, Selection } from '../data/key_level.js' */
 
+/** @type {import('./widgets.js').Column<Row>[]} */
+const KEY_COLUMNS = [
+  ['Version', ({ kv }) => kv && format.number(kv.version), 'number'],
+  ['Mod revision', ({ kv }) => kv && format.number(kv.modified), 'number.extra'],
+];
+
 /** @param {Grant} grant */
 function grantLink({ key, end }) {
   if (!end) return keyLink(key);
@@ -76,11 +82,11 @@ function levelCard(selection, { rows, revision, total, next }) {
   const keyCount = format.count(total, 'key') + (selection.from ? ' from here on' : '');
   const head = { title: 'Contents', note: `${keyCount}, at revision ${format.number(revision)}` };
   if (rows.length === 0) return card(head, noKeys(selection));
+  const hasKeys = rows.some(({ kv }) => kv);
   const list = table('Keys', rows, [
     ['Name', (row) => nameCell(selection, row), 'wide'],
     ['Contains', ({ kv, keys }) => !kv && format.count(keys, 'key'), 'number'],
-    ['Version', ({ kv }) => kv && format.number(kv.version), 'number'],
-    ['Mod revision', ({ kv }) => kv && format.number(kv.modified), 'number.extra'],
+    ...(hasKeys ? KEY_COLUMNS : []),
   ]);
   const href = link('keys', { ...selection, from: next, revision });
   return card(head, list, next && h('a.more', { href }, `Next ${PAGE_ROWS} rows`));
