@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import http from 'node:http';
 import { logIn, press, see, show, VIEWS } from './support/browser.js';
-import { enableAuth } from './support/rig.js';
+import { enableAuth, run } from './support/rig.js';
 import { browserTest } from './support/suite.js';
 
 const OWN = { 'X-Etcd-Console': '1' };
@@ -96,6 +96,27 @@ browserTest(
 browserTest('serves nothing when it is off, and needs no gateway', async ({ rig, visit }) => {
   assert.equal((await fetch((await rig.member('--console=off')).console)).status, 404);
   await see(await visit(await rig.member('--enable-grpc-gateway=false')), 'Healthy');
+});
+
+browserTest('answers other machines only with ETCD_CONSOLE=on', async ({ t, rig }) => {
+  const isolated = (...words) =>
+    run('unshare', ['--net', '--pid', '--fork', '--kill-child', ...words], { cwd: rig.folder });
+  if (
+    !(await isolated('true').then(
+      () => true,
+      () => false,
+    ))
+  )
+    return t.skip('it needs namespaces');
+  // In a network of its own, the test can have an address that is not loopback's.
+  const script = `
+    ip link set lo up && ip address add 192.0.2.1 dev lo
+    url=http://192.0.2.1:2379
+    "$BIN_DIR/etcd" --listen-client-urls $url --advertise-client-urls $url 2>/dev/null &
+    "$BIN_DIR/etcdctl" --endpoints $url --command-timeout 60s get key
+    curl --silent --noproxy '*' --output /dev/null --write-out '%{http_code}' $url/console/`;
+  assert.equal(await isolated('bash', '-c', script), '403');
+  assert.equal(await isolated('env', 'ETCD_CONSOLE=on', 'bash', '-c', script), '200');
 });
 
 browserTest('requires the secret of etcdctl', async ({ rig, visit }) => {
