@@ -46,17 +46,19 @@ struct ClusterHost::PageRead : std::enable_shared_from_this<PageRead> {
 
 // Each new sampler logs in at every member, so it is replaced only if the members have changed.
 cli::Outcome ClusterHost::find_members() {
-  TRY_ASSIGN(const auto list, session_.call(client::MemberListRequest{}));
-  if (std::string members = ids_and_urls(list.members); !sampler_ || members != sampled_members_) {
-    TRY_ASSIGN(MemberSampler sampler, MemberSampler::open(session_));
-    sampler_.emplace(std::move(sampler));
-    sampled_members_ = std::move(members);
-  }
-  samples_ = sampler_->sample(kSampleTimeout);
+  if (sampler_) samples_ = sampler_->sample(kSampleTimeout);
+  TRY_ASSIGN(client::Client* const any, any_client());
+  const auto list = any->call(client::MemberListRequest{});
+  if (!list) return fail(failure_of(list.error()));
+  std::string members = ids_and_urls(list->members);
+  if (sampler_ && members == sampled_members_) return {};
+  TRY_ASSIGN(MemberSampler sampler, MemberSampler::open(session_));
+  samples_ = sampler_.emplace(std::move(sampler)).sample(kSampleTimeout);
+  sampled_members_ = std::move(members);
   return {};
 }
 
-// Only the browser's requests cause a refresh, so a console without visitors sends nothing.
+// Only the browser's calls cause a refresh, so a console without visitors sends nothing.
 void ClusterHost::refresh_members_soon() {
   if (std::chrono::steady_clock::now() < next_refresh_) return;
   next_refresh_ = std::chrono::steady_clock::time_point::max();
@@ -82,8 +84,7 @@ std::string ClusterHost::describe() const {
   return R"({"program":"etcdctl","user":)" + base::json_string(user) + "}";
 }
 
-Answer<std::string> ClusterHost::endpoint_of(const std::string& member) {
-  refresh_members_soon();
+Answer<std::string> ClusterHost::endpoint_of(const std::string& member) const {
   for (const MemberSample& sample : samples_) {
     if (cluster::to_hex(sample.id) != member) continue;
     if (sample.status) return sample.endpoint;
@@ -92,10 +93,26 @@ Answer<std::string> ClusterHost::endpoint_of(const std::string& member) {
   return cli::failed(cli::kExitError, "the member has not been found yet");
 }
 
-Answer<client::Client*> ClusterHost::client_of(const rpc::HttpRequest& request) {
-  const std::string member = member_in(request);
-  if (member.empty()) return session_.client();  // find_members() has created it.
+Answer<client::Client*> ClusterHost::client_of(const std::string& member) {
+  if (member.empty()) return any_client();
   TRY_ASSIGN(const std::string endpoint, endpoint_of(member));
+  return client_at(endpoint);
+}
+
+// The console outlives the user's endpoint. It prefers a member that has a leader, because the keys
+// of the others may be old.
+Answer<client::Client*> ClusterHost::any_client() {
+  const MemberSample* best = nullptr;
+  for (const MemberSample& sample : samples_) {
+    if (!sample.status || sample.status->isLearner) continue;
+    if (best == nullptr || (best->status->leader == 0 && sample.status->leader != 0))
+      best = &sample;
+  }
+  // The first find_members() creates the session's client, so only that call blocks here.
+  return best != nullptr ? client_at(best->endpoint) : session_.client();
+}
+
+Answer<client::Client*> ClusterHost::client_at(const std::string& endpoint) {
   std::unique_ptr<client::Client>& known = clients_[endpoint];
   if (!known) {
     TRY_ASSIGN(known, session_.open_client({endpoint}, [](client::Options& options) {
@@ -108,7 +125,8 @@ Answer<client::Client*> ClusterHost::client_of(const rpc::HttpRequest& request) 
 
 console::Host::Work ClusterHost::call(std::string_view method, const rpc::HttpRequest& request,
                                       const rpc::LocalClient& local, OnResponse done) {
-  const auto target = client_of(request);
+  refresh_members_soon();
+  const auto target = client_of(member_in(request));
   if (!target) {
     done({rpc::GrpcCode::kUnavailable, target.error().text}, {});
     return nullptr;

@@ -1,5 +1,5 @@
 // ClusterHost: passes the console's reads on to the member in the parameter `member`, or else to
-// the user's endpoints, with the credentials of the session.
+// any member, with the credentials of the session.
 //
 // A browser names a member by its id, so it cannot make etcdctl connect to anything else.
 // Owner: `etcdctl console`, on the session's loop. Steps that block are jobs, which its main loop
@@ -39,8 +39,10 @@ class ClusterHost final : public console::Host {
  private:
   struct PageRead;
 
-  Answer<std::string> endpoint_of(const std::string& member);
-  Answer<client::Client*> client_of(const rpc::HttpRequest& request);
+  Answer<std::string> endpoint_of(const std::string& member) const;
+  Answer<client::Client*> client_of(const std::string& member);
+  Answer<client::Client*> any_client();
+  Answer<client::Client*> client_at(const std::string& endpoint);
   void refresh_members_soon();
   void log_in_for(const std::shared_ptr<PageRead>& read);
   void download(PageRead& read);
