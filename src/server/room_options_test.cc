@@ -35,7 +35,9 @@ TEST(RoomOptions, PassesOnTheExtensions) {
   EXPECT_TRUE(usual->space.moves_pages);
   EXPECT_FALSE(usual->start.machine.manual_space_alarm);
   EXPECT_TRUE(api_options(config).progress_on_read);
-  config.extensions = {"never", "never", "manual", false, 0, ""};
+  config.extensions.index_file = config.extensions.move_pages = "never";
+  config.extensions.space_alarm = "manual";
+  config.extensions.progress_on_read = false;
   const auto as_etcd = node_options(config, metrics);
   EXPECT_FALSE(as_etcd->start.uses_index_files);
   EXPECT_FALSE(as_etcd->space.moves_pages);
