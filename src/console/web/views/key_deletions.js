@@ -26,6 +26,7 @@ async function readDeletions(cluster, key) {
 const causeOf = (record) => [
   h('strong', clientOf(record)),
   h('div.muted.small', `${record.method} at ${format.moment(record.time)}`),
+  record.error && h('div.muted.small', `It may not have taken effect: ${record.error}`),
 ];
 
 /** @param {string} key @param {RequestRecord} record */
