@@ -1,0 +1,106 @@
+// Answers: what does a key hold, what did it hold before, and who deleted it?
+import { h } from '../base/dom.js';
+import * as format from '../base/format.js';
+import { shellLine } from '../base/shell.js';
+import { Failure, messageOf } from '../data/api.js';
+import { range, timeToLive } from '../data/calls.js';
+import { deletionsCard } from './key_deletions.js';
+import { versionsCard } from './key_versions.js';
+import { amendRoute, link } from './route.js';
+import { readVersion, valueCard } from './value.js';
+import { breadcrumbs, command, heading, notice, pendingCard, tile } from './widgets.js';
+
+/** @import { Content } from '../base/dom.js' */
+/** @import { KeyValue } from '../data/calls.js' */
+/** @import { Choices } from './value.js' */
+/** @import { Visit } from './visit.js' */
+
+/** @param {string} lease */
+async function leaseText(lease) {
+  if (!lease) return 'the key does not expire';
+  try {
+    const { remaining, granted } = await timeToLive(lease);
+    if (remaining < 0) return 'expired';
+    return `${format.duration(remaining)} of ${format.duration(granted)} left`;
+  } catch (error) {
+    return messageOf(error);
+  }
+}
+
+/** @param {KeyValue} kv @param {string} [aboutLease] */
+function facts({ version, modified, created, lease }, aboutLease) {
+  return h(
+    'dl.tiles',
+    tile('Version', format.number(version), 'writes since its creation'),
+    tile('Mod revision', format.number(modified), 'of this version'),
+    tile('Create revision', format.number(created), 'of version 1'),
+    tile('Lease', lease ? h('code', lease) : 'None', aboutLease),
+  );
+}
+
+/** The list of versions has no values, so this reads the value. @param {KeyValue} kv */
+async function readListedVersion({ key, modified }) {
+  return readVersion((await range({ key, revision: modified })).kvs[0]);
+}
+
+/** @param {Visit} visit @param {KeyValue} newest @param {() => Content} deletions */
+function existingKey(visit, newest, deletions) {
+  /** @type {Choices} */
+  const choices = { tab: visit.params.tab };
+  let selected = newest;
+  let version = visit.load(() => readVersion(newest));
+  let lease = visit.load(() => leaseText(newest.lease));
+
+  const versions = versionsCard(visit, newest, (kv) => {
+    selected = kv;
+    version = visit.load(() => readListedVersion(kv));
+    lease = visit.load(() => leaseText(kv.lease));
+    amendRoute({ revision: kv.modified });
+    visit.redraw();
+  });
+  const choose = (/** @type {Choices} */ change) => {
+    Object.assign(choices, change);
+    amendRoute({ tab: choices.tab });
+    visit.redraw();
+  };
+
+  return () => {
+    const line = shellLine('etcdctl', 'get', `--rev=${selected.modified}`, '--', selected.key);
+    const value = h('div', valueCard(version, choices, choose), command(line));
+    const aside = h('div', versions(selected), deletions());
+    return [facts(selected, lease.value), h('div.with-aside', value, aside)];
+  };
+}
+
+/** @param {string} key @param {() => Content} deletions */
+function missingKey(key, deletions) {
+  return () => {
+    const advice = h('a', { href: link('keys', { prefix: key }) }, 'List keys that begin with it');
+    const explanation = h('section.card', notice('This key does not exist', advice));
+    return h('div.with-aside', explanation, deletions());
+  };
+}
+
+/** @param {string} key @param {number} revision */
+function subtitleOf(key, revision) {
+  if (!revision) return 'Its value and its history';
+  const newest = h('a', { href: link('key', { key }) }, 'Open the newest');
+  return [`As of revision ${format.number(revision)}. `, newest];
+}
+
+/** @type {import('./visit.js').View} */
+export function keyView(visit) {
+  const { key = '' } = visit.params;
+  const revision = Number.parseInt(visit.params.revision ?? '', 10) || 0;
+  const loading = visit.load(async () => {
+    if (!key) throw new Failure('The URL names no key.', 'other');
+    const [kv] = (await range({ key, revision })).kvs;
+    const deletions = deletionsCard(visit, key);
+    return kv ? existingKey(visit, kv, deletions) : missingKey(key, deletions);
+  });
+  return () => [
+    heading('Key', subtitleOf(key, revision)),
+    breadcrumbs(key, (prefix) => link('keys', { prefix })),
+    loading.value?.() ?? pendingCard(loading),
+  ];
+}
