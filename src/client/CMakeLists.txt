@@ -1,4 +1,8 @@
-etcd_module(client DEPS base tls rpc TEST_DEPS etcd_rpc_testing)
+# The programs of this project use only the single-threaded client, and do not link these files.
+file(GLOB threaded RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS threaded/*.cc)
+list(FILTER threaded EXCLUDE REGEX "_test\\.cc$")
+etcd_module(client DEPS base tls rpc TEST_DEPS etcd_rpc_testing
+            JOIN_APART call_state.cc election.cc mutex.cc prefix_cache.cc session.cc shared_client.cc stream.cc txn.cc ${threaded})
 
 # What programs elsewhere link (packaging/etcdppConfig.cmake.in): this room and those below it in one archive, of which a linker takes what it needs.
 include(GNUInstallDirs)
@@ -6,12 +10,25 @@ include(CMakePackageConfigHelpers)
 add_library(etcdpp STATIC $<TARGET_OBJECTS:etcd_client> $<TARGET_OBJECTS:etcd_rpc> $<TARGET_OBJECTS:etcd_tls>
             $<TARGET_OBJECTS:etcd_base>)
 set_target_properties(etcdpp PROPERTIES LINKER_LANGUAGE CXX)
-set(config_folder ${CMAKE_INSTALL_LIBDIR}/cmake/etcdpp)
-configure_package_config_file(${CMAKE_SOURCE_DIR}/packaging/etcdppConfig.cmake.in ${CMAKE_CURRENT_BINARY_DIR}/etcdppConfig.cmake
-                              INSTALL_DESTINATION ${config_folder} PATH_VARS CMAKE_INSTALL_LIBDIR CMAKE_INSTALL_INCLUDEDIR)
+# Shared libraries can contain the archive. The programs link the same objects, which are compiled
+# once: with these options, calls are still direct and functions are still inlined.
+foreach(module base tls rpc client)
+  set_target_properties(etcd_${module} PROPERTIES POSITION_INDEPENDENT_CODE ON VISIBILITY_INLINES_HIDDEN ON)
+  target_compile_options(etcd_${module} PRIVATE -fno-semantic-interposition)
+endforeach()
+
+# The paths in these files are relative, so that an installation can be moved.
+file(RELATIVE_PATH library_to_headers ${CMAKE_INSTALL_FULL_LIBDIR} ${CMAKE_INSTALL_FULL_INCLUDEDIR})
+configure_file(${CMAKE_SOURCE_DIR}/packaging/etcdpp.pc.in etcdpp.pc @ONLY)
+configure_file(${CMAKE_SOURCE_DIR}/packaging/etcdppConfig.cmake.in etcdppConfig.cmake @ONLY)
 write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/etcdppConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 
-install(TARGETS etcdpp ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} OPTIONAL)
-install(FILES claim.h client.h encoding.h error.h event_loop.h lease.h lease_clock.h messages.h watch.h
-        DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/etcdpp/client)
-install(FILES ${CMAKE_CURRENT_BINARY_DIR}/etcdppConfig.cmake ${CMAKE_CURRENT_BINARY_DIR}/etcdppConfigVersion.cmake DESTINATION ${config_folder})
+# These headers include each other without a folder ("error.h"). A compiler looks for such a name
+# beside the including file first, so it never finds a user's header instead.
+set(public_headers call.h call_state.h claim.h client.h election.h encoding.h error.h event_loop.h keys.h lease.h lease_clock.h
+    messages.h mutex.h prefix_cache.h session.h shared_client.h stream.h txn.h watch.h)
+install(TARGETS etcdpp ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT dev OPTIONAL)
+install(FILES ${public_headers} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/etcdpp/client COMPONENT dev)
+install(FILES ${CMAKE_CURRENT_BINARY_DIR}/etcdppConfig.cmake ${CMAKE_CURRENT_BINARY_DIR}/etcdppConfigVersion.cmake
+        DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/etcdpp COMPONENT dev)
+install(FILES ${CMAKE_CURRENT_BINARY_DIR}/etcdpp.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT dev)

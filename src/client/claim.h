@@ -13,8 +13,8 @@
 #include <optional>
 #include <string>
 
-#include "client/client.h"
-#include "client/lease.h"
+#include "client.h"
+#include "lease.h"
 
 namespace etcd::client {
 

@@ -23,10 +23,10 @@
 #include <utility>
 #include <vector>
 
-#include "client/encoding.h"
-#include "client/error.h"
-#include "client/event_loop.h"
-#include "client/messages.h"
+#include "encoding.h"
+#include "error.h"
+#include "event_loop.h"
+#include "messages.h"
 
 namespace etcd::client {
 

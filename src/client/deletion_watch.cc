@@ -13,12 +13,12 @@ constexpr std::chrono::nanoseconds kReadBackoff = std::chrono::milliseconds(250)
 }  // namespace
 
 DeletionWatch::DeletionWatch(Client& client, std::string key, std::int64_t create_revision,
-                             std::function<void()> on_deleted)
+                             std::function<void()> on_deleted, std::int64_t seen_at)
     : client_(client),
       key_(std::move(key)),
       create_revision_(create_revision),
       on_deleted_(std::move(on_deleted)) {
-  watch_after(create_revision);
+  watch_after(std::max(create_revision, seen_at));
 }
 
 void DeletionWatch::watch_after(std::int64_t revision) {
@@ -27,12 +27,15 @@ void DeletionWatch::watch_after(std::int64_t revision) {
   request.start_revision = revision + 1;
   const auto on_response = [this](const WatchResponse& response) {
     const auto deletion = std::ranges::find(response.events, EventType::kDelete, &Event::type);
-    if (deletion == response.events.end()) return;
-    watch_.reset();
-    on_deleted_();
+    if (deletion != response.events.end()) notify();
   };
   const auto on_end = [this](const Error&, const WatchResponse&) { read_soon(); };
   watch_.emplace(client_, std::move(request), Watch::Events{on_response, on_end});
+}
+
+void DeletionWatch::notify() {
+  watch_.reset();
+  if (const auto on_deleted = std::exchange(on_deleted_, {})) on_deleted();
 }
 
 void DeletionWatch::read_soon() {
@@ -54,8 +57,7 @@ void DeletionWatch::read() {
 void DeletionWatch::on_read(std::string_view bytes) {
   RangeResponse response;
   if (!decode(bytes, response)) return read_soon();
-  if (response.kvs.empty() || response.kvs[0].create_revision != create_revision_)
-    return on_deleted_();
+  if (response.kvs.empty() || response.kvs[0].create_revision != create_revision_) return notify();
   watch_after(response.header.revision);
 }
 

@@ -28,6 +28,28 @@ enum class Code : std::uint8_t {
   kUnauthenticated = 16,
 };
 
+// The failures that programs usually handle. Several of them share one Code.
+enum class ErrorKind : std::uint8_t {
+  kOther,
+  kCanceled,
+  kClientClosed,
+  kTimeout,
+  kUnavailable,  // No member could be reached, or the cluster has no leader.
+  kCompacted,
+  kFutureRevision,
+  kKeyNotFound,
+  kLeaseNotFound,
+  kLeaseExists,
+  kNoSpace,
+  kTooManyRequests,
+  kTooLarge,  // The request has too many bytes or too many operations.
+  kAuthFailed,
+  kPermissionDenied,
+  kSessionLost,
+  kLocked,  // Mutex::try_lock() found another owner or waiter.
+  kLockLost,
+};
+
 struct Error {
   Code code = Code::kUnknown;
   std::string message = {};  // "etcdserver: key not found"
@@ -36,6 +58,10 @@ struct Error {
 
   // The text that etcd's tools print, followed by the reason in brackets.
   std::string text() const;
+  ErrorKind kind() const;
+  // False if the request was certainly not executed. If true, a write may have been executed, or
+  // may still be: read before you send it again.
+  bool is_outcome_unknown() const;
 };
 
 template <typename T>

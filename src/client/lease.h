@@ -10,8 +10,8 @@
 #include <memory>
 #include <optional>
 
-#include "client/client.h"
-#include "client/lease_clock.h"
+#include "client.h"
+#include "lease_clock.h"
 
 namespace etcd::client {
 

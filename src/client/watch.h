@@ -8,7 +8,7 @@
 #include <functional>
 #include <memory>
 
-#include "client/client.h"
+#include "client.h"
 
 namespace etcd::client {
 

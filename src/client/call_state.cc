@@ -1,0 +1,129 @@
+#include "client/call_state.h"
+
+#include "client/durations.h"
+#include "client/own_errors.h"
+#include "client/threaded/job_thread.h"
+
+namespace etcd::client::detail {
+
+CallState::CallState(std::shared_ptr<JobThread> callbacks)
+    : is_coroutine_(callbacks == nullptr), callbacks_(std::move(callbacks)) {}
+
+CallState::~CallState() = default;
+
+bool CallState::is_finished() const {
+  return is_finished_;
+}
+
+bool CallState::wait_for(std::chrono::nanoseconds timeout) {
+  std::unique_lock lock(mutex_);
+  return finished_.wait_for(lock, std::chrono::nanoseconds(clamped_ns(timeout)),
+                            [this] { return is_finished(); });
+}
+
+std::shared_ptr<JobThread> CallState::callbacks() const {
+  const std::lock_guard lock(mutex_);
+  return callbacks_;
+}
+
+void CallState::cancel() {
+  stop_with(errors::canceled());
+}
+
+void CallState::time_out() {
+  has_timed_out_ = true;
+  stop_with(errors::timed_out());
+}
+
+void CallState::stop_with(Error error) {
+  const auto alive = shared_from_this();
+  Action stop;
+  {
+    const std::lock_guard lock(mutex_);
+    if (is_claimed_) return;
+    is_canceled_ = true;
+    stop.swap(stop_);
+  }
+  // A coroutine may refer to its caller's variables, so its call lasts until it returns.
+  if ((is_coroutine_ || fail(std::move(error))) && stop) stop();
+}
+
+void CallState::cancel_on(const std::stop_token& token) {
+  auto callback = std::make_unique<std::stop_callback<Action>>(token, [weak = weak_from_this()] {
+    if (const auto state = weak.lock()) state->cancel();
+  });
+  const std::lock_guard lock(mutex_);
+  stop_callbacks_.push_back(std::move(callback));
+}
+
+void CallState::on_cancel(Action stop) {
+  {
+    const std::lock_guard lock(mutex_);
+    if (!is_canceled_) {
+      if (!is_finished()) stop_.swap(stop);
+      return;
+    }
+  }
+  stop();
+}
+
+void CallState::depend_on(const std::shared_ptr<CallState>& inner) {
+  if (auto callbacks = inner->callbacks()) {
+    const std::lock_guard lock(mutex_);
+    callbacks_.swap(callbacks);
+  }
+  on_cancel([this, weak = std::weak_ptr(inner)] {
+    if (const auto state = weak.lock())
+      state->stop_with(has_timed_out_ ? errors::timed_out() : errors::canceled());
+  });
+}
+
+void CallState::on_finish(Action action) {
+  {
+    const std::lock_guard lock(mutex_);
+    if (!is_finished()) return on_finish_.push_back(std::move(action));
+  }
+  action();
+}
+
+void CallState::notify(Action action) {
+  on_finish([this, action = std::move(action)]() mutable {
+    // The action is moved, so that the callback thread also destroys what the user has captured.
+    JobThread::Job job = std::exchange(action, {});
+    const auto thread = callbacks();
+    if (!thread || !thread->try_post(job)) job();
+  });
+}
+
+bool CallState::claim() {
+  return !is_claimed_.exchange(true);
+}
+
+void CallState::publish() {
+  Action stop;
+  std::vector<Action> actions;
+  {
+    const std::lock_guard lock(mutex_);
+    is_finished_ = true;
+    stop.swap(stop_);
+    actions.swap(on_finish_);
+  }
+  finished_.notify_all();
+  for (const Action& action : actions) action();
+}
+
+Result<void> CallState::wait_to_take() {
+  const auto misuse = [](const char* text) {
+    return tl::unexpected(Error{Code::kUnknown, std::string("etcdpp: ") + text});
+  };
+  if (!is_finished()) {
+    std::unique_lock lock(mutex_);
+    if (is_coroutine_ && !is_finished() && callbacks_ && callbacks_->runs_here())
+      return misuse("a callback cannot wait for a coroutine: use co_await or then()");
+    finished_.wait(lock, [this] { return is_finished(); });
+  }
+  if (is_taken_.exchange(true)) return misuse("the result of this call was already taken");
+  return {};
+}
+
+}  // namespace etcd::client::detail
