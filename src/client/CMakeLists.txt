@@ -1,8 +1,17 @@
 # The programs of this project use only the single-threaded client, and do not link these files.
 file(GLOB threaded RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS threaded/*.cc)
 list(FILTER threaded EXCLUDE REGEX "_test\\.cc$")
-etcd_module(client DEPS base tls rpc TEST_DEPS etcd_rpc_testing
+etcd_module(client DEPS base tls rpc TEST_DEPS etcd_rpc_testing protobuf
             JOIN_APART call_state.cc election.cc mutex.cc prefix_cache.cc session.cc shared_client.cc stream.cc txn.cc ${threaded})
+
+# fields_test.cc compares the client's messages with this description of the protocol.
+find_package(Protobuf REQUIRED)
+file(GLOB protos CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/proto/*.proto)
+add_custom_command(OUTPUT protocol.desc DEPENDS ${protos}
+                   COMMAND protobuf::protoc --proto_path=${CMAKE_SOURCE_DIR}/src --include_imports --descriptor_set_out=protocol.desc ${protos})
+target_sources(client_test PRIVATE protocol.desc)
+file(RELATIVE_PATH descriptors ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}/protocol.desc)
+target_compile_definitions(client_test PRIVATE ETCD_PROTO_DESCRIPTORS="${descriptors}")
 
 # What programs elsewhere link (packaging/etcdppConfig.cmake.in): this room and those below it in one archive, of which a linker takes what it needs.
 include(GNUInstallDirs)
