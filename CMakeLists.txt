@@ -26,6 +26,7 @@ foreach(room base raft wal bolt mvcc watch lease auth cluster apply archive rest
 endforeach()
 add_subdirectory(sim)
 add_subdirectory(bench)
+add_subdirectory(tests/client)
 
 etcd_test(layers ${CMAKE_SOURCE_DIR}/tools/check_layers ${CMAKE_SOURCE_DIR})
 etcd_test(failpoints ${CMAKE_SOURCE_DIR}/tools/check_failpoints ${CMAKE_SOURCE_DIR})

@@ -1,0 +1,13 @@
+# The thread-safe client against a real server, which the variable ETCD_BINARY names.
+file(GLOB sources CONFIGURE_DEPENDS *_test.cc)
+list(APPEND sources ${CMAKE_CURRENT_SOURCE_DIR}/fixture.cc ${CMAKE_CURRENT_SOURCE_DIR}/relay.cc)
+etcd_join(sources)
+add_executable(shared_client_test ${sources})
+target_link_libraries(shared_client_test PRIVATE etcd_client etcd_test_main)
+target_compile_options(shared_client_test PRIVATE -O0)
+etcd_test(shared_client shared_client_test --gtest_brief=1)
+set_tests_properties(shared_client PROPERTIES ENVIRONMENT ETCD_BINARY=${CMAKE_BINARY_DIR}/bin/etcd)
+
+# The C++ side of `./dev client locks`.
+add_executable(etcd_lock_worker EXCLUDE_FROM_ALL lock_worker.cc)
+target_link_libraries(etcd_lock_worker PRIVATE etcd_client)

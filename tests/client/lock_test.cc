@@ -1,0 +1,292 @@
+// Sessions, locks and elections.
+#include <filesystem>
+#include <future>
+#include <string>
+#include <thread>
+
+#include "client/claim.h"
+#include "client/election.h"
+#include "client/threaded/runtime.h"
+#include "tests/client/fixture.h"
+
+namespace etcd::client::testing {
+namespace {
+
+class MutexTest : public WithServer {
+ protected:
+  bool has_contenders(std::size_t count) const {
+    return eventually([&] { return count_keys("job/") == count; });
+  }
+  bool write_with(Compare guard) const {
+    return must(etcd_.commit(Txn().when(std::move(guard)).then(op::put("data", "")))).succeeded;
+  }
+  bool lease_exists(std::int64_t lease) const {
+    return must(etcd_.call(LeaseTimeToLiveRequest{.ID = lease})).TTL >= 0;
+  }
+
+  const Session session_ = must(Session::open(etcd_, 1h));
+  const Mutex mutex_{session_, "job"};
+};
+using SessionTest = MutexTest;
+using ElectionTest = MutexTest;
+
+// Stops the I/O thread of a client while it exists, as a pause of the process would.
+class PausedIo {
+ public:
+  explicit PausedIo(const SharedClient& client) {
+    client.handle()->runtime().post([resumed = resume_.get_future()] { resumed.wait(); });
+  }
+
+ private:
+  std::promise<void> resume_;  // Destroying it ends the wait.
+};
+
+TEST_F(SessionTest, RenewsItsLeaseWhileACallbackBlocks) {
+  const Session session = must(Session::open(etcd_, 3s));
+  const auto first_expiry = session.expiry();
+  std::promise<void> unblock;
+  etcd_.get("key").then([unblocked = unblock.get_future()](const auto&) { unblocked.wait(); });
+  EXPECT_TRUE(eventually([&] { return session.expiry() > first_expiry + 500ms; }));
+  EXPECT_FALSE(session.is_lost());
+}
+
+TEST_F(SessionTest, RenewsItsLeaseElsewhereIfAConnectionHangs) {
+  // The session begins on the relay, because the second endpoint does not exist yet.
+  relay();
+  const std::string second = server_.folder() + "/second";
+  const SharedClient client = must(
+      SharedClient::open({.endpoints = {"unix:" + server_.folder() + "/relay", "unix:" + second}}));
+  const Session session = must(Session::open(client, 4s));
+  must(client.get("key"));
+  relay().hold_requests();
+  std::filesystem::create_symlink(server_.socket(), second);
+  const auto later = LeaseClock::now() + 5s;
+  EXPECT_TRUE(eventually([&] { return session.is_lost() || session.expiry() > later; }));
+  EXPECT_FALSE(session.is_lost());
+  client.close();
+}
+
+TEST_F(SessionTest, RevokesItsLeaseWhenTheLastCopyIsDestroyed) {
+  std::optional<Session> session = must(Session::open(connect(), 1h));
+  const std::int64_t lease = session->lease();
+  const auto done = session->done();
+  { const Session copy = *session; }  // NOLINT(performance-unnecessary-copy-initialization)
+  EXPECT_TRUE(lease_exists(lease));
+  session.reset();
+  EXPECT_FALSE(lease_exists(lease));
+  EXPECT_EQ(failure_of(done), std::nullopt);
+}
+
+TEST_F(SessionTest, ReportsARevocationToACallbackThatDestroysIt) {
+  std::optional<Session> session = must(Session::open(connect(), 3s));
+  const std::int64_t lease = session->lease();
+  std::promise<std::optional<ErrorKind>> kind;
+  auto reported = kind.get_future();
+  session->done().then([&session, owned = std::move(kind)](const Result<void>& done) mutable {
+    session.reset();
+    owned.set_value(failure_of(done));
+  });
+  must(etcd_.call(LeaseRevokeRequest{lease}));
+  EXPECT_EQ(reported.get(), ErrorKind::kSessionLost);
+}
+
+TEST_F(SessionTest, IsLostAfterAnOutageOfOneTtl) {
+  const Session session = must(Session::open(connect_through_relay(), 1s).get());
+  relay().begin_outage();
+  EXPECT_EQ(failure_of(session.done()), ErrorKind::kSessionLost);
+  EXPECT_EQ(failure_of(Mutex(session, "job").lock()), ErrorKind::kSessionLost);
+}
+
+TEST_F(SessionTest, RejectsATtlThatIsNotPositive) {
+  EXPECT_EQ(Session::open(etcd_, 0s).get().error().code, Code::kInvalidArgument);
+}
+
+TEST_F(MutexTest, PassesTheLockOnInOrderAlsoWithinOneSession) {
+  std::optional<Lock> first = must(mutex_.lock());
+  const auto second = mutex_.lock();
+  ASSERT_TRUE(has_contenders(2));
+  const auto third = mutex_.lock();
+  ASSERT_TRUE(has_contenders(3));
+  EXPECT_FALSE(second.is_ready());
+  const std::int64_t token = first->fencing_token();
+  first.reset();
+  const Lock lock = must(second);
+  EXPECT_GT(lock.fencing_token(), token);
+  EXPECT_FALSE(third.wait_for(20ms));
+  const Compare guard = lock.guard();
+  EXPECT_TRUE(write_with(guard));
+  must(lock.unlock());
+  EXPECT_TRUE(lock.is_lost());
+  EXPECT_FALSE(write_with(guard));
+  EXPECT_FALSE(must(third).is_lost());
+}
+
+TEST_F(MutexTest, LeavesNoKeyAfterAFailedAttempt) {
+  const Lock lock = must(mutex_.try_lock());
+  EXPECT_EQ(failure_of(mutex_.try_lock()), ErrorKind::kLocked);
+  EXPECT_EQ(failure_of(mutex_.try_lock_for(0s)), ErrorKind::kLocked);
+  EXPECT_EQ(count_keys("job/"), 1u);
+  EXPECT_EQ(failure_of(mutex_.try_lock_for(30ms)), ErrorKind::kTimeout);
+  EXPECT_TRUE(has_contenders(1));
+  for (int delay = 0; delay < 1000; delay += 50)
+    EXPECT_FALSE(mutex_.lock().get_for(std::chrono::microseconds(delay)));
+  must(lock.unlock());
+  EXPECT_FALSE(must(mutex_.try_lock_for(std::chrono::nanoseconds::max())).is_lost());
+}
+
+TEST_F(MutexTest, ReleasesALockThatNobodyTakes) {
+  std::optional<Lock> first = must(mutex_.lock());
+  (void)mutex_.lock();
+  ASSERT_TRUE(has_contenders(2));
+  first.reset();
+  EXPECT_TRUE(has_contenders(0));
+}
+
+TEST_F(MutexTest, KeepsWaitingIfOnlyItsPredecessorGivesUp) {
+  const Lock owner = must(mutex_.lock());
+  const auto second = mutex_.lock();
+  ASSERT_TRUE(has_contenders(2));
+  const auto third = mutex_.lock();
+  ASSERT_TRUE(has_contenders(3));
+  second.cancel();
+  ASSERT_TRUE(has_contenders(2));
+  EXPECT_FALSE(third.wait_for(50ms));
+}
+
+TEST_F(MutexTest, ReportsTheDeletionOfAnOwnersOrAWaitersKey) {
+  const Lock lock = must(mutex_.lock());
+  const auto waiting = mutex_.lock();
+  ASSERT_TRUE(has_contenders(2));
+  must(etcd_.del(Keys::prefix("job/")));
+  EXPECT_EQ(failure_of(lock.done()), ErrorKind::kLockLost);
+  EXPECT_EQ(failure_of(lock.unlock()), ErrorKind::kLockLost);
+  EXPECT_EQ(failure_of(waiting), ErrorKind::kLockLost);
+  EXPECT_FALSE(session_.is_lost());
+}
+
+TEST_F(MutexTest, NoticesDeletionsThatWereCompactedDuringAnOutage) {
+  const Mutex remote(must(Session::open(connect_through_relay(), 1h).get()), "job");
+  const Lock lock = must(remote.lock());
+  const auto waiting = remote.lock();
+  ASSERT_TRUE(has_contenders(2));
+  relay().begin_outage();
+  must(etcd_.del(lock.key()));
+  compact();
+  relay().end_outage();
+  EXPECT_EQ(failure_of(lock.done()), ErrorKind::kLockLost);
+  EXPECT_FALSE(must(waiting).is_lost());
+}
+
+TEST_F(MutexTest, IsLostAtTheFirstCheckAfterAPause) {
+  const SharedClient client = connect();
+  const Lock lock = must(Mutex(must(Session::open(client, 2s)), "job").lock().get());
+  const Compare guard = lock.guard();
+  const PausedIo paused(client);
+  const Lock successor = must(mutex_.lock());
+  EXPECT_TRUE(lock.is_lost());
+  EXPECT_FALSE(write_with(guard));
+  EXPECT_FALSE(write_with(lock.guard()));
+}
+
+TEST_F(MutexTest, FailsTheGuardOfALostLockWhoseKeyStillExists) {
+  const SharedClient client = connect();
+  const Lock lock = must(Mutex(must(Session::open(client, 1h)), "job").lock().get());
+  client.close();
+  EXPECT_EQ(count_keys("job/"), 1u);
+  EXPECT_FALSE(write_with(lock.guard()));
+}
+
+TEST_F(MutexTest, FailsWhenItsSessionEnds) {
+  const Lock lock = must(mutex_.lock());
+  const auto waiting = mutex_.lock();
+  ASSERT_TRUE(has_contenders(2));
+  const auto closed = session_.close();
+  EXPECT_TRUE(lock.is_lost());
+  must(closed);
+  EXPECT_EQ(failure_of(waiting), ErrorKind::kSessionLost);
+  EXPECT_EQ(count_keys("job/"), 0u);
+
+  const Session revoked = must(Session::open(etcd_, 1h));
+  must(etcd_.call(LeaseRevokeRequest{revoked.lease()}));
+  EXPECT_EQ(failure_of(Mutex(revoked, "job").lock()), ErrorKind::kSessionLost);
+  EXPECT_TRUE(revoked.is_lost());
+}
+
+TEST_F(MutexTest, StartsOverIfTheResponseToItsKeyIsLost) {
+  const Mutex remote(must(Session::open(connect_through_relay(), 1h).get()), "job");
+  relay().drop_responses();
+  const auto call = remote.lock();
+  ASSERT_TRUE(has_contenders(1));
+  relay().disconnect_clients();
+  const Lock lock = must(call);
+  EXPECT_EQ(count_keys("job/"), 1u);
+}
+
+TEST_F(MutexTest, DeletesAKeyThatIsCreatedLongAfterItsRequestFailed) {
+  const Mutex remote(must(Session::open(connect_through_relay(), 1h).get()), "job");
+  relay().hold_requests();
+  const auto call = remote.lock();
+  ASSERT_TRUE(eventually([&] { return relay().holds("job/"); }));
+  relay().disconnect_clients();
+  must(must(call).unlock().get());
+  const auto events = must(etcd_.watch(Keys::prefix("job/")));
+  relay().deliver_held_requests();
+  EXPECT_EQ(must(events.next()).events.at(0).type, EventType::kPut);
+  EXPECT_TRUE(has_contenders(0));
+}
+
+TEST_F(MutexTest, UnlocksAfterAnOutage) {
+  const Mutex remote(must(Session::open(connect_through_relay(), 1h).get()), "job");
+  const Lock lock = must(remote.lock());
+  relay().begin_outage();
+  EXPECT_EQ(failure_of(lock.unlock().get_for(20ms)), ErrorKind::kTimeout);
+  relay().end_outage();
+  EXPECT_TRUE(has_contenders(0));
+}
+
+TEST_F(MutexTest, WaitsForAClaim) {
+  EventLoop loop;
+  const auto client = must(Client::open(loop, {.endpoints = {"unix:" + server_.socket()}}));
+  Claim claim(*client, "job", "", 1h);
+  must(claim.acquire());
+  EXPECT_EQ(failure_of(mutex_.try_lock()), ErrorKind::kLocked);
+  const auto waiting = mutex_.lock();
+  claim.release();
+  EXPECT_FALSE(must(waiting).is_lost());
+}
+
+TEST_F(ElectionTest, ShowsEachLeaderAndValueToAnObserver) {
+  const Election election(etcd_, "job");
+  const auto leaders = election.observe();
+  const auto next_value = [&] { return must(leaders.next()).value_or(KeyValue{}).value; };
+  EXPECT_EQ(next_value(), "");
+  const Leadership first = must(election.campaign(session_, "a"));
+  const auto campaign = election.campaign(session_, "c");
+  ASSERT_TRUE(has_contenders(2));
+  must(first.proclaim("b"));
+  EXPECT_EQ(must(election.leader())->value, "b");
+  must(first.resign());
+  EXPECT_EQ(failure_of(first.proclaim("too late")), ErrorKind::kLockLost);
+  const Leadership second = must(campaign);
+  const auto last = election.campaign(session_, "never");
+  ASSERT_TRUE(has_contenders(2));
+  must(session_.close());
+  for (const char* value : {"a", "b", "c", ""}) EXPECT_EQ(next_value(), value);
+  EXPECT_FALSE(must(election.leader()));
+}
+
+TEST_F(ElectionTest, ObservesThroughACompaction) {
+  const Election election(etcd_, "job");
+  const Leadership first = must(election.campaign(session_, "a"));
+  const auto leaders = Election(connect_through_relay(), "job").observe();
+  EXPECT_EQ(must(leaders.next())->value, "a");
+  relay().begin_outage();
+  must(first.resign());
+  const Leadership second = must(election.campaign(session_, "b"));
+  compact();
+  relay().end_outage();
+  EXPECT_EQ(must(leaders.next())->value, "b");
+}
+
+}  // namespace
+}  // namespace etcd::client::testing
