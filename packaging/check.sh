@@ -149,8 +149,19 @@ check_debian() {
 
 # The .rpm without its scripts, which need a system of its kind.
 check_rpm() {
-  rpm --root "$PWD/rpm" --install --force-debian --nodeps --noscripts "$dist"/etcdpp-*."$(uname -m)".rpm
+  rpm --root "$PWD/rpm" --install --force-debian --nodeps --noscripts "$dist"/etcdpp-[0-9]*."$(uname -m)".rpm
   serve rpm /usr/bin/etcd --data-dir=/data
+}
+
+# The client library's packages pass the same test as an installation from the source.
+check_library() {
+  dpkg-deb --extract "$dist"/libetcdpp-dev_*_"$arch".deb library-deb
+  rpm --root "$PWD/library-rpm" --install --force-debian --nodeps "$dist"/etcdpp-devel-*."$(uname -m)".rpm
+  unpack library
+  "$here/../tests/package/run" --installed library-deb/usr library/etcd
+  [[ -s library-rpm/usr/lib64/libetcdpp.a ]] || fail "the .rpm lacks the library"
+  diff -r library-deb/usr/include library-rpm/usr/include
+  diff -r -x libetcdpp.a library-deb/usr/lib library-rpm/usr/lib64
 }
 
 # The service as systemd runs it, in its sandbox.
@@ -172,7 +183,7 @@ check_service() {
 
 # Only static linking and the missing signature may be errors; lintian-overrides names the former.
 check_linters() {
-  lintian --allow-root --fail-on error "$dist"/etcdpp*_"$arch".deb
+  lintian --allow-root --fail-on error "$dist"/*etcdpp*_"$arch".deb
   rpmlint "$dist"/etcdpp*."$(uname -m)".rpm >rpmlint.log || true
   grep -q 'packages and 0 specfiles checked' rpmlint.log || fail "$(cat rpmlint.log)"
   if grep ': E: ' rpmlint.log | grep -v -e statically-linked-binary -e no-signature; then
@@ -272,7 +283,7 @@ check_chart() {
 (cd "$dist" && sha256sum --quiet --check SHA256SUMS)
 passed=0
 checks=(empty_root hardening unit busybox "names hosts" "names dns" "debian bullseye" "debian bookworm"
-  rpm service image linters contents signature chart)
+  rpm library service image linters contents signature chart)
 [[ $arch == arm64 || ! -e $(echo "$dist"/etcdpp-v*-linux-arm64.tar.gz) ]] || checks+=(arm64)
 (($# == 1)) || checks=("${@:2}")
 for check in "${checks[@]}"; do

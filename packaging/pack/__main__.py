@@ -11,6 +11,7 @@ import sys
 from pathlib import Path
 
 from .chart import chart
+from .client_library import write_library_packages
 from .image import image_archive, image_root
 from .libraries import libraries_in, notices
 from .manual import manual
@@ -42,6 +43,7 @@ def write_packages(build: Path, target: Path, *, native_programs: Path) -> None:
     installed = installed_files(release, Tree({**documents.files, **manual().files}), shell)
     write_deb(release, installed, libraries, target)
     write_rpm(release, installed, target)
+    write_library_packages(release, build, documents.files["LICENSE"].data, target)
     image = image_archive(release, image_root(release, documents))
     write(target, f"{release.name}-image.tar", image)
     write(target, f"etcdpp-{release.version}.tgz", compress(chart(release)))  # for each machine

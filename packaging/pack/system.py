@@ -15,7 +15,7 @@ from .libraries import Library
 from .release import DESCRIPTION, ROOT, SUMMARY, Release, binutils
 from .tree import EXECUTABLE, Tree, compress
 
-_REVISION = "1"
+REVISION = "1"
 _DOCUMENTS = "usr/share/doc/etcdpp"
 _CHANGE = "See docs/release-notes.md for what is new and how to upgrade."
 
@@ -37,7 +37,7 @@ def installed_files(release: Release, documents: Tree, shell: Tree) -> Tree:
 
 def write_deb(release: Release, files: Tree, libraries: list[Library], folder: Path) -> None:
     """Debian's etcd-server and etcd-client have the same files, so one replaces the other."""
-    version = f"{release.version}-{_REVISION}"
+    version = f"{release.version}-{REVISION}"
     others = "etcd, etcd-server, etcd-client"
     sources = sorted({f"{library.source} (= {library.version})" for library in libraries})
     tree = _debian_files(release, files, libraries)
@@ -57,25 +57,28 @@ Priority: optional
 Description: {SUMMARY}
 {textwrap.fill(DESCRIPTION, 78, initial_indent=" ", subsequent_indent=" ")}
 """
+    build_deb(release, tree, {"control": control, **_deb_scripts()}, folder)
+
+
+def build_deb(release: Release, tree: Tree, debian: dict[str, str], folder: Path) -> None:
+    """`debian` has the control file and the maintainer scripts, by name."""
+    scripts = dict(debian)
     tree.add("DEBIAN/md5sums", _md5sums(tree))
-    tree.add("DEBIAN/control", control)
-    for name, script in _deb_scripts().items():
+    tree.add("DEBIAN/control", scripts.pop("control"))
+    for name, script in scripts.items():
         tree.add(f"DEBIAN/{name}", "#!/bin/sh\nset -e\n" + script, EXECUTABLE)
     with tempfile.TemporaryDirectory() as root:
         tree.write_below(Path(root))
         Path(root).chmod(EXECUTABLE)
-        target = folder / f"etcdpp_{version}_{release.arch}.deb"
-        # xz, since Debian 11 knows no zstd.
-        _run(release, "dpkg-deb", "--root-owner-group", "-Zxz", "--build", root, str(target))
+        # xz, since Debian 11 knows no zstd. The file is named NAME_VERSION_ARCH.deb.
+        _run(release, "dpkg-deb", "--root-owner-group", "-Zxz", "--build", root, str(folder))
 
 
 def write_rpm(release: Release, files: Tree, folder: Path) -> None:
-    arch = {"amd64": "x86_64", "arm64": "aarch64"}[release.arch]
-    date = datetime.fromtimestamp(release.epoch, UTC)
     spec = f"""\
 Name: etcdpp
 Version: {release.version}
-Release: {_REVISION}
+Release: {REVISION}
 Summary: {SUMMARY}
 License: Apache-2.0
 Group: Applications/Databases
@@ -97,10 +100,19 @@ if [ "$1" = 0 ]; then
 fi
 %postun
 {_script("reload-units")}
+"""
+    build_rpm(release, files, spec, folder)
+
+
+def build_rpm(release: Release, files: Tree, spec: str, folder: Path) -> None:
+    """`spec` is without the list of files and the changelog."""
+    arch = {"amd64": "x86_64", "arm64": "aarch64"}[release.arch]
+    date = datetime.fromtimestamp(release.epoch, UTC)
+    spec += f"""\
 %files
 {chr(10).join(_rpm_file_list(files))}
 %changelog
-* {date:%a %b %d %Y} {release.maintainer} - {release.version}-{_REVISION}
+* {date:%a %b %d %Y} {release.maintainer} - {release.version}-{REVISION}
 - {_CHANGE}
 """
     with tempfile.TemporaryDirectory() as top:
@@ -132,15 +144,19 @@ def _debian_files(release: Release, files: Tree, libraries: list[Library]) -> Tr
     tree.add("usr/bin/etcd", server, EXECUTABLE)
     tree.add("usr/lib/debug/usr/bin/etcd.debug", symbols)
     tree.add(f"{_DOCUMENTS}/copyright", _copyright(release, libraries))
-    date = format_datetime(datetime.fromtimestamp(release.epoch, UTC))
-    changelog = (
-        f"etcdpp ({release.version}-{_REVISION}) stable; urgency=medium\n\n"
-        f"  * {_CHANGE}\n\n -- {release.maintainer}  {date}\n"
-    )
-    tree.add(f"{_DOCUMENTS}/changelog.Debian.gz", compress(changelog.encode()))
+    tree.add(f"{_DOCUMENTS}/changelog.Debian.gz", debian_changelog(release))
     overrides = (ROOT / "packaging/lintian-overrides").read_bytes()
     tree.add("usr/share/lintian/overrides/etcdpp", overrides)
     return tree
+
+
+def debian_changelog(release: Release) -> bytes:
+    date = format_datetime(datetime.fromtimestamp(release.epoch, UTC))
+    changelog = (
+        f"etcdpp ({release.version}-{REVISION}) stable; urgency=medium\n\n"
+        f"  * {_CHANGE}\n\n -- {release.maintainer}  {date}\n"
+    )
+    return compress(changelog.encode())
 
 
 def _split_symbols(release: Release) -> tuple[bytes, bytes]:
@@ -181,9 +197,9 @@ def _md5sums(tree: Tree) -> str:
 
 def _rpm_file_list(files: Tree) -> list[str]:
     """The package owns its own folders, so that they go when it is removed."""
-    lines = [f"%dir /{path}" for path in files.all_folders() if "etcdpp" in path.split("/")]
+    lines = [f"%dir /{path}" for path in files.all_folders() if "/etcdpp" in path]
     for path in sorted(files.files):
-        is_license = path in (f"{_DOCUMENTS}/LICENSE", f"{_DOCUMENTS}/NOTICES.gz")
+        is_license = path.endswith(("/LICENSE", "/NOTICES.gz"))
         lines.append(f"%license /{path}" if is_license else f"/{path}")
     return lines
 
