@@ -14,15 +14,6 @@ namespace etcd::restore {
 
 namespace {
 
-Revision revision_above(const std::vector<archive::Chain>& catalog) {
-  std::int64_t newest = 0;
-  for (const archive::Chain& chain : catalog) {
-    for (const archive::LogFile& file : chain.logs) newest = std::max(newest, file.revision.value);
-    for (const archive::Base& base : chain.bases) newest = std::max(newest, base.revision.value);
-  }
-  return mvcc::revision_far_above(Revision(newest));
-}
-
 // Hosts that restore different states must get different clusters. Later files in the archive do
 // not change the token of a state.
 std::string token_of(const archive::Source& source, Revision new_revision) {
@@ -140,6 +131,15 @@ class ArchiveRestore {
 };
 
 }  // namespace
+
+Revision revision_above(const std::vector<archive::Chain>& catalog) {
+  std::int64_t newest = 0;
+  for (const archive::Chain& chain : catalog) {
+    for (const archive::LogFile& file : chain.logs) newest = std::max(newest, file.revision.value);
+    for (const archive::Base& base : chain.bases) newest = std::max(newest, base.revision.value);
+  }
+  return mvcc::revision_far_above(Revision(newest));
+}
 
 Result<ArchiveRestored> restore_archive(archive::Store& store, base::FileSystem& files,
                                         const ArchiveRestoreOptions& options, base::Logger& log,

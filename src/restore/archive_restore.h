@@ -39,6 +39,9 @@ struct ArchiveRestored {
   std::vector<std::string> data_folders = {};
 };
 
+// Returns a revision far above all that the archive has.
+Revision revision_above(const std::vector<archive::Chain>& catalog);
+
 // Every machine that restores the same target gets a member of the same cluster; of another state
 // it is another cluster, whose members refuse each other. Errors: those of archive/target.h,
 // archive/rebuild.h and restore/restore.h; then nothing is left behind.

@@ -191,6 +191,19 @@ struct RepairConfig {
   Duration remove_absent_after = {};  // With 0, absent members stay.
 };
 
+inline constexpr std::string_view kFromArchive = "archive";
+
+// These settings let a cluster run where nobody types commands, as in a StatefulSet.
+struct LifecycleConfig {
+  std::string flags_dir;
+  std::string root_password_file;
+  bool shrink_on_stop = false;
+  bool require_empty_archive = false;
+  std::string restore_from;  // It is empty, kFromArchive, or the path of a snapshot.
+  std::string restore_to = "newest";
+  std::string restore_history;
+};
+
 struct Config {
   MemberConfig member;
   ClusterConfig cluster;
@@ -201,6 +214,7 @@ struct Config {
   MaintenanceConfig maintenance;
   ArchiveConfig archive;
   RepairConfig repair;
+  LifecycleConfig lifecycle;
   ExtensionConfig extensions;
   FeatureGates features;
 

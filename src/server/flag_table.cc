@@ -328,6 +328,31 @@ std::vector<Flag> repair_flags(Config& config) {
   };
 }
 
+std::vector<Flag> lifecycle_flags(Config& config) {
+  LifecycleConfig& l = config.lifecycle;
+  constexpr std::string_view kSection = "Orchestration";
+  return {
+      {kSection, "flags-dir", &l.flags_dir,
+       "Folder in which each file has the name and the value of a flag, as in a mounted Secret. "
+       "The files win over variables, and the command line wins over them.",
+       kNotInFile},
+      {kSection, "root-password-file", &l.root_password_file,
+       "At each start, before it serves clients, the member gives the user root this password and "
+       "enables authentication."},
+      {kSection, "shrink-on-stop", &l.shrink_on_stop,
+       "If the last members by name stop together, they first leave the cluster. Needs `--join`. "
+       "See [Scale](kubernetes.md#scale)."},
+      {kSection, "require-empty-archive", &l.require_empty_archive,
+       "Exit instead of founding an empty cluster if `--archive-to` has data. Needs `--join`."},
+      {kSection, "restore-from", &l.restore_from,
+       "`archive`, or a snapshot file. If all members of `--initial-cluster` are empty, the first "
+       "by name restores this, and the others join it. Needs `--join`."},
+      {kSection, "restore-to", &l.restore_to, "The time or revision for `--restore-from=archive`."},
+      {kSection, "restore-history", &l.restore_history,
+       "The history for `--restore-from=archive`, if the archive has several."},
+  };
+}
+
 std::vector<Flag> extension_flags(Config& config) {
   ExtensionConfig& e = config.extensions;
   constexpr std::string_view kSection = "Extensions";
@@ -385,7 +410,7 @@ std::vector<Flag> flag_table(Config& config) {
   for (const auto flags_of :
        {member_flags, clustering_flags, discovery_flags, client_tls_flags, peer_tls_flags,
         other_security_flags, logging_flags, monitoring_flags, maintenance_flags, archive_flags,
-        repair_flags, extension_flags, ignored_flags}) {
+        repair_flags, lifecycle_flags, extension_flags, ignored_flags}) {
     const std::vector<Flag> section = flags_of(config);
     table.insert(table.end(), section.begin(), section.end());
   }

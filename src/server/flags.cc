@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/go_text.h"
+#include "base/whole_file.h"
 #include "server/secrets.h"
 
 namespace etcd::server {
@@ -146,6 +147,28 @@ Status FlagSet::read_environment(const std::vector<std::string>& environment, ba
   }
   check_unused(environment, used, on_command_line, logger);
   return outcome;
+}
+
+Status FlagSet::read_folder(base::FileSystem& files, const std::string& folder,
+                            const std::set<std::string>& keep, base::Logger& logger) {
+  constexpr std::uint64_t kMaxValueBytes = 1 << 20;
+  TRY_ASSIGN(const std::vector<std::string> names, files.list(folder));
+  for (const std::string& name : names) {
+    if (name.starts_with('.') || keep.contains(name)) continue;
+    const std::string path = base::join_path(folder, name);
+    const Flag* const flag = lookup(name);
+    if (flag == nullptr || name == "config-file" || name == "flags-dir")
+      return fail(Errc::kInvalid, path + " is not named after a flag that --flags-dir can set");
+    TRY_ASSIGN(std::string value, base::read_whole_file(files, path, kMaxValueBytes));
+    if (value.ends_with('\n')) value.pop_back();
+    const std::string shown = without_secret(name, value);
+    if (const Status taken = set(*flag, value); !taken) {
+      return fail(Errc::kInvalid, "invalid value " + base::go_quote(shown) + " in " + path + ": " +
+                                      taken.error().detail);
+    }
+    logger.info("read a flag from its file", {{"path", path}, {"value", shown}});
+  }
+  return {};
 }
 
 std::string environment_name(std::string_view flag) {

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/file.h"
 #include "base/log.h"
 #include "base/result.h"
 #include "server/flag_value.h"
@@ -51,6 +52,10 @@ class FlagSet {
   // Flags that are not set yet take their value from ETCD_<NAME>. `environment` is a list of KEY=value. Warns of unknown ETCD_ variables; ends
   // the process if a variable's flag is on the command line too. Errors: kInvalid `invalid value "x" for ETCD_NAME: ...`, the last one met.
   Status read_environment(const std::vector<std::string>& environment, base::Logger& logger);
+  // Each file in `folder` sets the flag of its name, unless `keep` names it. Hidden files are
+  // skipped. Errors: those of `files`; kInvalid for an unknown flag or a bad value.
+  Status read_folder(base::FileSystem& files, const std::string& folder,
+                     const std::set<std::string>& keep, base::Logger& logger);
 
   // CHECKs that there is such a flag.
   const Flag& find(std::string_view name) const;

@@ -24,11 +24,12 @@ TEST(Flags, AddThoseOfTheArchiveAndTheExtensionsToEtcds) {
   for (const Flag& flag : flag_table(config)) {
     EXPECT_TRUE(names.insert(flag.name).second) << flag.name;
     dropped += is_ignored(flag.value) ? 1 : 0;
-    own += flag.section == "Archive" || flag.section == "Repair" || flag.section == "Extensions"
+    own += flag.section == "Archive" || flag.section == "Repair" ||
+                   flag.section == "Orchestration" || flag.section == "Extensions"
                ? 1
                : 0;
   }
-  EXPECT_EQ(own, 19u);
+  EXPECT_EQ(own, 26u);
   EXPECT_EQ(names.size() - own, 128u);
   EXPECT_EQ(dropped, 15u);
 }

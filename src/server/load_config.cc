@@ -112,7 +112,10 @@ class Loading {
   Status read_flags() {
     std::vector<std::string> environment = invocation_.environment;
     take_out_version(environment);
+    const std::set<std::string> on_command_line = config().explicitly_set;
     TRY(flags_.read_environment(environment, *logger_));
+    if (const std::string& folder = config().lifecycle.flags_dir; !folder.empty())
+      TRY(flags_.read_folder(world_.files, folder, on_command_line, *logger_));
     raise_to_minimum("raft-read-timeout", config().member.raft_read_timeout);
     raise_to_minimum("raft-write-timeout", config().member.raft_write_timeout);
     drop_overridden_defaults();

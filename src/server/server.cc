@@ -13,6 +13,7 @@
 #include <thread>
 
 #include "api/api.h"
+#include "api/auth/passwords.h"
 #include "api/auth/tokens.h"
 #include "api/requests/call_spans.h"
 #include "base/file.h"
@@ -29,6 +30,10 @@
 #include "server/init_notice.h"
 #include "server/initial_members.h"
 #include "server/joining.h"
+#include "server/lifecycle/first_data.h"
+#include "server/lifecycle/peer_scheme.h"
+#include "server/lifecycle/root_user.h"
+#include "server/lifecycle/shrink_on_stop.h"
 #include "server/peer_side.h"
 #include "server/pprof/pages.h"
 #include "server/repair/pages.h"
@@ -111,6 +116,8 @@ class Server {
   // `found` is a fault that has made the process restart.
   Status open(std::optional<node::Fault> found);
   void start();
+  // With --shrink-on-stop, this may remove the member from the cluster. It comes before stop().
+  void shrink();
   // Hands leadership over, ends the clients' calls, stops the threads, and closes the node last.
   void stop();
   // It was asked to stop because the cluster has removed it.
@@ -121,6 +128,7 @@ class Server {
  private:
   std::vector<rpc::Loop*> loops() { return loops_of(io_); }
   std::vector<rpc::Loop*> handshake_loops() { return loops_of(handshakes_); }
+  void on_published();
   void serve_clients();
   std::shared_ptr<const rpc::TlsListen> secured(const ListenPlace& place, std::shared_ptr<rpc::NameChecks> names = nullptr) const;
   rpc::Options client_options();
@@ -134,6 +142,7 @@ class Server {
   Status check_places() const;
   Status prepare_first_start(node::StartOptions& start);
   Status open_api();
+  void open_lifecycle(std::string root_password);
   Status listen_for_clients();
   Status bind(const Urls& urls, rpc::Serves serves);
   Status listen_for_members();
@@ -176,6 +185,9 @@ class Server {
   std::unique_ptr<ArchiveSide> archive_;  // null: there is none
   std::unique_ptr<node::LocalNode> node_;
   std::unique_ptr<api::Api> api_;
+  std::optional<RootUser> root_user_;  // Both of these run on the verifier's thread.
+  std::optional<PeerScheme> peer_scheme_;
+  std::atomic<node::Stopping> stopping_ = node::Stopping::kNo;
   rpc::ServiceTable services_;
   rpc::ServiceTable no_services_;
   std::unique_ptr<rpc::Server> clients_;
@@ -201,8 +213,13 @@ Status Server::open(std::optional<node::Fault> found) {
     pprof_.emplace(without_secrets(config_.command_line), clock_, logger_);
   TRY_ASSIGN(traces_, TraceExporter::open(config_.monitoring, metrics_, logger_));
   TRY_ASSIGN(request_log_, RequestLog::open(config_, *files_, metrics_));
+  std::string root_password;
+  if (const std::string& path = config_.lifecycle.root_password_file; !path.empty()) {
+    TRY_ASSIGN(root_password, read_root_password(*files_, path));
+  }
   TRY(open_node(std::move(found)));
   TRY(open_api());
+  open_lifecycle(std::move(root_password));
   // A port that another process has ends the start, before this member takes part in anything.
   TRY(listen_for_clients());
   TRY(listen_for_members());
@@ -244,7 +261,12 @@ Result<node::RepairOutcome> Server::repair(const node::NodeOptions& options,
   standby_ = note->pending ? node::Condition::kRepairing : node::Condition::kEmpty;
   Standby standby(config_, tls_, metrics_, logger_);
   TRY(standby.start());
-  return standby.repair(site, std::move(*note));
+  const bool is_empty = !note->pending;
+  TRY_ASSIGN(node::RepairOutcome outcome, standby.repair(site, std::move(*note)));
+  // The standby answers liveness probes during a restore.
+  if (is_empty && !outcome.join && !is_member_initialized(config_, *files_))
+    TRY(prepare_first_data(config_, *files_, base::system_clock(), logger_));
+  return outcome;
 }
 
 Status Server::try_open_node(node::NodeOptions options, const node::RepairOutcome& repaired) {
@@ -273,7 +295,7 @@ Status Server::try_open_node(node::NodeOptions options, const node::RepairOutcom
   options.ask_peer = std::bind_front(&PeerSide::ask, &peer_side_);
   const node::NodeWakeups wakeups{write_.wakeup(), write_.wakeup(), disk_.wakeup(), flush_.wakeup(),
                                   work_.wakeup()};
-  auto ready = [this] { io_.front()->loop().post([this] { serve_clients(); }); };
+  auto ready = [this] { on_published(); };
   if (options.repair.restart) restart_on_unreadable_page_.emplace();
   TRY_ASSIGN(node_,
              node::LocalNode::open(choose_node_files(), options, wakeups, ready, clock_, logger_));
@@ -315,6 +337,27 @@ Status Server::open_api() {
   return {};
 }
 
+void Server::open_lifecycle(std::string root_password) {
+  if (!root_password.empty()) {
+    const int cost = api::usable_bcrypt_cost(api_options(config_).bcrypt_cost, base::null_logger());
+    root_user_.emplace(*node_, verifier_, RootUser::Options{std::move(root_password), cost},
+                       logger_);
+  }
+  if (config_.repair.join.empty()) return;
+  peer_scheme_.emplace(*node_, verifier_,
+                       base::to_strings(config_.cluster.initial_advertise_peer_urls), logger_);
+}
+
+// With --root-password-file, no client is served before authentication is enabled.
+void Server::on_published() {
+  const auto serve = [this] { io_.front()->loop().post([this] { serve_clients(); }); };
+  verifier_.inbox().push([this, serve] {
+    if (peer_scheme_) peer_scheme_->begin();
+    if (root_user_) root_user_->begin(serve);
+  });
+  if (config_.lifecycle.root_password_file.empty()) serve();
+}
+
 // Binds the ports; serve_clients() follows once the member has published itself.
 Status Server::listen_for_clients() {
   clients_ = std::make_unique<rpc::Server>(client_options(), services_, api_->http_handler(), loops(), logger_, handshake_loops());
@@ -327,7 +370,7 @@ Status Server::listen_for_clients() {
 
 Status Server::listen_for_members() {
   rpc::HttpHandler pages = api_->peer_handler(peer_side_.loop());
-  pages = with_repair_pages(*node_, std::move(pages));
+  pages = with_repair_pages(*node_, stopping_, std::move(pages));
   if (archive_) pages = archive_->with_page(std::move(pages));
   return peer_side_.listen(std::move(pages), handshake_loops(), most_connections_.members);
 }
@@ -447,6 +490,13 @@ std::shared_ptr<const rpc::TlsListen> Server::secured(const ListenPlace& place, 
   return std::make_shared<const rpc::TlsListen>(rpc::TlsListen{.context = tls_.clients, .plain_too = place.is_plain, .names = std::move(names)});
 }
 
+void Server::shrink() {
+  if (!config_.lifecycle.shrink_on_stop) return;
+  ShrinkOnStop({*node_, std::bind_front(&PeerSide::ask, &peer_side_), stopping_, is_removed_,
+                clock_, logger_})
+      .run();
+}
+
 void Server::stop() {
   const base::Logger::Fields fields = {{"name", config_.member.name},
                                        {"data-dir", config_.member.data_dir},
@@ -480,6 +530,7 @@ void Server::stop() {
   clients_.reset();
   peer_side_.close();
   api_.reset();
+  root_user_.reset();
   node_.reset();  // it clears away what it has prepared in the WAL's folder
   if (request_log_) request_log_->stop(std::chrono::seconds(2));
   if (traces_) traces_->stop();
@@ -565,9 +616,11 @@ void run(Config config, base::Logger& logger, std::unique_ptr<base::FileSystem> 
   }
   int signal = stop_signal.wait();
   stop_restarting();
-  logger.info("received signal; shutting down", {{"signal", signal == SIGTERM ? "terminated" : "interrupt"}});
-  server.stop();
+  logger.info("received signal; shutting down",
+              {{"signal", signal == SIGTERM ? "terminated" : "interrupt"}});
   const bool idles = server.is_removed() && !config.repair.join.empty();
+  server.shrink();
+  server.stop();
   if (idles) signal = server.idle(stop_signal);
   flush_log();
   // Not by way of destructors: they would wait for look-ups of names, and a dead name service takes a minute.

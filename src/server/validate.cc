@@ -131,6 +131,22 @@ Status check_published(const Config& config) {
   return {};
 }
 
+Status check_lifecycle(const Config& config) {
+  const LifecycleConfig& flags = config.lifecycle;
+  const bool restores = !flags.restore_from.empty();
+  if (config.repair.join.empty() &&
+      (restores || flags.shrink_on_stop || flags.require_empty_archive))
+    return invalid("--restore-from, --shrink-on-stop and --require-empty-archive need --join");
+  if (restores && !config.is_set("initial-cluster"))
+    return invalid("--restore-from needs --initial-cluster");
+  if (flags.restore_from == kFromArchive) {
+    if (config.archive.to.empty()) return invalid("--restore-from=archive needs --archive-to");
+  } else if (flags.restore_to != LifecycleConfig().restore_to || !flags.restore_history.empty()) {
+    return invalid("--restore-to and --restore-history need --restore-from=archive");
+  }
+  return {};
+}
+
 // 0: the highest there is.
 Result<int> tls_version(const std::string& text) {
   if (text.empty()) return 0;
@@ -162,6 +178,7 @@ Status validate(const Config& config, base::Logger& logger) {
   TRY(check_auto_compaction(config.cluster));
   TRY(check_tracing(config.monitoring));
   TRY(check_features(config.features, logger));
+  TRY(check_lifecycle(config));
   if (config.maintenance.compact_hash_check_time <= Duration(0)) {
     return invalid("--compact-hash-check-time must be >0 (set to " + base::format_duration(config.maintenance.compact_hash_check_time) + ")");
   }

@@ -67,6 +67,8 @@ std::string member_state_json(const MemberState& state) {
   object.number("applied", state.applied.value);
   object.number("digestVersion", state.digest_version);
   object.text("digests", digests_text(state.digests));
+  if (state.stopping != Stopping::kNo)
+    object.text("stopping", state.stopping == Stopping::kSoon ? "soon" : "afterRemoval");
   object.end();
   return out;
 }
@@ -91,6 +93,10 @@ Result<MemberState> parse_member_state(std::string_view json) {
   TRY(object.read("applied", state.applied.value));
   TRY(object.read("digestVersion", state.digest_version));
   TRY_ASSIGN(state.digests, read_digests(object));
+  std::string stopping;
+  TRY(object.read("stopping", stopping));
+  if (!stopping.empty())
+    state.stopping = stopping == "afterRemoval" ? Stopping::kAfterRemoval : Stopping::kSoon;
   return state;
 }
 

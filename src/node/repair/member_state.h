@@ -23,6 +23,9 @@ struct IndexDigest {
   friend bool operator==(const IndexDigest&, const IndexDigest&) = default;
 };
 
+// Only a member with --shrink-on-stop announces that it has been told to stop.
+enum class Stopping : std::uint8_t { kNo, kSoon, kAfterRemoval };
+
 struct MemberState {
   ClusterId cluster = {};  // Both ids are 0 if the member does not know them.
   MemberId member = {};
@@ -37,6 +40,7 @@ struct MemberState {
   LogIndex applied = {};
   std::uint64_t digest_version = 0;       // 0 means that it has no digests.
   std::vector<IndexDigest> digests = {};  // They are sorted by index.
+  Stopping stopping = Stopping::kNo;
 
   friend bool operator==(const MemberState&, const MemberState&) = default;
 };

@@ -29,17 +29,6 @@ namespace {
 constexpr std::chrono::seconds kMinArchiveQuietTime{3};
 constexpr std::chrono::seconds kMaxArchiveQuietTime{60};
 
-Result<std::unique_ptr<archive::Store>> open_source_archive(const Config& config,
-                                                            base::FileSystem& files,
-                                                            base::Logger& log) {
-  if (config.archive.to.empty()) return fail(Errc::kNotExist, "there is no --archive-to");
-  const auto variable = [](const char* name) -> const char* { return std::getenv(name); };
-  return s3::open_archive({.target = config.archive.to, .key_file = config.archive.key_file},
-                          {.environment = {.variable = variable, .files = files},
-                           .clock = base::system_clock(),
-                           .logger = log});
-}
-
 // Reads the WAL further back if the archive ends before its newest snapshot.
 Status check_wal_continues(const Config& config, base::FileSystem& files, wal::LogContents& wal,
                            const raft::SnapshotMetadata& state) {
@@ -54,16 +43,6 @@ Status check_wal_continues(const Config& config, base::FileSystem& files, wal::L
   }
   if (wal.term_at(state.index) == state.term) return {};
   return fail(Errc::kNotExist, "the archive has another entry " + index + " than the WAL");
-}
-
-Result<std::vector<archive::Chain>> list_quiet_archive(archive::Store& store, Duration interval) {
-  TRY_ASSIGN(const auto before, archive::list_chains(store, {}));
-  if (before.empty()) return fail(Errc::kNotExist, "the archive is empty");
-  std::this_thread::sleep_for(
-      std::clamp<Duration>(2 * interval, kMinArchiveQuietTime, kMaxArchiveQuietTime));
-  TRY_ASSIGN(auto after, archive::list_chains(store, {}));
-  if (archive::chain_ends(before) == archive::chain_ends(after)) return after;
-  return fail(Errc::kInvalid, "the archive is still growing, so its cluster runs elsewhere");
 }
 
 // An idle cluster stores nothing, so a quiet archive does not show that other members are gone.
@@ -106,6 +85,27 @@ Status restore_only_member(const Config& config, base::FileSystem& files, archiv
 }
 
 }  // namespace
+
+Result<std::unique_ptr<archive::Store>> open_source_archive(const Config& config,
+                                                            base::FileSystem& files,
+                                                            base::Logger& log) {
+  if (config.archive.to.empty()) return fail(Errc::kNotExist, "there is no --archive-to");
+  const auto variable = [](const char* name) -> const char* { return std::getenv(name); };
+  return s3::open_archive({.target = config.archive.to, .key_file = config.archive.key_file},
+                          {.environment = {.variable = variable, .files = files},
+                           .clock = base::system_clock(),
+                           .logger = log});
+}
+
+Result<std::vector<archive::Chain>> list_quiet_archive(archive::Store& store, Duration interval) {
+  TRY_ASSIGN(const auto before, archive::list_chains(store, {}));
+  if (before.empty()) return fail(Errc::kNotExist, "the archive is empty");
+  std::this_thread::sleep_for(
+      std::clamp<Duration>(2 * interval, kMinArchiveQuietTime, kMaxArchiveQuietTime));
+  TRY_ASSIGN(auto after, archive::list_chains(store, {}));
+  if (archive::chain_ends(before) == archive::chain_ends(after)) return after;
+  return fail(Errc::kInvalid, "the archive is still growing, so its cluster runs elsewhere");
+}
 
 Result<LogIndex> write_db_from_archive(const Config& config, base::FileSystem& files,
                                        const std::string& path, base::Logger& log) {

@@ -1,10 +1,14 @@
 // The archive of --archive-to as the source from which the only member of a cluster repairs itself.
 //
-// Owner: the start of the server, before there is a node. Both functions block on the storage.
+// Owner: the start of the server, before there is a node. The functions block on the storage.
 #pragma once
 
+#include <memory>
 #include <string>
+#include <vector>
 
+#include "archive/catalog.h"
+#include "archive/store.h"
 #include "base/file.h"
 #include "base/ids.h"
 #include "base/log.h"
@@ -12,6 +16,15 @@
 #include "server/config.h"
 
 namespace etcd::server {
+
+// Errors: kNotExist without --archive-to; those of s3/open_archive.h.
+Result<std::unique_ptr<archive::Store>> open_source_archive(const Config& config,
+                                                            base::FileSystem& files,
+                                                            base::Logger& log);
+
+// Lists the archive twice, some seconds apart. Errors: kNotExist if it is empty; kInvalid if it has
+// grown in between; those of the storage.
+Result<std::vector<archive::Chain>> list_quiet_archive(archive::Store& store, Duration interval);
 
 // Writes a db that the member's WAL continues to the new file `path`, checked and durable, and
 // returns its applied index:

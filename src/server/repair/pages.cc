@@ -25,19 +25,21 @@ rpc::HttpResponse state_page(const node::MemberState& state) {
           .body = base::Rope(node::member_state_json(state) + "\n")};
 }
 
-rpc::HttpHandler with_repair_pages(node::LocalNode& node, rpc::HttpHandler others) {
-  return
-      [&node, others = std::move(others)](rpc::HttpRequest request, rpc::HttpResponder responder) {
-        if (request.path == node::kDbRequestPath)
-          return std::move(responder).respond(take_db_request(node, request));
-        if (request.path != node::kStatePath)
-          return others(std::move(request), std::move(responder));
-        if (request.method != "GET")
-          return std::move(responder).respond(rpc::method_not_allowed("GET"));
-        node.state([responder = std::move(responder)](const node::MemberState& state) mutable {
-          std::move(responder).respond(state_page(state));
-        });
-      };
+rpc::HttpHandler with_repair_pages(node::LocalNode& node,
+                                   const std::atomic<node::Stopping>& stopping,
+                                   rpc::HttpHandler others) {
+  return [&node, &stopping, others = std::move(others)](rpc::HttpRequest request,
+                                                        rpc::HttpResponder responder) {
+    if (request.path == node::kDbRequestPath)
+      return std::move(responder).respond(take_db_request(node, request));
+    if (request.path != node::kStatePath) return others(std::move(request), std::move(responder));
+    if (request.method != "GET")
+      return std::move(responder).respond(rpc::method_not_allowed("GET"));
+    node.state([&stopping, responder = std::move(responder)](node::MemberState state) mutable {
+      state.stopping = stopping;
+      std::move(responder).respond(state_page(state));
+    });
+  };
 }
 
 }  // namespace etcd::server

@@ -2,6 +2,7 @@
 
 #include <random>
 
+#include "server/lifecycle/first_data.h"
 #include "server/repair/archive_source.h"
 #include "server/repair/restart.h"
 
@@ -17,7 +18,7 @@ node::RepairOptions repair_options(const Config& config, base::FileSystem& files
       .is_enabled = config.repair.mode != "never" && !is_forced,
       .join = is_forced ? Texts() : base::to_strings(config.repair.join),
       .peer_urls = base::to_strings(config.cluster.initial_advertise_peer_urls),
-      .may_found = config.cluster.is_new() && config.is_set("initial-cluster"),
+      .may_found = may_begin_cluster(config),
       .remove_absent_after = config.repair.remove_absent_after,
       .process = std::uint64_t{random()} << 32 | random() | 1,
       .metrics = &metrics};

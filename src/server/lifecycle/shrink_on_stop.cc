@@ -1,0 +1,112 @@
+#include "server/lifecycle/shrink_on_stop.h"
+
+#include <chrono>
+#include <future>
+#include <memory>
+#include <optional>
+#include <thread>
+#include <utility>
+
+#include "node/repair/running_member.h"
+#include "node/repair/survey.h"
+
+namespace etcd::server {
+
+namespace {
+
+constexpr std::chrono::seconds kShrinkTimeout{18};
+constexpr std::chrono::seconds kLingerTimeout{5};
+constexpr std::chrono::seconds kShrinkStepTimeout{3};
+// If all members are being stopped, the first one gets its signal within this time.
+constexpr std::chrono::seconds kSignalSpread{2};
+constexpr std::chrono::milliseconds kShrinkPause{200};
+
+// Calls `begin` with a callback, and returns its argument, or nothing after a timeout.
+template <typename Value, typename Begin>
+std::optional<Value> await_callback(Begin begin) {
+  const auto promise = std::make_shared<std::promise<Value>>();
+  std::future<Value> future = promise->get_future();
+  begin([promise](Value value) { promise->set_value(std::move(value)); });
+  if (future.wait_for(kShrinkStepTimeout) != std::future_status::ready) return std::nullopt;
+  return future.get();
+}
+
+Presence presence_in(const node::MemberReport& report) {
+  if (!node::is_taking_part(report)) return Presence::kAbsent;
+  switch (report.state ? report.state->stopping : node::Stopping::kNo) {
+    case node::Stopping::kNo: return Presence::kRunning;
+    case node::Stopping::kSoon: return Presence::kExiting;
+    case node::Stopping::kAfterRemoval: return Presence::kWaiting;
+  }
+  return Presence::kRunning;
+}
+
+}  // namespace
+
+// The member announces before it asks, so of two that stop at once, one at least sees the other.
+void ShrinkOnStop::run() {
+  using enum ShrinkStep::Kind;
+  const auto began = std::chrono::steady_clock::now();
+  const auto elapsed = [began] { return std::chrono::steady_clock::now() - began; };
+  dependencies_.announced = node::Stopping::kSoon;
+  while (!dependencies_.is_removed) {
+    std::vector<Voter> voters = survey_voters();
+    const node::NodeStatus status = dependencies_.node.status();
+    const ShrinkStep step = plan_shrink({std::move(voters), status.member_id, status.leader});
+    if (step.kind == kExit || (step.kind == kLinger && elapsed() > kLingerTimeout)) return;
+    if (elapsed() > kShrinkTimeout)
+      return dependencies_.logger.warn("failed to leave the cluster in time");
+    if (step.kind == kBegin) {
+      dependencies_.logger.info("the last members are stopping; leaving the cluster with them");
+      dependencies_.announced = node::Stopping::kAfterRemoval;
+      std::this_thread::sleep_for(kSignalSpread);
+    }
+    if (step.kind == kMoveLeader) move_leader(step.member);
+    if (step.kind == kRemove) remove(step.member);
+    std::this_thread::sleep_for(kShrinkPause);
+  }
+}
+
+// The result is empty if the survey does not end, and the member then exits.
+std::vector<Voter> ShrinkOnStop::survey_voters() const {
+  const node::NodeStatus status = dependencies_.node.status();
+  const bool waits = dependencies_.announced == node::Stopping::kAfterRemoval;
+  std::vector<Voter> voters;
+  std::vector<cluster::Member> others;
+  const auto view = dependencies_.node.cluster();
+  for (const cluster::Member& member : view->members) {
+    if (member.is_learner) continue;
+    if (member.id == status.member_id) {
+      voters.push_back({member.id, member.name, waits ? Presence::kWaiting : Presence::kExiting});
+    } else {
+      others.push_back(member);
+    }
+  }
+  const auto reports = await_callback<std::vector<node::MemberReport>>([&](auto done) {
+    node::survey(dependencies_.ask, status.cluster_id, others, std::move(done));
+  });
+  if (!reports) return {};
+  for (const node::MemberReport& report : *reports)
+    voters.push_back({report.member.id, report.member.name, presence_in(report)});
+  return voters;
+}
+
+// The next round shows the outcome of this step and of a removal.
+void ShrinkOnStop::move_leader(MemberId to) const {
+  const auto deadline =
+      std::chrono::nanoseconds(dependencies_.clock.monotonic_ns()) + kShrinkStepTimeout;
+  (void)await_callback<Status>(
+      [&](auto done) { dependencies_.node.move_leader(to, deadline.count(), std::move(done)); });
+}
+
+void ShrinkOnStop::remove(MemberId id) const {
+  dependencies_.logger.warn("removing a stopping member",
+                            {{"removed-member-id", cluster::to_hex(id)}});
+  (void)await_callback<Status>([&](auto done) {
+    dependencies_.node.change_membership(
+        {.type = raft::ConfChangeType::kRemoveNode, .node_id = id, .context = {}}, 0,
+        std::move(done));
+  });
+}
+
+}  // namespace etcd::server

@@ -1,0 +1,43 @@
+// ShrinkOnStop: carries out shrink_plan.h between the stop signal and the shutdown.
+//
+// Owner: the server, on the main thread, while all other threads still run.
+#pragma once
+
+#include <atomic>
+#include <utility>
+#include <vector>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "node/node.h"
+#include "node/repair/ask_peer.h"
+#include "node/repair/member_state.h"
+#include "server/lifecycle/shrink_plan.h"
+
+namespace etcd::server {
+
+class ShrinkOnStop {
+ public:
+  struct Dependencies {
+    node::Node& node;
+    node::AskPeer ask;
+    std::atomic<node::Stopping>& announced;  // The state page shows it to the other members.
+    const std::atomic<bool>& is_removed;
+    base::Clock& clock;  // It is the node's.
+    base::Logger& logger;
+  };
+
+  explicit ShrinkOnStop(Dependencies dependencies) : dependencies_(std::move(dependencies)) {}
+
+  // Blocks for about 20 s at most, which is within the 30 s that Kubernetes grants by default.
+  void run();
+
+ private:
+  std::vector<Voter> survey_voters() const;
+  void move_leader(MemberId to) const;
+  void remove(MemberId id) const;
+
+  Dependencies dependencies_;
+};
+
+}  // namespace etcd::server

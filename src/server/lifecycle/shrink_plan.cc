@@ -1,0 +1,53 @@
+#include "server/lifecycle/shrink_plan.h"
+
+#include <algorithm>
+#include <ranges>
+#include <tuple>
+
+namespace etcd::server {
+
+namespace {
+
+// "etcd-10" comes after "etcd-9". A member that has never started has no name, and comes last.
+bool comes_earlier(const Voter& a, const Voter& b) {
+  const auto rank = [](const Voter& voter) {
+    return std::tuple(voter.name.empty(), voter.name.size(), voter.name, voter.id);
+  };
+  return rank(a) < rank(b);
+}
+
+bool is_majority(std::ptrdiff_t part, std::ptrdiff_t whole) {
+  return part > whole / 2;
+}
+
+}  // namespace
+
+ShrinkStep plan_shrink(ShrinkFacts facts) {
+  using enum ShrinkStep::Kind;
+  std::vector<Voter>& voters = facts.voters;
+  std::ranges::sort(voters, comes_earlier);
+  const auto self = std::ranges::find(voters, facts.self, &Voter::id);
+  const auto all = std::ssize(voters);
+  const auto running = std::ranges::count(voters, Presence::kRunning, &Voter::presence);
+  const auto absent = std::ranges::count(voters, Presence::kAbsent, &Voter::presence);
+  if (self == voters.end() || running == 0 || !is_majority(all - absent, all)) return {kExit};
+
+  const auto tail =
+      std::ranges::find(voters | std::views::reverse, Presence::kRunning, &Voter::presence).base();
+  const bool keeps_quorum = is_majority(running, all);
+  if (self < tail || !is_majority(running, tail - voters.begin()))
+    return {keeps_quorum ? kExit : kLinger};
+  if (self->presence != Presence::kWaiting)
+    return {keeps_quorum && tail + 1 == voters.end() ? kExit : kBegin};
+
+  // A leader that removes itself may exit before the others know that the removal is committed.
+  if (facts.leader == facts.self)
+    return {kMoveLeader, std::ranges::find(voters, Presence::kRunning, &Voter::presence)->id};
+  for (const Presence gone : {Presence::kAbsent, Presence::kExiting}) {
+    const auto found = std::ranges::find(tail, voters.end(), gone, &Voter::presence);
+    if (found != voters.end()) return {kRemove, found->id};
+  }
+  return self + 1 == voters.end() ? ShrinkStep{kRemove, facts.self} : ShrinkStep{kWait};
+}
+
+}  // namespace etcd::server
