@@ -1,23 +1,32 @@
-# Members of the cluster, 1, 3 or 5. A cluster that runs is not resized by changing this number
-# alone: see initialClusterState.
+# README.md describes all values. Helm refuses any other.
+#
+# Values that were added after the first release must work when they are missing: `helm upgrade
+# --reuse-values` does not read this file.
+
+# The number of members: 1, 3 or 5. Change it with `helm upgrade`, and nothing else along with it.
 replicaCount: 3
 
+nameOverride: ""
+fullnameOverride: ""
+commonLabels: {}
+commonAnnotations: {}
+
 image:
+  registry: ""
   repository: etcdpp
   tag: ""  # the version of the chart if empty
+  digest: ""  # sha256:..., which wins over the tag
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# "new" for the first start. To add a member: `etcdctl member add` with the peer URL that it will
-# have (http://NAME-N.NAME-peers.NAMESPACE.svc:2380), then an upgrade with one replica more and
-# "existing" here. To remove the last member: `etcdctl member remove`, an upgrade with one replica
-# less, and then delete its volume claim, which would keep it from joining again.
+# With "existing", pods that have all lost their volumes wait instead of founding an empty cluster.
+# An upgrade of a running cluster chooses that by itself.
 initialClusterState: new
 
 persistence:
-  enabled: true  # without it, a member loses its data with its pod
+  enabled: true  # without it, a member gets its data from the others after each restart
   size: 8Gi  # twice --quota-backend-bytes, and 2 GB
-  storageClass: ""
+  storageClass: ""  # "-" for no class
   accessModes: [ReadWriteOnce]
 
 # Secrets with tls.crt, tls.key and ca.crt (of type kubernetes.io/tls, as cert-manager makes them).
@@ -27,18 +36,52 @@ persistence:
 tls:
   clientSecret: ""  # for port 2379
   peerSecret: ""  # for port 2380
+  peerOptional: false  # the step between plain members and members with TLS
+  certManager:  # makes the Secrets that are named above
+    issuerRef: {}  # for example: {name: my-ca, kind: ClusterIssuer}
+clusterDomain: ""  # for those certificates; cluster.local if empty
+
+# A Secret with the password of the user root. It switches authentication on.
+auth:
+  rootPasswordSecret: ""
+  rootPasswordKey: ""  # "password" if empty
+
+# Every change is stored there within a second. Set either `to` or `claim`.
+archive:
+  to: ""  # s3://bucket/prefix?region=..., or a folder in one of extraVolumeMounts
+  claim: ""  # a PersistentVolumeClaim that all pods can write to
+  credentialsSecret: ""  # its keys become variables, such as AWS_ACCESS_KEY_ID
+  keySecret: ""  # its entry "key", made by age-keygen, encrypts the archive
+
+# What the cluster begins with if all its volumes are empty. Volumes with data are never touched.
+restore:
+  fromArchive: false
+  to: ""  # a time or a revision; the newest state if empty
+  history: ""  # if the archive has several
+  snapshot:
+    claim: ""  # a PersistentVolumeClaim
+    file: ""  # the path of the snapshot in it
+
+autoCompactionMode: ""  # periodic or revision
+autoCompactionRetention: ""
+logLevel: ""
 
 # Further flags and variables of etcd.
-extraArgs: []  # for example: [--auto-compaction-mode=periodic, --auto-compaction-retention=8h]
+extraArgs: []  # for example: [--quota-backend-bytes=4294967296]
 extraEnv: []
 
-# For files that these name, such as an archive's folder or key.
+# For files that these name.
 extraVolumes: []
 extraVolumeMounts: []
 
 service:
   type: ClusterIP
   annotations: {}
+
+networkPolicy:
+  enabled: false  # only members reach port 2380
+  clients: []  # the `from` of port 2379; the pods of this namespace if empty
+  monitoring: []  # the `from` of port 2381; everybody if empty
 
 podDisruptionBudget:
   enabled: true  # one member at a time may be drained
@@ -66,7 +109,7 @@ tolerations: []
 affinity: {}  # if empty, members prefer different nodes
 topologySpreadConstraints: []
 
-podSecurityContext:
+podSecurityContext:  # enabled: false leaves it out, as OpenShift wants
   runAsNonRoot: true
   runAsUser: 65532
   runAsGroup: 65532

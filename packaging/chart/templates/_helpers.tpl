@@ -1,28 +1,73 @@
-{{- define "etcdpp.name" -}}
-{{- if contains .Chart.Name .Release.Name -}}
-{{- .Release.Name | trunc 50 | trimSuffix "-" -}}
-{{- else -}}
-{{- printf "%s-%s" .Release.Name .Chart.Name | trunc 50 | trimSuffix "-" -}}
+{{- define "etcdpp.app" -}}
+{{- .Values.nameOverride | default .Chart.Name | trunc 63 | trimSuffix "-" -}}
 {{- end -}}
+
+{{- define "etcdpp.name" -}}
+{{- $app := include "etcdpp.app" . -}}
+{{- $usual := ternary .Release.Name (printf "%s-%s" .Release.Name $app) (contains $app .Release.Name) -}}
+{{- .Values.fullnameOverride | default $usual | trunc 50 | trimSuffix "-" -}}
+{{- end -}}
+
+{{- /* Helm reads 1000000 in a file of values as a float, which would be printed as 1e+06. */ -}}
+{{- define "etcdpp.text" -}}
+{{- if and (kindIs "float64" .) (eq (floor .) .) -}}
+{{- int64 . -}}
+{{- else if not (kindIs "invalid" .) -}}
+{{- . -}}
+{{- end -}}
+{{- end -}}
+
+{{- /* The value as a string of YAML, whatever it looks like. */ -}}
+{{- define "etcdpp.string" -}}
+{{- include "etcdpp.text" . | toJson -}}
+{{- end -}}
+
+{{- /* A list of maps as one map of strings, for labels and annotations. Later maps win. */ -}}
+{{- define "etcdpp.strings" -}}
+{{- $all := dict -}}
+{{- range . -}}
+{{- range $key, $value := . -}}
+{{- if not (kindIs "invalid" $value) -}}
+{{- $_ := set $all $key (include "etcdpp.text" $value) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- toYaml $all -}}
 {{- end -}}
 
 {{- define "etcdpp.selector" -}}
-app.kubernetes.io/name: {{ .Chart.Name }}
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/name: {{ include "etcdpp.app" . | toJson }}
+app.kubernetes.io/instance: {{ .Release.Name | toJson }}
 {{- end -}}
 
-{{- define "etcdpp.labels" -}}
-{{ include "etcdpp.selector" . }}
-app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
-app.kubernetes.io/managed-by: {{ .Release.Service }}
-helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
+{{- /* The metadata of an object. It takes a dict: root, name, and optionally labels and annotations. */ -}}
+{{- define "etcdpp.metadata" -}}
+{{- $root := .root -}}
+{{- $own := include "etcdpp.selector" $root | fromYaml -}}
+{{- $_ := set $own "app.kubernetes.io/version" $root.Chart.AppVersion -}}
+{{- $_ = set $own "app.kubernetes.io/managed-by" $root.Release.Service -}}
+{{- $_ = set $own "helm.sh/chart" (printf "%s-%s" $root.Chart.Name $root.Chart.Version) -}}
+metadata:
+  name: {{ include "etcdpp.string" .name }}
+  labels:
+    {{- include "etcdpp.strings" (list $root.Values.commonLabels $own .labels) | nindent 4 }}
+  {{- if or $root.Values.commonAnnotations .annotations }}
+  annotations:
+    {{- include "etcdpp.strings" (list $root.Values.commonAnnotations .annotations) | nindent 4 }}
+  {{- end }}
 {{- end -}}
 
 {{- define "etcdpp.serviceAccount" -}}
-{{- if .Values.serviceAccount.create -}}
-{{- .Values.serviceAccount.name | default (include "etcdpp.name" .) -}}
+{{- $fallback := ternary (include "etcdpp.name" .) "default" (not (empty .Values.serviceAccount.create)) -}}
+{{- include "etcdpp.text" (.Values.serviceAccount.name | default $fallback) -}}
+{{- end -}}
+
+{{- define "etcdpp.image" -}}
+{{- with .Values.image.registry }}{{ . }}/{{ end }}{{ .Values.image.repository -}}
+{{- if .Values.image.digest -}}
+@{{ .Values.image.digest }}
 {{- else -}}
-{{- .Values.serviceAccount.name | default "default" -}}
+:{{ include "etcdpp.text" .Values.image.tag | default (printf "v%s" .Chart.AppVersion) }}
 {{- end -}}
 {{- end -}}
 
@@ -30,8 +75,13 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- ternary "https" "http" (not (empty .Values.tls.clientSecret)) -}}
 {{- end -}}
 
+{{- /* "off", "optional" (the port takes both, and members use http) or "on". */ -}}
+{{- define "etcdpp.peerTls" -}}
+{{- if not .Values.tls.peerSecret -}}off{{- else if .Values.tls.peerOptional -}}optional{{- else -}}on{{- end -}}
+{{- end -}}
+
 {{- define "etcdpp.peerScheme" -}}
-{{- ternary "https" "http" (not (empty .Values.tls.peerSecret)) -}}
+{{- ternary "https" "http" (eq (include "etcdpp.peerTls" .) "on") -}}
 {{- end -}}
 
 {{- /* The DNS domain of the members: NAME-0.DOMAIN is the first one. */ -}}

@@ -1,23 +1,13 @@
 {{- if .Values.serviceAccount.create }}
 apiVersion: v1
 kind: ServiceAccount
-metadata:
-  name: {{ include "etcdpp.serviceAccount" . }}
-  labels:
-    {{- include "etcdpp.labels" . | nindent 4 }}
-  {{- with .Values.serviceAccount.annotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+{{ include "etcdpp.metadata" (dict "root" . "name" (include "etcdpp.serviceAccount" .) "annotations" .Values.serviceAccount.annotations) }}
 {{- end }}
 {{- if .Values.podDisruptionBudget.enabled }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-metadata:
-  name: {{ include "etcdpp.name" . }}
-  labels:
-    {{- include "etcdpp.labels" . | nindent 4 }}
+{{ include "etcdpp.metadata" (dict "root" . "name" (include "etcdpp.name" .)) }}
 spec:
   maxUnavailable: 1
   selector:
@@ -28,32 +18,20 @@ spec:
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
-metadata:
-  name: {{ include "etcdpp.name" . }}
-  labels:
-    {{- include "etcdpp.labels" . | nindent 4 }}
-    {{- with .Values.serviceMonitor.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+{{ include "etcdpp.metadata" (dict "root" . "name" (include "etcdpp.name" .) "labels" .Values.serviceMonitor.labels) }}
 spec:
   selector:
     matchLabels:
       {{- include "etcdpp.selector" . | nindent 6 }}
   endpoints:
     - port: metrics
-      interval: {{ .Values.serviceMonitor.interval }}
+      interval: {{ include "etcdpp.string" .Values.serviceMonitor.interval }}
 {{- end }}
 {{- if .Values.prometheusRule.enabled }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
-metadata:
-  name: {{ include "etcdpp.name" . }}
-  labels:
-    {{- include "etcdpp.labels" . | nindent 4 }}
-    {{- with .Values.prometheusRule.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+{{ include "etcdpp.metadata" (dict "root" . "name" (include "etcdpp.name" .) "labels" .Values.prometheusRule.labels) }}
 spec:
   {{- .Files.Get "alerts.yaml" | nindent 2 }}
 {{- end }}

@@ -1,16 +1,9 @@
 # For clients: any member that is ready.
 apiVersion: v1
 kind: Service
-metadata:
-  name: {{ include "etcdpp.name" . }}
-  labels:
-    {{- include "etcdpp.labels" . | nindent 4 }}
-  {{- with .Values.service.annotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+{{ include "etcdpp.metadata" (dict "root" . "name" (include "etcdpp.name" .) "annotations" .Values.service.annotations) }}
 spec:
-  type: {{ .Values.service.type }}
+  type: {{ include "etcdpp.string" .Values.service.type }}
   selector:
     {{- include "etcdpp.selector" . | nindent 4 }}
   ports:
@@ -20,10 +13,7 @@ spec:
 # ask for no certificate, and the other service may be a load balancer.
 apiVersion: v1
 kind: Service
-metadata:
-  name: {{ include "etcdpp.name" . }}-peers
-  labels:
-    {{- include "etcdpp.labels" . | nindent 4 }}
+{{ include "etcdpp.metadata" (dict "root" . "name" (printf "%s-peers" (include "etcdpp.name" .))) }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true

@@ -1,0 +1,118 @@
+{{- /* Refuses values that the schema cannot judge, with advice. */ -}}
+{{- define "etcdpp.checkValues" -}}
+{{- $advice := list -}}
+{{- range $path, $instead := .Files.Get "bitnami.yaml" | fromYaml -}}
+{{- $keys := splitList "." $path -}}
+{{- $parent := ternary $.Values (get $.Values (first $keys) | default dict) (eq (len $keys) 1) -}}
+{{- /* The global values of a parent chart may be meant for its other charts. */ -}}
+{{- if and (hasKey $parent (last $keys)) (or $.Chart.IsRoot (ne (first $keys) "global")) -}}
+{{- $advice = append $advice (printf "%s: %s" $path $instead) -}}
+{{- end -}}
+{{- end -}}
+{{- if regexMatch "(^|/)bitnami(legacy|secure)?/etcd$" (toString .Values.image.repository) -}}
+{{- $advice = append $advice "image.repository: name the image of etcd++" -}}
+{{- end -}}
+{{- with $advice -}}
+{{- fail (printf "these are values of Bitnami's chart:\n  %s" (join "\n  " .)) -}}
+{{- end -}}
+
+{{- $archive := .Values.archive | default dict -}}
+{{- $restore := .Values.restore | default dict -}}
+{{- $snapshot := $restore.snapshot | default dict -}}
+{{- if and $archive.to $archive.claim -}}
+{{- fail "set only one of archive.to and archive.claim" -}}
+{{- end -}}
+{{- if and $archive.to (not (hasPrefix "s3://" $archive.to)) -}}
+{{- $isMounted := false -}}
+{{- range .Values.extraVolumeMounts -}}
+{{- $isMounted = or $isMounted (hasPrefix (printf "%s/" (clean .mountPath)) (printf "%s/" (clean $archive.to))) -}}
+{{- end -}}
+{{- if not $isMounted -}}
+{{- fail "archive.to must begin with s3://, or be a folder in one of extraVolumeMounts; for a volume claim, use archive.claim" -}}
+{{- end -}}
+{{- end -}}
+{{- if and (or $restore.fromArchive $archive.keySecret $archive.credentialsSecret) (not (or $archive.to $archive.claim)) -}}
+{{- fail "restore.fromArchive, archive.keySecret and archive.credentialsSecret need archive.to or archive.claim" -}}
+{{- end -}}
+{{- if and (or $restore.to $restore.history) (not $restore.fromArchive) -}}
+{{- fail "restore.to and restore.history need restore.fromArchive=true" -}}
+{{- end -}}
+{{- if ne (empty $snapshot.claim) (empty $snapshot.file) -}}
+{{- fail "set both restore.snapshot.claim and restore.snapshot.file" -}}
+{{- end -}}
+{{- if and $snapshot.file $restore.fromArchive -}}
+{{- fail "set only one of restore.snapshot and restore.fromArchive" -}}
+{{- end -}}
+{{- if and (.Values.auth).rootPasswordKey (not .Values.auth.rootPasswordSecret) -}}
+{{- fail "auth.rootPasswordKey needs auth.rootPasswordSecret" -}}
+{{- end -}}
+{{- if and (.Values.tls.certManager).issuerRef (not (or .Values.tls.clientSecret .Values.tls.peerSecret)) -}}
+{{- fail "tls.certManager.issuerRef needs the name of a Secret to make: tls.clientSecret, tls.peerSecret or both" -}}
+{{- end -}}
+{{- end -}}
+
+{{- /*
+Refuses upgrades that would break the running cluster. It takes a dict: root, and the annotations of
+the new StatefulSet. `helm template` sees no cluster, and so refuses nothing.
+*/ -}}
+{{- define "etcdpp.checkChange" -}}
+{{- $root := .root -}}
+{{- $name := include "etcdpp.name" $root -}}
+{{- $namespace := $root.Release.Namespace -}}
+{{- $live := lookup "apps/v1" "StatefulSet" $namespace $name -}}
+{{- if and $root.Release.IsUpgrade (not $live) -}}
+{{- include "etcdpp.checkName" $root -}}
+{{- end -}}
+{{- if $live -}}
+{{- $status := $live.status | default dict -}}
+{{- $isRolledOut := and (eq (int $status.observedGeneration) (int $live.metadata.generation)) (eq (int $status.updatedReplicas) (int $status.replicas)) -}}
+{{- $before := int $live.spec.replicas -}}
+{{- $after := int $root.Values.replicaCount -}}
+{{- if and (lt $after $before) (gt $after 0) $status.readyReplicas -}}
+{{- if or (not $isRolledOut) (ne (dig "annotations" "etcdpp/pod-checksum" "" $live.metadata) (get .annotations "etcdpp/pod-checksum")) -}}
+{{- fail (printf "lower replicaCount in an upgrade of its own: first upgrade with replicaCount=%d, and wait for `kubectl rollout status statefulset/%s`" $before $name) -}}
+{{- end -}}
+{{- range $i := until $after -}}
+{{- $isReady := false -}}
+{{- range dig "status" "conditions" list (lookup "v1" "Pod" $namespace (printf "%s-%d" $name $i)) -}}
+{{- $isReady = or $isReady (and (eq .type "Ready") (eq .status "True")) -}}
+{{- end -}}
+{{- if not $isReady -}}
+{{- fail (printf "lower replicaCount only when the pods that stay are ready; %s-%d is not" $name $i) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- /* Each member must be able to reach the others before and after its restart. */ -}}
+{{- $command := join " " (first $live.spec.template.spec.containers).command -}}
+{{- $was := ternary "on" (ternary "optional" "off" (contains ",https://0.0.0.0:2380" $command)) (contains "--initial-advertise-peer-urls=https" $command) -}}
+{{- $will := include "etcdpp.peerTls" $root -}}
+{{- if and (ne $was $will) (gt $before 0) (include "etcdpp.hasRun" $root) -}}
+{{- if and (ne $was "optional") (ne $will "optional") -}}
+{{- fail "switching TLS between members on or off takes two upgrades: first one with tls.peerSecret set and tls.peerOptional=true, and after its roll-out the one that you want, with tls.peerOptional=false" -}}
+{{- end -}}
+{{- if and (eq $was "optional") (not (and $isRolledOut (eq (int $status.readyReplicas) $before))) -}}
+{{- fail (printf "the upgrade with tls.peerOptional=true has not finished: wait for `kubectl rollout status statefulset/%s`, or undo it with `helm rollback`" $name) -}}
+{{- end -}}
+{{- if not $root.Values.persistence.enabled -}}
+{{- fail "without persistence, TLS between members cannot be switched; uninstall the release, and install it again" -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- /* A StatefulSet of another name would begin with empty volumes. */ -}}
+{{- define "etcdpp.checkName" -}}
+{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items -}}
+{{- $labels := .metadata.labels | default dict -}}
+{{- if and (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) (regexMatch (printf "^%s-[0-9]" $.Chart.Name) (get $labels "helm.sh/chart")) -}}
+{{- fail (printf "nameOverride and fullnameOverride cannot be changed: the data belongs to the StatefulSet %s" .metadata.name) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- /* It is not empty if this upgrade or an earlier one has seen a ready member. */ -}}
+{{- define "etcdpp.hasRun" -}}
+{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "etcdpp.name" .) -}}
+{{- if or (dig "status" "readyReplicas" 0 $live) (dig "metadata" "annotations" "etcdpp/has-run" "" $live) -}}true{{- end -}}
+{{- end -}}
