@@ -1,0 +1,86 @@
+"""A real API server and controller manager, in the current folder and network namespace."""
+
+from __future__ import annotations
+
+import json
+import ssl
+import subprocess
+import time
+import urllib.error
+import urllib.request
+from collections.abc import Callable
+from pathlib import Path
+
+from container import Json, shell
+
+SERVER = "https://127.0.0.1:6443"
+CONTROLLERS = "statefulset,garbage-collector,persistentvolumeclaim-protection"
+NEW_KEY = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
+
+
+def wait_for(what: str, condition: Callable[[], object], seconds: int = 300) -> None:
+    end = time.monotonic() + seconds
+    while not condition():
+        if time.monotonic() > end:
+            raise AssertionError(f"timeout while waiting for {what}")
+        time.sleep(1)
+
+
+def make_certificate(name: str, subject: str, names: str) -> None:
+    """Writes NAME.crt and NAME.key, signed by ca.crt."""
+    shell(f"""{NEW_KEY} -subj {subject} -keyout {name}.key -out {name}.crt -CA ca.crt -CAkey ca.key \
+                -addext basicConstraints=CA:false -addext 'subjectAltName={names}' \
+                -addext extendedKeyUsage=serverAuth,clientAuth 2>/dev/null""")
+
+
+class ControlPlane:
+    def __init__(self, programs: Path, logs: Path) -> None:
+        self.logs = logs
+        shell(f"{NEW_KEY} -subj /CN=ca -keyout ca.key -out ca.crt 2>/dev/null")
+        make_certificate("api", "/CN=api", "IP:127.0.0.1")
+        self.trust = ssl.create_default_context(cafile="ca.crt")
+        Path("tokens").write_text("admin,admin,1,system:masters\n")
+        store = "http://127.0.0.1:12379"
+        self._start(f"""{programs}/etcd --data-dir control --listen-client-urls {store}
+            --advertise-client-urls {store} --listen-peer-urls http://127.0.0.1:12380""")
+        self._start(f"""kube-apiserver --etcd-servers {store} --bind-address 127.0.0.1
+            --advertise-address 127.0.0.1 --endpoint-reconciler-type none --token-auth-file tokens
+            --tls-cert-file api.crt --tls-private-key-file api.key
+            --service-cluster-ip-range 192.0.2.0/24 --service-account-key-file api.crt
+            --service-account-signing-key-file api.key --service-account-issuer {SERVER}""")
+        wait_for("the API server", lambda: self.call("GET", "api/v1/namespaces/default"), 600)
+        self.write_kubeconfig(Path("kubeconfig"), "default")
+        controllers = ",".join(f"{name}-controller" for name in CONTROLLERS.split(","))
+        self._start(f"""kube-controller-manager --kubeconfig kubeconfig --secure-port 0
+            --leader-elect=false --controllers {controllers},serviceaccount-controller""")
+
+    def _start(self, command: str) -> None:
+        """The process ends with the pid namespace."""
+        words = command.split()
+        with (self.logs / f"{Path(words[0]).name}.log").open("w") as log:
+            subprocess.Popen(words, stdout=log, stderr=log)
+
+    @staticmethod
+    def write_kubeconfig(path: Path, namespace: str) -> None:
+        cluster = {"server": SERVER, "certificate-authority": str(Path("ca.crt").resolve())}
+        context = {"cluster": "c", "user": "u", "namespace": namespace}
+        config = {
+            "clusters": [{"name": "c", "cluster": cluster}],
+            "users": [{"name": "u", "user": {"token": "admin"}}],
+            "contexts": [{"name": "c", "context": context}],
+            "current-context": "c",
+        }
+        path.touch(0o600)
+        path.write_text(json.dumps({"apiVersion": "v1", "kind": "Config", **config}))
+
+    def call(self, method: str, path: str, body: Json | None = None) -> Json:
+        """Returns an empty object if the call fails."""
+        kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
+        headers = {"Authorization": "Bearer admin", "Content-Type": kind}
+        data = json.dumps(body).encode() if body else None
+        request = urllib.request.Request(f"{SERVER}/{path}", data, headers, method=method)
+        try:
+            with urllib.request.urlopen(request, context=self.trust, timeout=30) as response:
+                return dict(json.load(response))
+        except OSError:
+            return {}

@@ -1,0 +1,225 @@
+"""The scenes. Each has a namespace of its own, and a client that writes from its start on."""
+
+from __future__ import annotations
+
+import shutil
+import threading
+import time
+from pathlib import Path
+
+from container import BRIDGE
+from control_plane import wait_for
+from release import CHART, Release
+
+
+def install(release: Release, values: str, count: int = 3) -> None:
+    release.run(f"helm install etcd {CHART} --set replicaCount={count},{values}")
+    release.check("install", count, may_pause=True)
+
+
+def expect_login_is_needed(release: Release) -> None:
+    for pod in release.kubelet.pods_in(release.namespace):
+        answer = release.writer.post(pod, "kv/range", {"key": "AA=="})
+        assert "user name is empty" in answer.get("message", ""), answer
+
+
+def expect_lost_after(release: Release, since: float) -> None:
+    lost = release.writer.lost_writes()
+    assert all(write.acknowledged > since for write in lost), (since, lost[0])
+    release.writer.forget(lost)
+    print(f"{release.namespace}: {len(lost)} writes came too late for the backup", flush=True)
+
+
+def scale(release: Release) -> None:
+    install(release, "image.repository=etcdpp", 1)
+    first = release.pod_uids()
+    for count in (3, 5, 3, 1, 5, 1):
+        if count == 5:
+            release.type("Scale")
+        else:
+            release.upgrade(f"replicaCount={count}")
+        release.check(f"{count} members", count)
+        if count == 3:
+            release.expect_refusal("replicaCount=1,podLabels.a=b", "an upgrade of its own")
+    assert release.pod_uids() == first, "the first pod was restarted"
+    release.expect_refusal("fullnameOverride=other", "cannot be changed")
+    release.lose_volumes(0)
+    release.expect_no_ready_pod("cannot fetch cluster info")
+
+
+def volumes(release: Release) -> None:
+    release.type("Install")
+    release.check("install", 3, may_pause=True)
+    with release.replacing_pods(1):
+        release.type("Lost volumes")
+    release.check("a replaced volume", 3)
+    release.lose_volumes(0)
+    release.check("the first volume lost", 3)
+
+    ids = {member["ID"] for member in release.members()}
+    with release.replacing_pods(3):
+        release.run("kubectl delete pod --all --wait=false")
+    release.check("all pods restarted", 3, may_pause=True)
+    release.upgrade("replicaCount=0")
+    wait_for("no pods", lambda: not release.statefulset()["status"]["replicas"])
+    release.upgrade("replicaCount=3")
+    release.check("0 and 3 pods", 3, may_pause=True)
+    assert {member["ID"] for member in release.members()} == ids
+
+    release.writer.is_paused = True  # A recovery may lose what the survivor has not got yet.
+    time.sleep(3)
+    release.lose_volumes(1, 2)
+    release.expect_no_ready_pod("the cluster has no quorum")
+    release.type("Lost volumes", 1)
+    release.writer.is_paused = False
+    release.check("two volumes lost", 3, may_pause=True)
+
+    release.lose_volumes(0, 1, 2)
+    release.expect_no_ready_pod("no member of the cluster answers")
+    assert all(pod.answers("livenessProbe") for pod in release.kubelet.pods_in(release.namespace))
+
+
+def day_two(release: Release) -> None:
+    """A release of the earlier chart gets each feature, and then loses all its volumes."""
+    release.run("helm install etcd ./etcdpp-0.9.0.tgz --set 'extraArgs={--snapshot-count=5000}'")
+    release.check("the earlier chart", 3, may_pause=True)
+    release.expect_refusal("replicaCount=1", "an upgrade of its own")
+    release.upgrade("image.tag=v0.9.0")
+    release.check("this chart with the earlier image", 3)
+    release.upgrade("image.tag=")
+    release.check("this chart and image", 3)
+
+    release.make_tls_secret("etcd-peer")
+    release.make_tls_secret("etcd-client")
+    release.expect_refusal("tls.peerSecret=etcd-peer", "tls.peerOptional=true")
+    release.type("Switch TLS on")
+    release.check("TLS", 3)
+    for member in release.members():
+        assert all(url.startswith("https:") for url in member["peerURLs"] + member["clientURLs"])
+    release.type("Switch users on")
+    release.check("users", 3)
+    expect_login_is_needed(release)
+    release.writer.ask("auth/user/add", {"name": "app", "password": "secret"})
+
+    release.make_claim("etcd-archive")
+    release.type("Back up a release")
+    release.check("an archive", 3)
+    for is_first in (True, False):
+        time.sleep(5)  # A new leader takes the archive over.
+        lost_at = release.lose_volumes(0, 1, 2)
+        if is_first:
+            release.expect_no_ready_pod("waiting to join a cluster")
+            with release.replacing_pods(3):
+                release.type("Restore a release")
+        release.settle(3)
+        expect_lost_after(release, lost_at - 1)
+        release.check("all volumes lost", 3, may_pause=True)
+        expect_login_is_needed(release)
+        assert release.writer.ask("auth/user/list", {})["users"] == ["app", "root"]
+
+
+def restores(release: Release) -> None:
+    release.make_claim("etcd-archive")
+    release.run("kubectl create secret generic etcd-root --from-literal password=change-me")
+    install(release, "archive.claim=etcd-archive,auth.rootPasswordSecret=etcd-root")
+    expect_login_is_needed(release)
+    saved_at = time.time()
+    release.type("Back up a release", 1)
+
+    last = release.writer.writes[-1]
+    time.sleep(5)
+    release.type("Restore a release", 1, before=f"time={last.revision}")
+    release.settle(3)
+    assert release.writer.lost_writes(), "the newest state was restored"
+    expect_lost_after(release, last.acknowledged)
+    release.check("an earlier state", 3, may_pause=True)
+
+    shutil.copy(release.home / "etcd.db", release.make_claim("etcd-snapshot"))
+    release.type("Restore a release", 2)
+    release.settle(3)
+    expect_lost_after(release, saved_at)
+    release.check("a snapshot", 3, may_pause=True)
+
+    release.run("helm uninstall etcd; kubectl delete pvc -l app.kubernetes.io/instance=etcd")
+    release.run(f"helm install etcd {CHART} --set archive.claim=etcd-archive")
+    release.expect_no_ready_pod("the archive has the data of an earlier cluster")
+
+
+def tls_off(release: Release) -> None:
+    release.make_tls_secret("etcd-peer")
+    install(release, "tls.peerSecret=etcd-peer")
+    release.expect_refusal("tls.peerSecret=", "tls.peerOptional=true")
+    for values in ("tls.peerOptional=true", "tls.peerSecret=,tls.peerOptional=false"):
+        release.upgrade(values)
+        release.check(values, 3)
+    assert all(member["peerURLs"][0].startswith("http:") for member in release.members())
+
+
+def no_persistence(release: Release) -> None:
+    release.run("kubectl create secret generic root --from-literal password=change-me")
+    install(release, "persistence.enabled=false,auth.rootPasswordSecret=root")
+    release.run("""kubectl patch secret root -p '{"stringData": {"password": "other"}}'""")
+    release.writer.password = "other"
+    release.run("kubectl rollout restart statefulset/etcd-etcdpp")
+    release.check("a restart with a new password", 3)
+
+
+def bitnami(release: Release) -> None:
+    release.run(f"kubectl apply -f {Path(__file__).with_name('bitnami-like.yaml')}")
+    release.run("kubectl rollout status statefulset/etcd")
+    wait_for("writes", lambda: len(release.writer.writes) > 20)
+    release.writer.is_paused = True
+    release.run("""for words in 'user add root:change-me' 'user grant-role root root' 'auth enable'
+                   do kubectl exec etcd-0 -- etcdctl $words; done""")
+    release.type("Moving from Bitnami's chart")
+    release.name, release.writer.is_paused = "etcdpp", False
+    release.check("moved", 3, may_pause=True)
+    expect_login_is_needed(release)
+
+
+def kubeadm(release: Release) -> None:
+    """One control plane node, whose files kubeadm makes. No API server uses its etcd."""
+    (release.home / "kubeadm.yaml").write_text(f"""\
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: InitConfiguration
+localAPIEndpoint: {{advertiseAddress: {BRIDGE}}}
+nodeRegistration: {{name: node}}
+---
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: ClusterConfiguration
+kubernetesVersion: v1.34.0
+""")
+    release.run("""mkdir -p /mnt/backup/etcd /var/backups
+        for phase in 'certs all' 'etcd local'; do kubeadm init phase $phase --config kubeadm.yaml; done""")
+    manifest = Path("/etc/kubernetes/manifests/etcd.yaml")
+    threading.Thread(target=release.kubelet.follow_manifest, args=[manifest], daemon=True).start()
+    pki = "/etc/kubernetes/pki/etcd"
+    etcdctl = f"""etcdctl --endpoints https://127.0.0.1:2379 --cacert {pki}/ca.crt \
+        --cert {pki}/healthcheck-client.crt --key {pki}/healthcheck-client.key"""
+
+    def eventually(commands: str) -> None:
+        wait_for(commands, lambda: release.attempt(commands).returncode == 0)
+
+    eventually(f"{etcdctl} put key saved")
+    release.type("Back up a control plane")
+    release.type("Switch a control plane")
+    eventually("curl -s http://127.0.0.1:2381/metrics | grep -c ^etcdpp_")
+    release.type("Back up a control plane", 1)
+    eventually(f"{etcdctl} put key archived; etcdutl archive get /mnt/backup/etcd key --at newest")
+    eventually("etcdutl archive get /mnt/backup/etcd key --at newest | grep archived")
+    for number, value in ((1, "archived"), (2, "saved")):
+        release.type("Restore a control plane")
+        eventually("! ss -Hltn | grep ':2380 '")
+        time.sleep(3)
+        release.type("Restore a control plane", number)
+        release.type("Restore a control plane", 3)
+        eventually(f"""{etcdctl} get key -w json |
+            jq -e '.header.revision >= 2e9 and (.kvs[0].value | @base64d) == "{value}"'""")
+        print(f"kubeadm: restored the {value} state", flush=True)
+    manifest.unlink()
+
+
+SCENES = {
+    scene.__name__.replace("_", "-"): scene
+    for scene in (day_two, scale, volumes, restores, tls_off, no_persistence, bitnami, kubeadm)
+}
