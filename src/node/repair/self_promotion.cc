@@ -36,7 +36,9 @@ void SelfPromotion::take_barrier(std::chrono::nanoseconds asked, const Status& p
   if (!passed || now - asked > member_.election_timeout || !is_candidate())
     return keeps_up_since_.reset();
   if (!keeps_up_since_) keeps_up_since_ = asked;
-  if (now - *keeps_up_since_ < kProbation) return;
+  // With an even number of voters, one more does not raise the quorum, so waiting protects nothing.
+  const bool raises_quorum = member_.count_voters() % 2 == 1;
+  if (raises_quorum && now - *keeps_up_since_ < kProbation) return;
   member_.site.logger.info("promoting the local learner",
                            {{"local-member-id", cluster::to_hex(member_.id)}});
   const cluster::MemberChange promotion{.member = {.id = member_.id}, .is_promote = true};
