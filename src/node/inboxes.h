@@ -219,9 +219,9 @@ struct MemberVersions {
 struct Stop {};
 
 using ApplyInput =
-    std::variant<CommitTime, raft::Entries, WantSnapshot, FlushDone, DbMoved, DbInstalled, InstallSnapshot,
-                 WantDb, WantCompacted, CompactionHashed, IndexWritten, IndexVerified, LeaseBatch,
-                 Rejected, SendSnapshot, MemberVersions, Stop>;
+    std::variant<CommitTime, raft::Entries, WantSnapshot, FlushDone, DbMoved, DbInstalled,
+                 InstallSnapshot, WantDb, WantCompacted, CompactionHashed, IndexWritten,
+                 IndexVerified, LeaseBatch, Rejected, SendSnapshot, MemberVersions, Stop>;
 
 // The Wakeup of the thread that steps each stage.
 struct NodeWakeups {
