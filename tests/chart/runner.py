@@ -41,7 +41,7 @@ def prepare_host(work: Path) -> None:
     make_bridge()
     released = unpack_released_chart(work)
     assert released, "this clone lacks the commit of the earlier chart"
-    for chart, version in ((CHART, "1.0.0"), (released, "0.9.0")):
+    for chart, version in ((CHART, "1.1.0"), (released, "1.0.0")):
         shell(f"helm package {chart} --version {version} --app-version {version} >/dev/null")
 
 
