@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "base/clock.h"
+#include "ctl/advertised_url.h"
+#include "rpc/loop.h"
 
 namespace etcd::ctl {
 
@@ -11,10 +13,9 @@ namespace etcd::ctl {
 struct MemberSampler::Round {
   std::vector<MemberSample> samples;
   std::size_t requests_in_flight = 0;
-  std::int64_t begun_ns = base::system_clock().monotonic_ns();
 
   void take(const std::string& endpoint, const std::vector<std::uint64_t>& advertised_by,
-            const client::Result<client::StatusResponse>& response) {
+            std::int64_t begun_ns, const client::Result<client::StatusResponse>& response) {
     --requests_in_flight;
     for (MemberSample& sample : samples) {
       if (sample.status) continue;
@@ -30,6 +31,12 @@ struct MemberSampler::Round {
     }
   }
 
+  bool lacks_any(const std::vector<std::uint64_t>& ids) const {
+    return std::ranges::any_of(samples, [&](const MemberSample& sample) {
+      return !sample.status && std::ranges::count(ids, sample.id) > 0;
+    });
+  }
+
   bool is_complete() const {
     const auto has_status = [](const MemberSample& sample) { return sample.status.has_value(); };
     return requests_in_flight == 0 || std::ranges::all_of(samples, has_status);
@@ -39,14 +46,20 @@ struct MemberSampler::Round {
 Answer<MemberSampler> MemberSampler::open(Session& session) {
   TRY_ASSIGN(const auto list, session.call(client::MemberListRequest{}));
   MemberSampler sampler(session.loop());
-  for (const std::string& endpoint : session.endpoints()) sampler.source_at(endpoint);
   for (const client::Member& member : list.members) {
     if (member.clientURLs.empty()) continue;
     sampler.members_.push_back(
         {member.ID, member.name.empty() ? member.clientURLs[0] : member.name});
-    for (const std::string& url : member.clientURLs)
-      sampler.source_at(url).advertised_by.push_back(member.ID);
+    for (const std::string& url : member.clientURLs) {
+      if (auto reason = reason_to_skip(session, url)) {
+        sampler.members_.back().error = std::move(*reason);
+      } else {
+        sampler.source_at(url).advertised_by.push_back(member.ID);
+      }
+    }
   }
+  // The user's endpoints are the sources that no member advertises, even if the URL is the same.
+  for (const std::string& endpoint : session.endpoints()) sampler.sources_.push_back({endpoint});
   std::ranges::stable_sort(sampler.members_, {}, &MemberSample::name);
   const auto wait_within_timeout = [](client::Options& options) {
     options.connect_timeout = {};
@@ -63,14 +76,36 @@ MemberSampler::Source& MemberSampler::source_at(const std::string& endpoint) {
   return known != sources_.end() ? *known : sources_.emplace_back(Source{endpoint});
 }
 
+// An advertised URL such as localhost:2379 may lead to a stranger, who would get the password. So
+// the user's endpoints get a head start, and only members that are still missing are asked there.
 std::vector<MemberSample> MemberSampler::sample(base::Duration timeout) {
-  const auto round = std::make_shared<Round>(Round{members_, sources_.size()});
-  for (const Source& source : sources_) {
+  constexpr base::Duration kMaxHeadStart = std::chrono::seconds(1);
+  const auto round = std::make_shared<Round>(Round{members_});
+  const auto ask = [&round](const Source& source, base::Duration limit) {
+    ++round->requests_in_flight;
     source.client->start(client::StatusRequest{.wants_etcdpp_version = true},
-                         [round, &source](const client::Result<client::StatusResponse>& response) {
-                           round->take(source.endpoint, source.advertised_by, response);
+                         [round, &source, begun_ns = base::system_clock().monotonic_ns()](
+                             const client::Result<client::StatusResponse>& response) {
+                           round->take(source.endpoint, source.advertised_by, begun_ns, response);
                          },
-                         {.timeout = timeout});
+                         {.timeout = limit});
+  };
+  for (const Source& source : sources_) {
+    if (source.advertised_by.empty()) ask(source, timeout);
+  }
+
+  rpc::Loop& loop = loop_.inner();
+  const std::int64_t begun_ns = loop.clock().monotonic_ns();
+  const auto head_start =
+      timeout.count() > 0 ? std::min(timeout / 2, kMaxHeadStart) : kMaxHeadStart;
+  bool is_over = false;
+  rpc::Timer timer([&is_over] { is_over = true; });
+  loop.timers().start(timer, begun_ns + head_start.count());
+  if (!loop_.run_until([&] { return is_over || round->is_complete(); })) return round->samples;
+
+  const base::Duration spent(loop.clock().monotonic_ns() - begun_ns);
+  for (const Source& source : sources_) {
+    if (round->lacks_any(source.advertised_by)) ask(source, timeout - std::min(spent, timeout / 2));
   }
   (void)loop_.run_until([&] { return round->is_complete(); });
   return round->samples;

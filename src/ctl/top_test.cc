@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <list>
+#include <utility>
 
 #include "ctl/commands.h"
 #include "ctl/testing/commands_fixture.h"
@@ -29,6 +30,9 @@ class TopTest : public testing::CommandsTest {
         [this](const client::MemberListRequest&, const rpc::Metadata&) {
           return client::testing::answer_with(list_);
         });
+    server.on<client::AuthenticateRequest>([](const auto&, const rpc::Metadata&) {
+      return client::testing::answer_with(client::AuthenticateResponse{{}, "token"});
+    });
     std::string address = server.start();
     list_.members.push_back({status.header.member_id, name, {}, {address}});
     if (list_.members.size() == 1) options_.endpoints = {address};
@@ -56,6 +60,23 @@ TEST_F(TopTest, FindsAMemberBehindAPortForward) {
   list_.members[0].clientURLs = {"127.0.0.1:1"};
   EXPECT_EQ(run(top_command(session_), {"--count=1", "--interval=1h"}), 0) << output_;
   EXPECT_TRUE(shows("\ta\trole=leader\t")) << output_;
+}
+
+TEST_F(TopTest, LikeTheDoctorLogsInNowhereElseIfTheUsersEndpointAnswers) {
+  int logins = 0;
+  etcd_.on<client::AuthenticateRequest>([&](const auto&, const rpc::Metadata&) {
+    ++logins;
+    return client::testing::answer_with(client::AuthenticateResponse{});
+  });
+  add_member("a", 1);
+  list_.members[0].clientURLs = {etcd_.start()};
+  options_.user = "root:secret";
+  EXPECT_EQ(run(top_command(session_), {"--count=1", "--interval=1h"}), 0) << output_;
+  session_.loop().run_for(std::chrono::milliseconds(50));
+  EXPECT_EQ(std::exchange(logins, 0), 0);
+  run(doctor_command(session_), {"--interval=1s"});
+  EXPECT_TRUE(shows("checks passed")) << output_;
+  EXPECT_EQ(logins, 0);
 }
 
 TEST_F(TopTest, DoesNotTakeOneMemberForAnother) {

@@ -254,6 +254,19 @@ scene_certificate_expires() {
   finds warning certificates 'certificate of m1 expires at'
 }
 
+scene_members_without_tls() {
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 365 -subj /CN=m1 \
+    -addext subjectAltName=IP:127.0.0.1 -keyout m1.key -out m1.crt 2>/dev/null
+  clients[1]=https://127.0.0.1:2179
+  export ETCDCTL_ENDPOINTS=${clients[1]} ETCDCTL_CACERT=m1.crt
+  three --cert-file m1.crt --key-file m1.key
+  local reason="not asked, because --endpoints uses TLS and ${clients[2]} does not"
+  examine
+  jq -e --arg reason "$reason" 'any(.findings[]; .text | contains($reason))' report.json >/dev/null
+  [[ $(etcdctl top --count 1) == *"error=$reason"* ]]
+  [[ $(ETCDCTL_ENDPOINTS=${clients[1]},${clients[2]} etcdctl top --count 1) != *"error=$reason"* ]]
+}
+
 scene_no_fsync() {
   one --unsafe-no-fsync
   finds warning fsync 'is set on m1'

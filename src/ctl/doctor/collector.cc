@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "cli/environment.h"
+#include "ctl/advertised_url.h"
 #include "ctl/doctor/readings.h"
 #include "ctl/doctor/source.h"
 
@@ -42,10 +43,7 @@ class Collector {
     TRY(read_first(session_.endpoints()));
     choose_cluster();
     list_members();
-    std::vector<std::string> advertised;
-    for (const client::Member& member : members_)
-      advertised.insert(advertised.end(), member.clientURLs.begin(), member.clientURLs.end());
-    TRY(read_first(advertised));
+    TRY(read_first(urls_of_missing_members()));
     for (const client::Member& member : members_) add_member(member);
     TRY(observe());
     for (const auto& [place, source] : examined_) source->describe(facts_.members[place]);
@@ -125,6 +123,21 @@ class Collector {
     if (std::ranges::count(members_, id, &client::Member::ID) == 0) members_.emplace_back().ID = id;
   }
 
+  // An advertised URL such as localhost:2379 may lead to a stranger, who would get the password.
+  std::vector<std::string> urls_of_missing_members() const {
+    std::vector<std::string> urls;
+    for (const client::Member& member : members_) {
+      const auto answers_for_it = [&](const Source& source) {
+        return !is_foreign(source) && source.member_id() == member.ID;
+      };
+      if (std::ranges::any_of(sources_, answers_for_it)) continue;
+      for (const std::string& url : member.clientURLs) {
+        if (!reason_to_skip(session_, url)) urls.push_back(url);
+      }
+    }
+    return urls;
+  }
+
   void add_member(const client::Member& listed) {
     const std::size_t place = facts_.members.size();
     MemberFacts& member = facts_.members.emplace_back(MemberFacts{
@@ -140,8 +153,12 @@ class Collector {
       return;
     }
     for (const std::string& url : listed.clientURLs) {
-      Source* const source = source_at(url);
       member.endpoint = url;
+      if (auto reason = reason_to_skip(session_, url)) {
+        member.error = std::move(*reason);
+        continue;
+      }
+      Source* const source = source_at(url);
       member.error =
           (is_foreign(*source) ? "another cluster" : "another member") + (" answers at " + url);
       if (source->member_id() == 0) examined_[place] = source;
