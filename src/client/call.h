@@ -11,7 +11,9 @@
 // is closed.
 //
 // Callbacks and resumed coroutines run on the client's callback thread, one at a time. They may
-// call get() and destroy any object of the library, but must not throw.
+// call get() and destroy any object of the library, but must not throw. While one of them
+// waits, no other runs. So do not wait there for a lock that a coroutine or callback has to
+// release.
 //
 // A coroutine can also return Call<T>. It starts at once, and ends with `co_return Result<T>`.
 //
@@ -74,7 +76,9 @@ class [[nodiscard]] Call {
 
   // Finishes the call with ErrorKind::kCanceled, unless it has finished already. A write may still
   // be executed. For a coroutine, it cancels the calls that the coroutine awaits from now on.
-  void cancel() const { state_->cancel(); }
+  // Returns true if it has finished the call, which it never does for a coroutine. Otherwise get()
+  // may still return a value.
+  bool cancel() const { return state_->cancel(); }
   // Cancels the call when a stop is requested, and returns the same call.
   Call cancel_on(const std::stop_token& token) const {
     state_->cancel_on(token);

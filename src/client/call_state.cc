@@ -26,8 +26,8 @@ std::shared_ptr<JobThread> CallState::callbacks() const {
   return callbacks_;
 }
 
-void CallState::cancel() {
-  stop_with(errors::canceled());
+bool CallState::cancel() {
+  return stop_with(errors::canceled());
 }
 
 void CallState::time_out() {
@@ -35,17 +35,19 @@ void CallState::time_out() {
   stop_with(errors::timed_out());
 }
 
-void CallState::stop_with(Error error) {
+bool CallState::stop_with(Error error) {
   const auto alive = shared_from_this();
   Action stop;
   {
     const std::lock_guard lock(mutex_);
-    if (is_claimed_) return;
+    if (is_claimed_) return false;
     is_canceled_ = true;
     stop.swap(stop_);
   }
   // A coroutine may refer to its caller's variables, so its call lasts until it returns.
-  if ((is_coroutine_ || fail(std::move(error))) && stop) stop();
+  const bool has_won = !is_coroutine_ && fail(std::move(error));
+  if ((is_coroutine_ || has_won) && stop) stop();
+  return has_won;
 }
 
 void CallState::cancel_on(const std::stop_token& token) {

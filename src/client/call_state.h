@@ -37,7 +37,7 @@ class CallState : public std::enable_shared_from_this<CallState> {
   bool wait_for(std::chrono::nanoseconds timeout);
   std::shared_ptr<JobThread> callbacks() const;
 
-  void cancel();
+  bool cancel();
   void time_out();
   void cancel_on(const std::stop_token& token);
   // `stop` runs on the thread that cancels, at once if that has happened. It does not run if the
@@ -60,7 +60,7 @@ class CallState : public std::enable_shared_from_this<CallState> {
   Result<void> wait_to_take();
 
  private:
-  void stop_with(Error error);
+  bool stop_with(Error error);
 
   const bool is_coroutine_;
   mutable std::mutex mutex_;

@@ -47,7 +47,8 @@ class [[nodiscard]] Lock {
   bool is_lost() const { return loss().has_value(); }
   // The error has ErrorKind::kLockLost, and the cause as its reason.
   std::optional<Error> loss() const;
-  // Finishes when the ownership ends: with loss(), or with the result of unlock().
+  // Finishes when the ownership ends: with loss(), or with the result of unlock(). Its callback
+  // cannot interrupt work on the callback thread, which must check is_lost() instead.
   Call<void> done() const;
 
   // Deletes the key, and returns done(). After a timeout, the deletion is retried in the

@@ -1,5 +1,5 @@
-// PrefixCache: a local copy of the keys with one prefix, which a watch keeps up to date. If the
-// changes that it needs have been compacted, it reads the prefix again.
+// PrefixCache: a local copy of the keys with one prefix, which a watch keeps up to date. After a
+// lost connection or a compaction of changes that it needs, it reads the prefix again.
 //
 // Any thread may use it; reads involve no server. Copies refer to the same cache, and keep the
 // client open.

@@ -24,7 +24,9 @@ class [[nodiscard]] Stream {
   Stream& operator=(Stream&& other) noexcept;
   ~Stream();  // It calls close().
 
-  // Takes the next item. If this call is canceled, the item stays in the stream.
+  // Takes the next item. To poll, use next().get_for(): after a timeout, the item stays in the
+  // stream. It also stays if cancel() returns true. But a future() that is dropped still takes an
+  // item, and a call may have got one between wait_for() and cancel().
   Call<T> next() const;
   // Calls `callback` on the callback thread for each item in order, and last for the error.
   void for_each(std::function<void(Result<T>)> callback) const;

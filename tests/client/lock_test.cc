@@ -235,6 +235,67 @@ TEST_F(MutexTest, DeletesAKeyThatIsCreatedLongAfterItsRequestFailed) {
   EXPECT_TRUE(has_contenders(0));
 }
 
+TEST_F(MutexTest, LooksForAllLateKeysWithOneReadAndSparesThoseInUse) {
+  const SharedClient client = connect_through_relay();
+  const Mutex remote(must(Session::open(client, 1h).get()), "job");
+  std::string stem = must(remote.lock().get()).key();
+  stem.resize(stem.rfind('-') + 1);
+  constexpr std::size_t kLateKeys = 4;
+  relay().hold_requests();
+  for (std::size_t held = 1; held <= kLateKeys; ++held) {
+    const auto call = remote.lock();
+    ASSERT_TRUE(eventually([&] { return relay().count_held(stem) == held; }));
+    call.cancel();
+  }
+  relay().disconnect_clients();
+  must(client.get("reconnected"));
+  must(client.put("after the deletions", ""));
+  relay().hold_requests();
+  ASSERT_TRUE(eventually([&] { return relay().count_held(stem) > kLateKeys; }));
+  std::this_thread::sleep_for(300ms);
+  EXPECT_EQ(relay().count_held(stem), kLateKeys + 1);
+
+  relay().disconnect_clients();
+  const Lock lock = must(remote.lock());
+  const auto puts = must(etcd_.watch(Keys::prefix("job/"), {.filter = WatchFilter::kPutsOnly}));
+  relay().deliver_held_requests();
+  for (std::size_t seen = 0; seen < kLateKeys;) seen += must(puts.next()).events.size();
+  EXPECT_TRUE(has_contenders(1));
+  EXPECT_TRUE(write_with(lock.guard()));
+}
+
+TEST_F(MutexTest, DeletesItsKeyLaterIfTheUnlockIsRefused) {
+  const Lock lock = must(mutex_.lock());
+  must(etcd_.call(AuthUserAddRequest{"root", "secret", {}}));
+  must(etcd_.call(AuthUserGrantRoleRequest{.user = "root", .role = "root"}));
+  must(etcd_.call(AuthEnableRequest{}));
+  EXPECT_EQ(failure_of(lock.unlock()), ErrorKind::kAuthFailed);
+  must(connect({.user = "root", .password = "secret"}).call(AuthDisableRequest{}).get());
+  EXPECT_TRUE(has_contenders(0));
+  EXPECT_FALSE(session_.is_lost());
+}
+
+TEST_F(MutexTest, NoticesTheDeletionOfItsKeyWhileItsWatchHangs) {
+  // The watch begins on the relay, because the second endpoint does not exist yet.
+  relay();
+  const std::string second = server_.folder() + "/second";
+  const SharedClient client = must(
+      SharedClient::open({.endpoints = {"unix:" + server_.folder() + "/relay", "unix:" + second}}));
+  const Lock lock = must(Mutex(must(Session::open(client, 4s)), "job").lock());
+  must(client.get("key"));
+  relay().drop_responses();
+  std::filesystem::create_symlink(server_.socket(), second);
+  must(etcd_.del(lock.key()));
+  EXPECT_EQ(failure_of(lock.done()), ErrorKind::kLockLost);
+  EXPECT_FALSE(lock.session().is_lost());
+  client.close();
+}
+
+TEST_F(MutexTest, KeepsTheLockWhenItChecksItsKey) {
+  const Lock lock = must(Mutex(must(Session::open(etcd_, 3s)), "job").lock());
+  EXPECT_FALSE(lock.done().wait_for(3500ms));
+}
+
 TEST_F(MutexTest, UnlocksAfterAnOutage) {
   const Mutex remote(must(Session::open(connect_through_relay(), 1h).get()), "job");
   const Lock lock = must(remote.lock());

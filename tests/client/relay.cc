@@ -4,7 +4,6 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <utility>
@@ -70,11 +69,14 @@ void Relay::drop_responses() {
   for (Connection& connection : connections_) connection.drops_responses = true;
 }
 
-bool Relay::holds(std::string_view text) const {
+std::size_t Relay::count_held(std::string_view text) const {
   const std::lock_guard lock(mutex_);
-  return std::ranges::any_of(connections_, [text](const Connection& connection) {
-    return connection.held.find(text) != std::string::npos;
-  });
+  std::size_t count = 0;
+  for (const Connection& connection : connections_) {
+    const std::string& held = connection.held;
+    for (auto at = held.find(text); at != std::string::npos; at = held.find(text, at + 1)) ++count;
+  }
+  return count;
 }
 
 void Relay::deliver_held_requests() {

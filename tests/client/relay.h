@@ -18,7 +18,9 @@ class Relay {
   // These two affect the connections that exist. Later ones work.
   void hold_requests();
   void drop_responses();
-  bool holds(std::string_view text) const;
+  // Counts how often `text` occurs in the held requests.
+  std::size_t count_held(std::string_view text) const;
+  bool holds(std::string_view text) const { return count_held(text) > 0; }
   // Sends the held requests to the server, also those of clients that were disconnected.
   void deliver_held_requests();
 

@@ -48,10 +48,19 @@ TEST_F(StreamTest, KeepsTheItemOfACallThatWasCanceledOrDropped) {
   const auto stream = must(etcd_.watch("key"));
   EXPECT_EQ(failure_of(stream.next().get_for(1ms)), ErrorKind::kTimeout);
   const auto canceled = stream.next();
-  canceled.cancel();
+  EXPECT_TRUE(canceled.cancel());
   (void)stream.next();
   must(etcd_.put("key", ""));
   EXPECT_EQ(read_events(stream, 1), "+key");
+}
+
+TEST_F(StreamTest, SaysThatACancellationCameAfterTheItem) {
+  const auto stream = must(etcd_.watch("key"));
+  const auto next = stream.next();
+  must(etcd_.put("key", ""));
+  ASSERT_TRUE(next.wait_for(kTestTimeout));
+  EXPECT_FALSE(next.cancel());
+  EXPECT_EQ(must(next).events.size(), 1u);
 }
 
 TEST_F(StreamTest, ContinuesAfterAnOutageAndEndsAfterACompaction) {
@@ -151,6 +160,18 @@ TEST_F(PrefixCacheTest, ListsAgainIfTheClusterIsAtAnOlderRevision) {
   server_.reset();
   must(etcd_.get("ready"));
   must(etcd_.put("app/new", "1"));
+  EXPECT_TRUE(eventually([&] { return must(cache.get("app/new")).has_value(); }));
+  EXPECT_FALSE(must(cache.get("app/old")));
+}
+
+TEST_F(PrefixCacheTest, ListsAgainIfARestoredClusterHasPassedItsRevision) {
+  const PrefixCache cache = must(PrefixCache::open(connect_through_relay(), "app/").get());
+  must(cache.wait_for_revision(must(etcd_.put("app/old", "1")).header.revision));
+  relay().begin_outage();
+  server_.reset();
+  must(etcd_.get("ready"));
+  for (const char* key : {"app/new", "other", "other"}) must(etcd_.put(key, "1"));
+  relay().end_outage();
   EXPECT_TRUE(eventually([&] { return must(cache.get("app/new")).has_value(); }));
   EXPECT_FALSE(must(cache.get("app/old")));
 }

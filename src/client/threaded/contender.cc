@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <map>
 #include <utility>
 
 #include "client/deletion_watch.h"
@@ -15,31 +16,65 @@ namespace {
 
 constexpr const char* kKeyWasDeleted = "the key was deleted, or its lease was revoked";
 
-// The creation of a key got no response, and the key does not exist. A member that was paused may
-// still execute the request, and the key would then block the lock for as long as the session
-// lasts. The sweeper looks for the key at growing intervals, and deletes it.
+// A key that a contender has left behind would block the lock for as long as the session lasts.
+// Either its deletion has failed, or its creation got no response, and a member that was paused may
+// still execute that. The sweeper looks for such keys at growing intervals, and deletes them.
+//
+// A session has at most one sweeper for each lock, which finds all its keys with one read.
 class KeySweeper final : public Activity {
  public:
-  KeySweeper(Runtime& runtime, std::string key, std::shared_ptr<Tenure> session)
-      : Activity(runtime), key_(std::move(key)), session_(std::move(session)) {}
+  // All keys of the session for this lock begin with `stem`, also those that are in use.
+  KeySweeper(Runtime& runtime, std::string stem, std::shared_ptr<Tenure> session)
+      : Activity(runtime), stem_(std::move(stem)), session_(std::move(session)) {}
+  ~KeySweeper() override { session_->sweepers().erase(stem_); }
+
+  static void sweep(Runtime& runtime, const std::shared_ptr<Tenure>& session,
+                    const std::string& stem, const std::string& key, bool may_appear_late) {
+    std::weak_ptr<Activity>& known = session->sweepers()[stem];
+    auto sweeper = std::static_pointer_cast<KeySweeper>(known.lock());
+    if (!sweeper) {
+      known = sweeper = std::make_shared<KeySweeper>(runtime, stem, session);
+      runtime.launch(sweeper);
+    }
+    sweeper->add(key, may_appear_late);
+  }
 
   void begin() override {
     session_end_ = session_->subscribe(remote(*this).poster(&KeySweeper::cancel));
-    start(timer_, interval_);
   }
 
  private:
   static constexpr std::chrono::milliseconds kMaxInterval = std::chrono::seconds(10);
 
+  // A read in flight is canceled, because it may be older than the key.
+  void add(const std::string& key, bool may_appear_late) {
+    may_appear_late_[key] = may_appear_late;
+    request_.cancel();
+    interval_ = kRetryBackoff;
+    start(timer_, interval_);
+  }
+
   void look() {
-    request_.send(op::get(key_), Retry::kUntilAnswered, [this](const Result<RangeResponse>& found) {
-      if (!found || found->kvs.empty()) return look_later();
-      request_.send(op::del(key_), Retry::kUntilAnswered,
-                    [this](const Result<DeleteRangeResponse>& deleted) {
-                      if (!deleted) return look_later();
-                      retire();
-                    });
+    RangeRequest request = op::get(Keys::prefix(stem_));
+    request.keys_only = true;
+    request_.send(request, Retry::kUntilAnswered, [this](const Result<RangeResponse>& found) {
+      if (!found) return look_later();
+      for (const KeyValue& kv : found->kvs) {
+        if (may_appear_late_.contains(kv.key)) return remove(kv.key);
+      }
+      std::erase_if(may_appear_late_, [](const auto& entry) { return !entry.second; });
+      if (may_appear_late_.empty()) return retire();
+      look_later();
     });
+  }
+
+  void remove(const std::string& key) {
+    may_appear_late_[key] = false;
+    request_.send(op::del(key), Retry::kUntilAnswered,
+                  [this](const Result<DeleteRangeResponse>& deleted) {
+                    if (!deleted) return look_later();
+                    look();
+                  });
   }
 
   void look_later() {
@@ -47,8 +82,9 @@ class KeySweeper final : public Activity {
     start(timer_, interval_);
   }
 
-  const std::string key_;
+  const std::string stem_;
   const std::shared_ptr<Tenure> session_;
+  std::map<std::string, bool> may_appear_late_;  // It has an entry for each key to delete.
   Tenure::Subscription session_end_;
   std::chrono::milliseconds interval_ = kRetryBackoff;
   rpc::Timer timer_{[this] { look(); }};
@@ -83,11 +119,10 @@ class Contender final : public Activity {
  private:
   enum class Step : std::uint8_t { kCreating, kQueued, kOwner, kDeleting };
 
-  std::string new_key() const {
+  std::string key_stem() const {
     char lease[16];
     char* const end = std::to_chars(lease, lease + sizeof lease, std::uint64_t(lease_), 16).ptr;
-    return bid_.prefix + std::string(lease, end) + "-" +
-           std::to_string(session_tenure_->next_serial());
+    return bid_.prefix + std::string(lease, end) + "-";
   }
 
   RangeRequest newest_keys(std::int64_t count) const {
@@ -103,7 +138,7 @@ class Contender final : public Activity {
     if (session_tenure_->loss()) return on_session_end();
     if (promise_.is_finished()) return retire();
     step_ = Step::kCreating;
-    key_ = new_key();
+    key_ = key_stem() + std::to_string(session_tenure_->next_serial());
     Txn txn;
     if (!bid_.waits) txn.when(create_revision_of(Keys::prefix(bid_.prefix)) == 0);
     txn.then(op::put(key_, bid_.value, lease_), newest_keys(2));
@@ -166,10 +201,22 @@ class Contender final : public Activity {
     step_ = Step::kOwner;
     stop_waiting();
     deadline_.cancel();
+    start(recheck_, ttl_);
     tenure_ = Tenure::of_lock(session_tenure_);
     tenure_end_ = tenure_->subscribe(remote(*this).poster(&Contender::release));
     promise_.finish(Lock(std::make_unique<LockHandle>(
         LockHandle{Session(std::move(session)), key_, created_, TenureOwner(tenure_)})));
+  }
+
+  // The owner's watch misses the loss of the key if its member hangs, or after a restore.
+  void check_own_key() {
+    RangeRequest request = op::get(key_);
+    request.keys_only = true;
+    request_.send(request, Retry::kUntilAnswered, [this](const Result<RangeResponse>& read) {
+      if (read && (read->kvs.empty() || read->kvs[0].create_revision != created_))
+        return on_key_deleted();
+      start(recheck_, ttl_);
+    });
   }
 
   void stop_waiting() {
@@ -191,8 +238,9 @@ class Contender final : public Activity {
   }
 
   void on_deleted(const Result<DeleteRangeResponse>& deleted) {
-    if (std::exchange(may_appear_late_, false) && (!deleted || deleted->deleted == 0))
-      runtime_.launch(std::make_shared<KeySweeper>(runtime_, key_, session_tenure_));
+    const bool may_appear_late = std::exchange(may_appear_late_, false);
+    if (!deleted || (may_appear_late && deleted->deleted == 0))
+      KeySweeper::sweep(runtime_, session_tenure_, key_stem(), key_, may_appear_late);
     if (tenure_) tenure_->settle(deleted ? Result<void>() : tl::unexpected(deleted.error()));
     if (!deleted) return fail(deleted.error());
     if (promise_.is_finished()) return retire();
@@ -250,7 +298,7 @@ class Contender final : public Activity {
   std::optional<DeletionWatch> own_key_watch_;
   std::optional<DeletionWatch> predecessor_watch_;
   rpc::Timer deadline_{[this] { on_deadline(); }};  // It limits the wait, and later the release.
-  rpc::Timer recheck_{[this] { read_queue(); }};
+  rpc::Timer recheck_{[this] { step_ == Step::kOwner ? check_own_key() : read_queue(); }};
   rpc::Timer backoff_{[this] { create_key(); }};
   LoopRequest request_{runtime_};
 };

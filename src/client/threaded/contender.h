@@ -5,7 +5,8 @@
 // the key can be retried safely.
 //
 // Invariant: when the contender is done, its key is gone, or something is still removing it: the
-// revocation or expiry of the lease, or a sweeper if the creation may yet be executed.
+// revocation or expiry of the lease, or a sweeper if the deletion has failed or the creation may
+// yet be executed.
 #pragma once
 
 #include <chrono>

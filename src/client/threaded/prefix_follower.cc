@@ -32,14 +32,18 @@ void PrefixFollower::watch() {
   request.key = keys_.key();
   request.range_end = keys_.range_end();
   request.start_revision = revision_ + 1;
-  // Without it, an idle prefix would be listed again after each lost connection and compaction.
+  // The notifications keep the revision of an idle prefix recent.
   request.progress_notify = true;
   const auto on_response = [this](const WatchResponse& response) {
     revision_ = response.events.empty() ? std::max(revision_, response.header.revision)
                                         : response.events.back().kv.mod_revision;
     listener_.on_events(response.events, revision_);
   };
+  is_watch_created_ = false;
   const auto on_created = [this](const WatchResponse& response) {
+    // The cluster may have been restored from a backup while the watch was broken. No field of the
+    // header shows that reliably: the cluster id can stay, and the term and revision can catch up.
+    if (std::exchange(is_watch_created_, true)) return list_soon();
     if (response.header.revision < revision_) check_revision();
   };
   const auto on_end = [this](const Error& error, const WatchResponse&) { on_error(error); };

@@ -1,5 +1,5 @@
-// PrefixFollower: lists a prefix, and watches it from the revision of the list. If the watch cannot
-// continue, it lists again.
+// PrefixFollower: lists a prefix, and watches it from the revision of the list. Whenever the watch
+// was interrupted, it lists again.
 //
 // Owner: an activity, on the I/O thread. Invariant: the last content with all events since is the
 // content of the prefix at the last reported revision.
@@ -48,6 +48,7 @@ class PrefixFollower {
   const Keys keys_;
   Listener& listener_;
   bool has_listed_ = false;
+  bool is_watch_created_ = false;
   std::int64_t revision_ = 0;
   Lister lister_{runtime_};
   LoopRequest check_{runtime_};

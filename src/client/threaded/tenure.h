@@ -9,6 +9,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -48,6 +49,8 @@ class Tenure : public std::enable_shared_from_this<Tenure> {
   Subscription subscribe(std::function<void()> on_end);
   // Returns another number at each call.
   std::uint64_t next_serial() { return ++serial_; }
+  // Returns the session's key sweepers (contender.cc). Only the I/O thread may use them.
+  std::map<std::string, std::weak_ptr<Activity>>& sweepers() { return sweepers_; }
 
  private:
   Error error_for(std::string reason) const;
@@ -57,6 +60,7 @@ class Tenure : public std::enable_shared_from_this<Tenure> {
   std::shared_ptr<Tenure> session_;  // Only the tenure of a lock has one.
 
   std::atomic<std::uint64_t> serial_ = 0;
+  std::map<std::string, std::weak_ptr<Activity>> sweepers_;
 
   std::mutex mutex_;
   LeaseClock::time_point expiry_ = LeaseClock::time_point::max();
