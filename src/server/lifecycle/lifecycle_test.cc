@@ -5,6 +5,7 @@
 #include "auth/bcrypt.h"
 #include "auth/store.h"
 #include "base/testing/crash_fs.h"
+#include "node/repair/self_promotion.h"
 #include "server/lifecycle/first_data.h"
 #include "server/lifecycle/peer_scheme.h"
 #include "server/lifecycle/root_user.h"
@@ -142,6 +143,36 @@ TEST_F(Lifecycle, ProposesOnlyWhatRootLacks) {
   EXPECT_EQ(set_up_root("first"), 0);
   EXPECT_EQ(set_up_root("second"), 1);
   EXPECT_TRUE(auth::bcrypt_matches(users_.view()->find_user("root")->password_hash, "second"));
+}
+
+TEST_F(Lifecycle, PromotesALearnerAtOnceOnlyIfThatKeepsTheQuorum) {
+  const MemberId self = node_.now.member_id;
+  const node::Contact contact(self, {});
+  node::RepairJobs jobs(worker_);
+  const node::AskPeer ask;
+  const node::StartOptions start;
+  node::RepairOptions options;
+  options.join = {"http://q:1"};
+  const node::RunningMember member{
+      .node = node_,
+      .board = node_.board,
+      .contact = contact,
+      .jobs = jobs,
+      .ask = ask,
+      .site = {files_, start, options, base::system_clock(), base::null_logger()},
+      .cluster_id = node_.now.cluster_id,
+      .id = self,
+      .election_timeout = std::chrono::hours(1)};
+  auto& members = node_.cluster_state.members;
+  members = {{.id = self, .name = "self", .client_urls = {"http://c:1"}, .is_learner = true}};
+  for (std::uint64_t voters = 1; voters <= 4; ++voters) {
+    members.push_back({.id = MemberId(self.value + voters), .name = "voter"});
+    node_.membership_changes.clear();
+    node::SelfPromotion promotion(member);
+    promotion.step();
+    worker_.finish();
+    EXPECT_EQ(node_.membership_changes.size(), voters % 2 == 0 ? 1U : 0U) << voters;
+  }
 }
 
 // The fake member is registered at http://p:1.
