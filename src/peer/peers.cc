@@ -148,6 +148,11 @@ std::int64_t Peers::active_since_ns(MemberId id) const {
   return found == active_since_.end() ? 0 : found->second;
 }
 
+bool Peers::has_dialled_in(MemberId id) {
+  Remote* const remote = find(id);
+  return remote != nullptr && remote->has_dialled_in();
+}
+
 Remote* Peers::find(MemberId id) {
   const auto found = remotes_.find(id);
   return found == remotes_.end() ? nullptr : found->second.get();

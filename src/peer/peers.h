@@ -64,6 +64,9 @@ class Peers : public node::Transport {
 
   // Since when the member has been reachable, monotonic; 0: it is not. This member counts as reachable. Any thread.
   std::int64_t active_since_ns(MemberId id) const;
+  // Whether a stream that the member has dialled is open. The member then runs, even if its URLs
+  // lead nowhere. Only the loop's thread may call it.
+  bool has_dialled_in(MemberId id);
   // For other requests to members. On the loop's thread.
   Network& network() { return network_; }
   const Identity& identity() const { return shared_.identity; }

@@ -78,6 +78,10 @@ void Remote::log_stopped() const {
   shared_.logger.info("stopped remote peer", {id});
 }
 
+bool Remote::has_dialled_in() {
+  return writers_[0]->is_open() || writers_[1]->is_open();
+}
+
 void Remote::update(const std::vector<std::string>& urls) {
   if (urls == picker_.urls()) return;
   picker_.update(urls);

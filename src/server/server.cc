@@ -501,8 +501,8 @@ std::shared_ptr<const rpc::TlsListen> Server::secured(const ListenPlace& place, 
 
 void Server::shrink() {
   if (!config_.lifecycle.shrink_on_stop) return;
-  ShrinkOnStop({*node_, std::bind_front(&PeerSide::ask, &peer_side_), stopping_, is_removed_,
-                clock_, logger_})
+  ShrinkOnStop({*node_, std::bind_front(&PeerSide::ask, &peer_side_), peer_side_.peers(),
+                peer_side_.loop(), stopping_, is_removed_, clock_, logger_})
       .run();
 }
 
@@ -627,7 +627,9 @@ void run(Config config, base::Logger& logger, std::unique_ptr<base::FileSystem> 
   stop_restarting();
   logger.info("received signal; shutting down",
               {{"signal", signal == SIGTERM ? "terminated" : "interrupt"}});
-  const bool idles = server.is_removed() && !config.repair.join.empty();
+  // With --shrink-on-stop, whatever runs is meant to be a member, so a restart should join again.
+  const bool idles =
+      server.is_removed() && !config.repair.join.empty() && !config.lifecycle.shrink_on_stop;
   server.shrink();
   server.stop();
   if (idles) signal = server.idle(stop_signal);

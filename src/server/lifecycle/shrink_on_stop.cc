@@ -1,5 +1,6 @@
 #include "server/lifecycle/shrink_on_stop.h"
 
+#include <algorithm>
 #include <chrono>
 #include <future>
 #include <memory>
@@ -31,7 +32,10 @@ std::optional<Value> await_callback(Begin begin) {
   return future.get();
 }
 
-Presence presence_in(const node::MemberReport& report) {
+Presence presence_in(const node::MemberReport& report, bool has_dialled_in) {
+  // An old address may lead nowhere, or to another process.
+  const bool has_answered = report.state ? report.own_state() != nullptr : report.is_reachable;
+  if (!has_answered && has_dialled_in) return Presence::kSilent;
   if (!node::is_taking_part(report)) return Presence::kAbsent;
   switch (report.state ? report.state->stopping : node::Stopping::kNo) {
     case node::Stopping::kNo: return Presence::kRunning;
@@ -49,8 +53,12 @@ void ShrinkOnStop::run() {
   const auto began = std::chrono::steady_clock::now();
   const auto elapsed = [began] { return std::chrono::steady_clock::now() - began; };
   dependencies_.announced = node::Stopping::kSoon;
+  bool has_warned = false;
   while (!dependencies_.is_removed) {
     std::vector<Voter> voters = survey_voters();
+    const bool has_silent = std::ranges::count(voters, Presence::kSilent, &Voter::presence) > 0;
+    if (has_silent && !std::exchange(has_warned, true))
+      dependencies_.logger.warn("a member is connected, but does not answer at its peer URLs");
     const node::NodeStatus status = dependencies_.node.status();
     const ShrinkStep step = plan_shrink({std::move(voters), status.member_id, status.leader});
     if (step.kind == kExit || (step.kind == kLinger && elapsed() > kLingerTimeout)) return;
@@ -86,9 +94,19 @@ std::vector<Voter> ShrinkOnStop::survey_voters() const {
     node::survey(dependencies_.ask, status.cluster_id, others, std::move(done));
   });
   if (!reports) return {};
-  for (const node::MemberReport& report : *reports)
-    voters.push_back({report.member.id, report.member.name, presence_in(report)});
+  for (const node::MemberReport& report : *reports) {
+    const Presence presence = presence_in(report, has_dialled_in(report.member.id));
+    voters.push_back({report.member.id, report.member.name, presence});
+  }
   return voters;
+}
+
+bool ShrinkOnStop::has_dialled_in(MemberId id) const {
+  const auto answer = await_callback<bool>([&](auto done) {
+    dependencies_.peer_loop.post(
+        [&peers = dependencies_.peers, id, done] { done(peers.has_dialled_in(id)); });
+  });
+  return answer.value_or(true);
 }
 
 // The next round shows the outcome of this step and of a removal.

@@ -12,6 +12,7 @@
 #include "node/node.h"
 #include "node/repair/ask_peer.h"
 #include "node/repair/member_state.h"
+#include "peer/peers.h"
 #include "server/lifecycle/shrink_plan.h"
 
 namespace etcd::server {
@@ -21,6 +22,8 @@ class ShrinkOnStop {
   struct Dependencies {
     node::Node& node;
     node::AskPeer ask;
+    peer::Peers& peers;
+    rpc::Loop& peer_loop;
     std::atomic<node::Stopping>& announced;  // The state page shows it to the other members.
     const std::atomic<bool>& is_removed;
     base::Clock& clock;  // It is the node's.
@@ -34,6 +37,7 @@ class ShrinkOnStop {
 
  private:
   std::vector<Voter> survey_voters() const;
+  bool has_dialled_in(MemberId id) const;
   void move_leader(MemberId to) const;
   void remove(MemberId id) const;
 

@@ -37,6 +37,9 @@ ShrinkStep plan_shrink(ShrinkFacts facts) {
   const bool keeps_quorum = is_majority(running, all);
   if (self < tail || !is_majority(running, tail - voters.begin()))
     return {keeps_quorum ? kExit : kLinger};
+  // A silent member either keeps running, or is exiting and will be absent in a moment.
+  if (std::ranges::count(tail, voters.end(), Presence::kSilent, &Voter::presence) > 0)
+    return {self->presence == Presence::kWaiting ? kWait : kLinger};
   if (self->presence != Presence::kWaiting)
     return {keeps_quorum && tail + 1 == voters.end() ? kExit : kBegin};
 

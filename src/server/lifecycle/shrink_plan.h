@@ -7,7 +7,8 @@
 //
 // Invariants: only members of the tail are removed, so the first member never is. Members that may
 // vanish are removed before those that wait, so no removal costs the quorum. Nothing is removed
-// unless the members before the tail have a quorum among themselves.
+// unless the members before the tail have a quorum among themselves, or while a member of the tail
+// is silent.
 #pragma once
 
 #include <cstdint>
@@ -23,6 +24,7 @@ enum class Presence : std::uint8_t {
   kWaiting,  // It votes until it has been removed.
   kExiting,  // It still votes, but may vanish at any moment.
   kAbsent,
+  kSilent,  // Its URLs give no answer, but it has a stream open: DNS may have its old address.
 };
 
 struct Voter {
@@ -34,7 +36,7 @@ struct Voter {
 struct ShrinkStep {
   enum class Kind : std::uint8_t {
     kExit,
-    kLinger,  // The exit would cost the quorum, and later members may be about to stop, too.
+    kLinger,  // Later members may be about to stop, too, or one of them is silent.
     kBegin,   // The member announces that it waits for its removal.
     kWait,
     kMoveLeader,

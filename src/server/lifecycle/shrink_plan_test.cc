@@ -11,15 +11,15 @@ namespace {
 
 using ShrinkKind = ShrinkStep::Kind;
 
-// Each letter is a voter: running, waiting, exiting or absent. A capital is the local member. The
-// ids begin with 1, and the names with "m-8", so that some have two digits.
+// Each letter is a voter: running, waiting, exiting, absent or silent. A capital is the local
+// member. The ids begin with 1, and the names with "m-8", so that some have two digits.
 ShrinkStep step_among(std::string_view letters, std::uint64_t leader = 1) {
   ShrinkFacts facts{.voters = {}, .self = {}, .leader = MemberId(leader)};
   for (std::size_t i = letters.size(); i-- > 0;) {
-    const std::size_t letter = std::string_view("rweaRWEA").find(letters[i]);
+    const std::size_t letter = std::string_view("rweasRWE").find(letters[i]);
     facts.voters.push_back(
-        {MemberId(i + 1), "m-" + std::to_string(i + 8), static_cast<Presence>(letter % 4)});
-    if (letter >= 4) facts.self = MemberId(i + 1);
+        {MemberId(i + 1), "m-" + std::to_string(i + 8), static_cast<Presence>(letter % 5)});
+    if (letter >= 5) facts.self = MemberId(i + 1);
   }
   return plan_shrink(facts);
 }
@@ -42,6 +42,13 @@ TEST(ShrinkPlan, BeginsIfTheTailIsLongOrCostsTheQuorum) {
 TEST(ShrinkPlan, LingersIfItIsNeededButNotInTheTail) {
   for (const char* voters : {"raaEr", "raarE", "Era"})
     EXPECT_EQ(step_among(voters).kind, ShrinkKind::kLinger) << voters;
+}
+
+TEST(ShrinkPlan, RemovesNobodyWhileAMemberOfTheTailIsSilent) {
+  for (const char* voters : {"rEs", "rsE", "rrrEs", "rEas"})
+    EXPECT_EQ(step_among(voters).kind, ShrinkKind::kLinger) << voters;
+  EXPECT_EQ(step_among("rasW").kind, ShrinkKind::kWait);
+  EXPECT_EQ(step_among("rsrrE").kind, ShrinkKind::kExit);
 }
 
 TEST(ShrinkPlan, RemovesThoseThatMayVanishFirstAndItselfLast) {
