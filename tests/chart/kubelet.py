@@ -23,6 +23,7 @@ class Kubelet:
         self.api = api
         self.images = images
         self.pods: dict[str, Pod] = {}  # The keys are uids.
+        self.lagging_names: set[str] = set()  # DNS does not learn their new addresses.
         self._numbers = itertools.count(1)
         self._names: dict[str, str] = {}
         self._lock = threading.Lock()
@@ -66,7 +67,7 @@ class Kubelet:
     def set_name(self, name: str, address: str | None) -> None:
         with self._lock:
             self._names.pop(name, None)
-            if address:
+            if address and name not in self.lagging_names:
                 self._names[name] = address
             write_hosts(self._names)
 

@@ -63,7 +63,7 @@ def run_scenes(options: argparse.Namespace) -> bool:
     prepare_host(options.work)
     programs = copy_image(options.bin, "new")
     images = {
-        ":v0.9.0": copy_image(options.old_bin, "old") if options.old_bin else programs,
+        ":v1.0.0": copy_image(options.old_bin, "old") if options.old_bin else programs,
         "/etcd:": copy_image(GO_ETCD, "go") if GO_ETCD.exists() else programs,
         "": programs,
     }

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import shutil
 import threading
 import time
@@ -28,6 +29,12 @@ def expect_lost_after(release: Release, since: float) -> None:
     assert all(write.acknowledged > since for write in lost), (since, lost[0])
     release.writer.forget(lost)
     print(f"{release.namespace}: {len(lost)} writes came too late for the backup", flush=True)
+
+
+def list_histories(release: Release) -> set[str]:
+    command = "etcdutl archive list /run/etcdpp/archive-folder -w json 2>/dev/null"
+    chains = json.loads(release.run(f"kubectl exec {release.name}-0 -- {command}"))
+    return {chain["history"] for chain in chains}
 
 
 def scale(release: Release) -> None:
@@ -62,6 +69,7 @@ def volumes(release: Release) -> None:
     release.check("all pods restarted", 3, may_pause=True)
     release.upgrade("replicaCount=0")
     wait_for("no pods", lambda: not release.statefulset()["status"]["replicas"])
+    release.expect_refusal("tls.peerSecret=etcd-peer", "only while they run")
     release.upgrade("replicaCount=3")
     release.check("0 and 3 pods", 3, may_pause=True)
     assert {member["ID"] for member in release.members()} == ids
@@ -70,6 +78,7 @@ def volumes(release: Release) -> None:
     time.sleep(3)
     release.lose_volumes(1, 2)
     release.expect_no_ready_pod("the cluster has no quorum")
+    release.expect_refusal("replicaCount=1", "the pods that stay are ready")
     release.type("Lost volumes", 1)
     release.writer.is_paused = False
     release.check("two volumes lost", 3, may_pause=True)
@@ -79,12 +88,34 @@ def volumes(release: Release) -> None:
     assert all(pod.answers("livenessProbe") for pod in release.kubelet.pods_in(release.namespace))
 
 
+def membership(release: Release) -> None:
+    install(release, "image.repository=etcdpp")
+    ids = {member["ID"] for member in release.members()}
+    last = f"{release.name}-2.{release.name}-peers.{release.namespace}.svc"
+    release.kubelet.lagging_names.add(last)
+    for number in (2, 1):
+        with release.replacing_pods(1):
+            release.run(f"kubectl delete pod {release.name}-{number} --wait=false")
+        release.check(f"pod {number} restarted while DNS lacks pod 2", 3, may_pause=True)
+    assert {member["ID"] for member in release.members()} == ids
+
+    release.kubelet.lagging_names.remove(last)
+    with release.replacing_pods(1):
+        release.run(f"kubectl delete pod {release.name}-2 --wait=false")
+    release.settle(3)
+    remove = f"kubectl exec {release.name}-0 -- etcdctl member remove {release.name}-2"
+    wait_for("the removal", lambda: release.attempt(remove).returncode == 0)
+    wait_for("its return", lambda: sum(not one.get("isLearner") for one in release.members()) == 3)
+    release.check("a running pod removed", 3)
+    assert {member["ID"] for member in release.members()} != ids
+
+
 def day_two(release: Release) -> None:
     """A release of the earlier chart gets each feature, and then loses all its volumes."""
-    release.run("helm install etcd ./etcdpp-0.9.0.tgz --set 'extraArgs={--snapshot-count=5000}'")
+    release.run("helm install etcd ./etcdpp-1.0.0.tgz --set 'extraArgs={--snapshot-count=5000}'")
     release.check("the earlier chart", 3, may_pause=True)
     release.expect_refusal("replicaCount=1", "an upgrade of its own")
-    release.upgrade("image.tag=v0.9.0")
+    release.upgrade("image.tag=v1.0.0")
     release.check("this chart with the earlier image", 3)
     release.upgrade("image.tag=")
     release.check("this chart and image", 3)
@@ -128,11 +159,20 @@ def restores(release: Release) -> None:
 
     last = release.writer.writes[-1]
     time.sleep(5)
+    (abandoned,) = list_histories(release)
     release.type("Restore a release", 1, before=f"time={last.revision}")
     release.settle(3)
     assert release.writer.lost_writes(), "the newest state was restored"
     expect_lost_after(release, last.acknowledged)
     release.check("an earlier state", 3, may_pause=True)
+    release.expect_refusal("restore.history=26ee0188", "restore.to=,restore.history=")
+    wait_for("the new history", lambda: len(list_histories(release)) == 2)
+    release.type("Restore a release", 3, before=f"history={abandoned}")
+    time.sleep(5)  # The archive catches up with the writer.
+    lost_at = release.lose_volumes(0, 1, 2)
+    release.settle(3)
+    expect_lost_after(release, lost_at - 1)
+    release.check("all volumes lost after that", 3, may_pause=True)
 
     shutil.copy(release.home / "etcd.db", release.make_claim("etcd-snapshot"))
     release.type("Restore a release", 2)
@@ -221,5 +261,5 @@ kubernetesVersion: v1.34.0
 
 SCENES = {
     scene.__name__.replace("_", "-"): scene
-    for scene in (day_two, scale, volumes, restores, tls_off, no_persistence, bitnami, kubeadm)
+    for scene in (day_two, scale, volumes, restores, membership, tls_off, no_persistence, bitnami, kubeadm)
 }

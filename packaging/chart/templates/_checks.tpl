@@ -68,7 +68,10 @@ the new StatefulSet. `helm template` sees no cluster, and so refuses nothing.
 {{- $isRolledOut := and (eq (int $status.observedGeneration) (int $live.metadata.generation)) (eq (int $status.updatedReplicas) (int $status.replicas)) -}}
 {{- $before := int $live.spec.replicas -}}
 {{- $after := int $root.Values.replicaCount -}}
-{{- if and (lt $after $before) (gt $after 0) $status.readyReplicas -}}
+{{- if and $status.readyReplicas (or ($root.Values.restore).to ($root.Values.restore).history) -}}
+{{- fail "the cluster runs, and its next restore would bring an old state back: upgrade with `--set restore.to=,restore.history=`" -}}
+{{- end -}}
+{{- if and (lt $after $before) (gt $after 0) -}}
 {{- if or (not $isRolledOut) (ne (dig "annotations" "etcdpp/pod-checksum" "" $live.metadata) (get .annotations "etcdpp/pod-checksum")) -}}
 {{- fail (printf "lower replicaCount in an upgrade of its own: first upgrade with replicaCount=%d, and wait for `kubectl rollout status statefulset/%s`" $before $name) -}}
 {{- end -}}
@@ -87,7 +90,14 @@ the new StatefulSet. `helm template` sees no cluster, and so refuses nothing.
 {{- $command := join " " (first $live.spec.template.spec.containers).command -}}
 {{- $was := ternary "on" (ternary "optional" "off" (contains ",https://0.0.0.0:2380" $command)) (contains "--initial-advertise-peer-urls=https" $command) -}}
 {{- $will := include "etcdpp.peerTls" $root -}}
-{{- if and (ne $was $will) (gt $before 0) (include "etcdpp.hasRun" $root) -}}
+{{- $hasData := include "etcdpp.hasRun" $root -}}
+{{- if eq $before 0 -}}
+{{- $hasData = and $root.Values.persistence.enabled (gt (int $live.metadata.generation) 1) -}}
+{{- end -}}
+{{- if and (ne $was $will) $hasData -}}
+{{- if or (eq $before 0) (eq $after 0) -}}
+{{- fail "TLS between members can be switched only while they run: change replicaCount in an upgrade of its own" -}}
+{{- end -}}
 {{- if and (ne $was "optional") (ne $will "optional") -}}
 {{- fail "switching TLS between members on or off takes two upgrades: first one with tls.peerSecret set and tls.peerOptional=true, and after its roll-out the one that you want, with tls.peerOptional=false" -}}
 {{- end -}}

@@ -84,6 +84,11 @@ metadata:
 {{- ternary "https" "http" (eq (include "etcdpp.peerTls" .) "on") -}}
 {{- end -}}
 
+{{- /* The common name of the members' certificate from cert-manager. */ -}}
+{{- define "etcdpp.peerName" -}}
+{{- printf "%s-peers" (include "etcdpp.name" .) -}}
+{{- end -}}
+
 {{- /* The DNS domain of the members: NAME-0.DOMAIN is the first one. */ -}}
 {{- define "etcdpp.domain" -}}
 {{- printf "%s-peers.%s.svc" (include "etcdpp.name" .) .Release.Namespace -}}

@@ -165,6 +165,11 @@ sets it, since etcd refuses a setting that is both a flag and a variable.
 {{- $domain := include "etcdpp.domain" . }}
 {{- $defaults := dict "flags-dir" "/run/etcdpp/flags" "initial-cluster-state" "existing" "shrink-on-stop" "true" "remove-absent-after" "10m" }}
 {{- $_ := set $defaults "join" (printf "%s://%s-0.%s:2380" (include "etcdpp.peerScheme" .) $name $domain) }}
+{{- /* The same issuer may sign the certificates of applications. etcd takes only one kind of allowed names. */}}
+{{- $namesPeers := regexMatch "(?i)peer.cert.allowed.hostname" (toJson (list .Values.extraArgs .Values.extraEnv)) }}
+{{- if and .Values.tls.peerSecret (.Values.tls.certManager).issuerRef (not $namesPeers) }}
+{{- $_ = set $defaults "peer-cert-allowed-cn" (include "etcdpp.peerName" .) }}
+{{- end }}
 {{- $variables := dict }}
 {{- range $flag, $value := $defaults }}
 {{- if not (regexMatch (printf "(?m)^--?%s(=|$)" $flag) (join "\n" $.Values.extraArgs)) }}

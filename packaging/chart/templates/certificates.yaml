@@ -4,6 +4,7 @@
 {{- /* With wildcards, the certificates also fit members that are added later. */}}
 {{- $hosts := list (printf "*.%s" (include "etcdpp.domain" $)) (printf "%s.%s.svc" $name $.Release.Namespace) }}
 {{- range $secret := list $.Values.tls.clientSecret $.Values.tls.peerSecret | compact | uniq }}
+{{- $commonName := ternary (include "etcdpp.peerName" $) $name (eq $secret $.Values.tls.peerSecret) }}
 ---
 apiVersion: cert-manager.io/v1
 kind: Certificate
@@ -12,10 +13,12 @@ spec:
   secretName: {{ include "etcdpp.string" $secret }}
   issuerRef:
     {{- include "etcdpp.strings" (list $.Values.tls.certManager.issuerRef) | nindent 4 }}
-  commonName: {{ toJson $name }}
+  commonName: {{ toJson $commonName }}
   usages: [digital signature, key encipherment, server auth, client auth]
   dnsNames:
-    - {{ toJson $name }}
+    {{- range list $name $commonName | uniq }}
+    - {{ toJson . }}
+    {{- end }}
     - {{ printf "%s.%s" $name $.Release.Namespace | toJson }}
     {{- range $hosts }}
     - {{ toJson . }}
