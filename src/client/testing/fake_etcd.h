@@ -32,7 +32,8 @@ class FakeEtcd {
   template <typename Request>
   void on(std::function<UnaryAnswer(const Request&, const rpc::Metadata&)> answer) {
     const auto [service, method] = names_of(Request::kMethod.path);
-    services_.add(service, method, rpc::UnaryHandler([answer](rpc::UnaryCall call) {
+    services_.add(service, method,
+                  rpc::UnaryHandler([answer = std::move(answer)](rpc::UnaryCall call) {
                     Request request;
                     decode(call.request().view(), request);
                     auto [status, message] = answer(request, call.info().metadata);
