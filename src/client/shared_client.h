@@ -69,6 +69,7 @@ concept UnaryRequest = requires {
 class SharedClient {
  public:
   // Reads the TLS files. The first request connects. Errors: kInvalidArgument for invalid options.
+  // Here a keepalive_time of 0 means 10 s; nanoseconds::max() turns the pings off.
   static Result<SharedClient> open(const Options& options);
 
   template <UnaryRequest Request>

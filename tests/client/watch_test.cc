@@ -154,6 +154,15 @@ TEST_F(PrefixCacheTest, ReportsTheDifferenceAfterACompaction) {
   EXPECT_EQ(must(cache.list()).kvs, must(etcd_.list(Keys::prefix("app/"))).kvs);
 }
 
+TEST_F(PrefixCacheTest, LeavesAConnectionThatHangs) {
+  const SharedClient client = connect_through_relay({.keepalive_timeout = 1s});
+  const PrefixCache cache = must(PrefixCache::open(client, "app/").get());
+  must(cache.wait_for_revision(must(etcd_.put("app/a", "1")).header.revision));
+  relay().drop_responses();
+  must(etcd_.put("app/a", "2"));
+  EXPECT_TRUE(eventually([&] { return must(cache.get("app/a"))->value == "2"; }));
+}
+
 TEST_F(PrefixCacheTest, ListsAgainIfTheClusterIsAtAnOlderRevision) {
   for (int i = 0; i < 10; ++i) must(etcd_.put("app/old", "1"));
   const PrefixCache cache = must(PrefixCache::open(etcd_, "app/"));

@@ -52,11 +52,12 @@ class FakeEtcd {
     const auto [service, method] = names_of(Request::kMethod.path);
     services_.add(
         service, method,
-        rpc::ServerStreamHandler([answer](rpc::StreamCall call, const base::SharedBytes& bytes) {
-          Request request;
-          decode(bytes.view(), request);
-          answer(request, std::move(call));
-        }));
+        rpc::ServerStreamHandler(
+            [answer = std::move(answer)](rpc::StreamCall call, const base::SharedBytes& bytes) {
+              Request request;
+              decode(bytes.view(), request);
+              answer(request, std::move(call));
+            }));
   }
 
   // Without this, every HTTP page is missing. Call it before start().

@@ -31,6 +31,8 @@ Result<std::shared_ptr<ClientHandle>> Runtime::start(Options options) {
       self.look_up(std::move(job));
     };
   }
+  // Without pings, a watch would stay on a member that hangs, and a cache would be stale.
+  if (options.keepalive_time.count() == 0) options.keepalive_time = std::chrono::seconds(10);
   auto client = Client::open(runtime->loop_, options);
   if (!client) return tl::unexpected(std::move(client.error()));
   runtime->client_ = std::move(*client);

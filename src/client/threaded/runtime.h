@@ -1,5 +1,5 @@
 // Runtime: the threads of a SharedClient, and the single-threaded Client that its I/O thread runs.
-// Activity: something that goes on on the I/O thread, such as a request, a watch or a lease.
+// Activity: an operation that runs on the I/O thread, such as a request, a watch or a lease.
 //
 // Other threads reach an activity only by posting tasks to it (Remote). The user's code never runs
 // on the I/O thread, and nothing waits there.
