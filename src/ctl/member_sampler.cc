@@ -1,6 +1,7 @@
 #include "ctl/member_sampler.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/clock.h"
@@ -13,40 +14,55 @@ namespace etcd::ctl {
 struct MemberSampler::Round {
   std::vector<MemberSample> samples;
   std::size_t requests_in_flight = 0;
+  std::set<std::uint64_t> awaited = {};  // These members are being asked at their advertised URLs.
 
   void take(const std::string& endpoint, const std::vector<std::uint64_t>& advertised_by,
             std::int64_t begun_ns, const client::Result<client::StatusResponse>& response) {
     --requests_in_flight;
     for (MemberSample& sample : samples) {
-      if (sample.status) continue;
+      const bool is_advertised = std::ranges::count(advertised_by, sample.id) > 0;
       if (response && response->header.member_id == sample.id) {
+        const bool is_preferred = is_advertised && awaited.erase(sample.id) > 0;
+        if (sample.status && !is_preferred) continue;
         sample.status = *response;
         sample.endpoint = endpoint;
         sample.error.clear();
         sample.at_ns = base::system_clock().monotonic_ns();
         sample.took = base::Duration(sample.at_ns - begun_ns);
-      } else if (std::ranges::count(advertised_by, sample.id) > 0) {
+      } else if (is_advertised && !sample.status) {
         sample.error = response ? "another member answers at " + endpoint : response.error().text();
       }
     }
   }
 
-  bool lacks_any(const std::vector<std::uint64_t>& ids) const {
-    return std::ranges::any_of(samples, [&](const MemberSample& sample) {
-      return !sample.status && std::ranges::count(ids, sample.id) > 0;
-    });
+  // Returns false if all members that advertise the source have already answered there.
+  bool await(const Source& source) {
+    bool is_needed = false;
+    for (const MemberSample& sample : samples) {
+      if (sample.endpoint == source.endpoint) continue;
+      if (std::ranges::count(source.advertised_by, sample.id) == 0) continue;
+      awaited.insert(sample.id);
+      is_needed = true;
+    }
+    return is_needed;
   }
 
-  bool is_complete() const {
-    const auto has_status = [](const MemberSample& sample) { return sample.status.has_value(); };
-    return requests_in_flight == 0 || std::ranges::all_of(samples, has_status);
+  bool has_all() const {
+    return std::ranges::all_of(samples, [](const MemberSample& one) { return !!one.status; });
   }
+
+  bool is_complete() const { return requests_in_flight == 0 || (has_all() && awaited.empty()); }
 };
 
 Answer<MemberSampler> MemberSampler::open(Session& session) {
   TRY_ASSIGN(const auto list, session.call(client::MemberListRequest{}));
+  return open(session, list.members);
+}
+
+Answer<MemberSampler> MemberSampler::open(Session& session,
+                                          const std::vector<client::Member>& members) {
   MemberSampler sampler(session.loop());
-  for (const client::Member& member : list.members) {
+  for (const client::Member& member : members) {
     if (member.clientURLs.empty()) continue;
     sampler.members_.push_back(
         {member.ID, member.name.empty() ? member.clientURLs[0] : member.name});
@@ -77,7 +93,8 @@ MemberSampler::Source& MemberSampler::source_at(const std::string& endpoint) {
 }
 
 // An advertised URL such as localhost:2379 may lead to a stranger, who would get the password. So
-// the user's endpoints get a head start, and only members that are still missing are asked there.
+// the user's endpoints get a head start, and those URLs are asked only if a member is still
+// missing.
 std::vector<MemberSample> MemberSampler::sample(base::Duration timeout) {
   constexpr base::Duration kMaxHeadStart = std::chrono::seconds(1);
   const auto round = std::make_shared<Round>(Round{members_});
@@ -101,11 +118,12 @@ std::vector<MemberSample> MemberSampler::sample(base::Duration timeout) {
   bool is_over = false;
   rpc::Timer timer([&is_over] { is_over = true; });
   loop.timers().start(timer, begun_ns + head_start.count());
-  if (!loop_.run_until([&] { return is_over || round->is_complete(); })) return round->samples;
+  if (!loop_.run_until([&] { return is_over || round->is_complete(); }) || round->has_all())
+    return round->samples;
 
   const base::Duration spent(loop.clock().monotonic_ns() - begun_ns);
   for (const Source& source : sources_) {
-    if (round->lacks_any(source.advertised_by)) ask(source, timeout - std::min(spent, timeout / 2));
+    if (round->await(source)) ask(source, timeout - std::min(spent, timeout / 2));
   }
   (void)loop_.run_until([&] { return round->is_complete(); });
   return round->samples;

@@ -2,7 +2,8 @@
 //
 // It asks the user's endpoints as well as the URLs that members advertise, and assigns each
 // response by the member id in it. So a member is found behind a port-forward, and an advertised
-// URL such as localhost:2379 cannot make one member appear as another.
+// URL such as localhost:2379 cannot make one member appear as another. An advertised URL that
+// answers is preferred, because the user's endpoint may be a load balancer.
 // Owner: one command.
 #pragma once
 
@@ -31,6 +32,7 @@ class MemberSampler {
  public:
   // Reads the list of members. Members that have never started are left out.
   static Answer<MemberSampler> open(Session& session);
+  static Answer<MemberSampler> open(Session& session, const std::vector<client::Member>& members);
 
   // Returns a sample of each member, sorted by name. Waits until all have answered, but at most
   // for `timeout`.

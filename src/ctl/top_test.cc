@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "ctl/commands.h"
+#include "ctl/member_sampler.h"
 #include "ctl/testing/commands_fixture.h"
 
 namespace etcd::ctl {
@@ -77,6 +78,20 @@ TEST_F(TopTest, LikeTheDoctorLogsInNowhereElseIfTheUsersEndpointAnswers) {
   run(doctor_command(session_), {"--interval=1s"});
   EXPECT_TRUE(shows("checks passed")) << output_;
   EXPECT_EQ(logins, 0);
+}
+
+TEST_F(TopTest, PrefersAnAdvertisedUrlToWhatMayBeALoadBalancer) {
+  const std::string own = add_member("a", 1);
+  add_member("b", 1);
+  etcd_.on<client::StatusRequest>([](const auto&, const rpc::Metadata&) {
+    client::StatusResponse status;
+    status.header.member_id = 1;
+    return client::testing::answer_with(status);
+  });
+  options_.endpoints = {etcd_.start()};
+  auto sampler = MemberSampler::open(session_, list_.members);
+  ASSERT_TRUE(sampler.has_value());
+  EXPECT_EQ(sampler->sample(std::chrono::seconds(30)).at(0).endpoint, own);
 }
 
 TEST_F(TopTest, DoesNotTakeOneMemberForAnother) {

@@ -52,7 +52,7 @@ cli::Outcome ClusterHost::find_members() {
   if (!list) return fail(failure_of(list.error()));
   std::string members = ids_and_urls(list->members);
   if (sampler_ && members == sampled_members_) return {};
-  TRY_ASSIGN(MemberSampler sampler, MemberSampler::open(session_));
+  TRY_ASSIGN(MemberSampler sampler, MemberSampler::open(session_, list->members));
   samples_ = sampler_.emplace(std::move(sampler)).sample(kSampleTimeout);
   sampled_members_ = std::move(members);
   return {};
@@ -208,7 +208,11 @@ void ClusterHost::examine(OnPage done) {
 }
 
 void ClusterHost::run_doctor() {
-  const auto facts = doctor::collect(session_, {});
+  doctor::CollectOptions options;
+  for (const MemberSample& sample : samples_) {
+    if (sample.status) options.spare_endpoints.push_back(sample.endpoint);
+  }
+  const auto facts = doctor::collect(session_, options);
   for (OnPage& done : std::exchange(waiting_for_doctor_, {})) {
     if (facts) {
       done({.body = base::Rope(doctor::report_json(*facts, doctor::diagnose(*facts)))});

@@ -41,9 +41,12 @@ class Collector {
 
   Answer<Facts> run() {
     TRY(read_first(session_.endpoints()));
+    if (std::ranges::none_of(sources_, cluster_of)) TRY(read_first(options_.spare_endpoints));
     choose_cluster();
     list_members();
-    TRY(read_first(urls_of_missing_members()));
+    // An advertised URL such as localhost:2379 may lead to a stranger, who would get the password.
+    const auto is_missing = [this](const client::Member& one) { return source_of(one) == nullptr; };
+    if (std::ranges::any_of(members_, is_missing)) TRY(read_first(advertised_urls()));
     for (const client::Member& member : members_) add_member(member);
     TRY(observe());
     for (const auto& [place, source] : examined_) source->describe(facts_.members[place]);
@@ -123,19 +126,25 @@ class Collector {
     if (std::ranges::count(members_, id, &client::Member::ID) == 0) members_.emplace_back().ID = id;
   }
 
-  // An advertised URL such as localhost:2379 may lead to a stranger, who would get the password.
-  std::vector<std::string> urls_of_missing_members() const {
+  std::vector<std::string> advertised_urls() const {
     std::vector<std::string> urls;
     for (const client::Member& member : members_) {
-      const auto answers_for_it = [&](const Source& source) {
-        return !is_foreign(source) && source.member_id() == member.ID;
-      };
-      if (std::ranges::any_of(sources_, answers_for_it)) continue;
       for (const std::string& url : member.clientURLs) {
         if (!reason_to_skip(session_, url)) urls.push_back(url);
       }
     }
     return urls;
+  }
+
+  // An advertised URL is preferred, because the user's endpoint may be a load balancer.
+  Source* source_of(const client::Member& member) {
+    Source* found = nullptr;
+    for (Source& source : sources_) {
+      if (is_foreign(source) || source.member_id() != member.ID) continue;
+      if (std::ranges::count(member.clientURLs, source.endpoint()) > 0) return &source;
+      if (found == nullptr) found = &source;
+    }
+    return found;
   }
 
   void add_member(const client::Member& listed) {
@@ -145,11 +154,10 @@ class Collector {
         .name = listed.name,
         .is_learner = listed.isLearner,
         .has_started = !listed.clientURLs.empty() || !facts_.member_list_error.empty()});
-    for (Source& source : sources_) {
-      if (is_foreign(source) || source.member_id() != member.id) continue;
+    if (Source* const source = source_of(listed)) {
       member.has_started = true;
-      member.is_learner |= source.first().metrics.value("etcd_server_is_learner") == 1.0;
-      examined_[place] = &source;
+      member.is_learner |= source->first().metrics.value("etcd_server_is_learner") == 1.0;
+      examined_[place] = source;
       return;
     }
     for (const std::string& url : listed.clientURLs) {

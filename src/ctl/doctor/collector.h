@@ -2,6 +2,9 @@
 // advertise. It needs no quorum. Without a login it still has the metrics.
 #pragma once
 
+#include <string>
+#include <vector>
+
 #include "ctl/doctor/facts.h"
 #include "ctl/session.h"
 
@@ -10,6 +13,7 @@ namespace etcd::ctl::doctor {
 struct CollectOptions {
   Duration interval = std::chrono::seconds(5);
   bool compares_hashes = false;
+  std::vector<std::string> spare_endpoints = {};  // They are asked if none of the user's answers.
 };
 
 // Blocks for the interval, and for the timeouts of members that do not answer. Fails only if the
