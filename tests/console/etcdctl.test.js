@@ -148,6 +148,25 @@ browserTest('outlives its endpoint', async ({ rig, visit }) => {
   await members[1].ctl('put', 'a', 'still there');
   await show(page, 'keys');
   await see(page, '1 key');
+
+  const { members: listed } = JSON.parse(
+    await members[1].ctl('member', 'list', '-w', 'json', '--hex'),
+  );
+  await members[1].ctl('member', 'remove', listed.find(({ name }) => name === 'etcd-1').ID);
+  await show(page, 'overview');
+  await see(page, '2 of 2');
+  await see(page, 'checks passed');
+  await card(page, 'Doctor').getByText('The cluster has 2 voters').first().waitFor();
+});
+
+browserTest('says so if it cannot read the metrics', async ({ rig, visit }) => {
+  const [port] = await freePorts(1);
+  const member = await rig.member(`--listen-client-http-urls=http://127.0.0.1:${port}`);
+  const page = await visit(await rig.etcdctlConsole([member]));
+  await see(page, 'The metrics of etcd-1 cannot be read');
+  assert.equal(await page.getByText('--archive-to turns it on').count(), 0);
+  await show(page, 'charts');
+  await see(page, 'No new samples');
 });
 
 browserTest('exits with an error if it cannot serve', async ({ rig }) => {

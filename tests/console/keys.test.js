@@ -54,6 +54,7 @@ browserTest('shows the history of a key, and who deleted it', async ({ rig, visi
     '-   "size": 8',
     '+   "size": 9',
   ]);
+  await see(page, 'of 10 min left');
   await page.reload();
   await see(page, '"size": 8');
   await press(page, 'Version 4 ');
@@ -67,6 +68,20 @@ browserTest('shows the history of a key, and who deleted it', async ({ rig, visi
   await see(page, '"size"');
   await settled(page);
   assert.match(await valueOf(page), /30/);
+});
+
+browserTest('shows versions that were written before the compaction', async ({ rig, visit }) => {
+  const member = await rig.member();
+  for (const line of ['put k old', 'put other a', 'put other b', 'compaction 4', 'put k new'])
+    await member.ctl(...line.split(' '));
+  const page = await visit(member);
+  await show(page, 'key?key=k');
+  await press(page, 'Version 1 ');
+  assert.equal(await valueOf(page), 'old');
+  await see(page, 'etcdctl get --rev=4 -- k');
+  await page.reload();
+  await settled(page);
+  assert.equal(await valueOf(page), 'old');
 });
 
 browserTest('recognizes values, and shows a large one in two steps', async ({ rig, visit }) => {

@@ -30,6 +30,7 @@ export async function status(member) {
   const wantsEtcdppVersion = encode({ 100: true });
   const response = await call('Maintenance/Status', wantsEtcdppVersion, member);
   return {
+    answeredBy: response.message(1).id(2),
     revision: response.message(1).number(3),
     version: response.text(2),
     dbBytes: response.number(3),
@@ -44,15 +45,17 @@ export async function status(member) {
 }
 
 /**
- * The read is serializable, so that it works without a quorum.
+ * The read is serializable, so that it works without a quorum. With `keysOnly` there are no leases.
+ * A key can be read again at its `readAt`, even if the revision of its last write is compacted.
  * @param {{ key: Bytes, end?: Bytes, limit?: number, revision?: number,
  *   keysOnly?: boolean }} selection
  */
 export async function range({ key, end, limit, revision, keysOnly }) {
   const request = encode({ 1: key || '\0', 2: end, 3: limit, 4: revision, 7: true, 8: keysOnly });
   const response = await call('KV/Range', request);
+  const readAt = revision || response.message(1).number(3);
   return {
-    revision: revision || response.message(1).number(3),
+    revision: readAt,
     count: response.number(4),
     kvs: response
       .messages(2)
@@ -63,6 +66,7 @@ export async function range({ key, end, limit, revision, keysOnly }) {
         version: kv.number(4),
         value: kv.bytes(5),
         lease: kv.id(6),
+        readAt,
       })),
   };
 }

@@ -8,9 +8,11 @@ import { readHost } from './pages.js';
 /** @import { Status } from './calls.js' */
 /** @import { Sample } from './metrics.js' */
 /**
- * A member is observed if the host can ask it: `etcd` can only ask itself.
+ * A member is observed if the host can ask it: `etcd` can only ask itself. `error` says why it
+ * has no status, and `metricsError` why the last poll has added no sample.
  * @typedef {{ id: string, name: string, clientUrls: string[], isLearner: boolean,
- *   isObserved: boolean, samples: Sample[], status?: Status, error?: string }} Member
+ *   isObserved: boolean, samples: Sample[], status?: Status, error?: string,
+ *   metricsError?: string }} Member
  */
 
 export const POLL_MS = 2000;
@@ -58,7 +60,7 @@ export class Cluster {
   isUp(member) {
     if (member.clientUrls.length === 0) return false;
     if (member.isObserved) return member.status !== undefined;
-    const tables = this.observed.at(0)?.samples.at(-1)?.tables;
+    const tables = currentSamples(this.observed.at(0)).at(-1)?.tables;
     return tables && tables.peers?.get(member.id) === 1;
   }
 
@@ -82,16 +84,25 @@ export class Cluster {
   }
 }
 
+/** Returns none if the last poll has added none. @param {Member | undefined} member */
+export const currentSamples = (member) =>
+  member?.status && !member.metricsError ? member.samples : [];
+
 /** @param {Member} member */
 async function observe(member) {
+  const stranger = 'another member has answered: the endpoint may be a load balancer';
   const [answer, sample] = await Promise.allSettled([
     status(member.id),
     get('page/metrics', { member: member.id }).then((page) => parseSample(page, Date.now())),
   ]);
-  if (answer.status === 'fulfilled') member.status = answer.value;
-  else member.error = messageOf(answer.reason);
+  if (answer.status === 'rejected') member.error = messageOf(answer.reason);
+  else if (answer.value.answeredBy !== member.id) member.error = stranger;
+  else member.status = answer.value;
+
   member.samples = member.samples.filter(({ time }) => time > Date.now() - HISTORY_MS);
-  if (sample.status === 'fulfilled') member.samples.push(sample.value);
+  if (sample.status === 'rejected') member.metricsError = messageOf(sample.reason);
+  else if (sample.value.tables.ids?.has(member.id) === false) member.metricsError = stranger;
+  else member.samples.push(sample.value);
 }
 
 /**

@@ -1,6 +1,7 @@
 // Sums up the last poll in one verdict. The doctor looks deeper, but takes seconds.
 import * as format from '../base/format.js';
 import { isFailure, messageOf } from './api.js';
+import { currentSamples } from './cluster.js';
 
 /** @import { Cluster } from './cluster.js' */
 /**
@@ -56,11 +57,12 @@ function checkAlarms({ answering }) {
 
 /** @type {Check} */
 function checkConditions({ answering }) {
-  for (const { name, samples } of answering) {
+  for (const member of answering) {
     const [condition] =
-      [...(samples.at(-1)?.tables.conditions ?? [])].find(([, isSet]) => isSet) ?? [];
+      [...(currentSamples(member).at(-1)?.tables.conditions ?? [])].find(([, isSet]) => isSet) ??
+      [];
     if (condition && condition !== 'sound') {
-      const text = `${name} reports the condition "${condition}".`;
+      const text = `${member.name} reports the condition "${condition}".`;
       return { tone: 'problem', title: 'Damaged member', text, manual: 'ask-the-doctor' };
     }
   }
@@ -81,15 +83,23 @@ function checkMembers(cluster) {
 
 /** @type {Check} */
 function checkQuota({ answering }) {
-  for (const { name, samples } of answering) {
-    const { dbBytes = 0, quotaBytes = 0 } = samples.at(-1)?.totals ?? {};
+  for (const member of answering) {
+    const { dbBytes = 0, quotaBytes = 0 } = currentSamples(member).at(-1)?.totals ?? {};
     if (quotaBytes > 0 && dbBytes >= QUOTA_WARNING_SHARE * quotaBytes) {
       const share = format.percent(dbBytes / quotaBytes);
-      const text = `The database of ${name} uses ${share} of its quota.`;
+      const text = `The database of ${member.name} uses ${share} of its quota.`;
       return { tone: 'warning', title: 'Almost full', text, manual: 'database-full' };
     }
   }
   return undefined;
+}
+
+/** The checks of conditions and of the quota need the metrics. @type {Check} */
+function checkMetrics({ answering }) {
+  const member = answering.find(({ metricsError }) => metricsError);
+  if (!member) return undefined;
+  const text = `The metrics of ${member.name} cannot be read: ${member.metricsError}`;
+  return { tone: 'warning', title: 'Incomplete', text };
 }
 
 const CHECKS = [
@@ -111,6 +121,8 @@ export function verdictOn(cluster, [finding] = []) {
     if (verdict) return verdict;
   }
   if (finding) return { tone: finding.severity, title: 'Needs attention', text: finding.text };
+  const gap = checkMetrics(cluster);
+  if (gap) return gap;
   const { members, leader } = cluster;
   const text =
     members.length === 1

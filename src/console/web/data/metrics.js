@@ -24,6 +24,7 @@ const TABLES = {
   etcd_server_request_duration_seconds_bucket: ['requestSeconds', 'le'],
   etcd_disk_wal_fsync_duration_seconds_bucket: ['syncSeconds', 'le'],
   etcd_network_active_peers: ['peers', 'Remote'],
+  etcd_server_id: ['ids', 'server_id'],
   etcdpp_condition: ['conditions', 'condition'],
 };
 

@@ -156,7 +156,9 @@ export function chartsView(visit) {
   queueMicrotask(visit.onPoll);
   return () => {
     const member = cluster.choose(id);
-    const error = cluster.error ? messageOf(cluster.error) : member?.error;
+    const error = cluster.error
+      ? messageOf(cluster.error)
+      : (member?.error ?? member?.metricsError);
     const span = format.duration(HISTORY_MS / 1000);
     return [
       heading(

@@ -27,20 +27,23 @@ async function leaseText(lease) {
   }
 }
 
-/** @param {KeyValue} kv @param {string} [aboutLease] */
-function facts({ version, modified, created, lease }, aboutLease) {
+/** @param {KeyValue} kv */
+const readLease = async ({ lease }) => ({ id: lease, text: await leaseText(lease) });
+
+/** @param {KeyValue} kv @param {{ id: string, text: string } | null} [lease] */
+function facts({ version, modified, created }, lease) {
   return h(
     'dl.tiles',
     tile('Version', format.number(version), 'writes since its creation'),
     tile('Mod revision', format.number(modified), 'of this version'),
     tile('Create revision', format.number(created), 'of version 1'),
-    tile('Lease', lease ? h('code', lease) : 'None', aboutLease),
+    lease ? tile('Lease', lease.id ? h('code', lease.id) : 'None', lease.text) : tile('Lease', '–'),
   );
 }
 
-/** The list of versions has no values, so this reads the value. @param {KeyValue} kv */
-async function readListedVersion({ key, modified }) {
-  return readVersion((await range({ key, revision: modified })).kvs[0]);
+/** The list of versions has neither values nor leases. @param {KeyValue} kv */
+async function readWhole({ key, readAt }) {
+  return (await range({ key, revision: readAt })).kvs[0];
 }
 
 /** @param {Visit} visit @param {KeyValue} newest @param {() => Content} deletions */
@@ -49,13 +52,14 @@ function existingKey(visit, newest, deletions) {
   const choices = { tab: visit.params.tab };
   let selected = newest;
   let version = visit.load(() => readVersion(newest));
-  let lease = visit.load(() => leaseText(newest.lease));
+  let lease = visit.load(() => readLease(newest));
 
   const versions = versionsCard(visit, newest, (kv) => {
     selected = kv;
-    version = visit.load(() => readListedVersion(kv));
-    lease = visit.load(() => leaseText(kv.lease));
-    amendRoute({ revision: kv.modified });
+    const whole = readWhole(kv);
+    version = visit.load(async () => readVersion(await whole));
+    lease = visit.load(async () => readLease(await whole));
+    amendRoute({ revision: kv.readAt });
     visit.redraw();
   });
   const choose = (/** @type {Choices} */ change) => {
@@ -65,7 +69,7 @@ function existingKey(visit, newest, deletions) {
   };
 
   return () => {
-    const line = shellLine('etcdctl', 'get', `--rev=${selected.modified}`, '--', selected.key);
+    const line = shellLine('etcdctl', 'get', `--rev=${selected.readAt}`, '--', selected.key);
     const value = h('div', valueCard(version, choices, choose), command(line));
     const aside = h('div', versions(selected), deletions());
     return [facts(selected, lease.value), h('div.with-aside', value, aside)];

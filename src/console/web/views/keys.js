@@ -7,7 +7,6 @@ import { readGrants } from '../data/calls.js';
 import { listLevel, PAGE_ROWS } from '../data/key_level.js';
 import { link } from './route.js';
 import {
-  badge,
   breadcrumbs,
   card,
   command,
@@ -67,12 +66,7 @@ function noKeys({ prefix, from }) {
 /** @param {Selection} selection @param {Row} row */
 function nameCell({ prefix, from, to }, { path, kv }) {
   const name = shown(path.slice(folderOf(prefix).length) || path);
-  if (kv)
-    return [
-      h('a.key.leaf', { href: link('key', { key: path }) }, name),
-      ' ',
-      kv.lease && badge('Lease'),
-    ];
+  if (kv) return h('a.key.leaf', { href: link('key', { key: path }) }, name);
   // A user's range still applies inside a folder, but the start of a later page does not.
   return h('a.key.folder', { href: link('keys', { prefix: path, from: to && from, to }) }, name);
 }

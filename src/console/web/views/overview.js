@@ -1,6 +1,7 @@
 // Answers: is the cluster well, and if not, which member is not?
 import { h } from '../base/dom.js';
 import * as format from '../base/format.js';
+import { currentSamples } from '../data/cluster.js';
 import { QUOTA_WARNING_SHARE, verdictOn } from '../data/health.js';
 import { quantile, rate } from '../data/metrics.js';
 import { doctorCard } from './doctor.js';
@@ -17,10 +18,11 @@ const orUnknown = (value, text) =>
   value === undefined || Number.isNaN(value) ? UNKNOWN : text(value);
 
 /** @param {Member | undefined} member */
-const totalsOf = (member) => (member?.status && member.samples.at(-1)?.totals) ?? {};
+const totalsOf = (member) => currentSamples(member).at(-1)?.totals ?? {};
 
 /** @param {Member} member */
-function requestRate({ samples }) {
+function requestRate(member) {
+  const samples = currentSamples(member);
   if (samples.length < 2) return NaN;
   return rate(
     samples[samples.length - 2],
@@ -30,9 +32,9 @@ function requestRate({ samples }) {
 }
 
 /** @param {Member} member */
-function slowestSyncs({ samples, status }) {
-  const recent = samples.slice(-SAMPLES_OF_A_MINUTE);
-  return status && recent.length > 0
+function slowestSyncs(member) {
+  const recent = currentSamples(member).slice(-SAMPLES_OF_A_MINUTE);
+  return recent.length > 0
     ? quantile(recent[0], recent[recent.length - 1], 'syncSeconds', 0.99)
     : NaN;
 }
@@ -64,15 +66,20 @@ function databaseTile(members) {
   );
 }
 
-/** @param {Member[]} members */
-function archiveTile(members) {
-  const archiving = members.map(totalsOf).filter((totals) => totals.writesArchive !== undefined);
-  if (archiving.length === 0) return tile('Archive', 'Off', '--archive-to turns it on');
-  const behind = archiving.find((totals) => totals.writesArchive)?.archiveBehindSeconds;
+/** @param {Cluster} cluster */
+function archiveTile({ answering, members }) {
+  const measured = answering.filter((member) => !member.metricsError).map(totalsOf);
+  if (measured.length === 0) return tile('Archive', UNKNOWN);
+  if (measured.every((totals) => totals.writesArchive === undefined))
+    return tile('Archive', 'Off', '--archive-to turns it on');
+  const behind = measured.find((totals) => totals.writesArchive)?.archiveBehindSeconds;
+  if (behind !== undefined)
+    return tile('Archive', format.duration(behind), 'behind the newest write');
+  const seesAll = members.every((member) => member.isObserved);
   return tile(
     'Archive',
-    orUnknown(behind, format.duration),
-    behind === undefined ? 'another member writes it' : 'behind the newest write',
+    UNKNOWN,
+    seesAll ? 'no answering member writes it' : 'this member does not write it',
   );
 }
 
@@ -117,7 +124,7 @@ function tiles(cluster) {
       ),
       scope,
     ),
-    archiveTile(answering),
+    archiveTile(cluster),
   );
 }
 
