@@ -151,7 +151,6 @@ Status FlagSet::read_environment(const std::vector<std::string>& environment, ba
 
 Status FlagSet::read_folder(base::FileSystem& files, const std::string& folder,
                             const std::set<std::string>& keep, base::Logger& logger) {
-  constexpr std::uint64_t kMaxValueBytes = 1 << 20;
   TRY_ASSIGN(const std::vector<std::string> names, files.list(folder));
   for (const std::string& name : names) {
     if (name.starts_with('.') || keep.contains(name)) continue;
@@ -159,8 +158,7 @@ Status FlagSet::read_folder(base::FileSystem& files, const std::string& folder,
     const Flag* const flag = lookup(name);
     if (flag == nullptr || name == "config-file" || name == "flags-dir")
       return fail(Errc::kInvalid, path + " is not named after a flag that --flags-dir can set");
-    TRY_ASSIGN(std::string value, base::read_whole_file(files, path, kMaxValueBytes));
-    if (value.ends_with('\n')) value.pop_back();
+    TRY_ASSIGN(const std::string value, read_flag_file(files, path));
     const std::string shown = without_secret(name, value);
     if (const Status taken = set(*flag, value); !taken) {
       return fail(Errc::kInvalid, "invalid value " + base::go_quote(shown) + " in " + path + ": " +
@@ -169,6 +167,13 @@ Status FlagSet::read_folder(base::FileSystem& files, const std::string& folder,
     logger.info("read a flag from its file", {{"path", path}, {"value", shown}});
   }
   return {};
+}
+
+Result<std::string> read_flag_file(base::FileSystem& files, const std::string& path) {
+  constexpr std::uint64_t kMaxValueBytes = 1 << 20;
+  TRY_ASSIGN(std::string value, base::read_whole_file(files, path, kMaxValueBytes));
+  if (value.ends_with('\n')) value.pop_back();
+  return value;
 }
 
 std::string environment_name(std::string_view flag) {

@@ -72,6 +72,9 @@ class FlagSet {
   std::vector<Flag> flags_;
 };
 
+// Returns the value in a file of --flags-dir.
+Result<std::string> read_flag_file(base::FileSystem& files, const std::string& path);
+
 // "ETCD_LISTEN_CLIENT_URLS" of "listen-client-urls".
 std::string environment_name(std::string_view flag);
 

@@ -30,6 +30,11 @@ bool AbsentMembers::is_present(const MemberReport& report) const {
   return is_connected || (report.state ? report.own_state() != nullptr : report.is_reachable);
 }
 
+bool AbsentMembers::is_unwanted(const MemberReport& report) const {
+  const auto& ask = member_.site.options.is_unwanted;
+  return ask && ask(report.member.name);
+}
+
 void AbsentMembers::take_reports(const std::vector<MemberReport>& reports) {
   const std::chrono::nanoseconds now = member_.jobs.now();
   const bool has_spare_voters =
@@ -42,8 +47,8 @@ void AbsentMembers::take_reports(const std::vector<MemberReport>& reports) {
     const auto since = absent_since_[report.member.id] =
         known == before.end() ? now : known->second;
     const bool may_go = report.member.is_learner || has_spare_voters;
-    if (may_go && now - since >= member_.site.options.remove_absent_after)
-      overdue = report.member.id;
+    const bool is_late = may_go && now - since >= member_.site.options.remove_absent_after;
+    if (is_late || (known != before.end() && is_unwanted(report))) overdue = report.member.id;
   }
   if (overdue == MemberId(0) || member_.board.led_term.load() != term_) return next_round();
   remove(overdue);

@@ -1,5 +1,6 @@
 // AbsentMembers: with --remove-absent-after, the leader removes members that have not answered for
-// that long, one at a time, down to three voters.
+// that long, one at a time, down to three voters. A member that is unwanted is removed as soon as
+// it has missed two rounds, whatever the number of voters.
 //
 // Owner: Caretaker, on the worker's thread. Each leader counts from its own election.
 #pragma once
@@ -21,6 +22,7 @@ class AbsentMembers {
  private:
   void take_reports(const std::vector<MemberReport>& reports);
   bool is_present(const MemberReport& report) const;
+  bool is_unwanted(const MemberReport& report) const;
   void remove(MemberId id);
   void next_round();
 

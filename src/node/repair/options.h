@@ -21,6 +21,9 @@ struct RepairOptions {
   std::vector<std::string> peer_urls = {};  // This member advertises them.
   bool may_found = true;  // With --join, it says whether the flags describe a new cluster.
   std::chrono::nanoseconds remove_absent_after = {};  // With 0, absent members stay.
+  // Whether a member of this name was scaled away. If it is absent, it is removed without that
+  // wait.
+  std::function<bool(const std::string& name)> is_unwanted = {};
   // A random number, by which the process recognizes its own state page. It also seeds its choices.
   std::uint64_t process = 1;
   // Restarts the process and does not return. If it is empty, only a start begins repairs.

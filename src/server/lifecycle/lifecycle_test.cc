@@ -9,6 +9,7 @@
 #include "server/lifecycle/first_data.h"
 #include "server/lifecycle/peer_scheme.h"
 #include "server/lifecycle/root_user.h"
+#include "server/lifecycle/wanted_members.h"
 #include "server/load_config.h"
 
 namespace etcd::server {
@@ -93,6 +94,23 @@ TEST_F(Lifecycle, RejectsFlagFilesThatItCannotUse) {
   write("/flags/snapshot-count", "5");
   write("/flags/nmae", "a");
   EXPECT_NE(refusal({"--flags-dir=/flags"}).find("/flags/nmae is not"), std::string::npos);
+}
+
+TEST_F(Lifecycle, CallsAMemberUnwantedOnlyIfTheCurrentFileOmitsIt) {
+  Config config;
+  config.member.name = "a";
+  config.lifecycle.flags_dir = "/flags";
+  config.lifecycle.shrink_on_stop = true;
+  EXPECT_FALSE(is_unwanted(config, files_, "b"));
+  for (const char* text : {"a=http://a:1,b=http://b:1", "other=http://c:1", "a=no URL", ""}) {
+    write("/flags/initial-cluster", text);
+    EXPECT_FALSE(is_unwanted(config, files_, "b")) << text;
+  }
+  write("/flags/initial-cluster", "a=http://a:1\n");
+  EXPECT_TRUE(is_unwanted(config, files_, "b"));
+  EXPECT_FALSE(is_unwanted(config, files_, ""));
+  config.lifecycle.shrink_on_stop = false;
+  EXPECT_FALSE(is_unwanted(config, files_, "b"));
 }
 
 TEST_F(Lifecycle, RejectsFlagsThatWouldHaveNoEffect) {

@@ -102,7 +102,7 @@ std::vector<Voter> ShrinkOnStop::survey_voters() const {
 }
 
 bool ShrinkOnStop::has_dialled_in(MemberId id) const {
-  const auto answer = await_callback<bool>([&](auto done) {
+  const auto answer = await_callback<bool>([&](const auto& done) {
     dependencies_.peer_loop.post(
         [&peers = dependencies_.peers, id, done] { done(peers.has_dialled_in(id)); });
   });

@@ -1,8 +1,10 @@
 #include "server/repair/repair_options.h"
 
+#include <functional>
 #include <random>
 
 #include "server/lifecycle/first_data.h"
+#include "server/lifecycle/wanted_members.h"
 #include "server/repair/archive_source.h"
 #include "server/repair/restart.h"
 
@@ -20,6 +22,7 @@ node::RepairOptions repair_options(const Config& config, base::FileSystem& files
       .peer_urls = base::to_strings(config.cluster.initial_advertise_peer_urls),
       .may_found = may_begin_cluster(config),
       .remove_absent_after = config.repair.remove_absent_after,
+      .is_unwanted = std::bind_front(is_unwanted, std::cref(config), std::ref(files)),
       .process = std::uint64_t{random()} << 32 | random() | 1,
       .metrics = &metrics};
   if (options.is_enabled) options.restart = restart_process;
