@@ -21,14 +21,17 @@ extraDeploy: put these objects into a chart of your own
 extraEnvVars: use extraEnv
 extraEnvVarsCM: use extraEnv with valueFrom
 extraEnvVarsSecret: use extraEnv with valueFrom
+global.compatibility: for OpenShift, use podSecurityContext.enabled=false
 global.defaultStorageClass: use persistence.storageClass
 global.imagePullSecrets: use imagePullSecrets
 global.imageRegistry: use image.registry
 global.storageClass: use persistence.storageClass
+hostAliases: remove it; the members use the names of their Service
 image.debug: use logLevel
 image.pullSecrets: use imagePullSecrets
 initContainers: remove it; to begin with data, use restore.snapshot
 initialClusterToken: use --initial-cluster-token in extraArgs
+lifecycleHooks: remove it; the image has no shell
 livenessProbe: remove it; the probes are fixed
 maxProcs: remove it; etcd++ is not a Go program
 metrics: use serviceMonitor and prometheusRule; port 2381 always has the metrics
@@ -51,13 +54,22 @@ preUpgradeJob: remove it; replicaCount alone adds and removes members
 readinessProbe: remove it; the probes are fixed
 removeMemberOnContainerTermination: remove it; replicaCount alone adds and removes members
 resourcesPreset: use resources
+schedulerName: remove it; use affinity, nodeSelector and tolerations
+service.clusterIP: use a Service of your own
 service.enabled: remove it; the Service always exists
+service.externalTrafficPolicy: use a Service of your own
+service.extraPorts: use a Service of your own
 service.headless: remove it; the members' Service is NAME-peers
+service.loadBalancerIP: use a Service of your own
+service.loadBalancerSourceRanges: use a Service of your own
 service.nodePorts: use service.type, or a Service of your own
+service.port: remove it; the clients' port is 2379
 service.ports: remove it; the clients' port is 2379
+service.sessionAffinity: use a Service of your own
 serviceAccount.automountServiceAccountToken: remove it; the pods get no token
 sidecars: remove it; the pods have one container
 startFromSnapshot: use restore.snapshot.claim and restore.snapshot.file
 startupProbe: remove it; the probes are fixed
+terminationGracePeriodSeconds: remove it; the pods have 30 seconds
 updateStrategy: remove it; members are restarted one by one
 volumePermissions: use podSecurityContext.fsGroup

@@ -1,4 +1,4 @@
-"""The Helm chart, with the version and image of this release, and the alert rules."""
+"""The Helm chart, with the version of this release."""
 
 from __future__ import annotations
 
@@ -11,5 +11,4 @@ def chart(release: Release) -> bytes:
     tree.copy_folder(ROOT / "packaging/chart", "etcdpp")
     description = tree.files["etcdpp/Chart.yaml"].data.decode()
     tree.add("etcdpp/Chart.yaml", description.replace("0.0.0", release.version))
-    tree.add("etcdpp/alerts.yaml", (ROOT / "packaging/monitoring/alerts.yaml").read_bytes())
     return tree.tar(release.epoch)

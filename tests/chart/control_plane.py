@@ -26,9 +26,14 @@ def wait_for(what: str, condition: Callable[[], object], seconds: int = 300) -> 
         time.sleep(1)
 
 
-def make_certificate(name: str, subject: str, names: str) -> None:
-    """Writes NAME.crt and NAME.key, signed by ca.crt."""
-    shell(f"""{NEW_KEY} -subj {subject} -keyout {name}.key -out {name}.crt -CA ca.crt -CAkey ca.key \
+def make_ca(name: str) -> None:
+    shell(f"{NEW_KEY} -subj /CN={name} -keyout {name}.key -out {name}.crt 2>/dev/null")
+
+
+def make_certificate(name: str, subject: str, names: str, ca: str = "ca") -> None:
+    """Writes NAME.crt and NAME.key, signed by CA.crt."""
+    shell(f"""{NEW_KEY} -subj {subject} -keyout {name}.key -out {name}.crt \
+                -CA {ca}.crt -CAkey {ca}.key \
                 -addext basicConstraints=CA:false -addext 'subjectAltName={names}' \
                 -addext extendedKeyUsage=serverAuth,clientAuth 2>/dev/null""")
 
@@ -36,7 +41,7 @@ def make_certificate(name: str, subject: str, names: str) -> None:
 class ControlPlane:
     def __init__(self, programs: Path, logs: Path) -> None:
         self.logs = logs
-        shell(f"{NEW_KEY} -subj /CN=ca -keyout ca.key -out ca.crt 2>/dev/null")
+        make_ca("ca")
         make_certificate("api", "/CN=api", "IP:127.0.0.1")
         self.trust = ssl.create_default_context(cafile="ca.crt")
         Path("tokens").write_text("admin,admin,1,system:masters\n")

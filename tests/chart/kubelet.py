@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import contextlib
 import itertools
 import threading
 import time
@@ -15,6 +16,7 @@ from control_plane import ControlPlane
 
 START_SECONDS = 3  # This is about what volumes and a sandbox take.
 RESTART_SECONDS = 10
+SYNC_SECONDS = 10  # A real kubelet updates mounted Secrets about once a minute.
 
 
 class Kubelet:
@@ -153,14 +155,19 @@ class Pod:
         data = self.api.call("GET", f"api/v1/namespaces/{self.namespace}/secrets/{name}")["data"]
         return {key: base64.b64decode(value) for key, value in data.items()}
 
-    def _read_secrets_and_variables(self) -> None:
+    def _update_secrets(self) -> None:
         for volume in self.spec["volumes"]:
-            if "secret" in volume:
-                folder = self._own_folder(volume)
-                for old in folder.iterdir():
+            if "secret" not in volume:
+                continue
+            folder, data = self._own_folder(volume), self._secret(volume["secret"]["secretName"])
+            for old in folder.iterdir():
+                if old.name not in data:
                     old.unlink()
-                for key, value in self._secret(volume["secret"]["secretName"]).items():
-                    (folder / key).write_bytes(value)
+            for key, value in data.items():
+                (folder / ".new").write_bytes(value)
+                (folder / ".new").replace(folder / key)
+
+    def _read_variables(self) -> None:
         variables = self.container.variables
         for variable in self.container.spec.get("env", []):
             source = variable.get("valueFrom", {})
@@ -172,11 +179,17 @@ class Pod:
 
     def _run_container(self) -> None:
         """Returns when the process has exited, or the pod is deleted."""
-        self._read_secrets_and_variables()
+        self._update_secrets()
+        self._read_variables()
         self.container.write_exec_script(Path("exec", f"{self.namespace}.{self.name}"))
         self.container.start(self.log)
         misses = 0
-        while not self.is_deleted.wait(1) and self.container.is_running():
+        for seconds in itertools.count(1):
+            if self.is_deleted.wait(1) or not self.container.is_running():
+                break
+            if seconds % SYNC_SECONDS == 0:
+                with contextlib.suppress(KeyError):  # An uninstall has deleted the Secret.
+                    self._update_secrets()
             misses = 0 if self.answers("readinessProbe") else misses + 1
             self._report(is_ready=misses == 0 or (self.is_ready and misses < 3))
         self._report(is_ready=False)

@@ -100,13 +100,13 @@ class Release:
     def members(self) -> list[Json]:
         return list(self.writer.ask("cluster/member/list", {"linearizable": True})["members"])
 
-    def make_tls_secret(self, name: str) -> None:
+    def make_tls_secret(self, name: str, ca: str = "ca") -> None:
         """It has the names that the chart asks cert-manager for."""
         domain = f"{self.name}-peers.{self.namespace}.svc"
         file = self.home / name
-        make_certificate(str(file), "/CN=etcd", f"DNS:*.{domain},DNS:*.{domain}.cluster.local")
+        make_certificate(str(file), "/CN=etcd", f"DNS:*.{domain},DNS:*.{domain}.cluster.local", ca)
         self.run(f"""kubectl create secret generic {name} --from-file tls.crt={file}.crt \
-                       --from-file tls.key={file}.key --from-file {Path("ca.crt").resolve()}""")
+                       --from-file tls.key={file}.key --from-file ca.crt={Path(ca).resolve()}.crt""")
 
     def make_claim(self, name: str) -> Path:
         spec = {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": "1Gi"}}}

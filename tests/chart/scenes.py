@@ -9,7 +9,7 @@ import time
 from pathlib import Path
 
 from container import BRIDGE
-from control_plane import wait_for
+from control_plane import make_ca, wait_for
 from release import CHART, Release
 
 
@@ -49,9 +49,26 @@ def scale(release: Release) -> None:
         if count == 3:
             release.expect_refusal("replicaCount=1,podLabels.a=b", "an upgrade of its own")
     assert release.pod_uids() == first, "the first pod was restarted"
+    release.expect_refusal("restore.snapshot.claim=a,restore.snapshot.file=b", "the cluster runs")
     release.expect_refusal("fullnameOverride=other", "cannot be changed")
     release.lose_volumes(0)
     release.expect_no_ready_pod("cannot fetch cluster info")
+
+
+def scale_by_one(release: Release) -> None:
+    def has_no_spare_member() -> bool:
+        return len(release.members()) == int(release.statefulset()["spec"]["replicas"])
+
+    install(release, "image.repository=etcdpp", 4)
+    for count in (3, 2):
+        release.upgrade(f"replicaCount={count}")
+        wait_for("the removal", has_no_spare_member)
+        release.check(f"{count} members", count)
+
+
+def earlier_image(release: Release) -> None:
+    install(release, "image.tag=v1.0.0")
+    release.expect_refusal("replicaCount=5", "upgrade image.tag before")
 
 
 def volumes(release: Release) -> None:
@@ -70,6 +87,7 @@ def volumes(release: Release) -> None:
     release.upgrade("replicaCount=0")
     wait_for("no pods", lambda: not release.statefulset()["status"]["replicas"])
     release.expect_refusal("tls.peerSecret=etcd-peer", "only while they run")
+    release.expect_refusal("replicaCount=1", "had 3 members before")
     release.upgrade("replicaCount=3")
     release.check("0 and 3 pods", 3, may_pause=True)
     assert {member["ID"] for member in release.members()} == ids
@@ -189,7 +207,19 @@ def tls_off(release: Release) -> None:
     release.make_tls_secret("etcd-peer")
     install(release, "tls.peerSecret=etcd-peer")
     release.expect_refusal("tls.peerSecret=", "tls.peerOptional=true")
-    for values in ("tls.peerOptional=true", "tls.peerSecret=,tls.peerOptional=false"):
+    release.make_tls_secret("renamed")
+    make_ca("other-ca")
+    release.make_tls_secret("other", "other-ca")
+    for values in ("tls.peerSecret=other", "tls.certManager.issuerRef.name=ca"):
+        release.expect_refusal(values, "in three upgrades")
+    for values in (
+        "tls.peerSecret=renamed",
+        "tls.peerOptional=true",
+        "tls.peerSecret=other",
+        "tls.peerOptional=false",
+        "tls.peerOptional=true",
+        "tls.peerSecret=,tls.peerOptional=false",
+    ):
         release.upgrade(values)
         release.check(values, 3)
     assert all(member["peerURLs"][0].startswith("http:") for member in release.members())
@@ -261,5 +291,17 @@ kubernetesVersion: v1.34.0
 
 SCENES = {
     scene.__name__.replace("_", "-"): scene
-    for scene in (day_two, scale, volumes, restores, membership, tls_off, no_persistence, bitnami, kubeadm)
+    for scene in (
+        day_two,
+        tls_off,
+        scale,
+        volumes,
+        restores,
+        membership,
+        scale_by_one,
+        earlier_image,
+        no_persistence,
+        bitnami,
+        kubeadm,
+    )
 }

@@ -123,6 +123,23 @@ tests:
       - {series: 'etcd_network_active_peers{job="etcd", instance="b", Remote="c3"}', values: 1x4 0x25}
     alert_rule_test:
       - {alertname: EtcdMemberMissing, eval_time: 20m, exp_alerts: []}
+  - name: Finds a pod that stays away after its member was removed
+    interval: 1m
+    input_series:
+      - {series: 'etcd_network_known_peers{job="etcd", namespace="n", service="kv-peers", instance="a", Remote="a1"}', values: 1x30}
+      - {series: 'etcd_network_known_peers{job="etcd", namespace="n", service="kv-peers", instance="a", Remote="b2"}', values: 1x9 0x20}
+      - {series: 'kube_statefulset_replicas{job="kube-state-metrics", namespace="n", service="state", statefulset="kv"}', values: 2x19 1x10}
+      - {series: 'kube_statefulset_replicas{job="kube-state-metrics", namespace="n", service="state", statefulset="web"}', values: 9x30}
+    alert_rule_test:
+      - {alertname: EtcdFewerMembersThanPods, eval_time: 9m, exp_alerts: []}
+      - alertname: EtcdFewerMembersThanPods
+        eval_time: 18m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: etcd, namespace: "n", service: kv-peers}
+            exp_annotations:
+              summary: "etcd has 1 members, which is fewer than its replicaCount."
+              action: "Look for a Pending pod; it joins again when it runs. See docs/kubernetes.md#scale."
+      - {alertname: EtcdFewerMembersThanPods, eval_time: 21m, exp_alerts: []}
   - name: Accepts a member that runs but is not scraped
     interval: 1m
     input_series:

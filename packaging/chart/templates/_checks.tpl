@@ -12,8 +12,22 @@
 {{- if regexMatch "(^|/)bitnami(legacy|secure)?/etcd$" (toString .Values.image.repository) -}}
 {{- $advice = append $advice "image.repository: name the image of etcd++" -}}
 {{- end -}}
+{{- if contains "-debian-" (toString .Values.image.tag) -}}
+{{- $advice = append $advice "image.tag: remove it, or name a version of etcd++" -}}
+{{- end -}}
 {{- with $advice -}}
 {{- fail (printf "these are values of Bitnami's chart:\n  %s" (join "\n  " .)) -}}
+{{- end -}}
+
+{{- if and (kindIs "float64" .Values.image.tag) (ne (floor .Values.image.tag) .Values.image.tag) -}}
+{{- fail "put image.tag in quotes: YAML reads 1.10 as the number 1.1" -}}
+{{- end -}}
+{{- $command := include "etcdpp.command" . | fromYamlArray | join "\n" -}}
+{{- range .Values.extraEnv -}}
+{{- $flag := trimPrefix "ETCD_" (toString .name) | lower | replace "_" "-" -}}
+{{- if and (hasPrefix "ETCD_" (toString .name)) (regexMatch (printf "(?m)^--?%s(=|$)" (regexQuoteMeta $flag)) $command) -}}
+{{- fail (printf "remove %s from extraEnv: the pods have the flag --%s, and etcd refuses to get both" .name $flag) -}}
+{{- end -}}
 {{- end -}}
 
 {{- $archive := .Values.archive | default dict -}}
@@ -68,8 +82,16 @@ the new StatefulSet. `helm template` sees no cluster, and so refuses nothing.
 {{- $isRolledOut := and (eq (int $status.observedGeneration) (int $live.metadata.generation)) (eq (int $status.updatedReplicas) (int $status.replicas)) -}}
 {{- $before := int $live.spec.replicas -}}
 {{- $after := int $root.Values.replicaCount -}}
-{{- if and $status.readyReplicas (or ($root.Values.restore).to ($root.Values.restore).history) -}}
-{{- fail "the cluster runs, and its next restore would bring an old state back: upgrade with `--set restore.to=,restore.history=`" -}}
+{{- $restore := $root.Values.restore | default dict -}}
+{{- if and $status.readyReplicas (or $restore.to $restore.history ($restore.snapshot).file) -}}
+{{- fail "the cluster runs, so nothing would be restored until all volumes are lost, and then an old state would come back: upgrade with `--set restore.to=,restore.history=,restore.snapshot.claim=,restore.snapshot.file=`, or see \"Restore a release\" in docs/kubernetes.md" -}}
+{{- end -}}
+{{- if and (include "etcdpp.hasFirstImage" $root) $before $after (ne $before $after) -}}
+{{- fail "etcd++ 1.0 cannot add or remove members by itself: upgrade image.tag before you change replicaCount" -}}
+{{- end -}}
+{{- $last := include "etcdpp.lastCount" $root | int -}}
+{{- if and (eq $before 0) (gt $after 0) (lt $after $last) $root.Values.persistence.enabled -}}
+{{- fail (printf "the cluster had %d members before replicaCount=0: return to that number, and then lower it" $last) -}}
 {{- end -}}
 {{- if and (lt $after $before) (gt $after 0) -}}
 {{- if or (not $isRolledOut) (ne (dig "annotations" "etcdpp/pod-checksum" "" $live.metadata) (get .annotations "etcdpp/pod-checksum")) -}}
@@ -94,6 +116,9 @@ the new StatefulSet. `helm template` sees no cluster, and so refuses nothing.
 {{- if eq $before 0 -}}
 {{- $hasData = and $root.Values.persistence.enabled (gt (int $live.metadata.generation) 1) -}}
 {{- end -}}
+{{- if and $hasData (has "on" (list $was $will)) (not (has "off" (list $was $will))) -}}
+{{- include "etcdpp.checkPeerTrust" (dict "root" $root "pod" $live.spec.template.spec) -}}
+{{- end -}}
 {{- if and (ne $was $will) $hasData -}}
 {{- if or (eq $before 0) (eq $after 0) -}}
 {{- fail "TLS between members can be switched only while they run: change replicaCount in an upgrade of its own" -}}
@@ -111,6 +136,25 @@ the new StatefulSet. `helm template` sees no cluster, and so refuses nothing.
 {{- end -}}
 {{- end -}}
 
+{{- /* A restarted member must accept the certificates of the others. It takes a dict: root, and the live pod. */ -}}
+{{- define "etcdpp.checkPeerTrust" -}}
+{{- $root := .root -}}
+{{- $new := include "etcdpp.text" $root.Values.tls.peerSecret -}}
+{{- $old := $new -}}
+{{- range .pod.volumes -}}
+{{- if eq .name "peer-tls" }}{{ $old = .secret.secretName }}{{ end -}}
+{{- end -}}
+{{- $hasOtherCa := false -}}
+{{- if ne $old $new -}}
+{{- $hasOtherCa = ne (dig "data" "ca.crt" "old" (lookup "v1" "Secret" $root.Release.Namespace $old)) (dig "data" "ca.crt" "new" (lookup "v1" "Secret" $root.Release.Namespace $new)) -}}
+{{- end -}}
+{{- $variable := "ETCD_PEER_CERT_ALLOWED_CN" -}}
+{{- $needsOtherName := and ($root.Values.tls.certManager).issuerRef (contains $variable (include "etcdpp.env" $root)) (not (contains $variable (toJson .pod))) -}}
+{{- if or $hasOtherCa $needsOtherName -}}
+{{- fail "the members would refuse each other's certificates: change to another CA or to cert-manager in three upgrades, first with only tls.peerOptional=true, then with the change, and then with tls.peerOptional=false" -}}
+{{- end -}}
+{{- end -}}
+
 {{- /* A StatefulSet of another name would begin with empty volumes. */ -}}
 {{- define "etcdpp.checkName" -}}
 {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items -}}
@@ -125,4 +169,10 @@ the new StatefulSet. `helm template` sees no cluster, and so refuses nothing.
 {{- define "etcdpp.hasRun" -}}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "etcdpp.name" .) -}}
 {{- if or (dig "status" "readyReplicas" 0 $live) (dig "metadata" "annotations" "etcdpp/has-run" "" $live) -}}true{{- end -}}
+{{- end -}}
+
+{{- /* The last replicaCount other than 0, or nothing. */ -}}
+{{- define "etcdpp.lastCount" -}}
+{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "etcdpp.name" .) -}}
+{{- dig "metadata" "annotations" "etcdpp/last-count" (dig "spec" "replicas" "" $live) $live -}}
 {{- end -}}

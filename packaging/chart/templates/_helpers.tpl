@@ -11,6 +11,9 @@
 {{- /* Helm reads 1000000 in a file of values as a float, which would be printed as 1e+06. */ -}}
 {{- define "etcdpp.text" -}}
 {{- if and (kindIs "float64" .) (eq (floor .) .) -}}
+{{- if or (gt . 9e15) (lt . -9e15) -}}
+{{- fail (printf "YAML has read a value as the number %v, and lost digits of it: put it in quotes" .) -}}
+{{- end -}}
 {{- int64 . -}}
 {{- else if not (kindIs "invalid" .) -}}
 {{- . -}}
@@ -69,6 +72,11 @@ metadata:
 {{- else -}}
 :{{ include "etcdpp.text" .Values.image.tag | default (printf "v%s" .Chart.AppVersion) }}
 {{- end -}}
+{{- end -}}
+
+{{- /* It is not empty if the tag names etcd++ 1.0, which reads no flags folder. */ -}}
+{{- define "etcdpp.hasFirstImage" -}}
+{{- if regexMatch ":v?1[.]0[.][0-9]+[^/]*$" (include "etcdpp.image" .) -}}true{{- end -}}
 {{- end -}}
 
 {{- define "etcdpp.clientScheme" -}}

@@ -91,7 +91,13 @@ spec:
   nodeSelector:
     {{- include "etcdpp.strings" (list .) | nindent 4 }}
   {{- end }}
-  {{- range $field := list "imagePullSecrets" "tolerations" "topologySpreadConstraints" }}
+  {{- with .Values.imagePullSecrets }}
+  imagePullSecrets:
+    {{- range . }}
+    - {{ ternary . (dict "name" (include "etcdpp.text" .)) (kindIs "map" .) | toJson }}
+    {{- end }}
+  {{- end }}
+  {{- range $field := list "tolerations" "topologySpreadConstraints" }}
   {{- with index $.Values $field }}
   {{ $field }}:
     {{- toYaml . | nindent 4 }}
@@ -156,15 +162,18 @@ spec:
 {{- end -}}
 
 {{- /*
-The chart's defaults are variables, so that an older image ignores them. It then starts with its
-data, but founds no cluster: only the flags folder can say "new". A default is left out if the user
-sets it, since etcd refuses a setting that is both a flag and a variable.
+The chart's defaults are variables, so that an older image ignores them. Unless its tag gives it away,
+it then starts with its data, but founds no cluster: only the flags folder can say "new". A default
+is left out if the user sets it, since etcd refuses a setting that is both a flag and a variable.
 */ -}}
 {{- define "etcdpp.env" -}}
 {{- $name := include "etcdpp.name" . }}
 {{- $domain := include "etcdpp.domain" . }}
 {{- $defaults := dict "flags-dir" "/run/etcdpp/flags" "initial-cluster-state" "existing" "shrink-on-stop" "true" "remove-absent-after" "10m" }}
 {{- $_ := set $defaults "join" (printf "%s://%s-0.%s:2380" (include "etcdpp.peerScheme" .) $name $domain) }}
+{{- if include "etcdpp.hasFirstImage" . }}
+{{- $defaults = dict "initial-cluster" (include "etcdpp.initialCluster" .) "initial-cluster-state" (.Values.initialClusterState | default "new") }}
+{{- end }}
 {{- /* The same issuer may sign the certificates of applications. etcd takes only one kind of allowed names. */}}
 {{- $namesPeers := regexMatch "(?i)peer.cert.allowed.hostname" (toJson (list .Values.extraArgs .Values.extraEnv)) }}
 {{- if and .Values.tls.peerSecret (.Values.tls.certManager).issuerRef (not $namesPeers) }}

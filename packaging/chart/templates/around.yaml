@@ -26,6 +26,11 @@ spec:
   endpoints:
     - port: metrics
       interval: {{ include "etcdpp.string" .Values.serviceMonitor.interval }}
+      {{- /* The job is named after the Service, and the alerts need "etcd" in that name. */}}
+      {{- if not (contains "etcd" (include "etcdpp.name" .)) }}
+      relabelings:
+        - { targetLabel: job, replacement: {{ printf "etcd-%s" (include "etcdpp.name" .) | toJson }} }
+      {{- end }}
 {{- end }}
 {{- if .Values.prometheusRule.enabled }}
 ---

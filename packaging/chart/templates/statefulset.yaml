@@ -5,6 +5,9 @@
 {{- with include "etcdpp.hasRun" . }}
 {{- $_ := set $annotations "etcdpp/has-run" . }}
 {{- end }}
+{{- with int .Values.replicaCount | default (include "etcdpp.lastCount" . | int) }}
+{{- $_ := set $annotations "etcdpp/last-count" . }}
+{{- end }}
 {{- include "etcdpp.checkChange" (dict "root" . "annotations" $annotations) -}}
 apiVersion: apps/v1
 kind: StatefulSet
