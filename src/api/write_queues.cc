@@ -153,7 +153,7 @@ std::chrono::nanoseconds WriteQueues::serve() {
   return polls ? now + kHeavyPollInterval : next_expiry_;
 }
 
-// Returns true if the window has room, but the next writes are heavy and have to wait.
+// Returns true if the window is not full, but the next writes are heavy and have to wait.
 bool WriteQueues::serve(Flow& flow, std::chrono::nanoseconds now) {
   while (!flow.queue.empty() && has_room(flow)) {
     const bool takes_heavy = admits_heavy(flow, now);
