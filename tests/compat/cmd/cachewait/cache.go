@@ -51,8 +51,10 @@ func newCache(ctx context.Context, endpoints []string) (*cache, error) {
 
 // readThroughCache returns how long each read waited for the cache.
 func readThroughCache(endpoints []string, readers int, lasts time.Duration) ([]time.Duration, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), lasts)
+	// Not a deadline: the server would get it too, and may report a timeout before ctx has ended.
+	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
+	time.AfterFunc(lasts, cancel)
 	c, err := newCache(ctx, endpoints)
 	if err != nil {
 		return nil, err

@@ -79,8 +79,10 @@ func measure(endpoints []string, lasts time.Duration) error {
 
 // listBesideWrites returns how long each list took, ascending.
 func listBesideWrites(client *kubernetes.Client, cached storage.Interface, lasts time.Duration) ([]time.Duration, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), lasts)
+	// Not a deadline: the server would get it too, and may report a timeout before ctx has ended.
+	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
+	time.AfterFunc(lasts, cancel)
 	var group sync.WaitGroup
 	var mu sync.Mutex
 	var all []time.Duration

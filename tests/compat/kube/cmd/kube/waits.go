@@ -128,8 +128,10 @@ func measureWaits(
 func readBesideWrites(
 	ctx context.Context, lasts time.Duration, written, quiet *kind,
 ) (readTimes, error) {
-	ctx, cancel := context.WithTimeout(ctx, lasts)
+	// Not a deadline: a call may fail by that before ctx has ended.
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	time.AfterFunc(lasts, cancel)
 	all, errs := newReadTimes(), make([]error, waitWriters+waitReaders)
 	var mu sync.Mutex
 	var group sync.WaitGroup
