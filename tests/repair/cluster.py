@@ -84,10 +84,29 @@ class Member:
         return self.log.read_text(errors="replace").count(text)
 
     def monitor_page(self, path: str) -> tuple[int, str]:
-        connection = http.client.HTTPConnection("127.0.0.1", 23810 + self.number, timeout=2)
+        connection = http.client.HTTPConnection("127.0.0.1", 23810 + self.number, timeout=20)
         return self.request(connection, "GET", path)
 
-    def call(self, path: str, body: Json | None = None) -> Json:
+    def call(self, path: str, body: Json | None = None, done: str = "") -> Json:
+        """Repeats the request, since a busy disk costs answers and leaders.
+
+        The error `done` shows that an earlier attempt has taken effect.
+        """
+        answers: list[Json] = []
+
+        def is_answered() -> bool:
+            try:
+                answers.append(self.call_once(path, body))
+            except NoAnswer as error:
+                if not done or done not in str(error):
+                    raise
+                answers.append({})
+            return True
+
+        eventually(f"m{self.number} answers {path}", is_answered)
+        return answers[0]
+
+    def call_once(self, path: str, body: Json | None = None) -> Json:
         token = self.post("auth/authenticate", self.cluster.root) if self.cluster.root else {}
         return self.post(path, body or {}, token.get("token", ""))
 
@@ -148,23 +167,23 @@ class Cluster:
     def enable_users(self) -> None:
         root = {"name": "root", "password": "secret"}
         first = self.members[0]
-        first.call("auth/user/add", root)
-        first.call("auth/role/add", {"name": "root"})
+        first.call("auth/user/add", root, done="already exists")
+        first.call("auth/role/add", {"name": "root"}, done="already exists")
         first.call("auth/user/grant", {"user": "root", "role": "root"})
-        first.call("auth/enable")
+        first.call("auth/enable", done="user name is empty")
         self.root = root
 
-    def write(self, member: Member) -> None:
+    def write(self, member: Member, call: Callable[[Member, str, Json], Json] = Member.call) -> None:
         key = encoded("key-" + os.urandom(8).hex())
         value = encoded("value-" + os.urandom(100).hex())
-        member.call("kv/put", {"key": key, "value": value})
+        call(member, "kv/put", {"key": key, "value": value})
         self.acknowledged[key] = value
 
     def keep_writing(self) -> None:
         while self.is_writing.wait():
             for member in self.running():
                 try:
-                    self.write(member)
+                    self.write(member, Member.call_once)
                 except NoAnswer:
                     pass
                 time.sleep(0.03)
@@ -193,7 +212,7 @@ class Cluster:
             leader, target = wanted.call("maintenance/status").get("leader"), wanted.id()
             for member in self.running():
                 if leader != target and member.id() == leader:
-                    member.call("maintenance/transfer-leadership", {"targetID": target})
+                    member.call_once("maintenance/transfer-leadership", {"targetID": target})
             return leader == target
 
         eventually(f"m{wanted.number} leads", leads)

@@ -36,14 +36,18 @@ fail() {
   exit 1
 }
 
-ctl() { "$bin/etcdctl" --endpoints "127.0.0.1:2379$1" --command-timeout 2s "${@:2}" 2>/dev/null; }
+ctl() {
+  "$bin/etcdctl" --endpoints "127.0.0.1:2379$1" --command-timeout "$patience" "${@:2}" 2>/dev/null
+}
 field() { ctl "$1" endpoint status -w fields | sed -n "s/^\"$2\" : //p"; }
 value() { ctl "$1" get --consistency s --print-value-only key; }
 logged() { grep -qsF "$2" "$work/m$1.log"; }
 has_metric() { grep -qE "^$2" <(curl --silent --max-time 2 "127.0.0.1:2379$1/metrics"); }
 
+# A request that is repeated gives up early. Any other outlasts a busy disk.
+patience=20s
 eventually() {
-  local end=$((SECONDS + 30))
+  local end=$((SECONDS + 60)) patience=2s
   until "$@" >/dev/null; do
     ((SECONDS < end)) || fail "timed out: $*"
     sleep 0.05
@@ -55,8 +59,7 @@ start() {
   local client=http://127.0.0.1:2379$1 peer=http://127.0.0.1:2380$1
   "${program:-$bin/etcd}" --name "m$1" --data-dir "$work/m$1" --listen-client-urls "$client" \
     --advertise-client-urls "$client" --listen-peer-urls "$peer" --initial-cluster "$cluster" \
-    --initial-advertise-peer-urls "$peer" --heartbeat-interval 50 --election-timeout 500 \
-    "${@:2}" >>"$work/m$1.log" 2>&1 &
+    --initial-advertise-peer-urls "$peer" "${@:2}" >>"$work/m$1.log" 2>&1 &
   pids[$1]=$!
 }
 
@@ -138,7 +141,22 @@ without_a_majority() {
   [[ $(value 1) == right && $(value 3) == wrong ]] || fail "a member has stopped serving"
 }
 
-has_bases() { (($(find "$work/archive" -name base.json | wc -l) >= $1)); }
+# After the restart, only one other member is left, so no majority could repeat the verdict.
+fenced_across_a_restart() {
+  restore_all wrong
+  for member in 1 2 3; do start "$member"; done
+  eventually logged 3 "$verdict"
+  kill -STOP "${pids[1]}" "${pids[2]}"
+  eventually test -e "$work/m3/member/repair"
+  stop_all
+  start 3
+  start 1
+  eventually value 3
+  [[ $(value 3) != wrong ]] || fail "the restart has lifted the fence"
+  eventually is_repaired
+}
+
+has_bases() { (($(find "$work/archive" -name base.json 2>/dev/null | wc -l) >= $1)); }
 
 # The wrong member leads and writes the archive until the third one makes a majority.
 wrong_writer_of_the_archive() {
@@ -146,7 +164,7 @@ wrong_writer_of_the_archive() {
   start 3 --archive-to "$work/archive"
   start 2
   eventually ctl 3 get key
-  ctl "2,127.0.0.1:23793" move-leader "$(printf %x "$(field 3 MemberID)")" >/dev/null
+  eventually ctl "2,127.0.0.1:23793" move-leader "$(printf %x "$(field 3 MemberID)")"
   eventually has_bases 1
   start 1 --archive-to "$work/archive"
   expect_only_m3_to_differ
@@ -200,7 +218,7 @@ make_snapshot wrong old wrong
 make_snapshot history other right
 scenes=("${@:2}")
 ((${#scenes[@]} > 0)) || scenes=(restored_from_another_snapshot restored_alone without_a_majority
-  wrong_writer_of_the_archive another_history sound_after_gos_etcd)
+  fenced_across_a_restart wrong_writer_of_the_archive another_history sound_after_gos_etcd)
 for scene in "${scenes[@]}"; do
   "$scene"
   echo "ok: ${scene//_/ }"

@@ -17,7 +17,6 @@ found_by_restore() {
 
 start_archived() { start 1 --archive-to "$work/archive" --snapshot-count 7 "$@"; }
 is_archived() { "$bin/etcdutl" archive get --at newest "$work/archive" "$@" | grep -q value; }
-has_exited() { [[ ! -e /proc/${pids[$1]}/exe ]]; }
 count_repairs() { grep -c "rebuilt the database from the archive" "$work/m1.log" || true; }
 
 # The member is killed under load, so its archive ends before its WAL and often before its snapshot.
@@ -38,7 +37,7 @@ a_sound_wal_loses_nothing_with_tls_auth_and_encryption() {
     ctl 1 put "run$run" value >/dev/null
     compacted=$(field 1 Revision)
     ctl 1 compact "$compacted" >/dev/null
-    write_until_failure 1 "key$run-" &
+    write_until_exit 1 "key$run-" &
     writer=$!
     eventually has_acknowledged $(($(wc -l <"$work/acknowledged") + 10 + RANDOM % 20))
     crash 1
@@ -101,7 +100,7 @@ the_archive_of_a_running_cluster_is_not_restored() {
   start 2 --archive-to "$work/archive" --repair lossy
   eventually has_exited 2
   has_logged 2 "not of this member alone" || fail "the member does not say why it exits"
-  write_until_failure 1 key &
+  write_until_exit 1 key &
   start 3 --archive-to "$work/archive" --repair lossy --name m1
   eventually has_exited 3
   has_logged 3 "still growing" || fail "the member does not say why it exits"

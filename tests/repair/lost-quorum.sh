@@ -40,7 +40,7 @@ one_of_two_loses_nothing_with_tls_and_auth() {
   enable_auth 1
   local leader=1 follower=2
   [[ $(field 1 Leader) == "$(field 1 MemberID)" ]] || leader=2 follower=1
-  write_until_failure "$leader" key &
+  write_until_exit "$leader" key &
   eventually has_acknowledged 10
   crash "$follower" "$leader"
   start "$follower"
@@ -187,10 +187,24 @@ later_writes_of_an_unknown_writer_need_a_restore() {
   [[ $(count_keys 1 only-archived) == 1 ]] || fail "the archived key is lost"
 }
 
+# Each of two members is in every quorum, so only the archive shows that the other has gone on.
+the_archive_reveals_an_earlier_recovery() {
+  found 2 --archive-to "$work/archive"
+  eventually is_archived first
+  crash 1
+  accepts "continues alone" 2 --yes
+  eventually ctl 2 put only-archived value
+  eventually is_archived only-archived
+  crash 2
+  "$bin/etcdutl" recover "$work/m1" --archive-to "$work/archive" >"$work/out" 2>&1 || true
+  grep -q "put     only-archived" "$work/out" || fail "recover does not show the later write"
+  ! grep -q "Nothing acknowledged is lost" "$work/out" || fail "recover says that nothing is lost"
+}
+
 # Member 1 is in a network of its own, and only the archive shows that the others work.
 a_growing_archive_reveals_a_partition() {
   fall_behind_the_archive
-  write_until_failure 2 key &
+  write_until_exit 2 key &
   ! unshare --net "$bin/etcdutl" recover "$work/m1" --yes --archive-to "$work/archive" \
     >"$work/out" 2>&1 || fail "recover has succeeded"
   grep -q "the archive is growing" "$work/out" || fail "recover does not say why it refuses"
@@ -199,4 +213,5 @@ a_growing_archive_reveals_a_partition() {
 play one_of_two_loses_nothing_with_tls_and_auth a_stopped_survivor_of_three_bumps_and_grows \
   a_living_quorum_is_left_alone only_one_of_two_survivors_continues \
   later_writes_are_taken_from_the_archive later_writes_of_an_unknown_writer_need_a_restore \
-  a_growing_archive_reveals_a_partition members_with_join_return
+  the_archive_reveals_an_earlier_recovery a_growing_archive_reveals_a_partition \
+  members_with_join_return

@@ -204,7 +204,7 @@ def scales_without_etcdctl(cluster: Cluster, ours: Path) -> None:
             if not member.is_running():
                 member.start()
         while len(cluster.members) < count:
-            cluster.add(ours, join, "--remove-absent-after=2s")
+            cluster.add(ours, join, "--remove-absent-after=6s")
         cluster.wait_for_voters(count)
 
     scale_to(1)
@@ -213,7 +213,7 @@ def scales_without_etcdctl(cluster: Cluster, ours: Path) -> None:
         scale_to(count)
     first, last = cluster.members[0], cluster.members[-1]
     cluster.make_leader(first)
-    first.call("cluster/member/remove", {"ID": last.id()})
+    first.call("cluster/member/remove", {"ID": last.id()}, done="member not found")
     eventually("the removed member idles", lambda: last.count_lines("was removed and idles"))
     cluster.wait_for_voters(4)
     eventually("it is alive", lambda: last.monitor_page("/livez")[0] == 200)

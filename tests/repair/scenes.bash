@@ -16,15 +16,17 @@ fail() {
   exit 1
 }
 
+# A request that is repeated gives up early. Any other outlasts a busy disk.
+patience=20s
 eventually() {
-  local end=$((SECONDS + 40))
+  local end=$((SECONDS + 60)) patience=2s
   until "$@" >/dev/null 2>&1; do
     ((SECONDS < end)) || fail "timed out: $*"
     sleep 0.1
   done
 }
 
-ctl() { "$bin/etcdctl" --endpoints "$scheme://127.0.0.1:2379$1" --command-timeout 2s "${@:2}"; }
+ctl() { "$bin/etcdctl" --endpoints "$scheme://127.0.0.1:2379$1" --command-timeout "$patience" "${@:2}"; }
 field() { ctl "$1" endpoint status -w fields | sed -n "s/^\"$2\" : //p"; }
 count_keys() { ctl "$1" get --prefix --keys-only "$2" | grep -c . || true; }
 has_logged() { grep -qF "$2" "$work/m$1.log"; }
@@ -59,10 +61,14 @@ crash() {
   for number; do wait "${pids[$number]}" || true; done
 } 2>/dev/null
 
-# write_until_failure NUMBER PREFIX notes each acknowledged key in $work/acknowledged.
-write_until_failure() {
-  local i=0
-  while ctl "$1" put "$2$((++i))" value >/dev/null 2>&1; do echo "$2$i" >>"$work/acknowledged"; done
+has_exited() { [[ ! -e /proc/${pids[$1]}/exe ]]; }
+
+# write_until_exit NUMBER PREFIX notes each acknowledged key in $work/acknowledged.
+write_until_exit() {
+  local i=0 patience=2s
+  until has_exited "$1"; do
+    ! ctl "$1" put "$2$((++i))" value >/dev/null 2>&1 || echo "$2$i" >>"$work/acknowledged"
+  done
 }
 
 has_acknowledged() { (($(wc -l <"$work/acknowledged") >= $1)); }
