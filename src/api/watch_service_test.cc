@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "api/testing/api_rig.h"
+#include "base/testing/flipped_bit.h"
 #include "base/testing/units.h"
 #include "proto/kv_service.pb.h"
 #include "proto/watch.pb.h"
@@ -94,6 +95,25 @@ TEST(WatchService, AWatchIsAnsweredAndThenToldOfEvents) {
             "header { cluster_id: 193 member_id: 161 revision: 4 raft_term: 7 } "
             "events { kv { key: \"k\" create_revision: 2 mod_revision: 3 version: 2 value: \"2\" } } "
             "events { type: DELETE kv { key: \"k\" mod_revision: 4 } }");
+}
+
+// The client would resume after the notice's revision, and never get the event.
+TEST(WatchService, SendsNoProgressNoticeAfterAWatchHasMetDamage) {
+  ApiRig rig;
+  put(rig, "k", "the damaged value");
+  rig.node.store.flush();
+  base::flip_bit_in(rig.node.store.disk(), "/db", "the damaged value");
+  Watching client(rig);
+  pb::WatchCreateRequest request;
+  request.set_key("k");
+  request.set_prev_kv(true);
+  client.create(request);
+  client.create("other");
+  ASSERT_EQ(client.take().size(), 2U);
+  put(rig, "k", "new");
+  client.ask_progress();
+  EXPECT_TRUE(client.take().empty());
+  EXPECT_EQ(client.answer().grpc_status(), "14");
 }
 
 TEST(WatchService, HistoryComesBehindTheAnswerWithTheNewestRevision) {

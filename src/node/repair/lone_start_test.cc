@@ -54,15 +54,22 @@ class Follower {
     return order;
   }
 
-  // Writes what the archive has: the log up to index 6, and then a put that this member lacks.
-  void write_archived_db() {
-    const Recovery own = recover(disk, options, base::null_logger()).value();
-    std::vector<raft::Entry> entries = own.raft.entries;
+  std::vector<raft::Entry> own_entries() {
+    return recover(disk, options, base::null_logger()).value().raft.entries;
+  }
+
+  // Returns the log up to index 6, and then a put that this member lacks.
+  std::vector<raft::Entry> entries_of_later_leader() {
+    std::vector<raft::Entry> entries = own_entries();
     entries.back().term = Term(3);
     apply::PutRequest put;
     put.key = "archived";
     const auto request = apply::encode_internal(9, RequestKind::kPut, apply::testing::encode(put));
     entries.back().data = base::SharedBytes(request);
+    return entries;
+  }
+
+  void write_archived_db(const std::vector<raft::Entry>& entries) {
     const auto db = bolt::Db::open(disk, files.archived_db_path(), options.db).value();
     const auto machine = apply::StateMachine::open(db->begin_read(), {}).value();
     for (const raft::Entry& entry : entries) ASSERT_TRUE(machine->apply(entry, {}));
@@ -150,6 +157,17 @@ TEST(LoneStart, WaitsForAFreshConfirmation) {
   EXPECT_EQ(member.step(), Step::kConfirmed);
 }
 
+TEST(LoneStart, KeepsItsEntriesThatContinueTheDbOfTheArchive) {
+  Follower member;
+  RecoveryOrder order = member.confirmed_order();
+  order.uses_archived_db = true;
+  std::vector<raft::Entry> archived = member.own_entries();
+  archived.pop_back();
+  member.write_archived_db(archived);
+  ASSERT_TRUE(member.files.write_order(order));
+  expect_recovered(member.start().value(), true);
+}
+
 // A start after the order's ten minutes completes it if the db has changed, and drops it if not.
 template <typename Check>
 void lose_power_at_each_step(bool uses_archived_db, const Check& check_recovered) {
@@ -160,7 +178,7 @@ void lose_power_at_each_step(bool uses_archived_db, const Check& check_recovered
       Follower member;
       RecoveryOrder order = member.confirmed_order();
       order.uses_archived_db = uses_archived_db;
-      if (uses_archived_db) member.write_archived_db();
+      if (uses_archived_db) member.write_archived_db(member.entries_of_later_leader());
       ASSERT_TRUE(member.files.write_order(order));
       member.disk.lose_power_at(member.disk.operations() + operation);
       is_whole = member.start().has_value() ? 1 : 0;
