@@ -2,10 +2,8 @@
 # Tests the built programs with members whose states differ, and with sound ones that Go's etcd has
 # run before.
 # Usage: tests/repair/differs.sh BIN_DIR [SCENE...]
-set -euo pipefail
-
-root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
-bin=$(realpath "$1")
+# shellcheck disable=SC1091,SC2154 # scenes.bash shares its variables.
+source "$(dirname "${BASH_SOURCE[0]}")/scenes.bash"
 theirs=$root/build/reference/etcd
 if [[ $$ != 1 ]]; then
   if ! unshare --net --mount true 2>/dev/null; then
@@ -17,9 +15,9 @@ if [[ $$ != 1 ]]; then
 fi
 ip link set lo up
 work=$(mktemp -d)
-pids=()
 verdict='"state differs from the majority"'
 cluster=m1=http://127.0.0.1:23801,m2=http://127.0.0.1:23802,m3=http://127.0.0.1:23803
+export ETCD_INITIAL_CLUSTER=$cluster
 
 stop_all() {
   {
@@ -30,38 +28,8 @@ stop_all() {
 }
 trap 'stop_all; rm -rf "$work"' EXIT
 
-fail() {
-  echo "FAILED: $*"
-  tail -n 5 "$work"/*.log
-  exit 1
-}
-
-ctl() {
-  "$bin/etcdctl" --endpoints "127.0.0.1:2379$1" --command-timeout "$patience" "${@:2}" 2>/dev/null
-}
-field() { ctl "$1" endpoint status -w fields | sed -n "s/^\"$2\" : //p"; }
 value() { ctl "$1" get --consistency s --print-value-only key; }
-logged() { grep -qsF "$2" "$work/m$1.log"; }
 has_metric() { grep -qE "^$2" <(curl --silent --max-time 2 "127.0.0.1:2379$1/metrics"); }
-
-# A request that is repeated gives up early. Any other outlasts a busy disk.
-patience=20s
-eventually() {
-  local end=$((SECONDS + 60)) patience=2s
-  until "$@" >/dev/null; do
-    ((SECONDS < end)) || fail "timed out: $*"
-    sleep 0.05
-  done
-}
-
-# start NUMBER [FLAG...] runs $program, by default our server.
-start() {
-  local client=http://127.0.0.1:2379$1 peer=http://127.0.0.1:2380$1
-  "${program:-$bin/etcd}" --name "m$1" --data-dir "$work/m$1" --listen-client-urls "$client" \
-    --advertise-client-urls "$client" --listen-peer-urls "$peer" --initial-cluster "$cluster" \
-    --initial-advertise-peer-urls "$peer" "${@:2}" >>"$work/m$1.log" 2>&1 &
-  pids[$1]=$!
-}
 
 stop() {
   kill "${pids[$1]}"
@@ -71,10 +39,10 @@ stop() {
 # make_snapshot NAME VALUE... saves a db in which `key` has had these values.
 make_snapshot() {
   local one
-  cluster=m4=http://127.0.0.1:23804 start 4
+  ETCD_INITIAL_CLUSTER=m4=http://127.0.0.1:23804 start 4
   eventually ctl 4 get key
   for one in "${@:2}"; do ctl 4 put key "$one" >/dev/null; done
-  ctl 4 snapshot save "$work/$1.db" >/dev/null
+  ctl 4 snapshot save "$work/$1.db" &>/dev/null
   stop 4
   rm -r "$work/m4"
 }
@@ -93,10 +61,10 @@ restore_all() {
   restore 3 "$1"
 }
 
-is_repaired() { logged 3 "repair has finished" && [[ $(value 3) == right ]]; }
+is_repaired() { has_logged 3 "repair has finished" && [[ $(value 3) == right ]]; }
 
 expect_only_m3_to_differ() {
-  eventually logged 3 "$verdict"
+  eventually has_logged 3 "$verdict"
   eventually ctl 1 put other value
   eventually is_repaired
   ! grep -qF "$verdict" "$work"/m[12].log || fail "a sound member was fenced"
@@ -122,7 +90,7 @@ restored_from_another_snapshot() {
 restored_alone() {
   for member in 1 2 3; do start "$member"; done
   eventually ctl 3 put key right
-  ctl 3 snapshot save "$work/own.db" >/dev/null
+  ctl 3 snapshot save "$work/own.db" &>/dev/null
   stop_all
   restore 3 own
   for member in 1 2 3; do start "$member"; done
@@ -135,8 +103,8 @@ without_a_majority() {
   start 3
   for member in 1 3; do
     eventually has_metric "$member" "etcdpp_digest_disputed 1"
-    logged "$member" "members differ, and no majority shows which is right" || fail "no log line"
-    ! logged "$member" "$verdict" || fail "m$member was fenced without a majority"
+    has_logged "$member" "members differ, and no majority shows which is right" || fail "no log line"
+    ! has_logged "$member" "$verdict" || fail "m$member was fenced without a majority"
   done
   [[ $(value 1) == right && $(value 3) == wrong ]] || fail "a member has stopped serving"
 }
@@ -145,7 +113,7 @@ without_a_majority() {
 fenced_across_a_restart() {
   restore_all wrong
   for member in 1 2 3; do start "$member"; done
-  eventually logged 3 "$verdict"
+  eventually has_logged 3 "$verdict"
   kill -STOP "${pids[1]}" "${pids[2]}"
   eventually test -e "$work/m3/member/repair"
   stop_all
@@ -172,7 +140,7 @@ wrong_writer_of_the_archive() {
   "$bin/etcdutl" archive restore "$work/archive" --name m4 --data-dir "$work/m4" \
     --initial-cluster m4=http://127.0.0.1:23804 >>"$work/restore.log" 2>&1 ||
     fail "the archive cannot be restored"
-  cluster=m4=http://127.0.0.1:23804 start 4
+  ETCD_INITIAL_CLUSTER=m4=http://127.0.0.1:23804 start 4
   eventually value 4
   [[ $(value 4) == right ]] || fail "the archive has kept the wrong state"
 }

@@ -1,5 +1,5 @@
-# Shared by lost-quorum.sh and from-archive.sh. Each scene is a function that runs in namespaces of
-# its own, beside the others.
+# Shared by the scripts here. Each scene is a function; `play` runs it in namespaces of its own,
+# beside the others.
 set -euo pipefail
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
@@ -17,16 +17,18 @@ fail() {
 }
 
 # A request that is repeated gives up early. Any other outlasts a busy disk.
-patience=20s
+command_timeout=20s
 eventually() {
-  local end=$((SECONDS + 60)) patience=2s
+  local end=$((SECONDS + 60)) command_timeout=2s
   until "$@" >/dev/null 2>&1; do
     ((SECONDS < end)) || fail "timed out: $*"
-    sleep 0.1
+    sleep 0.05
   done
 }
 
-ctl() { "$bin/etcdctl" --endpoints "$scheme://127.0.0.1:2379$1" --command-timeout "$patience" "${@:2}"; }
+ctl() {
+  "$bin/etcdctl" --endpoints "$scheme://127.0.0.1:2379$1" --command-timeout "$command_timeout" "${@:2}"
+}
 field() { ctl "$1" endpoint status -w fields | sed -n "s/^\"$2\" : //p"; }
 count_keys() { ctl "$1" get --prefix --keys-only "$2" | grep -c . || true; }
 has_logged() { grep -qF "$2" "$work/m$1.log"; }
@@ -65,7 +67,7 @@ has_exited() { [[ ! -e /proc/${pids[$1]}/exe ]]; }
 
 # write_until_exit NUMBER PREFIX notes each acknowledged key in $work/acknowledged.
 write_until_exit() {
-  local i=0 patience=2s
+  local i=0 command_timeout=2s
   until has_exited "$1"; do
     ! ctl "$1" put "$2$((++i))" value >/dev/null 2>&1 || echo "$2$i" >>"$work/acknowledged"
   done
