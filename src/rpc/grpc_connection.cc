@@ -67,14 +67,18 @@ struct GrpcCall::State {
   bool is_held_up = false;
   std::size_t owed = 0;  // bytes of answers, to the stream's window
 
-  std::map<std::string, std::string, std::less<>> fields;  // of header and trailers
+  // Of all header and trailer fields, only these three are kept.
+  std::string http_status;
+  std::string grpc_status;
+  std::string grpc_message;
   std::size_t field_bytes = 0;
   MessageReader reader;
   std::optional<GrpcStatus> refusal;  // of an answer that is not acceptable
 
-  std::string field(std::string_view name) const {
-    const auto found = fields.find(name);
-    return found == fields.end() ? std::string() : found->second;
+  void note_field(std::string_view name, std::string_view value) {
+    if (name == ":status") http_status = value;
+    if (name == "grpc-status") grpc_status = value;
+    if (name == "grpc-message") grpc_message = value;
   }
 
   void add_message(std::string_view message) {
@@ -85,20 +89,19 @@ struct GrpcCall::State {
   // `error` is that of the stream's end.
   GrpcEnd end(std::uint32_t error) const {
     if (refusal) return {*refusal};
-    const std::string status = field("grpc-status");
+    const std::string_view status = grpc_status;
     unsigned code = 0;
     const auto parsed = std::from_chars(status.data(), status.data() + status.size(), code);
     if (parsed.ec == std::errc()) {
       return {{code < kGrpcCodes ? static_cast<GrpcCode>(code) : GrpcCode::kUnknown,
-               decode_message(field("grpc-message"))}};
+               decode_message(grpc_message)}};
     }
     if (error != NGHTTP2_NO_ERROR) {
       const std::string name = nghttp2_http2_strerror(error);
       return {{code_of_reset(error), "stream terminated by RST_STREAM with error code: " + name},
               error != NGHTTP2_REFUSED_STREAM};
     }
-    const std::string http = field(":status");
-    if (http != "200") return {status_of_http(http)};
+    if (http_status != "200") return {status_of_http(http_status)};
     return {{GrpcCode::kInternal, "server closed the stream without sending trailers"}};
   }
 };
@@ -212,8 +215,7 @@ class GrpcConnection::Http2 : public std::enable_shared_from_this<Http2> {
     if (call == nullptr) return 0;
     call->field_bytes += name_length + value_length;
     if (call->field_bytes > kMaxFieldBytes) return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
-    call->fields.insert_or_assign(std::string(as_text(name, name_length)),
-                                  std::string(as_text(value, value_length)));
+    call->note_field(as_text(name, name_length), as_text(value, value_length));
     return 0;
   }
 
@@ -309,21 +311,23 @@ class GrpcConnection::Http2 : public std::enable_shared_from_this<Http2> {
   }
 
   std::int32_t submit(const Request& request) {
-    std::vector<std::pair<std::string, std::string>> fields = {{":method", "POST"},
-                                                               {":scheme", scheme_},
-                                                               {":path", request.path},
-                                                               {":authority", authority_},
-                                                               {"content-type", "application/grpc"},
-                                                               {"user-agent", "etcdpp"},
-                                                               {"te", "trailers"}};
-    if (request.limit_ns > 0) fields.emplace_back("grpc-timeout", encode_timeout(request.limit_ns));
-    fields.insert(fields.end(), request.metadata.begin(), request.metadata.end());
+    constexpr std::size_t kOwnFields = 8;
     std::vector<nghttp2_nv> nv;
-    nv.reserve(fields.size());
-    for (const auto& [name, value] : fields) {
+    nv.reserve(kOwnFields + request.metadata.size());
+    const auto add = [&nv](std::string_view name, std::string_view value) {
       nv.push_back(
           {bytes_of(name), bytes_of(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE});
-    }
+    };
+    add(":method", "POST");
+    add(":scheme", scheme_);
+    add(":path", request.path);
+    add(":authority", authority_);
+    add("content-type", "application/grpc");
+    add("user-agent", "etcdpp");
+    add("te", "trailers");
+    const std::string timeout = request.limit_ns > 0 ? encode_timeout(request.limit_ns) : "";
+    if (!timeout.empty()) add("grpc-timeout", timeout);
+    for (const auto& [name, value] : request.metadata) add(name, value);
     nghttp2_data_provider input{};
     input.read_callback = take_input;
     return nghttp2_submit_request(session_, nullptr, nv.data(), nv.size(), &input, nullptr);
