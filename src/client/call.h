@@ -49,7 +49,7 @@ class [[nodiscard]] Call {
  public:
   using promise_type = detail::CoroutinePromise<T>;
 
-  // Waits for the result.
+  // Waits for the result. Meanwhile this thread may do the client's I/O, but runs no callback.
   [[nodiscard]] Result<T> get() const { return state_->take(); }
   // Waits for the result. After `timeout` it cancels the call, and returns ErrorKind::kTimeout.
   [[nodiscard]] Result<T> get_for(std::chrono::nanoseconds timeout) const {

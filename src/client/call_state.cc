@@ -3,6 +3,7 @@
 #include "client/durations.h"
 #include "client/own_errors.h"
 #include "client/threaded/job_thread.h"
+#include "client/threaded/shared_loop.h"
 
 namespace etcd::client::detail {
 
@@ -15,6 +16,7 @@ bool CallState::is_finished() const {
   return is_finished_;
 }
 
+// A wait with a timeout does not run the loop, because a pass can outlast the timeout.
 bool CallState::wait_for(std::chrono::nanoseconds timeout) {
   std::unique_lock lock(mutex_);
   return finished_.wait_for(lock, std::chrono::nanoseconds(clamped_ns(timeout)),
@@ -111,6 +113,7 @@ void CallState::publish() {
     actions.swap(on_finish_);
   }
   finished_.notify_all();
+  if (const auto loop = loop_.lock()) loop->wake();
   for (const Action& action : actions) action();
 }
 
@@ -119,6 +122,7 @@ Result<void> CallState::wait_to_take() {
     return tl::unexpected(Error{Code::kUnknown, std::string("etcdpp: ") + text});
   };
   if (!is_finished()) {
+    if (const auto loop = loop_.lock()) loop->try_run_until(is_finished_);
     std::unique_lock lock(mutex_);
     if (is_coroutine_ && !is_finished() && callbacks_ && callbacks_->runs_here())
       return misuse("a callback cannot wait for a coroutine: use co_await or then()");

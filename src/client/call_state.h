@@ -20,6 +20,7 @@
 namespace etcd::client::detail {
 
 class JobThread;
+class SharedLoop;
 
 class CallState : public std::enable_shared_from_this<CallState> {
  public:
@@ -36,6 +37,10 @@ class CallState : public std::enable_shared_from_this<CallState> {
   bool is_finished() const;
   bool wait_for(std::chrono::nanoseconds timeout);
   std::shared_ptr<JobThread> callbacks() const;
+  // take() runs this loop while it waits, if the loop is free. Set it before other threads know
+  // the call.
+  void set_loop(std::weak_ptr<SharedLoop> loop) { loop_ = std::move(loop); }
+  const std::weak_ptr<SharedLoop>& loop() const { return loop_; }
 
   bool cancel();
   void time_out();
@@ -47,7 +52,7 @@ class CallState : public std::enable_shared_from_this<CallState> {
   void depend_on(const std::shared_ptr<CallState>& inner);
 
   // `action` runs on the thread that finishes the call, at once if that has happened. That may be
-  // the I/O thread, so this is not for the user's code.
+  // on the loop, so this is not for the user's code.
   void on_finish(Action action);
   // `action` runs on the callback thread after the call has finished.
   void notify(Action action);
@@ -63,6 +68,7 @@ class CallState : public std::enable_shared_from_this<CallState> {
   bool stop_with(Error error);
 
   const bool is_coroutine_;
+  std::weak_ptr<SharedLoop> loop_;
   mutable std::mutex mutex_;
   std::condition_variable finished_;
   std::atomic<bool> is_claimed_ = false;

@@ -14,7 +14,7 @@ namespace etcd::client {
 
 namespace detail {
 
-// Only the I/O thread changes it, so that thread reads it without the mutex.
+// Only the loop changes it, so the loop reads it without the mutex.
 struct CacheContent {
   std::mutex mutex;
   std::map<std::string, KeyValue, std::less<>> keys;

@@ -23,6 +23,7 @@ class UnaryCall final : public detail::Activity {
         state_(std::move(state)),
         deliver_(deliver) {}
   ~UnaryCall() override {
+    runtime_.end_request();
     if (!state_->is_finished()) state_->fail(errors::client_closed());
   }
 
@@ -89,7 +90,7 @@ void SharedClient::start(const Method& method, std::string message, const CallOp
   detail::LoopRequest::Encoded encoded{method, std::move(message),
                                        options.timeout.value_or(runtime.request_timeout())};
   detail::CallState& call = *state;
-  runtime.launch(
+  runtime.launch_request(
       std::make_shared<UnaryCall>(runtime, std::move(encoded), std::move(state), deliver), call);
 }
 

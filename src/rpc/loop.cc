@@ -63,6 +63,17 @@ void Loop::stop() {
   wake();
 }
 
+void Loop::park() {
+  if (prepare_to_sleep()) return;
+  asleep_.store(true, std::memory_order_seq_cst);
+  wake();
+}
+
+bool Loop::has_tasks() {
+  const std::lock_guard lock(mutex_);
+  return !posted_.empty();
+}
+
 // Returns the time before which everything that had arrived has been served.
 std::int64_t Loop::serve_ready(int wait_ms) {
   const std::int64_t looked_ns = clock_.monotonic_ns();

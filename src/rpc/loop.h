@@ -47,6 +47,14 @@ class Loop {
   // Makes run() return after the pass it is in. Any thread.
   void stop();
 
+  // These let a thread wait for the loop without running it. From park() until unpark() or the next
+  // pass, fd() is readable if a descriptor is ready, a task is posted or the loop is stopped. It
+  // does not show due timers.
+  void park();
+  void unpark() { asleep_.store(false, std::memory_order_relaxed); }
+  int fd() const { return epoll_fd_; }
+  bool has_tasks();
+
   // Runs `task` on the loop's thread in this pass or the next. Any thread. All that is posted while the loop is busy
   // costs one wake-up.
   void post(Task task);

@@ -59,6 +59,43 @@ TEST_F(CallTest, DeliversTheResultInFourWays) {
   EXPECT_EQ(must(put_and_get(etcd_, "4")), "4");
 }
 
+// The I/O thread reads a response that arrives before its caller waits, so this may take a retry.
+TEST_F(CallTest, ReadsTheResponseToALoneRequestOnTheWaitingThread) {
+  const SharedClient client = connect_through_relay();
+  const auto watch = must(client.watch("other"));
+  EXPECT_TRUE(eventually([&] {
+    const auto call = client.get("key");
+    const auto reader = std::make_shared<std::atomic<std::thread::id>>();
+    call.state()->on_finish([reader] { *reader = std::this_thread::get_id(); });
+    return !call.is_ready() && call.get() && *reader == std::this_thread::get_id();
+  }));
+}
+
+TEST_F(CallTest, InterruptsThreadsThatWaitForALoneRequest) {
+  for (const ErrorKind cause : {ErrorKind::kCanceled, ErrorKind::kClientClosed}) {
+    const SharedClient client = connect_to_nothing(server_);
+    const auto call = client.get("key");
+    const std::jthread other_waiter([&] { EXPECT_TRUE(call.wait_for(kTestTimeout)); });
+    const std::jthread interrupter([&] {
+      std::this_thread::sleep_for(20ms);
+      if (cause == ErrorKind::kClientClosed) return client.close();
+      call.cancel();
+    });
+    EXPECT_EQ(failure_of(call.get()), cause);
+  }
+}
+
+TEST_F(CallTest, DoesNotCallTheUsersExecutorOnTheCaller) {
+  std::atomic<std::thread::id> executor;
+  Options options{.endpoints = {"localhost:1"}};
+  // The lookup is dropped, so the client never connects.
+  options.run_apart = [&](const auto&) { executor = std::this_thread::get_id(); };
+  const SharedClient client = must(SharedClient::open(options));
+  (void)client.get("key");
+  ASSERT_TRUE(eventually([&] { return executor != std::thread::id(); }));
+  EXPECT_NE(executor, std::this_thread::get_id());
+}
+
 TEST_F(CallTest, HandsOutTheResultOnce) {
   const auto call = etcd_.put("key", "value");
   EXPECT_TRUE(call.get());

@@ -50,6 +50,23 @@ TEST_F(ThreadsTest, ExecutesAndDeliversEachWriteOnce) {
   EXPECT_EQ(must(etcd_.list("any")).revision, 1 + kWrites);
 }
 
+// The pauses let the loop move between the callers and the I/O thread, with a watch and a session.
+TEST_F(ThreadsTest, GivesEachBlockingCallerItsOwnResponse) {
+  const Session session = must(Session::open(etcd_));
+  const PrefixCache cache = must(PrefixCache::open(etcd_, "key/"));
+  on_all_threads([&](int thread) {
+    const std::string key = "key/" + std::to_string(thread);
+    for (int round = 0; round < 40; ++round) {
+      const std::string value = key + "=" + std::to_string(round);
+      const auto put = must(etcd_.put(key, value, session.lease()).get());
+      EXPECT_EQ(must(etcd_.get(key).get())->value, value);
+      must(cache.wait_for_revision(put.header.revision));
+      EXPECT_EQ(must(cache.get(key))->value, value);
+      std::this_thread::sleep_for(round * thread * 100us);
+    }
+  });
+}
+
 TEST_F(ThreadsTest, ExcludesThreadsThatShareOneMutex) {
   constexpr int kRounds = 3;
   const Mutex mutex(must(Session::open(etcd_)), "lock");
@@ -66,6 +83,7 @@ TEST_F(ThreadsTest, ExcludesThreadsThatShareOneMutex) {
 
 // Starts an operation of each kind, and cancels, drops or waits for it at some point.
 void start_and_abandon(const SharedClient& etcd, std::chrono::microseconds delay) {
+  (void)etcd.get("key").get();
   std::stop_source stop;
   const auto put = etcd.put("key", "").cancel_on(stop.get_token());
   (void)Session::open(etcd);

@@ -1,6 +1,6 @@
 // Feed<T>: the queue between an activity, which pushes items, and the Stream that reads them.
 //
-// Only the I/O thread pushes; any thread may do all else. Invariant: each item goes to one reader,
+// Only the loop pushes; any thread may do all else. Invariant: each item goes to one reader,
 // in order. Calls are finished outside the mutex, because that can run other code of the library.
 #pragma once
 

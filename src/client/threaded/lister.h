@@ -1,6 +1,6 @@
 // Lister: reads a range page by page at one revision.
 //
-// Owner: an activity, on the I/O thread. The handler may destroy the activity.
+// Owner: an activity, on the loop. The handler may destroy the activity.
 #pragma once
 
 #include <optional>

@@ -1,7 +1,7 @@
 // LoopRequest: one request at a time of an activity. Sending another one, or destroying it, cancels
 // the request in flight.
 //
-// Owner: an activity, on the I/O thread. The handler may destroy the activity.
+// Owner: an activity, on the loop. The handler may destroy the activity.
 #pragma once
 
 #include <chrono>

@@ -1,7 +1,7 @@
 // PrefixFollower: lists a prefix, and watches it from the revision of the list. Whenever the watch
 // was interrupted, it lists again.
 //
-// Owner: an activity, on the I/O thread. Invariant: the last content with all events since is the
+// Owner: an activity, on the loop. Invariant: the last content with all events since is the
 // content of the prefix at the last reported revision.
 #pragma once
 

@@ -51,6 +51,7 @@ Call<T> launch(Runtime& runtime, Arguments&&... arguments) {
 template <typename T, typename Inner, typename Function>
 Call<T> convert(const Call<Inner>& inner, Function function) {
   const auto outer = std::make_shared<Outcome<T>>(inner.state()->callbacks());
+  outer->set_loop(inner.state()->loop());
   outer->depend_on(inner.state());
   inner.state()->on_finish([outer, state = inner.state(), apply = std::move(function)] {
     Result<Inner> result = state->take();

@@ -2,9 +2,22 @@
 
 #include <pthread.h>
 
+#include <algorithm>
+
+#include "client/core.h"
 #include "client/durations.h"
 
 namespace etcd::client::detail {
+
+namespace {
+
+bool has_host_names(Client& client) {
+  return std::ranges::any_of(
+      client.core().connections().settings().endpoints,
+      [](const Endpoint& endpoint) { return !rpc::numeric_address(endpoint.next_hop()); });
+}
+
+}  // namespace
 
 void Activity::retire() {
   const auto last_owner = runtime_.activities_.extract(this);
@@ -19,58 +32,51 @@ ClientHandle::~ClientHandle() {
     runtime->close();
     if (runtime->callbacks_) runtime->callbacks_->stop();
   };
-  // The I/O thread is the last owner if it drops a result that nobody has taken.
-  if (runtime_->is_io_thread() && runtime_->callbacks_->try_post(stop)) return;
+  // The loop is the last owner if it drops a result that nobody has taken.
+  if (runtime_->is_on_loop() && runtime_->callbacks_->try_post(stop)) return;
   stop();
 }
 
 Result<std::shared_ptr<ClientHandle>> Runtime::start(Options options) {
   const auto runtime = std::make_shared<Runtime>();
-  if (!options.run_apart) {
-    options.run_apart = [&self = *runtime](std::function<void()> job) {
-      self.look_up(std::move(job));
-    };
-  }
+  // A slow name service must not delay the renewal of leases. The user's function must not run on
+  // the loop either: it may need a mutex that the thread with the turn holds.
+  options.run_apart = [&self = *runtime, custom = options.run_apart](std::function<void()> job) {
+    JobThread::Job lookup = [custom, owned = std::move(job)] { custom ? custom(owned) : owned(); };
+    self.lookups_->try_post(lookup);
+  };
   // Without pings, a watch would stay on a member that hangs, and a cache would be stale.
   if (options.keepalive_time.count() == 0) options.keepalive_time = std::chrono::seconds(10);
   auto client = Client::open(runtime->loop_, options);
   if (!client) return tl::unexpected(std::move(client.error()));
   runtime->client_ = std::move(*client);
   runtime->request_timeout_ = options.request_timeout;
-  // The handle comes first, because it stops the first thread if the second cannot be started.
+  // The handle comes first, because it stops the other threads if one cannot be started.
   auto handle = std::make_shared<ClientHandle>(runtime);
   runtime->handle_ = handle;
   runtime->callbacks_ = JobThread::start("etcd-callbacks");
+  if (has_host_names(*runtime->client_)) runtime->lookups_ = JobThread::start("etcd-lookups");
   runtime->io_thread_ = std::thread([&self = *runtime] { self.run(); });
   return handle;
 }
 
 void Runtime::run() {
   ::pthread_setname_np(::pthread_self(), "etcd-io");
-  io_thread_id_ = std::this_thread::get_id();
-  loop_.run_until([this] { return is_stopping_; });
-  std::exchange(activities_, {}).clear();
-  client_.reset();
-  if (lookups_) lookups_->stop();
-  io_thread_id_ = std::thread::id();
+  shared_loop_.serve([this] {
+    std::exchange(activities_, {}).clear();
+    client_.reset();
+  });
 }
 
-// A slow name service must not delay the renewal of leases.
-void Runtime::look_up(JobThread::Job job) {
-  if (!lookups_) lookups_ = JobThread::start("etcd-lookups");
-  lookups_->try_post(job);
-}
-
-void Runtime::post(rpc::Loop::Task task) {
-  const std::shared_lock lock(closed_mutex_);
-  if (!is_closed_) loop_.inner().post(std::move(task));
+rpc::Loop::Task Runtime::task_to_begin(std::shared_ptr<Activity> activity) {
+  return [this, owned = std::move(activity)] {
+    activities_.emplace(owned.get(), owned);
+    owned->begin();
+  };
 }
 
 void Runtime::launch(std::shared_ptr<Activity> activity) {
-  post([this, owned = std::move(activity)] {
-    activities_.emplace(owned.get(), owned);
-    owned->begin();
-  });
+  post(task_to_begin(std::move(activity)));
 }
 
 void Runtime::launch(std::shared_ptr<Activity> activity, CallState& call) {
@@ -78,14 +84,18 @@ void Runtime::launch(std::shared_ptr<Activity> activity, CallState& call) {
   launch(std::move(activity));
 }
 
+void Runtime::launch_request(std::shared_ptr<Activity> request, CallState& call) {
+  if (++requests_in_flight_ > 1) return launch(std::move(request), call);
+  call.on_cancel(remote(*request).poster(&Activity::cancel));
+  call.set_loop(std::shared_ptr<SharedLoop>(shared_from_this(), &shared_loop_));
+  shared_loop_.dispatch(task_to_begin(std::move(request)));
+}
+
 void Runtime::close() {
-  {
-    const std::unique_lock lock(closed_mutex_);
-    // This is the last task that post() lets through, so all others run before the loop stops.
-    if (!std::exchange(is_closed_, true)) loop_.post([this] { is_stopping_ = true; });
-  }
+  shared_loop_.close();
   const std::lock_guard lock(join_mutex_);
   if (io_thread_.joinable()) io_thread_.join();
+  if (lookups_) std::exchange(lookups_, {})->stop();
 }
 
 void Runtime::start(rpc::Timer& timer, std::chrono::nanoseconds delay) {

@@ -1,8 +1,9 @@
-// Runtime: the threads of a SharedClient, and the single-threaded Client that its I/O thread runs.
-// Activity: an operation that runs on the I/O thread, such as a request, a watch or a lease.
+// Runtime: the threads of a SharedClient, and the single-threaded Client that runs on its loop.
+// Activity: an operation that runs on the loop, such as a request, a watch or a lease.
 //
-// Other threads reach an activity only by posting tasks to it (Remote). The user's code never runs
-// on the I/O thread, and nothing waits there.
+// "On the loop" means on the thread that has its turn (shared_loop.h). Other threads reach an
+// activity only by posting tasks to it (Remote). The user's callbacks never run on the loop, and
+// nothing waits there.
 //
 // Invariant: closing destroys all activities, and all tasks that are posted later. Their
 // destructors fail the calls and end the streams that they own, so no caller waits forever.
@@ -13,7 +14,6 @@
 #include <functional>
 #include <memory>
 #include <mutex>
-#include <shared_mutex>
 #include <thread>
 #include <unordered_map>
 #include <utility>
@@ -21,13 +21,14 @@
 #include "client/call_state.h"
 #include "client/client.h"
 #include "client/threaded/job_thread.h"
+#include "client/threaded/shared_loop.h"
 #include "rpc/loop.h"
 
 namespace etcd::client::detail {
 
 class Runtime;
 
-// Any thread may construct it. All else happens on the I/O thread.
+// Any thread may construct it. All else happens on the loop.
 class Activity : public std::enable_shared_from_this<Activity> {
  public:
   explicit Activity(Runtime& runtime) : runtime_(runtime) {}
@@ -67,21 +68,26 @@ class Runtime : public std::enable_shared_from_this<Runtime> {
  public:
   static Result<std::shared_ptr<ClientHandle>> start(Options options);
 
-  // Runs `task` on the I/O thread. If the client is closed, destroys it instead.
-  void post(rpc::Loop::Task task);
+  // Runs `task` on the loop. If the client is closed, destroys it instead.
+  void post(rpc::Loop::Task task) { shared_loop_.post(std::move(task)); }
   void launch(std::shared_ptr<Activity> activity);
   // Also passes a cancellation of `call` on to the activity.
   void launch(std::shared_ptr<Activity> activity, CallState& call);
-  // Waits until the I/O thread has exited, so that thread must not call it.
+  // Does the same for a single request, which calls end_request() when it is destroyed. If no other
+  // is in flight, this thread sends it, and the thread that waits for `call` reads the response.
+  // Otherwise it is posted, so that concurrent requests share their system calls.
+  void launch_request(std::shared_ptr<Activity> request, CallState& call);
+  void end_request() { --requests_in_flight_; }
+  // Waits until the I/O thread has exited, so it must not be called on the loop.
   void close();
 
-  bool is_io_thread() const { return io_thread_id_ == std::this_thread::get_id(); }
+  bool is_on_loop() const { return shared_loop_.runs_here(); }
   const std::shared_ptr<JobThread>& callbacks() const { return callbacks_; }
   std::chrono::nanoseconds request_timeout() const { return request_timeout_; }
   // Returns null if the user has destroyed all objects of this client.
   std::shared_ptr<ClientHandle> handle() const { return handle_.lock(); }
 
-  // These two are for the I/O thread.
+  // Call these two on the loop.
   Client& client() { return *client_; }
   void start(rpc::Timer& timer, std::chrono::nanoseconds delay);
 
@@ -90,23 +96,21 @@ class Runtime : public std::enable_shared_from_this<Runtime> {
   friend class ClientHandle;
 
   void run();
-  void look_up(JobThread::Job job);
+  rpc::Loop::Task task_to_begin(std::shared_ptr<Activity> activity);
 
   std::chrono::nanoseconds request_timeout_{};
   std::weak_ptr<ClientHandle> handle_;
   std::shared_ptr<JobThread> callbacks_;
-
-  // Only the I/O thread uses these, once it has started.
+  std::shared_ptr<JobThread> lookups_;  // It exists only if an endpoint has a host name.
+  std::atomic<int> requests_in_flight_ = 0;
   EventLoop loop_;
+  SharedLoop shared_loop_{loop_.inner()};
+
+  // These are used only on the loop.
   std::unique_ptr<Client> client_;
   std::unordered_map<const Activity*, std::shared_ptr<Activity>> activities_;
-  std::shared_ptr<JobThread> lookups_;
-  bool is_stopping_ = false;
 
-  std::shared_mutex closed_mutex_;
-  bool is_closed_ = false;
   std::mutex join_mutex_;
-  std::atomic<std::thread::id> io_thread_id_;
   std::thread io_thread_;
 };
 
@@ -117,7 +121,7 @@ class Remote {
   explicit Remote(A& activity)
       : runtime_(activity.runtime().shared_from_this()), activity_(activity.weak_from_this()) {}
 
-  // Calls `action` with the activity on the I/O thread, if the activity still exists then.
+  // Calls `action` with the activity on the loop, if the activity still exists then.
   template <typename Action>
   void post(Action action) const {
     runtime_->post([weak = activity_, owned = std::move(action)]() mutable {

@@ -66,7 +66,7 @@ Call<void> Tenure::release() {
 
 void Tenure::release_and_wait() {
   const Call<void> released = release();
-  if (!runtime_->is_io_thread()) released.wait_for(kMaxDestructorWait);
+  if (!runtime_->is_on_loop()) released.wait_for(kMaxDestructorWait);
 }
 
 void Tenure::abandon(const std::string& reason) {

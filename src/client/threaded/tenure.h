@@ -3,7 +3,7 @@
 // Any thread may use it. A tenure ends once, by a loss or a release. A loss also settles it; after
 // a release, the activity settles it with the result of the revocation or deletion.
 //
-// Invariant: from the expiry on, loss() reports a loss, whether or not the I/O thread has run.
+// Invariant: from the expiry on, loss() reports a loss, whether or not the loop has run.
 #pragma once
 
 #include <atomic>
@@ -37,7 +37,7 @@ class Tenure : public std::enable_shared_from_this<Tenure> {
   void lose(std::string reason);
   // Ends the tenure, and returns done().
   Call<void> release();
-  // Also waits until it is settled, but for a limited time, and not on the I/O thread.
+  // Also waits until it is settled, but for a limited time, and not on the loop.
   void release_and_wait();
   void settle(const Result<void>& result);
   // Ends and settles it as lost, as far as that has not happened.
@@ -49,7 +49,7 @@ class Tenure : public std::enable_shared_from_this<Tenure> {
   Subscription subscribe(std::function<void()> on_end);
   // Returns another number at each call.
   std::uint64_t next_serial() { return ++serial_; }
-  // Returns the session's key sweepers (contender.cc). Only the I/O thread may use them.
+  // Returns the session's key sweepers (contender.cc). Only the loop may use them.
   std::map<std::string, std::weak_ptr<Activity>>& sweepers() { return sweepers_; }
 
  private:

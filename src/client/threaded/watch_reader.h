@@ -1,4 +1,4 @@
-// Runs a Watch on the I/O thread, and passes its responses to a Stream.
+// Runs a Watch on the loop, and passes its responses to a Stream.
 #pragma once
 
 #include "client/shared_client.h"
