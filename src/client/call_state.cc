@@ -44,7 +44,7 @@ bool CallState::stop_with(Error error) {
     const std::lock_guard lock(mutex_);
     if (is_claimed_) return false;
     is_canceled_ = true;
-    stop.swap(stop_);
+    stop = stop_;  // It is copied, because another cancellation may still win.
   }
   // A coroutine may refer to its caller's variables, so its call lasts until it returns.
   const bool has_won = !is_coroutine_ && fail(std::move(error));
