@@ -52,7 +52,8 @@ class [[nodiscard]] Lock {
   Call<void> done() const;
 
   // Deletes the key, and returns done(). After a timeout, the deletion is retried in the
-  // background for as long as the session lasts.
+  // background for as long as the session lasts. Errors: kLockLost, also if the key was gone
+  // already. A retried deletion cannot detect that, so success does not replace guard().
   Call<void> unlock() const;
 
   // This is internal to the library.

@@ -30,7 +30,7 @@ class MutexTest : public WithServer {
 using SessionTest = MutexTest;
 using ElectionTest = MutexTest;
 
-// Stops the I/O thread of a client while it exists, as a pause of the process would.
+// Stops the loop of a client while it exists, as a pause of the process would.
 class PausedIo {
  public:
   explicit PausedIo(const SharedClient& client) {
@@ -294,6 +294,29 @@ TEST_F(MutexTest, NoticesTheDeletionOfItsKeyWhileItsWatchHangs) {
 TEST_F(MutexTest, KeepsTheLockWhenItChecksItsKey) {
   const Lock lock = must(Mutex(must(Session::open(etcd_, 3s)), "job").lock());
   EXPECT_FALSE(lock.done().wait_for(3500ms));
+}
+
+TEST_F(MutexTest, ReportsALossThatOnlyTheUnlockReveals) {
+  const Mutex remote(must(Session::open(connect_through_relay(), 1h).get()), "job");
+  const Lock lock = must(remote.lock());
+  ASSERT_TRUE(must(lock.session().client().get(lock.key())));
+  relay().hold_requests();
+  const auto unlocked = lock.unlock();
+  ASSERT_TRUE(eventually([&] { return relay().holds(lock.key()); }));
+  ASSERT_EQ(must(etcd_.del(lock.key())), 1);
+  relay().deliver_held_requests();
+  EXPECT_EQ(failure_of(unlocked), ErrorKind::kLockLost);
+  lock.session().client().close();
+}
+
+TEST_F(MutexTest, ReportsNoLossIfTheResponseToAnUnlockWasLost) {
+  const Mutex remote(must(Session::open(connect_through_relay(), 1h).get()), "job");
+  const Lock lock = must(remote.lock());
+  relay().drop_responses();
+  const auto unlocked = lock.unlock();
+  ASSERT_TRUE(has_contenders(0));
+  relay().disconnect_clients();
+  EXPECT_EQ(failure_of(unlocked), std::nullopt);
 }
 
 TEST_F(MutexTest, UnlocksAfterAnOutage) {

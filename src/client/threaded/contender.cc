@@ -238,6 +238,8 @@ class Contender final : public Activity {
   }
 
   void on_deleted(const Result<DeleteRangeResponse>& deleted) {
+    const bool was_gone = deleted && deleted->deleted == 0 && !request_.was_retried();
+    if (tenure_ && was_gone) return on_key_deleted();
     const bool may_appear_late = std::exchange(may_appear_late_, false);
     if (!deleted || (may_appear_late && deleted->deleted == 0))
       KeySweeper::sweep(runtime_, session_tenure_, key_stem(), key_, may_appear_late);

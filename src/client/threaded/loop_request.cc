@@ -9,6 +9,7 @@ void LoopRequest::send_encoded(Encoded request, Handler handler) {
   cancel();
   request_ = std::move(request);
   handler_ = std::move(handler);
+  was_retried_ = false;
   attempt();
 }
 
@@ -33,8 +34,10 @@ void LoopRequest::attempt() {
 void LoopRequest::on_end(std::optional<Error> error) {
   sent_at_ = std::exchange(exchange_, {})->sent_at();
   if (!error && !response_) error = errors::malformed();
-  if (error && request_.retry == Retry::kUntilAnswered && errors::is_transient(*error))
+  if (error && request_.retry == Retry::kUntilAnswered && errors::is_transient(*error)) {
+    was_retried_ = true;
     return runtime_.start(backoff_, kRetryBackoff);
+  }
   Handler handler = std::move(handler_);
   if (error) return handler(tl::unexpected(std::move(*error)));
   const base::SharedBytes response = *std::exchange(response_, {});

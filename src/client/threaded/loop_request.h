@@ -58,6 +58,8 @@ class LoopRequest {
 
   // The request that got the last response was sent at this time.
   LeaseClock::time_point sent_at() const { return sent_at_; }
+  // True if kUntilAnswered has sent the last request again, so that it may have run twice.
+  bool was_retried() const { return was_retried_; }
 
  private:
   void attempt();
@@ -69,6 +71,7 @@ class LoopRequest {
   std::shared_ptr<Exchange> exchange_;
   std::optional<base::SharedBytes> response_;
   LeaseClock::time_point sent_at_;
+  bool was_retried_ = false;
   rpc::Timer backoff_{[this] { attempt(); }};
 };
 
