@@ -29,6 +29,7 @@ struct Connections::Slot {
   std::uint64_t number = 0;         // of the connection
   bool is_being_looked_up = false;  // on another thread
   bool is_ready = false;
+  bool is_reconnection = false;
   std::int64_t begun_ns = 0;
 
   std::int64_t failing_since_ns = 0;  // 0: the last attempt succeeded, or there was none
@@ -124,6 +125,7 @@ void Connections::begin_if_due(Slot& slot) {
 
 void Connections::begin(Slot& slot) {
   slot.begun_ns = loop_.clock().monotonic_ns();
+  slot.is_reconnection = has_ever_connected_;
   const std::string& address = slot.endpoint.next_hop();
   if (settings_.run_apart && !rpc::numeric_address(address)) return look_up_apart(slot);
   connect(slot, rpc::look_up(address));
@@ -148,6 +150,7 @@ void Connections::connect(Slot& slot, etcd::Result<std::vector<rpc::SocketAddres
   slot.number = ++begun_;
   const auto on_ready = [this, &slot] {
     slot.is_ready = has_ever_connected_ = true;
+    if (slot.is_reconnection) ++reconnections_;
     slot.failing_since_ns = slot.retry_at_ns = 0;
     slot.pause_ns = kFirstPauseNs;
     on_change_();

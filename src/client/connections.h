@@ -49,6 +49,8 @@ class Connections {
   // Why no endpoint can be used: "127.0.0.1:2379: connect: connection refused". Can be empty.
   std::string trouble() const;
   bool has_ever_connected() const { return has_ever_connected_; }
+  // Counts the connections that were established, except those begun before the first one was.
+  std::uint64_t reconnections() const { return reconnections_; }
   std::size_t count() const { return slots_.size(); }
   const Settings& settings() const { return settings_; }
 
@@ -77,6 +79,7 @@ class Connections {
   std::uint64_t begun_ = 0;  // connections; also the number of the last
   std::size_t turn_ = 0;
   bool has_ever_connected_ = false;
+  std::uint64_t reconnections_ = 0;
   rpc::Timer timer_;
   std::int64_t timer_at_ns_ = 0;
   // For what comes back from the other thread.

@@ -54,6 +54,9 @@ class CacheKeeper final : public Activity, PrefixFollower::Listener {
     Promise<void> promise;
   };
 
+  bool has_reached(std::int64_t revision) const {
+    return revision <= content_->revision && follower_.is_current();
+  }
   void on_content(Page content) override;
   void on_events(const std::vector<Event>& events, std::int64_t revision) override;
   void on_failure(const Error& error) override;
@@ -137,7 +140,7 @@ void CacheKeeper::apply(const Changes& changes) {
     }
   }
   waiters_.remove_if([&](Waiter& waiter) {
-    if (waiter.revision <= changes.revision) waiter.promise.finish({});
+    if (has_reached(waiter.revision)) waiter.promise.finish({});
     return waiter.promise.is_finished();
   });
 }
@@ -169,7 +172,7 @@ void CacheKeeper::subscribe(Subscription feed) {
 
 void CacheKeeper::wait_for(std::int64_t revision, Promise<void> promise) {
   if (content_->failure) return promise.fail(*content_->failure);
-  if (revision <= content_->revision) return promise.finish({});
+  if (has_reached(revision)) return promise.finish({});
   const std::chrono::nanoseconds timeout(clamped_ns(runtime_.request_timeout()));
   const auto deadline =
       timeout.count() > 0 ? LeaseClock::now() + timeout : LeaseClock::time_point::max();

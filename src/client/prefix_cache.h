@@ -43,6 +43,7 @@ class PrefixCache {
   Result<Page> list() const;
 
   // Finishes when the cache has reached `revision`, for example that of the program's own write.
+  // If the client has reconnected to any member, the cache first reads the prefix again.
   // Errors: kTimeout after Options::request_timeout.
   Call<void> wait_for_revision(std::int64_t revision) const;
 

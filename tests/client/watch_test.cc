@@ -185,6 +185,45 @@ TEST_F(PrefixCacheTest, ListsAgainIfARestoredClusterHasPassedItsRevision) {
   EXPECT_FALSE(must(cache.get("app/old")));
 }
 
+TEST_F(PrefixCacheTest, ListsAgainIfTheClusterIsRestoredBeforeItsFirstWatch) {
+  must(etcd_.put("app/old", "1"));
+  const SharedClient client = connect_through_relay();
+  relay().hold_requests();
+  const auto opening = PrefixCache::open(client, "app/");
+  ASSERT_TRUE(eventually([&] { return relay().holds("app/"); }));
+  relay().deliver_held_requests();  // The list gets through, but the watch is held.
+  const PrefixCache cache = must(opening);
+  relay().begin_outage();
+  server_.reset();
+  must(etcd_.get("ready"));
+  for (const char* key : {"app/new", "other", "other"}) must(etcd_.put(key, "1"));
+  relay().end_outage();
+  EXPECT_TRUE(eventually([&] { return must(cache.get("app/new")).has_value(); }));
+  EXPECT_FALSE(must(cache.get("app/old")));
+}
+
+TEST_F(PrefixCacheTest, ShowsAnOwnWriteWhoseRevisionItHadPassedBeforeARestore) {
+  const PrefixCache cache = must(PrefixCache::open(etcd_, "app/"));
+  for (int i = 0; i < 10; ++i)
+    must(cache.wait_for_revision(must(etcd_.put("app/a", "old")).header.revision));
+  server_.reset();
+  must(etcd_.get("ready"));
+  must(cache.wait_for_revision(must(etcd_.put("app/a", "new")).header.revision));
+  EXPECT_EQ(must(cache.get("app/a"))->value, "new");
+}
+
+TEST_F(PrefixCacheTest, ReachesARevisionAfterAnotherEndpointHasReconnected) {
+  relay().begin_outage();
+  const SharedClient client = must(SharedClient::open(
+      {.endpoints = {"unix:" + server_.socket(), "unix:" + server_.folder() + "/relay"},
+       .request_timeout = kTestTimeout}));
+  const PrefixCache cache = must(PrefixCache::open(client, "app/"));
+  relay().end_outage();
+  const auto until = std::chrono::steady_clock::now() + 500ms;
+  while (std::chrono::steady_clock::now() < until)
+    EXPECT_TRUE(cache.wait_for_revision(must(client.list("any")).revision).get());
+}
+
 TEST_F(PrefixCacheTest, MergesChangesForASlowReader) {
   const PrefixCache cache = must(PrefixCache::open(etcd_, "app/"));
   const auto changes = cache.changes();

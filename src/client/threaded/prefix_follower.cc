@@ -3,20 +3,32 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/core.h"
+
 namespace etcd::client::detail {
 
 PrefixFollower::PrefixFollower(Runtime& runtime, std::string_view prefix, Listener& listener)
     : runtime_(runtime), keys_(Keys::prefix(prefix)), listener_(listener) {}
+
+std::uint64_t PrefixFollower::reconnections() const {
+  return runtime_.client().core().connections().reconnections();
+}
+
+bool PrefixFollower::is_current() const {
+  return watch_ && reconnections() == reconnections_at_list_;
+}
 
 void PrefixFollower::hold(bool is_held) {
   if (watch_) watch_->hold(is_held);
 }
 
 void PrefixFollower::ask_for_progress() {
-  if (watch_) watch_->ask_for_progress();
+  if (is_current()) return watch_->ask_for_progress();
+  if (watch_) list_soon();
 }
 
 void PrefixFollower::list() {
+  reconnections_at_list_ = reconnections();
   const Retry retry = has_listed_ ? Retry::kUntilAnswered : Retry::kIfSafe;
   lister_.start({keys_, {}}, retry, [this](Result<Page> content) {
     if (!content) return on_error(content.error());
@@ -41,9 +53,9 @@ void PrefixFollower::watch() {
   };
   is_watch_created_ = false;
   const auto on_created = [this](const WatchResponse& response) {
-    // The cluster may have been restored from a backup while the watch was broken. No field of the
+    // The cluster may have been restored from a backup while there was no watch. No field of the
     // header shows that reliably: the cluster id can stay, and the term and revision can catch up.
-    if (std::exchange(is_watch_created_, true)) return list_soon();
+    if (std::exchange(is_watch_created_, true) || !is_current()) return list_soon();
     if (response.header.revision < revision_) check_revision();
   };
   const auto on_end = [this](const Error& error, const WatchResponse&) { on_error(error); };

@@ -33,11 +33,16 @@ class PrefixFollower {
   PrefixFollower(Runtime& runtime, std::string_view prefix, Listener& listener);
 
   void start() { list(); }
-  // These two are those of Watch. They do nothing during a list.
+  // False during a list, and if the client has reconnected since the last list began. The new
+  // connection may lead to a restored cluster, where the same revisions have other content.
+  bool is_current() const;
+  // These two are those of Watch. They do nothing during a list. If the follower is not current,
+  // ask_for_progress() lists again.
   void hold(bool is_held);
   void ask_for_progress();
 
  private:
+  std::uint64_t reconnections() const;
   void list();
   void watch();
   void check_revision();
@@ -50,6 +55,7 @@ class PrefixFollower {
   bool has_listed_ = false;
   bool is_watch_created_ = false;
   std::int64_t revision_ = 0;
+  std::uint64_t reconnections_at_list_ = 0;
   Lister lister_{runtime_};
   LoopRequest check_{runtime_};
   std::optional<Watch> watch_;
