@@ -39,6 +39,7 @@ class [[nodiscard]] Lock {
   // If the lock is known to be lost, the comparison never holds.
   Compare guard() const;
   // Each later owner has a higher number, so systems other than etcd can reject earlier owners.
+  // Across a restore from a backup, that holds only with --bump-revision.
   std::int64_t fencing_token() const;
   const std::string& key() const;
   const Session& session() const;
