@@ -128,27 +128,43 @@ Result<std::size_t> PosixFile::pread(std::uint64_t offset, char* out, std::size_
   return got;
 }
 
+// These errors say nothing about the disk: the file system has no direct reads, or the kernel has
+// no memory for this one. A bad sector gives ENODATA, EILSEQ or EREMOTEIO as well as EIO.
+bool allows_cached_read(int error_number) {
+  return error_number == EINVAL || error_number == EOPNOTSUPP || error_number == ENOMEM;
+}
+
 // The flag is set on this descriptor for a moment: a second descriptor would look like a copy of
 // the file, see is_open_elsewhere(). A file system without O_DIRECT answers EINVAL.
 Result<std::size_t> PosixFile::pread_uncached(std::uint64_t offset, char* out, std::size_t size) {
   constexpr std::size_t kAlignment = 4096;
-  const int flags = ::fcntl(descriptor_, F_GETFL);
-  if (flags < 0) return pread(offset, out, size);
+  TRY_ASSIGN(const std::uint64_t file_size, this->size());
+  if (offset >= file_size) return 0;
   const std::size_t skipped = offset % kAlignment;
-  const std::size_t length = (skipped + size + kAlignment - 1) / kAlignment * kAlignment;
+  const std::size_t wanted = skipped + std::min<std::uint64_t>(size, file_size - offset);
+  const std::size_t length = (wanted + kAlignment - 1) / kAlignment * kAlignment;
   std::size_t space = length + kAlignment;
   const auto buffer = std::make_unique_for_overwrite<char[]>(space);
   void* aligned = buffer.get();
-  std::align(kAlignment, length, aligned, space);
-  if (::fcntl(descriptor_, F_SETFL, flags | O_DIRECT) != 0) return pread(offset, out, size);
-  const ssize_t got = retry_interrupted(
-      [&] { return ::pread(descriptor_, aligned, length, static_cast<off_t>(offset - skipped)); });
+  char* const begin = static_cast<char*>(std::align(kAlignment, length, aligned, space));
+  const int flags = ::fcntl(descriptor_, F_GETFL);
+  if (flags < 0 || ::fcntl(descriptor_, F_SETFL, flags | O_DIRECT) != 0)
+    return pread(offset, out, size);
+  // A read may stop short before a bad sector. Only the next read reports the error.
+  std::size_t got = 0;
+  ssize_t last = 1;
+  while (got < wanted && last > 0) {
+    const auto at = static_cast<off_t>(offset - skipped + got);
+    last = retry_interrupted([&] { return ::pread(descriptor_, begin + got, length - got, at); });
+    if (last > 0) got += static_cast<std::size_t>(last);
+  }
   const int error_number = errno;
   TRY(done(::fcntl(descriptor_, F_SETFL, flags), "fcntl"));
-  if (got < 0 && error_number == EIO) return system_error(error_number, "pread", path_);
-  if (got < static_cast<ssize_t>(skipped + size)) return pread(offset, out, size);
-  std::memcpy(out, static_cast<const char*>(aligned) + skipped, size);
-  return size;
+  if (last < 0 && allows_cached_read(error_number)) return pread(offset, out, size);
+  if (last < 0) return system_error(error_number, "pread", path_);
+  const std::size_t count = std::clamp(got, skipped, wanted) - skipped;
+  std::memcpy(out, begin + skipped, count);
+  return count;
 }
 
 Status PosixFile::pwrite(std::uint64_t offset, std::string_view bytes) {

@@ -1,9 +1,19 @@
+#include <fcntl.h>
 #include <gtest/gtest.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
+#include <array>
+#include <cerrno>
+#include <cstddef>
 #include <cstdlib>
 #include <filesystem>
+#include <optional>
+#include <thread>
 
 #include "base/file.h"
 
@@ -63,6 +73,73 @@ TEST_F(PosixFileTest, LosesNoWriteWhenItForgetsItsCache) {
   ASSERT_TRUE(file->pwrite(0, bytes));
   file->forget_cached(bytes.size());
   EXPECT_EQ(read(*file, 0, bytes.size()), bytes);
+}
+
+// The errno of each kind of pread(), or 0 if it works. Only direct reads ask for whole blocks here.
+struct ReadErrors {
+  std::uint32_t direct = 0;
+  std::uint32_t cached = 0;
+};
+
+// The filter stays until the calling thread exits. Returns false where seccomp is not available.
+bool fail_reads_of_this_thread(const ReadErrors& errors) {
+  const auto outcome = [](std::uint32_t error) {
+    return error == 0 ? SECCOMP_RET_ALLOW : SECCOMP_RET_ERRNO | error;
+  };
+  std::array<sock_filter, 7> steps = {{
+      {BPF_LD | BPF_W | BPF_ABS, 0, 0, offsetof(seccomp_data, nr)},
+      {BPF_JMP | BPF_JEQ | BPF_K, 0, 4, SYS_pread64},
+      {BPF_LD | BPF_W | BPF_ABS, 0, 0, offsetof(seccomp_data, args[2])},
+      {BPF_JMP | BPF_JSET | BPF_K, 1, 0, 4095},
+      {BPF_RET | BPF_K, 0, 0, outcome(errors.direct)},
+      {BPF_RET | BPF_K, 0, 0, outcome(errors.cached)},
+      {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ALLOW},
+  }};
+  const sock_fprog program{steps.size(), steps.data()};
+  return ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+         ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0;
+}
+
+class UncachedReadTest : public PosixFileTest {
+ protected:
+  void SetUp() override {
+    ASSERT_TRUE(file_->pwrite(5000, "hello") && file_->sync());
+    const int direct = ::open(at("a").c_str(), O_RDONLY | O_DIRECT);
+    if (direct < 0) GTEST_SKIP() << "the file system has no direct reads";
+    ::close(direct);
+    if (!read_with({}, 0, 1)) GTEST_SKIP() << "seccomp is not available";
+  }
+
+  // Returns the bytes, or "error".
+  std::optional<std::string> read_with(const ReadErrors& errors, std::uint64_t offset,
+                                       std::size_t size) {
+    std::optional<std::string> result;
+    std::thread([&] {
+      if (!fail_reads_of_this_thread(errors)) return;
+      std::string out(size, '?');
+      const auto got = file_->pread_uncached(offset, out.data(), size);
+      result = got ? out.substr(0, *got) : "error";
+    }).join();
+    return result;
+  }
+
+  std::unique_ptr<File> file_ = open("a");
+};
+
+TEST_F(UncachedReadTest, ReportsEachErrorOfTheDisk) {
+  for (const std::uint32_t error : std::array<std::uint32_t, 4>{EIO, ENODATA, EILSEQ, EREMOTEIO})
+    EXPECT_EQ(read_with({.direct = error}, 5000, 5), "error") << error;
+}
+
+TEST_F(UncachedReadTest, UsesTheCacheWhereADirectReadIsNotPossible) {
+  for (const std::uint32_t error : std::array<std::uint32_t, 3>{EINVAL, EOPNOTSUPP, ENOMEM})
+    EXPECT_EQ(read_with({.direct = error}, 5000, 5), "hello") << error;
+}
+
+TEST_F(UncachedReadTest, ReadsTheEndOfAFileFromTheDisk) {
+  EXPECT_EQ(read_with({.cached = EIO}, 5001, 10'000), "ello");
+  EXPECT_EQ(read_with({.cached = EIO}, 5005, 10), "");
+  EXPECT_EQ(read_with({.cached = EIO}, 0, 10'000), std::string(5000, '\0') + "hello");
 }
 
 TEST_F(PosixFileTest, PiecesAreWrittenOneAfterTheOther) {
