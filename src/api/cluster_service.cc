@@ -64,10 +64,16 @@ void ClusterService::member_list(rpc::UnaryCall call) {
   });
 }
 
-// The header has no revision: membership is none of the key space's.
+// The header has no revision, because members are not part of the key space. Members are published
+// before the view, so a list that is read after the header is at least as new as its term.
+apply::ResponseHeader ClusterService::header_now() {
+  return context_.lanes.here().header(Revision(0), context_.node.view()->term());
+}
+
 void ClusterService::list_now(rpc::UnaryCall call) {
+  const apply::ResponseHeader header = header_now();
   replies_.answer(std::move(call), RequestType::kOther,
-                  encode_member_list(context_.lanes.here().header(), context_.node.cluster()->members));
+                  encode_member_list(header, context_.node.cluster()->members));
 }
 
 MembershipChanges::Done ClusterService::answer_with_members(rpc::UnaryCall call, std::optional<cluster::Member> added) {
@@ -81,7 +87,7 @@ MembershipChanges::Done ClusterService::answer_with_members(rpc::UnaryCall call,
         call.progress().work_ns = context_.clock.monotonic_ns();
       if (!members)
         return replies_.answer(std::move(call), RequestType::kOther, fail(members.error()));
-      const apply::ResponseHeader header = context_.lanes.here().header();
+      const apply::ResponseHeader header = header_now();
       replies_.answer(std::move(call), RequestType::kOther, added ? encode_member_add(header, *added, *members) : encode_member_list(header, *members));
     });
   };

@@ -41,6 +41,7 @@ class ClusterService {
   };
 
   bool admit(rpc::UnaryCall& call);
+  apply::ResponseHeader header_now();
   void list_now(rpc::UnaryCall call);
   // Answers with the members after a change; `added` is the one that it added.
   MembershipChanges::Done answer_with_members(rpc::UnaryCall call, std::optional<cluster::Member> added = std::nullopt);

@@ -62,16 +62,16 @@ rpc::HttpFields hash_kv_fields(ClusterId cluster) {
 std::string hash_kv_request(Revision revision) { return "{\"revision\":" + std::to_string(revision.value) + "}"; }
 
 // A HashKVResponse as Go's encoding/json writes it.
-std::string hash_kv_json(const node::NodeStatus& status, const HashKvResult& result) {
+std::string hash_kv_json(const apply::ResponseHeader& from, const HashKvResult& result) {
   std::string out;
   cluster::JsonObject object(out);
   object.key("header");
   cluster::JsonObject header(out);
-  header.number("cluster_id", status.cluster_id.value);
-  header.number("member_id", status.member_id.value);
+  header.number("cluster_id", from.cluster.value);
+  header.number("member_id", from.member.value);
   header.key("revision");
   out += std::to_string(result.current_revision.value);
-  header.number("raft_term", status.term.value);
+  header.number("raft_term", from.term.value);
   header.end();
   object.number("hash", result.hash);
   object.key("compact_revision");

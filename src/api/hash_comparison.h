@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "apply/response.h"
 #include "base/ids.h"
 #include "base/log.h"
 #include "base/result.h"
@@ -26,7 +27,7 @@ struct MemberHash {
 inline constexpr const char* kHashKvPath = "/members/hashkv";
 rpc::HttpFields hash_kv_fields(ClusterId cluster);
 std::string hash_kv_request(Revision revision);
-std::string hash_kv_json(const node::NodeStatus& status, const node::HashKvResult& result);
+std::string hash_kv_json(const apply::ResponseHeader& from, const node::HashKvResult& result);
 Result<node::HashKvResult> read_hash_kv_answer(int status, const std::string& body);
 
 // At the start, before anything is served: how many of the others differ from `own` at its revision with the same history below it.

@@ -26,8 +26,9 @@ void KeepAliveStream::on_message(const base::SharedBytes& message) {
   Lane& lane = context_.lanes.here();
   lane.note_active(call_.info());
   ++under_way_;
-  const Revision revision = context_.node.view()->revision();
-  auto judged = [self = shared_from_this(), id = *id, revision, term = lane.status().term](const Status& may) {
+  const mvcc::ReadViewRef view = context_.node.view();
+  auto judged = [self = shared_from_this(), id = *id, revision = view->revision(),
+                 term = view->term()](const Status& may) {
     may ? self->renew(id, revision, term) : self->on_renewed(id, revision, term, fail(may.error()));
   };
   callers_.check_lease(call_.info(), *id, auth::Access::Kind::kWrite, std::move(judged));
@@ -44,9 +45,7 @@ void KeepAliveStream::renew(LeaseId id, Revision revision, Term term) {
 void KeepAliveStream::on_renewed(LeaseId id, Revision revision, Term term, Result<std::int64_t> ttl_s) {
   --under_way_;
   if (!ttl_s && ttl_s.error().code != Errc::kLeaseNotFound) return finish(to_status(ttl_s.error()));
-  apply::ResponseHeader header = context_.lanes.here().header();
-  header.revision = revision;
-  header.term = term;
+  const apply::ResponseHeader header = context_.lanes.here().header(revision, term);
   if (call_.send(encode_lease_keep_alive(header, id, ttl_s.value_or(0)))) {
     call_.read(1);
   } else {

@@ -90,8 +90,7 @@ void Kv::range_now(rpc::UnaryCall call, const apply::RangeRequest& request) {
     context_.progress_on_read.revision_read(request.key);
   }
   Lane& lane = context_.lanes.here();
-  apply::ResponseHeader header = lane.header();
-  header.revision = view->revision();
+  const apply::ResponseHeader header = lane.header(*view);
   const std::int64_t count = result->count;
   lane.note_keys(call.info(), {request.key, keys_read(options, count), bytes});
   base::Rope response;
@@ -161,7 +160,7 @@ void Kv::txn_now(rpc::UnaryCall call, apply::TxnRequest request) {
   if (long_reads_.takes(*view, request)) return long_reads_.run(std::move(call), std::move(request));
   call.progress().work_ns = context_.clock.monotonic_ns();
   apply::OperationCounts counts;
-  auto result = apply::run_read_txn(*view, request, context_.lanes.here().header(), counts);
+  auto result = apply::run_read_txn(*view, request, context_.lanes.here().header(*view), counts);
   context_.metrics.count(counts);
   if (!result) return replies_.answer(std::move(call), RequestType::kReadonlyTxn, fail(result.error()));
   context_.lanes.here().note_keys(call.info(),

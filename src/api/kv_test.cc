@@ -49,6 +49,18 @@ TEST(KvTxn, RefusesComparesWithTargetsAndResultsThatDoNotExist) {
 
 // --- Range ---
 
+TEST(KvRange, AnswersWithTheTermOfItsStateAndNotWithRaftsTerm) {
+  ApiRig rig;
+  rig.node.now.term = Term(9);
+  const auto term = [&] {
+    const auto outcome = rig.call("KV/Range", range_request("a", true));
+    return parse<pb::RangeResponse>(outcome.response).header().raft_term();
+  };
+  EXPECT_EQ(term(), 7U);
+  rig.node.store.store().set_term(Term(9));
+  EXPECT_EQ(term(), 9U);
+}
+
 TEST(KvRange, ReadsTheNewestStateAtOnceWhereThatIsLinearizable) {
   ApiRig rig;
   rig.node.store.put("a", "1");

@@ -57,9 +57,9 @@ const node::DbStatus& Lane::db_status() {
   return db_status_;
 }
 
-apply::ResponseHeader Lane::header() {
+apply::ResponseHeader Lane::header(Revision revision, Term term) {
   const node::NodeStatus& now = status();
-  return {.cluster = now.cluster_id, .member = now.member_id, .revision = {}, .term = now.term};
+  return {.cluster = now.cluster_id, .member = now.member_id, .revision = revision, .term = term};
 }
 
 Lanes::Lanes(const std::vector<rpc::Loop*>& loops, node::Node& node, const Options& options,

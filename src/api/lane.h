@@ -67,8 +67,14 @@ class Lane {
   // The newest there is. Until the next call.
   const auth::View& users() { return users_.get(); }
   CallerMemory& callers() { return callers_; }
-  // With revision 0.
-  apply::ResponseHeader header();
+  // `term` is that of the view which the response was read from, and never raft's current term:
+  // clients recognize a stale member by it. See docs/compat.md#response-headers.
+  apply::ResponseHeader header(Revision revision, Term term);
+  apply::ResponseHeader header(const mvcc::ReadView& view) {
+    return header(view.revision(), view.term());
+  }
+  // See LoopHub::term().
+  Term watched_term() const { return hub_.term(); }
 
   // Series of etcd_server_client_requests_total by client version, looked up without a lock.
   struct RequestCounts {

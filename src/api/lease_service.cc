@@ -21,9 +21,7 @@ namespace {
 constexpr const char* kLeaseService = "etcdserverpb.Lease";
 
 apply::ResponseHeader header_now(Context& context) {
-  apply::ResponseHeader header = context.lanes.here().header();
-  header.revision = context.node.view()->revision();
-  return header;
+  return context.lanes.here().header(*context.node.view());
 }
 
 }  // namespace

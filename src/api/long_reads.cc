@@ -168,8 +168,7 @@ void LongReads::enqueue(rpc::UnaryCall call, Job job) {
 
 void LongReads::start(Read& read) {
   read.view = context_.node.view();
-  read.header = context_.lanes.here().header();
-  read.header.revision = read.view->revision();
+  read.header = context_.lanes.here().header(*read.view);
   if (const Status may = check_caller(read); !may) {
     std::visit([&](auto& job) { job.result = fail(may.error()); }, read.job);
     return read.loop.post([this, &read] { finish(read); });

@@ -44,6 +44,12 @@ LoopHub::LoopHub(rpc::Loop& loop, node::Node& node, const WatchMetrics& metrics)
 
 LoopHub::~LoopHub() { node_.remove_signal(signal_); }
 
+mvcc::ReadViewRef LoopHub::view() {
+  mvcc::ReadViewRef newest = node_.view();
+  term_ = newest->term();
+  return newest;
+}
+
 void LoopHub::wake() {
   if (std::exchange(is_scheduled_, true)) return;
   loop_.post([this] {

@@ -37,9 +37,11 @@ class LoopHub : private watch::Host {
 
   watch::Hub& hub() { return hub_; }
   std::chrono::nanoseconds step_began() const { return step_began_; }
+  // The term of the last view that the hub or one of its streams has read.
+  Term term() const { return term_; }
 
  private:
-  mvcc::ReadViewRef view() override { return node_.view(); }
+  mvcc::ReadViewRef view() override;
   void wake() override;
   void report_damage(const Error& error) override;
   void run();
@@ -49,6 +51,7 @@ class LoopHub : private watch::Host {
   rpc::Loop& loop_;
   node::Node& node_;
   const WatchMetrics& metrics_;
+  Term term_ = {};
   watch::Hub hub_;
   bool is_scheduled_ = false;
   std::chrono::nanoseconds step_began_{0};

@@ -50,10 +50,8 @@ bool Maintenance::admit(rpc::UnaryCall& call, ForLearner for_learner) {
   return true;
 }
 
-apply::ResponseHeader Maintenance::header_at(Revision revision) {
-  apply::ResponseHeader header = context_.lanes.here().header();
-  header.revision = revision;
-  return header;
+apply::ResponseHeader Maintenance::header_now() {
+  return context_.lanes.here().header(*context_.node.view());
 }
 
 // Asking for the alarms goes through the log, too: the answer is the state after everything before it.
@@ -85,8 +83,9 @@ void Maintenance::status(rpc::UnaryCall call) {
   if (!wants_version)
     return replies_.refuse(std::move(call), malformed_request(wants_version.error()));
   if (!admit(call, ForLearner::kAllowed)) return;
+  const apply::ResponseHeader header = header_now();
   const auto cluster = context_.node.cluster();
-  StatusAnswer answer{.header = header_at(context_.node.view()->revision()),
+  StatusAnswer answer{.header = header,
                       .version = cluster::to_string(cluster::kServerVersion),
                       .node = context_.node.status(),
                       .db = context_.node.db_status(),
@@ -122,7 +121,7 @@ void Maintenance::defragment(rpc::UnaryCall call) {
 
 void Maintenance::hash(rpc::UnaryCall call) {
   if (!admit(call, ForLearner::kAllowed)) return;
-  const apply::ResponseHeader header = header_at(context_.node.view()->revision());
+  const apply::ResponseHeader header = header_now();
   const std::int64_t deadline_ns = call.info().deadline_ns;
   context_.node.hash(deadline_ns, [this, header,
                                    call = std::move(call)](Result<std::uint32_t> hash) mutable {
@@ -136,7 +135,7 @@ void Maintenance::hash_kv(rpc::UnaryCall call) {
   const auto revision = decode_hash_kv(call.request().view());
   if (!revision) return replies_.refuse(std::move(call), malformed_request(revision.error()));
   if (!admit(call, ForLearner::kAllowed)) return;
-  const apply::ResponseHeader header = header_at(Revision());
+  const apply::ResponseHeader header = header_now();
   const std::int64_t deadline_ns = call.info().deadline_ns;
   context_.node.hash_kv(
       *revision, deadline_ns,
@@ -257,8 +256,9 @@ void Maintenance::cancel_downgrade(rpc::UnaryCall call) {
 }
 
 void Maintenance::answer_downgrade(rpc::UnaryCall call) {
-  replies_.answer(std::move(call), RequestType::kOther,
-                  encode_downgrade(header_at(context_.node.view()->revision()), short_version(context_.node.cluster()->cluster_version)));
+  replies_.answer(
+      std::move(call), RequestType::kOther,
+      encode_downgrade(header_now(), short_version(context_.node.cluster()->cluster_version)));
 }
 
 Result<cluster::Version> parse_downgrade_target(const std::string& text) {

@@ -37,7 +37,7 @@ class Maintenance {
   bool admit(rpc::UnaryCall& call, ForLearner for_learner = ForLearner::kRefused);
   // Goes on with `next` on this loop once the membership is up to date.
   void after_barrier(rpc::UnaryCall call, base::UniqueFunction<void(rpc::UnaryCall)> next);
-  apply::ResponseHeader header_at(Revision revision);
+  apply::ResponseHeader header_now();
   void validate_downgrade(rpc::UnaryCall call, const cluster::Version& target);
   void begin_downgrade(rpc::UnaryCall call, const cluster::Version& target);
   void refuse_downgrade(rpc::UnaryCall call, const Error& why);

@@ -25,6 +25,7 @@ TEST(Status, SaysHowTheMemberIs) {
   rig.node.store.put("a", "1");
   rig.node.cluster_state.downgrade = {.enabled = true, .target_version = "3.6.0"};
   rig.node.now.is_learner = true;
+  rig.node.now.term = Term(9);  // No entry of this term is applied yet.
   const auto status = parse<pb::StatusResponse>(rig.call("Maintenance/Status", "").response);
   EXPECT_EQ(status.header().revision(), 2);
   EXPECT_EQ(status.header().cluster_id(), 0xc1u);

@@ -132,7 +132,7 @@ base::Rope encode_status(const StatusAnswer& answer) {
   writer.int64_if(3, answer.db.size);
   writer.varint_if(4, answer.node.leader.value);
   writer.varint_if(5, answer.node.committed.value);
-  writer.varint_if(6, answer.node.term.value);
+  writer.varint_if(6, answer.header.term.value);
   writer.varint_if(7, answer.node.applied.value);
   for (const std::string& error : answer.errors) writer.bytes(8, error);
   writer.int64_if(9, answer.db.in_use);

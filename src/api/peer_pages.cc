@@ -63,16 +63,20 @@ void PeerPages::hash_kv(const rpc::HttpRequest& request, rpc::HttpResponder resp
   if (!object || !object->read("revision", revision)) return answer(rpc::plain_error(400, "error unmarshalling request"));
   // The member that asks waits no longer.
   const std::int64_t deadline_ns = clock_.monotonic_ns() + options_.request_timeout_ns;
+  const node::NodeStatus status = node_.status();
+  const apply::ResponseHeader header{
+      .cluster = status.cluster_id, .member = status.member_id, .term = node_.view()->term()};
   node_.hash_kv(
       Revision(static_cast<std::int64_t>(revision)), deadline_ns,
-      [this, responder = std::move(responder)](const Result<node::HashKvResult>& result) mutable {
+      [this, header,
+       responder = std::move(responder)](const Result<node::HashKvResult>& result) mutable {
         if (!result) {
           logger_.warn("failed to get hashKV", {{"error", text_of(result.error())}});
           return std::move(responder).respond(rpc::plain_error(400, text_of(result.error())));
         }
         rpc::HttpResponse response{.status = 200,
                                    .headers = cluster_field(),
-                                   .body = base::Rope(hash_kv_json(node_.status(), *result))};
+                                   .body = base::Rope(hash_kv_json(header, *result))};
         response.headers.emplace_back("Content-Type", "application/json");
         std::move(responder).respond(std::move(response));
       });

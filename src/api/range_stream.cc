@@ -84,7 +84,10 @@ class Streamer : public std::enable_shared_from_this<Streamer> {
     view_ = context_.node.view();
     // To be asked of each view anew: what the caller may read may have changed.
     if (const Status may = callers_.check_read(call_.info(), request_.key, request_.range_end); !may) return end(may.error());
-    if (revision_.value == 0) revision_ = view_->revision();
+    if (revision_.value == 0) {
+      revision_ = view_->revision();
+      term_ = view_->term();
+    }
     const mvcc::RangeOptions chunk = next_options();
     if (!is_long(context_, *view_, chunk)) return send(read(chunk));
     // Weak, since a job that never runs must not hold the view.
@@ -136,8 +139,7 @@ class Streamer : public std::enable_shared_from_this<Streamer> {
 
   void send_last(mvcc::RangeResult chunk) {
     chunk.count += sent_;
-    apply::ResponseHeader header = context_.lanes.here().header();
-    header.revision = revision_;
+    const apply::ResponseHeader header = context_.lanes.here().header(revision_, term_);
     (void)call_.send(wrap(apply::encode_range_response(header, chunk)));
     finish({});
   }
@@ -169,6 +171,7 @@ class Streamer : public std::enable_shared_from_this<Streamer> {
   std::int64_t sent_ = 0;
   std::int64_t chunk_limit_ = kFirstChunkKeys;
   Revision revision_;       // of the first chunk's view; 0: none yet
+  Term term_;               // The term of that view.
   std::string next_key_;    // empty: from the beginning
   mvcc::ReadViewRef view_;  // while a chunk is made of it
 };

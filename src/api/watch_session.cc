@@ -46,12 +46,11 @@ void WatchLane::flush() {
 }
 
 std::string_view WatchLane::header(Revision revision) {
-  const Term term = lane_.status().term;
+  const Term term = lane_.watched_term();
   if (revision != header_revision_ || term != header_term_) {
-    apply::ResponseHeader header = lane_.header();
-    header.revision = header_revision_ = revision;
+    header_revision_ = revision;
     header_term_ = term;
-    header_ = apply::encode_header(header);
+    header_ = apply::encode_header(lane_.header(revision, term));
   }
   return header_;
 }

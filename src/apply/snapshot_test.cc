@@ -177,6 +177,7 @@ TEST_F(SnapshotTest, BringsTheStateOfTheLeader) {
   StateMachine& machine = follower->machine();
   EXPECT_EQ(machine.applied(), kSnapshotIndex);
   EXPECT_EQ(machine.applied_term(), Term(2));
+  EXPECT_EQ(machine.views().acquire()->term(), Term(2));
   EXPECT_EQ(machine.conf_state(), metadata.conf_state);
   EXPECT_EQ(machine.store().revision(), leader.machine().store().revision());
   EXPECT_EQ(machine.store().compact_revision(), Revision(10));

@@ -52,6 +52,7 @@ Result<StateMachine::State> StateMachine::read_state(const bolt::ReadTx& db, con
   logger.info("restored lease store");
   logger.info("restoring mvcc store");
   TRY_ASSIGN(state.store, mvcc::Store::open(views, db, options.store, index));
+  state.store->set_term(state.term);
   for (const mvcc::LeaseAttachment& attachment : state.store->take_restored_leases())
     state.lessor.attach(attachment.key, attachment.lease);
   if (PLANTED(lessor_recovered_after_the_key_store)) TRY(load_leases());
@@ -87,6 +88,7 @@ Result<Applied> StateMachine::apply(const raft::Entry& entry, const ApplyOptions
   if (!is_new) return applied;
   state_.applied = entry.index;
   state_.term = entry.term;
+  state_.store->set_term(entry.term);
   note_revision_of_others();
   return applied;
 }

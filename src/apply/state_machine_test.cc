@@ -260,6 +260,33 @@ TEST(StateMachine, ReadersSeeABatchWhenItIsPublished) {
   EXPECT_EQ(replica.machine().publish()->revision(), Revision(2));
 }
 
+TEST(StateMachine, PublishesTheTermTogetherWithTheState) {
+  Replica replica;
+  replica.apply_normal(put_text("k", "v")).value();
+  const mvcc::ReadViewRef before = replica.machine().publish();
+  raft::Entry first_of_term = replica.next_entry(raft::EntryType::kNormal, "");
+  first_of_term.term = Term(5);
+  replica.apply(first_of_term).value();
+  EXPECT_EQ(replica.machine().views().acquire()->term(), Term(2));
+  EXPECT_EQ(replica.machine().publish()->term(), Term(5));
+  EXPECT_EQ(before->term(), Term(2));
+}
+
+TEST(StateMachine, KeepsTheTermOfItsDbWhileItPassesOverOlderEntries) {
+  Replica replica;
+  const raft::Entry older = replica.next_entry(raft::EntryType::kNormal, "");
+  replica.apply(older).value();
+  raft::Entry newer = replica.next_entry(raft::EntryType::kNormal, "");
+  newer.term = Term(5);
+  replica.apply(newer).value();
+  replica.settle();
+  replica.close();
+  replica.open();
+  replica.machine().continue_log_at({});
+  replica.machine().apply(older, {}).value();
+  EXPECT_EQ(replica.machine().publish()->term(), Term(5));
+}
+
 TEST(StateMachine, AReplyIsBuiltOnlyForThoseWhoWait) {
   Replica replica;
   EXPECT_FALSE(

@@ -39,6 +39,8 @@ class ReadView {
 
   // Main revision of the newest change in the view; 1 for an empty store.
   Revision revision() const { return revision_; }
+  // The raft term of the last entry that the view includes. Response headers carry it.
+  Term term() const { return term_; }
   // Lower revisions can't be read any more; -1 before any compaction.
   Revision compact_revision() const { return compact_revision_; }
   // Newest main revision that db() has.
@@ -76,6 +78,7 @@ class ReadView {
   PrefixWrites* writes_;
   const DamageListener* on_damage_ = nullptr;  // The owner of a working state handles its errors.
   Revision revision_{1};
+  Term term_{0};
   Revision compact_revision_{-1};
   Revision flushed_{0};
   Revision complete_from_{0};

@@ -133,6 +133,8 @@ class Store {
   // At most one at a time, and no other call to the store before it is committed (CHECK).
   WriteTxn begin();
 
+  // Sets ReadView::term() of the working state.
+  void set_term(Term term) { unpublished_ |= std::exchange(state_.term_, term) != term; }
   // Makes the working state the newest view.
   void publish();
   // True if something changed since the last publish().

@@ -34,6 +34,7 @@ for list in one-node peers; do suites "$list"; done
 for list in tls auth; do suites "$list" -jobs 2; done
 tool swap
 tool gatewaycheck
+tool lagcheck
 tool certcheck
 tool ctlcheck
 tool utlcheck

@@ -95,7 +95,9 @@ void Contender::confirm() {
   const auto own = view->find(key_);
   if (!own) return lose(own.error());
   const bool is_there = *own && mvcc::decode_key_value(**own).value_or(mvcc::KeyValue()).create_revision == created_;
-  if (request_.kind == Kind::kLock) return is_there ? win(header_at(parts_.context, view->revision())) : end(unknown("mutex: session is expired"));
+  if (request_.kind == Kind::kLock)
+    return is_there ? win(header_at(parts_.context, view->revision(), view->term()))
+                    : end(unknown("mutex: session is expired"));
   is_there ? win(header_) : end(unknown("election: not leader"));
 }
 

@@ -111,7 +111,8 @@ void ElectionService::answer_leader(rpc::UnaryCall call, const std::string& pref
   client.find_oldest(prefix, [this, call = std::move(call)](const Result<FoundKey>& oldest) mutable {
     if (!oldest) return replies_.refuse(std::move(call), client_status(oldest.error()));
     if (oldest->kv.empty()) return replies_.refuse(std::move(call), unknown_code(kNoLeader));
-    replies_.answer(std::move(call), RequestType::kOther, encode_leader(header_at(context_, oldest->revision), oldest->kv));
+    replies_.answer(std::move(call), RequestType::kOther,
+                    encode_leader(header_at(context_, oldest->revision, oldest->term), oldest->kv));
   });
 }
 

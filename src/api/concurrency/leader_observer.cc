@@ -25,6 +25,7 @@ void LeaderObserver::look() {
 
 void LeaderObserver::on_looked(const Result<FoundKey>& oldest) {
   if (!oldest) return end(client_status(oldest.error()));
+  term_ = oldest->term;
   if (oldest->kv.empty()) return await_leader(oldest->revision);
   const auto leader = mvcc::decode_key_value(oldest->kv);
   leader ? follow(*leader, oldest->revision) : end(client_status(leader.error()));
@@ -38,6 +39,7 @@ void LeaderObserver::follow(const mvcc::KeyValue& leader, Revision revision) {
 }
 
 void LeaderObserver::on_leader_update(const watch::LocalUpdate& update) {
+  term_ = context_.lanes.here().watched_term();
   bool leads_on = update.compacted == Revision(0) && !update.is_damaged;
   for (const watch::LocalEvent& event : update.events) {
     leads_on = leads_on && !event.is_delete;
@@ -56,6 +58,7 @@ void LeaderObserver::await_leader(Revision revision) {
 
 void LeaderObserver::on_candidate_update(const watch::LocalUpdate& update) {
   if (update.events.empty()) return look();  // compacted
+  term_ = context_.lanes.here().watched_term();
   const mvcc::KeyValue& first = update.events.front().kv;
   follow(first, first.mod_revision);
 }
@@ -64,7 +67,9 @@ void LeaderObserver::on_candidate_update(const watch::LocalUpdate& update) {
 void LeaderObserver::tell(Revision revision, const mvcc::KeyValue& leader) {
   told_key_ = leader.key;
   told_ = leader.mod_revision;
-  client_is_slow_ = !call_.send(encode_leader(header_at(context_, revision), mvcc::encode(leader))) && call_.queued_bytes() > 0;
+  client_is_slow_ =
+      !call_.send(encode_leader(header_at(context_, revision, term_), mvcc::encode(leader))) &&
+      call_.queued_bytes() > 0;
 }
 
 void LeaderObserver::watch(const watch::WatchRequest& request, void (LeaderObserver::*on_update)(const watch::LocalUpdate&)) {

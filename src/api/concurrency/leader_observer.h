@@ -39,6 +39,7 @@ class LeaderObserver : public std::enable_shared_from_this<LeaderObserver> {
   Context& context_;
   const std::string prefix_;
   rpc::StreamCall call_;
+  Term term_;                    // The term of the state in which the leader was last seen.
   bool client_is_slow_ = false;  // nothing is told until it has read
   std::string told_key_;         // the leader that was told last, ...
   Revision told_;                // ... and which version of it

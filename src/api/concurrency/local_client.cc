@@ -36,7 +36,8 @@ struct Search {
   }
   Result<FoundKey> run(const mvcc::ReadView& view) const {
     TRY_ASSIGN(const mvcc::RangeResult result, mvcc::range(view, options()));
-    return FoundKey{result.kvs.empty() ? std::string() : std::string(result.kvs.front()), view.revision()};
+    return FoundKey{result.kvs.empty() ? std::string() : std::string(result.kvs.front()),
+                    view.revision(), view.term()};
   }
 };
 
@@ -173,10 +174,8 @@ rpc::GrpcStatus client_status(const Error& error) {
   return status;
 }
 
-std::string header_at(Context& context, Revision revision) {
-  apply::ResponseHeader header = context.lanes.here().header();
-  header.revision = revision;
-  return apply::encode_header(header);
+std::string header_at(Context& context, Revision revision, Term term) {
+  return apply::encode_header(context.lanes.here().header(revision, term));
 }
 
 }  // namespace etcd::api

@@ -20,6 +20,7 @@ namespace etcd::api {
 struct FoundKey {
   std::string kv;     // encoded; empty: there is none
   Revision revision;  // of the state that was looked at
+  Term term;          // The term of that state.
 };
 using FoundCallback = base::UniqueFunction<void(Result<FoundKey>)>;
 
@@ -79,6 +80,6 @@ void find_newest(Context& context, std::shared_ptr<rpc::Account> account, const 
 // As the client library that these services are made of in etcd hands errors on: the text stays, the code is lost.
 rpc::GrpcStatus client_status(const Error& error);
 // An encoded ResponseHeader.
-std::string header_at(Context& context, Revision revision);
+std::string header_at(Context& context, Revision revision, Term term);
 
 }  // namespace etcd::api

@@ -53,6 +53,7 @@ FakeNode::FakeNode() : desk_({}, {.clear_checkpoint = [](LeaseId) {}}, board) {
   now.member_id = MemberId(0xa1);
   now.leader = now.member_id;
   now.term = Term(7);
+  store.store().set_term(now.term);
   now.committed = LogIndex(12);
   now.applied = LogIndex(11);
   db = {.size = 20480, .in_use = 16384, .quota = 2147483648, .storage_version = "3.7.0"};
