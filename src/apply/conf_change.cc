@@ -83,10 +83,14 @@ Status StateMachine::recall(const raft::ConfChange& change) const {
 // An error is one of the entry, that no member can apply; whether the change was refused is in outcome.status.
 Status StateMachine::change_membership(const raft::ConfChange& change, ConfChangeOutcome& outcome) {
   const cluster::Membership& now = state_.cluster.membership();
+  const auto note = [&](ChangedMember::Kind kind) {
+    outcome.changed = ChangedMember{kind, *now.find(change.node_id)};
+  };
   if (change.type == raft::ConfChangeType::kRemoveNode) {
     outcome.status = now.check_remove(change.node_id);
     if (!outcome.status) return {};
     cluster_lines().removed(*now.find(change.node_id));
+    note(ChangedMember::Kind::kRemoved);
     state_.cluster.change_membership().remove(change.node_id, state_.changes);
     outcome.removed_self = change.node_id == options_.member;
     return {};
@@ -98,18 +102,21 @@ Status StateMachine::change_membership(const raft::ConfChange& change, ConfChang
       state_.cluster.change_membership().update_peer_urls(change.node_id, std::move(described.member.peer_urls),
                                                           state_.changes);
       cluster_lines().updated(*now.find(change.node_id));
+      note(ChangedMember::Kind::kUpdated);
     }
   } else if (described.is_promote) {
     outcome.status = now.check_promote(change.node_id);
     if (outcome.status) {
       state_.cluster.change_membership().promote(change.node_id, state_.changes);
       cluster_lines().promoted(change.node_id);
+      note(ChangedMember::Kind::kPromoted);
     }
   } else {
     outcome.status = now.check_add(described.member, options_.max_learners);
     if (outcome.status) {
       cluster_lines().added(described.member);
       state_.cluster.change_membership().add(std::move(described.member), state_.changes);
+      note(ChangedMember::Kind::kAdded);
     }
   }
   return {};

@@ -30,6 +30,7 @@
 #include <utility>
 
 #include "apply/accesses.h"
+#include "apply/changed_member.h"
 #include "apply/cluster_lines.h"
 #include "apply/delta.h"
 #include "apply/flush.h"
@@ -79,6 +80,8 @@ struct ConfChangeOutcome {
   raft::ConfChange change;
   Status status;
   bool removed_self = false;   // this member is no longer part of the cluster: stop after a delay
+  // This is empty if the change was refused, or if the state already had it.
+  std::optional<ChangedMember> changed;
 };
 
 // What an entry brought about besides changed state.

@@ -45,7 +45,8 @@ std::string author_in(const cluster::JsonReader& record) {
   const std::string name = text_in(record, "client");
   const std::string host = text_in(record, "host");
   const std::uint64_t port = number_in(record, "port");
-  if (host.empty()) return "(the leader)";
+  if (host.empty())
+    return text_in(record, "method").starts_with("Member") ? "(the cluster)" : "(the leader)";
   return (name.empty() ? "" : as_one_word(name) + "@") +
          (host.find(':') == std::string::npos ? host : "[" + host + "]") +
          (port == 0 ? "" : ":" + std::to_string(port));

@@ -178,6 +178,7 @@ void ApplyStage::apply_one(const raft::Entry& entry, ProposeCallback waiter,
     duties_at_ns_ = 0;  // the leader takes over the leases
   }
   if (applied->cluster_version_lowered) checkpoints_.force_snapshot(entry.index);
+  if (applied->conf_change) report_member_change(entry, *applied->conf_change);
   if (applied->conf_change) return on_conf_change(*applied->conf_change, std::move(waiter));
   if (applied->raise_no_space) return raise_no_space(std::move(applied->reply), std::move(waiter));
   if (!wanted) return;
@@ -215,6 +216,15 @@ void ApplyStage::on_conf_change(apply::ConfChangeOutcome& outcome, ProposeCallba
   Result<base::Rope> response = base::Rope();
   if (!outcome.status) response = fail(outcome.status.error());
   answers_.push_back({std::move(waiter), std::move(response)});
+}
+
+// Only the bootstrap writes entries of term 1. A new member replays the changes from before its own
+// addition, which would look recent in its records.
+void ApplyStage::report_member_change(const raft::Entry& entry,
+                                      const apply::ConfChangeOutcome& outcome) {
+  if (!outcome.changed || entry.term == Term(1)) return;
+  const bool is_member = machine_.cluster().membership().find(options_.member) != nullptr;
+  if (is_member || outcome.removed_self) member_listener_(*outcome.changed);
 }
 
 // Reads the clock once for each request: its end is the beginning of the next one.

@@ -87,6 +87,7 @@ class ApplyStage {
     token_listener_ = std::move(listener);
   }
   void on_lease_expired(ExpiryListener listener) { duties_.on_lease_expired(std::move(listener)); }
+  void on_member_changed(MemberListener listener) { member_listener_ = std::move(listener); }
   // A flush or an installation is under way.
   bool is_flushing() const { return checkpoints_.is_flushing(); }
   // At the end, when is_flushing() is false: flushes what is not in the db yet; false if there is
@@ -107,6 +108,7 @@ class ApplyStage {
   void note_digest();
   void raise_no_space(std::optional<apply::Reply> reply, ProposeCallback waiter);
   void on_conf_change(apply::ConfChangeOutcome& outcome, ProposeCallback waiter);
+  void report_member_change(const raft::Entry& entry, const apply::ConfChangeOutcome& outcome);
   void measure(const raft::Entry& entry, const apply::Applied& applied);
   void follow_db(const DbMoved& moved);
   void reject(const Rejected& rejected);
@@ -130,6 +132,7 @@ class ApplyStage {
   base::Logger& logger_;
   std::vector<ApplyInput> drained_;
   std::function<void(const auth::TokenEvent&)> token_listener_ = [](const auth::TokenEvent&) {};
+  MemberListener member_listener_ = [](const apply::ChangedMember&) {};
 
   std::vector<Answer> answers_;  // of this batch, until it is published
   bool unpublished_ = false;

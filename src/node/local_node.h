@@ -148,6 +148,9 @@ class LocalNode : public Node {
   void on_lease_expired(ExpiryListener listener) override {
     apply_.on_lease_expired(std::move(listener));
   }
+  void on_member_changed(MemberListener listener) override {
+    apply_.on_member_changed(std::move(listener));
+  }
   void defragment(std::int64_t deadline_ns, base::UniqueFunction<void(Status)> done) override;
   void snapshot(base::UniqueFunction<void(Result<std::unique_ptr<SnapshotStream>>)> done) override;
   void hash(std::int64_t deadline_ns,

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "apply/changed_member.h"
 #include "apply/request.h"
 #include "auth/identity.h"
 #include "auth/token_event.h"
@@ -51,12 +52,13 @@ struct Proposal {
 };
 
 using ExpiryListener = std::function<void(LeaseId, const base::RequestProgress&)>;
+using MemberListener = std::function<void(const apply::ChangedMember&)>;
 
 // For Status, metrics and health. Each value is the newest by itself; together they need not be of one moment.
 struct NodeStatus {
   ClusterId cluster_id;
   MemberId member_id;
-  Term term;
+  Term term;        // Raft's current term. Responses carry mvcc::ReadView::term() instead.
   MemberId leader;  // 0: none known
   LogIndex committed;
   LogIndex applied;
@@ -189,6 +191,10 @@ class Node {
   // Calls `listener` on the apply thread for each expired lease that this member has revoked as the
   // leader, once view() shows that. Set it before the stages are stepped.
   virtual void on_lease_expired(ExpiryListener listener) = 0;
+  // Calls `listener` on the apply thread for each change of the members that this member applies,
+  // regardless of who proposed it. The bootstrap and the changes before this member's own addition
+  // are left out. Set it before the stages are stepped.
+  virtual void on_member_changed(MemberListener listener) = 0;
 
   // Copies the db to a new file in the background, swaps it in, calls back; requests go on
   // meanwhile. It hurries to be ready by `deadline_ns` (monotonic; 0: none), at the cost of those

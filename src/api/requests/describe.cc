@@ -132,6 +132,21 @@ void describe_txn(const apply::TxnRequest& txn, const base::Rope* response, Requ
   }
 }
 
+// A URL may contain a password, so a record has only its host and port.
+std::string address_in(const std::string& url) {
+  return base::Url::parse(url).value_or(base::Url{}).host;
+}
+
+std::string_view method_of(apply::ChangedMember::Kind kind) {
+  switch (kind) {
+    case apply::ChangedMember::Kind::kAdded: return "MemberAdded";
+    case apply::ChangedMember::Kind::kRemoved: return "MemberRemoved";
+    case apply::ChangedMember::Kind::kPromoted: return "MemberPromoted";
+    case apply::ChangedMember::Kind::kUpdated: return "MemberUpdated";
+  }
+  return {};
+}
+
 void describe_leading_fields(std::string_view request, RequestRecord& record) {
   const Leads leads = row_of(record.method).leads;
   if (leads == Leads::kNothing) return;
@@ -145,9 +160,7 @@ void describe_leading_fields(std::string_view request, RequestRecord& record) {
       break;
     case Leads::kRole: record.subject = "role " + text; break;
     case Leads::kMember: record.subject = "member " + cluster::to_hex(first.varint); break;
-    case Leads::kPeerUrl:  // A URL may contain a password.
-      record.subject = "member at " + base::Url::parse(text).value_or(base::Url{}).host;
-      break;
+    case Leads::kPeerUrl: record.subject = "member at " + address_in(text); break;
     case Leads::kRevision: record.subject = "revision " + std::to_string(first.as_int64()); break;
     case Leads::kLease: record.lease = LeaseId(first.as_int64()); break;
     case Leads::kLockName: record.subject = "name " + text; break;
@@ -181,6 +194,15 @@ void describe_request(std::string_view request, const base::Rope* response, Requ
   } else {
     describe_leading_fields(request, record);
   }
+}
+
+void describe_member_change(const apply::ChangedMember& changed, RequestRecord& record) {
+  const cluster::Member& member = changed.member;
+  std::string subject = (member.is_learner ? "learner " : "member ") + cluster::to_hex(member.id);
+  for (const std::string& url : member.peer_urls) subject += " at " + address_in(url);
+  if (member.is_started()) subject += " named " + member.name;
+  record.method = method_of(changed.kind);
+  record.subject = recorded_part(subject);
 }
 
 std::int64_t leading_number(const base::Rope& response, std::uint32_t field) {

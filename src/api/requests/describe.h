@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "api/requests/record.h"
+#include "apply/changed_member.h"
 #include "base/bytes.h"
 
 namespace etcd::api {
@@ -23,6 +24,9 @@ MethodClass class_of(std::string_view method, std::string_view request);
 // Fills in the operations, the branch, the lease and the subject, by `record.method`. It reads only
 // fields that are not secret. `response` is null if the request has failed.
 void describe_request(std::string_view request, const base::Rope* response, RequestRecord& record);
+
+// Fills in the method and the subject.
+void describe_member_change(const apply::ChangedMember& changed, RequestRecord& record);
 
 // Returns a number from the start of a response, or 0. It does not copy a large response.
 std::int64_t leading_number(const base::Rope& response, std::uint32_t field);

@@ -33,10 +33,10 @@ struct RecordedOperation {
 
 struct RequestRecord {
   std::int64_t wall_ns = 0;  // The request arrived then.
-  std::string client = {};   // The name and the host are empty for an expiry.
+  std::string client = {};   // The name and the host are empty if no client has asked.
   std::string host = {};
   std::uint16_t port = 0;
-  std::string method = {};  // It is the name of a gRPC method, or "LeaseExpiry".
+  std::string method = {};  // The gRPC method, or an event: "LeaseExpiry", "MemberAdded".
 
   // A Txn has the operations of the branch that it took. If it failed, it has all its writes.
   std::vector<RecordedOperation> operations = {};

@@ -54,6 +54,8 @@ Recorder::Recorder(Context& context)
   context.node.on_lease_expired([this](LeaseId lease, const base::RequestProgress& progress) {
     note_expiry(lease, progress);
   });
+  context.node.on_member_changed(
+      [this](const apply::ChangedMember& changed) { note_member_change(changed); });
 }
 
 void Recorder::consider(const FinishedRequest& finished) {
@@ -86,6 +88,12 @@ void Recorder::note_expiry(LeaseId lease, const base::RequestProgress& progress)
               .deleted = deleted_by(progress),
               .phases = phases},
              {.deletions = true});
+}
+
+void Recorder::note_member_change(const apply::ChangedMember& changed) {
+  RequestRecord record{.wall_ns = context_.clock.wall_ns()};
+  describe_member_change(changed, record);
+  distribute(std::move(record), {.deletions = true});
 }
 
 DeletedKeys Recorder::deleted_by(const base::RequestProgress& progress) const {

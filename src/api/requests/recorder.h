@@ -43,6 +43,7 @@ class Recorder {
 
   void consider(const FinishedRequest& finished);
   void note_expiry(LeaseId lease, const base::RequestProgress& progress);
+  void note_member_change(const apply::ChangedMember& changed);
   DeletedKeys deleted_by(const base::RequestProgress& progress) const;
   void distribute(RequestRecord record, const Readers& readers);
 

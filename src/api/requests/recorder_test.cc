@@ -127,6 +127,18 @@ TEST_F(RecorderTest, ListsARemovalThatTimedOutButNotOneThatWasRefused) {
   }
 }
 
+TEST_F(RecorderTest, ListsAnAppliedChangeOfMembersWithoutPasswordsAndWithinItsLimit) {
+  cluster::Member member{
+      .id = MemberId(0xb2), .peer_urls = {"http://u:secret@p:2"}, .is_learner = true};
+  rig_.node.member_listener({apply::ChangedMember::Kind::kAdded, member});
+  const std::string expected = R"("method":"MemberAdded","subject":"learner b2 at p:2")";
+  EXPECT_TRUE(has(page("list=deleted"), expected) && has(log_, expected)) << log_;
+  member.name = "\n" + std::string(100'000, 'n');
+  rig_.node.member_listener({apply::ChangedMember::Kind::kRemoved, member});
+  EXPECT_LT(last_->bytes(), 2'000U);
+  EXPECT_EQ(std::ranges::count(log_, '\n'), 2);
+}
+
 TEST(RecordFilter, TakesAClientAsItIsPrinted) {
   const RequestRecord record{.client = "alice", .host = "::1", .port = 80};
   for (const char* client : {"alice", "::1", "alice@::1", "alice@[::1]:80"})

@@ -69,6 +69,7 @@ class FakeNode : public node::Node {
   std::function<void(const auth::TokenEvent&)> token_listener;  // what the services listen with
 
   node::ExpiryListener expiry_listener;
+  node::MemberListener member_listener;
 
   // Answers the oldest proposal; CHECKs that there is one.
   void answer(Result<base::Rope> response);
@@ -96,6 +97,9 @@ class FakeNode : public node::Node {
   void on_token_events(std::function<void(const auth::TokenEvent&)> listener) override { token_listener = std::move(listener); }
   void on_lease_expired(node::ExpiryListener listener) override {
     expiry_listener = std::move(listener);
+  }
+  void on_member_changed(node::MemberListener listener) override {
+    member_listener = std::move(listener);
   }
   void defragment(std::int64_t /*deadline_ns*/, base::UniqueFunction<void(Status)> done) override { defragments.push_back(std::move(done)); }
   void snapshot(base::UniqueFunction<void(Result<std::unique_ptr<node::SnapshotStream>>)> done) override;
