@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "apply/digest.h"
 #include "apply/snapshot.h"
 #include "base/check.h"
 #include "base/go_text.h"
@@ -77,6 +78,8 @@ void Checkpoints::start_flush(std::int64_t now_ns) {
   flush_begun_ns_ = now_ns;
   if (may_hand_out_db()) wanted_flushing_ = std::exchange(wanted_, {});
   flushing_ = Cut{parts_.machine.log_position(), parts_.machine.cluster_view(), log_bytes_};
+  static_assert(apply::kDigestVersion == 1, "The WAL needs another field for another version.");
+  if (!parts_.machine.is_ahead_of_log()) flushing_->digest = apply::digest_of(parts_.machine);
   if (!PLANTED(archive_delta_after_the_cut)) hand_out_delta(now_ns);
   apply::Flush flush = parts_.machine.take_flush();
   const mvcc::IndexFileId file = parts_.index == nullptr ? 0 : parts_.index->name(flush);
@@ -191,7 +194,7 @@ void Checkpoints::save_snapshot_if_due(const Cut& cut) {
                       {"snapshot-forced", forced_snapshot_ > snapshot_index_}});
   snapshot_index_ = cut.metadata.index;
   log_bytes_ -= cut.log_bytes;
-  parts_.inboxes.disk.push(SaveSnapshot{make_snapshot(cut.metadata, *cut.members)});
+  parts_.inboxes.disk.push(SaveSnapshot{make_snapshot(cut.metadata, *cut.members), cut.digest});
 }
 
 // Other members may still need the newest entries; a cluster of one needs none. If snapshots are

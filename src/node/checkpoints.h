@@ -105,6 +105,7 @@ class Checkpoints {
     raft::SnapshotMetadata metadata;
     std::shared_ptr<const cluster::View> members;
     std::uint64_t log_bytes = 0;  // see log_bytes_
+    std::uint64_t digest = 0;     // It is 0 if the state is ahead of `metadata`.
   };
 
   void install_if_due();

@@ -55,7 +55,7 @@ void DiskStage::step() {
   for (DiskInput& input : drained_) {
     if (auto* flush = std::get_if<WriteFlush>(&input))
       outlets_.inboxes.flush.push(std::move(*flush));
-    if (const auto* save = std::get_if<SaveSnapshot>(&input)) save_snapshot(save->snapshot);
+    if (const auto* save = std::get_if<SaveSnapshot>(&input)) save_snapshot(*save);
     if (std::holds_alternative<BeginSegment>(input)) {
       must(wal_->begin_segment(), "failed to sync the WAL");
     }
@@ -145,7 +145,8 @@ void DiskStage::confirm() {
 }
 
 // Writes the file first: the WAL must never name a snapshot without a file.
-void DiskStage::record_snapshot(const raft::Snapshot& snapshot, LogIndex db_index) {
+void DiskStage::record_snapshot(const raft::Snapshot& snapshot, LogIndex db_index,
+                                std::uint64_t digest) {
   const std::int64_t start_ns = clock_.monotonic_ns();
   const std::string content = wal::encode_snap_file(snapshot);
   const std::int64_t encoded_ns = clock_.monotonic_ns();
@@ -160,16 +161,18 @@ void DiskStage::record_snapshot(const raft::Snapshot& snapshot, LogIndex db_inde
   const Status saved = wal_->save_snapshot({.index = metadata.index,
                                             .term = metadata.term,
                                             .conf_state = metadata.conf_state,
-                                            .db_index = db_index});
+                                            .db_index = db_index,
+                                            .digest = digest});
   must(saved, "failed to save Raft snapshot");
 }
 
 // The db holds the state of the snapshot, so the log before it is not needed any more. While the db
 // was written, a newer snapshot may have come from the leader. Then the log already begins there,
 // and no older record may follow.
-void DiskStage::save_snapshot(const raft::Snapshot& snapshot) {
+void DiskStage::save_snapshot(const SaveSnapshot& save) {
+  const raft::Snapshot& snapshot = save.snapshot;
   if (snapshot.metadata.index <= snapshot_index_) return;
-  record_snapshot(snapshot);
+  record_snapshot(snapshot, LogIndex(0), save.digest);
   publish_durable_end();  // It must not name a segment that may be purged.
   wal_->release_to(snapshot.metadata.index);
   FAILPOINT(raftAfterWALRelease);

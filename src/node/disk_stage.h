@@ -67,8 +67,8 @@ class DiskStage {
   void begin_anew(const raft::Snapshot& snapshot);
   void sync();
   void confirm();
-  void save_snapshot(const raft::Snapshot& snapshot);
-  void record_snapshot(const raft::Snapshot& snapshot, LogIndex db_index = {});
+  void save_snapshot(const SaveSnapshot& save);
+  void record_snapshot(const raft::Snapshot& snapshot, LogIndex db_index, std::uint64_t digest = 0);
   void remove_received_dbs();
   // Ends the process with `failure` as its log line unless `status` is success.
   void must(const Status& status, const char* failure);

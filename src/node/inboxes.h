@@ -94,6 +94,7 @@ using ReplicaInput =
 // then older segments may be removed.
 struct SaveSnapshot {
   raft::Snapshot snapshot;
+  std::uint64_t digest = 0;  // See wal::Snapshot.
 };
 
 // The disk stage passes a flush on to FlushStage once all earlier batches are in the WAL. These

@@ -37,6 +37,7 @@ bool is_varint(const WireField& field, std::uint32_t number) {
 }
 
 constexpr std::uint32_t kSnapshotDbIndex = 100;  // far from the fields that etcd may add
+constexpr std::uint32_t kSnapshotDigest = 101;
 
 }  // namespace
 
@@ -87,6 +88,7 @@ void encode(const Snapshot& snapshot, std::string& out) {
     writer.bytes(3, conf_state);
   }
   if (snapshot.db_index > snapshot.index) writer.varint(kSnapshotDbIndex, snapshot.db_index.value);
+  if (snapshot.digest != 0) writer.varint(kSnapshotDigest, snapshot.digest);
 }
 
 Result<Metadata> decode_metadata(std::string_view bytes) {
@@ -107,6 +109,7 @@ Result<Snapshot> decode_snapshot(std::string_view bytes) {
     if (is_varint(*field, 1)) snapshot.index = LogIndex(field->varint);
     if (is_varint(*field, 2)) snapshot.term = Term(field->varint);
     if (is_varint(*field, kSnapshotDbIndex)) snapshot.db_index = LogIndex(field->varint);
+    if (is_varint(*field, kSnapshotDigest)) snapshot.digest = field->varint;
     if (field->number != 3 || field->type != WireType::kBytes) continue;
     auto conf_state = raft::decode_conf_state(field->bytes);
     if (!conf_state) return fail(Errc::kCorrupt, "wal: malformed snapshot record");

@@ -33,6 +33,9 @@ struct Snapshot {
   // The db that came with the snapshot may hold entries up to here, though the log ends before: the
   // leader sends them again. 0, or not above `index`: it holds none. Go's etcd does not read it.
   LogIndex db_index = {};
+  // The digest of the state at `index` (version 1 of apply/digest.h), or 0 if it is not known. Go's
+  // etcd does not read it.
+  std::uint64_t digest = 0;
 
   friend bool operator==(const Snapshot&, const Snapshot&) = default;
 };
