@@ -5,7 +5,6 @@
 
 #include "api/errors.h"
 #include "cluster/json.h"
-#include "cluster/json_reader.h"
 
 namespace etcd::api {
 
@@ -59,8 +58,6 @@ rpc::HttpFields hash_kv_fields(ClusterId cluster) {
   return {{"Content-Type", "application/json"}, {"X-Etcd-Cluster-ID", cluster::to_hex(cluster)}};
 }
 
-std::string hash_kv_request(Revision revision) { return "{\"revision\":" + std::to_string(revision.value) + "}"; }
-
 // A HashKVResponse as Go's encoding/json writes it.
 std::string hash_kv_json(const apply::ResponseHeader& from, const HashKvResult& result) {
   std::string out;
@@ -80,27 +77,6 @@ std::string hash_kv_json(const apply::ResponseHeader& from, const HashKvResult& 
   out += std::to_string(result.hash_revision.value);
   object.end();
   return out;
-}
-
-Result<HashKvResult> read_hash_kv_answer(int status, const std::string& body) {
-  for (const Errc known : {Errc::kCompacted, Errc::kFutureRevision}) {
-    // Go members give mvcc's own text.
-    const std::string text = text_of(Error{known});
-    const std::string bare = text.substr(text.find("mvcc: "));
-    if (status == 400 && body.find(bare) != std::string::npos) return fail(known);
-  }
-  if (status == 412 && body.find("cluster ID mismatch") != std::string::npos) return fail(Errc::kClusterIdMismatch);
-  if (status != 200) return fail(Errc::kInvalid, "unknown error: " + body);
-  TRY_ASSIGN(const cluster::JsonReader object, cluster::JsonReader::parse(body));
-  TRY_ASSIGN(const cluster::JsonReader header, object.object("header"));
-  HashKvResult result;
-  std::uint64_t hash = 0;
-  TRY(object.read("hash", hash));
-  TRY(object.read("compact_revision", result.compact_revision.value));
-  TRY(object.read("hash_revision", result.hash_revision.value));
-  TRY(header.read("revision", result.current_revision.value));
-  result.hash = static_cast<std::uint32_t>(hash);
-  return result;
 }
 
 std::size_t count_mismatches(MemberId self, const HashKvResult& own, const std::vector<MemberHash>& others, base::Logger& logger) {

@@ -11,6 +11,7 @@
 #include "base/ids.h"
 #include "base/log.h"
 #include "base/result.h"
+#include "node/hash_kv_page.h"
 #include "node/node.h"
 #include "rpc/http.h"
 
@@ -24,11 +25,11 @@ struct MemberHash {
 };
 
 // The request for it on the peer port, and what it is answered with.
-inline constexpr const char* kHashKvPath = "/members/hashkv";
+using node::hash_kv_request;
+using node::kHashKvPath;
+using node::read_hash_kv_answer;
 rpc::HttpFields hash_kv_fields(ClusterId cluster);
-std::string hash_kv_request(Revision revision);
 std::string hash_kv_json(const apply::ResponseHeader& from, const node::HashKvResult& result);
-Result<node::HashKvResult> read_hash_kv_answer(int status, const std::string& body);
 
 // At the start, before anything is served: how many of the others differ from `own` at its revision with the same history below it.
 std::size_t count_mismatches(MemberId self, const node::HashKvResult& own, const std::vector<MemberHash>& others, base::Logger& logger);
