@@ -18,6 +18,7 @@ Findings check_login(const Facts& facts);
 Findings check_endpoints(const Facts& facts);
 Findings check_cluster_ids(const Facts& facts);
 Findings check_conditions(const Facts& facts);
+Findings check_kept_files(const Facts& facts);
 Findings check_quorum(const Facts& facts);
 Findings check_reachable(const Facts& facts);
 Findings check_started(const Facts& facts);

@@ -46,6 +46,7 @@ std::vector<Check> all_checks() {
       {"watches", check_watches, Needs::kState},
       {"descriptors", check_descriptors, Needs::kMetrics},
       {"archive", check_archive, Needs::kMetrics, {"quorum"}},
+      {"kept-files", check_kept_files, Needs::kMetrics},
       {"fsync", check_fsync, Needs::kMetrics},
       {"clocks", check_clocks, Needs::kMetrics},
       {"learners", check_learners, Needs::kState, {"quorum"}},

@@ -62,7 +62,7 @@ TEST_F(DoctorTest, IgnoresOutliers) {
   b_.metrics->leader_changes = 1;
   b_.read_delay = {1, 900ms};
   c_.clock = {1500ms, 4s};
-  EXPECT_EQ(text(), "OK       27 checks passed.\nSKIPPED  hashes (add --deep)\n");
+  EXPECT_EQ(text(), "OK       28 checks passed.\nSKIPPED  hashes (add --deep)\n");
 }
 
 TEST_F(DoctorTest, HidesTheSymptomsOfASlowDisk) {
@@ -96,6 +96,12 @@ TEST_F(DoctorTest, ReportsADisputeAndARefusedLogin) {
   EXPECT_TRUE(text().starts_with("PROBLEM  b and another member hold different data")) << text();
   a_.error = "etcdserver: authentication failed, invalid user ID or password";
   EXPECT_EQ(found(), (Checks{"login", "condition"}));
+}
+
+TEST_F(DoctorTest, NamesTheFilesThatARepairHasKept) {
+  b_.metrics->kept_files = {"/data/member/damaged/17"};
+  EXPECT_TRUE(says("b keeps its earlier data in /data/member/damaged/17.")) << text();
+  EXPECT_FALSE(diagnose(facts_).has_problem());
 }
 
 TEST_F(DoctorTest, OnlyWarnsOfAMemberThatTheOthersHear) {

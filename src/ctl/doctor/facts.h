@@ -71,6 +71,7 @@ struct MemberMetrics {
   std::int64_t started_s = 0;  // It counts from 1970.
   std::string condition = {};  // It is empty for a sound member.
   bool is_disputed = false;    // Its data differ from another member's, and no majority decides.
+  std::vector<std::string> kept_files = {};  // The directories of files that a repair has replaced.
   Timings syncs = {};
   Timings syncs_since_start = {};  // Here the limit is kVerySlowSync.
   std::vector<Link> links = {};

@@ -60,7 +60,8 @@ Finding unsound(const std::string& who, const std::string& condition,
   const auto meaning = kMeanings.find(condition);
   std::string text = who + " " + (meaning == kMeanings.end() ? "is not sound" : meaning->second);
   if (!errors.empty()) text += ": " + base::join(errors, "; ");
-  return {.text = text + ".", .manual = "docs/repair.md"};
+  return {.text = text + ".",
+          .manual = condition == "differs" ? "docs/repair.md#choose-a-history" : "docs/repair.md"};
 }
 
 // A member that has applied all that was committed at the start of the interval keeps up.
@@ -115,6 +116,21 @@ Findings check_cluster_ids(const Facts& facts) {
                                 cluster::to_hex(facts.cluster_id) +
                                 ". Clients that use both see different data.",
                         .manual = "docs/troubleshooting.md#two-clusters"});
+  }
+  return findings;
+}
+
+Findings check_kept_files(const Facts& facts) {
+  Findings findings;
+  for (const MemberFacts& member : facts.members) {
+    if (!member.metrics) continue;
+    for (const std::string& path : member.metrics->kept_files) {
+      findings.push_back({.severity = Severity::kWarning,
+                          .text = label_of(member) + " keeps its earlier data in " +
+                                  quoted_if_odd(path) +
+                                  ". Remove that directory once no write is missing.",
+                          .manual = "docs/repair.md#kept-files"});
+    }
   }
   return findings;
 }

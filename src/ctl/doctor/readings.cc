@@ -236,6 +236,8 @@ MemberMetrics metrics_of(const MetricsPair& pages) {
       .max_descriptors = count_in(page, "process_max_fds"),
       .skips_fsync = count_in(page, "etcdpp_unsafe_no_fsync") > 0,
       .archive = archive_in(page)};
+  for (const MetricsPage::Series& series : page.all("etcdpp_kept_files"))
+    metrics.kept_files.push_back(series.label("path"));
   for (const MetricsPage::Series& series : page.all("etcdpp_tls_certificate_expiry_time_seconds")) {
     if (series.value > 0)
       metrics.certificates.push_back({series.label("use"), to_count(series.value)});

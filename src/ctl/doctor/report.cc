@@ -108,7 +108,7 @@ class FactsWriter {
         .field("compact_revision", m.compact_revision).field("keys", m.keys)
         .field("lasting_slow_watchers", m.lasting_slow_watchers)
         .field("open_descriptors", m.open_descriptors).field("max_descriptors", m.max_descriptors)
-        .field("is_disputed", m.is_disputed)
+        .field("is_disputed", m.is_disputed).field("kept_files", m.kept_files)
         .field("skips_fsync", m.skips_fsync).field("certificates", m.certificates)
         .field("archive", m.archive).end();
   }
