@@ -17,8 +17,6 @@ namespace etcd::sim {
 
 namespace {
 
-constexpr const char* kToken = "simulated";
-
 // Thrown where the process would have ended.
 struct ProcessEnded {};
 
@@ -193,7 +191,8 @@ void Member::open(const node::RepairOutcome& repaired) {
   if (has_lost_power()) return end(true);
   if (found && damaged_ && around_.profile.repairs && begin_repair(found)) return;
   if (!opened && !faulted_ && damaged_) return give_up();
-  if (!opened && !faulted_) return around_.violation(*this, "can't start: " + describe(opened.error()));
+  if (!opened && !faulted_ && !may_exit())
+    return around_.violation(*this, "can't start: " + describe(opened.error()));
   if (!opened) return restart_after(kSecond);
   is_away_by_choice_ = false;
   check_promise();
@@ -407,7 +406,8 @@ void Member::after_work(bool ended) {
     end(false);
     return give_up();
   }
-  if (ended && !power_lost && !faulted_) around_.violation(*this, "has ended itself: " + last_words_->last());
+  if (ended && !power_lost && !faulted_ && !may_exit())
+    around_.violation(*this, "has ended itself: " + last_words_->last());
   end(power_lost);
   restart_after(static_cast<std::int64_t>(rng_.below(3 * kSecond)) + 10 * kMillisecond);
 }

@@ -31,6 +31,10 @@ namespace etcd::sim {
 class Member;
 class Network;
 
+inline constexpr const char* kToken = "simulated";
+// The contents of a disk's files, by path.
+using DiskImage = std::map<std::string, std::string>;
+
 // What the members of a world share.
 struct Surroundings {
   Scheduler& scheduler;
@@ -143,6 +147,11 @@ class Member : public node::Transport {
   // A file or a folder is gone. Only while the member is down.
   void lose_files(const std::string& path);
   void forget_repairs();
+  // The member must be down for these two. What it had promised is forgotten with the old disk.
+  DiskImage copy_disk();
+  void replace_disk(const DiskImage& image);
+  // Does what `etcdutl rejoin` does, and restarts the member unless it is fenced.
+  void give_consent();
   // A pod that is scaled down stops, and keeps its volume.
   void set_scaled_down(bool is_scaled_down);
   void heal();
@@ -202,6 +211,8 @@ class Member : public node::Transport {
   void check_index();
   void put_back_index_files();
   void check_db_file();
+  // Beside a second history a member may exit, as etcd does. Its service restarts it.
+  bool may_exit() const { return may_differ_ && around_.profile.scene == Scene::kSecondHistory; }
   bool has_lost_power() const { return disk_.operations() >= power_loss_at_; }
   void wake_stages();
   void schedule(std::size_t stage, std::int64_t at_ns);

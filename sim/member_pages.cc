@@ -1,7 +1,10 @@
 // What a simulated member answers on its peer port, apart from raft's streams.
 #include <utility>
 
+#include "base/check.h"
+#include "cluster/json_reader.h"
 #include "cluster/version.h"
+#include "node/hash_kv_page.h"
 #include "raft/message_codec.h"
 #include "sim/member.h"
 
@@ -25,10 +28,29 @@ node::PeerResponse take_message(node::LocalNode& node, const std::string& body) 
   return {.status = 204};
 }
 
+void serve_hash(node::LocalNode& node, const std::string& body, Respond respond) {
+  Revision revision;
+  CHECK(cluster::JsonReader::parse(body)->read("revision", revision.value), body);
+  node.hash_kv(revision, 0, [respond = std::move(respond)](const Result<node::HashKvResult>& hash) {
+    if (!hash) {
+      const bool is_future = hash.error().code == Errc::kFutureRevision;
+      return respond(node::PeerResponse{
+          400, {}, is_future ? "mvcc: required revision is a future revision" : "no hash"});
+    }
+    respond(node::PeerResponse{200,
+                               {},
+                               R"({"hash":)" + std::to_string(hash->hash) +
+                                   R"(,"compact_revision":)" +
+                                   std::to_string(hash->compact_revision.value) + "}"});
+  });
+}
+
 // Go's members have these pages too.
 void serve_as_etcd(node::LocalNode& node, const node::PeerRequest& request, Respond respond) {
   if (request.target == "/members") return respond(members_page(node));
   if (request.target == "/raft") return respond(take_message(node, request.body));
+  if (request.target == node::kHashKvPath)
+    return serve_hash(node, request.body, std::move(respond));
   if (request.target == "/version") {
     const std::string version = node.cluster()->cluster_version;
     return respond(node::PeerResponse{200, {}, R"({"etcdcluster":")" + version + R"("})"});

@@ -32,6 +32,7 @@ node::RepairOptions Member::repair_options() {
   if (!profile.repairs || !has_repair_pages()) return options;
   options.restart = [] { throw ProcessRestarts(); };
   options.remove_absent_after = std::chrono::nanoseconds(profile.remove_absent_after_ns);
+  options.expects_removals = profile.remove_absent_after_ns > 0;
   if (!profile.joins) return options;
   for (const cluster::InitialMember& founder : origin_.initial_cluster)
     options.join.push_back(founder.peer_urls.front());
@@ -109,6 +110,7 @@ void Member::end_repair() {
   repairing_.reset();
   ++life_;
   if (!outcome) return exit_from_repair(outcome.error());
+  if (outcome->starts_over) return start();
   note("ends its repair or joins", outcome->join ? outcome->join->local_id.value : 0);
   const bool founds = !outcome->join && !wal::exists(disk_, "/data/member/wal");
   if (founds && (was_repair || !lost_ids_.empty()))
@@ -119,7 +121,8 @@ void Member::end_repair() {
     promise_.reset();
   }
   if (!outcome->known_fault) {
-    has_damaged_db_ = may_differ_ = false;
+    has_damaged_db_ = false;
+    may_differ_ = may_exit();
     damaged_ = damaged_ && !outcome->join && has_damaged_log_;
     has_damaged_log_ = damaged_;
   }
@@ -136,7 +139,7 @@ void Member::end_repair() {
 void Member::exit_from_repair(const Error& error) {
   note("exits without a repair", static_cast<std::uint64_t>(error.code));
   const bool is_at_limit = error.code == Errc::kTooManyRequests;
-  if (!faulted_ && !is_at_limit)
+  if (!faulted_ && !is_at_limit && !may_exit())
     return around_.violation(*this, "cannot repair itself: " + describe(error));
   restart_after(kSecond);
 }
@@ -155,6 +158,37 @@ void Member::lose_files(const std::string& path) {
   if (wal::exists(disk_, "/data/member/wal")) return;
   lost_ids_.push_back(id_);
   damaged_ = has_damaged_log_ = true;
+}
+
+DiskImage Member::copy_disk() {
+  DiskImage image;
+  for (const std::string folder : {"/data/member/snap", "/data/member/wal"}) {
+    for (const std::string& name : disk_.list(folder).value_or(std::vector<std::string>()))
+      image[base::join_path(folder, name)] = disk_.contents(base::join_path(folder, name));
+  }
+  return image;
+}
+
+void Member::replace_disk(const DiskImage& image) {
+  note("gets another disk", image.size());
+  promise_.reset();
+  (void)disk_.remove_all("/data");
+  for (const auto& [path, bytes] : image) {
+    (void)disk_.make_directories(base::parent_path(path));
+    if (const auto file = disk_.open(path, base::OpenMode::kCreateTruncate))
+      (void)(*file)->pwrite(0, bytes);
+  }
+  disk_.sync_all();
+}
+
+void Member::give_consent() {
+  note("gets the operator's consent");
+  if (const Status given = node::give_consent(disk_, options().start, node::unix_seconds(clock_));
+      !given)
+    return around_.violation(*this, "gets no consent: " + describe(given.error()));
+  if (is_up() && node_->integrity().is_fenced()) return;
+  if (is_up() || is_repairing()) end(false);
+  start();
 }
 
 void Member::set_scaled_down(bool is_scaled_down) {

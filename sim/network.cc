@@ -168,7 +168,7 @@ void Network::send_next_part(std::uint64_t number) {
   Member& to = *transfer.to;
   if (cuts_.contains({transfer.from->number(), to.number()}) || to.life() != transfer.to_life)
     return finish(number, false);
-  const bool listens = node::is_for_repair(transfer.message) ? to.is_repairing() : to.is_up();
+  const bool listens = to.is_up() || (to.is_repairing() && node::is_for_repair(transfer.message));
   if (!listens || to.id() != transfer.message.to) return finish(number, false);
   const auto read = transfer.db.next(std::max<std::uint64_t>(4096, transfer.db.total_bytes() / 6));
   if (!read) {

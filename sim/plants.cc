@@ -54,6 +54,11 @@ Scene scene_that_shows(std::string_view name) {
         "repairs_for_ever", "takes_a_db_older_than_its_log"}) {
     if (name == of_repairs) return Scene::kRottingDisks;
   }
+  for (const std::string_view of_histories :
+       {"a_majority_replaces_sound_data", "a_short_log_counts_as_damaged",
+        "any_snapshot_replaces_the_db", "obeys_a_removal_on_hearsay"}) {
+    if (name == of_histories) return Scene::kSecondHistory;
+  }
   if (name == "pauses_count_against_others") return Scene::kSuspendedHost;
   if (name == "rewrites_a_damaged_page" || name == "moves_a_page_unchecked" ||
       name == "sends_a_snapshot_unchecked" || name == "scrubs_the_cache") {
@@ -75,9 +80,12 @@ Scene scene_that_shows(std::string_view name) {
 std::vector<std::string_view> planted_bugs() {
   return {"a_db_ahead_of_its_log_is_refused",
           "a_db_ahead_of_its_snapshot_is_refused",
+          "a_majority_replaces_sound_data",
+          "a_short_log_counts_as_damaged",
           "a_snapshot_takes_the_state_back",
           "acknowledges_before_fsync",
           "acknowledges_entries_before_they_are_durable",
+          "any_snapshot_replaces_the_db",
           "archive_continues_any_chain",
           "archive_counts_unfinished_bases",
           "archive_cut_delta_loses_leases",
@@ -119,6 +127,7 @@ std::vector<std::string_view> planted_bugs() {
           "new_db_resets_the_vote",
           "new_leaders_trust_old_clocks",
           "nobody_is_judged",
+          "obeys_a_removal_on_hearsay",
           "obeys_an_old_order",
           "old_permissions_count",
           "pauses_count_against_others",

@@ -193,6 +193,7 @@ void draw_repairs(Draw& draw, Profile& profile) {
   profile.repairs = profile.pre_vote = true;
   profile.go_members = false;
   profile.duration_ns = 3 * kSecond;
+  profile.trouble_lasts_ns = 2 * kSecond;
   profile.heartbeat_ns = 100 * kMillisecond;
   // A founder may join with an empty log. As in the server and in etcd, the entries that add the
   // founders then reach it in one message: with a part of them it would count a wrong quorum.
@@ -206,6 +207,7 @@ void draw_repairs(Draw& draw, Profile& profile) {
   profile.archive = draw.one_in(10);
   profile.compaction_deletes = 1000;
   profile.joins = profile.scene == Scene::kStatefulSet || !draw.one_in(4);
+  if (profile.scene == Scene::kSecondHistory) return;
   if (profile.scene == Scene::kStatefulSet) {
     profile.remove_absent_after_ns = draw.ns(2 * kSecond, 6 * kSecond);
     profile.interrupts_repairs = draw.one_in(2);
@@ -229,6 +231,18 @@ void draw_repairs(Draw& draw, Profile& profile) {
   profile.interrupts_repairs = draw.one_in(2);
   if (profile.joins && draw.one_in(4))
     profile.members_with_pages = static_cast<int>(draw.between(1, 2));
+}
+
+// The scene writes its own keys, since the checks of the clients know one history only.
+void draw_second_history(Draw& draw, Profile& profile) {
+  profile.accident = static_cast<Accident>(draw.between(0, 3));
+  profile.members = draw.one_in(4) ? 5 : 3;
+  profile.joins = !draw.one_in(3);
+  // No member is absent for so long, but with the flag the members expect removals.
+  if (profile.joins && draw.one_in(2)) profile.remove_absent_after_ns = 3600 * kSecond;
+  profile.catchup_entries = draw.one_in(2) ? draw.between(0, 5) : 2000;
+  profile.clients = profile.lease_holders = profile.watchers = 0;
+  profile.archive = false;
 }
 
 // One world in five plays a scene, each in its turn. A disk that hangs also comes as slow_disk.
@@ -267,11 +281,15 @@ Profile draw_scene(std::uint64_t seed, Scene scene) {
   profile.index_revisions = static_cast<std::int64_t>(draw.between(5, 200));
   profile.compaction_deletes = draw.one_in(4) ? draw.between(1, 4) : 1000;
   draw_disks(draw, profile);
-  if (scene == Scene::kRottingDisks || scene == Scene::kStatefulSet) draw_repairs(draw, profile);
+  if (scene == Scene::kRottingDisks || scene == Scene::kStatefulSet ||
+      scene == Scene::kSecondHistory)
+    draw_repairs(draw, profile);
+  if (scene == Scene::kSecondHistory) draw_second_history(draw, profile);
   return profile;
 }
 
 Profile draw_profile(std::uint64_t seed) {
+  if (seed % 25 == 24) return draw_scene(seed, Scene::kSecondHistory);
   if (const Scene scene = scene_in_turn(seed); scene != Scene::kNone)
     return draw_scene(seed, scene);
   Draw draw(seed);
@@ -317,7 +335,8 @@ std::string describe(const Profile& profile) {
                                                        ", a db rots",
                                                        ", one member differs",
                                                        ", disks rot and members repair themselves",
-                                                       ", a StatefulSet"};
+                                                       ", a StatefulSet",
+                                                       ", a second history"};
   char text[400];
   std::snprintf(text, sizeof text, "seed %llu%s: %d members, %d clients on %d keys for %.0f s, snapshots every %llu entries, trouble every %.1f s",
                 static_cast<unsigned long long>(profile.seed), kSceneNames[static_cast<std::size_t>(profile.scene)], profile.members, profile.clients, profile.keys,

@@ -33,8 +33,12 @@ enum class Scene : std::uint8_t {
   kOneMemberDiffers,
   kRottingDisks,
   kStatefulSet,
+  kSecondHistory,
 };
-inline constexpr int kScenes = 25;
+inline constexpr int kScenes = 26;
+
+// How the second history begins in the scene kSecondHistory.
+enum class Accident : std::uint8_t { kEmptyStart, kRollback, kRestore, kForcedMember };
 
 // Which members are hit in the scene kRottingDisks; repair_scenes.cc has each pattern.
 enum class RotPattern : std::uint8_t {
@@ -71,6 +75,7 @@ struct Profile {
   int members_with_pages = 1000;  // Members with higher numbers answer as Go's do.
   std::int64_t remove_absent_after_ns = 0;
   RotPattern rot = RotPattern::kMinority;
+  Accident accident = Accident::kEmptyStart;
 
   // The work.
   int clients = 0;

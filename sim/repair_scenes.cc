@@ -148,7 +148,17 @@ void World::differ_and_repair() {
   if (victims.empty() ||
       !wait_until([&] { return std::ranges::all_of(members_, has_it); }, kPublishLimitNs))
     return;
-  (void)make_differ(*victims.front(), quiet, static_cast<Difference>(rng_.below(kDifferences)));
+  Member& victim = *victims.front();
+  if (!make_differ(victim, quiet, static_cast<Difference>(rng_.below(kDifferences)))) return;
+  const auto is_fenced = [&] { return victim.is_up() && victim.node().integrity().is_fenced(); };
+  if (!wait_until(is_fenced, kRepairLimitNs)) return violate(&victim, "is not fenced");
+  if (rng_.one_in(2)) {
+    victim.end(false);
+    victim.start();
+  }
+  pass(kPublishLimitNs);
+  if (!is_fenced()) return violate(&victim, "does not stay fenced until the operator consents");
+  victim.give_consent();
 }
 
 void World::play_rotting_disks() {
@@ -201,13 +211,23 @@ void World::start_pods(std::size_t count) {
   for (const auto& pod : std::span(members_).first(count)) pod->start();
 }
 
-// Go's members answer the streams of a removed member with 410. One that idles is restarted.
+// A running member answers the streams of a removed member with 410. One that idles is restarted.
 void World::tell_the_removed() {
   for (const auto& member : members_) {
-    if (!member->is_up() || !removed_ids_.contains(member->id())) continue;
+    const auto rejects_it = [&](const auto& other) {
+      return other->is_up() &&
+             std::ranges::count(other->node().cluster()->removed, member->id()) > 0;
+    };
     const std::uint64_t life = member->life();
-    member->run([](node::LocalNode& node) { node.on_removed(); });
-    if (member->life() == life) end_for_a_while(*member, false);
+    if (!member->is_up() || std::ranges::none_of(members_, rejects_it) ||
+        std::exchange(told_lives_[member->number()], life) == life)
+      continue;
+    const auto exit = [this, told = member.get(), life](bool) {
+      scheduler_.after(0, [this, told, life] {
+        if (told->life() == life) end_for_a_while(*told, false);
+      });
+    };
+    member->run([&](node::LocalNode& node) { node.on_removed(exit); });
   }
 }
 

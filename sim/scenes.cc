@@ -24,7 +24,8 @@ void World::play() {
 
 void World::play_scene() {
   switch (profile_.scene) {
-    case Scene::kNone: return;
+    case Scene::kNone:
+    case Scene::kSecondHistory: return;  // It is played once, by run().
     case Scene::kFigureEight: return play_figure_eight();
     case Scene::kSnapshotDuringDefragmentation:
       return snapshot_during([](Member& leader, Member& behind) {

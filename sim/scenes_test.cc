@@ -55,6 +55,9 @@ TEST(Scenes, RepairsMembersWhoseDisksRot) {
 TEST(Scenes, MakesThePodsOfAStatefulSetTheVoters) {
   play(Scene::kStatefulSet);
 }
+TEST(Scenes, KeepsSoundDataBesideASecondHistory) {
+  play(Scene::kSecondHistory);
+}
 TEST(Scenes, FindsDamageUnderAnIndexFile) {
   play(Scene::kDamageUnderIndexFile);
 }

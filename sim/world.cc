@@ -61,8 +61,7 @@ void World::make_clients() {
   for (int i = 1; i <= profile_.watchers; ++i) watchers_.push_back(std::make_unique<Watcher>(around_, members_, event_log_, rng_.next()));
 }
 
-Report World::run() {
-  for (const auto& member : members_) member->start();
+void World::play_one_history() {
   for (const auto& client : clients_) client->start();
   for (const auto& holder : lease_holders_) holder->start();
   if (profile_.users) users_.start();
@@ -75,13 +74,18 @@ Report World::run() {
     }
   });
   every(2 * kSecond, [this] { compare_hashes(); });
-  if (profile_.repairs) every(500 * kMillisecond, [this] { tell_the_removed(); });
   const bool rests_at_times = profile_.scene != Scene::kNone;
   if (profile_.go_members && !rests_at_times) every(kSecond, [this] { propose_as_etcd_35(); });
   act_later();
   trouble_later();
   profile_.scene == Scene::kNone ? pass(profile_.duration_ns) : play();
   settle();
+}
+
+Report World::run() {
+  for (const auto& member : members_) member->start();
+  if (profile_.repairs) every(500 * kMillisecond, [this] { tell_the_removed(); });
+  profile_.scene == Scene::kSecondHistory ? play_second_history() : play_one_history();
 
   Report report;
   if (!violation_) violation_ = history_.violation();
@@ -140,6 +144,11 @@ void World::every(std::int64_t ns, const std::function<void()>& action) {
 // After each step of a member's apply stage.
 void World::observe(Member& member) {
   member.run([&](node::LocalNode& node) {
+    if (profile_.repairs) {
+      const auto view = node.machine().cluster_view();
+      removed_ids_.insert(view->removed.begin(), view->removed.end());
+    }
+    if (profile_.scene == Scene::kSecondHistory) return;
     if (!member.may_differ()) {
       if (auto fault = agreement_.see_state(node.machine())) violate(&member, *fault);
       const lease::Lessor& lessor = node.machine().lessor();
@@ -149,10 +158,6 @@ void World::observe(Member& member) {
     if (auto fault = event_log_.see(*node.view())) violate(&member, *fault);
     if (auto fault = alarm_check_.see(member, node)) violate(&member, *fault);
     if (auto fault = local_reads_.see(member, node)) violate(&member, *fault);
-    if (profile_.repairs) {
-      const auto view = node.machine().cluster_view();
-      removed_ids_.insert(view->removed.begin(), view->removed.end());
-    }
     const node::NodeStatus status = node.status();
     if (auto fault = agreement_.see_leader(status.term, status.leader)) violate(&member, *fault);
   });

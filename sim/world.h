@@ -75,6 +75,7 @@ class World {
  private:
   void make_members();
   void make_clients();
+  void play_one_history();
 
   // Time passes; all end early when something is violated.
   void pass(std::int64_t ns);
@@ -177,6 +178,14 @@ class World {
   void wait_for_voters(std::size_t count);
   void tell_the_removed();
 
+  // A second history under the same ids (second_history.cc).
+  void play_second_history();
+  bool write_keys(const std::string& history, int first, int end);
+  std::vector<DiskImage> stop_and_copy_disks();
+  std::size_t begin_second_history(const std::vector<DiskImage>& early);
+  void stop_forced_member(int keys);
+  void choose_second_history(std::size_t first_keeper, int keys);
+
   // The end (settle.cc).
   void settle();
   void mend();
@@ -223,6 +232,7 @@ class World {
   LocalReads local_reads_;
   std::optional<std::string> violation_;
   std::set<MemberId> removed_ids_;
+  std::map<int, std::uint64_t> told_lives_;  // The life in which each member heard of its removal.
   std::map<MemberId, std::string> old_dbs_;
   ClusterId cluster_id_;
   bool troubled_ = true;  // trouble and acts go on

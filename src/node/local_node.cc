@@ -7,10 +7,12 @@
 
 #include "apply/digest.h"
 #include "apply/request.h"
+#include "base/plant.h"
 #include "base/rng.h"
 #include "base/running_clock.h"
 #include "bolt/snapshot_reader.h"
 #include "node/first_wait_lines.h"
+#include "node/repair/containment.h"
 #include "node/repair/lone_start.h"
 #include "node/repair/quorum_watch.h"
 #include "node/repair/report_damage.h"
@@ -83,6 +85,11 @@ bool has_one_member(apply::StateMachine& machine, const StartOptions& start) {
   return !start.join && start.initial_cluster.size() == 1;
 }
 
+Status check_unfenced(const Integrity& integrity) {
+  if (!integrity.is_fenced()) return {};
+  return fail(Errc::kUnhealthy, "this member is fenced, and keeps its database");
+}
+
 // At least 5: the configuration is checked.
 std::uint32_t election_ticks(const NodeOptions& options) {
   return static_cast<std::uint32_t>(options.election_ns / options.heartbeat_ns);
@@ -141,9 +148,10 @@ Result<std::unique_ptr<LocalNode>> LocalNode::open(base::FileSystem& files,
     return fail(recovered.error());
   }
   logger.info("bootstrap successfully");
-  TRY(close_repair({files, options.start, options.repair, clock, logger}, recovered->member_id));
   Recovery recovery = std::move(*recovered);
   NodeOptions completed = complete(options, recovery);
+  TRY_ASSIGN(completed.repair.known_fault,
+             close_repair({files, options.start, options.repair, clock, logger}, recovery));
   const base::Rng rng(recovery.member_id.value ^ static_cast<std::uint64_t>(clock.wall_ns()));
   const raft::Config config = raft_config(options, recovery.member_id);
   TRY_ASSIGN(raft::Raft raft, raft::Raft::create(config, std::move(recovery.raft), rng));
@@ -167,6 +175,7 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
       contact_(member_id_, options_.active_since_ns),
       no_transport_(options_.transport == nullptr ? std::make_unique<NoTransport>() : nullptr),
       transport_(options_.transport == nullptr ? *no_transport_ : *options_.transport),
+      ready_(std::move(ready)),
       replica_(std::move(raft), replica_options(), replica_outlets(), board_, logger),
       disk_(files, std::move(recovery.wal), options_.disk,
             {.inboxes = inboxes_,
@@ -217,7 +226,7 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
                    .clock = clock,
                    .logger = logger}),
       apply_(apply_options(), make_proposer(),
-             [this, ready = std::move(ready)] { comparison_.begin_serving(ready); },
+             [this] { comparison_.begin_serving([this] { serve_clients(); }); },
              {.machine = *machine_,
               .inboxes = inboxes_,
               .transport = transport_,
@@ -238,7 +247,10 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
                   .site = {files, options_.start, options_.repair, clock, logger},
                   .cluster_id = cluster_id_,
                   .id = member_id_,
-                  .election_timeout = std::chrono::nanoseconds(options_.election_ns)}),
+                  .election_timeout = std::chrono::nanoseconds(options_.election_ns),
+                  .wal_mutex = wal_mutex_,
+                  .serve_clients = [this] { serve_clients(); },
+                  .read_state = [this](auto done) { state(std::move(done)); }}),
       quorum_watch_(make_quorum_watch()) {
   // Until the log names the members, a member that joins uses the list that the others gave it.
   if (options_.start.join && machine_->cluster_view()->members.empty()) {
@@ -260,6 +272,16 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
 }
 
 LocalNode::~LocalNode() = default;
+
+void LocalNode::serve_clients() {
+  if (!is_serving_.exchange(true)) ready_();
+}
+
+void LocalNode::receive(raft::Message message) {
+  const bool is_snapshot = std::holds_alternative<raft::InstallSnapshot>(message.body);
+  if (is_snapshot && is_for_repair(message)) return;
+  inboxes_.replica.push(raft::Receive{std::move(message)});
+}
 
 Replica::Options LocalNode::replica_options() {
   const bool skips = options_.shorten_first_wait && contact_.is_known();
@@ -375,6 +397,7 @@ std::int64_t LocalNode::step_replica(std::int64_t now_ns) {
 }
 
 std::int64_t LocalNode::step_disk() {
+  const std::lock_guard lock(wal_mutex_);
   disk_.step();
   return std::numeric_limits<std::int64_t>::max();
 }
@@ -492,6 +515,13 @@ void LocalNode::read_db(base::UniqueFunction<void(const bolt::ReadTx& db)> done)
 
 void LocalNode::state(base::UniqueFunction<void(MemberState)> done) {
   auto look = [this, done = std::move(done)](const raft::RaftStatus& status) mutable {
+    std::vector<MemberId> connected;
+    const auto members = cluster();
+    for (const cluster::Member& other : members->members) {
+      if (other.id != member_id_ && contact_.is_known() &&
+          contact_.with(other.id, clock_.monotonic_ns()))
+        connected.push_back(other.id);
+    }
     done({.cluster = cluster_id_,
           .member = member_id_,
           .condition = board_.integrity.condition(),
@@ -503,7 +533,8 @@ void LocalNode::state(base::UniqueFunction<void(MemberState)> done) {
           .last_term = status.last_term,
           .applied = status.applied,
           .digest_version = apply::kDigestVersion,
-          .digests = board_.digests.list()});
+          .digests = board_.digests.list(),
+          .connected = std::move(connected)});
   };
   inboxes_.replica.push(LookAtRaft{std::move(look)});
 }
@@ -532,8 +563,32 @@ void LocalNode::move_leader(MemberId transferee, std::int64_t deadline_ns,
   inboxes_.replica.push(TransferLeader{transferee, deadline_ns, std::move(done)});
 }
 
+// Raft replaces the db on a leader's word, also on that of a leader with another history. A db
+// that is behind the member's state is never installed.
+Status LocalNode::check_history(const apply::StateMachine::State& received) {
+  const mvcc::ReadViewRef own = view();
+  const LogIndex applied = board_.digests.newest_index();  // It is not below the view's.
+  const bool replaces_state = applied != LogIndex(0) && received.applied >= applied;
+  if (options_.repair.is_enabled && replaces_state && !PLANTED(any_snapshot_replaces_the_db) &&
+      contradicts(*own, received.store->state())) {
+    board_.integrity.report({.kind = Fault::Kind::kDifferentState,
+                             .finder = "snapshot",
+                             .detail = "the leader's snapshot contradicts this member's data up to "
+                                       "revision " +
+                                       std::to_string(own->revision().value)});
+  }
+  return check_unfenced(board_.integrity);
+}
+
 Result<std::unique_ptr<SnapshotReceiver>> LocalNode::begin_receiving(
     const raft::SnapshotMetadata& metadata, Term term) {
+  TRY(check_unfenced(board_.integrity));
+  if (term == Term(0)) return caretaker_.intake().begin_receiving(metadata);
+  const auto load = [this](const bolt::ReadTx& db) -> Result<apply::StateMachine::StatePtr> {
+    TRY_ASSIGN(apply::StateMachine::StatePtr state, machine_->load(db));
+    TRY(check_history(*state));
+    return state;
+  };
   // The log's record of the snapshot says how far the db may be ahead of the log. Another copy of
   // the snapshot may be further ahead: it must not replace the one that is being installed.
   const auto wanted = [this, snapshot = metadata.index](LogIndex db) {
@@ -554,7 +609,7 @@ Result<std::unique_ptr<SnapshotReceiver>> LocalNode::begin_receiving(
   const SnapshotReceiver::Options options{
       .snap_folder = options_.disk.snap_folder,
       .db = options_.start.db,
-      .load = state_loader(),
+      .load = load,
       .number = receptions_.fetch_add(1),
       .metrics = options_.metrics.received_db,
       .is_outdated = [this, term] { return board_.term.load() > term.value; },

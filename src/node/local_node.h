@@ -8,6 +8,7 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <set>
 #include <string>
 #include <vector>
@@ -91,7 +92,7 @@ raft::Config raft_config(const NodeOptions& options, MemberId member);
 class LocalNode : public Node {
  public:
   // Recovers or bootstraps. `ready` is called once, on the thread of a stage, when the member has
-  // published itself and may serve clients.
+  // published itself and may serve clients, or when it is fenced.
   static Result<std::unique_ptr<LocalNode>> open(base::FileSystem& files,
                                                  const NodeOptions& options,
                                                  const NodeWakeups& wakeups,
@@ -107,8 +108,9 @@ class LocalNode : public Node {
   std::int64_t step_worker();
 
   // From the other members, any thread. A leader's snapshot comes here once its db was received.
-  void receive(raft::Message message) { inboxes_.replica.push(raft::Receive{std::move(message)}); }
-  // Receives the db of a leader's snapshot, on the caller's thread. `term` is the message's.
+  void receive(raft::Message message);
+  // Receives the db of a leader's snapshot, on the caller's thread. `term` is the message's, and 0
+  // for the db of a repair.
   Result<std::unique_ptr<SnapshotReceiver>> begin_receiving(const raft::SnapshotMetadata& metadata,
                                                             Term term);
   // The transport has finished with a snapshot, or failed to send it; once for each.
@@ -184,7 +186,9 @@ class LocalNode : public Node {
   // member is sound.
   Status send_db(MemberId to);
   // See Caretaker::on_removed().
-  void on_removed() { caretaker_.on_removed(); }
+  void on_removed(std::function<void(bool is_confirmed)> done) {
+    caretaker_.on_removed(std::move(done));
+  }
 
   // A copy of raft's state. On the replica's thread.
   raft::RaftStatus raft_status() const { return replica_.raft_status(); }
@@ -201,6 +205,8 @@ class LocalNode : public Node {
   ApplyStage::Options apply_options();
   Scrub::Dependencies scrub_dependencies();
   apply::LoadState state_loader();
+  Status check_history(const apply::StateMachine::State& received);
+  void serve_clients();
   std::unique_ptr<QuorumWatch> make_quorum_watch();
   void log_membership_changed(raft::ConfChangeType type, MemberId id);
 
@@ -225,6 +231,9 @@ class LocalNode : public Node {
   std::set<LogIndex> received_snapshots_;
   SnapshotRefusals refusals_{board_, logger_};
   std::atomic<bool> stopping_ = false;
+  std::function<void()> ready_;
+  std::atomic<bool> is_serving_ = false;
+  std::mutex wal_mutex_;  // A repair holds it while it reads the WAL.
   IoBudget budget_{options_.background_io, clock_};
   Replica replica_;
   DiskStage disk_;

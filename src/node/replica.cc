@@ -68,6 +68,12 @@ MemberId fastest_follower(const raft::RaftStatus& status) {
   return fastest.second;
 }
 
+// A leader of another history would write to the member's files, and its vote would count for that
+// history. Raft still ticks, so a fenced leader steps down.
+bool is_isolated(const Board& board) {
+  return board.integrity.is_fenced() && !PLANTED(fenced_member_sends_a_snapshot);
+}
+
 bool is_only_voter(const raft::ConfState& state, MemberId id) {
   return state.voters.size() == 1 && state.voters.front() == id && state.voters_outgoing.empty();
 }
@@ -280,7 +286,7 @@ void Replica::note_heard(MemberId from) {
 // A follower may forward proposals to a member that no longer leads, or may not. They are held for
 // the next leader: raft would drop them, and their clients would wait in vain.
 void Replica::receive(raft::Receive received) {
-  if (received.message.from == removed_leader_) return;
+  if (received.message.from == removed_leader_ || is_isolated(board_)) return;
   note_heard(received.message.from);
   auto* const proposal = std::get_if<raft::Proposal>(&received.message.body);
   if (proposal != nullptr && received.message.from == id_) return take_back(*proposal);
@@ -409,11 +415,17 @@ void Replica::carry_out_all() {
 
 void Replica::carry_out(raft::Output output) {
   for (const raft::Note& note : output.notes) take_note(note);
-  // This member has lost entries that it had confirmed. Its messages may be wrong, so it sends
-  // none.
+  // This member has lost entries that it had confirmed, or the leader has another history. Its
+  // messages may be wrong, so it sends none.
   if (output.fatal) {
-    board_.integrity.report({Fault::Kind::kDamagedLog, "leader", *output.fatal, true});
+    if (PLANTED(a_short_log_counts_as_damaged))
+      board_.integrity.report({Fault::Kind::kDamagedLog, "leader", *output.fatal, true});
+    logger_.error("the WAL contradicts the leader; keeping the data", {{"choices", kChoices}});
     logger_.fatal(*output.fatal);
+  }
+  if (is_isolated(board_)) {
+    output.send_now.clear();
+    if (output.persist) output.persist->then_send.clear();
   }
   if (output.soft_state) on_soft_state(*output.soft_state);
   if (output.conf_state) on_conf_state(*output.conf_state);

@@ -80,7 +80,8 @@ Status SnapshotReceiver::make_durable() {
 
 // The db gets its name last, and the name is durable before raft hears of the snapshot.
 Status SnapshotReceiver::take_name() {
-  TRY(files_.rename(path_, apply::received_db_path(options_.snap_folder, metadata_.index)));
+  const std::string usual = apply::received_db_path(options_.snap_folder, metadata_.index);
+  TRY(files_.rename(path_, options_.path.empty() ? usual : options_.path));
   file_.reset();
   FAILPOINT(snapDBRenameBeforeDirSync);
   FAILPOINT_ERROR(snapDBDirSyncError, Errc::kIo);

@@ -43,6 +43,7 @@ class SnapshotReceiver {
     std::function<void(const Error& error)> write_failed = [](const Error&) {};
     // Called by finish() with its result.
     std::function<void(const Status& outcome)> finished = [](const Status&) {};
+    std::string path = {};  // If it is not empty, the db gets this name instead of the usual one.
   };
 
   // All must outlive the receiver.

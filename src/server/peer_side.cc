@@ -199,6 +199,7 @@ Status PeerSide::listen(rpc::HttpHandler pages, std::vector<rpc::Loop*> handshak
       options, no_services_,
       [this, pages = std::move(pages)](rpc::HttpRequest request, rpc::HttpResponder responder) {
         if (repairer_ != nullptr) return serve_without_node(request, std::move(responder));
+        if (request.path == node::kDbPath) return peers_.serve_db(request, std::move(responder));
         const bool is_raft = request.path == "/raft" || request.path.starts_with("/raft/");
         is_raft ? peers_.serve(std::move(request), std::move(responder)) : pages(std::move(request), std::move(responder));
       },

@@ -123,6 +123,8 @@ class Server {
   void stop();
   // It was asked to stop because the cluster has removed it.
   bool is_removed() const { return is_removed_.load(); }
+  // A removal that is not confirmed may be the word of a member with --force-new-cluster.
+  bool is_removal_confirmed() const { return is_removal_confirmed_.load(); }
   // After stop(): stays alive until the next signal, and returns it.
   int idle(StopSignal& stop_signal);
 
@@ -196,6 +198,7 @@ class Server {
   std::vector<ClientPort> client_ports_;
   std::unique_ptr<rpc::Server> monitors_;  // --listen-metrics-urls
   std::atomic<bool> is_removed_ = false;
+  std::atomic<bool> is_removal_confirmed_ = false;
   node::Condition standby_ = node::Condition::kEmpty;  // It counts while there is no node.
   std::optional<RestartOnUnreadablePage> restart_on_unreadable_page_;
 };
@@ -238,6 +241,7 @@ Status Server::open_node(std::optional<node::Fault> found) {
   bool is_first_start = false;
   for (;;) {
     TRY_ASSIGN(const node::RepairOutcome outcome, repair(options, std::exchange(found, {})));
+    if (outcome.starts_over) continue;
     is_first_start = !is_member_initialized(config_, *files_);
     const Status opened = try_open_node(options, outcome);
     if (opened) break;
@@ -353,6 +357,7 @@ void Server::open_lifecycle(std::string root_password) {
 // With --root-password-file, no client is served before authentication is enabled.
 void Server::on_published() {
   const auto serve = [this] { io_.front()->loop().post([this] { serve_clients(); }); };
+  if (node_->integrity().is_fenced()) return serve();  // It serves no data.
   verifier_.inbox().push([this, serve] {
     if (peer_scheme_) peer_scheme_->begin();
     if (root_user_) root_user_->begin(serve);
@@ -577,11 +582,14 @@ void Server::skip_transfer(const node::NodeStatus& status, const std::string& wh
 
 // Ends the process in the same way as etcd.
 void Server::end_removed() {
-  node_->on_removed();
-  logger_.warn("server error", {{"error", "the member has been permanently removed from the cluster"}});
-  logger_.warn("data-dir used by this member must be removed");
-  is_removed_.store(true);
-  ::kill(::getpid(), SIGTERM);
+  node_->on_removed([this](bool is_confirmed) {
+    logger_.warn("server error",
+                 {{"error", "the member has been permanently removed from the cluster"}});
+    logger_.warn("data-dir used by this member must be removed");
+    is_removal_confirmed_.store(is_confirmed);
+    is_removed_.store(true);
+    ::kill(::getpid(), SIGTERM);
+  });
 }
 
 // An init system would restart a process that exits, and with --join that would undo the removal.
@@ -628,8 +636,8 @@ void run(Config config, base::Logger& logger, std::unique_ptr<base::FileSystem> 
   logger.info("received signal; shutting down",
               {{"signal", signal == SIGTERM ? "terminated" : "interrupt"}});
   // With --shrink-on-stop, whatever runs is meant to be a member, so a restart should join again.
-  const bool idles =
-      server.is_removed() && !config.repair.join.empty() && !config.lifecycle.shrink_on_stop;
+  const bool idles = server.is_removal_confirmed() && !config.repair.join.empty() &&
+                     !config.lifecycle.shrink_on_stop;
   server.shrink();
   server.stop();
   if (idles) signal = server.idle(stop_signal);

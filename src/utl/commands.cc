@@ -21,6 +21,7 @@
 #include "utl/migration.h"
 #include "utl/printing.h"
 #include "utl/recover_command.h"
+#include "utl/rejoin_command.h"
 #include "utl/restore_host.h"
 #include "utl/snapshot_status.h"
 #include "utl/space_command.h"
@@ -283,6 +284,7 @@ cli::Program program(Settings& settings, const World& world) {
                    archive_command(settings, world),
                    check_command(settings, world),
                    recover_command(settings, world),
+                   rejoin_command(settings, world),
                    space_command(settings, world)};
   return {.root = std::move(root), .describes_commands = false};
 }

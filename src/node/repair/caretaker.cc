@@ -1,5 +1,6 @@
 #include "node/repair/caretaker.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/plant.h"
@@ -11,7 +12,9 @@ namespace etcd::node {
 namespace {
 
 constexpr std::chrono::milliseconds kCaretakerTick{500};
-constexpr std::chrono::seconds kKeptFilesAge = std::chrono::days(7);
+constexpr std::chrono::seconds kDamagedDbAge = std::chrono::days(7);
+constexpr std::chrono::seconds kKeptFilesRefresh{5};
+constexpr const char* kKeptFilesMetric = "etcdpp_kept_files";
 // A member that has had a leader so recently was present at its removal.
 constexpr std::chrono::seconds kPresence{5};
 
@@ -44,21 +47,27 @@ void Caretaker::begin() {
   repair_counter(options, RepairKind::kNewDb, "finished");
   repair_counter(options, RepairKind::kNewMember, "finished");
   damage_counter(options, {.finder = "scrub", .detail = {}});
-  integrity.on_fault([this](const Fault& fault) {
-    log_fault(fault);
-    departure_.on_fault(fault);
+  integrity.on_fault([this, &integrity](const Fault& fault) {
+    if (fault.kind != Fault::Kind::kDifferentState) {
+      log_fault(fault);
+      departure_.on_damage(fault);
+    } else if (integrity.is_fenced()) {
+      fence_.on_fenced(fault);
+    }
   });
   if (options.known_fault) integrity.report(*options.known_fault);
   member_.jobs.post([this, &options] {
-    remove_old_files();
-    if (!options.join.empty() || PLANTED(promotes_a_foreign_learner)) tick();
+    tend_kept_files();
+    const auto note = read_note(member_.site.files, member_.site.start.data_folder);
+    const bool promotes = !options.join.empty() || (note && note->promotes);
+    if (promotes || PLANTED(promotes_a_foreign_learner)) tick();
+    if (options.may_change_id()) member_.jobs.after(kPresence, [this] { look_for_removal(); });
     if (options.remove_absent_after > std::chrono::nanoseconds(0)) absent_.begin_round();
   });
 }
 
 // Each request that meets the damage reports it, so only the first report of a finder is logged.
 void Caretaker::log_fault(const Fault& fault) {
-  if (fault.kind == Fault::Kind::kDifferentState) return;
   const bool is_of_db = fault.kind == Fault::Kind::kDamagedDb;
   damage_counter(member_.site.options, fault).add();
   const std::lock_guard lock(logged_mutex_);
@@ -83,26 +92,66 @@ void Caretaker::tick() {
   member_.jobs.after(kCaretakerTick, [this] { tick(); });
 }
 
-void Caretaker::on_removed() {
+void Caretaker::on_removed(std::function<void(bool is_confirmed)> done) {
   const std::chrono::nanoseconds had_leader = had_leader_;
   const bool was_present = had_leader.count() != 0 && real_time() - had_leader <= kPresence;
-  if (was_present || !member_.site.options.may_change_id()) return;
+  const bool returns = !was_present && member_.site.options.may_change_id();
+  const bool has_applied = removal_.has_applied_removal();
+  if (member_.site.options.join.empty() || (has_applied && !returns)) return done(has_applied);
+  member_.jobs.post([this, returns, done = std::move(done)] {
+    removal_.examine([this, returns, done](const Status& confirmed) {
+      if (!confirmed) {
+        member_.site.logger.error("cannot confirm the removal; keeping the data",
+                                  {{"reason", confirmed.error().detail}, {"choices", kChoices}});
+      }
+      if (confirmed && returns) return_as_new_member();
+      done(confirmed.has_value());
+    });
+  });
+}
+
+void Caretaker::return_as_new_member() {
   const Status left = departure_.leave(
       RepairKind::kNewMember, {Fault::Kind::kDamagedLog, std::string(kFoundRemoved),
                                "the member was removed from the cluster in its absence", true});
   member_.site.logger.error("repair has failed", {base::LogField(left.error())});
 }
 
-// The files stay while the member is not sound: a person may need them.
-void Caretaker::remove_old_files() {
+// A member that stopped before its log had named it knows no peer that could report its removal.
+void Caretaker::look_for_removal() {
+  if (member_.node.cluster()->find(member_.id) != nullptr || removal_.has_applied_removal()) return;
+  const auto retry = [this] { member_.jobs.after(kPresence, [this] { look_for_removal(); }); };
+  if (member_.board.leader.load() != 0) return retry();
+  removal_.examine([this, retry](const Status& confirmed) {
+    if (confirmed) return_as_new_member();
+    retry();
+  });
+}
+
+// A damaged db stays while the member is not sound: a person may need it.
+void Caretaker::tend_kept_files() {
   const RepairSite& site = member_.site;
+  MemberFolder folder(site.files, site.start);
   if (member_.node.integrity().condition() == Condition::kSound) {
-    const auto removed = MemberFolder(site.files, site.start)
-                             .remove_kept_before(unix_seconds(site.clock) - kKeptFilesAge.count());
+    const auto removed =
+        folder.remove_damaged_dbs(unix_seconds(site.clock) - kDamagedDbAge.count());
     if (!removed)
       site.logger.warn("failed to remove kept files", {base::LogField(removed.error())});
   }
-  member_.jobs.after(std::chrono::hours(1), [this] { remove_old_files(); });
+  if (base::Metrics* const metrics = site.options.metrics) {
+    for (const std::string& path : std::exchange(kept_paths_, folder.kept_for_good())) {
+      if (std::ranges::count(kept_paths_, path) == 0)
+        metrics->remove_gauge(kKeptFilesMetric, {{"path", path}});
+    }
+    for (const std::string& path : kept_paths_) {
+      metrics
+          ->gauge(kKeptFilesMetric, "1 for each directory of replaced files that a person removes.",
+                  {{"path", path}})
+          .set(1);
+    }
+  }
+  member_.jobs.after(kept_paths_.empty() ? std::chrono::hours(1) : kKeptFilesRefresh,
+                     [this] { tend_kept_files(); });
 }
 
 }  // namespace etcd::node

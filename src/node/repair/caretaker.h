@@ -1,17 +1,21 @@
 // Caretaker: what a running member does about its own faults and its place in the cluster.
 //
 // Owner: LocalNode. Its parts run on the worker's thread. A sound member without --join and
-// --remove-absent-after wakes it once an hour, to remove old kept files.
+// --remove-absent-after wakes it once an hour, to remove old damaged dbs.
 #pragma once
 
 #include <atomic>
 #include <chrono>
+#include <functional>
 #include <mutex>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "node/repair/absent_members.h"
 #include "node/repair/departure.h"
+#include "node/repair/fence.h"
+#include "node/repair/removal.h"
 #include "node/repair/self_promotion.h"
 
 namespace etcd::node {
@@ -25,22 +29,30 @@ class Caretaker {
 
   // Call it once, before the stages are stepped.
   void begin();
-  // The member has learnt that it was removed. If that happened in its absence, and it has --join,
-  // it restarts as a new member and this does not return. Any thread may call it.
-  void on_removed();
+  // The member has applied its removal, or a peer says that it was removed. If it has --join and
+  // can confirm a removal in its absence, it restarts as a new member. Otherwise `done` runs, on
+  // any thread, and the process has to stop. Any thread may call it.
+  void on_removed(std::function<void(bool is_confirmed)> done);
+  // Takes the db that is posted to kDbPath. Any thread may call it.
+  DbIntake& intake() { return departure_.intake(); }
 
  private:
   void log_fault(const Fault& fault);
   void tick();
-  void remove_old_files();
+  void return_as_new_member();
+  void look_for_removal();
+  void tend_kept_files();
   std::chrono::nanoseconds real_time() const;
 
   RunningMember member_;
   Departure departure_{member_};
+  Fence fence_{member_};
+  Removal removal_{member_};
   SelfPromotion promotion_{member_};
   AbsentMembers absent_{member_};
   std::mutex logged_mutex_;
   std::set<std::string> logged_finders_;
+  std::vector<std::string> kept_paths_;  // Each has a gauge.
   // These times include pauses of the process.
   std::chrono::nanoseconds last_tick_ = {};
   std::chrono::nanoseconds resumed_ = {};

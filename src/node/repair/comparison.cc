@@ -13,7 +13,6 @@ namespace etcd::node {
 
 namespace {
 
-constexpr std::chrono::seconds kFirstRoundDelay{3};
 constexpr std::chrono::milliseconds kMaxServingDelay{250};
 constexpr std::chrono::seconds kRoundRetryDelay{1};
 constexpr int kRoundRetries = 5;
@@ -41,7 +40,8 @@ std::optional<Electorate> electorate_of(MemberId self, const cluster::View& view
 }  // namespace
 
 Comparison::Comparison(Dependencies dependencies) : with_(std::move(dependencies)) {
-  if (with_.ask) with_.worker.inbox().push([this] { compare_regularly(kFirstRoundDelay); });
+  // The first round may end before a leader of another history has written to this member.
+  if (with_.ask) with_.worker.inbox().push([this] { compare_regularly({}); });
 }
 
 void Comparison::begin_serving(std::function<void()> serve) {

@@ -73,7 +73,7 @@ class ComparisonTest : public ::testing::Test {
 };
 
 TEST_F(ComparisonTest, ShowsEachVerdictAndReportsADifferenceOnce) {
-  pass(std::chrono::seconds(3));
+  pass({});
   answer({2, 3});
   EXPECT_TRUE(has_metric("etcdpp_digest_disputed 1\n"));
   EXPECT_TRUE(has_metric("etcdpp_digest_agreed_time_seconds 0\n"));
@@ -91,6 +91,8 @@ TEST_F(ComparisonTest, ShowsEachVerdictAndReportsADifferenceOnce) {
 }
 
 TEST_F(ComparisonTest, FencesTheMemberBeforeItServes) {
+  pass({});
+  asked_.clear();
   std::vector<bool> fenced;
   comparison_.begin_serving([&] { fenced.push_back(board_.integrity.is_fenced()); });
   pass(std::chrono::milliseconds(100));
@@ -101,6 +103,8 @@ TEST_F(ComparisonTest, FencesTheMemberBeforeItServes) {
 }
 
 TEST_F(ComparisonTest, ServesThoughAVoterIsSilentAndRetriesSoon) {
+  pass({});
+  asked_.clear();
   int served = 0;
   comparison_.begin_serving([&] { ++served; });
   pass(std::chrono::milliseconds(250));
@@ -113,7 +117,7 @@ TEST_F(ComparisonTest, ServesThoughAVoterIsSilentAndRetriesSoon) {
 }
 
 TEST_F(ComparisonTest, DiscardsARoundInWhichTheVotersChanged) {
-  pass(std::chrono::seconds(3));
+  pass({});
   view_.members.back().is_learner = false;
   publish_view();
   answer({2, 2});
@@ -123,12 +127,13 @@ TEST_F(ComparisonTest, DiscardsARoundInWhichTheVotersChanged) {
 TEST_F(ComparisonTest, AsksNobodyUntilTheLogNamesTheMember) {
   view_.members.erase(view_.members.begin());
   publish_view();
-  pass(std::chrono::seconds(3));
+  pass({});
   EXPECT_TRUE(asked_.empty());
 }
 
 TEST_F(ComparisonTest, LetsTheWorkerFinishOnceItIsStopped) {
-  worker_.step();
+  pass({});
+  asked_.clear();
   comparison_.stop();
   worker_.finish();
   EXPECT_TRUE(asked_.empty());

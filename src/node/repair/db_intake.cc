@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "node/repair/member_folder.h"
+
 namespace etcd::node {
 
 namespace {
@@ -9,6 +11,8 @@ namespace {
 // The source flushes its db before it sends the first byte.
 constexpr std::chrono::seconds kFirstByteTimeout{5};
 constexpr std::chrono::seconds kNextByteTimeout{30};
+// The receivers of a leader's snapshots count from 0.
+constexpr std::uint64_t kFirstReceptionNumber = std::uint64_t{1} << 32;
 
 }  // namespace
 
@@ -17,52 +21,69 @@ void DbIntake::extend_deadline(std::chrono::nanoseconds timeout) {
 }
 
 void DbIntake::expect() {
+  const std::lock_guard lock(mutex_);
   has_begun_ = false;
   extend_deadline(kFirstByteTimeout);
 }
 
-bool DbIntake::is_busy() const {
+void DbIntake::cancel() {
+  const std::lock_guard lock(mutex_);
+  deadline_ = {};
+}
+
+bool DbIntake::is_waiting() const {
   if (has_begun_ && receiver_.expired()) return false;
   return std::chrono::nanoseconds(clock_.monotonic_ns()) < deadline_;
+}
+
+bool DbIntake::is_busy() const {
+  const std::lock_guard lock(mutex_);
+  return is_waiting();
+}
+
+std::optional<Status> DbIntake::take() {
+  const std::lock_guard lock(mutex_);
+  if (outcome_) deadline_ = {};
+  return std::exchange(outcome_, std::nullopt);
+}
+
+bool DbIntake::keep_waiting_for(std::uint64_t reception) {
+  const std::lock_guard lock(mutex_);
+  const bool is_wanted = reception == receptions_ && deadline_ != std::chrono::nanoseconds(0);
+  if (is_wanted) extend_deadline(kNextByteTimeout);
+  return is_wanted;
+}
+
+void DbIntake::end_reception(std::uint64_t reception, const Status& outcome) {
+  const std::lock_guard lock(mutex_);
+  if (reception == receptions_) outcome_ = outcome;
 }
 
 // A source that was slow to begin is as good as the one that was asked after it.
 Result<std::unique_ptr<SnapshotReceiver>> DbIntake::begin_receiving(
     const raft::SnapshotMetadata& metadata) {
+  const std::lock_guard lock(mutex_);
   const bool is_expected = deadline_ != std::chrono::nanoseconds(0) && !outcome_;
-  if (!is_expected || (has_begun_ && is_busy()))
+  if (!is_expected || (has_begun_ && is_waiting()))
     return fail(Errc::kExists, "this member does not expect a database");
-  const auto index = std::make_shared<LogIndex>();
-  const std::uint64_t number = ++receptions_;
-  receiver_ = index;
+  const auto number = std::make_shared<std::uint64_t>(++receptions_);
+  receiver_ = number;
   has_begun_ = true;
   extend_deadline(kNextByteTimeout);
+  const MemberFolder folder(files_, start_);
   const SnapshotReceiver::Options options{
-      .snap_folder = snap_folder_,
+      .snap_folder = folder.snap(),
       .db = start_.db,
-      .load = [](const bolt::ReadTx& db) -> Result<apply::StateMachine::StatePtr> {
-        TRY(apply::StateMachine::open(db, {}));
+      .load = [this](const bolt::ReadTx& db) -> Result<apply::StateMachine::StatePtr> {
+        TRY_ASSIGN(const auto machine, apply::StateMachine::open(db, {}));
+        if (check_) TRY(check_(*machine));
         return apply::StateMachine::StatePtr();
       },
-      .number = number,
-      .is_outdated =
-          [this, number] {
-            const bool is_wanted =
-                number == receptions_ && deadline_ != std::chrono::nanoseconds(0);
-            if (is_wanted) extend_deadline(kNextByteTimeout);
-            return !is_wanted;
-          },
-      .keep = [index](const apply::ReceivedDb& received) { *index = received.index; },
-      .write_failed =
-          [this, number](const Error& error) {
-            if (number == receptions_) outcome_ = fail(error);
-          },
-      .finished =
-          [this, number, index,
-           path = apply::received_db_path(snap_folder_, metadata.index)](const Status& outcome) {
-            if (number != receptions_) return;
-            outcome_ = outcome ? Result<NewDb>(NewDb{path, *index}) : fail(outcome.error());
-          }};
+      .number = kFirstReceptionNumber + *number,
+      .is_outdated = [this, number] { return !keep_waiting_for(*number); },
+      .write_failed = [this, number](const Error& error) { end_reception(*number, fail(error)); },
+      .finished = [this, number](const Status& outcome) { end_reception(*number, outcome); },
+      .path = folder.new_db()};
   auto receiver = SnapshotReceiver::begin(files_, options, metadata, clock_);
   if (!receiver) outcome_ = fail(receiver.error());
   return receiver;

@@ -1,98 +1,78 @@
 #include "node/repair/departure.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "base/plant.h"
-#include "node/repair/member_folder.h"
+#include "node/repair/new_db.h"
 
 namespace etcd::node {
 
 namespace {
 
 constexpr int kMaxTransfersBeforeLeaving = 3;
-// The others ask once a second whether this member may have written its state to the archive.
-constexpr std::chrono::seconds kMinTimeFenced{3};
 constexpr std::chrono::minutes kPauseAfterFailedRepair{10};
+constexpr std::chrono::milliseconds kNewDbPollInterval{50};
+constexpr const char* kNoQuorumWithoutIt = "the other members are not a quorum without this one";
 
-RepairKind repair_for(const Fault& fault) {
-  return fault.kind == Fault::Kind::kDamagedLog ? RepairKind::kNewMember : RepairKind::kNewDb;
-}
-
-bool is_sound_voter(const MemberReport& report) {
-  return !report.member.is_learner && is_taking_part(report) &&
-         (!report.state || report.state->condition == Condition::kSound);
+std::size_t count_running_voters(const std::vector<MemberReport>& reports) {
+  return static_cast<std::size_t>(std::ranges::count_if(reports, [](const MemberReport& report) {
+    return !report.member.is_learner && is_taking_part(report);
+  }));
 }
 
 }  // namespace
 
-void Departure::on_fault(const Fault& fault) {
+void Departure::on_damage(const Fault& fault) {
   const RepairSite& site = member_.site;
   if (!site.options.is_enabled) return;
   if (!fault.is_fatal) {
-    if (fault.kind == Fault::Kind::kDifferentState)
-      member_.jobs.post([this, fault] { note_difference(fault); });
     if (!has_begun_.exchange(true)) member_.jobs.post([this] { begin_round(); });
     return;
   }
   const bool is_alone = member_.node.cluster()->members.size() == 1;
-  const bool has_source =
-      !is_alone || site.options.restore_from_archive || check_own_source(RepairNote());
-  if (!has_source) return;
-  const Status left = leave(repair_for(fault), fault);
+  if (is_alone && !site.options.restore_from_archive && !may_rebuild_db(site)) return;
+  const bool is_of_log = PLANTED(a_short_log_counts_as_damaged) && fault.finder == "leader";
+  const Status left = leave(is_of_log ? RepairKind::kNewMember : RepairKind::kNewDb, fault);
   const bool is_at_limit = left.error().code == Errc::kTooManyRequests;
   site.logger.error(is_at_limit ? "too many repairs" : "repair has failed",
                     {base::LogField(left.error())});
 }
 
-// Nothing in the files shows a difference, so without the note a restart would lift the fence.
-void Departure::note_difference(const Fault& fault) {
-  if (fenced_since_ || !member_.site.options.restart) return;
-  fenced_since_ = member_.jobs.now();
-  const std::lock_guard lock(note_mutex_);
-  (void)write_pending(RepairKind::kNewDb, fault);  // leave() reports why this fails.
-}
-
-Status Departure::write_pending(RepairKind kind, const Fault& fault) {
+Status Departure::leave(RepairKind kind, const Fault& fault, const std::string& source) {
   const RepairSite& site = member_.site;
+  const std::lock_guard lock(note_mutex_);
+  if (member_.node.integrity().is_fenced()) return fail(Errc::kUnhealthy, "the member is fenced");
   TRY_ASSIGN(RepairNote note, read_note(site.files, site.start.data_folder));
   TRY(check_may_repair(site, fault.finder == kFoundRemoved ? RepairNote() : note, kind));
   if (!site.options.restart) return fail(Errc::kUnsupported, "this process cannot restart itself");
-  note.cluster = member_.cluster_id;
-  note.member = member_.id;
+  note.take_ids({member_.id, member_.cluster_id});
   note.begin(kind, fault, unix_seconds(site.clock));
-  return write_note(site.files, site.start.data_folder, note);
-}
-
-Status Departure::leave(RepairKind kind, const Fault& fault) {
-  const RepairSite& site = member_.site;
-  const std::lock_guard lock(note_mutex_);
-  // A fatal fault in the db must not hide that the state differs.
-  const Fault worst = member_.node.integrity().fault().value_or(fault);
-  TRY(write_pending(
-      kind, {std::max(worst.kind, fault.kind), fault.finder, fault.detail, fault.is_fatal}));
-  site.logger.warn("restarting for a repair", {{"kind", name_of(kind)}, {"reason", fault.detail}});
-  site.options.restart();
+  note.pending->source = source;
+  TRY(write_note(site.files, site.start.data_folder, note));
+  restart_for_repair(site, *note.pending);
   return fail(Errc::kIo, "the restart has failed");
 }
 
 void Departure::begin_round() {
+  if (member_.node.integrity().is_fenced()) return;
+  if (intake().is_busy()) return member_.jobs.after(kNewDbPollInterval, [this] { begin_round(); });
   member_.survey_others([this](const Reports& reports) { consider_leaving(reports); });
 }
 
 void Departure::consider_leaving(const Reports& reports) {
   if (hand_over_leadership(reports)) return;
-  if (!member_.site.options.restart) return retry("this process cannot restart itself");
-  if (fenced_since_ && member_.jobs.now() - *fenced_since_ < kMinTimeFenced)
-    return retry("the other members have to learn that this one differs");
-  if (const Status source = check_source(reports); !source) {
-    if (source.error().code == Errc::kTooManyRequests && wait_reason_ != source.error().detail)
-      member_.site.logger.error("too many repairs", {base::LogField(source.error())});
-    return retry(source.error().detail);
+  if (const Status allowed = check_allowed(); !allowed) {
+    if (allowed.error().code == Errc::kTooManyRequests && wait_reason_ != allowed.error().detail)
+      member_.site.logger.error("too many repairs", {base::LogField(allowed.error())});
+    return retry(allowed.error().detail);
   }
-  if (PLANTED(asks_before_it_announces)) return leave_if_quorum_remains(reports);
-  member_.node.integrity().set_leaving(true);
-  member_.survey_others([this](const Reports& again) { leave_if_quorum_remains(again); });
+  if (!quorum_remains(reports)) return leave_without_quorum(reports);
+  if (const Status ready = supply_.prepare(reports); !ready) return retry(ready.error().detail);
+  if (PLANTED(asks_before_it_announces)) return leave_or_retry(true);
+  member_.node.integrity().set_leaving(Leaving::kForRepair, true);
+  member_.survey_others([this](const Reports& again) { leave_or_retry(quorum_remains(again)); });
 }
 
 // Returns true if it has begun a transfer; the next round follows that.
@@ -112,52 +92,49 @@ bool Departure::hand_over_leadership(const Reports& reports) {
   return true;
 }
 
-Status Departure::check_source(const Reports& reports) const {
+Status Departure::check_allowed() const {
   const RepairSite& site = member_.site;
-  const Fault fault = *member_.node.integrity().fault();
+  if (!site.options.restart) return fail(Errc::kUnsupported, "this process cannot restart itself");
   TRY_ASSIGN(const RepairNote note, read_note(site.files, site.start.data_folder));
-  TRY(check_may_repair(site, note, repair_for(fault)));
-  if (note.has_failed_within(kPauseAfterFailedRepair, unix_seconds(site.clock)))
-    return fail(Errc::kUnhealthy, "the last attempt has failed a few minutes ago");
-  const bool has_sender = std::ranges::any_of(reports, [&](const MemberReport& report) {
-    const MemberState* const state = report.own_state();
-    return state != nullptr && state->condition == Condition::kSound &&
-           state->applied.value >= member_.board.saved_snapshot.load();
-  });
-  const auto sound = static_cast<std::size_t>(std::ranges::count_if(reports, is_sound_voter));
-  const bool can_be_replaced = site.options.may_change_id() && sound > member_.count_voters() / 2;
-  if (can_be_replaced || (has_sender && repair_for(fault) == RepairKind::kNewDb)) return {};
-  if (fault.kind == Fault::Kind::kDamagedDb && check_own_source(note)) return {};
-  return fail(Errc::kNotExist, "no sound member can send a database");
-}
-
-// Only an attempt shows whether the WAL or the archive is enough, and it interrupts the service.
-Status Departure::check_own_source(const RepairNote& note) const {
-  const RepairSite& site = member_.site;
-  const std::string first_segment =
-      base::join_path(MemberFolder(site.files, site.start).wal(), wal::SegmentName{}.text());
-  const bool may_exist = site.options.write_db_from_archive || site.files.exists(first_segment);
-  const bool has_failed = note.has_failed_within(std::chrono::hours(24), unix_seconds(site.clock));
-  return may_exist && !has_failed ? Status() : fail(Errc::kNotExist);
+  TRY(check_may_repair(site, note, RepairKind::kNewDb));
+  if (!note.has_failed_within(kPauseAfterFailedRepair, unix_seconds(site.clock))) return {};
+  return fail(Errc::kUnhealthy, "the last attempt has failed a few minutes ago");
 }
 
 // One or two voters have no quorum without this member, however long it waits.
-void Departure::leave_if_quorum_remains(const Reports& reports) {
-  const auto remaining = std::ranges::count_if(reports, [](const MemberReport& report) {
-    return !report.member.is_learner && is_taking_part(report);
-  });
+bool Departure::quorum_remains(const Reports& reports) const {
   const std::size_t voters = member_.count_voters();
-  const bool may_leave = voters <= 2 || member_.node.status().is_learner ||
-                         static_cast<std::size_t>(remaining) > voters / 2;
-  Status left = fail(Errc::kUnhealthy, "the other members are not a quorum without this one");
-  const Fault fault = *member_.node.integrity().fault();
-  if (may_leave) left = leave(repair_for(fault), fault);
-  member_.node.integrity().set_leaving(false);
+  return voters <= 2 || member_.node.status().is_learner ||
+         count_running_voters(reports) > voters / 2;
+}
+
+// After a lost quorum, only the survivor with the newest log can continue alone, and it needs a
+// sound db for that. Any other stays, so that `etcdutl recover` elsewhere does not find it leaving.
+void Departure::leave_without_quorum(const Reports& reports) {
+  const bool is_quorum_lost = count_running_voters(reports) + 1 <= member_.count_voters() / 2;
+  if (!is_quorum_lost) return retry(kNoQuorumWithoutIt);
+  member_.read_state(member_.jobs.then([this, reports](const MemberState& own) {
+    const auto keeps_up = [&](const MemberReport& report) {
+      return report.state && std::pair(report.state->last_term, report.state->last_index) >=
+                                 std::pair(own.last_term, own.last_index);
+    };
+    const bool has_newest_log =
+        std::ranges::none_of(reports, keeps_up) && std::ranges::any_of(reports, is_taking_part);
+    leave_or_retry(has_newest_log && supply_.prepare(reports));
+  }));
+}
+
+void Departure::leave_or_retry(bool may_leave) {
+  Integrity& integrity = member_.node.integrity();
+  Status left = fail(Errc::kUnhealthy, kNoQuorumWithoutIt);
+  if (may_leave) left = leave(RepairKind::kNewDb, *integrity.fault(), supply_.source());
+  integrity.set_leaving(Leaving::kForRepair, false);
   retry(describe(left.error()));
 }
 
 // The pause is random, so that two members that have seen each other leaving do not meet again.
 void Departure::retry(const std::string& reason) {
+  if (intake().is_busy()) return begin_round();
   if (std::exchange(wait_reason_, reason) != reason)
     member_.site.logger.warn("repair is waiting", {{"reason", reason}});
   const std::chrono::milliseconds pause(500 + rng_.below(2000));

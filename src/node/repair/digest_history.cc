@@ -17,6 +17,11 @@ void DigestHistory::clear() {
   coarse_.fill({});
 }
 
+LogIndex DigestHistory::newest_index() const {
+  const std::lock_guard lock(mutex_);
+  return std::ranges::max(fine_, {}, &IndexDigest::index).index;
+}
+
 std::vector<IndexDigest> DigestHistory::list() const {
   std::vector<IndexDigest> digests;
   digests.reserve(2 * kKept);

@@ -24,6 +24,8 @@ class DigestHistory {
   void add(const IndexDigest& digest);
   // Forgets all digests, since another state has replaced the one that they describe.
   void clear();
+  // Returns the index of the last digest, which is that of the state, or 0 if there is none.
+  LogIndex newest_index() const;
   // Returns them sorted by index.
   std::vector<IndexDigest> list() const;
 

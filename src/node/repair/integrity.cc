@@ -37,7 +37,7 @@ std::optional<Fault> Integrity::fault() const {
 }
 
 Condition Integrity::condition() const {
-  if (is_leaving_) return Condition::kLeaving;
+  if (leaves_for_repair_ || leaves_to_continue_alone_) return Condition::kLeaving;
   const std::lock_guard lock(mutex_);
   if (!fault_) return Condition::kSound;
   return fault_->kind == Fault::Kind::kDifferentState ? Condition::kDiffers : Condition::kDamaged;

@@ -17,8 +17,8 @@ namespace etcd::node {
 enum class Condition : std::uint8_t {
   kSound,
   kDamaged,    // Its db has damage. Requests that do not need the damaged part are served.
-  kDiffers,    // Its state differs from that of the majority.
-  kLeaving,    // It is about to restart for a repair.
+  kDiffers,    // Its state differs from that of the majority, or of its leader.
+  kLeaving,    // It is about to restart for a repair, or to continue alone.
   kRepairing,  // It has no node, and waits for a new db or a new id.
   kEmpty,      // It has no data, and waits to join or to found a cluster.
 };
@@ -44,6 +44,13 @@ struct Fault {
 // A start has found a db that ends before the WAL's snapshot.
 inline constexpr std::string_view kFoundOutdated = "outdated";
 
+// A member that keeps its data against the word of others says this.
+inline constexpr std::string_view kChoices =
+    "to give up this member's data, run 'etcdutl rejoin DATA_DIR --yes'; to make it the cluster's, "
+    "stop the other members and run 'etcdutl recover DATA_DIR' (docs/repair.md)";
+
+enum class Leaving : std::uint8_t { kForRepair, kToContinueAlone };
+
 class Integrity {
  public:
   // Call it before the stages are stepped. `listener` runs on the reporter's thread, for each
@@ -55,10 +62,12 @@ class Integrity {
   void report(const Fault& fault);
   // Returns the first fault of the worst kind.
   std::optional<Fault> fault() const;
-  void set_leaving(bool is_leaving) { is_leaving_ = is_leaving; }
+  void set_leaving(Leaving reason, bool is_leaving) {
+    (reason == Leaving::kForRepair ? leaves_for_repair_ : leaves_to_continue_alone_) = is_leaving;
+  }
 
   Condition condition() const;
-  // A fenced member serves no clients and passes none of its state on. It costs one atomic load.
+  // A fenced member serves no clients and takes no part in raft. It costs one atomic load.
   bool is_fenced() const { return is_fenced_.load(std::memory_order_relaxed); }
 
  private:
@@ -67,7 +76,8 @@ class Integrity {
   mutable std::mutex mutex_;
   std::optional<Fault> fault_;
   std::atomic<bool> is_fenced_ = false;
-  std::atomic<bool> is_leaving_ = false;
+  std::atomic<bool> leaves_for_repair_ = false;
+  std::atomic<bool> leaves_to_continue_alone_ = false;
 };
 
 }  // namespace etcd::node

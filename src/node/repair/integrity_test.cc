@@ -17,7 +17,8 @@ TEST(Integrity, KeepsTheFirstFaultOfTheWorstKind) {
   integrity.report({Fault::Kind::kDifferentState, "digest", "third"});
   integrity.report({Fault::Kind::kDamagedDb, "scrub", "fourth"});
   EXPECT_EQ(integrity.fault()->detail, "second");
-  integrity.set_leaving(true);
+  integrity.set_leaving(Leaving::kForRepair, true);
+  integrity.set_leaving(Leaving::kToContinueAlone, false);
   EXPECT_EQ(integrity.condition(), Condition::kLeaving);
   EXPECT_TRUE(integrity.is_fenced());
 }

@@ -1,6 +1,8 @@
 #include "node/repair/join_plan.h"
 
 #include <algorithm>
+#include <set>
+#include <string_view>
 
 #include "base/plant.h"
 
@@ -9,6 +11,8 @@ namespace etcd::node {
 namespace {
 
 using Probes = std::vector<PeerProbe>;
+
+constexpr std::string_view kDefaultClusterToken = "etcd-cluster";
 
 bool has_url(const std::vector<std::string>& urls, const std::string& url) {
   return std::ranges::count(urls, url) > 0;
@@ -87,7 +91,49 @@ join::Step plan_without_quorum(const JoinFacts& facts, const Probes& probes,
   return join::TakeId{bootstrap_as(*holder, list)};
 }
 
-join::Step plan_with_quorum(const JoinFacts& facts, const PeerProbe& list) {
+// A host usually resolves its own name to itself, so a copy of a running member reaches itself too.
+join::Step plan_removal(const cluster::Member& holder, const Probes& probes,
+                        const PeerProbe& list) {
+  std::set<MemberId> running;
+  for (const PeerProbe& probe : probes) {
+    if (probe.cluster != list.cluster) continue;
+    if (probe.state && std::ranges::count(probe.state->connected, holder.id) > 0) {
+      return join::Wait{probe.url + " is connected to member " + cluster::to_hex(holder.id) +
+                        ", which has this member's peer URLs"};
+    }
+    const bool is_fenced = probe.state && probe.state->condition == Condition::kDiffers;
+    if (probe.self() != nullptr && !is_fenced) running.insert(probe.self()->id);
+  }
+  std::size_t voters = 0;
+  std::size_t others = 0;
+  for (const cluster::Member& member : list.members) {
+    if (member.is_learner) continue;
+    ++voters;
+    if (member.id != holder.id && running.contains(member.id)) ++others;
+  }
+  if (others > voters / 2) return join::Remove{holder.id, &list};
+  return join::Wait{"the members that answer are not a quorum without member " +
+                    cluster::to_hex(holder.id)};
+}
+
+// A member that names only itself in --initial-cluster may be meant to join. Then its token is the
+// default, or the one from which the ids of the cluster's founders derive.
+bool describes_another_cluster(const JoinFacts& facts, const PeerProbe& list) {
+  if (!facts.founding || facts.founding->cluster_id == list.cluster) return false;
+  const std::vector<cluster::Member>& founders = facts.founding->members;
+  if (founders.size() == 1 && facts.token == kDefaultClusterToken) return false;
+  return std::ranges::none_of(list.members, [&](const cluster::Member& member) {
+    const auto shares_a_url = [&](const cluster::Member& founder) {
+      return std::ranges::find_first_of(member.peer_urls, founder.peer_urls) !=
+             member.peer_urls.end();
+    };
+    if (std::ranges::any_of(founders, shares_a_url)) return true;
+    const auto derived = cluster::bootstrap({{"", member.peer_urls}}, facts.token, "");
+    return founders.size() == 1 && derived && derived->local_id == member.id;
+  });
+}
+
+join::Step plan_with_quorum(const JoinFacts& facts, const Probes& probes, const PeerProbe& list) {
   if (!list.is_compatible) return join::Refuse{"incompatible with current running cluster"};
   const cluster::Member* const holder = find_holder(facts, list);
   const RepairNote& note = facts.note;
@@ -105,7 +151,7 @@ join::Step plan_with_quorum(const JoinFacts& facts, const PeerProbe& list) {
                        (note.pending && note.pending->is_id_unknown);
   if (!is_used || PLANTED(rejoins_under_its_old_id))
     return join::TakeId{bootstrap_as(*holder, list)};
-  if (facts.may_replace) return join::Remove{holder->id, &list};
+  if (facts.may_replace) return plan_removal(*holder, probes, list);
   return join::Refuse{"member " + cluster::to_hex(holder->id) + " has already been bootstrapped"};
 }
 
@@ -155,7 +201,13 @@ join::Step plan_join(const JoinFacts& facts, const std::vector<PeerProbe>& probe
                       ", but this member's data to " + cluster::to_hex(own)};
   }
   if (best == nullptr) return plan_without_cluster(facts, probes);
-  return best->is_current ? plan_with_quorum(facts, *best)
+  if (own == ClusterId(0) && describes_another_cluster(facts, *best)) {
+    return join::Refuse{"--initial-cluster describes a new cluster, but --join leads to cluster " +
+                        cluster::to_hex(best->cluster) + " at " + best->url +
+                        ", which has none of its members; correct --join (ETCD_JOIN), or set "
+                        "--initial-cluster-state=existing to join that cluster"};
+  }
+  return best->is_current ? plan_with_quorum(facts, probes, *best)
                           : plan_without_quorum(facts, probes, *best);
 }
 

@@ -1,8 +1,9 @@
 // The next step of a member with --join that has no usable log. Pure.
 //
 // Invariants: the member never takes an id under which it may have promised something. It proposes
-// to remove only an id that is registered at its own peer URLs. It founds a cluster only if it has
-// never had data, and no cluster can exist.
+// to remove only an id that is registered at its own peer URLs and silent, and only if the other
+// voters are a quorum. It founds a cluster only if it has never had data, and no cluster can exist.
+// It does not join a cluster if its flags describe another one.
 #pragma once
 
 #include <cstdint>
@@ -23,6 +24,7 @@ struct JoinFacts {
   RepairNote note = {};
   // --initial-cluster would found this cluster. Nothing: the flags rule a founding out.
   std::optional<cluster::Bootstrap> founding = {};
+  std::string token = {};  // The --initial-cluster-token of `founding`.
   std::size_t max_learners = 1;
   bool may_replace = true;
 };

@@ -29,6 +29,7 @@ class JoinPlan : public ::testing::Test {
     facts_.note.member = id;
     facts_.note.begin(RepairKind::kNewMember, {}, 1);
   }
+  std::vector<PeerProbe> both() const { return {listing("b"), listing("c")}; }
   join::Step plan(std::vector<PeerProbe> probes) const {
     probes.push_back(own_);
     return plan_join(facts_, probes);
@@ -50,21 +51,55 @@ class JoinPlan : public ::testing::Test {
 };
 
 TEST_F(JoinPlan, RemovesTheOldIdThenAddsALearnerThenTakesItsId) {
-  EXPECT_EQ(std::get<join::Remove>(plan({listing("b")})).id, MemberId(1));
+  EXPECT_EQ(std::get<join::Remove>(plan(both())).id, MemberId(1));
   members_.erase(members_.begin());
   EXPECT_TRUE(plans<join::AddLearner>({listing("b")}));
   members_.push_back({.id = MemberId(9), .peer_urls = {"http://a"}, .is_learner = true});
   EXPECT_EQ(std::get<join::TakeId>(plan({listing("b")})).cluster.local_id, MemberId(9));
 }
 
+TEST_F(JoinPlan, RemovesOnlyASilentMemberAndOnlyBesideAQuorumOfOthers) {
+  EXPECT_TRUE(plans<join::Wait>({listing("b"), silent_c_}));
+  std::vector<PeerProbe> probes = both();
+  probes[1].state = MemberState{.connected = {MemberId(2)}};
+  EXPECT_TRUE(plans<join::Remove>(probes));
+  probes[1].state->connected.emplace_back(1);
+  EXPECT_TRUE(plans<join::Wait>(probes));
+  probes[1].state = MemberState{.condition = Condition::kDiffers};
+  EXPECT_TRUE(plans<join::Wait>(probes));
+}
+
+TEST_F(JoinPlan, RefusesAClusterOtherThanTheOneThatItsFlagsDescribe) {
+  members_.erase(members_.begin());
+  facts_.token = "staging";
+  facts_.founding = {ClusterId(8), MemberId(1), {started(1, "a"), started(4, "d")}};
+  EXPECT_TRUE(plans<join::Refuse>(both()));
+  facts_.founding->members.push_back(started(5, "b"));
+  EXPECT_TRUE(plans<join::AddLearner>(both()));
+  facts_.founding = {ClusterId(7), MemberId(1), {started(1, "a"), started(4, "d")}};
+  EXPECT_TRUE(plans<join::AddLearner>(both()));
+}
+
+TEST_F(JoinPlan, JoinsWithOnlyItselfInTheInitialClusterUnlessTheTokenIsAnother) {
+  members_.erase(members_.begin());
+  members_[0].id = cluster::bootstrap({{"b", {"http://b"}}}, "production", "b")->local_id;
+  facts_.founding = {ClusterId(8), MemberId(1), {started(1, "a")}};
+  for (const char* const token : {"production", "etcd-cluster"}) {
+    facts_.token = token;
+    EXPECT_TRUE(plans<join::AddLearner>(both())) << token;
+  }
+  facts_.token = "staging";
+  EXPECT_TRUE(plans<join::Refuse>(both()));
+}
+
 TEST_F(JoinPlan, NeverTakesAnUnpublishedIdThatItMayHaveUsed) {
   members_[0].client_urls.clear();
   EXPECT_TRUE(plans<join::TakeId>({listing("b")}));
   lose_log(MemberId(1));
-  EXPECT_TRUE(plans<join::Remove>({listing("b")}));
+  EXPECT_TRUE(plans<join::Remove>(both()));
   lose_log(MemberId(0));
   facts_.note.pending->is_id_unknown = true;
-  EXPECT_TRUE(plans<join::Remove>({listing("b")}));
+  EXPECT_TRUE(plans<join::Remove>(both()));
 }
 
 TEST_F(JoinPlan, TrustsAListWithoutAQuorumOnlyIfAllVotersConfirmIt) {
@@ -124,7 +159,7 @@ TEST_F(JoinPlan, LeavesOtherClustersAndOtherMembersAlone) {
   EXPECT_TRUE(plans<join::Wait>({listing("b"), foreign}));
   lose_log(MemberId(1));
   EXPECT_TRUE(plans<join::Wait>({foreign}));
-  EXPECT_TRUE(plans<join::Remove>({foreign, listing("b")}));
+  EXPECT_TRUE(plans<join::Remove>({foreign, listing("b"), listing("c")}));
   lose_log(MemberId(3));  // The folder is a copy of that of "c".
   EXPECT_TRUE(plans<join::Refuse>({listing("b")}));
 }

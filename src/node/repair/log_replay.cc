@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "apply/digest.h"
 #include "bolt/compacted_copy.h"
 #include "wal/read_entries.h"
 
@@ -62,9 +63,11 @@ Status apply_log(const std::vector<raft::Entry>& entries, const wal::Snapshot& f
   return flush_replayed(machine, db);
 }
 
-Result<LogIndex> write_replayed_db(base::FileSystem& files, const StartOptions& start,
+Result<Replayed> write_replayed_db(base::FileSystem& files, const StartOptions& start,
                                    const LogReplay& replay) {
+  std::unique_lock lock(replay.wal_mutex);
   TRY_ASSIGN(const auto snapshots, wal::valid_snapshots(files, replay.wal_folder));
+  lock.unlock();
   if (snapshots.empty()) return log_lacks_entries(LogIndex(0));
   if (!replay.old_db.empty()) {
     TRY_ASSIGN(const auto old_db, bolt::Db::open_existing(files, replay.old_db, start.db));
@@ -78,21 +81,23 @@ Result<LogIndex> write_replayed_db(base::FileSystem& files, const StartOptions& 
   if (machine->applied() > to.index) return fail(Errc::kInvalid, "the old db is not outdated");
   TRY_ASSIGN(const wal::Snapshot from, replay_start(snapshots, machine->applied()));
   // The log has a gap where a leader's snapshot has replaced entries.
+  lock.lock();
   const auto entries = wal::read_entries(files, replay.wal_folder, from);
+  lock.unlock();
   if (!entries && entries.error().code == Errc::kCorrupt) return log_lacks_entries(from.index);
   if (!entries) return fail(entries.error());
   TRY(apply_log(*entries, from, to, *machine, *db));
-  return to.index;
+  return Replayed{.digest = apply::digest_of(*machine), .recorded_digest = to.digest};
 }
 
 }  // namespace
 
-Result<LogIndex> replay_log(base::FileSystem& files, const StartOptions& start,
+Result<Replayed> replay_log(base::FileSystem& files, const StartOptions& start,
                             const LogReplay& replay) {
   if (files.exists(replay.new_db)) TRY(files.remove(replay.new_db));
-  auto index = write_replayed_db(files, start, replay);
-  if (!index) (void)files.remove(replay.new_db);
-  return index;
+  auto replayed = write_replayed_db(files, start, replay);
+  if (!replayed) (void)files.remove(replay.new_db);
+  return replayed;
 }
 
 }  // namespace etcd::node

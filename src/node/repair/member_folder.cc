@@ -1,13 +1,17 @@
 #include "node/repair/member_folder.h"
 
 #include <algorithm>
+#include <array>
 #include <functional>
 #include <map>
+#include <set>
 
 #include "apply/db_meta.h"
 #include "apply/snapshot.h"
+#include "base/file_number.h"
 #include "base/new_folders.h"
 #include "base/plant.h"
+#include "base/url.h"
 #include "base/whole_number.h"
 #include "cluster/v2_store.h"
 #include "raft/codec.h"
@@ -18,6 +22,8 @@ namespace etcd::node {
 namespace {
 
 constexpr std::string_view kKeptFolder = "damaged";
+constexpr std::string_view kDamageReport = "damage.txt";
+constexpr std::string_view kKeptByRestore = "before-repair";  // --repair=lossy keeps files there.
 
 using UrlsById = std::map<MemberId, std::vector<std::string>>;
 
@@ -45,18 +51,25 @@ void follow_member_change(const raft::Entry& entry, UrlsById& members) {
   }
 }
 
-Result<bool> remove_sets_if(base::FileSystem& files, const std::string& folder,
-                            const std::function<bool(std::int64_t)>& is_useless) {
-  if (!files.exists(folder)) return false;
-  TRY_ASSIGN(const std::vector<std::string> names, files.list(folder));
-  bool has_removed = false;
-  for (const std::string& name : names) {
-    const auto set = base::whole_number<std::int64_t>(name);
-    if (!set || !is_useless(*set)) continue;
-    TRY(files.remove_all(base::join_path(folder, name)));
-    has_removed = true;
-  }
-  return has_removed;
+// Segments, snapshots and received dbs begin with a number of 16 hex digits.
+bool is_name_of_ours(std::string_view name) {
+  constexpr std::size_t kDigits = 16;
+  constexpr std::array<std::string_view, 5> kNames = {"db", "recovery.db", "0.tmp", "1.tmp",
+                                                      "next.tmp"};
+  constexpr std::array<std::string_view, 6> kEndings = {".wal",  ".wal.broken",  ".snap.db",
+                                                        ".snap", ".snap.broken", ".snap.tmp"};
+  if (std::ranges::count(kNames, name) > 0 || apply::index_file_id(name)) return true;
+  const std::string_view numbers = name.substr(0, name.find('.'));
+  const auto is_number = [](std::string_view text) {
+    return text.size() == kDigits && base::parse_file_number(text);
+  };
+  return std::ranges::count(kEndings, name.substr(numbers.size())) > 0 &&
+         std::ranges::all_of(base::split(numbers, '-'), is_number);
+}
+
+std::vector<std::string> list_or_none(base::FileSystem& files, const std::string& folder) {
+  return files.exists(folder) ? files.list(folder).value_or(std::vector<std::string>())
+                              : std::vector<std::string>();
 }
 
 }  // namespace
@@ -131,34 +144,41 @@ std::optional<std::vector<std::string>> MemberFolder::other_members(MemberId sel
 
 // The WAL first records how far the db may be ahead of it (log_and_state.h). A crash between the
 // two renames leaves no db; the note is still pending then, and the repair is repeated.
-Status MemberFolder::install_db(const std::string& path, LogIndex index, std::int64_t set) {
+Status MemberFolder::install_db(LogIndex index, const Fault& fault, std::int64_t set) {
   TRY_ASSIGN(Log read, read_log());
   auto& [snapshot, log] = read;
-  if (index < snapshot.index && !PLANTED(takes_a_db_older_than_its_log)) {
-    return fail(Errc::kInvalid, "the new database ends at index " + std::to_string(index.value) +
-                                    ", before the WAL's snapshot");
-  }
   if (PLANTED(new_db_resets_the_vote)) {
     const raft::HardState& state = log.hard_state;
     TRY(log.wal->save(raft::HardState{.term = state.term, .vote = {}, .commit = state.commit}, {}));
   }
   snapshot.db_index = std::max(snapshot.db_index, index);
   TRY(log.wal->save_snapshot(snapshot));
-  TRY(remove_other_sets(set));
-  const std::string db = apply::db_path(snap_);
-  const std::string kept = base::join_path(kept_path(set), "db");
-  if (files_.exists(db) && !files_.exists(kept)) {
-    TRY(base::make_durable_folder(files_, kept_path(set)));
-    TRY(files_.rename(db, kept));
-    TRY(files_.sync_directory(kept_path(set)));
-  }
-  TRY(files_.rename(path, db));
+  TRY(remove_damaged_dbs(set));
+  TRY(keep_db(fault, set));
+  TRY(files_.rename(new_db(), apply::db_path(snap_)));
   return files_.sync_directory(snap_);
+}
+
+// An outdated db passes its own checks, so it gets no report of damage.
+Status MemberFolder::keep_db(const Fault& fault, std::int64_t set) {
+  const std::string db = apply::db_path(snap_);
+  if (!files_.exists(db)) return {};
+  // After a crash, the db may be an empty one that a start has made since.
+  const std::string kept = base::join_path(kept_path(set), "db");
+  if (files_.exists(kept)) return {};
+  TRY(base::make_durable_folder(files_, kept_path(set)));
+  if (fault.finder != kFoundOutdated) {
+    TRY_ASSIGN(const auto report, files_.open(base::join_path(kept_path(set), kDamageReport),
+                                              base::OpenMode::kCreateTruncate));
+    TRY(report->pwrite(0, fault.detail + "\n"));
+  }
+  TRY(files_.rename(db, kept));
+  return files_.sync_directory(kept_path(set));
 }
 
 // The WAL goes last: as long as a part of it is there, the folder says which id it had.
 Status MemberFolder::set_aside(std::int64_t set) {
-  TRY(remove_other_sets(set));
+  TRY(remove_damaged_dbs(set));
   TRY(move_files(snap_, base::join_path(kept_path(set), "snap")));
   return move_files(wal_, base::join_path(base::join_path(kept_wal_, std::to_string(set)), "wal"));
 }
@@ -167,15 +187,14 @@ Status MemberFolder::set_aside(std::int64_t set) {
 Status MemberFolder::move_files(const std::string& from, const std::string& to) {
   if (!files_.exists(from)) return {};
   TRY_ASSIGN(std::vector<std::string> names, files_.list(from));
-  std::erase_if(
-      names, [](const std::string& name) { return name == kKeptFolder || name == "lost+found"; });
+  std::erase_if(names, std::not_fn(is_name_of_ours));
   if (names.empty()) return {};
   TRY(base::make_durable_folder(files_, to));
   for (const std::string& name : names) {
     // After a crash, a file of that name may be one that the new member has begun.
     const std::string path = base::join_path(from, name);
     const std::string kept = base::join_path(to, name);
-    TRY(files_.exists(kept) ? files_.remove_all(path) : files_.rename(path, kept));
+    TRY(files_.exists(kept) ? files_.remove(path) : files_.rename(path, kept));
   }
   TRY(files_.sync_directory(to));
   return files_.sync_directory(from);
@@ -185,17 +204,37 @@ std::string MemberFolder::kept_path(std::int64_t set) const {
   return base::join_path(kept_, std::to_string(set));
 }
 
-Status MemberFolder::remove_other_sets(std::int64_t set) {
-  for (const std::string& folder : {kept_, kept_wal_})
-    TRY(remove_sets_if(files_, folder, [&](std::int64_t other) { return other != set; }));
-  return {};
+Result<bool> MemberFolder::remove_damaged_dbs(std::int64_t before_s) {
+  bool has_removed = false;
+  for (const std::string& name : list_or_none(files_, kept_)) {
+    const auto set = base::whole_number<std::int64_t>(name);
+    const std::string folder = base::join_path(kept_, name);
+    const std::string report = base::join_path(folder, kDamageReport);
+    if (!set || *set >= before_s || !files_.exists(report)) continue;
+    if (const std::string db = base::join_path(folder, "db"); files_.exists(db))
+      TRY(files_.remove(db));
+    TRY(files_.remove(report));
+    TRY_ASSIGN(const std::vector<std::string> others, files_.list(folder));
+    if (others.empty()) TRY(files_.remove_all(folder));
+    has_removed = true;
+  }
+  return has_removed;
 }
 
-Result<bool> MemberFolder::remove_kept_before(std::int64_t time_s) {
-  const auto is_old = [&](std::int64_t set) { return set < time_s; };
-  TRY_ASSIGN(const bool of_db, remove_sets_if(files_, kept_, is_old));
-  TRY_ASSIGN(const bool of_wal, remove_sets_if(files_, kept_wal_, is_old));
-  return of_db || of_wal;
+std::vector<std::string> MemberFolder::kept_for_good() const {
+  std::vector<std::string> paths;
+  for (const std::string& folder : std::set{kept_, kept_wal_}) {
+    for (const std::string& name : list_or_none(files_, folder)) {
+      const std::string path = base::join_path(folder, name);
+      const bool is_set = base::whole_number<std::int64_t>(name).has_value();
+      if (is_set && !files_.exists(base::join_path(path, kDamageReport))) paths.push_back(path);
+    }
+  }
+  for (const std::string& name : list_or_none(files_, start_.data_folder)) {
+    if (name.starts_with(kKeptByRestore))
+      paths.push_back(base::join_path(start_.data_folder, name));
+  }
+  return paths;
 }
 
 }  // namespace etcd::node

@@ -1,10 +1,12 @@
 // MemberFolder: the files of a member that has no node, as repairs examine and replace them.
 //
 // Replaced files are kept in `member/damaged/<Unix time>/`. With --wal-dir, those of the WAL are
-// kept in `damaged/<Unix time>/` below that folder, since it may be another disk. All calls block.
+// kept in `damaged/<Unix time>/` below that folder, since it may be another disk. Only a db
+// with the file `damage.txt` beside it is ever removed from there. All calls block.
 #pragma once
 
 #include <cstdint>
+#include <limits>
 #include <string>
 #include <vector>
 
@@ -26,6 +28,8 @@ class MemberFolder {
 
   const std::string& snap() const { return snap_; }
   const std::string& wal() const { return wal_; }
+  // A complete new db waits there. Any start that does not install it removes it, also Go's.
+  std::string new_db() const { return base::join_path(snap_, "db.tmp.repair"); }
 
   bool has_log() const { return wal::exists(files_, wal_); }
   // Returns false for a new folder, and for one that an interrupted first start has left.
@@ -38,18 +42,20 @@ class MemberFolder {
   // after it name. `log` is null if it is damaged. Nothing is returned if neither names any member.
   std::optional<std::vector<std::string>> other_members(MemberId self, const Log* log) const;
 
-  // Makes `path`, a durable db at `index`, the member's db. Term, vote and entries stay as they
-  // are. Errors: kInvalid if the log does not continue that db; those of the WAL and the disk.
-  Status install_db(const std::string& path, LogIndex index, std::int64_t set);
-  // Moves the WAL and the snapshot folder to the kept set `set`. A crash may leave a part of them;
-  // the same call then completes the move.
+  // Makes new_db(), which is durable at `index` and which the log continues, the member's db. Term,
+  // vote and entries stay as they are. `fault` is that of the old db, which goes to the set `set`.
+  Status install_db(LogIndex index, const Fault& fault, std::int64_t set);
+  // Moves the member's files to the kept set `set`; other files in their folders stay. A crash may
+  // leave a part of them; the same call then completes the move.
   Status set_aside(std::int64_t set);
   std::string kept_path(std::int64_t set) const;
-  // Removes the kept sets from before that Unix time. Returns whether there were any.
-  Result<bool> remove_kept_before(std::int64_t time_s);
+  // Removes the damaged dbs from before that Unix time. Returns whether there were any.
+  Result<bool> remove_damaged_dbs(std::int64_t before_s = std::numeric_limits<std::int64_t>::max());
+  // Returns the folders with replaced files that only a person removes.
+  std::vector<std::string> kept_for_good() const;
 
  private:
-  Status remove_other_sets(std::int64_t set);
+  Status keep_db(const Fault& fault, std::int64_t set);
   Status move_files(const std::string& from, const std::string& to);
 
   base::FileSystem& files_;

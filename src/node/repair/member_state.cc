@@ -69,6 +69,9 @@ std::string member_state_json(const MemberState& state) {
   object.text("digests", digests_text(state.digests));
   if (state.stopping != Stopping::kNo)
     object.text("stopping", state.stopping == Stopping::kSoon ? "soon" : "afterRemoval");
+  std::vector<std::string> connected;
+  for (const MemberId id : state.connected) connected.push_back(cluster::to_hex(id));
+  object.texts_if("connected", connected);
   object.end();
   return out;
 }
@@ -97,6 +100,13 @@ Result<MemberState> parse_member_state(std::string_view json) {
   TRY(object.read("stopping", stopping));
   if (!stopping.empty())
     state.stopping = stopping == "afterRemoval" ? Stopping::kAfterRemoval : Stopping::kSoon;
+  std::vector<std::string> connected;
+  TRY(object.read("connected", connected));
+  for (const std::string& text : connected) {
+    const auto id = cluster::parse_hex_id(text);
+    if (!id) return fail(Errc::kInvalid, "a connected member's id is not a hex number");
+    state.connected.emplace_back(*id);
+  }
   return state;
 }
 

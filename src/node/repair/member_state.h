@@ -31,7 +31,7 @@ struct MemberState {
   MemberId member = {};
   Condition condition = Condition::kSound;
   std::uint64_t process = 0;   // A member without a node recognizes its own page by this number.
-  bool can_repair = false;     // It would fetch a new db if its own turned out to be wrong.
+  bool can_repair = false;     // It would fence itself if its state turned out to be wrong.
   bool has_sound_log = false;  // If not, the fields of its log below are 0.
   Term term = {};
   MemberId leader = {};
@@ -41,6 +41,7 @@ struct MemberState {
   std::uint64_t digest_version = 0;       // 0 means that it has no digests.
   std::vector<IndexDigest> digests = {};  // They are sorted by index.
   Stopping stopping = Stopping::kNo;
+  std::vector<MemberId> connected = {};  // The other members that answer this one.
 
   friend bool operator==(const MemberState&, const MemberState&) = default;
 };

@@ -41,6 +41,7 @@ void append_pending(const RepairNote::Pending& pending, std::string& out) {
   object.flag("isFatal", pending.fault.is_fatal);
   object.text("since", std::to_string(pending.since_s));
   object.flag("isIdUnknown", pending.is_id_unknown);
+  if (!pending.source.empty()) object.text("source", pending.source);
   object.end();
 }
 
@@ -75,6 +76,7 @@ Result<RepairNote::Pending> read_pending(const cluster::JsonReader& object) {
   TRY(object.read("detail", pending.fault.detail));
   TRY(object.read("isFatal", pending.fault.is_fatal));
   TRY(object.read("isIdUnknown", pending.is_id_unknown));
+  TRY(object.read("source", pending.source));
   TRY_ASSIGN(const std::string since, note_text(object, "since"));
   TRY_ASSIGN(pending.since_s, note_time(since));
   return pending;
@@ -96,6 +98,7 @@ Result<RepairNote> parse_note(std::string_view json) {
   TRY_ASSIGN(note.member.value, note_id(member));
   TRY_ASSIGN(const std::string failed, note_text(object, "failed"));
   TRY_ASSIGN(note.failed_s, note_time(failed));
+  TRY(object.read("promotes", note.promotes));
   std::vector<std::string> ids;
   TRY(object.read("retired", ids));
   for (const std::string& id : ids) {
@@ -115,14 +118,25 @@ std::string_view name_of(RepairKind kind) {
   return kind == RepairKind::kNewDb ? "new-db" : "new-member";
 }
 
+bool RepairNote::has_fence() const {
+  return pending && pending->kind == RepairKind::kNewDb &&
+         pending->fault.kind == Fault::Kind::kDifferentState;
+}
+
+void RepairNote::take_ids(const wal::Metadata& ids) {
+  if (ids.member == MemberId(0)) return;
+  cluster = ids.cluster;
+  member = ids.member;
+}
+
 void RepairNote::begin(RepairKind kind, const Fault& fault, std::int64_t now_s) {
   pending = Pending{.kind = kind, .fault = fault, .since_s = now_s};
   if (kind == RepairKind::kNewMember) retire(member);
 }
 
 void RepairNote::finish(std::int64_t now_s) {
-  const bool was_damage =
-      pending && pending->fault.finder != kFoundEmpty && pending->fault.finder != kFoundRemoved;
+  const bool was_damage = pending && !has_consent() && pending->fault.finder != kFoundEmpty &&
+                          pending->fault.finder != kFoundRemoved;
   if (was_damage) repaired_s.push_back(now_s);
   if (repaired_s.size() > kMaxRepairsInADay) repaired_s.erase(repaired_s.begin());
   pending.reset();
@@ -167,6 +181,7 @@ std::string encode_note(const RepairNote& note) {
   object.texts_if("retired", retired);
   object.texts_if("repaired", repaired);
   object.text("failed", std::to_string(note.failed_s));
+  if (note.promotes) object.flag("promotes", true);
   object.end();
   return out + "\n" + checksum_line(out);
 }
@@ -196,13 +211,15 @@ Result<RepairNote> read_note(base::FileSystem& files, const std::string& data_fo
   return fail(note.error().code, "cannot use " + path + ": " + note.error().detail);
 }
 
-Status write_note(base::FileSystem& files, const std::string& data_folder, const RepairNote& note) {
+Status write_note(base::FileSystem& files, const std::string& data_folder, const RepairNote& note,
+                  const SetOwner& set_owner) {
   const std::string path = note_path(data_folder);
   const std::string temporary = path + ".tmp";
   TRY(base::make_durable_folder(files, base::parent_path(path)));
   TRY_ASSIGN(const auto file, files.open(temporary, base::OpenMode::kCreateTruncate));
   TRY(file->pwrite(0, encode_note(note)));
   TRY(file->sync());
+  if (set_owner) TRY(set_owner(temporary));
   TRY(files.rename(temporary, path));
   return files.sync_directory(base::parent_path(path));
 }

@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,6 +17,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "node/repair/integrity.h"
+#include "wal/record.h"
 
 namespace etcd::node {
 
@@ -24,9 +26,11 @@ enum class RepairKind : std::uint8_t { kNewDb, kNewMember };
 // Returns "new-db" or "new-member".
 std::string_view name_of(RepairKind kind);
 
-// These finders of a kDamagedLog have met no damage: the folder was empty, or the id was removed.
+// These finders of a kDamagedLog have met no damage: the folder was empty, the id was removed, or
+// a person has decided.
 inline constexpr std::string_view kFoundEmpty = "empty";
 inline constexpr std::string_view kFoundRemoved = "removed";
+inline constexpr std::string_view kFoundByConsent = "consent";
 
 struct RepairNote {
   struct Pending {
@@ -35,6 +39,7 @@ struct RepairNote {
     std::int64_t since_s = 0;  // All times are Unix times.
     // The log is too damaged to say its id, so any id at this member's URLs may be the old one.
     bool is_id_unknown = false;
+    std::string source = {};  // The origin of the new db that the running member has made ready.
   };
 
   std::optional<Pending> pending;
@@ -43,7 +48,12 @@ struct RepairNote {
   std::vector<MemberId> retired;         // The member never uses these ids again.
   std::vector<std::int64_t> repaired_s;  // These are the times of the latest repairs.
   std::int64_t failed_s = 0;             // The last attempt that found no source ended then.
+  bool promotes = false;                 // The member promotes itself, even without --join.
 
+  bool has_fence() const;
+  bool has_consent() const { return pending && pending->fault.finder == kFoundByConsent; }
+  // Keeps the ids of an earlier repair if the log cannot say its own.
+  void take_ids(const wal::Metadata& ids);
   // Marks a repair as pending. A new member retires `member`.
   void begin(RepairKind kind, const Fault& fault, std::int64_t now_s);
   void finish(std::int64_t now_s);
@@ -65,7 +75,9 @@ Result<RepairNote> decode_note(std::string_view bytes);
 std::string note_path(const std::string& data_folder);
 // Returns an empty note if the file is missing or damaged. Errors: kIo, kUnsupported.
 Result<RepairNote> read_note(base::FileSystem& files, const std::string& data_folder);
-// Replaces the file durably and atomically.
-Status write_note(base::FileSystem& files, const std::string& data_folder, const RepairNote& note);
+using SetOwner = std::function<Status(const std::string& path)>;
+// Replaces the file durably and atomically. `set_owner`, if any, gets it before it has its name.
+Status write_note(base::FileSystem& files, const std::string& data_folder, const RepairNote& note,
+                  const SetOwner& set_owner = {});
 
 }  // namespace etcd::node

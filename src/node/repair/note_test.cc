@@ -27,6 +27,16 @@ TEST(RepairNote, ReadsTheSampleOfVersion1) {
   EXPECT_EQ(encode_note(*note), encode_note(note_of_lost_log()));
 }
 
+TEST(RepairNote, KeepsTheSourceOfANewDbAndThePromotion) {
+  RepairNote note = note_of_lost_log();
+  note.pending->source = "WAL";
+  note.promotes = true;
+  const auto read = decode_note(encode_note(note));
+  ASSERT_TRUE(read);
+  EXPECT_EQ(read->pending->source, "WAL");
+  EXPECT_TRUE(read->promotes);
+}
+
 TEST(RepairNote, RejectsEveryFlippedBitAndEveryPrefix) {
   const std::string bytes = encode_note(note_of_lost_log());
   for (std::size_t bit = 0; bit < 8 * bytes.size(); ++bit) {

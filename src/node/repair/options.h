@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -21,6 +22,8 @@ struct RepairOptions {
   std::vector<std::string> peer_urls = {};  // This member advertises them.
   bool may_found = true;  // With --join, it says whether the flags describe a new cluster.
   std::chrono::nanoseconds remove_absent_after = {};  // With 0, absent members stay.
+  // With --remove-absent-after or --shrink-on-stop, the cluster removes members by itself.
+  bool expects_removals = false;
   // Whether a member of this name was scaled away. If it is absent, it is removed without that
   // wait.
   std::function<bool(const std::string& name)> is_unwanted = {};
@@ -28,12 +31,16 @@ struct RepairOptions {
   std::uint64_t process = 1;
   // Restarts the process and does not return. If it is empty, only a start begins repairs.
   std::function<void()> restart = {};
-  // Writes a db that the WAL continues to `path`. It is empty without an archive.
-  std::function<Result<LogIndex>(const std::string& path)> write_db_from_archive = {};
+  // Returns the free bytes on the disk of a directory. If it is empty, they count as enough.
+  std::function<std::uint64_t(const std::string& directory)> free_bytes = {};
+  // Writes a db that the WAL continues to `path`, and reads the WAL only while it holds
+  // `wal_mutex`. It is empty without an archive.
+  std::function<Result<LogIndex>(const std::string& path, std::mutex& wal_mutex)>
+      write_db_from_archive = {};
   // Replaces the member by a restore; kNotExist if the archive is empty. Only --repair=lossy sets
   // it.
   std::function<Status()> restore_from_archive = {};
-  // An earlier process has found this fault, and could not repair it.
+  // An earlier process has found this fault, and has not repaired it.
   std::optional<Fault> known_fault = {};
   base::Metrics* metrics = nullptr;  // If it is not null, it must outlive the node.
 

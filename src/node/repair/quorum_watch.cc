@@ -83,7 +83,7 @@ void QuorumWatch::look_for_order() {
   }
   if (order_ != *order) agreeing_rounds_ = 0;
   order_ = *order;
-  dependencies_.board.integrity.set_leaving(true);
+  dependencies_.board.integrity.set_leaving(Leaving::kToContinueAlone, true);
 }
 
 void QuorumWatch::begin_round() {
@@ -105,13 +105,11 @@ std::optional<Survivors> QuorumWatch::combine(const std::vector<MemberReport>& r
   if (raft.applied != raft.committed || raft.durable != raft.last || raft.installing)
     return std::nullopt;
   const auto fault = dependencies_.board.integrity.fault();
-  const auto has_fault = [&](Fault::Kind kind) { return fault && fault->kind == kind; };
-  Survivor own{.answer = has_fault(Fault::Kind::kDamagedLog) ? Survivor::Answer::kNoLog
-                                                             : Survivor::Answer::kLog,
+  Survivor own{.answer = Survivor::Answer::kLog,
                .condition = fault ? Condition::kDamaged : Condition::kSound,
                .last = {raft.last_term, raft.last},
                .term = raft.term};
-  if (has_fault(Fault::Kind::kDifferentState)) own.condition = Condition::kDiffers;
+  if (fault && fault->kind == Fault::Kind::kDifferentState) own.condition = Condition::kDiffers;
   Survivors survivors{.cluster = options_.cluster,
                       .self = options_.member,
                       .applied = raft.applied,
@@ -198,7 +196,8 @@ void QuorumWatch::drop_order(const std::string& reason) {
 }
 
 void QuorumWatch::forget_order() {
-  if (std::exchange(order_, std::nullopt)) dependencies_.board.integrity.set_leaving(false);
+  order_.reset();
+  dependencies_.board.integrity.set_leaving(Leaving::kToContinueAlone, false);
 }
 
 void QuorumWatch::warn_once(const char* message, const Error& error) {

@@ -16,18 +16,19 @@ bool is_still_pending(const RepairNote& note, const wal::Metadata& ids, std::int
   if (!note.pending) return false;
   if (note.pending->kind == RepairKind::kNewMember)
     return ids.member == MemberId(0) || note.is_retired(ids.member);
-  const bool is_recent = note.pending->since_s >= now_s - kDamageNoteLifetime.count();
-  return ids.member == note.member &&
-         (is_recent || note.pending->fault.kind == Fault::Kind::kDifferentState);
+  return ids.member == note.member && !note.has_fence() &&
+         note.pending->since_s >= now_s - kDamageNoteLifetime.count();
 }
 
-// Keeps the ids of an earlier repair if the log cannot say its own.
+// A lost WAL does not lift a fence: the db may still be the last copy.
+bool is_fenced(const RepairSite& site, const RepairNote& note, MemberId member) {
+  return site.options.is_enabled && note.has_fence() &&
+         (member == note.member || member == MemberId(0));
+}
+
 RepairNote with_pending(RepairNote note, const wal::Metadata& ids, const Fault& fault,
                         std::int64_t now_s) {
-  if (ids.member != MemberId(0)) {
-    note.cluster = ids.cluster;
-    note.member = ids.member;
-  }
+  note.take_ids(ids);
   const bool is_of_log = fault.kind == Fault::Kind::kDamagedLog;
   note.begin(is_of_log ? RepairKind::kNewMember : RepairKind::kNewDb, fault, now_s);
   note.pending->is_id_unknown = ids.member == MemberId(0);
@@ -61,6 +62,7 @@ Result<std::optional<RepairNote>> choose_repair(const RepairSite& site,
   TRY_ASSIGN(RepairNote note, read_note(site.files, site.start.data_folder));
   const wal::Metadata ids = folder.ids();
   if (is_still_pending(note, ids, unix_seconds(site.clock))) {
+    if (note.has_consent() && site.options.is_enabled) return Task(std::move(note));
     const Status allowed = check_may_repair(site, RepairNote(), note.pending->kind);
     if (allowed) return Task(std::move(note));
     if (note.pending->kind == RepairKind::kNewMember) {
@@ -76,6 +78,10 @@ Result<std::optional<RepairNote>> choose_repair(const RepairSite& site,
     fault = {Fault::Kind::kDamagedLog, "start", "there is no WAL in " + folder.wal(), true};
   }
   if (!fault) return Task();
+  if (is_fenced(site, note, ids.member) && folder.has_data()) {
+    return fail(Errc::kCorrupt, fault->detail + "; it is not repaired, since " +
+                                    note.pending->fault.detail + "; " + std::string(kChoices));
+  }
   note = with_pending(std::move(note), ids, *fault, unix_seconds(site.clock));
   const Status allowed = check_may_repair(site, note, note.pending->kind);
   if (allowed) return Task(std::move(note));
@@ -110,13 +116,28 @@ Status finish_repair(const RepairSite& site, RepairNote& note, MemberId member,
   return {};
 }
 
-Status close_repair(const RepairSite& site, MemberId member) {
+// A member that continues alone has no majority to differ from.
+Result<std::optional<Fault>> close_repair(const RepairSite& site, const Recovery& recovery) {
   TRY_ASSIGN(RepairNote note, read_note(site.files, site.start.data_folder));
-  if (!note.pending || site.options.known_fault) return {};
-  if (note.pending->kind == RepairKind::kNewMember)
-    return finish_repair(site, note, member, "leader");
-  note.pending.reset();
-  return write_note(site.files, site.start.data_folder, note);
+  const MemberId member = recovery.member_id;
+  const auto view = recovery.machine->cluster_view();
+  const bool is_alone = view->members.size() == 1 && view->find(member) != nullptr;
+  if (is_fenced(site, note, member) && !is_alone) return note.pending->fault;
+  if (note.has_consent() && note.is_retired(member))
+    return fail(Errc::kInvalid, note.pending->fault.detail + " during this start; start it again");
+  if (note.pending && note.pending->kind == RepairKind::kNewMember) {
+    TRY(finish_repair(site, note, member, "leader"));
+  } else if (std::exchange(note.pending, std::nullopt)) {
+    TRY(write_note(site.files, site.start.data_folder, note));
+  }
+  return site.options.known_fault;
+}
+
+void restart_for_repair(const RepairSite& site, const RepairNote::Pending& pending) {
+  if (!site.options.restart) return;
+  site.logger.warn("restarting for a repair",
+                   {{"kind", name_of(pending.kind)}, {"reason", pending.fault.detail}});
+  site.options.restart();
 }
 
 }  // namespace etcd::node

@@ -28,8 +28,12 @@ struct RepairSite {
 Result<std::optional<RepairNote>> choose_repair(const RepairSite& site,
                                                 const std::optional<Fault>& found);
 
-// Call it once the node is open: the note's pending repair, if any, is over then.
-Status close_repair(const RepairSite& site, MemberId member);
+// Call it once the member's files are open: the note's pending repair, if any, is over then.
+// Returns the fault that the node begins with: a fence, or damage that was not repaired.
+Result<std::optional<Fault>> close_repair(const RepairSite& site, const Recovery& recovery);
+
+// The note has `pending`. It returns only if the process cannot restart itself.
+void restart_for_repair(const RepairSite& site, const RepairNote::Pending& pending);
 
 // Returns why the member must not begin a repair of this kind, or success.
 Status check_may_repair(const RepairSite& site, const RepairNote& note, RepairKind kind);

@@ -21,7 +21,7 @@ Repairer::Repairer(const RepairSite& site, RepairNote note, Worker& worker, AskP
       jobs_(worker),
       ask_(std::move(ask)),
       folder_(site.files, site.start),
-      intake_(site.files, site.start, folder_.snap(), site.clock),
+      intake_(site.files, site.start, site.clock),
       rng_(site.options.process) {
   state_ = {.cluster = note_.cluster,
             .member = needs_db() ? note_.member : MemberId(0),
@@ -36,6 +36,7 @@ Status Repairer::read_files() {
   // This fails if another process has the db open.
   if (site_.files.exists(folder_.snap()))
     TRY(remove_unfinished_files(site_.files, folder_.snap(), site_.logger));
+  had_log_ = folder_.has_log();
   const auto log = folder_.read_log();
   if (!log && log.error().code != Errc::kCorrupt) return fail(log.error());
   if (log && needs_db()) {
@@ -48,7 +49,7 @@ Status Repairer::read_files() {
     state_.last_term = entries.empty() ? log->snapshot.term : entries.back().term;
   }
   find_peers(folder_.other_members(note_.member, log ? &*log : nullptr));
-  return {};
+  return needs_db() ? Status() : read_own_state();
 }
 
 // --initial-cluster may be long outdated, so it counts only if the files do not name the members.
@@ -74,12 +75,18 @@ void Repairer::begin(Done done) {
   done_ = std::move(done);
   jobs_.post([this] {
     begun_ = jobs_.now();
-    if (const Status read = read_files(); !read) return end(fail(read.error()));
     if (note_.pending) {
       site_.logger.warn("repair is starting", {{"kind", name_of(note_.pending->kind)},
                                                {"finder", note_.pending->fault.finder},
                                                {"reason", note_.pending->fault.detail}});
     }
+    // read_files() would remove the db that the running member has made ready.
+    if (needs_db() && !note_.pending->source.empty() && site_.files.exists(folder_.new_db())) {
+      source_url_ = note_.pending->source;
+      if (const Status taken = take_new_db({}); !taken) end(fail(taken.error()));
+      if (!done_) return;
+    }
+    if (const Status read = read_files(); !read) return end(fail(read.error()));
     begin_round();
   });
 }
@@ -87,7 +94,7 @@ void Repairer::begin(Done done) {
 void Repairer::begin_round() {
   if (needs_db() && intake_.is_busy()) return next_round();
   if (const auto received = intake_.take()) {
-    if (const Status taken = take_received_db(*received); !taken) end(fail(taken.error()));
+    if (const Status taken = take_new_db(*received); !taken) end(fail(taken.error()));
     if (!done_) return;
   }
   std::vector<std::string> urls;
@@ -113,6 +120,7 @@ bool Repairer::learn_urls(const Probes& probes) {
 }
 
 void Repairer::continue_round(const Probes& probes) {
+  if (!had_log_ && folder_.has_log()) return end(RepairOutcome{.starts_over = true});
   if (learn_urls(probes)) return begin_round();
   const Status stepped = needs_db() ? step_to_new_db(probes) : step_to_new_member(probes);
   if (!stepped) return end(fail(stepped.error()));

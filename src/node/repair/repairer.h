@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "base/rng.h"
+#include "node/node.h"
 #include "node/repair/db_intake.h"
 #include "node/repair/jobs.h"
 #include "node/repair/join_plan.h"
@@ -28,6 +29,7 @@ namespace etcd::node {
 struct RepairOutcome {
   std::optional<cluster::Bootstrap> join = {};
   std::optional<Fault> known_fault = {};  // No source was found, and the member runs as it is.
+  bool starts_over = false;               // A WAL has appeared, as when its disk is mounted late.
 };
 
 class Repairer {
@@ -61,18 +63,22 @@ class Repairer {
 
   // These steps are in repairer_db.cc.
   Status step_to_new_db(const Probes& probes);
-  Status take_received_db(const Result<DbIntake::NewDb>& received);
+  Status take_new_db(const Status& received);
   Status make_space();
   const PeerProbe* choose_source(const Probes& probes) const;
-  void request_db(const PeerProbe& source);
+  void request_db_from(const PeerProbe& source);
   Result<bool> try_own_sources();
-  Status install(const DbIntake::NewDb& db, std::string_view source);
+  Status install(std::string_view source);
   Status replace_member_instead(const std::string& reason);
   Status give_up(const std::string& reason);
 
   // These steps are in repairer_join.cc.
   Status step_to_new_member(const Probes& probes);
   Status step_alone();
+  Status read_own_state();
+  void compare_histories(const PeerProbe& list);
+  Status keep_data(const std::string& reason) const;
+  Status withdraw();
   JoinFacts join_facts() const;
   Status take(const join::Wait& step);
   Status take(const join::Refuse& step);
@@ -95,6 +101,8 @@ class Repairer {
   MemberState state_;
   LogIndex snapshot_index_;     // A new db must not be older.
   std::set<std::string> urls_;  // The other members may be there.
+  bool had_log_ = false;
+  std::mutex wal_mutex_;        // No other thread writes the WAL, but new_db.h asks for it.
   bool is_alone_ = false;       // The member knows of no other.
   std::chrono::nanoseconds begun_ = {};
   std::string wait_reason_;
@@ -105,6 +113,9 @@ class Repairer {
   bool is_quorum_sound_ = false;   // As of the latest round, without this member.
   std::string own_sources_error_;  // It is empty until they have been tried.
   MemberId candidate_id_;
+  // The hash of a sound db, until the cluster has been asked whether its history contains that db.
+  std::optional<HashKvResult> own_hash_;
+  bool is_comparing_ = false;
 };
 
 }  // namespace etcd::node

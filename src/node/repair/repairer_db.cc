@@ -1,13 +1,11 @@
 // The steps of a Repairer whose member has a sound log and needs a new db.
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 #include "apply/snapshot.h"
 #include "base/plant.h"
-#include "node/repair/log_replay.h"
+#include "node/repair/new_db.h"
 #include "node/repair/repairer.h"
-#include "node/transport.h"
 
 namespace etcd::node {
 
@@ -45,13 +43,17 @@ Status Repairer::step_to_new_db(const Probes& probes) {
   const bool has_quorum = current != probes.end();
   is_quorum_sound_ = has_quorum && has_sound_quorum(*current, probes);
   if (!state_.has_sound_log) return replace_member_instead("its WAL is damaged too");
-  if (has_quorum && std::ranges::count(current->members, note_.member, &cluster::Member::id) == 0)
-    return replace_member_instead("it has been removed from the cluster");
+  // The peer may have been forced to continue alone, and the WAL may hold writes that it lacks.
+  if (has_quorum && std::ranges::count(current->members, note_.member, &cluster::Member::id) == 0) {
+    TRY_ASSIGN(const bool is_repaired, try_own_sources());
+    if (is_repaired) return {};
+    return give_up(current->url + " does not list this member; " + std::string(kChoices));
+  }
   const std::chrono::nanoseconds waited = jobs_.now() - begun_;
   if (!note_.pending->fault.is_fatal && waited >= kWaitBeforeRunningAsItIs)
     return give_up(wait_reason_);
   if (const PeerProbe* const source = choose_source(probes)) {
-    request_db(*source);
+    request_db_from(*source);
     return {};
   }
   if (is_alone_ || waited >= kWaitForSource) {
@@ -85,74 +87,53 @@ const PeerProbe* Repairer::choose_source(const Probes& probes) const {
   return best;
 }
 
-void Repairer::request_db(const PeerProbe& source) {
+void Repairer::request_db_from(const PeerProbe& source) {
   if (tried_sources_.contains(source.url)) {
     wait("no database has arrived from " + source.url + "; can it reach this member's peer URL?");
     tried_sources_.clear();
   }
   tried_sources_.insert(source_url_ = source.url);
   intake_.expect();
-  ask_({.urls = {source.url},
-        .method = "POST",
-        .target = std::string(kDbRequestPath),
-        .cluster = note_.cluster,
-        .sender = note_.member},
-       [](const Result<PeerResponse>&) {});
+  request_db(ask_, {source.url}, {note_.member, note_.cluster});
 }
 
-Status Repairer::take_received_db(const Result<DbIntake::NewDb>& received) {
-  const Status installed = received ? install(*received, source_url_) : fail(received.error());
+Status Repairer::take_new_db(const Status& received) {
+  const Status installed = received ? install(source_url_) : received;
   if (installed) return {};
   if (received && installed.error().code != Errc::kInvalid) return installed;
-  if (received) TRY(site_.files.remove(received->path));
   wait("the database from " + source_url_ + " was not taken: " + describe(installed.error()));
   return installed.error().code == Errc::kNoSpace ? make_space() : Status();
 }
 
-// The kept files go first, then the damaged db. Either may hold the last copy of some data unless a
-// quorum of the others is sound.
+// The damaged dbs of earlier repairs go first, then the present one. Either may hold the last copy
+// of some data unless a quorum of the others is sound. An outdated db is not damaged, and stays.
 Status Repairer::make_space() {
   if (!is_quorum_sound_) return {};
-  TRY_ASSIGN(const bool has_removed,
-             folder_.remove_kept_before(std::numeric_limits<std::int64_t>::max()));
+  TRY_ASSIGN(const bool has_removed, folder_.remove_damaged_dbs());
   const std::string db = apply::db_path(folder_.snap());
-  if (has_removed || !site_.files.exists(db)) return {};
+  const bool is_damaged = note_.pending->fault.finder != kFoundOutdated;
+  if (has_removed || !is_damaged || !site_.files.exists(db)) return {};
   site_.logger.warn("removing the damaged database to make space for a new one", {{"path", db}});
   note_.pending->fault.is_fatal = true;
   TRY(site_.files.remove(db));
   return save_note();
 }
 
-// A state that differs may follow from the member's own log, so only others can correct it. An
-// unreadable page would end the process again, so only a db that a start has opened is continued.
 Result<bool> Repairer::try_own_sources() {
-  const Fault& fault = note_.pending->fault;
-  if (fault.kind == Fault::Kind::kDifferentState) own_sources_error_ = "no other member answers";
   if (!own_sources_error_.empty()) return false;
-  const std::string path = apply::unfinished_copy_path(folder_.snap());
-  const auto replay = [&](const std::string& old_db) {
-    return replay_log(site_.files, site_.start, {folder_.wal(), old_db, path});
-  };
-  Result<LogIndex> index = fail(Errc::kNotExist);
-  if (fault.finder == kFoundOutdated) index = replay(apply::db_path(folder_.snap()));
-  if (!index) index = replay("");
-  std::string_view source = "WAL";
-  if (!index && site_.options.write_db_from_archive) {
-    own_sources_error_ = describe(index.error()) + "; ";
-    source = "archive";
-    index = site_.options.write_db_from_archive(path);
-  }
-  if (!index) {
-    own_sources_error_ += describe(index.error());
+  const auto source = rebuild_db(site_, note_.pending->fault, wal_mutex_);
+  if (!source) {
+    own_sources_error_ = describe(source.error());
     return false;
   }
-  TRY(install({path, *index}, source));
+  TRY(install(*source));
   return true;
 }
 
-Status Repairer::install(const DbIntake::NewDb& db, std::string_view source) {
+Status Repairer::install(std::string_view source) {
+  TRY_ASSIGN(const LogIndex index, catch_up_new_db(site_, wal_mutex_));
   TRY(prepare_to_keep_files());
-  TRY(folder_.install_db(db.path, db.index, note_.pending->since_s));
+  TRY(folder_.install_db(index, note_.pending->fault, note_.pending->since_s));
   TRY(finish_repair(site_, note_, note_.member, source));
   end(RepairOutcome());
   return {};
@@ -179,7 +160,7 @@ Status Repairer::give_up(const std::string& reason) {
     return step_alone();
   repair_counter(site_.options, pending.kind, "failed").add();
   site_.logger.error("repair has failed", {{"kind", name_of(pending.kind)}, {"error", reason}});
-  if (pending.fault.kind != Fault::Kind::kDifferentState) note_.pending.reset();
+  note_.pending.reset();
   note_.failed_s = unix_seconds(site_.clock);
   if (site_.files.exists(note_path(site_.start.data_folder))) TRY(save_note());
   if (pending.fault.is_fatal) {

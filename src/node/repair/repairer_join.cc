@@ -1,7 +1,10 @@
 // The steps of a Repairer whose member has no usable log.
+#include <algorithm>
 #include <utility>
 
+#include "apply/snapshot.h"
 #include "base/plant.h"
+#include "node/repair/containment.h"
 #include "node/repair/repairer.h"
 #include "raft/codec.h"
 #include "raft/message_codec.h"
@@ -10,17 +13,61 @@ namespace etcd::node {
 
 Status Repairer::step_to_new_member(const Probes& probes) {
   if (is_alone_) return step_alone();
-  if (site_.options.join.empty()) {
+  if (site_.options.join.empty() && !note_.has_consent()) {
     if (note_.pending) return fail(Errc::kCorrupt, note_.pending->fault.detail);
     end(RepairOutcome());
+    return {};
+  }
+  const auto list = std::ranges::find_if(probes, [&](const PeerProbe& probe) {
+    return probe.is_current && (note_.cluster == ClusterId(0) || probe.cluster == note_.cluster);
+  });
+  if (own_hash_ && list != probes.end()) {
+    compare_histories(*list);
     return {};
   }
   return std::visit([this](const auto& step) { return take(step); },
                     plan_join(join_facts(), probes));
 }
 
+// The db may be sound though the WAL is not. A removal has been examined before the restart.
+Status Repairer::read_own_state() {
+  if (!note_.pending || note_.has_consent() || note_.pending->fault.finder == kFoundRemoved ||
+      is_alone_ || PLANTED(a_short_log_counts_as_damaged))
+    return {};
+  auto own = SoundDb::open(site_.files, apply::db_path(folder_.snap()), site_.start.db);
+  if (!own || !own->has_keys()) return {};
+  if (own->is_just_restored()) return keep_data("the database has just been restored");
+  if (const auto hash = own->hash()) own_hash_ = *hash;
+  return {};
+}
+
+void Repairer::compare_histories(const PeerProbe& list) {
+  if (std::exchange(is_comparing_, true)) return;
+  ask_containment(ask_, list.url, *own_hash_, jobs_.then([this, url = list.url](Containment found) {
+    own_hash_.reset();
+    if (found != Containment::kRefuted) return;
+    end(fail(keep_data("the history of " + url + " lacks writes that the database has").error()));
+  }));
+}
+
+Status Repairer::keep_data(const std::string& reason) const {
+  return fail(Errc::kCorrupt, note_.pending->fault.detail + " (not repairing it, since " + reason +
+                                  "); put the WAL back, or " + std::string(kChoices));
+}
+
+// The log is sound and no removal has been proposed, so the member may keep its id.
+Status Repairer::withdraw() {
+  std::erase(note_.retired, note_.member);
+  note_.pending.reset();
+  return save_note();
+}
+
 // Only the archive can help a member that knows of no other.
 Status Repairer::step_alone() {
+  if (note_.has_consent()) {
+    TRY(withdraw());
+    return fail(Errc::kInvalid, "ignoring 'etcdutl rejoin': this member knows of no other");
+  }
   Status restored = fail(Errc::kNotExist, "there is no other member");
   if (site_.options.restore_from_archive) restored = site_.options.restore_from_archive();
   if (restored) {
@@ -51,6 +98,7 @@ JoinFacts Repairer::join_facts() const {
   auto founding =
       cluster::bootstrap(start.initial_cluster, start.initial_cluster_token, start.name);
   if (founding) facts.founding = std::move(*founding);
+  facts.token = start.initial_cluster_token;
   return facts;
 }
 
@@ -61,11 +109,8 @@ Status Repairer::take(const join::Wait& step) {
 
 Status Repairer::take(const join::Refuse& step) {
   const std::string fault = note_.pending ? note_.pending->fault.detail + "; " : "";
-  if (note_.pending && note_.pending->fault.finder == kFoundRemoved && folder_.has_log()) {
-    std::erase(note_.retired, note_.member);  // Its log is sound, so it may keep that id.
-    note_.pending.reset();
-    TRY(save_note());
-  }
+  if (note_.pending && note_.pending->fault.finder == kFoundRemoved && folder_.has_log())
+    TRY(withdraw());
   return fail(Errc::kInvalid, fault + step.reason);
 }
 
@@ -87,6 +132,8 @@ Status Repairer::take(const join::Remove& step) {
   }
   note_.cluster = step.via->cluster;
   note_.retire(step.id);
+  const auto removed = std::ranges::find(step.via->members, step.id, &cluster::Member::id);
+  if (step.id == note_.member && removed->is_learner) note_.promotes = false;
   note_.pending->is_id_unknown = false;
   TRY(save_note());
   if (PLANTED(drops_its_files_before_the_removal)) TRY(folder_.set_aside(note_.pending->since_s));

@@ -5,6 +5,7 @@
 
 #include "apply/snapshot.h"
 #include "bolt/schema.h"
+#include "node/repair/fence.h"
 #include "node/testing/single_node.h"
 #include "wal/snap_file.h"
 
@@ -22,13 +23,13 @@ class LoneRepair : public ::testing::Test {
     start_.db.map_bytes = 16 << 20;
     start_.wal.segment_bytes = 64 << 10;
     start_.on_fault = [this](const Fault& fault) { found_ = fault; };
-    put_keys(0, kKeys / 2);
+    put_keys(disk_, 0, kKeys / 2);
     outdated_ = disk_.contents(db_);
-    put_keys(kKeys / 2, kKeys);
+    put_keys(disk_, kKeys / 2, kKeys);
   }
 
-  void put_keys(int first, int end) {
-    const auto single = SingleNode::open(disk_, {.snapshot_count = 5}).value();
+  static void put_keys(base::CrashFs& disk, int first, int end) {
+    const auto single = SingleNode::open(disk, {.snapshot_count = 5}).value();
     ASSERT_TRUE(single->wait_ready());
     for (int key = first; key < end; ++key) {
       ASSERT_TRUE(single->put_now("key" + std::to_string(key), "value"));
@@ -57,11 +58,11 @@ class LoneRepair : public ::testing::Test {
     return outcome ? Status() : fail(outcome.error());
   }
 
-  static void expect_all_keys(base::CrashFs& disk) {
+  static void expect_all_keys(base::CrashFs& disk, int keys = kKeys) {
     const auto single = SingleNode::open(disk, {});
     ASSERT_TRUE(single && (*single)->wait_ready());
-    EXPECT_EQ((*single)->revision(), Revision(kKeys + 1));
-    for (int key = 0; key < kKeys; ++key)
+    EXPECT_EQ((*single)->revision(), Revision(keys + 1));
+    for (int key = 0; key < keys; ++key)
       EXPECT_EQ((*single)->get("key" + std::to_string(key)), "value");
   }
 
@@ -91,14 +92,82 @@ TEST_F(LoneRepair, RebuildsTheDbFromTheLogDespiteAPowerLossAtAnyStep) {
   }
 }
 
-TEST_F(LoneRepair, KeepsTheDamagedDbForAWeek) {
+TEST_F(LoneRepair, RemovesADamagedDbAfterAWeekButNeverAnOutdatedOne) {
+  MemberFolder folder(disk_, start_);
+  const std::int64_t first_s = unix_seconds(clock_);
   set_db(outdated_);
   ASSERT_TRUE(repair(disk_));
+  clock_.now_ns += 5'000'000'000;
+  const std::int64_t second_s = unix_seconds(clock_);
+  set_db(std::string(20'000, 'x'));
+  ASSERT_TRUE(repair(disk_));
+  EXPECT_FALSE(folder.remove_damaged_dbs(second_s).value());
+  EXPECT_TRUE(folder.remove_damaged_dbs(second_s + 1).value());
+  EXPECT_FALSE(disk_.exists(folder.kept_path(second_s)));
+  EXPECT_EQ(disk_.contents(folder.kept_path(first_s) + "/db"), outdated_);
+  EXPECT_EQ(folder.kept_for_good(), std::vector{folder.kept_path(first_s)});
+}
+
+TEST_F(LoneRepair, MovesOnlyItsOwnFilesAside) {
   MemberFolder folder(disk_, start_);
-  const std::int64_t now_s = unix_seconds(clock_);
-  EXPECT_EQ(disk_.contents(folder.kept_path(now_s) + "/db"), outdated_);
-  EXPECT_FALSE(folder.remove_kept_before(now_s).value());
-  EXPECT_TRUE(folder.remove_kept_before(now_s + 1).value());
+  const std::vector<std::string> foreign = {"0000000000000001.txt", "backup.db", "notes.wal"};
+  for (const std::string& name : foreign) {
+    for (const std::string& where : {folder.snap(), folder.wal()})
+      ASSERT_TRUE(disk_.open(base::join_path(where, name), base::OpenMode::kCreateNew));
+  }
+  ASSERT_TRUE(folder.set_aside(1));
+  EXPECT_EQ(disk_.list(folder.snap()).value(), foreign);
+  EXPECT_EQ(disk_.list(folder.wal()).value(), foreign);
+  EXPECT_FALSE(folder.remove_damaged_dbs().value());
+}
+
+// The other member has the same ids, and its entries have the same indexes and terms.
+TEST_F(LoneRepair, DoesNotReplayTheLogOntoTheDbOfAnotherHistory) {
+  base::CrashFs other;
+  put_keys(other, kKeys, kKeys + kKeys / 2);
+  const std::string foreign = other.contents(db_);
+  set_db(foreign);
+  const Status repaired = repair(disk_);
+  ASSERT_FALSE(repaired);
+  EXPECT_NE(repaired.error().detail.find("of another history"), std::string::npos);
+  EXPECT_EQ(disk_.contents(db_), foreign);
+}
+
+// Only the digest in the WAL's snapshot shows that the db is the member's own.
+TEST_F(LoneRepair, ContinuesItsOutdatedDbThoughTheLogBeginsLater) {
+  const std::string wal = "/one.etcd/member/wal";
+  const auto begin_segment = [&] {
+    const wal::Snapshot newest = wal::newest_snapshot(disk_, wal).value();
+    ASSERT_TRUE(wal::Wal::open(disk_, wal, newest, start_.wal).value().wal->begin_segment());
+  };
+  begin_segment();
+  put_keys(disk_, kKeys, kKeys + 20);
+  const std::string outdated = disk_.contents(db_);
+  put_keys(disk_, kKeys + 20, kKeys + 40);
+  ASSERT_TRUE(disk_.remove(base::join_path(wal, wal::SegmentName{}.text())));
+  set_db(outdated);
+  ASSERT_TRUE(repair(disk_));
+  expect_all_keys(disk_, kKeys + 40);
+}
+
+TEST_F(LoneRepair, RepairsNothingWhileItIsFenced) {
+  RepairNote note;
+  note.take_ids(MemberFolder(disk_, start_).ids());
+  note.begin(RepairKind::kNewDb, {Fault::Kind::kDifferentState, "digest", "it differs"}, 1);
+  ASSERT_TRUE(write_note(disk_, start_.data_folder, note));
+  const RepairSite site{disk_, start_, options_, clock_, base::null_logger()};
+  EXPECT_FALSE(choose_repair(site, std::nullopt).value());
+  set_db(outdated_);
+  const Status repaired = repair(disk_);
+  ASSERT_FALSE(repaired);
+  EXPECT_NE(repaired.error().detail.find("etcdutl rejoin"), std::string::npos);
+}
+
+TEST_F(LoneRepair, WithdrawsAConsentThatNamesTheOnlyMember) {
+  ASSERT_TRUE(give_consent(disk_, start_, 1));
+  EXPECT_FALSE(repair(disk_));
+  ASSERT_TRUE(repair(disk_));
+  expect_all_keys(disk_);
 }
 
 // Such a log is whole, but the keys came with the backup.

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
+#include <mutex>
 #include <vector>
 
 #include "node/board.h"
@@ -24,6 +26,11 @@ struct RunningMember {
   ClusterId cluster_id;
   MemberId id;
   std::chrono::nanoseconds election_timeout;
+  std::mutex& wal_mutex;  // The disk stage holds it while it writes.
+  // Opens the client ports, though the member may not have published itself.
+  std::function<void()> serve_clients;
+  // Calls back, on another thread, with what the state page shows.
+  std::function<void(std::function<void(MemberState)>)> read_state;
 
   // Asks the other members for their state. `step` gets the reports as a job.
   template <typename Step>
@@ -44,8 +51,13 @@ struct RunningMember {
 inline bool is_taking_part(const MemberReport& report) {
   if (!report.state) return report.is_reachable;
   const Condition condition = report.state->condition;
-  return report.own_state() != nullptr && condition != Condition::kLeaving &&
-         condition != Condition::kRepairing;
+  return report.own_state() != nullptr &&
+         (condition == Condition::kSound || condition == Condition::kDamaged);
+}
+
+inline bool is_sound_voter(const MemberReport& report) {
+  return !report.member.is_learner && is_taking_part(report) &&
+         (!report.state || report.state->condition == Condition::kSound);
 }
 
 }  // namespace etcd::node

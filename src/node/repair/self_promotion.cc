@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "base/plant.h"
-
 namespace etcd::node {
 
 namespace {
@@ -16,9 +14,7 @@ constexpr std::chrono::seconds kProbation{5};
 bool SelfPromotion::is_candidate() const {
   const auto view = member_.node.cluster();
   const cluster::Member* const self = view->find(member_.id);
-  const bool has_consent =
-      !member_.site.options.join.empty() || PLANTED(promotes_a_foreign_learner);
-  return has_consent && self != nullptr && self->is_learner && !self->client_urls.empty() &&
+  return self != nullptr && self->is_learner && !self->client_urls.empty() &&
          member_.node.integrity().condition() == Condition::kSound;
 }
 

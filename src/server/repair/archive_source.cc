@@ -3,16 +3,19 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
+#include <functional>
 #include <memory>
 #include <thread>
 #include <utility>
 #include <vector>
 
+#include "apply/snapshot.h"
 #include "archive/listing.h"
 #include "archive/member_db.h"
 #include "base/clock.h"
 #include "base/metrics.h"
 #include "base/url.h"
+#include "node/repair/containment.h"
 #include "node/repair/roll_forward.h"
 #include "restore/archive_restore.h"
 #include "restore/founding.h"
@@ -29,12 +32,14 @@ namespace {
 constexpr std::chrono::seconds kMinArchiveQuietTime{3};
 constexpr std::chrono::seconds kMaxArchiveQuietTime{60};
 
+using ReadWal = std::function<Result<wal::LogContents>(std::uint64_t earlier_entries)>;
+
 // Reads the WAL further back if the archive ends before its newest snapshot.
-Status check_wal_continues(const Config& config, base::FileSystem& files, wal::LogContents& wal,
+Status check_wal_continues(const ReadWal& read_wal, wal::LogContents& wal,
                            const raft::SnapshotMetadata& state) {
   if (state.index < wal.begin.index) {
     const std::uint64_t earlier = wal.snapshot.index.value - state.index.value;
-    TRY_ASSIGN(wal, wal::read_contents(files, wal_dir(config), earlier));
+    TRY_ASSIGN(wal, read_wal(earlier));
   }
   const std::string index = std::to_string(state.index.value);
   if (state.index < wal.begin.index) {
@@ -54,6 +59,23 @@ Status check_is_only_member(base::FileSystem& files, const std::string& db,
                                   cluster::to_string(members) + ", not of this member alone");
 }
 
+// The WAL's disk may only be late, and then the member has lost nothing.
+Status check_db_is_not_newer(const Config& config, base::FileSystem& files,
+                             const archive::Goal& archived) {
+  const std::string path = apply::db_path(base::join_path(member_dir(config), "snap"));
+  const auto own = node::SoundDb::open(files, path, {});
+  if (!own) {
+    const Errc code = own.error().code;
+    return code == Errc::kNotExist || code == Errc::kCorrupt ? Status() : fail(own.error());
+  }
+  const Revision revision = own->machine->store().revision();
+  if (revision <= archived.revision && own->machine->applied() <= archived.index) return {};
+  return fail(Errc::kInvalid, "the database is sound and newer than the archive, at revision " +
+                                  std::to_string(revision.value) +
+                                  "; if the WAL is lost for good, run 'etcdutl " +
+                                  "snapshot restore --skip-hash-check' with a copy of " + path);
+}
+
 Status restore_only_member(const Config& config, base::FileSystem& files, archive::Store& store,
                            std::vector<archive::Chain> catalog, base::Logger& log) {
   // A choice among histories, or a lesser state, is the operator's.
@@ -61,6 +83,7 @@ Status restore_only_member(const Config& config, base::FileSystem& files, archiv
   const auto wal = wal::read_contents(files, wal_dir(config));
   if (wal && wal->metadata.cluster != source.history->cluster)
     return fail(Errc::kInvalid, "the archive is of another cluster than the WAL");
+  TRY(check_db_is_not_newer(config, files, source.goal));
   const cluster::InitialMember self{config.member.name,
                                     base::to_strings(config.cluster.initial_advertise_peer_urls)};
   std::vector<std::string> kept;
@@ -108,14 +131,18 @@ Result<std::vector<archive::Chain>> list_quiet_archive(archive::Store& store, Du
 }
 
 Result<LogIndex> write_db_from_archive(const Config& config, base::FileSystem& files,
-                                       const std::string& path, base::Logger& log) {
+                                       const std::string& path, std::mutex& wal_mutex,
+                                       base::Logger& log) {
   TRY_ASSIGN(const auto store, open_source_archive(config, files, log));
   base::Metrics unused_metrics;
   TRY_ASSIGN(const node::NodeOptions options, node_options(config, unused_metrics));
-  TRY_ASSIGN(wal::LogContents wal, wal::read_contents(files, wal_dir(config)));
+  const ReadWal read_wal = [&](std::uint64_t earlier_entries) {
+    const std::lock_guard lock(wal_mutex);
+    return wal::read_contents(files, wal_dir(config), earlier_entries);
+  };
+  TRY_ASSIGN(wal::LogContents wal, read_wal(0));
   const auto check_continues = [&](LogIndex index, Term term) {
-    return check_wal_continues(config, files, wal,
-                               {.conf_state = {}, .index = index, .term = term});
+    return check_wal_continues(read_wal, wal, {.conf_state = {}, .index = index, .term = term});
   };
   TRY_ASSIGN(
       const LogIndex archived,

@@ -1,5 +1,6 @@
 #include "server/repair/repair_options.h"
 
+#include <filesystem>
 #include <functional>
 #include <random>
 
@@ -9,6 +10,16 @@
 #include "server/repair/restart.h"
 
 namespace etcd::server {
+
+namespace {
+
+// After an error the count is the highest number, and the attempt to write decides.
+std::uint64_t free_bytes_in(const std::string& directory) {
+  std::error_code error;
+  return std::filesystem::space(directory, error).available;
+}
+
+}  // namespace
 
 // With --force-new-cluster nothing is repaired: a restart would force a new cluster once more, and
 // split the one that has grown from it.
@@ -22,13 +33,17 @@ node::RepairOptions repair_options(const Config& config, base::FileSystem& files
       .peer_urls = base::to_strings(config.cluster.initial_advertise_peer_urls),
       .may_found = may_begin_cluster(config),
       .remove_absent_after = config.repair.remove_absent_after,
+      .expects_removals =
+          config.repair.remove_absent_after > Duration(0) || config.lifecycle.shrink_on_stop,
       .is_unwanted = std::bind_front(is_unwanted, std::cref(config), std::ref(files)),
       .process = std::uint64_t{random()} << 32 | random() | 1,
+      .free_bytes = free_bytes_in,
       .metrics = &metrics};
   if (options.is_enabled) options.restart = restart_process;
   if (!options.is_enabled || config.archive.to.empty()) return options;
-  options.write_db_from_archive = [&config, &files, &logger](const std::string& path) {
-    return write_db_from_archive(config, files, path, logger);
+  options.write_db_from_archive = [&config, &files, &logger](const std::string& path,
+                                                             std::mutex& wal_mutex) {
+    return write_db_from_archive(config, files, path, wal_mutex, logger);
   };
   if (config.repair.mode != "lossy") return options;
   options.restore_from_archive = [&config, &files, &logger] {

@@ -1,0 +1,39 @@
+// Fence: keeps a member whose state differs out of its cluster until a person has decided which
+// history is the right one. The member neither sends nor takes raft's messages, so its files stay
+// as they are.
+//
+// Owner: Caretaker. Nothing in the files shows a difference, so the note carries the fence across
+// restarts. The note also brings the consent of `etcdutl rejoin`.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "node/repair/running_member.h"
+
+namespace etcd::node {
+
+// Writes the note by which the member in `start.data_folder` gives up its files and its id.
+// `set_owner` is that of write_note().
+Status give_consent(base::FileSystem& files, const StartOptions& start, std::int64_t now_s,
+                    const SetOwner& set_owner = {});
+
+class Fence {
+ public:
+  explicit Fence(const RunningMember& member) : member_(member) {}
+
+  // Integrity has fenced the member. Any thread may call it; only the first call counts.
+  void on_fenced(const Fault& fault);
+
+ private:
+  void watch_note(const Fault& fault);
+  Status update_note(const Fault& fault) const;
+
+  const RunningMember& member_;
+  std::atomic<bool> has_begun_ = false;
+  bool has_failed_ = false;
+};
+
+}  // namespace etcd::node
