@@ -71,7 +71,10 @@ std::optional<node::RecoveryOrder> World::assess_survivor(Member& member,
     violate(&member, "is said to have lost nothing, but lacks the applied entry " +
                          std::to_string(newest.index.value));
   }
-  return node::order_for(*survivors, *verdict, wall_time_of(member));
+  node::RecoveryOrder order = node::order_for(*survivors, *verdict, wall_time_of(member));
+  // No other member has continued alone here, and the checks of the history allow no bump.
+  order.may_lose_writes = verdict->kind != node::QuorumVerdict::Kind::kNothingLost;
+  return order;
 }
 
 // Returns the member that continues alone. If writes would be lost, the others come back instead:

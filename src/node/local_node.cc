@@ -142,7 +142,8 @@ Result<std::unique_ptr<LocalNode>> LocalNode::open(base::FileSystem& files,
                                                    const NodeWakeups& wakeups,
                                                    std::function<void()> ready, base::Clock& clock,
                                                    base::Logger& logger) {
-  auto recovered = recover_and_obey_order(files, options.start, clock, logger);
+  auto recovered =
+      recover_and_obey_order(files, options.start, options.repair.peer_urls, clock, logger);
   if (!recovered) {
     logger.error("bootstrap failed", {base::LogField(recovered.error())});
     return fail(recovered.error());

@@ -56,6 +56,11 @@ std::string describe_answer(const node::Survivor& one) {
   return {};
 }
 
+std::string role_of(const node::Survivor& one) {
+  if (one.is_removed) return "removed";
+  return one.member.is_learner ? "learner" : "voter";
+}
+
 std::string survivors_table(const node::Survivors& survivors) {
   std::vector<std::vector<std::string>> rows;
   for (const node::Survivor& one : survivors.members) {
@@ -63,8 +68,7 @@ std::string survivors_table(const node::Survivors& survivors) {
     rows.push_back(
         {cluster::to_hex(one.member.id),
          cli::printable(one.member.name) + (one.member.id == survivors.self ? " (this one)" : ""),
-         one.member.is_learner ? "learner" : "voter", describe_answer(one),
-         has_log ? std::to_string(one.last.term.value) : "",
+         role_of(one), describe_answer(one), has_log ? std::to_string(one.last.term.value) : "",
          has_log ? std::to_string(one.last.index.value) : ""});
   }
   return cli::table({"id", "name", "role", "condition", "last term", "last index"}, rows);
@@ -86,10 +90,11 @@ class Recover {
     TRY(check_archive());
     if (later_) verdict.kind = node::QuorumVerdict::Kind::kMayLoseWrites;
     if (verdict.kind == node::QuorumVerdict::Kind::kNothingLost) {
-      cli::print_line("Nothing acknowledged is lost: every quorum includes a survivor.");
+      print_proof();
     } else {
       print_loss(verdict);
     }
+    cli::print_line("The revision will be bumped and marked compacted, so that clients notice.");
     print_warning();
     if (flags_.yes) return give_order(verdict);
     cli::print_line("Nothing was changed. With --yes, this member continues alone.");
@@ -98,9 +103,10 @@ class Recover {
 
  private:
   // Only the note may know that the log is too short, or that the state is wrong.
-  Status check_no_repair() const {
+  Status check_no_repair() {
     TRY_ASSIGN(const node::RepairNote note, node::read_note(world_.files, folder_));
-    if (!note.pending) return {};
+    is_removed_ = note.pending && note.pending->fault.finder == node::kFoundRemoved;
+    if (!note.pending || is_removed_) return {};
     return fail(Errc::kInvalid, "refused: this member waits for a repair (" +
                                     cli::printable(note.pending->fault.detail) +
                                     "); use another survivor, or restore a backup");
@@ -129,6 +135,8 @@ class Recover {
     described->paths = survivors_.paths;
     described->last_contact = stale.last_contact;
     survivors_ = std::move(*described);
+    for (node::Survivor& one : survivors_.members)
+      one.is_removed = one.is_removed || (is_removed_ && one.member.id == survivors_.self);
     ask_others();
     return {};
   }
@@ -197,11 +205,24 @@ class Recover {
     return fail(Errc::kInvalid, cli::printable(text));
   }
 
+  // A member that has lost its disk may have continued alone before that.
+  void print_proof() const {
+    std::vector<std::string> missing;
+    for (const node::Survivor& one : survivors_.members) {
+      if (one.has_data()) continue;
+      missing.push_back(one.member.name.empty() ? cluster::to_hex(one.member.id) : one.member.name);
+    }
+    cli::print_line("Nothing acknowledged is lost unless " +
+                    cli::printable(base::join(missing, " or ")) +
+                    " has continued alone: every quorum includes a survivor.");
+  }
+
   void print_loss(const node::QuorumVerdict& verdict) const {
     const Revision kept = later_ ? later_->revision : survivors_.revision;
     cli::print_line(
         "Writes after revision " + std::to_string(kept.value) + " may be lost: " +
         (later_ ? "the archive shows that the cluster has continued without this member."
+         : survivors_.own()->is_removed ? "the cluster has removed this member."
          : verdict.is_due_to_change
              ? "the survivors do not meet every quorum of an earlier or later membership."
              : "the missing members are a quorum by themselves."));
@@ -212,7 +233,6 @@ class Recover {
       cli::print_line("This member last wrote to its database at " +
                       archive::time_text(archive::file_changed_ms(db_path_)) + ".");
     }
-    cli::print_line("The revision will be bumped and marked compacted, so that clients notice.");
   }
 
   Status check_archive() {
@@ -290,6 +310,12 @@ class Recover {
     order.uses_archived_db = later_.has_value();
     TRY(files_.write_order(order, set_owner));
     if (is_running_) return wait_for_outcome(order);
+    if (order.step == OrderStep::kConfirmed) {
+      cli::print_line(
+          "The order is written. A server that waits for a repair continues alone by itself. "
+          "Otherwise start or restart the server, with etcd++, within one minute.");
+      return {};
+    }
     cli::print_line(
         "The order is written. Start the server, with etcd++, within ten minutes: it asks the "
         "others once more, and then continues alone.");
@@ -327,6 +353,7 @@ class Recover {
   const std::string db_path_ = apply::db_path(snap_folder_of(folder_));
   const node::RecoveryFiles files_{world_.files, folder_};
   bool is_running_ = false;
+  bool is_removed_ = false;  // The note says so. The member's log may end before the removal.
   node::Survivors survivors_;
   wal::LogContents log_;
   std::optional<LaterWrites> later_;

@@ -45,10 +45,9 @@ one_of_two_loses_nothing_with_tls_and_auth() {
   crash "$follower" "$leader"
   start "$follower"
   eventually test -e "$work/m$follower/member/survivors"
-  accepts "Nothing acknowledged is lost" "$follower" --yes
+  accepts "Nothing acknowledged is lost unless m$leader has continued alone" "$follower" --yes
   eventually ctl "$follower" put again value
   check_acknowledged "$follower"
-  (($(field "$follower" Revision) < 1000000)) || fail "the revision was bumped"
   ! ETCDCTL_USER='' ctl "$follower" get first 2>/dev/null || fail "authentication is off"
   start "$leader"
   eventually has_logged "$leader" "permanently removed from the cluster"
@@ -69,18 +68,55 @@ a_stopped_survivor_of_three_bumps_and_grows() {
   accepts "Start the server" 1 --yes --wal-dir "$work/wal1"
   start 1 --wal-dir "$work/wal1"
   eventually ctl 1 put again value
-  [[ $(field 1 Revision) == 2000000001 ]] || fail "the revision was not bumped"
+  local bumped
+  bumped=$(field 1 Revision)
+  ((bumped > 10 ** 15)) || fail "the revision was not bumped"
   ! ctl 1 get first --rev 2 2>/dev/null || fail "old revisions are not compacted"
   eventually ctl 1 member add m4 --peer-urls "$(peer_url 4)" --learner
   start 4 --initial-cluster "m1=$(peer_url 1),m4=$(peer_url 4)" --initial-cluster-state existing
   eventually ctl 4 get first --consistency s
-  [[ $(field 4 Revision) == 2000000001 ]] || fail "a new member lacks the bump"
+  [[ $(field 4 Revision) == "$bumped" ]] || fail "a new member lacks the bump"
   crash 1 4
   refuses "a quorum is alive" 1 --yes --wal-dir "$work/wal1"
   [[ -x $theirs ]] || return 0
   program=$theirs start 1 --wal-dir "$work/wal1"
   eventually ctl 1 put under-go value
-  [[ $(field 1 Revision) == 2000000002 ]] || fail "Go's etcd has another revision"
+  [[ $(field 1 Revision) == $((bumped + 1)) ]] || fail "Go's etcd has another revision"
+}
+
+a_second_recovery_raises_the_revision() {
+  found 2
+  crash 2
+  accepts "continues alone" 1 --yes
+  eventually ctl 1 put later value
+  local before
+  before=$(field 1 Revision)
+  crash 1
+  accepts "unless m1 has continued alone" 2 --yes
+  start 2
+  eventually ctl 2 get first
+  (($(field 2 Revision) > before)) || fail "the revision has gone back"
+}
+
+# Member 3 is removed in its absence, and member 2 while it runs. Then member 1 is lost.
+a_removed_member_is_recovered() {
+  export ETCD_JOIN ETCD_SHRINK_ON_STOP=true
+  ETCD_JOIN=$(peer_url 1),$(peer_url 2),$(peer_url 3)
+  found 3
+  crash 3
+  eventually ctl 1 member remove m3
+  eventually ctl 2 put later value
+  ctl 2 move-leader "$(printf %x "$(field 1 MemberID)")" >/dev/null 2>&1 || true
+  eventually ctl 1 member remove m2
+  eventually has_exited 2
+  crash 1
+  start 2
+  eventually has_logged 2 "repair is waiting"
+  accepts "may be lost: the cluster has removed this member" 2 --yes
+  eventually ctl 2 put again value
+  [[ $(count_keys 2 later) == 1 ]] || fail "the last write is lost"
+  start 3
+  eventually has_voters 2 2
 }
 
 a_living_quorum_is_left_alone() {
@@ -197,7 +233,7 @@ the_archive_reveals_an_earlier_recovery() {
   eventually is_archived only-archived
   crash 2
   "$bin/etcdutl" recover "$work/m1" --archive-to "$work/archive" >"$work/out" 2>&1 || true
-  grep -q "put     only-archived" "$work/out" || fail "recover does not show the later write"
+  grep -q "reaches further" "$work/out" || fail "recover does not show the later writes"
   ! grep -q "Nothing acknowledged is lost" "$work/out" || fail "recover says that nothing is lost"
 }
 
@@ -214,4 +250,4 @@ play one_of_two_loses_nothing_with_tls_and_auth a_stopped_survivor_of_three_bump
   a_living_quorum_is_left_alone only_one_of_two_survivors_continues \
   later_writes_are_taken_from_the_archive later_writes_of_an_unknown_writer_need_a_restore \
   the_archive_reveals_an_earlier_recovery a_growing_archive_reveals_a_partition \
-  members_with_join_return
+  members_with_join_return a_second_recovery_raises_the_revision a_removed_member_is_recovered

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "apply/db_meta.h"
 #include "apply/snapshot.h"
 #include "base/plant.h"
+#include "bolt/schema.h"
 #include "mvcc/newest_revision.h"
 #include "node/checkpoints.h"
 #include "node/lone_restart.h"
@@ -13,6 +15,42 @@
 namespace etcd::node {
 
 namespace {
+
+using std::chrono::microseconds;
+
+microseconds wall_time_of(base::Clock& clock) {
+  return std::chrono::floor<microseconds>(std::chrono::nanoseconds(clock.wall_ns()));
+}
+
+bool is_confirmed(const RecoveryOrder& order, WallTime now) {
+  return order.step != RecoveryOrder::Step::kGiven && now >= order.confirmed &&
+         now - order.confirmed <= RecoveryOrder::kConfirmationLifetime;
+}
+
+// No cluster makes a million revisions a second, so the microseconds since 1970 are above the
+// revisions of an earlier recovery, too. If the clock is behind, it still sets two recoveries
+// apart.
+Revision bumped_revision(Revision newest, microseconds now) {
+  if (now.count() > newest.value) return Revision(now.count());
+  return Revision(mvcc::revision_far_above(newest).value + now.count() % 1'000'000'000);
+}
+
+// No entry can undo a removal, so this changes the buckets themselves.
+Status make_only_member(bolt::WriteTx& tx, const cluster::View& view, const cluster::Member& self) {
+  namespace schema = bolt::schema;
+  TRY_ASSIGN(bolt::Bucket * members, tx.create_bucket_if_missing(schema::kMembers));
+  TRY_ASSIGN(bolt::Bucket * removed, tx.create_bucket_if_missing(schema::kMembersRemoved));
+  for (const cluster::Member& other : view.members) {
+    TRY(members->erase(cluster::to_hex(other.id)));
+    TRY(removed->put(cluster::to_hex(other.id), "removed"));
+  }
+  TRY(removed->erase(cluster::to_hex(self.id)));
+  TRY(members->put(cluster::to_hex(self.id), cluster::member_json(self)));
+  raft::ConfState voters;
+  voters.voters = {self.id};
+  TRY_ASSIGN(bolt::Bucket * meta, tx.create_bucket_if_missing(schema::kMeta));
+  return meta->put(schema::kConfState, apply::conf_state_json(voters));
+}
 
 class LoneStart {
  public:
@@ -27,22 +65,25 @@ class LoneStart {
         logger_(logger) {}
 
   // Returns whether the recovery is used up, so that the files have to be opened again.
-  Result<bool> run(const StartOptions& options, WallTime now) {
+  Result<bool> run(const StartOptions& options, const std::vector<std::string>& peer_urls,
+                   microseconds exact_now) {
+    const auto now = std::chrono::floor<WallTime>(exact_now);
     if (!has_written_db()) {
       const Status holds =
           check_order_holds(order_, {recovery_.cluster_id, recovery_.member_id, last_entry(), now});
       if (!holds) TRY(order_files_.drop_order(order_, holds.error().detail, logger_));
-      const bool is_confirmed = order_.step != RecoveryOrder::Step::kGiven &&
-                                now >= order_.confirmed &&
-                                now - order_.confirmed <= RecoveryOrder::kConfirmationLifetime;
-      if (!holds || !is_confirmed) return false;
+      if (!holds || !is_confirmed(order_, now)) return false;
       Status applied = order_.uses_archived_db ? open_archived_db(options) : Status();
       if (applied) applied = apply_log_and_removals();
       if (!applied) {
         TRY(order_files_.drop_order(order_, describe(applied.error()), logger_));
         return true;
       }
-      TRY(write_db());
+      TRY(write_db({.id = recovery_.member_id, .peer_urls = peer_urls}, exact_now));
+      if (is_removed()) {
+        TRY_ASSIGN(recovery_.machine, open_machine(options));
+        machine_ = recovery_.machine.get();
+      }
     }
     TRY(finish());
     return true;
@@ -63,18 +104,26 @@ class LoneStart {
            view->members.size() == 1 && view->members.front().id == recovery_.member_id;
   }
 
-  Status open_archived_db(const StartOptions& options) {
-    TRY_ASSIGN(archived_db_,
-               bolt::Db::open_existing(files_, order_files_.archived_db_path(), options.db));
+  bool is_removed() const {
+    return machine_->cluster().membership().is_removed(recovery_.member_id);
+  }
+
+  Result<std::unique_ptr<apply::StateMachine>> open_machine(const StartOptions& options) const {
     apply::Options machine = options.machine;
     machine.cluster = recovery_.cluster_id;
     machine.member = recovery_.member_id;
     machine.logger = &logger_;
-    TRY_ASSIGN(archived_machine_, apply::StateMachine::open(archived_db_->begin_read(), machine));
+    return apply::StateMachine::open(db_->begin_read(), machine);
+  }
+
+  Status open_archived_db(const StartOptions& options) {
+    TRY_ASSIGN(archived_db_,
+               bolt::Db::open_existing(files_, order_files_.archived_db_path(), options.db));
+    db_ = archived_db_.get();
+    TRY_ASSIGN(archived_machine_, open_machine(options));
     if (archived_machine_->applied() < machine_->applied())
       return fail(Errc::kInvalid, "the database from the archive is older than the member's");
     machine_ = archived_machine_.get();
-    db_ = archived_db_.get();
     return {};
   }
 
@@ -94,8 +143,10 @@ class LoneStart {
     }
     raft::HardState state = recovery_.raft.hard_state;
     state.term = std::max({state.term, machine_->applied_term(), order_.highest_term}).next();
-    TRY_ASSIGN(const std::vector<raft::Entry> removals,
-               entries_of_lone_restart(*machine_, {}, state, recovery_.member_id));
+    std::vector<raft::Entry> removals;
+    if (!is_removed()) {
+      TRY_ASSIGN(removals, entries_of_lone_restart(*machine_, {}, state, recovery_.member_id));
+    }
     // An uncommitted entry may have removed the last other member already.
     const raft::Entry empty{.term = state.term, .index = machine_->applied().next(), .data = {}};
     if (removals.empty()) TRY(machine_->apply(empty, {}));
@@ -103,11 +154,11 @@ class LoneStart {
     return {};
   }
 
-  Status write_db() {
+  Status write_db(const cluster::Member& self, microseconds now) {
     const Revision revision = machine_->store().revision();
     order_.step = RecoveryOrder::Step::kBegun;
     order_.new_last = {machine_->applied_term(), machine_->applied()};
-    order_.revision = order_.may_lose_writes ? mvcc::revision_far_above(revision) : revision;
+    order_.revision = order_.may_lose_writes ? bumped_revision(revision, now) : revision;
     TRY(order_files_.write_order(order_));
     const raft::SnapshotMetadata& snapshot = recovery_.raft.snapshot.metadata;
     TRY(recovery_.wal->save_snapshot({.index = snapshot.index,
@@ -117,6 +168,7 @@ class LoneStart {
     const apply::Flush flush = machine_->take_flush();
     TRY_ASSIGN(bolt::WriteTx tx, db_->begin_write());
     TRY(flush.write_to(tx));
+    if (is_removed()) TRY(make_only_member(tx, *machine_->cluster_view(), self));
     if (order_.may_lose_writes) TRY(mvcc::bump_and_compact(tx, order_.revision));
     TRY(tx.commit());
     if (!order_.uses_archived_db) return {};
@@ -155,20 +207,29 @@ class LoneStart {
 
 }  // namespace
 
+bool has_confirmed_order(base::FileSystem& files, const std::string& data_folder,
+                         base::Clock& clock) {
+  const RecoveryFiles order_files(files, data_folder);
+  if (!files.exists(order_files.order_path())) return false;
+  const auto order = order_files.read_order();
+  return order && !order->is_finished() &&
+         is_confirmed(*order, std::chrono::floor<WallTime>(wall_time_of(clock)));
+}
+
 Result<Recovery> recover_and_obey_order(base::FileSystem& files, const StartOptions& options,
+                                        const std::vector<std::string>& peer_urls,
                                         base::Clock& clock, base::Logger& logger) {
   const RecoveryFiles order_files(files, options.data_folder);
   if (files.exists(order_files.order_path())) {
     // Opening a large db takes long, and must not use up the order's time.
-    const auto now = std::chrono::floor<WallTime>(std::chrono::nanoseconds(clock.wall_ns()));
+    const microseconds now = wall_time_of(clock);
     auto order = order_files.read_order();
     // An order that cannot be read may be half carried out.
     if (!order && order.error().code != Errc::kInvalid) return fail(order.error());
     if (order && !order->is_finished()) {
       TRY_ASSIGN(Recovery recovery, recover(files, options, logger));
-      TRY_ASSIGN(
-          const bool is_used_up,
-          LoneStart(files, order_files, std::move(*order), recovery, logger).run(options, now));
+      LoneStart start(files, order_files, std::move(*order), recovery, logger);
+      TRY_ASSIGN(const bool is_used_up, start.run(options, peer_urls, now));
       if (!is_used_up) return recovery;
     }
   }

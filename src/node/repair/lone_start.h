@@ -7,8 +7,11 @@
 //     from the archive gets that transaction instead, and is then renamed over the member's.
 //  3. The log begins anew with a raft snapshot of that state.
 // The log has no entries for the last changes, so members that join get the db, and no replay can
-// skip the bump.
+// skip the bump. A member that was removed gets its id back, in the transaction of step 2.
 #pragma once
+
+#include <string>
+#include <vector>
 
 #include "base/clock.h"
 #include "base/file.h"
@@ -18,8 +21,13 @@
 
 namespace etcd::node {
 
-// As recover(), which is all that it does without an order.
+// Returns true if the data directory has an order that a start would obey at once.
+bool has_confirmed_order(base::FileSystem& files, const std::string& data_folder,
+                         base::Clock& clock);
+
+// As recover(), which is all that it does without an order. A removed member registers `peer_urls`.
 Result<Recovery> recover_and_obey_order(base::FileSystem& files, const StartOptions& options,
+                                        const std::vector<std::string>& peer_urls,
                                         base::Clock& clock, base::Logger& logger);
 
 }  // namespace etcd::node

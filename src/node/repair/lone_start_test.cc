@@ -6,12 +6,16 @@
 #include "bolt/read_file.h"
 #include "node/repair/quorum_assessment.h"
 #include "node/testing/single_node.h"
+#include "raft/codec.h"
 
 namespace etcd::node {
 namespace lone_start_test {
 
 using std::chrono::minutes;
 using Step = RecoveryOrder::Step;
+
+// A recovery takes this revision from the ManualClock.
+constexpr Revision kClockRevision(1'700'000'000'000'000);
 
 // A follower of three members. It has four puts, and knows that the first is committed.
 class Follower {
@@ -45,13 +49,32 @@ class Follower {
     const wal::LogContents log = wal::read_contents(disk, "/m/member/wal", kMaxApplyLag).value();
     const Survivors survivors =
         describe_stopped_member(bolt::read_file(disk, "/m/member/snap/db").value(), log).value();
-    EXPECT_EQ(survivors.revision, Revision(2));
+    EXPECT_EQ(survivors.revision, Revision(survivors.own()->is_removed ? 4 : 2));
     RecoveryOrder order = order_for(survivors, assess(survivors, log).value(), now());
     EXPECT_TRUE(order.may_lose_writes);
     order.step = Step::kConfirmed;
     order.confirmed = now();
     order.highest_term = Term(5);
     return order;
+  }
+
+  // The last put gives way to the member's removal, which the db has applied.
+  void remove_from_cluster() {
+    Recovery own = recover(disk, options, base::null_logger()).value();
+    std::string data;
+    raft::encode(
+        {.type = raft::ConfChangeType::kRemoveNode, .node_id = own.member_id, .context = {}}, data);
+    const std::vector<raft::Entry> removal = {{.term = Term(2),
+                                               .index = LogIndex(7),
+                                               .type = raft::EntryType::kConfChange,
+                                               .data = base::SharedBytes(std::move(data))}};
+    const raft::HardState state{.term = Term(2), .vote = MemberId(0), .commit = LogIndex(7)};
+    ASSERT_TRUE(own.wal->save(state, raft::Entries(removal)));
+    own.raft.entries.back() = removal.front();
+    for (const raft::Entry& entry : own.raft.entries) ASSERT_TRUE(own.machine->apply(entry, {}));
+    bolt::WriteTx tx = own.db->begin_write().value();
+    ASSERT_TRUE(own.machine->take_flush().write_to(tx) && tx.commit());
+    disk.sync_all();
   }
 
   std::vector<raft::Entry> own_entries() {
@@ -79,7 +102,7 @@ class Follower {
   }
 
   Result<Recovery> start() {
-    return recover_and_obey_order(disk, options, clock, base::null_logger());
+    return recover_and_obey_order(disk, options, {"http://a:1"}, clock, base::null_logger());
   }
   Step step() const { return files.read_order().value().step; }
 
@@ -107,8 +130,8 @@ void expect_recovered(const Recovery& recovery, bool has_bumped) {
   EXPECT_EQ(recovery.raft.hard_state.commit, LogIndex(9));
   EXPECT_EQ(recovery.snapshot_index, LogIndex(9));
   mvcc::Store& store = recovery.machine->store();
-  EXPECT_EQ(store.revision(), Revision(has_bumped ? 2'000'000'000 : 5));
-  EXPECT_EQ(store.compact_revision(), Revision(has_bumped ? 2'000'000'000 : -1));
+  EXPECT_EQ(store.revision(), has_bumped ? kClockRevision : Revision(5));
+  EXPECT_EQ(store.compact_revision(), has_bumped ? kClockRevision : Revision(-1));
   EXPECT_EQ(store.begin().state("key").value().version, 4);
 }
 
@@ -123,6 +146,41 @@ TEST(LoneStart, CommitsTheWholeLogAndBumpsOnlyIfWritesMayBeLost) {
     EXPECT_EQ(member.step(), Step::kDone);
     // A replay of the entries before the snapshot would skip the removals and the bump.
     EXPECT_EQ(wal::read_contents(member.disk, "/m/member/wal", 100)->begin.index, LogIndex(9));
+  }
+}
+
+TEST(LoneStart, GivesALaterRecoveryAHigherRevision) {
+  // The second clock has been reset to 1970.
+  for (const std::int64_t wall_offset_ns : {0L, -1'700'000'000'000'000'000L}) {
+    Revision earlier(5);
+    for (const int later_us : {1, 2}) {
+      Follower member;
+      member.clock.now_ns = wall_offset_ns + later_us * 1000L;
+      ASSERT_TRUE(member.files.write_order(member.confirmed_order()));
+      const Revision revision = member.start().value().machine->store().revision();
+      EXPECT_GT(revision, std::exchange(earlier, revision));
+    }
+  }
+}
+
+TEST(LoneStart, ReadmitsARemovedMemberDespiteAPowerLoss) {
+  for (std::uint64_t operation = 1, is_whole = 0; is_whole == 0; ++operation) {
+    for (const bool keeps_all : {false, true}) {
+      Follower member;
+      member.remove_from_cluster();
+      ASSERT_TRUE(member.files.write_order(member.confirmed_order()));
+      member.disk.lose_power_at(member.disk.operations() + operation);
+      is_whole = member.start().has_value() ? 1 : 0;
+      member.disk.crash(keeps_all ? base::keep_all() : base::lose_all());
+      const Recovery recovery = member.start().value();
+      EXPECT_TRUE(is_alone(recovery)) << operation;
+      const auto view = recovery.machine->cluster_view();
+      ASSERT_EQ(view->members.size(), 1U);
+      EXPECT_EQ(view->members[0].peer_urls, std::vector<std::string>{"http://a:1"});
+      EXPECT_EQ(view->removed.size(), 2U);
+      EXPECT_EQ(recovery.machine->store().revision(), kClockRevision);
+      EXPECT_EQ(recovery.machine->store().begin().state("key").value().version, 3);
+    }
   }
 }
 
@@ -212,7 +270,7 @@ TEST(LoneStart, SurvivesAPowerLossAtEachStepWithTheDbOfTheArchive) {
     EXPECT_TRUE(is_alone(recovery));
     EXPECT_EQ(recovery.snapshot_index, recovery.machine->applied());
     mvcc::Store& store = recovery.machine->store();
-    EXPECT_GE(store.compact_revision(), Revision(2'000'000'000));
+    EXPECT_GE(store.compact_revision(), kClockRevision);
     EXPECT_EQ(store.begin().state("key").value().version, 3);
     EXPECT_TRUE(store.begin().state("archived"));
   });

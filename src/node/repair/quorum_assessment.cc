@@ -1,5 +1,6 @@
 #include "node/repair/quorum_assessment.h"
 
+#include <algorithm>
 #include <limits>
 #include <string>
 
@@ -28,9 +29,12 @@ Result<Survivors> describe_stopped_member(const bolt::ReadTx& db, const wal::Log
                       .applied = machine->applied(),
                       .revision = machine->store().revision()};
   const auto view = machine->cluster_view();
-  for (const cluster::Member& member : view->members) {
-    Survivor& one = survivors.members.emplace_back(Survivor{.member = member});
-    if (member.id != survivors.self) continue;
+  for (const cluster::Member& member : view->members)
+    survivors.members.push_back({.member = member});
+  if (std::ranges::binary_search(view->removed, survivors.self))
+    survivors.members.push_back({.member = {.id = survivors.self}, .is_removed = true});
+  for (Survivor& one : survivors.members) {
+    if (one.member.id != survivors.self) continue;
     one.answer = Survivor::Answer::kLog;
     one.last = {log.last_term(), log.last_index()};
     one.term = log.hard_state.term;
@@ -64,13 +68,20 @@ Result<QuorumVerdict> assess(const Survivors& survivors, const wal::LogContents&
 
 RecoveryOrder order_for(const Survivors& survivors, const QuorumVerdict& verdict, WallTime now) {
   CHECK(!verdict.is_refusal() && survivors.own() != nullptr, survivors.self);
+  // Even a proof does not exclude that a missing member has continued alone.
   RecoveryOrder order{.cluster = survivors.cluster,
                       .member = survivors.self,
                       .last = survivors.own()->last,
                       .given = now,
-                      .may_lose_writes = verdict.kind == QuorumVerdict::Kind::kMayLoseWrites};
+                      .may_lose_writes = true};
   for (const Survivor& one : survivors.members) {
     if (one.has_data() && one.member.id != survivors.self) order.witnesses.push_back(one.member.id);
+  }
+  // The server of a removed member does not run long enough to ask the others again.
+  if (survivors.own()->is_removed) {
+    order.step = RecoveryOrder::Step::kConfirmed;
+    order.confirmed = now;
+    order.highest_term = std::ranges::max(survivors.members, {}, &Survivor::term).term;
   }
   return order;
 }

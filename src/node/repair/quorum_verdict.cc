@@ -73,12 +73,7 @@ QuorumVerdict judge_loss(const std::vector<Survivor>& members, const RecentChang
   return {.kind = VerdictKind::kMayLoseWrites, .is_due_to_change = true};
 }
 
-std::optional<VerdictKind> own_obstacle(const Survivor& self, const RecentChanges& recent) {
-  const auto removes_self = [&](const MembershipChange& change) {
-    return change.type == raft::ConfChangeType::kRemoveNode && change.member == self.member.id &&
-           change.entry.index > recent.applied;
-  };
-  if (std::ranges::any_of(recent.changes, removes_self)) return VerdictKind::kRemoved;
+std::optional<VerdictKind> own_obstacle(const Survivor& self) {
   if (!self.has_data()) return VerdictKind::kNoData;
   if (self.condition == Condition::kDiffers) return VerdictKind::kDiffers;
   return std::nullopt;
@@ -88,7 +83,7 @@ bool is_quorum_alive(const std::vector<Survivor>& members) {
   std::size_t voters = 0;
   std::size_t alive = 0;
   for (const Survivor& one : members) {
-    if (one.member.is_learner) continue;
+    if (one.member.is_learner || one.is_removed) continue;
     ++voters;
     if (one.answer == SurvivorAnswer::kLog || one.answer == SurvivorAnswer::kUnknownLog) ++alive;
   }
@@ -121,15 +116,17 @@ Survivor survivor_of(const MemberReport& report) {
 QuorumVerdict judge_survivor(MemberId self, const std::vector<Survivor>& members,
                              const RecentChanges& recent) {
   const auto own = std::ranges::find_if(members, [&](auto& one) { return one.member.id == self; });
-  if (own == members.end()) return {.kind = VerdictKind::kRemoved};
-  if (const auto obstacle = own_obstacle(*own, recent)) return {.kind = *obstacle};
+  if (own == members.end()) return {.kind = VerdictKind::kNotListed};
+  if (const auto obstacle = own_obstacle(*own)) return {.kind = *obstacle};
   if (is_quorum_alive(members)) return {.kind = VerdictKind::kQuorumAlive};
   for (const Survivor& one : members) {
     if (&one != &*own && knows_a_leader(one)) return {VerdictKind::kHasLeader, one.member.id};
   }
   const auto newest = std::ranges::max_element(members, {}, &Survivor::last);
   if (newest->last > own->last) return {VerdictKind::kNewerLog, newest->member.id};
-  const QuorumVerdict verdict = judge_loss(members, recent);
+  // The log of a removed member does not show which voters the cluster has had since.
+  const QuorumVerdict verdict = own->is_removed ? QuorumVerdict{.kind = VerdictKind::kMayLoseWrites}
+                                                : judge_loss(members, recent);
   for (const Survivor& one : members) {
     if (one.answer == SurvivorAnswer::kUnknownLog && verdict.kind != VerdictKind::kNothingLost)
       return {VerdictKind::kUnknownLog, one.member.id};
@@ -153,7 +150,7 @@ std::string describe_refusal(const QuorumVerdict& verdict, const std::vector<Sur
   switch (verdict.kind) {
     case VerdictKind::kNothingLost:
     case VerdictKind::kMayLoseWrites: break;
-    case VerdictKind::kRemoved:
+    case VerdictKind::kNotListed:
       return "this member's log removes it from the cluster, or does not add it; use another "
              "survivor, or restore a backup";
     case VerdictKind::kNoData:
@@ -163,6 +160,8 @@ std::string describe_refusal(const QuorumVerdict& verdict, const std::vector<Sur
       return "this member's data differs from that of the majority; use another survivor";
     case VerdictKind::kQuorumAlive:
       if (members.size() == 1) return "this member is the only one, so its quorum is alive";
+      if (std::ranges::any_of(members, &Survivor::is_removed))
+        return "this member was removed, and a quorum is alive without it";
       return "a quorum is alive, counting this member; the cluster continues when these members "
              "run and reach each other";
     case VerdictKind::kHasLeader:

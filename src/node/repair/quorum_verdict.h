@@ -4,6 +4,7 @@
 // possible quorum, one of them has the entry, and by raft's election rule so has the newest of
 // their logs. A leader counts by the membership that it has applied, which may be one change behind
 // that of a follower. So the test has to pass for each set of voters that may have been in force.
+// The proof covers one history: a member that shows no log may have continued alone.
 #pragma once
 
 #include <compare>
@@ -43,6 +44,7 @@ struct Survivor {
   LastEntry last = {};
   Term term = {};
   MemberId leader = {};
+  bool is_removed = false;  // Only a stopped member's own description has this set.
 
   // The first entries of a cluster have term 1, and no leader has written them. A founder that has
   // started again with an empty disk has just those.
@@ -69,10 +71,10 @@ struct RecentChanges {
 
 struct QuorumVerdict {
   enum class Kind : std::uint8_t {
-    kNothingLost,
+    kNothingLost,  // This holds unless a member without data has continued alone.
     kMayLoseWrites,
     // All others are refusals.
-    kRemoved,      // The survivor's log removes it from the cluster.
+    kNotListed,    // The survivor is not in its own list of members.
     kNoData,       // The survivor has no log that a leader has written to.
     kDiffers,      // The survivor's state is known to be wrong.
     kQuorumAlive,  // Enough voters run to elect a leader.

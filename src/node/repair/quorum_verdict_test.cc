@@ -79,6 +79,17 @@ TEST(QuorumVerdict, IgnoresTheLeaderThatALearnerRemembersButNotItsLog) {
   EXPECT_EQ(judge_survivor(kSelf, members, {}).member, MemberId(2));
 }
 
+TEST(QuorumVerdict, NeverCountsARemovedMemberOrPromisesItAnything) {
+  auto members = voters(2, 1);
+  members[0].is_removed = true;
+  EXPECT_EQ(kind_of(members), Kind::kMayLoseWrites);
+  members = voters(3, 2);
+  members[0].is_removed = true;
+  EXPECT_EQ(kind_of(members), Kind::kMayLoseWrites);
+  members.pop_back();
+  EXPECT_EQ(kind_of(members), Kind::kQuorumAlive);
+}
+
 TEST(QuorumVerdict, RefusesBesideASurvivorThatRestarts) {
   auto members = voters(5, 1);
   members[1].condition = Condition::kLeaving;
@@ -94,7 +105,7 @@ TEST(QuorumVerdict, TestsTheVotersBeforeAndAfterAChange) {
   EXPECT_EQ(with(2, 5, ConfChangeType::kAddNode, MemberId(2)), Kind::kNothingLost);
   EXPECT_EQ(with(2, 9, ConfChangeType::kAddNode, MemberId(3)), Kind::kMayLoseWrites);
   EXPECT_EQ(with(2, 9, ConfChangeType::kAddLearnerNode, MemberId(3)), Kind::kNothingLost);
-  EXPECT_EQ(with(2, 9, ConfChangeType::kRemoveNode, kSelf), Kind::kRemoved);
+  EXPECT_EQ(with(2, 9, ConfChangeType::kRemoveNode, kSelf), Kind::kMayLoseWrites);
   EXPECT_EQ(kind_of(voters(2, 1), {.is_complete = false}), Kind::kMayLoseWrites);
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/new_folders.h"
+#include "node/repair/lone_start.h"
 
 namespace etcd::node {
 
@@ -92,6 +93,14 @@ void Repairer::begin(Done done) {
 }
 
 void Repairer::begin_round() {
+  // `etcdutl recover` may order a removed member to continue alone, under its old id.
+  if (note_.pending && note_.pending->fault.finder == kFoundRemoved &&
+      has_confirmed_order(site_.files, site_.start.data_folder, site_.clock)) {
+    std::erase(note_.retired, note_.member);
+    note_.pending.reset();
+    if (const Status saved = save_note(); !saved) return end(fail(saved.error()));
+    return end(RepairOutcome());
+  }
   if (needs_db() && intake_.is_busy()) return next_round();
   if (const auto received = intake_.take()) {
     if (const Status taken = take_new_db(*received); !taken) end(fail(taken.error()));
