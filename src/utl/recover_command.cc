@@ -102,11 +102,12 @@ class Recover {
   }
 
  private:
-  // Only the note may know that the log is too short, or that the state is wrong.
+  // Only the note may know that the member was removed, is fenced, or has given up its id.
   Status check_no_repair() {
     TRY_ASSIGN(const node::RepairNote note, node::read_note(world_.files, folder_));
     is_removed_ = note.pending && note.pending->fault.finder == node::kFoundRemoved;
-    if (!note.pending || is_removed_) return {};
+    is_fenced_ = note.has_fence();
+    if (!note.pending || is_removed_ || is_fenced_) return {};
     return fail(Errc::kInvalid, "refused: this member waits for a repair (" +
                                     cli::printable(note.pending->fault.detail) +
                                     "); use another survivor, or restore a backup");
@@ -135,8 +136,11 @@ class Recover {
     described->paths = survivors_.paths;
     described->last_contact = stale.last_contact;
     survivors_ = std::move(*described);
-    for (node::Survivor& one : survivors_.members)
-      one.is_removed = one.is_removed || (is_removed_ && one.member.id == survivors_.self);
+    for (node::Survivor& one : survivors_.members) {
+      if (one.member.id != survivors_.self) continue;
+      one.is_removed = one.is_removed || is_removed_;
+      if (is_fenced_) one.condition = node::Condition::kDiffers;
+    }
     ask_others();
     return {};
   }
@@ -218,6 +222,11 @@ class Recover {
   }
 
   void print_loss(const node::QuorumVerdict& verdict) const {
+    if (is_fenced_) {
+      return cli::print_line(
+          "This member is fenced. Its data becomes the cluster's, and writes that only the other "
+          "members have will be lost.");
+    }
     const Revision kept = later_ ? later_->revision : survivors_.revision;
     cli::print_line(
         "Writes after revision " + std::to_string(kept.value) + " may be lost: " +
@@ -236,7 +245,7 @@ class Recover {
   }
 
   Status check_archive() {
-    if (flags_.ignores_archive) return {};
+    if (flags_.ignores_archive || is_fenced_) return {};  // The archive has the other history.
     if (survivors_.paths.archive.empty()) {
       const std::string writers =
           base::join_path(base::join_path(folder_, "member"), archive::kKnownWritersFile);
@@ -354,6 +363,7 @@ class Recover {
   const node::RecoveryFiles files_{world_.files, folder_};
   bool is_running_ = false;
   bool is_removed_ = false;  // The note says so. The member's log may end before the removal.
+  bool is_fenced_ = false;
   node::Survivors survivors_;
   wal::LogContents log_;
   std::optional<LaterWrites> later_;

@@ -66,7 +66,11 @@ is_repaired() { has_logged 3 "repair has finished" && [[ $(value 3) == right ]];
 expect_only_m3_to_differ() {
   eventually has_logged 3 "$verdict"
   eventually ctl 1 put other value
+  [[ -z $(value 3 2>/dev/null) ]] || fail "a fenced member serves"
+  ! has_logged 3 "restarting for a repair" || fail "m3 has left without a consent"
+  consent 3
   eventually is_repaired
+  eventually has_voters 1 3
   ! grep -qF "$verdict" "$work"/m[12].log || fail "a sound member was fenced"
   [[ -z $(ctl 1 alarm list) ]] || fail "there is an alarm"
 }
@@ -83,7 +87,6 @@ restored_from_another_snapshot() {
   # The comparison comes first: the member logs that it serves only after its verdict.
   [[ $(grep -oE -m1 "$verdict|ready to serve client requests" "$work/m3.log") == "$verdict" ]] ||
     fail "m3 served before its verdict"
-  [[ $(value 3) != wrong ]] || fail "a fenced member serves"
 }
 
 # The member applies the whole log to a db that has all of it already.
@@ -119,9 +122,9 @@ fenced_across_a_restart() {
   stop_all
   start 3
   start 1
-  eventually value 3
-  [[ $(value 3) != wrong ]] || fail "the restart has lifted the fence"
-  eventually is_repaired
+  eventually has_metric 3 'etcdpp_condition\{condition="differs"\} 1'
+  ctl 3 endpoint status | grep -q condition:differs || fail "Status does not show the fence"
+  [[ -z $(value 3 2>/dev/null) ]] || fail "the restart has lifted the fence"
 }
 
 has_bases() { (($(find "$work/archive" -name base.json 2>/dev/null | wc -l) >= $1)); }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Tests with real processes that a single member repairs itself from its archive.
+# Tests with real processes that a single member repairs itself from its archive or its WAL.
 # Usage: [RUNS=100] tests/repair/from-archive.sh [BIN_DIR [SCENE]]
 # shellcheck disable=SC1091,SC2034,SC2154 # scenes.bash shares its variables.
 source "$(dirname "${BASH_SOURCE[0]}")/scenes.bash"
@@ -93,6 +93,72 @@ a_lost_wal_needs_repair_lossy() {
   [[ $(count_keys 1 second) == 1 ]] || fail "a key of the restored cluster is lost"
 }
 
+a_sound_db_is_not_replaced_by_an_older_archive() {
+  start_archived
+  eventually ctl 1 put first value
+  eventually is_archived first
+  crash 1
+  start 1
+  eventually ctl 1 put later unarchived
+  eventually grep -qa unarchived "$work/m1/member/snap/db"
+  sleep 0.5 # The flush commits.
+  crash 1
+  mv "$work/m1/member/wal" "$work/wal"
+  start_archived --repair lossy
+  eventually has_exited 1
+  has_logged 1 "sound and newer than the archive" || fail "the member does not say why it exits"
+  mv "$work/wal" "$work/m1/member/wal"
+  start_archived --repair lossy
+  eventually ctl 1 get later
+  [[ $(count_keys 1 later) == 1 ]] || fail "the key is lost"
+}
+
+# repairs_under_load SOURCE: member 1 runs, and makes its new db before it restarts.
+repairs_under_load() {
+  eventually ctl 1 put key precious-value
+  ctl 1 put padding "$(printf '%020000d' 0)" >/dev/null # Later writes go to other pages.
+  ctl 1 put padding "$(printf '%020000d' 0)" >/dev/null
+  : >"$work/acknowledged"
+  write_until_exit 1 load &
+  eventually has_acknowledged 20
+  [[ $1 == WAL ]] || eventually is_archived key
+  rot 1 precious-value
+  ! ctl 1 get key &>/dev/null || fail "the damaged value is served"
+  eventually has_logged 1 "\"source\":\"$1\""
+  eventually ctl 1 get key
+  cp "$work/acknowledged" "$work/so-far"
+  ctl 1 get --prefix --keys-only '' >"$work/keys"
+  ! grep -vxFf "$work/keys" "$work/so-far" || fail "these acknowledged writes are lost"
+}
+
+a_running_member_rebuilds_from_its_wal() {
+  start 1 --snapshot-count 7
+  repairs_under_load WAL
+}
+
+a_running_member_rebuilds_from_its_archive() {
+  found_by_restore
+  start_archived
+  repairs_under_load archive
+}
+
+a_member_without_a_source_keeps_serving() {
+  found_by_restore
+  start 1 --archive-to "$work/archive"
+  eventually ctl 1 put key precious-value
+  ctl 1 put padding "$(printf '%020000d' 0)" >/dev/null
+  ctl 1 put padding "$(printf '%020000d' 0)" >/dev/null
+  eventually is_archived first
+  mount -t tmpfs -o ro none "$work/archive"
+  rot 1 precious-value
+  ! ctl 1 get key &>/dev/null || fail "the damaged value is served"
+  eventually has_logged 1 "repair is waiting"
+  ctl 1 put later value >/dev/null || fail "the member takes no write"
+  ! has_logged 1 "restarting for a repair" || fail "the member has left"
+  umount -l "$work/archive"
+  eventually has_logged 1 "repair has finished"
+}
+
 the_archive_of_a_running_cluster_is_not_restored() {
   start_archived
   eventually ctl 1 put first value
@@ -107,4 +173,6 @@ the_archive_of_a_running_cluster_is_not_restored() {
 }
 
 play a_sound_wal_loses_nothing_with_tls_auth_and_encryption the_archive_of_a_twin_is_not_taken \
-  a_lost_wal_needs_repair_lossy the_archive_of_a_running_cluster_is_not_restored
+  a_lost_wal_needs_repair_lossy the_archive_of_a_running_cluster_is_not_restored \
+  a_sound_db_is_not_replaced_by_an_older_archive a_running_member_rebuilds_from_its_wal \
+  a_running_member_rebuilds_from_its_archive a_member_without_a_source_keeps_serving

@@ -5,27 +5,6 @@
 source "$(dirname "${BASH_SOURCE[0]}")/scenes.bash"
 theirs=$root/build/reference/etcd
 
-# found COUNT [FLAG...] starts a cluster. A flag's @ becomes the member's number.
-found() {
-  local number cluster='' flags=("${@:2}")
-  for number in $(seq "$1"); do cluster+=,m$number=$(peer_url "$number"); done
-  for number in $(seq "$1"); do
-    start "$number" --initial-cluster "${cluster#,}" "${flags[@]//@/$number}"
-  done
-  eventually ctl 1 put first value
-  for number in $(seq "$1"); do eventually ctl "$number" get first; done
-}
-
-# accepts TEXT NUMBER [FLAG...] and refuses TEXT NUMBER [FLAG...] run the command on a member.
-accepts() {
-  "$bin/etcdutl" recover "$work/m$2" "${@:3}" >"$work/out" 2>&1 || fail "recover has failed"
-  grep -qF -- "$1" "$work/out" || fail "recover does not say: $1"
-}
-refuses() {
-  ! "$bin/etcdutl" recover "$work/m$2" "${@:3}" >"$work/out" 2>&1 || fail "recover has succeeded"
-  grep -qF -- "$1" "$work/out" || fail "recover does not say: $1"
-}
-
 count_members() { ctl "$1" member list | wc -l; }
 
 # Root runs the command on the folder of another user.
@@ -141,6 +120,17 @@ is_refused_for_newer_log() {
   ! "$bin/etcdutl" recover "$work/m$1" --yes >"$work/out" 2>&1 && grep -q "newer log" "$work/out"
 }
 
+a_damaged_survivor_does_not_block_the_recovery() {
+  found 5
+  ctl 1 put key precious-value >/dev/null
+  eventually ctl 2 get key
+  crash 3 4 5
+  rot 1 precious-value
+  ! ctl 1 get key --consistency s &>/dev/null || fail "the damaged value is served"
+  accepts "continues alone" 2 --yes
+  ! has_logged 1 "restarting for a repair" || fail "the damaged member has left"
+}
+
 only_one_of_two_survivors_continues() {
   found 5
   crash 1
@@ -165,8 +155,6 @@ only_one_of_two_survivors_continues() {
 
 is_archived() { "$bin/etcdutl" archive get --at newest "$work/archive" "$1" | grep -q value; }
 
-has_voters() { [[ $(ctl "$1" member list | grep -c 'started.*false$') == "$2" ]]; }
-
 # Member 2 has lost its disk, and member 3 was only down.
 members_with_join_return() {
   export ETCD_JOIN
@@ -177,6 +165,10 @@ members_with_join_return() {
   start 2
   accepts "continues alone" 1 --yes
   grep -q "empty, no log" "$work/out" || fail "the empty member is not shown"
+  start 3
+  eventually has_exited 3
+  has_logged 3 "cannot confirm the removal" || fail "m3 does not say why it exits"
+  consent 3
   start 3
   eventually has_voters 1 3
   [[ $(ctl 1 endpoint hashkv --cluster | cut -d, -f2 | sort -u | wc -l) == 1 ]] ||
@@ -250,4 +242,5 @@ play one_of_two_loses_nothing_with_tls_and_auth a_stopped_survivor_of_three_bump
   a_living_quorum_is_left_alone only_one_of_two_survivors_continues \
   later_writes_are_taken_from_the_archive later_writes_of_an_unknown_writer_need_a_restore \
   the_archive_reveals_an_earlier_recovery a_growing_archive_reveals_a_partition \
-  members_with_join_return a_second_recovery_raises_the_revision a_removed_member_is_recovered
+  members_with_join_return a_second_recovery_raises_the_revision a_removed_member_is_recovered \
+  a_damaged_survivor_does_not_block_the_recovery

@@ -118,7 +118,10 @@ def becomes_a_new_member(cluster: Cluster, ours: Path) -> None:
 
 
 def set_back(cluster: Cluster, member: Member) -> None:
-    """The member gets an older copy of its folder, which only the leader can notice."""
+    """The member gets an older copy of its folder, which only the leader can notice.
+
+    Those files are sound, so it gives them up only with the operator's consent.
+    """
     copy = cluster.work / "copy"
     subprocess.run(["cp", "-a", "--sparse=always", member.folder, copy], check=True)
     member.start()
@@ -126,6 +129,10 @@ def set_back(cluster: Cluster, member: Member) -> None:
     member.stop()
     shutil.rmtree(member.folder)
     copy.rename(member.folder)
+    member.start()
+    member.exits_with("is out of range")
+    rejoin = [member.program.with_name("etcdutl"), "rejoin", member.folder, "--yes"]
+    subprocess.run(rejoin, check=True, stdout=subprocess.DEVNULL)
 
 
 def needs_consent_among_go_members(cluster: Cluster, ours: Path) -> None:

@@ -44,6 +44,40 @@ start() {
   pids[$1]=$!
 }
 
+# found COUNT [FLAG...] starts a cluster. A flag's @ becomes the member's number.
+found() {
+  local number cluster='' flags=("${@:2}")
+  for number in $(seq "$1"); do cluster+=,m$number=$(peer_url "$number"); done
+  for number in $(seq "$1"); do
+    ETCD_INITIAL_CLUSTER=${cluster#,} start "$number" "${flags[@]//@/$number}"
+  done
+  eventually ctl 1 put first value
+  for number in $(seq "$1"); do eventually ctl "$number" get first; done
+}
+
+# accepts TEXT NUMBER [FLAG...] and refuses TEXT NUMBER [FLAG...] run the command on a member.
+accepts() {
+  "$bin/etcdutl" recover "$work/m$2" "${@:3}" >"$work/out" 2>&1 || fail "recover has failed"
+  grep -qF -- "$1" "$work/out" || fail "recover does not say: $1"
+}
+refuses() {
+  ! "$bin/etcdutl" recover "$work/m$2" "${@:3}" >"$work/out" 2>&1 || fail "recover has succeeded"
+  grep -qF -- "$1" "$work/out" || fail "recover does not say: $1"
+}
+
+has_voters() { [[ $(ctl "$1" member list | grep -c 'started.*false$') == "$2" ]]; }
+consent() { "$bin/etcdutl" rejoin "$work/m$1" --yes "${@:2}" >"$work/out" 2>&1 || fail "rejoin has failed"; }
+
+# rot NUMBER TEXT changes a byte in each copy of the text that the member's db has.
+rot() {
+  local db=$work/m$1/member/snap/db at
+  eventually grep -qa "$2" "$db"
+  sleep 0.5 # A flush may still rewrite the page.
+  while read -r at; do
+    printf X | dd of="$db" bs=1 seek="$at" conv=notrunc status=none
+  done < <(grep -abo "$2" "$db" | cut -d: -f1)
+}
+
 use_tls() {
   scheme=https
   export ETCDCTL_INSECURE_SKIP_TLS_VERIFY=true ETCD_AUTO_TLS=true ETCD_PEER_AUTO_TLS=true

@@ -64,7 +64,7 @@ QuorumVerdict judge_loss(const std::vector<Survivor>& members, const RecentChang
     if (!one.member.is_learner) voters.insert(one.member.id);
     const bool is_planted =
         PLANTED(recovery_counts_an_empty_member) && one.answer != SurvivorAnswer::kNone;
-    if (one.has_data() || is_planted) witnesses.insert(one.member.id);
+    if ((one.has_data() && !one.differs()) || is_planted) witnesses.insert(one.member.id);
   }
   if (!meets_every_quorum(witnesses, voters)) return {.kind = VerdictKind::kMayLoseWrites};
   const auto sets = possible_voters(voters, recent);
@@ -73,9 +73,16 @@ QuorumVerdict judge_loss(const std::vector<Survivor>& members, const RecentChang
   return {.kind = VerdictKind::kMayLoseWrites, .is_due_to_change = true};
 }
 
-std::optional<VerdictKind> own_obstacle(const Survivor& self) {
+// A fenced member takes no part in raft.
+bool may_vote(const Survivor& one) {
+  return (one.answer == SurvivorAnswer::kLog || one.answer == SurvivorAnswer::kUnknownLog) &&
+         !one.differs();
+}
+
+// An operator who has stopped all members of the other history has chosen that of a fenced member.
+std::optional<VerdictKind> own_obstacle(const Survivor& self, const std::vector<Survivor>& members) {
   if (!self.has_data()) return VerdictKind::kNoData;
-  if (self.condition == Condition::kDiffers) return VerdictKind::kDiffers;
+  if (self.differs() && std::ranges::any_of(members, may_vote)) return VerdictKind::kDiffers;
   return std::nullopt;
 }
 
@@ -85,7 +92,7 @@ bool is_quorum_alive(const std::vector<Survivor>& members) {
   for (const Survivor& one : members) {
     if (one.member.is_learner || one.is_removed) continue;
     ++voters;
-    if (one.answer == SurvivorAnswer::kLog || one.answer == SurvivorAnswer::kUnknownLog) ++alive;
+    if (may_vote(one)) ++alive;
   }
   return alive > voters / 2;
 }
@@ -117,15 +124,15 @@ QuorumVerdict judge_survivor(MemberId self, const std::vector<Survivor>& members
                              const RecentChanges& recent) {
   const auto own = std::ranges::find_if(members, [&](auto& one) { return one.member.id == self; });
   if (own == members.end()) return {.kind = VerdictKind::kNotListed};
-  if (const auto obstacle = own_obstacle(*own)) return {.kind = *obstacle};
+  if (const auto obstacle = own_obstacle(*own, members)) return {.kind = *obstacle};
   if (is_quorum_alive(members)) return {.kind = VerdictKind::kQuorumAlive};
   for (const Survivor& one : members) {
     if (&one != &*own && knows_a_leader(one)) return {VerdictKind::kHasLeader, one.member.id};
   }
   const auto newest = std::ranges::max_element(members, {}, &Survivor::last);
   if (newest->last > own->last) return {VerdictKind::kNewerLog, newest->member.id};
-  // The log of a removed member does not show which voters the cluster has had since.
-  const QuorumVerdict verdict = own->is_removed ? QuorumVerdict{.kind = VerdictKind::kMayLoseWrites}
+  // The log of a removed or fenced member does not show which voters the cluster has had since.
+  const QuorumVerdict verdict = own->is_removed || own->differs() ? QuorumVerdict{.kind = VerdictKind::kMayLoseWrites}
                                                 : judge_loss(members, recent);
   for (const Survivor& one : members) {
     if (one.answer == SurvivorAnswer::kUnknownLog && verdict.kind != VerdictKind::kNothingLost)
@@ -157,7 +164,8 @@ std::string describe_refusal(const QuorumVerdict& verdict, const std::vector<Sur
       return "this member has no data, as after a start with an empty disk; use another survivor, "
              "or restore a backup";
     case VerdictKind::kDiffers:
-      return "this member's data differs from that of the majority; use another survivor";
+      return "this member's data differs from that of the majority; use another survivor, or stop "
+             "the other members to make this data the cluster's";
     case VerdictKind::kQuorumAlive:
       if (members.size() == 1) return "this member is the only one, so its quorum is alive";
       if (std::ranges::any_of(members, &Survivor::is_removed))
@@ -167,8 +175,12 @@ std::string describe_refusal(const QuorumVerdict& verdict, const std::vector<Sur
     case VerdictKind::kHasLeader:
       return other + " has a leader, so a quorum is alive; check the network";
     case VerdictKind::kNewerLog:
-      if (found != members.end() && found->condition == Condition::kDiffers)
+      if (found != members.end() && found->differs())
         return other + " has a newer log but wrong data; stop it, and run this command again";
+      if (found != members.end() && found->condition == Condition::kDamaged) {
+        return other + " has a newer log, and a damaged database; run this command there once it " +
+               "has repaired itself";
+      }
       return other + " has a newer log; run this command there";
     case VerdictKind::kUnknownLog:
       return other + " runs but does not show its log, which may be newer; run etcd++ there and " +

@@ -49,6 +49,7 @@ struct Survivor {
   // The first entries of a cluster have term 1, and no leader has written them. A founder that has
   // started again with an empty disk has just those.
   bool has_data() const { return answer == Answer::kLog && last.term > Term(1); }
+  bool differs() const { return condition == Condition::kDiffers; }
 
   friend bool operator==(const Survivor&, const Survivor&) = default;
 };
@@ -76,7 +77,7 @@ struct QuorumVerdict {
     // All others are refusals.
     kNotListed,    // The survivor is not in its own list of members.
     kNoData,       // The survivor has no log that a leader has written to.
-    kDiffers,      // The survivor's state is known to be wrong.
+    kDiffers,      // The survivor is fenced, and members of the other history run.
     kQuorumAlive,  // Enough voters run to elect a leader.
     kHasLeader,    // `member` leads, or follows a leader.
     kNewerLog,     // `member` has the newest log.

@@ -90,6 +90,22 @@ TEST(QuorumVerdict, NeverCountsARemovedMemberOrPromisesItAnything) {
   EXPECT_EQ(kind_of(members), Kind::kQuorumAlive);
 }
 
+TEST(QuorumVerdict, AcceptsAFencedMemberOnlyIfTheOtherHistoryIsStopped) {
+  auto members = voters(4, 2);
+  members[0].condition = Condition::kDiffers;
+  EXPECT_EQ(kind_of(members), Kind::kDiffers);
+  members[1].condition = Condition::kDiffers;
+  EXPECT_EQ(kind_of(members), Kind::kMayLoseWrites);
+}
+
+TEST(QuorumVerdict, CountsAFencedMemberNeitherAsAliveNorAsAWitness) {
+  for (const std::uint64_t count : {3U, 4U}) {
+    auto members = voters(count, 2);
+    members[1].condition = Condition::kDiffers;
+    EXPECT_EQ(kind_of(members), Kind::kMayLoseWrites) << count;
+  }
+}
+
 TEST(QuorumVerdict, RefusesBesideASurvivorThatRestarts) {
   auto members = voters(5, 1);
   members[1].condition = Condition::kLeaving;

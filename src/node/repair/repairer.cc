@@ -96,9 +96,7 @@ void Repairer::begin_round() {
   // `etcdutl recover` may order a removed member to continue alone, under its old id.
   if (note_.pending && note_.pending->fault.finder == kFoundRemoved &&
       has_confirmed_order(site_.files, site_.start.data_folder, site_.clock)) {
-    std::erase(note_.retired, note_.member);
-    note_.pending.reset();
-    if (const Status saved = save_note(); !saved) return end(fail(saved.error()));
+    if (const Status saved = withdraw(); !saved) return end(fail(saved.error()));
     return end(RepairOutcome());
   }
   if (needs_db() && intake_.is_busy()) return next_round();
