@@ -13,6 +13,7 @@
 #include "bolt/compacted_copy.h"
 #include "bolt/read_file.h"
 #include "restore/founding.h"
+#include "restore/marker.h"
 #include "restore/snapshot_copy.h"
 
 namespace etcd::restore {
@@ -45,18 +46,26 @@ class Restore {
   Status run() {
     TRY(check_folders());
     if (replacement_ != nullptr) TRY(lock_old_member());
+    // This restore is about to overwrite the folders that an earlier marker lists.
+    if (has_resumable_marker()) {
+      TRY_ASSIGN(const auto marker, files_.open(marker_, base::OpenMode::kCreateTruncate));
+      TRY(marker->sync());
+    }
     log_.info("restoring snapshot", description());
     for (const std::string& folder : {base::parent_path(wal_), options_.data_folder}) {
       for (std::string& missing : base::missing_folders(files_, folder))
         made_folders_.push_back(std::move(missing));
     }
     const Status built = build();
-    if (!built) remove_what_was_made();
+    if (!built && !has_resumable_marker()) remove_what_was_made();
     if (built) log_.info("restored snapshot", description());
     return built;
   }
 
  private:
+  bool has_resumable_marker() const {
+    return files_.exists(marker_) && files_.file_size(marker_).value_or(1) > 0;
+  }
   Status check_folders() const;
   Status build();
   Status copy_snapshot(const std::string& db) const {
@@ -81,6 +90,7 @@ class Restore {
   const Progress& progress_;
   const Replacement* const replacement_ = options_.replacement;
   const std::string member_ = base::join_path(options_.data_folder, "member");
+  const std::string marker_ = base::join_path(options_.data_folder, kRestoreMarker);
   const std::string unfinished_ = base::join_path(options_.data_folder, kUnfinished);
   const std::string wal_ = options_.wal_folder.empty() ? base::join_path(member_, "wal")
                                                        : without_slash(options_.wal_folder);
@@ -202,7 +212,9 @@ Status Restore::replace_old_member() {
   if (replacement_->set_owner) TRY(set_owners(replacement_->set_owner));
   TRY(lock_old_member());  // a server may have started in an empty folder meanwhile
   const std::vector<FolderSwap> all = swaps();
-  TRY(swap_folders(files_, options_.data_folder, all));
+  TRY(swap_folders(
+      files_, options_.data_folder, all,
+      replacement_->is_resumable ? AfterCrash::kResumable : AfterCrash::kRestoreAgain));
   for (const FolderSwap& swap : all) {
     if (replacement_->on_kept && files_.exists(swap.aside)) replacement_->on_kept(swap);
   }

@@ -31,6 +31,8 @@ struct Replacement {
   std::function<Status(const std::string& path)> set_owner = {};
   // This one is called for each old folder that is kept aside.
   std::function<void(const FolderSwap&)> on_kept = {};
+  // A server sets it: if the exchange is interrupted, its next start calls resume_swaps().
+  bool is_resumable = false;
 };
 
 struct RestoreOptions {

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/go_text.h"
 #include "cluster/version.h"
+#include "restore/folder_swap.h"
 #include "restore/marker.h"
 #include "server/build_info.h"
 #include "server/validate.h"
@@ -162,6 +163,20 @@ Status check_takes_files(const std::string& folder, base::FileSystem& files) {
   return fail(Errc::kInvalid, "cannot write to " + folder + ": " + describe(made.error()));
 }
 
+Status resume_own_restore(const std::string& folder, base::FileSystem& files,
+                          base::Logger& logger) {
+  const auto swaps = restore::resume_swaps(files, folder);
+  if (!swaps)
+    return fail(Errc::kInvalid, "cannot finish an interrupted restore: " + describe(swaps.error()));
+  if (swaps->empty()) return {};
+  Texts kept;
+  for (const restore::FolderSwap& swap : *swaps) {
+    if (files.exists(swap.aside)) kept.push_back(swap.aside);
+  }
+  logger.warn("finished an interrupted restore from the archive", {{"kept-files", kept}});
+  return {};
+}
+
 }  // namespace
 
 std::string member_dir(const Config& config) { return base::join_path(config.member.data_dir, "member"); }
@@ -172,6 +187,7 @@ std::string wal_dir(const Config& config) {
 
 Status inspect_data_dir(const Config& config, base::FileSystem& files, base::Logger& logger) {
   const std::string& folder = config.member.data_dir;
+  TRY(resume_own_restore(folder, files, logger));
   const auto names = files.list(folder);
   if (!names.has_value() && names.error().code != Errc::kNotExist) {
     return fail(Errc::kInvalid, "failed to list data directory " + folder + ": " + describe(names.error()));

@@ -7,6 +7,7 @@
 
 #include "base/testing/crash_fs.h"
 #include "base/testing/kept_lines.h"
+#include "restore/folder_swap.h"
 #include "wal/wal.h"
 
 namespace etcd::server {
@@ -28,6 +29,31 @@ TEST_F(Startup, RefusesTheFolderOfAnInterruptedRestore) {
   const Status refused = inspect_data_dir(config_, files_, logger_);
   ASSERT_FALSE(refused);
   EXPECT_TRUE(refused.error().detail.ends_with("run the restore again"));
+}
+
+TEST_F(Startup, FinishesItsOwnRestoreAfterACrashAtAnyStep) {
+  const std::vector<restore::FolderSwap> swaps = {{"/d/member", "/d/member.tmp", "/d/before"},
+                                                  {"/w/wal", "/w/wal.restoring", "/w/before"}};
+  for (std::uint64_t operation = 1, is_whole = 0; is_whole == 0; ++operation) {
+    for (const bool keeps_all : {false, true}) {
+      base::CrashFs disk;
+      for (const restore::FolderSwap& swap : swaps) {
+        ASSERT_TRUE(disk.make_directories(swap.place + "/old"));
+        ASSERT_TRUE(disk.make_directories(swap.built + "/new"));
+      }
+      disk.sync_all();
+      disk.lose_power_at(disk.operations() + operation);
+      is_whole = restore::swap_folders(disk, "/d", swaps, restore::AfterCrash::kResumable) ? 1 : 0;
+      disk.crash(keeps_all ? base::keep_all() : base::lose_all());
+      ASSERT_TRUE(inspect_data_dir(config_, disk, logger_)) << operation;
+      const bool is_new = disk.exists("/d/member/new");
+      for (const restore::FolderSwap& swap : swaps) {
+        EXPECT_EQ(disk.exists(swap.place + "/new"), is_new) << operation;
+        EXPECT_TRUE(disk.exists((is_new ? swap.aside : swap.place) + "/old")) << operation;
+      }
+    }
+  }
+  EXPECT_TRUE(lines_->has("finished an interrupted restore"));
 }
 
 // From the fourth field on, where the machine no longer shows, the line is etcd's for the same settings.

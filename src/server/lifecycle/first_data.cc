@@ -46,7 +46,7 @@ Status begin_from_archive(const Config& config, base::FileSystem& files, base::L
   TRY_ASSIGN(const auto store, open_source_archive(config, files, log));
   TRY_ASSIGN(auto catalog, list_quiet_archive(*store, config.archive.interval));
   // With a replacement, the new history succeeds the old one, so the next restore needs no choice.
-  const restore::Replacement replacement{.label = "restore"};
+  const restore::Replacement replacement{.label = "restore", .is_resumable = true};
   TRY_ASSIGN(const restore::ArchiveRestored restored,
              restore::restore_archive(*store, files,
                                       {.catalog = std::move(catalog),

@@ -90,7 +90,8 @@ Status restore_only_member(const Config& config, base::FileSystem& files, archiv
   const restore::Replacement replacement{
       .label = "repair",
       .check_db = [&](const std::string& db) { return check_is_only_member(files, db, self); },
-      .on_kept = [&](const restore::FolderSwap& swap) { kept.push_back(swap.aside); }};
+      .on_kept = [&](const restore::FolderSwap& swap) { kept.push_back(swap.aside); },
+      .is_resumable = true};
   TRY_ASSIGN(const restore::ArchiveRestored restored,
              restore::restore_archive(store, files,
                                       {.catalog = std::move(catalog),
