@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -205,6 +206,9 @@ struct LifecycleConfig {
   std::string restore_history;
 };
 
+// The settings that come from neither arguments nor variables, as a start has read them.
+using SettingTexts = std::map<std::string, std::string>;
+
 struct Config {
   MemberConfig member;
   ClusterConfig cluster;
@@ -220,6 +224,8 @@ struct Config {
   FeatureGates features;
 
   std::vector<std::string> command_line;  // all of it, the program first
+  SettingTexts setting_texts;             // A self-restart passes them on.
+  bool is_self_restart = false;
   std::string config_file;
   bool print_version = false;
   bool trace_header_fields = false;  // GODEBUG=http2debug=2, see header_trace.h

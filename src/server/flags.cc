@@ -149,8 +149,9 @@ Status FlagSet::read_environment(const std::vector<std::string>& environment, ba
   return outcome;
 }
 
-Status FlagSet::read_folder(base::FileSystem& files, const std::string& folder,
-                            const std::set<std::string>& keep, base::Logger& logger) {
+Result<SettingTexts> FlagSet::read_folder(base::FileSystem& files, const std::string& folder,
+                                          const std::set<std::string>& keep, base::Logger& logger) {
+  SettingTexts values;
   TRY_ASSIGN(const std::vector<std::string> names, files.list(folder));
   for (const std::string& name : names) {
     if (name.starts_with('.') || keep.contains(name)) continue;
@@ -165,6 +166,14 @@ Status FlagSet::read_folder(base::FileSystem& files, const std::string& folder,
                                       taken.error().detail);
     }
     logger.info("read a flag from its file", {{"path", path}, {"value", shown}});
+    values[name] = value;
+  }
+  return values;
+}
+
+Status FlagSet::set_again(const SettingTexts& values) {
+  for (const auto& [name, value] : values) {
+    if (const Flag* const flag = lookup(name)) TRY(set(*flag, value));
   }
   return {};
 }

@@ -53,9 +53,12 @@ class FlagSet {
   // the process if a variable's flag is on the command line too. Errors: kInvalid `invalid value "x" for ETCD_NAME: ...`, the last one met.
   Status read_environment(const std::vector<std::string>& environment, base::Logger& logger);
   // Each file in `folder` sets the flag of its name, unless `keep` names it. Hidden files are
-  // skipped. Errors: those of `files`; kInvalid for an unknown flag or a bad value.
-  Status read_folder(base::FileSystem& files, const std::string& folder,
-                     const std::set<std::string>& keep, base::Logger& logger);
+  // skipped. Returns the values by flag. Errors: those of `files`; kInvalid for an unknown flag or
+  // a bad value.
+  Result<SettingTexts> read_folder(base::FileSystem& files, const std::string& folder,
+                                   const std::set<std::string>& keep, base::Logger& logger);
+  // Sets the flags of an earlier result of read_folder(), and skips other names.
+  Status set_again(const SettingTexts& values);
 
   // CHECKs that there is such a flag.
   const Flag& find(std::string_view name) const;

@@ -25,6 +25,9 @@ namespace {
 constexpr std::string_view kVersionVariable = "ETCD_VERSION=";
 constexpr std::string_view kConfigFileVariable = "ETCD_CONFIG_FILE=";
 constexpr std::uint64_t kMaxConfigFileBytes = 64 * 1024 * 1024;
+// The other keys of SettingTexts are the names of flags.
+constexpr const char* kConfigFileKey = "config file";
+constexpr const char* kDefaultHostKey = "default host";
 
 // As in `--config-file <(envsubst < etcd.yml)`: it has no size, and is read to its end.
 bool is_stream(const std::string& path) {
@@ -65,6 +68,8 @@ class Loading {
     config().trace_header_fields = traces_header_fields(invocation_.environment);
     use_default_host();
     use_default_data_dir();
+    config().setting_texts = std::move(texts_);
+    config().is_self_restart = invocation_.inherited.has_value();
     loaded_.logger = std::move(logger_);
     return std::move(loaded_);
   }
@@ -114,8 +119,11 @@ class Loading {
     take_out_version(environment);
     const std::set<std::string> on_command_line = config().explicitly_set;
     TRY(flags_.read_environment(environment, *logger_));
-    if (const std::string& folder = config().lifecycle.flags_dir; !folder.empty())
-      TRY(flags_.read_folder(world_.files, folder, on_command_line, *logger_));
+    if (invocation_.inherited) {
+      TRY(flags_.set_again(texts_));
+    } else if (const std::string& folder = config().lifecycle.flags_dir; !folder.empty()) {
+      TRY_ASSIGN(texts_, flags_.read_folder(world_.files, folder, on_command_line, *logger_));
+    }
     raise_to_minimum("raft-read-timeout", config().member.raft_read_timeout);
     raise_to_minimum("raft-write-timeout", config().member.raft_write_timeout);
     drop_overridden_defaults();
@@ -130,8 +138,10 @@ class Loading {
     const std::string path = config().config_file;
     config() = Config();
     config().config_file = path;
-    TRY_ASSIGN(const std::string text, read_text(path));
-    Status valid = read_config_file(text, config());
+    if (!invocation_.inherited) {
+      TRY_ASSIGN(texts_[kConfigFileKey], read_text(path));
+    }
+    Status valid = read_config_file(texts_[kConfigFileKey], config());
     if (valid) valid = set_up_and_validate();
     for (const std::string& setting : config().unknown_settings) {
       logger_->warn("unrecognized setting in the configuration file",
@@ -196,10 +206,19 @@ class Loading {
     }
   }
 
+  // The machine's routes may have changed before a self-restart.
+  Result<std::string> default_host() {
+    if (!invocation_.inherited && invocation_.default_host)
+      texts_[kDefaultHostKey] = *invocation_.default_host;
+    if (texts_.contains(kDefaultHostKey)) return texts_[kDefaultHostKey];
+    if (!invocation_.default_host) return invocation_.default_host;
+    return fail(Errc::kNotExist, "there was none before the restart");
+  }
+
   // A member that listens on 0.0.0.0 and advertises the default would advertise localhost.
   void use_default_host() {
     ClusterConfig& cluster = config().cluster;
-    const auto& host = invocation_.default_host;
+    const Result<std::string> host = default_host();
     bool used = false;
     if (host.has_value()) used = advertise_host(*host, config().member.listen_peer_urls, cluster.initial_advertise_peer_urls, "2380");
     if (config().member.name != MemberConfig().name && cluster.initial_cluster == ClusterConfig().initial_cluster) {
@@ -227,6 +246,7 @@ class Loading {
 
   const Invocation& invocation_;
   const LogWorld& world_;
+  SettingTexts texts_ = invocation_.inherited.value_or(SettingTexts());
   Loaded loaded_;
   FlagSet flags_;
   std::unique_ptr<base::Logger> logger_;

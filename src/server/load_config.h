@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -18,6 +19,9 @@ struct Invocation {
   std::vector<std::string> args;         // args[0] is the program
   std::vector<std::string> environment;  // KEY=value
   Result<std::string> default_host;      // see default_host.h
+  // After a self-restart, these take the place of the config file, --flags-dir and the default
+  // host.
+  std::optional<SettingTexts> inherited = {};
 };
 
 // Print these texts and end the process with `code`: 0 after --help and --version, 2 for a bad flag, 1 for settings that don't go together.

@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/check.h"
@@ -14,6 +15,7 @@
 #include "server/load_config.h"
 #include "server/proxy/proxy_commands.h"
 #include "server/queued_log.h"
+#include "server/repair/restart.h"
 #include "server/server.h"
 #include "server/startup.h"
 #include "server/stop_signal.h"
@@ -49,11 +51,12 @@ std::vector<std::string> strings_of(char** texts) {
 int main(int, char** argv) {
   base::prepare_process();
   server::end_on_stop_signals();
+  auto inherited = server::inherit_from_restart();
 #ifdef ETCD_FAILPOINTS
   const auto failpoints = server::failpoints_from_environment(base::failpoints());
 #endif
-  const server::Invocation invocation{strings_of(argv), strings_of(environ),
-                                      server::default_host()};
+  const server::Invocation invocation{strings_of(argv), strings_of(environ), server::default_host(),
+                                      std::move(inherited)};
   const auto files = base::posix_file_system();
   server::LogQueues log_queues(base::system_clock());
   const server::LogWorld log_world{base::fd_log_sink(STDOUT_FILENO),

@@ -69,7 +69,7 @@ Result<node::NodeOptions> node_options(const Config& config, base::Metrics& metr
   options.start.initial_cluster_token = config.discovery.endpoints.empty() ? config.cluster.initial_cluster_token : config.discovery.token;
   options.archive_to = config.archive.to;
   options.archive_key_file = config.archive.key_file;
-  options.start.force_new_cluster = config.maintenance.force_new_cluster;
+  options.start.force_new_cluster = config.maintenance.force_new_cluster && !config.is_self_restart;
   options.start.bootstrap_defragment_bytes = config.maintenance.bootstrap_defrag_threshold_megabytes * static_cast<std::uint64_t>(kMiB);
   options.start.machine.quota_bytes = or_default(config.member.quota_backend_bytes, kDefaultQuotaBytes);
   options.start.machine.manual_space_alarm = config.extensions.space_alarm == "manual";

@@ -416,6 +416,7 @@ Status Server::check_places() const {
 
 // A member without a log does not know yet which cluster it will be part of.
 Status Server::prepare_first_start(node::StartOptions& start) {
+  TRY(check_may_start_empty(config_));
   TRY_ASSIGN(start.initial_cluster, initial_members(config_, dns::system_name_service(), logger_));
   tls_.dial_peers->always_ask_for(expected_name(config_, start.initial_cluster));
   if (config_.cluster.is_new()) {
@@ -616,7 +617,7 @@ void run(Config config, base::Logger& logger, std::unique_ptr<base::FileSystem> 
   if (const Status read = read_etcdpp_variables(config); !read)
     logger.fatal("discovery failed", {base::LogField(read.error())});
   std::optional<node::Fault> found;
-  if (prepare_restart(config.command_line, flush_log)) {
+  if (prepare_restart(config, flush_log)) {
     found = {node::Fault::Kind::kDamagedDb, "sigbus",
              "a file that is mapped into memory could not be read, most likely the database: its "
              "disk has failed, or another program has truncated it",

@@ -95,8 +95,15 @@ Status check_archive_is_empty(const Config& config, base::FileSystem& files, bas
 
 }  // namespace
 
+Status check_may_start_empty(const Config& config) {
+  if (!config.is_self_restart) return {};
+  return fail(Errc::kInvalid,
+              "the member's WAL has vanished while it ran, and a self-restart never bootstraps or "
+              "restores a cluster; check that its disk is mounted");
+}
+
 bool may_begin_cluster(const Config& config) {
-  if (!config.is_set("initial-cluster")) return false;
+  if (config.is_self_restart || !config.is_set("initial-cluster")) return false;
   if (config.lifecycle.restore_from.empty()) return config.cluster.is_new();
   const auto members = cluster::parse_initial_cluster(config.cluster.initial_cluster);
   return members && !members->empty() && members->front().name == config.member.name;
@@ -104,6 +111,7 @@ bool may_begin_cluster(const Config& config) {
 
 Status prepare_first_data(const Config& config, base::FileSystem& files, base::Clock& clock,
                           base::Logger& log) {
+  TRY(check_may_start_empty(config));
   const std::string& source = config.lifecycle.restore_from;
   if (source.empty()) {
     return config.lifecycle.require_empty_archive ? check_archive_is_empty(config, files, log)

@@ -14,6 +14,9 @@
 
 namespace etcd::server {
 
+// Errors: kInvalid after a self-restart, since that member has had data.
+Status check_may_start_empty(const Config& config);
+
 // Whether this member may begin a cluster if all members are empty.
 bool may_begin_cluster(const Config& config);
 

@@ -135,6 +135,13 @@ TEST_F(Lifecycle, LetsOnlyTheFirstMemberRestore) {
   EXPECT_FALSE(may_begin_cluster(config));
 }
 
+TEST_F(Lifecycle, NeverBootstrapsOrRestoresAfterASelfRestart) {
+  Config config = read({"--initial-cluster=a=http://a:1", "--name=a"}).value();
+  config.is_self_restart = true;
+  EXPECT_FALSE(may_begin_cluster(config));
+  EXPECT_FALSE(prepare_first_data(config, files_, base::system_clock(), base::null_logger()));
+}
+
 TEST_F(Lifecycle, LeavesNoMemberAfterAFailedRestore) {
   write("/db", "not a snapshot");
   Config config = read({"--data-dir=/data"}).value();

@@ -1,15 +1,25 @@
 #include "server/repair/restart.h"
 
+#include <fcntl.h>
 #include <pthread.h>
 #include <sys/auxv.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/time.h>
 #include <unistd.h>
 
+#include <array>
 #include <atomic>
 #include <csignal>
 #include <cstdlib>
+#include <iomanip>
+#include <sstream>
+#include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
+
+#include "base/whole_number.h"
 
 // The linker defines these around the program's own image.
 extern "C" const char __executable_start[];  // NOLINT(bugprone-reserved-identifier)
@@ -21,9 +31,14 @@ namespace {
 
 // A signal handler cannot write the repair note, so it leaves this variable for the next start.
 constexpr const char* kUnreadableVariable = "ETCDPP_UNREADABLE_PAGE";
+// This names the descriptor of the handover, a file in memory. The file has the descriptor of the
+// program, the process's name, and the keys and values of the SettingTexts.
+constexpr const char* kHandoverVariable = "ETCDPP_RESTART_FD";
 
 // All is prepared beforehand, since a signal handler must not allocate.
 struct PreparedRestart {
+  int program = -1;  // Both are descriptors.
+  int handover = -1;
   std::vector<std::string> arguments;
   std::vector<std::string> variables;  // The first one is kUnreadableVariable.
   std::vector<char*> argv;
@@ -41,6 +56,44 @@ std::vector<char*> null_terminated(std::vector<std::string>& texts) {
   return pointers;
 }
 
+[[noreturn]] void give_up_restart() {
+  constexpr std::string_view kText = "failed to restart the program; start it again\n";
+  [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, kText.data(), kText.size());
+  ::_exit(1);
+}
+
+// Without /proc, the path will do: the start was only a moment ago.
+int open_own_program() {
+  const int program = ::open("/proc/self/exe", O_PATH | O_CLOEXEC);
+  // NOLINTNEXTLINE(performance-no-int-to-ptr)
+  const auto* const path = reinterpret_cast<const char*>(::getauxval(AT_EXECFN));
+  return program >= 0 || path == nullptr ? program : ::open(path, O_PATH | O_CLOEXEC);
+}
+
+// Returns -1 if it fails. The process then exits instead of restarting.
+int write_handover(const SettingTexts& texts) {
+  std::array<char, 16> name = {};
+  (void)::prctl(PR_GET_NAME, name.data());
+  std::ostringstream out;
+  out << g_restart.program << ' ' << std::quoted(name.data());
+  for (const auto& [key, value] : texts) out << std::quoted(key) << std::quoted(value);
+  const std::string text = std::move(out).str();
+  const int handover = ::memfd_create("etcd-restart", MFD_CLOEXEC);
+  if (handover < 0 || ::write(handover, text.data(), text.size()) == std::ssize(text))
+    return handover;
+  ::close(handover);
+  return -1;
+}
+
+std::string read_handover(int handover) {
+  const off_t size = ::lseek(handover, 0, SEEK_END);
+  if (size < 0) give_up_restart();
+  std::string text(static_cast<std::size_t>(size), '\0');
+  if (::pread(handover, text.data(), text.size(), 0) != size) give_up_restart();
+  ::close(handover);
+  return text;
+}
+
 [[noreturn]] void execute_again(char* const* environment) {
   g_restart.flush_log();
   if (g_restart.is_stopping) ::_exit(1);
@@ -50,14 +103,9 @@ std::vector<char*> null_terminated(std::vector<std::string>& texts) {
   sigset_t none;
   ::sigemptyset(&none);
   (void)::pthread_sigmask(SIG_SETMASK, &none, nullptr);
-  // The original path comes first: it keeps the process's name, and needs no /proc.
-  // NOLINTNEXTLINE(performance-no-int-to-ptr)
-  const auto* const path = reinterpret_cast<const char*>(::getauxval(AT_EXECFN));
-  if (path != nullptr) ::execve(path, g_restart.argv.data(), environment);
-  ::execve("/proc/self/exe", g_restart.argv.data(), environment);
-  constexpr std::string_view kText = "failed to restart the program; start it again\n";
-  [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, kText.data(), kText.size());
-  ::_exit(1);
+  if (::fcntl(g_restart.program, F_SETFD, 0) == 0 && ::fcntl(g_restart.handover, F_SETFD, 0) == 0)
+    ::fexecve(g_restart.program, g_restart.argv.data(), environment);
+  give_up_restart();
 }
 
 void restart_if_page_is_unreadable(int signal, siginfo_t* info, void* /*context*/) {
@@ -70,12 +118,27 @@ void restart_if_page_is_unreadable(int signal, siginfo_t* info, void* /*context*
 
 }  // namespace
 
-bool prepare_restart(const std::vector<std::string>& command_line,
-                     std::function<void()> flush_log) {
+std::optional<SettingTexts> inherit_from_restart() {
+  const char* const variable = std::getenv(kHandoverVariable);
+  if (variable == nullptr) return std::nullopt;
+  std::istringstream in(read_handover(base::whole_number<int>(variable).value_or(-1)));
+  ::unsetenv(kHandoverVariable);
+  std::string name;
+  if (!(in >> g_restart.program >> std::quoted(name))) give_up_restart();
+  (void)::fcntl(g_restart.program, F_SETFD, FD_CLOEXEC);
+  (void)::prctl(PR_SET_NAME, name.c_str());
+  SettingTexts texts;
+  for (std::string key; in >> std::quoted(key);) in >> std::quoted(texts[key]);
+  return texts;
+}
+
+bool prepare_restart(const Config& config, std::function<void()> flush_log) {
+  if (g_restart.program < 0) g_restart.program = open_own_program();
+  g_restart.handover = write_handover(config.setting_texts);
   const std::string marker = std::string(kUnreadableVariable) + "=1";
   bool has_marker = false;
-  g_restart.arguments = command_line;
-  g_restart.variables = {marker};
+  g_restart.arguments = config.command_line;
+  g_restart.variables = {marker, kHandoverVariable + ("=" + std::to_string(g_restart.handover))};
   for (char** variable = environ; *variable != nullptr; ++variable) {
     has_marker = has_marker || *variable == marker;
     if (*variable != marker) g_restart.variables.emplace_back(*variable);
