@@ -88,9 +88,11 @@ a_removed_member_is_recovered() {
   ctl 2 move-leader "$(printf %x "$(field 1 MemberID)")" >/dev/null 2>&1 || true
   eventually ctl 1 member remove m2
   eventually has_exited 2
-  crash 1
+  # This learner takes the place that member 2 would need for its return.
+  eventually ctl 1 member add m4 --peer-urls "$(peer_url 4)" --learner
   start 2
   eventually has_logged 2 "repair is waiting"
+  crash 1
   accepts "may be lost: the cluster has removed this member" 2 --yes
   eventually ctl 2 put again value
   [[ $(count_keys 2 later) == 1 ]] || fail "the last write is lost"
