@@ -70,6 +70,6 @@ serviceAccount.automountServiceAccountToken: remove it; the pods get no token
 sidecars: remove it; the pods have one container
 startFromSnapshot: use restore.snapshot.claim and restore.snapshot.file
 startupProbe: remove it; the probes are fixed
-terminationGracePeriodSeconds: remove it; the pods have 30 seconds
+terminationGracePeriodSeconds: remove it; the pods have 150 seconds
 updateStrategy: remove it; members are restarted one by one
 volumePermissions: use podSecurityContext.fsGroup

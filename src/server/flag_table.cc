@@ -340,9 +340,9 @@ std::vector<Flag> lifecycle_flags(Config& config) {
        "At each start, before it serves clients, the member gives the user root this password and "
        "enables authentication."},
       {kSection, "shrink-on-stop", &l.shrink_on_stop,
-       "If the last members by name stop together, they first leave the cluster. With "
-       "`--remove-absent-after`, a stopped member is removed as soon as the file `initial-cluster` "
-       "of `--flags-dir` omits it. A removed member exits, so that a restart joins again. "
+       "The last members by name leave the cluster when they stop, if the file `initial-cluster` "
+       "of `--flags-dir` omits them. Without that file, two or more must stop at once while no "
+       "member is down. A removed member exits, so that a restart joins again. "
        "Needs `--join`. See [Scale](kubernetes.md#scale)."},
       {kSection, "require-empty-archive", &l.require_empty_archive,
        "Exit instead of founding an empty cluster if `--archive-to` has data. Needs `--join`."},

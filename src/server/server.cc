@@ -34,6 +34,7 @@
 #include "server/lifecycle/peer_scheme.h"
 #include "server/lifecycle/root_user.h"
 #include "server/lifecycle/shrink_on_stop.h"
+#include "server/lifecycle/wanted_members.h"
 #include "server/member_console.h"
 #include "server/peer_side.h"
 #include "server/pprof/pages.h"
@@ -382,6 +383,7 @@ Status Server::listen_for_clients() {
 Status Server::listen_for_members() {
   rpc::HttpHandler pages = api_->peer_handler(peer_side_.loop());
   pages = with_repair_pages(*node_, stopping_, std::move(pages));
+  pages = with_wanted_page(config_, *files_, std::move(pages));
   if (archive_) pages = archive_->with_page(std::move(pages));
   return peer_side_.listen(std::move(pages), handshake_loops(), most_connections_.members);
 }
@@ -509,7 +511,7 @@ void Server::shrink() {
   if (!config_.lifecycle.shrink_on_stop) return;
   ShrinkOnStop({*node_, std::bind_front(&PeerSide::ask, &peer_side_), peer_side_.peers(),
                 peer_side_.loop(), stopping_, is_removed_, clock_, logger_})
-      .run();
+      .run(read_wanted_list(config_, *files_));
 }
 
 void Server::stop() {

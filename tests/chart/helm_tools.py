@@ -9,7 +9,8 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 CHART = ROOT / "packaging/chart"
-RELEASED = "89c17cd"
+FIRST_RELEASE = "89c17cd"
+RELEASED = "c9acf4e9"
 PACKAGES = {"helm": "kubernetes-helm=4.2", "kube-apiserver": "kubernetes=1.34"}
 
 
@@ -26,11 +27,13 @@ def provide(program: str) -> bool:
     return True
 
 
-def unpack_released_chart(folder: Path) -> Path | None:
+def unpack_released_chart(folder: Path, commit: str) -> Path | None:
     """Returns None in a clone without that commit."""
-    command = ["git", "-C", str(ROOT), "archive", RELEASED, "packaging/chart"]
+    command = ["git", "-C", str(ROOT), "archive", commit, "packaging/chart"]
     archive = subprocess.run(command, capture_output=True, check=False)
     if archive.returncode != 0:
         return None
+    folder /= commit
+    folder.mkdir()
     subprocess.run(["tar", "-xC", folder], input=archive.stdout, check=True)
     return folder / "packaging/chart"

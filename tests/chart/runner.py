@@ -14,7 +14,7 @@ from pathlib import Path
 
 from container import make_bridge, shell
 from control_plane import ControlPlane, make_certificate
-from helm_tools import CHART, ROOT, provide, unpack_released_chart
+from helm_tools import CHART, FIRST_RELEASE, RELEASED, ROOT, provide, unpack_released_chart
 from kubelet import Kubelet
 from release import Release, read_manual
 from scenes import SCENES
@@ -39,9 +39,9 @@ def prepare_host(work: Path) -> None:
     shell(f"""mkdir etc etc.work; for folder in /run /mnt /var; do mount -t tmpfs tmpfs $folder; done
               mount -t overlay -o lowerdir=/etc,upperdir={work}/etc,workdir={work}/etc.work etc /etc""")
     make_bridge()
-    released = unpack_released_chart(work)
-    assert released, "this clone lacks the commit of the earlier chart"
-    for chart, version in ((CHART, "1.1.0"), (released, "1.0.0")):
+    first, last = (unpack_released_chart(work, commit) for commit in (FIRST_RELEASE, RELEASED))
+    assert first and last, "this clone lacks the commits of the earlier charts"
+    for chart, version in ((CHART, "1.1.0"), (last, "1.1.0-released"), (first, "1.0.0")):
         shell(f"helm package {chart} --version {version} --app-version {version} >/dev/null")
 
 

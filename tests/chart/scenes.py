@@ -37,6 +37,11 @@ def list_histories(release: Release) -> set[str]:
     return {chain["history"] for chain in chains}
 
 
+def wait_for_member_count(release: Release) -> None:
+    count = int(release.statefulset()["spec"]["replicas"])
+    wait_for(f"{count} members", lambda: len(release.members()) == count)
+
+
 def scale(release: Release) -> None:
     install(release, "image.repository=etcdpp", 1)
     first = release.pod_uids()
@@ -45,6 +50,7 @@ def scale(release: Release) -> None:
             release.type("Scale")
         else:
             release.upgrade(f"replicaCount={count}")
+        wait_for_member_count(release)
         release.check(f"{count} members", count)
         if count == 3:
             release.expect_refusal("replicaCount=1,podLabels.a=b", "an upgrade of its own")
@@ -56,14 +62,21 @@ def scale(release: Release) -> None:
 
 
 def scale_by_one(release: Release) -> None:
-    def has_no_spare_member() -> bool:
-        return len(release.members()) == int(release.statefulset()["spec"]["replicas"])
-
     install(release, "image.repository=etcdpp", 4)
-    for count in (3, 2):
+    for count in (3, 2, 1):
         release.upgrade(f"replicaCount={count}")
-        wait_for("the removal", has_no_spare_member)
+        wait_for_member_count(release)
         release.check(f"{count} members", count)
+
+
+def last_release(release: Release) -> None:
+    release.run("helm install etcd ./etcdpp-1.1.0-released.tgz")
+    release.check("the released chart", 3, may_pause=True)
+    with release.replacing_pods(3):
+        release.upgrade("replicaCount=3")
+    release.check("this chart", 3)
+    release.upgrade("replicaCount=1")
+    release.check("1 member", 1)
 
 
 def earlier_image(release: Release) -> None:
@@ -299,6 +312,7 @@ SCENES = {
         restores,
         membership,
         scale_by_one,
+        last_release,
         earlier_image,
         no_persistence,
         bitnami,

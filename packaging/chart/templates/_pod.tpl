@@ -14,6 +14,7 @@ spec:
   serviceAccountName: {{ include "etcdpp.serviceAccount" . | toJson }}
   automountServiceAccountToken: false
   enableServiceLinks: false  # their variables look like etcd's: ETCD_...
+  terminationGracePeriodSeconds: 150  # the last pods may wait for a lower replicaCount to arrive
   {{- with .Values.priorityClassName }}
   priorityClassName: {{ include "etcdpp.string" . }}
   {{- end }}

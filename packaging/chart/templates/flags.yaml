@@ -1,5 +1,6 @@
 {{- /*
 Flags that matter only to a member with an empty volume. A change of them restarts no pod.
+initial-cluster is also the wanted list of --shrink-on-stop.
 */}}
 {{- $isGuarded := and .Values.persistence.enabled (include "etcdpp.hasRun" .) }}
 {{- $flags := dict "initial-cluster" (include "etcdpp.initialCluster" .) }}

@@ -8,6 +8,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/url.h"
 #include "node/repair/running_member.h"
 #include "node/repair/survey.h"
 
@@ -16,6 +17,10 @@ namespace etcd::server {
 namespace {
 
 constexpr std::chrono::seconds kShrinkTimeout{18};
+// A kubelet updates a mounted Secret every 60 to 90 seconds.
+constexpr std::chrono::seconds kWantedListTimeout{100};
+// Members that get their signals within this time stop at once, and not in turn.
+constexpr std::chrono::milliseconds kSameTime{500};
 constexpr std::chrono::seconds kLingerTimeout{5};
 constexpr std::chrono::seconds kShrinkStepTimeout{3};
 // If all members are being stopped, the first one gets its signal within this time.
@@ -48,21 +53,35 @@ Presence presence_in(const node::MemberReport& report, bool has_dialled_in) {
 }  // namespace
 
 // The member announces before it asks, so of two that stop at once, one at least sees the other.
-void ShrinkOnStop::run() {
+void ShrinkOnStop::run(const std::optional<WantedList>& own_list) {
   using enum ShrinkStep::Kind;
-  const auto began = std::chrono::steady_clock::now();
-  const auto elapsed = [began] { return std::chrono::steady_clock::now() - began; };
+  using std::chrono::steady_clock;
+  const auto began = steady_clock::now();
+  auto awaited_list = began;  // The timeouts of the other steps begin here.
   dependencies_.announced = node::Stopping::kSoon;
+  if (!own_list && dependencies_.node.cluster()->members.size() > 2)
+    std::this_thread::sleep_for(kSameTime);
   bool has_warned = false;
   while (!dependencies_.is_removed) {
     std::vector<Voter> voters = survey_voters();
+    if (own_list) mark_wanted(voters, *own_list);
     const bool has_silent = std::ranges::count(voters, Presence::kSilent, &Voter::presence) > 0;
     if (has_silent && !std::exchange(has_warned, true))
       dependencies_.logger.warn("a member is connected, but does not answer at its peer URLs");
     const node::NodeStatus status = dependencies_.node.status();
-    const ShrinkStep step = plan_shrink({std::move(voters), status.member_id, status.leader});
-    if (step.kind == kExit || (step.kind == kLinger && elapsed() > kLingerTimeout)) return;
-    if (elapsed() > kShrinkTimeout)
+    ShrinkStep step =
+        plan_shrink({std::move(voters), status.member_id, status.leader, own_list.has_value()});
+    if (step.kind == kAwaitList) {
+      if (std::exchange(awaited_list, steady_clock::now()) == began)
+        dependencies_.logger.info("stopping would cost the quorum; waiting for the wanted list");
+      if (awaited_list - began > kWantedListTimeout)
+        return dependencies_.logger.info("this member is still wanted; stopping without leaving");
+    }
+    // One slow answer must not end a long wait.
+    if (step.kind == kExit && awaited_list != began) step.kind = kLinger;
+    const auto elapsed = steady_clock::now() - awaited_list;
+    if (step.kind == kExit || (step.kind == kLinger && elapsed > kLingerTimeout)) return;
+    if (elapsed > kShrinkTimeout)
       return dependencies_.logger.warn("failed to leave the cluster in time");
     if (step.kind == kBegin) {
       dependencies_.logger.info("the last members are stopping; leaving the cluster with them");
@@ -73,6 +92,37 @@ void ShrinkOnStop::run() {
     if (step.kind == kRemove) remove(step.member);
     std::this_thread::sleep_for(kShrinkPause);
   }
+}
+
+// A list counts only if it names a running voter: any other list is not of this cluster.
+void ShrinkOnStop::mark_wanted(std::vector<Voter>& voters, const WantedList& own_list) const {
+  std::vector<WantedList> lists = {own_list};
+  for (Voter& voter : voters) {
+    voter.is_wanted = true;
+    if (voter.presence != Presence::kRunning) continue;
+    if (auto list = ask_for_list(voter.id)) lists.push_back(std::move(*list));
+  }
+  for (const WantedList& list : lists) {
+    const auto is_listed = [&](const Voter& one) { return std::ranges::count(list, one.name) > 0; };
+    const auto stays = [&](const Voter& one) {
+      return one.presence == Presence::kRunning && is_listed(one);
+    };
+    if (std::ranges::none_of(voters, stays)) continue;
+    for (Voter& voter : voters) voter.is_wanted = voter.is_wanted && is_listed(voter);
+  }
+}
+
+std::optional<WantedList> ShrinkOnStop::ask_for_list(MemberId id) const {
+  const auto view = dependencies_.node.cluster();
+  const cluster::Member* const member = view->find(id);
+  if (member == nullptr) return std::nullopt;
+  const auto answer = await_callback<Result<node::PeerResponse>>([&](auto done) {
+    dependencies_.ask({.urls = member->peer_urls, .target = std::string(kWantedPath)},
+                      std::move(done));
+  });
+  if (!answer || !*answer || (*answer)->status != 200) return std::nullopt;
+  const auto names = base::split((*answer)->body, '\n');
+  return WantedList(names.begin(), names.end());
 }
 
 // The result is empty if the survey does not end, and the member then exits.

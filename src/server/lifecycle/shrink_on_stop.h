@@ -4,6 +4,7 @@
 #pragma once
 
 #include <atomic>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -14,6 +15,7 @@
 #include "node/repair/member_state.h"
 #include "peer/peers.h"
 #include "server/lifecycle/shrink_plan.h"
+#include "server/lifecycle/wanted_members.h"
 
 namespace etcd::server {
 
@@ -32,11 +34,13 @@ class ShrinkOnStop {
 
   explicit ShrinkOnStop(Dependencies dependencies) : dependencies_(std::move(dependencies)) {}
 
-  // Blocks for about 20 s at most, which is within the 30 s that Kubernetes grants by default.
-  void run();
+  // Blocks for about 20 s at most, or 125 s with a wanted list. The chart's grace period is longer.
+  void run(const std::optional<WantedList>& own_list);
 
  private:
   std::vector<Voter> survey_voters() const;
+  void mark_wanted(std::vector<Voter>& voters, const WantedList& own_list) const;
+  std::optional<WantedList> ask_for_list(MemberId id) const;
   bool has_dialled_in(MemberId id) const;
   void move_leader(MemberId to) const;
   void remove(MemberId id) const;

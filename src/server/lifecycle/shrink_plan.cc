@@ -32,16 +32,25 @@ ShrinkStep plan_shrink(ShrinkFacts facts) {
   const auto absent = std::ranges::count(voters, Presence::kAbsent, &Voter::presence);
   if (self == voters.end() || running == 0 || !is_majority(all - absent, all)) return {kExit};
 
-  const auto tail =
-      std::ranges::find(voters | std::views::reverse, Presence::kRunning, &Voter::presence).base();
-  const bool keeps_quorum = is_majority(running, all);
-  if (self < tail || !is_majority(running, tail - voters.begin()))
-    return {keeps_quorum ? kExit : kLinger};
+  const auto stays = [](const Voter& one) {
+    return one.is_wanted || one.presence == Presence::kRunning;
+  };
+  const auto tail = std::ranges::find_if(voters | std::views::reverse, stays).base();
+  if (self < tail || !is_majority(running, tail - voters.begin())) {
+    if (is_majority(running, all)) return {kExit};
+    const auto may_run = [](const Voter& one) {
+      return one.presence == Presence::kRunning || one.presence == Presence::kSilent;
+    };
+    const bool may_be_in_tail = self->is_wanted && std::none_of(self, voters.end(), may_run);
+    return {may_be_in_tail ? kAwaitList : kLinger};
+  }
   // A silent member either keeps running, or is exiting and will be absent in a moment.
   if (std::ranges::count(tail, voters.end(), Presence::kSilent, &Voter::presence) > 0)
     return {self->presence == Presence::kWaiting ? kWait : kLinger};
-  if (self->presence != Presence::kWaiting)
-    return {keeps_quorum && tail + 1 == voters.end() ? kExit : kBegin};
+  if (self->presence != Presence::kWaiting) {
+    const bool stop_at_once = absent == 0 && tail + 1 != voters.end();
+    return {facts.has_list || stop_at_once ? kBegin : kExit};
+  }
 
   // A leader that removes itself may exit before the others know that the removal is committed.
   if (facts.leader == facts.self)

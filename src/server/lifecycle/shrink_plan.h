@@ -1,9 +1,10 @@
 // The next step of a member with --shrink-on-stop that has been told to stop. Pure.
 //
 // A StatefulSet scales down by stopping its last pods at once, and does not tell them why. So the
-// voters are ordered by name, and the "tail" is those after the last one that keeps running. A tail
-// of one member is a restart, unless it costs the quorum. Any other tail is removed from the
-// cluster while it still votes.
+// voters are ordered by name, and the "tail" is those after the last one that keeps running or is
+// wanted (wanted_members.h). The tail is removed from the cluster while it still votes. Without a
+// wanted list that needs two members or more that stop at once, and no absent one: members that
+// stop in turn are a shutdown.
 //
 // Invariants: only members of the tail are removed, so the first member never is. Members that may
 // vanish are removed before those that wait, so no removal costs the quorum. Nothing is removed
@@ -31,13 +32,15 @@ struct Voter {
   MemberId id;
   std::string name;
   Presence presence = Presence::kRunning;
+  bool is_wanted = false;  // There are wanted lists, and none omits this voter.
 };
 
 struct ShrinkStep {
   enum class Kind : std::uint8_t {
     kExit,
-    kLinger,  // Later members may be about to stop, too, or one of them is silent.
-    kBegin,   // The member announces that it waits for its removal.
+    kLinger,     // Later members may be about to stop, too, or one of them is silent.
+    kAwaitList,  // The exit would cost the quorum, and the wanted list may be about to change.
+    kBegin,      // The member announces that it waits for its removal.
     kWait,
     kMoveLeader,
     kRemove,
@@ -53,6 +56,7 @@ struct ShrinkFacts {
   std::vector<Voter> voters;
   MemberId self;
   MemberId leader;
+  bool has_list = false;
 };
 
 ShrinkStep plan_shrink(ShrinkFacts facts);

@@ -12,13 +12,14 @@ namespace {
 using ShrinkKind = ShrinkStep::Kind;
 
 // Each letter is a voter: running, waiting, exiting, absent or silent. A capital is the local
-// member. The ids begin with 1, and the names with "m-8", so that some have two digits.
-ShrinkStep step_among(std::string_view letters, std::uint64_t leader = 1) {
-  ShrinkFacts facts{.voters = {}, .self = {}, .leader = MemberId(leader)};
+// member. The ids begin with 1, and the names with "m-8", so that some have two digits. The wanted
+// list, if there is one, has the first `wanted` voters.
+ShrinkStep step_among(std::string_view letters, std::uint64_t leader = 1, std::size_t wanted = 0) {
+  ShrinkFacts facts{.voters = {}, .self = {}, .leader = MemberId(leader), .has_list = wanted > 0};
   for (std::size_t i = letters.size(); i-- > 0;) {
     const std::size_t letter = std::string_view("rweasRWE").find(letters[i]);
-    facts.voters.push_back(
-        {MemberId(i + 1), "m-" + std::to_string(i + 8), static_cast<Presence>(letter % 5)});
+    facts.voters.push_back({MemberId(i + 1), "m-" + std::to_string(i + 8),
+                            static_cast<Presence>(letter % 5), i < wanted});
     if (letter >= 5) facts.self = MemberId(i + 1);
   }
   return plan_shrink(facts);
@@ -34,9 +35,26 @@ TEST(ShrinkPlan, RemovesNobodyIfTheWholeClusterStops) {
     EXPECT_EQ(step_among(voters).kind, ShrinkKind::kExit) << voters;
 }
 
-TEST(ShrinkPlan, BeginsIfTheTailIsLongOrCostsTheQuorum) {
-  for (const char* voters : {"rEe", "raE", "rrrEa", "rE", "rarEe"})
+TEST(ShrinkPlan, BeginsWithoutAListOnlyIfTheLastMembersStopAtOnce) {
+  for (const char* voters : {"rEe", "rwE", "rrrEe"})
     EXPECT_EQ(step_among(voters).kind, ShrinkKind::kBegin) << voters;
+  for (const char* voters : {"rEa", "raE", "rrrEa", "rE", "rarEe"})
+    EXPECT_EQ(step_among(voters).kind, ShrinkKind::kExit) << voters;
+}
+
+TEST(ShrinkPlan, RemovesOnlyMembersThatTheListOmits) {
+  for (const char* voters : {"rE", "rEa", "raE", "rEe", "rrE"})
+    EXPECT_EQ(step_among(voters, 1, 1).kind, ShrinkKind::kBegin) << voters;
+  EXPECT_EQ(step_among("rrewW", 1, 3), (ShrinkStep{ShrinkKind::kRemove, MemberId(5)}));
+}
+
+TEST(ShrinkPlan, AwaitsTheListOnlyIfItsExitCostsTheQuorum) {
+  for (const char* voters : {"rE", "rEa", "rEe", "rrEaa"})
+    EXPECT_EQ(step_among(voters, 1, 5).kind, ShrinkKind::kAwaitList) << voters;
+  for (const char* voters : {"rrE", "rEr", "rrrEe", "eEe", "Eaa"})
+    EXPECT_EQ(step_among(voters, 1, 5).kind, ShrinkKind::kExit) << voters;
+  for (const char* voters : {"Era", "rEs"})
+    EXPECT_EQ(step_among(voters, 1, 5).kind, ShrinkKind::kLinger) << voters;
 }
 
 TEST(ShrinkPlan, LingersIfItIsNeededButNotInTheTail) {
@@ -60,10 +78,12 @@ TEST(ShrinkPlan, RemovesThoseThatMayVanishFirstAndItselfLast) {
 }
 
 // The last members get their signals in a random order, and take their steps in a random order.
+// The wanted list changes at a random time.
 class ScaleDown {
  public:
   ScaleDown(std::size_t from, std::size_t to, unsigned seed) : to_(to), random_(seed) {
-    for (std::size_t i = 1; i <= from; ++i) voters_.push_back({MemberId(i), std::to_string(i)});
+    for (std::size_t i = 1; i <= from; ++i)
+      voters_.push_back({MemberId(i), std::to_string(i), Presence::kRunning, true});
   }
 
   // Returns false if the quorum is lost at any time, or if the members never finish.
@@ -71,7 +91,10 @@ class ScaleDown {
     for (int steps = 0; steps < 10'000; ++steps) {
       const auto absent = std::ranges::count(voters_, Presence::kAbsent, &Voter::presence);
       if (2 * absent >= std::ssize(voters_)) return false;
-      if (std::ssize(voters_) - absent == static_cast<std::ptrdiff_t>(to_)) return absent <= 1;
+      if (std::ssize(voters_) - absent == static_cast<std::ptrdiff_t>(to_)) return true;
+      if (random_() % 10 == 0) {
+        for (Voter& voter : voters_) voter.is_wanted = voter.id.value <= to_;
+      }
       step(voters_[to_ + random_() % (voters_.size() - to_)]);
     }
     return false;
@@ -84,7 +107,7 @@ class ScaleDown {
       voter.presence = Presence::kExiting;
       return;
     }
-    const ShrinkStep next = plan_shrink({voters_, voter.id, MemberId(1)});
+    const ShrinkStep next = plan_shrink({voters_, voter.id, MemberId(1), true});
     if (next.kind == ShrinkKind::kExit) voter.presence = Presence::kAbsent;
     if (next.kind == ShrinkKind::kBegin) voter.presence = Presence::kWaiting;
     if (next.kind != ShrinkKind::kRemove) return;

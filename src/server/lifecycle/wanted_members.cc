@@ -1,24 +1,44 @@
 #include "server/lifecycle/wanted_members.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "base/url.h"
 #include "cluster/bootstrap.h"
 #include "server/flags.h"
 
 namespace etcd::server {
 
-bool is_unwanted(const Config& config, base::FileSystem& files, const std::string& name) {
+std::optional<WantedList> read_wanted_list(const Config& config, base::FileSystem& files) {
   const LifecycleConfig& lifecycle = config.lifecycle;
-  // A member that has never started has no name.
-  if (!lifecycle.shrink_on_stop || lifecycle.flags_dir.empty() || name.empty()) return false;
+  if (!lifecycle.shrink_on_stop || lifecycle.flags_dir.empty()) return std::nullopt;
   const auto text = read_flag_file(files, base::join_path(lifecycle.flags_dir, "initial-cluster"));
-  if (!text) return false;
-  const auto wanted = cluster::parse_initial_cluster(*text);
-  if (!wanted) return false;
-  const auto is_listed = [&](const std::string& member) {
-    return std::ranges::count(*wanted, member, &cluster::InitialMember::name) > 0;
+  if (!text) return std::nullopt;
+  const auto members = cluster::parse_initial_cluster(*text);
+  if (!members) return std::nullopt;
+  WantedList names;
+  for (const cluster::InitialMember& member : *members) names.push_back(member.name);
+  return names;
+}
+
+bool is_unwanted(const Config& config, base::FileSystem& files, const std::string& name) {
+  const auto wanted = read_wanted_list(config, files);
+  // A member that has never started has no name.
+  return wanted && !name.empty() && std::ranges::count(*wanted, config.member.name) > 0 &&
+         std::ranges::count(*wanted, name) == 0;
+}
+
+rpc::HttpHandler with_wanted_page(const Config& config, base::FileSystem& files,
+                                  rpc::HttpHandler others) {
+  return [&config, &files, others = std::move(others)](rpc::HttpRequest request,
+                                                       rpc::HttpResponder responder) {
+    const bool is_asked = request.path == kWantedPath && request.method == "GET";
+    const auto wanted = is_asked ? read_wanted_list(config, files) : std::nullopt;
+    if (!wanted) return others(std::move(request), std::move(responder));
+    std::move(responder).respond({.status = 200,
+                                  .headers = {{"Content-Type", "text/plain; charset=utf-8"}},
+                                  .body = base::Rope(base::join(*wanted, "\n"))});
   };
-  return is_listed(config.member.name) && !is_listed(name);
 }
 
 }  // namespace etcd::server

@@ -39,6 +39,10 @@ node::RepairOptions repair_options(const Config& config, base::FileSystem& files
       .process = std::uint64_t{random()} << 32 | random() | 1,
       .free_bytes = free_bytes_in,
       .metrics = &metrics};
+  // The leader removes unwanted members even if no other absence is too long.
+  const bool has_list = config.lifecycle.shrink_on_stop && !config.lifecycle.flags_dir.empty();
+  if (has_list && options.remove_absent_after == Duration(0))
+    options.remove_absent_after = Duration::max();
   if (options.is_enabled) options.restart = restart_process;
   if (!options.is_enabled || config.archive.to.empty()) return options;
   options.write_db_from_archive = [&config, &files, &logger](const std::string& path,
