@@ -185,7 +185,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has wrong data ({{ $labels.condition }}) and has not begun its repair."
-          action: "Look for 'repair is waiting' in its log, and see docs/repair.md."
+          action: "Look for 'repair is waiting' or 'member is fenced' in its log, and see docs/repair.md."
       - alert: EtcdMemberWaitsForData
         expr: etcdpp_condition{condition=~"repairing|empty"} == 1
         for: 15m

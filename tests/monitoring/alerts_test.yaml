@@ -469,7 +469,7 @@ tests:
           - exp_labels: {severity: critical, job: etcd, instance: a, condition: damaged}
             exp_annotations:
               summary: "a has wrong data (damaged) and has not begun its repair."
-              action: "Look for 'repair is waiting' in its log, and see docs/repair.md."
+              action: "Look for 'repair is waiting' or 'member is fenced' in its log, and see docs/repair.md."
   - name: Gives a repair 15 minutes
     interval: 1m
     input_series:

@@ -96,6 +96,7 @@ a_removed_member_is_recovered() {
   accepts "may be lost: the cluster has removed this member" 2 --yes
   eventually ctl 2 put again value
   [[ $(count_keys 2 later) == 1 ]] || fail "the last write is lost"
+  consent 3
   start 3
   eventually has_voters 2 2
 }

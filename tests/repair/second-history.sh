@@ -66,7 +66,7 @@ a_restored_host_exits_beside_the_old_members() {
   eventually ctl "1,127.0.0.1:23792,127.0.0.1:23793" move-leader "$(printf %x "$(field 1 MemberID)")"
   write 1 old 5
   ctl 1 snapshot save "$work/snapshot" &>/dev/null
-  write 3 later 5
+  write 3 later 300 # The others forget the digest by which they would fence member 3.
   crash 3
   rm -r "$work/m3"
   "$bin/etcdutl" snapshot restore "$work/snapshot" --name m3 --data-dir "$work/m3" \
