@@ -167,6 +167,7 @@ void draw_stage(Draw& draw, Profile& profile, Scene scene) {
     profile.reorders = false;
     profile.catchup_entries = profile.members == 5 ? 200 : 2000;
     profile.watchers = 0;  // They would be told of the wrong value before the verdict.
+    profile.lease_checkpoints = false;  // Those of its long lease would never let the cluster rest.
     return;
   }
   if (scene == Scene::kFigureEight) {

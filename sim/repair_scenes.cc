@@ -153,6 +153,7 @@ void World::differ_and_repair() {
   const auto is_fenced = [&] { return victim.is_up() && victim.node().integrity().is_fenced(); };
   if (!wait_until(is_fenced, kRepairLimitNs)) return violate(&victim, "is not fenced");
   if (rng_.one_in(2)) {
+    pass(kSecond);  // The worker stores the fence.
     victim.end(false);
     victim.start();
   }
@@ -192,12 +193,16 @@ void World::wait_for_voters(std::size_t count) {
   const auto are_voters = [&] {
     start_pods(count);
     const std::vector<cluster::Member> listed = members_known();
-    const auto is_voter = [&](const auto& pod) {
-      return find_listed(listed, *pod) != nullptr && is_sound_voter(*pod);
+    // A pod that has not applied a removal would count the removed member for its quorum.
+    const auto has_others = [&](const std::vector<cluster::Member>& members) {
+      const auto voters = std::ranges::count(members, false, &cluster::Member::is_learner);
+      return profile_.joins && static_cast<std::size_t>(voters) != count;
     };
-    const auto voters = std::ranges::count(listed, false, &cluster::Member::is_learner);
-    const bool has_others = profile_.joins && static_cast<std::size_t>(voters) != count;
-    return !has_others && std::ranges::all_of(pods, is_voter);
+    const auto is_voter = [&](const auto& pod) {
+      return find_listed(listed, *pod) != nullptr && is_sound_voter(*pod) &&
+             !has_others(pod->node().cluster()->members);
+    };
+    return std::ranges::all_of(pods, is_voter);
   };
   for (const std::int64_t end_ns = scheduler_.now_ns() + kRepairLimitNs;
        !violation_ && !are_voters();) {
