@@ -6,12 +6,14 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <mutex>
 #include <string>
 
 #include "base/testing/crash_fs.h"
 #include "base/testing/flipped_bit.h"
 #include "bolt/check.h"
 #include "mvcc/newest_revision.h"
+#include "node/repair/log_replay.h"
 #include "node/testing/single_node.h"
 
 namespace etcd::node {
@@ -60,6 +62,19 @@ TEST(ReleasedFolders, OpensALogWithMarkers) {
 // ahead of it.
 TEST(ReleasedFolders, OpensALogWhoseSnapshotRecordSaysThatTheDbIsAhead) {
   const auto disk = disk_with("bb5833f");
+  const auto member = testing::SingleNode::open(*disk, {});
+  ASSERT_TRUE(member) << describe(member.error());
+  expect_data_of_sample(**member);
+}
+
+TEST(ReleasedFolders, ReplaysALogToTheDigestInItsSnapshotRecord) {
+  const auto disk = disk_with("1670c53b");
+  StartOptions start;
+  start.db.map_bytes = 64 << 20;
+  std::mutex wal_mutex;
+  const auto replayed = replay_log(*disk, start, {"/one.etcd/member/wal", "", "/db", wal_mutex});
+  ASSERT_TRUE(replayed) << describe(replayed.error());
+  EXPECT_EQ(replayed->digest, replayed->recorded_digest);
   const auto member = testing::SingleNode::open(*disk, {});
   ASSERT_TRUE(member) << describe(member.error());
   expect_data_of_sample(**member);

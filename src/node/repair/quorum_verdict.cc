@@ -80,7 +80,8 @@ bool may_vote(const Survivor& one) {
 }
 
 // An operator who has stopped all members of the other history has chosen that of a fenced member.
-std::optional<VerdictKind> own_obstacle(const Survivor& self, const std::vector<Survivor>& members) {
+std::optional<VerdictKind> own_obstacle(const Survivor& self,
+                                        const std::vector<Survivor>& members) {
   if (!self.has_data()) return VerdictKind::kNoData;
   if (self.differs() && std::ranges::any_of(members, may_vote)) return VerdictKind::kDiffers;
   return std::nullopt;
@@ -132,8 +133,9 @@ QuorumVerdict judge_survivor(MemberId self, const std::vector<Survivor>& members
   const auto newest = std::ranges::max_element(members, {}, &Survivor::last);
   if (newest->last > own->last) return {VerdictKind::kNewerLog, newest->member.id};
   // The log of a removed or fenced member does not show which voters the cluster has had since.
-  const QuorumVerdict verdict = own->is_removed || own->differs() ? QuorumVerdict{.kind = VerdictKind::kMayLoseWrites}
-                                                : judge_loss(members, recent);
+  const QuorumVerdict verdict = own->is_removed || own->differs()
+                                    ? QuorumVerdict{.kind = VerdictKind::kMayLoseWrites}
+                                    : judge_loss(members, recent);
   for (const Survivor& one : members) {
     if (one.answer == SurvivorAnswer::kUnknownLog && verdict.kind != VerdictKind::kNothingLost)
       return {VerdictKind::kUnknownLog, one.member.id};
