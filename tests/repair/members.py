@@ -131,7 +131,7 @@ def set_back(cluster: Cluster, member: Member) -> None:
     copy.rename(member.folder)
     member.start()
     member.exits_with("is out of range")
-    rejoin = [member.program.with_name("etcdutl"), "rejoin", member.folder, "--yes"]
+    rejoin = [str(member.program.with_name("etcdutl")), "rejoin", str(member.folder), "--yes"]
     subprocess.run(rejoin, check=True, stdout=subprocess.DEVNULL)
 
 

@@ -75,7 +75,7 @@ TEST_F(TwoHistories, ContradictByAKeyThatHasOutlivedACompaction) {
 
 Containment containment_with(const Result<PeerResponse>& response) {
   Containment found = Containment::kUnknown;
-  ask_containment([&](const PeerRequest&, auto done) { done(response); }, "http://a",
+  ask_containment([&](const PeerRequest&, const auto& done) { done(response); }, "http://a",
                   {.hash = 5,
                    .compact_revision = Revision(2),
                    .hash_revision = Revision(9),

@@ -102,16 +102,16 @@ class Repairer {
   LogIndex snapshot_index_;     // A new db must not be older.
   std::set<std::string> urls_;  // The other members may be there.
   bool had_log_ = false;
-  std::mutex wal_mutex_;        // No other thread writes the WAL, but new_db.h asks for it.
-  bool is_alone_ = false;       // The member knows of no other.
+  std::mutex wal_mutex_;   // No other thread writes the WAL, but new_db.h asks for it.
+  bool is_alone_ = false;  // The member knows of no other.
   std::chrono::nanoseconds begun_ = {};
   std::string wait_reason_;
   std::chrono::nanoseconds wait_logged_ = {};
 
   std::string source_url_;  // The latest request went there.
   std::set<std::string> tried_sources_;
-  bool is_quorum_sound_ = false;   // As of the latest round, without this member.
-  std::string own_sources_error_;  // It is empty until they have been tried.
+  bool is_quorum_sound_ = false;  // As of the latest round, without this member.
+  std::optional<Error> own_sources_error_;
   MemberId candidate_id_;
   // The hash of a sound db, until the cluster has been asked whether its history contains that db.
   std::optional<HashKvResult> own_hash_;

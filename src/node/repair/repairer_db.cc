@@ -59,7 +59,7 @@ Status Repairer::step_to_new_db(const Probes& probes) {
   if (is_alone_ || waited >= kWaitForSource) {
     TRY_ASSIGN(const bool is_repaired, try_own_sources());
     if (is_repaired) return {};
-    if (is_alone_) return give_up(own_sources_error_);
+    if (is_alone_) return give_up(describe(*own_sources_error_));
     const auto is_ours = [&](const PeerProbe& probe) { return is_sound_peer(probe, note_); };
     if (is_quorum_sound_ && std::ranges::none_of(probes, is_ours))
       return replace_member_instead("no other member can send a database");
@@ -120,10 +120,10 @@ Status Repairer::make_space() {
 }
 
 Result<bool> Repairer::try_own_sources() {
-  if (!own_sources_error_.empty()) return false;
+  if (own_sources_error_) return false;
   const auto source = rebuild_db(site_, note_.pending->fault, wal_mutex_);
   if (!source) {
-    own_sources_error_ = describe(source.error());
+    own_sources_error_ = source.error();
     return false;
   }
   TRY(install(*source));
@@ -156,7 +156,10 @@ Status Repairer::replace_member_instead(const std::string& reason) {
 
 Status Repairer::give_up(const std::string& reason) {
   const RepairNote::Pending pending = *note_.pending;
-  if (is_alone_ && pending.fault.is_fatal && site_.options.restore_from_archive)
+  // Beside the db of another history, the member's own db may be sound on a disk that is missing.
+  const bool is_foreign =
+      own_sources_error_ && own_sources_error_->code == Errc::kClusterIdMismatch;
+  if (is_alone_ && pending.fault.is_fatal && site_.options.restore_from_archive && !is_foreign)
     return step_alone();
   repair_counter(site_.options, pending.kind, "failed").add();
   site_.logger.error("repair has failed", {{"kind", name_of(pending.kind)}, {"error", reason}});

@@ -127,6 +127,7 @@ TEST_F(LoneRepair, DoesNotReplayTheLogOntoTheDbOfAnotherHistory) {
   put_keys(other, kKeys, kKeys + kKeys / 2);
   const std::string foreign = other.contents(db_);
   set_db(foreign);
+  options_.restore_from_archive = [] { return Status(); };
   const Status repaired = repair(disk_);
   ASSERT_FALSE(repaired);
   EXPECT_NE(repaired.error().detail.find("of another history"), std::string::npos);

@@ -28,9 +28,9 @@ struct RunningMember {
   std::chrono::nanoseconds election_timeout;
   std::mutex& wal_mutex;  // The disk stage holds it while it writes.
   // Opens the client ports, though the member may not have published itself.
-  std::function<void()> serve_clients;
+  std::function<void()> serve_clients = {};
   // Calls back, on another thread, with what the state page shows.
-  std::function<void(std::function<void(MemberState)>)> read_state;
+  std::function<void(std::function<void(MemberState)>)> read_state = {};
 
   // Asks the other members for their state. `step` gets the reports as a job.
   template <typename Step>

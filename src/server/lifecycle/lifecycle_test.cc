@@ -178,6 +178,7 @@ TEST_F(Lifecycle, PromotesALearnerAtOnceOnlyIfThatKeepsTheQuorum) {
   const node::StartOptions start;
   node::RepairOptions options;
   options.join = {"http://q:1"};
+  std::mutex wal_mutex;
   const node::RunningMember member{
       .node = node_,
       .board = node_.board,
@@ -187,7 +188,8 @@ TEST_F(Lifecycle, PromotesALearnerAtOnceOnlyIfThatKeepsTheQuorum) {
       .site = {files_, start, options, base::system_clock(), base::null_logger()},
       .cluster_id = node_.now.cluster_id,
       .id = self,
-      .election_timeout = std::chrono::hours(1)};
+      .election_timeout = std::chrono::hours(1),
+      .wal_mutex = wal_mutex};
   auto& members = node_.cluster_state.members;
   members = {{.id = self, .name = "self", .client_urls = {"http://c:1"}, .is_learner = true}};
   for (std::uint64_t voters = 1; voters <= 4; ++voters) {
