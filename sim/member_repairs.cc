@@ -183,8 +183,7 @@ void Member::replace_disk(const DiskImage& image) {
 
 void Member::give_consent() {
   note("gets the operator's consent");
-  if (const Status given = node::give_consent(disk_, options().start, node::unix_seconds(clock_));
-      !given)
+  if (const Status given = node::give_consent(disk_, "/data", node::unix_seconds(clock_)); !given)
     return around_.violation(*this, "gets no consent: " + describe(given.error()));
   if (is_up() && node_->integrity().is_fenced()) return;
   if (is_up() || is_repairing()) end(false);

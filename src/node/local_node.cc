@@ -533,6 +533,7 @@ void LocalNode::state(base::UniqueFunction<void(MemberState)> done) {
           .last_index = status.last,
           .last_term = status.last_term,
           .applied = status.applied,
+          .revision = view()->revision(),
           .digest_version = apply::kDigestVersion,
           .digests = board_.digests.list(),
           .connected = std::move(connected)});

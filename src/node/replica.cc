@@ -74,6 +74,14 @@ bool is_isolated(const Board& board) {
   return board.integrity.is_fenced() && !PLANTED(fenced_member_sends_a_snapshot);
 }
 
+// A leader of this term or a later one has every committed entry, unless its history is another.
+// Raft would reject its entries for ever.
+bool contradicts_committed_entry(const raft::Message& message, const raft::Raft& raft) {
+  const auto* const append = std::get_if<raft::AppendRequest>(&message.body);
+  return append != nullptr && message.term >= raft.term() &&
+         append->prev_index == raft.committed() && append->prev_term != raft.committed_term();
+}
+
 bool is_only_voter(const raft::ConfState& state, MemberId id) {
   return state.voters.size() == 1 && state.voters.front() == id && state.voters_outgoing.empty();
 }
@@ -293,6 +301,13 @@ void Replica::receive(raft::Receive received) {
   if (proposal != nullptr && !takes_forwarded(*proposal)) {
     if (held_for_others_.size() >= kMostHeldForOthers) return;
     return held_for_others_.push_back({std::move(received), now_ns_ + kHeldForOthersNs});
+  }
+  if (contradicts_committed_entry(received.message, raft_)) {
+    board_.integrity.report({.kind = Fault::Kind::kDifferentState,
+                             .finder = "leader",
+                             .detail = "the leader has another entry at the committed index " +
+                                       std::to_string(raft_.committed().value)});
+    if (is_isolated(board_)) return;
   }
   if (!is_too_much(received.message)) raft_.feed(std::move(received));
 }

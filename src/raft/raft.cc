@@ -86,6 +86,9 @@ bool Raft::has_unapplied_conf_change() const {
   return role() == Role::kLeader && core_->leading_.pending_conf_index > core_->applied_;
 }
 LogIndex Raft::committed() const { return core_->committed_; }
+Term Raft::committed_term() const {
+  return *core_->log_.term(core_->committed_);
+}
 LogIndex Raft::last_index() const { return core_->log_.last(); }
 LogIndex Raft::durable() const {
   return core_->log_.durable();

@@ -52,6 +52,7 @@ class Raft {
   // earlier one may not be applied yet.
   bool has_unapplied_conf_change() const;
   LogIndex committed() const;
+  Term committed_term() const;
   LogIndex last_index() const;
   // The member's own log is on disk up to this index.
   LogIndex durable() const;

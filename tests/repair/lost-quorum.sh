@@ -160,7 +160,7 @@ is_archived() { "$bin/etcdutl" archive get --at newest "$work/archive" "$1" | gr
 
 # Member 2 has lost its disk, and member 3 was only down.
 members_with_join_return() {
-  export ETCD_JOIN
+  export ETCD_JOIN ETCD_REMOVE_ABSENT_AFTER=10m
   ETCD_JOIN=$(peer_url 1),$(peer_url 2),$(peer_url 3)
   found 3
   crash 2 3
@@ -168,6 +168,7 @@ members_with_join_return() {
   start 2
   accepts "continues alone" 1 --yes
   grep -q "empty, no log" "$work/out" || fail "the empty member is not shown"
+  eventually has_voters 1 2
   start 3
   eventually has_exited 3
   has_logged 3 "cannot confirm the removal" || fail "m3 does not say why it exits"

@@ -83,7 +83,8 @@ def gets_a_new_db(cluster: Cluster, ours: Path) -> None:
         assert 'etcdpp_repairs_total{kind="new-db",outcome="finished"} 1' in (
             victim.monitor_page("/metrics")[1]
         )
-        assert kind == 3 or len(list(victim.folder.glob("member/damaged/*/db"))) == 1
+        assert kind == 3 or list(victim.folder.glob("member/damaged/*/db"))
+        assert len(list(victim.folder.glob("member/damaged/*/damage.txt"))) <= 1
         assert [member.id() for member in members] == ids
     victim.stop(signal.SIGTERM)
     victim.program = THEIRS

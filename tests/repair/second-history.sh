@@ -16,18 +16,27 @@ write() {
 has_keys() { [[ $(count_keys "$1" "$2") == "$3" ]]; }
 is_in_db() { grep -qa "value-of-$2" "$work/m$1/member/snap/db"; }
 
-# Members 1 and 2 start empty, and write so much that member 3 needs a snapshot.
-outvote_the_last_copy() {
-  export ETCD_SNAPSHOT_COUNT=5 ETCD_SNAPSHOT_CATCHUP_ENTRIES=2
+write_and_stop_all() {
   found 3
   write 1 old 10
-  eventually is_in_db 3 old9
-  sleep 0.5 # The flush commits.
+  local number
+  for number in 1 2 3; do eventually is_in_db "$number" old9; done
+  sleep 0.5 # The flushes commit.
   crash 1 2 3
+}
+
+start_an_empty_majority() {
   rm -r "$work"/m[12]
   start 1
   start 2
-  write 1 new 300
+  write 1 new "$1"
+}
+
+# Members 1 and 2 write so much that member 3 needs a snapshot, and shares no digest with them.
+outvote_the_last_copy() {
+  export ETCD_SNAPSHOT_COUNT=5 ETCD_SNAPSHOT_CATCHUP_ENTRIES=2
+  write_and_stop_all
+  start_an_empty_majority 300
   start 3
   eventually has_logged 3 "contradicts this member's data"
   ctl 1 put more value >/dev/null || fail "the majority takes no write"
@@ -37,6 +46,7 @@ outvote_the_last_copy() {
 the_operator_chooses_the_majority() {
   outvote_the_last_copy
   "$bin/etcdutl" rejoin "$work/m3" | grep -q "Nothing was changed" || fail "rejoin has acted"
+  ! "$bin/etcdutl" rejoin "$work/m1" --yes &>"$work/out" || fail "a serving member gets a consent"
   consent 3
   eventually has_voters 1 3
   eventually has_keys 3 new 300
@@ -58,6 +68,64 @@ the_operator_chooses_the_fenced_member() {
   done
   eventually has_voters 3 3
   eventually has_keys 1 old 10
+}
+
+a_damaged_last_copy_is_rebuilt_from_its_own_wal() {
+  write_and_stop_all
+  rot 3 value-of-old5
+  start_an_empty_majority 20
+  start 3
+  eventually has_logged 3 "member is fenced"
+  eventually is_in_db 3 old5
+}
+
+# The second history has its second election at an index that member 3 has committed.
+a_leader_with_another_term_fences_the_member() {
+  write_and_stop_all
+  start_an_empty_majority 1
+  crash 1 2
+  start 1
+  start 2
+  write 1 new 300
+  start 3
+  eventually has_logged 3 "another entry at the committed index"
+}
+
+the_fence_is_lifted_when_the_own_disks_return() {
+  export ETCD_SNAPSHOT_COUNT=5 ETCD_SNAPSHOT_CATCHUP_ENTRIES=2
+  write_and_stop_all
+  mkdir "$work/disks"
+  cp -a "$work"/m[12] "$work/disks"
+  start_an_empty_majority 300
+  start 3
+  eventually has_logged 3 "member is fenced"
+  crash 1 2
+  rm -r "$work"/m[12]
+  mv "$work/disks/m1" "$work"
+  start 1
+  eventually has_keys 3 old 10
+}
+
+# Its files name no other member. Without a place for a learner, its rejoin stops half way.
+a_forced_member_rejoins_though_it_is_interrupted() {
+  found 3
+  crash 1 2 3
+  start 1 --force-new-cluster
+  eventually ctl 1 put forced value
+  crash 1
+  start 2
+  start 3
+  write 2 later 3
+  consent 1
+  eventually ctl 2 member add m4 --learner --peer-urls "$(peer_url 4)"
+  start 1
+  eventually has_logged 1 "as many learners as"
+  crash 1
+  rm -r "$work"/m1/member/{snap,wal}
+  eventually ctl 2 member remove "$(ctl 2 member list | grep unstarted | cut -d, -f1)"
+  ETCD_INITIAL_CLUSTER=m1=$(peer_url 1) start 1
+  eventually has_voters 2 3
+  eventually has_keys 1 later 3
 }
 
 a_restored_host_exits_beside_the_old_members() {
@@ -117,15 +185,11 @@ a_member_returns_if_the_hash_proves_its_history() {
 
 a_db_of_another_history_stays_though_the_wal_is_lost() {
   export ETCD_JOIN=$urls
-  found 3
-  write 1 old 5
-  eventually is_in_db 3 old4
-  sleep 0.5
-  crash 1 2 3
+  write_and_stop_all
   mv "$work/m3" "$work/disk"
   rm -r "$work"/m[12] "$work/disk/member/wal"
   found 3
-  write 1 new 10
+  write 1 new 20
   crash 3
   rm -r "$work/m3"
   mv "$work/disk" "$work/m3"
@@ -190,4 +254,6 @@ play the_operator_chooses_the_majority the_operator_chooses_the_fenced_member \
   a_restored_host_exits_beside_the_old_members a_majority_outlasts_a_forced_member \
   a_member_returns_if_the_hash_proves_its_history \
   a_db_of_another_history_stays_though_the_wal_is_lost disks_that_are_mounted_late_are_noticed \
-  an_interrupted_joiner_notices_its_removal a_copy_of_a_running_member_does_not_remove_it
+  an_interrupted_joiner_notices_its_removal a_copy_of_a_running_member_does_not_remove_it \
+  a_damaged_last_copy_is_rebuilt_from_its_own_wal a_leader_with_another_term_fences_the_member \
+  the_fence_is_lifted_when_the_own_disks_return a_forced_member_rejoins_though_it_is_interrupted

@@ -50,11 +50,17 @@ class KeysWrittenBy {
   std::optional<mvcc::KeyState> state_;
 };
 
-Containment containment_by(const HashKvResult& own, const Result<HashKvResult>& theirs) {
-  using enum Containment;
-  if (!theirs) return theirs.error().code == Errc::kFutureRevision ? kRefuted : kUnknown;
-  if (theirs->compact_revision != own.compact_revision) return kUnknown;
-  return own.agrees_with(*theirs) ? kProven : kRefuted;
+using HashDone = std::function<void(Result<HashKvResult>)>;
+
+void ask_hash(const AskPeer& ask, const std::string& url, Revision revision, HashDone done) {
+  ask({.urls = {url},
+       .target = kHashKvPath,
+       .body = hash_kv_request(revision),
+       .timeout = kPeerHashTimeout},
+      [done = std::move(done)](const Result<PeerResponse>& response) {
+        if (!response) return done(fail(response.error()));
+        done(read_hash_kv_answer(response->status, response->body));
+      });
 }
 
 }  // namespace
@@ -74,14 +80,19 @@ bool contradicts(const mvcc::ReadView& earlier, const mvcc::ReadView& later) {
 
 void ask_containment(const AskPeer& ask, const std::string& url, const HashKvResult& own,
                      std::function<void(Containment)> done) {
-  ask({.urls = {url},
-       .target = kHashKvPath,
-       .body = hash_kv_request(own.hash_revision),
-       .timeout = kPeerHashTimeout},
-      [own, done = std::move(done)](const Result<PeerResponse>& response) {
-        if (!response) return done(Containment::kUnknown);
-        done(containment_by(own, read_hash_kv_answer(response->status, response->body)));
-      });
+  using enum Containment;
+  ask_hash(ask, url, own.hash_revision, [ask, url, own, done](const Result<HashKvResult>& theirs) {
+    if (!theirs) return done(theirs.error().code == Errc::kFutureRevision ? kRefuted : kUnknown);
+    const Revision compacted = theirs->compact_revision;
+    if (compacted == own.compact_revision)
+      return done(own.agrees_with(*theirs) ? kProven : kRefuted);
+    // The peer has compacted less than this member, unless its answer is the hash that it has
+    // stored at a compaction: that one names the compaction before. The revision below shows which.
+    const Revision below(own.compact_revision.value - 1);
+    if (compacted >= below || below < Revision(1)) return done(kUnknown);
+    ask_hash(ask, url, below,
+             [done](const Result<HashKvResult>& older) { done(older ? kRefuted : kUnknown); });
+  });
 }
 
 Result<SoundDb> SoundDb::open(base::FileSystem& files, const std::string& path,

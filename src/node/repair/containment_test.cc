@@ -91,6 +91,8 @@ TEST(Containment, TrustsOnlyAHashWithTheSameCompactRevision) {
   EXPECT_EQ(answer(200, R"({"hash":5,"compact_revision":2})"), Containment::kProven);
   EXPECT_EQ(answer(200, R"({"hash":6,"compact_revision":2})"), Containment::kRefuted);
   EXPECT_EQ(answer(200, R"({"hash":5,"compact_revision":3})"), Containment::kUnknown);
+  EXPECT_EQ(answer(200, R"({"hash":5,"compact_revision":-1})"), Containment::kRefuted);
+  EXPECT_EQ(answer(200, R"({"hash":5,"compact_revision":1})"), Containment::kUnknown);
   EXPECT_EQ(answer(400, "mvcc: required revision is a future revision"), Containment::kRefuted);
   EXPECT_EQ(answer(400, "mvcc: required revision has been compacted"), Containment::kUnknown);
   EXPECT_EQ(containment_with(fail(Errc::kTimeout)), Containment::kUnknown);

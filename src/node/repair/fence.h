@@ -3,21 +3,23 @@
 // as they are.
 //
 // Owner: Caretaker. Nothing in the files shows a difference, so the note carries the fence across
-// restarts. The note also brings the consent of `etcdutl rejoin`.
+// restarts. The note also brings the consent of `etcdutl rejoin`. The fence is lifted if a majority
+// of the voters comes to have the member's state, as when their own disks return.
 #pragma once
 
 #include <atomic>
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "node/repair/running_member.h"
 
 namespace etcd::node {
 
-// Writes the note by which the member in `start.data_folder` gives up its files and its id.
-// `set_owner` is that of write_note().
-Status give_consent(base::FileSystem& files, const StartOptions& start, std::int64_t now_s,
+// Writes the note by which a member gives up its files and its id. The next start reads that id
+// from the WAL. `set_owner` is that of write_note().
+Status give_consent(base::FileSystem& files, const std::string& data_folder, std::int64_t now_s,
                     const SetOwner& set_owner = {});
 
 class Fence {
@@ -30,6 +32,9 @@ class Fence {
  private:
   void watch_note(const Fault& fault);
   Status update_note(const Fault& fault) const;
+  void look_for_majority();
+  void lift_if_hashes_agree(const HashKvResult& own, std::vector<std::string> urls);
+  void lift();
 
   const RunningMember& member_;
   std::atomic<bool> has_begun_ = false;

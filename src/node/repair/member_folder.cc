@@ -74,6 +74,18 @@ std::vector<std::string> list_or_none(base::FileSystem& files, const std::string
 
 }  // namespace
 
+bool MemberFolder::Log::is_learner(MemberId id) const {
+  bool is_learner = std::ranges::count(snapshot.conf_state.learners, id) > 0;
+  for (const raft::Entry& entry : opened.entries) {
+    if (entry.type != raft::EntryType::kConfChange) continue;
+    const auto change = raft::decode_conf_change(entry.data);
+    if (!change || change->node_id != id) continue;
+    if (change->type == raft::ConfChangeType::kAddNode) is_learner = false;
+    if (change->type == raft::ConfChangeType::kAddLearnerNode) is_learner = true;
+  }
+  return is_learner;
+}
+
 MemberFolder::MemberFolder(base::FileSystem& files, const StartOptions& start)
     : files_(files), start_(start) {
   const std::string member = base::join_path(start.data_folder, "member");
@@ -144,7 +156,8 @@ std::optional<std::vector<std::string>> MemberFolder::other_members(MemberId sel
 
 // The WAL first records how far the db may be ahead of it (log_and_state.h). A crash between the
 // two renames leaves no db; the note is still pending then, and the repair is repeated.
-Status MemberFolder::install_db(LogIndex index, const Fault& fault, std::int64_t set) {
+Status MemberFolder::install_db(LogIndex index, const std::optional<std::string>& damage,
+                                std::int64_t set) {
   TRY_ASSIGN(Log read, read_log());
   auto& [snapshot, log] = read;
   if (PLANTED(new_db_resets_the_vote)) {
@@ -154,23 +167,22 @@ Status MemberFolder::install_db(LogIndex index, const Fault& fault, std::int64_t
   snapshot.db_index = std::max(snapshot.db_index, index);
   TRY(log.wal->save_snapshot(snapshot));
   TRY(remove_damaged_dbs(set));
-  TRY(keep_db(fault, set));
+  TRY(keep_db(damage, set));
   TRY(files_.rename(new_db(), apply::db_path(snap_)));
   return files_.sync_directory(snap_);
 }
 
-// An outdated db passes its own checks, so it gets no report of damage.
-Status MemberFolder::keep_db(const Fault& fault, std::int64_t set) {
+Status MemberFolder::keep_db(const std::optional<std::string>& damage, std::int64_t set) {
   const std::string db = apply::db_path(snap_);
   if (!files_.exists(db)) return {};
   // After a crash, the db may be an empty one that a start has made since.
   const std::string kept = base::join_path(kept_path(set), "db");
   if (files_.exists(kept)) return {};
   TRY(base::make_durable_folder(files_, kept_path(set)));
-  if (fault.finder != kFoundOutdated) {
+  if (damage) {
     TRY_ASSIGN(const auto report, files_.open(base::join_path(kept_path(set), kDamageReport),
                                               base::OpenMode::kCreateTruncate));
-    TRY(report->pwrite(0, fault.detail + "\n"));
+    TRY(report->pwrite(0, *damage + "\n"));
   }
   TRY(files_.rename(db, kept));
   return files_.sync_directory(kept_path(set));

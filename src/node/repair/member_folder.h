@@ -21,6 +21,8 @@ class MemberFolder {
   struct Log {
     wal::Snapshot snapshot;
     wal::Opened opened;
+
+    bool is_learner(MemberId id) const;
   };
 
   // Both must outlive it.
@@ -43,8 +45,9 @@ class MemberFolder {
   std::optional<std::vector<std::string>> other_members(MemberId self, const Log* log) const;
 
   // Makes new_db(), which is durable at `index` and which the log continues, the member's db. Term,
-  // vote and entries stay as they are. `fault` is that of the old db, which goes to the set `set`.
-  Status install_db(LogIndex index, const Fault& fault, std::int64_t set);
+  // vote and entries stay as they are. The old db goes to the set `set`, with the report `damage`,
+  // if any.
+  Status install_db(LogIndex index, const std::optional<std::string>& damage, std::int64_t set);
   // Moves the member's files to the kept set `set`; other files in their folders stay. A crash may
   // leave a part of them; the same call then completes the move.
   Status set_aside(std::int64_t set);
@@ -55,7 +58,7 @@ class MemberFolder {
   std::vector<std::string> kept_for_good() const;
 
  private:
-  Status keep_db(const Fault& fault, std::int64_t set);
+  Status keep_db(const std::optional<std::string>& damage, std::int64_t set);
   Status move_files(const std::string& from, const std::string& to);
 
   base::FileSystem& files_;

@@ -65,6 +65,7 @@ std::string member_state_json(const MemberState& state) {
   object.number("lastIndex", state.last_index.value);
   object.number("lastTerm", state.last_term.value);
   object.number("applied", state.applied.value);
+  object.number("revision", static_cast<std::uint64_t>(state.revision.value));
   object.number("digestVersion", state.digest_version);
   object.text("digests", digests_text(state.digests));
   if (state.stopping != Stopping::kNo)
@@ -94,6 +95,7 @@ Result<MemberState> parse_member_state(std::string_view json) {
   TRY(object.read("lastIndex", state.last_index.value));
   TRY(object.read("lastTerm", state.last_term.value));
   TRY(object.read("applied", state.applied.value));
+  TRY(object.read("revision", state.revision.value));
   TRY(object.read("digestVersion", state.digest_version));
   TRY_ASSIGN(state.digests, read_digests(object));
   std::string stopping;

@@ -38,6 +38,7 @@ struct MemberState {
   LogIndex last_index = {};
   Term last_term = {};
   LogIndex applied = {};
+  Revision revision = {};
   std::uint64_t digest_version = 0;       // 0 means that it has no digests.
   std::vector<IndexDigest> digests = {};  // They are sorted by index.
   Stopping stopping = Stopping::kNo;

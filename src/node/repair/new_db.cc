@@ -31,6 +31,8 @@ Status replay_own_log(const RepairSite& site, const Fault& fault, const std::str
   std::uint64_t own_digest = continued ? continued->recorded_digest : 0;
   if (own_digest == 0) {
     TRY_ASSIGN(const Replayed whole, replay(""));
+    if (whole.recorded_digest != 0 && whole.recorded_digest != whole.digest)
+      return fail(Errc::kNotExist, "the WAL alone does not lead to the state that it has recorded");
     own_digest = whole.digest;
   }
   if (!continued || continued->digest == own_digest) return {};

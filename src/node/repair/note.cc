@@ -42,6 +42,7 @@ void append_pending(const RepairNote::Pending& pending, std::string& out) {
   object.text("since", std::to_string(pending.since_s));
   object.flag("isIdUnknown", pending.is_id_unknown);
   if (!pending.source.empty()) object.text("source", pending.source);
+  object.texts_if("peers", pending.peers);
   object.end();
 }
 
@@ -77,6 +78,7 @@ Result<RepairNote::Pending> read_pending(const cluster::JsonReader& object) {
   TRY(object.read("isFatal", pending.fault.is_fatal));
   TRY(object.read("isIdUnknown", pending.is_id_unknown));
   TRY(object.read("source", pending.source));
+  TRY(object.read("peers", pending.peers));
   TRY_ASSIGN(const std::string since, note_text(object, "since"));
   TRY_ASSIGN(pending.since_s, note_time(since));
   return pending;

@@ -40,6 +40,8 @@ struct RepairNote {
     // The log is too damaged to say its id, so any id at this member's URLs may be the old one.
     bool is_id_unknown = false;
     std::string source = {};  // The origin of the new db that the running member has made ready.
+    // The other members' URLs, which the files do not name any more once they are set aside.
+    std::vector<std::string> peers = {};
   };
 
   std::optional<Pending> pending;

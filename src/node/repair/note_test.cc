@@ -27,13 +27,15 @@ TEST(RepairNote, ReadsTheSampleOfVersion1) {
   EXPECT_EQ(encode_note(*note), encode_note(note_of_lost_log()));
 }
 
-TEST(RepairNote, KeepsTheSourceOfANewDbAndThePromotion) {
+TEST(RepairNote, KeepsTheSourceThePeersAndThePromotion) {
   RepairNote note = note_of_lost_log();
   note.pending->source = "WAL";
+  note.pending->peers = {"http://a", "http://b"};
   note.promotes = true;
   const auto read = decode_note(encode_note(note));
   ASSERT_TRUE(read);
   EXPECT_EQ(read->pending->source, "WAL");
+  EXPECT_EQ(read->pending->peers, note.pending->peers);
   EXPECT_TRUE(read->promotes);
 }
 

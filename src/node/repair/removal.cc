@@ -11,6 +11,9 @@ namespace etcd::node {
 
 namespace {
 
+// Restores bump by a billion at least, counted from a backup that may be older than the member.
+constexpr std::int64_t kMinRevisionBump = 500'000'000;
+
 // A member that holds the URLs of `old` shows that `old` does not run any more.
 bool has_followed(const cluster::Member& old, const PeerProbe& list) {
   return std::ranges::any_of(list.members, [&](const cluster::Member& member) {
@@ -67,26 +70,32 @@ void Removal::examine(Done done) {
                                        .has_applied_removal = has_applied_removal()},
                                       probes);
     if (!witness) return done(fail(witness.error()));
-    compare_histories((*witness)->url, done);
+    compare_histories(**witness, done);
   };
   probe_peers(member_.ask, {urls.begin(), urls.end()}, member_.jobs.then(std::move(take_probes)));
 }
 
-void Removal::compare_histories(const std::string& url, Done done) {
+void Removal::compare_histories(const PeerProbe& witness, Done done) {
   if (member_.board.digests.newest_index() == LogIndex(0)) return done({});  // It has no data.
   const auto conclude = member_.jobs.then(
-      [this, url, done = std::move(done)](Containment found) { done(judge(found, url)); });
-  member_.node.hash_kv(Revision(0), 0, [this, url, conclude](const Result<HashKvResult>& own) {
-    own ? ask_containment(member_.ask, url, *own, conclude) : conclude(Containment::kUnknown);
-  });
+      [this, witness, done = std::move(done)](Containment found) { done(judge(found, witness)); });
+  member_.node.hash_kv(
+      Revision(0), 0, [this, url = witness.url, conclude](const Result<HashKvResult>& own) {
+        own ? ask_containment(member_.ask, url, *own, conclude) : conclude(Containment::kUnknown);
+      });
 }
 
 // After a compaction the hashes prove nothing. Then the flags that make the cluster remove members
-// by itself count as the operator's consent.
-Status Removal::judge(Containment containment, const std::string& url) const {
+// by itself count as the operator's consent, unless a recovery or a restore has bumped the
+// revision.
+Status Removal::judge(Containment containment, const PeerProbe& witness) const {
+  const std::string& url = witness.url;
   if (containment == Containment::kRefuted)
     return fail(Errc::kInvalid, "the history of " + url + " lacks writes that this member has");
-  const bool is_expected = has_applied_removal() || member_.site.options.expects_removals;
+  const Revision bumped(member_.node.view()->revision().value + kMinRevisionBump);
+  const bool was_bumped = witness.state && witness.state->revision > bumped;
+  const bool is_expected =
+      has_applied_removal() || (member_.site.options.expects_removals && !was_bumped);
   if (containment == Containment::kProven || is_expected) return {};
   return fail(Errc::kInvalid, url + " cannot show that its history contains this member's data");
 }

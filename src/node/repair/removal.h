@@ -40,8 +40,8 @@ class Removal {
   void examine(Done done);
 
  private:
-  void compare_histories(const std::string& url, Done done);
-  Status judge(Containment containment, const std::string& url) const;
+  void compare_histories(const PeerProbe& witness, Done done);
+  Status judge(Containment containment, const PeerProbe& witness) const;
 
   const RunningMember& member_;
 };

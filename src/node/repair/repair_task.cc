@@ -14,6 +14,7 @@ constexpr std::chrono::seconds kDamageNoteLifetime{60};
 // a damaged db is void; if the damage is still there, it is found again.
 bool is_still_pending(const RepairNote& note, const wal::Metadata& ids, std::int64_t now_s) {
   if (!note.pending) return false;
+  if (note.has_consent() && note.pending->is_id_unknown) return true;
   if (note.pending->kind == RepairKind::kNewMember)
     return ids.member == MemberId(0) || note.is_retired(ids.member);
   return ids.member == note.member && !note.has_fence() &&
@@ -62,6 +63,10 @@ Result<std::optional<RepairNote>> choose_repair(const RepairSite& site,
   TRY_ASSIGN(RepairNote note, read_note(site.files, site.start.data_folder));
   const wal::Metadata ids = folder.ids();
   if (is_still_pending(note, ids, unix_seconds(site.clock))) {
+    if (note.has_consent() && note.pending->is_id_unknown) {
+      const Fault consent = note.pending->fault;
+      note = with_pending(std::move(note), ids, consent, unix_seconds(site.clock));
+    }
     if (note.has_consent() && site.options.is_enabled) return Task(std::move(note));
     const Status allowed = check_may_repair(site, RepairNote(), note.pending->kind);
     if (allowed) return Task(std::move(note));
@@ -123,7 +128,7 @@ Result<std::optional<Fault>> close_repair(const RepairSite& site, const Recovery
   const auto view = recovery.machine->cluster_view();
   const bool is_alone = view->members.size() == 1 && view->find(member) != nullptr;
   if (is_fenced(site, note, member) && !is_alone) return note.pending->fault;
-  if (note.has_consent() && note.is_retired(member))
+  if (note.has_consent() && note.pending->is_id_unknown)
     return fail(Errc::kInvalid, note.pending->fault.detail + " during this start; start it again");
   if (note.pending && note.pending->kind == RepairKind::kNewMember) {
     TRY(finish_repair(site, note, member, "leader"));

@@ -43,24 +43,28 @@ Status Repairer::read_files() {
   if (log && needs_db()) {
     const std::vector<raft::Entry>& entries = log->opened.entries;
     snapshot_index_ = log->snapshot.index;
+    commit_index_ = log->opened.hard_state.commit;
     const std::lock_guard lock(state_mutex_);
     state_.has_sound_log = true;
     state_.term = log->opened.hard_state.term;
     state_.last_index = entries.empty() ? log->snapshot.index : entries.back().index;
     state_.last_term = entries.empty() ? log->snapshot.term : entries.back().term;
   }
+  if (log && log->is_learner(note_.member)) note_.promotes = false;
   find_peers(folder_.other_members(note_.member, log ? &*log : nullptr));
   return needs_db() ? Status() : read_own_state();
 }
 
-// --initial-cluster may be long outdated, so it counts only if the files do not name the members.
+// --initial-cluster may be long outdated, so it counts only if the files do not name the members,
+// or if a person has rejected those files.
 void Repairer::find_peers(const std::optional<std::vector<std::string>>& in_files) {
   const RepairOptions& options = site_.options;
   if (in_files) urls_.insert(in_files->begin(), in_files->end());
   const bool is_alone_by_log = in_files && in_files->empty() && state_.has_sound_log;
   urls_.insert(options.join.begin(), options.join.end());
+  if (note_.pending) urls_.insert(note_.pending->peers.begin(), note_.pending->peers.end());
   for (const cluster::InitialMember& member : site_.start.initial_cluster) {
-    if (!in_files && member.name != site_.start.name)
+    if ((!in_files || note_.has_consent()) && member.name != site_.start.name)
       urls_.insert(member.peer_urls.begin(), member.peer_urls.end());
   }
   for (const std::string& url : options.peer_urls) urls_.erase(url);
@@ -84,7 +88,8 @@ void Repairer::begin(Done done) {
     // read_files() would remove the db that the running member has made ready.
     if (needs_db() && !note_.pending->source.empty() && site_.files.exists(folder_.new_db())) {
       source_url_ = note_.pending->source;
-      if (const Status taken = take_new_db({}); !taken) end(fail(taken.error()));
+      if (const Status taken = take_new_db({}, OldDb::kExpendable); !taken)
+        end(fail(taken.error()));
       if (!done_) return;
     }
     if (const Status read = read_files(); !read) return end(fail(read.error()));
@@ -101,7 +106,8 @@ void Repairer::begin_round() {
   }
   if (needs_db() && intake_.is_busy()) return next_round();
   if (const auto received = intake_.take()) {
-    if (const Status taken = take_new_db(*received); !taken) end(fail(taken.error()));
+    if (const Status taken = take_new_db(*received, OldDb::kKeptForGood); !taken)
+      end(fail(taken.error()));
     if (!done_) return;
   }
   std::vector<std::string> urls;
@@ -154,6 +160,7 @@ void Repairer::end(Result<RepairOutcome> outcome) {
 }
 
 Status Repairer::save_note() {
+  if (note_.pending && !needs_db()) note_.pending->peers.assign(urls_.begin(), urls_.end());
   return write_note(site_.files, site_.start.data_folder, note_);
 }
 

@@ -48,6 +48,8 @@ class Repairer {
 
  private:
   using Probes = std::vector<PeerProbe>;
+  // A start cannot compare a peer's db with a damaged one, so that one may still be the last copy.
+  enum class OldDb : std::uint8_t { kExpendable, kKeptForGood };
 
   bool needs_db() const { return note_.pending && note_.pending->kind == RepairKind::kNewDb; }
   Status read_files();
@@ -63,12 +65,13 @@ class Repairer {
 
   // These steps are in repairer_db.cc.
   Status step_to_new_db(const Probes& probes);
-  Status take_new_db(const Status& received);
+  Status take_new_db(const Status& received, OldDb old_db);
   Status make_space();
   const PeerProbe* choose_source(const Probes& probes) const;
   void request_db_from(const PeerProbe& source);
+  Result<bool> try_own_log();
   Result<bool> try_own_sources();
-  Status install(std::string_view source);
+  Status install(std::string_view source, OldDb old_db);
   Status replace_member_instead(const std::string& reason);
   Status give_up(const std::string& reason);
 
@@ -100,6 +103,7 @@ class Repairer {
   mutable std::mutex state_mutex_;
   MemberState state_;
   LogIndex snapshot_index_;     // A new db must not be older.
+  LogIndex commit_index_;
   std::set<std::string> urls_;  // The other members may be there.
   bool had_log_ = false;
   std::mutex wal_mutex_;   // No other thread writes the WAL, but new_db.h asks for it.
@@ -111,11 +115,13 @@ class Repairer {
   std::string source_url_;  // The latest request went there.
   std::set<std::string> tried_sources_;
   bool is_quorum_sound_ = false;  // As of the latest round, without this member.
+  bool has_tried_log_ = false;
   std::optional<Error> own_sources_error_;
   MemberId candidate_id_;
   // The hash of a sound db, until the cluster has been asked whether its history contains that db.
   std::optional<HashKvResult> own_hash_;
   bool is_comparing_ = false;
+  int comparisons_ = 0;
 };
 
 }  // namespace etcd::node

@@ -43,11 +43,20 @@ Status Repairer::step_to_new_db(const Probes& probes) {
   const bool has_quorum = current != probes.end();
   is_quorum_sound_ = has_quorum && has_sound_quorum(*current, probes);
   if (!state_.has_sound_log) return replace_member_instead("its WAL is damaged too");
-  // The peer may have been forced to continue alone, and the WAL may hold writes that it lacks.
-  if (has_quorum && std::ranges::count(current->members, note_.member, &cluster::Member::id) == 0) {
+  TRY_ASSIGN(const bool is_replayed, try_own_log());
+  if (is_replayed) return {};
+  // The peer may have another history, and the WAL may hold writes that it lacks.
+  const auto has_other_history = [&](const PeerProbe& probe) {
+    if (!probe.is_current || probe.cluster != note_.cluster) return false;
+    const bool leads = probe.state && probe.state->leader == probe.state->member;
+    return std::ranges::count(probe.members, note_.member, &cluster::Member::id) == 0 ||
+           (leads && probe.state->term >= state_.term && probe.state->last_index < commit_index_);
+  };
+  if (const auto other = std::ranges::find_if(probes, has_other_history); other != probes.end()) {
     TRY_ASSIGN(const bool is_repaired, try_own_sources());
     if (is_repaired) return {};
-    return give_up(current->url + " does not list this member; " + std::string(kChoices));
+    return give_up(other->url + " does not list this member, or lacks entries that it has; " +
+                   std::string(kChoices));
   }
   const std::chrono::nanoseconds waited = jobs_.now() - begun_;
   if (!note_.pending->fault.is_fatal && waited >= kWaitBeforeRunningAsItIs)
@@ -97,8 +106,8 @@ void Repairer::request_db_from(const PeerProbe& source) {
   request_db(ask_, {source.url}, {note_.member, note_.cluster});
 }
 
-Status Repairer::take_new_db(const Status& received) {
-  const Status installed = received ? install(source_url_) : received;
+Status Repairer::take_new_db(const Status& received, OldDb old_db) {
+  const Status installed = received ? install(source_url_, old_db) : received;
   if (installed) return {};
   if (received && installed.error().code != Errc::kInvalid) return installed;
   wait("the database from " + source_url_ + " was not taken: " + describe(installed.error()));
@@ -119,6 +128,17 @@ Status Repairer::make_space() {
   return save_note();
 }
 
+// The member's own log is sure to be of its history, so it comes before a peer's db.
+Result<bool> Repairer::try_own_log() {
+  if (is_alone_ || std::exchange(has_tried_log_, true)) return false;
+  RepairOptions without_archive = site_.options;
+  without_archive.write_db_from_archive = {};
+  const RepairSite site{site_.files, site_.start, without_archive, site_.clock, site_.logger};
+  if (!rebuild_db(site, note_.pending->fault, wal_mutex_)) return false;
+  TRY(install("WAL", OldDb::kExpendable));
+  return true;
+}
+
 Result<bool> Repairer::try_own_sources() {
   if (own_sources_error_) return false;
   const auto source = rebuild_db(site_, note_.pending->fault, wal_mutex_);
@@ -126,14 +146,18 @@ Result<bool> Repairer::try_own_sources() {
     own_sources_error_ = source.error();
     return false;
   }
-  TRY(install(*source));
+  TRY(install(*source, OldDb::kExpendable));
   return true;
 }
 
-Status Repairer::install(std::string_view source) {
+// An outdated db passes its own checks, so it stays too.
+Status Repairer::install(std::string_view source, OldDb old_db) {
+  const Fault& fault = note_.pending->fault;
+  std::optional<std::string> damage;
+  if (old_db == OldDb::kExpendable && fault.finder != kFoundOutdated) damage = fault.detail;
   TRY_ASSIGN(const LogIndex index, catch_up_new_db(site_, wal_mutex_));
   TRY(prepare_to_keep_files());
-  TRY(folder_.install_db(index, note_.pending->fault, note_.pending->since_s));
+  TRY(folder_.install_db(index, damage, note_.pending->since_s));
   TRY(finish_repair(site_, note_, note_.member, source));
   end(RepairOutcome());
   return {};

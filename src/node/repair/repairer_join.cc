@@ -11,6 +11,13 @@
 
 namespace etcd::node {
 
+namespace {
+
+// One lost answer must not pass for a history that cannot be compared.
+constexpr int kMaxComparisons = 3;
+
+}  // namespace
+
 Status Repairer::step_to_new_member(const Probes& probes) {
   if (is_alone_) return step_alone();
   if (site_.options.join.empty() && !note_.has_consent()) {
@@ -44,6 +51,8 @@ Status Repairer::read_own_state() {
 void Repairer::compare_histories(const PeerProbe& list) {
   if (std::exchange(is_comparing_, true)) return;
   ask_containment(ask_, list.url, *own_hash_, jobs_.then([this, url = list.url](Containment found) {
+    is_comparing_ = false;
+    if (found == Containment::kUnknown && ++comparisons_ < kMaxComparisons) return;
     own_hash_.reset();
     if (found != Containment::kRefuted) return;
     end(fail(keep_data("the history of " + url + " lacks writes that the database has").error()));
@@ -65,8 +74,9 @@ Status Repairer::withdraw() {
 // Only the archive can help a member that knows of no other.
 Status Repairer::step_alone() {
   if (note_.has_consent()) {
-    TRY(withdraw());
-    return fail(Errc::kInvalid, "ignoring 'etcdutl rejoin': this member knows of no other");
+    return fail(Errc::kInvalid, note_.pending->fault.detail +
+                                    ", but it knows of no other member; set --join, or remove " +
+                                    note_path(site_.start.data_folder) + " to keep the data");
   }
   Status restored = fail(Errc::kNotExist, "there is no other member");
   if (site_.options.restore_from_archive) restored = site_.options.restore_from_archive();

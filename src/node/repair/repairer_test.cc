@@ -164,9 +164,11 @@ TEST_F(LoneRepair, RepairsNothingWhileItIsFenced) {
   EXPECT_NE(repaired.error().detail.find("etcdutl rejoin"), std::string::npos);
 }
 
-TEST_F(LoneRepair, WithdrawsAConsentThatNamesTheOnlyMember) {
-  ASSERT_TRUE(give_consent(disk_, start_, 1));
+TEST_F(LoneRepair, NeitherObeysNorDropsAConsentWithoutOtherMembers) {
+  ASSERT_TRUE(give_consent(disk_, start_.data_folder, 1));
   EXPECT_FALSE(repair(disk_));
+  EXPECT_FALSE(repair(disk_));
+  ASSERT_TRUE(disk_.remove(note_path(start_.data_folder)));
   ASSERT_TRUE(repair(disk_));
   expect_all_keys(disk_);
 }
