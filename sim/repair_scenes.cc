@@ -149,10 +149,12 @@ void World::differ_and_repair() {
       !wait_until([&] { return std::ranges::all_of(members_, has_it); }, kPublishLimitNs))
     return;
   Member& victim = *victims.front();
-  if (!make_differ(victim, quiet, static_cast<Difference>(rng_.below(kDifferences)))) return;
+  const auto difference = static_cast<Difference>(rng_.below(kDifferences));
+  if (!make_differ(victim, quiet, difference)) return;
   const auto is_fenced = [&] { return victim.is_up() && victim.node().integrity().is_fenced(); };
   if (!wait_until(is_fenced, kRepairLimitNs)) return violate(&victim, "is not fenced");
-  if (rng_.one_in(2)) {
+  // A restart brings the lost lease back, and the majority then lifts the fence.
+  if (difference != Difference::kLostLease && rng_.one_in(2)) {
     pass(kSecond);  // The worker stores the fence.
     victim.end(false);
     victim.start();

@@ -109,6 +109,7 @@ the_fence_is_lifted_when_the_own_disks_return() {
 # Its files name no other member. Without a place for a learner, its rejoin stops half way.
 a_forced_member_rejoins_though_it_is_interrupted() {
   found 3
+  eventually ctl 2 member add m4 --learner --peer-urls "$(peer_url 4)"
   crash 1 2 3
   start 1 --force-new-cluster
   eventually ctl 1 put forced value
@@ -117,7 +118,6 @@ a_forced_member_rejoins_though_it_is_interrupted() {
   start 3
   write 2 later 3
   consent 1
-  eventually ctl 2 member add m4 --learner --peer-urls "$(peer_url 4)"
   start 1
   eventually has_logged 1 "as many learners as"
   crash 1

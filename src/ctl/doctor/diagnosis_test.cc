@@ -110,6 +110,8 @@ TEST_F(DoctorTest, OnlyWarnsOfAMemberThatTheOthersHear) {
   a_.metrics->links = {{.peer = c_.id, .received_bytes = 100}};
   EXPECT_EQ(found(), Checks{"reachable"});
   EXPECT_FALSE(diagnose(facts_).has_problem());
+  c_.has_started = false;  // A fenced member cannot publish itself in the other history.
+  EXPECT_EQ(found(), Checks{"reachable"});
 }
 
 TEST_F(DoctorTest, DoesNotAdviseRecoveryWhileAMajorityRuns) {

@@ -40,7 +40,7 @@ bool is_heard(const Facts& facts, const MemberFacts& silent) {
 }
 
 std::string why_silent(const MemberFacts& member) {
-  if (!member.has_started) return "it has never started";
+  if (!member.has_started) return "it has not published its client URLs";
   return member.error.empty() ? "its endpoint is unknown" : member.error;
 }
 
@@ -183,14 +183,14 @@ Findings check_quorum(const Facts& facts) {
 Findings check_reachable(const Facts& facts) {
   Findings findings;
   for (const MemberFacts& member : facts.members) {
-    if (answers(member) || !member.has_started || is_unsound(member)) continue;
+    if (answers(member) || is_unsound(member)) continue;
     if (is_heard(facts, member)) {
       findings.push_back({.severity = Severity::kWarning,
                           .text = label_of(member) +
                                   " talks to the other members, but was not examined: " +
                                   why_silent(member) + ". Add its address to --endpoints.",
                           .manual = kMembersSection});
-    } else {
+    } else if (member.has_started) {
       findings.push_back(
           {.text = label_of(member) + " does not answer: " + why_silent(member) + ".",
            .manual = kMembersSection});
