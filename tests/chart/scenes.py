@@ -180,6 +180,39 @@ def day_two(release: Release) -> None:
         assert release.writer.ask("auth/user/list", {})["users"] == ["app", "root"]
 
 
+def fence_last_pod(release: Release, value: str) -> None:
+    """Changes `value` in that pod's db, and gives the db new checksums."""
+    release.run(f"kubectl exec {release.name}-2 -- etcdctl put marker {value}")
+    release.upgrade("replicaCount=0")
+    wait_for("no pods", lambda: not release.statefulset()["status"]["replicas"])
+    volume = release.kubelet.claim_folder(release.namespace, f"data-{release.name}-2")
+    assert volume
+    db = volume / "data/member/snap/db"
+    db.write_bytes(db.read_bytes().replace(value.encode(), value.upper().encode()))
+    release.run(f"etcdutl defrag --data-dir {volume}/data --checksums=warn")
+    release.upgrade("replicaCount=3")
+    status = f"kubectl exec {release.name}-2 -- etcdctl endpoint status"
+    wait_for("the fence", lambda: "condition:differs" in release.attempt(status).stdout)
+
+
+def histories(release: Release) -> None:
+    install(release, "persistence.enabled=true")
+    on_last_pod = f"kubectl exec {release.name}-2 --"
+    fence_last_pod(release, "first-marker")
+    release.run(f"{on_last_pod} etcdutl rejoin /var/lib/etcd/data --yes")
+    read = f"{on_last_pod} etcdctl get marker"
+    wait_for("the majority's value", lambda: "first-marker" in release.attempt(read).stdout)
+    release.check("a fenced pod has rejoined", 3, may_pause=True)
+
+    release.writer.is_paused = True  # The fenced pod would lack these writes.
+    fence_last_pod(release, "second-marker")
+    release.lose_volumes(0, 1)
+    release.run(f"{on_last_pod} etcdutl recover /var/lib/etcd/data --yes")
+    release.writer.is_paused = False
+    release.check("a fenced pod has become the cluster", 3, may_pause=True)
+    assert "SECOND-MARKER" in release.run(f"kubectl exec {release.name}-0 -- etcdctl get marker")
+
+
 def restores(release: Release) -> None:
     release.make_claim("etcd-archive")
     release.run("kubectl create secret generic etcd-root --from-literal password=change-me")
@@ -309,6 +342,7 @@ SCENES = {
         tls_off,
         scale,
         volumes,
+        histories,
         restores,
         membership,
         scale_by_one,
