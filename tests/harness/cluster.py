@@ -1,0 +1,100 @@
+"""Puts the network, the hosts and the client of one scene together, and removes them again."""
+
+from __future__ import annotations
+
+import itertools
+import ssl
+from pathlib import Path
+
+from harness.client import Client, missing
+from harness.disk import Disk
+from harness.host import Host
+from harness.network import MAX_HOSTS, Network, address
+from harness.system import eventually, run
+
+GO_ETCD = Path(__file__).resolve().parents[2] / "build/reference/etcd"
+
+
+class Cluster:
+    """`settings` holds the variables that each new host gets, without the prefix ETCD_."""
+
+    def __init__(self, work: Path, *, tls: bool = False, restarts: bool = True) -> None:
+        self.work, self.restarts = work, restarts
+        self.scheme = "https" if tls else "http"
+        self.certificate, self.key = work / "tls.crt", work / "tls.key"
+        self.settings = {"BCRYPT_COST": "4"}
+        self.hosts: list[Host] = []
+        self.disk_numbers = itertools.count(1)
+        self.network = Network()
+        self.client = Client(self.set_up_tls() if tls else None)
+
+    def set_up_tls(self) -> ssl.SSLContext:
+        """One self-signed certificate serves both ports of all hosts."""
+        names = ",".join(f"IP:{address(number)}" for number in range(1, MAX_HOSTS + 1))
+        request = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /O=test"
+        files = ["-keyout", str(self.key), "-out", str(self.certificate)]
+        run("openssl", *request.split(), "-addext", f"subjectAltName={names}", *files)
+        for port in ("", "PEER_"):
+            self.settings[f"{port}CERT_FILE"] = str(self.certificate)
+            self.settings[f"{port}KEY_FILE"] = str(self.key)
+        self.settings["PEER_TRUSTED_CA_FILE"] = str(self.certificate)
+        self.settings["PEER_CLIENT_CERT_AUTH"] = "true"
+        return ssl.create_default_context(cafile=self.certificate)
+
+    def new_disk(self, *, has_wal_dir: bool = False, size_mib: int = 0) -> Disk:
+        root = self.work / f"disk{next(self.disk_numbers)}"
+        return Disk(root, has_wal_dir=has_wal_dir, size_mib=size_mib)
+
+    def new_host(self, program: Path, disk: Disk | None = None) -> Host:
+        """The host's service is not started yet."""
+        number = len(self.hosts) + 1
+        root, disk = self.work / f"m{number}", disk or self.new_disk()
+        host = Host(root, number, program, disk, scheme=self.scheme, restarts=self.restarts)
+        self.hosts.append(host)
+        self.network.connect(number, host.namespace)
+        host.configure(**self.settings)
+        return host
+
+    def member_id(self, host: Host) -> str:
+        return str(self.client.call(host, "maintenance/status")["header"]["member_id"])
+
+    def wait_for_voters(self, count: int) -> None:
+        """The first `count` hosts are the voters, have every acknowledged write, and one hash."""
+        hosts, call = self.hosts[:count], self.client.call
+
+        def is_whole() -> bool:
+            ids = {self.member_id(host) for host in hosts}
+            listed = call(hosts[0], "cluster/member/list", {"linearizable": True})["members"]
+            if ids != {one["ID"] for one in listed} or any("isLearner" in one for one in listed):
+                return False
+            acknowledged = self.client.acknowledged.copy()
+            at = {"revision": call(hosts[0], "kv/range", {"key": "eA=="})["header"]["revision"]}
+            for host in hosts:
+                assert not missing(acknowledged, self.client.read(host)), f"{host.name} lost data"
+            hashes = {call(host, "maintenance/hashkv", at)["hash"] for host in hosts}
+            assert len(hashes) == 1, "the members differ"
+            return True
+
+        eventually(f"{count} voters", is_whole)
+
+    def make_leader(self, wanted: Host) -> None:
+        def leads() -> bool:
+            leader = self.client.call(wanted, "maintenance/status").get("leader")
+            target = self.member_id(wanted)
+            transfer = {"targetID": target}
+            for host in [host for host in self.hosts if host.service.is_running()]:
+                if leader != target and self.member_id(host) == leader:
+                    self.client.call_once(host, "maintenance/transfer-leadership", transfer)
+            return leader == target
+
+        eventually(f"{wanted.name} leads", leads)
+
+    def close(self) -> None:
+        """The logs and the settings files stay."""
+        for host in self.hosts:
+            host.crash()
+        self.client.close()
+        mounts = [line.split()[1] for line in Path("/proc/mounts").read_text().splitlines()]
+        for mount in reversed(mounts):
+            if Path(mount).is_relative_to(self.work):
+                run("umount", "--lazy", mount)

@@ -1,0 +1,119 @@
+"""A host: a network namespace, a disk, a settings file and the service of its member."""
+
+from __future__ import annotations
+
+import os
+import signal
+import subprocess
+from collections.abc import Iterable
+from pathlib import Path
+
+from harness.disk import Disk
+from harness.network import CLIENT_PORT, METRICS_PORT, PEER_PORT, address
+from harness.service import Service
+from harness.system import eventually, run
+
+
+def peer_url(scheme: str, number: int) -> str:
+    return f"{scheme}://{address(number)}:{PEER_PORT}"
+
+
+def initial_cluster(scheme: str, numbers: Iterable[int]) -> str:
+    return ",".join(f"m{number}={peer_url(scheme, number)}" for number in numbers)
+
+
+class Host:
+    """Changes of `program`, `flags` and the settings take effect at the next start."""
+
+    def __init__(
+        self, root: Path, number: int, program: Path, disk: Disk, *, scheme: str, restarts: bool
+    ) -> None:
+        self.number, self.name, self.program, self.disk = number, f"m{number}", program, disk
+        self.namespace, self.mount_point = root / "network", root / "disk"
+        self.settings_file, self.log = root / "etcd.default", root / "etcd.log"
+        self.data_dir = self.mount_point / "data"
+        self.peer_url = peer_url(scheme, number)
+        self.client_url = f"{scheme}://{address(number)}:{CLIENT_PORT}"
+        self.flags: list[str] = []
+        self.started: list[Path] = []  # The program of each start.
+        self.service = Service(self.spawn, restarts=restarts)
+        self.mount_point.mkdir(parents=True)
+        self.log.touch()
+        self.settings_file.touch()
+        run("mount", "--rbind", disk.root, self.mount_point)
+        self.configure(
+            NAME=self.name,
+            DATA_DIR=str(self.data_dir),
+            WAL_DIR=str(self.mount_point / "log/wal") if disk.has_wal_dir else None,
+            LISTEN_PEER_URLS=f"{scheme}://0.0.0.0:{PEER_PORT}",
+            LISTEN_CLIENT_URLS=f"{scheme}://{address(number)}:{CLIENT_PORT}",
+            LISTEN_METRICS_URLS=f"http://0.0.0.0:{METRICS_PORT}",
+            INITIAL_ADVERTISE_PEER_URLS=self.peer_url,
+            ADVERTISE_CLIENT_URLS=self.client_url,
+        )
+
+    def settings(self) -> dict[str, str]:
+        """The variables of the settings file, without the prefix ETCD_."""
+        lines = self.settings_file.read_text().splitlines()
+        return dict(line.removeprefix("ETCD_").split("=", 1) for line in lines)
+
+    def configure(self, **changes: str | None) -> None:
+        """Edits the settings file. None removes a variable."""
+        settings = {**self.settings(), **changes}
+        draft = self.settings_file.with_suffix(".new")
+        draft.write_text("".join(f"ETCD_{k}={v}\n" for k, v in settings.items() if v is not None))
+        draft.replace(self.settings_file)
+
+    def mount(self, disk: Disk) -> None:
+        """Replaces the disk of a stopped host."""
+        run("umount", "--lazy", self.mount_point)
+        run("mount", "--rbind", disk.root, self.mount_point)
+        self.disk = disk
+
+    def wal_flag(self) -> list[str]:
+        """The flag that etcdutl needs if the host has a WAL directory."""
+        return ["--wal-dir", self.settings()["WAL_DIR"]] if self.disk.has_wal_dir else []
+
+    def command(self, *words: str | Path) -> list[str]:
+        """The command line that runs these words on this host."""
+        return ["nsenter", f"--net={self.namespace}", *map(str, words)]
+
+    def spawn(self) -> subprocess.Popen[bytes]:
+        variables = {f"ETCD_{name}": value for name, value in self.settings().items()}
+        self.started.append(self.program)
+        with self.log.open("ab") as log:
+            return subprocess.Popen(
+                self.command(self.started[-1], *self.flags),
+                env={"PATH": os.environ["PATH"], **variables},
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+            )
+
+    def start(self) -> None:
+        self.service.start()
+
+    def stop(self) -> None:
+        self.service.stop()
+
+    def crash(self) -> None:
+        """Kills the server, which stays down until start()."""
+        self.service.stop(signal.SIGKILL)
+
+    def log_lines(self) -> list[str]:
+        return self.log.read_text(errors="replace").splitlines()
+
+    def count_lines(self, text: str) -> int:
+        return sum(text in line for line in self.log_lines())
+
+    def last_warnings(self) -> list[str]:
+        """The end of the log, without the lines of the level info and those about connections."""
+        noise = ('"level":"info"', '"caller":"peer/', '"caller":"rafthttp/')
+        lines = [line for line in self.log_lines() if not any(text in line for text in noise)]
+        return [f"{self.name}: {line[:400]}" for line in lines[-4:]]
+
+    def exits_with(self, text: str) -> None:
+        """Expects the status 1 and the text in the last line of the log."""
+        eventually(f"{self.name} exits", lambda: not self.service.is_running())
+        assert self.service.process and self.service.process.returncode == 1, self.service.process
+        assert text in self.log_lines()[-1], f"the last line lacks {text!r}"

@@ -1,0 +1,44 @@
+"""Runs commands that must succeed, and waits for conditions."""
+
+from __future__ import annotations
+
+import subprocess
+import time
+from collections.abc import Callable
+from pathlib import Path
+
+TIMEOUT_S = 60.0
+
+
+class NoAnswer(Exception):
+    """A member has not answered, or has answered with an error."""
+
+
+def run(*command: str | Path, stdin: str = "") -> None:
+    done = subprocess.run(command, input=stdin, check=False, capture_output=True, text=True)
+    if done.returncode != 0:
+        raise RuntimeError(f"{' '.join(map(str, command))}: {done.stderr}")
+
+
+def eventually(what: str, condition: Callable[[], object], timeout_s: float = TIMEOUT_S) -> None:
+    """Polls until the condition holds, or raises TimeoutError. NoAnswer counts as false."""
+    end = time.monotonic() + timeout_s
+    while True:
+        reason = ""
+        try:
+            if condition():
+                return
+        except NoAnswer as error:
+            reason = f" ({error})"
+        if time.monotonic() > end:
+            raise TimeoutError(f"timed out: {what}{reason}")
+        time.sleep(0.25)
+
+
+def within(timeout_s: float, condition: Callable[[], object]) -> bool:
+    """Whether the condition comes true in that time."""
+    try:
+        eventually("", condition, timeout_s)
+    except TimeoutError:
+        return False
+    return True
