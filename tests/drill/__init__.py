@@ -1,0 +1,1 @@
+"""Runs the real programs through drawn faults, accidents and procedures. See README.md."""

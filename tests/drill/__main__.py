@@ -1,0 +1,111 @@
+"""Runs seeds of the drill side by side, each in a process of its own."""
+
+from __future__ import annotations
+
+import argparse
+import os
+import shlex
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+import traceback
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from harness.cluster import GO_ETCD
+
+from drill.judges import Violation
+from drill.known import known_fault
+from drill.plan import draw
+from drill.rounds import play
+from drill.site import Site
+
+ISOLATE = Path(__file__).resolve().parents[1] / "harness/isolate"
+SEED_TIMEOUT_S = 900
+
+
+def parse_seeds(text: str) -> list[int]:
+    ranges = [part.split("..") for part in text.split(",")]
+    return [seed for ends in ranges for seed in range(int(ends[0]), int(ends[-1]) + 1)]
+
+
+def parse_options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="./dev drill", description=__doc__)
+    parser.add_argument("--seeds", type=parse_seeds, required=True, help="A..B, or A,B,C")
+    parser.add_argument("--bin", type=Path, default="build/release/bin", help="programs to test")
+    parser.add_argument("--last-release", type=Path, help="directory with the last release's etcd")
+    parser.add_argument("--jobs", type=int, default=4, help="seeds at a time")
+    parser.add_argument("--verbose", action="store_true", help="print the events of every seed")
+    parser.add_argument("--child", action="store_true", help=argparse.SUPPRESS)
+    return parser.parse_args()
+
+
+def arguments(options: argparse.Namespace, seed: int) -> list[str]:
+    release = ["--last-release", str(options.last_release)] if options.last_release else []
+    return ["--seeds", str(seed), "--bin", str(options.bin), *release]
+
+
+def report_failure(site: Site, headline: str, command: list[str]) -> None:
+    print(headline, site.journal.read_text(), sep="\n", end="")
+    for host in site.cluster.hosts:
+        for line in host.last_warnings():
+            print(line)
+    print(f"The logs are in {site.cluster.work}. To repeat: ./dev drill {shlex.join(command)}")
+
+
+def run_seed(options: argparse.Namespace, seed: int) -> bool:
+    programs = {"ours": options.bin.resolve() / "etcd", "go": GO_ETCD}
+    if options.last_release:
+        programs["release"] = options.last_release.resolve() / "etcd"
+    plan, work = draw(seed), Path(tempfile.mkdtemp(prefix=f"drill-{seed}-"))
+    site, failure, known = Site(work, plan.settings, programs), None, None
+    try:
+        play(site, plan)
+    except Violation as violation:
+        failure, known = str(violation), known_fault(site, violation)
+    except (OSError, RuntimeError, AssertionError):
+        failure = "the drill cannot continue: " + traceback.format_exc()
+    finally:
+        took = f"{time.monotonic() - site.begun:.0f} s"
+        site.cluster.close()
+    if failure and not known:
+        report_failure(site, f"FAILED: seed {seed} ({took}): {failure}", arguments(options, seed))
+        return False
+    kinds = "; ".join(", ".join(event.kind for event in events) for events in plan.rounds)
+    print(f"known fault: seed {seed}: {known}" if known else f"ok: seed {seed} ({took}): {kinds}")
+    if options.verbose:
+        print(site.journal.read_text(), end="")
+    shutil.rmtree(work)
+    return True
+
+
+def run_isolated(options: argparse.Namespace, seed: int) -> bool:
+    command = [str(ISOLATE), "-m", "drill", "--child", *arguments(options, seed)]
+    command += ["--verbose"] * options.verbose
+    try:
+        done = subprocess.run(command, timeout=SEED_TIMEOUT_S, check=False, stdout=subprocess.PIPE)
+    except subprocess.TimeoutExpired:
+        print(f"FAILED: seed {seed} has not ended in {SEED_TIMEOUT_S} s", flush=True)
+        return False
+    os.write(sys.stdout.fileno(), done.stdout)
+    return done.returncode == 0
+
+
+def main() -> bool:
+    options = parse_options()
+    if options.child:
+        return run_seed(options, options.seeds[0])
+    if not GO_ETCD.exists():
+        print("skipped: the drill needs Go's etcd from tests/compat/build.sh")
+        return True
+    with ThreadPoolExecutor(options.jobs) as pool:
+        passed = list(pool.map(lambda seed: run_isolated(options, seed), options.seeds))
+    failed = [str(seed) for seed, is_ok in zip(options.seeds, passed, strict=True) if not is_ok]
+    print(f"{len(failed)} of {len(passed)} seeds have failed", *failed)
+    return not failed
+
+
+if __name__ == "__main__":
+    sys.exit(0 if main() else 1)

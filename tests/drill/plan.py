@@ -1,0 +1,85 @@
+"""Draws the settings and the events of a seed. Timing is the only other input of a run."""
+
+from __future__ import annotations
+
+import random
+from dataclasses import dataclass
+from typing import TypeVar
+
+Choice = TypeVar("Choice")
+
+# The numbers are weights.
+FAULTS = {"kill": 2, "pause": 1, "partition": 2, "rot": 2, "fill": 1}
+ACCIDENTS = {"wipe": 3, "roll_back": 3, "mount_late": 3, "force": 3, "swap": 1, "clone": 1}
+ACCIDENTS |= {"stage": 1, "restore_in_turn": 1}
+PROCEDURES = {"replace": 2, "grow": 2, "shrink": 1, "restore_snapshot": 2, "restore_archive": 2}
+PROCEDURES |= {"recover": 3, "upgrade": 1, "go_back": 1}
+
+
+@dataclass(frozen=True)
+class Settings:
+    programs: tuple[str, ...]  # For each founder: "ours", "go" or "release".
+    tls: bool
+    users: bool
+    archive: bool
+    join: bool
+    wal_dir: bool
+    repair: str
+    state: str  # The value of ETCD_INITIAL_CLUSTER_STATE after the first start.
+    snapshot_count: int
+
+
+@dataclass(frozen=True)
+class Event:
+    kind: str
+    scope: str  # "one", "most" or "all" hosts.
+    seed: int  # For the event's own choices, such as its hosts.
+
+
+@dataclass(frozen=True)
+class Plan:
+    settings: Settings
+    rounds: list[list[Event]]  # Each begins and ends with one whole cluster.
+
+
+def pick(chance: random.Random, weights: dict[Choice, int]) -> Choice:
+    return chance.choices(list(weights), list(weights.values()))[0]
+
+
+def draw_settings(chance: random.Random) -> Settings:
+    size, is_mixed = pick(chance, {1: 1, 3: 8, 5: 1}), chance.random() < 0.3
+    others = {"ours": 1, "go": 2, "release": 1} if is_mixed else {"ours": 1}
+    return Settings(
+        programs=("ours", *(pick(chance, others) for _ in range(size - 1))),
+        tls=chance.random() < 0.3,
+        users=chance.random() < 0.3,
+        archive=chance.random() < 0.4,
+        join=chance.random() < 0.6,
+        wal_dir=chance.random() < 0.3,
+        repair=pick(chance, {"safe": 8, "lossy": 1, "never": 1}),
+        state=pick(chance, {"new": 2, "existing": 1}),
+        snapshot_count=pick(chance, {50: 1, 10000: 2}),
+    )
+
+
+def draw_event(chance: random.Random, kinds: dict[str, int]) -> Event:
+    scope = pick(chance, {"one": 2, "most": 2, "all": 1})
+    return Event(pick(chance, kinds), scope, chance.getrandbits(32))
+
+
+def draw(seed: int) -> Plan:
+    """A procedure, a round with an accident, and a round of any events, in any order."""
+    chance = random.Random(seed)
+    settings = draw_settings(chance)
+    faults = [draw_event(chance, FAULTS) for _ in range(chance.randint(0, 1))]
+    rounds = [
+        [draw_event(chance, PROCEDURES)],
+        [*faults, draw_event(chance, ACCIDENTS)],
+        [draw_event(chance, pick_family(chance)) for _ in range(chance.randint(1, 2))],
+    ]
+    chance.shuffle(rounds)
+    return Plan(settings, rounds)
+
+
+def pick_family(chance: random.Random) -> dict[str, int]:
+    return FAULTS if chance.random() < 0.7 else ACCIDENTS

@@ -1,0 +1,192 @@
+"""The procedures of docs/operations.md, membership.md, migration.md and repair.md."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from pathlib import Path
+
+from harness.client import Json, missing
+from harness.host import Host, initial_cluster
+
+from drill.copies import search
+from drill.judges import COMMAND, MAJORITY, ONE_CLUSTER, Violation, check_voters, describe
+from drill.restores import restore_archive, restore_snapshot
+from drill.site import Site, names
+
+
+def listed(site: Site, host: Host) -> list[Json]:
+    answer = site.client.call(host, "cluster/member/list", {"linearizable": True})
+    members: list[Json] = answer["members"]
+    return members
+
+
+def remove(site: Site, guide: Host, member: Json) -> None:
+    site.insist(guide, "member", "remove", f"{int(member['ID']):x}", done="member not found")
+    if any(other["ID"] == member["ID"] for other in listed(site, guide)):
+        raise Violation(COMMAND, f"the removed member {member['peerURLs']} is still listed")
+
+
+def wait_for_voter(site: Site, judge: str, host: Host, serving: list[Host]) -> None:
+    def is_voter() -> bool:
+        answer = site.client.call_once(serving[0], "cluster/member/list", {"linearizable": True})
+        own = site.client.call_once(host, "kv/range", {"key": "AA=="})["header"]["member_id"]
+        return any(one["ID"] == own and not one.get("isLearner") for one in answer["members"])
+
+    site.interrupt(host)
+    site.expect(judge, f"{host.name} becomes a voter", is_voter)
+    site.read(judge, [serving[0], host])
+
+
+def add_by_hand(site: Site, host: Host, serving: list[Host]) -> None:
+    """etcd adds no member while another is down, so all absent members are removed first."""
+    guide, urls = serving[0], [other.peer_url for other in serving]
+    for member in listed(site, guide):
+        if member["peerURLs"][0] not in urls:
+            remove(site, guide, member)
+    add = ["member", "add", host.name, "--learner", "--peer-urls", host.peer_url]
+    site.insist(guide, *add, done="Peer URLs already exists")
+    added = [member for member in listed(site, guide) if member["peerURLs"] == [host.peer_url]]
+    if not added:
+        raise Violation(COMMAND, f"the added member {host.name} is not listed")
+    members = initial_cluster(site.cluster.scheme, (one.number for one in [*serving, host]))
+    host.configure(INITIAL_CLUSTER=members, INITIAL_CLUSTER_STATE="existing")
+    host.start()
+    promote = ["member", "promote", f"{int(added[0]['ID']):x}"]
+    site.insist(guide, *promote, done="can only promote a learner member\n")
+
+
+def replace_member(site: Site, host: Host, serving: list[Host]) -> None:
+    site.note(f"replace {host.name}")
+    site.wipe(host)
+    if host.program == site.ours and site.settings.repair != "never":
+        site.set_join(host)
+        host.start()
+    else:
+        host.configure(JOIN=None)
+        add_by_hand(site, host, serving)
+    wait_for_voter(site, ONE_CLUSTER, host, serving)
+
+
+def bring_back(site: Site, serving: list[Host]) -> None:
+    """Makes all other hosts new members: by `etcdutl rejoin` if it accepts, else by replacement."""
+    learners = [m["peerURLs"][0] for m in listed(site, serving[0]) if m.get("isLearner")]
+    for host in sorted(site.others(serving), key=lambda host: host.peer_url not in learners):
+        host.stop()
+        site.copies.consent(host.disk)
+        rejoin = ["rejoin", str(host.data_dir), "--yes", *host.wal_flag()]
+        if host.program == site.ours and site.type(host, "etcdutl", *rejoin)[0]:
+            host.start()
+            wait_for_voter(site, COMMAND, host, serving)
+        else:
+            replace_member(site, host, serving)
+        serving = [*serving, host]
+
+
+def continue_alone(site: Site, host: Host) -> str | None:
+    """Returns the output of `etcdutl recover`, or None if it refuses. All others must be down."""
+    site.copies.consent(host.disk)
+    acknowledged, stored = site.client.acknowledged.copy(), search([host.disk.db]).sound_writes()
+    command = ["recover", str(host.data_dir), "--yes", *host.wal_flag()]
+    archive = ["--archive-to", host.settings()["ARCHIVE_TO"]] if site.settings.archive else []
+    is_done, output = site.type(host, "etcdutl", *command, *archive)
+    if not is_done and archive:
+        is_done, output = site.type(host, "etcdutl", *command, "--ignore-archive")
+    if not is_done:
+        return None
+    host.start()
+    site.interrupt(host)
+
+    def is_alone() -> bool:
+        check_voters(site.client, [host])
+        return True
+
+    site.expect(COMMAND, f"{host.name} continues alone", is_alone)
+    own = {key: write for key, write in acknowledged.items() if key in stored}
+    if lost := missing(own, site.read(COMMAND, [host])):
+        raise Violation(COMMAND, f"the recovered {host.name} has lost {describe(lost)} of its own")
+    return output
+
+
+def recover(site: Site) -> None:
+    survivors = [host for host in site.members if host.started[-1] == host.program == site.ours]
+    if not survivors or len(site.members) == 1:
+        return
+    survivor = site.chance.choice(survivors)
+    lost = site.others([survivor])
+    site.note(f"{names(lost)} are lost; recover {survivor.name}")
+    for host in lost:
+        host.crash()
+        if site.chance.random() < 0.5:
+            site.wipe(host)
+    if site.chance.random() < 0.5:
+        survivor.stop()
+    acknowledged = site.client.acknowledged.copy()
+    output = continue_alone(site, survivor)
+    if output is None:
+        raise Violation(ONE_CLUSTER, "the recovery of the only survivor is refused")
+    gone = missing(acknowledged, site.read(COMMAND, [survivor]))
+    if gone and "Nothing acknowledged is lost" in output:
+        raise Violation(COMMAND, f"recover says that nothing is lost, but {describe(gone)} are")
+    bring_back(site, [survivor])
+
+
+def replace(site: Site) -> None:
+    if len(site.members) >= 3:
+        host = site.chance.choice(site.members)
+        replace_member(site, host, site.others([host]))
+
+
+def grow(site: Site) -> None:
+    serving, host = list(site.members), site.new_member(site.ours)
+    site.note(f"add {host.name}")
+    host.configure(INITIAL_CLUSTER_STATE="existing")
+    if site.chance.random() < 0.7:
+        site.set_join(host)
+        host.start()
+    else:
+        add_by_hand(site, host, serving)
+    wait_for_voter(site, ONE_CLUSTER, host, serving)
+
+
+def shrink(site: Site) -> None:
+    if len(site.members) < 3:
+        return
+    host = site.chance.choice(site.members)
+    site.note(f"remove {host.name}")
+    site.members.remove(host)
+    guide = site.members[0]
+    site.interrupt(host)
+    remove(site, guide, next(m for m in listed(site, guide) if m["peerURLs"] == [host.peer_url]))
+    site.wipe(host)
+
+
+def roll_out(site: Site, program: Path) -> None:
+    for host in list(site.members):
+        site.install(host, program)
+        host.stop()
+        host.start()
+        site.interrupt(host)
+        site.expect(MAJORITY, f"all are healthy after the restart of {host.name}", site.is_whole)
+
+
+def upgrade(site: Site) -> None:
+    site.note("upgrade all hosts in turn")
+    roll_out(site, site.ours)
+
+
+def go_back(site: Site) -> None:
+    kind = site.chance.choice(("go", "release"))
+    if kind not in site.programs:
+        kind = "go"
+    site.note(f"go back to the program '{kind}' on all hosts in turn")
+    roll_out(site, site.programs[kind])
+    if site.chance.random() < 0.7:
+        upgrade(site)
+
+
+LOSSLESS: dict[str, Callable[[Site], None]] = {
+    procedure.__name__: procedure for procedure in (replace, grow, shrink, upgrade, go_back)
+}
+LOSSY: dict[str, Callable[[Site], None]] = {
+    procedure.__name__: procedure for procedure in (recover, restore_snapshot, restore_archive)
+}

@@ -1,0 +1,150 @@
+"""Plays a plan. After each round, an operator makes the cluster whole again by the manual."""
+
+from __future__ import annotations
+
+from harness.client import missing
+from harness.host import Host
+from harness.system import NoAnswer
+
+from drill.copies import search
+from drill.judges import MAJORITY, ONE_CLUSTER, Violation, agreed_keys, describe
+from drill.plan import Event, Plan
+from drill.procedures import LOSSLESS, LOSSY, bring_back, continue_alone
+from drill.restores import restore_snapshot, save_backup
+from drill.site import Site, Trouble, names
+from drill.troubles import TROUBLES
+
+GRACE_PERIOD_S = 14  # The members are left alone for longer than one comparison of digests.
+
+
+def bootstrap(site: Site) -> None:
+    settings = site.settings
+    for kind in settings.programs:
+        site.new_member(site.programs.get(kind, site.ours))
+    is_mixed = any(host.program != site.ours for host in site.members)
+    joiners = [host for host in site.members if settings.join and host.program == site.ours]
+    for host in site.members:
+        host.configure(INITIAL_CLUSTER=site.initial_cluster(), INITIAL_CLUSTER_STATE="new")
+        if host in joiners and not is_mixed:  # Other programs do not answer that they are empty.
+            site.set_join(host)
+        host.start()
+    site.expect(MAJORITY, "the cluster starts", site.is_whole)
+    for host in site.members:
+        host.configure(INITIAL_CLUSTER_STATE=settings.state)
+        if host in joiners:
+            site.set_join(host)
+    if settings.users:
+        site.client.enable_users(site.members[0])
+    for _ in range(10):
+        site.client.write(site.members[0])
+    save_backup(site)
+
+
+def sound_majority(site: Site) -> list[Host]:
+    """The hosts with intact data, if raft guarantees that they have every write.
+
+    That guarantee ends if members that have forgotten their promises can form a quorum with
+    members that have missed writes.
+    """
+    trouble, quorum = site.trouble, len(site.members) // 2 + 1
+    sound = site.others([*trouble.damaged, *trouble.misled])
+    could_outvote = trouble.forgetful and len(trouble.forgetful | trouble.disturbed) >= quorum
+    return sound if len(sound) >= quorum and not could_outvote else []
+
+
+def check_nothing_lost(site: Site, hosts: list[Host], first_key: int) -> None:
+    """Misled hosts may have acknowledged writes in a history of their own, from first_key on."""
+    writes = {
+        key: write
+        for key, write in site.client.acknowledged.copy().items()
+        if key < first_key or write.host not in site.trouble.misled
+    }
+    if lost := missing(writes, site.read(MAJORITY, hosts)):
+        raise Violation(MAJORITY, f"{names(hosts)} lack {describe(lost)}")
+
+
+def agrees(site: Site, hosts: list[Host]) -> bool:
+    try:
+        agreed_keys(site.client, hosts)
+    except NoAnswer:
+        return False
+    return not any(search(host.disk.segments()).is_rotten for host in hosts)
+
+
+def choose_a_history(site: Site) -> None:
+    """Continues with the host that has the most writes, or else with the last backup."""
+    site.copies.look()
+    acknowledged = set(site.client.acknowledged.copy())
+    worth = {h: len(site.copies.holdings[h.disk].sound_writes & acknowledged) for h in site.members}
+    best = max(site.members, key=lambda host: (worth[host], host.program == site.ours))
+    side = [host for host in site.members if agrees(site, [best, host])]
+    site.note(f"the operator chooses the history of {best.name}")
+    for host in site.others(side or [best]):
+        host.crash()
+    if side and site.copies.watch(5, lambda: agrees(site, side)) is None:
+        bring_back(site, side)
+        return
+    for host in site.members:
+        host.crash()
+    is_rotten = search([best.disk.db, *best.disk.segments()]).is_rotten
+    if best.program == site.ours and not is_rotten and continue_alone(site, best) is not None:
+        bring_back(site, [best])
+    else:
+        restore_snapshot(site)
+
+
+def clear_up(site: Site, first_key: int) -> None:
+    site.note("the faults end")
+    for undo in reversed(site.trouble.undo):
+        undo()
+    for host in site.members:
+        host.start()
+    reason = site.copies.watch(GRACE_PERIOD_S, site.is_whole)
+    sound = sound_majority(site)
+    if reason is not None:
+        site.note(f"the cluster is not whole: {reason[:200]}")
+        for host in site.others(sound) if sound else []:
+            host.crash()
+    if sound:
+        check_nothing_lost(site, sound, first_key)
+    if reason is not None and sound:
+        bring_back(site, sound)
+    elif reason is not None:
+        choose_a_history(site)
+
+
+def play_round(site: Site, events: list[Event]) -> None:
+    site.trouble, first_key = Trouble(), next(site.client.serials)
+    for event in events:
+        site.chance.seed(event.seed)
+        if event.kind in TROUBLES:
+            TROUBLES[event.kind](site, site.choose(event.scope))
+            site.work()
+        else:
+            site.interrupts = site.chance.random() < 0.4
+            (LOSSLESS | LOSSY)[event.kind](site)
+            site.interrupts = False
+    if events[0].kind in TROUBLES:
+        clear_up(site, first_key)
+    site.expect(ONE_CLUSTER, f"{names(site.members)} are one cluster", site.is_whole)
+    if events[0].kind in LOSSLESS:
+        check_nothing_lost(site, site.members, first_key)
+    end_round(site)
+
+
+def end_round(site: Site) -> None:
+    """The operator accepts the cluster as it is, so later rounds owe only the writes in it."""
+    acknowledged = site.client.acknowledged.copy()
+    lost = missing(acknowledged, site.read(ONE_CLUSTER, site.members))
+    site.copies.look()
+    for key in lost:
+        del site.client.acknowledged[key]
+    site.copies.consented.clear()
+    site.note(f"the cluster is whole, with {len(acknowledged) - len(lost)} of {len(acknowledged)}")
+
+
+def play(site: Site, plan: Plan) -> None:
+    site.note(str(plan.settings))
+    bootstrap(site)
+    for events in plan.rounds:
+        play_round(site, events)

@@ -1,0 +1,205 @@
+"""The state of one run: its hosts, what has happened to them, and the operator's terminal."""
+
+from __future__ import annotations
+
+import os
+import random
+import subprocess
+import time
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from harness.client import ROOT_USER, Write
+from harness.cluster import Cluster
+from harness.disk import Disk
+from harness.host import Host, initial_cluster
+from harness.system import TIMEOUT_S, NoAnswer
+
+from drill.copies import search
+from drill.judges import ONE_CLUSTER, LastCopyJudge, Violation, agreed_keys, check_voters
+from drill.plan import Settings
+
+DISK_MIB = 400  # A WAL preallocates two segments of 64 MB, and a repair keeps them.
+WRITE_PAUSE_S = 0.6
+BATCH_TIMEOUT_S = 4
+
+
+@dataclass
+class Trouble:
+    """What the events of the current round have done."""
+
+    disturbed: set[Host] = field(default_factory=set)  # Down or cut off for a while.
+    damaged: set[Host] = field(default_factory=set)  # With rotten bytes.
+    misled: set[Host] = field(default_factory=set)  # With other data than they had stored.
+    forgetful: set[Host] = field(default_factory=set)  # Misled, and voting under their old ids.
+    undo: list[Callable[[], None]] = field(default_factory=list)
+
+    def is_present(self) -> bool:
+        return bool(self.disturbed or self.damaged or self.misled)
+
+
+@dataclass(frozen=True)
+class Backup:
+    file: Path
+    writes: dict[int, Write]  # Acknowledged before the snapshot began.
+    first_later_key: int  # Drawn after the snapshot was saved.
+
+
+def is_log(line: str) -> bool:
+    return line.startswith("{") or "\tinfo\t" in line
+
+
+def names(hosts: list[Host]) -> str:
+    return ", ".join(host.name for host in hosts)
+
+
+class Site:
+    def __init__(self, work: Path, settings: Settings, programs: dict[str, Path]) -> None:
+        self.settings, self.programs, self.ours = settings, programs, programs["ours"]
+        self.cluster = Cluster(work, tls=settings.tls)
+        self.client = self.cluster.client
+        self.copies = LastCopyJudge(self.client, self.cluster.hosts, self.ours)
+        self.members: list[Host] = []  # The hosts that the operator wants in the cluster.
+        self.backups: list[Backup] = []
+        self.trouble = Trouble()
+        self.chance = random.Random(0)  # Each event seeds it.
+        self.interrupts = False  # Whether the current procedure is interrupted.
+        self.begun = time.monotonic()
+        self.journal = work / "events.log"
+        self.cluster.settings |= {
+            "SNAPSHOT_COUNT": str(settings.snapshot_count),
+            "SNAPSHOT_CATCHUP_ENTRIES": str(settings.snapshot_count // 2),
+            "SCRUB_INTERVAL": "5s",
+        }
+        if settings.archive:
+            self.cluster.settings["ARCHIVE_TO"] = str(work / "archive")
+
+    def note(self, text: str) -> None:
+        clock = time.strftime("%H:%M:%S", time.gmtime())
+        with self.journal.open("a") as journal:
+            print(f"{clock} {time.monotonic() - self.begun:5.1f} s  {text}", file=journal)
+
+    def new_disk(self) -> Disk:
+        return self.cluster.new_disk(has_wal_dir=self.settings.wal_dir, size_mib=DISK_MIB)
+
+    def new_member(self, program: Path) -> Host:
+        host = self.cluster.new_host(program, self.new_disk())
+        self.install(host, program)
+        self.members.append(host)
+        self.client.keep_writing(host, WRITE_PAUSE_S)
+        return host
+
+    def install(self, host: Host, program: Path) -> None:
+        """The last release gets the settings that docs/release-notes.md demands for it."""
+        host.program = program
+        if program == self.programs.get("release"):
+            host.configure(REPAIR="never", JOIN=None)
+        else:
+            host.configure(REPAIR=self.settings.repair)
+
+    def set_join(self, host: Host) -> None:
+        host.configure(JOIN=",".join(member.peer_url for member in self.members))
+
+    def initial_cluster(self) -> str:
+        return initial_cluster(self.cluster.scheme, (host.number for host in self.members))
+
+    def choose(self, scope: str) -> list[Host]:
+        count = {"one": 1, "most": len(self.members) // 2 + 1, "all": len(self.members)}[scope]
+        return self.chance.sample(self.members, count)
+
+    def others(self, hosts: list[Host]) -> list[Host]:
+        return [host for host in self.members if host not in hosts]
+
+    def wipe(self, host: Host) -> None:
+        host.crash()
+        with self.copies.tampering(host.disk):
+            host.disk.wipe()
+
+    def wait(self, seconds: float) -> None:
+        self.copies.watch(seconds, lambda: False)
+
+    def work(self) -> None:
+        """Lets some seconds pass. At times the clients then write a batch."""
+        seconds, batch = self.chance.uniform(1, 5), self.chance.choice((0, 20, 60))
+        self.wait(seconds)
+        end = time.monotonic() + BATCH_TIMEOUT_S
+        for host in self.members:
+            while batch and time.monotonic() < end and self.client.try_write(host):
+                batch -= 1
+        self.copies.look()
+
+    def is_interrupted(self) -> bool:
+        return self.interrupts and self.chance.random() < 0.7
+
+    def interrupt(self, host: Host) -> None:
+        """In an interrupted procedure, may kill the host within its next two seconds."""
+        if self.is_interrupted():
+            time.sleep(2 * self.chance.random() ** 3)
+            self.note(f"kill {host.name}")
+            host.crash()
+            host.start()
+
+    def serves(self, host: Host) -> bool:
+        return self.client.try_write(host)
+
+    def is_whole(self) -> bool:
+        """Whether the members are one cluster with equal keys. NoAnswer says why not."""
+        check_voters(self.client, self.members)
+        agreed_keys(self.client, self.members)
+        for host in self.members:
+            if search(host.disk.segments()).is_rotten:
+                raise NoAnswer(f"the WAL of {host.name} is rotten")
+        return True
+
+    def expect(self, judge: str, what: str, condition: Callable[[], object]) -> None:
+        reason = self.copies.watch(TIMEOUT_S, condition)
+        if reason is not None:
+            raise Violation(judge, f"timed out: {what} ({reason})")
+
+    def read(self, judge: str, hosts: list[Host]) -> dict[int, str]:
+        """The keys of hosts that must serve one history."""
+        keys: dict[int, str] = {}
+
+        def agree() -> bool:
+            keys.update(agreed_keys(self.client, hosts))
+            return True
+
+        self.expect(judge, f"{names(hosts)} serve the same keys", agree)
+        return keys
+
+    def insist(self, host: Host, *words: str, done: str = "") -> None:
+        """Retries etcdctl. The error `done` shows that an earlier attempt has taken effect."""
+
+        def succeeds() -> bool:
+            is_done, output = self.type(host, "etcdctl", *words)
+            if is_done or (done and done.lower() in output.lower()):
+                return True
+            time.sleep(1)
+            return False
+
+        self.expect(ONE_CLUSTER, f"etcdctl {' '.join(words)} succeeds", succeeds)
+
+    def type(
+        self, host: Host, tool: str, *words: str | Path, timeout_s: float = 120
+    ) -> tuple[bool, str]:
+        """Whether the command exits with 0, and its output. It is killed after the timeout."""
+        command = host.command(self.ours.with_name(tool), *words)
+        variables = {"PATH": os.environ["PATH"], "ETCDCTL_ENDPOINTS": host.client_url}
+        if self.settings.tls:
+            variables["ETCDCTL_CACERT"] = str(self.cluster.certificate)
+        if self.settings.users:
+            variables["ETCDCTL_USER"] = "{name}:{password}".format(**ROOT_USER)
+        shown = f"{host.name}$ {tool} {' '.join(map(str, words))}"
+        try:
+            done = subprocess.run(
+                command, env=variables, timeout=timeout_s, check=False, capture_output=True
+            )
+        except subprocess.TimeoutExpired:
+            self.note(f"{shown}  (killed)")
+            return False, ""
+        output = (done.stdout + done.stderr).decode(errors="replace")
+        lines = [line for line in output.splitlines() if line and not is_log(line)]
+        said = " | ".join(lines[-3:])[-400:]
+        self.note(f"{shown}  (exit {done.returncode}) {said}".replace(f"{self.cluster.work}/", ""))
+        return done.returncode == 0, output
