@@ -4,9 +4,20 @@ from __future__ import annotations
 
 import os
 import shutil
+from contextlib import suppress
+from functools import partial
 from pathlib import Path
+from typing import BinaryIO
 
-from harness.system import run
+from harness.system import eventually, run
+
+
+def take_free_space(volume: Path, ballast: BinaryIO) -> bool:
+    """Whether the volume is full afterwards. The member may take or free space meanwhile."""
+    with suppress(OSError):
+        end = ballast.seek(0, os.SEEK_END)
+        os.posix_fallocate(ballast.fileno(), end, shutil.disk_usage(volume).free)
+    return shutil.disk_usage(volume).free == 0
 
 
 class Disk:
@@ -49,11 +60,7 @@ class Disk:
         assert self.size_mib, "only a disk with a size can be filled"
         for volume in self.volumes:
             with (volume / "ballast").open("ab") as ballast:
-                while free_bytes := shutil.disk_usage(volume).free:
-                    try:
-                        os.posix_fallocate(ballast.fileno(), ballast.seek(0, 2), free_bytes)
-                    except OSError:  # The member has taken some of the space meanwhile.
-                        continue
+                eventually("the disk is full", partial(take_free_space, volume, ballast))
 
     def free(self) -> None:
         for volume in self.volumes:

@@ -13,6 +13,8 @@ from harness.network import CLIENT_PORT, METRICS_PORT, PEER_PORT, address
 from harness.service import Service
 from harness.system import eventually, run
 
+AT_EACH_START = ("grpc server on single port", "simple token is not cryptographically signed")
+
 
 def peer_url(scheme: str, number: int) -> str:
     return f"{scheme}://{address(number)}:{PEER_PORT}"
@@ -107,8 +109,8 @@ class Host:
         return sum(text in line for line in self.log_lines())
 
     def last_warnings(self) -> list[str]:
-        """The end of the log, without the lines of the level info and those about connections."""
-        noise = ('"level":"info"', '"caller":"peer/', '"caller":"rafthttp/')
+        """The end of the log, without routine lines and those about connections."""
+        noise = ('"level":"info"', '"caller":"peer/', '"caller":"rafthttp/', *AT_EACH_START)
         lines = [line for line in self.log_lines() if not any(text in line for text in noise)]
         return [f"{self.name}: {line[:400]}" for line in lines[-4:]]
 
