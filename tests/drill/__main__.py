@@ -100,6 +100,9 @@ def main() -> bool:
     if not GO_ETCD.exists():
         print("skipped: the drill needs Go's etcd from tests/compat/build.sh")
         return True
+    if skipped := subprocess.check_output([ISOLATE, "-c", ""], text=True):
+        print(skipped, end="")
+        return True
     with ThreadPoolExecutor(options.jobs) as pool:
         passed = list(pool.map(lambda seed: run_isolated(options, seed), options.seeds))
     failed = [str(seed) for seed, is_ok in zip(options.seeds, passed, strict=True) if not is_ok]

@@ -68,7 +68,10 @@ def draw_event(chance: random.Random, kinds: dict[str, int]) -> Event:
 
 
 def draw(seed: int) -> Plan:
-    """A procedure, a round with an accident, and a round of any events, in any order."""
+    """A procedure, a round with an accident, and a round of any events, in any order.
+
+    At times a second procedure follows, which meets what the first has left behind.
+    """
     chance = random.Random(seed)
     settings = draw_settings(chance)
     faults = [draw_event(chance, FAULTS) for _ in range(chance.randint(0, 1))]
@@ -78,6 +81,8 @@ def draw(seed: int) -> Plan:
         [draw_event(chance, pick_family(chance)) for _ in range(chance.randint(1, 2))],
     ]
     chance.shuffle(rounds)
+    if chance.random() < 0.4:
+        rounds.append([draw_event(chance, PROCEDURES)])
     return Plan(settings, rounds)
 
 

@@ -74,7 +74,7 @@ def bring_back(site: Site, serving: list[Host]) -> None:
         host.stop()
         site.copies.consent(host.disk)
         rejoin = ["rejoin", str(host.data_dir), "--yes", *host.wal_flag()]
-        if host.program == site.ours and site.type(host, "etcdutl", *rejoin)[0]:
+        if host.program == site.ours and site.execute(host, "etcdutl", *rejoin)[0]:
             host.start()
             wait_for_voter(site, COMMAND, host, serving)
         else:
@@ -88,9 +88,9 @@ def continue_alone(site: Site, host: Host) -> str | None:
     acknowledged, stored = site.client.acknowledged.copy(), search([host.disk.db]).sound_writes()
     command = ["recover", str(host.data_dir), "--yes", *host.wal_flag()]
     archive = ["--archive-to", host.settings()["ARCHIVE_TO"]] if site.settings.archive else []
-    is_done, output = site.type(host, "etcdutl", *command, *archive)
+    is_done, output = site.execute(host, "etcdutl", *command, *archive)
     if not is_done and archive:
-        is_done, output = site.type(host, "etcdutl", *command, "--ignore-archive")
+        is_done, output = site.execute(host, "etcdutl", *command, "--ignore-archive")
     if not is_done:
         return None
     host.start()

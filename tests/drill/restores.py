@@ -12,6 +12,7 @@ from drill.judges import COMMAND, ONE_CLUSTER, Violation, describe
 from drill.site import Backup, Site
 
 ARCHIVE_DELAY_S = 4  # The manual promises about a second.
+RESTORED_AS_ONE = "the restored hosts are one cluster"
 
 
 def save_backup(site: Site) -> Backup:
@@ -37,8 +38,8 @@ def restore_everywhere(site: Site, *command: str | Path) -> bool:
     for host in site.members:
         words = [*command, "--settings-from", host.settings_file]
         if site.is_interrupted():
-            site.type(host, "etcdutl", *words, timeout_s=site.chance.uniform(0.01, 0.1))
-        if not site.type(host, "etcdutl", *words)[0]:
+            site.execute(host, "etcdutl", *words, timeout_s=site.chance.uniform(0.01, 0.1))
+        if not site.execute(host, "etcdutl", *words)[0]:
             return False
     return True
 
@@ -53,7 +54,7 @@ def finish_restore(site: Site, backup: Backup) -> None:
     first_new_key = next(site.client.serials)
     for host in site.members:
         host.start()
-    site.expect(ONE_CLUSTER, "the restored hosts are one cluster", site.is_whole)
+    site.expect(ONE_CLUSTER, RESTORED_AS_ONE, site.is_whole)
     check_restored(site, backup, first_new_key, site.members)
     for host in site.members:
         for kept in [*host.disk.data.glob("before-*"), *host.disk.root.glob("log/wal.before-*")]:

@@ -63,6 +63,13 @@ def check_nothing_lost(site: Site, hosts: list[Host], first_key: int) -> None:
         raise Violation(MAJORITY, f"{names(hosts)} lack {describe(lost)}")
 
 
+def check_majority_serves(site: Site, first_key: int) -> None:
+    """While faults last that have spared a majority, that majority must serve."""
+    spared = site.others([*site.trouble.disturbed, *site.trouble.damaged])
+    if not site.trouble.misled and len(spared) > len(site.members) // 2:
+        check_nothing_lost(site, spared, first_key)
+
+
 def agrees(site: Site, hosts: list[Host]) -> bool:
     try:
         agreed_keys(site.client, hosts)
@@ -120,6 +127,7 @@ def play_round(site: Site, events: list[Event]) -> None:
         if event.kind in TROUBLES:
             TROUBLES[event.kind](site, site.choose(event.scope))
             site.work()
+            check_majority_serves(site, first_key)
         else:
             site.interrupts = site.chance.random() < 0.4
             (LOSSLESS | LOSSY)[event.kind](site)

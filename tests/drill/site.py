@@ -77,6 +77,7 @@ class Site:
 
     def note(self, text: str) -> None:
         clock = time.strftime("%H:%M:%S", time.gmtime())
+        text = text.replace(f"{self.cluster.work}/", "")
         with self.journal.open("a") as journal:
             print(f"{clock} {time.monotonic() - self.begun:5.1f} s  {text}", file=journal)
 
@@ -172,7 +173,7 @@ class Site:
         """Retries etcdctl. The error `done` shows that an earlier attempt has taken effect."""
 
         def succeeds() -> bool:
-            is_done, output = self.type(host, "etcdctl", *words)
+            is_done, output = self.execute(host, "etcdctl", *words)
             if is_done or (done and done.lower() in output.lower()):
                 return True
             time.sleep(1)
@@ -180,7 +181,7 @@ class Site:
 
         self.expect(ONE_CLUSTER, f"etcdctl {' '.join(words)} succeeds", succeeds)
 
-    def type(
+    def execute(
         self, host: Host, tool: str, *words: str | Path, timeout_s: float = 120
     ) -> tuple[bool, str]:
         """Whether the command exits with 0, and its output. It is killed after the timeout."""
@@ -201,5 +202,5 @@ class Site:
         output = (done.stdout + done.stderr).decode(errors="replace")
         lines = [line for line in output.splitlines() if line and not is_log(line)]
         said = " | ".join(lines[-3:])[-400:]
-        self.note(f"{shown}  (exit {done.returncode}) {said}".replace(f"{self.cluster.work}/", ""))
+        self.note(f"{shown}  (exit {done.returncode}) {said}")
         return done.returncode == 0, output
