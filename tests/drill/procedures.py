@@ -73,7 +73,7 @@ def bring_back(site: Site, serving: list[Host]) -> None:
     for host in sorted(site.others(serving), key=lambda host: host.peer_url not in learners):
         host.stop()
         site.copies.consent(host.disk)
-        rejoin = ["rejoin", str(host.data_dir), "--yes", *host.wal_flag()]
+        rejoin = ["rejoin", str(host.data_dir), "--yes"]
         if host.program == site.ours and site.execute(host, "etcdutl", *rejoin)[0]:
             host.start()
             wait_for_voter(site, COMMAND, host, serving)
