@@ -173,7 +173,7 @@ members_with_join_return() {
   eventually has_exited 3
   has_logged 3 "cannot confirm the removal" || fail "m3 does not say why it exits"
   consent 3
-  start 3
+  start 3 --repair never
   eventually has_voters 1 3
   [[ $(ctl 1 endpoint hashkv --cluster | cut -d, -f2 | sort -u | wc -l) == 1 ]] ||
     fail "the members differ"

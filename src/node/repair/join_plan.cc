@@ -184,7 +184,9 @@ join::Step plan_join(const JoinFacts& facts, const std::vector<PeerProbe>& probe
   const PeerProbe* foreign = nullptr;
   for (const PeerProbe& probe : probes) {
     if (probe.members.empty()) continue;
-    if (own != ClusterId(0) && probe.cluster != own) {
+    // A restore may have given the cluster, or this member, another cluster id.
+    const bool is_chosen = facts.note.has_consent() && find_holder(facts, probe) != nullptr;
+    if (own != ClusterId(0) && probe.cluster != own && !is_chosen) {
       foreign = &probe;
       continue;
     }

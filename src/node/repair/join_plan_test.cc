@@ -164,6 +164,16 @@ TEST_F(JoinPlan, LeavesOtherClustersAndOtherMembersAlone) {
   EXPECT_TRUE(plans<join::Refuse>({listing("b")}));
 }
 
+TEST_F(JoinPlan, EntersAnotherClusterWithConsentOnlyIfThatListsItsUrls) {
+  lose_log(MemberId(1));
+  facts_.note.cluster = ClusterId(8);
+  EXPECT_TRUE(plans<join::Wait>(both()));
+  facts_.note.pending->fault.finder = kFoundByConsent;
+  EXPECT_TRUE(plans<join::Remove>(both()));
+  members_.erase(members_.begin());
+  EXPECT_TRUE(plans<join::Wait>(both()));
+}
+
 TEST_F(JoinPlan, RespectsTheLimitOfLearnersTheVersionAndRepairNever) {
   facts_.may_replace = false;
   EXPECT_TRUE(plans<join::Refuse>({listing("b")}));

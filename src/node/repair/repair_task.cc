@@ -67,7 +67,8 @@ Result<std::optional<RepairNote>> choose_repair(const RepairSite& site,
       const Fault consent = note.pending->fault;
       note = with_pending(std::move(note), ids, consent, unix_seconds(site.clock));
     }
-    if (note.has_consent() && site.options.is_enabled) return Task(std::move(note));
+    // A person's consent holds with --repair=never, too.
+    if (note.has_consent() && !site.start.force_new_cluster) return Task(std::move(note));
     const Status allowed = check_may_repair(site, RepairNote(), note.pending->kind);
     if (allowed) return Task(std::move(note));
     if (note.pending->kind == RepairKind::kNewMember) {

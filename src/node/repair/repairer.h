@@ -102,7 +102,7 @@ class Repairer {
 
   mutable std::mutex state_mutex_;
   MemberState state_;
-  LogIndex snapshot_index_;     // A new db must not be older.
+  LogIndex snapshot_index_;  // A new db must not be older.
   LogIndex commit_index_;
   std::set<std::string> urls_;  // The other members may be there.
   bool had_log_ = false;
