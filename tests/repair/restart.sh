@@ -95,17 +95,19 @@ certificates_are_still_reloaded() {
   eventually shows_certificate second
 }
 
+# A member that cannot apply a write leaves at once.
 has_restarted() {
-  ctl 1 get key1 || true
+  ctl 1 put key1 other --prev-kv || true
   [[ $(grep -c "starting an etcd server" "$work/m1.log") == 2 ]]
 }
 has_exited_or_bootstrapped() { has_exited 1 || [[ -e $work/m1/member/wal ]]; }
 
 # The archive counts as a source, so the member restarts although its directory has vanished.
 a_self_restart_never_bootstraps() {
-  start 1 --archive-to "$work/archive"
+  start 1 --archive-to "$work/archive" --scrub-interval 0
   eventually ctl 1 put key1 value1
   eventually is_in_db value1
+  sleep 0.5 # The flush commits.
   mv "$work/m1" "$work/unmounted"
   local db=$work/unmounted/member/snap/db offset
   grep -abo value1 "$db" | cut -d: -f1 | while read -r offset; do
