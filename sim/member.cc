@@ -114,7 +114,7 @@ node::NodeOptions Member::options() {
   options.space.quota_bytes = static_cast<std::uint64_t>(options.start.machine.quota_bytes);
   options.start.machine.store.compaction_deletes_per_flush = profile.compaction_deletes;
   options.start.machine.store.max_verified_db_bytes = 0;  // Each db counts as large.
-  options.start.machine.max_learners = 3;
+  options.start.machine.max_learners = kMaxLearners;
   options.start.machine.lease.checkpoints = profile.lease_checkpoints;
   options.start.machine.lease.checkpoint_interval_s = 1;
   options.start.machine.persist_checkpoints = profile.lease_checkpoints;

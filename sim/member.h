@@ -32,6 +32,7 @@ class Member;
 class Network;
 
 inline constexpr const char* kToken = "simulated";
+inline constexpr int kMaxLearners = 3;
 // The contents of a disk's files, by path.
 using DiskImage = std::map<std::string, std::string>;
 

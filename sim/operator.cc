@@ -161,6 +161,8 @@ void World::add_member(bool is_learner) {
 }
 
 void World::start_joining(int number, const cluster::Bootstrap& join) {
+  // The cluster has refused one learner too many, though the operator may not have heard of that.
+  if (std::ranges::count(join.members, true, &cluster::Member::is_learner) > kMaxLearners) return;
   ++member_changes_;
   members_.push_back(std::make_unique<Member>(around_, Origin{number, "m" + std::to_string(number), {}, join}, rng_.next()));
   network_.add(*members_.back());
