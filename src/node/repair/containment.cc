@@ -81,18 +81,22 @@ bool contradicts(const mvcc::ReadView& earlier, const mvcc::ReadView& later) {
 void ask_containment(const AskPeer& ask, const std::string& url, const HashKvResult& own,
                      std::function<void(Containment)> done) {
   using enum Containment;
-  ask_hash(ask, url, own.hash_revision, [ask, url, own, done](const Result<HashKvResult>& theirs) {
-    if (!theirs) return done(theirs.error().code == Errc::kFutureRevision ? kRefuted : kUnknown);
-    const Revision compacted = theirs->compact_revision;
-    if (compacted == own.compact_revision)
-      return done(own.agrees_with(*theirs) ? kProven : kRefuted);
-    // The peer has compacted less than this member, unless its answer is the hash that it has
-    // stored at a compaction: that one names the compaction before. The revision below shows which.
-    const Revision below(own.compact_revision.value - 1);
-    if (compacted >= below || below < Revision(1)) return done(kUnknown);
-    ask_hash(ask, url, below,
-             [done](const Result<HashKvResult>& older) { done(older ? kRefuted : kUnknown); });
-  });
+  ask_hash(ask, url, own.hash_revision,
+           [ask, url, own, done = std::move(done)](const Result<HashKvResult>& theirs) {
+             if (!theirs)
+               return done(theirs.error().code == Errc::kFutureRevision ? kRefuted : kUnknown);
+             const Revision compacted = theirs->compact_revision;
+             if (compacted == own.compact_revision)
+               return done(own.agrees_with(*theirs) ? kProven : kRefuted);
+             // The peer has compacted less than this member, unless its answer is the hash that it
+             // has stored at a compaction: that one names the compaction before. The revision below
+             // shows which.
+             const Revision below(own.compact_revision.value - 1);
+             if (compacted >= below || below < Revision(1)) return done(kUnknown);
+             ask_hash(ask, url, below, [done](const Result<HashKvResult>& older) {
+               done(older ? kRefuted : kUnknown);
+             });
+           });
 }
 
 Result<SoundDb> SoundDb::open(base::FileSystem& files, const std::string& path,
