@@ -11,7 +11,8 @@ etcd_join(sources)
 etcd_join(tests)
 
 add_library(etcd_world STATIC ${sources})
-target_link_libraries(etcd_world PUBLIC etcd_node etcd_archive etcd_restore etcd_watch etcd_base_testing)
+target_link_libraries(etcd_world PUBLIC
+  etcd_node etcd_archive etcd_restore etcd_watch etcd_base_testing)
 
 set(ETCD_SIM_SEEDS 60 CACHE STRING "How many worlds the test sim_seeds runs")
 
