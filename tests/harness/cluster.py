@@ -8,7 +8,7 @@ from pathlib import Path
 
 from harness.client import Client, missing
 from harness.disk import Disk
-from harness.host import Host
+from harness.host import Host, initial_cluster
 from harness.network import MAX_HOSTS, Network, address
 from harness.system import eventually, run
 
@@ -53,7 +53,20 @@ class Cluster:
         self.hosts.append(host)
         self.network.connect(number, host.namespace)
         host.configure(**self.settings)
+        if self.scheme == "https":
+            host.variables["ETCDCTL_CACERT"] = str(self.certificate)
         return host
+
+    def bootstrap(self, *programs: Path, **settings: str) -> list[Host]:
+        """Starts one cluster on new hosts, and waits until each serves. It writes no key."""
+        hosts = [self.new_host(program) for program in programs]
+        members = initial_cluster(self.scheme, (host.number for host in hosts))
+        for host in hosts:
+            host.configure(INITIAL_CLUSTER=members, **settings)
+            host.start()
+        for host in hosts:
+            self.client.call(host, "kv/range", {"key": "eA=="})
+        return hosts
 
     def member_id(self, host: Host) -> str:
         return str(self.client.call(host, "maintenance/status")["header"]["member_id"])

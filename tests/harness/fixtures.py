@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
@@ -41,3 +42,5 @@ def cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
 
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "cluster: the keyword arguments of the fixture's Cluster")
+    config.addinivalue_line("markers", "slow: only `./dev test all` runs it")
+    os.environ["PATH"] = f"{Path(config.getoption('--bin')).resolve()}:{os.environ['PATH']}"

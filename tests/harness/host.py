@@ -11,7 +11,7 @@ from pathlib import Path
 from harness.disk import Disk
 from harness.network import CLIENT_PORT, METRICS_PORT, PEER_PORT, address
 from harness.service import Service
-from harness.system import eventually, run
+from harness.system import TIMEOUT_S, Outcome, eventually, run
 
 AT_EACH_START = ("grpc server on single port", "simple token is not cryptographically signed")
 
@@ -36,6 +36,8 @@ class Host:
         self.data_dir = self.mount_point / "data"
         self.peer_url = peer_url(scheme, number)
         self.client_url = f"{scheme}://{address(number)}:{CLIENT_PORT}"
+        self.root = root
+        self.variables = {"PATH": os.environ["PATH"], "ETCDCTL_ENDPOINTS": self.client_url}
         self.flags: list[str] = []
         self.started: list[Path] = []  # The program of each start.
         self.service = Service(self.spawn, restarts=restarts)
@@ -80,6 +82,34 @@ class Host:
         """The command line that runs these words on this host."""
         return ["nsenter", f"--net={self.namespace}", *map(str, words)]
 
+    def attempt(
+        self, *words: str | Path, stdin: str = "", timeout_s: float = TIMEOUT_S, **variables: str
+    ) -> Outcome:
+        """Runs a command in the host's directory, with the host's `variables` and these."""
+        done = subprocess.run(
+            self.command(*words),
+            env={**self.variables, **variables},
+            cwd=self.root,
+            input=stdin,
+            timeout=timeout_s,
+            check=False,
+            capture_output=True,
+            errors="replace",
+        )
+        return Outcome(done.returncode, done.stdout, done.stderr)
+
+    def run(self, *words: str | Path, stdin: str = "", **variables: str) -> str:
+        """The output of a command that must succeed."""
+        outcome = self.attempt(*words, stdin=stdin, timeout_s=TIMEOUT_S, **variables)
+        assert outcome.status == 0, f"{words}: {outcome.text}"
+        return outcome.stdout
+
+    def refuses(self, text: str, *words: str | Path, status: int | None = None) -> None:
+        """Expects the command to fail, and to print the text."""
+        outcome = self.attempt(*words)
+        assert outcome.status != 0 and status in (None, outcome.status), f"{words}: {outcome}"
+        assert text in outcome.text, f"{words}: {outcome.text}"
+
     def spawn(self) -> subprocess.Popen[bytes]:
         variables = {f"ETCD_{name}": value for name, value in self.settings().items()}
         self.started.append(self.program)
@@ -87,6 +117,7 @@ class Host:
             return subprocess.Popen(
                 self.command(self.started[-1], *self.flags),
                 env={"PATH": os.environ["PATH"], **variables},
+                cwd=self.root,
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,

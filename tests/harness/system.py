@@ -5,6 +5,7 @@ from __future__ import annotations
 import subprocess
 import time
 from collections.abc import Callable
+from dataclasses import dataclass
 from pathlib import Path
 
 TIMEOUT_S = 60.0
@@ -12,6 +13,17 @@ TIMEOUT_S = 60.0
 
 class NoAnswer(Exception):
     """A member has not answered, or has answered with an error."""
+
+
+@dataclass(frozen=True)
+class Outcome:
+    status: int
+    stdout: str
+    stderr: str
+
+    @property
+    def text(self) -> str:
+        return self.stdout + self.stderr
 
 
 def run(*command: str | Path, stdin: str = "") -> None:
