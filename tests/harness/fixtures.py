@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import signal
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
@@ -10,6 +11,8 @@ from pathlib import Path
 import pytest
 
 from harness.cluster import GO_ETCD, Cluster
+
+TIME_LIMIT_S = 600
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -40,7 +43,22 @@ def cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
         made.close()
 
 
+def limit_time(item: pytest.Item) -> Iterator[None]:
+    """Fails a scene that hangs. The traceback shows where it waits."""
+    marker = item.get_closest_marker("time_limit")
+    limit_s = marker.args[0] if marker else TIME_LIMIT_S
+    signal.signal(signal.SIGALRM, lambda *_: pytest.fail(f"exceeded its time limit of {limit_s} s"))
+    signal.setitimer(signal.ITIMER_REAL, limit_s)
+    yield
+    signal.setitimer(signal.ITIMER_REAL, 0)
+
+
+pytest_runtest_setup = pytest.hookimpl(hookwrapper=True)(limit_time)
+pytest_runtest_call = pytest_runtest_teardown = pytest_runtest_setup
+
+
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "cluster: the keyword arguments of the fixture's Cluster")
     config.addinivalue_line("markers", "slow: only `./dev test all` runs it")
+    config.addinivalue_line("markers", f"time_limit(seconds): replaces the {TIME_LIMIT_S} s")
     os.environ["PATH"] = f"{Path(config.getoption('--bin')).resolve()}:{os.environ['PATH']}"

@@ -19,11 +19,14 @@ from harness.cluster import Cluster
 from harness.host import Host, initial_cluster, peer_url
 from harness.system import eventually, run
 
-pytestmark = pytest.mark.cluster(tls=True, restarts=False)
-
 ROUNDS = int(os.environ.get("ROUNDS", "4"))
 FINISHED = "repair has finished"
 WRITE_PAUSE_S = 0.1
+
+pytestmark = [
+    pytest.mark.cluster(tls=True, restarts=False),
+    pytest.mark.time_limit(600 + 30 * ROUNDS),
+]
 
 
 def join_flag(numbers: Iterable[int]) -> str:
