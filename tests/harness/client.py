@@ -10,7 +10,7 @@ import os
 import re
 import ssl
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from typing import Any
 
@@ -124,11 +124,16 @@ class Client:
         self.call(host, "auth/user/grant", {"user": "root", "role": "root"})
         self.call(host, "auth/enable")
 
-    def write(self, host: Host, call: Callable[[Host, str, Json], Json] | None = None) -> None:
+    def write(self, host: Host, call: Callable[[Host, str, Json], Json] | None = None) -> int:
+        """Returns the key."""
         serial = next(self.serials)
         value = f"value-{serial}-{os.urandom(100).hex()}"
         (call or self.call)(host, "kv/put", {"key": encoded(str(serial)), "value": encoded(value)})
         self.acknowledged[serial] = Write(value, host)
+        return serial
+
+    def write_many(self, host: Host, count: int) -> list[int]:
+        return [self.write(host) for _ in range(count)]
 
     def try_write(self, host: Host) -> bool:
         try:
@@ -152,6 +157,23 @@ class Client:
         everything = {"key": "AA==", "range_end": "AA==", "revision": revision}
         answer = self.call_once(host, "kv/range", everything)
         return {int(decoded(kv["key"])): decoded(kv["value"]) for kv in answer.get("kvs", [])}
+
+    def expect(self, host: Host, keys: Iterable[int] | None = None) -> None:
+        """Waits until the host serves. It must have these acknowledged writes, by default all."""
+        writes = self.acknowledged.copy()
+        if keys is not None:
+            writes = {key: writes[key] for key in keys}
+
+        def serves() -> bool:
+            lost = missing(writes, self.read(host))
+            assert not lost, f"{host.name} has lost the keys {lost}"
+            return True
+
+        eventually(f"{host.name} serves", serves)
+
+    def revision(self, host: Host) -> int:
+        """The current revision, by a linearizable read."""
+        return int(self.call(host, "kv/range", {"key": "eA=="})["header"]["revision"])
 
     def close(self) -> None:
         self.is_closed.set()

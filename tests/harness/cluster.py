@@ -6,7 +6,7 @@ import itertools
 import ssl
 from pathlib import Path
 
-from harness.client import Client, missing
+from harness.client import Client, Json, missing
 from harness.disk import Disk
 from harness.host import Host, initial_cluster
 from harness.network import MAX_HOSTS, Network, address
@@ -16,17 +16,26 @@ GO_ETCD = Path(__file__).resolve().parents[2] / "build/reference/etcd"
 
 
 class Cluster:
-    """`settings` holds the variables that each new host gets, without the prefix ETCD_."""
+    """`settings` holds the variables that each new host gets, without the prefix ETCD_.
 
-    def __init__(self, work: Path, *, tls: bool = False, restarts: bool = True) -> None:
+    With `auto_tls` instead of `tls`, the members make their own certificates.
+    """
+
+    def __init__(
+        self, work: Path, *, tls: bool = False, auto_tls: bool = False, restarts: bool = True
+    ) -> None:
         self.work, self.restarts = work, restarts
-        self.scheme = "https" if tls else "http"
+        self.scheme = "https" if tls or auto_tls else "http"
         self.certificate, self.key = work / "tls.crt", work / "tls.key"
         self.settings = {"BCRYPT_COST": "4"}
         self.hosts: list[Host] = []
         self.disk_numbers = itertools.count(1)
         self.network = Network()
         self.client = Client(self.set_up_tls() if tls else None)
+        if auto_tls:
+            self.settings.update(AUTO_TLS="true", PEER_AUTO_TLS="true")
+            self.client.tls = ssl.create_default_context()
+            self.client.tls.check_hostname, self.client.tls.verify_mode = False, ssl.CERT_NONE
 
     def set_up_tls(self) -> ssl.SSLContext:
         """One self-signed certificate serves both ports of all hosts."""
@@ -45,6 +54,11 @@ class Cluster:
         root = self.work / f"disk{next(self.disk_numbers)}"
         return Disk(root, has_wal_dir=has_wal_dir, size_mib=size_mib)
 
+    def copy_disk(self, disk: Disk) -> Disk:
+        copy = self.new_disk(has_wal_dir=disk.has_wal_dir, size_mib=disk.size_mib)
+        copy.copy_from(disk)
+        return copy
+
     def new_host(self, program: Path, disk: Disk | None = None) -> Host:
         """The host's service is not started yet."""
         number = len(self.hosts) + 1
@@ -53,13 +67,18 @@ class Cluster:
         self.hosts.append(host)
         self.network.connect(number, host.namespace)
         host.configure(**self.settings)
-        if self.scheme == "https":
+        if "AUTO_TLS" in self.settings:
+            host.variables["ETCDCTL_INSECURE_SKIP_TLS_VERIFY"] = "true"
+        elif self.scheme == "https":
             host.variables["ETCDCTL_CACERT"] = str(self.certificate)
         return host
 
     def bootstrap(self, *programs: Path, **settings: str) -> list[Host]:
         """Starts one cluster on new hosts, and waits until each serves. It writes no key."""
-        hosts = [self.new_host(program) for program in programs]
+        return self.bootstrap_on([self.new_host(program) for program in programs], **settings)
+
+    def bootstrap_on(self, hosts: list[Host], **settings: str) -> list[Host]:
+        """Does the same on stopped hosts that the scene has prepared."""
         members = initial_cluster(self.scheme, (host.number for host in hosts))
         for host in hosts:
             host.configure(INITIAL_CLUSTER=members, **settings)
@@ -71,17 +90,32 @@ class Cluster:
     def member_id(self, host: Host) -> str:
         return str(self.client.call(host, "maintenance/status")["header"]["member_id"])
 
+    def members(self, host: Host) -> list[Json]:
+        """The member list, by a linearizable read."""
+        answer = self.client.call(host, "cluster/member/list", {"linearizable": True})
+        return list(answer["members"])
+
+    def add_member(self, host: Host, new: Host, *, is_learner: bool = False) -> str:
+        """Asks `host` to add the peer URL of `new`, and returns the new member's id."""
+        request = {"peerURLs": [new.peer_url], "isLearner": is_learner}
+        self.client.call(host, "cluster/member/add", request, done="Peer URLs already exists")
+        listed = self.client.call(host, "cluster/member/list")["members"]
+        return next(str(one["ID"]) for one in listed if new.peer_url in one["peerURLs"])
+
+    def remove_member(self, host: Host, member_id: str) -> None:
+        self.client.call(host, "cluster/member/remove", {"ID": member_id}, done="member not found")
+
     def wait_for_voters(self, count: int) -> None:
         """The first `count` hosts are the voters, have every acknowledged write, and one hash."""
         hosts, call = self.hosts[:count], self.client.call
 
         def is_whole() -> bool:
             ids = {self.member_id(host) for host in hosts}
-            listed = call(hosts[0], "cluster/member/list", {"linearizable": True})["members"]
+            listed = self.members(hosts[0])
             if ids != {one["ID"] for one in listed} or any("isLearner" in one for one in listed):
                 return False
             acknowledged = self.client.acknowledged.copy()
-            at = {"revision": call(hosts[0], "kv/range", {"key": "eA=="})["header"]["revision"]}
+            at = {"revision": self.client.revision(hosts[0])}
             for host in hosts:
                 assert not missing(acknowledged, self.client.read(host)), f"{host.name} lost data"
             hashes = {call(host, "maintenance/hashkv", at)["hash"] for host in hosts}

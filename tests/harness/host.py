@@ -39,6 +39,7 @@ class Host:
         self.root = root
         self.variables = {"PATH": os.environ["PATH"], "ETCDCTL_ENDPOINTS": self.client_url}
         self.flags: list[str] = []
+        self.wrapper: list[str] = []  # A command that execs the server, such as setpriv.
         self.started: list[Path] = []  # The program of each start.
         self.service = Service(self.spawn, restarts=restarts)
         self.mount_point.mkdir(parents=True)
@@ -115,7 +116,7 @@ class Host:
         self.started.append(self.program)
         with self.log.open("ab") as log:
             return subprocess.Popen(
-                self.command(self.started[-1], *self.flags),
+                self.command(*self.wrapper, self.started[-1], *self.flags),
                 env={"PATH": os.environ["PATH"], **variables},
                 cwd=self.root,
                 stdin=subprocess.DEVNULL,
@@ -125,6 +126,11 @@ class Host:
 
     def start(self) -> None:
         self.service.start()
+
+    def start_with(self, *flags: str) -> None:
+        """Replaces `flags`, and starts the service."""
+        self.flags = list(flags)
+        self.start()
 
     def stop(self) -> None:
         self.service.stop()
@@ -139,6 +145,12 @@ class Host:
     def count_lines(self, text: str) -> int:
         return sum(text in line for line in self.log_lines())
 
+    def wait_for_line(self, text: str) -> None:
+        eventually(f"{self.name} logs {text!r}", lambda: self.count_lines(text))
+
+    def wait_for_exit(self) -> None:
+        eventually(f"{self.name} exits", lambda: not self.service.is_running())
+
     def last_warnings(self) -> list[str]:
         """The end of the log, without routine lines and those about connections."""
         noise = ('"level":"info"', '"caller":"peer/', '"caller":"rafthttp/', *AT_EACH_START)
@@ -147,6 +159,6 @@ class Host:
 
     def exits_with(self, text: str) -> None:
         """Expects the status 1 and the text in the last line of the log."""
-        eventually(f"{self.name} exits", lambda: not self.service.is_running())
+        self.wait_for_exit()
         assert self.service.process and self.service.process.returncode == 1, self.service.process
         assert text in self.log_lines()[-1], f"the last line lacks {text!r}"
