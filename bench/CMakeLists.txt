@@ -1,9 +1,10 @@
 # bench_program(name source... LIBRARIES target...): bin/<name>
 function(bench_program name)
   cmake_parse_arguments(ARG "" "" "LIBRARIES" ${ARGN})
-  add_executable(${name} ${ARG_UNPARSED_ARGUMENTS})
+  add_executable(${name} EXCLUDE_FROM_ALL ${ARG_UNPARSED_ARGUMENTS})
   target_link_libraries(${name} PRIVATE ${ARG_LIBRARIES})
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+  add_dependencies(benchmarks ${name})
 endfunction()
 
 # What the load generators share.
