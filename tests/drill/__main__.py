@@ -23,6 +23,7 @@ from drill.rounds import play
 from drill.site import Site
 
 ISOLATE = Path(__file__).resolve().parents[1] / "harness/isolate"
+BUILD_LAST_RELEASE = Path(__file__).resolve().with_name("build-last-release")
 SEED_TIMEOUT_S = 900
 
 
@@ -34,8 +35,12 @@ def parse_seeds(text: str) -> list[int]:
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="./dev drill", description=__doc__)
     parser.add_argument("--seeds", type=parse_seeds, required=True, help="A..B, or A,B,C")
-    parser.add_argument("--bin", type=Path, default="build/release/bin", help="programs to test")
-    parser.add_argument("--last-release", type=Path, help="directory with the last release's etcd")
+    parser.add_argument("--bin", type=Path, help="programs to test; by default build/release/bin")
+    parser.add_argument(
+        "--last-release",
+        type=Path,
+        help="directory with the last release's etcd; without --bin, the drill builds it",
+    )
     parser.add_argument("--jobs", type=int, default=4, help="seeds at a time")
     parser.add_argument("--verbose", action="store_true", help="print the events of every seed")
     parser.add_argument("--child", action="store_true", help=argparse.SUPPRESS)
@@ -103,6 +108,11 @@ def main() -> bool:
     if skipped := subprocess.check_output([ISOLATE, "-c", ""], text=True):
         print(skipped, end="")
         return True
+    if not options.bin and not options.last_release:
+        if subprocess.run([BUILD_LAST_RELEASE], check=False).returncode != 0:
+            return False
+        options.last_release = Path("build/last-release")
+    options.bin = options.bin or Path("build/release/bin")
     with ThreadPoolExecutor(options.jobs) as pool:
         passed = list(pool.map(lambda seed: run_isolated(options, seed), options.seeds))
     failed = [str(seed) for seed, is_ok in zip(options.seeds, passed, strict=True) if not is_ok]
