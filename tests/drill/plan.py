@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import random
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TypeVar
 
 Choice = TypeVar("Choice")
@@ -14,6 +14,8 @@ ACCIDENTS = {"wipe": 3, "roll_back": 3, "mount_late": 3, "force": 3, "swap": 1, 
 ACCIDENTS |= {"stage": 1, "restore_in_turn": 1}
 PROCEDURES = {"replace": 2, "grow": 2, "shrink": 1, "restore_snapshot": 2, "restore_archive": 2}
 PROCEDURES |= {"recover": 3, "upgrade": 1, "go_back": 1}
+MISTAKES = {"stage_settings": 1, "leave_restore": 1, "leave_bootstrap": 1}
+RESTARTS = {"rot": 5, "wipe": 3, "mount_late": 3, "roll_back": 1, "force": 1}
 
 
 @dataclass(frozen=True)
@@ -27,6 +29,8 @@ class Settings:
     repair: str
     state: str  # The value of ETCD_INITIAL_CLUSTER_STATE after the first start.
     snapshot_count: int
+    config_file: bool = False
+    churn: bool = False
 
 
 @dataclass(frozen=True)
@@ -70,7 +74,10 @@ def draw_event(chance: random.Random, kinds: dict[str, int]) -> Event:
 def draw(seed: int) -> Plan:
     """A procedure, a round with an accident, and a round of any events, in any order.
 
-    At times a second procedure follows, which meets what the first has left behind.
+    At times a second procedure follows, which meets what the first has left behind. At times a
+    last round has a mistake in the settings, and an event that makes members start again.
+
+    Add new draws at the end, so that the seeds in README.md keep their events.
     """
     chance = random.Random(seed)
     settings = draw_settings(chance)
@@ -83,6 +90,9 @@ def draw(seed: int) -> Plan:
     chance.shuffle(rounds)
     if chance.random() < 0.4:
         rounds.append([draw_event(chance, PROCEDURES)])
+    if chance.random() < 0.6:
+        rounds.append([draw_event(chance, MISTAKES), draw_event(chance, RESTARTS)])
+    settings = replace(settings, config_file=chance.random() < 0.5, churn=chance.random() < 0.4)
     return Plan(settings, rounds)
 
 

@@ -9,7 +9,7 @@ from harness.client import Json, missing
 from harness.host import Host, initial_cluster
 
 from drill.copies import search
-from drill.judges import COMMAND, MAJORITY, ONE_CLUSTER, Violation, check_voters, describe
+from drill.judges import COMMAND, ONE_CLUSTER, Violation, check_voters, describe
 from drill.restores import restore_archive, restore_snapshot
 from drill.site import Site, names
 
@@ -163,10 +163,7 @@ def shrink(site: Site) -> None:
 def roll_out(site: Site, program: Path) -> None:
     for host in list(site.members):
         site.install(host, program)
-        host.stop()
-        host.start()
-        site.interrupt(host)
-        site.expect(MAJORITY, f"all are healthy after the restart of {host.name}", site.is_whole)
+        site.restart(host)
 
 
 def upgrade(site: Site) -> None:

@@ -8,6 +8,7 @@ from harness.system import NoAnswer
 
 from drill.copies import search
 from drill.judges import MAJORITY, ONE_CLUSTER, Violation, agreed_keys, describe
+from drill.mistakes import MISTAKES, check_staged
 from drill.plan import Event, Plan
 from drill.procedures import LOSSLESS, LOSSY, bring_back, continue_alone
 from drill.restores import restore_snapshot, save_backup
@@ -124,7 +125,10 @@ def play_round(site: Site, events: list[Event]) -> None:
     site.trouble, first_key = Trouble(), next(site.client.serials)
     for event in events:
         site.chance.seed(event.seed)
-        if event.kind in TROUBLES:
+        if event.kind in MISTAKES:
+            MISTAKES[event.kind](site, site.choose(event.scope))
+            check_nothing_lost(site, site.members, first_key)
+        elif event.kind in TROUBLES:
             TROUBLES[event.kind](site, site.choose(event.scope))
             site.work()
             check_majority_serves(site, first_key)
@@ -132,11 +136,12 @@ def play_round(site: Site, events: list[Event]) -> None:
             site.interrupts = site.chance.random() < 0.4
             (LOSSLESS | LOSSY)[event.kind](site)
             site.interrupts = False
-    if events[0].kind in TROUBLES:
+    if events[-1].kind in TROUBLES:
         clear_up(site, first_key)
     site.expect(ONE_CLUSTER, f"{names(site.members)} are one cluster", site.is_whole)
     if events[0].kind in LOSSLESS:
         check_nothing_lost(site, site.members, first_key)
+    check_staged(site)
     end_round(site)
 
 

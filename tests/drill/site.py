@@ -16,8 +16,10 @@ from harness.disk import Disk
 from harness.host import Host, initial_cluster
 from harness.system import TIMEOUT_S, NoAnswer
 
+from drill.churn import keep_churning
+from drill.config_file import use_config_file
 from drill.copies import search
-from drill.judges import ONE_CLUSTER, LastCopyJudge, Violation, agreed_keys, check_voters
+from drill.judges import MAJORITY, ONE_CLUSTER, LastCopyJudge, Violation, agreed_keys, check_voters
 from drill.plan import Settings
 
 DISK_MIB = 400  # A WAL preallocates two segments of 64 MB, and a repair keeps them.
@@ -33,6 +35,7 @@ class Trouble:
     damaged: set[Host] = field(default_factory=set)  # With rotten bytes.
     misled: set[Host] = field(default_factory=set)  # With other data than they had stored.
     forgetful: set[Host] = field(default_factory=set)  # Misled, and voting under their old ids.
+    staged: dict[Host, int] = field(default_factory=dict)  # The number of starts before the edit.
     undo: list[Callable[[], None]] = field(default_factory=list)
 
     def is_present(self) -> bool:
@@ -44,6 +47,7 @@ class Backup:
     file: Path
     writes: dict[int, Write]  # Acknowledged before the snapshot began.
     first_later_key: int  # Drawn after the snapshot was saved.
+    saved_at_s: int = field(default_factory=lambda: int(time.time()))
 
 
 def is_log(line: str) -> bool:
@@ -89,6 +93,10 @@ class Site:
         self.install(host, program)
         self.members.append(host)
         self.client.keep_writing(host, WRITE_PAUSE_S)
+        if self.settings.churn:
+            keep_churning(self.client, host)
+        if self.settings.config_file:
+            use_config_file(host, self.ours)
         return host
 
     def install(self, host: Host, program: Path) -> None:
@@ -140,6 +148,13 @@ class Site:
             self.note(f"kill {host.name}")
             host.crash()
             host.start()
+
+    def restart(self, host: Host) -> None:
+        """Restarts one member of a whole cluster, and waits until the cluster is whole again."""
+        host.stop()
+        host.start()
+        self.interrupt(host)
+        self.expect(MAJORITY, f"all are healthy after the restart of {host.name}", self.is_whole)
 
     def serves(self, host: Host) -> bool:
         return self.client.try_write(host)

@@ -12,6 +12,7 @@ from functools import partial
 from harness.client import VALUE
 from harness.disk import Disk
 from harness.host import Host
+from harness.system import run
 
 from drill.copies import ROTTEN, content
 from drill.judges import COMMAND, Violation
@@ -154,17 +155,22 @@ def mount_late(site: Site, hosts: list[Host]) -> None:
     def mount(host: Host, disk: Disk) -> None:
         stand_in = host.disk
         remount(site, {host: disk})
-        with site.copies.tampering(stand_in):  # The mount hides these files.
-            stand_in.wipe()
+        if stand_in is not disk:
+            with site.copies.tampering(stand_in):  # The mount hides these files.
+                stand_in.wipe()
         if any(site.serves(other) for other in site.others([host])):
             site.copies.watch(HEALTH_TIMEOUT_S, lambda: site.serves(host))
 
-    site.note(f"{names(hosts)} go down, and boot without their disks")
+    is_wal_only = site.settings.wal_dir and site.chance.random() < 0.6
+    site.note(f"{names(hosts)} go down, and boot without their {'WAL ' * is_wal_only}disks")
     with reboot(site, hosts):
         site.copies.look()
         for host in hosts:
             site.trouble.undo.append(partial(mount, host, host.disk))
-            host.mount(site.new_disk())
+            if is_wal_only:
+                run("mount", "-t", "tmpfs", "-o", "mode=700", "disk", host.mount_point / "log")
+            else:
+                host.mount(site.new_disk())
 
 
 def swap(site: Site, hosts: list[Host]) -> None:
