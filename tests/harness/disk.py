@@ -4,12 +4,18 @@ from __future__ import annotations
 
 import os
 import shutil
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from functools import partial
 from pathlib import Path
 from typing import BinaryIO
 
 from harness.system import eventually, run
+
+
+def mount_tmpfs(directory: Path) -> None:
+    """Keeps the files in memory, where other users of the machine's disk cannot delay a sync."""
+    run("mount", "-t", "tmpfs", "-o", "mode=755", "memory", directory)
 
 
 def take_free_space(volume: Path, ballast: BinaryIO) -> bool:
@@ -65,3 +71,24 @@ class Disk:
     def free(self) -> None:
         for volume in self.volumes:
             (volume / "ballast").unlink(missing_ok=True)
+
+
+class LoopDisk(Disk):
+    """An ext4 file system on a loop device, which can be frozen. Its image lies beside `root`."""
+
+    def __init__(self, root: Path) -> None:
+        image = root.with_suffix(".image")
+        root.mkdir()
+        run("truncate", "--size=1G", image)
+        run("mkfs.ext4", "-q", image)
+        run("mount", "-o", "loop", image, root)
+        super().__init__(root)
+
+    @contextmanager
+    def frozen(self) -> Iterator[None]:
+        """All writes hang meanwhile. Even a killed writer exits only afterwards."""
+        run("fsfreeze", "--freeze", self.root)
+        try:
+            yield
+        finally:
+            run("fsfreeze", "--unfreeze", self.root)
