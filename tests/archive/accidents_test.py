@@ -1,0 +1,244 @@
+"""Accidents with an archive, with real servers and etcdutl."""
+
+from __future__ import annotations
+
+import os
+import re
+from pathlib import Path
+
+import pytest
+from harness import members
+from harness.cluster import Cluster
+from harness.shell import Shell
+from harness.system import eventually
+
+pytestmark = pytest.mark.cluster(restarts=False)
+
+CHECK = "etcdutl archive check archive"
+GET = "etcdutl archive get archive --print-value-only"
+LOG = "etcdutl archive log archive"
+REMOVE = "etcdutl archive remove archive"
+RESTORE = "etcdutl archive restore archive --name default --data-dir"
+
+
+class Server:
+    """One host that starts on various data directories. Its log begins anew at each start."""
+
+    def __init__(self, sh: Shell) -> None:
+        self.sh, self.host = sh, sh.host
+
+    def start(self, data_dir: str, *flags: str) -> None:
+        self.host.log.write_text("")
+        self.host.flags = ["--data-dir", data_dir, *flags]
+        members.start(self.host)
+        self.logs("ready to serve client requests")
+
+    def start_archiving(self, data_dir: str, *flags: str) -> None:
+        self.start(data_dir, "--archive-to", "archive", *flags)
+        self.logs('"archiving"')
+        self.sh.retry("etcdutl archive list archive")
+
+    def start_with_copy(self, data_dir: str, *flags: str) -> None:
+        self.start_archiving(data_dir, *flags)
+        self.logs("stored a copy")
+
+    def stop(self) -> None:
+        members.stop(self.host, timeout_s=90)
+
+    def logs(self, text: str, times: int = 1) -> None:
+        eventually(f"the server logs {text}", lambda: self.host.count_lines(text) >= times)
+
+    def put(self, key: str, value: str = "value") -> None:
+        """Returns when a log file of the archive has the change."""
+        self.sh(f"etcdctl put {key} {value}")
+        self.sh.retry(f"{LOG} {key} --accept-less", key)
+
+
+@pytest.fixture
+def sh(cluster: Cluster, ours: Path) -> Shell:
+    """The member has the default name and peer URL, as a restore gives them."""
+    host = cluster.new_host(ours)
+    host.configure(NAME=None, DATA_DIR=None)
+    host.configure(LISTEN_PEER_URLS=None, INITIAL_ADVERTISE_PEER_URLS=None)
+    host.variables["ETCDCTL_COMMAND_TIMEOUT"] = "30s"
+    return Shell(host)
+
+
+@pytest.fixture
+def server(sh: Shell) -> Server:
+    return Server(sh)
+
+
+def histories(sh: Shell) -> list[str]:
+    """The choices that a restore offers when it refuses."""
+    return re.findall(r"--history ([0-9a-f]+) ", sh.refuses(f"{RESTORE} new", "several histories"))
+
+
+def test_keeps_the_history_of_an_emptied_member(sh: Shell, server: Server) -> None:
+    server.start_with_copy("data")
+    server.put("key", "real")
+    server.stop()
+    sh("rm -r data")
+    server.start_with_copy("data")
+    assert re.search('"level":"error".*another history', server.host.log.read_text())
+    metrics = sh(f"curl -fsS {server.host.client_url}/metrics").splitlines()
+    assert "etcdpp_archive_foreign_histories 1" in metrics
+    server.stop()
+    sh.refuses(CHECK, "several histories")
+    real, empty = histories(sh)
+    assert sh(f"{GET} key --at newest --history {real}") == "real"
+    assert "Nothing was removed" in sh(f"{REMOVE} --history {empty}")
+    sh(f"{REMOVE} --history {empty} --write")
+    sh.refuses(f"{REMOVE} --history {real} --write", "only history")
+    assert "Restored revision 2 " in sh(f"{RESTORE} new")
+
+
+def test_keeps_both_histories_of_a_reverted_machine(sh: Shell, server: Server) -> None:
+    server.start_with_copy("data")
+    server.put("common")
+    server.stop()
+    sh("cp -a data earlier")
+    server.start_archiving("data")
+    server.put("lost")
+    server.stop()
+    server.start("earlier", "--archive-to", "archive")
+    server.put("other")
+    server.logs("another history")
+    server.stop()
+    logs = [sh(f"{LOG} --history {history}") for history in histories(sh)]
+    keys = [[line.split()[3] for line in log.splitlines()] for log in logs]
+    assert ["common", "lost"] in keys
+    assert ["common"] in keys or ["common", "other"] in keys
+
+
+def test_notices_a_copy_that_ran_without_archive(sh: Shell, server: Server) -> None:
+    """The copy's list of writers is from before the crash, and its log has grown since."""
+    server.start_with_copy("data")
+    server.put("common")
+    server.host.crash()
+    assert '"live":true' in sh("cat data/member/archive.json")
+    sh("cp -a data copy")
+    server.start_archiving("data")
+    server.put("original")
+    server.stop()
+    assert re.search('{"id":"[0-9a-f]*","index":5}', sh("cat data/member/archive.json"))
+    server.start("copy")
+    for key in ("one", "two", "three", "four"):
+        sh(f"etcdctl put {key} value")
+    server.stop()
+    server.start_archiving("copy")
+    server.logs("another history")
+    server.stop()
+    sh.refuses(f"{RESTORE} new", "several histories")
+
+
+def test_refills_a_disk_that_is_mounted_late(sh: Shell, server: Server) -> None:
+    sh("mkdir archive")
+    server.start_with_copy("data")
+    sh("mount -t tmpfs late archive")
+    server.put("key")
+    sh.retry(f"{RESTORE} new")
+    server.logs("files are missing in the archive")
+
+
+def test_continues_after_restores(sh: Shell, server: Server) -> None:
+    server.start_with_copy("data")
+    server.put("key1", "old")
+    server.put("key2", "new")
+    server.stop()
+    sh("ETCD_DATA_DIR=$PWD/data etcdutl archive restore archive --settings-from environment")
+    server.start_with_copy("data")
+    server.put("key3", "later")
+    server.stop()
+    assert sh(f"{GET} key3 --at newest") == "later"
+    assert sum("key" in line for line in sh(f"{LOG} key --accept-less").splitlines()) == 3
+    sh(f"{RESTORE} drill")
+    server.start_with_copy("drill")
+    server.stop()
+    sh.refuses(f"{RESTORE} new", "several clusters")
+    assert sh.attempt(CHECK).stdout.count("The archive restores up to") == 3
+
+
+def test_reports_missing_and_damaged_files(sh: Shell, server: Server) -> None:
+    server.start_with_copy("data", "--archive-base-interval", "2s")
+    server.put("key1")
+    server.logs("stored a copy", times=server.host.count_lines("stored a copy") + 1)
+    server.stop()
+    server.start_archiving("data")
+    for key in ("key2", "key3", "key4"):
+        server.put(key)
+    server.stop()
+    os.truncate(max(server.host.root.glob("archive/*/*/base/*/000000.zst")), 100)
+    assert "Restored revision 5 " in sh.exits(0, f"{RESTORE} whole", "Warning: skipped").text
+    sh.refuses(CHECK, "does not restore")
+    sh("rm archive/*/*/log/*-0000000000000004-2*")
+    for line in (f"{RESTORE} new", CHECK, LOG, f"{GET} key4 --at newest"):
+        sh.refuses(line, "files are missing")
+    less = sh.exits(0, f"{RESTORE} new --accept-less", "Warning: this is not the state")
+    assert "Restored revision 3 " in less.text
+    sh.refuses(f"{GET} key1 --at $(date -d '+1 hour' -Ins)", "has a gap")
+
+
+def test_turns_encryption_on(sh: Shell, server: Server) -> None:
+    server.start_with_copy("data")
+    server.put("key", "plain")
+    server.stop()
+    sh("age-keygen -o key")
+    key_file = str(server.host.root / "key")
+    server.host.configure(ARCHIVE_KEY_FILE=key_file)
+    server.host.variables["ETCD_ARCHIVE_KEY_FILE"] = key_file
+    server.start_with_copy("data")
+    sh("etcdctl put key encrypted")
+    server.stop()
+    assert sh(f"{GET} key --at newest") == "encrypted"
+    sh(CHECK)
+    sh.refuses(f"{RESTORE} new --key-file=", "is encrypted")
+    assert sh(f"{GET} key --at 2 --key-file= --accept-less") == "plain"
+
+
+def test_restores_from_a_standing_copy(sh: Shell, server: Server) -> None:
+    server.start_with_copy("data")
+    server.put("key1")
+    server.put("key2")
+    server.stop()
+    with sh.background("etcdutl archive follow archive --copy copy --interval 1ms") as follower:
+        for turn in range(6):
+            sh.retry("test -e copy/base")
+            assert "Restored revision 3 " in sh(f"{RESTORE} new{turn} --copy copy")
+        sh.retry("test -e copy/base")
+        assert follower.process.poll() is None
+        follower.process.terminate()
+        follower.status()
+    sh("rm archive/*/*/log/*-0000000000000003-2*")
+    sh.refuses(f"{RESTORE} new --copy copy", "ahead of the archive")
+
+
+def test_restores_a_small_db_from_much_history(sh: Shell, server: Server) -> None:
+    value = "x" * 500_000
+    server.start_with_copy("data")
+    for _ in range(40):
+        server.host.run("etcdctl", "put", "key", stdin=value)
+    server.put("last")
+    server.stop()
+    assert "Restored revision 42 " in sh(f"{RESTORE} new")
+    sh(f"{RESTORE} from-copy --copy copy")
+    for data_dir in ("new", "from-copy"):
+        assert (server.host.root / data_dir / "member/snap/db").stat().st_size < 4_000_000
+    server.start("new")
+    assert sh("etcdctl get key --print-value-only") == value
+
+
+@pytest.mark.skipif(not os.access("/dev/fuse", os.W_OK), reason="needs /dev/fuse")
+def test_serves_and_stops_while_the_archive_hangs(sh: Shell, server: Server) -> None:
+    """A FUSE mount that no process serves hangs like a hard NFS mount whose server is gone."""
+    sh("mkdir share")
+    server.start("data", "--archive-to", "share/etcd")
+    server.logs("stored a copy")
+    mount = "mount -i -t fuse -o fd=7,rootmode=40000,user_id=0,group_id=0 hanging share"
+    with sh.background(f"exec 7<>/dev/fuse; {mount}; echo mounted; sleep infinity") as holder:
+        holder.wait_for("mounted\n")
+        sh("etcdctl put key value")
+        server.stop()
+        server.start("data", "--archive-to", "share/etcd")
+        sh("etcdctl put key value")
+        server.stop()
