@@ -1,0 +1,117 @@
+"""The request log, and `etcdctl requests`."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+import pytest
+from harness import members
+from harness.cluster import Cluster
+from harness.disk import mount_tmpfs
+from harness.host import Host
+from harness.shell import Shell
+from harness.system import eventually
+
+pytestmark = pytest.mark.cluster(restarts=False)
+
+
+@pytest.fixture
+def hosts(cluster: Cluster, ours: Path) -> list[Host]:
+    mount_tmpfs(cluster.work)
+    return [cluster.new_host(ours) for _ in range(2)]
+
+
+def has_logged(host: Host, *patterns: str) -> None:
+    """The records without a client must come to be exactly these."""
+    jq = """jq -r 'select(.host == null) | .method + " " + .subject' requests"""
+    Shell(host).retry(f"{jq} | paste -sd, | tee /dev/stderr | grep -Ex '{','.join(patterns)}'")
+
+
+def test_records_changes_of_members(hosts: list[Host]) -> None:
+    """Each member records the changes that it applies, also if no client asked for them."""
+    first, second = hosts
+    sh = Shell(first)
+
+    def id_of(peer: str) -> str:
+        return sh(f"etcdctl member list | grep {peer}").split(",")[0]
+
+    for host in hosts:
+        members.plan(host, REQUEST_LOG="requests", REQUEST_LOG_LEVEL="deletes")
+    members.start(first)
+    sh("etcdctl member add gone --learner --peer-urls http://127.0.0.1:2980")
+    gone = id_of("127.0.0.1:2980")
+    update = f"etcdctl member update {gone} --peer-urls"
+    sh.exits(1, f"{update} {first.peer_url}", "Peer URLs already exists")
+    sh(f"{update} http://127.0.0.1:2880")
+    sh(f"etcdctl member remove {gone}")
+    by_client = [
+        f"MemberAdded learner {gone} at 127.0.0.1:2980",
+        f"MemberUpdated learner {gone} at 127.0.0.1:2880",
+        f"MemberRemoved learner {gone} at 127.0.0.1:2880",
+    ]
+    has_logged(first, *by_client)
+
+    # The new member adds and promotes itself through the peer port. It replays the earlier changes.
+    second.configure(JOIN=first.peer_url)
+    members.start(second)
+    sh.retry("etcdctl member list | grep 'm2.*false'")
+    new = f"{id_of(second.peer_url)} at 10.0.2.2:2380"
+    joined = [f"MemberAdded learner {new}( named m2)?", f"MemberPromoted member {new} named m2"]
+    has_logged(first, *by_client, *joined)
+    has_logged(second, *joined)
+    listed = sh("etcdctl requests --deleted")
+    assert listed.count(f'(the cluster)  MemberPromoted "member {new}') == 2
+
+    # A start does not record earlier changes again, but it records those that it makes.
+    members.stop(second)
+    members.stop(first)
+    first.flags = ["--force-new-cluster"]
+    members.start(first)
+    has_logged(first, *by_client, *joined, f"MemberRemoved member {new} named m2")
+
+
+def test_traces_each_deletion_to_its_cause(hosts: list[Host]) -> None:
+    """Either member may take the request. The log has a line for each write, and no secret."""
+    sh, other = map(Shell, hosts)
+    odd = r"$'/odd \e[2J\xff'"
+
+    def blames(key: str, pattern: str) -> bool:
+        return bool(re.search(pattern, sh(f"etcdctl requests --deleted {key}")))
+
+    members.plan(*hosts)
+    other.host.configure(REQUEST_LOG="requests")
+    members.start(*hosts)
+    sh.retry("etcdctl put /expired hunter2 --lease $(etcdctl lease grant 2 | cut -d' ' -f2)")
+    sh("etcdctl user add root:hunter2 && etcdctl auth enable")
+    sh.exits(1, "etcdctl requests --slow", "user name is empty")
+    for host in hosts:
+        host.variables["ETCDCTL_USER"] = "root:hunter2"
+
+    with sh.background("etcdctl requests --follow --prefix /followed/ -w json") as follower:
+        other.retry(f"""etcdctl get /followed/ && grep '"member":"m2".*Range' {follower.log}""")
+        lease = sh("etcdctl lease grant 600").split()[1]
+        for key in ("/range/1", "/range/2", "/range/3", "/txn", odd):
+            other(f"etcdctl put {key} hunter2")
+        other(f"etcdctl put /revoked hunter2 --lease {lease}")
+        other("etcdctl del --prefix /range/")
+        sh.host.run("etcdctl", "txn", stdin="\ndel /txn\n\n\n")
+        other(f"etcdctl lease revoke {lease}")
+        sh(f"etcdctl del {odd}")
+
+        deletion = "DeleteRange /range/ up to /range0  deleted /range/1, "
+        assert blames("/range/2", rf" m2  root@10.0.2.2:\d+  {deletion}")
+        assert blames("/txn", " m1  root@.* Txn delete /txn  deleted /txn at revision")
+        assert blames("/revoked", f" m2  root@.* LeaseRevoke {lease}  deleted /revoked")
+        assert blames(odd, re.escape(r'deleted "/odd \x1b[2J\xff"'))
+        expiry = r"\(the leader\)  LeaseExpiry [0-9a-f]{16}  deleted /expired"
+        eventually("the expiry is recorded", lambda: blames("/expired", expiry))
+        sh.exits(0, "etcdctl requests --deleted /range/4", "Found no such request since")
+
+        other.retry("grep LeaseRevoke requests")
+        assert other("""jq -s 'map(select(.method == "Put")) | length' requests""") == "6"
+        assert "hunter2" not in other("cat requests") + follower.output()
+        assert "/range/" not in follower.output()
+
+    members.stop(sh.host)
+    sh.exits(1, "mkfifo pipe; etcd --data-dir piped --request-log pipe", "must be a regular file")
