@@ -1,9 +1,10 @@
-"""delay.py PORT TARGET_PORT SECONDS: relays connections on loopback, and delays all bytes."""
+"""delay.py ADDRESS PORT TARGET_PORT SECONDS: relays to a port on loopback, and delays all bytes."""
 
 import asyncio
 import sys
 
-PORT, TARGET_PORT, SECONDS = int(sys.argv[1]), int(sys.argv[2]), float(sys.argv[3])
+ADDRESS = sys.argv[1]
+PORT, TARGET_PORT, SECONDS = int(sys.argv[2]), int(sys.argv[3]), float(sys.argv[4])
 
 
 async def copy(source: asyncio.StreamReader, sink: asyncio.StreamWriter) -> None:
@@ -26,7 +27,7 @@ async def relay(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> N
 
 
 async def main() -> None:
-    await (await asyncio.start_server(relay, "127.0.0.1", PORT)).serve_forever()
+    await (await asyncio.start_server(relay, ADDRESS, PORT)).serve_forever()
 
 
 asyncio.run(main())

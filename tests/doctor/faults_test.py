@@ -1,0 +1,335 @@
+"""Makes faults in real clusters. `etcdctl doctor` must report each as its first finding, and the
+commands that it prints must fix it.
+
+SERVER=FILE examines another server, such as build/reference/etcd. RUNS=N says how often the healthy
+cluster is examined. A scene is slow if an overloaded machine can cause a finding that comes first.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import signal
+import socket
+import sys
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager, suppress
+from pathlib import Path
+
+import pytest
+from harness import members
+from harness.client import Json
+from harness.cluster import Cluster
+from harness.disk import mount_tmpfs
+from harness.host import Host
+from harness.network import CLIENT_PORT, address
+from harness.shell import Shell
+from harness.system import eventually
+
+pytestmark = pytest.mark.cluster(restarts=False)
+
+RUNS = int(os.environ.get("RUNS", "20"))
+FILL = r"head -c 100000 /dev/zero | tr '\0' x | etcdctl put /big/key"
+
+
+class Doctor:
+    """Has the hosts of a scene, and examines them from the first one."""
+
+    def __init__(self, cluster: Cluster, server: Path) -> None:
+        self.cluster, self.server = cluster, server
+        self.sh = Shell(cluster.new_host(server))
+        self.report: Json = {}
+
+    def hosts(self, count: int) -> list[Host]:
+        while len(self.cluster.hosts) < count:
+            self.cluster.new_host(self.server)
+        return self.cluster.hosts[:count]
+
+    def start(self, count: int, **settings: str) -> list[Host]:
+        hosts = self.hosts(count)
+        members.plan(*hosts, **settings)
+        for host in hosts:
+            host.start()
+        for host in hosts:
+            self.sh.retry("etcdctl member list", f", {host.name}, ")
+        self.sh.retry("etcdctl endpoint health --cluster")
+        return hosts
+
+    def metrics(self, host: Host) -> str:
+        return self.cluster.client.monitor_page(host, "/metrics")[1]
+
+    def is_go(self) -> bool:
+        return "\netcdpp_" not in self.metrics(self.sh.host)
+
+    def wait_until_leaderless(self, host: Host) -> None:
+        eventually("it has no leader", lambda: "\netcd_server_has_leader 0" in self.metrics(host))
+
+    def examine(self, flags: str = "") -> int:
+        outcome = self.sh.attempt(f"etcdctl doctor --interval 2s -w json {flags}")
+        assert outcome.stdout, outcome
+        self.report = json.loads(outcome.stdout)
+        print(json.dumps(self.report["findings"]))  # pytest shows it after a failure.
+        return outcome.status
+
+    @property
+    def first(self) -> Json:
+        finding: Json = self.report["findings"][0]
+        return finding
+
+    def finds(self, severity: str, check: str, pattern: str, flags: str = "") -> None:
+        status = self.examine(flags)
+        assert (self.first["severity"], self.first["check"]) == (severity, check)
+        assert re.search(pattern, self.first["text"])
+        assert status == {"problem": 1, "warning": 0}[severity]
+
+    def remedy(self) -> str:
+        assert self.first["commands"]
+        return "\n".join(self.first["commands"])
+
+    def fixes_it(self) -> None:
+        """The commands of the first finding must make that finding go away."""
+        check = self.first["check"]
+        self.sh.retry(self.remedy())
+        self.examine()
+        assert check in self.report["passed"]
+
+
+@pytest.fixture
+def doctor(cluster: Cluster, ours: Path) -> Iterator[Doctor]:
+    """The doctor measures delays, so its scenes get the CPU before those that run beside them."""
+    mount_tmpfs(cluster.work)
+    niceness = os.getpriority(os.PRIO_PROCESS, 0)
+    with suppress(PermissionError):
+        os.setpriority(os.PRIO_PROCESS, 0, niceness - 10)
+    yield Doctor(cluster, Path(os.environ.get("SERVER", ours)).resolve())
+    os.setpriority(os.PRIO_PROCESS, 0, niceness)
+
+
+@contextmanager
+def slow_disk(host: Host, delay_ms: int) -> Iterator[None]:
+    assert host.service.process
+    delay = f"-e trace=fdatasync -e inject=fdatasync:delay_exit={delay_ms * 1000}"
+    strace = f"strace -f -o /dev/null {delay} -p {host.service.process.pid}"
+    with Shell(host).background(strace) as job:
+        job.wait_for("attached")
+        yield
+
+
+def use_tls(host: Host, days: int) -> dict[str, str]:
+    """The host's client URL becomes https. Returns the settings that name its certificate."""
+    Shell(host)(
+        f"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days {days} -subj"
+        f" /CN={host.name} -addext subjectAltName=IP:{address(host.number)} -keyout key -out crt"
+    )
+    url = host.client_url = host.client_url.replace("http:", "https:")
+    host.configure(LISTEN_CLIENT_URLS=url, ADVERTISE_CLIENT_URLS=url)
+    host.variables.update(ETCDCTL_ENDPOINTS=url, ETCDCTL_CACERT="crt")
+    return {"CERT_FILE": str(host.root / "crt"), "KEY_FILE": str(host.root / "key")}
+
+
+@pytest.mark.slow
+@pytest.mark.time_limit(300 + 15 * RUNS)
+def test_finds_nothing_in_a_healthy_cluster(doctor: Doctor) -> None:
+    doctor.start(3)
+    with doctor.sh.background("while etcdctl put key value; do sleep 0.1; done"):
+        for _ in range(RUNS):
+            assert doctor.examine("--deep") == 0
+            assert doctor.report["findings"] == [] and "hashes" in doctor.report["passed"]
+            assert doctor.report["facts"]["log_probes"]["committed"] > 0
+
+
+def test_finds_that_nobody_answers(doctor: Doctor) -> None:
+    doctor.finds("problem", "endpoints", "10.0.1.2:2379.*connection refused")
+
+
+def test_finds_a_member_that_is_down(cluster: Cluster, doctor: Doctor) -> None:
+    m1, _, m3 = doctor.start(3)
+    cluster.make_leader(m1)
+    m3.crash()
+    doctor.finds("problem", "reachable", "^m3 does not answer.*connection refused")
+
+
+@pytest.mark.slow
+def test_finds_a_paused_member(cluster: Cluster, doctor: Doctor) -> None:
+    m1, m2, _ = doctor.start(3)
+    cluster.make_leader(m1)
+    m2.service.send(signal.SIGSTOP)
+    doctor.finds("problem", "reachable", "^m2 does not answer", "--command-timeout 2s")
+
+
+def lose_quorum(doctor: Doctor) -> None:
+    m1, *others = doctor.hosts(3)
+    for host in others:
+        host.crash()
+    doctor.wait_until_leaderless(m1)
+
+
+def test_finds_no_quorum(doctor: Doctor) -> None:
+    doctor.start(3)
+    lose_quorum(doctor)
+    doctor.finds("problem", "quorum", "only 1 of 3 voters.*Start m2 .* and m3 ")
+    assert len(doctor.report["findings"]) == 1 and doctor.remedy().startswith("etcdutl recover")
+
+
+def test_finds_no_quorum_with_users(doctor: Doctor) -> None:
+    """A login needs a quorum."""
+    doctor.start(3)
+    doctor.sh("etcdctl user add root:hunter2 && etcdctl auth enable")
+    lose_quorum(doctor)
+    flags = "--user root:hunter2 --command-timeout 2s"
+    doctor.finds("problem", "quorum", "only 1 of 3 voters", flags)
+    assert "hunter2" not in json.dumps(doctor.report)
+
+
+@pytest.mark.slow
+def test_finds_a_partition(cluster: Cluster, doctor: Doctor) -> None:
+    m1, _, m3 = doctor.start(3)
+    cluster.make_leader(m1)
+    for other in (1, 2):
+        cluster.network.block(source=other, target=3)
+        cluster.network.block(source=3, target=other)
+    doctor.wait_until_leaderless(m3)
+    doctor.finds("problem", "partition", "^m3 has no leader.*nothing from m1 and m2")
+
+
+def test_finds_two_clusters(cluster: Cluster, doctor: Doctor) -> None:
+    (m1,) = doctor.start(1)
+    (m2,) = cluster.bootstrap(doctor.server)
+    m1.variables["ETCDCTL_ENDPOINTS"] += f",{m2.client_url}"
+    doctor.finds("problem", "cluster-id", "10.0.2.2:2379 belongs to the cluster")
+
+
+def test_finds_a_member_that_never_started(doctor: Doctor) -> None:
+    doctor.start(3, STRICT_RECONFIG_CHECK="false")
+    doctor.sh(f"etcdctl member add m4 --peer-urls {doctor.hosts(4)[3].peer_url}")
+    doctor.finds("problem", "started", "never started")
+    doctor.fixes_it()
+
+
+@pytest.mark.slow
+def test_finds_a_forgotten_learner(doctor: Doctor) -> None:
+    doctor.start(3, STRICT_RECONFIG_CHECK="false")
+    *voters, m4 = doctor.hosts(4)
+    doctor.sh(f"etcdctl member add m4 --learner --peer-urls {m4.peer_url}")
+    members.plan(*voters, m4, INITIAL_CLUSTER_STATE="existing")
+    m4.start()
+    Shell(m4).retry("etcdctl endpoint status")
+    doctor.finds("warning", "learners", "^m4 has caught up")
+    doctor.fixes_it()
+    doctor.finds("warning", "voters", "has 4 voters")
+
+
+def test_finds_a_slow_disk(cluster: Cluster, doctor: Doctor) -> None:
+    m1, _, m3 = doctor.start(3)
+    cluster.make_leader(m1)
+    with slow_disk(m3, delay_ms=200):
+        doctor.finds("problem", "disk", "^The disk of m3 is slow")
+
+
+@pytest.mark.slow
+def test_finds_a_slow_leader(cluster: Cluster, doctor: Doctor) -> None:
+    """A leader of etcd++ hands over by itself, but only after some election timeouts."""
+    _, m2, _ = doctor.start(3, ELECTION_TIMEOUT="5000")
+    cluster.make_leader(m2)
+    with slow_disk(m2, delay_ms=150):
+        doctor.finds("problem", "disk", "^m2 leads, and its disk is slow")
+        doctor.sh(doctor.remedy())
+        doctor.finds("problem", "disk", "^The disk of m2 is slow")
+
+
+def test_finds_a_hanging_disk(doctor: Doctor) -> None:
+    (m1,) = doctor.start(1)
+    with slow_disk(m1, delay_ms=60_000):
+        text = "^The disk of m1 is slow: it finished only 0 syncs"
+        doctor.finds("problem", "disk", text, "--command-timeout 2s")
+
+
+@pytest.mark.slow
+def test_finds_a_slow_link(cluster: Cluster, doctor: Doctor) -> None:
+    m1, _, m3 = doctor.hosts(3)
+    m3.configure(LISTEN_PEER_URLS="http://127.0.0.1:2390")
+    relay = f"{sys.executable} {Path(__file__).with_name('delay.py')} 10.0.3.2 2380 2390 0.15"
+    with Shell(m3).background(relay):
+        doctor.start(3)
+        cluster.make_leader(m1)
+        doctor.finds("warning", "links", "between m3 and the leader m1")
+
+
+@pytest.mark.slow
+def test_finds_many_elections(cluster: Cluster, doctor: Doctor) -> None:
+    for host in doctor.start(3) * 2:
+        cluster.make_leader(host)
+    doctor.finds("warning", "elections", "The leader changed")
+
+
+@pytest.mark.slow
+def test_finds_a_nearly_full_db(cluster: Cluster, doctor: Doctor) -> None:
+    (m1,) = doctor.start(1, QUOTA_BACKEND_BYTES="8000000")
+    while int(cluster.client.call(m1, "maintenance/status")["dbSizeInUse"]) <= 6_600_000:
+        doctor.sh(f"{FILL} && sleep 0.1")  # The size grows only with the next commit.
+    doctor.finds("warning", "quota", "of its quota of 8.0 MB")
+    assert doctor.is_go() or "goes to /big/" in doctor.first["text"]
+    doctor.fixes_it()
+
+
+def test_finds_a_full_db(doctor: Doctor) -> None:
+    doctor.start(1, QUOTA_BACKEND_BYTES="4000000")
+    doctor.sh(f"while {FILL}; do :; done")
+    doctor.finds("problem", "alarms", "NOSPACE")
+    doctor.fixes_it()
+    doctor.sh(FILL)
+
+
+def test_finds_a_corrupt_member(cluster: Cluster, doctor: Doctor) -> None:
+    m1, m2, _ = doctor.start(3)
+    alarm = {"action": "ACTIVATE", "alarm": "CORRUPT", "memberID": cluster.member_id(m2)}
+    cluster.client.call(m1, "maintenance/alarm", alarm)
+    doctor.examine()
+    assert "m2" in doctor.first["text"] and doctor.first["manual"] == "docs/repair.md"
+
+
+def test_finds_a_certificate_that_expires(doctor: Doctor) -> None:
+    doctor.start(1, **use_tls(doctor.sh.host, days=2))
+    doctor.finds("warning", "certificates", "certificate of m1 expires at")
+
+
+def test_asks_no_member_without_tls(doctor: Doctor) -> None:
+    m1, m2, _ = doctor.start(3, **use_tls(doctor.sh.host, days=365))
+    reason = f"not asked, because --endpoints uses TLS and {m2.client_url} does not"
+    doctor.examine()
+    assert any(reason in finding["text"] for finding in doctor.report["findings"])
+    assert f"error={reason}" in doctor.sh.attempt("etcdctl top --count 1").stdout
+    m1.variables["ETCDCTL_ENDPOINTS"] += f",{m2.client_url}"
+    assert f"error={reason}" not in doctor.sh.attempt("etcdctl top --count 1").stdout
+
+
+def test_finds_no_fsync(doctor: Doctor) -> None:
+    doctor.start(1, UNSAFE_NO_FSYNC="true")
+    doctor.finds("warning", "fsync", "is set on m1")
+
+
+@pytest.mark.slow
+def test_finds_few_descriptors(doctor: Doctor) -> None:
+    (m1,) = doctor.start(1)
+    with ExitStack() as stack:
+        for _ in range(780):
+            connection = stack.enter_context(socket.create_connection((address(1), CLIENT_PORT)))
+            connection.sendall(b"GET /version HTTP/1.1\r\nHost: m1\r\n\r\n")
+        assert m1.service.process
+        doctor.sh(f"prlimit --pid {m1.service.process.pid} --nofile=900")
+        doctor.finds("warning", "descriptors", "^m1 uses")
+
+
+@pytest.mark.slow
+def test_finds_a_flooding_reader(doctor: Doctor) -> None:
+    (m1,) = doctor.start(1)
+    if doctor.is_go():
+        pytest.skip("Go's etcd does not count by client")
+    doctor.sh("""seq -f '{"key":"/many/%g","value":"x"}' 20000 | etcdctl import""")
+    body = json.dumps({"key": "Lw==", "range_end": "MA==", "limit": 1, "sort_target": "VALUE"})
+    curl = f"curl -fsS --interface 127.0.0.7 '{m1.client_url}/v3/kv/range?[1-100]' -d '{body}'"
+    with doctor.sh.background(f"for _ in 1 2 3 4; do while {curl}; do :; done & done; wait") as job:
+        job.wait_for("header")
+        doctor.finds("warning", "clients", "client 127.0.0.7 keeps m1 busy")
+        doctor.sh.exits(0, doctor.remedy(), "127.0.0.7")
