@@ -1,4 +1,4 @@
-# Cases for `promtool test rules`. tests/monitoring/verify runs them, and fails if an alert lacks a case
+# Cases for `promtool test rules`. rules_test.py runs them, and fails if an alert lacks a case
 # in which it fires or one in which it is silent. "1x4 0x25" is five samples of 1, then 26 of 0.
 rule_files: [../../packaging/monitoring/alerts.yaml]
 tests:

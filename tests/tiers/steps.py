@@ -113,7 +113,6 @@ STEPS = [
     Step("compat/tools", "tests/compat/test-tools.sh", WAITS, ("build/reference",), BOTH),
     Step("released", f"tests/released/check {BIN}", WAITS, PROGRAMS, BOTH),
     Step("chart/render", "tests/chart/render", WAITS, (), BOTH),
-    Step("monitoring", f"tests/monitoring/verify {BIN}", WAITS, PROGRAMS, BOTH),
     Step("package/contents", f"packaging/check_contents --bin {BIN}", WAITS, PROGRAMS, BOTH),
     Step("console/quick", f"tests/console/run {BIN} quick", WAITS, PROGRAMS, BOTH),
     # Only `all` has the remaining steps. These compute.
