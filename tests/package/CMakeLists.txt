@@ -5,7 +5,7 @@ find_package(etcdpp REQUIRED)
 add_executable(elsewhere main.cc)
 target_link_libraries(elsewhere PRIVATE etcdpp::etcdpp)
 
-# The script `run` writes every_header.h, and the folder `own` with headers of the same names as ours.
+# library_test.py writes every_header.h, and the folder `own` with headers named like ours.
 # The plugin contains the whole archive, so each of its objects must be position-independent.
 add_library(plugin SHARED plugin.cc)
 target_link_libraries(plugin PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,etcdpp::client>")
