@@ -7,12 +7,15 @@ import http.client
 import itertools
 import re
 import shlex
+import signal
 import socket
 import subprocess
-import time
 from collections.abc import Iterable, Iterator
 from contextlib import closing, contextmanager, suppress
 from pathlib import Path
+
+from harness.service import Service
+from harness.system import within
 
 TIMEOUT_S = 30
 
@@ -160,21 +163,21 @@ class Programs:
                 yield f"exit {line}: {self.run(shlex.split(line)).returncode}"
 
     @contextmanager
-    def started(self, member: str, *arguments: str) -> Iterator[subprocess.Popen[bytes]]:
-        command = [str(self.programs / "etcd"), *arguments]
-        with (
-            (self.work / "servers.log").open("a") as log,
-            subprocess.Popen(
-                command, cwd=self.work, env=self.environment(member), stdout=log, stderr=log
-            ) as server,
-        ):
-            try:
-                yield server
-            finally:
-                server.kill()
+    def started(self, member: str, *arguments: str) -> Iterator[Service]:
+        command, env = [f"{self.programs}/etcd", *arguments], self.environment(member)
+        with (self.work / "servers.log").open("a") as log:
+            server = Service(
+                lambda: subprocess.Popen(command, cwd=self.work, env=env, stdout=log, stderr=log),
+                restarts=False,
+            )
+            server.start()
+        try:
+            yield server
+        finally:
+            server.stop(signal.SIGKILL)
 
     @contextmanager
-    def cluster(self) -> Iterator[subprocess.Popen[bytes]]:
+    def cluster(self) -> Iterator[Service]:
         """Two members, so that there are metrics of peers, and a proxy. Yields member a."""
         proxy = [f"--endpoints={self.url('a.client')}", f"--listen-addr={self.url('proxy')}"]
         with (
@@ -182,11 +185,9 @@ class Programs:
             self.started("b", "--data-dir=b"),
             self.started("c", "grpc-proxy", "start", *proxy),
         ):
-            deadline = time.monotonic() + TIMEOUT_S
-            while not all(self.answers(name) for name in ("a.client", "b.client", "proxy")):
-                if time.monotonic() > deadline:
-                    raise TimeoutError("no cluster:\n" + (self.work / "servers.log").read_text())
-                time.sleep(0.05)
+            sockets = ("a.client", "b.client", "proxy")
+            if not within(TIMEOUT_S, lambda: all(map(self.answers, sockets))):
+                raise TimeoutError("no cluster:\n" + (self.work / "servers.log").read_text())
             yield server
 
     def answers(self, socket_name: str) -> bool:
