@@ -3,6 +3,10 @@
 #include <pthread.h>
 #include <unistd.h>
 
+#ifdef __SANITIZE_ADDRESS__
+#include <sanitizer/lsan_interface.h>
+#endif
+
 namespace etcd::server {
 
 namespace {
@@ -29,6 +33,10 @@ void end_on_stop_signals() {
 }
 
 void end_as_stopped(int signal) {
+#ifdef __SANITIZE_ADDRESS__
+  // LeakSanitizer looks for leaks in an exit handler, which neither a signal nor _exit() runs.
+  __lsan_do_leak_check();
+#endif
   if (::getpid() == 1) return;
   sigset_t stopping;
   ::sigemptyset(&stopping);

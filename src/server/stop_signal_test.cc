@@ -5,6 +5,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <thread>
+
 namespace etcd::server {
 namespace {
 
@@ -58,6 +60,19 @@ TEST(StopSignal, IsWhatTheParentSeesAlsoAfterAnEndInOrder) {
   });
   EXPECT_TRUE(WIFSIGNALED(status) && WTERMSIG(status) == SIGTERM) << status;
 }
+
+#ifdef __SANITIZE_ADDRESS__
+TEST(StopSignal, ReportsLeaksBeforeTheSignalEndsTheProcess) {
+  const auto leak_and_stop = [] {
+    // The pointers die with the thread's stack.
+    std::thread([] {
+      for (int i = 0; i < 10; ++i) [[maybe_unused]] const char* volatile lost = new char[100];
+    }).join();
+    end_as_stopped(SIGTERM);
+  };
+  EXPECT_DEATH(leak_and_stop(), "LeakSanitizer: detected memory leaks");
+}
+#endif
 
 TEST(StopSignal, EndsTheFirstProcessOfAContainer) {
   constexpr int kNoContainers = 99;
