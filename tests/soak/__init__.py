@@ -1,0 +1,1 @@
+"""Runs three members with all features at once, for a long time."""
