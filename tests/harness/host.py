@@ -41,6 +41,7 @@ class Host:
         self.flags: list[str] = []
         self.wrapper: list[str] = []  # A command that execs the server, such as setpriv.
         self.started: list[Path] = []  # The program of each start.
+        self.log_offset = 0  # Where the lines of the latest start begin.
         self.service = Service(self.spawn, restarts=restarts)
         self.mount_point.mkdir(parents=True)
         self.log.touch()
@@ -115,6 +116,7 @@ class Host:
         variables = {f"ETCD_{name}": value for name, value in self.settings().items()}
         self.started.append(self.program)
         with self.log.open("ab") as log:
+            self.log_offset = log.tell()
             return subprocess.Popen(
                 self.command(*self.wrapper, self.started[-1], *self.flags),
                 env={"PATH": os.environ["PATH"], **variables},
@@ -158,7 +160,12 @@ class Host:
         return [f"{self.name}: {line[:400]}" for line in lines[-4:]]
 
     def exits_with(self, text: str) -> None:
-        """Expects the status 1 and the text in the last line of the log."""
+        """Expects the status 1 and the text in the last line of the log.
+
+        Other threads may log after a fatal line, so that line counts as well.
+        """
         self.wait_for_exit()
         assert self.service.process and self.service.process.returncode == 1, self.service.process
-        assert text in self.log_lines()[-1], f"the last line lacks {text!r}"
+        lines = self.log.read_bytes()[self.log_offset :].decode(errors="replace").splitlines()
+        last = [line for line in lines if '"level":"fatal"' in line] + lines[-1:]
+        assert any(text in line for line in last), f"{text!r} is not in {last}"
