@@ -1,7 +1,7 @@
 """Damages members, and expects them to repair themselves.
 
 The members have TLS on both ports, and a client writes all the while. No supervisor restarts
-them, so that a scene sees each exit.
+them, so that a scene sees each exit. ROUNDS=100 repeats the damage that often.
 """
 
 from __future__ import annotations
@@ -10,17 +10,17 @@ import os
 import random
 import re
 import shutil
-from collections.abc import Iterable
 from pathlib import Path
 
 import pytest
 from harness.client import VALUE
 from harness.cluster import Cluster
-from harness.host import Host, initial_cluster, peer_url
-from harness.system import eventually, run
+from harness.host import Host, initial_cluster
+from harness.system import eventually
+
+from repair.steps import FINISHED, consent, lift_the_daily_limit, lose_data, peer_urls
 
 ROUNDS = int(os.environ.get("ROUNDS", "4"))
-FINISHED = "repair has finished"
 WRITE_PAUSE_S = 0.1
 
 pytestmark = [
@@ -29,11 +29,11 @@ pytestmark = [
 ]
 
 
-def join_flag(numbers: Iterable[int]) -> str:
-    return "--join=" + ",".join(peer_url("https", number) for number in numbers)
+def join_flag(count: int) -> str:
+    return "--join=" + peer_urls(count, "https")
 
 
-JOIN_THREE = join_flag((1, 2, 3))
+JOIN_THREE = join_flag(3)
 
 
 @pytest.fixture
@@ -50,19 +50,13 @@ def add(cluster: Cluster, program: Path, *flags: str, founders: int = 3) -> Host
         SNAPSHOT_COUNT="50",
         SNAPSHOT_CATCHUP_ENTRIES="20",
     )
-    start_with(host, *flags)
+    host.start_with(*flags)
     return host
-
-
-def start_with(host: Host, *flags: str) -> None:
-    host.flags = list(flags)
-    host.start()
 
 
 def fill(cluster: Cluster, voters: int) -> None:
     cluster.wait_for_voters(voters)
-    for _ in range(120):
-        cluster.client.write(cluster.hosts[0])
+    cluster.client.write_many(cluster.hosts[0], 120)
     cluster.client.enable_users(cluster.hosts[0])
     cluster.wait_for_voters(voters)
     for host in cluster.hosts:
@@ -87,10 +81,6 @@ def flip_in_the_wal(host: Host, chance: random.Random) -> None:
     segment = host.disk.segments()[-1]
     values = [found.start() for found in re.finditer(b"value-", segment.read_bytes())]
     flip(segment, [chance.choice(values[: len(values) // 2])], chance)
-
-
-def lift_the_daily_limit(host: Host) -> None:
-    (host.disk.data / "member/repair").unlink(missing_ok=True)
 
 
 def wait_for_repair(host: Host, count: int) -> None:
@@ -162,15 +152,14 @@ def roll_back(cluster: Cluster, host: Host) -> None:
 
     Those files are sound, so it gives them up only with the operator's consent.
     """
-    image = cluster.new_disk()
-    image.copy_from(host.disk)
+    image = cluster.copy_disk(host.disk)
     host.start()
     cluster.wait_for_voters(3)
     host.crash()
     host.disk.copy_from(image)
     host.start()
     host.exits_with("is out of range")
-    run(*host.command(host.program.with_name("etcdutl"), "rejoin", host.data_dir, "--yes"))
+    consent(host)
 
 
 def test_needs_consent_among_go_members(
@@ -179,11 +168,10 @@ def test_needs_consent_among_go_members(
     victim, *_ = [add(cluster, program) for program in (ours, theirs, theirs)]
     fill(cluster, 3)
     old_id = cluster.member_id(victim)
-    victim.crash()
-    shutil.rmtree(victim.disk.data)
+    lose_data(victim)
     victim.start()
     victim.exits_with("has already been bootstrapped")
-    start_with(victim, JOIN_THREE)
+    victim.start_with(JOIN_THREE)
     cluster.wait_for_voters(3)
     assert cluster.member_id(victim) != old_id
 
@@ -191,17 +179,17 @@ def test_needs_consent_among_go_members(
     old_id = cluster.member_id(victim)
     victim.crash()
     victim.disk.db.unlink()
-    start_with(victim, "--repair=never", JOIN_THREE)
+    victim.start_with("--repair=never", JOIN_THREE)
     victim.exits_with("failed to find database snapshot file")
-    start_with(victim)
+    victim.start_with()
     victim.exits_with("with --join")
-    start_with(victim, JOIN_THREE)
+    victim.start_with(JOIN_THREE)
     cluster.wait_for_voters(3)
     assert cluster.member_id(victim) != old_id
 
     victim.crash()
     flip_in_the_wal(victim, chance)
-    start_with(victim)
+    victim.start_with()
     victim.exits_with("with --join")
 
 
@@ -212,7 +200,7 @@ def test_waits_for_a_quorum(cluster: Cluster, ours: Path, chance: random.Random)
     victim.crash()
     flip_in_the_wal(victim, chance)
     victim.start()
-    eventually("the repair waits", lambda: victim.count_lines("the cluster has no quorum"))
+    victim.wait_for_line("the cluster has no quorum")
     assert victim.disk.segments(), "it has dropped its files"
     page = cluster.client.monitor_page
     assert page(victim, "/livez")[0] == 200
@@ -226,8 +214,7 @@ def test_rebuilds_alone_three_times(cluster: Cluster, ours: Path, chance: random
     host = add(cluster, ours, founders=1)
     fill(cluster, 1)
     outdated = host.disk.db.read_bytes()
-    for _ in range(120):
-        cluster.client.write(host)
+    cluster.client.write_many(host, 120)
     flip_a_value(host, chance)
     cluster.wait_for_voters(1)
     wait_for_repair(host, 1)
@@ -245,7 +232,7 @@ def test_rebuilds_alone_three_times(cluster: Cluster, ours: Path, chance: random
 
 def test_scales_without_etcdctl(cluster: Cluster, ours: Path) -> None:
     def scale_to(count: int) -> None:
-        flags = join_flag(range(1, count + 1)), "--remove-absent-after=6s"
+        flags = join_flag(count), "--remove-absent-after=6s"
         for host in cluster.hosts[count:]:
             host.stop()
         for host in cluster.hosts[:count]:
@@ -262,13 +249,11 @@ def test_scales_without_etcdctl(cluster: Cluster, ours: Path) -> None:
         scale_to(count)
     first, last = cluster.hosts[0], cluster.hosts[-1]
     cluster.make_leader(first)
-    removal = {"ID": cluster.member_id(last)}
-    cluster.client.call(first, "cluster/member/remove", removal, done="member not found")
-    eventually("the removed member idles", lambda: last.count_lines("was removed and idles"))
+    cluster.remove_member(first, cluster.member_id(last))
+    last.wait_for_line("was removed and idles")
     cluster.wait_for_voters(4)
     eventually("it is alive", lambda: cluster.client.monitor_page(last, "/livez")[0] == 200)
     last.stop()
-    first.crash()
-    shutil.rmtree(first.disk.data)
-    start_with(first, *first.flags, JOIN_THREE)
+    lose_data(first)
+    first.start_with(*first.flags, JOIN_THREE)
     cluster.wait_for_voters(4)
