@@ -5,6 +5,7 @@ A member must keep its sound data, and the operator can choose either history.
 
 from __future__ import annotations
 
+import re
 import shutil
 from pathlib import Path
 
@@ -12,7 +13,7 @@ import pytest
 from harness.cluster import Cluster
 from harness.host import Host, initial_cluster
 from harness.network import PEER_PORT, address
-from harness.system import eventually
+from harness.system import eventually, within
 
 from repair.steps import (
     consent,
@@ -62,10 +63,25 @@ def write_and_stop_all(cluster: Cluster, **settings: str) -> list[int]:
     return keys
 
 
-def start_an_empty_majority(cluster: Cluster, writes: int) -> list[int]:
+def latest_term(host: Host) -> int:
+    return int(re.findall(r"became \w+ at term (\d+)", host.log.read_text())[-1])
+
+
+def raise_the_term(cluster: Cluster, term: int) -> None:
+    """Lets m1 and m2 take turns as the leader until they have reached the term."""
     m1, m2, _ = cluster.hosts
+    cluster.client.revision(m1)
+    while latest_term(m1) < term:
+        cluster.make_leader(m2)
+        cluster.make_leader(m1)
+
+
+def start_an_empty_majority(cluster: Cluster, writes: int) -> list[int]:
+    """m3 cannot win an election afterwards, however many elections its own history has had."""
+    m1, m2, m3 = cluster.hosts
     lose_data(m1, m2)
     start(m1, m2)
+    raise_the_term(cluster, latest_term(m3))
     return cluster.client.write_many(m1, writes)
 
 
@@ -129,6 +145,29 @@ def test_fences_a_member_whose_leader_has_another_term(cluster: Cluster, hosts: 
     cluster.client.write_many(m1, 300)
     m3.start()
     m3.wait_for_line("another entry at the committed index")
+
+
+@pytest.mark.xfail(strict=True, raises=AssertionError, reason="such a leader stalls the cluster")
+def test_serves_or_fences_if_the_last_copy_leads(cluster: Cluster, hosts: list[Host]) -> None:
+    """m3 wins an election with a later term, though the others have committed a longer log."""
+    m1, m2, m3 = hosts
+    bootstrap(cluster)
+    raise_the_term(cluster, 10)
+    cluster.client.expect(m3)
+    lose_data(m1, m2)
+    m3.crash()
+    start(m1, m2)
+    cluster.client.write_many(m1, 50)
+    m2.crash()
+    wins = m3.count_lines("became leader")
+    m3.start()
+    eventually("m3 leads", lambda: m3.count_lines("became leader") > wins)
+    m2.start()
+
+    def is_settled(host: Host) -> bool:
+        return cluster.client.try_write(host) or host.count_lines(FENCED) > 0
+
+    assert within(20, lambda: any(is_settled(host) for host in hosts))
 
 
 def test_lifts_the_fence_when_an_own_disk_returns(cluster: Cluster, hosts: list[Host]) -> None:
