@@ -15,6 +15,7 @@ type test struct {
 	suite   string
 	name    string
 	timeout time.Duration
+	round   int // Counted from 1.
 }
 
 // readList reads lines of "suite name timeout"; what follows # is a note.
@@ -40,7 +41,7 @@ func readList(path string) ([]test, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s:%d: %w", path, number, err)
 		}
-		tests = append(tests, test{fields[0], fields[1], timeout})
+		tests = append(tests, test{fields[0], fields[1], timeout, 1})
 	}
 	return tests, scanner.Err()
 }
@@ -56,5 +57,9 @@ func (t test) pattern() string {
 
 // fileName is the test's name made fit for a file.
 func (t test) fileName() string {
-	return regexp.MustCompile(`[^A-Za-z0-9_.-]+`).ReplaceAllString(t.suite+"-"+t.name, "_")
+	name := t.suite + "-" + t.name
+	if t.round > 1 {
+		name += fmt.Sprint("-round", t.round)
+	}
+	return regexp.MustCompile(`[^A-Za-z0-9_.-]+`).ReplaceAllString(name, "_")
 }

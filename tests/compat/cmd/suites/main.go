@@ -18,6 +18,7 @@ type options struct {
 	repo.Paths
 	list, only    string
 	retries, jobs int
+	rounds        int
 	goProxies     bool
 	compares      bool
 }
@@ -30,6 +31,7 @@ func main() {
 	flag.StringVar(&o.only, "only", "", "run only tests whose name contains this")
 	flag.IntVar(&o.retries, "retries", 0, "further tries of a test that failed, each told: many of etcd's tests count on a fast machine")
 	flag.IntVar(&o.jobs, "jobs", 1, "tests at a time, each in a network of its own, as root; one otherwise")
+	flag.IntVar(&o.rounds, "rounds", 1, "how often the list is run")
 	flag.BoolVar(&o.goProxies, "go-proxies", false, "`etcd gateway` and `etcd grpc-proxy` are those of Go etcd")
 	flag.BoolVar(&o.compares, "compare", false, "with -retries: a test that fails is tried with Go etcd first, and skipped if that fails, too: then the machine is too slow for it")
 	flag.Parse()
@@ -91,9 +93,12 @@ func runAll(o options, place *place, tests []test) map[outcome]int {
 		}()
 	}
 	go func() {
-		for _, test := range tests {
-			if strings.Contains(test.name, o.only) {
-				next <- test
+		for round := range o.rounds {
+			for _, test := range tests {
+				if strings.Contains(test.name, o.only) {
+					test.round = round + 1
+					next <- test
+				}
 			}
 		}
 		close(next)
@@ -110,7 +115,7 @@ func runAll(o options, place *place, tests []test) map[outcome]int {
 // runTold runs one test, once more if it may, and tells of each try.
 func runTold(o options, place *place, test test, number int) outcome {
 	result := place.run(test, number)
-	for again := 0; result.outcome == failed && again < o.retries; again++ {
+	for again := 0; result.outcome == failed && !result.final && again < o.retries; again++ {
 		fmt.Printf("%-4s  %-13s  %-66s  %6.1fs  failed once: %s\n", result.outcome, test.suite, test.name, result.took.Seconds(), result.detail)
 		if place.other != nil && place.other.run(test, number).outcome == failed {
 			result.outcome, result.detail = skipped, "Go etcd fails here, too"

@@ -23,6 +23,7 @@ type result struct {
 	outcome outcome
 	detail  string
 	took    time.Duration
+	final   bool // The failure must not be retried.
 }
 
 // place is the folder that looks to the suites like etcd's source tree:
@@ -133,12 +134,21 @@ func (p *place) run(t test, number int) result {
 		return result{outcome: failed, detail: writeErr.Error(), took: took}
 	}
 	verdict := judge(t, string(output), err)
+	if t.suite == robustnessSuite {
+		verdict = judgeRobustness(verdict, string(output))
+		if !verdict.final {
+			_ = os.RemoveAll(p.reportFolder(t)) // It takes up to 400 MB.
+		}
+	}
 	verdict.took = took
 	if verdict.outcome == failed {
 		verdict.detail += " (" + logPath + ")"
 	}
 	return verdict
 }
+
+// reportFolder is where the robustness suite saves histories and data directories.
+func (p *place) reportFolder(t test) string { return filepath.Join(p.work, "logs", t.fileName()) }
 
 func (p *place) execute(t test, folder string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), t.timeout+5*time.Second)
@@ -161,6 +171,10 @@ func (p *place) execute(t test, folder string) ([]byte, error) {
 	// These tests expect the alarm CORRUPT, which a member that repairs itself does not get.
 	if strings.Contains(strings.ToLower(t.pattern()), "corrupt") {
 		command.Env = append(command.Env, "ETCD_REPAIR=never")
+	}
+	// The members' logs go into the output, and a failed scenario's data beside it.
+	if t.suite == robustnessSuite {
+		command.Env = append(command.Env, "EXPECT_DEBUG=true", "RESULTS_DIR="+p.reportFolder(t))
 	}
 	command.WaitDelay = time.Second
 	return command.CombinedOutput()
