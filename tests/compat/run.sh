@@ -16,6 +16,7 @@ tool=$1
 shift
 "$here/build.sh" >&2
 [[ "$*" != *behind-proxies* ]] || "$here/build-proxied.sh" >&2
+[[ "$*" != *robustness* ]] || "$here/build-robustness.sh" >&2
 [[ $module == "$here" || ! -x $module/build.sh ]] || "$module/build.sh" >&2
 cd "$module"
 go build -o "$here/../../build/reference/tools/$tool" "./cmd/$tool"
