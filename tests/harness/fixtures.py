@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import signal
 import tempfile
+import threading
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -45,6 +46,9 @@ def cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
 
 def limit_time(item: pytest.Item) -> Iterator[None]:
     """Fails a scene that hangs. The traceback shows where it waits."""
+    if threading.current_thread() is not threading.main_thread():
+        yield  # With -vv, xdist may use another thread, which cannot handle signals.
+        return
     marker = item.get_closest_marker("time_limit")
     limit_s = marker.args[0] if marker else TIME_LIMIT_S
     signal.signal(signal.SIGALRM, lambda *_: pytest.fail(f"exceeded its time limit of {limit_s} s"))
