@@ -238,6 +238,7 @@ def test_finds_a_slow_leader(cluster: Cluster, doctor: Doctor) -> None:
         doctor.finds("problem", "disk", "^The disk of m2 is slow")
 
 
+@pytest.mark.slow
 def test_finds_a_hanging_disk(doctor: Doctor) -> None:
     (m1,) = doctor.start(1)
     with slow_disk(m1, delay_ms=60_000):

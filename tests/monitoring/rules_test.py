@@ -19,9 +19,11 @@ from pathlib import Path
 
 import pytest
 import yaml  # type: ignore[import-untyped]
+from harness import members
 from harness.client import request
 from harness.cluster import Cluster
-from harness.host import Host
+from harness.disk import mount_tmpfs
+from harness.host import Host, peer_url
 from harness.network import METRICS_PORT, address
 from harness.shell import Shell, background
 from harness.system import NoAnswer, eventually, within
@@ -98,6 +100,7 @@ def scrape(cluster: Cluster, **namespaces: list[Host]) -> None:
 @pytest.fixture
 def prometheus(cluster: Cluster) -> Iterator[None]:
     """It runs on the router, and has one job without targets."""
+    mount_tmpfs(cluster.work)
     discovery = {"files": ["targets.json"], "refresh_interval": "1s"}
     settings = {
         "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
@@ -110,15 +113,27 @@ def prometheus(cluster: Cluster) -> Iterator[None]:
         yield
 
 
+def start_cluster(cluster: Cluster, program: Path, size: int) -> list[Host]:
+    """The members have TLS for clients and an archive, so that they have the metrics of both."""
+    hosts = [cluster.new_host(program) for _ in range(size)]
+    for host in hosts:
+        url = host.peer_url = peer_url("http", host.number)
+        host.configure(LISTEN_PEER_URLS=url, INITIAL_ADVERTISE_PEER_URLS=url, PEER_AUTO_TLS=None)
+    members.plan(*hosts, ARCHIVE_TO=str(hosts[0].root / "archive"))
+    for host in hosts:
+        host.start()
+    return hosts
+
+
 @pytest.mark.usefixtures("prometheus")
 def test_monitors_two_clusters_of_one_job(cluster: Cluster, ours: Path) -> None:
-    """The members have TLS and an archive, so that they have the metrics of both."""
-    prod = cluster.bootstrap(ours, ours, ours, ARCHIVE_TO=f"{cluster.work}/archive-prod")
-    test = cluster.bootstrap(ours, ARCHIVE_TO=f"{cluster.work}/archive-test")
+    prod, test = start_cluster(cluster, ours, size=3), start_cluster(cluster, ours, size=1)
     scrape(cluster, prod=prod, test=test)
     send_requests(Shell(prod[0]))
     check_metric_names()
-    check_dashboard(stranger=test[0])
+    again = "etcdctl put /registry/pods/a value && etcdctl get /registry/pods/a --rev=100000"
+    with Shell(prod[0]).background(f"while sleep 10; do {again} || true; done"):
+        check_dashboard(stranger=test[0])  # Its rates forget a request after a minute.
 
     expect_alerts()
     alarm = {"alarm": "CORRUPT", "memberID": 1}

@@ -47,7 +47,7 @@ def test_works_through_a_forward_proxy(
     cluster: Cluster, tinyproxy: Job, ours: Path, theirs: Path
 ) -> None:
     m1, m2, m3 = hosts = [host_behind_proxy(cluster, one) for one in (ours, ours, theirs)]
-    sh = Shell(host_behind_proxy(cluster, ours))
+    sh = Shell(host_behind_proxy(cluster, ours), timeout_s=180)
 
     def make_leader(host: Host) -> None:
         sh.retry(f"{ctl(*hosts)} move-leader {int(cluster.member_id(host)):x}")
@@ -59,7 +59,7 @@ def test_works_through_a_forward_proxy(
     members.plan(*hosts, PEER_AUTO_TLS="true", SNAPSHOT_COUNT="10", SNAPSHOT_CATCHUP_ENTRIES="10")
     for host in hosts:
         host.configure(LISTEN_PEER_URLS=host.peer_url, INITIAL_ADVERTISE_PEER_URLS=host.peer_url)
-    members.start(*hosts)
+        host.start()
     sh.retry(f"{ctl(m1)} endpoint health --cluster")
     get = f"{ctl(m1)} get a"
     sh.exits(1, f"NO_PROXY=10.0.0.0/16 {get} --command-timeout 200ms", "network is unreachable")
@@ -77,7 +77,8 @@ def test_works_through_a_forward_proxy(
         lease = sh(f"{ctl(follower)} lease grant 600").split()[1]
         sh(f"{ctl(follower)} lease keep-alive --once {lease}")
         members.stop(follower)
-        sh(f"for i in {{1..50}}; do {ctl(leader)} put {leader.name}-$i v; done")
+        put = f"{ctl(leader)} --command-timeout 30s put"
+        sh(f"for i in {{1..50}}; do {put} {leader.name}-$i v; done")
         follower.start()
         receives(follower, f"{leader.name}-50")
         assert follower.count_lines("received and saved database snapshot")

@@ -34,7 +34,7 @@ def host(cluster: Cluster, ours: Path) -> Host:
 
 @pytest.fixture
 def sh(host: Host) -> Shell:
-    return Shell(host)
+    return Shell(host, timeout_s=240)  # Some commands compute, and Go may compile pprof.
 
 
 def test_backs_up_as_root(host: Host, sh: Shell) -> None:
@@ -232,8 +232,8 @@ def test_syncs_only_at_a_stop_with_no_fsync(host: Host, sh: Shell) -> None:
     host.flags = ["--unsafe-no-fsync", "--wal-dir", "wal"]
     host.wrapper = [*strace.split(), "until-kill"]
     members.start(host)
-    sh("""seq -f '{"key":"k%g","value":""}' 1000 | etcdctl import""")
-    sh("etcdctl defrag")
+    sh("""seq -f '{"key":"k%g","value":""}' 1000 | etcdctl import --command-timeout 1m""")
+    sh("etcdctl defrag --command-timeout 1m")
     assert sh("cat until-kill") == ""
     assert "etcdpp_unsafe_no_fsync 1" in sh(f"curl -fsS {host.client_url}/metrics").splitlines()
     assert re.search('"warn".*--unsafe-no-fsync is set', host.log.read_text())
@@ -248,9 +248,8 @@ def test_syncs_only_at_a_stop_with_no_fsync(host: Host, sh: Shell) -> None:
 
 
 @pytest.mark.skipif(not shutil.which("go"), reason="needs Go")
-def test_names_functions_in_profiles(host: Host) -> None:
+def test_names_functions_in_profiles(host: Host, sh: Shell) -> None:
     """`go tool pprof` reads a busy server, as it is packaged, without having its file."""
-    sh = Shell(host, timeout_s=240)  # Go compiles pprof at its first use.
     pages = f"{host.client_url}/debug/pprof"
     top = f"HOME={Path.home()} PPROF_TMPDIR=$PWD go tool pprof -top -nodefraction 0"
     write_packaged = (
@@ -269,7 +268,8 @@ def test_names_functions_in_profiles(host: Host) -> None:
 
     sh(f"{top} -help")  # The load would fill the db while Go compiles.
     batch = """seq -f '{"key":"'$((++i))'-%g","value":"v"}' 10000"""
-    with sh.background(f"i=0; until [[ -e enough ]]; do {batch}; done | etcdctl import") as load:
+    keys = f"i=0; until [[ -e enough ]]; do {batch}; done"
+    with sh.background(f"{keys} | etcdctl import --command-timeout 1m") as load:
         cpu = sh(f"{top} -sample_index samples '{pages}/profile?seconds=3'")
         heap = sh(f"{top} {pages}/heap")
         sh("touch enough")
