@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import subprocess
 from pathlib import Path
 
@@ -13,13 +14,14 @@ TLS_SETTINGS = ("cert-file", "key-file", "trusted-ca-file", "client-cert-auth")
 def write_config_file(host: Host) -> Path:
     lines: list[str] = []
     sections: dict[str, list[str]] = {}
-    for variable, value in host.settings().items():
+    for variable, text in host.settings().items():
         name = variable.lower().replace("_", "-")
+        value = text if text.isdigit() or text == "true" else json.dumps(text)
         if name.removeprefix("peer-") in TLS_SETTINGS:
             port = "peer" if name.startswith("peer-") else "client"
             sections.setdefault(port, []).append(f"  {name.removeprefix('peer-')}: {value}")
         else:
-            lines.append(f"{name}: [{value}]" if name == "log-outputs" else f"{name}: {value}")
+            lines.append(f"{name}: [{text}]" if name == "log-outputs" else f"{name}: {value}")
     for port, section in sections.items():
         lines += [f"{port}-transport-security:", *section]
     draft = host.root / "etcd.yaml.new"
