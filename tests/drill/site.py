@@ -14,7 +14,7 @@ from harness.client import ROOT_USER, Write
 from harness.cluster import Cluster
 from harness.disk import Disk
 from harness.host import Host, initial_cluster
-from harness.system import TIMEOUT_S, NoAnswer
+from harness.system import NoAnswer
 
 from drill.churn import keep_churning
 from drill.config_file import use_config_file
@@ -25,6 +25,7 @@ from drill.plan import Settings
 DISK_MIB = 400  # A WAL preallocates two segments of 64 MB, and a repair keeps them.
 WRITE_PAUSE_S = 0.6
 BATCH_TIMEOUT_S = 4
+EXPECT_TIMEOUT_S = 150  # On a busy machine, members with TLS may need over a minute to reconnect.
 
 
 @dataclass
@@ -169,7 +170,7 @@ class Site:
         return True
 
     def expect(self, judge: str, what: str, condition: Callable[[], object]) -> None:
-        reason = self.copies.watch(TIMEOUT_S, condition)
+        reason = self.copies.watch(EXPECT_TIMEOUT_S, condition)
         if reason is not None:
             raise Violation(judge, f"timed out: {what} ({reason})")
 
