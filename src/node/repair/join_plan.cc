@@ -175,6 +175,15 @@ bool is_removal_disputed(const RepairNote& note, const PeerProbe& probe) {
          std::ranges::count(probe.members, note.member, &cluster::Member::id) > 0;
 }
 
+// If only this member was restored, or only its peers, they have another cluster id. A recovery of
+// a peer then removes this member's URLs from their list.
+bool consists_of_own_peers(const JoinFacts& facts, const PeerProbe& list) {
+  return std::ranges::all_of(list.members, [&](const cluster::Member& member) {
+    return std::ranges::find_first_of(member.peer_urls, facts.peers_in_files) !=
+           member.peer_urls.end();
+  });
+}
+
 }  // namespace
 
 join::Step plan_join(const JoinFacts& facts, const std::vector<PeerProbe>& probes) {
@@ -182,12 +191,14 @@ join::Step plan_join(const JoinFacts& facts, const std::vector<PeerProbe>& probe
   const ClusterId own = facts.note.pending ? facts.note.cluster : ClusterId(0);
   const PeerProbe* best = nullptr;
   const PeerProbe* foreign = nullptr;
+  const PeerProbe* of_own_peers = nullptr;
   for (const PeerProbe& probe : probes) {
     if (probe.members.empty()) continue;
     // A restore may have given the cluster, or this member, another cluster id.
     const bool is_chosen = facts.note.has_consent() && find_holder(facts, probe) != nullptr;
     if (own != ClusterId(0) && probe.cluster != own && !is_chosen) {
       foreign = &probe;
+      if (probe.is_current && consists_of_own_peers(facts, probe)) of_own_peers = &probe;
       continue;
     }
     if (is_removal_disputed(facts.note, probe)) {
@@ -198,6 +209,7 @@ join::Step plan_join(const JoinFacts& facts, const std::vector<PeerProbe>& probe
       return join::Wait{best->url + " and " + probe.url + " belong to different clusters"};
     if (best == nullptr || (probe.is_current && !best->is_current)) best = &probe;
   }
+  if (best == nullptr && facts.note.has_consent()) best = of_own_peers;
   if (best == nullptr && foreign != nullptr) {
     return join::Wait{foreign->url + " belongs to cluster " + cluster::to_hex(foreign->cluster) +
                       ", but this member's data to " + cluster::to_hex(own)};

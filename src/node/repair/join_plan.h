@@ -27,6 +27,7 @@ struct JoinFacts {
   std::string token = {};  // The --initial-cluster-token of `founding`.
   std::size_t max_learners = 1;
   bool may_replace = true;
+  std::vector<std::string> peers_in_files = {};  // The other members' URLs, by this member's data.
 };
 
 namespace join {

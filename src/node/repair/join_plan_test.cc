@@ -164,7 +164,7 @@ TEST_F(JoinPlan, LeavesOtherClustersAndOtherMembersAlone) {
   EXPECT_TRUE(plans<join::Refuse>({listing("b")}));
 }
 
-TEST_F(JoinPlan, EntersAnotherClusterWithConsentOnlyIfThatListsItsUrls) {
+TEST_F(JoinPlan, EntersAnotherClusterWithConsentIfThatListsItsUrls) {
   lose_log(MemberId(1));
   facts_.note.cluster = ClusterId(8);
   EXPECT_TRUE(plans<join::Wait>(both()));
@@ -172,6 +172,32 @@ TEST_F(JoinPlan, EntersAnotherClusterWithConsentOnlyIfThatListsItsUrls) {
   EXPECT_TRUE(plans<join::Remove>(both()));
   members_.erase(members_.begin());
   EXPECT_TRUE(plans<join::Wait>(both()));
+}
+
+// The member was restored alone, and "b" was then recovered, which has removed the member's URLs.
+TEST_F(JoinPlan, EntersAnotherClusterWithConsentIfThatConsistsOfItsPeers) {
+  lose_log(MemberId(1));
+  facts_.note.cluster = ClusterId(8);
+  facts_.peers_in_files = {"http://b", "http://c"};
+  members_ = {started(2, "b")};
+  EXPECT_TRUE(plans<join::Wait>({listing("b")}));
+  facts_.note.pending->fault.finder = kFoundByConsent;
+  EXPECT_TRUE(plans<join::AddLearner>({listing("b")}));
+  members_.push_back(started(4, "stranger"));
+  EXPECT_TRUE(plans<join::Wait>({listing("b")}));
+}
+
+TEST_F(JoinPlan, PrefersItsOwnClusterToAnotherOneOfItsPeers) {
+  lose_log(MemberId(1));
+  facts_.note.pending->fault.finder = kFoundByConsent;
+  facts_.peers_in_files = {"http://b", "http://c"};
+  members_ = {started(2, "b")};
+  PeerProbe foreign = listing("b");
+  foreign.cluster = ClusterId(8);
+  members_ = {started(3, "c")};
+  const std::vector<PeerProbe> probes = {foreign, listing("c"), own_};
+  const join::Step step = plan_join(facts_, probes);
+  EXPECT_EQ(std::get<join::AddLearner>(step).via->url, "http://c");
 }
 
 TEST_F(JoinPlan, RespectsTheLimitOfLearnersTheVersionAndRepairNever) {

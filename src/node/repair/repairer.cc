@@ -59,7 +59,8 @@ Status Repairer::read_files() {
 // or if a person has rejected those files.
 void Repairer::find_peers(const std::optional<std::vector<std::string>>& in_files) {
   const RepairOptions& options = site_.options;
-  if (in_files) urls_.insert(in_files->begin(), in_files->end());
+  if (in_files) peers_in_files_ = *in_files;
+  urls_.insert(peers_in_files_.begin(), peers_in_files_.end());
   const bool is_alone_by_log = in_files && in_files->empty() && state_.has_sound_log;
   urls_.insert(options.join.begin(), options.join.end());
   if (note_.pending) urls_.insert(note_.pending->peers.begin(), note_.pending->peers.end());

@@ -122,6 +122,7 @@ class Repairer {
   std::optional<HashKvResult> own_hash_;
   bool is_comparing_ = false;
   int comparisons_ = 0;
+  std::vector<std::string> peers_in_files_;  // The other members' URLs, by this member's data.
 };
 
 }  // namespace etcd::node

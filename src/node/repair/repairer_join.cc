@@ -103,7 +103,8 @@ JoinFacts Repairer::join_facts() const {
                   .process = site_.options.process,
                   .note = note_,
                   .max_learners = start.machine.max_learners,
-                  .may_replace = site_.options.is_enabled || note_.has_consent()};
+                  .may_replace = site_.options.is_enabled || note_.has_consent(),
+                  .peers_in_files = peers_in_files_};
   if (!site_.options.may_found) return facts;
   auto founding =
       cluster::bootstrap(start.initial_cluster, start.initial_cluster_token, start.name);
