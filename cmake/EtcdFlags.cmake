@@ -45,4 +45,6 @@ endif()
 if(ETCD_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all)
   add_link_options(-fsanitize=address,undefined)
+  # GCC's warnings are the standard. clang has others, some of them about libstdc++'s headers.
+  target_compile_options(etcd_flags INTERFACE -w)
 endif()

@@ -1,5 +1,6 @@
 add_custom_target(benchmarks)
 if(ETCD_FUZZ)
+  set(CMAKE_OPTIMIZE_DEPENDENCIES ON)  # An object does not wait for the libraries of its program.
   add_custom_target(fuzzers)
   add_custom_target(fuzz_objects)  # the targets' own code, which compiles without the product
 endif()
@@ -56,7 +57,6 @@ function(etcd_module name)
     if(ETCD_FUZZ)
       add_library(${name}_${program}_object OBJECT ${file})
       target_link_libraries(${name}_${program}_object PUBLIC etcd_${name} ${ARG_TEST_DEPS})
-      set_target_properties(${name}_${program}_object PROPERTIES OPTIMIZE_DEPENDENCIES ON)
       add_dependencies(fuzz_objects ${name}_${program}_object)
       add_executable(${name}_${program})
       target_link_libraries(${name}_${program} PRIVATE ${name}_${program}_object -fsanitize=fuzzer)

@@ -59,7 +59,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   apply::Flush flush = (*machine)->take_flush();
   auto tx = (*db)->begin_write();
   CHECK(tx && flush.write_to(*tx) && tx->commit());
-  CHECK((*machine)->flushed(std::move(flush), (*db)->begin_read(), 0).has_value());
+  CHECK((*machine)->flushed(std::move(flush), (*db)->begin_read(), {}).has_value());
   const auto again = apply::StateMachine::open((*db)->begin_read(), {.cluster = ClusterId(1), .member = MemberId(1)});
   CHECK(again && (*again)->applied() == (*machine)->applied() &&
         (*again)->store().revision() == (*machine)->store().revision());

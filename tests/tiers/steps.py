@@ -135,6 +135,12 @@ STEPS = [
     *(suite(name, "-jobs 2") for name in ("variants", "behind-proxies")),
     suite("proxies"),
     suite("failpoints", "-etcd build/gofail/bin/etcd"),
+    compat(
+        "suites/robustness",
+        "suites -list tests/compat/suites/robustness.txt -retries 2 -etcd build/gofail/bin/etcd",
+        load=ALONE,
+        needs=WITH_GOFAIL,
+    ),
     compat("compat/cluster"),
     compat("compat/killtest"),
     compat("compat/apicheck"),
