@@ -71,6 +71,10 @@ def simulation(seeds: str, tiers: tuple[str, ...] = ()) -> Step:
     return Step(f"sim/{seeds}", command, ONE_CORE, ("build/sim",), tiers, 60)
 
 
+def soak(preset: str, needs: str) -> Step:
+    return Step(f"soak/{preset}", f"./dev soak 10 --bin build/{preset}/bin", ALONE, (needs,))
+
+
 def fuzzer(file: Path) -> Step:
     name = f"{file.relative_to(SOURCES).parts[0]}_{file.stem}"
     return Step(f"fuzz/{name}", f"nice tools/fuzz {FUZZ_SECONDS} {name}", ONE_CORE, ("build/fuzz",))
@@ -167,4 +171,6 @@ STEPS = [
     Step("console/all", "./dev console", ALONE, PROGRAMS, (), 60),
     Step("scenes/slow", f"tests/harness/pytest {BIN} tests -m slow", ALONE, WITH_GO, (), 60),
     Step("drill/more", "./dev drill --seeds 1..40", ALONE, WITH_GO, (), 120),
+    soak("dev", "build/dev-tests"),
+    soak("tsan", "build/tsan-tests"),
 ]
