@@ -36,7 +36,7 @@ class Job:
 @contextmanager
 def background(command: list[str], cwd: Path, env: dict[str, str] | None = None) -> Iterator[Job]:
     """Runs the command beside the block, and then kills it with its children."""
-    with tempfile.NamedTemporaryFile() as log:
+    with tempfile.NamedTemporaryFile(dir=cwd) as log:  # Some programs sync their log.
         process = subprocess.Popen(
             command,
             cwd=cwd,
