@@ -77,6 +77,8 @@ func start(binary, work string) (*etcdproc.Server, error) {
 		Binary:  binary,
 		DataDir: filepath.Join(work, "data"),
 		LogPath: filepath.Join(work, "log"),
+		// Without a limit, h2spec skips the case that exceeds it.
+		Args: []string{"--max-concurrent-streams=100"},
 	})
 	if err != nil {
 		return nil, err
