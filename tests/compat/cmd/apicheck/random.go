@@ -226,6 +226,9 @@ func (g *generator) compaction() *pb.CompactionRequest {
 		Revision: g.now - g.random.Int63n(200),
 		Physical: g.random.Intn(2) == 0,
 	}
+	if request.Revision == 0 {
+		request.Revision = 1 // HashKV differs on purpose after that one: see compactRefused.
+	}
 	if request.Revision <= g.now {
 		g.compacted = max(g.compacted, request.Revision)
 	}
