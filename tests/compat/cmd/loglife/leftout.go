@@ -93,6 +93,7 @@ var addedFields = map[string][]string{
 	"started remote peer":          {"remote-peer-urls"},
 	"leadership transfer finished": {"current-leader-member-id", "transferee-member-id"},
 	"Skipping defragmentation":     {"defrag-threshold-bytes"},
+	"request stats":                {"turn", "raft", "queue", "work"},
 
 	"published local member to cluster through raft": {"advertise-client-urls"},
 }
