@@ -146,6 +146,10 @@ bool has_control_character(std::string_view text) {
   return std::any_of(text.begin(), text.end(), [](char c) { return (c >= 0 && c < ' ') || c == 0x7f; });
 }
 
+bool begins_with_authority(std::string_view scheme, std::string_view rest) {
+  return rest.starts_with("//") && (!scheme.empty() || !rest.starts_with("///"));
+}
+
 Status parse_into(std::string_view rest, Url& url) {
   if (has_control_character(rest)) return fail(Errc::kInvalid, "net/url: invalid control character in URL");
   const std::size_t tail_at = std::min(rest.find_first_of("?#"), rest.size());
@@ -161,7 +165,7 @@ Status parse_into(std::string_view rest, Url& url) {
       return fail(Errc::kInvalid, "first path segment in URL cannot contain colon");
     }
   }
-  if (rest.starts_with("//") && (!url.scheme.empty() || !rest.starts_with("///"))) {
+  if (begins_with_authority(url.scheme, rest)) {
     rest.remove_prefix(2);
     const std::size_t path_at = std::min(rest.find('/'), rest.size());
     TRY(parse_authority(rest.substr(0, path_at), url));
@@ -213,9 +217,13 @@ Result<Url> Url::parse(std::string_view text) {
 std::string Url::to_string() const {
   std::string out = scheme.empty() ? "" : scheme + ":";
   if (!opaque.empty()) return out + opaque + tail;
-  const std::string written_path = is_encoded_path(raw_path) ? raw_path : escape_path(path);
+  std::string written_path = is_encoded_path(raw_path) ? raw_path : escape_path(path);
   const bool has_authority = !host.empty() || !userinfo.empty();
-  if (has_authority || (!scheme.empty() && !path.empty() && !omit_host)) out += "//";
+  if (has_authority || (!scheme.empty() && !path.empty() && !omit_host)) {
+    out += "//";
+  } else if (begins_with_authority(scheme, written_path)) {
+    written_path.replace(1, 1, "%2F");  // Otherwise a reader would take the path for a host.
+  }
   if (!userinfo.empty()) out.append(userinfo).append("@");
   return out.append(escape_host(host)).append(written_path).append(tail);
 }

@@ -60,6 +60,16 @@ TEST(Url, ReadsAndPrintsAsGoDoes) {
   for (const auto& [text, expected] : kCases) EXPECT_EQ(printed(text), expected);
 }
 
+TEST(Url, DoesNotPrintAPathAsAHost) {
+  for (const char* text : {"//@//a", "unix:/%2Fa b", "/%2Fa b", "///a"}) {
+    const Url url = Url::parse(text).value();
+    const auto again = Url::parse(url.to_string());
+    ASSERT_TRUE(again.has_value()) << text;
+    EXPECT_EQ(again->host, "") << text;
+    EXPECT_EQ(again->path, url.path) << text;
+  }
+}
+
 TEST(Url, AnAddressIsTheHostOrTheFileOfASocket) {
   EXPECT_EQ(Url::parse("https://[::1]:2379")->address(), "[::1]:2379");
   EXPECT_EQ(Url::parse("unix://localhost:20000")->address(), "localhost:20000");
