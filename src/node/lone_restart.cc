@@ -1,5 +1,6 @@
 #include "node/lone_restart.h"
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <utility>
@@ -59,6 +60,14 @@ Result<std::vector<raft::Entry>> entries_of_lone_restart(apply::StateMachine& ma
     entries.push_back({.term = hard_state.term, .index = index, .type = raft::EntryType::kConfChange, .data = base::SharedBytes(std::move(data))});
   }
   return entries;
+}
+
+bool is_only_voter(apply::StateMachine& machine, const std::vector<raft::Entry>& entries,
+                   LogIndex commit, MemberId self) {
+  const auto end = std::ranges::upper_bound(entries, commit, {}, &raft::Entry::index);
+  return std::ranges::all_of(standings(machine, {entries.begin(), end}), [&](const auto& member) {
+    return (member.first == self) == (member.second == Standing::kVoter);
+  });
 }
 
 }  // namespace etcd::node

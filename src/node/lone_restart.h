@@ -16,4 +16,8 @@ namespace etcd::node {
 Result<std::vector<raft::Entry>> entries_of_lone_restart(apply::StateMachine& machine, const std::vector<raft::Entry>& committed,
                                                          const raft::HardState& hard_state, MemberId self);
 
+// Whether `self` is the only voter once the entries up to `commit` are applied.
+bool is_only_voter(apply::StateMachine& machine, const std::vector<raft::Entry>& entries,
+                   LogIndex commit, MemberId self);
+
 }  // namespace etcd::node

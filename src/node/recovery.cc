@@ -283,6 +283,10 @@ Status go_on_alone(Recovery& recovery, base::Logger& logger) {
   std::vector<raft::Entry>& entries = recovery.raft.entries;
   raft::HardState& hard_state = recovery.raft.hard_state;
   hard_state.commit = std::max(hard_state.commit, recovery.machine->applied());  // the log may not say yet that what was applied is committed
+  // The only voter acknowledges a write as soon as it is stored, before the WAL has the commit.
+  if (!entries.empty() &&
+      is_only_voter(*recovery.machine, entries, hard_state.commit, recovery.member_id))
+    hard_state.commit = std::max(hard_state.commit, entries.back().index);
   const auto is_uncommitted = [&](const raft::Entry& entry) { return entry.index > hard_state.commit; };
   if (const auto dropped = std::erase_if(entries, is_uncommitted); dropped > 0) {
     logger.info("discarding uncommitted WAL entries", {{"commit-index-from-wal", hard_state.commit}, {"number-of-discarded-entries", dropped}});

@@ -348,6 +348,24 @@ TEST(Recovery, WhatIsNotCommittedIsDroppedByWhoGoesOnAlone) {
   EXPECT_EQ(alone->raft.hard_state.commit, LogIndex(5));
 }
 
+TEST(Recovery, KeepsAllEntriesOfTheOnlyVoterWhenForced) {
+  base::CrashFs disk;
+  StartOptions start = options();
+  start.initial_cluster = {{"a", {"http://a"}}};
+  {
+    auto first = recover(disk, start, base::null_logger());
+    ASSERT_TRUE(first);
+    const raft::Entry entry{.term = Term(1), .index = LogIndex(2), .data = {}};
+    ASSERT_TRUE(first->wal->save(std::nullopt, raft::Entries(std::vector{entry})));
+    ASSERT_TRUE(first->wal->sync());
+  }
+  start.force_new_cluster = true;
+  const auto alone = recover(disk, start, base::null_logger());
+  ASSERT_TRUE(alone) << describe(alone.error());
+  EXPECT_EQ(alone->raft.entries.size(), 2u);
+  EXPECT_EQ(alone->raft.hard_state.commit, LogIndex(2));
+}
+
 TEST(Recovery, RefusesToGoOnAloneWhereTheDatabaseIsAheadOfTheLog) {
   base::CrashFs disk;
   StartOptions start = options();
