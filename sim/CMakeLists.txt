@@ -7,10 +7,15 @@ set(tests ${sources})
 list(FILTER sources EXCLUDE REGEX "(_test|/main)\\.cc$")
 list(FILTER tests INCLUDE REGEX "_test\\.cc$")
 
+# The start of a member, without the ports and threads of the rest of that module.
+file(GLOB start CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/member/start/*.cc)
+list(FILTER start EXCLUDE REGEX "_test\\.cc$")
+
+etcd_join(start)
 etcd_join(sources)
 etcd_join(tests)
 
-add_library(etcd_world STATIC ${sources})
+add_library(etcd_world STATIC ${sources} ${start})
 target_link_libraries(etcd_world PUBLIC
   etcd_node etcd_archive etcd_restore etcd_watch etcd_base_testing)
 

@@ -1,7 +1,7 @@
 // Random members are lost under load, and the operator runs `etcdutl recover` on the others.
 #include <algorithm>
 
-#include "node/repair/quorum_assessment.h"
+#include "node/quorum/quorum_assessment.h"
 #include "sim/world.h"
 
 namespace etcd::sim {

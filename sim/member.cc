@@ -17,9 +17,6 @@ namespace etcd::sim {
 
 namespace {
 
-// Thrown where the process would have ended.
-struct ProcessEnded {};
-
 MemberId id_of(const Origin& origin) {
   if (origin.join) return origin.join->local_id;
   const auto bootstrap = cluster::bootstrap(origin.initial_cluster, kToken, origin.name);
@@ -50,15 +47,6 @@ std::size_t place_in_a_head(const std::string& bytes, std::size_t used, base::Rn
 }
 
 }  // namespace
-
-class Member::LastWords : public base::LogSink {
- public:
-  void write(std::string_view line) override { last_ = line; }
-  const std::string& last() const { return last_; }
-
- private:
-  std::string last_;
-};
 
 Member::Member(Surroundings& around, Origin origin, std::uint64_t seed)
     : around_(around),
@@ -101,7 +89,6 @@ node::NodeOptions Member::options() {
   options.start.name = origin_.name;
   options.start.initial_cluster = origin_.initial_cluster;
   options.start.initial_cluster_token = kToken;
-  options.start.join = origin_.join;
   options.start.wal.segment_bytes = profile.segment_bytes;
   options.start.wal.zero_fill_bytes = number() % 2 == 1 ? 16 << 10 : 0;
   options.start.wal.marker_key = 0x5eed + static_cast<std::uint64_t>(number());
@@ -129,9 +116,7 @@ node::NodeOptions Member::options() {
   options.apply.checkpoints.forget_interval = profile.forget_interval;
   options.index = {.least_db_bytes = 0, .revisions = profile.index_revisions};
   options.start.uses_index_files = !runs_without_index_files();
-  options.start.ask_members = around_.ask_members;
   options.start.force_new_cluster = is_forced_;
-  options.apply.archive = archivist_.get();
   options.transport = this;
   options.restart_process = [this] {
     around_.scheduler.after(kMillisecond, [this, life = life_] {
@@ -148,14 +133,6 @@ node::NodeOptions Member::options() {
   return options;
 }
 
-Result<std::unique_ptr<node::LocalNode>> Member::open_node(base::FileSystem& disk,
-                                                           const node::NodeOptions& options) {
-  const node::NodeWakeups wakeups{wakeups_[kReplica], wakeups_[kApply], wakeups_[kDisk],
-                                  wakeups_[kFlush], wakeups_[kWorker]};
-  return node::LocalNode::open(
-      disk, options, wakeups, [] {}, clock_, logger_);
-}
-
 void Member::start() {
   if (is_up() || is_repairing() || removed_ || broken_) return;
   ++life_;
@@ -166,34 +143,12 @@ void Member::start() {
   disk_.set_fault_rule([this](const base::FileOperation& operation) { return fault(operation); });
   note("starts", life_);
   put_back_index_files();
-  if (!around_.profile.repairs || !begin_repair(std::nullopt)) open({});
+  starting_ = std::make_unique<Starting>(*this, intent(), disk_, lock_);
+  step_start();
 }
 
-void Member::open(const node::RepairOutcome& repaired) {
+void Member::begin_running() {
   step_at_.fill(0);
-  if (around_.archive != nullptr) {
-    const auto process = static_cast<std::uint32_t>(origin_.number * 1000) + static_cast<std::uint32_t>(life_);
-    archivist_ = std::make_unique<Archivist>(*around_.archive, clock_, logger_, process);
-  }
-  Result<std::unique_ptr<node::LocalNode>> opened = fail(Errc::kIo);
-  std::optional<node::Fault> found;
-  node::NodeOptions now = options();
-  now.start.on_fault = [&found](const node::Fault& fault) { found = fault; };
-  if (repaired.join) now.start.join = repaired.join;
-  if (repaired.join) now.start.ask_members = {};
-  now.repair.known_fault = repaired.known_fault;
-  try {
-    opened = open_node(disk_, now);
-  } catch (const ProcessEnded&) {
-    opened = fail(Errc::kIo, last_words_->last());
-  }
-  if (opened) node_ = std::move(*opened);
-  if (has_lost_power()) return end(true);
-  if (found && damaged_ && around_.profile.repairs && begin_repair(found)) return;
-  if (!opened && !faulted_ && damaged_) return give_up();
-  if (!opened && !faulted_ && !may_exit())
-    return around_.violation(*this, "can't start: " + describe(opened.error()));
-  if (!opened) return restart_after(kSecond);
   is_away_by_choice_ = false;
   check_promise();
   position_ = node_->machine().log_position();
@@ -335,14 +290,6 @@ std::string Member::log_file_to_damage() {
   return others[rng_.below(others.size())];
 }
 
-Status Member::try_empty_disk() {
-  base::CrashFs empty;
-  const auto opened = open_node(empty, options());
-  if (!opened) return fail(opened.error());
-  (*opened)->stop_waiting();
-  return {};
-}
-
 void Member::end(bool power_lost) {
   note(power_lost ? "loses power" : "is killed", life_);
   ending_ = true;
@@ -354,7 +301,8 @@ void Member::end(bool power_lost) {
   if (node_) node_->stop_waiting();
   archivist_.reset();  // it holds views of the node
   node_.reset();
-  repairing_.reset();
+  starting_.reset();
+  lock_.reset();
   ending_ = false;
   ++life_;
   power_loss_at_ = UINT64_MAX;

@@ -17,8 +17,8 @@
 #include "base/rng.h"
 #include "base/running_clock.h"
 #include "base/testing/crash_fs.h"
+#include "member/start/starter.h"
 #include "node/local_node.h"
-#include "node/repair/repairer.h"
 #include "sim/archivist.h"
 #include "sim/event_loop.h"
 #include "sim/profile.h"
@@ -73,8 +73,8 @@ class Member : public node::Transport {
   std::string peer_url() const { return "http://" + origin_.name + ":2380"; }
   MemberId id() const { return id_; }
   bool is_up() const { return node_ != nullptr; }
-  // A Repairer runs in the place of the node.
-  bool is_repairing() const { return repairing_ != nullptr; }
+  // Its start has the peer port open, to repair the member or to join.
+  bool is_repairing() const { return starting_ && starting_->is_standing_by; }
   bool is_away_by_choice() const { return is_away_by_choice_; }
   // Go's members and older releases have none, and never repair themselves.
   bool has_repair_pages() const;
@@ -107,7 +107,7 @@ class Member : public node::Transport {
   Status try_empty_disk();
   // Runs something of the node, if it is up.
   void run(const std::function<void(node::LocalNode&)>& work);
-  // The same for the node or the Repairer, whichever runs.
+  // The same for the node or the standby, whichever runs.
   void run_process(const std::function<void()>& work);
   // Only inside run_process().
   Result<std::unique_ptr<node::SnapshotReceiver>> begin_receiving(const raft::Message& message);
@@ -166,20 +166,34 @@ class Member : public node::Transport {
 
  private:
   enum Stage : std::size_t { kReplica, kApply, kDisk, kFlush, kWorker, kStages };
-  class LastWords;
+  class LastWords : public base::LogSink {
+   public:
+    void write(std::string_view line) override { last_ = line; }
+    const std::string& last() const { return last_; }
+
+   private:
+    std::string last_;
+  };
+  // It is thrown where the process would have ended.
+  struct ProcessEnded {};
   // It is thrown where the process would have restarted itself.
   struct ProcessRestarts {};
-  struct Repairing {
-    Repairing(Member& member, node::NodeOptions given, node::RepairNote note);
+  class Host;
+  // A start that has not opened the node yet.
+  struct Starting {
+    Starting(Member& member, const member::Intent& intent, base::CrashFs& disk,
+             std::unique_ptr<base::DirectoryLock>& lock);
+    ~Starting();
 
-    node::NodeOptions options;
+    std::unique_ptr<Host> host;
     node::Wakeup wakeup;
-    node::Worker worker;
-    node::Repairer repairer;
+    member::Starter starter;
     std::int64_t step_at_ns = 0;
+    bool is_standing_by = false;
+    bool has_stood_by = false;
     bool had_log = false;
-    bool is_repair = false;  // Otherwise it joins for the first time.
-    std::optional<Result<node::RepairOutcome>> outcome;
+    bool is_repair = false;
+    bool has_repaired = false;
   };
   // What it had made durable when its process ended: others may count on it.
   struct Promise {
@@ -190,16 +204,17 @@ class Member : public node::Transport {
   };
 
   node::NodeOptions options();
-  void open(const node::RepairOutcome& repaired);
-  Result<std::unique_ptr<node::LocalNode>> open_node(base::FileSystem& disk,
-                                                     const node::NodeOptions& options);
-  // These are in member_repairs.cc.
+  void begin_running();
+  // These are in member_start.cc.
+  member::Intent intent();
   node::RepairOptions repair_options();
-  bool begin_repair(const std::optional<node::Fault>& found);
+  Status begin_standby();
+  Status open_node(node::NodeOptions options);
+  Result<node::PeerResponse> answer_at_once(const node::PeerRequest& request) const;
   void interrupt_repair();
-  void step_repair_at(std::int64_t at_ns);
-  void end_repair();
-  void exit_from_repair(const Error& error);
+  void step_start();
+  void step_start_at(std::int64_t at_ns);
+  void end_start(const Status& outcome);
 
   base::Logger logger();
   std::optional<base::Fault> fault(const base::FileOperation& operation);
@@ -237,7 +252,8 @@ class Member : public node::Transport {
   std::array<node::Wakeup, kStages> wakeups_;
   std::array<std::int64_t, kStages> step_at_{};  // 0: not asked for
   std::unique_ptr<node::LocalNode> node_;
-  std::unique_ptr<Repairing> repairing_;
+  std::unique_ptr<base::DirectoryLock> lock_;
+  std::unique_ptr<Starting> starting_;
   std::vector<MemberId> lost_ids_;  // It has lost its log under these.
   int repairs_ = 0;
   bool is_away_by_choice_ = false;

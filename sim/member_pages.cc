@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "cluster/json_reader.h"
+#include "base/json_reader.h"
 #include "cluster/version.h"
 #include "node/hash_kv_page.h"
 #include "raft/message_codec.h"
@@ -18,7 +18,7 @@ node::PeerResponse members_page(node::LocalNode& node) {
   const node::NodeStatus status = node.status();
   const auto view = node.cluster();
   if (view->find(status.member_id) == nullptr) return {.status = 503};
-  return {200, status.cluster_id, cluster::member_list_json(view->members)};
+  return {200, cluster::member_list_json(view->members), status.cluster_id};
 }
 
 node::PeerResponse take_message(node::LocalNode& node, const std::string& body) {
@@ -30,15 +30,14 @@ node::PeerResponse take_message(node::LocalNode& node, const std::string& body) 
 
 void serve_hash(node::LocalNode& node, const std::string& body, Respond respond) {
   Revision revision;
-  CHECK(cluster::JsonReader::parse(body)->read("revision", revision.value), body);
+  CHECK(base::JsonReader::parse(body)->read("revision", revision.value), body);
   node.hash_kv(revision, 0, [respond = std::move(respond)](const Result<node::HashKvResult>& hash) {
     if (!hash) {
       const bool is_future = hash.error().code == Errc::kFutureRevision;
       return respond(node::PeerResponse{
-          400, {}, is_future ? "mvcc: required revision is a future revision" : "no hash"});
+          400, is_future ? "mvcc: required revision is a future revision" : "no hash"});
     }
     respond(node::PeerResponse{200,
-                               {},
                                R"({"hash":)" + std::to_string(hash->hash) +
                                    R"(,"compact_revision":)" +
                                    std::to_string(hash->compact_revision.value) + "}"});
@@ -53,23 +52,23 @@ void serve_as_etcd(node::LocalNode& node, const node::PeerRequest& request, Resp
     return serve_hash(node, request.body, std::move(respond));
   if (request.target == "/version") {
     const std::string version = node.cluster()->cluster_version;
-    return respond(node::PeerResponse{200, {}, R"({"etcdcluster":")" + version + R"("})"});
+    return respond(node::PeerResponse{200, R"({"etcdcluster":")" + version + R"("})"});
   }
   if (request.target != "/downgrade/enabled") return respond(node::PeerResponse{.status = 404});
   node.read_barrier([respond = std::move(respond)](const Status& passed) {
-    respond(node::PeerResponse{passed ? 200 : 500, {}, "false"});
+    respond(node::PeerResponse{passed ? 200 : 500, "false"});
   });
 }
 
 node::PeerResponse state_page(const node::MemberState& state) {
-  return {200, state.cluster, node::member_state_json(state)};
+  return {200, node::member_state_json(state), state.cluster};
 }
 
 }  // namespace
 
 void Member::serve(const node::PeerRequest& request, Respond respond) {
   if (is_repairing()) {
-    return respond(request.target == node::kStatePath ? state_page(repairing_->repairer.state())
+    return respond(request.target == node::kStatePath ? state_page(starting_->starter.state())
                                                       : node::PeerResponse{.status = 503});
   }
   if (!is_up() && answers_as_empty_)

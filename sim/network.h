@@ -14,7 +14,7 @@
 
 #include "base/rng.h"
 #include "bolt/snapshot_reader.h"
-#include "node/repair/ask_peer.h"
+#include "node/peers/ask_peer.h"
 #include "node/snapshot_receiver.h"
 #include "node/transport.h"
 #include "raft/message.h"

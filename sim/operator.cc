@@ -138,6 +138,7 @@ void World::add_member(bool is_learner) {
   if (asked == nullptr) return;
   std::vector<cluster::Member> members = members_known_to(*asked);
   if (members.size() >= kMost || numbers_ >= 14) return;
+  if (members.empty()) return;  // It has only just joined, and has no list for the new member.
   const int number = ++numbers_;
   cluster::Member added;
   added.peer_urls = {"http://m" + std::to_string(number) + ":2380"};

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "base/wire.h"
+#include "datadir/kept_files.h"
 #include "node/repair/containment.h"
-#include "node/repair/member_folder.h"
 #include "restore/restore.h"
 #include "sim/proposal.h"
 #include "sim/world.h"
@@ -33,7 +33,7 @@ bool has_first_history(const mvcc::ReadView& view, int keys) {
 }
 
 bool db_has_first_history(Member& member, const std::string& path, int keys) {
-  base::CrashFs copy;  // A Repairer may have the file open.
+  base::CrashFs copy;  // A repair may have the file open.
   if (!member.disk().exists(path)) return false;
   (void)(*copy.open("/db", base::OpenMode::kCreateNew))->pwrite(0, member.disk().contents(path));
   const auto db = node::SoundDb::open(copy, "/db", {.map_bytes = std::uint64_t{256} << 20});
@@ -46,10 +46,8 @@ bool holds_first_history(Member& member, int keys) {
 }
 
 bool has_kept_first_history(Member& member, int keys) {
-  node::StartOptions start;
-  start.data_folder = "/data";
   return std::ranges::any_of(
-      node::MemberFolder(member.disk(), start).kept_for_good(),
+      datadir::KeptFiles(member.disk(), datadir::Paths("/data")).kept_for_good(),
       [&](const std::string& set) { return db_has_first_history(member, set + "/snap/db", keys); });
 }
 

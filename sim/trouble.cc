@@ -132,6 +132,7 @@ void World::lose_disk(Member& member) {
   const std::vector<cluster::Member> known = members_known();
   const auto self = std::ranges::find(known, member.id(), &cluster::Member::id);
   if (self == known.end() || self->client_urls.empty()) return;
+  if (member.founders().size() == 1) return;  // Its flags name nobody to ask, as in etcd.
   trace_.add(scheduler_.now_ns(), member.number(), "tries an empty disk");
   if (member.try_empty_disk()) violate(&member, "starts with an empty disk under its old id");
 }

@@ -15,7 +15,7 @@
 
 #include "archive/target.h"
 #include "base/rng.h"
-#include "node/repair/recovery_files.h"
+#include "node/quorum/recovery_files.h"
 #include "sim/agreement.h"
 #include "sim/alarm_check.h"
 #include "sim/client.h"

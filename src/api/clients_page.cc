@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/escaped_text.h"
-#include "cluster/json.h"
+#include "base/json_writer.h"
 
 namespace etcd::api {
 
@@ -24,17 +24,16 @@ auto busiest_first(const Map& map, Rank rank) {
   return rows;
 }
 
-// `write_row` gets a JsonObject, a key and its value.
+// `write_row` gets the writer, a key and its value.
 template <typename Rows, typename WriteRow>
-void append_busiest(std::string& out, const Rows& rows, WriteRow write_row) {
-  out += '[';
+void append_busiest(base::JsonWriter& json, const Rows& rows, WriteRow write_row) {
+  json.begin_array();
   for (std::size_t i = 0; i < std::min(rows.size(), kMaxRowsOfClientsPage); ++i) {
-    if (i > 0) out += ',';
-    cluster::JsonObject row(out);
-    write_row(row, rows[i]->first, rows[i]->second);
-    row.end();
+    json.begin_object();
+    write_row(json, rows[i]->first, rows[i]->second);
+    json.end_object();
   }
-  out += ']';
+  json.end_array();
 }
 
 std::uint64_t rounded_count(double value) {
@@ -42,10 +41,10 @@ std::uint64_t rounded_count(double value) {
 }
 
 template <typename Number>
-void append_usage(std::string& out, const rpc::UsageIn<Number>& usage) {
-  cluster::JsonObject json(out);
+void append_usage(base::JsonWriter& json, const rpc::UsageIn<Number>& usage) {
+  json.begin_object();
   const auto write = [&](std::string_view key, Number value, double unit = 1) {
-    json.number(key, rounded_count(static_cast<double>(value) / unit));
+    json.field(key, rounded_count(static_cast<double>(value) / unit));
   };
   write("requests", usage.requests);
   write("errors", usage.errors);
@@ -53,72 +52,72 @@ void append_usage(std::string& out, const rpc::UsageIn<Number>& usage) {
   write("bytes_sent", usage.bytes_sent);
   write("busy_us", usage.busy_ns, 1000);
   write("waited_us", usage.waited_ns, 1000);
-  json.end();
+  json.end_object();
 }
 
-void append_methods(std::string& out, const rpc::ClientUsage& usage,
+void append_methods(base::JsonWriter& json, const rpc::ClientUsage& usage,
                     const rpc::ServiceTable& services) {
-  cluster::JsonObject json(out);
+  json.begin_object();
   for (const auto& method : services.methods()) {
     const std::int64_t requests = usage.requests_by_method[method->index];
     if (requests <= 0) continue;
     const std::string service = method->service.substr(method->service.rfind('.') + 1);
-    json.number(service + '/' + method->name, static_cast<std::uint64_t>(requests));
+    json.field(service + '/' + method->name, static_cast<std::uint64_t>(requests));
   }
-  json.end();
+  json.end_object();
 }
 
-void write_clients(cluster::JsonObject& page, std::string& out, const rpc::Server& server) {
+void write_clients(base::JsonWriter& json, const rpc::Server& server) {
   rpc::ClientsUsage all = server.clients();
   // A client whose writes wait for its window causes more work than the loops see.
   const auto rows = busiest_first(all.clients, [](const rpc::ClientUsage& usage) {
     return std::tuple(usage.rate.busy_ns + usage.rate.waited_ns, usage.total.requests);
   });
-  page.key("clients");
-  append_busiest(out, rows, [&](cluster::JsonObject& row, auto, const rpc::ClientUsage& usage) {
-    row.text("client", usage.client.text());
-    row.text("name", base::escaped_text(usage.client.name));
-    row.text("host", usage.client.host);
-    row.number("connections", usage.connections);
+  json.key("clients");
+  append_busiest(json, rows, [&](base::JsonWriter& row, auto, const rpc::ClientUsage& usage) {
+    row.field("client", usage.client.text());
+    row.field("name", base::escaped_text(usage.client.name));
+    row.field("host", usage.client.host);
+    row.field("connections", usage.connections);
     row.key("total");
-    append_usage(out, usage.total);
+    append_usage(row, usage.total);
     row.key("per_second");
-    append_usage(out, usage.rate);
+    append_usage(row, usage.rate);
     row.key("methods");
-    append_methods(out, usage, server.services());
+    append_methods(row, usage, server.services());
   });
   for (std::size_t i = kMaxRowsOfClientsPage; i < rows.size(); ++i) {
     all.others += rows[i]->second.total;
   }
-  page.key("others");
-  append_usage(out, all.others);
+  json.key("others");
+  append_usage(json, all.others);
 }
 
-void write_load(cluster::JsonObject& row, const KeyLoad& load) {
-  row.number("calls", static_cast<std::uint64_t>(load.calls));
-  row.number("keys", static_cast<std::uint64_t>(load.keys));
-  row.number("bytes", static_cast<std::uint64_t>(load.bytes));
+void write_load(base::JsonWriter& json, const KeyLoad& load) {
+  json.field("calls", static_cast<std::uint64_t>(load.calls));
+  json.field("keys", static_cast<std::uint64_t>(load.keys));
+  json.field("bytes", static_cast<std::uint64_t>(load.bytes));
 }
 
-void write_busy_keys(cluster::JsonObject& page, std::string& out, const Context& context) {
+void write_busy_keys(base::JsonWriter& json, const Context& context) {
   const std::chrono::nanoseconds now(context.clock.monotonic_ns());
   BusyKeysReport report;
   for (const auto& lane : context.lanes.all()) lane->busy_keys().add_to(report, now);
   const auto score = [](const KeyLoad& load) { return load.score(); };
-  page.number("sampled_ms",
-              static_cast<std::uint64_t>(BusyKeys::span(now) / std::chrono::milliseconds(1)));
-  page.key("prefixes");
-  append_busiest(out, busiest_first(report.prefixes, score),
-                 [](cluster::JsonObject& row, const auto& name, const KeyLoad& load) {
-                   row.text("client", name.client);
-                   row.text("method", name.method);
-                   row.text("prefix", base::escaped_text(name.prefix));
+  json.field("sampled_ms",
+             static_cast<std::uint64_t>(BusyKeys::span(now) / std::chrono::milliseconds(1)));
+  json.key("prefixes");
+  append_busiest(json, busiest_first(report.prefixes, score),
+                 [](base::JsonWriter& row, const auto& name, const KeyLoad& load) {
+                   row.field("client", name.client);
+                   row.field("method", name.method);
+                   row.field("prefix", base::escaped_text(name.prefix));
                    write_load(row, load);
                  });
-  page.key("keys");
-  append_busiest(out, busiest_first(report.keys, score),
-                 [](cluster::JsonObject& row, const std::string& key, const KeyLoad& load) {
-                   row.text("key", base::escaped_text(key));
+  json.key("keys");
+  append_busiest(json, busiest_first(report.keys, score),
+                 [](base::JsonWriter& row, const std::string& key, const KeyLoad& load) {
+                   row.field("key", base::escaped_text(key));
                    write_load(row, load);
                  });
 }
@@ -126,12 +125,11 @@ void write_busy_keys(cluster::JsonObject& page, std::string& out, const Context&
 }  // namespace
 
 std::string clients_json(const Context& context, const rpc::Server& server) {
-  std::string out;
-  cluster::JsonObject page(out);
-  write_clients(page, out, server);
-  write_busy_keys(page, out, context);
-  page.end();
-  return out;
+  base::JsonWriter json;
+  json.begin_object();
+  write_clients(json, server);
+  write_busy_keys(json, context);
+  return json.end_object().take();
 }
 
 }  // namespace etcd::api

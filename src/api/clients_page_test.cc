@@ -7,8 +7,8 @@
 #include "api/testing/api_rig.h"
 #include "api/testing/auth_world.h"
 #include "api/watches_page.h"
+#include "base/json_reader.h"
 #include "base/wire.h"
-#include "cluster/json_reader.h"
 #include "proto/kv_service.pb.h"
 #include "proto/watch.pb.h"
 
@@ -35,7 +35,7 @@ class ClientsPageTest : public ::testing::Test {
   std::string json_of(const std::string& target) {
     const std::string answer = get(target);
     const std::string body = answer.substr(answer.find("\r\n\r\n") + 4);
-    EXPECT_TRUE(cluster::JsonReader::parse(body) && base::is_utf8(body)) << answer;
+    EXPECT_TRUE(base::JsonReader::parse(body) && base::is_utf8(body)) << answer;
     return body;
   }
   std::int32_t watch(const std::string& key, const std::string& range_end, int count) {
@@ -121,7 +121,7 @@ TEST_F(ClientsPageTest, ListsAWatchWhoseClientHasStoppedReadingFirst) {
 TEST_F(ClientsPageTest, CountsWatchesOverSeveralPassesAndListsAHundred) {
   watch("a", "", static_cast<int>(kWatchesPerPass) + 500);
   watch("b", "", 500);
-  const auto page = cluster::JsonReader::parse(json_of("/debug/watches"));
+  const auto page = base::JsonReader::parse(json_of("/debug/watches"));
   std::uint64_t count = 0;
   ASSERT_TRUE(page && page->read("count", count));
   EXPECT_EQ(count, kWatchesPerPass + 1000);

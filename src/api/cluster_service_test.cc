@@ -177,7 +177,7 @@ struct PromotionElsewhere : ::testing::Test, testing::AskedMembers {
     request.set_id(0xd4);
     return rig.begin("Cluster/MemberPromote", request.SerializeAsString());
   }
-  void answer(Result<PeerAnswer> answer) {
+  void answer(Result<node::PeerResponse> answer) {
     ASSERT_EQ(asked.size(), 1u);
     AskedMembers::answer(rig, std::move(answer));
   }
@@ -189,10 +189,10 @@ struct PromotionElsewhere : ::testing::Test, testing::AskedMembers {
 TEST_F(PromotionElsewhere, WhyTheLeaderRefusesItIsTheAnswer) {
   const std::string behind = "etcdserver: can only promote a learner member which is in sync with leader";
   const std::int32_t first = promote();
-  answer(PeerAnswer{412, behind + "\n"});
+  answer(node::PeerResponse{412, behind + "\n"});
   EXPECT_EQ(rig.outcome_of(first).message, behind);
   const std::int32_t second = promote();
-  answer(PeerAnswer{412, "membership: can only promote a learner member\n"});
+  answer(node::PeerResponse{412, "membership: can only promote a learner member\n"});
   EXPECT_EQ(rig.outcome_of(second).message, "etcdserver: can only promote a learner member");
 }
 
@@ -206,13 +206,13 @@ TEST_F(PromotionElsewhere, IsAskedForAgainUntilALeaderHasDecidedIt) {
   answer(fail(Errc::kIo));
   EXPECT_TRUE(asked.empty()) << "not without a pause";
   pass(kPauseNs);
-  answer(PeerAnswer{500, "etcdserver: not leader\n"});
+  answer(node::PeerResponse{500, "etcdserver: not leader\n"});
   rig.node.now.leader = MemberId(0xc3);
   pass(kPauseNs);
   ASSERT_EQ(asked.size(), 1u);
   EXPECT_EQ(asked.front().question.urls, std::vector<std::string>{"http://p:3"});
   EXPECT_EQ(rig.outcome_of(stream).code, "not answered");
-  answer(PeerAnswer{200, cluster::member_list_json(rig.node.cluster_state.members)});
+  answer(node::PeerResponse{200, cluster::member_list_json(rig.node.cluster_state.members)});
   EXPECT_EQ(rig.outcome_of(stream).code, "0");
 }
 

@@ -6,8 +6,8 @@
 #include "api/errors.h"
 #include "api/http_pages.h"
 #include "apply/request.h"
-#include "cluster/json_reader.h"
-#include "node/repair/survey.h"
+#include "base/json_reader.h"
+#include "node/peers/survey.h"
 
 namespace etcd::api {
 
@@ -23,19 +23,6 @@ struct Answers {
     if (--missing == 0) done(std::move(hashes));
   }
 };
-
-node::AskPeer through(const PeerAccess& peers) {
-  return [&peers](node::PeerRequest request, std::function<void(Result<node::PeerResponse>)> done) {
-    peers.ask({.urls = std::move(request.urls),
-               .method = std::move(request.method),
-               .target = std::move(request.target),
-               .limit_ns = request.timeout.count()},
-              [done = std::move(done)](Result<PeerAnswer> answer) {
-                if (!answer) return done(fail(answer.error()));
-                done(node::PeerResponse{.status = answer->status, .body = std::move(answer->body)});
-              });
-  };
-}
 
 bool can_repair_itself(const node::MemberReport& report) {
   return report.own_state() != nullptr && report.own_state()->can_repair;
@@ -152,8 +139,10 @@ void CorruptionChecks::ask_others(Revision revision, base::UniqueFunction<void(s
                                 .target = kHashKvPath,
                                 .fields = hash_kv_fields(status.cluster_id),
                                 .body = hash_kv_request(revision),
-                                .limit_ns = context_.options.request_timeout_ns},
-                               [this, &loop = loop_, answers, i, revision](Result<PeerAnswer> answer) {
+                                .timeout =
+                                    std::chrono::nanoseconds(context_.options.request_timeout_ns)},
+                               [this, &loop = loop_, answers, i,
+                                revision](Result<node::PeerResponse> answer) {
                                  loop.post([this, answers, i, revision, answer = std::move(answer)] {
                                    MemberHash& hash = answers->hashes[i];
                                    hash.answer = answer ? read_hash_kv_answer(answer->status, answer->body) : fail(answer.error());
@@ -187,7 +176,7 @@ void CorruptionChecks::handle_mismatch(const std::vector<MemberId>& suspects, co
     if (!std::ranges::all_of(reports, can_repair_itself)) return raise_alarms();
     for (const node::MemberReport& report : reports) ask_to_judge(report.member, revision);
   };
-  node::survey(through(context_.options.peers), status.cluster_id, members,
+  node::survey(context_.options.peers.ask, status.cluster_id, members,
                [&loop = loop_, decide](std::vector<node::MemberReport> reports) {
                  loop.post([decide, reports = std::move(reports)] { decide(reports); });
                });
@@ -197,13 +186,14 @@ void CorruptionChecks::handle_mismatch(const std::vector<MemberId>& suspects, co
 void CorruptionChecks::ask_to_judge(const cluster::Member& member, Revision revision) {
   context_.logger.warn("a member's hash differs from the majority; it will repair itself",
                        {{"remote-peer-id", cluster::to_hex(member.id)}, {"revision", revision}});
-  context_.options.peers.ask({.urls = member.peer_urls,
-                              .method = "POST",
-                              .target = kJudgePath,
-                              .fields = hash_kv_fields(context_.node.status().cluster_id),
-                              .body = hash_kv_request(revision),
-                              .limit_ns = context_.options.request_timeout_ns},
-                             [](const Result<PeerAnswer>&) {});
+  context_.options.peers.ask(
+      {.urls = member.peer_urls,
+       .method = "POST",
+       .target = kJudgePath,
+       .fields = hash_kv_fields(context_.node.status().cluster_id),
+       .body = hash_kv_request(revision),
+       .timeout = std::chrono::nanoseconds(context_.options.request_timeout_ns)},
+      [](const Result<node::PeerResponse>&) {});
 }
 
 rpc::HttpResponse CorruptionChecks::serve(const rpc::HttpRequest& request) {
@@ -211,7 +201,7 @@ rpc::HttpResponse CorruptionChecks::serve(const rpc::HttpRequest& request) {
   if (request.header("x-etcd-cluster-id") != cluster::to_hex(context_.node.status().cluster_id))
     return rpc::plain_error(412, "cluster ID mismatch");
   if (auto refused = refuse_large(request)) return std::move(*refused);
-  const auto object = cluster::JsonReader::parse(request.body.view());
+  const auto object = base::JsonReader::parse(request.body.view());
   Revision revision;
   if (!object || !object->read("revision", revision.value) || revision <= Revision(0))
     return rpc::plain_error(400, "the request needs a revision above 0");

@@ -8,7 +8,7 @@
 #include "api/testing/api_rig.h"
 #include "apply/request.h"
 #include "base/testing/units.h"
-#include "node/repair/member_state.h"
+#include "node/peers/member_state.h"
 
 namespace etcd::api {
 namespace {
@@ -26,7 +26,8 @@ struct CorruptionChecksTest : ::testing::Test {
     Options options;
     options.corrupt_check_ns = 10 * kSecond;
     options.compact_hash_check_ns = 30 * kSecond;
-    options.peers.ask = [this](PeerQuestion question, std::function<void(Result<PeerAnswer>)> done) {
+    options.peers.ask = [this](node::PeerRequest question,
+                               std::function<void(Result<node::PeerResponse>)> done) {
       asked.push_back(question);
       done(answer ? answer(question) : other);
     };
@@ -45,9 +46,10 @@ struct CorruptionChecksTest : ::testing::Test {
     EXPECT_EQ(rig.node.proposed[0].request, apply::encode_alarm({apply::AlarmAction::kActivate, MemberId(member), cluster::AlarmType::kCorrupt}));
   }
 
-  std::deque<PeerQuestion> asked;
-  Result<PeerAnswer> other = PeerAnswer{200, hash_kv_json({}, hash(1))};
-  std::function<Result<PeerAnswer>(const PeerQuestion&)> answer;  // It replaces `other`.
+  std::deque<node::PeerRequest> asked;
+  Result<node::PeerResponse> other = node::PeerResponse{200, hash_kv_json({}, hash(1))};
+  std::function<Result<node::PeerResponse>(const node::PeerRequest&)>
+      answer;  // It replaces `other`.
   testing::ApiRig rig{options()};
 };
 
@@ -66,7 +68,7 @@ TEST_F(CorruptionChecksTest, TheLeaderAsksTheOthersForTheirHashAtItsRevisionAgai
 }
 
 TEST_F(CorruptionChecksTest, AMemberThatDiffersGetsTheAlarm) {
-  other = PeerAnswer{200, hash_kv_json({}, hash(2))};
+  other = node::PeerResponse{200, hash_kv_json({}, hash(2))};
   pass(11 * kSecond);
   expect_alarm_for(0xb2);
 }
@@ -108,15 +110,17 @@ struct ThreeVotersTest : CorruptionChecksTest {
   ThreeVotersTest() {
     rig.node.cluster_state.members.front().peer_urls = {"http://p:1"};
     rig.node.cluster_state.members.push_back({.id = MemberId(0xc3), .peer_urls = {"http://p:3"}});
-    answer = [this](const PeerQuestion& question) -> Result<PeerAnswer> {
+    answer = [this](const node::PeerRequest& question) -> Result<node::PeerResponse> {
       const auto& members = rig.node.cluster_state.members;
       const MemberId id =
           std::ranges::find(members, question.urls, &cluster::Member::peer_urls)->id;
       if (question.target == kJudgePath) asked_to_judge.push_back(id);
       if (question.target == kHashKvPath)
-        return PeerAnswer{200, hash_kv_json({}, hash(id == MemberId(0xb2) ? second : third))};
-      if (!can_repair) return PeerAnswer{404, {}};
-      return PeerAnswer{200, node::member_state_json({.member = id, .can_repair = *can_repair})};
+        return node::PeerResponse{200,
+                                  hash_kv_json({}, hash(id == MemberId(0xb2) ? second : third))};
+      if (!can_repair) return node::PeerResponse{404, {}};
+      return node::PeerResponse{200,
+                                node::member_state_json({.member = id, .can_repair = *can_repair})};
     };
   }
 

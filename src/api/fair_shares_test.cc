@@ -206,7 +206,7 @@ TEST_F(FairSharesTest, TimesOutCallsThatWaitForASlot) {
   const std::int32_t last =
       rig_.begin("Lease/LeaseTimeToLive", request.SerializeAsString(), AuthWorld::as("root"));
   rig_.pass(8 * rpc::kSecond);
-  for (int i = 0; i < 8 && !asked.empty(); ++i) answer(rig_, PeerAnswer{404, ""});
+  for (int i = 0; i < 8 && !asked.empty(); ++i) answer(rig_, node::PeerResponse{404, ""});
   EXPECT_EQ(rig_.outcome_of(last).message, "etcdserver: request timed out");
 }
 
@@ -218,7 +218,7 @@ TEST_F(FairSharesTest, LetsClientsTakeTurnsInAskingTheLeaderAboutLeases) {
   request.set_id(2);
   rig_.begin("Lease/LeaseTimeToLive", request.SerializeAsString(), AuthWorld::as("keeper"));
   const std::string flooders = asked.front().question.body;
-  for (int i = 0; i < 2; ++i) answer(rig_, PeerAnswer{404, ""});
+  for (int i = 0; i < 2; ++i) answer(rig_, node::PeerResponse{404, ""});
   EXPECT_TRUE(
       std::ranges::any_of(asked, [&](const Asked& one) { return one.question.body != flooders; }));
 }

@@ -4,7 +4,7 @@
 #include <map>
 
 #include "api/errors.h"
-#include "cluster/json.h"
+#include "base/json_writer.h"
 
 namespace etcd::api {
 
@@ -60,23 +60,19 @@ rpc::HttpFields hash_kv_fields(ClusterId cluster) {
 
 // A HashKVResponse as Go's encoding/json writes it.
 std::string hash_kv_json(const apply::ResponseHeader& from, const HashKvResult& result) {
-  std::string out;
-  cluster::JsonObject object(out);
-  object.key("header");
-  cluster::JsonObject header(out);
-  header.number("cluster_id", from.cluster.value);
-  header.number("member_id", from.member.value);
-  header.key("revision");
-  out += std::to_string(result.current_revision.value);
-  header.number("raft_term", from.term.value);
-  header.end();
-  object.number("hash", result.hash);
-  object.key("compact_revision");
-  out += std::to_string(result.compact_revision.value);
-  object.key("hash_revision");
-  out += std::to_string(result.hash_revision.value);
-  object.end();
-  return out;
+  base::JsonWriter json;
+  json.begin_object();
+  json.key("header");
+  json.begin_object();
+  json.field("cluster_id", from.cluster.value);
+  json.field("member_id", from.member.value);
+  json.field("revision", result.current_revision.value);
+  json.field("raft_term", from.term.value);
+  json.end_object();
+  json.field("hash", result.hash);
+  json.field("compact_revision", result.compact_revision.value);
+  json.field("hash_revision", result.hash_revision.value);
+  return json.end_object().take();
 }
 
 std::size_t count_mismatches(MemberId self, const HashKvResult& own, const std::vector<MemberHash>& others, base::Logger& logger) {

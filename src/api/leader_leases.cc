@@ -78,17 +78,21 @@ void LeaderLeases::send(const SharedQuestion& question, const cluster::Member& l
   with_leader_.emplace(number, question);
   start_timer();
   options_.peers.ask({.urls = leader.peer_urls,
+                      .method = "POST",
                       .target = question->keys ? kLeaseInternalPath : kLeasesPath,
                       .fields = {{"Content-Type", "application/protobuf"}},
-                      .body = question->keys ? encode_lease_internal({question->id, *question->keys == Keys::kInclude})
-                                             : encode_lease_keep_alive_request(question->id),
-                      .limit_ns = question->deadline_ns - loop_.now_ns()},
-                     [this, number](Result<PeerAnswer> answer) {
+                      .body = question->keys
+                                  ? encode_lease_internal(
+                                        {question->id, *question->keys == Keys::kInclude})
+                                  : encode_lease_keep_alive_request(question->id),
+                      .timeout = std::chrono::nanoseconds(question->deadline_ns - loop_.now_ns())},
+                     [this, number](Result<node::PeerResponse> answer) {
                        loop_.post([this, number, answer = std::move(answer)] { on_leaders_answer(number, answer); });
                      });
 }
 
-void LeaderLeases::on_leaders_answer(std::uint64_t number, const Result<PeerAnswer>& answer) {
+void LeaderLeases::on_leaders_answer(std::uint64_t number,
+                                     const Result<node::PeerResponse>& answer) {
   const auto found = with_leader_.find(number);
   if (found == with_leader_.end()) return;
   const SharedQuestion question = std::move(found->second);

@@ -76,7 +76,7 @@ class LeaderLeases {
   void ask_leader(const SharedQuestion& question);
   void send_waiting();
   void send(const SharedQuestion& question, const cluster::Member& leader);
-  void on_leaders_answer(std::uint64_t number, const Result<PeerAnswer>& answer);
+  void on_leaders_answer(std::uint64_t number, const Result<node::PeerResponse>& answer);
   void ask_again_later(const SharedQuestion& question);
   void look_again();
   void start_timer();

@@ -44,14 +44,16 @@ struct LeaderLeasesTest : ::testing::Test, testing::AskedMembers {
     request.set_keys(keys);
     return rig.begin("Lease/LeaseTimeToLive", request.SerializeAsString());
   }
-  void answer(Result<PeerAnswer> answer) { AskedMembers::answer(rig, std::move(answer)); }
+  void answer(Result<node::PeerResponse> answer) { AskedMembers::answer(rig, std::move(answer)); }
   void pass(std::int64_t ns) { rig.pass(ns); }
   std::vector<pb::LeaseKeepAliveResponse> responses(std::int32_t stream) {
     std::vector<pb::LeaseKeepAliveResponse> all;
     for (const std::string& message : rig.answer_of(stream).messages()) EXPECT_TRUE(all.emplace_back().ParseFromString(message));
     return all;
   }
-  static PeerAnswer renewed(std::int64_t id, std::int64_t ttl_s) { return {200, encode_lease_keep_alive({}, LeaseId(id), ttl_s).flatten()}; }
+  static node::PeerResponse renewed(std::int64_t id, std::int64_t ttl_s) {
+    return {200, encode_lease_keep_alive({}, LeaseId(id), ttl_s).flatten()};
+  }
 
   ApiRig rig{options()};
 };
@@ -73,7 +75,7 @@ TEST_F(LeaderLeasesTest, ARenewalIsPassedOnToTheLeaderAndAnsweredWithItsTtl) {
 
 TEST_F(LeaderLeasesTest, ALeaseThatTheLeaderDoesNotKnowHasTtlZero) {
   const std::int32_t stream = keep_alive({5});
-  answer(PeerAnswer{404, "lease not found\n"});
+  answer(node::PeerResponse{404, "lease not found\n"});
   ASSERT_EQ(responses(stream).size(), 1u);
   EXPECT_EQ(responses(stream)[0].ttl(), 0);
   EXPECT_FALSE(rig.answer_of(stream).ended);
@@ -84,7 +86,9 @@ TEST_F(LeaderLeasesTest, ADescriptionIsPassedOnWithItsKeys) {
   ASSERT_EQ(asked.size(), 1u);
   EXPECT_EQ(asked[0].question.target, "/leases/internal");
   EXPECT_EQ(asked[0].question.body, std::string("\x0a\x04\x08\x05\x10\x01"));
-  answer(PeerAnswer{200, encode_lease_internal_response(LeaseId(5), {.left_s = 9, .granted_s = 10, .keys = {"a", "b"}})});
+  answer(
+      node::PeerResponse{200, encode_lease_internal_response(
+                                  LeaseId(5), {.left_s = 9, .granted_s = 10, .keys = {"a", "b"}})});
   pb::LeaseTimeToLiveResponse response;
   ASSERT_TRUE(response.ParseFromString(rig.outcome_of(stream).response));
   EXPECT_EQ(response.ttl(), 9);
@@ -103,7 +107,7 @@ TEST_F(LeaderLeasesTest, WhatFailsIsAskedAgainOfWhoeverLeadsThen) {
   pass(60 * kMillisecond);
   ASSERT_EQ(asked.size(), 1u);
   EXPECT_EQ(asked[0].question.urls, std::vector<std::string>{"http://p:4"});
-  answer(PeerAnswer{400, "not a primary lessor\n"});
+  answer(node::PeerResponse{400, "not a primary lessor\n"});
   pass(60 * kMillisecond);
   answer(renewed(5, 7));
   ASSERT_EQ(responses(stream).size(), 1u);
@@ -137,7 +141,7 @@ TEST_F(LeaderLeasesTest, WhoHasBecomeTheLeaderMeanwhileAnswersItself) {
   ASSERT_TRUE(rig.node.lessor.grant(LeaseId(5), 40, 0, changes));
   const std::int32_t stream = keep_alive({5});
   lead(0xa1);
-  answer(PeerAnswer{400, "not a primary lessor\n"});
+  answer(node::PeerResponse{400, "not a primary lessor\n"});
   pass(60 * kMillisecond);
   ASSERT_EQ(responses(stream).size(), 1u);
   EXPECT_EQ(responses(stream)[0].ttl(), 40);
@@ -145,11 +149,11 @@ TEST_F(LeaderLeasesTest, WhoHasBecomeTheLeaderMeanwhileAnswersItself) {
 
 TEST_F(LeaderLeasesTest, AQuestionThatNobodyAnswersTimesOut) {
   const std::int32_t stream = time_to_live(5, false);
-  EXPECT_EQ(asked.at(0).question.limit_ns, 7'000 * kMillisecond);
-  answer(PeerAnswer{408, "waiting for node to catch up its applied index has timed out\n"});
+  EXPECT_EQ(asked.at(0).question.timeout.count(), 7'000 * kMillisecond);
+  answer(node::PeerResponse{408, "waiting for node to catch up its applied index has timed out\n"});
   pass(6'900 * kMillisecond);
   ASSERT_EQ(asked.size(), 1u);
-  EXPECT_EQ(asked[0].question.limit_ns, 100 * kMillisecond);
+  EXPECT_EQ(asked[0].question.timeout.count(), 100 * kMillisecond);
   pass(200 * kMillisecond);
   answer(fail(Errc::kIo, "timed out"));
   EXPECT_EQ(rig.outcome_of(stream).code, "14");

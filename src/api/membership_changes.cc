@@ -33,7 +33,7 @@ void log_few_started(std::string_view change, const std::vector<cluster::Member>
 
 // What a leader's answer to a promotion that was passed on to it means; kNotLeader: it has not decided. Members differ in what they put ahead of these
 // texts ("etcdserver: "), and the second one is the beginning of the first.
-Errc promote_error(const PeerAnswer& answer) {
+Errc promote_error(const node::PeerResponse& answer) {
   const auto says = [&](Errc code) {
     const std::string text = text_of(Error{code});
     return answer.body.find(text.substr(text.find(": ") + 2)) != std::string::npos;
@@ -202,15 +202,18 @@ void MembershipChanges::promote_at_leader(MemberId id, const std::string& token,
   if (leader == nullptr) return done(fail(Errc::kNotLeader));
   const std::int64_t left_ns = deadline_ns - clock_.monotonic_ns();
   const auto shared_done = std::make_shared<Done>(std::move(done));
-  options_.peers.ask({.urls = leader->peer_urls,
-                      .target = "/members/promote/" + std::to_string(id.value),
-                      .fields = token.empty() ? rpc::HttpFields() : rpc::HttpFields{{"Authorization", token}},
-                      .limit_ns = std::clamp<std::int64_t>(left_ns, 1, options_.request_timeout_ns)},
-                     [shared_done](const Result<PeerAnswer>& answer) {
-                       if (!answer) return (*shared_done)(fail(Errc::kNotLeader));
-                       if (answer->status != 200) return (*shared_done)(fail(promote_error(*answer)));
-                       (*shared_done)(cluster::parse_member_list(answer->body));
-                     });
+  options_.peers.ask(
+      {.urls = leader->peer_urls,
+       .method = "POST",
+       .target = "/members/promote/" + std::to_string(id.value),
+       .fields = token.empty() ? rpc::HttpFields() : rpc::HttpFields{{"Authorization", token}},
+       .timeout = std::chrono::nanoseconds(
+           std::clamp<std::int64_t>(left_ns, 1, options_.request_timeout_ns))},
+      [shared_done](const Result<node::PeerResponse>& answer) {
+        if (!answer) return (*shared_done)(fail(Errc::kNotLeader));
+        if (answer->status != 200) return (*shared_done)(fail(promote_error(*answer)));
+        (*shared_done)(cluster::parse_member_list(answer->body));
+      });
 }
 
 void MembershipChanges::change(raft::ConfChangeType type, MemberId id, std::string context, std::int64_t deadline_ns, Done done) {

@@ -12,6 +12,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "base/unique_function.h"
+#include "node/peers/ask_peer.h"
 #include "rpc/http.h"
 
 namespace etcd::trace {
@@ -33,27 +34,12 @@ struct Feature {
   bool enabled = false;
 };
 
-// A request to another member's peer port.
-struct PeerQuestion {
-  std::vector<std::string> urls;  // the member's, asked in turn until one answers
-  std::string method = "POST";
-  std::string target = {};
-  rpc::HttpFields fields = {};
-  std::string body = {};
-  std::int64_t limit_ns = 0;  // for each URL
-};
-
-struct PeerAnswer {
-  int status = 0;  // of HTTP
-  std::string body;
-};
-
 // The connections to the other members. Empty functions: there are no other members.
 struct PeerAccess {
   // Since when the member has answered, monotonic; 0: it does not answer. Any thread.
   std::function<std::int64_t(MemberId)> active_since_ns = {};
   // Any thread. `done` runs within the call or on a thread of the connections.
-  std::function<void(PeerQuestion question, std::function<void(Result<PeerAnswer>)> done)> ask = {};
+  node::AskPeer ask = {};
 };
 
 // Runs a job on a thread of its kind, oldest job first, until the Api is destroyed.

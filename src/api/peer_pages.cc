@@ -7,8 +7,8 @@
 #include "api/errors.h"
 #include "api/hash_comparison.h"
 #include "api/http_pages.h"
+#include "base/json_reader.h"
 #include "base/whole_number.h"
-#include "cluster/json_reader.h"
 
 namespace etcd::api {
 
@@ -58,7 +58,7 @@ void PeerPages::hash_kv(const rpc::HttpRequest& request, rpc::HttpResponder resp
   const std::string cluster = request.header("x-etcd-cluster-id");
   if (!cluster.empty() && cluster != cluster_field().front().second) return answer(rpc::plain_error(412, "cluster ID mismatch"));
   if (auto refused = refuse_large(request)) return answer(std::move(*refused));
-  const auto object = cluster::JsonReader::parse(request.body.view());
+  const auto object = base::JsonReader::parse(request.body.view());
   std::uint64_t revision = 0;
   if (!object || !object->read("revision", revision)) return answer(rpc::plain_error(400, "error unmarshalling request"));
   // The member that asks waits no longer.

@@ -11,8 +11,9 @@ namespace {
 // The peer port, on a loop of its own that the test turns by hand.
 class PeerPagesTest : public ::testing::Test {
  protected:
-  PeerAnswer ask(const std::string& method, const std::string& target, std::string body = {}) {
-    PeerAnswer answer;
+  node::PeerResponse ask(const std::string& method, const std::string& target,
+                         std::string body = {}) {
+    node::PeerResponse answer;
     bool has_ended = false;
     rpc::ClientEvents events;
     events.on_head = [&](int status, const rpc::Metadata&) { answer.status = status; };
@@ -36,11 +37,11 @@ class PeerPagesTest : public ::testing::Test {
 TEST_F(PeerPagesTest, WhoIsNotInItsOwnListOfMembersYetGivesNone) {
   const std::vector<cluster::Member> whole = rig_.node.cluster_state.members;
   rig_.node.cluster_state.members = {{.id = MemberId(0xb2), .name = "m2", .peer_urls = {"http://p:2"}}};
-  const PeerAnswer joining = ask("GET", "/members");
+  const node::PeerResponse joining = ask("GET", "/members");
   EXPECT_EQ(joining.status, 503);
   EXPECT_FALSE(cluster::parse_member_list(joining.body)) << joining.body;
   rig_.node.cluster_state.members = whole;
-  const PeerAnswer joined = ask("GET", "/members");
+  const node::PeerResponse joined = ask("GET", "/members");
   EXPECT_EQ(joined.status, 200);
   EXPECT_EQ(joined.body, cluster::member_list_json(whole) + "\n");
 }
@@ -48,7 +49,7 @@ TEST_F(PeerPagesTest, WhoIsNotInItsOwnListOfMembersYetGivesNone) {
 TEST_F(PeerPagesTest, WhyAPromotionFailsIsSaidInTheTextsThatGosMembersLookFor) {
   const auto promote = [&](Errc why) {
     rig_.node.learner_answer = fail(why);
-    const PeerAnswer answer = ask("POST", "/members/promote/178");
+    const node::PeerResponse answer = ask("POST", "/members/promote/178");
     return std::to_string(answer.status) + " " + answer.body;
   };
   EXPECT_EQ(promote(Errc::kMemberNotLearner), "412 membership: can only promote a learner member\n");

@@ -8,7 +8,7 @@
 
 #include "api/busy_keys.h"
 #include "base/escaped_text.h"
-#include "cluster/json.h"
+#include "base/json_writer.h"
 
 namespace etcd::api {
 
@@ -65,30 +65,28 @@ class WatchSurvey {
     const auto shown = [](std::string_view key) {
       return base::escaped_text(key.substr(0, BusyKeys::kMaxKeyBytes));
     };
-    std::string out;
-    cluster::JsonObject row(out);
-    row.text("client", session.info().client().text());
-    row.number("port", session.info().client_port());
-    row.text("key", shown(lag.key));
-    row.text("range_end", shown(lag.range_end));
-    row.number("revisions_behind", static_cast<std::uint64_t>(lag.revisions));
-    row.number("unsent_bytes", session.unsent_bytes());
-    row.flag("stopped_reading", session.has_stopped_reading());
-    row.end();
-    return out;
+    base::JsonWriter json;
+    json.begin_object();
+    json.field("client", session.info().client().text());
+    json.field("port", session.info().client_port());
+    json.field("key", shown(lag.key));
+    json.field("range_end", shown(lag.range_end));
+    json.field("revisions_behind", static_cast<std::uint64_t>(lag.revisions));
+    json.field("unsent_bytes", session.unsent_bytes());
+    json.field("stopped_reading", session.has_stopped_reading());
+    return json.end_object().take();
   }
 
   std::string json() const {
-    std::string out;
-    cluster::JsonObject page(out);
-    page.number("count", watches_);
-    page.number("behind", behind_);
-    page.key("watches");
-    out += '[';
-    for (const auto& [rank, row] : rows_) out.append(out.back() == '[' ? "" : ",").append(row);
-    out += ']';
-    page.end();
-    return out;
+    base::JsonWriter json;
+    json.begin_object();
+    json.field("count", watches_);
+    json.field("behind", behind_);
+    json.key("watches");
+    json.begin_array();
+    for (const auto& [rank, row] : rows_) json.raw(row);
+    json.end_array();
+    return json.end_object().take();
   }
 
   const std::vector<WatchLane*> lanes_;

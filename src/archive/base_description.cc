@@ -1,7 +1,8 @@
 #include "archive/base_description.h"
 
 #include "base/hex.h"
-#include "cluster/json_reader.h"
+#include "base/json_reader.h"
+#include "base/json_writer.h"
 #include "cluster/member.h"
 
 namespace etcd::archive {
@@ -14,7 +15,7 @@ Error damaged_description(const std::string& why) {
   return {Errc::kCorrupt, "damaged base.json: " + why};
 }
 
-Status read_hash(const cluster::JsonReader& json, std::optional<BaseHash>& hash) {
+Status read_hash(const base::JsonReader& json, std::optional<BaseHash>& hash) {
   std::int64_t value = -1;
   TRY(json.read("hashKV", value));
   if (value < 0) return {};
@@ -22,7 +23,7 @@ Status read_hash(const cluster::JsonReader& json, std::optional<BaseHash>& hash)
   return json.read("compactRevision", hash->compact_revision.value);
 }
 
-Result<BaseDescription> read_fields_of(const cluster::JsonReader& json) {
+Result<BaseDescription> read_fields_of(const base::JsonReader& json) {
   BaseDescription base;
   std::string cluster, member, chain, digest;
   TRY(json.read("chainID", chain));
@@ -43,24 +44,21 @@ Result<BaseDescription> read_fields_of(const cluster::JsonReader& json) {
 }  // namespace
 
 std::string to_json(const BaseDescription& base) {
-  const auto number = [](auto value) { return std::to_string(value); };
-  std::string json = "{\"version\":" + number(kFormatVersion);
-  json += ",\"clusterID\":\"" + cluster::to_hex(base.cluster) + "\"";
-  json += ",\"memberID\":\"" + cluster::to_hex(base.member) + "\"";
-  json += ",\"chainID\":\"" + cluster::to_hex(base.chain) + "\"";
-  json += ",\"index\":" + number(base.index.value);
-  json += ",\"revision\":" + number(base.revision.value);
-  json += ",\"bytes\":" + number(base.bytes);
-  json += ",\"sha256\":\"" + base::to_hex(base.sha256) + "\"";
-  if (base.hash) {
-    json += ",\"hashKV\":" + number(base.hash->hash);
-    json += ",\"compactRevision\":" + number(base.hash->compact_revision.value);
-  }
-  return json + "}\n";
+  base::JsonWriter json;
+  json.begin_object().field("version", kFormatVersion);
+  json.field("clusterID", cluster::to_hex(base.cluster));
+  json.field("memberID", cluster::to_hex(base.member));
+  json.field("chainID", cluster::to_hex(base.chain));
+  json.field("index", base.index.value).field("revision", base.revision.value);
+  json.field("bytes", base.bytes).field("sha256", base::to_hex(base.sha256));
+  if (base.hash)
+    json.field("hashKV", base.hash->hash)
+        .field("compactRevision", base.hash->compact_revision.value);
+  return json.end_object().str() + "\n";
 }
 
 Result<BaseDescription> read_base_description(std::string_view json) {
-  const auto reader = cluster::JsonReader::parse(json);
+  const auto reader = base::JsonReader::parse(json);
   if (!reader) return fail(damaged_description(describe(reader.error())));
   std::uint64_t version = 0;
   if (const Status read = reader->read("version", version); !read || version == 0)

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <functional>
 
+#include "base/json_reader.h"
 #include "base/whole_number.h"
-#include "cluster/json_reader.h"
 #include "cluster/member.h"
 
 namespace etcd::archive {
@@ -16,7 +16,7 @@ constexpr std::size_t kMaxKnownWriters = 64;
 // A writer with this index is known, but vouches for no change of a client.
 constexpr LogIndex kOnlyKnown(1);
 
-Result<std::uint32_t> read_hex(const cluster::JsonReader& json, std::string_view key) {
+Result<std::uint32_t> read_hex(const base::JsonReader& json, std::string_view key) {
   std::string text = "0";
   TRY(json.read(key, text));
   const auto number = base::whole_number<std::uint32_t>(text, 16);
@@ -32,19 +32,24 @@ void close_all(std::vector<KnownWriter>& writers, LogIndex applied) {
 
 }  // namespace
 
-std::string to_json(const WriterList& list) {
-  std::string json = R"({"version":1,"writers":[)";
+void write_fields(const WriterList& list, base::JsonWriter& json) {
+  json.field("version", 1).key("writers").begin_array();
   for (const KnownWriter& writer : list.writers) {
-    if (&writer != list.writers.data()) json += ",";
-    json += R"({"id":")" + cluster::to_hex(std::uint64_t{writer.id}) + R"(","index":)" +
-            std::to_string(writer.index.value) + (writer.is_live ? R"(,"live":true})" : "}");
+    json.begin_object().field("id", cluster::to_hex(std::uint64_t{writer.id}));
+    json.field("index", writer.index.value).field_if("live", writer.is_live).end_object();
   }
-  return json + R"(],"term":)" + std::to_string(list.term.value) + R"(,"successorMark":")" +
-         cluster::to_hex(std::uint64_t{list.successor_mark}) + "\"}";
+  json.end_array().field("term", list.term.value);
+  json.field("successorMark", cluster::to_hex(std::uint64_t{list.successor_mark}));
+}
+
+std::string to_json(const WriterList& list) {
+  base::JsonWriter json;
+  write_fields(list, json.begin_object());
+  return json.end_object().take();
 }
 
 Result<WriterList> read_writer_list(std::string_view json) {
-  TRY_ASSIGN(const cluster::JsonReader reader, cluster::JsonReader::parse(json));
+  TRY_ASSIGN(const base::JsonReader reader, base::JsonReader::parse(json));
   std::uint64_t version = 0;
   TRY(reader.read("version", version));
   if (version != 1) return fail(Errc::kInvalid, "the list of writers has an unknown version");
@@ -52,7 +57,7 @@ Result<WriterList> read_writer_list(std::string_view json) {
   TRY(reader.read("term", list.term.value));
   TRY_ASSIGN(list.successor_mark, read_hex(reader, "successorMark"));
   TRY_ASSIGN(const auto writers, reader.objects("writers"));
-  for (const cluster::JsonReader& one : writers) {
+  for (const base::JsonReader& one : writers) {
     KnownWriter& writer = list.writers.emplace_back();
     TRY_ASSIGN(writer.id, read_hex(one, "id"));
     TRY(one.read("index", writer.index.value));

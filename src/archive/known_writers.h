@@ -19,6 +19,7 @@
 
 #include "archive/catalog.h"
 #include "base/ids.h"
+#include "base/json_writer.h"
 #include "base/result.h"
 
 namespace etcd::archive {
@@ -43,6 +44,8 @@ struct WriterList {
   friend bool operator==(const WriterList&, const WriterList&) = default;
 };
 std::string to_json(const WriterList& list);
+// Writes the same fields into an object that has others, too.
+void write_fields(const WriterList& list, base::JsonWriter& json);
 // Errors: kInvalid.
 Result<WriterList> read_writer_list(std::string_view json);
 

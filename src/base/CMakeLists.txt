@@ -1,4 +1,4 @@
-etcd_module(base DEPS LIBRARIES crypto TEST_DEPS etcd_base_testing)
+etcd_module(base JOIN_APART json_reader.cc DEPS LIBRARIES crypto TEST_DEPS etcd_base_testing)
 target_link_libraries(etcd_base PUBLIC pthread)
 
 # What the tests of other rooms and the simulator put in the place of the machine.

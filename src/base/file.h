@@ -73,6 +73,14 @@ class File {
   virtual const std::string& path() const = 0;
 };
 
+// An exclusive advisory lock on a directory, until the object is destroyed.
+class DirectoryLock {
+ public:
+  virtual ~DirectoryLock() = default;
+  // False if the path leads to another directory by now, as when a disk was mounted there.
+  virtual bool is_current() const = 0;
+};
+
 enum class OpenMode : std::uint8_t {
   kRead,            // must exist
   kReadWrite,       // must exist
@@ -97,10 +105,15 @@ class FileSystem {
   virtual Result<std::uint64_t> file_size(const std::string& path) = 0;
   // Replaces `to` if it is a file. Atomic; durable only after sync_directory of the folder(s).
   virtual Status rename(const std::string& from, const std::string& to) = 0;
+  // Gives the file `from` a second name; success if `to` is that file already, kExists if it is
+  // another. kUnsupported where the file system, or this user, cannot link it.
+  virtual Status link(const std::string& from, const std::string& to) = 0;
   virtual Status remove(const std::string& path) = 0;
   // The folder and all below it; success if it is not there.
   virtual Status remove_all(const std::string& path) = 0;
   virtual Status sync_directory(const std::string& path) = 0;
+  // Does not wait: kLocked. Where the file system has no such locks, the lock excludes nothing.
+  virtual Result<std::unique_ptr<DirectoryLock>> lock_directory(const std::string& path) = 0;
 };
 
 // The machine's own file system.

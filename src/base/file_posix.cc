@@ -284,6 +284,8 @@ class PosixFileSystem : public FileSystem {
   Status remove(const std::string& path) override;
   Status remove_all(const std::string& path) override;
   Status sync_directory(const std::string& path) override;
+  Status link(const std::string& from, const std::string& to) override;
+  Result<std::unique_ptr<DirectoryLock>> lock_directory(const std::string& path) override;
 };
 
 int open_flags(OpenMode mode) {
@@ -382,6 +384,53 @@ Status PosixFileSystem::sync_directory(const std::string& path) {
   if (descriptor >= 0) ::close(descriptor);
   if (result == 0 || belongs_to_others(error_number, path)) return {};
   return system_error(error_number, call, path);
+}
+
+bool is_same_file(const struct stat& one, const std::string& path) {
+  struct stat other {};
+  return ::stat(path.c_str(), &other) == 0 && one.st_dev == other.st_dev &&
+         one.st_ino == other.st_ino;
+}
+
+Status PosixFileSystem::link(const std::string& from, const std::string& to) {
+  if (::link(from.c_str(), to.c_str()) == 0) return {};
+  const int error_number = errno;
+  struct stat info {};
+  if (error_number == EEXIST && ::stat(from.c_str(), &info) == 0 && is_same_file(info, to))
+    return {};
+  const bool is_unsupported = error_number == EPERM || error_number == EOPNOTSUPP ||
+                              error_number == ENOSYS || error_number == EMLINK ||
+                              error_number == ENOSPC;  // tmpfs counts links as inodes
+  if (!is_unsupported) return system_error(error_number, "link", from);
+  return fail(Errc::kUnsupported, "link " + from + ": " + error_text(error_number));
+}
+
+class PosixDirectoryLock : public DirectoryLock {
+ public:
+  PosixDirectoryLock(int descriptor, std::string path)
+      : descriptor_(descriptor), path_(std::move(path)) {}
+  ~PosixDirectoryLock() override { ::close(descriptor_); }
+  PosixDirectoryLock(const PosixDirectoryLock&) = delete;
+  PosixDirectoryLock& operator=(const PosixDirectoryLock&) = delete;
+
+  bool is_current() const override {
+    struct stat info {};
+    return ::fstat(descriptor_, &info) == 0 && is_same_file(info, path_);
+  }
+
+ private:
+  int descriptor_;
+  std::string path_;
+};
+
+Result<std::unique_ptr<DirectoryLock>> PosixFileSystem::lock_directory(const std::string& path) {
+  const int descriptor = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (descriptor < 0) return system_error("open", path);
+  std::unique_ptr<DirectoryLock> lock = std::make_unique<PosixDirectoryLock>(descriptor, path);
+  const int result = retry_interrupted([&] { return ::flock(descriptor, LOCK_EX | LOCK_NB); });
+  if (result != 0 && errno == EWOULDBLOCK)
+    return fail(Errc::kLocked, "flock " + path + ": held by another process");
+  return lock;
 }
 
 }  // namespace

@@ -4,7 +4,7 @@
 #include <pty.h>
 #include <unistd.h>
 
-#include "cli/json.h"
+#include "base/json_writer.h"
 #include "cli/terminal.h"
 
 namespace etcd::cli {
@@ -24,8 +24,8 @@ TEST(Output, QuotesTextInFields) {
   EXPECT_EQ(number_field("Count", 3), "\"Count\" : 3\n");
 }
 
-TEST(JsonWriter, WritesTheSameBytesAsGo) {
-  JsonWriter json;
+TEST(base::JsonWriter, WritesTheSameBytesAsGo) {
+  base::JsonWriter json;
   json.begin_object()
       .key("kvs")
       .begin_array()

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <functional>
 
+#include "base/json_reader.h"
+#include "base/json_writer.h"
 #include "bolt/read_tx.h"
 #include "bolt/schema.h"
-#include "cluster/json.h"
-#include "cluster/json_reader.h"
 
 namespace etcd::cluster {
 
@@ -15,17 +15,16 @@ namespace {
 namespace schema = bolt::schema;
 
 std::string downgrade_json(const Downgrade& downgrade) {
-  std::string out;
-  JsonObject object(out);
-  object.text("target-version", downgrade.target_version);
-  object.flag("enabled", downgrade.enabled);
-  object.end();
-  return out;
+  base::JsonWriter json;
+  json.begin_object();
+  json.field("target-version", downgrade.target_version);
+  json.field("enabled", downgrade.enabled);
+  return json.end_object().take();
 }
 
 Result<Downgrade> parse_downgrade(std::string_view json) {
   Downgrade downgrade;
-  const auto object = JsonReader::parse(json);
+  const auto object = base::JsonReader::parse(json);
   if (!object || !object->read("target-version", downgrade.target_version) ||
       !object->read("enabled", downgrade.enabled) || (downgrade.enabled && !parse_version(downgrade.target_version))) {
     return fail(Errc::kCorrupt, "cluster bucket: the downgrade record can't be read");

@@ -1,30 +1,30 @@
 #include "cluster/member.h"
 
+#include "base/json_reader.h"
+#include "base/json_writer.h"
 #include "base/whole_number.h"
-#include "cluster/json.h"
-#include "cluster/json_reader.h"
 
 namespace etcd::cluster {
 
 namespace {
 
-void append_raft_attributes(JsonObject& object, const Member& member) {
-  object.texts("peerURLs", member.peer_urls);
-  object.flag_if("isLearner", member.is_learner);
+void append_raft_attributes(base::JsonWriter& json, const Member& member) {
+  json.field("peerURLs", member.peer_urls);
+  json.field_if("isLearner", member.is_learner);
 }
 
-void append_attributes(JsonObject& object, const Member& member) {
-  object.text_if("name", member.name);
-  object.texts_if("clientURLs", member.client_urls);
+void append_attributes(base::JsonWriter& json, const Member& member) {
+  json.field_if("name", member.name);
+  json.field_if("clientURLs", member.client_urls);
 }
 
-void append_member(JsonObject& object, const Member& member) {
-  object.number("id", member.id.value);
-  append_raft_attributes(object, member);
-  append_attributes(object, member);
+void append_member(base::JsonWriter& json, const Member& member) {
+  json.field("id", member.id.value);
+  append_raft_attributes(json, member);
+  append_attributes(json, member);
 }
 
-Result<Member> read_member(const JsonReader& json) {
+Result<Member> read_member(const base::JsonReader& json) {
   Member member;
   TRY(json.read("id", member.id.value));
   TRY(json.read("peerURLs", member.peer_urls));
@@ -50,56 +50,50 @@ std::optional<std::uint64_t> parse_hex_id(std::string_view text) {
 }
 
 std::string member_json(const Member& member) {
-  std::string out;
-  JsonObject object(out);
-  append_member(object, member);
-  object.end();
-  return out;
+  base::JsonWriter json;
+  json.begin_object();
+  append_member(json, member);
+  return json.end_object().take();
 }
 
 std::string member_change_json(const MemberChange& change) {
-  std::string out;
-  JsonObject object(out);
-  append_member(object, change.member);
-  object.flag("isPromote", change.is_promote);
-  object.end();
-  return out;
+  base::JsonWriter json;
+  json.begin_object();
+  append_member(json, change.member);
+  json.field("isPromote", change.is_promote);
+  return json.end_object().take();
 }
 
 std::string raft_attributes_json(const Member& member) {
-  std::string out;
-  JsonObject object(out);
-  append_raft_attributes(object, member);
-  object.end();
-  return out;
+  base::JsonWriter json;
+  json.begin_object();
+  append_raft_attributes(json, member);
+  return json.end_object().take();
 }
 
 std::string attributes_json(const Member& member) {
-  std::string out;
-  JsonObject object(out);
-  append_attributes(object, member);
-  object.end();
-  return out;
+  base::JsonWriter json;
+  json.begin_object();
+  append_attributes(json, member);
+  return json.end_object().take();
 }
 
 Result<Member> parse_member(std::string_view json) {
-  TRY_ASSIGN(const JsonReader object, JsonReader::parse(json));
+  TRY_ASSIGN(const base::JsonReader object, base::JsonReader::parse(json));
   return read_member(object);
 }
 
 std::string member_list_json(const std::vector<Member>& members) {
-  std::string out = "[";
-  for (const Member& member : members) {
-    if (out.size() > 1) out += ',';
-    out += member_json(member);
-  }
-  return out + "]";
+  base::JsonWriter json;
+  json.begin_array();
+  for (const Member& member : members) json.raw(member_json(member));
+  return json.end_array().take();
 }
 
 Result<std::vector<Member>> parse_member_list(std::string_view json) {
-  TRY_ASSIGN(const std::vector<JsonReader> objects, JsonReader::parse_list(json));
+  TRY_ASSIGN(const std::vector<base::JsonReader> objects, base::JsonReader::parse_list(json));
   std::vector<Member> members;
-  for (const JsonReader& object : objects) {
+  for (const base::JsonReader& object : objects) {
     TRY_ASSIGN(Member member, read_member(object));
     members.push_back(std::move(member));
   }
@@ -107,7 +101,7 @@ Result<std::vector<Member>> parse_member_list(std::string_view json) {
 }
 
 Result<MemberChange> parse_member_change(std::string_view json) {
-  TRY_ASSIGN(const JsonReader object, JsonReader::parse(json));
+  TRY_ASSIGN(const base::JsonReader object, base::JsonReader::parse(json));
   MemberChange change;
   TRY_ASSIGN(change.member, read_member(object));
   TRY(object.read("isPromote", change.is_promote));

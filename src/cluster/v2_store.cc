@@ -3,8 +3,8 @@
 #include <map>
 #include <vector>
 
-#include "cluster/json.h"
-#include "cluster/json_reader.h"
+#include "base/json_reader.h"
+#include "base/json_writer.h"
 
 namespace etcd::cluster {
 
@@ -52,130 +52,128 @@ class Store {
   std::string json() const;
 
  private:
-  static void append_entry(std::string& out, const std::string& path, const Entry& entry);
-  void append_history(std::string& out) const;
-  void append_statistics(std::string& out) const;
+  static void append_entry(base::JsonWriter& json, const std::string& path, const Entry& entry);
+  void append_history(base::JsonWriter& json) const;
+  void append_statistics(base::JsonWriter& json) const;
 
   Entry root_;
   std::vector<Event> events_;
 };
 
-void Store::append_entry(std::string& out, const std::string& path, const Entry& entry) {
-  JsonObject object(out);
-  object.text("Path", path);
-  object.number("CreatedIndex", entry.created);
-  object.number("ModifiedIndex", entry.created);
-  object.text("ExpireTime", "0001-01-01T00:00:00Z");
-  object.text("Value", entry.value);
-  object.key("Children");
+void Store::append_entry(base::JsonWriter& json, const std::string& path, const Entry& entry) {
+  json.begin_object();
+  json.field("Path", path);
+  json.field("CreatedIndex", entry.created);
+  json.field("ModifiedIndex", entry.created);
+  json.field("ExpireTime", "0001-01-01T00:00:00Z");
+  json.field("Value", entry.value);
+  json.key("Children");
   if (entry.is_file) {
-    out += "null";
+    json.raw("null");
   } else {
-    JsonObject children(out);
+    json.begin_object();
     for (const auto& [name, child] : entry.children) {
-      children.key(name);
-      append_entry(out, (path == "/" ? path : path + "/") + name, child);
+      json.key(name);
+      append_entry(json, (path == "/" ? path : path + "/") + name, child);
     }
-    children.end();
+    json.end_object();
   }
-  object.end();
+  json.end_object();
 }
 
-void append_event(std::string& out, const Event& event, std::uint64_t index) {
-  JsonObject object(out);
-  object.text("action", event.action);
-  object.key("node");
-  JsonObject node(out);
-  node.text("key", event.path);
-  node.text("value", event.value);
-  node.number("modifiedIndex", index);
-  node.number("createdIndex", index);
-  node.end();
-  object.end();
+void append_event(base::JsonWriter& json, const Event& event, std::uint64_t index) {
+  json.begin_object();
+  json.field("action", event.action);
+  json.key("node");
+  json.begin_object();
+  json.field("key", event.path);
+  json.field("value", event.value);
+  json.field("modifiedIndex", index);
+  json.field("createdIndex", index);
+  json.end_object();
+  json.end_object();
 }
 
 // The ring of the last 1000 events: `Events` is the whole ring, with null where it is not filled yet.
-void Store::append_history(std::string& out) const {
+void Store::append_history(base::JsonWriter& json) const {
   const std::size_t count = events_.size();
   const std::size_t kept = std::min(count, kHistoryCapacity);
-  JsonObject history(out);
-  history.key("Queue");
-  JsonObject queue(out);
-  queue.key("Events");
-  out += '[';
+  json.begin_object();
+  json.key("Queue");
+  json.begin_object();
+  json.key("Events");
+  json.begin_array();
   for (std::size_t place = 0; place < kHistoryCapacity; ++place) {
-    if (place != 0) out += ',';
     std::size_t event = place;  // the newest event that fell on this place
     while (event + kHistoryCapacity < count) event += kHistoryCapacity;
     if (event < count) {
-      append_event(out, events_[event], event + 1);
+      append_event(json, events_[event], event + 1);
     } else {
-      out += "null";
+      json.raw("null");
     }
   }
-  out += ']';
-  queue.number("Size", kept);
-  queue.number("Front", count > kHistoryCapacity ? count % kHistoryCapacity : 0);
-  queue.number("Back", count % kHistoryCapacity);
-  queue.number("Capacity", kHistoryCapacity);
-  queue.end();
-  history.number("StartIndex", count == 0 ? 0 : count - kept + 1);
-  history.number("LastIndex", count);
-  history.end();
+  json.end_array();
+  json.field("Size", kept);
+  json.field("Front", count > kHistoryCapacity ? count % kHistoryCapacity : 0);
+  json.field("Back", count % kHistoryCapacity);
+  json.field("Capacity", kHistoryCapacity);
+  json.end_object();
+  json.field("StartIndex", count == 0 ? 0 : count - kept + 1);
+  json.field("LastIndex", count);
+  json.end_object();
 }
 
-void Store::append_statistics(std::string& out) const {
+void Store::append_statistics(base::JsonWriter& json) const {
   std::uint64_t creates = 0;
   for (const Event& event : events_) creates += event.action == "create" ? 1 : 0;
-  JsonObject object(out);
+  json.begin_object();
   const auto zeros = [&](std::initializer_list<std::string_view> names) {
-    for (const std::string_view name : names) object.number(name, 0);
+    for (const std::string_view name : names) json.field(name, 0);
   };
-  object.number("getsSuccess", 0);
-  object.number("getsFail", 1);  // etcd first makes sure that the store has no members
-  object.number("setsSuccess", events_.size() - creates);
+  json.field("getsSuccess", 0);
+  json.field("getsFail", 1);  // etcd first makes sure that the store has no members
+  json.field("setsSuccess", events_.size() - creates);
   zeros({"setsFail", "deleteSuccess", "deleteFail", "updateSuccess", "updateFail"});
-  object.number("createSuccess", creates);
+  json.field("createSuccess", creates);
   zeros({"createFail", "compareAndSwapSuccess", "compareAndSwapFail", "compareAndDeleteSuccess", "compareAndDeleteFail",
          "expireCount", "watchers"});
-  object.end();
+  json.end_object();
 }
 
 std::string Store::json() const {
-  std::string out;
-  JsonObject object(out);
-  object.key("Root");
-  append_entry(out, "/", root_);
-  object.key("WatcherHub");
-  JsonObject hub(out);
-  hub.key("EventHistory");
-  append_history(out);
-  hub.end();
-  object.number("CurrentIndex", events_.size());
-  object.key("Stats");
-  append_statistics(out);
-  object.number("CurrentVersion", 2);
-  object.end();
-  return out;
+  base::JsonWriter json;
+  json.begin_object();
+  json.key("Root");
+  append_entry(json, "/", root_);
+  json.key("WatcherHub");
+  json.begin_object();
+  json.key("EventHistory");
+  append_history(json);
+  json.end_object();
+  json.field("CurrentIndex", events_.size());
+  json.key("Stats");
+  append_statistics(json);
+  json.field("CurrentVersion", 2);
+  return json.end_object().take();
 }
 
-Result<JsonReader> v2_child(const JsonReader& folder, std::string_view name) {
-  TRY_ASSIGN(const JsonReader children, folder.object("Children"));
+Result<base::JsonReader> v2_child(const base::JsonReader& folder, std::string_view name) {
+  TRY_ASSIGN(const base::JsonReader children, folder.object("Children"));
   return children.object(name);
 }
 
 }  // namespace
 
 Result<std::vector<Member>> members_in_v2_store(std::string_view json) {
-  TRY_ASSIGN(const JsonReader store, JsonReader::parse(json));
-  TRY_ASSIGN(const JsonReader root, store.object("Root"));
-  TRY_ASSIGN(const JsonReader cluster, v2_child(root, "0"));
-  TRY_ASSIGN(const JsonReader folder, v2_child(cluster, "members"));
-  TRY_ASSIGN(const JsonReader children, folder.object("Children"));
+  TRY_ASSIGN(const base::JsonReader store, base::JsonReader::parse(json));
+  TRY_ASSIGN(const base::JsonReader root, store.object("Root"));
+  TRY_ASSIGN(const base::JsonReader cluster, v2_child(root, "0"));
+  TRY_ASSIGN(const base::JsonReader folder, v2_child(cluster, "members"));
+  TRY_ASSIGN(const base::JsonReader children, folder.object("Children"));
   std::vector<Member> members;
   for (const std::string& name : children.keys()) {
-    TRY_ASSIGN(const JsonReader child, children.object(name));
-    TRY_ASSIGN(const JsonReader attributes, v2_child(child, "raftAttributes"));
+    TRY_ASSIGN(const base::JsonReader child, children.object(name));
+    TRY_ASSIGN(const base::JsonReader attributes, v2_child(child, "raftAttributes"));
     std::string value;
     TRY(attributes.read("Value", value));
     TRY_ASSIGN(Member member, parse_member(value));

@@ -9,7 +9,7 @@
 #include <type_traits>
 #include <vector>
 
-#include "cli/json.h"
+#include "base/json_writer.h"
 #include "client/encoding.h"
 #include "client/fields.h"
 #include "ctl/session.h"
@@ -17,12 +17,12 @@
 namespace etcd::ctl {
 
 template <typename Message>
-void write_json(cli::JsonWriter& json, const Message& message);
+void write_json(base::JsonWriter& json, const Message& message);
 
 // Writes the fields of a message as members of a JSON object, except for those that are zero.
 class JsonFields {
  public:
-  explicit JsonFields(cli::JsonWriter& json) : json_(json) {}
+  explicit JsonFields(base::JsonWriter& json) : json_(json) {}
 
   template <typename T>
   requires(std::is_integral_v<T> || std::is_enum_v<T>) void operator()(std::uint32_t,
@@ -56,7 +56,7 @@ class JsonFields {
   template <typename T>
   requires std::is_class_v<T>
   void operator()(std::uint32_t, std::string_view name, const T& message) {
-    cli::JsonWriter inner;
+    base::JsonWriter inner;
     write_json(inner, message);
     if (inner.str() != "{}") json_.key(name).raw(inner.str());
   }
@@ -82,11 +82,11 @@ class JsonFields {
     }
   }
 
-  cli::JsonWriter& json_;
+  base::JsonWriter& json_;
 };
 
 template <typename Message>
-void write_json(cli::JsonWriter& json, const Message& message) {
+void write_json(base::JsonWriter& json, const Message& message) {
   json.begin_object();
   client::each_field(message, JsonFields(json));
   json.end_object();
@@ -94,7 +94,7 @@ void write_json(cli::JsonWriter& json, const Message& message) {
 
 template <typename Message>
 std::string json_of(const Message& message) {
-  cli::JsonWriter json;
+  base::JsonWriter json;
   write_json(json, message);
   return json.take();
 }

@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "base/go_text.h"
+#include "base/json_reader.h"
 #include "cli/output.h"
 #include "cli/terminal.h"
-#include "cluster/json_reader.h"
 #include "ctl/quoting.h"
 
 namespace etcd::ctl {
@@ -19,7 +19,7 @@ namespace {
 // Reads the fields of one object, and keeps the first error.
 class RowFields {
  public:
-  RowFields(const cluster::JsonReader& object, Status& status) : object_(object), status_(status) {}
+  RowFields(const base::JsonReader& object, Status& status) : object_(object), status_(status) {}
 
   std::uint64_t number(std::string_view key) const { return read<std::uint64_t>(key); }
   std::string text(std::string_view key) const { return read<std::string>(key); }
@@ -33,11 +33,11 @@ class RowFields {
     return value;
   }
 
-  const cluster::JsonReader& object_;
+  const base::JsonReader& object_;
   Status& status_;
 };
 
-std::string most_used_method(const cluster::JsonReader& methods, Status& status) {
+std::string most_used_method(const base::JsonReader& methods, Status& status) {
   std::pair<std::uint64_t, std::string> most;
   for (const std::string& method : methods.keys()) {
     most = std::max(most, {RowFields(methods, status).number(method), method});
@@ -50,7 +50,7 @@ std::string percent_of_second(std::uint64_t microseconds) {
          '%';
 }
 
-Result<ClientRow> read_client_row(const cluster::JsonReader& object) {
+Result<ClientRow> read_client_row(const base::JsonReader& object) {
   TRY_ASSIGN(const auto total_object, object.object("total"));
   TRY_ASSIGN(const auto rate_object, object.object("per_second"));
   TRY_ASSIGN(const auto methods, object.object("methods"));
@@ -71,7 +71,7 @@ Result<ClientRow> read_client_row(const cluster::JsonReader& object) {
 }
 
 // The rank follows KeyLoad::score() of the server.
-Result<ClientRow> read_key_row(ClientList list, const cluster::JsonReader& object) {
+Result<ClientRow> read_key_row(ClientList list, const base::JsonReader& object) {
   Status status;
   const RowFields load(object, status);
   ClientRow row{load.number("calls") + load.number("keys") / 100 + load.number("bytes") / 16'384,
@@ -88,7 +88,7 @@ Result<ClientRow> read_key_row(ClientList list, const cluster::JsonReader& objec
   return row;
 }
 
-Result<ClientRow> read_watch_row(const cluster::JsonReader& object) {
+Result<ClientRow> read_watch_row(const base::JsonReader& object) {
   Status status;
   const RowFields watch(object, status);
   ClientRow row{watch.number("revisions_behind"),
@@ -124,10 +124,10 @@ std::vector<std::string> headings_of(ClientList list) {
 }
 
 Result<std::vector<ClientRow>> read_rows(ClientList list, const MemberPage& page) {
-  TRY_ASSIGN(const auto document, cluster::JsonReader::parse(page.body));
+  TRY_ASSIGN(const auto document, base::JsonReader::parse(page.body));
   TRY_ASSIGN(const auto objects, document.objects(json_key_of(list)));
   std::vector<ClientRow> rows;
-  for (const cluster::JsonReader& object : objects) {
+  for (const base::JsonReader& object : objects) {
     TRY_ASSIGN(ClientRow row, list == ClientList::kClients   ? read_client_row(object)
                               : list == ClientList::kWatches ? read_watch_row(object)
                                                              : read_key_row(list, object));

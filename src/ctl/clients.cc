@@ -2,7 +2,7 @@
 #include <memory>
 
 #include "base/go_text.h"
-#include "cli/json.h"
+#include "base/json_writer.h"
 #include "ctl/answers.h"
 #include "ctl/client_lists.h"
 #include "ctl/commands.h"
@@ -29,7 +29,7 @@ Answer<ClientList> chosen_list(const ClientsOptions& options) {
 }
 
 std::string pages_as_json(const std::vector<MemberPage>& pages) {
-  cli::JsonWriter json;
+  base::JsonWriter json;
   json.begin_object().key("members").begin_array();
   for (const MemberPage& page : pages) {
     json.begin_object().key("name").text(page.name).key("id").text(hex_id(page.id));

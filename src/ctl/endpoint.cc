@@ -112,7 +112,7 @@ class HealthCheck {
 };
 
 void print_health_json(const std::vector<Health>& all) {
-  cli::JsonWriter json;
+  base::JsonWriter json;
   json.begin_array();
   for (const Health& one : all) {
     json.begin_object()
@@ -168,7 +168,7 @@ cli::Outcome check_health(Session& session, bool of_cluster) {
 // Prints [{"Endpoint":...,NAME:response}].
 template <typename Response>
 void print_json(const std::vector<EndpointAnswer<Response>>& answers, std::string_view name) {
-  cli::JsonWriter json;
+  base::JsonWriter json;
   json.begin_array();
   for (const auto& answer : answers) {
     json.begin_object()

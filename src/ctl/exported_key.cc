@@ -6,17 +6,17 @@
 
 #include "base/base64.h"
 #include "base/go_text.h"
+#include "base/json_reader.h"
+#include "base/json_writer.h"
 #include "base/wire.h"
-#include "cli/json.h"
 #include "cli/numbers.h"
-#include "cluster/json_reader.h"
 #include "ctl/answers.h"
 
 namespace etcd::ctl {
 
 namespace {
 
-void write_bytes(cli::JsonWriter& json, const std::string& name, const std::string& bytes) {
+void write_bytes(base::JsonWriter& json, const std::string& name, const std::string& bytes) {
   if (base::is_utf8(bytes)) {
     json.key(name).text(bytes);
   } else {
@@ -24,7 +24,7 @@ void write_bytes(cli::JsonWriter& json, const std::string& name, const std::stri
   }
 }
 
-Status read_bytes(const cluster::JsonReader& object, const std::string& name, std::string& bytes) {
+Status read_bytes(const base::JsonReader& object, const std::string& name, std::string& bytes) {
   std::string encoded;
   TRY(object.read(name, bytes));
   TRY(object.read(name + "_base64", encoded));
@@ -58,7 +58,7 @@ Status check_fields(std::vector<std::string> names) {
 }  // namespace
 
 std::string to_json(const ExportedKey& key) {
-  cli::JsonWriter json;
+  base::JsonWriter json;
   json.begin_object();
   write_bytes(json, "key", key.key);
   write_bytes(json, "value", key.value);
@@ -67,9 +67,9 @@ std::string to_json(const ExportedKey& key) {
 }
 
 Result<ExportedKey> parse_exported_key(std::string_view line) {
-  const auto parsed = cluster::JsonReader::parse(line);
+  const auto parsed = base::JsonReader::parse(line);
   if (!parsed) return fail(Errc::kInvalid, "the object is not valid JSON");
-  const cluster::JsonReader& object = *parsed;
+  const base::JsonReader& object = *parsed;
   TRY(check_fields(object.keys()));
   ExportedKey key;
   TRY(read_bytes(object, "key", key.key));

@@ -16,11 +16,8 @@ Result<Page> ask_once(Session& session, const std::string& endpoint, const std::
                       const PageOptions& options) {
   Page page;
   std::optional<Status> outcome;
-  TRY_ASSIGN(const auto call,
-             start_page(session, endpoint, target, options,
-                        {.on_head = [&](int status, const rpc::Metadata&) { page.status = status; },
-                         .on_body = [&](const std::string& bytes) { page.body += bytes; },
-                         .on_end = [&](Status end) { outcome = std::move(end); }}));
+  auto events = rpc::fetch(page, kMaxPageBytes, [&](Status end) { outcome = std::move(end); });
+  TRY_ASSIGN(const auto call, start_page(session, endpoint, target, options, std::move(events)));
   if (!session.loop().run_until([&] { return outcome.has_value(); }))
     return fail(Errc::kCanceled, "context canceled");
   TRY(*outcome);

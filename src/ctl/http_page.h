@@ -6,14 +6,13 @@
 #include <string>
 
 #include "ctl/session.h"
-#include "rpc/http_client.h"
+#include "rpc/fetch.h"
 
 namespace etcd::ctl {
 
-struct Page {
-  int status = 0;
-  std::string body;
-};
+using Page = rpc::Fetched;
+
+inline constexpr std::size_t kMaxPageBytes = std::size_t{32} << 20;
 
 struct PageOptions {
   std::string token = {};

@@ -25,8 +25,8 @@ Answer<std::int64_t> lease_of(const std::string& text) {
 
 // In JSON, responses about leases have the header's fields at the top level. In protobuf, only the
 // header is printed.
-cli::JsonWriter begin_json(const client::ResponseHeader& header) {
-  cli::JsonWriter json;
+base::JsonWriter begin_json(const client::ResponseHeader& header) {
+  base::JsonWriter json;
   json.begin_object();
   client::each_field(header, JsonFields(json));
   return json;
@@ -34,11 +34,11 @@ cli::JsonWriter begin_json(const client::ResponseHeader& header) {
 
 template <typename Response>
 void show_lease(const Session& session, const Response& response, const Views& views,
-                const std::function<void(cli::JsonWriter&)>& add_json) {
+                const std::function<void(base::JsonWriter&)>& add_json) {
   if (session.format() == cli::Format::kProtobuf)
     return cli::print(client::encode(response.header));
   if (session.format() != cli::Format::kJson) return show(session, response, views);
-  cli::JsonWriter json = begin_json(response.header);
+  base::JsonWriter json = begin_json(response.header);
   add_json(json);
   json.end_object();
   cli::print_line(json.str());
@@ -69,7 +69,7 @@ cli::Outcome grant(Session& session, const cli::Arguments& arguments) {
                     cli::print(lease_field(response->ID, session.options().hex) +
                                cli::number_field("TTL", response->TTL));
                   }},
-             [&](cli::JsonWriter& json) {
+             [&](base::JsonWriter& json) {
                json.key("ID")
                    .number(response->ID)
                    .key("TTL")
@@ -118,7 +118,7 @@ cli::Outcome time_to_live(Session& session, bool with_keys, const cli::Arguments
                cli::number_field("GrantedTTL", response->grantedTTL));
     for (const std::string& key : response->keys) cli::print(cli::quoted_field("Key", key));
   };
-  const auto add_json = [&](cli::JsonWriter& json) {
+  const auto add_json = [&](base::JsonWriter& json) {
     json.key("id").number(response->ID).key("ttl").number(response->TTL);
     json.key("granted-ttl").number(response->grantedTTL).key("keys");
     if (response->keys.empty()) {
@@ -149,7 +149,7 @@ cli::Outcome list_leases(Session& session) {
       cli::print(lease_field(lease.ID, session.options().hex));
   };
   show_lease(session, *response, {.simple = print_simple, .fields = print_fields},
-             [&](cli::JsonWriter& json) {
+             [&](base::JsonWriter& json) {
                json.key("leases").begin_array();
                for (const client::LeaseStatus& lease : response->leases) {
                  json.begin_object().key("id").number(lease.ID).end_object();
@@ -171,7 +171,7 @@ void print_renewal(const Session& session, const client::LeaseKeepAliveResponse&
                     cli::print(lease_field(response.ID, session.options().hex) +
                                cli::number_field("TTL", response.TTL));
                   }},
-             [&](cli::JsonWriter& json) {
+             [&](base::JsonWriter& json) {
                json.key("ID").number(response.ID).key("TTL").number(response.TTL);
              });
 }

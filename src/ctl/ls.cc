@@ -103,7 +103,7 @@ class Listing {
 };
 
 void print_json(const std::vector<Entry>& entries, bool names_only) {
-  cli::JsonWriter json;
+  base::JsonWriter json;
   json.begin_array();
   for (const Entry& entry : entries) {
     json.begin_object().key("name").text(entry.name).key("keys").number(entry.keys);

@@ -31,7 +31,7 @@ std::string wide_id(std::uint64_t id) {
 }
 
 // With --hex, ids in JSON about members are text, since not all programs can read 64-bit numbers.
-void write_hex_json(cli::JsonWriter& json, const client::ResponseHeader& header) {
+void write_hex_json(base::JsonWriter& json, const client::ResponseHeader& header) {
   json.begin_object()
       .key("cluster_id")
       .text(hex_id(header.cluster_id))
@@ -41,7 +41,7 @@ void write_hex_json(cli::JsonWriter& json, const client::ResponseHeader& header)
   if (header.raft_term != 0) json.key("raft_term").number(header.raft_term);
   json.end_object();
 }
-void write_hex_json(cli::JsonWriter& json, const client::Member& member) {
+void write_hex_json(base::JsonWriter& json, const client::Member& member) {
   client::Member rest = member;
   rest.ID = 0;
   json.begin_object().key("ID").text(hex_id(member.ID));
@@ -51,7 +51,7 @@ void write_hex_json(cli::JsonWriter& json, const client::Member& member) {
 
 template <typename Response>
 std::string hex_json(const Response& response) {
-  cli::JsonWriter json;
+  base::JsonWriter json;
   write_hex_json(json.begin_object().key("header"), response.header);
   if constexpr (std::same_as<Response, client::MemberAddResponse>) {
     write_hex_json(json.key("member"), *response.member);

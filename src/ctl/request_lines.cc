@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "base/go_text.h"
+#include "base/json_reader.h"
 #include "base/url.h"
-#include "cluster/json_reader.h"
 #include "ctl/quoting.h"
 
 namespace etcd::ctl {
@@ -16,17 +16,17 @@ constexpr std::size_t kMaxItemsInLine = 3;
 
 // A field of the wrong type counts as missing.
 template <typename Value>
-Value field_in(const cluster::JsonReader& object, std::string_view key) {
+Value field_in(const base::JsonReader& object, std::string_view key) {
   Value value{};
   (void)object.read(key, value);
   return value;
 }
 
-std::string text_in(const cluster::JsonReader& object, std::string_view key) {
+std::string text_in(const base::JsonReader& object, std::string_view key) {
   return field_in<std::string>(object, key);
 }
 
-std::uint64_t number_in(const cluster::JsonReader& object, std::string_view key) {
+std::uint64_t number_in(const base::JsonReader& object, std::string_view key) {
   return field_in<std::uint64_t>(object, key);
 }
 
@@ -41,7 +41,7 @@ std::string first_few(std::vector<std::string> items, std::uint64_t count) {
          (count > items.size() ? " and " + std::to_string(count - items.size()) + " more" : "");
 }
 
-std::string author_in(const cluster::JsonReader& record) {
+std::string author_in(const base::JsonReader& record) {
   const std::string name = text_in(record, "client");
   const std::string host = text_in(record, "host");
   const std::uint64_t port = number_in(record, "port");
@@ -52,12 +52,12 @@ std::string author_in(const cluster::JsonReader& record) {
          (port == 0 ? "" : ":" + std::to_string(port));
 }
 
-Result<std::string> request_in(const cluster::JsonReader& record) {
+Result<std::string> request_in(const base::JsonReader& record) {
   std::string text = text_in(record, "method");
   const bool is_txn = text == "Txn";
   TRY_ASSIGN(const auto operations, record.objects("operations"));
   std::vector<std::string> items;
-  for (const cluster::JsonReader& operation : operations) {
+  for (const base::JsonReader& operation : operations) {
     const std::string end = text_in(operation, "range_end");
     items.push_back((is_txn ? text_in(operation, "type") + " " : "") +
                     as_one_word(text_in(operation, "key")) +
@@ -73,7 +73,7 @@ Result<std::string> request_in(const cluster::JsonReader& record) {
   return text;
 }
 
-std::string outcome_in(const cluster::JsonReader& record) {
+std::string outcome_in(const base::JsonReader& record) {
   std::vector<std::string> parts;
   if (const std::uint64_t deleted = number_in(record, "deleted"); deleted > 0) {
     auto keys = field_in<std::vector<std::string>>(record, "deleted_keys");
@@ -91,7 +91,7 @@ std::string outcome_in(const cluster::JsonReader& record) {
 }
 
 // Phases that took less than a tenth of the time are left out.
-std::string times_in(const cluster::JsonReader& record) {
+std::string times_in(const base::JsonReader& record) {
   const auto shown = [](std::uint64_t us) {
     us = std::min<std::uint64_t>(us, UINT32_MAX * std::uint64_t{1000});
     return base::format_duration(std::chrono::microseconds(us < 10'000 ? us : us / 1000 * 1000));
@@ -109,7 +109,7 @@ std::string times_in(const cluster::JsonReader& record) {
 
 Result<RequestLine> parse_request_line(std::string_view json) {
   if (!json.starts_with("{\"")) return fail(Errc::kInvalid, "json: not an object");
-  TRY_ASSIGN(const auto record, cluster::JsonReader::parse(json));
+  TRY_ASSIGN(const auto record, base::JsonReader::parse(json));
   RequestLine line{.time = on_one_line(text_in(record, "time")),
                    .complete_since = on_one_line(text_in(record, "complete_since")),
                    .omitted = number_in(record, "omitted"),

@@ -8,9 +8,9 @@
 #include <optional>
 
 #include "base/clock.h"
+#include "base/json_writer.h"
 #include "base/log.h"
 #include "base/url.h"
-#include "cli/json.h"
 #include "cli/terminal.h"
 #include "ctl/answers.h"
 #include "ctl/client_lists.h"
@@ -121,7 +121,8 @@ void print_top_lines(const std::string& time, const std::vector<TopRow>& rows) {
   }
 }
 
-void write_figures(cli::JsonWriter& json, const TopRow& row, const client::StatusResponse& status) {
+void write_figures(base::JsonWriter& json, const TopRow& row,
+                   const client::StatusResponse& status) {
   json.key("server").text(server_of(status));
   if (row.revisions_per_second) json.key("revisions_per_second").number(*row.revisions_per_second);
   if (row.entries_per_second) json.key("entries_per_second").number(*row.entries_per_second);
@@ -133,7 +134,7 @@ void write_figures(cli::JsonWriter& json, const TopRow& row, const client::Statu
   json.end_array();
 }
 
-void write_top_clients(cli::JsonWriter& json, const std::vector<ClientRow>& clients) {
+void write_top_clients(base::JsonWriter& json, const std::vector<ClientRow>& clients) {
   json.key("clients").begin_array();
   for (const ClientRow& row : clients) {
     json.begin_object().key("member").text(row.cells[0]).key("client").text(row.cells[1]);
@@ -145,7 +146,7 @@ void write_top_clients(cli::JsonWriter& json, const std::vector<ClientRow>& clie
 
 void print_top_json(const std::string& time, const std::vector<TopRow>& rows,
                     const std::vector<ClientRow>& clients) {
-  cli::JsonWriter json;
+  base::JsonWriter json;
   json.begin_object().key("time").text(time).key("members").begin_array();
   for (const TopRow& row : rows) {
     const MemberSample& sample = row.sample;

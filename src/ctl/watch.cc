@@ -21,7 +21,7 @@ const char* name_of(client::EventType type) {
 
 // Go's etcdctl prints its client's struct: names are capitalized, and zero fields are not left out.
 std::string watch_json(const client::WatchResponse& response) {
-  cli::JsonWriter json;
+  base::JsonWriter json;
   json.begin_object().key("Header").raw(json_of(response.header)).key("Events");
   if (response.events.empty()) {
     json.raw("null");

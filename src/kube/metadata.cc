@@ -3,9 +3,9 @@
 #include <cstdint>
 #include <utility>
 
+#include "base/json_reader.h"
 #include "base/result.h"
 #include "base/wire.h"
-#include "cluster/json_reader.h"
 
 namespace etcd::kube {
 
@@ -46,7 +46,7 @@ std::optional<Metadata> read_protobuf(std::string_view envelope) {
 }
 
 Result<Metadata> read_json(std::string_view json) {
-  TRY_ASSIGN(const auto object, cluster::JsonReader::parse(json));
+  TRY_ASSIGN(const auto object, base::JsonReader::parse(json));
   TRY_ASSIGN(const auto fields, object.object("metadata"));
   Metadata metadata;
   std::string deleted_at;
@@ -54,7 +54,7 @@ Result<Metadata> read_json(std::string_view json) {
   TRY(fields.read("deletionTimestamp", deleted_at));
   metadata.is_terminating = !deleted_at.empty();
   TRY_ASSIGN(const auto owners, fields.objects("ownerReferences"));
-  for (const cluster::JsonReader& owner : owners)
+  for (const base::JsonReader& owner : owners)
     TRY(owner.read("uid", metadata.owners.emplace_back()));
   return metadata;
 }

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "cluster/json_reader.h"
+#include "base/json_reader.h"
 
 namespace etcd::node {
 
@@ -20,8 +20,8 @@ Result<HashKvResult> read_hash_kv_answer(int status, const std::string& body) {
   if (is(400, "mvcc: required revision is a future revision")) return fail(Errc::kFutureRevision);
   if (is(412, "cluster ID mismatch")) return fail(Errc::kClusterIdMismatch);
   if (status != 200) return fail(Errc::kInvalid, "unknown error: " + body);
-  TRY_ASSIGN(const cluster::JsonReader object, cluster::JsonReader::parse(body));
-  TRY_ASSIGN(const cluster::JsonReader header, object.object("header"));
+  TRY_ASSIGN(const base::JsonReader object, base::JsonReader::parse(body));
+  TRY_ASSIGN(const base::JsonReader header, object.object("header"));
   HashKvResult result;
   std::uint64_t hash = 0;
   TRY(object.read("hash", hash));

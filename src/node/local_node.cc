@@ -12,9 +12,9 @@
 #include "base/running_clock.h"
 #include "bolt/snapshot_reader.h"
 #include "node/first_wait_lines.h"
+#include "node/quorum/lone_start.h"
+#include "node/quorum/quorum_watch.h"
 #include "node/repair/containment.h"
-#include "node/repair/lone_start.h"
-#include "node/repair/quorum_watch.h"
 #include "node/repair/report_damage.h"
 #include "raft/membership.h"
 

@@ -22,16 +22,7 @@ namespace etcd::node {
 
 namespace {
 
-struct Folders {
-  std::string member;
-  std::string snap;
-  std::string wal;
-};
-
-Folders folders_of(const StartOptions& options) {
-  const std::string member = base::join_path(options.data_folder, "member");
-  return {member, base::join_path(member, "snap"), options.wal_folder.empty() ? base::join_path(member, "wal") : options.wal_folder};
-}
+using Folders = datadir::Paths;
 
 DataFolder for_repairs(base::FileSystem& files, const StartOptions& options, const Folders& folders,
                        base::Logger& logger) {
@@ -162,34 +153,22 @@ Result<cluster::Bootstrap> first_members(const StartOptions& options) {
 
 // A member that has published client URLs has run before. Without its old disk it would not know
 // for which candidate it has voted.
-Status check_first_start(const StartOptions& options, const cluster::Bootstrap& bootstrap) {
-  std::vector<cluster::Member> known = options.ask_members ? options.ask_members() : std::vector<cluster::Member>();
-  known.push_back(bootstrap.local());
-  for (const cluster::Member& member : known) {
-    if (member.id == bootstrap.local_id && !member.client_urls.empty()) {
-      return fail(Errc::kInvalid, "member " + cluster::to_hex(member.id) + " has already been bootstrapped");
-    }
-  }
-  return {};
+Status check_first_start(const cluster::Bootstrap& bootstrap) {
+  if (bootstrap.local().client_urls.empty()) return {};
+  return fail(Errc::kInvalid,
+              "member " + cluster::to_hex(bootstrap.local_id) + " has already been bootstrapped");
 }
 
 Result<Recovery> start_new(base::FileSystem& files, const StartOptions& options, const Folders& folders, base::Logger& logger) {
   TRY_ASSIGN(const cluster::Bootstrap bootstrap, first_members(options));
-  TRY(check_first_start(options, bootstrap));
+  TRY(check_first_start(bootstrap));
   TRY(check_learners(bootstrap.members, options));
   Recovery recovery;
   recovery.cluster_id = bootstrap.cluster_id;
   recovery.member_id = bootstrap.local_id;
   TRY(open_state(files, options, folders, recovery, logger));
-  if (recovery.machine->applied() != LogIndex(0)) {
-    const bool is_blank = files.exists(base::join_path(folders.wal, wal::SegmentName{}.text()));
-    return fail(Errc::kCorrupt, "the database in " + folders.snap +
-                                    " has applied entries, but there is no WAL in " + folders.wal +
-                                    (is_blank ? " (its only segment has no records)" : "") +
-                                    ": is its disk mounted, and --wal-dir the same as before? If "
-                                    "the WAL is lost, " +
-                                    kRestoreDb);
-  }
+  if (recovery.machine->applied() != LogIndex(0))
+    return fail(missing_wal_error(folders, datadir::inspect(files, folders, options.db)));
   TRY(check_no_snapshot(for_repairs(files, options, folders, logger)));
   recovery.machine->continue_log_at({});  // whatever members the db lists
   recovery.raft = first_log(options, bootstrap);
@@ -411,6 +390,14 @@ Result<Recovery> restart(base::FileSystem& files, const StartOptions& options, c
 
 }  // namespace
 
+Error missing_wal_error(const datadir::Paths& paths, const datadir::Contents& contents) {
+  return {Errc::kCorrupt,
+          "the database in " + paths.snap + " has applied entries, but there is no WAL in " +
+              paths.wal + (contents.has_blank_wal ? " (its only segment has no records)" : "") +
+              ": is its disk mounted, and --wal-dir the same as before? If the WAL is lost, " +
+              kRestoreDb};
+}
+
 Status begin_log_at(base::FileSystem& files, const raft::Snapshot& snapshot, Recovery& recovery) {
   const raft::SnapshotMetadata& metadata = snapshot.metadata;
   TRY(wal::write_snap_file(files, recovery.snap_folder, snapshot));
@@ -450,7 +437,7 @@ Status remove_unfinished_files(base::FileSystem& files, const std::string& snap_
 }
 
 Result<Recovery> recover(base::FileSystem& files, const StartOptions& options, base::Logger& logger) {
-  const Folders folders = folders_of(options);
+  const Folders folders = options.paths();
   if (const Status made = base::make_durable_folder(files, folders.snap); !made) {
     return fail(made.error().code, "cannot access data directory: " + describe(made.error()));
   }

@@ -22,6 +22,7 @@
 #include "base/result.h"
 #include "bolt/db.h"
 #include "cluster/bootstrap.h"
+#include "datadir/contents.h"
 #include "node/maintenance/index_files.h"
 #include "node/repair/integrity.h"
 #include "raft/config.h"
@@ -37,9 +38,6 @@ struct StartOptions {
   std::string initial_cluster_token;
   // Joins this running cluster, which has added the member, instead of making a new one (--initial-cluster-state=existing); used where there is no WAL.
   std::optional<cluster::Bootstrap> join;
-  // What the other members, if any answers, say who is in the cluster; asked where there is no WAL, to refuse an empty disk under the id of a member that
-  // has been part of the cluster: it no longer knows what it has promised. May block. None: nobody is asked.
-  std::function<std::vector<cluster::Member>()> ask_members = {};
   // --force-new-cluster: where there is a WAL, this member goes on as the only one of its cluster, with what is committed as far as it knows.
   bool force_new_cluster = false;
   wal::Options wal;
@@ -50,6 +48,8 @@ struct StartOptions {
   std::uint64_t bootstrap_defragment_bytes = 0;  // defragment at start if that many bytes would be freed; 0: never
   // It is called before recover() fails with an error that a repair could fix.
   std::function<void(const Fault&)> on_fault = [](const Fault&) {};
+
+  datadir::Paths paths() const { return datadir::Paths(data_folder, wal_folder); }
 };
 
 struct Recovery {
@@ -69,6 +69,9 @@ struct Recovery {
 // Removes unfinished files of an earlier run. kLocked if another process has the db open.
 Status remove_unfinished_files(base::FileSystem& files, const std::string& snap_folder,
                                base::Logger& logger);
+
+// For a db that has applied entries, but no WAL.
+Error missing_wal_error(const datadir::Paths& paths, const datadir::Contents& contents);
 
 // Errors carry etcd's text where it has one. Blocks for the disk.
 Result<Recovery> recover(base::FileSystem& files, const StartOptions& options, base::Logger& logger);

@@ -55,21 +55,6 @@ std::unique_ptr<base::CrashFs> killed_while_installing() {
   return disk;
 }
 
-TEST(Recovery, AnEmptyDiskUnderTheIdOfAMemberThatWasThereIsRefused) {
-  StartOptions start = options();
-  std::vector<cluster::Member> known = bootstrap().members;
-  start.ask_members = [&] { return known; };
-  {
-    base::CrashFs disk;
-    EXPECT_TRUE(recover(disk, start, base::null_logger())) << "nobody has been there yet";
-  }
-  for (cluster::Member& member : known) member.client_urls = {"http://client"};
-  base::CrashFs disk;
-  const auto refused = recover(disk, start, base::null_logger());
-  ASSERT_FALSE(refused);
-  EXPECT_EQ(describe(refused.error()), "member " + cluster::to_hex(bootstrap().local_id) + " has already been bootstrapped");
-}
-
 TEST(Recovery, AnEmptyDiskUnderTheIdOfAMemberThatWasThereIsRefusedWhenItJoins) {
   StartOptions start = options();
   start.join = bootstrap();
@@ -82,17 +67,6 @@ TEST(Recovery, AnEmptyDiskUnderTheIdOfAMemberThatWasThereIsRefusedWhenItJoins) {
   const auto refused = recover(disk, start, base::null_logger());
   ASSERT_FALSE(refused);
   EXPECT_EQ(describe(refused.error()), "member " + cluster::to_hex(start.join->local_id) + " has already been bootstrapped");
-}
-
-TEST(Recovery, AMemberWithItsDiskAsksNobody) {
-  base::CrashFs disk;
-  StartOptions start = options();
-  EXPECT_TRUE(recover(disk, start, base::null_logger()));
-  start.ask_members = []() -> std::vector<cluster::Member> {
-    ADD_FAILURE();
-    return {};
-  };
-  EXPECT_TRUE(recover(disk, start, base::null_logger()));
 }
 
 // As with a volume that belongs to root. Operators know etcd's words for it.

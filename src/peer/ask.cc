@@ -38,32 +38,28 @@ class Asking : public std::enable_shared_from_this<Asking> {
   // `kept`: a connection that another request has left, or none.
   void ask_one(const base::Url& url, std::unique_ptr<rpc::Channel> kept) {
     const bool is_kept = kept != nullptr;
-    answer_ = {};
     answer_.was_connected = is_kept;
     rpc::ClientRequest request{.method = method_, .target = target_, .fields = fields_, .body = base::Rope(body_), .connection = std::move(kept)};
-    rpc::ClientEvents events;
-    events.on_head = [this](int status, const rpc::Metadata& fields) {
-      answer_.status = status;
-      answer_.fields = fields;
-    };
-    events.on_body = [this](std::string bytes) {
-      too_large_ = too_large_ || answer_.body.size() + bytes.size() > kMaxAnswerBytes;
-      if (!too_large_) answer_.body += bytes;
-    };
-    events.on_idle = [this, url](std::unique_ptr<rpc::Channel> left) { network_.idle().put(place_of(url), std::move(left)); };
-    events.on_end = [this, url, is_kept](Status outcome) {
-      const auto keep = shared_from_this();
-      // The other side may have closed it while the request was on its way: that says nothing of the member.
-      const bool was_closed = is_kept && answer_.status == 0 && !outcome && outcome.error().code == Errc::kIo;
-      was_closed ? ask_one(url, nullptr) : ended(std::move(outcome));
+    rpc::ClientEvents events =
+        rpc::fetch(answer_, kMaxAnswerBytes, [this, url, is_kept](Status outcome) {
+          const auto keep = shared_from_this();
+          // The other side may have closed it while the request was on its way: that says nothing
+          // of the member.
+          const bool was_closed =
+              is_kept && answer_.status == 0 && !outcome && outcome.error().code == Errc::kIo;
+          was_closed ? ask_one(url, nullptr) : ended(std::move(outcome));
+        });
+    events.on_idle = [this, url](std::unique_ptr<rpc::Channel> left) {
+      network_.idle().put(place_of(url), std::move(left));
     };
     call_ = std::make_unique<Call>(network_, url, std::move(request), rpc::ClientLimits{.connect_ns = network_.dial_ns(), .total_ns = limit_ns_},
                                    std::move(events));
   }
 
   void ended(Status outcome) {
+    if (!outcome && outcome.error().code == Errc::kUnsupported)
+      return finish(fail(Errc::kInvalid, outcome.error().detail));
     if (!outcome) return ask_next(outcome.error());
-    if (too_large_) return finish(fail(Errc::kInvalid, "the answer is too large"));
     finish(std::move(answer_));
   }
   void finish(Result<Answer> result) {
@@ -81,7 +77,6 @@ class Asking : public std::enable_shared_from_this<Asking> {
   std::function<void(Result<Answer>)> done_;
   std::size_t next_ = 0;
   Answer answer_;
-  bool too_large_ = false;
   std::unique_ptr<Call> call_;
 };
 

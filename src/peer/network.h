@@ -14,6 +14,7 @@
 
 #include "base/unique_function.h"
 #include "base/url.h"
+#include "rpc/fetch.h"
 #include "rpc/http_client.h"
 #include "rpc/idle_connections.h"
 #include "rpc/loop.h"
@@ -110,10 +111,7 @@ class Call {
 };
 
 // A whole answer.
-struct Answer {
-  int status = 0;
-  rpc::Metadata fields;
-  std::string body;
+struct Answer : rpc::Fetched {
   bool was_connected = false;  // it came over a connection that was there before the request
 };
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "base/go_text.h"
+#include "base/json_reader.h"
 #include "base/time_text.h"
-#include "cluster/json_reader.h"
 #include "peer/pipeline.h"
 #include "peer/snapshot_sending.h"
 #include "peer/stream_reader.h"
@@ -172,7 +172,7 @@ void Remote::check_clock(const std::string& probe_answer) {
   constexpr std::int64_t kWarnEveryNs = 30 * rpc::kSecond;
   base::Clock& clock = shared_.network.loop().clock();
   std::string text;
-  const auto json = cluster::JsonReader::parse(probe_answer);
+  const auto json = base::JsonReader::parse(probe_answer);
   if (!json || !json->read("Now", text)) return;
   const auto remote_ms = base::parse_time_ms(text);
   if (!remote_ms || round_trip_ns_ > kMostNs) return;

@@ -2,9 +2,9 @@
 
 #include <utility>
 
+#include "base/json_reader.h"
+#include "base/json_writer.h"
 #include "client/encoding.h"
-#include "cluster/json.h"
-#include "cluster/json_reader.h"
 #include "proxy/keep_alives.h"
 
 namespace etcd::proxy {
@@ -18,26 +18,20 @@ constexpr std::chrono::seconds kListTimeout{1};
 }  // namespace
 
 std::string registration_json(const Registered& proxy) {
-  std::string metadata;
-  cluster::JsonObject inner(metadata);
-  inner.text("name", proxy.name);
-  inner.end();
-  std::string json;
-  cluster::JsonObject object(json);
-  object.number("Op", 0);
-  object.text("Addr", proxy.address);
-  object.text("Metadata", metadata);
-  object.end();
-  return json;
+  base::JsonWriter json;
+  json.begin_object().field("Op", 0).field("Addr", proxy.address);
+  json.field("Metadata",
+             base::JsonWriter().begin_object().field("name", proxy.name).end_object().str());
+  return json.end_object().take();
 }
 
 std::optional<Registered> parse_registration(std::string_view json) {
   Registered proxy;
   std::string metadata;
-  const auto object = cluster::JsonReader::parse(json);
+  const auto object = base::JsonReader::parse(json);
   if (!object || !object->read("Addr", proxy.address) || !object->read("Metadata", metadata))
     return std::nullopt;
-  const auto inner = cluster::JsonReader::parse(metadata);
+  const auto inner = base::JsonReader::parse(metadata);
   if (!inner || !inner->read("name", proxy.name) || proxy.address.empty()) return std::nullopt;
   return proxy;
 }

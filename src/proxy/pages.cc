@@ -14,6 +14,7 @@ namespace {
 
 constexpr std::chrono::seconds kReadCheckTimeout{1};
 constexpr std::chrono::seconds kWatchCheckTimeout{3};
+constexpr std::size_t kMaxMetricsBytes = std::size_t{32} << 20;
 
 rpc::HttpResponse metrics_page(std::string text) {
   return {.status = 200,
@@ -114,9 +115,8 @@ void Pages::send(FetchPosition fetch, const std::vector<rpc::SocketAddress>& add
                              .host = fetch->member.address,
                              .tls = options_.tls,
                              .proxy = fetch->member.proxy};
-  rpc::ClientEvents events;
-  events.on_body = [fetch](const std::string& bytes) { fetch->body += bytes; };
-  events.on_end = [this, fetch](const Status& outcome) { finish(fetch, outcome); };
+  auto events = rpc::fetch(fetch->page, kMaxMetricsBytes,
+                           [this, fetch](const Status& outcome) { finish(fetch, outcome); });
   fetch->call = std::make_unique<rpc::HttpClientCall>(
       upstream_.loop(), addresses, std::move(request),
       rpc::ClientLimits{.total_ns = 10 * rpc::kSecond}, std::move(events));
@@ -124,8 +124,9 @@ void Pages::send(FetchPosition fetch, const std::vector<rpc::SocketAddress>& add
 
 void Pages::finish(FetchPosition fetch, const Status& outcome) {
   std::move(fetch->responder)
-      .respond(outcome ? metrics_page(std::move(fetch->body))
-                       : rpc::plain_error(500, "Internal server error"));
+      .respond(outcome && fetch->page.status == 200
+                   ? metrics_page(std::move(fetch->page.body))
+                   : rpc::plain_error(500, "Internal server error"));
   fetches_.erase(fetch);
 }
 

@@ -12,8 +12,8 @@
 #include "base/log.h"
 #include "proxy/connector.h"
 #include "proxy/upstream.h"
+#include "rpc/fetch.h"
 #include "rpc/http.h"
-#include "rpc/http_client.h"
 
 namespace etcd::proxy {
 
@@ -38,7 +38,7 @@ class Pages {
   struct Fetch {
     rpc::HttpResponder responder;
     client::Endpoint member;
-    std::string body = {};
+    rpc::Fetched page = {};
     std::unique_ptr<rpc::HttpClientCall> call = {};
   };
   using FetchPosition = std::list<Fetch>::iterator;

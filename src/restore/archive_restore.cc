@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "apply/snapshot.h"
 #include "archive/folder_store.h"
 #include "archive/known_writers.h"
 #include "cluster/member.h"
@@ -59,7 +58,7 @@ class ArchiveRestore {
     const std::string folder =
         options_.name.empty() ? base::join_path(options_.data_folder, name) : options_.data_folder;
     TRY(restore(files_, cluster,
-                {.make_db = [&](const std::string& path) { return make_member_files(path); },
+                {.make_db = [&](const datadir::Paths& built) { return make_member_files(built); },
                  .data_folder = folder,
                  .wal_folder = options_.wal_folder,
                  .new_revision = done_.new_revision,
@@ -70,16 +69,15 @@ class ArchiveRestore {
     return {};
   }
 
-  Status make_member_files(const std::string& db_path) {
-    TRY(make_db(db_path));
-    return mark_as_successor(db_path);
+  Status make_member_files(const datadir::Paths& built) {
+    TRY(make_db(built.db));
+    return mark_as_successor(built);
   }
 
   // All members begin with the same db.
   Status make_db(const std::string& path) {
     if (!done_.data_folders.empty()) {
-      const std::string first =
-          apply::db_path(base::join_path(done_.data_folders.front(), "member/snap"));
+      const std::string first = datadir::Paths(done_.data_folders.front()).db;
       return copy_db(files_, {.from = first, .to = path, .check_digest = false}, progress_);
     }
     const archive::Source& source = done_.source;
@@ -105,14 +103,12 @@ class ArchiveRestore {
     return {};
   }
 
-  // Only a restore that replaces a member does this: any other may be a drill. The db lies in
-  // <member>/snap.
-  Status mark_as_successor(const std::string& db_path) const {
+  // Only a restore that replaces a member does this: any other may be a drill.
+  Status mark_as_successor(const datadir::Paths& built) const {
     if (options_.replacement == nullptr) return {};
     if (done_.source.history->id != end_.chain || done_.source.goal.index != end_.index) return {};
-    archive::FolderStore member(files_, base::parent_path(base::parent_path(db_path)),
-                                archive::file_changed_ms);
-    return member.put(std::string(archive::kKnownWritersFile),
+    archive::FolderStore member(files_, built.member, archive::file_changed_ms);
+    return member.put(std::string(datadir::kArchiveWriters),
                       archive::to_json(archive::WriterList{.successor_mark = successor_mark_}));
   }
 

@@ -28,6 +28,7 @@ struct Server::Core : std::enable_shared_from_this<Core> {
     Serves serves;
     std::shared_ptr<const TlsListen> tls;  // none: plain
     Timer pause;
+    std::int64_t held_until_ns = 0;
   };
 
   Core(Options options, const ServiceTable& services, HttpHandler http, std::vector<Loop*> on_loops,
@@ -50,7 +51,7 @@ struct Server::Core : std::enable_shared_from_this<Core> {
   void start(std::unique_ptr<Socket> socket);
   void accept_some(Socket& socket);
   void pause(Socket& socket);
-  void deal_out(Listener::Accepted accepted, const Socket& socket);
+  void deal_out(Listener::Accepted accepted, const Socket& socket, Serves serves);
   void stop_accepting();
   // Any thread.
   void adopt(std::size_t to, std::unique_ptr<Channel> channel, std::shared_ptr<const Peer> peer, Serves serves);
@@ -70,7 +71,7 @@ struct Server::Core : std::enable_shared_from_this<Core> {
   std::vector<std::unique_ptr<Connections>> connections;
   std::atomic<std::size_t> open = 0;
   std::atomic<bool> closed = false;
-  std::atomic<bool> is_serving = false;  // until then who connects is cut off
+  std::atomic<bool> is_serving = false;
   std::vector<std::shared_ptr<Handshakes>> handshakes;
 
   // Loop 0.
@@ -86,6 +87,7 @@ struct Server::Core : std::enable_shared_from_this<Core> {
 void Server::Core::start(std::unique_ptr<Socket> socket) {
   if (draining) return;
   Socket& added = *sockets.emplace_back(std::move(socket));
+  added.held_until_ns = loops[0]->now_ns() + parts->options.hold_before_serving.count();
   added.pause.set_callback([this, &added] { loops[0]->change(added.listener.fd(), EPOLLIN); });
   loops[0]->watch(added.listener.fd(), EPOLLIN, [this, &added](std::uint32_t) { accept_some(added); });
 }
@@ -94,13 +96,15 @@ void Server::Core::accept_some(Socket& socket) {
   const std::size_t most = parts->options.max_connections;
   for (int i = 0; i < kAcceptsAtOnce; ++i) {
     if (most != 0 && open.load() >= most) return pause(socket);
+    const bool is_early = !is_serving.load();
+    if (is_early && loops[0]->now_ns() < socket.held_until_ns) return pause(socket);
     bool out_of_descriptors = false;
     Listener::Accepted accepted = socket.listener.accept(out_of_descriptors);
     if (out_of_descriptors) return pause(socket);
     if (!accepted.socket.is_open()) return;
-    if (!is_serving.load()) continue;
+    if (is_early && socket.serves == Serves::kGrpcOnly) continue;
     open.fetch_add(1);
-    deal_out(std::move(accepted), socket);
+    deal_out(std::move(accepted), socket, is_early ? Serves::kHttpOnly : socket.serves);
   }
 }
 
@@ -110,18 +114,18 @@ void Server::Core::pause(Socket& socket) {
   loops[0]->timers().start(socket.pause, loops[0]->now_ns() + kAcceptPause);
 }
 
-void Server::Core::deal_out(Listener::Accepted accepted, const Socket& socket) {
+void Server::Core::deal_out(Listener::Accepted accepted, const Socket& socket, Serves serves) {
   const std::size_t to = next_loop++ % loops.size();
   if (socket.tls == nullptr) {
-    return adopt(to, socket_channel(std::move(accepted.socket)), std::move(accepted.peer), socket.serves);
+    return adopt(to, socket_channel(std::move(accepted.socket)), std::move(accepted.peer), serves);
   }
-  auto done = [self = shared_from_this(), to, serves = socket.serves](std::unique_ptr<Channel> channel,
-                                                                     std::shared_ptr<const Peer> peer) {
+  auto done = [self = shared_from_this(), to, serves](std::unique_ptr<Channel> channel,
+                                                      std::shared_ptr<const Peer> peer) {
     if (channel == nullptr) return void(self->open.fetch_sub(1));
     self->adopt(to, std::move(channel), std::move(peer), serves);
   };
   const auto& handshaker = handshakes[next_handshake++ % handshakes.size()];
-  handshaker->begin(std::move(accepted), socket.tls, socket.serves, std::move(done));
+  handshaker->begin(std::move(accepted), socket.tls, serves, std::move(done));
 }
 
 void Server::Core::adopt(std::size_t to, std::unique_ptr<Channel> channel, std::shared_ptr<const Peer> peer,
@@ -191,7 +195,10 @@ Result<std::string> Server::bind(const std::string& address, Serves serves, std:
 }
 
 void Server::serve() {
-  core_->is_serving.store(true);
+  if (core_->is_serving.exchange(true)) return;
+  core_->post(0, [core = core_.get()] {
+    for (const auto& socket : core->sockets) core->loops[0]->change(socket->listener.fd(), EPOLLIN);
+  });
 }
 
 void Server::drain(std::int64_t grace_ns, base::UniqueFunction<void()> drained) {

@@ -44,8 +44,10 @@ class Server {
   Result<std::string> listen(const std::string& address, Serves serves = Serves::kBoth,
                              std::shared_ptr<const TlsListen> tls = nullptr);
 
-  // The same in two steps, for an address that must be this process's before it may be used. bind() takes it: nobody else gets it, and until serve() or
-  // listen() who connects is cut off at once, to go elsewhere instead of waiting. Errors as of listen().
+  // The same in two steps, for an address that must be this process's before it may be used. bind()
+  // takes it: nobody else gets it. Until serve() or listen(), connections wait in the system's
+  // queue, for Options::hold_before_serving at most. After that HTTP/1.1 gets to the handler, and
+  // gRPC is cut off, so that its clients go elsewhere. Errors as of listen().
   Result<std::string> bind(const std::string& address, Serves serves = Serves::kBoth,
                            std::shared_ptr<const TlsListen> tls = nullptr);
   void serve();

@@ -167,7 +167,11 @@ TEST(Server, HoldsAnAddressBeforeItIsServedAndClosesItsConnections) {
   EXPECT_FALSE(other.listen(*bound));
 
   SocketClient early(*bound);
+  early.send("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
+  SocketClient early_http(*bound);
+  early_http.send("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
   turn();
+  EXPECT_TRUE(early_http.receive().starts_with("HTTP/1.1 404"));
   EXPECT_EQ(early.receive(), "");
   EXPECT_TRUE(early.has_ended());
   server.serve();
@@ -175,6 +179,26 @@ TEST(Server, HoldsAnAddressBeforeItIsServedAndClosesItsConnections) {
   client.send("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
   turn();
   EXPECT_TRUE(client.receive().starts_with("HTTP/1.1 404"));
+}
+
+TEST(Server, LeavesEarlyConnectionsInTheQueueUntilItServes) {
+  ServiceTable none;
+  int requests = 0;
+  const HttpHandler http = [&](const HttpRequest&, HttpResponder responder) {
+    ++requests;
+    std::move(responder).respond(not_found());
+  };
+  Loop loop(base::system_clock());
+  Server server({.hold_before_serving = std::chrono::hours(1)}, none, http, {&loop},
+                base::null_logger());
+  SocketClient early(server.bind("127.0.0.1:0").value());
+  early.send("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
+  for (const bool serves : {false, true}) {
+    if (serves) server.serve();
+    for (int i = 0; i < 20; ++i) loop.run_once(1);
+    EXPECT_EQ(requests, serves ? 1 : 0);
+  }
+  EXPECT_TRUE(early.receive().starts_with("HTTP/1.1 404"));
 }
 
 TEST(Server, RejectsAnAddressInUse) {

@@ -1,3 +1,3 @@
-etcd_module(s3 DEPS base tls rpc cluster archive LIBRARIES crypto TEST_DEPS etcd_tls_testing)
+etcd_module(s3 DEPS base tls rpc cluster config archive LIBRARIES crypto TEST_DEPS etcd_tls_testing)
 # tests/compat/s3 runs the tests that need a storage.
 set_tests_properties(s3 PROPERTIES ENVIRONMENT GTEST_FILTER=-StorageTest.*)

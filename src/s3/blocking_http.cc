@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <optional>
 
-#include "rpc/http_client.h"
-
 namespace etcd::s3 {
 
 namespace {
@@ -117,22 +115,12 @@ Result<BlockingHttp::Response> BlockingHttp::call_in(Slot& slot, const Request& 
   }
   Response response;
   std::optional<Status> outcome;
-  rpc::ClientEvents events;
-  events.on_head = [&](int status, const rpc::Metadata& headers) {
-    response.status = status;
-    response.headers = headers;
-  };
-  events.on_body = [&](const std::string& bytes) {
-    response.body += bytes;
-    if (response.body.size() > limits.max_response_bytes)
-      outcome = fail(Errc::kUnsupported, "the answer is too large");
-  };
+  rpc::ClientEvents events = rpc::fetch(response, limits.max_response_bytes, [&](Status end) {
+    if (!end && end.error().code == Errc::kInvalid) end.error().code = Errc::kIo;  // malformed HTTP
+    outcome = std::move(end);
+  });
   events.on_idle = [&](std::unique_ptr<rpc::Channel> connection) {
     slot.connections.put(origin, std::move(connection));
-  };
-  events.on_end = [&](Status end) {
-    if (!end && end.error().code == Errc::kInvalid) end.error().code = Errc::kIo;  // malformed HTTP
-    if (!outcome) outcome = std::move(end);
   };
   const rpc::HttpClientCall call(slot.loop, std::move(servers), std::move(message),
                                  {.connect_ns = limits.stall_timeout.count(),

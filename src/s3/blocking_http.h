@@ -16,10 +16,10 @@
 #include <vector>
 
 #include "base/result.h"
+#include "rpc/fetch.h"
 #include "rpc/http.h"
 #include "rpc/idle_connections.h"
 #include "rpc/loop.h"
-#include "rpc/metadata.h"
 #include "rpc/proxy_choice.h"
 #include "s3/dependencies.h"
 #include "s3/endpoint.h"
@@ -45,14 +45,11 @@ class BlockingHttp {
     Duration total_timeout;
     std::size_t max_response_bytes;
   };
-  struct Response {
-    int status = 0;
-    rpc::Metadata headers = {};
-    std::string body = {};
+  struct Response : rpc::Fetched {
     Duration longest_stall = {};  // A shorter stall_timeout would have failed the request.
 
     bool is_success() const { return status / 100 == 2; }
-    std::string_view header(std::string_view name) const { return headers.find(name).value_or(""); }
+    std::string_view header(std::string_view name) const { return fields.find(name).value_or(""); }
   };
 
   // `dependencies` must outlive it. If `ca_file` is empty, the system's CAs are trusted.

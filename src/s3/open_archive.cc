@@ -7,15 +7,13 @@
 #include "archive/folder_store.h"
 #include "archive/sealed_store.h"
 #include "base/disk_of.h"
-#include "base/whole_file.h"
+#include "config/value_file.h"
 #include "s3/store.h"
 #include "s3/target.h"
 
 namespace etcd::s3 {
 
 namespace {
-
-constexpr std::uint64_t kMaxKeyFileBytes = 1 << 20;
 
 Result<std::unique_ptr<archive::Store>> open_plain(const ArchivePlace& place,
                                                    const Dependencies& dependencies) {
@@ -42,10 +40,14 @@ Result<std::unique_ptr<archive::Store>> open_archive(const ArchivePlace& place,
                                                      const Dependencies& dependencies) {
   TRY_ASSIGN(std::unique_ptr<archive::Store> store, open_plain(place, dependencies));
   if (place.key_file.empty()) return store;
-  TRY_ASSIGN(const std::string keys, base::read_whole_file(dependencies.environment.files,
-                                                           place.key_file, kMaxKeyFileBytes));
-  TRY_ASSIGN(auto identities, archive::read_age_identities(keys));
-  return std::make_unique<archive::SealedStore>(std::move(store), std::move(identities));
+  TRY_ASSIGN(const std::string keys,
+             config::read_value_file(dependencies.environment.files, place.key_file));
+  auto identities = archive::read_age_identities(keys);
+  if (!identities) {
+    return fail(Errc::kInvalid, "cannot use the archive's key file " + place.key_file + ": " +
+                                    identities.error().detail);
+  }
+  return std::make_unique<archive::SealedStore>(std::move(store), std::move(*identities));
 }
 
 }  // namespace etcd::s3

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "base/go_text.h"
+#include "base/json_reader.h"
 #include "base/time_text.h"
 #include "base/whole_number.h"
-#include "cluster/json_reader.h"
 #include "s3/xml.h"
 
 namespace etcd::s3 {
@@ -48,7 +48,7 @@ Status set_expiration(Credentials& credentials, const std::string& text) {
 }
 
 Result<Credentials> read_json_credentials(std::string_view text) {
-  TRY_ASSIGN(const cluster::JsonReader json, cluster::JsonReader::parse(text));
+  TRY_ASSIGN(const base::JsonReader json, base::JsonReader::parse(text));
   Credentials credentials;
   std::string expiration;
   std::int64_t version = 1;

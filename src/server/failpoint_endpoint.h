@@ -17,8 +17,8 @@
 #include "base/failpoints.h"
 #include "base/log.h"
 #include "base/result.h"
+#include "member/threads.h"
 #include "rpc/server.h"
-#include "server/threads.h"
 
 namespace etcd::server {
 
@@ -41,7 +41,7 @@ class FailpointEndpoint {
 
   base::Failpoints& points_;
   rpc::ServiceTable no_services_;
-  LoopThread thread_;
+  member::LoopThread thread_;
   bool panics_held_ = false;  // by this pass; on the loop's thread
   std::unique_ptr<rpc::Server> server_;
 };

@@ -1,5 +1,5 @@
 // What a command line, an environment or a file comes to. The texts are those of etcd 3.7.4 for the same invocation.
-#include "server/load_config.h"
+#include "config/load_config.h"
 
 #include <gtest/gtest.h>
 #include <sys/stat.h>
@@ -10,10 +10,13 @@
 
 #include "base/go_text.h"
 #include "base/testing/crash_fs.h"
-#include "server/flags.h"
+#include "config/flags.h"
+#include "server/logging.h"
 
 namespace etcd::server {
 namespace {
+
+using namespace config;
 
 class CapturedLog : public base::LogSink {
  public:
@@ -26,7 +29,7 @@ class LoadConfig : public testing::Test {
  protected:
   std::variant<Loaded, Exit> load(std::vector<std::string> args, std::vector<std::string> environment = {}) {
     args.insert(args.begin(), "etcd");
-    return load_config({std::move(args), std::move(environment), host_}, world_);
+    return server::load_config({std::move(args), std::move(environment), host_}, world_);
   }
   Config config(std::vector<std::string> args, std::vector<std::string> environment = {}) {
     auto outcome = load(std::move(args), std::move(environment));

@@ -8,9 +8,10 @@
 
 #include "base/go_text.h"
 #include "base/url.h"
+#include "config/validate.h"
+#include "member/rotating_log.h"
 #include "server/journal_log.h"
 #include "server/queued_log.h"
-#include "server/rotating_log.h"
 
 namespace etcd::server {
 
@@ -56,18 +57,6 @@ class Tee : public base::LogSink {
   const std::vector<std::shared_ptr<base::LogSink>> sinks_;
 };
 
-// zap takes names in any case, and "" for info.
-std::optional<base::LogLevel> parse_level(std::string_view text) {
-  const std::string lower = base::lower_case(text);
-  if (lower == "debug") return base::LogLevel::kDebug;
-  if (lower == "info" || lower.empty()) return base::LogLevel::kInfo;
-  if (lower == "warn" || lower == "warning") return base::LogLevel::kWarn;
-  if (lower == "error") return base::LogLevel::kError;
-  if (lower == "panic" || lower == "dpanic") return base::LogLevel::kPanic;
-  if (lower == "fatal") return base::LogLevel::kFatal;
-  return std::nullopt;
-}
-
 Result<base::LogFormat> parse_format(const std::string& text) {
   if (text == "json" || text.empty()) return base::LogFormat::kJson;
   if (text == "console") return base::LogFormat::kConsole;
@@ -96,14 +85,15 @@ Result<std::string> path_of(const std::string& output) {
                                   ": file URLs must leave host empty or use localhost");
 }
 
-Result<std::shared_ptr<base::LogSink>> open_output(const std::string& output, const std::optional<RotationLimits>& rotation,
-                                                   const LogWorld& world) {
+Result<std::shared_ptr<base::LogSink>> open_output(
+    const std::string& output, const std::optional<member::RotationLimits>& rotation,
+    const LogWorld& world) {
   if (output == kDefault || output == kStandardError) return world.standard_error;
   if (output == kStandardOutput) return world.standard_output;
   TRY_ASSIGN(const std::string path, path_of(output));
   if (!rotation) return AppendedFile::open(path);
   TRY_ASSIGN(std::shared_ptr<base::LogSink> log,
-             RotatingLog::open(path, *rotation, world.files, world.clock));
+             member::RotatingLog::open(path, *rotation, world.files, world.clock));
   return log;
 }
 
@@ -119,16 +109,16 @@ std::unique_ptr<base::Logger> logger_for(std::shared_ptr<base::LogSink> sink, ba
   return logger;
 }
 
-Result<std::shared_ptr<base::LogSink>> open_outputs(const LoggingConfig& config,
+Result<std::shared_ptr<base::LogSink>> open_outputs(const config::LoggingConfig& config,
                                                     base::LogFormat format, const LogWorld& world) {
   const std::set<std::string>& outputs = config.outputs;
   if (outputs.size() > 1 && outputs.count(std::string(kDefault)) != 0) {
     return fail(Errc::kInvalid, "multi logoutput for \"default\" is not supported yet");
   }
-  std::optional<RotationLimits> rotation;
+  std::optional<member::RotationLimits> rotation;
   if (config.enable_rotation) {
     TRY(check_rotation(outputs));
-    TRY_ASSIGN(rotation, RotationLimits::parse(config.rotation_config_json));
+    TRY_ASSIGN(rotation, member::RotationLimits::parse(config.rotation_config_json));
   }
   if (outputs.count(std::string(kJournal)) != 0) {
     if (outputs.size() > 1) return fail(Errc::kInvalid, "running with systemd/journal but other '--log-outputs' values are configured too");
@@ -147,12 +137,11 @@ Result<std::shared_ptr<base::LogSink>> open_outputs(const LoggingConfig& config,
 
 }  // namespace
 
-bool is_log_level(std::string_view name) { return parse_level(name).has_value(); }
-
-Result<std::unique_ptr<base::Logger>> make_logger(const LoggingConfig& config, const LogWorld& world) {
+Result<std::unique_ptr<base::Logger>> make_logger(const config::LoggingConfig& config,
+                                                  const LogWorld& world) {
   if (config.logger == "capnslog") return fail(Errc::kInvalid, "--logger=capnslog is removed in v3.5");
   if (config.logger != "zap") return fail(Errc::kInvalid, "unknown logger option " + base::go_quote(config.logger));
-  const auto level = parse_level(config.level);
+  const auto level = etcd::config::parse_log_level(config.level);
   if (!level) return fail(Errc::kInvalid, "unrecognized level: " + base::go_quote(config.level));
   TRY_ASSIGN(const base::LogFormat format, parse_format(config.format));
   TRY_ASSIGN(std::shared_ptr<base::LogSink> sink, open_outputs(config, format, world));
@@ -165,6 +154,12 @@ std::unique_ptr<base::Logger> make_default_logger(const LogWorld& world) {
   const base::LogFormat format = base::LogFormat::kJson;
   return logger_for(queued(world.standard_error, format, world), base::LogLevel::kInfo, format,
                     world);
+}
+
+std::variant<config::Loaded, config::Exit> load_config(const config::Invocation& invocation,
+                                                       const LogWorld& world) {
+  const auto make = [&](const config::LoggingConfig& config) { return make_logger(config, world); };
+  return config::load_config(invocation, world.files, {make_default_logger(world), make});
 }
 
 }  // namespace etcd::server

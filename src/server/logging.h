@@ -2,13 +2,13 @@
 #pragma once
 
 #include <memory>
-#include <string_view>
+#include <variant>
 
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "base/result.h"
-#include "server/config.h"
+#include "config/load_config.h"
 
 namespace etcd::server {
 
@@ -23,11 +23,13 @@ struct LogWorld {
   LogQueues* queues = nullptr;  // If it is null, the thread that logs a line also writes it.
 };
 
-bool is_log_level(std::string_view name);
-
 // kInvalid with etcd's text for settings that make no sense; kIo for a file that can't be opened or a journal that isn't there.
-Result<std::unique_ptr<base::Logger>> make_logger(const LoggingConfig& config, const LogWorld& world);
+Result<std::unique_ptr<base::Logger>> make_logger(const config::LoggingConfig& config,
+                                                  const LogWorld& world);
 // Level info, JSON, to standard error: for what is logged before the configuration is known.
 std::unique_ptr<base::Logger> make_default_logger(const LogWorld& world);
+// Reads the settings, and makes the logger that they ask for.
+std::variant<config::Loaded, config::Exit> load_config(const config::Invocation& invocation,
+                                                       const LogWorld& world);
 
 }  // namespace etcd::server

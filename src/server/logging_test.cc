@@ -11,9 +11,9 @@
 
 #include "base/testing/crash_fs.h"
 #include "base/testing/kept_lines.h"
+#include "member/rotating_log.h"
 #include "rpc/gzip.h"
 #include "server/journal_log.h"
-#include "server/rotating_log.h"
 
 namespace etcd::server {
 namespace {
@@ -29,8 +29,8 @@ class SetClock : public base::Clock {
 
 class RotatingLogTest : public testing::Test {
  protected:
-  std::shared_ptr<RotatingLog> open(RotationLimits limits) {
-    auto log = RotatingLog::open("/log/etcd.log", limits, files_, clock_);
+  std::shared_ptr<member::RotatingLog> open(member::RotationLimits limits) {
+    auto log = member::RotatingLog::open("/log/etcd.log", limits, files_, clock_);
     EXPECT_TRUE(log.has_value());
     return *log;
   }
@@ -41,7 +41,7 @@ class RotatingLogTest : public testing::Test {
 };
 
 TEST_F(RotatingLogTest, ItsFolderIsMade) {
-  const auto log = RotatingLog::open("/new/folder/etcd.log", {}, files_, clock_);
+  const auto log = member::RotatingLog::open("/new/folder/etcd.log", {}, files_, clock_);
   ASSERT_TRUE(log);
   (*log)->write("line\n");
   EXPECT_EQ(files_.contents("/new/folder/etcd.log"), "line\n");
@@ -137,27 +137,32 @@ TEST_F(RotatingLogTest, WhatAnEarlierRunDidNotCompressIsCompressed) {
 }
 
 TEST(RotationLimitsTest, AreReadFromTheFlagsJson) {
-  const auto limits = RotationLimits::parse(R"({"maxsize": 5, "maxage": 1, "maxbackups": 2, "localtime": true, "compress": true})");
+  const auto limits = member::RotationLimits::parse(
+      R"({"maxsize": 5, "maxage": 1, "maxbackups": 2, "localtime": true, "compress": true})");
   ASSERT_TRUE(limits.has_value());
   EXPECT_EQ(limits->max_bytes, 5u * 1024 * 1024);
   EXPECT_EQ(limits->max_age_days, 1u);
   EXPECT_EQ(limits->max_backups, 2u);
   EXPECT_TRUE(limits->local_time);
   EXPECT_TRUE(limits->compress);
-  EXPECT_EQ(RotationLimits::parse(R"({"maxsize": 0})")->max_bytes, 100u * 1024 * 1024);
+  EXPECT_EQ(member::RotationLimits::parse(R"({"maxsize": 0})")->max_bytes, 100u * 1024 * 1024);
 }
 
 TEST(RotationLimitsTest, NumbersBelowZeroCountAsZero) {
-  const auto limits = RotationLimits::parse(R"({"maxsize": -1, "maxage": -1, "maxbackups": -1})");
+  const auto limits =
+      member::RotationLimits::parse(R"({"maxsize": -1, "maxage": -1, "maxbackups": -1})");
   ASSERT_TRUE(limits.has_value());
-  EXPECT_EQ(limits->max_bytes, RotationLimits().max_bytes);
+  EXPECT_EQ(limits->max_bytes, member::RotationLimits().max_bytes);
   EXPECT_EQ(limits->max_age_days, 0u);
   EXPECT_EQ(limits->max_backups, 0u);
 }
 
 TEST(RotationLimitsTest, OthersAreRefused) {
-  EXPECT_TRUE(RotationLimits::parse("{").error().detail.starts_with("improperly formatted log rotation config: "));
-  EXPECT_TRUE(RotationLimits::parse(R"({"maxsize": "a"})").error().detail.starts_with("invalid log rotation config: "));
+  EXPECT_TRUE(member::RotationLimits::parse("{").error().detail.starts_with(
+      "improperly formatted log rotation config: "));
+  EXPECT_TRUE(member::RotationLimits::parse(R"({"maxsize": "a"})")
+                  .error()
+                  .detail.starts_with("invalid log rotation config: "));
 }
 
 class JournalTest : public testing::Test {
@@ -210,7 +215,7 @@ TEST(MakeLogger, WritesToAllOutputsFromTheLevelOn) {
   const auto err = std::make_shared<base::KeptLines>();
   base::CrashFs files;
   SetClock clock;
-  LoggingConfig config;
+  config::LoggingConfig config;
   config.outputs = {"stdout", "stderr"};
   config.level = "WARN";
   const auto logger = make_logger(config, {out, err, files, clock});
@@ -226,7 +231,7 @@ TEST(MakeLogger, EqualLinesAreThinnedOutButNotThoseThatAProcessEndsWith) {
   const auto err = std::make_shared<base::KeptLines>();
   base::CrashFs files;
   SetClock clock;
-  const auto logger = make_logger(LoggingConfig(), {err, err, files, clock});
+  const auto logger = make_logger(config::LoggingConfig(), {err, err, files, clock});
   ASSERT_TRUE(logger.has_value());
   for (int i = 0; i < 1100; ++i) (*logger)->warn("rejected connection on client endpoint", {{"number", i}});
   EXPECT_EQ(std::count(err->text.begin(), err->text.end(), '\n'), 110);
@@ -242,7 +247,7 @@ TEST(MakeLogger, DevNullDropsEverything) {
   const auto err = std::make_shared<base::KeptLines>();
   base::CrashFs files;
   SetClock clock;
-  LoggingConfig config;
+  config::LoggingConfig config;
   config.outputs = {"/dev/null", "stderr"};
   const auto logger = make_logger(config, {err, err, files, clock});
   ASSERT_TRUE(logger.has_value());
@@ -254,7 +259,7 @@ TEST(MakeLogger, AppendsToAPlainFile) {
   const std::string path = testing::TempDir() + "etcd-log." + std::to_string(getpid());
   base::CrashFs files;
   SetClock clock;
-  LoggingConfig config;
+  config::LoggingConfig config;
   for (const std::string& output : {path, "file://" + path}) {
     config.outputs = {output};
     const auto logger = make_logger(config, {nullptr, nullptr, files, clock});

@@ -10,14 +10,13 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/process_start.h"
-#include "server/default_host.h"
+#include "config/default_host.h"
 #include "server/failpoint_endpoint.h"
-#include "server/load_config.h"
+#include "server/logging.h"
 #include "server/proxy/proxy_commands.h"
 #include "server/queued_log.h"
-#include "server/repair/restart.h"
+#include "server/restart.h"
 #include "server/server.h"
-#include "server/startup.h"
 #include "server/stop_signal.h"
 
 // Read by jemalloc when the process starts: one arena, since two threads do nearly all the allocating and each has its own cache; freed pages go back to
@@ -38,7 +37,7 @@ std::vector<std::string> strings_of(char** texts) {
 }
 
 // The destructors of the queues would wait for an output that hangs.
-[[noreturn]] void end(const server::Exit& exit, const server::LogQueues& log_queues) {
+[[noreturn]] void end(const config::Exit& exit, const server::LogQueues& log_queues) {
   log_queues.flush();
   std::fputs(exit.standard_output.c_str(), stdout);
   std::fputs(exit.standard_error.c_str(), stderr);
@@ -55,7 +54,7 @@ int main(int, char** argv) {
 #ifdef ETCD_FAILPOINTS
   const auto failpoints = server::failpoints_from_environment(base::failpoints());
 #endif
-  const server::Invocation invocation{strings_of(argv), strings_of(environ), server::default_host(),
+  const config::Invocation invocation{strings_of(argv), strings_of(environ), config::default_host(),
                                       std::move(inherited)};
   const auto files = base::posix_file_system();
   server::LogQueues log_queues(base::system_clock());
@@ -68,12 +67,9 @@ int main(int, char** argv) {
     end({.code = server::run_proxy_command(invocation.args, output)}, log_queues);
   }
   auto outcome = server::load_config(invocation, log_world);
-  if (const auto* exit = std::get_if<server::Exit>(&outcome)) end(*exit, log_queues);
+  if (const auto* exit = std::get_if<config::Exit>(&outcome)) end(*exit, log_queues);
   log_queues.flush_on_signals();
 
-  const auto& [config, logger] = std::get<server::Loaded>(outcome);
-  if (const auto inspected = server::inspect_data_dir(config, *files, *logger); !inspected.has_value()) {
-    logger->fatal("cannot use the data directory", {base::LogField(inspected.error())});
-  }
+  const auto& [config, logger] = std::get<config::Loaded>(outcome);
   server::run(config, *logger, base::posix_file_system(), [&] { log_queues.flush(); });
 }

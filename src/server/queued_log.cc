@@ -34,7 +34,7 @@ void flush_and_raise(int signal) {
 }
 
 // The thread starts before the server waits for SIGTERM, and must not get that signal.
-bool start_without_signals(StageThread& thread) {
+bool start_without_signals(member::StageThread& thread) {
   sigset_t all;
   sigset_t before;
   ::sigfillset(&all);

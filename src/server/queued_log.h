@@ -20,7 +20,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "server/threads.h"
+#include "member/threads.h"
 
 namespace etcd::server {
 
@@ -51,7 +51,7 @@ class QueuedLog : public base::LogSink {
   std::uint64_t dropped_ = 0;
   base::LogFormat format_ = base::LogFormat::kJson;
 
-  StageThread thread_;
+  member::StageThread thread_;
 };
 
 // The queues of a process: one for each output, so that an output that hangs delays no other.

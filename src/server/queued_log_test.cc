@@ -75,7 +75,7 @@ TEST(QueuedLog, WritesToOneOutputWhileAnotherIsBlocked) {
   const auto other = std::make_shared<BlockedOutput>();
   base::CrashFs files;
   LogQueues queues(base::system_clock());
-  LoggingConfig config;
+  config::LoggingConfig config;
   config.outputs = {"stderr", "stdout"};
   const auto logger = make_logger(config, {other, blocked, files, base::system_clock(), &queues});
   ASSERT_TRUE(logger);

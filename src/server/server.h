@@ -6,7 +6,7 @@
 
 #include "base/file.h"
 #include "base/log.h"
-#include "server/config.h"
+#include "config/config.h"
 
 namespace etcd::server {
 
@@ -15,7 +15,7 @@ namespace etcd::server {
 // other threads block the signals that it waits for. `files` is where the member's data is.
 // `flush_log` runs after the last log line.
 [[noreturn]] void run(
-    Config config, base::Logger& logger,
+    config::Config config, base::Logger& logger,
     std::unique_ptr<base::FileSystem> files = base::posix_file_system(),
     const std::function<void()>& flush_log = [] {});
 

@@ -17,7 +17,7 @@
 #include "base/check.h"
 #include "rpc/listener.h"
 #include "rpc/testing/socket_client.h"
-#include "server/load_config.h"
+#include "server/logging.h"
 
 namespace etcd::server {
 namespace {
@@ -82,6 +82,12 @@ class HaltingFiles : public base::FileSystem {
   Status remove(const std::string& path) override { return files_->remove(path); }
   Status remove_all(const std::string& path) override { return files_->remove_all(path); }
   Status sync_directory(const std::string& path) override { return files_->sync_directory(path); }
+  Status link(const std::string& from, const std::string& to) override {
+    return files_->link(from, to);
+  }
+  Result<std::unique_ptr<base::DirectoryLock>> lock_directory(const std::string& path) override {
+    return files_->lock_directory(path);
+  }
 
  private:
   Halt& halt_;
@@ -93,12 +99,16 @@ struct Addresses {
   std::string peer = "127.0.0.1:0";
 };
 
-Loaded configured(const std::string& folder, const Addresses& addresses, const std::shared_ptr<base::LogSink>& log, base::FileSystem& files) {
-  const Invocation invocation{.args = {"etcd", "--name=one", "--data-dir=" + folder, "--listen-client-urls=http://" + addresses.client,
-                                       "--advertise-client-urls=http://127.0.0.1:2379", "--listen-peer-urls=http://" + addresses.peer},
-                              .environment = {},
-                              .default_host = fail(Errc::kNotExist)};
-  return std::get<Loaded>(load_config(invocation, {log, log, files, base::system_clock()}));
+config::Loaded configured(const std::string& folder, const Addresses& addresses,
+                          const std::shared_ptr<base::LogSink>& log, base::FileSystem& files) {
+  const config::Invocation invocation{.args = {"etcd", "--name=one", "--data-dir=" + folder,
+                                               "--listen-client-urls=http://" + addresses.client,
+                                               "--advertise-client-urls=http://127.0.0.1:2379",
+                                               "--listen-peer-urls=http://" + addresses.peer},
+                                      .environment = {},
+                                      .default_host = fail(Errc::kNotExist)};
+  return std::get<config::Loaded>(
+      server::load_config(invocation, {log, log, files, base::system_clock()}));
 }
 
 std::string address_in(const std::string& line) {
@@ -133,7 +143,7 @@ TEST(Server, EndsInOrderWhileADefragmentASnapshotAndHashesAreUnderWay) {
   const auto serve = [&] {
     block_stop_signal();
     const auto log = std::make_shared<WatchedLog>();
-    const Loaded loaded = configured(folder, {}, log, *files);
+    const config::Loaded loaded = configured(folder, {}, log, *files);
     Halt halt;
     const std::thread client([&] { stop_amid_maintenance(*log, halt); });
     run(loaded.config, *loaded.logger, std::make_unique<HaltingFiles>(halt));
@@ -147,7 +157,8 @@ TEST(Server, AddressesThatOverlapEndTheStartBeforeAClusterIsFounded) {
   const std::string folder = test_folder();
   const std::string free_address = rpc::Listener::bind("127.0.0.1:0").value().address();
   const Addresses overlapping{.client = "0.0.0.0" + free_address.substr(free_address.rfind(':')), .peer = free_address};
-  const Loaded loaded = configured(folder, overlapping, std::make_shared<WatchedLog>(), *files);
+  const config::Loaded loaded =
+      configured(folder, overlapping, std::make_shared<WatchedLog>(), *files);
   EXPECT_EXIT(run(loaded.config, *loaded.logger), ::testing::ExitedWithCode(1), "address already in use");
   EXPECT_FALSE(files->exists(folder + "/member/wal"));
   EXPECT_TRUE(files->remove_all(folder));
@@ -155,7 +166,8 @@ TEST(Server, AddressesThatOverlapEndTheStartBeforeAClusterIsFounded) {
 
 TEST(Server, RefusesAnInvalidEtcdppVariable) {
   const auto files = base::posix_file_system();
-  const Loaded loaded = configured(test_folder(), {}, std::make_shared<WatchedLog>(), *files);
+  const config::Loaded loaded =
+      configured(test_folder(), {}, std::make_shared<WatchedLog>(), *files);
   EXPECT_EXIT(::setenv("ETCDPP_MOVE_PAGES", "no", 1);
               run(loaded.config, *loaded.logger), ::testing::ExitedWithCode(1),
               "discovery failed.*ETCDPP_MOVE_PAGES can only be");
@@ -164,7 +176,7 @@ TEST(Server, RefusesAnInvalidEtcdppVariable) {
 TEST(Server, LogsThatItDoesNotFindItsMembers) {
   const auto files = base::posix_file_system();
   const std::string folder = test_folder();
-  Loaded loaded = configured(folder, {}, std::make_shared<WatchedLog>(), *files);
+  config::Loaded loaded = configured(folder, {}, std::make_shared<WatchedLog>(), *files);
   loaded.config.cluster.initial_cluster = "two=http://127.0.0.1:2380";
   EXPECT_EXIT(run(loaded.config, *loaded.logger), ::testing::ExitedWithCode(1),
               "bootstrap failed.*couldn't find local name");

@@ -8,7 +8,7 @@
 
 #include "archive/time_stamp.h"
 #include "base/go_text.h"
-#include "cli/json.h"
+#include "base/json_writer.h"
 #include "cli/output.h"
 #include "cluster/member.h"
 #include "utl/opened_archive.h"
@@ -83,7 +83,7 @@ std::vector<std::string> row_of(const ListedSpan& span) {
           span.history};
 }
 
-void append_json(cli::JsonWriter& json, const ListedSpan& span) {
+void append_json(base::JsonWriter& json, const ListedSpan& span) {
   json.begin_object();
   json.key("clusterID").text(cluster::to_hex(span.cluster));
   json.key("chain").number(span.chain);
@@ -119,7 +119,7 @@ std::string print_spans(const std::vector<ListedSpan>& spans, cli::Format format
                                            "FIRST REVISION", "LAST REVISION", "COPIES", "CHECKED",
                                            "SIZE",           "HISTORY"};
   std::vector<std::vector<std::string>> rows;
-  cli::JsonWriter json;
+  base::JsonWriter json;
   json.begin_array();
   for (const ListedSpan& span : spans) {
     rows.push_back(row_of(span));

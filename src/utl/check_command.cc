@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/json.h"
+#include "base/json_writer.h"
 #include "cli/output.h"
 #include "utl/file_check.h"
 #include "utl/printing.h"
@@ -36,7 +36,7 @@ std::string check_text(const FileCheck& check) {
   return check.wal_folder.empty() ? text : text + verdict_text(check.wal_folder, check.wal_faults);
 }
 
-void append_faults(cli::JsonWriter& json, const std::string& path,
+void append_faults(base::JsonWriter& json, const std::string& path,
                    const std::vector<std::string>& faults) {
   json.key("path").text(path);
   json.key("faults").begin_array();
@@ -44,7 +44,7 @@ void append_faults(cli::JsonWriter& json, const std::string& path,
   json.end_array();
 }
 
-void append_affected(cli::JsonWriter& json, const AffectedPart& part) {
+void append_affected(base::JsonWriter& json, const AffectedPart& part) {
   json.begin_object();
   json.key("page").number(part.page.value);
   json.key("bucket").text(part.bucket);
@@ -54,7 +54,7 @@ void append_affected(cli::JsonWriter& json, const AffectedPart& part) {
 }
 
 std::string check_json(const FileCheck& check) {
-  cli::JsonWriter json;
+  base::JsonWriter json;
   json.begin_object();
   json.key("sound").boolean(check.is_sound());
   json.key("db").begin_object();

@@ -8,11 +8,11 @@
 #include "cli/output.h"
 #include "cli/product.h"
 #include "cluster/version.h"
+#include "datadir/paths.h"
 #include "restore/restore.h"
 #include "restore/snapshot_copy.h"
 #include "utl/archive_commands.h"
 #include "utl/check_command.h"
-#include "utl/data_folder.h"
 #include "utl/db_lock.h"
 #include "utl/defragment.h"
 #include "utl/file_owner.h"
@@ -131,7 +131,7 @@ Outcome run_restore(const Arguments& arguments, const Settings& given, const Wor
 Outcome run_defrag(const Settings& settings, const World& world) {
   const std::string& folder = settings.data_folder;
   const Status done = [&]() -> Status {
-    TRY(world.files.file_size(apply::db_path(snap_folder_of(folder))));
+    TRY(world.files.file_size(datadir::Paths(folder).db));
     TRY_ASSIGN(const bolt::OnMismatch on_mismatch, on_mismatch_of(settings, world));
     return defragment(world.files, folder, settings.lock_timeout, world.log, world.progress,
                       on_mismatch);
@@ -145,7 +145,7 @@ Outcome run_migrate(const Settings& settings, const World& world) {
   const auto target = parse_target_version(settings.target_version);
   if (!target) return cli::bad_arguments(text_of(target.error()));
   const Status done = [&]() -> Status {
-    TRY(world.files.file_size(apply::db_path(snap_folder_of(settings.data_folder))));
+    TRY(world.files.file_size(datadir::Paths(settings.data_folder).db));
     return migrate(world.files,
                    {.data_folder = settings.data_folder,
                     .target = *target,

@@ -8,9 +8,9 @@
 #include "bolt/compacted_copy.h"
 #include "bolt/db.h"
 #include "cli/keep_owner.h"
+#include "datadir/paths.h"
 #include "node/db_exchange.h"
 #include "node/maintenance/index_files.h"
-#include "utl/data_folder.h"
 #include "utl/db_lock.h"
 
 namespace etcd::utl {
@@ -50,7 +50,7 @@ Status defragment(base::FileSystem& files, const std::string& data_folder,
                   base::Duration lock_timeout, base::Logger& log, const Progress& progress,
                   const bolt::OnMismatch& on_mismatch) {
   const std::int64_t begun_ns = base::system_clock().monotonic_ns();
-  const std::string snap_folder = snap_folder_of(data_folder);
+  const std::string snap_folder = datadir::Paths(data_folder).snap;
   const std::string path = apply::db_path(snap_folder);
   const bolt::Options options{.on_mismatch = on_mismatch};
   const auto open = [&] { return bolt::Db::open_existing(files, path, options); };

@@ -11,10 +11,10 @@
 #include "bolt/read_file.h"
 #include "bolt/schema.h"
 #include "bolt/version.h"
+#include "datadir/paths.h"
 #include "mvcc/revision_key.h"
 #include "node/log_and_state.h"
 #include "restore/snapshot_copy.h"
-#include "utl/data_folder.h"
 #include "utl/db_lock.h"
 #include "wal/log_reader.h"
 #include "wal/replay.h"
@@ -97,10 +97,10 @@ Result<LogIndex> read_wal(base::FileSystem& files, const std::string& folder, Lo
 
 Result<FileCheck> check_folder(base::FileSystem& files, const FilesToCheck& wanted,
                                const Progress& progress) {
-  const std::string snap_folder = snap_folder_of(wanted.place);
-  FileCheck check{
-      .db_path = apply::db_path(snap_folder),
-      .wal_folder = wanted.wal_folder.empty() ? wal_folder_of(wanted.place) : wanted.wal_folder};
+  const std::string snap_folder = datadir::Paths(wanted.place).snap;
+  FileCheck check{.db_path = apply::db_path(snap_folder),
+                  .wal_folder = wanted.wal_folder.empty() ? datadir::Paths(wanted.place).wal
+                                                          : wanted.wal_folder};
   std::optional<LogIndex> db_index;
   if (files.exists(check.db_path)) {
     TRY_ASSIGN(db_index, check_db(files, wanted.lock_timeout, progress, check));
@@ -125,7 +125,7 @@ Result<FileCheck> check_folder(base::FileSystem& files, const FilesToCheck& want
 Result<FileCheck> check_files(base::FileSystem& files, const FilesToCheck& wanted,
                               const Progress& progress) {
   if (files.list(wanted.place)) {
-    if (files.exists(base::join_path(wanted.place, "member")))
+    if (files.exists(datadir::Paths(wanted.place).member))
       return check_folder(files, wanted, progress);
     return fail(Errc::kNotExist,
                 wanted.place + " is not a data folder: it has no folder \"member\"");

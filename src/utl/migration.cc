@@ -12,7 +12,7 @@
 #include "bolt/db.h"
 #include "bolt/schema.h"
 #include "cli/numbers.h"
-#include "utl/data_folder.h"
+#include "datadir/paths.h"
 #include "utl/db_lock.h"
 #include "wal/read_entries.h"
 #include "wal/wal.h"
@@ -109,7 +109,7 @@ class Migration {
   }
 
   Result<std::vector<raft::Entry>> log_entries() const {
-    const std::string folder = wal_folder_of(options_.data_folder);
+    const std::string folder = datadir::Paths(options_.data_folder).wal;
     const auto snapshot = wal::newest_snapshot(files_, folder);
     if (!snapshot)
       return fail(snapshot.error().code, "failed to open wal: " + describe(snapshot.error()));
@@ -181,7 +181,7 @@ Result<Version> parse_target_version(std::string_view text) {
 
 Status migrate(base::FileSystem& files, const MigrationOptions& options, base::Logger& log,
                const Progress& progress) {
-  const std::string path = apply::db_path(snap_folder_of(options.data_folder));
+  const std::string path = datadir::Paths(options.data_folder).db;
   const auto open = [&] { return bolt::Db::open_existing(files, path, {}); };
   TRY_ASSIGN(const auto db, open_once_unlocked(open, options.lock_timeout, progress));
   return Migration(files, options, log).run(*db);

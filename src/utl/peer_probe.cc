@@ -6,7 +6,7 @@
 
 #include "base/clock.h"
 #include "base/url.h"
-#include "rpc/http_client.h"
+#include "rpc/fetch.h"
 
 namespace etcd::utl {
 
@@ -26,20 +26,16 @@ Result<node::PeerResponse> probe_url(const std::string& text, const node::PeerRe
   TRY_ASSIGN(const base::Url url, base::Url::parse(text));
   TRY_ASSIGN(auto addresses, peer_addresses(url));
   rpc::Loop loop(base::system_clock());
-  node::PeerResponse response;
+  rpc::Fetched page;
   std::optional<Status> outcome;
   const rpc::HttpClientCall call(
       loop, std::move(addresses), {.target = request.target, .host = url.host},
       {.connect_ns = request.timeout.count(), .total_ns = 2 * request.timeout.count()},
-      {.on_head = [&](int status, const rpc::Metadata&) { response.status = status; },
-       .on_body =
-           [&](const std::string& bytes) {
-             if (response.body.size() < kMaxStatePageBytes) response.body += bytes;
-           },
-       .on_end = [&](Status ended) { outcome = std::move(ended); }});
+      rpc::fetch(page, kMaxStatePageBytes, [&](Status ended) { outcome = std::move(ended); }));
   while (!outcome) loop.run_once(kProbeWaitMs);
   if (!call.server()) return fail(Errc::kRefused);
-  if (*outcome && response.status == 200 && !url.is_secure()) return response;
+  if (*outcome && page.status == 200 && !url.is_secure())
+    return node::PeerResponse{page.status, std::move(page.body)};
   return node::PeerResponse{.status = kNoStatePage};
 }
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "cluster/member.h"
-#include "node/repair/survey.h"
+#include "node/peers/survey.h"
 
 namespace etcd::utl {
 

@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "base/go_text.h"
+#include "base/json_writer.h"
 #include "base/url.h"
-#include "cli/json.h"
 
 namespace etcd::utl {
 
@@ -31,7 +31,7 @@ std::string fields(const SnapshotStatus& status) {
 }
 
 std::string json(const SnapshotStatus& status) {
-  cli::JsonWriter json;
+  base::JsonWriter json;
   json.begin_object();
   json.key("hash").number(status.hash);
   json.key("revision").number(status.revision);
@@ -48,7 +48,7 @@ std::string fields(const mvcc::HashKv& hash) {
 }
 
 std::string json(const mvcc::HashKv& hash) {
-  cli::JsonWriter json;
+  base::JsonWriter json;
   json.begin_object();
   json.key("hash").number(hash.hash);
   json.key("hashRevision").number(hash.revision.value);

@@ -12,6 +12,7 @@
 #include "base/url.h"
 #include "bolt/check.h"
 #include "cli/output.h"
+#include "datadir/paths.h"
 #include "mvcc/key_value.h"
 #include "utl/opened_archive.h"
 #include "utl/past_commands.h"
@@ -94,8 +95,7 @@ Result<OpenedArchive> open_archive_of(const ArchivedSurvivor& member, Settings& 
 }
 
 archive::WriterList writers_known_to(const ArchivedSurvivor& member) {
-  return archive::load_writer_list(member.world.files,
-                                   base::join_path(member.data_folder, "member"));
+  return archive::load_writer_list(member.world.files, datadir::Paths(member.data_folder).member);
 }
 
 Result<bool> is_growing(const OpenedArchive& archive, const node::Survivors& survivors) {

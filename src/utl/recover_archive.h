@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "node/repair/recovery_files.h"
+#include "node/quorum/recovery_files.h"
 #include "utl/commands.h"
 #include "wal/log_contents.h"
 

@@ -18,9 +18,9 @@
 #include "bolt/read_file.h"
 #include "cli/output.h"
 #include "cli/terminal.h"
+#include "datadir/paths.h"
+#include "node/quorum/quorum_assessment.h"
 #include "node/repair/note.h"
-#include "node/repair/quorum_assessment.h"
-#include "utl/data_folder.h"
 #include "utl/file_owner.h"
 #include "utl/past_commands.h"
 #include "utl/peer_probe.h"
@@ -151,7 +151,8 @@ class Recover {
     if (!given.wal_folder.empty()) paths.wal_folder = given.wal_folder;
     if (!given.archive.empty()) paths.archive = given.archive;
     if (!given.archive_key_file.empty()) paths.archive_key_file = given.archive_key_file;
-    const std::string folder = paths.wal_folder.empty() ? wal_folder_of(folder_) : paths.wal_folder;
+    const std::string folder =
+        paths.wal_folder.empty() ? datadir::Paths(folder_).wal : paths.wal_folder;
     survivors_.paths = std::move(paths);
     auto log = wal::read_contents(world_.files, folder, node::kMaxApplyLag);
     if (!log) {
@@ -247,8 +248,7 @@ class Recover {
   Status check_archive() {
     if (flags_.ignores_archive || is_fenced_) return {};  // The archive has the other history.
     if (survivors_.paths.archive.empty()) {
-      const std::string writers =
-          base::join_path(base::join_path(folder_, "member"), archive::kKnownWritersFile);
+      const std::string writers = datadir::Paths(folder_).archive_writers();
       if (is_running_ || !world_.files.exists(writers)) return {};
       return fail(Errc::kInvalid,
                   "refused: this member has had an archive, which may hold later writes; give "
@@ -359,7 +359,7 @@ class Recover {
   const RecoverFlags& flags_;
   const Settings& settings_;
   const World& world_;
-  const std::string db_path_ = apply::db_path(snap_folder_of(folder_));
+  const std::string db_path_ = datadir::Paths(folder_).db;
   const node::RecoveryFiles files_{world_.files, folder_};
   bool is_running_ = false;
   bool is_removed_ = false;  // The note says so. The member's log may end before the removal.

@@ -8,8 +8,8 @@
 #include "bolt/read_file.h"
 #include "cli/output.h"
 #include "cli/terminal.h"
+#include "datadir/paths.h"
 #include "node/repair/fence.h"
-#include "utl/data_folder.h"
 #include "utl/file_owner.h"
 #include "utl/past_commands.h"
 
@@ -19,7 +19,7 @@ namespace {
 
 // A member that serves would acknowledge more writes, and lose them at some later restart.
 Status check_may_consent(const std::string& data_folder, const World& world) {
-  const std::string snap_folder = snap_folder_of(data_folder);
+  const std::string snap_folder = datadir::Paths(data_folder).snap;
   if (const auto names = world.files.list(snap_folder); !names) {
     return fail(Errc::kInvalid,
                 "cannot read a member's data in " + data_folder + ": " + describe(names.error()));
@@ -35,7 +35,7 @@ Status check_may_consent(const std::string& data_folder, const World& world) {
 
 Status rejoin(const std::string& data_folder, bool has_consent, const World& world) {
   TRY(check_may_consent(data_folder, world));
-  const std::string member_folder = base::parent_path(node::note_path(data_folder));
+  const std::string member_folder = datadir::Paths(data_folder).member;
   cli::print_line(
       "The member will join the others under a new id, and get their data. Writes that only it "
       "has will be missing from the cluster. Its files will be kept in " +

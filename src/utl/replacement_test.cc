@@ -7,7 +7,6 @@
 
 #include "node/recovery.h"
 #include "restore/founding.h"
-#include "restore/marker.h"
 #include "restore/restore.h"
 #include "utl/member_lists.h"
 #include "utl/testing/sample.h"
@@ -46,7 +45,10 @@ struct UsedHost {
     const auto member = start();
     return member && member->cluster_id == cluster::bootstrap(kOnlyA, token, "a")->cluster_id;
   }
-  bool is_marked() { return disk.exists(base::join_path("/m", restore::kRestoreMarker)); }
+  datadir::Paths own_paths() const {
+    return datadir::Paths(options.data_folder, options.wal_folder);
+  }
+  bool is_marked() { return disk.exists(datadir::Paths("/m").restore_marker()); }
 
   // All files and folders below the root.
   std::vector<std::string> paths() {
@@ -87,7 +89,7 @@ TEST_P(ReplacementTest, KeepsEachOldMemberAside) {
   UsedHost host(GetParam());
   const FileContents old = host.files();
   std::string kept;
-  host.replacement.on_kept = [&](const restore::FolderSwap& swap) { kept += swap.aside + " "; };
+  host.replacement.on_kept = [&](const datadir::Kept& one) { kept += one.aside + " "; };
   ASSERT_TRUE(host.restore_as("first"));
   ASSERT_TRUE(host.restore_as("second"));
   EXPECT_EQ(kept, host.options.wal_folder.empty()
@@ -109,6 +111,31 @@ TEST_P(ReplacementTest, RefusesWhileAServerRuns) {
   EXPECT_EQ(host.paths(), before);
 }
 
+TEST_P(ReplacementTest, ExcludesAServerThatHasNotOpenedItsFilesYet) {
+  UsedHost host(GetParam());
+  host.replacement.check_db = [&](const std::string&) {
+    EXPECT_EQ(datadir::lock(host.disk, host.own_paths()).error().code, Errc::kLocked);
+    return Status();
+  };
+  ASSERT_TRUE(host.restore_as("new"));
+  const auto server = datadir::lock(host.disk, host.own_paths()).value();
+  EXPECT_EQ(host.restore_as("newer").error().code, Errc::kLocked);
+}
+
+// Go's etcd does not lock the directory.
+TEST_P(ReplacementTest, LeavesAMemberThatHasAppearedDuringAPlainRestore) {
+  UsedHost host(GetParam());
+  ASSERT_TRUE(host.disk.rename("/m/member", "/member") && host.disk.remove_all("/log"));
+  host.options.replacement = nullptr;
+  const auto appear = [&](auto, auto) {
+    (void)host.disk.rename("/member", "/m/member");
+    return Status();
+  };
+  EXPECT_FALSE(restore::restore(host.disk, *cluster::bootstrap(kOnlyA, "new", "a"), host.options,
+                                base::null_logger(), appear));
+  EXPECT_TRUE(host.disk.exists("/m/member/snap/db"));
+}
+
 TEST_P(ReplacementTest, RefusesIfAServerHasStartedMeanwhile) {
   UsedHost host(GetParam());
   ASSERT_TRUE(host.disk.remove("/m/member/snap/db"));
@@ -125,17 +152,24 @@ TEST_P(ReplacementTest, RefusesIfAServerHasStartedMeanwhile) {
 TEST_P(ReplacementTest, SetsTheOwnerOfAllThatIsNew) {
   UsedHost host(GetParam());
   host.options.data_folder = "/new/m";
-  const std::size_t before = host.paths().size();
+  const auto before = host.paths();
   std::set<std::string> owned;
   host.replacement.set_owner = [&](const std::string& path) {
     owned.insert(path);
     return Status();
   };
   ASSERT_TRUE(host.restore_as("new"));
-  EXPECT_EQ(owned.size(), host.paths().size() - before);
+  for (const std::string& path : host.paths()) {
+    // A file gets its owner before it is moved.
+    const std::string name = path.substr(path.rfind('/'));
+    const auto is_it = [&](const std::string& one) { return one.ends_with(name); };
+    const bool is_owned = path == "/new/m/member" || std::ranges::any_of(owned, is_it);
+    EXPECT_TRUE(is_owned || std::ranges::count(before, path) > 0 || !host.disk.list(path)) << path;
+    EXPECT_TRUE(is_owned || !path.starts_with("/new")) << path;
+  }
 }
 
-TEST_P(ReplacementTest, LeavesTheOldMemberInPlaceWhenACallFails) {
+TEST_P(ReplacementTest, LeavesTheOldMemberOrCanBeFinishedWhenACallFails) {
   for (std::uint64_t call = 1;; ++call) {
     UsedHost host(GetParam());
     const FileContents old = host.files();
@@ -147,12 +181,13 @@ TEST_P(ReplacementTest, LeavesTheOldMemberInPlaceWhenACallFails) {
     if (host.disk.operations() < failing) break;
     host.disk.set_fault_rule({});
     EXPECT_TRUE(host.keeps(old)) << call;
-    // Only the removal of the marker is not undone.
-    if (restored || restored.error().detail.ends_with("run the restore again")) {
-      EXPECT_TRUE(host.starts_as("new")) << call;
-    } else {
-      EXPECT_TRUE(host.files() == old) << call;
+    if (host.is_marked()) {
+      ASSERT_TRUE(restored.error().detail.ends_with("the next start or restore continues"));
+      ASSERT_TRUE(datadir::Staging::resume(host.disk, host.own_paths())) << call;
+    } else if (!restored && std::ranges::includes(host.files(), old)) {
+      continue;
     }
+    EXPECT_TRUE(host.starts_as("new")) << call;
   }
 }
 
@@ -166,7 +201,7 @@ TEST_P(ReplacementTest, LosesNothingWhenThePowerFails) {
       const bool is_restored = host.restore_as("new").has_value();
       base::Rng rng(call * 3 + seed);
       host.disk.crash(seed == 0 ? base::lose_all() : base::survive_at_random(rng));
-      ASSERT_TRUE(host.keeps(old)) << call;
+      ASSERT_TRUE(host.keeps(old) && host.disk.exists(host.own_paths().db)) << call;
       if (is_restored) {
         EXPECT_GT(marked, 0);
         EXPECT_TRUE(!host.is_marked() && host.starts_as("new"));

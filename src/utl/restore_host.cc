@@ -6,7 +6,6 @@
 #include <array>
 #include <cstdlib>
 #include <filesystem>
-#include <iterator>
 #include <system_error>
 #include <utility>
 
@@ -16,10 +15,10 @@
 #include "base/url.h"
 #include "base/whole_file.h"
 #include "cli/output.h"
+#include "config/default_host.h"
+#include "datadir/paths.h"
 #include "restore/founding.h"
 #include "restore/snapshot_copy.h"
-#include "server/default_host.h"
-#include "utl/data_folder.h"
 #include "utl/file_owner.h"
 #include "utl/member_lists.h"
 
@@ -101,7 +100,7 @@ void warn_unless_among(const char* variable, const std::vector<std::string>& fol
 Result<ServerSettings> RestoreHost::read_settings() const {
   const std::string& source = settings_.host.settings_from;
   auto server = read_server_settings(
-      source, {world_.files, process_environment(), this_host_name(), server::default_host()});
+      source, {world_.files, process_environment(), this_host_name(), config::default_host()});
   if (server) return server;
   return fail(Errc::kInvalid, "--settings-from " + source + ": " + describe(server.error()));
 }
@@ -120,8 +119,8 @@ Status RestoreHost::take_folders(const ServerSettings& server) {
   settings_.data_folder = real_folder(settings_.data_folder);
   if (!wal.empty()) wal = real_folder(wal);
   replacement_.label = time_for_names();
-  replacement_.on_kept = [this](const restore::FolderSwap& swap) {
-    kept_ += "The old " + swap.place + " is kept as " + swap.aside + "\n";
+  replacement_.on_kept = [this](const datadir::Kept& kept) {
+    kept_ += "The old " + kept.place + " is kept as " + kept.aside + "\n";
   };
   return take_owner(server);
 }
@@ -129,7 +128,7 @@ Status RestoreHost::take_folders(const ServerSettings& server) {
 Status RestoreHost::take_owner(const ServerSettings& server) {
   if (::geteuid() != 0) return {};  // only root can give files away
   const std::string passwd = base::read_whole_file(world_.files, "/etc/passwd").value_or("");
-  TRY_ASSIGN(FileOwner owner, nearest_owner(base::join_path(settings_.data_folder, "member")));
+  TRY_ASSIGN(FileOwner owner, nearest_owner(datadir::Paths(settings_.data_folder).member));
   if (owner.user == 0) {  // as an earlier restore by root leaves it
     TRY_ASSIGN(owner, nearest_owner(settings_.data_folder));
   }
@@ -198,7 +197,8 @@ void RestoreHost::report(const std::vector<std::string>& data_folders) const {
     return;
   }
   std::vector<std::string> wal_folders;
-  std::ranges::transform(data_folders, std::back_inserter(wal_folders), wal_folder_of);
+  wal_folders.reserve(data_folders.size());
+  for (const std::string& folder : data_folders) wal_folders.push_back(datadir::Paths(folder).wal);
   if (!settings_.restore.wal_folder.empty()) wal_folders = {settings_.restore.wal_folder};
   warn_unless_among("ETCD_DATA_DIR", data_folders);
   warn_unless_among("ETCD_WAL_DIR", wal_folders);

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "base/url.h"
+#include "config/load_config.h"
+#include "config/static_pod.h"
 #include "s3/target.h"
-#include "server/load_config.h"
-#include "server/static_pod.h"
 #include "utl/service_unit.h"
 #include "utl/settings_text.h"
 #include "utl/variables_file.h"
@@ -54,7 +54,7 @@ Result<ServerLaunch> launch_of_unit(const std::string& name, const HostFacts& ho
                       locate};
 }
 
-ServerLaunch launch_of_pod(const server::StaticPod& pod) {
+ServerLaunch launch_of_pod(const config::StaticPod& pod) {
   const auto locate = [pod](const std::string& path) -> Result<std::string> {
     if (const auto found = pod.on_host(path)) return *found;
     return fail(Errc::kInvalid, path + " is not on a hostPath volume of the pod");
@@ -76,28 +76,28 @@ Result<ServerLaunch> launch_of(const std::string& source, const HostFacts& host)
     launch.environment = as_environment(variables);
     return launch;
   }
-  TRY_ASSIGN(const auto pod, server::read_static_pod(text));
+  TRY_ASSIGN(const auto pod, config::read_static_pod(text));
   if (pod) return launch_of_pod(*pod);
   launch.args.push_back("--config-file=" + source);
   return launch;
 }
 
-Result<server::Config> config_of(const ServerLaunch& launch, const HostFacts& host) {
+Result<config::Config> config_of(const ServerLaunch& launch, const HostFacts& host) {
   const std::string& program = launch.args.front();
   if (!program.substr(program.rfind('/') + 1).starts_with("etcd")) {
     return fail(Errc::kInvalid, "it starts " + program +
                                     ", not etcd; name the file with the server's settings instead");
   }
   TRY_ASSIGN(
-      server::Config config,
-      server::read_config({launch.args, launch.environment, host.default_address}, host.files));
+      config::Config config,
+      config::read_config({launch.args, launch.environment, host.default_address}, host.files));
   if (launch.is_complete && !config.config_file.empty() &&
       launch.locate(config.config_file).value_or("") != config.config_file)
     return fail(Errc::kInvalid, "the server finds " + config.config_file + " in another place");
   return config;
 }
 
-Result<std::string> data_folder_in(const server::MemberConfig& member, const ServerLaunch& launch) {
+Result<std::string> data_folder_in(const config::MemberConfig& member, const ServerLaunch& launch) {
   if (!member.data_dir.empty()) return launch.locate(member.data_dir);
   if (launch.is_complete) return launch.locate(member.name + ".etcd");
   return fail(Errc::kInvalid,
@@ -109,7 +109,7 @@ Result<std::string> data_folder_in(const server::MemberConfig& member, const Ser
 
 Result<ServerSettings> read_server_settings(const std::string& source, const HostFacts& host) {
   TRY_ASSIGN(const ServerLaunch launch, launch_of(source, host));
-  TRY_ASSIGN(const server::Config config, config_of(launch, host));
+  TRY_ASSIGN(const config::Config config, config_of(launch, host));
   const auto locate = [&](const std::string& path) -> Result<std::string> {
     return path.empty() || s3::is_s3(path) ? Result<std::string>(path) : launch.locate(path);
   };

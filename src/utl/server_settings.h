@@ -1,5 +1,5 @@
 // The settings with which this host starts its server, as far as a restore needs them. They are
-// read by the server's own code (server/load_config.h), so defaults and precedence are the same.
+// read by the server's own code (config/load_config.h), so defaults and precedence are the same.
 #pragma once
 
 #include <string>
@@ -29,7 +29,7 @@ struct HostFacts {
   base::FileSystem& files;
   std::vector<std::string> environment = {};  // of this process
   std::string name = {};
-  Result<std::string> default_address = fail(Errc::kNotExist);  // see server/default_host.h
+  Result<std::string> default_address = fail(Errc::kNotExist);  // see config/default_host.h
 };
 
 // `source` is "environment", a unit of systemd (*.service), or a file: of variables, the server's

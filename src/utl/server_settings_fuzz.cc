@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/testing/crash_fs.h"
-#include "server/static_pod.h"
+#include "config/static_pod.h"
 #include "utl/service_unit.h"
 #include "utl/variables_file.h"
 
@@ -15,8 +15,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     utl::Variables variables;
     (void)utl::read_variables(text, syntax, variables);
   }
-  if (const auto pod = server::read_static_pod("kind: Pod\nspec:\n " + text))
-    (void)pod->value_or(server::StaticPod{}).on_host("/var/lib/etcd");
+  if (const auto pod = config::read_static_pod("kind: Pod\nspec:\n " + text))
+    (void)pod->value_or(config::StaticPod{}).on_host("/var/lib/etcd");
   base::CrashFs disk;
   const auto unit = disk.open("/etcd.service", base::OpenMode::kCreate);
   CHECK(unit && (*unit)->pwrite(0, "[Service]\nExecStart=" + text));

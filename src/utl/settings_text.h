@@ -6,7 +6,7 @@
 #include "base/file.h"
 #include "base/result.h"
 #include "base/whole_file.h"
-#include "server/config_text.h"
+#include "config/config_text.h"
 
 namespace etcd::utl {
 
@@ -14,7 +14,7 @@ namespace etcd::utl {
 inline Result<std::string> read_settings_text(base::FileSystem& files, const std::string& path) {
   constexpr std::uint64_t kMaxBytes = 1 << 20;
   TRY_ASSIGN(const std::string bytes, base::read_whole_file(files, path, kMaxBytes));
-  auto text = server::config_text(bytes);
+  auto text = config::config_text(bytes);
   if (!text) return fail(Errc::kInvalid, path + " is not a valid text: " + text.error().detail);
   return text;
 }

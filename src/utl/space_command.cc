@@ -6,9 +6,9 @@
 #include "apply/snapshot.h"
 #include "bolt/read_file.h"
 #include "cli/output.h"
+#include "datadir/paths.h"
 #include "mvcc/space_report.h"
 #include "mvcc/store.h"
-#include "utl/data_folder.h"
 #include "utl/db_lock.h"
 #include "utl/past_commands.h"
 #include "utl/printing.h"
@@ -20,7 +20,7 @@ namespace {
 // `place` is a data folder, a db or a snapshot.
 Result<mvcc::KeyGroups> read_groups(const std::string& place, const std::string& prefix,
                                     const Settings& settings, const World& world) {
-  const std::string db_in_folder = apply::db_path(snap_folder_of(place));
+  const std::string db_in_folder = datadir::Paths(place).db;
   const std::string path = world.files.exists(db_in_folder) ? db_in_folder : place;
   TRY(world.files.file_size(path));
   const auto open = [&] { return bolt::read_file(world.files, path); };

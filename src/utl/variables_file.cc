@@ -16,7 +16,8 @@ constexpr std::string_view kNameCharacters =
 
 bool is_comment_or_empty(std::string_view line) {
   line = base::trimmed(line);
-  return line.empty() || line.front() == '#' || line.front() == ';';
+  const bool is_heading = line.starts_with('[') && line.ends_with(']');  // systemd skips it.
+  return line.empty() || line.front() == '#' || line.front() == ';' || is_heading;
 }
 
 // The name before the '=' of `line`, if it is an assignment.

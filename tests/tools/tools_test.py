@@ -20,7 +20,6 @@ from harness.shell import Job, Shell
 pytestmark = pytest.mark.cluster(restarts=False)
 
 NOBODY = 65534
-DROPS_CLIENTS = "Server::check_places() drops the connections of waiting clients"
 
 
 @pytest.fixture
@@ -193,14 +192,11 @@ def test_waits_for_a_late_server(host: Host, sh: Shell) -> None:
     # A server that accepts connections may not answer yet.
     host.service.send(signal.SIGSTOP)
     sh.exits(5, f"timeout 15 etcdctl watch a {timeouts}", "no answer")
-    if failures == {"space": f"Error: {host.client_url}: unexpected EOF\n"}:
-        pytest.xfail(DROPS_CLIENTS)
     assert not failures
 
 
-@pytest.mark.xfail(strict=True, reason=DROPS_CLIENTS)
 def test_waits_for_a_server_that_opens_its_ports_slowly(host: Host, sh: Shell) -> None:
-    """At its first start, the server listens on each port, and closes the ports again."""
+    """At its first start, the server tries its ports. That must not reset a waiting client."""
     delay = "strace -D -qq -o /dev/null -e trace=listen -e inject=listen:delay_exit=500000"
     host.wrapper = delay.split()
     with sh.background("etcdctl space --dial-timeout 1m --command-timeout 1m") as client:

@@ -4,8 +4,8 @@
 #include <array>
 
 #include "base/escaped_text.h"
+#include "base/json_writer.h"
 #include "base/time_text.h"
-#include "cluster/json.h"
 #include "cluster/member.h"
 
 namespace etcd::api {
@@ -16,50 +16,49 @@ std::string recorded_key_text(std::string_view key) {
   return base::escaped_text(key) + (key.size() == kMaxRecordedKeyBytes ? "..." : "");
 }
 
-void write_lease(cluster::JsonObject& json, LeaseId lease) {
+void write_lease(base::JsonWriter& json, LeaseId lease) {
   if (lease == LeaseId(0)) return;
   const std::string digits = cluster::to_hex(static_cast<std::uint64_t>(lease.value));
-  json.text("lease", std::string(16 - digits.size(), '0') + digits);
+  json.field("lease", std::string(16 - digits.size(), '0') + digits);
 }
 
-void append_operations(std::string& out, const std::vector<RecordedOperation>& operations) {
+void append_operations(base::JsonWriter& json, const std::vector<RecordedOperation>& operations) {
   constexpr std::array<std::string_view, 4> kTypes = {"range", "put", "delete", "txn"};
-  out += '[';
+  json.begin_array();
   for (const RecordedOperation& operation : operations) {
-    if (!out.ends_with('[')) out += ',';
-    cluster::JsonObject json(out);
-    json.text("type", kTypes[static_cast<std::size_t>(operation.type)]);
-    json.text_if("key", recorded_key_text(operation.key));
-    json.text_if("range_end", recorded_key_text(operation.range_end));
+    json.begin_object();
+    json.field("type", kTypes[static_cast<std::size_t>(operation.type)]);
+    json.field_if("key", recorded_key_text(operation.key));
+    json.field_if("range_end", recorded_key_text(operation.range_end));
     write_lease(json, operation.lease);
-    json.end();
+    json.end_object();
   }
-  out += ']';
+  json.end_array();
 }
 
-void write_times(cluster::JsonObject& json, const Phases& phases) {
+void write_times(base::JsonWriter& json, const Phases& phases) {
   const auto microseconds = [](std::chrono::nanoseconds time) {
     return static_cast<std::uint64_t>(time / std::chrono::microseconds(1));
   };
-  json.number("took_us", microseconds(phases.total()));
-  json.number("turn_us", microseconds(phases.turn));
-  json.number("raft_us", microseconds(phases.raft));
-  json.number("queue_us", microseconds(phases.queue));
-  json.number("work_us", microseconds(phases.work));
+  json.field("took_us", microseconds(phases.total()));
+  json.field("turn_us", microseconds(phases.turn));
+  json.field("raft_us", microseconds(phases.raft));
+  json.field("queue_us", microseconds(phases.queue));
+  json.field("work_us", microseconds(phases.work));
 }
 
-void write_outcome(cluster::JsonObject& json, const RequestRecord& record) {
-  json.text("code", rpc::name_of(record.status.code));
-  json.text_if("error", base::escaped_text(record.status.message));
-  json.flag_if("outcome_unknown", record.is_outcome_unknown);
-  if (record.succeeded) json.flag("succeeded", *record.succeeded);
+void write_outcome(base::JsonWriter& json, const RequestRecord& record) {
+  json.field("code", rpc::name_of(record.status.code));
+  json.field_if("error", base::escaped_text(record.status.message));
+  json.field_if("outcome_unknown", record.is_outcome_unknown);
+  if (record.succeeded) json.field("succeeded", *record.succeeded);
   if (record.revision.value > 0)
-    json.number("revision", static_cast<std::uint64_t>(record.revision.value));
+    json.field("revision", static_cast<std::uint64_t>(record.revision.value));
   if (record.deleted.count() == 0) return;
-  json.number("deleted", record.deleted.count());
+  json.field("deleted", record.deleted.count());
   std::vector<std::string> keys;
   for (const std::string& key : record.deleted.first_keys()) keys.push_back(recorded_key_text(key));
-  json.texts("deleted_keys", keys);
+  json.field("deleted_keys", keys);
 }
 
 // The filter may have the client as `etcdctl requests` prints it, with its port.
@@ -95,25 +94,25 @@ std::size_t RequestRecord::bytes() const {
 }
 
 void append_json_line(std::string& out, const RequestRecord& record) {
-  cluster::JsonObject json(out);
-  json.text("time", base::utc_time(record.wall_ns));
-  json.text_if("client", base::escaped_text(record.client));
-  json.text_if("host", record.host);
-  if (record.port != 0) json.number("port", record.port);
-  json.text("method", record.method);
+  base::JsonWriter json;
+  json.begin_object();
+  json.field("time", base::utc_time(record.wall_ns));
+  json.field_if("client", base::escaped_text(record.client));
+  json.field_if("host", record.host);
+  if (record.port != 0) json.field("port", record.port);
+  json.field("method", record.method);
   if (!record.operations.empty()) {
     json.key("operations");
-    append_operations(out, record.operations);
+    append_operations(json, record.operations);
   }
-  if (record.omitted_operations > 0) json.number("omitted_operations", record.omitted_operations);
+  if (record.omitted_operations > 0) json.field("omitted_operations", record.omitted_operations);
   write_lease(json, record.lease);
-  json.text_if("subject", base::escaped_text(record.subject));
+  json.field_if("subject", base::escaped_text(record.subject));
   write_outcome(json, record);
-  json.number("request_bytes", record.request_bytes);
-  json.number("response_bytes", record.response_bytes);
+  json.field("request_bytes", record.request_bytes);
+  json.field("response_bytes", record.response_bytes);
   write_times(json, record.phases);
-  json.end();
-  out += '\n';
+  out.append(json.end_object().str()).push_back('\n');
 }
 
 void append_gap_line(std::string& out, std::uint64_t count) {

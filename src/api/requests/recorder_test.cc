@@ -6,8 +6,8 @@
 #include <algorithm>
 
 #include "api/testing/auth_world.h"
+#include "base/json_reader.h"
 #include "base/wire.h"
-#include "cluster/json_reader.h"
 #include "proto/kv_service.pb.h"
 
 namespace etcd::api {
@@ -215,7 +215,7 @@ TEST_F(RecorderTest, KeepsHostileKeysShortAndPrintable) {
   commit(rig_.node.store.erase(key));
   EXPECT_TRUE(last_->deleted.has(key) && !last_->deleted.has(key + "k"));
   EXPECT_LT(last_->bytes(), 2'000U);
-  EXPECT_TRUE(cluster::JsonReader::parse(log_));
+  EXPECT_TRUE(base::JsonReader::parse(log_));
   EXPECT_EQ(std::ranges::count_if(log_, [](char c) { return c < ' '; }), 1) << log_;
 }
 

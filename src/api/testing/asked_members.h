@@ -13,20 +13,21 @@ namespace etcd::api::testing {
 
 struct AskedMembers {
   struct Asked {
-    PeerQuestion question;
-    std::function<void(Result<PeerAnswer>)> done;
+    node::PeerRequest question;
+    std::function<void(Result<node::PeerResponse>)> done;
   };
 
   // For a rig that must not outlive this, unless nobody waits for an answer any more.
   Options options() {
     Options options;
-    options.peers.ask = [this](PeerQuestion question, std::function<void(Result<PeerAnswer>)> done) {
+    options.peers.ask = [this](node::PeerRequest question,
+                               std::function<void(Result<node::PeerResponse>)> done) {
       asked.push_back({std::move(question), std::move(done)});
     };
     return options;
   }
   // The oldest question.
-  void answer(ApiRig& rig, Result<PeerAnswer> answer) {
+  void answer(ApiRig& rig, Result<node::PeerResponse> answer) {
     ASSERT_FALSE(asked.empty());
     const auto done = std::move(asked.front().done);
     asked.pop_front();

@@ -392,6 +392,54 @@ Status CrashFs::rename(const std::string& from, const std::string& to) {
   return {};
 }
 
+Status CrashFs::link(const std::string& from, const std::string& to) {
+  const std::lock_guard lock(mutex_);
+  const auto admission = admit({.call = FileCall::kRename, .path = from});
+  if (admission.fault) return admission.error("link", from);
+  if (!find(from) || !folder_of(to)) return missing("link", from);
+  if (!find(to)) folder_of(to)->link(name_of(to), *find(from));
+  if (file_at(from)->bytes() == file_at(to)->bytes()) return {};
+  return error_of(Errc::kExists, "link", to, "File exists");
+}
+
+class CrashDirectoryLock : public DirectoryLock {
+ public:
+  // The caller holds the disk's mutex.
+  CrashDirectoryLock(CrashFs& disk, FolderPointer folder, std::string path)
+      : disk_(disk), folder_(std::move(folder)), path_(std::move(path)) {
+    disk_.locked_.push_back(folder_.get());
+  }
+  ~CrashDirectoryLock() override {
+    const std::lock_guard lock(disk_.mutex_);
+    std::erase(disk_.locked_, folder_.get());
+  }
+  CrashDirectoryLock(const CrashDirectoryLock&) = delete;
+  CrashDirectoryLock& operator=(const CrashDirectoryLock&) = delete;
+
+  bool is_current() const override {
+    const std::lock_guard lock(disk_.mutex_);
+    return disk_.find(path_) == CrashNode(folder_);
+  }
+
+ private:
+  CrashFs& disk_;
+  FolderPointer folder_;
+  std::string path_;
+};
+
+Result<std::unique_ptr<DirectoryLock>> CrashFs::lock_directory(const std::string& path) {
+  const std::lock_guard lock(mutex_);
+  const auto admission = admit({.call = FileCall::kLock, .path = path});
+  if (admission.fault) return admission.error("flock", path);
+  const auto node = find(path);
+  if (!node) return missing("open", path);
+  const auto* folder = std::get_if<FolderPointer>(&*node);
+  if (folder == nullptr) return error_of(Errc::kIo, "open", path, "Not a directory");
+  if (std::count(locked_.begin(), locked_.end(), folder->get()) > 0)
+    return error_of(Errc::kLocked, "flock", path, "held by another process");
+  return std::unique_ptr<DirectoryLock>(std::make_unique<CrashDirectoryLock>(*this, *folder, path));
+}
+
 Status CrashFs::remove(const std::string& path) {
   const std::lock_guard lock(mutex_);
   const auto admission = admit({.call = FileCall::kRemove, .path = path});

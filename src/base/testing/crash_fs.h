@@ -105,9 +105,13 @@ class CrashFs : public FileSystem {
   Status remove(const std::string& path) override;
   Status remove_all(const std::string& path) override;
   Status sync_directory(const std::string& path) override;
+  // A crash makes copies of linked files, so files with equal bytes count as one.
+  Status link(const std::string& from, const std::string& to) override;
+  Result<std::unique_ptr<DirectoryLock>> lock_directory(const std::string& path) override;
 
  private:
   friend class CrashFile;
+  friend class CrashDirectoryLock;
   // What a call must respect before it takes effect.
   struct Admission {
     std::optional<Fault> fault;
@@ -124,7 +128,7 @@ class CrashFs : public FileSystem {
   mutable std::mutex mutex_;
   Rng rng_;
   std::shared_ptr<CrashFolder> root_ = std::make_shared<CrashFolder>();
-  std::vector<const CrashContents*> locked_;
+  std::vector<const void*> locked_;  // Files and folders.
   FaultRule rule_;
   std::uint64_t operations_ = 0;
   std::uint64_t power_lost_at_ = UINT64_MAX;

@@ -18,7 +18,6 @@ namespace {
 
 constexpr std::chrono::seconds kRefreshInterval(4);
 constexpr std::chrono::seconds kSampleTimeout(2);
-constexpr std::size_t kMaxConsolePageBytes = std::size_t{32} << 20;
 constexpr int kBadGateway = 502;
 
 std::string member_in(const rpc::HttpRequest& request) {
@@ -161,13 +160,8 @@ console::Host::Work ClusterHost::read_page(const console::Page& page,
 }
 
 void ClusterHost::download(PageRead& read) {
-  read.page = {};
-  rpc::ClientEvents events;
-  events.on_head = [&read](int status, const rpc::Metadata&) { read.page.status = status; };
-  events.on_body = [&read](const std::string& bytes) {
-    if (read.page.body.size() <= kMaxConsolePageBytes) read.page.body += bytes;
-  };
-  events.on_end = [this, &read](const Status& end) { finish(read, end); };
+  auto events =
+      rpc::fetch(read.page, kMaxPageBytes, [this, &read](const Status& end) { finish(read, end); });
   auto started =
       start_page(session_, read.endpoint, read.target,
                  {tokens_[read.endpoint], session_.options().command_timeout}, std::move(events));
@@ -178,8 +172,6 @@ void ClusterHost::download(PageRead& read) {
 void ClusterHost::finish(PageRead& read, const Status& end) {
   const auto alive = read.shared_from_this();
   if (!end) return read.done(rpc::plain_error(kBadGateway, end.error().detail));
-  if (read.page.body.size() > kMaxConsolePageBytes)
-    return read.done(rpc::plain_error(kBadGateway, "the member's page is too large"));
   // The token of --user is missing or stale, unless the member has recognized the user.
   const bool is_known = !tokens_[read.endpoint].empty() &&
                         base::trimmed(read.page.body) == "etcdserver: permission denied";

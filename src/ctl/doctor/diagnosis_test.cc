@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "cluster/json_reader.h"
+#include "base/json_reader.h"
 #include "ctl/doctor/readings.h"
 #include "ctl/doctor/report.h"
 
@@ -163,7 +163,7 @@ TEST_F(DoctorTest, KeepsHostileTextHarmless) {
   EXPECT_TRUE(says(" etcdctl '--endpoints=http://a;$(echo x)' clients --by prefix\n")) << text();
   EXPECT_TRUE(std::ranges::all_of(text(), [](char c) { return c == '\n' || c >= ' '; })) << text();
   const std::string json = report_json(facts_, diagnose(facts_));
-  EXPECT_TRUE(cluster::JsonReader::parse(json)) << json;
+  EXPECT_TRUE(base::JsonReader::parse(json)) << json;
   EXPECT_EQ(json.find("</script>"), std::string::npos);
 }
 

@@ -6,9 +6,9 @@
 #include <ctime>
 #include <map>
 
+#include "base/json_reader.h"
 #include "base/url.h"
 #include "base/whole_number.h"
-#include "cluster/json_reader.h"
 
 namespace etcd::ctl::doctor {
 
@@ -114,14 +114,14 @@ std::optional<Alarm> parse_alarm(std::string_view text) {
   return alarm.type.empty() ? std::nullopt : std::optional(alarm);
 }
 
-Status read_count(const cluster::JsonReader& object, std::string_view key, std::int64_t& count) {
+Status read_count(const base::JsonReader& object, std::string_view key, std::int64_t& count) {
   TRY(object.read(key, count));
   count = std::clamp<std::int64_t>(count, 0, kMaxCount);
   return {};
 }
 
-Result<std::vector<cluster::JsonReader>> rows_in(std::string_view body, std::string_view key) {
-  TRY_ASSIGN(const auto page, cluster::JsonReader::parse(body));
+Result<std::vector<base::JsonReader>> rows_in(std::string_view body, std::string_view key) {
+  TRY_ASSIGN(const auto page, base::JsonReader::parse(body));
   return page.objects(key);
 }
 
@@ -130,7 +130,7 @@ using LoadByClient = std::map<std::string, ClientLoad>;
 Result<LoadByClient> load_in(std::string_view body) {
   TRY_ASSIGN(const auto rows, rows_in(body, "clients"));
   LoadByClient loads;
-  for (const cluster::JsonReader& row : rows) {
+  for (const base::JsonReader& row : rows) {
     ClientLoad load;
     std::int64_t busy_us = 0;
     TRY(row.read("client", load.client));
@@ -256,7 +256,7 @@ std::optional<ClockOffset> clock_offset_of(const std::string& date, const Reques
 
 bool has_no_fsync_flag(std::string_view debug_vars) {
   std::vector<std::string> words;
-  const auto page = cluster::JsonReader::parse(debug_vars);
+  const auto page = base::JsonReader::parse(debug_vars);
   if (!page || !page->read("cmdline", words)) return false;
   return std::ranges::any_of(words, [](std::string_view word) {
     return word.ends_with("-unsafe-no-fsync") || word.ends_with("-unsafe-no-fsync=true");
@@ -267,7 +267,7 @@ Result<DebugPages> debug_pages_of(const DebugBodies& bodies) {
   DebugPages pages;
   TRY_ASSIGN(pages.clients, busiest_clients(bodies));
   TRY_ASSIGN(const auto watches, rows_in(bodies.watches, "watches"));
-  for (const cluster::JsonReader& row : watches) {
+  for (const base::JsonReader& row : watches) {
     if (pages.watches.size() == kMaxListed) break;
     LateWatch& watch = pages.watches.emplace_back();
     TRY(row.read("client", watch.client));
@@ -275,7 +275,7 @@ Result<DebugPages> debug_pages_of(const DebugBodies& bodies) {
     TRY(read_count(row, "revisions_behind", watch.revisions_behind));
   }
   TRY_ASSIGN(const auto groups, rows_in(bodies.space, "groups"));
-  for (const cluster::JsonReader& row : groups) {
+  for (const base::JsonReader& row : groups) {
     if (pages.prefixes.size() == kMaxListed) break;
     PrefixSize& prefix = pages.prefixes.emplace_back();
     TRY(row.read("prefix", prefix.prefix));

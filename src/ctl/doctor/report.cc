@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "base/json_writer.h"
 #include "base/url.h"
-#include "cli/json.h"
 #include "cluster/member.h"
 #include "ctl/quoting.h"
 
@@ -43,7 +43,7 @@ std::string finding_text(const Finding& finding) {
 // Writes facts and findings as fields of an object.
 class FactsWriter {
  public:
-  explicit FactsWriter(cli::JsonWriter& json) : json_(json) {}
+  explicit FactsWriter(base::JsonWriter& json) : json_(json) {}
 
   template <typename T>
   FactsWriter& field(std::string_view key, const T& value) {
@@ -169,7 +169,7 @@ class FactsWriter {
   }
   // clang-format on
 
-  cli::JsonWriter& json_;
+  base::JsonWriter& json_;
 };
 
 }  // namespace
@@ -191,7 +191,7 @@ std::string report_text(const Diagnosis& diagnosis) {
 }
 
 std::string report_json(const Facts& facts, const Diagnosis& diagnosis) {
-  cli::JsonWriter json;
+  base::JsonWriter json;
   FactsWriter(json.begin_object())
       .field("findings", diagnosis.findings)
       .field("passed", diagnosis.passed)

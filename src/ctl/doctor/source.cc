@@ -10,8 +10,6 @@ namespace etcd::ctl::doctor {
 
 namespace {
 
-constexpr std::size_t kMaxPageBytes = std::size_t{32} << 20;
-
 Duration wall_time() {
   return Duration(base::system_clock().wall_ns());
 }
@@ -97,25 +95,21 @@ void Source::start_reading(Reading& reading) {
 void Source::download(const std::string& target, std::function<void(Result<std::string>)> done) {
   Download& download =
       *downloads_.emplace_back(std::make_shared<Download>(Download{std::move(done)}));
-  const auto on_head = [this, &download](int status, const rpc::Metadata& fields) {
+  auto events = rpc::fetch(download.page, kMaxPageBytes, [this, &download](const Status& end) {
+    --awaited_;
+    if (!end) return download.done(fail(end.error()));
+    if (download.page.status == 200) return download.done(std::move(download.page.body));
+    download.done(fail(Errc::kInvalid, "HTTP status " + std::to_string(download.page.status)));
+  });
+  events.on_head = [this, &download](int status, const rpc::Metadata& fields) {
     download.page.status = status;
     clock_ = clock_offset_of(std::string(fields.find("date").value_or("")),
                              {.sent = download.sent, .answered = wall_time()});
     if (const auto& shown = download.call->server_certificate(); shown && shown->expires_s > 0)
       certificate_ = {"client", shown->expires_s};
   };
-  const auto on_body = [&download](const std::string& bytes) {
-    if (download.page.body.size() < kMaxPageBytes) download.page.body += bytes;
-  };
-  const auto on_end = [this, &download](const Status& end) {
-    --awaited_;
-    if (!end) return download.done(fail(end.error()));
-    if (download.page.status == 200) return download.done(std::move(download.page.body));
-    download.done(fail(Errc::kInvalid, "HTTP status " + std::to_string(download.page.status)));
-  };
-  auto call =
-      start_page(session_, endpoint_, target, {.timeout = session_.options().command_timeout},
-                 {.on_head = on_head, .on_body = on_body, .on_end = on_end});
+  auto call = start_page(session_, endpoint_, target,
+                         {.timeout = session_.options().command_timeout}, std::move(events));
   if (!call) return download.done(fail(call.error()));
   download.call = std::move(*call);
   ++awaited_;

@@ -5,7 +5,7 @@
 
 #include "base/plant.h"
 #include "base/running_clock.h"
-#include "node/repair/member_folder.h"
+#include "datadir/kept_files.h"
 
 namespace etcd::node {
 
@@ -131,15 +131,14 @@ void Caretaker::look_for_removal() {
 // A damaged db stays while the member is not sound: a person may need it.
 void Caretaker::tend_kept_files() {
   const RepairSite& site = member_.site;
-  MemberFolder folder(site.files, site.start);
+  datadir::KeptFiles kept(site.files, site.start.paths());
   if (member_.node.integrity().condition() == Condition::kSound) {
-    const auto removed =
-        folder.remove_damaged_dbs(unix_seconds(site.clock) - kDamagedDbAge.count());
+    const auto removed = kept.remove_damaged_dbs(unix_seconds(site.clock) - kDamagedDbAge.count());
     if (!removed)
       site.logger.warn("failed to remove kept files", {base::LogField(removed.error())});
   }
   if (base::Metrics* const metrics = site.options.metrics) {
-    for (const std::string& path : std::exchange(kept_paths_, folder.kept_for_good())) {
+    for (const std::string& path : std::exchange(kept_paths_, kept.kept_for_good())) {
       if (std::ranges::count(kept_paths_, path) == 0)
         metrics->remove_gauge(kKeptFilesMetric, {{"path", path}});
     }

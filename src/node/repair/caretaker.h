@@ -12,11 +12,11 @@
 #include <string>
 #include <vector>
 
-#include "node/repair/absent_members.h"
+#include "node/membership/absent_members.h"
+#include "node/membership/removal.h"
+#include "node/membership/self_promotion.h"
 #include "node/repair/departure.h"
 #include "node/repair/fence.h"
-#include "node/repair/removal.h"
-#include "node/repair/self_promotion.h"
 
 namespace etcd::node {
 

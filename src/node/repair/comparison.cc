@@ -7,7 +7,7 @@
 
 #include "apply/digest.h"
 #include "cluster/member.h"
-#include "node/repair/survey.h"
+#include "node/peers/survey.h"
 
 namespace etcd::node {
 

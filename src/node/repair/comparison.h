@@ -17,7 +17,7 @@
 #include "base/log.h"
 #include "node/board.h"
 #include "node/metrics.h"
-#include "node/repair/ask_peer.h"
+#include "node/peers/ask_peer.h"
 #include "node/repair/verdict.h"
 #include "node/worker.h"
 

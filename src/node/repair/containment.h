@@ -12,7 +12,7 @@
 #include "bolt/db.h"
 #include "mvcc/read_view.h"
 #include "node/node.h"
-#include "node/repair/ask_peer.h"
+#include "node/peers/ask_peer.h"
 
 namespace etcd::node {
 

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "node/repair/member_folder.h"
 
 namespace etcd::node {
 
@@ -70,9 +69,9 @@ Result<std::unique_ptr<SnapshotReceiver>> DbIntake::begin_receiving(
   receiver_ = number;
   has_begun_ = true;
   extend_deadline(kNextByteTimeout);
-  const MemberFolder folder(files_, start_);
+  const datadir::Paths paths = start_.paths();
   const SnapshotReceiver::Options options{
-      .snap_folder = folder.snap(),
+      .snap_folder = paths.snap,
       .db = start_.db,
       .load = [this](const bolt::ReadTx& db) -> Result<apply::StateMachine::StatePtr> {
         TRY_ASSIGN(const auto machine, apply::StateMachine::open(db, {}));
@@ -83,7 +82,7 @@ Result<std::unique_ptr<SnapshotReceiver>> DbIntake::begin_receiving(
       .is_outdated = [this, number] { return !keep_waiting_for(*number); },
       .write_failed = [this, number](const Error& error) { end_reception(*number, fail(error)); },
       .finished = [this, number](const Status& outcome) { end_reception(*number, outcome); },
-      .path = folder.new_db()};
+      .path = paths.new_db()};
   auto receiver = SnapshotReceiver::begin(files_, options, metadata, clock_);
   if (!receiver) outcome_ = fail(receiver.error());
   return receiver;

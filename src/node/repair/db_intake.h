@@ -1,7 +1,7 @@
 // DbIntake: receives the db that a repairing member has asked another member for.
 //
-// Owner: Repairer or DbSupply; it must outlive its receivers. Any thread may call it. One db is
-// received at a time, and only after expect(). It ends up at MemberFolder::new_db().
+// Owner: Starter or DbSupply; it must outlive its receivers. Any thread may call it. One db is
+// received at a time, and only after expect(). It ends up at Paths::new_db().
 #pragma once
 
 #include <chrono>
@@ -14,8 +14,8 @@
 #include <utility>
 #include <vector>
 
+#include "node/peers/ask_peer.h"
 #include "node/recovery.h"
-#include "node/repair/ask_peer.h"
 #include "node/snapshot_receiver.h"
 #include "node/transport.h"
 

@@ -5,8 +5,8 @@
 #include <iterator>
 
 #include "apply/digest.h"
+#include "datadir/kept_files.h"
 #include "node/repair/containment.h"
-#include "node/repair/member_folder.h"
 #include "node/repair/new_db.h"
 #include "node/repair/verdict.h"
 
@@ -60,10 +60,11 @@ const MemberReport* DbSupply::choose_sender(const Reports& reports) {
 bool DbSupply::has_space() const {
   const RepairSite& site = member_.site;
   if (!site.options.free_bytes) return true;
-  MemberFolder folder(site.files, site.start);
+  const datadir::Paths paths = site.start.paths();
+  datadir::KeptFiles kept(site.files, paths);
   const auto db_bytes = static_cast<std::uint64_t>(member_.board.db_bytes.load());
-  const auto fits = [&] { return site.options.free_bytes(folder.snap()) > db_bytes / 8 * 9; };
-  return fits() || (folder.remove_damaged_dbs().value_or(false) && fits());
+  const auto fits = [&] { return site.options.free_bytes(paths.snap) > db_bytes / 8 * 9; };
+  return fits() || (kept.remove_damaged_dbs().value_or(false) && fits());
 }
 
 bool DbSupply::agrees_with_majority(const Reports& reports) const {

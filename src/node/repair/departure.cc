@@ -32,7 +32,7 @@ void Departure::on_damage(const Fault& fault) {
     return;
   }
   const bool is_alone = member_.node.cluster()->members.size() == 1;
-  if (is_alone && !site.options.restore_from_archive && !may_rebuild_db(site)) return;
+  if (is_alone && !site.options.is_lossy && !may_rebuild_db(site)) return;
   const bool is_of_log = PLANTED(a_short_log_counts_as_damaged) && fault.finder == "leader";
   const Status left = leave(is_of_log ? RepairKind::kNewMember : RepairKind::kNewDb, fault);
   const bool is_at_limit = left.error().code == Errc::kTooManyRequests;
@@ -45,7 +45,9 @@ Status Departure::leave(RepairKind kind, const Fault& fault, const std::string& 
   const std::lock_guard lock(note_mutex_);
   if (member_.node.integrity().is_fenced()) return fail(Errc::kUnhealthy, "the member is fenced");
   TRY_ASSIGN(RepairNote note, read_note(site.files, site.start.data_folder));
-  TRY(check_may_repair(site, fault.finder == kFoundRemoved ? RepairNote() : note, kind));
+  TRY(check_may_repair(site.options, kind));
+  if (fault.finder != kFoundRemoved)
+    TRY(check_repair_count(note, site.start.paths(), unix_seconds(site.clock)));
   if (!site.options.restart) return fail(Errc::kUnsupported, "this process cannot restart itself");
   note.take_ids({member_.id, member_.cluster_id});
   note.begin(kind, fault, unix_seconds(site.clock));
@@ -96,7 +98,8 @@ Status Departure::check_allowed() const {
   const RepairSite& site = member_.site;
   if (!site.options.restart) return fail(Errc::kUnsupported, "this process cannot restart itself");
   TRY_ASSIGN(const RepairNote note, read_note(site.files, site.start.data_folder));
-  TRY(check_may_repair(site, note, RepairKind::kNewDb));
+  TRY(check_may_repair(site.options, RepairKind::kNewDb));
+  TRY(check_repair_count(note, site.start.paths(), unix_seconds(site.clock)));
   if (!note.has_failed_within(kPauseAfterFailedRepair, unix_seconds(site.clock))) return {};
   return fail(Errc::kUnhealthy, "the last attempt has failed a few minutes ago");
 }

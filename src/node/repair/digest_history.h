@@ -11,7 +11,7 @@
 #include <mutex>
 #include <vector>
 
-#include "node/repair/member_state.h"
+#include "node/peers/member_state.h"
 
 namespace etcd::node {
 

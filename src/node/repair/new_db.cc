@@ -1,10 +1,8 @@
 #include "node/repair/new_db.h"
 
 #include "apply/db_meta.h"
-#include "apply/snapshot.h"
 #include "base/plant.h"
 #include "node/repair/log_replay.h"
-#include "node/repair/member_folder.h"
 #include "node/repair/roll_forward.h"
 #include "wal/log_contents.h"
 
@@ -13,8 +11,8 @@ namespace etcd::node {
 namespace {
 
 bool has_first_segment(const RepairSite& site) {
-  const MemberFolder folder(site.files, site.start);
-  return site.files.exists(base::join_path(folder.wal(), wal::SegmentName{}.text()));
+  const datadir::Paths paths = site.start.paths();
+  return site.files.exists(base::join_path(paths.wal, wal::SegmentName{}.text()));
 }
 
 // An outdated db passes its own checks, and its index and term may fit another history's log by
@@ -22,12 +20,12 @@ bool has_first_segment(const RepairSite& site) {
 // An unreadable page would end the process again, so a damaged db is never continued.
 Status replay_own_log(const RepairSite& site, const Fault& fault, const std::string& path,
                       std::mutex& wal_mutex) {
-  const MemberFolder folder(site.files, site.start);
+  const datadir::Paths paths = site.start.paths();
   const auto replay = [&](const std::string& old_db) {
-    return replay_log(site.files, site.start, {folder.wal(), old_db, path, wal_mutex});
+    return replay_log(site.files, site.start, {paths.wal, old_db, path, wal_mutex});
   };
   Result<Replayed> continued = fail(Errc::kNotExist);
-  if (fault.finder == kFoundOutdated) continued = replay(apply::db_path(folder.snap()));
+  if (fault.finder == kFoundOutdated) continued = replay(paths.db);
   std::uint64_t own_digest = continued ? continued->recorded_digest : 0;
   if (own_digest == 0) {
     TRY_ASSIGN(const Replayed whole, replay(""));
@@ -59,17 +57,17 @@ Result<apply::DbMeta> read_new_db_meta(const RepairSite& site, const std::string
 }
 
 Result<LogIndex> follow_log(const RepairSite& site, std::mutex& wal_mutex) {
-  const MemberFolder folder(site.files, site.start);
+  const datadir::Paths paths = site.start.paths();
   const auto read_log = [&](std::uint64_t earlier_entries) {
     const std::lock_guard lock(wal_mutex);
-    return wal::read_contents(site.files, folder.wal(), earlier_entries);
+    return wal::read_contents(site.files, paths.wal, earlier_entries);
   };
-  TRY_ASSIGN(const apply::DbMeta db, read_new_db_meta(site, folder.new_db()));
+  TRY_ASSIGN(const apply::DbMeta db, read_new_db_meta(site, paths.new_db()));
   TRY_ASSIGN(wal::LogContents log, read_log(0));
   if (PLANTED(takes_a_db_older_than_its_log)) return db.index;
   if (db.index < log.snapshot.index) {
     TRY_ASSIGN(log, read_log(log.snapshot.index.value - db.index.value));
-    return roll_forward(site.files, folder.new_db(), log, site.start);
+    return roll_forward(site.files, paths.new_db(), log, site.start);
   }
   const bool is_comparable = db.index <= log.hard_state.commit && db.term != Term(0);
   if (is_comparable && log.term_at(db.index).value_or(db.term) != db.term)
@@ -84,7 +82,7 @@ bool may_rebuild_db(const RepairSite& site) {
 }
 
 Result<std::string> rebuild_db(const RepairSite& site, const Fault& fault, std::mutex& wal_mutex) {
-  const std::string path = MemberFolder(site.files, site.start).new_db();
+  const std::string path = site.start.paths().new_db();
   const std::string unfinished = path + ".part";
   auto source = write_db_from_own_sources(site, fault, unfinished, wal_mutex);
   if (source) {
@@ -98,7 +96,7 @@ Result<std::string> rebuild_db(const RepairSite& site, const Fault& fault, std::
 Result<LogIndex> catch_up_new_db(const RepairSite& site, std::mutex& wal_mutex) {
   auto index = follow_log(site, wal_mutex);
   if (index) return index;
-  (void)site.files.remove(MemberFolder(site.files, site.start).new_db());
+  (void)site.files.remove(site.start.paths().new_db());
   if (index.error().code != Errc::kCorrupt) return index;
   return fail(Errc::kInvalid, describe(index.error()));
 }

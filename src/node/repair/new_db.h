@@ -1,4 +1,4 @@
-// The new db of a member that keeps its WAL. It waits at MemberFolder::new_db() until a start
+// The new db of a member that keeps its WAL. It waits at Paths::new_db() until a start
 // installs it. A running member makes it beside its old db; both functions block.
 //
 // The writer of the WAL holds `wal_mutex` while it writes, since a growing WAL looks damaged.

@@ -4,13 +4,14 @@
 #include <array>
 
 #include "base/crc32c.h"
+#include "base/json_reader.h"
+#include "base/json_writer.h"
 #include "base/new_folders.h"
 #include "base/plant.h"
 #include "base/whole_file.h"
 #include "base/whole_number.h"
-#include "cluster/json.h"
-#include "cluster/json_reader.h"
 #include "cluster/member.h"
+#include "datadir/paths.h"
 
 namespace etcd::node {
 
@@ -32,18 +33,18 @@ std::string checksum_line(std::string_view json) {
   return cluster::to_hex(base::crc32c(0, json)) + "\n";
 }
 
-void append_pending(const RepairNote::Pending& pending, std::string& out) {
-  cluster::JsonObject object(out);
-  object.text("kind", name_of(pending.kind));
-  object.text("fault", kFaultNames.at(static_cast<std::size_t>(pending.fault.kind)));
-  object.text("finder", pending.fault.finder);
-  object.text("detail", std::string_view(pending.fault.detail).substr(0, kMaxNoteDetailBytes));
-  object.flag("isFatal", pending.fault.is_fatal);
-  object.text("since", std::to_string(pending.since_s));
-  object.flag("isIdUnknown", pending.is_id_unknown);
-  if (!pending.source.empty()) object.text("source", pending.source);
-  object.texts_if("peers", pending.peers);
-  object.end();
+void append_pending(const RepairNote::Pending& pending, base::JsonWriter& json) {
+  json.begin_object();
+  json.field("kind", name_of(pending.kind));
+  json.field("fault", kFaultNames.at(static_cast<std::size_t>(pending.fault.kind)));
+  json.field("finder", pending.fault.finder);
+  json.field("detail", std::string_view(pending.fault.detail).substr(0, kMaxNoteDetailBytes));
+  json.field("isFatal", pending.fault.is_fatal);
+  json.field("since", std::to_string(pending.since_s));
+  json.field("isIdUnknown", pending.is_id_unknown);
+  json.field_if("source", pending.source);
+  json.field_if("peers", pending.peers);
+  json.end_object();
 }
 
 Result<std::uint64_t> note_id(std::string_view text) {
@@ -58,13 +59,13 @@ Result<std::int64_t> note_time(std::string_view text) {
   return *time_s;
 }
 
-Result<std::string> note_text(const cluster::JsonReader& object, std::string_view key) {
+Result<std::string> note_text(const base::JsonReader& object, std::string_view key) {
   std::string text;
   TRY(object.read(key, text));
   return text;
 }
 
-Result<RepairNote::Pending> read_pending(const cluster::JsonReader& object) {
+Result<RepairNote::Pending> read_pending(const base::JsonReader& object) {
   RepairNote::Pending pending;
   TRY_ASSIGN(const std::string kind, note_text(object, "kind"));
   pending.kind = kind == name_of(RepairKind::kNewDb) ? RepairKind::kNewDb : RepairKind::kNewMember;
@@ -85,12 +86,12 @@ Result<RepairNote::Pending> read_pending(const cluster::JsonReader& object) {
 }
 
 Result<RepairNote> parse_note(std::string_view json) {
-  TRY_ASSIGN(const cluster::JsonReader object, cluster::JsonReader::parse(json));
+  TRY_ASSIGN(const base::JsonReader object, base::JsonReader::parse(json));
   std::uint64_t version = 0;
   TRY(object.read("version", version));
   if (version > kNoteVersion) return fail(Errc::kUnsupported, "a later release has written it");
   RepairNote note;
-  TRY_ASSIGN(const cluster::JsonReader pending, object.object("pending"));
+  TRY_ASSIGN(const base::JsonReader pending, object.object("pending"));
   if (!pending.keys().empty()) {
     TRY_ASSIGN(note.pending, read_pending(pending));
   }
@@ -171,21 +172,21 @@ std::string encode_note(const RepairNote& note) {
   for (const MemberId id : note.retired) retired.push_back(cluster::to_hex(id));
   std::vector<std::string> repaired;
   for (const std::int64_t time_s : note.repaired_s) repaired.push_back(std::to_string(time_s));
-  std::string out;
-  cluster::JsonObject object(out);
-  object.number("version", kNoteVersion);
+  base::JsonWriter json;
+  json.begin_object();
+  json.field("version", kNoteVersion);
   if (note.pending) {
-    object.key("pending");
-    append_pending(*note.pending, out);
+    json.key("pending");
+    append_pending(*note.pending, json);
   }
-  object.text("cluster", cluster::to_hex(note.cluster));
-  object.text("member", cluster::to_hex(note.member));
-  object.texts_if("retired", retired);
-  object.texts_if("repaired", repaired);
-  object.text("failed", std::to_string(note.failed_s));
-  if (note.promotes) object.flag("promotes", true);
-  object.end();
-  return out + "\n" + checksum_line(out);
+  json.field("cluster", cluster::to_hex(note.cluster));
+  json.field("member", cluster::to_hex(note.member));
+  json.field_if("retired", retired);
+  json.field_if("repaired", repaired);
+  json.field("failed", std::to_string(note.failed_s));
+  json.field_if("promotes", note.promotes);
+  json.end_object();
+  return json.str() + "\n" + checksum_line(json.str());
 }
 
 Result<RepairNote> decode_note(std::string_view bytes) {
@@ -198,13 +199,9 @@ Result<RepairNote> decode_note(std::string_view bytes) {
   return note;
 }
 
-std::string note_path(const std::string& data_folder) {
-  return base::join_path(data_folder, "member/repair");
-}
-
 // The fault that a damaged note has named is found again, so only the count of repairs is lost.
 Result<RepairNote> read_note(base::FileSystem& files, const std::string& data_folder) {
-  const std::string path = note_path(data_folder);
+  const std::string path = datadir::Paths(data_folder).repair_note();
   if (!files.exists(path)) return RepairNote();
   TRY_ASSIGN(const std::string bytes, base::read_whole_file(files, path));
   auto note = decode_note(bytes);
@@ -215,15 +212,9 @@ Result<RepairNote> read_note(base::FileSystem& files, const std::string& data_fo
 
 Status write_note(base::FileSystem& files, const std::string& data_folder, const RepairNote& note,
                   const SetOwner& set_owner) {
-  const std::string path = note_path(data_folder);
-  const std::string temporary = path + ".tmp";
-  TRY(base::make_durable_folder(files, base::parent_path(path)));
-  TRY_ASSIGN(const auto file, files.open(temporary, base::OpenMode::kCreateTruncate));
-  TRY(file->pwrite(0, encode_note(note)));
-  TRY(file->sync());
-  if (set_owner) TRY(set_owner(temporary));
-  TRY(files.rename(temporary, path));
-  return files.sync_directory(base::parent_path(path));
+  const datadir::Paths paths(data_folder);
+  TRY(base::make_durable_folder(files, paths.member));
+  return datadir::write_atomically(files, paths.repair_note(), encode_note(note), {set_owner});
 }
 
 }  // namespace etcd::node

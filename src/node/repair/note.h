@@ -6,7 +6,6 @@
 
 #include <chrono>
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,6 +15,7 @@
 #include "base/file.h"
 #include "base/ids.h"
 #include "base/result.h"
+#include "datadir/moves.h"
 #include "node/repair/integrity.h"
 #include "wal/record.h"
 
@@ -53,6 +53,8 @@ struct RepairNote {
   bool promotes = false;                 // The member promotes itself, even without --join.
 
   bool has_fence() const;
+  // A lost WAL, with the id 0, does not lift a fence: the db may still be the last copy.
+  bool fences(MemberId id) const { return has_fence() && (id == member || id == MemberId(0)); }
   bool has_consent() const { return pending && pending->fault.finder == kFoundByConsent; }
   // Keeps the ids of an earlier repair if the log cannot say its own.
   void take_ids(const wal::Metadata& ids);
@@ -74,10 +76,9 @@ std::string encode_note(const RepairNote& note);
 // Errors: kCorrupt; kUnsupported for a later version.
 Result<RepairNote> decode_note(std::string_view bytes);
 
-std::string note_path(const std::string& data_folder);
 // Returns an empty note if the file is missing or damaged. Errors: kIo, kUnsupported.
 Result<RepairNote> read_note(base::FileSystem& files, const std::string& data_folder);
-using SetOwner = std::function<Status(const std::string& path)>;
+using datadir::SetOwner;
 // Replaces the file durably and atomically. `set_owner`, if any, gets it before it has its name.
 Status write_note(base::FileSystem& files, const std::string& data_folder, const RepairNote& note,
                   const SetOwner& set_owner = {});

@@ -20,7 +20,6 @@ struct RepairOptions {
   bool is_enabled = true;                   // It is false with --repair=never.
   std::vector<std::string> join = {};       // Without --join, a member never changes its id.
   std::vector<std::string> peer_urls = {};  // This member advertises them.
-  bool may_found = true;  // With --join, it says whether the flags describe a new cluster.
   std::chrono::nanoseconds remove_absent_after = {};  // With 0, absent members stay.
   // With --remove-absent-after or --shrink-on-stop, the cluster removes members by itself.
   bool expects_removals = false;
@@ -29,7 +28,8 @@ struct RepairOptions {
   std::function<bool(const std::string& name)> is_unwanted = {};
   // A random number, by which the process recognizes its own state page. It also seeds its choices.
   std::uint64_t process = 1;
-  // Restarts the process and does not return. If it is empty, only a start begins repairs.
+  // Asks for a restart of the member, and may not return. If it is empty, only a start begins
+  // repairs.
   std::function<void()> restart = {};
   // Returns the free bytes on the disk of a directory. If it is empty, they count as enough.
   std::function<std::uint64_t(const std::string& directory)> free_bytes = {};
@@ -37,9 +37,8 @@ struct RepairOptions {
   // `wal_mutex`. It is empty without an archive.
   std::function<Result<LogIndex>(const std::string& path, std::mutex& wal_mutex)>
       write_db_from_archive = {};
-  // Replaces the member by a restore; kNotExist if the archive is empty. Only --repair=lossy sets
-  // it.
-  std::function<Status()> restore_from_archive = {};
+  // With --repair=lossy and an archive, a member that is alone may be replaced by a restore.
+  bool is_lossy = false;
   // An earlier process has found this fault, and has not repaired it.
   std::optional<Fault> known_fault = {};
   base::Metrics* metrics = nullptr;  // If it is not null, it must outlive the node.

@@ -1,4 +1,4 @@
-// What a start has to do before there can be a node, and the end of that work. Both block.
+// The limits of repairs, and the beginning and the end of one.
 #pragma once
 
 #include <optional>
@@ -21,22 +21,20 @@ struct RepairSite {
   base::Logger& logger;
 };
 
-// Returns the note for a Repairer, or nothing if the member can start as it is. The note has no
-// pending repair if a member that has never had data is to join. `found` is the fault that has kept
-// the node from opening. Nothing is written yet.
-// Errors: why `found` or a pending repair is not repaired.
-Result<std::optional<RepairNote>> choose_repair(const RepairSite& site,
-                                                const std::optional<Fault>& found);
-
 // Call it once the member's files are open: the note's pending repair, if any, is over then.
 // Returns the fault that the node begins with: a fence, or damage that was not repaired.
 Result<std::optional<Fault>> close_repair(const RepairSite& site, const Recovery& recovery);
 
-// The note has `pending`. It returns only if the process cannot restart itself.
+// The note has `pending`. It returns if the process does not restart itself at once.
 void restart_for_repair(const RepairSite& site, const RepairNote::Pending& pending);
 
-// Returns why the member must not begin a repair of this kind, or success.
-Status check_may_repair(const RepairSite& site, const RepairNote& note, RepairKind kind);
+// Both return why the member must not begin a repair, or success. Pure.
+Status check_may_repair(const RepairOptions& options, RepairKind kind);
+Status check_repair_count(const RepairNote& note, const datadir::Paths& paths, std::int64_t now_s);
+
+// Dates the pending repair anew unless it has kept files already: their week begins when they are
+// moved, however long the repair has waited.
+void choose_kept_set(const RepairSite& site, RepairNote& note);
 
 // Logs the end of the pending repair, counts it, and stores the note without it.
 Status finish_repair(const RepairSite& site, RepairNote& note, MemberId member,

@@ -10,9 +10,9 @@
 #include "node/board.h"
 #include "node/contact.h"
 #include "node/node.h"
+#include "node/peers/survey.h"
 #include "node/repair/jobs.h"
 #include "node/repair/repair_task.h"
-#include "node/repair/survey.h"
 
 namespace etcd::node {
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "node/repair/member_state.h"
-#include "node/repair/survey.h"
+#include "node/peers/member_state.h"
+#include "node/peers/survey.h"
 
 namespace etcd::node {
 

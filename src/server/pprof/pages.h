@@ -10,8 +10,8 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "member/threads.h"
 #include "rpc/http.h"
-#include "server/threads.h"
 
 namespace etcd::server::pprof {
 
@@ -39,7 +39,7 @@ class Pages {
 
   const std::string command_line_;
   base::Clock& clock_;
-  LoopThread thread_;
+  member::LoopThread thread_;
   // These two belong to the thread.
   std::unique_ptr<CpuRequest> cpu_;
   rpc::Timer timer_{[this] { continue_cpu_profile(); }};

@@ -10,13 +10,13 @@
 #include "base/url.h"
 #include "cli/output.h"
 #include "dns/name_service.h"
+#include "member/threads.h"
+#include "member/worker_threads.h"
 #include "proxy/gateway.h"
 #include "rpc/port.h"
 #include "server/init_notice.h"
 #include "server/proxy/found_endpoints.h"
 #include "server/proxy/proxy_commands.h"
-#include "server/threads.h"
-#include "server/worker_threads.h"
 
 namespace etcd::server {
 
@@ -95,9 +95,9 @@ cli::Outcome run_gateway(const GatewayFlags& flags, base::Logger& log) {
     return proxy_failure(describe(listens.error()));
   }
   notify_init_daemon(log);
-  WorkerThreads names("names", std::thread::hardware_concurrency(), base::system_clock());
+  member::WorkerThreads names("names", std::thread::hardware_concurrency(), base::system_clock());
   names.start();
-  ProcessClock clock;
+  member::ProcessClock clock;
   clock.start();
   rpc::Loop loop(clock);
   proxy::Gateway gateway(

@@ -14,16 +14,16 @@
 #include "base/metrics.h"
 #include "base/url.h"
 #include "cli/output.h"
+#include "config/validate.h"
 #include "dns/name_service.h"
+#include "member/threads.h"
+#include "member/worker_threads.h"
 #include "proxy/grpc_proxy.h"
 #include "rpc/server.h"
 #include "server/init_notice.h"
 #include "server/pprof/pages.h"
 #include "server/proxy/grpc_proxy_flags.h"
 #include "server/proxy/proxy_commands.h"
-#include "server/threads.h"
-#include "server/validate.h"
-#include "server/worker_threads.h"
 #include "tls/cipher_suites.h"
 #include "tls/common_name.h"
 #include "tls/self_signed.h"
@@ -35,12 +35,12 @@ namespace {
 cli::Outcome check_tls(const GrpcProxyFlags& flags) {
   if (flags.auto_tls && flags.years == 0)
     return proxy_failure("selfSignedCertValidity is invalid,it should be greater than 0");
-  SecurityConfig only_lowest;
+  config::SecurityConfig only_lowest;
   only_lowest.tls_min_version = flags.security.tls_min_version;
   if (const Status lowest = check_tls_versions(only_lowest); !lowest) {
     return proxy_failure("tls-min-version is invalid: " + describe(lowest.error()));
   }
-  SecurityConfig only_highest;
+  config::SecurityConfig only_highest;
   only_highest.tls_min_version = "";
   only_highest.tls_max_version = flags.security.tls_max_version;
   if (const Status highest = check_tls_versions(only_highest); !highest) {
@@ -145,10 +145,10 @@ Status run(const GrpcProxyFlags& flags, const std::vector<std::string>& argument
   TRY(check_own_certificate(flags.tls));
   TRY_ASSIGN(const std::vector<std::string> endpoints, endpoints_of(flags, log));
   TRY_ASSIGN(const std::shared_ptr<tls::Context> tls, open_listen_tls(flags, *files, log));
-  ProcessClock clock;
+  member::ProcessClock clock;
   clock.start();
   rpc::Loop loop(clock);
-  WorkerThreads names("names", std::thread::hardware_concurrency(), base::system_clock());
+  member::WorkerThreads names("names", std::thread::hardware_concurrency(), base::system_clock());
   names.start();
   client::Options to_cluster = client_options(flags, endpoints);
   to_cluster.run_apart = [&](std::function<void()> job) { names.push(std::move(job)); };

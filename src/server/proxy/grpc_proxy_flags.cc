@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/room_options.h"
+#include "member/room_options.h"
 
 namespace etcd::server {
 
@@ -42,7 +42,8 @@ rpc::Options server_options(const GrpcProxyFlags& flags) {
         std::min<std::uint64_t>(flags.max_streams, rpc::kUnlimitedStreams));
   }
   options.keepalive_enforcement.min_time_ns = flags.client_min_time.count();
-  options.keepalive_pings = keepalive_pings(flags.client_ping_after, flags.client_ping_timeout);
+  options.keepalive_pings =
+      member::keepalive_pings(flags.client_ping_after, flags.client_ping_timeout);
   return options;
 }
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "client/client.h"
+#include "config/config.h"
 #include "rpc/options.h"
-#include "server/config.h"
 #include "server/proxy/found_endpoints.h"
 #include "tls/settings.h"
 
@@ -38,7 +38,7 @@ struct GrpcProxyFlags {
 
   // These flags concern the connections of clients.
   tls::Settings listen_tls;
-  SecurityConfig security;
+  config::SecurityConfig security;
   bool auto_tls = false;
   std::uint64_t years = 1;
   std::uint64_t max_streams = rpc::kUnlimitedStreams;

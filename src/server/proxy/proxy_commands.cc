@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "cli/output.h"
-#include "server/descriptors.h"
+#include "member/descriptors.h"
 #include "server/proxy/gateway_command.h"
 #include "server/proxy/grpc_proxy_command.h"
 
@@ -15,7 +15,7 @@ bool is_proxy_command(const std::vector<std::string>& arguments) {
 
 int run_proxy_command(const std::vector<std::string>& arguments,
                       const std::shared_ptr<base::LogSink>& output) {
-  (void)raise_descriptor_limit();  // the gateway has two for each client
+  (void)member::raise_descriptor_limit();  // the gateway has two for each client
   base::Logger log(output, base::LogLevel::kInfo, base::LogFormat::kJson, base::system_clock());
   cli::Command root{.use = "etcd", .summary = "etcd server"};
   root.commands = {gateway_command(log, arguments), grpc_proxy_command(output, arguments)};

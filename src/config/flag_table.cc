@@ -1,0 +1,432 @@
+// The table of all flags, and of what only the config file has. A row: section, name, field, what it is for, and where the config file has it if that
+// is not under its name.
+#include "config/flags.h"
+
+namespace etcd::config {
+
+namespace {
+
+constexpr std::string_view kNotInFile = "-";
+
+// Accepted, since nobody is harmed without it.
+Flag no_effect(std::string_view note, Flag flag) {
+  flag.support = Support::kNoEffect;
+  flag.note = note;
+  return flag;
+}
+
+Flag ignored(std::string_view note, Flag flag) {
+  flag.support = Support::kIgnored;
+  flag.note = note;
+  return flag;
+}
+
+std::vector<Flag> member_flags(Config& config) {
+  MemberConfig& m = config.member;
+  constexpr std::string_view kSection = "Member";
+  return {
+      {kSection, "name", &m.name, "Name of this member, as in --initial-cluster."},
+      {kSection, "data-dir", &m.data_dir, "Folder for the data of this member."},
+      {kSection, "wal-dir", &m.wal_dir, "Folder for the write-ahead log alone, e.g. on a disk of its own."},
+      {kSection, "snapshot-count", &m.snapshot_count, "Applied entries after which the log may be cut behind a snapshot."},
+      {kSection, "snapshot-catchup-entries", &m.snapshot_catchup_entries,
+       "Entries kept before a snapshot so that a slow follower can catch up without it."},
+      {kSection, "heartbeat-interval", &m.heartbeat_ms, "Milliseconds between two heartbeats of the leader."},
+      {kSection, "election-timeout", &m.election_ms,
+       "Milliseconds without a leader until an election; at least 5 heartbeats, at most 50000."},
+      {kSection, "initial-election-tick-advance", &m.initial_election_tick_advance, "Shorten the first wait for a leader after start."},
+      {kSection, "listen-peer-urls", &m.listen_peer_urls, "Where to listen for other members."},
+      {kSection, "listen-client-urls", &m.listen_client_urls,
+       "Where to listen for clients: gRPC, and HTTP unless that has URLs of its own."},
+      {kSection, "listen-client-http-urls", &m.listen_client_http_urls,
+       "Where to listen for HTTP alone; --listen-client-urls then serve only gRPC."},
+      {kSection, "max-snapshots", &m.max_snapshots, "Snapshot files to keep; 0 keeps all. Deprecated."},
+      {kSection, "max-wals", &m.max_wals, "Log files to keep if the disk has room; 0 keeps all."},
+      no_effect("the database is read through the page cache",
+                {kSection, "memory-mlock", &m.memory_mlock, "Lock the process's memory into RAM."}),
+      {kSection, "quota-backend-bytes", &m.quota_backend_bytes,
+       "Size of the database from which on writes are refused; 0 means 2 GiB, below 0 no limit."},
+      no_effect("there is one kind of free list", {kSection, "backend-bbolt-freelist-type", &m.backend_freelist_type,
+                                                   "How etcd keeps the database's free pages in memory: array or map."}),
+      {kSection, "backend-batch-interval", &m.backend_batch_interval, "Longest time between two commits of the database; 0 means 100ms."},
+      {kSection, "backend-batch-limit", &m.backend_batch_limit, "Most changes between two commits of the database; 0 means that only their bytes count."},
+      {kSection, "max-txn-ops", &m.max_txn_ops, "Most operations in one transaction."},
+      {kSection, "max-request-bytes", &m.max_request_bytes, "Largest request of a client, in bytes."},
+      {kSection, "max-concurrent-streams", &m.max_concurrent_streams, "Most calls that one connection may have open."},
+      {kSection, "grpc-keepalive-min-time", &m.grpc_keepalive_min_time, "Shortest time between two pings of a client."},
+      {kSection, "grpc-keepalive-interval", &m.grpc_keepalive_interval, "Silence after which the server pings a client; 0 for never."},
+      {kSection, "grpc-keepalive-timeout", &m.grpc_keepalive_timeout,
+       "How long to wait for the answer to that ping before the connection is closed; 0 for ever."},
+      no_effect("two servers on one port would share its clients at random",
+                {kSection, "socket-reuse-port", &m.socket_reuse_port, "Set SO_REUSEPORT on listening sockets.", "socket-options/reuse-port"}),
+      no_effect("always set, as Go does", {kSection, "socket-reuse-address", &m.socket_reuse_address,
+                                           "Set SO_REUSEADDR on listening sockets.", "socket-options/reuse-address"}),
+      {kSection, "enable-grpc-gateway", &m.enable_grpc_gateway, "Serve the JSON gateway under /v3/."},
+      {kSection, "raft-read-timeout", &m.raft_read_timeout,
+       "Silence of another member after which its stream is dialled again; at least 5s, and the same for all members.", kNotInFile},
+      no_effect("a connection that takes nothing for 20 seconds is closed",
+                {kSection, "raft-write-timeout", &m.raft_write_timeout, "Write timeout of connections between members.", kNotInFile}),
+      {kSection, "feature-gates", &config.features, "Switches of features: A=true,B=false."},
+      {kSection, "config-file", &config.config_file,
+       "Configuration file; all other flags and the environment are then ignored.",
+       kNotInFile},
+      {kSection, "version", &config.print_version, "Print the version and exit.", kNotInFile},
+  };
+}
+
+std::vector<Flag> clustering_flags(Config& config) {
+  ClusterConfig& c = config.cluster;
+  constexpr std::string_view kSection = "Clustering";
+  return {
+      {kSection, "initial-advertise-peer-urls", &c.initial_advertise_peer_urls, "Where other members find this one."},
+      {kSection, "advertise-client-urls", &c.advertise_client_urls,
+       "Where clients find this member. Must be given when --listen-client-urls is."},
+      {kSection, "initial-cluster", &c.initial_cluster, "The members to begin with: name=URL,name=URL."},
+      {kSection, "initial-cluster-state", Choice{&c.initial_cluster_state, {"new", "existing"}},
+       "'new' to found a cluster, 'existing' to join one. Without meaning once the member has data."},
+      {kSection, "initial-cluster-token", &c.initial_cluster_token, "Keeps clusters founded with the same URLs apart."},
+      {kSection, "strict-reconfig-check", &c.strict_reconfig_check, "Refuse changes of the membership that would cost the quorum."},
+      {kSection, "pre-vote", &c.pre_vote,
+       "Hold a trial vote first, so that a member that comes back does not cause an election."},
+      {kSection, "max-learners", &c.max_learners, "Most learners at a time."},
+      {kSection, "auto-compaction-mode", &c.auto_compaction_mode, "What --auto-compaction-retention counts: periodic (time) or revision."},
+      {kSection, "auto-compaction-retention", &c.auto_compaction_retention,
+       "History to keep: 5m, 8 (hours), or a number of revisions; 0 keeps all."},
+      ignored("deprecated; the value is dropped",
+              {kSection, "v2-deprecation",
+               ChoiceList{&c.v2_deprecation, {"write-only", "write-only-skip-check", "write-only-drop-data", "gone"}},
+               "Stage of the v2 store's removal. Deprecated: write-only, whatever is given."}),
+  };
+}
+
+std::vector<Flag> discovery_flags(Config& config) {
+  DiscoveryConfig& d = config.discovery;
+  constexpr std::string_view kSection = "Discovery";
+  constexpr std::string_view kFewCalls = "the registry is asked a few times at the first start; a connection that hangs ends with the request";
+  return {
+      {kSection, "discovery-endpoints", &d.endpoints,
+       "Client URLs of another etcd cluster, where new members find each other.",
+       "discovery-config/client/endpoints"},
+      {kSection, "discovery-token", &d.token,
+       "Name of the new cluster in the discovery cluster.", "discovery-config/token"},
+      {kSection, "discovery-dial-timeout", &d.dial_timeout,
+       "Longest time for connecting to the discovery cluster.",
+       "discovery-config/client/dial-timeout"},
+      {kSection, "discovery-request-timeout", &d.request_timeout,
+       "Longest time for a request to the discovery cluster.",
+       "discovery-config/client/request-timeout"},
+      no_effect(kFewCalls, {kSection, "discovery-keepalive-time", &d.keepalive_time,
+                            "Silence after which the discovery cluster is pinged.",
+                            "discovery-config/client/keepalive-time"}),
+      no_effect(kFewCalls, {kSection, "discovery-keepalive-timeout", &d.keepalive_timeout,
+                            "How long to wait for the answer to that ping.",
+                            "discovery-config/client/keepalive-timeout"}),
+      {kSection, "discovery-insecure-transport", &d.insecure_transport,
+       "Connect to the discovery cluster without TLS.",
+       "discovery-config/client/secure/insecure-transport"},
+      {kSection, "discovery-insecure-skip-tls-verify", &d.insecure_skip_tls_verify,
+       "Don't verify the discovery cluster's certificates. For tests only.",
+       "discovery-config/client/secure/insecure-skip-tls-verify"},
+      {kSection, "discovery-cert", &d.cert,
+       "Certificate to show to the discovery cluster.", "discovery-config/client/secure/cert"},
+      {kSection, "discovery-key", &d.key,
+       "Key of --discovery-cert.", "discovery-config/client/secure/key"},
+      {kSection, "discovery-cacert", &d.cacert,
+       "CA that signed the discovery cluster's certificates.",
+       "discovery-config/client/secure/cacert"},
+      {kSection, "discovery-user", &d.user,
+       "User of the discovery cluster, name or name:password.",
+       "discovery-config/client/auth/username"},
+      {kSection, "discovery-password", &d.password,
+       "Password of --discovery-user.", "discovery-config/client/auth/password"},
+      no_effect("there is no proxy to fall back to", {kSection, "discovery-fallback", Choice{&d.fallback, {"exit", "proxy"}},
+                                                      "What to do when discovery fails; only 'exit' is left.", kNotInFile}),
+      {kSection, "discovery-srv", &d.srv, "Domain whose SRV records name the members."},
+      {kSection, "discovery-srv-name", &d.srv_name, "Suffix of the service name in those records."},
+  };
+}
+
+std::vector<Flag> client_tls_flags(Config& config) {
+  TlsConfig& t = config.security.client;
+  constexpr std::string_view kSection = "Security";
+  return {
+      {kSection, "cert-file", &t.cert_file, "Certificate to show clients.", "client-transport-security/cert-file"},
+      {kSection, "key-file", &t.key_file,
+       "Key of --cert-file.", "client-transport-security/key-file"},
+      {kSection, "client-cert-file", &t.client_cert_file, "Certificate to use where the server itself is the client.",
+       "client-transport-security/client-cert-file"},
+      {kSection, "client-key-file", &t.client_key_file,
+       "Key of --client-cert-file.", "client-transport-security/client-key-file"},
+      {kSection, "client-cert-auth", &t.client_cert_auth, "Demand a certificate of every client.",
+       "client-transport-security/client-cert-auth"},
+      {kSection, "trusted-ca-file", &t.trusted_ca_file, "CA that signed the certificates of clients.",
+       "client-transport-security/trusted-ca-file"},
+      {kSection, "client-crl-file", &t.crl_file,
+       "File that lists revoked certificates of clients.", kNotInFile},
+      {kSection, "client-cert-allowed-hostname", &t.allowed_hostname, "Host names that a client's certificate may be for.",
+       "client-transport-security/allowed-hostname"},
+      {kSection, "auto-tls", &t.auto_tls, "TLS for clients with a certificate made at start.",
+       "client-transport-security/auto-tls"},
+  };
+}
+
+std::vector<Flag> peer_tls_flags(Config& config) {
+  TlsConfig& t = config.security.peer;
+  constexpr std::string_view kSection = "Security";
+  return {
+      {kSection, "peer-cert-file", &t.cert_file, "Certificate to show other members.", "peer-transport-security/cert-file"},
+      {kSection, "peer-key-file", &t.key_file,
+       "Key of --peer-cert-file.", "peer-transport-security/key-file"},
+      {kSection, "peer-client-cert-file", &t.client_cert_file, "Certificate to use where this member is the client.",
+       "peer-transport-security/client-cert-file"},
+      {kSection, "peer-client-key-file", &t.client_key_file,
+       "Key of --peer-client-cert-file.", "peer-transport-security/client-key-file"},
+      {kSection, "peer-client-cert-auth", &t.client_cert_auth, "Demand a certificate of every member.",
+       "peer-transport-security/client-cert-auth"},
+      {kSection, "peer-trusted-ca-file", &t.trusted_ca_file, "CA that signed the certificates of members.",
+       "peer-transport-security/trusted-ca-file"},
+      {kSection, "peer-auto-tls", &t.auto_tls, "TLS between members with certificates made at start.",
+       "peer-transport-security/auto-tls"},
+      {kSection, "peer-crl-file", &t.crl_file,
+       "File that lists revoked certificates of members.", kNotInFile},
+      {kSection, "peer-cert-allowed-cn", &t.allowed_cn, "Common names that a member's certificate may carry.",
+       "peer-transport-security/allowed-cn"},
+      {kSection, "peer-cert-allowed-hostname", &t.allowed_hostname, "Host names that a member's certificate may be for.",
+       "peer-transport-security/allowed-hostname"},
+      {kSection, "peer-skip-client-san-verification", &t.skip_client_san_verification,
+       "Don't compare a member's certificate with its address.", "peer-transport-security/skip-client-san-verification"},
+  };
+}
+
+std::vector<Flag> other_security_flags(Config& config) {
+  SecurityConfig& s = config.security;
+  constexpr std::string_view kSection = "Security";
+  constexpr std::string_view kAuth = "Auth";
+  return {
+      {kSection, "self-signed-cert-validity", &s.self_signed_cert_validity_years,
+       "Years that certificates made at start are good for."},
+      {kSection, "cipher-suites", &s.cipher_suites, "TLS 1.2 cipher suites to allow, by their IANA names."},
+      {kSection, "tls-min-version", &s.tls_min_version, "Lowest TLS version to accept: TLS1.2 or TLS1.3."},
+      {kSection, "tls-max-version", &s.tls_max_version, "Highest TLS version to accept; empty for the highest there is."},
+      {kSection, "cors", OriginSet{&s.cors}, "Origins from which browsers may call; * for all."},
+      {kSection, "host-whitelist", &s.host_whitelist, "Host names that HTTP requests without TLS may be for; * for all."},
+      {kAuth, "auth-token", &s.auth_token,
+       "Kind of the users' tokens: simple, or jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m; empty for none."},
+      {kAuth, "bcrypt-cost", &s.bcrypt_cost, "Cost of hashing a password, 4 to 31; each one more doubles the time."},
+      {kAuth, "auth-token-ttl", &s.auth_token_ttl_s, "Seconds that a simple token is good for after its last use."},
+  };
+}
+
+std::vector<Flag> logging_flags(Config& config) {
+  LoggingConfig& l = config.logging;
+  MonitoringConfig& o = config.monitoring;
+  constexpr std::string_view kSection = "Logging";
+  return {
+      {kSection, "logger", &l.logger, "Library whose format the log lines have; only 'zap'."},
+      {kSection, "log-outputs", &l.outputs, "'default', 'stderr', 'stdout', 'systemd/journal', or files."},
+      {kSection, "log-level", &l.level, "debug, info, warn, error, panic or fatal."},
+      {kSection, "log-format", &l.format, "json or console."},
+      {kSection, "enable-log-rotation", &l.enable_rotation,
+       "Rotate the log file; --log-outputs must name exactly one."},
+      {kSection, "log-rotation-config-json", &l.rotation_config_json,
+       "When to rotate: maxsize in MB, maxage in days, maxbackups; localtime."},
+      {kSection, "warning-unary-request-duration", &o.warning_unary_request_duration, "Requests that take longer are logged."},
+      {kSection, "warning-apply-duration", &o.warning_apply_duration, "Entries and reads that take longer are logged."},
+  };
+}
+
+std::vector<Flag> monitoring_flags(Config& config) {
+  MonitoringConfig& o = config.monitoring;
+  constexpr std::string_view kSection = "Profiling and monitoring";
+  constexpr std::string_view kTracing = "Distributed tracing";
+  return {
+      {kSection, "enable-pprof", &o.enable_pprof,
+       "Serve CPU and heap profiles for go tool pprof under /debug/pprof/, without a login."},
+      {kSection, "metrics", &o.metrics, "basic, or extensive for histograms of all gRPC calls."},
+      {kSection, "listen-metrics-urls", &o.listen_metrics_urls,
+       "Where to serve /metrics and the health pages besides."},
+      {kTracing, "enable-distributed-tracing", &o.enable_distributed_tracing,
+       "Send [traces](requests.md#tracing) to an OpenTelemetry collector."},
+      {kTracing, "distributed-tracing-address", &o.tracing_address, "The collector."},
+      {kTracing, "distributed-tracing-service-name", &o.tracing_service_name,
+       "Name of the service, the same for all members."},
+      {kTracing, "distributed-tracing-instance-id", &o.tracing_instance_id,
+       "Name of this member there."},
+      {kTracing, "distributed-tracing-sampling-rate", &o.tracing_sampling_rate_per_million,
+       "Of a million calls without a `traceparent`, how many are traced."},
+  };
+}
+
+std::vector<Flag> maintenance_flags(Config& config) {
+  MaintenanceConfig& f = config.maintenance;
+  constexpr std::string_view kSection = "Maintenance";
+  constexpr std::string_view kUnsafe = "Unsafe";
+  return {
+      {kSection, "corrupt-check-time", &f.corrupt_check_time,
+       "Time between two comparisons of the members' data; 0 for none."},
+      {kSection, "compact-hash-check-time", &f.compact_hash_check_time,
+       "Time between two comparisons of the members' compaction hashes."},
+      {kSection, "compaction-batch-limit", &f.compaction_batch_limit,
+       "Revisions that a step of a compaction deletes, more under many writes; 0 means 1000."},
+      {kSection, "compaction-sleep-interval", &f.compaction_sleep_interval,
+       "Rest between two steps of a compaction; 0 means 10ms."},
+      {kSection, "watch-progress-notify-interval", &f.watch_progress_notify_interval,
+       "Time between two progress notices of a watch; 0 means 10m, the least is 100ms."},
+      {kSection, "bootstrap-defrag-threshold-megabytes", &f.bootstrap_defrag_threshold_megabytes,
+       "Defragment at start if that frees as many megabytes; 0 for never."},
+      {kSection, "downgrade-check-time", &f.downgrade_check_time,
+       "Time between two looks at a downgrade's progress."},
+      {kUnsafe, "force-new-cluster", &f.force_new_cluster,
+       "Make this member's data a new cluster of one. Loses what only others had."},
+      {kUnsafe, "unsafe-no-fsync", &f.unsafe_no_fsync,
+       "Do not sync the data folder until the server stops; for tests. A power cut can destroy the "
+       "member's data."},
+  };
+}
+
+std::vector<Flag> archive_flags(Config& config) {
+  ArchiveConfig& a = config.archive;
+  constexpr std::string_view kSection = "Archive";
+  return {
+      {kSection, "archive-to", &a.to,
+       "Where every change is written all the time, the same for all members: a folder, or "
+       "s3://bucket/prefix?region=R&endpoint=URL; empty for none. See "
+       "[Backup](backup.md#set-up-an-archive)."},
+      {kSection, "archive-interval", &a.interval, "Time between two files of changes."},
+      {kSection, "archive-base-interval", &a.base_interval,
+       "Time between two whole copies of the data."},
+      {kSection, "archive-keep", &a.keep, "How far back every second can be restored."},
+      {kSection, "archive-keep-bases", &a.keep_bases, "Whole copies that are always kept."},
+      {kSection, "archive-check", &a.check,
+       "Read each whole copy back, restore it from the one before, and compare the hash. Takes "
+       "space for one more database."},
+      {kSection, "archive-key-file", &a.key_file,
+       "Key made by `age-keygen`, with which all that is stored there is encrypted."},
+  };
+}
+
+std::vector<Flag> repair_flags(Config& config) {
+  RepairConfig& r = config.repair;
+  constexpr std::string_view kSection = "Repair";
+  return {
+      {kSection, "repair", Choice{&r.mode, {"safe", "never", "lossy"}, true},
+       "Whether a member repairs its own data: `safe`, `never` (it only reports), or `lossy` (a "
+       "single member may also restore its archive, and lose its last writes). See "
+       "[Repairs](repair.md)."},
+      {kSection, "checksums", Choice{&r.checksums, {"enforce", "warn"}, true},
+       "What happens if a checksum of the database does not match: `enforce` (the request or the "
+       "start fails) or `warn` (it is logged, and the damaged bytes are used). `warn` is for "
+       "rescuing a last copy."},
+      {kSection, "scrub-interval", &r.scrub_interval,
+       "How often the database and the WAL are read from the disk to find damage; 0 for never."},
+      {kSection, "join", &r.join,
+       "Peer URLs of the cluster. With them, a member adds and promotes itself, and returns under "
+       "a new id if it loses its WAL. See [Joining](repair.md#joining)."},
+      {kSection, "remove-absent-after", &r.remove_absent_after,
+       "The leader removes members that have not answered for so long, down to three voters; 0 "
+       "for never."},
+  };
+}
+
+std::vector<Flag> lifecycle_flags(Config& config) {
+  LifecycleConfig& l = config.lifecycle;
+  constexpr std::string_view kSection = "Orchestration";
+  return {
+      {kSection, "flags-dir", &l.flags_dir,
+       "Folder in which each file has the name and the value of a flag, as in a mounted Secret. "
+       "The files win over variables, and the command line wins over them.",
+       kNotInFile},
+      {kSection, "root-password-file", &l.root_password_file,
+       "At each start, before it serves clients, the member gives the user root this password and "
+       "enables authentication."},
+      {kSection, "shrink-on-stop", &l.shrink_on_stop,
+       "The last members by name leave the cluster when they stop, if the file `initial-cluster` "
+       "of `--flags-dir` omits them. Without that file, two or more must stop at once while no "
+       "member is down. A removed member exits, so that a restart joins again. "
+       "Needs `--join`. See [Scale](kubernetes.md#scale)."},
+      {kSection, "require-empty-archive", &l.require_empty_archive,
+       "Exit instead of founding an empty cluster if `--archive-to` has data. Needs `--join`."},
+      {kSection, "restore-from", &l.restore_from,
+       "`archive`, or a snapshot file. If all members of `--initial-cluster` are empty, the first "
+       "by name restores this, and the others join it. Needs `--join`."},
+      {kSection, "restore-to", &l.restore_to, "The time or revision for `--restore-from=archive`."},
+      {kSection, "restore-history", &l.restore_history,
+       "The history for `--restore-from=archive`, if the archive has several."},
+  };
+}
+
+std::vector<Flag> extension_flags(Config& config) {
+  ExtensionConfig& e = config.extensions;
+  constexpr std::string_view kSection = "Extensions";
+  const auto choice = [](std::string& at, std::vector<std::string_view> allowed) {
+    return Choice{.at = &at, .allowed = std::move(allowed), .is_checked_in_file = true};
+  };
+  return {
+      {kSection, "background-io-limit", &e.background_io_limit,
+       "Bytes a second that defragmentation, index files and freeing space may use of the disk, at "
+       "least 1048576; 0 for no limit. They also back off by themselves when the WAL's syncs get "
+       "slower. See [Background work](operations.md#background-work)."},
+      {kSection, "console", choice(e.console, {"local", "on", "off"}),
+       "Who gets the [console](console.md) at `/console/`: `local` (browsers on this machine), "
+       "`on` (all) or `off`."},
+      {kSection, "index-file", choice(e.index_file, {kAutomatic, "always", "never"}),
+       "Which dbs have an index file, which a start reads instead of the whole db: `auto` (those "
+       "of 64 MiB or more), `always` or `never`."},
+      {kSection, "move-pages", choice(e.move_pages, {kAutomatic, "never"}),
+       "Whether pages move to make the db file smaller: `auto` or `never`. With `never`, only free "
+       "pages at its very end leave the file; the others need `etcdctl defrag`, as in etcd."},
+      {kSection, "progress-on-read", &e.progress_on_read,
+       "A read of a key that does not exist sends progress notifications to the watches below it."},
+      {kSection, "request-log", &e.request_log,
+       "File for the [request log](requests.md#the-request-log); empty for none."},
+      {kSection, "request-log-level", choice(e.request_log_level, {"deletes", "writes", "all"}),
+       "Which requests the request log has: `deletes`, `writes` or `all`."},
+      {kSection, "space-alarm", choice(e.space_alarm, {kAutomatic, "manual"}),
+       "How the alarm NOSPACE ends: `auto` (once there is free space) or `manual` (it is raised "
+       "and stays as in etcd)."},
+  };
+}
+
+std::vector<Flag> ignored_flags(Config&) {
+  std::vector<Flag> flags;
+  for (const std::string_view name :
+       {"cluster-active-size", "cluster-remove-delay", "cluster-sync-interval", "config", "force", "max-result-buffer", "max-retry-attempts",
+        "peer-heartbeat-interval", "peer-election-timeout", "retry-interval", "snapshot", "v", "vv", "test.coverprofile", "test.outputdir"}) {
+    flags.push_back(ignored("of versions long gone", {"Ignored", name, Ignored{}, "", kNotInFile}));
+  }
+  return flags;
+}
+
+// etcd has no flags for these.
+std::vector<Flag> settings_of_the_file_alone(Config& config) {
+  TlsConfig& t = config.security.client;
+  constexpr std::string_view kSection = "Security";
+  return {
+      {kSection, "allowed-cn", &t.allowed_cn, "Common names that a client's certificate may carry.", "client-transport-security/allowed-cn"},
+      {kSection, "skip-client-san-verification", &t.skip_client_san_verification,
+       "Don't compare a client's certificate with its address on --listen-metrics-urls.", "client-transport-security/skip-client-san-verification"},
+  };
+}
+
+}  // namespace
+
+std::vector<Flag> flag_table(Config& config) {
+  std::vector<Flag> table;
+  for (const auto flags_of :
+       {member_flags, clustering_flags, discovery_flags, client_tls_flags, peer_tls_flags,
+        other_security_flags, logging_flags, monitoring_flags, maintenance_flags, archive_flags,
+        repair_flags, lifecycle_flags, extension_flags, ignored_flags}) {
+    const std::vector<Flag> section = flags_of(config);
+    table.insert(table.end(), section.begin(), section.end());
+  }
+  return table;
+}
+
+std::vector<Flag> file_table(Config& config) {
+  std::vector<Flag> table = flag_table(config);
+  const std::vector<Flag> more = settings_of_the_file_alone(config);
+  table.insert(table.end(), more.begin(), more.end());
+  return table;
+}
+
+}  // namespace etcd::config

@@ -1,0 +1,99 @@
+#include "datadir/kept_files.h"
+
+#include "base/new_folders.h"
+#include "base/whole_number.h"
+#include "datadir/moves.h"
+
+namespace etcd::datadir {
+
+namespace {
+
+constexpr std::string_view kKeptDirectory = "damaged";
+constexpr std::string_view kDamageReport = "damage.txt";
+constexpr std::string_view kKeptByLossyRepair = "before-repair";
+
+}  // namespace
+
+std::string KeptFiles::set_for(const std::string& directory, std::int64_t set) const {
+  const bool is_apart = (directory == paths_.wal && paths_.has_wal_dir) ||
+                        !shares_disk(files_, directory, paths_.member);
+  return base::join_path(base::join_path(is_apart ? directory : paths_.member, kKeptDirectory),
+                         std::to_string(set));
+}
+
+// If the set has a db already, the present one is from an earlier attempt of this very repair.
+Status KeptFiles::replace_db(std::int64_t set, const std::optional<std::string>& damage) {
+  TRY(remove_damaged_dbs(set));
+  const std::string kept = set_for(paths_.snap, set);
+  if (!files_.exists(paths_.db) || files_.exists(base::join_path(kept, "db"))) {
+    TRY(files_.rename(paths_.new_db(), paths_.db));
+    return files_.sync_directory(paths_.snap);
+  }
+  if (damage) {
+    TRY(base::make_durable_folder(files_, kept));
+    TRY_ASSIGN(const auto report,
+               files_.open(base::join_path(kept, kDamageReport), base::OpenMode::kCreateTruncate));
+    TRY(report->pwrite(0, *damage + "\n"));
+  }
+  return put_in_place(files_, paths_.new_db(), paths_.db, kept);
+}
+
+// The WAL goes last: as long as a part of it is there, the directory says which id it had.
+Status KeptFiles::set_aside(std::int64_t set) {
+  TRY(remove_damaged_dbs(set));
+  const std::string kept = base::join_path(set_for(paths_.snap, set), "snap");
+  if (files_.exists(paths_.db) && files_.file_size(paths_.db).value_or(1) > 0) {
+    TRY_ASSIGN(const auto empty, files_.open(paths_.new_db(), base::OpenMode::kCreateTruncate));
+    TRY(empty->sync());
+    TRY(put_in_place(files_, paths_.new_db(), paths_.db, kept));
+  }
+  TRY(set_aside_files(files_, paths_.snap, kept));
+  return set_aside_files(files_, paths_.wal, base::join_path(set_for(paths_.wal, set), "wal"));
+}
+
+std::vector<KeptFiles::Set> KeptFiles::sets() const {
+  std::vector<Set> found;
+  for (const std::string& directory : {paths_.snap, paths_.member, paths_.wal}) {
+    const std::string parent = base::join_path(directory, kKeptDirectory);
+    for (const std::string& name : list_or_none(files_, parent)) {
+      const std::string path = base::join_path(parent, name);
+      if (const auto time_s = base::whole_number<std::int64_t>(name))
+        found.push_back({*time_s, path, files_.exists(base::join_path(path, kDamageReport))});
+    }
+  }
+  return found;
+}
+
+std::optional<std::string> KeptFiles::find(std::int64_t set) const {
+  for (Set& one : sets()) {
+    if (one.time_s == set) return std::move(one.path);
+  }
+  return std::nullopt;
+}
+
+Result<bool> KeptFiles::remove_damaged_dbs(std::int64_t before_s) {
+  bool has_removed = false;
+  for (const Set& set : sets()) {
+    if (!set.is_damaged || set.time_s >= before_s) continue;
+    if (const std::string db = base::join_path(set.path, "db"); files_.exists(db))
+      TRY(files_.remove(db));
+    TRY(files_.remove(base::join_path(set.path, kDamageReport)));
+    TRY_ASSIGN(const std::vector<std::string> others, files_.list(set.path));
+    if (others.empty()) TRY(files_.remove_all(set.path));
+    has_removed = true;
+  }
+  return has_removed;
+}
+
+std::vector<std::string> KeptFiles::kept_for_good() const {
+  std::vector<std::string> paths;
+  for (const Set& set : sets()) {
+    if (!set.is_damaged) paths.push_back(set.path);
+  }
+  for (const std::string& name : list_or_none(files_, paths_.data)) {
+    if (name.starts_with(kKeptByLossyRepair)) paths.push_back(base::join_path(paths_.data, name));
+  }
+  return paths;
+}
+
+}  // namespace etcd::datadir

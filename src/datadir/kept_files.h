@@ -1,0 +1,54 @@
+// KeptFiles: the files that repairs have replaced, in `member/damaged/<Unix time>/`.
+//
+// With --wal-dir, and for any directory on a disk of its own, they are in `damaged/<Unix time>/`
+// below that directory. Only a db with the file `damage.txt` beside it is ever removed from there.
+// All calls block.
+#pragma once
+
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/file.h"
+#include "base/result.h"
+#include "datadir/paths.h"
+
+namespace etcd::datadir {
+
+class KeptFiles {
+ public:
+  // `files` must outlive it.
+  KeptFiles(base::FileSystem& files, Paths paths) : files_(files), paths_(std::move(paths)) {}
+
+  // Makes the durable Paths::new_db() the member's db. The old db goes to the set `set`, with the
+  // report `damage`, if any.
+  Status replace_db(std::int64_t set, const std::optional<std::string>& damage);
+  // Moves the db, the snapshots and the WAL to the set `set`, and leaves an empty db. A crash may
+  // leave a part of them; the same call then completes the move.
+  Status set_aside(std::int64_t set);
+
+  // The directory of the set that has its db, if it exists.
+  std::optional<std::string> find(std::int64_t set) const;
+  // Removes the damaged dbs from before that Unix time. Returns whether there were any.
+  Result<bool> remove_damaged_dbs(std::int64_t before_s = std::numeric_limits<std::int64_t>::max());
+  // The directories with replaced files that only a person removes.
+  std::vector<std::string> kept_for_good() const;
+
+ private:
+  struct Set {
+    std::int64_t time_s;
+    std::string path;
+    bool is_damaged;
+  };
+
+  std::vector<Set> sets() const;
+  std::string set_for(const std::string& directory, std::int64_t set) const;
+
+  base::FileSystem& files_;
+  Paths paths_;
+};
+
+}  // namespace etcd::datadir

@@ -1,0 +1,300 @@
+#include "member/archive_side.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <random>
+#include <system_error>
+#include <thread>
+#include <utility>
+
+#include "base/disk_of.h"
+#include "member/startup.h"
+#include "node/repair/report_damage.h"
+#include "s3/open_archive.h"
+#include "wal/wal.h"
+
+namespace etcd::member {
+
+namespace {
+
+constexpr std::string_view kPagePath = "/archive";
+constexpr std::int64_t kAskEveryNs = 1'000'000'000;
+constexpr std::int64_t kLookForLeaderNs = 100'000'000;
+constexpr std::int64_t kLastFilesNs = 3'000'000'000;
+// A follower cannot tell how far ahead its leader is, but it catches up within about this time.
+constexpr std::int64_t kCatchUpNs = 3'000'000'000;
+
+archive::WriterId random_writer_id() {
+  return std::random_device()();
+}
+
+bool has_free_space_for(const std::string& folder, std::uint64_t bytes) {
+  std::error_code error;
+  const std::filesystem::space_info space = std::filesystem::space(folder, error);
+  constexpr std::uint64_t kReserve = std::uint64_t{1} << 30;  // The member itself needs this.
+  return !error && space.available > bytes + kReserve;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<ArchiveSide>> ArchiveSide::open(const Config& config,
+                                                       base::FileSystem& files,
+                                                       base::Metrics& metrics, base::Clock& clock,
+                                                       base::Logger& log) {
+  const std::string& to = config.archive.to;
+  if (to.empty()) return nullptr;
+  if (config.archive.interval.count() <= 0 || config.archive.base_interval.count() <= 0)
+    return fail(Errc::kInvalid, "--archive-interval and --archive-base-interval must be above 0");
+  std::unique_ptr<ArchiveSide> side(new ArchiveSide(config, files, metrics, clock, log));
+  TRY(side->open_stores());
+  side->load_writers();
+  return side;
+}
+
+// This touches no folder: a folder may hang.
+Status ArchiveSide::open_stores() {
+  for (std::unique_ptr<archive::Store>* store : {&log_store_, &work_store_}) {
+    const auto detach = [&](std::unique_ptr<base::FileSystem> files,
+                            std::unique_ptr<archive::Store> folder) {
+      auto detached = std::make_unique<DetachedStore>(std::move(files), std::move(folder),
+                                                      DetachedStore::Timeouts());
+      unexamined_folder_ = detached.get();
+      return detached;
+    };
+    TRY_ASSIGN(*store,
+               s3::open_archive({.target = config_.archive.to,
+                                 .key_file = config_.archive.key_file,
+                                 .wrap_folder = detach},
+                                {.environment = {.variable = [](const char* name) -> const char* {
+                                                   return std::getenv(name);
+                                                 },
+                                                 .files = files_},
+                                 .clock = clock_,
+                                 .logger = log_}));
+  }
+  return {};
+}
+
+void ArchiveSide::warn_of_same_disk() {
+  if (unexamined_folder_ == nullptr) return;
+  const std::string& to = config_.archive.to;
+  const std::string& data_dir = config_.member.data_dir;
+  const auto is_same = std::exchange(unexamined_folder_, nullptr)->ask([to, data_dir] {
+    return base::disk_of(to) == base::disk_of(data_dir);
+  });
+  if (!is_same.value_or(false)) return;
+  log_.warn("the archive is on the same disk as the data directory, and is lost with it",
+            {{"archive-to", to}, {"data-dir", data_dir}});
+}
+
+// A list that has outlived the member's WAL describes other data.
+void ArchiveSide::load_writers() {
+  const std::string name(archive::kKnownWritersFile);
+  if (!wal::exists(files_, paths_of(config_).wal))
+    (void)files_.remove(paths_of(config_).archive_writers());
+  const auto json = member_folder_.get(name);
+  const auto saved = json ? archive::read_writer_list(*json) : fail(json.error());
+  if (!saved && saved.error().code != Errc::kNotExist)
+    log_.warn("failed to read the list of the archive's writers", {base::LogField(saved.error())});
+  saved_writers_ = saved.value_or(archive::WriterList());
+}
+
+Status ArchiveSide::save_writers(const archive::WriterList& list) {
+  Status saved =
+      member_folder_.put(std::string(archive::kKnownWritersFile), archive::to_json(list) + "\n");
+  if (!std::exchange(has_save_failed_, !saved) && !saved)
+    log_.warn("failed to save the list of the archive's writers", {base::LogField(saved.error())});
+  return saved;
+}
+
+ArchiveSide::ArchiveSide(const Config& config, base::FileSystem& files, base::Metrics& metrics,
+                         base::Clock& clock, base::Logger& log)
+    : config_(config),
+      files_(files),
+      registry_(metrics),
+      clock_(clock),
+      log_(log),
+      metrics_(archive::make_metrics(metrics)),
+      member_folder_(files, paths_of(config).member, archive::file_changed_ms),
+      log_thread_("archive", clock, Share::kHalf),
+      work_thread_("archive-work", clock, Share::kHalf),
+      end_thread_("archive-end", clock, Share::kHalf) {}
+
+void ArchiveSide::start(node::LocalNode& node, api::PeerAccess peers) {
+  node_ = &node;
+  peers_ = std::move(peers);
+  turn_ = std::make_shared<ArchiveTurn>(node.status().member_id, clock_.monotonic_ns());
+  const LogIndex committed = std::max(node.status().committed, node.status().applied);
+  writers_ = std::make_shared<archive::KnownWriters>(random_writer_id(), std::move(saved_writers_),
+                                                     committed, node.status().term);
+  writer_ = make_writer();
+  keeper_ = make_keeper();
+  registry_.gauge_function("etcdpp_archive_behind_seconds",
+                           "For how long the oldest change has not been stored that this member "
+                           "is to store, less what a long --archive-interval makes it wait; or for "
+                           "how long the archive has lacked a copy of the db to restore from.",
+                           [this] { return writer_->behind_seconds(); });
+  is_started_.store(true);
+  log_thread_.add([this](std::int64_t now_ns) { return step_log(now_ns); });
+  work_thread_.add([this](std::int64_t) {
+    warn_of_same_disk();
+    return keeper_->step();
+  });
+  log_thread_.start();
+  work_thread_.start();
+}
+
+std::unique_ptr<archive::LogWriter> ArchiveSide::make_writer() {
+  const node::NodeStatus status = node_->status();
+  return std::make_unique<archive::LogWriter>(
+      *log_store_, *writers_,
+      archive::LogWriter::Options{.cluster = status.cluster_id,
+                                  .member = status.member_id,
+                                  .interval_ns = config_.archive.interval.count()},
+      archive::LogWriter::Dependencies{
+          .read_db = [this](auto done) { node_->read_db(std::move(done)); },
+          .position = [this] { return position(); },
+          .new_writer_id = random_writer_id,
+          .save_writers = [this](const auto& list) { return save_writers(list); },
+          .wake = [this] { log_thread_.wakeup().notify(); },
+          .give_way = [] { std::this_thread::yield(); },
+          .wake_keeper = [this] { work_thread_.wakeup().notify(); }},
+      metrics_, clock_, log_);
+}
+
+std::unique_ptr<archive::Keeper> ArchiveSide::make_keeper() {
+  const node::NodeStatus status = node_->status();
+  const std::string snap_folder = paths_of(config_).snap;
+  archive::Keeper::Options options{.cluster = status.cluster_id,
+                                   .member = status.member_id,
+                                   .base_interval_ns = config_.archive.base_interval.count(),
+                                   .keep = {.age_ms = config_.archive.keep.count() / 1'000'000,
+                                            .bases = config_.archive.keep_bases,
+                                            .needs_check = config_.archive.check}};
+  // The next start removes what a check leaves there.
+  if (config_.archive.check) options.check_path = base::join_path(snap_folder, "db.tmp.archive");
+  return std::make_unique<archive::Keeper>(
+      *work_store_, files_, *writer_, std::move(options),
+      archive::Keeper::Dependencies{
+          .read_db = [this](auto done) { node_->read_db(std::move(done)); },
+          .hash =
+              [this](Revision revision, auto done) {
+                node_->hash_kv(revision, 0, [done = std::move(done)](auto result) mutable {
+                  if (!result) return done(std::nullopt);
+                  done(archive::BaseHash{result->hash, result->compact_revision});
+                });
+              },
+          .is_checker = [this] { return is_checker_.load(); },
+          .has_free_space =
+              [snap_folder](std::uint64_t bytes) { return has_free_space_for(snap_folder, bytes); },
+          .wake = [this] { work_thread_.wakeup().notify(); },
+          .may_continue = [this]() -> Status {
+            if (is_stopping_.load()) return fail(Errc::kStopped);
+            return {};
+          },
+          .on_damage =
+              [this](const Error& error) {
+                node::report_damage(node_->integrity(), "archive", error);
+              }},
+      metrics_, clock_, log_);
+}
+
+archive::Position ArchiveSide::position() {
+  const node::NodeStatus status = node_->status();
+  const std::int64_t now_ns = clock_.monotonic_ns();
+  if (std::exchange(leader_, status.leader) != status.leader) {
+    leader_since_ns_ = now_ns;
+    committed_then_ = status.committed;
+  }
+  const bool has_caught_up = leader_ == status.member_id || now_ns - leader_since_ns_ >= kCatchUpNs;
+  return {
+      .index = status.applied,
+      .revision = node_->view()->revision(),
+      .term = status.term,
+      .is_current = leader_ != MemberId(0) && has_caught_up && status.applied >= committed_then_};
+}
+
+std::int64_t ArchiveSide::step_log(std::int64_t now_ns) {
+  const auto view = node_->cluster();
+  const MemberId leader = node_->status().leader;
+  const bool has_new_leader = leader != MemberId(0) && leader != leader_;
+  if (has_new_leader || now_ns - asked_ns_ >= kAskEveryNs) {
+    asked_ns_ = now_ns;
+    ask_others(*view);
+  }
+  turn_->look(*view, leader, now_ns);
+  const bool is_fenced = node_->integrity().is_fenced();
+  if (is_fenced) work_store_->stop();  // This cancels a copy of the db that is being stored.
+  is_checker_.store(turn_->is_checker() && !is_fenced);
+  writer_->set_turn(turn_->is_writer() && !is_fenced);
+  const std::int64_t next_ns = writer_->step();
+  if (const auto writing = writer_->writing()) {
+    if (turn_->take_need_for_base()) writer_->base_lost(writing->chain.id);
+  }
+  // Clients write as soon as there is a leader, so the archive begins soon after the election.
+  return leader == MemberId(0) ? std::min(next_ns, now_ns + kLookForLeaderNs) : next_ns;
+}
+
+void ArchiveSide::ask_others(const cluster::View& view) {
+  const MemberId self = node_->status().member_id;
+  // Without a leader the list of members may be outdated, as during --force-new-cluster.
+  const auto writers = node_->status().leader != MemberId(0) ? writers_ : nullptr;
+  for (const cluster::Member& member : view.members) {
+    if (member.id == self || member.is_learner) continue;
+    const auto heard = [turn = turn_, writers, id = member.id,
+                        &clock = clock_](const auto& answer) {
+      if (!answer || answer->status != 200) return;
+      const auto report = read_archive_report(answer->body);
+      if (!report) return;
+      turn->heard(id, *report, clock.monotonic_ns());
+      if (writers) writers->add(report->writers.writers);
+    };
+    peers_.ask({.urls = member.peer_urls,
+                .target = std::string(kPagePath),
+                .timeout = std::chrono::nanoseconds(kAskEveryNs)},
+               heard);
+  }
+}
+
+ArchiveReport ArchiveSide::report() const {
+  return {.is_writing = writer_->writing().has_value(),
+          .behind_ms = static_cast<std::int64_t>(writer_->lag_seconds() * 1000),
+          .writers = writers_->to_report(node_->status().applied),
+          .wrote_wrong_state = node_->integrity().is_fenced()};
+}
+
+rpc::HttpHandler ArchiveSide::with_page(rpc::HttpHandler others) {
+  return
+      [this, others = std::move(others)](rpc::HttpRequest request, rpc::HttpResponder responder) {
+        if (request.path != kPagePath || !is_started_.load())
+          return others(std::move(request), std::move(responder));
+        if (request.method != "GET")
+          return std::move(responder).respond(rpc::method_not_allowed("GET"));
+        std::move(responder).respond({.status = 200,
+                                      .headers = {{"Content-Type", "application/json"}},
+                                      .body = base::Rope(to_json(report()))});
+      };
+}
+
+void ArchiveSide::stop() {
+  is_stopping_.store(true);
+  work_store_->stop();
+  work_thread_.stop();
+  const std::int64_t end_ns = clock_.monotonic_ns() + kLastFilesNs;
+  end_thread_.add([this, end_ns](std::int64_t now_ns) {
+    if (now_ns < end_ns) return end_ns;
+    log_store_->stop();
+    return now_ns + kLastFilesNs;
+  });
+  end_thread_.start();
+  log_thread_.stop();
+}
+
+void ArchiveSide::finish() {
+  writer_->finish();
+  end_thread_.stop();
+  keeper_.reset();
+}
+
+}  // namespace etcd::member

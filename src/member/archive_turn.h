@@ -1,0 +1,67 @@
+// ArchiveTurn: which member writes the archive, and which one checks it.
+//
+// The order is the leader, then the other voters by id. A member writes unless one before it does
+// and keeps up. So a leader without an archive, as a Go member, or one that cannot reach the
+// storage is skipped. Two that write at a time do no harm. Members learn about each other from GET
+// /archive on the peer port.
+//
+// Owner: the archive thread; heard() is for any thread. Pure.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "archive/known_writers.h"
+#include "base/ids.h"
+#include "cluster/cluster.h"
+
+namespace etcd::member {
+
+// What a member with an archive says about itself.
+struct ArchiveReport {
+  bool is_writing = false;
+  std::int64_t behind_ms = 0;
+  archive::WriterList writers = {};
+  // The member is fenced and has written before, so the archive may end with a wrong state.
+  bool wrote_wrong_state = false;
+};
+std::string to_json(const ArchiveReport& report);
+std::optional<ArchiveReport> read_archive_report(std::string_view json);
+
+class ArchiveTurn {
+ public:
+  ArchiveTurn(MemberId self, std::int64_t now_ns) : self_(self), begun_ns_(now_ns) {}
+
+  // Another member has answered.
+  void heard(MemberId member, const ArchiveReport& report, std::int64_t now_ns);
+  // As of now. `leader` 0: none is known.
+  void look(const cluster::View& view, MemberId leader, std::int64_t now_ns);
+  bool is_writer() const { return is_writer_; }
+  // The last in the order that has an archive: one that stands by, unless it is alone.
+  bool is_checker() const { return is_checker_; }
+  // Returns true once for each member that has reported `wrote_wrong_state`. The writer then needs
+  // a new copy of the db.
+  bool take_need_for_base();
+
+ private:
+  struct Heard {
+    ArchiveReport report;
+    std::int64_t at_ns;
+  };
+  std::optional<ArchiveReport> report_of(MemberId member, std::int64_t now_ns) const;
+
+  MemberId self_;
+  std::int64_t begun_ns_;
+  bool is_writer_ = false;
+  bool is_checker_ = false;
+  mutable std::mutex mutex_;  // It guards the members below.
+  std::map<MemberId, Heard> heard_;
+  bool needs_base_ = false;
+};
+
+}  // namespace etcd::member

@@ -1,0 +1,104 @@
+#include "member/archive_turn.h"
+
+#include <gtest/gtest.h>
+
+namespace etcd::member {
+namespace {
+
+constexpr std::int64_t kSecondNs = 1'000'000'000;
+const ArchiveReport kWrites{.is_writing = true, .behind_ms = 100};
+const ArchiveReport kStandsBy{};
+
+cluster::View three_voters_and_a_learner() {
+  cluster::View view;
+  for (const std::uint64_t id : {1, 2, 3, 4}) {
+    cluster::Member member;
+    member.id = MemberId(id);
+    member.is_learner = id == 4;
+    view.members.push_back(member);
+  }
+  return view;
+}
+
+// Member 2, ten seconds after its start.
+class Turn : public ::testing::Test {
+ protected:
+  void look(std::uint64_t leader) { turn_.look(view_, MemberId(leader), now_ns_); }
+  void hear(std::uint64_t member, const ArchiveReport& report) {
+    turn_.heard(MemberId(member), report, now_ns_);
+  }
+
+  cluster::View view_ = three_voters_and_a_learner();
+  std::int64_t now_ns_ = 10 * kSecondNs;
+  ArchiveTurn turn_{MemberId(2), 0};
+};
+
+TEST_F(Turn, IsTheLeaders) {
+  hear(1, kWrites);
+  look(2);
+  EXPECT_TRUE(turn_.is_writer());
+  look(3);
+  EXPECT_FALSE(turn_.is_writer()) << "member 1 comes before, and writes";
+}
+
+TEST_F(Turn, PassesFromALeaderThatDoesNotWrite) {
+  hear(3, kWrites);
+  look(3);
+  EXPECT_FALSE(turn_.is_writer());
+  hear(3, {.is_writing = true, .behind_ms = 6000});
+  look(3);
+  EXPECT_TRUE(turn_.is_writer()) << "it is behind, and member 1 has no archive";
+  hear(1, kWrites);
+  look(3);
+  EXPECT_FALSE(turn_.is_writer());
+  now_ns_ += 4 * kSecondNs;
+  look(3);
+  EXPECT_TRUE(turn_.is_writer()) << "neither answers";
+}
+
+TEST_F(Turn, WaitsForFirstAnswersAfterAStart) {
+  ArchiveTurn fresh(MemberId(2), now_ns_);
+  fresh.look(view_, MemberId(1), now_ns_ + kSecondNs);
+  EXPECT_FALSE(fresh.is_writer());
+  fresh.look(view_, MemberId(1), now_ns_ + 4 * kSecondNs);
+  EXPECT_TRUE(fresh.is_writer());
+}
+
+TEST_F(Turn, StaysAsItIsWithoutALeader) {
+  look(2);
+  look(0);
+  EXPECT_TRUE(turn_.is_writer());
+}
+
+TEST_F(Turn, GivesTheCheckToTheLastWithAnArchive) {
+  look(1);
+  EXPECT_TRUE(turn_.is_checker()) << "member 3 has none";
+  hear(3, kStandsBy);
+  look(1);
+  EXPECT_FALSE(turn_.is_checker());
+  look(3);
+  EXPECT_TRUE(turn_.is_checker()) << "member 3 leads and comes first";
+}
+
+TEST(ArchiveReport, ReadsWhatItWrote) {
+  const auto read = read_archive_report(to_json(kWrites));
+  ASSERT_TRUE(read);
+  EXPECT_TRUE(read->is_writing);
+  EXPECT_EQ(read->behind_ms, 100);
+  for (const char* json : {"", "404 page not found", "{\"writing\":1}"})
+    EXPECT_FALSE(read_archive_report(json)) << json;
+}
+
+TEST(ArchiveTurnAfterAFence, AsksOnceForANewBase) {
+  ArchiveTurn turn(MemberId(1), 0);
+  turn.heard(MemberId(2), *read_archive_report(to_json(ArchiveReport{.is_writing = true})), 1);
+  EXPECT_FALSE(turn.take_need_for_base());
+  const auto fenced = *read_archive_report(to_json(ArchiveReport{.wrote_wrong_state = true}));
+  turn.heard(MemberId(2), fenced, 2);
+  EXPECT_TRUE(turn.take_need_for_base());
+  turn.heard(MemberId(2), fenced, 3);
+  EXPECT_FALSE(turn.take_need_for_base());
+}
+
+}  // namespace
+}  // namespace etcd::member

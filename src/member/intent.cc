@@ -1,0 +1,81 @@
+#include "member/intent.h"
+
+#include <filesystem>
+#include <functional>
+#include <random>
+
+#include "member/archive_source.h"
+#include "member/lifecycle/wanted_members.h"
+#include "member/room_options.h"
+
+namespace etcd::member {
+
+namespace {
+
+// After an error the count is the highest number, and the attempt to write decides.
+std::uint64_t free_bytes_in(const std::string& directory) {
+  std::error_code error;
+  return std::filesystem::space(directory, error).available;
+}
+
+// Only the first member of --initial-cluster restores, as a cluster of one, and the others join it.
+// So no two members can restore different states.
+bool may_bootstrap(const Config& config, const Intent& intent) {
+  if (!intent.restores)
+    return intent.is_new && (intent.discovers || config.is_set("initial-cluster"));
+  const auto& members = intent.node.start.initial_cluster;
+  return !members.empty() && members.front().name == config.member.name;
+}
+
+// With --force-new-cluster nothing is repaired: a restart would force a new cluster once more, and
+// split the one that has grown from it.
+node::RepairOptions repair_options(const Config& config, base::FileSystem& files,
+                                   base::Metrics& metrics, base::Logger& logger) {
+  std::random_device random;
+  const bool is_forced = config.maintenance.force_new_cluster;
+  node::RepairOptions options{
+      .is_enabled = config.repair.mode != "never" && !is_forced,
+      .join = is_forced ? Texts() : base::to_strings(config.repair.join),
+      .peer_urls = base::to_strings(config.cluster.initial_advertise_peer_urls),
+      .remove_absent_after = config.repair.remove_absent_after,
+      .expects_removals =
+          config.repair.remove_absent_after > Duration(0) || config.lifecycle.shrink_on_stop,
+      .is_unwanted = std::bind_front(is_unwanted, std::cref(config), std::ref(files)),
+      .process = std::uint64_t{random()} << 32 | random() | 1,
+      .free_bytes = free_bytes_in,
+      .metrics = &metrics};
+  // The leader removes unwanted members even if no other absence is too long.
+  const bool has_list = config.lifecycle.shrink_on_stop && !config.lifecycle.flags_dir.empty();
+  if (has_list && options.remove_absent_after == Duration(0))
+    options.remove_absent_after = Duration::max();
+  if (!options.is_enabled || config.archive.to.empty()) return options;
+  options.write_db_from_archive = [&config, &files, &logger](const std::string& path,
+                                                             std::mutex& wal_mutex) {
+    return write_db_from_archive(config, files, path, wal_mutex, logger);
+  };
+  options.is_lossy = config.repair.mode == "lossy";
+  return options;
+}
+
+}  // namespace
+
+Result<Intent> intent_of(const Config& config, base::FileSystem& files, base::Metrics& metrics,
+                         base::Logger& logger) {
+  const LifecycleConfig& flags = config.lifecycle;
+  Intent intent{.is_new = config.cluster.is_new(),
+                .discovers = !config.discovery.srv.empty() || !config.discovery.endpoints.empty(),
+                .restores = !flags.restore_from.empty(),
+                .restores_newest = flags.restore_from == config::kFromArchive &&
+                                   flags.restore_to == LifecycleConfig().restore_to &&
+                                   flags.restore_history.empty(),
+                .requires_empty_archive = flags.require_empty_archive,
+                .is_self_restart = config.is_self_restart};
+  TRY_ASSIGN(intent.node, node_options(config, metrics));
+  intent.node.repair = repair_options(config, files, metrics, logger);
+  if (auto members = cluster::parse_initial_cluster(config.cluster.initial_cluster))
+    intent.node.start.initial_cluster = std::move(*members);
+  intent.may_bootstrap = may_bootstrap(config, intent);
+  return intent;
+}
+
+}  // namespace etcd::member

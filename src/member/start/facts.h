@@ -1,0 +1,63 @@
+// All that a start decides by: what the flags ask for, what the disk holds, and what peers say.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cluster/bootstrap.h"
+#include "datadir/contents.h"
+#include "node/local_node.h"
+#include "node/peers/probe.h"
+#include "node/repair/note.h"
+
+namespace etcd::member {
+
+using Probes = std::vector<node::PeerProbe>;
+
+struct Intent {
+  // `start.initial_cluster` is --initial-cluster; `repair` has --join and --repair.
+  node::NodeOptions node = {};
+  bool is_new = true;  // --initial-cluster-state
+  // With --join: whether this member may begin a cluster if all members are empty.
+  bool may_bootstrap = true;
+  bool discovers = false;        // The first members come from the DNS or from a registry.
+  bool restores = false;         // --restore-from
+  bool restores_newest = false;  // It asks for the state that --repair=lossy would restore.
+  bool requires_empty_archive = false;
+  bool is_self_restart = false;
+};
+
+// A repair that this start has begun.
+struct Repair {
+  node::RepairNote note;  // It has `pending`, and may be ahead of the file.
+  // The db is sound, and the cluster has not been asked yet whether its history contains that db.
+  bool has_unproven_db = false;
+  std::string objection = {};  // Why the db must not be given up.
+};
+
+struct Disk {
+  datadir::Contents contents = {};
+  node::RepairNote note = {};             // As stored.
+  std::optional<node::Fault> fault = {};  // It has kept the node from opening.
+  std::optional<Repair> repair = {};
+  bool has_order = false;  // A confirmed order of `etcdutl recover`.
+  std::int64_t now_s = 0;
+};
+
+struct Peers {
+  bool is_alone = false;              // Neither the flags nor the files name another member.
+  std::optional<Probes> probes = {};  // They were made after the latest step.
+  std::vector<std::string> urls_in_files = {};  // Of the other members, by this member's data.
+  // The result of step::FindMembers.
+  std::optional<std::vector<cluster::InitialMember>> first_members = {};
+  // The result of step::ResolveHosts for these probes.
+  std::optional<Result<cluster::Bootstrap>> resolved = {};
+  bool is_archive_empty = false;  // It is false until a step has looked.
+  // Since the first list of members; before that, since the first probe.
+  std::chrono::nanoseconds waited = {};
+};
+
+}  // namespace etcd::member

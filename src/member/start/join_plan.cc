@@ -1,0 +1,226 @@
+#include "member/start/join_plan.h"
+
+#include <algorithm>
+#include <set>
+#include <string_view>
+
+#include "base/plant.h"
+
+namespace etcd::member {
+
+namespace {
+
+using node::Condition;
+using node::PeerProbe;
+using node::RepairNote;
+
+constexpr std::string_view kDefaultClusterToken = "etcd-cluster";
+
+bool has_url(const std::vector<std::string>& urls, const std::string& url) {
+  return std::ranges::count(urls, url) > 0;
+}
+
+bool is_this_process(const JoinFacts& facts, const PeerProbe& probe) {
+  return probe.state && probe.state->process == facts.process;
+}
+
+const cluster::Member* find_holder(const JoinFacts& facts, const PeerProbe& list) {
+  const auto found = std::ranges::find_if(list.members, [&](const cluster::Member& member) {
+    return node::has_any_url(member, facts.peer_urls);
+  });
+  return found == list.members.end() ? nullptr : &*found;
+}
+
+// A member that has joined and got no entry yet is as good as empty.
+bool has_no_entries(const JoinFacts& facts, const PeerProbe& probe) {
+  if (!probe.state) return false;
+  const node::MemberState& state = *probe.state;
+  if (state.condition == Condition::kEmpty) return true;
+  return facts.founding && state.cluster == facts.founding->cluster_id && state.has_sound_log &&
+         state.last_index == LogIndex(0);
+}
+
+// Silence proves nothing, so each other founder has to say that it is empty. Other URLs may refuse
+// the connection instead: their members do not exist yet.
+Step plan_without_cluster(const JoinFacts& facts, const Probes& probes) {
+  if (facts.note.pending && PLANTED(repair_founds_a_cluster)) return step::Bootstrap{};
+  if (facts.note.pending || !facts.founding) return step::Wait{"no member of the cluster answers"};
+  const std::vector<cluster::Member>& founders = facts.founding->members;
+  for (const PeerProbe& probe : probes) {
+    if (has_url(facts.peer_urls, probe.url)) continue;
+    if (founders.size() == 1 && is_this_process(facts, probe))
+      return step::Wait{probe.url + " leads to this member, and may also lead to a cluster"};
+    if (has_no_entries(facts, probe)) continue;
+    if (probe.has_answered) return step::Wait{probe.url + " has data, but does not list members"};
+    const bool is_founder = std::ranges::any_of(founders, [&](const cluster::Member& founder) {
+      return has_url(founder.peer_urls, probe.url);
+    });
+    if ((is_founder || !probe.is_refused) && !PLANTED(founds_after_a_timeout))
+      return step::Wait{probe.url + " does not answer, and may hold a cluster"};
+  }
+  return step::Bootstrap{};
+}
+
+cluster::Bootstrap bootstrap_as(const cluster::Member& self, const PeerProbe& list) {
+  cluster::Bootstrap joined{list.cluster, self.id, list.members};
+  if (PLANTED(rejoins_under_its_old_id)) {
+    for (cluster::Member& member : joined.members) member.client_urls.clear();
+  }
+  return joined;
+}
+
+// A founder, or the second voter of a cluster, is needed for a quorum. Any list may be stale then,
+// so every other voter has to confirm that the id has never been used.
+Step plan_without_quorum(const JoinFacts& facts, const Probes& probes, const PeerProbe& list) {
+  const step::Wait wait{"the cluster has no quorum; if it is lost for good, see 'etcdutl recover'"};
+  const cluster::Member* const holder = find_holder(facts, list);
+  if (facts.note.pending || holder == nullptr) return wait;
+  const auto confirms = [&](const PeerProbe& probe) {
+    if (probe.members.empty()) return has_no_entries(facts, probe);
+    const cluster::Member* const there = find_holder(facts, probe);
+    return probe.members.size() == list.members.size() && there != nullptr &&
+           there->id == holder->id && there->client_urls.empty();
+  };
+  for (const cluster::Member& member : list.members) {
+    if (member.id == holder->id || member.is_learner) continue;
+    const bool has_confirmed = std::ranges::any_of(probes, [&](const PeerProbe& probe) {
+      return has_url(member.peer_urls, probe.url) && confirms(probe);
+    });
+    if (!has_confirmed) return wait;
+  }
+  if (!holder->client_urls.empty()) return wait;
+  return step::Join{bootstrap_as(*holder, list)};
+}
+
+// A host usually resolves its own name to itself, so a copy of a running member reaches itself too.
+Step plan_removal(const cluster::Member& holder, const Probes& probes, const PeerProbe& list) {
+  std::set<MemberId> running;
+  for (const PeerProbe& probe : probes) {
+    if (probe.cluster != list.cluster) continue;
+    if (probe.state && std::ranges::count(probe.state->connected, holder.id) > 0) {
+      return step::Wait{probe.url + " is connected to member " + cluster::to_hex(holder.id) +
+                        ", which has this member's peer URLs"};
+    }
+    const bool is_fenced = probe.state && probe.state->condition == Condition::kDiffers;
+    if (probe.self() != nullptr && !is_fenced) running.insert(probe.self()->id);
+  }
+  std::size_t voters = 0;
+  std::size_t others = 0;
+  for (const cluster::Member& member : list.members) {
+    if (member.is_learner) continue;
+    ++voters;
+    if (member.id != holder.id && running.contains(member.id)) ++others;
+  }
+  if (others > voters / 2) return step::Remove{holder.id, &list};
+  return step::Wait{"the members that answer are not a quorum without member " +
+                    cluster::to_hex(holder.id)};
+}
+
+// A member that names only itself in --initial-cluster may be meant to join. Then its token is the
+// default, or the one from which the ids of the cluster's founders derive.
+bool describes_another_cluster(const JoinFacts& facts, const PeerProbe& list) {
+  if (!facts.founding || facts.founding->cluster_id == list.cluster) return false;
+  const std::vector<cluster::Member>& founders = facts.founding->members;
+  if (founders.size() == 1 && facts.token == kDefaultClusterToken) return false;
+  return std::ranges::none_of(list.members, [&](const cluster::Member& member) {
+    const auto shares_a_url = [&](const cluster::Member& founder) {
+      return node::has_any_url(member, founder.peer_urls);
+    };
+    if (std::ranges::any_of(founders, shares_a_url)) return true;
+    const auto derived = cluster::bootstrap({{"", member.peer_urls}}, facts.token, "");
+    return founders.size() == 1 && derived && derived->local_id == member.id;
+  });
+}
+
+Step plan_with_quorum(const JoinFacts& facts, const Probes& probes, const PeerProbe& list) {
+  if (!list.is_compatible()) return refuse("incompatible with current running cluster");
+  const cluster::Member* const holder = find_holder(facts, list);
+  const RepairNote& note = facts.note;
+  for (const cluster::Member& member : list.members) {
+    if (!note.pending || member.id != note.member || &member == holder) continue;
+    return refuse("the data belongs to member " + cluster::to_hex(member.id) +
+                  ", which has other peer URLs than --initial-advertise-peer-urls");
+  }
+  if (holder == nullptr) {
+    const auto learners = std::ranges::count(list.members, true, &cluster::Member::is_learner);
+    if (static_cast<std::size_t>(learners) < facts.max_learners) return step::AddLearner{&list};
+    return step::Wait{"the cluster has as many learners as --max-learners allows"};
+  }
+  const bool is_used = !holder->client_urls.empty() || note.is_retired(holder->id) ||
+                       (note.pending && note.pending->is_id_unknown);
+  if (!is_used || PLANTED(rejoins_under_its_old_id)) return step::Join{bootstrap_as(*holder, list)};
+  if (facts.may_replace) return plan_removal(*holder, probes, list);
+  return refuse("member " + cluster::to_hex(holder->id) + " has already been bootstrapped");
+}
+
+// Otherwise a copy of another member's settings would remove that member when it is silent.
+std::optional<step::Wait> check_own_urls(const JoinFacts& facts, const Probes& probes) {
+  bool is_reached = false;
+  for (const PeerProbe& probe : probes) {
+    if (!has_url(facts.peer_urls, probe.url) || !probe.has_answered) continue;
+    if (!is_this_process(facts, probe))
+      return step::Wait{"another process answers at " + probe.url};
+    is_reached = true;
+  }
+  if (is_reached) return std::nullopt;
+  return step::Wait{"this process cannot reach itself at --initial-advertise-peer-urls"};
+}
+
+// A member that was forced to continue alone rejects the others, though they may still have a
+// quorum.
+bool is_removal_disputed(const RepairNote& note, const PeerProbe& probe) {
+  return note.pending && note.pending->fault.finder == node::kFoundRemoved && probe.is_current &&
+         std::ranges::count(probe.members, note.member, &cluster::Member::id) > 0;
+}
+
+// If only this member was restored, or only its peers, they have another cluster id. A recovery of
+// a peer then removes this member's URLs from their list.
+bool consists_of_own_peers(const JoinFacts& facts, const PeerProbe& list) {
+  return std::ranges::all_of(list.members, [&](const cluster::Member& member) {
+    return std::ranges::find_first_of(member.peer_urls, facts.peers_in_files) !=
+           member.peer_urls.end();
+  });
+}
+
+}  // namespace
+
+Step plan_join(const JoinFacts& facts, const Probes& probes) {
+  if (auto wait = check_own_urls(facts, probes)) return std::move(*wait);
+  const ClusterId own = facts.note.pending ? facts.note.cluster : ClusterId(0);
+  const PeerProbe* best = nullptr;
+  const PeerProbe* foreign = nullptr;
+  const PeerProbe* of_own_peers = nullptr;
+  for (const PeerProbe& probe : probes) {
+    if (probe.members.empty()) continue;
+    // A restore may have given the cluster, or this member, another cluster id.
+    const bool is_chosen = facts.note.has_consent() && find_holder(facts, probe) != nullptr;
+    if (own != ClusterId(0) && probe.cluster != own && !is_chosen) {
+      foreign = &probe;
+      if (probe.is_current && consists_of_own_peers(facts, probe)) of_own_peers = &probe;
+      continue;
+    }
+    if (is_removal_disputed(facts.note, probe)) {
+      return refuse("but " + probe.url + " has a quorum and still lists it. Was a member " +
+                    "started with --force-new-cluster? Then stop that one");
+    }
+    if (best != nullptr && best->cluster != probe.cluster)
+      return step::Wait{best->url + " and " + probe.url + " belong to different clusters"};
+    if (best == nullptr || (probe.is_current && !best->is_current)) best = &probe;
+  }
+  if (best == nullptr && facts.note.has_consent()) best = of_own_peers;
+  if (best == nullptr && foreign != nullptr) {
+    return step::Wait{foreign->url + " belongs to cluster " + cluster::to_hex(foreign->cluster) +
+                      ", but this member's data to " + cluster::to_hex(own)};
+  }
+  if (best == nullptr) return plan_without_cluster(facts, probes);
+  if (own == ClusterId(0) && describes_another_cluster(facts, *best)) {
+    return refuse("--initial-cluster describes a new cluster, but --join leads to cluster " +
+                  cluster::to_hex(best->cluster) + " at " + best->url +
+                  ", which has none of its members; correct --join (ETCD_JOIN), or set "
+                  "--initial-cluster-state=existing to join that cluster");
+  }
+  return best->is_current ? plan_with_quorum(facts, probes, *best)
+                          : plan_without_quorum(facts, probes, *best);
+}
+
+}  // namespace etcd::member

@@ -1,0 +1,228 @@
+// The steps of a Starter whose member repairs itself, or changes the membership to join.
+#include <algorithm>
+#include <utility>
+
+#include "base/new_folders.h"
+#include "base/plant.h"
+#include "datadir/kept_files.h"
+#include "member/start/starter.h"
+#include "node/repair/containment.h"
+#include "raft/codec.h"
+#include "raft/message_codec.h"
+
+namespace etcd::member {
+
+namespace {
+
+// One lost answer must not pass for a history that cannot be compared.
+constexpr int kMaxComparisons = 3;
+
+}  // namespace
+
+// The standby begins anew, since its peer port has to know the member's ids.
+Status Starter::take(const step::BeginRepair& step) {
+  end_standby();
+  end_repair();
+  disk_.repair = Repair{step.note};
+  disk_.fault.reset();
+  had_wal_ = disk_.contents.has_wal;
+  const node::RepairNote::Pending pending = *step.note.pending;
+  logger_.warn("repair is starting", {{"kind", name_of(pending.kind)},
+                                      {"finder", pending.fault.finder},
+                                      {"reason", pending.fault.detail}});
+  if (pending.kind == node::RepairKind::kNewDb)
+    db_repair_.emplace(site_, disk_.repair->note, intake_, ask_,
+                       std::bind_front(&Starter::log_wait, this));
+  TRY(stand_by());
+  // read_files() would remove the db that the running member has made ready.
+  if (db_repair_) TRY(db_repair_->take_prepared_db());
+  follow_db_repair();
+  return disk_.repair ? read_files() : Status();
+}
+
+Status Starter::read_files() {
+  node::RepairNote& note = disk_.repair->note;
+  if (needs_db()) TRY(base::make_durable_folder(files_, paths_.snap));
+  // This fails if another process has the db open.
+  if (files_.exists(paths_.snap)) TRY(node::remove_unfinished_files(files_, paths_.snap, logger_));
+  const auto log = node::MemberLog::read(files_, intent_.node.start);
+  if (!log && log.error().code != Errc::kCorrupt) return fail(log.error());
+  if (log && needs_db()) db_repair_->use_log(*log);
+  if (log && log->is_learner(note.member)) note.promotes = false;
+  find_peers(node::other_members(files_, paths_, note.member, log ? &*log : nullptr));
+  if (!needs_db()) examine_db();
+  return {};
+}
+
+// The db may be sound though the WAL is not. A removal has been examined before the restart.
+void Starter::examine_db() {
+  Repair& repair = *disk_.repair;
+  if (repair.note.has_consent() || repair.note.pending->fault.finder == node::kFoundRemoved ||
+      peers_.is_alone || PLANTED(a_short_log_counts_as_damaged))
+    return;
+  auto own = node::SoundDb::open(files_, paths_.db, intent_.node.start.db);
+  if (!own || !own->has_keys()) return;
+  if (own->is_just_restored()) repair.objection = "the database has just been restored";
+  if (const auto hash = own->hash()) own_hash_ = *hash;
+  repair.has_unproven_db = own_hash_.has_value();
+}
+
+bool Starter::needs_db() const {
+  return db_repair_ && disk_.repair->note.pending &&
+         disk_.repair->note.pending->kind == node::RepairKind::kNewDb;
+}
+
+Status Starter::take(const step::FetchDb& /*step*/) {
+  if (!intake_.is_busy()) {
+    TRY(db_repair_->take_received_db());
+    if (needs_db() && !peers_.probes) return take(step::Ask{node::ProbeDepth::kQuorum});
+    if (needs_db()) TRY(db_repair_->step({*peers_.probes, peers_.is_alone, peers_.waited}));
+  }
+  if (needs_db()) pause();
+  follow_db_repair();
+  return {};
+}
+
+void Starter::follow_db_repair() {
+  if (disk_.repair->note.pending) return;
+  known_fault_ = db_repair_->known_fault();
+  end_repair();
+}
+
+void Starter::end_repair() {
+  intake_.cancel();
+  db_repair_.reset();
+  disk_.repair.reset();
+  own_hash_.reset();
+  comparisons_ = 0;
+  waits_since_.reset();
+  peers_.probes.reset();
+  find_peers(std::nullopt);
+}
+
+Status Starter::save_note() {
+  node::RepairNote& note = disk_.repair->note;
+  if (note.pending) note.pending->peers.assign(urls_.begin(), urls_.end());
+  return node::write_note(files_, paths_.data, note);
+}
+
+// The log is sound and no removal has been proposed, so the member may keep its id.
+Status Starter::withdraw() {
+  node::RepairNote& note = disk_.repair->note;
+  std::erase(note.retired, note.member);
+  note.pending.reset();
+  TRY(save_note());
+  end_repair();
+  return {};
+}
+
+Status Starter::take(const step::ContinueAlone& /*step*/) {
+  return withdraw();
+}
+
+Status Starter::take(const step::RestoreNewest& /*step*/) {
+  is_restoring_ = true;
+  publish_state();
+  TRY(stand_by());
+  const Status restored = host_.restore_newest();
+  is_restoring_ = false;
+  if (!restored && disk_.repair) {
+    return fail(Errc::kCorrupt, disk_.repair->note.pending->fault.detail +
+                                    " (cannot repair it: " + describe(restored.error()) + ")");
+  }
+  peers_.is_archive_empty = !restored && restored.error().code == Errc::kNotExist;
+  if (!restored) return peers_.is_archive_empty ? Status() : restored;
+  node::repair_counter(intent_.node.repair, node::RepairKind::kNewMember, "restored").add();
+  node::RepairNote fresh;
+  fresh.repaired_s = disk_.note.repaired_s;
+  fresh.begin(node::RepairKind::kNewMember, {}, 0);
+  fresh.finish(node::unix_seconds(clock_));
+  end_repair();
+  return node::write_note(files_, paths_.data, fresh);
+}
+
+Status Starter::take(const step::CompareHistories& step) {
+  expects_answer_ = true;
+  const auto done = [this, url = step.list->url](node::Containment found) {
+    expects_answer_ = false;
+    pause();
+    if (found == node::Containment::kUnknown && ++comparisons_ < kMaxComparisons) return;
+    disk_.repair->has_unproven_db = false;
+    if (found == node::Containment::kRefuted)
+      disk_.repair->objection = "the history of " + url + " lacks writes that the database has";
+  };
+  node::ask_containment(ask_, step.list->url, *own_hash_, jobs_.then(done));
+  return {};
+}
+
+// The removal may commit at any time after it is proposed, so the id is retired first.
+Status Starter::take(const step::Remove& step) {
+  if (!disk_.repair) {
+    disk_.repair = Repair{};
+    disk_.repair->note.member = step.id;
+    disk_.repair->note.begin(node::RepairKind::kNewMember,
+                             {node::Fault::Kind::kDamagedLog, std::string(node::kFoundEmpty),
+                              "the data directory is empty"},
+                             disk_.now_s);
+    had_wal_ = false;
+  }
+  node::RepairNote& note = disk_.repair->note;
+  note.cluster = step.via->cluster;
+  note.retire(step.id);
+  const auto removed = std::ranges::find(step.via->members, step.id, &cluster::Member::id);
+  if (step.id == note.member && removed->is_learner) note.promotes = false;
+  note.pending->is_id_unknown = false;
+  TRY(save_note());
+  if (PLANTED(drops_its_files_before_the_removal)) TRY(set_files_aside());
+  propose({.type = raft::ConfChangeType::kRemoveNode, .node_id = step.id, .context = {}},
+          *step.via);
+  log_wait("the removal of member " + cluster::to_hex(step.id));
+  pause();
+  return {};
+}
+
+// The new id need not be stored: after a crash it is found in the list, and has never been used.
+Status Starter::take(const step::AddLearner& step) {
+  if (disk_.repair) {
+    disk_.repair->note.pending->is_id_unknown = false;
+    TRY(save_note());
+  }
+  candidate_id_ = MemberId(rng_.next() | 1);
+  const cluster::Member learner{
+      .id = candidate_id_, .peer_urls = intent_.node.repair.peer_urls, .is_learner = true};
+  propose({.type = raft::ConfChangeType::kAddLearnerNode,
+           .node_id = learner.id,
+           .context = base::SharedBytes(cluster::member_json(learner))},
+          *step.via);
+  log_wait("the addition of this member as a learner");
+  pause();
+  return {};
+}
+
+Status Starter::set_files_aside() {
+  node::RepairNote& note = disk_.repair->note;
+  node::choose_kept_set(site_, note);
+  TRY(save_note());
+  return datadir::KeptFiles(files_, paths_).set_aside(note.pending->since_s);
+}
+
+// It is an ordinary forwarded proposal, which any member passes on to its leader. The next round
+// shows its outcome.
+void Starter::propose(const raft::ConfChange& change, const node::PeerProbe& via) {
+  if (candidate_id_ == MemberId(0)) candidate_id_ = MemberId(rng_.next() | 1);
+  std::string data;
+  raft::encode(change, data);
+  const raft::Proposal proposal{
+      {{.type = raft::EntryType::kConfChange, .data = base::SharedBytes(std::move(data))}}};
+  base::Rope body;
+  raft::encode({.from = candidate_id_, .to = via.self()->id, .term = {}, .body = proposal}, body);
+  ask_({.urls = {via.url},
+        .method = "POST",
+        .target = "/raft",
+        .body = body.flatten(),
+        .cluster = via.cluster,
+        .sender = candidate_id_},
+       [](const Result<node::PeerResponse>&) {});
+}
+
+}  // namespace etcd::member

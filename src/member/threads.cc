@@ -1,0 +1,94 @@
+#include "member/threads.h"
+
+#include <pthread.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <limits>
+
+#include "base/refused_calls.h"
+
+namespace etcd::member {
+
+namespace {
+
+constexpr std::size_t kMaxIoThreads = 4;
+
+constexpr std::size_t kMaxComputingThreads = 4;
+constexpr int kNiceness = 3;  // above the process's own: half a share; with much more a busy neighbour would keep everybody from logging in
+
+// On Linux niceness is each thread's own.
+void give_way() {
+  const auto self = static_cast<id_t>(::gettid());
+  (void)::setpriority(PRIO_PROCESS, self, ::getpriority(PRIO_PROCESS, self) + kNiceness);
+}
+
+// A thread that may not lower its priority only competes as others do.
+void begin_thread(const std::string& name, Share share) {
+  ::pthread_setname_np(::pthread_self(), name.substr(0, 15).c_str());
+  if (share == Share::kWhole) return;
+  static const bool may_give_way = base::survives(give_way);
+  if (may_give_way) give_way();
+}
+
+}  // namespace
+
+void StageThread::start() {
+  thread_ = std::thread([this] {
+    try {
+      run();
+    } catch (const FatalError&) {
+      stopping_.store(true);
+    }
+  });
+}
+
+void StageThread::stop() {
+  stopping_.store(true);
+  wakeup_.notify();
+  if (thread_.joinable()) thread_.join();
+}
+
+void StageThread::run() {
+  begin_thread(name_, share_);
+  while (!stopping_.load(std::memory_order_relaxed)) {
+    const std::int64_t now_ns = clock_.monotonic_ns();
+    std::int64_t again_ns = std::numeric_limits<std::int64_t>::max();
+    for (StageStep& stage : stages_) again_ns = std::min(again_ns, stage(now_ns));
+    // A hand-over between two stages of this thread has notified its wakeup: then wait() returns at once and the next round takes it up.
+    wakeup_.wait(std::min<std::int64_t>(again_ns - clock_.monotonic_ns(), 1'000'000'000));
+  }
+}
+
+ProcessClock::ProcessClock() : RunningClock(base::system_clock()) {
+  ticker_.add([this](std::int64_t now_ns) {
+    tick();
+    return now_ns + std::chrono::nanoseconds(kTick).count();
+  });
+}
+
+void LoopThread::start() {
+  thread_ = std::thread([this] {
+    begin_thread(name_, share_);
+    loop_.run();
+  });
+}
+
+void LoopThread::stop() {
+  loop_.stop();
+  if (thread_.joinable()) thread_.join();
+}
+
+void start_detached_thread(std::string name, Share share, std::function<void()> work) {
+  std::thread([name = std::move(name), share, work = std::move(work)] {
+    begin_thread(name, share);
+    work();
+  }).detach();
+}
+
+std::size_t io_thread_count(unsigned cores) { return std::clamp<std::size_t>(cores / 2, 2, kMaxIoThreads); }
+
+std::size_t computing_thread_count(unsigned cores) { return std::clamp<std::size_t>(cores, 1, kMaxComputingThreads); }
+
+}  // namespace etcd::member

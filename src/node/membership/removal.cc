@@ -1,0 +1,103 @@
+#include "node/membership/removal.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "base/plant.h"
+
+namespace etcd::node {
+
+namespace {
+
+// Restores bump by a billion at least, counted from a backup that may be older than the member.
+constexpr std::int64_t kMinRevisionBump = 500'000'000;
+
+// A member that holds the URLs of `old` shows that `old` does not run any more.
+bool has_followed(const cluster::Member& old, const PeerProbe& list) {
+  return std::ranges::any_of(list.members, [&](const cluster::Member& member) {
+    return member.id == old.id || has_any_url(member, old.peer_urls);
+  });
+}
+
+bool may_have_quorum_outside(const RemovalFacts& facts, const PeerProbe& list) {
+  std::size_t voters = 0;
+  std::size_t outside = 0;
+  for (const cluster::Member& old : facts.members) {
+    if (old.is_learner) continue;
+    ++voters;
+    if (old.id == facts.self || !has_followed(old, list)) ++outside;
+  }
+  return outside > voters / 2;
+}
+
+}  // namespace
+
+Result<const PeerProbe*> find_witness(const RemovalFacts& facts,
+                                      const std::vector<PeerProbe>& probes) {
+  const PeerProbe* witness = nullptr;
+  for (const PeerProbe& probe : probes) {
+    if (!probe.is_current || probe.cluster != facts.cluster) continue;
+    if (std::ranges::count(probe.members, facts.self, &cluster::Member::id) > 0)
+      return fail(Errc::kInvalid, probe.url + " has a quorum and still lists this member");
+    witness = &probe;
+  }
+  if (witness == nullptr) return fail(Errc::kInvalid, "no member with a quorum answers");
+  if (facts.has_applied_removal || !may_have_quorum_outside(facts, *witness)) return witness;
+  return fail(Errc::kInvalid, witness->url +
+                                  " continues without a majority of the voters that this member "
+                                  "knows, as after --force-new-cluster or 'etcdutl recover'");
+}
+
+bool Removal::has_applied_removal() const {
+  return std::ranges::count(member_.node.cluster()->removed, member_.id) > 0;
+}
+
+void Removal::examine(Done done) {
+  if (PLANTED(obeys_a_removal_on_hearsay)) return done({});
+  const RepairOptions& options = member_.site.options;
+  const auto view = member_.node.cluster();
+  std::set<std::string> urls(options.join.begin(), options.join.end());
+  for (const cluster::Member& member : view->members)
+    urls.insert(member.peer_urls.begin(), member.peer_urls.end());
+  for (const std::string& url : options.peer_urls) urls.erase(url);
+  auto take_probes = [this, done = std::move(done)](const std::vector<PeerProbe>& probes) {
+    const auto witness = find_witness({.cluster = member_.cluster_id,
+                                       .self = member_.id,
+                                       .members = member_.node.cluster()->members,
+                                       .has_applied_removal = has_applied_removal()},
+                                      probes);
+    if (!witness) return done(fail(witness.error()));
+    compare_histories(**witness, done);
+  };
+  probe_peers(member_.ask, {urls.begin(), urls.end()}, ProbeDepth::kQuorum,
+              member_.jobs.then(std::move(take_probes)));
+}
+
+void Removal::compare_histories(const PeerProbe& witness, Done done) {
+  if (member_.board.digests.newest_index() == LogIndex(0)) return done({});  // It has no data.
+  const auto conclude = member_.jobs.then(
+      [this, witness, done = std::move(done)](Containment found) { done(judge(found, witness)); });
+  member_.node.hash_kv(
+      Revision(0), 0, [this, url = witness.url, conclude](const Result<HashKvResult>& own) {
+        own ? ask_containment(member_.ask, url, *own, conclude) : conclude(Containment::kUnknown);
+      });
+}
+
+// After a compaction the hashes prove nothing. Then the flags that make the cluster remove members
+// by itself count as the operator's consent, unless a recovery or a restore has bumped the
+// revision.
+Status Removal::judge(Containment containment, const PeerProbe& witness) const {
+  const std::string& url = witness.url;
+  if (containment == Containment::kRefuted)
+    return fail(Errc::kInvalid, "the history of " + url + " lacks writes that this member has");
+  const Revision bumped(member_.node.view()->revision().value + kMinRevisionBump);
+  const bool was_bumped = witness.state && witness.state->revision > bumped;
+  const bool is_expected =
+      has_applied_removal() || (member_.site.options.expects_removals && !was_bumped);
+  if (containment == Containment::kProven || is_expected) return {};
+  return fail(Errc::kInvalid, url + " cannot show that its history contains this member's data");
+}
+
+}  // namespace etcd::node

@@ -1,0 +1,30 @@
+// What the WAL and the .snap files of a member without a node say. All calls block.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/file.h"
+#include "base/result.h"
+#include "node/recovery.h"
+
+namespace etcd::node {
+
+struct MemberLog {
+  wal::Snapshot snapshot;
+  wal::Opened opened;
+
+  // Reads the log as a start does. Errors: kCorrupt; kLocked if a process uses it; the disk's.
+  static Result<MemberLog> read(base::FileSystem& files, const StartOptions& start);
+
+  bool is_learner(MemberId id) const;
+};
+
+// Returns the peer URLs of the members other than `self` that the newest .snap file and the log
+// after it name. `log` is null if it is damaged. Nothing is returned if neither names any member.
+std::optional<std::vector<std::string>> other_members(base::FileSystem& files,
+                                                      const datadir::Paths& paths, MemberId self,
+                                                      const MemberLog* log);
+
+}  // namespace etcd::node
