@@ -186,21 +186,45 @@ Result<Credentials> CredentialProvider::get(Duration stall_timeout) {
   if (cached_ && cached_->source != source) cached_.reset();
   if (cached_ && clock_.now_ms() < cached_->renewal_ms) return cached_->credentials;
 
-  auto fetched = CredentialFetch{environment.files, http_, clock_, stall_timeout}.from(source);
+  auto fetched = remaining_ms() > 0 || renewal_ ? renew(source, stall_timeout)
+                                                : std::optional(fetch(source, stall_timeout));
+  if (!fetched) return cached_->credentials;
   const std::int64_t now_ms = clock_.now_ms();
-  if (fetched) {
-    cached_ = Cached{std::move(source), *fetched, renewal_time_ms(*fetched, now_ms)};
-    return fetched;
-  }
-  if (!cached_ || fetched.error().code == Errc::kStopped) return fetched;
-  const std::int64_t expiration_ms = cached_->credentials.expiration_ms.value_or(0);
-  if (expiration_ms <= now_ms) return fetched;
+  if (*fetched) cached_ = Cached{std::move(source), **fetched, renewal_time_ms(**fetched, now_ms)};
+  const std::int64_t valid_ms = remaining_ms();
+  if (*fetched || valid_ms <= 0 || fetched->error().code == Errc::kStopped) return *fetched;
   dependencies_.logger.warn(
       "AWS credentials could not be renewed; the previous ones are still valid",
-      {{"expires-in", base::format_duration(std::chrono::milliseconds(expiration_ms - now_ms))},
-       base::LogField(fetched.error())});
-  cached_->renewal_ms = std::min(now_ms + kRenewalRetryDelay.count(), expiration_ms);
+      {{"expires-in", base::format_duration(std::chrono::milliseconds(valid_ms))},
+       base::LogField(fetched->error())});
+  cached_->renewal_ms = now_ms + std::min(kRenewalRetryDelay.count(), valid_ms);
   return cached_->credentials;
+}
+
+std::int64_t CredentialProvider::remaining_ms() const {
+  return cached_ ? cached_->credentials.expiration_ms.value_or(0) - clock_.now_ms() : 0;
+}
+
+Result<Credentials> CredentialProvider::fetch(const CredentialSource& source,
+                                              Duration stall_timeout) {
+  return CredentialFetch{dependencies_.environment.files, http_, clock_, stall_timeout}.from(
+      source);
+}
+
+// Returns nothing while the renewal lasts and the cached credentials are valid.
+std::optional<Result<Credentials>> CredentialProvider::renew(const CredentialSource& source,
+                                                             Duration stall_timeout) {
+  const bool is_new = !renewal_;
+  if (is_new) {
+    // If the system has no thread left, the call is deferred to get() below.
+    renewal_ = {source, std::async(&CredentialProvider::fetch, this, source, stall_timeout)};
+  }
+  const Duration patience = is_new ? stall_timeout : Duration();
+  if (renewal_->outcome.wait_for(patience) == std::future_status::timeout && remaining_ms() > 0)
+    return std::nullopt;
+  Renewal ended = *std::exchange(renewal_, std::nullopt);
+  Result<Credentials> fetched = ended.outcome.get();
+  return ended.source == source ? fetched : fetch(source, stall_timeout);
 }
 
 bool CredentialProvider::invalidate(const Credentials& rejected) {

@@ -153,6 +153,28 @@ TEST_F(CredentialProviderTest, RenewsBeforeExpiryAndBridgesAnOutage) {
   EXPECT_EQ(key_in_use(), "K3");
 }
 
+TEST_F(CredentialProviderTest, UsesValidCredentialsWhileARenewalHangs) {
+  limits_.request.min_stall_timeout = 100ms;
+  serve([](const rpc::HttpRequest&) { return ok(); });
+  const auto issue = [this](const std::string& key) {
+    return write("keys", R"({"Version":1,"SecretAccessKey":"s","AccessKeyId":")" + key +
+                             R"(","Expiration":")" + in_an_hour() + "\"}");
+  };
+  const std::string keys = issue("P1");
+  write("config",
+        "[default]\ncredential_process = sh -c 'until test -s \"$0\"; do sleep 0.05; "
+        "done; cat \"$0\"' \"" +
+            keys + "\"");
+  EXPECT_EQ(key_in_use(), "P1");
+  write("keys", "");
+  pass(56min);
+  EXPECT_EQ(key_in_use() + key_in_use(), "P1P1");
+  issue("P2");
+  pass(5min);
+  EXPECT_EQ(key_in_use(), "P2");
+  EXPECT_EQ(log_.count("could not be renewed"), 0u);
+}
+
 TEST_F(CredentialProviderTest, RetriesAServiceThatFailsForAMoment) {
   start("AWS_CONTAINER_CREDENTIALS_FULL_URI", [this](const auto&) {
     return service_->count() < 3 ? error_response(429, "") : ok(issue_json());
