@@ -131,6 +131,17 @@ TEST_F(StoreTest, KeepsItsHeadersIfTheyAreNotTheCauseOfARejection) {
   EXPECT_NE(storage_->last().header("x-amz-checksum-sha256"), "");
 }
 
+TEST_F(StoreTest, KeepsAConditionThatHasWorked) {
+  serve([](const rpc::HttpRequest& request) {
+    const bool is_refused = request.path.ends_with("y") && request.header("if-none-match") == "*";
+    return is_refused ? error_response(400, "") : ok();
+  });
+  EXPECT_TRUE(succeeds(store_->put("x", "1")));
+  EXPECT_FALSE(store_->put("y", "2"));
+  EXPECT_TRUE(succeeds(store_->put("z", "3")));
+  EXPECT_EQ(storage_->last().header("if-none-match"), "*");
+}
+
 TEST_F(StoreTest, SendsTheHeadersThatTheTargetNames) {
   serve_without({"if-none-match"}, 501, "&conditional-writes=true");
   EXPECT_TRUE(fails(store_->put("x", "y"), Errc::kIo, "501 NotImplemented"));

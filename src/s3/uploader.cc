@@ -52,7 +52,7 @@ Status Uploader::put(const std::string& key, std::string_view content) {
   const std::size_t current = current_dialect_;
   Client::Outcome outcome = send(request, dialects_[current]);
   for (std::size_t i = 0; i < dialects_.size() && may_reject_header(outcome.rejection); ++i) {
-    if (i == current) continue;
+    if (i == current || (has_condition_worked_ && !dialects_[i].is_conditional)) continue;
     Client::Outcome other = send(request, dialects_[i]);
     if (was_understood(other)) adopt(i, outcome.rejection);
     if (!may_reject_header(other.rejection)) outcome = std::move(other);
@@ -78,7 +78,9 @@ Client::Outcome Uploader::send(Client::Request request, Dialect dialect) {
   if (!target_.sse.empty()) headers.emplace_back(kEncryptionHeader, target_.sse);
   if (!target_.sse_kms_key_id.empty())
     headers.emplace_back("x-amz-server-side-encryption-aws-kms-key-id", target_.sse_kms_key_id);
-  return client_.send(request);
+  Client::Outcome outcome = client_.send(request);
+  if (dialect.is_conditional && was_understood(outcome)) has_condition_worked_ = true;
+  return outcome;
 }
 
 void Uploader::adopt(std::size_t dialect, const ErrorResponse& rejection) {

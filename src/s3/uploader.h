@@ -3,7 +3,7 @@
 // Owner: the store; any thread may call it. It begins with a SHA-256 checksum, which buckets with
 // object lock need, and with If-None-Match. If the storage rejects a request in a way that may be
 // due to a header, it tries the other combinations that the target allows, and keeps the first that
-// works. It never drops the encryption headers.
+// works. It never drops the encryption headers, nor an If-None-Match that the storage has accepted.
 #pragma once
 
 #include <atomic>
@@ -41,6 +41,7 @@ class Uploader {
   base::Logger& logger_;
   std::vector<Dialect> dialects_;  // The best one comes first.
   std::atomic<std::size_t> current_dialect_ = 0;
+  std::atomic<bool> has_condition_worked_ = false;
   std::atomic<bool> has_warned_of_encryption_ = false;
 };
 
