@@ -49,6 +49,7 @@ class LeaseKeeper final : public detail::Activity {
     if (!client) return retire();
     if (granted.TTL <= 0) return fail(errors::malformed());
     lease_ = granted.ID;
+    cluster_id_ = granted.header.cluster_id;
     ttl_ = std::min(std::chrono::seconds(granted.TTL), kMaxTtl);
     tenure_ = detail::Tenure::of_session(runtime_, request_.sent_at() + ttl_);
     tenure_end_ = tenure_->subscribe(detail::remote(*this).poster(&LeaseKeeper::revoke));
@@ -62,7 +63,8 @@ class LeaseKeeper final : public detail::Activity {
   void add_stream() {
     if (tenure_->loss()) return;
     const auto stream = streams_.emplace(streams_.end());
-    const auto on_renewed = [this, stream](const LeaseKeepAliveResponse&) {
+    const auto on_renewed = [this, stream](const LeaseKeepAliveResponse& renewed) {
+      if (is_of_other_cluster(renewed.header)) return tenure_->lose("the cluster was restored");
       streams_.erase(streams_.begin(), stream);
       streams_.erase(std::next(stream), streams_.end());
       tenure_->extend(*(*stream)->expiry());
@@ -75,6 +77,12 @@ class LeaseKeeper final : public detail::Activity {
     };
     stream->emplace(runtime_.client(), lease_, KeepAlive::Events{on_renewed, on_lost}, ttl_);
     start(overdue_, std::min(half_ttl() / 4, tenure_->expiry() - LeaseClock::now()));
+  }
+
+  // A backup can bring back the lease with keys that the session has deleted since. A proxy may
+  // leave out the id.
+  bool is_of_other_cluster(const ResponseHeader& header) const {
+    return header.cluster_id != cluster_id_ && header.cluster_id != 0 && cluster_id_ != 0;
   }
 
   std::chrono::nanoseconds half_ttl() const { return std::chrono::nanoseconds(ttl_) / 2; }
@@ -95,6 +103,7 @@ class LeaseKeeper final : public detail::Activity {
   detail::Promise<Session> promise_;
   std::chrono::seconds ttl_;
   std::int64_t lease_ = 0;
+  std::uint64_t cluster_id_ = 0;
   std::shared_ptr<detail::Tenure> tenure_;
   detail::Tenure::Subscription tenure_end_;
   std::list<std::optional<KeepAlive>> streams_;

@@ -39,6 +39,18 @@ void ServerProcess::reset() {
   start();
 }
 
+void ServerProcess::restore() {
+  kill();
+  const std::filesystem::path etcd = std::getenv("ETCD_BINARY");
+  const std::string command =
+      "cd " + folder_ + " && mv default.etcd old && " + (etcd.parent_path() / "etcdutl").string() +
+      " snapshot restore old/member/snap/db --skip-hash-check --initial-cluster-token=restored"
+      " --initial-cluster=default=unix://localhost:2380"
+      " --initial-advertise-peer-urls=unix://localhost:2380 2>>log";
+  CHECK(std::system(command.c_str()) == 0, command);
+  start();
+}
+
 // The short election timeout allows a TTL of one second.
 void ServerProcess::start() {
   const char* const binary = std::getenv("ETCD_BINARY");

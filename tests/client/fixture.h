@@ -50,6 +50,8 @@ class ServerProcess {
 
   // Starts again without any data.
   void reset();
+  // Starts again from a copy of its data, as another cluster.
+  void restore();
   const std::string& folder() const { return folder_; }
   std::string socket() const { return folder_ + "/localhost:2379"; }
 

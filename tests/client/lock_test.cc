@@ -97,6 +97,15 @@ TEST_F(SessionTest, IsLostAfterAnOutageOfOneTtl) {
   EXPECT_EQ(failure_of(Mutex(session, "job").lock()), ErrorKind::kSessionLost);
 }
 
+TEST_F(SessionTest, IsLostAndRevokedAfterARestore) {
+  const auto lock = must(mutex_.lock());
+  must(etcd_.call(DefragmentRequest{}));  // The db has the lease and the key from here on.
+  server_.restore();
+  EXPECT_TRUE(eventually([&] { return session_.is_lost(); }));
+  EXPECT_NE(session_.loss()->text().find("restored"), std::string::npos);
+  EXPECT_TRUE(has_contenders(0));
+}
+
 TEST_F(SessionTest, RejectsATtlThatIsNotPositive) {
   EXPECT_EQ(Session::open(etcd_, 0s).get().error().code, Code::kInvalidArgument);
 }
