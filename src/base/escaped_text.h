@@ -15,4 +15,7 @@ inline std::string escaped_text(std::string_view bytes) {
   return quoted.substr(1, quoted.size() - 2);
 }
 
+// Returns the same JSON value, with control and invisible characters in its strings escaped.
+std::string escaped_json(std::string_view json);
+
 }  // namespace etcd::base

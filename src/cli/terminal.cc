@@ -10,6 +10,7 @@
 #include <cstdio>
 
 #include "base/clock.h"
+#include "base/escaped_text.h"
 #include "base/go_text.h"
 #include "base/hex.h"
 #include "base/wire.h"
@@ -115,6 +116,13 @@ std::string printable(std::string_view bytes) {
     bytes.remove_prefix(length);
   }
   return out;
+}
+
+std::string listed_name(std::string_view bytes) {
+  static const bool is_for_people = is_terminal(STDOUT_FILENO);
+  const bool has_control =
+      std::ranges::any_of(bytes, [](unsigned char byte) { return byte < 0x20 || byte == 0x7f; });
+  return is_for_people || has_control ? base::escaped_text(bytes) : std::string(bytes);
 }
 
 Result<std::string> ask_password(std::string_view prompt) {

@@ -15,6 +15,10 @@ bool is_terminal(int fd);
 // tabs stay.
 std::string printable(std::string_view bytes);
 
+// A name as a field of a line on stdout: see base::escaped_text(). A pipe gets it unchanged, unless
+// it has a control character, such as a line break.
+std::string listed_name(std::string_view bytes);
+
 // Prints `prompt` to stderr and reads a line from stdin; a terminal does not echo it. Errors:
 // kTruncated at the end of input, kInvalid for a line of more than 64 KiB, kIo.
 Result<std::string> ask_password(std::string_view prompt);

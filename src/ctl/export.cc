@@ -1,6 +1,7 @@
 #include <memory>
 #include <unordered_map>
 
+#include "base/escaped_text.h"
 #include "ctl/commands.h"
 #include "ctl/exported_key.h"
 #include "ctl/range_reader.h"
@@ -43,7 +44,7 @@ class Exporter {
         ++left_out_;
         continue;
       }
-      cli::print_line(to_json(key));
+      cli::print_line(base::escaped_json(to_json(key)));
     }
     page_.clear();
     return cli::flush();

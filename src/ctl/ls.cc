@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "base/escaped_text.h"
 #include "cli/terminal.h"
 #include "ctl/answers.h"
 #include "ctl/commands.h"
@@ -110,7 +111,7 @@ void print_json(const std::vector<Entry>& entries, bool names_only) {
     if (!names_only) json.key("bytes").number(entry.bytes);
     json.end_object();
   }
-  cli::print_line(json.end_array().str());
+  cli::print_line(base::escaped_json(json.end_array().str()));
 }
 
 // Prints aligned columns with readable sizes on a terminal; otherwise exact numbers between tabs.
@@ -127,7 +128,7 @@ void print_simple(const Session& session, const std::vector<Entry>& entries, boo
     }
     cli::print(keys + (is_terminal ? " " : "\t") +
                (names_only ? "" : bytes + (is_terminal ? " " : "\t")));
-    session.print_bytes_line(entry.name);
+    session.print_bytes_line(session.options().hex ? entry.name : cli::listed_name(entry.name));
   }
 }
 
@@ -155,7 +156,7 @@ cli::Outcome list(Session& session, const ListOptions& options, const cli::Argum
   if (session.format() != cli::Format::kTable) return {};
   std::vector<std::vector<std::string>> rows;
   for (const Entry& entry : entries) {
-    rows.push_back({cli::printable(entry.name), std::to_string(entry.keys),
+    rows.push_back({base::escaped_text(entry.name), std::to_string(entry.keys),
                     options.names_only ? "" : base::human_bytes(entry.bytes)});
   }
   cli::print(cli::table({"name", "keys", "size"}, rows));

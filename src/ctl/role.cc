@@ -1,5 +1,6 @@
 #include <memory>
 
+#include "cli/terminal.h"
 #include "ctl/answers.h"
 #include "ctl/commands.h"
 #include "ctl/role_text.h"
@@ -71,7 +72,7 @@ cli::Outcome list_roles(Session& session, const cli::Arguments& arguments) {
   TRY(session.begin(kAllButTable));
   TRY_ASSIGN(const auto response, session.call(client::AuthRoleListRequest{}));
   const auto print_simple = [&] {
-    for (const std::string& role : response.roles) cli::print_line(role);
+    for (const std::string& role : response.roles) cli::print_line(cli::listed_name(role));
   };
   const auto print_fields = [&] {
     cli::print("\"Roles\" :");

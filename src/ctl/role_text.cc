@@ -1,5 +1,6 @@
 #include "ctl/role_text.h"
 
+#include "cli/terminal.h"
 #include "ctl/answers.h"
 
 namespace etcd::ctl {
@@ -38,7 +39,7 @@ const char* name_of(PermissionType type) {
 void show_role(const Session& session, const std::string& name,
                const client::AuthRoleGetResponse& role) {
   const auto print_simple = [&] {
-    cli::print_line("Role " + name);
+    cli::print_line("Role " + cli::listed_name(name));
     // The role root has all permissions, which are not listed in the response.
     if (name == "root" && role.perm.empty()) {
       return cli::print("KV Read:\n\t[, <open ended>\nKV Write:\n\t[, <open ended>\n");

@@ -1,3 +1,4 @@
+#include "base/escaped_text.h"
 #include "ctl/commands.h"
 #include "ctl/http_page.h"
 #include "ctl/quoting.h"
@@ -14,7 +15,7 @@ cli::Outcome show_space(Session& session, const cli::Arguments& arguments) {
   TRY_ASSIGN(const std::string page,
              read_page(session, session.endpoints().front(),
                        "/debug/space?format=" + format + "&prefix=" + query_escaped(prefix)));
-  cli::print(page);
+  cli::print(format == "json" ? base::escaped_json(page) : page);
   return {};
 }
 

@@ -99,7 +99,7 @@ cli::Outcome get_user(Session& session, bool with_detail, const cli::Arguments& 
   if (with_detail) return print_roles(session, arguments[0], response.roles);
   show(session, response, {.simple = [&] {
          cli::print("User: " + arguments[0] + "\nRoles:");
-         for (const std::string& role : response.roles) cli::print(" " + role);
+         for (const std::string& role : response.roles) cli::print(" " + cli::listed_name(role));
          cli::print("\n");
        }});
   return {};
@@ -110,7 +110,7 @@ cli::Outcome list_users(Session& session, const cli::Arguments& arguments) {
   TRY(session.begin(kNoFields));
   TRY_ASSIGN(const auto response, session.call(client::AuthUserListRequest{}));
   show(session, response, {.simple = [&] {
-         for (const std::string& user : response.users) cli::print_line(user);
+         for (const std::string& user : response.users) cli::print_line(cli::listed_name(user));
        }});
   return {};
 }

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "apply/snapshot.h"
+#include "base/escaped_text.h"
 #include "bolt/read_file.h"
 #include "cli/output.h"
 #include "datadir/paths.h"
@@ -38,7 +39,7 @@ cli::Outcome show_space(const cli::Arguments& words, const Settings& settings, c
   const std::string prefix = words.count() == 2 ? words[1] : "";
   const auto found = read_groups(words[0], prefix, settings, world);
   if (!found) return outcome_of(fail(found.error()));
-  cli::print(format == cli::Format::kJson ? mvcc::space_json(*found, prefix)
+  cli::print(format == cli::Format::kJson ? base::escaped_json(mvcc::space_json(*found, prefix))
                                           : mvcc::space_text(*found));
   return {};
 }

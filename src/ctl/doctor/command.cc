@@ -1,6 +1,7 @@
 // `etcdctl doctor`: collects facts, diagnoses them and prints the report.
 #include <memory>
 
+#include "base/escaped_text.h"
 #include "ctl/commands.h"
 #include "ctl/doctor/collector.h"
 #include "ctl/doctor/diagnosis.h"
@@ -17,7 +18,7 @@ cli::Outcome run_doctor(Session& session, const doctor::CollectOptions& options)
   TRY_ASSIGN(const doctor::Facts facts, doctor::collect(session, options));
   const doctor::Diagnosis diagnosis = doctor::diagnose(facts);
   if (session.format() == cli::Format::kJson) {
-    cli::print_line(doctor::report_json(facts, diagnosis));
+    cli::print_line(base::escaped_json(doctor::report_json(facts, diagnosis)));
   } else {
     cli::print(doctor::report_text(diagnosis));
   }
