@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <iostream>
 
+#include "archive/succession.h"
 #include "archive/testing/examiner.h"
 #include "base/plant.h"
 
@@ -192,8 +193,9 @@ class AccidentRun {
                                .keys = old.data().keys};
     data.path[LogIndex(1)] = &site_.history.add(*state, std::move(content));
     const History& history = *answer->source.history;
-    if (answer->source.goal.index == end_of(history).index)
-      data.writers.successor_mark = successor_mark(history);
+    // The examiner counts the writes of a replaced cluster as lost, unless it was the only one.
+    if (answer->source.goal.index == end_of(history).index && clusters_.size() == 1)
+      data.writers.successor_mark = lineage_of(history, {});
     add_cluster(std::move(data), old.clock);
   }
 

@@ -22,6 +22,7 @@ namespace {
 constexpr std::string_view kCompressed = ".zst";
 constexpr std::string_view kLogOrigin = "log";
 constexpr std::string_view kBaseOrigin = "base";
+constexpr std::string_view kIdleFolder = "idle";
 
 template <typename Number>
 std::string padded(Number number) {
@@ -175,6 +176,22 @@ class ChainReader {
   std::map<std::pair<std::string, Lock>, Base> bases_;
 };
 
+void add_idle_mark(std::vector<Chain>& chains, const StoredObject& object) {
+  const auto folders = base::split(object.name, '/');
+  if (folders.size() != 3 || folders[1] != kIdleFolder) return;
+  std::string_view file = folders[2];
+  take_lock(file);
+  const auto parts = base::split(file, '-');
+  if (parts.size() != 3) return;
+  const auto id = base::whole_number<ChainId>(parts[0], 16);
+  const auto index = base::whole_number<std::uint64_t>(parts[1]);
+  const auto time_ms = parse_time(parts[2]);
+  if (!id || !index || !time_ms) return;
+  const auto chain = std::ranges::find(chains, *id, &Chain::id);
+  if (chain != chains.end() && object.name.starts_with(cluster_folder(chain->cluster)))
+    chain->idle_marks.push_back({LogIndex(*index), *time_ms, object.name});
+}
+
 bool begins_after(const Chain& chain, const Reach& end) {
   const Reach first = beginning_of(chain);
   return first.index >= end.index && first.revision >= end.revision &&
@@ -241,6 +258,11 @@ std::string inclusion_name(const Chain& chain, const Inclusion& inclusion) {
          std::to_string(inclusion.index.value);
 }
 
+std::string idle_mark_name(ClusterId cluster, ChainId chain, const IdleMark& mark) {
+  return cluster_folder(cluster) + std::string(kIdleFolder) + "/" + cluster::to_hex(chain) + "-" +
+         padded(mark.index.value) + "-" + time_stamp(mark.time_ms);
+}
+
 std::optional<LogFile> parse_log_name(std::string_view name) {
   take_lock(name);
   return parse_unlocked_log_name(name);
@@ -252,8 +274,10 @@ std::string log_name_from(const Chain& chain, LogIndex index) {
 
 std::vector<Chain> read_catalog(const std::vector<StoredObject>& objects) {
   std::map<std::pair<std::string_view, std::string_view>, ChainReader> readers;
+  std::vector<const StoredObject*> outside_chains;
   for (const StoredObject& object : objects) {
     const auto parts = base::split(object.name, '/');
+    if (parts.size() == 3) outside_chains.push_back(&object);
     if (parts.size() < 4) continue;
     auto chain = parse_chain_name(parts[0], parts[1]);
     if (!chain) continue;
@@ -268,6 +292,7 @@ std::vector<Chain> read_catalog(const std::vector<StoredObject>& objects) {
   std::ranges::stable_sort(
       chains, {}, [](const Chain& chain) { return std::pair(chain.cluster, chain.number); });
   link_chains_of_version_1(chains);
+  for (const StoredObject* object : outside_chains) add_idle_mark(chains, *object);
   return chains;
 }
 
@@ -364,6 +389,9 @@ Reach end_of(const Chain& chain) {
   for (const Base& base : chain.bases) {
     if (base.index > end.index || (base.index == end.index && base.time_ms > end.time_ms))
       end = base.state();
+  }
+  for (const IdleMark& mark : chain.idle_marks) {
+    if (mark.index == end.index) end.time_ms = std::max(end.time_ms, mark.time_ms);
   }
   return end;
 }

@@ -100,6 +100,13 @@ struct Inclusion {
   std::string name = {};
 };
 
+// A server's statement that the state at an index was still the newest one at a time.
+struct IdleMark {
+  LogIndex index = {};
+  std::int64_t time_ms = 0;
+  std::string name = {};
+};
+
 struct Chain {
   ClusterId cluster = {};
   std::uint32_t number = 0;  // It is above the numbers of all chains that were there before.
@@ -111,6 +118,7 @@ struct Chain {
   std::vector<Base> bases = {};    // They are sorted by index, and include unfinished ones.
   std::vector<LogFile> logs = {};  // They are sorted by `from`, then by `to`.
   std::vector<Inclusion> inclusions = {};
+  std::vector<IdleMark> idle_marks = {};
   LogIndex listed_from = {};  // Log files before this index may exist without being in `logs`.
 };
 
@@ -128,6 +136,7 @@ std::string base_folder(const Chain& chain, const Base& base);
 std::string part_name(const Base& base, std::size_t number);
 std::string log_name(const Chain& chain, const LogFile& file);
 std::string inclusion_name(const Chain& chain, const Inclusion& inclusion);
+std::string idle_mark_name(ClusterId cluster, ChainId chain, const IdleMark& mark);
 // Sorts before the names of the chain's log files from `index` on, and after those of the others.
 std::string log_name_from(const Chain& chain, LogIndex index);
 // Reads the last part of a log file's name. Returns nothing for any other name.
@@ -165,7 +174,8 @@ Chain written_by(Chain chain, WriterId writer);
 
 // How far the log brings a base.
 Reach reach_of(const Chain& chain, const Base& base);
-// The oldest and the newest state that an object names, whether it can be restored or not.
+// The oldest and the newest state that an object names, whether it can be restored or not. The
+// newest has the last time at which it is known to have lasted.
 Reach beginning_of(const Chain& chain);
 Reach end_of(const Chain& chain);
 // When the chain's last object was stored, by the storage's clock.

@@ -37,6 +37,7 @@ class Follower {
   // copy has changes that the archive has lost, unless the source accepts less. The copy stays
   // usable.
   Result<Rebuilt> catch_up(const Source& newest, const Progress& progress, Use use = Use::kStandby);
+  const std::string& db_path() const { return db_path_; }
   // Makes the copy the new file `path`, on the same disk.
   Status move_to(const std::string& path);
 

@@ -6,8 +6,6 @@
 
 #include "archive/branches.h"
 #include "archive/fetched_log.h"
-#include "archive/time_stamp.h"
-#include "base/rng.h"
 #include "cluster/member.h"
 
 namespace etcd::archive {
@@ -26,6 +24,9 @@ void add_chain(History& history, const Chain& chain, LogIndex limit) {
   }
   for (const Inclusion& inclusion : chain.inclusions) {
     if (inclusion.index <= limit) history.inclusions.push_back(inclusion);
+  }
+  for (const IdleMark& mark : chain.idle_marks) {
+    if (mark.index <= limit) history.idle_marks.push_back(mark);
   }
   history.listed_from = std::max(history.listed_from, std::min(chain.listed_from, limit));
   if (chain.origin.kind == Origin::Kind::kBase) history.outages.insert(chain.origin.index);
@@ -166,35 +167,12 @@ Result<std::vector<HistoryPtr>> with_older_branches(Store& store, const std::vec
   return parts;
 }
 
-std::uint32_t successor_mark(const History& history) {
-  base::Rng mixed(base::Rng(history.id).next() ^ end_of(history).index.value);
-  return static_cast<std::uint32_t>(mixed.next()) | 1;
-}
-
-bool succeeds(const History& later, const History& earlier) {
-  return later.history >> 32 == successor_mark(earlier);
-}
-
 // Clones share a history id. The id of the last chain tells them apart, but retention removes that
 // chain one day.
 std::string id_among(const History& history, const std::vector<HistoryPtr>& all) {
   const auto has_same_id = [&](const HistoryPtr& one) { return one->history == history.history; };
   return cluster::to_hex(std::ranges::count_if(all, has_same_id) > 1 ? history.id
                                                                      : history.history);
-}
-
-std::string describe_choices(const std::vector<HistoryPtr>& choices,
-                             const std::vector<HistoryPtr>& all) {
-  std::string text;
-  for (const HistoryPtr& history : choices) {
-    const Reach first = beginning_of(*history);
-    const Reach last = end_of(*history);
-    text += "\n  --cluster " + cluster::to_hex(history->cluster) + " --history " +
-            id_among(*history, all) + "  revisions " + std::to_string(first.revision.value) +
-            " to " + std::to_string(last.revision.value) + ", " + time_text(first.time_ms) +
-            " to " + time_text(last.time_ms);
-  }
-  return text;
 }
 
 std::vector<Stretch> stretches_of(const History& history) {
@@ -211,6 +189,8 @@ std::vector<Stretch> stretches_of(const History& history) {
   for (std::size_t i = 0; i < stretches.size(); ++i) {
     const Stretch* const next = i + 1 < stretches.size() ? &stretches[i + 1] : nullptr;
     stretches[i].next = what_follows(history, stretches[i], next);
+    if (stretches[i].next == Stretch::Next::kNothing)
+      stretches[i].end.time_ms = std::max(stretches[i].end.time_ms, end_of(history).time_ms);
   }
   return stretches;
 }

@@ -4,7 +4,7 @@
 // one. So an archive is a forest, and files of different branches are never combined. Members of
 // one cluster leave short side branches when the turn passes between them. All other branches and
 // trees are different histories: clones, twins with one cluster id, members that started empty,
-// restored clusters. No program chooses between these; the operator does.
+// restored clusters. Unless one succeeds the others (archive/succession.h), the operator chooses.
 #pragma once
 
 #include <cstdint>
@@ -49,16 +49,8 @@ Result<std::vector<HistoryPtr>> find_histories(Store& store, const std::vector<C
 Result<std::vector<HistoryPtr>> with_older_branches(Store& store, const std::vector<Chain>& catalog,
                                                     const HistoryPtr& history);
 
-// A cluster that was restored from the very end of a history succeeds it: nothing is lost by
-// choosing the new cluster. The high half of its history id is this mark, which is never 0.
-std::uint32_t successor_mark(const History& history);
-bool succeeds(const History& later, const History& earlier);
-
 // The value of --history that selects `history` among `all`.
 std::string id_among(const History& history, const std::vector<HistoryPtr>& all);
-// A line for each of `choices`, with its flags, revisions and times. Each begins with a newline.
-std::string describe_choices(const std::vector<HistoryPtr>& choices,
-                             const std::vector<HistoryPtr>& all);
 
 // States that can be restored without a gap between them.
 struct Stretch {

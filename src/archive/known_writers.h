@@ -38,7 +38,7 @@ struct KnownWriter {
 // The content of the file, and of a report to another member.
 struct WriterList {
   std::vector<KnownWriter> writers = {};
-  std::uint32_t successor_mark = 0;  // A restore sets it: see archive/history.h.
+  std::uint32_t successor_mark = 0;  // A restore sets it: see archive/succession.h.
   Term term = {};                    // The member had this term when it saved the list.
 
   friend bool operator==(const WriterList&, const WriterList&) = default;

@@ -43,7 +43,11 @@ LogWriter::LogWriter(Store& store, KnownWriters& writers, Options options,
       metrics_(metrics),
       clock_(clock),
       log_(log),
-      db_(dependencies_.read_db, dependencies_.wake) {}
+      db_(dependencies_.read_db, dependencies_.wake),
+      idle_marker_(store, options.interval_ns,
+                   {dependencies_.read_barrier, [this] { return dependencies_.position().index; },
+                    dependencies_.wake},
+                   clock) {}
 
 std::int64_t LogWriter::step() {
   notice_clock_step();
@@ -64,7 +68,14 @@ std::int64_t LogWriter::step() {
   }
   take_in();
   if (phase_ == Phase::kWriting && unstored_ && is_time_to_store()) store_file();
+  mark_if_idle();
   return next_step_ns();
+}
+
+void LogWriter::mark_if_idle() {
+  if (phase_ != Phase::kWriting || unstored_ || needs_catch_up_ || !is_current_) return;
+  const std::optional<Writing> present = writing();
+  if (present->base) idle_marker_.step(present->chain, present->stored.index);
 }
 
 // With a long interval, a busy member stores earlier: before its memory for changes is full.

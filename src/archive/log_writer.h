@@ -19,6 +19,7 @@
 #include "apply/delta.h"
 #include "archive/catalog.h"
 #include "archive/continuation.h"
+#include "archive/idle_marker.h"
 #include "archive/known_writers.h"
 #include "archive/log_encoder.h"
 #include "archive/metrics.h"
@@ -60,6 +61,8 @@ class LogWriter : public apply::DeltaSink {
     Question<bolt::ReadTx>::Ask read_db;  // The answer has all that was applied before the call.
     std::function<Position()> position;
     std::function<WriterId()> new_writer_id;
+    // It answers when position() has all that the cluster had committed before the call.
+    Question<Status>::Ask read_barrier = [](auto done) { done(fail(Errc::kUnsupported)); };
     // It saves the list in the data directory, durably.
     std::function<Status(const WriterList&)> save_writers = [](const WriterList&) {
       return Status();
@@ -125,6 +128,7 @@ class LogWriter : public apply::DeltaSink {
   void observe();
   void save_writers();
   void note_nothing_waits();
+  void mark_if_idle();
   void begin();
   void back_off(std::int64_t for_ns);
   void give_up(const Error& error);
@@ -173,6 +177,7 @@ class LogWriter : public apply::DeltaSink {
   Chain last_chain_;
   Question<bolt::ReadTx> db_;
   std::optional<Unstored> unstored_;
+  IdleMarker idle_marker_;
 
   std::atomic<bool> has_turn_{true};
   std::atomic<bool> wants_{false};  // It is set to false under the mutex.

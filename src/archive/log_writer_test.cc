@@ -45,6 +45,65 @@ TEST_F(LogWriterTest, DropsADeltaThatComesAfterItsTurn) {
   EXPECT_EQ(member_.writer().behind_seconds(), 0);
 }
 
+class IdleTest : public LogWriterTest {
+ protected:
+  IdleTest() {
+    run_for_seconds(2);
+    member_.write_base(store_);
+  }
+  void idle_for_seconds(int seconds) {
+    for (; seconds > 0; --seconds) {
+      member_.writer().step();
+      clock_.advance_ms(1000);
+    }
+  }
+  std::vector<Chain> catalog() { return read_catalog(folder_.list("").value()); }
+  bool has_state_of_seconds_ago(std::int64_t seconds) {
+    const auto found =
+        find_target(folder_, catalog(), {.time_ms = clock_.wall_ms() - seconds * 1000});
+    return found && found->goal.revision == member_.replica.machine().store().revision();
+  }
+};
+
+TEST_F(IdleTest, ProvesTheTimesOfAnIdleClusterWithOneObject) {
+  idle_for_seconds(1200);
+  EXPECT_TRUE(has_state_of_seconds_ago(900));
+  EXPECT_TRUE(has_state_of_seconds_ago(15));
+  EXPECT_FALSE(has_state_of_seconds_ago(0));
+  EXPECT_EQ(catalog().front().idle_marks.size(), 1u);
+}
+
+TEST_F(IdleTest, ContinuesToMarkAfterARestart) {
+  member_.restart(store_);
+  idle_for_seconds(60);
+  EXPECT_TRUE(has_state_of_seconds_ago(15));
+}
+
+// A deposed leader may not know it yet.
+TEST_F(IdleTest, MarksNothingWithoutAQuorum) {
+  member_.barrier = fail(Errc::kTimeout);
+  idle_for_seconds(60);
+  EXPECT_FALSE(has_state_of_seconds_ago(50));
+}
+
+TEST_F(IdleTest, MarksNothingWhileAChangeIsOnItsWay) {
+  member_.apply_random(rng_);
+  idle_for_seconds(60);
+  EXPECT_TRUE(catalog().front().idle_marks.empty());
+}
+
+TEST_F(IdleTest, MarksRarelyInAStorageThatRemovesNothing) {
+  store_.set_rule([&](const std::string& call) {
+    const auto names = folder_.list("").value();
+    const auto is_named = [&](const StoredObject& one) { return call.ends_with(one.name); };
+    return std::ranges::any_of(names, is_named) ? TroubledStore::Trouble::kFails
+                                                : TroubledStore::Trouble::kNone;
+  });
+  idle_for_seconds(3600);
+  EXPECT_LT(catalog().front().idle_marks.size(), 15u);
+  EXPECT_TRUE(has_state_of_seconds_ago(900));
+}
+
 TEST_F(LogWriterTest, AsksForABaseAsSoonAsItBeginsAChain) {
   run_for_seconds(1);
   ASSERT_TRUE(member_.writer().writing());

@@ -33,6 +33,7 @@ class Question {
     });
   }
   void forget() { slot_.reset(); }
+  bool is_open() const { return slot_ != nullptr; }
   // The answer, once; nothing as long as there is none.
   std::optional<Answer> take() {
     if (!slot_) return std::nullopt;

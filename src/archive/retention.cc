@@ -54,6 +54,9 @@ class Removal {
         return parts.contains(chain.id, last) && !except.contains(chain.id, first) &&
                !needed_.contains(chain.id, first);
       };
+      for (const IdleMark& mark : chain.idle_marks) {
+        if (mark.index < end && is_free(mark.index, mark.index)) add(mark.name);
+      }
       for (const Base& base : chain.bases) {
         if (base.index < end && is_free(base.index, base.index)) add(base);
       }

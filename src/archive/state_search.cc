@@ -34,10 +34,15 @@ Status take_or_refuse(Source& source, const Candidate& found) {
     if (source.shortfall.empty()) source.shortfall = found.doubt;
     return {};
   }
-  std::string text = found.doubt + "; choose one:\n  revision " +
-                     std::to_string(found.goal.revision.value) +
-                     ", the last before that, which --accept-less takes";
-  if (found.after) text += "\n  revision " + std::to_string(found.after->value) + ", the next";
+  const auto is_readable = [](const Base& base) { return base.lock == Lock::kNone; };
+  if (!source.damaged.empty() && newest_base(*source.history, is_readable) == nullptr)
+    return fail(Errc::kNotExist, source.damaged.front());
+  const std::string last = "revision " + std::to_string(found.goal.revision.value);
+  const std::string text =
+      found.after ? found.doubt + "; choose one:\n  " + last +
+                        ", the last before that, which --accept-less takes\n  revision " +
+                        std::to_string(found.after->value) + ", the next"
+                  : found.doubt + "; --accept-less takes " + last;
   return fail(Errc::kNotExist, with_damage(source, text));
 }
 

@@ -7,9 +7,13 @@
 #include <utility>
 
 #include "archive/state_search.h"
+#include "archive/succession.h"
+#include "archive/time_stamp.h"
+#include "base/clock.h"
 #include "base/plant.h"
 #include "base/typed_time.h"
 #include "base/whole_number.h"
+#include "cluster/member.h"
 
 namespace etcd::archive {
 
@@ -69,7 +73,7 @@ class TargetSearch {
     TRY_ASSIGN(all_, find_histories(store_, catalog_));
     TRY_ASSIGN(const std::vector<HistoryPtr> selected, select_histories(catalog_, all_, target_));
     if (selected.size() == 1) return find_in(selected.front());
-    const std::vector<HistoryPtr> candidates = candidates_among(selected);
+    const std::vector<HistoryPtr> candidates = preferred_among(candidates_among(selected));
     if (candidates.size() > 1) return find_in_all(candidates);
     auto found = candidates.empty() ? fail(Errc::kNotExist, "no history has that state")
                                     : find_in(candidates.front());
@@ -92,13 +96,13 @@ class TargetSearch {
     });
   }
 
-  // An idle cluster stores nothing. So a history may have each time after its beginning, until a
+  // A storage may have been down. So a history may have each time after its beginning, until a
   // restored cluster succeeds it.
   std::vector<HistoryPtr> candidates_among(const std::vector<HistoryPtr>& histories) const {
     std::vector<HistoryPtr> candidates;
     for (const HistoryPtr& history : histories) {
       const auto has_taken_over = [&](const HistoryPtr& other) {
-        return succeeds(*other, *history) && has_begun(*other);
+        return succeeds(*other, *history, all_) && has_begun(*other);
       };
       const bool is_over = target_.revision ? end_of(*history).revision < *target_.revision
                                             : std::ranges::any_of(histories, has_taken_over);
@@ -117,6 +121,17 @@ class TargetSearch {
                                [](const HistoryPtr& one) { return beginning_of(*one).time_ms; })};
     }
     return candidates;
+  }
+
+  std::vector<HistoryPtr> preferred_among(const std::vector<HistoryPtr>& histories) const {
+    if (!target_.preferred) return histories;
+    const auto own = std::ranges::find(all_, *target_.preferred, &History::cluster);
+    if (own == all_.end()) return histories;
+    std::vector<HistoryPtr> related = histories;
+    std::erase_if(related, [&](const HistoryPtr& history) {
+      return history->cluster != *target_.preferred && !succeeds(**own, *history, all_);
+    });
+    return related.empty() ? histories : related;
   }
 
   // Clones share the states before they parted.
@@ -165,6 +180,26 @@ Result<Target> parse_target(std::string_view text) {
                                   "\" is neither a time like 2027-01-31T10:14:59Z or \"15m ago\", "
                                   "nor a revision, nor \"newest\": " +
                                   time.error().detail);
+}
+
+std::string describe_choices(std::vector<HistoryPtr> choices, const std::vector<HistoryPtr>& all) {
+  std::ranges::stable_sort(choices, {}, [](const HistoryPtr& history) {
+    return std::pair(beginning_of(*history).time_ms, end_of(*history).time_ms);
+  });
+  const std::vector<HistoryPtr> current = current_histories(all);
+  const std::int64_t now_ms = base::system_clock().wall_ns() / 1'000'000;
+  std::string text;
+  for (const HistoryPtr& history : choices) {
+    const Reach first = beginning_of(*history);
+    const Reach last = end_of(*history);
+    text += "\n  --cluster " + cluster::to_hex(history->cluster) + " --history " +
+            id_among(*history, all) + "  revisions " + std::to_string(first.revision.value) +
+            " to " + std::to_string(last.revision.value) + ", " + time_text(first.time_ms) +
+            " to " + time_text(last.time_ms);
+    if (std::ranges::count(current, history) == 0) text += " (replaced by a restore)";
+    if (is_live(*history, all, now_ms)) text += " (live)";
+  }
+  return text;
 }
 
 Result<std::vector<HistoryPtr>> select_histories(const std::vector<Chain>& catalog,

@@ -28,6 +28,8 @@ struct Target {
   std::optional<ClusterId> cluster = {};
   std::optional<std::uint64_t> history = {};  // This is its id, or the id of one of its chains.
   bool accepts_less = false;
+  // If several histories may have the state, those of this cluster and of its predecessors count.
+  std::optional<ClusterId> preferred = {};
 
   bool is_newest() const { return !time_ms && !revision; }
   // Whether the state is not after the target.
@@ -48,6 +50,10 @@ struct Source {
   std::vector<std::string> damaged = {};  // Each says why an object was skipped.
   std::vector<ChainId> untried = {};      // These side branches may have the target, too.
 };
+
+// A line for each of `choices`, the oldest first, with its flags, revisions and times. Each begins
+// with a newline.
+std::string describe_choices(std::vector<HistoryPtr> choices, const std::vector<HistoryPtr>& all);
 
 // The histories of `all` that `cluster` and `history` of the target leave. Errors: kNotExist, with
 // the choices, if there is none.

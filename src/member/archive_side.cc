@@ -22,8 +22,6 @@ constexpr std::string_view kPagePath = "/archive";
 constexpr std::int64_t kAskEveryNs = 1'000'000'000;
 constexpr std::int64_t kLookForLeaderNs = 100'000'000;
 constexpr std::int64_t kLastFilesNs = 3'000'000'000;
-// A follower cannot tell how far ahead its leader is, but it catches up within about this time.
-constexpr std::int64_t kCatchUpNs = 3'000'000'000;
 
 archive::WriterId random_writer_id() {
   return std::random_device()();
@@ -156,6 +154,7 @@ std::unique_ptr<archive::LogWriter> ArchiveSide::make_writer() {
           .read_db = [this](auto done) { node_->read_db(std::move(done)); },
           .position = [this] { return position(); },
           .new_writer_id = random_writer_id,
+          .read_barrier = [this](auto done) { node_->read_barrier(std::move(done)); },
           .save_writers = [this](const auto& list) { return save_writers(list); },
           .wake = [this] { log_thread_.wakeup().notify(); },
           .give_way = [] { std::this_thread::yield(); },
@@ -202,26 +201,25 @@ std::unique_ptr<archive::Keeper> ArchiveSide::make_keeper() {
 
 archive::Position ArchiveSide::position() {
   const node::NodeStatus status = node_->status();
-  const std::int64_t now_ns = clock_.monotonic_ns();
-  if (std::exchange(leader_, status.leader) != status.leader) {
-    leader_since_ns_ = now_ns;
-    committed_then_ = status.committed;
-  }
-  const bool has_caught_up = leader_ == status.member_id || now_ns - leader_since_ns_ >= kCatchUpNs;
-  return {
-      .index = status.applied,
-      .revision = node_->view()->revision(),
-      .term = status.term,
-      .is_current = leader_ != MemberId(0) && has_caught_up && status.applied >= committed_then_};
+  return {.index = status.applied,
+          .revision = node_->view()->revision(),
+          .term = status.term,
+          .is_current = has_caught_up_ && status.leader == leader_};
 }
 
 std::int64_t ArchiveSide::step_log(std::int64_t now_ns) {
   const auto view = node_->cluster();
   const MemberId leader = node_->status().leader;
-  const bool has_new_leader = leader != MemberId(0) && leader != leader_;
-  if (has_new_leader || now_ns - asked_ns_ >= kAskEveryNs) {
+  const bool has_other_leader = std::exchange(leader_, leader) != leader;
+  if (has_other_leader) {
+    barrier_.forget();
+    has_caught_up_ = false;
+  }
+  if (const auto passed = barrier_.take()) has_caught_up_ = passed->has_value();
+  if ((has_other_leader && leader != MemberId(0)) || now_ns - asked_ns_ >= kAskEveryNs) {
     asked_ns_ = now_ns;
     ask_others(*view);
+    if (leader != MemberId(0) && !has_caught_up_ && !barrier_.is_open()) barrier_.ask();
   }
   turn_->look(*view, leader, now_ns);
   const bool is_fenced = node_->integrity().is_fenced();

@@ -82,10 +82,11 @@ class ArchiveSide : public apply::DeltaSink {
   node::LocalNode* node_ = nullptr;
   api::PeerAccess peers_;
   std::int64_t asked_ns_ = 0;
-  // The member has known its leader since then, and this index was committed at that time.
   MemberId leader_;
-  std::int64_t leader_since_ns_ = 0;
-  LogIndex committed_then_;
+  // A read barrier shows that the member has caught up with that leader.
+  archive::Question<Status> barrier_{[this](auto done) { node_->read_barrier(std::move(done)); },
+                                     [this] { log_thread_.wakeup().notify(); }};
+  bool has_caught_up_ = false;
   std::shared_ptr<ArchiveTurn> turn_;  // Questions in flight share it.
   std::atomic<bool> is_checker_{false};
   std::atomic<bool> is_started_{false};

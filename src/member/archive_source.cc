@@ -19,7 +19,6 @@
 #include "node/repair/containment.h"
 #include "node/repair/roll_forward.h"
 #include "restore/archive_restore.h"
-#include "restore/founding.h"
 #include "s3/open_archive.h"
 #include "wal/log_contents.h"
 
@@ -49,11 +48,12 @@ Status check_wal_continues(const ReadWal& read_wal, wal::LogContents& wal,
   return fail(Errc::kNotExist, "the archive has another entry " + index + " than the WAL");
 }
 
-// An idle cluster stores nothing, so a quiet archive does not show that other members are gone.
-Status check_is_only_member(base::FileSystem& files, const std::string& db,
-                            const cluster::InitialMember& self) {
-  TRY_ASSIGN(const auto members, restore::members_in_db(files, db));
-  if (members.size() == 1 && members.front().name == self.name) return {};
+// An idle cluster stores no changes, so a quiet archive does not show that other members are gone.
+Result<restore::MemberList> only_member(base::FileSystem& files, const std::string& db,
+                                        const cluster::InitialMember& self) {
+  TRY_ASSIGN(const restore::DbState state, restore::read_db_state(files, db));
+  const restore::MemberList members = state.started_members();
+  if (members.size() == 1 && members.front().name == self.name) return restore::MemberList{self};
   return fail(Errc::kInvalid, "the archive is of a cluster with the members " +
                                   cluster::to_string(members) + ", not of this member alone");
 }
@@ -88,17 +88,18 @@ Status restore_only_member(const Config& config, base::FileSystem& files, archiv
   std::vector<std::string> kept;
   const restore::Replacement replacement{
       .label = "repair",
-      .check_db = [&](const std::string& db) { return check_is_only_member(files, db, self); },
       .on_kept = [&](const datadir::Kept& one) { kept.push_back(one.aside); },
       .is_locked = true};
+  const auto choose_members = [&](const std::string& db) { return only_member(files, db, self); };
   TRY_ASSIGN(const restore::ArchiveRestored restored,
              restore::restore_archive(store, files,
                                       {.catalog = std::move(catalog),
-                                       .members = {self},
+                                       .source = source,
                                        .name = self.name,
                                        .data_folder = config.member.data_dir,
                                        .wal_folder = config.member.wal_dir,
-                                       .replacement = &replacement},
+                                       .replacement = &replacement,
+                                       .choose_members = choose_members},
                                       log, [](auto, auto) { return Status(); }));
   log.warn("restored the member from the archive; later writes are lost",
            {{"restored-revision", restored.state.revision},

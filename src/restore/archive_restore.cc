@@ -3,8 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "archive/folder_store.h"
-#include "archive/known_writers.h"
+#include "archive/succession.h"
 #include "cluster/member.h"
 #include "mvcc/newest_revision.h"
 #include "restore/snapshot_copy.h"
@@ -29,17 +28,21 @@ class ArchiveRestore {
       : store_(store), files_(files), options_(options), log_(log), progress_(progress) {}
 
   Result<ArchiveRestored> run() {
-    TRY_ASSIGN(done_.source, archive::find_target(store_, options_.catalog, options_.target));
-    end_ = {.chain = done_.source.history->id,
-            .index = archive::end_of(*done_.source.history).index};
-    successor_mark_ = archive::successor_mark(*done_.source.history);
-    done_.new_revision = revision_above(options_.catalog);
-    for (const cluster::InitialMember& member : options_.members) {
-      if (!options_.name.empty() && member.name != options_.name) continue;
+    if (options_.replacement != nullptr) {
+      TRY_ASSIGN(const auto all, archive::find_histories(store_, options_.catalog));
+      replacement_ = *options_.replacement;
+      replacement_.successor_mark = archive::lineage_of(*options_.source.history, all);
+    }
+    std::vector<std::string> names = {options_.name};
+    if (options_.name.empty()) {
+      names.clear();
+      for (const cluster::InitialMember& member : options_.members) names.push_back(member.name);
+    }
+    for (const std::string& name : names) {
       const auto restored = archive::read_with_fallback(store_, options_.catalog, done_.source,
                                                         [&](const auto& source) {
                                                           done_.source = source;
-                                                          return restore_member(member.name);
+                                                          return restore_member(name);
                                                         });
       if (!restored) {
         remove_restored();
@@ -52,26 +55,30 @@ class ArchiveRestore {
 
  private:
   Status restore_member(const std::string& name) {
-    TRY_ASSIGN(
-        const cluster::Bootstrap cluster,
-        cluster::bootstrap(options_.members, token_of(done_.source, done_.new_revision), name));
     const std::string folder =
         options_.name.empty() ? base::join_path(options_.data_folder, name) : options_.data_folder;
-    TRY(restore(files_, cluster,
-                {.make_db = [&](const datadir::Paths& built) { return make_member_files(built); },
+    const auto choose_cluster = [&](const std::string&) -> Result<cluster::Bootstrap> {
+      TRY_ASSIGN(done_.cluster,
+                 cluster::bootstrap(members_, token_of(done_.source, done_.new_revision), name));
+      return done_.cluster;
+    };
+    TRY(restore(files_, {},
+                {.make_db = [&](const datadir::Paths& built) { return make_db(built.db); },
+                 .choose_cluster = choose_cluster,
                  .data_folder = folder,
                  .wal_folder = options_.wal_folder,
                  .new_revision = done_.new_revision,
-                 .replacement = options_.replacement,
+                 .replacement = options_.replacement != nullptr ? &replacement_ : nullptr,
                  .set_owner = options_.set_owner},
                 log_, progress_));
     done_.data_folders.push_back(folder);
     return {};
   }
 
-  Status make_member_files(const datadir::Paths& built) {
-    TRY(make_db(built.db));
-    return mark_as_successor(built);
+  Status choose_members(const std::string& db) {
+    if (!options_.choose_members) return {};
+    TRY_ASSIGN(members_, options_.choose_members(db));
+    return {};
   }
 
   // All members begin with the same db.
@@ -84,6 +91,8 @@ class ArchiveRestore {
     if (options_.follower != nullptr) {
       TRY_ASSIGN(done_.state,
                  options_.follower->catch_up(source, progress_, archive::Follower::Use::kRestore));
+      // A refusal must not use up the standing copy.
+      TRY(choose_members(options_.follower->db_path()));
       return options_.follower->move_to(path);
     }
     TRY_ASSIGN(done_.state, archive::rebuild({.store = store_,
@@ -100,16 +109,7 @@ class ArchiveRestore {
           "use are sound",
           {{"folder", source.base->folder}});
     }
-    return {};
-  }
-
-  // Only a restore that replaces a member does this: any other may be a drill.
-  Status mark_as_successor(const datadir::Paths& built) const {
-    if (options_.replacement == nullptr) return {};
-    if (done_.source.history->id != end_.chain || done_.source.goal.index != end_.index) return {};
-    archive::FolderStore member(files_, built.member, archive::file_changed_ms);
-    return member.put(std::string(datadir::kArchiveWriters),
-                      archive::to_json(archive::WriterList{.successor_mark = successor_mark_}));
+    return choose_members(path);
   }
 
   void remove_restored() {
@@ -121,9 +121,9 @@ class ArchiveRestore {
   const ArchiveRestoreOptions& options_;
   base::Logger& log_;
   const Progress& progress_;
-  archive::Origin end_;  // The history ends here.
-  std::uint32_t successor_mark_ = 0;
-  ArchiveRestored done_;
+  Replacement replacement_;
+  MemberList members_ = options_.members;
+  ArchiveRestored done_{.source = options_.source, .new_revision = options_.new_revision};
 };
 
 }  // namespace

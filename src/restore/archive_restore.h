@@ -13,15 +13,20 @@
 #include "base/log.h"
 #include "base/result.h"
 #include "cluster/bootstrap.h"
+#include "restore/db_state.h"
 #include "restore/progress.h"
 #include "restore/restore.h"
 
 namespace etcd::restore {
 
+// Returns a revision far above all that the archive has.
+Revision revision_above(const std::vector<archive::Chain>& catalog);
+
 struct ArchiveRestoreOptions {
   std::vector<archive::Chain> catalog = {};
-  archive::Target target = {};
-  std::vector<cluster::InitialMember> members = {};
+  archive::Source source = {};  // archive::find_target() has found it in the catalog.
+  Revision new_revision = revision_above(catalog);  // The members begin with it.
+  MemberList members = {};
   std::string name = {};         // Only this member is restored; without a name, all are.
   std::string data_folder = {};  // Without a name, it gets a folder for each member.
   // It has the db already, but for what came last; then `name` is set.
@@ -30,21 +35,21 @@ struct ArchiveRestoreOptions {
   std::string wal_folder = {};
   const Replacement* replacement = nullptr;
   std::function<Status(const std::string& path)> set_owner = {};  // See RestoreOptions.
+  // If it is set, it sees the db with its old members, and replaces `members`; only with `name`.
+  std::function<Result<MemberList>(const std::string& db)> choose_members = {};
 };
 
 struct ArchiveRestored {
   archive::Source source = {};
   archive::Rebuilt state = {};
-  Revision new_revision = {};  // The members begin with it.
+  Revision new_revision = {};
+  cluster::Bootstrap cluster = {};
   std::vector<std::string> data_folders = {};
 };
 
-// Returns a revision far above all that the archive has.
-Revision revision_above(const std::vector<archive::Chain>& catalog);
-
-// Every machine that restores the same target gets a member of the same cluster; of another state
-// it is another cluster, whose members refuse each other. Errors: those of archive/target.h,
-// archive/rebuild.h and restore/restore.h; then nothing is left behind.
+// Every machine that restores the same state gets a member of the same cluster; of another state
+// it is another cluster, whose members refuse each other. Errors: those of archive/rebuild.h and
+// restore/restore.h; then nothing is left behind.
 Result<ArchiveRestored> restore_archive(archive::Store& store, base::FileSystem& files,
                                         const ArchiveRestoreOptions& options, base::Logger& log,
                                         const Progress& progress);

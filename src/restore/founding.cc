@@ -10,7 +10,6 @@
 #include "base/big_endian.h"
 #include "bolt/all_sums.h"
 #include "bolt/db.h"
-#include "bolt/read_file.h"
 #include "bolt/schema.h"
 #include "cluster/v2_store.h"
 #include "mvcc/newest_revision.h"
@@ -66,11 +65,11 @@ Status bump_revision(bolt::WriteTx& tx, std::int64_t newest, std::uint64_t amoun
     return fail(Errc::kInvalid, "--bump-revision " + std::to_string(amount) +
                                     " is too large for revision " + std::to_string(newest));
   }
-  const std::int64_t bumped = newest + static_cast<std::int64_t>(amount);
+  const std::int64_t raised = newest + static_cast<std::int64_t>(amount);
   log.info("bumping latest revision",
-           {{"latest-revision", newest}, {"bump-amount", amount}, {"new-latest-revision", bumped}});
-  log.info("marking revision compacted", {{"revision", bumped}});
-  return mvcc::bump_and_compact(tx, Revision(bumped));
+           {{"latest-revision", newest}, {"bump-amount", amount}, {"new-latest-revision", raised}});
+  log.info("marking revision compacted", {{"revision", raised}});
+  return mvcc::bump_and_compact(tx, Revision(raised));
 }
 
 void log_members(const cluster::Bootstrap& cluster, base::Logger& log) {
@@ -107,6 +106,11 @@ Status found_db(base::FileSystem& files, const std::string& db_path, const DbFou
   return {};
 }
 
+Revision bumped(Revision revision, std::uint64_t bump) {
+  return Revision(std::min(revision.value, kMaxRevision - 1) +
+                  static_cast<std::int64_t>(std::min<std::uint64_t>(bump, kMaxRevision)));
+}
+
 Status found_log(base::FileSystem& files, const std::string& snap_folder,
                  const std::string& wal_folder, const cluster::Bootstrap& cluster) {
   const raft::SnapshotMetadata metadata = first_snapshot(cluster);
@@ -123,18 +127,6 @@ Status found_log(base::FileSystem& files, const std::string& snap_folder,
       const auto log,
       wal::Wal::create(files, wal_folder, {cluster.local_id, cluster.cluster_id}, {}, beginning));
   return log->save_snapshot({metadata.index, metadata.term, metadata.conf_state});
-}
-
-Result<std::vector<cluster::InitialMember>> members_in_db(base::FileSystem& files,
-                                                          const std::string& path) {
-  TRY_ASSIGN(const bolt::ReadTx db, bolt::read_file(files, path));
-  std::vector<cluster::InitialMember> members;
-  TRY(db.for_each(bolt::schema::kMembers, [&](std::string_view, std::string_view json) -> Status {
-    TRY_ASSIGN(const cluster::Member member, cluster::parse_member(json));
-    if (member.is_started()) members.push_back({member.name, member.peer_urls});
-    return {};
-  }));
-  return members;
 }
 
 }  // namespace etcd::restore

@@ -7,7 +7,6 @@
 
 #include <cstdint>
 #include <string>
-#include <vector>
 
 #include "base/file.h"
 #include "base/ids.h"
@@ -31,12 +30,11 @@ struct DbFounding {
 };
 Status found_db(base::FileSystem& files, const std::string& db_path, const DbFounding& founding);
 
+// The revision after a bump. One that found_db() refuses as too large is cut.
+Revision bumped(Revision revision, std::uint64_t bump);
+
 // Durably writes the .snap file into `snap_folder` and the log into the new folder `wal_folder`.
 Status found_log(base::FileSystem& files, const std::string& snap_folder,
                  const std::string& wal_folder, const cluster::Bootstrap& cluster);
-
-// The members that have started, by the db at `path`. Errors: those of bolt.
-Result<std::vector<cluster::InitialMember>> members_in_db(base::FileSystem& files,
-                                                          const std::string& path);
 
 }  // namespace etcd::restore

@@ -5,11 +5,15 @@
 #include <memory>
 #include <utility>
 
+#include "archive/known_writers.h"
+#include "archive/succession.h"
 #include "base/go_text.h"
 #include "base/new_folders.h"
 #include "bolt/compacted_copy.h"
 #include "bolt/read_file.h"
+#include "cluster/identity.h"
 #include "datadir/contents.h"
+#include "restore/db_state.h"
 #include "restore/founding.h"
 #include "restore/snapshot_copy.h"
 
@@ -76,6 +80,7 @@ class Restore {
                    {.from = options_.snapshot, .to = db, .check_digest = options_.check_digest},
                    progress_);
   }
+  Status mark_as_successor(const datadir::Paths& built) const;
   Status renew_sums(const std::string& db) const;
   Status install();
   Status set_owner(const std::string& path);
@@ -149,15 +154,29 @@ Status Restore::build() {
   const datadir::Paths built = staging_.built();
   TRY(options_.make_db ? options_.make_db(built) : copy_snapshot(built.db));
   if (options_.on_mismatch) TRY(renew_sums(built.db));
-  if (replacement_ != nullptr && replacement_->check_db) TRY(replacement_->check_db(built.db));
+  TRY_ASSIGN(const cluster::Bootstrap cluster,
+             options_.choose_cluster ? options_.choose_cluster(built.db) : cluster_);
+  if (replacement_ != nullptr) TRY(mark_as_successor(built));
   TRY(found_db(files_, built.db,
-               {.cluster = cluster_,
+               {.cluster = cluster,
                 .revision_bump = options_.revision_bump,
                 .new_revision = options_.new_revision,
                 .log = log_}));
-  TRY(found_log(files_, built.snap, built.wal, cluster_));
+  TRY(found_log(files_, built.snap, built.wal, cluster));
   TRY(progress_(1, 1));
   return install();
+}
+
+// Only a restore in place does this: any other may be a drill.
+Status Restore::mark_as_successor(const datadir::Paths& built) const {
+  std::uint32_t mark = replacement_->successor_mark;
+  if (mark == 0) {
+    // A db has no cluster id. It follows from the ids of the members, unless those have changed.
+    TRY_ASSIGN(const DbState state, read_db_state(files_, built.db));
+    mark = archive::mark_of_cluster(cluster::cluster_id(state.member_ids()));
+  }
+  return datadir::write_atomically(files_, built.archive_writers(),
+                                   archive::to_json(archive::WriterList{.successor_mark = mark}));
 }
 
 Status Restore::renew_sums(const std::string& db) const {

@@ -24,9 +24,9 @@ namespace etcd::restore {
 // For a restore into directories that may have a member, whose files are kept aside.
 struct Replacement {
   std::string label = {};  // gets a number if it is taken
-  // The functions are optional. This one may reject the db, which still has its old members.
-  std::function<Status(const std::string& path)> check_db = {};
-  datadir::SetOwner set_owner = {};
+  // It names the cluster that is replaced (archive/succession.h). With 0, that is the snapshot's.
+  std::uint32_t successor_mark = 0;
+  datadir::SetOwner set_owner = {};  // The functions are optional.
   // This one is called for each old directory whose files are kept aside.
   std::function<void(const datadir::Kept&)> on_kept = {};
   bool is_locked = false;  // The caller holds the lock of the data directory.
@@ -36,6 +36,8 @@ struct RestoreOptions {
   std::string snapshot = {};
   // Writes the new file `built.db`, instead of copying the snapshot's.
   std::function<Status(const datadir::Paths& built)> make_db = {};
+  // If it is set, it sees the db with its old members, and replaces the argument `cluster`.
+  std::function<Result<cluster::Bootstrap>(const std::string& db)> choose_cluster = {};
   bool check_digest = true;
   // If it is set, the db is copied once more in spite of damage, and gets new sums.
   bolt::OnMismatch on_mismatch = {};

@@ -6,11 +6,13 @@
 
 #include "archive/checker.h"
 #include "archive/fetched_log.h"
+#include "archive/succession.h"
 #include "archive/time_stamp.h"
 #include "cli/output.h"
 #include "cli/terminal.h"
 #include "utl/opened_archive.h"
 #include "utl/past_commands.h"
+#include "utl/report.h"
 
 namespace etcd::utl {
 
@@ -24,10 +26,18 @@ std::string text_of_state(Revision revision, std::int64_t time_ms) {
 // Reads every copy and every log file that a restore may need, and continues after damage.
 class ArchiveCheck {
  public:
-  ArchiveCheck(const OpenedArchive& archive, const World& world)
-      : archive_(archive), world_(world) {}
+  ArchiveCheck(const OpenedArchive& archive, const ArchiveCall& call)
+      : archive_(archive), world_(call.world), report_(call.settings) {}
 
   Status run() {
+    Status checked = check_all();
+    report_.json().field("ok", checked.has_value()).field_if("faults", faults_);
+    report_.finish();
+    return checked;
+  }
+
+ private:
+  Status check_all() {
     TRY_ASSIGN(const auto all, archive_.histories());
     TRY_ASSIGN(const auto selected, archive_.select(all));
     for (const archive::HistoryPtr& history : selected) {
@@ -39,7 +49,7 @@ class ArchiveCheck {
     const auto newest = archive_.find();
     if (!newest && newest.error().code == Errc::kInvalid) {
       // It is normal that the history from before a restore stays.
-      if (has_two_of_one_cluster(selected)) return fail(newest.error());
+      if (has_two_of_one_cluster(archive::current_histories(selected))) return fail(newest.error());
       say("A restore needs a choice: " + newest.error().detail);
     }
     if (faults_.empty()) return {};
@@ -47,7 +57,6 @@ class ArchiveCheck {
                                     std::to_string(faults_.size()) + "; the first: " + faults_[0]);
   }
 
- private:
   static bool has_two_of_one_cluster(const std::vector<archive::HistoryPtr>& histories) {
     return std::ranges::any_of(histories, [&](const archive::HistoryPtr& one) {
       return std::ranges::count(histories, one->cluster, &archive::History::cluster) > 1;
@@ -130,21 +139,22 @@ class ArchiveCheck {
     say("Fault: " + text);
   }
 
-  static void say(const std::string& line) {
-    cli::print_line(line);
+  void say(const std::string& line) const {
+    report_.line(line);
     (void)cli::flush();
   }
 
   const OpenedArchive& archive_;
   const World& world_;
+  Report report_;
   bool skips_plain_files_ = false;
   std::vector<std::string> faults_;
 };
 
-Status check_archive(const std::string& place, const Settings& settings, const World& world) {
+Status check_archive(const ArchiveCall& call) {
   const archive::Listing all{.first = {.revision = Revision(0)}, .omits_joined_files = true};
-  TRY_ASSIGN(const OpenedArchive archive, OpenedArchive::open(place, all, settings, world));
-  return ArchiveCheck(archive, world).run();
+  TRY_ASSIGN(const OpenedArchive archive, OpenedArchive::open(call, all));
+  return ArchiveCheck(archive, call).run();
 }
 
 }  // namespace
@@ -152,11 +162,8 @@ Status check_archive(const std::string& place, const Settings& settings, const W
 cli::Command check_command(const Settings& settings, const World& world) {
   return {.use = "check <archive>",
           .summary = "Proves that an archive restores, and leaves no files behind",
-          .run = [&settings, &world](const cli::Arguments& words) -> cli::Outcome {
-            if (words.count() != 1)
-              return cli::bad_arguments("archive check requires exactly one argument");
-            return outcome_of(check_archive(words[0], settings, world));
-          }};
+          .run = on_archive({0, 0, "archive check requires exactly one argument"}, settings, world,
+                            [](const auto& call) { return outcome_of(check_archive(call)); })};
 }
 
 }  // namespace etcd::utl

@@ -10,6 +10,7 @@
 #include "cli/output.h"
 #include "utl/opened_archive.h"
 #include "utl/past_commands.h"
+#include "utl/report.h"
 
 namespace etcd::utl {
 
@@ -20,9 +21,9 @@ struct FollowFlags {
   base::Duration interval = std::chrono::seconds(10);
 };
 
-Result<archive::Rebuilt> catch_up(const std::string& place, const std::string& folder,
-                                  const Settings& settings, const World& world) {
-  TRY_ASSIGN(const OpenedArchive archive, OpenedArchive::open_at(place, "newest", settings, world));
+Result<archive::Rebuilt> catch_up(const ArchiveCall& call, const std::string& folder) {
+  const World& world = call.world;
+  TRY_ASSIGN(const OpenedArchive archive, OpenedArchive::open_at(call, "newest"));
   archive::Follower follower(archive.store(), world.files, folder);
   TRY(lock_copy(follower, world));
   TRY_ASSIGN(const archive::Source newest, archive.find());
@@ -38,27 +39,21 @@ Result<archive::Rebuilt> catch_up(const std::string& place, const std::string& f
   return state;
 }
 
-// The user may cancel it.
-Status pause_for(base::Duration time, const World& world) {
-  const auto end = std::chrono::steady_clock::now() + time;
-  while (std::chrono::steady_clock::now() < end) {
-    TRY(world.progress(0, 0));
-    std::this_thread::sleep_for(std::chrono::milliseconds(100));
-  }
-  return {};
-}
-
 // The first failure ends the command, so that a wrong argument is noticed; later ones pass.
-Status follow(const std::string& place, const FollowFlags& flags, const Settings& settings,
-              const World& world) {
-  TRY_ASSIGN(const archive::Rebuilt first, catch_up(place, flags.folder, settings, world));
-  cli::print_line("The copy is at revision " + std::to_string(first.revision.value) + " of " +
-                  archive::time_text(first.time_ms) + ", and follows the archive until Ctrl-C.");
+Status follow(const ArchiveCall& call, const FollowFlags& flags) {
+  const World& world = call.world;
+  TRY_ASSIGN(const archive::Rebuilt first, catch_up(call, flags.folder));
+  const std::string time = archive::time_text(first.time_ms);
+  Report report(call.settings);
+  report.line("The copy is at revision " + std::to_string(first.revision.value) + " of " + time +
+              ", and follows the archive until Ctrl-C.");
+  report.json().field("revision", first.revision.value).field("time", time);
+  report.finish();
   (void)cli::flush();
   bool is_failing = false;
   while (true) {
     TRY(pause_for(flags.interval, world));
-    const auto state = catch_up(place, flags.folder, settings, world);
+    const auto state = catch_up(call, flags.folder);
     if (!state && !is_failing)
       world.log.warn("cannot follow the archive", {base::LogField(state.error())});
     if (state && is_failing) world.log.info("follows the archive again");
@@ -88,11 +83,9 @@ cli::Command follow_command(const Settings& settings, const World& world) {
                     {.name = "interval",
                      .value = &flags->interval,
                      .help = "How often to look for new files"}},
-          .run = [flags, &settings, &world](const cli::Arguments& words) -> cli::Outcome {
-            if (words.count() != 1)
-              return cli::bad_arguments("archive follow requires exactly one argument");
-            return outcome_of(follow(words[0], *flags, settings, world));
-          }};
+          .run = on_archive(
+              {0, 0, "archive follow requires exactly one argument"}, settings, world,
+              [flags](const ArchiveCall& call) { return outcome_of(follow(call, *flags)); })};
 }
 
 }  // namespace etcd::utl

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "archive/succession.h"
 #include "archive/time_stamp.h"
 #include "base/go_text.h"
 #include "base/json_writer.h"
@@ -28,6 +29,7 @@ struct ListedSpan {
   std::size_t bases = 0;
   std::size_t checked = 0;
   std::uint64_t bytes = 0;
+  bool is_live = false;
 };
 
 void count_objects(const archive::History& history, ListedSpan& span) {
@@ -95,6 +97,7 @@ void append_json(base::JsonWriter& json, const ListedSpan& span) {
   json.key("checkedBases").number(span.checked);
   json.key("bytes").number(span.bytes);
   json.key("history").text(span.history);
+  json.key("live").boolean(span.is_live);
   json.end_object();
 }
 
@@ -131,10 +134,8 @@ std::string print_spans(const std::vector<ListedSpan>& spans, cli::Format format
   return columns(rows);
 }
 
-Status list_archive(const std::string& place, cli::Format format, const Settings& settings,
-                    const World& world) {
-  TRY_ASSIGN(const OpenedArchive archive,
-             OpenedArchive::open(place, {.omits_joined_files = true}, settings, world));
+Status list_archive(const ArchiveCall& call, cli::Format format) {
+  TRY_ASSIGN(const OpenedArchive archive, OpenedArchive::open(call, {.omits_joined_files = true}));
   TRY_ASSIGN(const auto all, archive.histories());
   TRY_ASSIGN(const auto selected, all.empty() ? all : archive.select(all));
   std::vector<ListedSpan> spans;
@@ -144,11 +145,13 @@ Status list_archive(const std::string& place, cli::Format format, const Settings
     for (const archive::HistoryPtr& part : parts) {
       const auto more = spans_of(*part, archive::id_among(*history, all), archive.catalog());
       spans.insert(spans.end(), more.begin(), more.end());
+      if (part == history && !more.empty())
+        spans.back().is_live = archive::is_live(*history, all, wall_ms());
     }
   }
   cli::print(print_spans(spans, format));
   if (spans.empty()) {
-    world.log.warn(
+    call.world.log.warn(
         "nothing here can be restored; an encrypted archive needs --key-file, others must do "
         "without");
   }
@@ -160,12 +163,11 @@ Status list_archive(const std::string& place, cli::Format format, const Settings
 cli::Command list_command(const Settings& settings, const World& world) {
   return {.use = "list <archive>",
           .summary = "Shows which times and revisions can be restored",
-          .run = [&settings, &world](const cli::Arguments& words) -> cli::Outcome {
-            if (words.count() != 1)
-              return cli::bad_arguments("archive list requires exactly one argument");
-            TRY_ASSIGN(const cli::Format format, format_of(settings.format));
-            return outcome_of(list_archive(words[0], format, settings, world));
-          }};
+          .run = on_archive({0, 0, "archive list requires exactly one argument"}, settings, world,
+                            [](const ArchiveCall& call) -> cli::Outcome {
+                              TRY_ASSIGN(const auto format, format_of(call.settings.format));
+                              return outcome_of(list_archive(call, format));
+                            })};
 }
 
 }  // namespace etcd::utl

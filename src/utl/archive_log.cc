@@ -6,11 +6,13 @@
 
 #include "archive/past.h"
 #include "archive/time_stamp.h"
+#include "base/escaped_text.h"
 #include "cli/output.h"
 #include "cli/terminal.h"
 #include "mvcc/key_value.h"
 #include "utl/opened_archive.h"
 #include "utl/past_commands.h"
+#include "utl/report.h"
 
 namespace etcd::utl {
 
@@ -25,8 +27,8 @@ constexpr std::size_t kLinesPerFlush = 1000;  // A flush notices that the reader
 
 class ChangePrinter {
  public:
-  ChangePrinter(std::string prefix, const archive::ChangeRange& range, const World& world)
-      : prefix_(std::move(prefix)), range_(range), world_(world) {}
+  ChangePrinter(const ArchiveCall& call, const archive::ChangeRange& range)
+      : prefix_(call.words.empty() ? "" : call.words[0]), range_(range), call_(call) {}
 
   Status print(archive::Store& store, const archive::History& history) {
     note_gaps(history);
@@ -68,24 +70,33 @@ class ChangePrinter {
                 " were stored late. They happened at some time after " +
                 archive::time_text(moment.since_ms) + ".");
     }
-    cli::print_line(archive::time_text(moment.time_ms) + "  " +
-                    std::to_string(change.id.revision.main.value) +
-                    (change.id.tombstone ? "  delete  " : "  put     ") + shown(kv.key));
+    print_line(archive::time_text(moment.time_ms), change.id, kv.key);
     const cli::Outcome flushed = ++lines_ % kLinesPerFlush == 0 ? cli::flush() : cli::Outcome();
     if (!flushed) return fail(Errc::kIo, flushed.error().text);
-    return world_.progress(0, 0);
+    return call_.world.progress(0, 0);
+  }
+
+  void print_line(const std::string& time, const mvcc::ChangeId& id, std::string_view key) const {
+    Report report(call_.settings);
+    if (!report.is_json()) {
+      return report.line(time + "  " + std::to_string(id.revision.main.value) +
+                         (id.tombstone ? "  delete  " : "  put     ") + cli::listed_name(key));
+    }
+    report.json().field("time", time).field("revision", id.revision.main.value);
+    report.json().field("type", id.tombstone ? "delete" : "put");
+    report.json().field("key", base::escaped_text(key));
+    report.finish();
   }
 
   const std::string prefix_;
   const archive::ChangeRange range_;
-  const World& world_;
+  const ArchiveCall& call_;
   archive::Moment noted_;
   std::size_t lines_ = 0;
   std::size_t skipped_ = 0;
 };
 
-Status print_changes(const cli::Arguments& words, const LogFlags& flags, const Settings& settings,
-                     const World& world) {
+Status print_changes(const ArchiveCall& call, const LogFlags& flags) {
   archive::ChangeRange range;
   TRY_ASSIGN(range.last, archive::parse_target(flags.to));
   if (!flags.from.empty()) {
@@ -93,10 +104,10 @@ Status print_changes(const cli::Arguments& words, const LogFlags& flags, const S
   }
   const archive::Listing listing{
       .first = range.after, .last = range.last, .bases = 1, .omits_joined_files = true};
-  TRY_ASSIGN(const OpenedArchive archive, OpenedArchive::open(words[0], listing, settings, world));
+  TRY_ASSIGN(const OpenedArchive archive, OpenedArchive::open(call, listing));
   TRY_ASSIGN(const auto all, archive.histories());
   TRY_ASSIGN(const auto selected, archive.select(all));
-  ChangePrinter printer(words.count() == 2 ? words[1] : "", range, world);
+  ChangePrinter printer(call, range);
   for (const archive::HistoryPtr& history : selected) {
     TRY_ASSIGN(const auto parts,
                archive::with_older_branches(archive.store(), archive.catalog(), history));
@@ -105,7 +116,7 @@ Status print_changes(const cli::Arguments& words, const LogFlags& flags, const S
               archive::describe_state(archive::end_of(*history)) + ".");
     for (const archive::HistoryPtr& part : parts) TRY(printer.print(archive.store(), *part));
   }
-  if (printer.skipped() == 0 || settings.archive.accepts_less) return {};
+  if (printer.skipped() == 0 || call.settings.archive.accepts_less) return {};
   return fail(Errc::kCorrupt,
               "changes are missing above, because files are missing or cannot be read; "
               "--accept-less accepts that");
@@ -122,11 +133,9 @@ cli::Command log_command(const Settings& settings, const World& world) {
                  .value = &flags->from,
                  .help = "Changes after this time or revision; none: all that there are"},
                 {.name = "to", .value = &flags->to, .help = "Changes up to this time or revision"}},
-      .run = [flags, &settings, &world](const cli::Arguments& words) -> cli::Outcome {
-        if (words.count() < 1 || words.count() > 2)
-          return cli::bad_arguments("archive log requires an archive, and takes one prefix");
-        return outcome_of(print_changes(words, *flags, settings, world));
-      }};
+      .run = on_archive(
+          {0, 1, "archive log requires an archive, and takes one prefix"}, settings, world,
+          [flags](const ArchiveCall& call) { return outcome_of(print_changes(call, *flags)); })};
 }
 
 }  // namespace etcd::utl

@@ -1,13 +1,18 @@
 #include "utl/archive_removal.h"
 
+#include <algorithm>
+#include <chrono>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "archive/idle_marker.h"
 #include "archive/retention.h"
+#include "archive/succession.h"
 #include "cli/output.h"
 #include "utl/opened_archive.h"
 #include "utl/past_commands.h"
+#include "utl/report.h"
 
 namespace etcd::utl {
 
@@ -17,10 +22,43 @@ struct RemovalFlags {
   bool writes = false;
 };
 
-Status remove_history(const std::string& place, const RemovalFlags& flags, const Settings& settings,
-                      const World& world) {
+// With a long --archive-interval, a running cluster is silent for as long as between its last
+// files.
+std::int64_t next_file_due_ms(const archive::History& history) {
+  constexpr std::chrono::milliseconds kMaxInterval = std::chrono::minutes(10);
+  const std::int64_t end_ms = archive::end_of(history).time_ms;
+  const auto before = std::ranges::find_if(history.logs.rbegin(), history.logs.rend(),
+                                           [&](const auto& file) { return file.time_ms < end_ms; });
+  const bool is_idle = std::ranges::count(history.idle_marks, end_ms, &archive::IdleMark::time_ms);
+  if (before == history.logs.rend() || is_idle) return end_ms;
+  return std::min(end_ms, wall_ms()) + std::min(end_ms - before->time_ms, kMaxInterval.count());
+}
+
+// This host's clock may be wrong, so it watches the archive.
+Status check_is_not_written(OpenedArchive& archive, const archive::History& history) {
+  const archive::Reach end = archive::end_of(history);
+  const std::int64_t until_ms =
+      std::max(wall_ms(), next_file_due_ms(history)) + archive::kMaxSilence.count();
+  cli::note("Watching for " + std::to_string((until_ms - wall_ms() + 500) / 1000) +
+            " seconds whether a cluster still writes this history.");
+  while (wall_ms() < until_ms) {
+    TRY(archive.refresh());
+    TRY_ASSIGN(const auto all, archive.histories());
+    TRY_ASSIGN(const auto selected, archive.select(all));
+    const archive::Reach later = archive::end_of(*selected.front());
+    if (selected.size() > 1 || later.index != end.index || later.time_ms != end.time_ms) {
+      return fail(Errc::kInvalid,
+                  "a running cluster writes this history, so it is not removed; "
+                  "the archive has these:" +
+                      archive::describe_choices(all, all));
+    }
+  }
+  return {};
+}
+
+Status remove_history(const ArchiveCall& call, const RemovalFlags& flags) {
   const archive::Listing whole{.first = {.revision = Revision(0)}};
-  TRY_ASSIGN(const OpenedArchive archive, OpenedArchive::open(place, whole, settings, world));
+  TRY_ASSIGN(OpenedArchive archive, OpenedArchive::open(call, whole));
   TRY_ASSIGN(const auto all, archive.histories());
   TRY_ASSIGN(const auto selected, archive.select(all));
   if (all.size() == 1) return fail(Errc::kInvalid, "the only history of an archive is not removed");
@@ -32,18 +70,21 @@ Status remove_history(const std::string& place, const RemovalFlags& flags, const
   std::erase(others, selected.front());
   const std::vector<std::string> names =
       archive::objects_only_of(archive.catalog(), *selected.front(), others);
-  cli::print_line(std::to_string(names.size()) + " objects belong only to this history:" +
-                  archive::describe_choices(selected, all));
-  cli::print_line("These histories stay:" + archive::describe_choices(others, all));
-  if (!flags.writes) {
-    cli::print_line("Nothing was removed. Add --write to remove the objects.");
-    return {};
-  }
-  for (const std::string& name : names) {
-    TRY(world.progress(0, 0));
+  const bool is_current = std::ranges::count(archive::current_histories(all), selected.front()) > 0;
+  if (flags.writes && is_current) TRY(check_is_not_written(archive, *selected.front()));
+  Report report(call.settings);
+  report.line(std::to_string(names.size()) +
+              " objects belong only to this history:" + archive::describe_choices(selected, all));
+  report.line("These histories stay:" + archive::describe_choices(others, all));
+  for (const std::string& name : flags.writes ? names : std::vector<std::string>()) {
+    TRY(call.world.progress(0, 0));
     TRY(archive.store().remove(name));
   }
-  cli::print_line("The objects were removed.");
+  report.line(flags.writes ? "The objects were removed."
+                           : "Nothing was removed. Add --write to remove the objects.");
+  report.json().field("history", archive::id_among(*selected.front(), all));
+  report.json().field("objects", names.size()).field("removed", flags.writes);
+  report.finish();
   return {};
 }
 
@@ -56,11 +97,10 @@ cli::Command remove_history_command(const Settings& settings, const World& world
           .flags = {{.name = "write",
                      .value = &flags->writes,
                      .help = "Remove the objects, not only count them"}},
-          .run = [flags, &settings, &world](const cli::Arguments& words) -> cli::Outcome {
-            if (words.count() != 1)
-              return cli::bad_arguments("archive remove requires exactly one argument");
-            return outcome_of(remove_history(words[0], *flags, settings, world));
-          }};
+          .run = on_archive({0, 0, "archive remove requires exactly one argument"}, settings, world,
+                            [flags](const ArchiveCall& call) {
+                              return outcome_of(remove_history(call, *flags));
+                            })};
 }
 
 }  // namespace etcd::utl

@@ -18,7 +18,7 @@ TEST(ArchiveRestore, GivesMembersOfOneClusterWhileTheArchiveGrows) {
     base::CrashFs disk;
     const restore::ArchiveRestoreOptions options{
         .catalog = catalog,
-        .target = {.revision = Revision(3)},
+        .source = archive::find_target(store, catalog, {.revision = Revision(3)}).value(),
         .members = {{"a", {"http://a:1"}}, {"b", {"http://b:1"}}},
         .name = name,
         .data_folder = "/etcd"};

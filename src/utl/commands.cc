@@ -9,6 +9,7 @@
 #include "cli/product.h"
 #include "cluster/version.h"
 #include "datadir/paths.h"
+#include "restore/founding.h"
 #include "restore/restore.h"
 #include "restore/snapshot_copy.h"
 #include "utl/archive_commands.h"
@@ -109,7 +110,7 @@ Outcome run_restore(const Arguments& arguments, const Settings& given, const Wor
   if (!on_mismatch) return failure(on_mismatch.error());
   const Status prepared = host.prepare_snapshot(arguments[0]);
   if (!prepared) return failure(prepared.error());
-  const auto cluster = new_cluster(flags, world);
+  auto cluster = host.is_used() ? cluster::Bootstrap() : new_cluster(flags, world);
   if (!cluster) return failure(cluster.error());
   restore::RestoreOptions options{
       .snapshot = arguments[0],
@@ -121,10 +122,25 @@ Outcome run_restore(const Arguments& arguments, const Settings& given, const Wor
       .initial_map_bytes = flags.initial_map_bytes,
       .replacement = host.replacement()};
   options.set_owner = owner_keeper(options.data_folder);
+  Revision first;
+  if (host.is_used()) {
+    options.choose_cluster = [&](const std::string& db) -> Result<cluster::Bootstrap> {
+      TRY_ASSIGN(const restore::DbState backup, restore::read_db_state(world.files, db));
+      first = restore::bumped(backup.revision, flags.revision_bump);
+      if (const std::string bump = host.needed_bump(first); !bump.empty())
+        return fail(host.lowering_error(first, {"--bump-revision", bump, "--mark-compacted"}));
+      TRY_ASSIGN(const MemberList members, host.choose_members(backup, false));
+      return cluster = cluster::bootstrap(members, flags.token, flags.name);
+    };
+  }
   const Status restored =
       restore::restore(world.files, *cluster, options, world.log, world.progress);
   if (!restored) return failure(restored.error());
-  host.report({options.data_folder});
+  Report report(settings);
+  host.report({options.data_folder}, report);
+  if (!host.is_used()) return {};
+  report_new_cluster(*cluster, first, report);
+  report.finish();
   return {};
 }
 

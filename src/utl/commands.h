@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "base/file.h"
 #include "base/go_text.h"
@@ -21,6 +22,7 @@ struct World {
   base::Logger& log;
   cluster::ResolveUrls resolve;  // called only for URLs whose texts differ
   Progress progress;
+  std::vector<std::string> command_line = {};
 };
 
 // The variables that the flags set. Must outlive the program.

@@ -48,7 +48,11 @@ int main(int argc, char** argv) {
     if (total > 0) bar.update(done, total);
     return {};
   };
-  const utl::World world{.files = *files, .log = log, .resolve = resolve, .progress = progress};
+  const utl::World world{.files = *files,
+                         .log = log,
+                         .resolve = resolve,
+                         .progress = progress,
+                         .command_line = {argv, argv + argc}};
   utl::Settings settings;
   cli::Program program = utl::program(settings, world);
   const int status = cli::run(program, {argv + 1, argv + argc});

@@ -9,10 +9,67 @@ namespace etcd::utl {
 
 namespace {
 
-std::set<std::string> member_names(const MemberList& members) {
-  std::set<std::string> names;
-  for (const cluster::InitialMember& member : members) names.insert(member.name);
-  return names;
+bool are_equal(const MemberList& a, const MemberList& b) {
+  return cluster::to_string(a) == cluster::to_string(b);
+}
+
+bool has_member(const MemberList& members, const cluster::InitialMember& self,
+                const cluster::ResolveUrls& resolve) {
+  const auto named = std::ranges::find(members, self.name, &cluster::InitialMember::name);
+  return std::ranges::count(members, self.name, &cluster::InitialMember::name) == 1 &&
+         cluster::check_advertised(*named, self.peer_urls, resolve);
+}
+
+bool share_a_url(const MemberList& a, const MemberList& b) {
+  std::set<std::string> urls;
+  for (const cluster::InitialMember& member : a)
+    urls.insert(member.peer_urls.begin(), member.peer_urls.end());
+  return std::ranges::any_of(b, [&](const cluster::InitialMember& member) {
+    return std::ranges::any_of(member.peer_urls, [&](auto& url) { return urls.contains(url); });
+  });
+}
+
+bool has_later_data(const MemberFacts& facts) {
+  return !facts.of_data.empty() && !facts.is_data_outdated;
+}
+
+bool contradicts_backup(const MemberFacts& facts) {
+  if (are_equal(facts.of_data, facts.of_backup)) return false;
+  if (has_later_data(facts)) return true;
+  return !facts.is_backup_current && facts.are_settings_given && !facts.of_settings.empty() &&
+         !are_equal(facts.of_settings, facts.of_backup);
+}
+
+// The settings must not overlap with the backup, or other hosts would take the backup's members.
+bool has_moved(const MemberFacts& facts) {
+  if (facts.of_settings.empty() || share_a_url(facts.of_settings, facts.of_backup)) return false;
+  if (has_later_data(facts) && !are_equal(facts.of_data, facts.of_backup)) return false;
+  if (facts.of_settings.size() > 1) return true;
+  const bool was_alone = facts.of_backup.size() <= 1;
+  if (facts.of_backup.size() == 1 && facts.of_backup.front().name == facts.self.name) return true;
+  return !facts.expects_peers && (facts.are_settings_given || was_alone);
+}
+
+Error no_choice(const MemberFacts& facts, const cluster::ResolveUrls& resolve) {
+  std::string choices;
+  std::set<std::string> offered;
+  const auto offer = [&](const MemberList& members, const std::string& source) {
+    const std::string list = cluster::to_string(members);
+    if (has_member(members, facts.self, resolve) && offered.insert(list).second)
+      choices += "\n  --initial-cluster " + list + "   (" + source + ")";
+  };
+  if (has_later_data(facts)) offer(facts.of_data, "as in the data that is replaced");
+  offer(facts.of_backup, "as in the backup");
+  if (facts.are_settings_given) offer(facts.of_settings, "as in the settings");
+  const std::string problem = has_member(facts.of_backup, facts.self, resolve)
+                                  ? "this host knows of other members than the backup"
+                                  : "the backup has the members " +
+                                        cluster::to_string(facts.of_backup) + ", and not " +
+                                        cluster::to_string({facts.self});
+  return {Errc::kInvalid, problem +
+                              "; restore on every host, also where it is done, with the same "
+                              "--initial-cluster" +
+                              (choices.empty() ? ", which names all of them" : ":" + choices)};
 }
 
 }  // namespace
@@ -27,15 +84,15 @@ Result<MemberList> checked_members(const MemberFlags& flags, const cluster::Reso
   return initial;
 }
 
-Status check_same_members(const MemberLists& lists, const std::string& name) {
-  const std::set<std::string> before = member_names(lists.of_backup);
-  if (!before.contains(name) || before == member_names(lists.of_settings)) return {};
-  return fail(Errc::kInvalid,
-              "the server's settings name other members than the backup; all hosts must restore "
-              "with the same ones, so choose one:\n  --initial-cluster " +
-                  cluster::to_string(lists.of_backup) +
-                  "   (as in the backup)\n  --initial-cluster " +
-                  cluster::to_string(lists.of_settings) + "   (as in the settings)");
+Result<MemberList> choose_members(const MemberFacts& facts, const cluster::ResolveUrls& resolve) {
+  const bool is_in_backup = has_member(facts.of_backup, facts.self, resolve);
+  if (is_in_backup && !contradicts_backup(facts)) return facts.of_backup;
+  const bool is_stray = facts.of_settings.size() == 1 && !facts.are_settings_given &&
+                        facts.expects_peers && facts.of_backup.size() > 1;
+  if (has_later_data(facts) && are_equal(facts.of_data, facts.of_settings) && !is_stray)
+    return facts.of_settings;
+  if (!is_in_backup && has_moved(facts)) return facts.of_settings;
+  return fail(no_choice(facts, resolve));
 }
 
 }  // namespace etcd::utl

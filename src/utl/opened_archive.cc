@@ -3,12 +3,15 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cstdlib>
 #include <filesystem>
 #include <optional>
 #include <system_error>
+#include <thread>
 #include <utility>
 
+#include "archive/succession.h"
 #include "base/clock.h"
 #include "base/whole_number.h"
 #include "cli/output.h"
@@ -37,25 +40,24 @@ bool has_encrypted_files(const archive::Chain& chain) {
 
 }  // namespace
 
-Result<OpenedArchive> OpenedArchive::open(const std::string& place, const archive::Listing& listing,
-                                          const Settings& settings, const World& world) {
-  const Settings::Archive& flags = settings.archive;
-  OpenedArchive archive(settings, world);
-  TRY(archive.open_store(place, flags.key_file));
+Result<OpenedArchive> OpenedArchive::open(const ArchiveCall& call,
+                                          const archive::Listing& listing) {
+  const Settings::Archive& flags = call.settings.archive;
+  OpenedArchive archive(call.settings, call.world);
+  TRY(archive.open_store(call.place, flags.key_file));
   TRY(archive.list(listing));
   const char* const servers_key = std::getenv("ETCD_ARCHIVE_KEY_FILE");
   if (servers_key != nullptr && !flags.has_key_file && flags.key_file.empty() &&
       std::ranges::any_of(archive.catalog_, has_encrypted_files)) {
-    TRY(archive.open_store(place, servers_key));
+    TRY(archive.open_store(call.place, servers_key));
     TRY(archive.list(listing));
   }
   return archive;
 }
 
-Result<OpenedArchive> OpenedArchive::open_at(const std::string& place, const std::string& moment,
-                                             const Settings& settings, const World& world) {
+Result<OpenedArchive> OpenedArchive::open_at(const ArchiveCall& call, const std::string& moment) {
   TRY_ASSIGN(const archive::Target target, archive::parse_target(moment));
-  return open(place, {.first = target, .last = target}, settings, world);
+  return open(call, {.first = target, .last = target});
 }
 
 Status OpenedArchive::open_store(const std::string& place, const std::string& key_file) {
@@ -76,6 +78,7 @@ Status OpenedArchive::list(const archive::Listing& listing) {
   const Settings::Archive& flags = settings_->archive;
   TRY_ASSIGN(const auto cluster, read_id_flag<std::uint64_t>("cluster", flags.cluster));
   TRY_ASSIGN(const auto writer, read_id_flag<archive::WriterId>("writer", flags.writer));
+  listing_ = listing;
   target_ = listing.last;
   TRY_ASSIGN(target_.history, read_id_flag<std::uint64_t>("history", flags.history));
   if (cluster) target_.cluster = ClusterId(*cluster);
@@ -91,6 +94,25 @@ Status OpenedArchive::list_again(const archive::Listing& listing) {
     return chain.listed_from > LogIndex();
   };
   return std::ranges::any_of(catalog_, is_partial) ? list(listing) : Status();
+}
+
+Status OpenedArchive::refresh() {
+  TRY(pause_for(std::chrono::seconds(1), *world_));
+  return list(listing_);
+}
+
+Status OpenedArchive::wait_for_target() {
+  if (!target_.time_ms || *target_.time_ms > wall_ms()) return {};
+  for (bool is_first = true;; is_first = false) {
+    TRY_ASSIGN(const auto all, histories());
+    const auto is_awaited = [&](const archive::HistoryPtr& history) {
+      return archive::end_of(*history).time_ms < *target_.time_ms &&
+             archive::is_live(*history, all, wall_ms());
+    };
+    if (std::ranges::none_of(all, is_awaited)) return {};
+    if (is_first) cli::note("Waiting for the archive to reach that time.");
+    TRY(refresh());
+  }
 }
 
 Result<archive::Source> OpenedArchive::find() const {
@@ -130,6 +152,19 @@ std::string OpenedArchive::temporary_db_path() {
   std::filesystem::path folder = std::filesystem::temp_directory_path(is_missing);
   if (is_missing) folder = "/tmp";  // The error names it if a file is needed.
   return folder / ("etcdutl-" + std::to_string(::getpid()) + ".db");
+}
+
+std::int64_t wall_ms() {
+  return base::system_clock().wall_ns() / 1'000'000;
+}
+
+Status pause_for(base::Duration time, const World& world) {
+  const auto end = std::chrono::steady_clock::now() + time;
+  while (std::chrono::steady_clock::now() < end) {
+    TRY(world.progress(0, 0));
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  }
+  return {};
 }
 
 void warn_of_shortfall(const archive::Source& source) {

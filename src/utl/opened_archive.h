@@ -12,23 +12,27 @@
 #include "archive/past.h"
 #include "archive/store.h"
 #include "archive/target.h"
-#include "utl/commands.h"
+#include "utl/archive_call.h"
 
 namespace etcd::utl {
 
 class OpenedArchive {
  public:
-  // `place` is a folder or s3://bucket/prefix. Without --key-file, an archive with encrypted files
-  // is read with the key of ETCD_ARCHIVE_KEY_FILE. Errors: kInvalid for wrong flags; those of
-  // s3::open_archive() and of the store.
-  static Result<OpenedArchive> open(const std::string& place, const archive::Listing& listing,
-                                    const Settings& settings, const World& world);
+  // `call` must outlive it. Without --key-file, an archive with encrypted files is read with the
+  // key of ETCD_ARCHIVE_KEY_FILE. Errors: kInvalid for wrong flags; those of s3::open_archive() and
+  // of the store.
+  static Result<OpenedArchive> open(const ArchiveCall& call, const archive::Listing& listing);
   // The same, with the listing for one moment, as archive::parse_target() reads it.
-  static Result<OpenedArchive> open_at(const std::string& place, const std::string& moment,
-                                       const Settings& settings, const World& world);
+  static Result<OpenedArchive> open_at(const ArchiveCall& call, const std::string& moment);
 
   // Lists a large archive again, for other states. Errors: those of the store.
   Status list_again(const archive::Listing& listing);
+
+  // Waits some seconds if a live history has yet to reach the target's time, which has passed.
+  // Errors: those of the store and of the progress.
+  Status wait_for_target();
+  // Lists the archive again after a second. Errors: the same.
+  Status refresh();
 
   // The last state of the listing, with the flags that choose a history.
   const archive::Target& target() const { return target_; }
@@ -58,9 +62,14 @@ class OpenedArchive {
   const Settings* settings_;
   const World* world_;
   std::unique_ptr<archive::Store> store_;
+  archive::Listing listing_;
   archive::Target target_;
   std::vector<archive::Chain> catalog_;
 };
+
+std::int64_t wall_ms();
+// The user may cancel it.
+Status pause_for(base::Duration time, const World& world);
 
 // Prints the objects that were skipped, and what --accept-less has let pass.
 void warn_of_shortfall(const archive::Source& source);

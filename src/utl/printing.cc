@@ -1,5 +1,7 @@
 #include "utl/printing.h"
 
+#include <algorithm>
+#include <cctype>
 #include <cstdio>
 #include <vector>
 
@@ -82,6 +84,33 @@ std::string print_hash(const mvcc::HashKv& hash, cli::Format format) {
                    {std::to_string(hash.hash), std::to_string(hash.revision.value),
                     std::to_string(hash.compact_revision.value)},
                    format);
+}
+
+std::string shell_word(const std::string& text) {
+  const auto is_plain = [](unsigned char c) {
+    return std::isalnum(c) != 0 ||
+           std::string_view("/.:=,_-").find(static_cast<char>(c)) != std::string_view::npos;
+  };
+  if (!text.empty() && std::ranges::all_of(text, is_plain)) return text;
+  std::string quoted = "'";
+  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return quoted + "'";
+}
+
+std::string command_with(const std::vector<std::string>& words,
+                         const std::vector<std::string>& flags) {
+  std::vector<std::string> line;
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    const std::string name = words[i].substr(0, words[i].find('='));
+    const auto flag = name.starts_with("--") ? std::ranges::find(flags, name) : flags.end();
+    if (flag == flags.end()) {
+      line.push_back(shell_word(words[i]));
+    } else if (name == words[i] && flag + 1 != flags.end() && !flag[1].starts_with("--")) {
+      ++i;
+    }
+  }
+  for (const std::string& flag : flags) line.push_back(shell_word(flag));
+  return base::join(line, " ");
 }
 
 std::string text_of(const Error& error) {

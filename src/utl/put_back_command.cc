@@ -6,7 +6,9 @@
 #include <vector>
 
 #include "archive/past.h"
+#include "base/escaped_text.h"
 #include "cli/output.h"
+#include "cli/terminal.h"
 #include "mvcc/key_value.h"
 #include "utl/cluster_access.h"
 #include "utl/kube_keys.h"
@@ -14,13 +16,16 @@
 #include "utl/opened_archive.h"
 #include "utl/past_commands.h"
 #include "utl/put_back.h"
+#include "utl/report.h"
 
 namespace etcd::utl {
 
 namespace {
 
-using cli::Arguments;
 using KeyFilter = std::function<bool(std::string_view key)>;
+
+constexpr const char* kPutBackUsage =
+    "archive put-back requires an archive, and a prefix or --namespace";
 
 struct PutBackFlags {
   std::string at;
@@ -91,9 +96,9 @@ Result<std::optional<Revision>> last_deletion_of(OpenedArchive& archive, const a
 }
 
 // The state of --at, or the last one before it in which the namespace was not yet being deleted.
-Result<archive::Source> state_to_put_back(OpenedArchive& archive, const PutBackFlags& flags,
-                                          const Progress& progress) {
-  TRY_ASSIGN(const archive::Source end, archive.find());
+Result<archive::Source> state_to_put_back(OpenedArchive& archive, const archive::Source& end,
+                                          const PutBackFlags& flags, const ArchiveCall& call) {
+  const Progress& progress = call.world.progress;
   if (flags.kube_namespace.empty()) return end;
   const std::string key = flags.options.kube_roots.front() + "namespaces/" + flags.kube_namespace;
   const auto version_at =
@@ -106,19 +111,27 @@ Result<archive::Source> state_to_put_back(OpenedArchive& archive, const PutBackF
   const SearchFrom from = flags.at.empty() ? SearchFrom::kNewest : SearchFrom::kGivenMoment;
   TRY_ASSIGN(const auto alive, before_termination({version_at, last_deletion}, from));
   if (!alive) return end;
-  cli::print_line("Revision " + std::to_string(alive->value) +
-                  " is the last before the namespace " + flags.kube_namespace +
-                  " began to terminate.");
+  Report(call.settings)
+      .line("Revision " + std::to_string(alive->value) + " is the last before the namespace " +
+            flags.kube_namespace + " began to terminate.");
   return find_earlier(archive, end, *alive);
 }
 
-Result<PastKeys> read_past_keys(const std::string& place, const KeyFilter& wanted,
-                                const PutBackFlags& flags, const Settings& settings,
-                                const World& world) {
-  TRY_ASSIGN(
-      OpenedArchive archive,
-      OpenedArchive::open_at(place, flags.at.empty() ? "newest" : flags.at, settings, world));
-  TRY_ASSIGN(const archive::Source source, state_to_put_back(archive, flags, world.progress));
+// `ask_cluster_id` is called only if several histories may have the state.
+Result<PastKeys> read_past_keys(const ArchiveCall& call, const KeyFilter& wanted,
+                                const PutBackFlags& flags,
+                                const std::function<std::optional<ClusterId>()>& ask_cluster_id) {
+  TRY_ASSIGN(OpenedArchive archive,
+             OpenedArchive::open_at(call, flags.at.empty() ? "newest" : flags.at));
+  TRY(archive.wait_for_target());
+  auto end = archive.find();
+  if (!end && end.error().code == Errc::kInvalid) {
+    archive::Target target = archive.target();
+    target.preferred = ask_cluster_id();
+    end = archive::find_target(archive.store(), archive.catalog(), target);
+  }
+  if (!end) return fail(end.error());
+  TRY_ASSIGN(const archive::Source source, state_to_put_back(archive, *end, flags, call));
   std::vector<std::string> found;
   TRY_ASSIGN(const archive::Source used,
              archive.read(source, [&](const archive::PastState& state) -> Status {
@@ -156,34 +169,49 @@ std::string summary_of(const PastKeys& past, const PutBackCounts& counts,
     text += "Nothing was written. Add --write to put the missing keys back.\n";
   if (!options.overwrites && counts.changed > 0)
     text += "Add --write --overwrite to give the changed keys their old values.\n";
+  text.pop_back();
   return text;
 }
 
-cli::Outcome run_put_back(const Arguments& words, PutBackFlags& flags, const Settings& settings,
-                          const World& world) {
+std::optional<ClusterId> id_of(client::Client& cluster) {
+  const auto listed = cluster.call(client::MemberListRequest{});
+  return listed ? std::optional(ClusterId(listed->header.cluster_id)) : std::nullopt;
+}
+
+cli::Outcome run_put_back(const ArchiveCall& call, PutBackFlags& flags) {
   if (flags.at.empty() && flags.kube_namespace.empty())
     return cli::failed(cli::kExitError, "required flag(s) \"at\" not set");
-  const std::size_t least = flags.kube_namespace.empty() ? 2 : 1;
-  if (words.count() < least)
-    return cli::bad_arguments("archive put-back requires an archive, and a prefix or --namespace");
-  std::vector<std::string> prefixes(words.words.begin() + 1, words.words.end());
-  if (prefixes.empty()) prefixes = flags.options.kube_roots;
+  if (call.words.empty() && flags.kube_namespace.empty()) return cli::bad_arguments(kPutBackUsage);
+  const std::vector<std::string> prefixes =
+      call.words.empty() ? flags.options.kube_roots : call.words;
   if (!flags.kube_namespace.empty()) flags.options.kube_roots = prefixes;
-  const auto past =
-      read_past_keys(words[0], wanted_keys(prefixes, flags.kube_namespace), flags, settings, world);
-  if (!past) return outcome_of(fail(past.error()));
   client::EventLoop loop;
-  TRY_ASSIGN(const auto cluster, flags.cluster.connect(loop));
-  const auto print = [](KeyState state, const client::KeyValue& kv) {
-    cli::print_line((state == KeyState::kMissing ? "missing  " : "changed  ") + shown(kv.key));
+  std::optional<decltype(flags.cluster.connect(loop))> cluster;
+  const auto past = read_past_keys(call, wanted_keys(prefixes, flags.kube_namespace), flags, [&] {
+    cluster = flags.cluster.connect(loop);
+    return *cluster ? id_of(***cluster) : std::nullopt;
+  });
+  if (!past) return outcome_of(fail(past.error()));
+  if (!cluster) cluster = flags.cluster.connect(loop);
+  TRY_ASSIGN(const auto connected, std::move(*cluster));
+  Report report(call.settings);
+  report.json().key("keys").begin_array();
+  const auto print = [&](KeyState state, const client::KeyValue& kv) {
+    const std::string word = state == KeyState::kMissing ? "missing" : "changed";
+    if (!report.is_json()) return report.line(word + "  " + cli::listed_name(kv.key));
+    report.json().begin_object().field("key", base::escaped_text(kv.key));
+    report.json().field("state", word).end_object();
   };
-  const auto counts = put_back(*cluster, past->keys, flags.options, print);
+  const auto counts = put_back(*connected, past->keys, flags.options, print);
   if (!counts) {
     const client::Error& error = counts.error();
     const bool is_refusal = error.code == client::Code::kFailedPrecondition;
     return cli::failed(cli::kExitError, is_refusal ? error.message : error.text());
   }
-  cli::print(summary_of(*past, *counts, flags.options));
+  report.line(summary_of(*past, *counts, flags.options));
+  report.json().end_array().field("written", counts->written);
+  report.json().field("overtaken", counts->overtaken).field("withLease", past->with_lease);
+  report.finish();
   return {};
 }
 
@@ -195,9 +223,8 @@ cli::Command put_back_command(const Settings& settings, const World& world) {
       .use = "put-back <archive> [prefix...] [--at {time}] [options]",
       .summary = "Compares a running cluster with the past, and puts missing keys back",
       .flags = flags->cluster.flags(),
-      .run = [flags, &settings, &world](const Arguments& words) {
-        return run_put_back(words, *flags, settings, world);
-      }};
+      .run = on_archive({0, SIZE_MAX, kPutBackUsage}, settings, world,
+                        [flags](const ArchiveCall& call) { return run_put_back(call, *flags); })};
   command.flags.push_back({.name = "at",
                            .value = &flags->at,
                            .help = "A time like 2027-01-31T10:14:59Z, a revision, or newest. "

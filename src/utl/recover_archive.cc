@@ -1,9 +1,7 @@
 #include "utl/recover_archive.h"
 
 #include <algorithm>
-#include <cctype>
 #include <chrono>
-#include <string_view>
 #include <thread>
 
 #include "archive/fetched_log.h"
@@ -12,10 +10,11 @@
 #include "base/url.h"
 #include "bolt/check.h"
 #include "cli/output.h"
+#include "cli/terminal.h"
 #include "datadir/paths.h"
 #include "mvcc/key_value.h"
 #include "utl/opened_archive.h"
-#include "utl/past_commands.h"
+#include "utl/printing.h"
 
 namespace etcd::utl {
 
@@ -24,17 +23,6 @@ namespace {
 constexpr std::size_t kMaxListedChanges = 50;
 // A writer stores a file twice a second while anything changes.
 constexpr std::chrono::milliseconds kArchiveGrowthWait{1500};
-
-std::string shell_word(const std::string& text) {
-  const auto is_plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 ||
-           std::string_view("/.:=,_-").find(static_cast<char>(c)) != std::string_view::npos;
-  };
-  if (!text.empty() && std::ranges::all_of(text, is_plain)) return text;
-  std::string quoted = "'";
-  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
-}
 
 // The survivor may hold the archive's last entry without knowing that it is committed.
 Result<bool> has_later_writes(archive::Store& store, const archive::History& history,
@@ -53,7 +41,7 @@ Status print_later_changes(archive::Store& store, const archive::History& histor
     TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(change.kv));
     if (++count > kMaxListedChanges) return {};
     cli::print_line("  " + std::to_string(change.id.revision.main.value) +
-                    (change.id.tombstone ? "  delete  " : "  put     ") + shown(kv.key));
+                    (change.id.tombstone ? "  delete  " : "  put     ") + cli::listed_name(kv.key));
     return {};
   };
   TRY(archive::past_changes(store, history, {.after = {.revision = after}}, {.change = print}));
@@ -86,12 +74,10 @@ archive::Listing listing_after(const node::Survivors& survivors) {
           .first = {.revision = survivors.revision}};
 }
 
-// `settings` must outlive the result.
-Result<OpenedArchive> open_archive_of(const ArchivedSurvivor& member, Settings& settings) {
-  const node::Survivors& survivors = member.survivors;
-  settings.archive.key_file = survivors.paths.archive_key_file;
-  return OpenedArchive::open(survivors.paths.archive, listing_after(survivors), settings,
-                             member.world);
+ArchiveCall call_for(const ArchivedSurvivor& member) {
+  ArchiveCall call{.world = member.world, .place = member.survivors.paths.archive};
+  call.settings.archive.key_file = member.survivors.paths.archive_key_file;
+  return call;
 }
 
 archive::WriterList writers_known_to(const ArchivedSurvivor& member) {
@@ -108,8 +94,9 @@ Result<bool> is_growing(const OpenedArchive& archive, const node::Survivors& sur
 
 Result<std::optional<LaterWrites>> look_for_later_writes(const ArchivedSurvivor& member) {
   const node::Survivors& survivors = member.survivors;
-  Settings settings;
-  TRY_ASSIGN(const OpenedArchive archive, open_archive_of(member, settings));
+  const ArchiveCall call = call_for(member);
+  TRY_ASSIGN(const OpenedArchive archive,
+             OpenedArchive::open(call, listing_after(member.survivors)));
   TRY_ASSIGN(const std::vector<archive::HistoryPtr> histories, archive.histories());
   if (histories.empty()) return fail(Errc::kNotExist, "it has nothing of this cluster");
   const std::vector<archive::KnownWriter> known = writers_known_to(member).writers;
@@ -140,8 +127,9 @@ Result<std::optional<LaterWrites>> look_for_later_writes(const ArchivedSurvivor&
 
 Status fetch_archived_db(const ArchivedSurvivor& member, const LaterWrites& later,
                          const std::string& path) {
-  Settings settings;
-  TRY_ASSIGN(const OpenedArchive archive, open_archive_of(member, settings));
+  const ArchiveCall call = call_for(member);
+  TRY_ASSIGN(const OpenedArchive archive,
+             OpenedArchive::open(call, listing_after(member.survivors)));
   const auto check_is_end = [&](LogIndex index, Term term) -> Status {
     if (term < member.log.term_at(member.survivors.applied))
       return fail(Errc::kNotExist, "this member has left that history");

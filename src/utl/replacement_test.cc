@@ -6,7 +6,6 @@
 #include <set>
 
 #include "node/recovery.h"
-#include "restore/founding.h"
 #include "restore/restore.h"
 #include "utl/member_lists.h"
 #include "utl/testing/sample.h"
@@ -113,9 +112,9 @@ TEST_P(ReplacementTest, RefusesWhileAServerRuns) {
 
 TEST_P(ReplacementTest, ExcludesAServerThatHasNotOpenedItsFilesYet) {
   UsedHost host(GetParam());
-  host.replacement.check_db = [&](const std::string&) {
+  host.options.choose_cluster = [&](const std::string&) {
     EXPECT_EQ(datadir::lock(host.disk, host.own_paths()).error().code, Errc::kLocked);
-    return Status();
+    return cluster::bootstrap(kOnlyA, "new", "a");
   };
   ASSERT_TRUE(host.restore_as("new"));
   const auto server = datadir::lock(host.disk, host.own_paths()).value();
@@ -140,9 +139,10 @@ TEST_P(ReplacementTest, RefusesIfAServerHasStartedMeanwhile) {
   UsedHost host(GetParam());
   ASSERT_TRUE(host.disk.remove("/m/member/snap/db"));
   std::unique_ptr<base::File> db;
-  host.replacement.check_db = [&](const std::string&) {
+  host.options.choose_cluster = [&](const std::string&) {
     db = host.disk.open("/m/member/snap/db", base::OpenMode::kCreate).value();
-    return db->try_lock();
+    EXPECT_TRUE(db->try_lock());
+    return cluster::bootstrap(kOnlyA, "new", "a");
   };
   const Status refused = host.restore_as("new");
   ASSERT_FALSE(refused);
@@ -215,19 +215,6 @@ TEST_P(ReplacementTest, LosesNothingWhenThePowerFails) {
       ASSERT_TRUE(!was_marked || seed > 0 || host.starts_as("again")) << call;  // starts are slow
     }
   }
-}
-
-TEST(MemberLists, RejectsSettingsThatNameOtherPeersThanTheBackup) {
-  UsedHost host("");
-  const MemberList backup = restore::members_in_db(host.disk, "/m/member/snap/db").value();
-  EXPECT_TRUE(check_same_members({{{"a", {"http://moved:1"}}}, backup}, "a"));
-  EXPECT_TRUE(check_same_members({{{"x", {"http://x:1"}}}, backup}, "x"));
-  const MemberList two = {{"a", {"http://a:1"}}, {"b", {"http://b:1"}}};
-  EXPECT_FALSE(check_same_members({two, backup}, "a"));
-  const Status refused = check_same_members({kOnlyA, two}, "a");
-  ASSERT_FALSE(refused);
-  EXPECT_NE(refused.error().detail.find("--initial-cluster a=http://a:1,b=http://b:1 "),
-            std::string::npos);
 }
 
 }  // namespace

@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cstdlib>
 #include <filesystem>
 #include <system_error>
@@ -15,29 +14,16 @@
 #include "base/url.h"
 #include "base/whole_file.h"
 #include "cli/output.h"
-#include "config/default_host.h"
+#include "cli/terminal.h"
 #include "datadir/paths.h"
-#include "restore/founding.h"
+#include "mvcc/newest_revision.h"
 #include "restore/snapshot_copy.h"
 #include "utl/file_owner.h"
-#include "utl/member_lists.h"
+#include "utl/printing.h"
 
 namespace etcd::utl {
 
 namespace {
-
-std::vector<std::string> process_environment() {
-  std::vector<std::string> environment;
-  for (char** variable = environ; *variable != nullptr; ++variable)
-    environment.emplace_back(*variable);
-  return environment;
-}
-
-std::string this_host_name() {
-  std::array<char, 256> name{};
-  (void)::gethostname(name.data(), name.size() - 1);
-  return name.data();
-}
 
 // Absolute, without symbolic links and without a slash at the end.
 std::string real_folder(const std::string& path) {
@@ -56,34 +42,6 @@ std::string time_for_names() {
   return text + "Z";
 }
 
-// The server's variables for AWS replace all of this process: a mixture would not be valid.
-void adopt_storage_variables(const std::vector<std::string>& of_server) {
-  const auto name_of = [](const std::string& one) { return one.substr(0, one.find('=')); };
-  const auto is_of_aws = [](const std::string& one) { return one.starts_with("AWS_"); };
-  if (std::ranges::any_of(of_server, is_of_aws)) {
-    for (const std::string& variable : process_environment()) {
-      if (is_of_aws(variable)) (void)::unsetenv(name_of(variable).c_str());
-    }
-  }
-  for (const std::string& variable : of_server) {
-    const bool is_of_proxy = base::lower_case(name_of(variable)).ends_with("_proxy");
-    if (!is_of_aws(variable) && !variable.starts_with("SSL_CERT_") && !is_of_proxy) continue;
-    (void)::setenv(name_of(variable).c_str(), variable.substr(variable.find('=') + 1).c_str(), 0);
-  }
-}
-
-// Sets `flag` from the settings, unless the command line has set it.
-Status complete_path(std::string& flag, const Result<std::string>& setting,
-                     const std::string& flag_name) {
-  if (!flag.empty()) return {};
-  if (!setting) {
-    return fail(Errc::kInvalid,
-                "--settings-from: " + setting.error().detail + "; give " + flag_name);
-  }
-  flag = *setting;
-  return {};
-}
-
 void warn_unless_among(const char* variable, const std::vector<std::string>& folders) {
   const char* const value = std::getenv(variable);
   if (value == nullptr || *value == '\0') return;
@@ -96,14 +54,6 @@ void warn_unless_among(const char* variable, const std::vector<std::string>& fol
 }
 
 }  // namespace
-
-Result<ServerSettings> RestoreHost::read_settings() const {
-  const std::string& source = settings_.host.settings_from;
-  auto server = read_server_settings(
-      source, {world_.files, process_environment(), this_host_name(), config::default_host()});
-  if (server) return server;
-  return fail(Errc::kInvalid, "--settings-from " + source + ": " + describe(server.error()));
-}
 
 Status RestoreHost::take_folders(const ServerSettings& server) {
   std::string& wal = settings_.restore.wal_folder;
@@ -119,9 +69,7 @@ Status RestoreHost::take_folders(const ServerSettings& server) {
   settings_.data_folder = real_folder(settings_.data_folder);
   if (!wal.empty()) wal = real_folder(wal);
   replacement_.label = time_for_names();
-  replacement_.on_kept = [this](const datadir::Kept& kept) {
-    kept_ += "The old " + kept.place + " is kept as " + kept.aside + "\n";
-  };
+  replacement_.on_kept = [this](const datadir::Kept& kept) { kept_.push_back(kept); };
   return take_owner(server);
 }
 
@@ -139,34 +87,49 @@ Status RestoreHost::take_owner(const ServerSettings& server) {
 }
 
 Status RestoreHost::take_members(const ServerSettings& server, std::string& name,
-                                 std::string& initial_cluster) {
+                                 const std::string& initial_cluster) {
   const Settings::Host& given = settings_.host;
+  std::string& peer_urls = settings_.restore.peer_urls;
   if (!given.has_name) name = server.name;
-  if (!given.has_peer_urls) settings_.restore.peer_urls = server.peer_urls;
-  if (!given.has_initial_cluster) initial_cluster = server.initial_cluster;
-  if (initial_cluster.empty())
-    return fail(Errc::kInvalid, "the server finds its peers by discovery; give --initial-cluster");
-  TRY_ASSIGN(const auto members,
-             checked_members({name, settings_.restore.peer_urls, initial_cluster}, world_.resolve));
-  if (server.forces_new_cluster && members.size() > 1) {
-    return fail(Errc::kInvalid,
-                "the server is set to --force-new-cluster, so it would remove the other members; "
-                "remove that setting");
-  }
-  if (given.has_initial_cluster) return {};
-  replacement_.check_db = [this, members, name](const std::string& db) -> Status {
-    TRY_ASSIGN(const auto before, restore::members_in_db(world_.files, db));
-    return check_same_members({.of_settings = members, .of_backup = before}, name);
-  };
+  if (!given.has_peer_urls) peer_urls = server.peer_urls;
+  TRY_ASSIGN(const std::vector<base::Url> advertised, base::parse_member_urls(peer_urls));
+  const auto members = checked_members(
+      {name, peer_urls, given.has_initial_cluster ? initial_cluster : server.initial_cluster},
+      world_.resolve);
+  if (given.has_initial_cluster && !members) return fail(members.error());
+  members_ = {.self = {name, base::to_strings(advertised)},
+              .of_settings = members.value_or(MemberList()),
+              .are_settings_given = server.has_initial_cluster,
+              .expects_peers = server.expects_peers};
+  forces_new_cluster_ = server.forces_new_cluster;
+  return {};
+}
+
+// Data that cannot be read may be the very reason for the restore.
+void RestoreHost::read_replaced() {
+  const datadir::Paths paths(settings_.data_folder, settings_.restore.wal_folder);
+  auto read = read_replaced_member(world_.files, paths);
+  was_in_use_ = !read && read.error().code == Errc::kLocked;
+  if (!read && !was_in_use_ && read.error().code != Errc::kNotExist)
+    cli::note("Warning: the old data cannot be compared with the backup: " + text_of(read.error()));
+  if (!read) return;
+  replaced_ = std::move(*read);
+  replacement_.successor_mark = replaced_->successor_mark;
+}
+
+Status RestoreHost::prepare(std::string& name, const std::string& initial_cluster) {
+  TRY_ASSIGN(const ServerSettings server,
+             read_own_server_settings(settings_.host.settings_from, world_.files));
+  TRY(take_folders(server));
+  TRY(take_members(server, name, initial_cluster));
+  read_replaced();
   return {};
 }
 
 Status RestoreHost::prepare_snapshot(const std::string& snapshot) {
   if (!is_used()) return {};
   Settings::Restore& flags = settings_.restore;
-  TRY_ASSIGN(const ServerSettings server, read_settings());
-  TRY(take_folders(server));
-  TRY(take_members(server, flags.name, flags.initial_cluster));
+  TRY(prepare(flags.name, flags.initial_cluster));
   if (settings_.host.has_token) return {};
   // With the server's own token the cluster would keep its id, and accept members with other data.
   TRY_ASSIGN(const std::string fingerprint, restore::snapshot_fingerprint(world_.files, snapshot));
@@ -174,26 +137,60 @@ Status RestoreHost::prepare_snapshot(const std::string& snapshot) {
   return {};
 }
 
-Result<std::string> RestoreHost::prepare_archive(const std::string& given) {
-  if (!is_used()) return given;
-  Settings::Archive& flags = settings_.archive;
-  TRY_ASSIGN(const ServerSettings server, read_settings());
-  TRY(take_folders(server));
-  TRY(take_members(server, flags.name, flags.initial_cluster));
-  if (!flags.has_key_file) TRY(complete_path(flags.key_file, server.key_file, "--key-file"));
-  std::string archive = given;
-  TRY(complete_path(archive, server.archive, "the archive as an argument"));
-  if (archive.empty())
-    return fail(Errc::kInvalid, "the server has no --archive-to; give the archive as an argument");
-  adopt_storage_variables(server.environment);
-  return archive;
+Status RestoreHost::prepare_archive() {
+  return is_used() ? prepare(settings_.archive.name, settings_.archive.initial_cluster) : Status();
 }
 
-void RestoreHost::report(const std::vector<std::string>& data_folders) const {
+std::string RestoreHost::needed_bump(Revision first) const {
+  if (!replaced_ || first >= replaced_->state.revision) return {};
+  return std::to_string(mvcc::revision_far_above(replaced_->state.revision).value);
+}
+
+Error RestoreHost::lowering_error(Revision first, const std::vector<std::string>& flags) const {
+  return {Errc::kInvalid,
+          "the restored cluster would begin at revision " + std::to_string(first.value) +
+              ", but the data that it replaces is at revision " +
+              std::to_string(replaced_->state.revision.value) +
+              ", and clients would miss changes; run this on every host, also where the restore "
+              "is done:\n  " +
+              command_with(world_.command_line, flags)};
+}
+
+Result<MemberList> RestoreHost::choose_members(const restore::DbState& backup,
+                                               bool is_current) const {
+  if (was_in_use_) return fail(Errc::kLocked, "the server has only just stopped; try again");
+  MemberFacts facts = members_;
+  facts.of_backup = backup.started_members();
+  facts.is_backup_current = is_current;
+  if (replaced_) {
+    facts.of_data = replaced_->state.started_members();
+    facts.is_data_outdated = replaced_->is_older_than(backup);
+  }
+  TRY_ASSIGN(MemberList members,
+             has_given_members() ? facts.of_settings : utl::choose_members(facts, world_.resolve));
+  if (forces_new_cluster_ && members.size() > 1) {
+    return fail(Errc::kInvalid,
+                "the server is set to --force-new-cluster, so it would remove the other members; "
+                "remove that setting");
+  }
+  return members;
+}
+
+void RestoreHost::report(const std::vector<std::string>& data_folders, Report& report) const {
   if (is_used()) {
-    cli::print(kept_);
-    cli::print_line("The restored member is in " + settings_.data_folder +
-                    (owner_.empty() ? "" : ", owned by " + owner_) + ".");
+    if (replaced_) {
+      const Revision revision = replaced_->state.revision;
+      report.line("The old data was at revision " + std::to_string(revision.value) + ".");
+      report.json().field("replacedRevision", revision.value);
+    }
+    std::vector<std::string> kept_folders;
+    for (const datadir::Kept& kept : kept_) {
+      report.line("The old " + kept.place + " is kept as " + kept.aside);
+      kept_folders.push_back(kept.aside);
+    }
+    report.json().field_if("kept", kept_folders);
+    report.line("The restored member is in " + settings_.data_folder +
+                (owner_.empty() ? "" : ", owned by " + owner_) + ".");
     return;
   }
   std::vector<std::string> wal_folders;
@@ -202,6 +199,18 @@ void RestoreHost::report(const std::vector<std::string>& data_folders) const {
   if (!settings_.restore.wal_folder.empty()) wal_folders = {settings_.restore.wal_folder};
   warn_unless_among("ETCD_DATA_DIR", data_folders);
   warn_unless_among("ETCD_WAL_DIR", wal_folders);
+}
+
+void report_new_cluster(const cluster::Bootstrap& cluster, Revision revision, Report& report) {
+  MemberList members;
+  for (const cluster::Member& member : cluster.members)
+    members.push_back({member.name, member.peer_urls});
+  const std::string id = cluster::to_hex(cluster.cluster_id);
+  const std::string list = cluster::to_string(members);
+  report.line("New cluster " + id + " at revision " + std::to_string(revision.value) +
+              " with the members " + cli::listed_name(list));
+  report.json().field("newClusterID", id).field("newRevision", revision.value);
+  report.json().field("members", list);
 }
 
 cli::Flag settings_from_flag(Settings& settings) {

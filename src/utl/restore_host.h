@@ -1,10 +1,11 @@
 // RestoreHost: what --settings-from adds to `snapshot restore` and `archive restore`. It completes
-// the command's flags from the server's settings, and has the restore replace the server's folders.
-// Without that flag it changes nothing, and only warns of settings that the restore ignores.
+// the command's flags from the server's settings, compares the backup with the server's data, and
+// has the restore replace that data. Without that flag it only warns of settings that are ignored.
 //
 // Owner: the command.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,6 +14,9 @@
 #include "cli/flag.h"
 #include "restore/restore.h"
 #include "utl/commands.h"
+#include "utl/member_lists.h"
+#include "utl/replaced_member.h"
+#include "utl/report.h"
 #include "utl/server_settings.h"
 
 namespace etcd::utl {
@@ -25,31 +29,47 @@ class RestoreHost {
 
   // Call one of these first. Flags of the command line win over the server's settings.
   Status prepare_snapshot(const std::string& snapshot);
-  // Returns the archive: `given`, or if that is empty the server's. Also sets the server's
-  // variables for S3 in this process.
-  Result<std::string> prepare_archive(const std::string& given);
+  Status prepare_archive();
 
+  bool is_used() const { return !settings_.host.settings_from.empty(); }
+  bool has_given_members() const { return settings_.host.has_initial_cluster; }
   const Settings& settings() const { return settings_; }
   // For RestoreOptions; null without --settings-from.
   const restore::Replacement* replacement() const { return is_used() ? &replacement_ : nullptr; }
+  const std::optional<ReplacedMember>& replaced() const { return replaced_; }
 
-  // Prints what was replaced, or a warning if the environment names other folders than these.
-  void report(const std::vector<std::string>& data_folders) const;
+  // If a cluster that begins at `first` would take revisions back, returns a --bump-revision that
+  // avoids it. It is round, so that hosts with a little more or less data get the same.
+  std::string needed_bump(Revision first) const;
+  // Its text has the command with `flags`.
+  Error lowering_error(Revision first, const std::vector<std::string>& flags) const;
+  // See MemberFacts::is_backup_current. Errors: kInvalid, kLocked.
+  Result<MemberList> choose_members(const restore::DbState& backup, bool is_current) const;
+
+  // Reports what was replaced, or warns if the environment names other folders than these.
+  void report(const std::vector<std::string>& data_folders, Report& report) const;
 
  private:
-  bool is_used() const { return !settings_.host.settings_from.empty(); }
-  Result<ServerSettings> read_settings() const;
+  Status prepare(std::string& name, const std::string& initial_cluster);
   Status take_folders(const ServerSettings& server);
   Status take_members(const ServerSettings& server, std::string& name,
-                      std::string& initial_cluster);
+                      const std::string& initial_cluster);
   Status take_owner(const ServerSettings& server);
+  void read_replaced();
 
   Settings settings_;
   const World& world_;
   restore::Replacement replacement_;
+  std::optional<ReplacedMember> replaced_;
+  bool was_in_use_ = false;
+  MemberFacts members_;
+  bool forces_new_cluster_ = false;
   std::string owner_;  // "uid:gid", if the files get one
-  std::string kept_;   // lines about the old folders
+  std::vector<datadir::Kept> kept_;
 };
+
+// One line, which is equal on all hosts exactly if they form one cluster.
+void report_new_cluster(const cluster::Bootstrap& cluster, Revision revision, Report& report);
 
 cli::Flag settings_from_flag(Settings& settings);
 

@@ -1,9 +1,15 @@
 #include "utl/server_settings.h"
 
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdlib>
 #include <functional>
 #include <utility>
 
 #include "base/url.h"
+#include "config/default_host.h"
 #include "config/load_config.h"
 #include "config/static_pod.h"
 #include "s3/target.h"
@@ -105,6 +111,19 @@ Result<std::string> data_folder_in(const config::MemberConfig& member, const Ser
               "etcd.service)");
 }
 
+std::vector<std::string> process_environment() {
+  std::vector<std::string> environment;
+  for (char** variable = environ; *variable != nullptr; ++variable)
+    environment.emplace_back(*variable);
+  return environment;
+}
+
+std::string this_host_name() {
+  std::array<char, 256> name{};
+  (void)::gethostname(name.data(), name.size() - 1);
+  return name.data();
+}
+
 }  // namespace
 
 Result<ServerSettings> read_server_settings(const std::string& source, const HostFacts& host) {
@@ -116,6 +135,9 @@ Result<ServerSettings> read_server_settings(const std::string& source, const Hos
   return ServerSettings{
       .name = config.member.name,
       .initial_cluster = config.cluster.initial_cluster,
+      .has_initial_cluster = config.is_set("initial-cluster"),
+      .expects_peers =
+          !config.repair.join.empty() || config.cluster.initial_cluster_state == "existing",
       .peer_urls = base::join(base::to_strings(config.cluster.initial_advertise_peer_urls), ","),
       .forces_new_cluster = config.maintenance.force_new_cluster,
       .data_folder = data_folder_in(config.member, launch),
@@ -124,6 +146,40 @@ Result<ServerSettings> read_server_settings(const std::string& source, const Hos
       .key_file = locate(config.archive.key_file),
       .user = launch.user,
       .environment = launch.environment};
+}
+
+Result<ServerSettings> read_own_server_settings(const std::string& source,
+                                                base::FileSystem& files) {
+  auto server = read_server_settings(
+      source, {files, process_environment(), this_host_name(), config::default_host()});
+  if (server) return server;
+  return fail(Errc::kInvalid, "--settings-from " + source + ": " + describe(server.error()));
+}
+
+Status complete_path(std::string& flag, const Result<std::string>& setting,
+                     const std::string& flag_name) {
+  if (!flag.empty()) return {};
+  if (!setting) {
+    return fail(Errc::kInvalid,
+                "--settings-from: " + setting.error().detail + "; give " + flag_name);
+  }
+  flag = *setting;
+  return {};
+}
+
+void adopt_storage_variables(const ServerSettings& server) {
+  const auto name_of = [](const std::string& one) { return one.substr(0, one.find('=')); };
+  const auto is_of_aws = [](const std::string& one) { return one.starts_with("AWS_"); };
+  if (std::ranges::any_of(server.environment, is_of_aws)) {
+    for (const std::string& variable : process_environment()) {
+      if (is_of_aws(variable)) (void)::unsetenv(name_of(variable).c_str());
+    }
+  }
+  for (const std::string& variable : server.environment) {
+    const bool is_of_proxy = base::lower_case(name_of(variable)).ends_with("_proxy");
+    if (!is_of_aws(variable) && !variable.starts_with("SSL_CERT_") && !is_of_proxy) continue;
+    (void)::setenv(name_of(variable).c_str(), variable.substr(variable.find('=') + 1).c_str(), 0);
+  }
 }
 
 }  // namespace etcd::utl

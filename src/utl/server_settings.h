@@ -14,6 +14,8 @@ namespace etcd::utl {
 struct ServerSettings {
   std::string name = {};
   std::string initial_cluster = {};  // empty with discovery
+  bool has_initial_cluster = false;  // false: it is the default
+  bool expects_peers = false;        // --join, or --initial-cluster-state=existing
   std::string peer_urls = {};
   bool forces_new_cluster = false;
   // An error if the settings do not say where the folder is on this host.
@@ -35,5 +37,13 @@ struct HostFacts {
 // `source` is "environment", a unit of systemd (*.service), or a file: of variables, the server's
 // configuration file, or the manifest of a static pod. Errors: kNotExist, kInvalid, kIo.
 Result<ServerSettings> read_server_settings(const std::string& source, const HostFacts& host);
+// The same for --settings-from of this process. Errors: kInvalid.
+Result<ServerSettings> read_own_server_settings(const std::string& source, base::FileSystem& files);
+
+// Sets `flag` from the settings, unless the command line has set it. Errors: kInvalid.
+Status complete_path(std::string& flag, const Result<std::string>& setting,
+                     const std::string& flag_name);
+// The server's variables for AWS replace all of this process: a mixture would not be valid.
+void adopt_storage_variables(const ServerSettings& server);
 
 }  // namespace etcd::utl

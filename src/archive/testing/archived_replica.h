@@ -67,6 +67,7 @@ class ArchivedReplica {
                                                       is_current};
                                     },
                                 .new_writer_id = [this] { return ++last_writer_id_; },
+                                .read_barrier = [this](auto done) { done(barrier); },
                                 .save_writers =
                                     [this](const WriterList& list) {
                                       saved_writers = list;
@@ -138,6 +139,7 @@ class ArchivedReplica {
   Metrics metrics = make_metrics(registry);
   Term term = saved_writers.term;
   bool is_current = true;
+  Status barrier;  // Each read barrier ends with it.
   int ways_given = 0;
   int keeper_wakeups = 0;
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "archive/listing.h"
+#include "archive/succession.h"
 #include "base/url.h"
 #include "member/archive_source.h"
 #include "restore/archive_restore.h"
@@ -26,11 +27,21 @@ Status ignore_progress(std::uint64_t /*done*/, std::uint64_t /*total*/) {
   return {};
 }
 
-Result<std::vector<archive::Chain>> list_own_archive(const Config& config, base::FileSystem& files,
-                                                     base::Logger& log) {
-  if (config.archive.to.empty()) return std::vector<archive::Chain>();
+struct OwnArchive {
+  std::vector<archive::Chain> catalog = {};
+  std::uint32_t lineage = 0;  // It is set if one history is current.
+};
+
+Result<OwnArchive> list_own_archive(const Config& config, base::FileSystem& files,
+                                    base::Logger& log) {
+  OwnArchive own;
+  if (config.archive.to.empty()) return own;
   TRY_ASSIGN(const auto store, open_source_archive(config, files, log));
-  return archive::list_chains(*store, {});
+  TRY_ASSIGN(own.catalog, archive::list_chains(*store, {}));
+  TRY_ASSIGN(const auto all, archive::find_histories(*store, own.catalog));
+  const std::vector<archive::HistoryPtr> current = archive::current_histories(all);
+  if (current.size() == 1) own.lineage = archive::lineage_of(*current.front(), all);
+  return own;
 }
 
 Result<archive::Target> restore_target(const LifecycleConfig& flags) {
@@ -41,16 +52,30 @@ Result<archive::Target> restore_target(const LifecycleConfig& flags) {
   return target;
 }
 
+// The choices in an error name the flags of etcdutl.
+Error with_flags_of_server(Error error) {
+  constexpr std::string_view kHistory = "--history";
+  std::string& text = error.detail;
+  for (auto at = text.find("--cluster "); at != text.npos; at = text.find("--cluster ", at)) {
+    const std::size_t end = text.find(kHistory, at);
+    if (end == text.npos) break;
+    text.replace(at, end + kHistory.size() - at, "--restore-history");
+  }
+  return error;
+}
+
 Status begin_from_archive(const Config& config, base::FileSystem& files, base::Logger& log) {
   TRY_ASSIGN(const archive::Target target, restore_target(config.lifecycle));
   TRY_ASSIGN(const auto store, open_source_archive(config, files, log));
   TRY_ASSIGN(auto catalog, list_quiet_archive(*store, config.archive.interval));
+  TRY_ASSIGN(const archive::Source source,
+             archive::find_target(*store, catalog, target).map_error(with_flags_of_server));
   // With a replacement, the new history succeeds the old one, so the next restore needs no choice.
   const restore::Replacement replacement{.label = "restore", .is_locked = true};
   TRY_ASSIGN(const restore::ArchiveRestored restored,
              restore::restore_archive(*store, files,
                                       {.catalog = std::move(catalog),
-                                       .target = target,
+                                       .source = source,
                                        .members = {advertised_member(config)},
                                        .name = config.member.name,
                                        .data_folder = config.member.data_dir,
@@ -66,15 +91,16 @@ Status begin_from_archive(const Config& config, base::FileSystem& files, base::L
 // makes a million revisions a second, so the microseconds since 1970 are above all of them.
 Status begin_from_snapshot(const Config& config, base::FileSystem& files, base::Clock& clock,
                            base::Logger& log) {
-  TRY_ASSIGN(const auto catalog, list_own_archive(config, files, log));
+  TRY_ASSIGN(const OwnArchive own, list_own_archive(config, files, log));
   const auto now =
       std::chrono::floor<std::chrono::microseconds>(std::chrono::nanoseconds(clock.wall_ns()));
-  const Revision revision = std::max(Revision(now.count()), restore::revision_above(catalog));
+  const Revision revision = std::max(Revision(now.count()), restore::revision_above(own.catalog));
   const std::string token =
       config.cluster.initial_cluster_token + "/" + std::to_string(revision.value);
   TRY_ASSIGN(const cluster::Bootstrap cluster,
              cluster::bootstrap({advertised_member(config)}, token, config.member.name));
-  const restore::Replacement replacement{.label = "restore", .is_locked = true};
+  const restore::Replacement replacement{
+      .label = "restore", .successor_mark = own.lineage, .is_locked = true};
   TRY(restore::restore(files, cluster,
                        {.snapshot = config.lifecycle.restore_from,
                         .data_folder = config.member.data_dir,
@@ -90,8 +116,8 @@ Status begin_from_snapshot(const Config& config, base::FileSystem& files, base::
 }  // namespace
 
 Status check_archive_is_empty(const Config& config, base::FileSystem& files, base::Logger& log) {
-  TRY_ASSIGN(const auto catalog, list_own_archive(config, files, log));
-  if (catalog.empty()) return {};
+  TRY_ASSIGN(const OwnArchive own, list_own_archive(config, files, log));
+  if (own.catalog.empty()) return {};
   return fail(Errc::kInvalid,
               "all members are empty, but the archive has the data of an earlier cluster; restore "
               "it with --restore-from=archive, or choose another --archive-to");

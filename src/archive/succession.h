@@ -1,0 +1,34 @@
+// Which history has taken the place of which. Pure.
+//
+// A restore in place gives the new cluster a mark that names the cluster it replaces. The high half
+// of the new history id is that mark. Histories that are linked by marks form a lineage.
+//
+// A mark alone proves little: the old cluster may run on, and an old disk with a mark may return.
+// So a history succeeds another one only if it began after that one's end, in time and in
+// revisions.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "archive/history.h"
+#include "base/ids.h"
+
+namespace etcd::archive {
+
+// A mark is never 0.
+std::uint32_t mark_of_cluster(ClusterId cluster);
+// The mark of the first cluster in the lineage of `history`, as far as `all` reach back.
+std::uint32_t lineage_of(const History& history, const std::vector<HistoryPtr>& all);
+
+bool succeeds(const History& later, const History& earlier, const std::vector<HistoryPtr>& all);
+// The histories that no other one succeeds.
+std::vector<HistoryPtr> current_histories(const std::vector<HistoryPtr>& all);
+// The only current history that succeeds `history`; without one, `history` itself.
+HistoryPtr last_successor(const HistoryPtr& history, const std::vector<HistoryPtr>& all);
+
+// Whether its cluster seems to run: it has just stored something, and no other history has begun
+// since then.
+bool is_live(const History& history, const std::vector<HistoryPtr>& all, std::int64_t now_ms);
+
+}  // namespace etcd::archive

@@ -1,0 +1,266 @@
+#include "utl/archive_restore_command.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "archive/fetched_log.h"
+#include "archive/follower.h"
+#include "archive/succession.h"
+#include "archive/time_stamp.h"
+#include "base/typed_time.h"
+#include "base/url.h"
+#include "restore/archive_restore.h"
+#include "restore/founding.h"
+#include "utl/archive_follow.h"
+#include "utl/file_owner.h"
+#include "utl/opened_archive.h"
+#include "utl/past_commands.h"
+#include "utl/printing.h"
+#include "utl/restore_host.h"
+
+namespace etcd::utl {
+
+namespace {
+
+class ArchiveRestoreRun {
+ public:
+  explicit ArchiveRestoreRun(const ArchiveCall& call) : call_(call), host_(call.settings, world_) {}
+
+  Status run() {
+    TRY(host_.prepare_archive());
+    TRY(read_flags());
+    TRY_ASSIGN(archive_, OpenedArchive::open_at(call_, flags_.to));
+    TRY_ASSIGN(options_.source, find_source());
+    options_.catalog = archive_->catalog();
+    options_.new_revision =
+        std::max(restore::revision_above(options_.catalog),
+                 restore::bumped(options_.source.goal.revision, settings_.restore.revision_bump));
+    TRY(check_revisions());
+    archive::Follower follower(archive_->store(), world_.files, flags_.copy);
+    if (!flags_.copy.empty()) {
+      TRY(lock_copy(follower, world_));
+      options_.follower = &follower;
+    }
+    TRY_ASSIGN(const restore::ArchiveRestored restored,
+               restore::restore_archive(archive_->store(), world_.files, options_, world_.log,
+                                        world_.progress));
+    report(restored);
+    return {};
+  }
+
+ private:
+  Status read_flags() {
+    if (!flags_.copy.empty() && (flags_.name.empty() || flags_.to != "newest"))
+      return fail(Errc::kInvalid, "--copy restores the newest state of the member --name");
+    if (!settings_.restore.wal_folder.empty() && flags_.name.empty())
+      return fail(Errc::kInvalid, "--wal-dir is that of one member, so it needs --name");
+    options_ = {.name = flags_.name,
+                .data_folder = settings_.data_folder,
+                .wal_folder = settings_.restore.wal_folder,
+                .replacement = host_.replacement(),
+                .set_owner = owner_keeper(settings_.data_folder)};
+    if (host_.is_used()) {
+      options_.choose_members = [this](const std::string& db) { return choose_members(db); };
+      return {};
+    }
+    MemberList& members = options_.members;
+    TRY_ASSIGN(members, cluster::parse_initial_cluster(flags_.initial_cluster));
+    const bool has_all = flags_.name.empty() && !members.empty();
+    return cluster::check_initial_cluster(members, has_all ? members.front().name : flags_.name);
+  }
+
+  // Whether the replaced data is of this history's cluster, and has all that is archived of it.
+  bool has_reached_end_of(const archive::History& history) const {
+    const archive::Reach end = archive::end_of(history);
+    return replaced_ && replaced_->cluster == history.cluster &&
+           replaced_->state.revision >= end.revision;
+  }
+
+  // After the archive's end, the data that is replaced shows whether the cluster was idle.
+  Result<archive::Source> find_source() {
+    archive::Target target = archive_->target();
+    const std::optional<std::int64_t> time_ms = std::exchange(target.time_ms, std::nullopt);
+    if (replaced_ && time_ms && *time_ms <= wall_ms()) {
+      auto newest = archive::find_target(archive_->store(), archive_->catalog(), target);
+      if (newest && archive::end_of(*newest->history).time_ms < *time_ms &&
+          has_reached_end_of(*newest->history)) {
+        return newest;
+      }
+    }
+    TRY(archive_->wait_for_target());
+    return archive_->find();
+  }
+
+  // The operator may have chosen another cluster's history.
+  bool is_said_to_be_newest() const {
+    const archive::Source& source = options_.source;
+    if (!replaced_ || replaced_->is_just_restored || !source.target.is_newest()) return false;
+    return replaced_->cluster == source.history->cluster ||
+           (!source.target.cluster && !source.target.history);
+  }
+
+  // The flags that every host needs to get this very state.
+  std::vector<std::string> flags_for_all() const {
+    std::vector<std::string> flags;
+    if (const std::string bump = host_.needed_bump(options_.new_revision); !bump.empty())
+      flags = {"--bump-revision", bump};
+    const std::optional<std::int64_t> asked_ms = archive_->target().time_ms;
+    if (asked_ms && options_.source.target.is_newest()) {
+      flags.insert(flags.end(), {"--to", "newest"});
+    } else if (asked_ms && base::parse_ago(flags_.to)) {
+      flags.insert(flags.end(), {"--to", archive::time_text(*asked_ms)});
+    }
+    return flags;
+  }
+
+  Status lacks(const std::string& what) {
+    shortfall_ = "the archive ends with " +
+                 archive::describe_state(archive::end_of(*options_.source.history)) +
+                 ", but this member's data " + what;
+    if (flags_.accepts_less) return {};
+    std::vector<std::string> flags = flags_for_all();
+    flags.emplace_back("--accept-less");
+    return fail(Errc::kInvalid, shortfall_ +
+                                    ". If that data is sound, `etcdutl recover` continues with it. "
+                                    "To give up the later changes, run this on every host:\n  " +
+                                    command_with(world_.command_line, flags));
+  }
+
+  // These come before the long work.
+  Status check_revisions() {
+    if (is_said_to_be_newest() && replaced_->state.revision > options_.source.goal.revision)
+      TRY(lacks("is at revision " + std::to_string(replaced_->state.revision.value)));
+    if (host_.needed_bump(options_.new_revision).empty()) return {};
+    return fail(host_.lowering_error(options_.new_revision, flags_for_all()));
+  }
+
+  Result<MemberList> choose_members(const std::string& db) {
+    TRY_ASSIGN(const restore::DbState restored, restore::read_db_state(world_.files, db));
+    if (is_said_to_be_newest() && replaced_->state.revision == restored.revision &&
+        replaced_->state.auth_revision > restored.auth_revision) {
+      TRY(lacks("has later changes of users or roles"));
+    }
+    if (host_.has_given_members()) return host_.choose_members(restored, false);
+    const auto last = last_state(restored, db + ".tmp.members");
+    if (last) return host_.choose_members(*last, true);
+    const bool is_damaged = archive::is_unreadable(last.error());
+    return is_damaged ? host_.choose_members(restored, false) : fail(last.error());
+  }
+
+  // The last state that the archive has of the cluster that is replaced: the hosts are its members.
+  // Only a host that has lost its own data needs the file `path`.
+  Result<restore::DbState> last_state(const restore::DbState& restored, const std::string& path) {
+    const archive::Source& source = options_.source;
+    TRY_ASSIGN(const auto all, archive_->histories());
+    const archive::HistoryPtr history = archive::last_successor(source.history, all);
+    const LogIndex end = archive::end_of(*history).index;
+    if (history == source.history && source.goal.index == end) return restored;
+    if (has_reached_end_of(*history) && replaced_->state.index >= end) return replaced_->state;
+    const archive::Target newest{.cluster = history->cluster, .history = history->id};
+    TRY_ASSIGN(const archive::Source found,
+               archive::find_target(archive_->store(), archive_->catalog(), newest));
+    (void)world_.files.remove(path);
+    const auto built = archive::rebuild({.store = archive_->store(),
+                                         .files = world_.files,
+                                         .chain = *found.history,
+                                         .base = *found.base,
+                                         .goal = found.goal,
+                                         .is_quick = true,
+                                         .drops_history = true},
+                                        path, world_.progress);
+    auto state = built ? restore::read_db_state(world_.files, path) : fail(built.error());
+    (void)world_.files.remove(path);
+    return state;
+  }
+
+  void report(const restore::ArchiveRestored& restored) const {
+    archive::Source used = restored.source;
+    if (used.shortfall.empty()) used.shortfall = shortfall_;
+    warn_of_shortfall(used);
+    const std::string cluster = cluster::to_hex(used.history->cluster);
+    const std::string time = archive::time_text(restored.state.time_ms);
+    Report report(settings_);
+    report.line("Restored revision " + std::to_string(restored.state.revision.value) +
+                " of cluster " + cluster + ", as it was at " + time + ".");
+    report.line("The new cluster begins at revision " +
+                std::to_string(restored.new_revision.value) + ".");
+    for (const std::string& folder : restored.data_folders)
+      report.line("Start a member with --data-dir " + folder);
+    report.json().field("revision", restored.state.revision.value).field("clusterID", cluster);
+    report.json().field("time", time).field("dataDirs", restored.data_folders);
+    host_.report(restored.data_folders, report);
+    report_new_cluster(restored.cluster, restored.new_revision, report);
+    if (!flags_.name.empty() && restored.cluster.members.size() > 1) advise_other_hosts(report);
+    report.finish();
+  }
+
+  // A member that runs writes to the archive, so that "newest" is another state from then on. And
+  // "15m ago" is another time on each host.
+  void advise_other_hosts(const Report& report) const {
+    report.line("Restore all other members before you start the first.");
+    std::vector<std::string> flags = flags_for_all();
+    if (flags.empty()) return;
+    if (flags_.accepts_less) flags.emplace_back("--accept-less");
+    report.line("On the other hosts use " + base::join(flags, " "));
+  }
+
+  const ArchiveCall& call_;
+  const World& world_ = call_.world;
+  RestoreHost host_;
+  const Settings& settings_ = host_.settings();
+  const Settings::Archive& flags_ = settings_.archive;
+  const std::optional<ReplacedMember>& replaced_ = host_.replaced();
+  std::optional<OpenedArchive> archive_;
+  restore::ArchiveRestoreOptions options_;
+  std::string shortfall_;  // It says what the replaced data has, and the archive lacks.
+};
+
+}  // namespace
+
+cli::Command restore_archive_command(Settings& settings, const World& world) {
+  Settings::Archive& flags = settings.archive;
+  const auto run =
+      on_archive({0, 0, "archive restore requires exactly one argument"}, settings, world,
+                 [](const ArchiveCall& call) { return outcome_of(ArchiveRestoreRun(call).run()); });
+  return {
+      .use = "restore {--settings-from SOURCE | <archive> --data-dir DIR} [options]",
+      .summary = "Restores the members of a new cluster, as of any second",
+      .flags = {{.name = "data-dir",
+                 .value = &settings.data_folder,
+                 .help = "The new member's data directory; without --name, the directory for those "
+                         "of all members"},
+                {.name = "wal-dir",
+                 .value = &settings.restore.wal_folder,
+                 .help = "The directory for the WAL, if it should not be in the data directory"},
+                settings_from_flag(settings),
+                {.name = "to",
+                 .value = &flags.to,
+                 .help = "Which state: newest, a time like 2027-01-31T10:14:59Z or '15m ago', "
+                         "or a revision"},
+                {.name = "name",
+                 .value = &flags.name,
+                 .help = "Restore only the member of this name",
+                 .was_given = &settings.host.has_name},
+                {.name = "bump-revision",
+                 .value = &settings.restore.revision_bump,
+                 .help = "Raise the revision by at least this much; it always gets above all that "
+                         "the archive has"},
+                {.name = "copy",
+                 .value = &flags.copy,
+                 .help = "Use up the copy that etcdutl archive follow keeps in this directory"},
+                {.name = "initial-cluster",
+                 .value = &flags.initial_cluster,
+                 .help = "The members of the new cluster: name=URL,name=URL",
+                 .was_given = &settings.host.has_initial_cluster}},
+      .run = [&settings, run](const cli::Arguments& arguments) -> cli::Outcome {
+        if (!settings.host.settings_from.empty() || !settings.data_folder.empty())
+          return run(arguments);
+        return cli::failed(cli::kExitError,
+                           "required flag(s) \"data-dir\" not set; or use --settings-from");
+      }};
+}
+
+}  // namespace etcd::utl

@@ -1,0 +1,59 @@
+#include "utl/replaced_member.h"
+
+#include <algorithm>
+
+#include "apply/state_machine.h"
+#include "archive/member_db.h"
+#include "archive/succession.h"
+#include "bolt/read_file.h"
+#include "wal/log_contents.h"
+
+namespace etcd::utl {
+
+namespace {
+
+// After a crash, the last writes are only in the WAL. This applies them in memory.
+Result<restore::DbState> state_after_log(base::FileSystem& files, const std::string& path,
+                                         const restore::DbState& stored,
+                                         const wal::LogContents& log) {
+  // The only member has acknowledged all that it has stored.
+  const LogIndex last = stored.members.size() == 1 ? log.last_index() : log.hard_state.commit;
+  const auto is_request = [&](const raft::Entry& entry) {
+    return entry.index > stored.index && entry.index <= last && !entry.data.empty();
+  };
+  if (std::ranges::none_of(log.entries, is_request)) return stored;
+  TRY_ASSIGN(const bolt::ReadTx db, bolt::read_file(files, path));
+  TRY_ASSIGN(const auto machine, apply::StateMachine::open(db, {}));
+  if (log.term_at(stored.index) != machine->applied_term()) return stored;
+  for (const raft::Entry& entry : log.entries) {
+    if (entry.index > stored.index && entry.index <= last) TRY(machine->apply(entry, {}));
+  }
+  return restore::DbState{.revision = machine->store().revision(),
+                          .index = machine->applied(),
+                          .auth_revision = machine->auth().revision(),
+                          .members = machine->cluster_view()->members};
+}
+
+}  // namespace
+
+bool ReplacedMember::is_older_than(const restore::DbState& backup) const {
+  if (state.revision != backup.revision) return state.revision < backup.revision;
+  const std::vector<MemberId> ids = backup.member_ids();
+  const auto is_in_backup = [&](MemberId id) { return std::ranges::count(ids, id) > 0; };
+  return state.index < backup.index && std::ranges::any_of(state.member_ids(), is_in_backup);
+}
+
+Result<ReplacedMember> read_replaced_member(base::FileSystem& files, const datadir::Paths& paths) {
+  ReplacedMember member;
+  TRY_ASSIGN(member.state, restore::read_db_state(files, paths.db));
+  member.successor_mark = archive::load_writer_list(files, paths.member).successor_mark;
+  const auto log = wal::read_contents(files, paths.wal);
+  if (!log) return member;
+  member.state = state_after_log(files, paths.db, member.state, *log).value_or(member.state);
+  member.cluster = log->metadata.cluster;
+  member.is_just_restored = log->last_term() <= Term(1);
+  if (member.successor_mark == 0) member.successor_mark = archive::mark_of_cluster(member.cluster);
+  return member;
+}
+
+}  // namespace etcd::utl

@@ -1,0 +1,27 @@
+// ReplacedMember: the data of a stopped member, which a restore is about to set aside.
+#pragma once
+
+#include <cstdint>
+
+#include "base/file.h"
+#include "base/ids.h"
+#include "base/result.h"
+#include "datadir/paths.h"
+#include "restore/db_state.h"
+
+namespace etcd::utl {
+
+struct ReplacedMember {
+  restore::DbState state = {};       // It includes the committed entries of the WAL.
+  ClusterId cluster = {};            // It is 0 if the WAL cannot be read.
+  bool is_just_restored = false;     // Its cluster has never had a leader.
+  std::uint32_t successor_mark = 0;  // For the cluster that replaces it; 0 if it is not known.
+
+  // Indexes can be compared only within one cluster, which the ids of its members show.
+  bool is_older_than(const restore::DbState& backup) const;
+};
+
+// Changes nothing. Errors: those of bolt::read_file().
+Result<ReplacedMember> read_replaced_member(base::FileSystem& files, const datadir::Paths& paths);
+
+}  // namespace etcd::utl

@@ -1,0 +1,164 @@
+"""Restores in place, with --settings-from: the members, the replaced data, and life afterwards."""
+
+from __future__ import annotations
+
+import json
+import re
+from pathlib import Path
+
+import pytest
+from harness.cluster import Cluster
+from harness.host import Host
+from harness.shell import Shell
+from harness.system import eventually
+
+
+def on(host: Host, line: str) -> str:
+    return f"etcdutl {line} --settings-from {host.settings_file}"
+
+
+def bootstrap(cluster: Cluster, ours: Path, count: int = 1, **settings: str) -> list[Host]:
+    cluster.settings["ARCHIVE_TO"] = str(cluster.work / "archive")
+    hosts = cluster.bootstrap(*[ours] * count, **settings)
+    put(hosts[0], "first")
+    return hosts
+
+
+def put(host: Host, key: str) -> None:
+    """Returns when the archive has the key."""
+    Shell(host).retry(f"etcdctl put {key} value")
+    Shell(host).retry(on(host, f"archive get {key} --at newest"))
+
+
+def printed_command(refusal: str) -> str:
+    return refusal.rstrip().splitlines()[-1]
+
+
+def restore_all(hosts: list[Host], line: str) -> None:
+    for host in hosts:
+        host.stop()
+    [said] = {re.findall("New cluster .*", Shell(host)(on(host, line)))[0] for host in hosts}
+    assert said.endswith(",".join(f"{host.name}={host.peer_url}" for host in hosts))
+    for host in hosts:
+        host.start()
+    for host in hosts:
+        Shell(host).retry("etcdctl member list -w json --hex", said.split()[2])
+
+
+def test_restores_the_present_members_to_an_earlier_time(cluster: Cluster, ours: Path) -> None:
+    m1, m2, m3 = bootstrap(cluster, ours, 3)
+    snapshot = cluster.work / "old.db"
+    Shell(m1)(f"etcdctl snapshot save {snapshot}")
+    m3.stop()
+    Shell(m1).retry("etcdctl member remove m3")
+    m4 = cluster.new_host(ours)
+    m4.configure(JOIN=f"{m1.peer_url},{m2.peer_url}", INITIAL_CLUSTER_STATE="existing")
+    m4.start()
+    Shell(m1).retry("etcdctl member list", f"{m4.client_url}, false")
+    put(m4, "second")
+    m1.crash()
+    m1.disk.wipe()
+    restore_all([m1, m2, m4], "archive restore --to 2")
+    assert Shell(m4)("etcdctl get '' --prefix --keys-only").split() == ["first"]
+
+    for host in (m1, m2, m4):
+        host.stop()
+    line = f"snapshot restore {snapshot} --bump-revision 3000000000 --mark-compacted"
+    members = ",".join(f"{host.name}={host.peer_url}" for host in (m1, m2, m4))
+    for host in (m1, m4):
+        Shell(host).refuses(on(host, line), f"--initial-cluster {members} ")
+    restore_all([m1, m2, m4], f"{line} --initial-cluster {members}")
+    put(m4, "third")
+
+
+def test_needs_no_choice_after_restores_in_a_row(cluster: Cluster, ours: Path) -> None:
+    [host] = bootstrap(cluster, ours)
+    sh = Shell(host)
+    for turn in range(3):
+        put(host, f"mistake{turn}")
+        restore_all([host], "archive restore --to 2")
+    put(host, "last")
+    host.stop()
+    host.disk.wipe()
+    host.start_with("--restore-from=archive", f"--join={host.peer_url}")
+    sh.retry("etcdctl get '' --prefix --keys-only", "first\n\nlast")
+    assert "mistake" not in sh("etcdctl get '' --prefix --keys-only")
+    assert "needs a choice" not in sh(on(host, "archive check"))
+
+
+@pytest.mark.parametrize("change", ["put late value", "role add late"])
+def test_refuses_to_call_an_older_state_the_newest(
+    cluster: Cluster, ours: Path, change: str
+) -> None:
+    [host] = bootstrap(cluster, ours)
+    sh = Shell(host)
+    host.stop()
+    host.configure(ARCHIVE_TO=None)
+    host.start()
+    sh.retry(f"etcdctl {change}")
+    host.crash()  # Only the WAL has the change.
+    line = on(host, f"archive restore {cluster.work}/archive")
+    sh.refuses(f"{line} --to 2100-01-01T00:00:00Z", "ends before that")
+    refusal = sh.refuses(line, "but this member's data")
+    assert not list(host.disk.data.glob("before-*"))
+    sh.exits(0, printed_command(refusal), "Warning: this is not the state")
+
+
+def test_refuses_to_lower_the_revision(cluster: Cluster, ours: Path) -> None:
+    [host] = bootstrap(cluster, ours)
+    sh = Shell(host)
+    sh("etcdctl snapshot save old.db")
+    host.configure(ARCHIVE_TO=None)
+    restore_all([host], "snapshot restore old.db --bump-revision 7000000000 --mark-compacted")
+    for line in (
+        "snapshot restore old.db",
+        "snapshot restore old.db --bump-revision 3000000000 --mark-compacted",
+        f"archive restore {cluster.work}/archive --to 2",
+    ):
+        before = cluster.client.revision(host)
+        host.stop()
+        sh(printed_command(sh.refuses(on(host, line), f"is at revision {before},")))
+        host.start()
+        assert cluster.client.revision(host) > before
+
+
+def test_reads_and_restores_the_times_of_an_idle_cluster(cluster: Cluster, ours: Path) -> None:
+    [host] = bootstrap(cluster, ours)
+    sh = Shell(host)
+    assert sh(on(host, "archive get first --print-value-only --at $(date -Ins)")) == "value"
+    time = sh("date -Ins")
+    restore_all([host], f"archive restore --to {time}")
+
+
+def test_removes_only_a_history_that_is_not_written(cluster: Cluster, ours: Path) -> None:
+    [host] = bootstrap(cluster, ours)
+    sh = Shell(host)
+    restore_all([host], "archive restore")
+
+    def histories() -> dict[bool, str]:
+        spans = json.loads(sh(on(host, "archive list -w json")))
+        return {span["live"]: span["history"] for span in spans}
+
+    eventually("the new history is stored", lambda: len(histories()) == 2)
+    ids = histories()
+    refusal = sh.refuses(on(host, f"archive remove --write --history {ids[True]}"), "running")
+    assert re.search(f"{ids[False]} .*replaced.*\n.*{ids[True]} .*live", refusal)
+    sh(on(host, f"archive remove --write --history {ids[False]}"))
+    assert list(histories().values()) == [ids[True]]
+
+
+def test_prints_json_and_keeps_names_on_one_line(cluster: Cluster, ours: Path) -> None:
+    [host] = bootstrap(cluster, ours)
+    sh = Shell(host)
+    host.run("etcdctl", "put", "/a\nb\u202e", "value")
+    put(host, "last")
+    sh("etcdctl del /a --prefix")
+    assert sh(on(host, "archive log /a --to 4")).split("  put     ")[1] == r"/a\nb\u202e"
+    assert json.loads(sh(on(host, "archive log /a --to 4 -w json")))["revision"] == 3
+    assert json.loads(sh(on(host, "archive get last --at 4 -w json")))["value"] == "dmFsdWU="
+    assert json.loads(sh(on(host, "archive check -w json")))["ok"]
+    assert json.loads(sh(on(host, "archive put-back /a --at 4 --write -w json")))["written"] == 1
+    assert sh("etcdctl ls /").count("\n") == 0
+    assert sh("etcdctl ls / -w json").isascii()
+    host.stop()
+    assert json.loads(sh(on(host, "archive restore --to 2 -w json")))["replacedRevision"] == 6
