@@ -17,7 +17,6 @@ from pathlib import Path
 from harness.cluster import GO_ETCD
 
 from drill.judges import Violation
-from drill.known import known_fault
 from drill.plan import draw
 from drill.rounds import play
 from drill.site import Site
@@ -65,21 +64,21 @@ def run_seed(options: argparse.Namespace, seed: int) -> bool:
     if options.last_release:
         programs["release"] = options.last_release.resolve() / "etcd"
     plan, work = draw(seed), Path(tempfile.mkdtemp(prefix=f"drill-{seed}-"))
-    site, failure, known = Site(work, plan.settings, programs), None, None
+    site, failure = Site(work, plan.settings, programs), None
     try:
         play(site, plan)
     except Violation as violation:
-        failure, known = str(violation), known_fault(site, violation)
+        failure = str(violation)
     except (OSError, RuntimeError, AssertionError):
         failure = "the drill cannot continue: " + traceback.format_exc()
     finally:
         took = f"{time.monotonic() - site.begun:.0f} s"
         site.cluster.close()
-    if failure and not known:
+    if failure:
         report_failure(site, f"FAILED: seed {seed} ({took}): {failure}", arguments(options, seed))
         return False
     kinds = "; ".join(", ".join(event.kind for event in events) for events in plan.rounds)
-    print(f"known fault: seed {seed}: {known}" if known else f"ok: seed {seed} ({took}): {kinds}")
+    print(f"ok: seed {seed} ({took}): {kinds}")
     if options.verbose:
         print(site.journal.read_text(), end="")
     shutil.rmtree(work)

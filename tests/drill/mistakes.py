@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
-from harness.host import Host, initial_cluster
+from harness.host import Host
 
 from drill.config_file import write_config_file
 from drill.judges import STAGED, Violation
-from drill.site import Site, names
+from drill.site import Site, member_list, names
 
 STAGED_LOG = "staged.log"  # In the member's working directory.
 
@@ -46,7 +46,7 @@ def leave_behind(site: Site, changes: dict[Host, dict[str, str]]) -> None:
 
 def leave_restore(site: Site, hosts: list[Host]) -> None:
     """The hosts have the settings of a restore at the start, which is only for empty members."""
-    sources = [{"RESTORE_FROM": str(site.backups[-1].file)}]
+    sources = [{"RESTORE_FROM": site.backups[-1].source}]
     if site.settings.archive:
         newest = {"RESTORE_FROM": "archive"}
         sources += [newest, {**newest, "RESTORE_TO": "@" + str(site.backups[-1].saved_at_s)}]
@@ -60,8 +60,7 @@ def leave_bootstrap(site: Site, hosts: list[Host]) -> None:
     listed = site.chance.sample(site.members, site.chance.randint(0, len(site.members)))
     changes = {}
     for host in hosts:
-        numbers = sorted({member.number for member in [host, *listed]})
-        members = initial_cluster(site.cluster.scheme, numbers)
+        members = member_list(list({host, *listed}))
         changes[host] = {"INITIAL_CLUSTER": members, "INITIAL_CLUSTER_STATE": "new"}
     leave_behind(site, changes)
 

@@ -15,6 +15,7 @@ ACCIDENTS |= {"stage": 1, "restore_in_turn": 1}
 PROCEDURES = {"replace": 2, "grow": 2, "shrink": 1, "restore_snapshot": 2, "restore_archive": 2}
 PROCEDURES |= {"recover": 3, "upgrade": 1, "go_back": 1}
 MISTAKES = {"stage_settings": 1, "leave_restore": 1, "leave_bootstrap": 1}
+SERIES = "restore_repeatedly"
 RESTARTS = {"rot": 5, "wipe": 3, "mount_late": 3, "roll_back": 1, "force": 1}
 
 
@@ -75,9 +76,10 @@ def draw(seed: int) -> Plan:
     """A procedure, a round with an accident, and a round of any events, in any order.
 
     At times a second procedure follows, which meets what the first has left behind. At times a
-    last round has a mistake in the settings, and an event that makes members start again.
+    last round has a mistake in the settings, and an event that makes members start again. At
+    times several restores in a row come first or last.
 
-    Add new draws at the end, so that the seeds in README.md keep their events.
+    Add new draws at the end, so that the seeds of CI keep their events.
     """
     chance = random.Random(seed)
     settings = draw_settings(chance)
@@ -93,6 +95,8 @@ def draw(seed: int) -> Plan:
     if chance.random() < 0.6:
         rounds.append([draw_event(chance, MISTAKES), draw_event(chance, RESTARTS)])
     settings = replace(settings, config_file=chance.random() < 0.5, churn=chance.random() < 0.4)
+    if chance.random() < (0.5 if settings.archive else 0.1):
+        rounds.insert(chance.choice((0, len(rounds))), [draw_event(chance, {SERIES: 1})])
     return Plan(settings, rounds)
 
 

@@ -6,12 +6,19 @@ from collections.abc import Callable
 from pathlib import Path
 
 from harness.client import Json, missing
-from harness.host import Host, initial_cluster
+from harness.host import Host
 
 from drill.copies import search
 from drill.judges import COMMAND, ONE_CLUSTER, Violation, check_voters, describe
-from drill.restores import restore_archive, restore_snapshot
-from drill.site import Site, names
+from drill.restores import (
+    is_archiving,
+    note_time,
+    restore_archive,
+    restore_snapshot,
+    restore_time,
+    save_backup,
+)
+from drill.site import Site, Trouble, member_list, names
 
 
 def listed(site: Site, host: Host) -> list[Json]:
@@ -48,8 +55,7 @@ def add_by_hand(site: Site, host: Host, serving: list[Host]) -> None:
     added = [member for member in listed(site, guide) if member["peerURLs"] == [host.peer_url]]
     if not added:
         raise Violation(COMMAND, f"the added member {host.name} is not listed")
-    members = initial_cluster(site.cluster.scheme, (one.number for one in [*serving, host]))
-    host.configure(INITIAL_CLUSTER=members, INITIAL_CLUSTER_STATE="existing")
+    host.configure(INITIAL_CLUSTER=member_list([*serving, host]), INITIAL_CLUSTER_STATE="existing")
     host.start()
     promote = ["member", "promote", f"{int(added[0]['ID']):x}"]
     site.insist(guide, *promote, done="can only promote a learner member\n")
@@ -91,6 +97,7 @@ def continue_alone(site: Site, host: Host) -> str | None:
     is_done, output = site.execute(host, "etcdutl", *command, *archive)
     if not is_done and archive:
         is_done, output = site.execute(host, "etcdutl", *command, "--ignore-archive")
+        site.has_forked = True
     if not is_done:
         return None
     host.start()
@@ -160,6 +167,45 @@ def shrink(site: Site) -> None:
     site.wipe(host)
 
 
+def move(site: Site) -> None:
+    """A member keeps its name and its disk, and gets another address."""
+    if len(site.members) == 2:
+        return
+    old = site.chance.choice(site.members)
+    guide = (site.others([old]) or [old])[0]
+    member = next(m for m in listed(site, guide) if m["peerURLs"] == [old.peer_url])
+    new = site.new_member(old.program)
+    site.note(f"move {old.name} to the address of {new.name}")
+    site.insist(guide, "member", "update", f"{int(member['ID']):x}", "--peer-urls", new.peer_url)
+    old.stop()
+    site.members.remove(old)
+    kept, empty = old.disk, new.disk
+    with site.copies.tampering(kept, empty):
+        old.mount(empty)
+        new.mount(kept)
+    new.name = old.name
+    new.configure(NAME=new.name, INITIAL_CLUSTER_STATE="existing")
+    new.configure(INITIAL_CLUSTER=site.initial_cluster())
+    new.start()
+    site.expect(ONE_CLUSTER, f"{new.name} serves at its new address", site.is_whole)
+
+
+def restore_repeatedly(site: Site) -> None:
+    """Members change before each restore. A time may lie before the previous restore."""
+    save_backup(site)
+    time = note_time(site) if is_archiving(site) else None
+    for _ in range(site.chance.randint(2, 3)):
+        for change in site.chance.sample((grow, replace, move, shrink), site.chance.randint(0, 2)):
+            change(site)
+        site.expect(ONE_CLUSTER, "the changed cluster is whole", site.is_whole)
+        kind = site.chance.choice(("snapshot", "newest", "time", "time"))
+        if kind == "time" and time and is_archiving(site):
+            restore_time(site, time)
+        else:
+            (restore_snapshot if kind == "snapshot" else restore_archive)(site)
+        site.trouble = Trouble()
+
+
 def roll_out(site: Site, program: Path) -> None:
     for host in list(site.members):
         site.install(host, program)
@@ -177,6 +223,7 @@ def go_back(site: Site) -> None:
         kind = "go"
     site.note(f"go back to the program '{kind}' on all hosts in turn")
     roll_out(site, site.programs[kind])
+    site.has_forked = True  # What is written meanwhile may not be provable as the archive's own.
     if site.chance.random() < 0.7:
         upgrade(site)
 
@@ -185,5 +232,6 @@ LOSSLESS: dict[str, Callable[[Site], None]] = {
     procedure.__name__: procedure for procedure in (replace, grow, shrink, upgrade, go_back)
 }
 LOSSY: dict[str, Callable[[Site], None]] = {
-    procedure.__name__: procedure for procedure in (recover, restore_snapshot, restore_archive)
+    procedure.__name__: procedure
+    for procedure in (recover, restore_snapshot, restore_archive, restore_repeatedly)
 }

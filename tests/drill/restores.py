@@ -2,26 +2,46 @@
 
 from __future__ import annotations
 
+import re
+import shlex
 import shutil
-from pathlib import Path
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime
 
 from harness.client import missing
 from harness.host import Host
 
-from drill.judges import COMMAND, ONE_CLUSTER, Violation, describe
+from drill.copies import search
+from drill.judges import COMMAND, NO_REFUSAL, ONE_CLUSTER, Violation, describe
 from drill.site import Backup, Site
 
 ARCHIVE_DELAY_S = 4  # The manual promises about a second.
-RESTORED_AS_ONE = "the restored hosts are one cluster"
+MANUAL_BUMP = ("--bump-revision", "3000000000", "--mark-compacted")
+MAX_ATTEMPTS = 5
+
+
+def present_state(site: Site, source: str) -> Backup:
+    """Whoever stores this state has to replace `first_later_key` afterwards."""
+    writes = site.client.acknowledged.copy()
+    for key in missing(writes, site.read(ONE_CLUSTER, site.members[:1])):
+        del writes[key]  # An earlier restore of this round has undone it.
+    return Backup(source, writes, site.initial_cluster())
 
 
 def save_backup(site: Site) -> Backup:
-    host, writes = site.members[0], site.client.acknowledged.copy()
-    file = site.cluster.work / f"backup{len(site.backups)}.db"
-    site.read(ONE_CLUSTER, [host])  # The host has then applied all those writes.
-    site.insist(host, "snapshot", "save", str(file))
-    site.backups.append(Backup(file, writes, next(site.client.serials)))
+    backup = present_state(site, str(site.cluster.work / f"backup{len(site.backups)}.db"))
+    site.insist(site.members[0], "snapshot", "save", backup.source)
+    site.backups.append(replace(backup, first_later_key=next(site.client.serials)))
     return site.backups[-1]
+
+
+def note_time(site: Site) -> Backup:
+    """A time that the archive can restore. Its times are exact to 2.5 seconds."""
+    backup = present_state(site, "")
+    site.wait(ARCHIVE_DELAY_S)
+    time = datetime.now(UTC).isoformat()
+    site.wait(3)
+    return replace(backup, source=time, first_later_key=next(site.client.serials))
 
 
 def check_restored(site: Site, backup: Backup, first_new_key: int, hosts: list[Host]) -> None:
@@ -33,57 +53,144 @@ def check_restored(site: Site, backup: Backup, first_new_key: int, hosts: list[H
         raise Violation(COMMAND, f"the cluster still has {len(later)} keys from after the backup")
 
 
-def restore_everywhere(site: Site, *command: str | Path) -> bool:
-    """Whether all hosts are restored. An interrupted command is typed again."""
-    for host in site.members:
-        words = [*command, "--settings-from", host.settings_file]
-        if site.is_interrupted():
-            site.execute(host, "etcdutl", *words, timeout_s=site.chance.uniform(0.01, 0.1))
-        if not site.execute(host, "etcdutl", *words)[0]:
-            return False
-    return True
+@dataclass
+class Restore:
+    """An operator restores on every host, and does what the manual and the refusals say."""
+
+    site: Site
+    backup: Backup
+    words: list[str]
+    is_sound: bool  # Every host has had the cluster's data.
+
+    def attempt(self) -> list[tuple[bool, str]]:
+        """Ends at the first refusal. An interrupted command is typed again."""
+        site, outcomes = self.site, []
+        for host in site.members:
+            words = [*self.words, "--settings-from", str(host.settings_file)]
+            if site.is_interrupted():
+                site.execute(host, "etcdutl", *words, timeout_s=site.chance.uniform(0.01, 0.1))
+            outcomes.append(site.execute(host, "etcdutl", *words))
+            if not outcomes[-1][0]:
+                break
+        return outcomes
+
+    def name_the_members(self, output: str) -> None:
+        members = self.site.initial_cluster()
+        has_changed = self.words[0] == "snapshot" and self.backup.members != members
+        may_differ = has_changed or (not self.is_sound and self.words[0] == "snapshot")
+        if not (may_differ or self.site.has_forked) or "--initial-cluster" in self.words:
+            raise Violation(NO_REFUSAL, f"the members are known, but: {output[-400:]}")
+        self.words += ["--initial-cluster", members]
+
+    def choose_the_last_history(self, output: str) -> None:
+        if not self.site.has_forked or "--history" in self.words:
+            raise Violation(NO_REFUSAL, f"one history is current, but: {output[-600:]}")
+        choices = re.findall(r"--history (\w+)  revisions .* to (\S+Z)", output)
+        self.words += ["--history", max(choices, key=lambda choice: choice[1])[0]]
+
+    def take_printed_command(self, line: str) -> None:
+        words = shlex.split(line)[1:]
+        at = words.index("--settings-from")
+        self.words = words[:at] + words[at + 2 :]
+
+    def run(self) -> bool:
+        """Returns False if the archive lacks the state."""
+        for _ in range(MAX_ATTEMPTS):
+            outcomes = self.attempt()
+            is_done, output = outcomes[-1]
+            lines = {line for _, said in outcomes for line in re.findall("New cluster .*", said)}
+            if is_done and [line.split()[-1] for line in lines] == [self.site.initial_cluster()]:
+                return True
+            if is_done or "the same --initial-cluster" in output:
+                self.name_the_members(" | ".join(lines) if is_done else output)
+            elif printed := re.search(r"on every host.*:\n  (\S*etcdutl .*)", output):
+                self.take_printed_command(printed[1])
+            elif "choose one:\n  --cluster" in output:
+                self.choose_the_last_history(output)
+            elif self.words[0] == "archive" and self.site.has_forked:
+                return False
+            else:
+                raise Violation(NO_REFUSAL, f"the restore is refused: {output[-600:]}")
+        raise Violation(ONE_CLUSTER, f"the restore is refused {MAX_ATTEMPTS} times")
 
 
-def stop_for_restore(site: Site) -> None:
+def stop_for_restore(site: Site) -> bool:
+    """In a disaster the hosts crash, and one loses its disk. Returns whether all have data."""
+    is_disaster = not site.trouble.is_present() and site.chance.random() < 0.3
     for host in site.members:
-        host.stop()
+        host.crash() if is_disaster else host.stop()
     site.copies.consent(*(host.disk for host in site.members))
+    if is_disaster:
+        lost = site.chance.choice(site.members)
+        site.note(f"the hosts have crashed, and {lost.name} has lost its disk")
+        site.wipe(lost)
+    return not is_disaster and not site.trouble.is_present()
 
 
-def finish_restore(site: Site, backup: Backup) -> None:
-    first_new_key = next(site.client.serials)
+def finish_restore(site: Site, restore: Restore) -> None:
+    first_new_key, highest_revision = next(site.client.serials), site.client.highest_revision
     for host in site.members:
         host.start()
-    site.expect(ONE_CLUSTER, RESTORED_AS_ONE, site.is_whole)
-    check_restored(site, backup, first_new_key, site.members)
+    site.expect(ONE_CLUSTER, "the restored hosts are one cluster", site.is_whole)
+    check_restored(site, restore.backup, first_new_key, site.members)
+    revision = site.client.revision(site.members[0])
+    if restore.is_sound and revision < highest_revision:
+        raise Violation(COMMAND, f"the revision has gone from {highest_revision} to {revision}")
+    site.client.highest_revision = revision
     for host in site.members:
         for kept in [*host.disk.data.glob("before-*"), *host.disk.root.glob("log/wal.before-*")]:
             shutil.rmtree(kept)
 
 
 def restore_snapshot(site: Site) -> None:
-    """If a host refuses, the operator begins again, and names the members."""
     backup = site.backups[-1]
-    site.note(f"restore {backup.file.name} on all hosts")
-    stop_for_restore(site)
-    bump = str(site.client.highest_revision + 10**9)
-    command = ["snapshot", "restore", str(backup.file), "--bump-revision", bump, "--mark-compacted"]
-    named = [*command, "--initial-cluster", site.initial_cluster()]
-    if not restore_everywhere(site, *command) and not restore_everywhere(site, *named):
-        raise Violation(ONE_CLUSTER, "the restore of a snapshot is refused")
-    finish_restore(site, backup)
+    site.note(f"restore {backup.source} on all hosts")
+    words = ["snapshot", "restore", backup.source, *MANUAL_BUMP]
+    restore = Restore(site, backup, words, stop_for_restore(site))
+    restore.run()
+    # A host without data knows only the snapshot's cluster, and may be the first that archives.
+    site.has_forked |= not restore.is_sound
+    finish_restore(site, restore)
+
+
+def is_archiving(site: Site) -> bool:
+    return site.settings.archive and any(host.started[-1] == site.ours for host in site.members)
+
+
+def restore_time(site: Site, backup: Backup) -> None:
+    site.note(f"restore the time {backup.source} on all hosts")
+    site.wait(ARCHIVE_DELAY_S)
+    words = ["archive", "restore", "--to", backup.source]
+    restore = Restore(site, backup, words, stop_for_restore(site))
+    # The operator cannot tell which of several histories has had that time.
+    if restore.run() and "--history" not in restore.words:
+        finish_restore(site, restore)
+    else:
+        site.trouble.misled.update(site.members)
+        restore_snapshot(site)
 
 
 def restore_archive(site: Site) -> None:
-    """Restores the newest state, or a snapshot if there is no archive or a host refuses."""
-    if not site.settings.archive or all(host.started[-1] != site.ours for host in site.members):
+    """Restores the newest state, or a snapshot if there is no archive."""
+    if not is_archiving(site):
         restore_snapshot(site)
         return
     site.note("restore the archive on all hosts")
-    writes = site.client.acknowledged.copy()
+    backup, first_recent_key = present_state(site, "newest"), next(site.client.serials)
     site.wait(ARCHIVE_DELAY_S)
-    stop_for_restore(site)
-    if restore_everywhere(site, "archive", "restore"):
-        finish_restore(site, Backup(site.cluster.work, writes, next(site.client.serials)))
-    else:
+    is_sound = stop_for_restore(site)
+    recent = {k: w for k, w in site.client.acknowledged.copy().items() if k > first_recent_key}
+    stored = search([host.disk.db for host in site.members]).sound_writes()
+    backup = replace(backup, first_later_key=next(site.client.serials))
+    restore = Restore(site, backup, ["archive", "restore"], is_sound)
+    if not restore.run():
+        site.trouble.misled.update(site.members)
         restore_snapshot(site)
+        return
+    has_warned = "--accept-less" in restore.words
+    if is_sound and not has_warned:
+        restore.backup = replace(backup, writes=backup.writes | recent)
+    finish_restore(site, restore)
+    keys = site.read(COMMAND, site.members)
+    if is_sound and has_warned and not site.settings.churn and stored <= set(keys):
+        raise Violation(NO_REFUSAL, "--accept-less was demanded, but the archive had every write")

@@ -87,6 +87,7 @@ def choose_a_history(site: Site) -> None:
     best = max(site.members, key=lambda host: (worth[host], host.program == site.ours))
     side = [host for host in site.members if agrees(site, [best, host])]
     site.note(f"the operator chooses the history of {best.name}")
+    site.has_forked = True
     for host in site.others(side or [best]):
         host.crash()
     if side and site.copies.watch(5, lambda: agrees(site, side)) is None:
@@ -136,6 +137,7 @@ def play_round(site: Site, events: list[Event]) -> None:
             site.interrupts = site.chance.random() < 0.4
             (LOSSLESS | LOSSY)[event.kind](site)
             site.interrupts = False
+    site.has_forked |= bool(site.trouble.misled)
     if events[-1].kind in TROUBLES:
         clear_up(site, first_key)
     site.expect(ONE_CLUSTER, f"{names(site.members)} are one cluster", site.is_whole)

@@ -13,7 +13,7 @@ from pathlib import Path
 from harness.client import ROOT_USER, Write
 from harness.cluster import Cluster
 from harness.disk import Disk
-from harness.host import Host, initial_cluster
+from harness.host import Host
 from harness.system import NoAnswer
 
 from drill.churn import keep_churning
@@ -45,9 +45,10 @@ class Trouble:
 
 @dataclass(frozen=True)
 class Backup:
-    file: Path
-    writes: dict[int, Write]  # Acknowledged before the snapshot began.
-    first_later_key: int  # Drawn after the snapshot was saved.
+    source: str  # A snapshot's file, or a time.
+    writes: dict[int, Write]  # Acknowledged before it began.
+    members: str
+    first_later_key: int = 0  # Drawn after it was saved.
     saved_at_s: int = field(default_factory=lambda: int(time.time()))
 
 
@@ -59,6 +60,10 @@ def names(hosts: list[Host]) -> str:
     return ", ".join(host.name for host in hosts)
 
 
+def member_list(hosts: list[Host]) -> str:
+    return ",".join(sorted(f"{host.name}={host.peer_url}" for host in hosts))
+
+
 class Site:
     def __init__(self, work: Path, settings: Settings, programs: dict[str, Path]) -> None:
         self.settings, self.programs, self.ours = settings, programs, programs["ours"]
@@ -68,6 +73,7 @@ class Site:
         self.members: list[Host] = []  # The hosts that the operator wants in the cluster.
         self.backups: list[Backup] = []
         self.trouble = Trouble()
+        self.has_forked = False  # Whether the archive may have histories that compete.
         self.chance = random.Random(0)  # Each event seeds it.
         self.interrupts = False  # Whether the current procedure is interrupted.
         self.begun = time.monotonic()
@@ -112,7 +118,7 @@ class Site:
         host.configure(JOIN=",".join(member.peer_url for member in self.members))
 
     def initial_cluster(self) -> str:
-        return initial_cluster(self.cluster.scheme, (host.number for host in self.members))
+        return member_list(self.members)
 
     def choose(self, scope: str) -> list[Host]:
         count = {"one": 1, "most": len(self.members) // 2 + 1, "all": len(self.members)}[scope]

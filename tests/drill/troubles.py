@@ -232,7 +232,7 @@ def restore_in_turn(site: Site, _: list[Host]) -> None:
         flags = ["--name", host.name, "--initial-advertise-peer-urls", host.peer_url]
         flags += ["--initial-cluster", site.initial_cluster(), "--data-dir", str(host.data_dir)]
         with site.copies.tampering(host.disk):
-            command = ["snapshot", "restore", str(backup.file), *flags, *bump, *host.wal_flag()]
+            command = ["snapshot", "restore", backup.source, *flags, *bump, *host.wal_flag()]
             is_restored, _output = site.execute(host, "etcdutl", *command)
         host.start()
         is_healthy = site.copies.watch(HEALTH_TIMEOUT_S, partial(site.serves, host)) is None

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from harness.system import run
 
-MAX_HOSTS = 9
+MAX_HOSTS = 16
 CLIENT_PORT, PEER_PORT, METRICS_PORT = 2379, 2380, 2381
 CLONE_NEWNET = 0x40000000
 
