@@ -37,8 +37,12 @@ class Member::Host : public member::StartHost {
   }
   cluster::ResolveUrls resolver(bool /*waits_for_dns*/) override { return std::identity(); }
   Status check_archive_is_empty() override { return fail(Errc::kUnsupported); }
-  Status restore_as_requested() override { return fail(Errc::kUnsupported); }
-  Status restore_newest() override { return fail(Errc::kUnsupported); }
+  Status restore_as_requested(const base::DirectoryLock& /*lock*/) override {
+    return fail(Errc::kUnsupported);
+  }
+  Status restore_newest(const base::DirectoryLock& /*lock*/) override {
+    return fail(Errc::kUnsupported);
+  }
   Status open_node(node::NodeOptions options) override {
     if (!is_trial_) return member_.open_node(std::move(options));
     base::CrashFs empty;

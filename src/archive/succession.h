@@ -27,8 +27,8 @@ std::vector<HistoryPtr> current_histories(const std::vector<HistoryPtr>& all);
 // The only current history that succeeds `history`; without one, `history` itself.
 HistoryPtr last_successor(const HistoryPtr& history, const std::vector<HistoryPtr>& all);
 
-// Whether its cluster seems to run: it has just stored something, and no other history has begun
-// since then.
+// Whether its cluster seems to run: it has just stored something, and no other history of its
+// lineage has begun since then.
 bool is_live(const History& history, const std::vector<HistoryPtr>& all, std::int64_t now_ms);
 
 }  // namespace etcd::archive

@@ -96,7 +96,7 @@ TEST_F(SuccessionTest, LeavesOtherClustersAlone) {
 TEST_F(SuccessionTest, ListsTheChoicesByTimeAndMarksTheLiveOne) {
   const std::int64_t now_s = std::time(nullptr);
   add(0xc, 0, {50, now_s - 100, now_s - 3});
-  add(0xa, 0, {1, now_s - 2, now_s + 100});
+  add(0xa, after(0xc), {1, now_s - 2, now_s + 100});
   const std::string text = answer({});
   EXPECT_LT(text.find("--cluster c "), text.find("--cluster a ")) << text;
   EXPECT_EQ(text.find(" (live)"), text.size() - 7) << text;

@@ -24,7 +24,7 @@ TEST(Output, QuotesTextInFields) {
   EXPECT_EQ(number_field("Count", 3), "\"Count\" : 3\n");
 }
 
-TEST(base::JsonWriter, WritesTheSameBytesAsGo) {
+TEST(JsonWriter, WritesTheSameBytesAsGo) {
   base::JsonWriter json;
   json.begin_object()
       .key("kvs")

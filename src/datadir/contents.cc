@@ -43,15 +43,22 @@ Result<std::unique_ptr<base::DirectoryLock>> lock(base::FileSystem& files, const
   return files.lock_directory(paths.data);
 }
 
+Error broken_restore_error(const Paths& paths) {
+  return {Errc::kInvalid, "a restore is running or was interrupted, since " +
+                              paths.restore_marker() + " exists; run the restore again"};
+}
+
 Contents inspect(base::FileSystem& files, const Paths& paths, const bolt::Options& db_options) {
   Contents found{.has_note = files.exists(paths.repair_note()),
                  .has_wal = wal::exists(files, paths.wal),
                  .ids = read_ids(files, paths.wal)};
   if (files.exists(paths.restore_marker())) {
-    found.restore = Staging::can_resume(files, paths) ? UnfinishedRestore::kResumable
-                                                      : UnfinishedRestore::kBroken;
+    const auto label = Staging::marked_label(files, paths);
+    found.restore = label ? UnfinishedRestore::kResumable : UnfinishedRestore::kBroken;
+    if (label && label->starts_with(kRepairLabel)) found.restore = UnfinishedRestore::kOfRepair;
   }
   found.has_data = found.has_wal;
+  found.has_only_wal = found.has_wal && paths.has_wal_dir && !files.exists(paths.snap);
   if (found.has_wal) return found;
   found.has_blank_wal = files.exists(base::join_path(paths.wal, wal::SegmentName{}.text()));
   const auto applied = read_applied_index(files, paths.db, db_options);

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string_view>
 
 #include "base/file.h"
 #include "base/result.h"
@@ -20,8 +21,13 @@ Result<std::unique_ptr<base::DirectoryLock>> lock(base::FileSystem& files, const
 enum class UnfinishedRestore : std::uint8_t {
   kNone,
   kResumable,  // Staging::resume() finishes it.
+  kOfRepair,   // The same, but --repair=lossy has begun it.
   kBroken,     // The marker does not say how to continue.
 };
+
+inline constexpr std::string_view kRepairLabel = "repair";
+// The reason why a member with kBroken does not start.
+Error broken_restore_error(const Paths& paths);
 
 struct Contents {
   UnfinishedRestore restore = UnfinishedRestore::kNone;
@@ -30,6 +36,7 @@ struct Contents {
   // False for a new directory, and for one that an interrupted first start has left.
   bool has_data = false;
   bool has_state_without_wal = false;  // The db can be read, and has applied entries.
+  bool has_only_wal = false;           // The data directory is emptied, but not the WAL's own.
   bool has_blank_wal = false;          // Its only segment has no records.
   wal::Metadata ids = {};              // From any segment that can be read; else both are 0.
 };

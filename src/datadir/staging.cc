@@ -4,17 +4,20 @@
 #include <filesystem>
 #include <optional>
 #include <ranges>
+#include <set>
 #include <utility>
 
 #include "base/new_folders.h"
 #include "base/url.h"
 #include "base/whole_file.h"
+#include "datadir/old_swap.h"
 #include "wal/wal.h"
 
 namespace etcd::datadir {
 
 namespace {
 
+constexpr std::string_view kAside = "before-";
 constexpr std::string_view kKeeping = "keeping";
 constexpr std::string_view kInstalling = "installing";
 
@@ -54,7 +57,7 @@ Staging::Staging(base::FileSystem& files, const Paths& paths, std::string label,
 // `is_apart` says whether a directory is on another disk than its parent.
 template <typename IsApart>
 void Staging::lay_out(IsApart is_apart) {
-  const std::string aside = "before-" + label_;
+  const std::string aside = std::string(kAside) + label_;
   const auto place = [&](Area& area, std::string built, std::string kept, bool is_part) {
     const bool is_inside = is_apart(area.place);
     area.built = is_inside ? base::join_path(area.place, kBuilt) : std::move(built);
@@ -91,12 +94,12 @@ Status Staging::begin() {
   return base::make_durable_folder(files_, base::parent_path(areas_[2].built));
 }
 
-Paths Staging::built() const {
-  Paths built(paths_.data, areas_[2].built);
-  built.member = areas_[0].built;
-  built.snap = areas_[1].built;
-  built.db = base::join_path(built.snap, "db");
-  return built;
+Paths Staging::paths_in(std::string Area::*directory) const {
+  Paths paths(paths_.data, areas_[2].*directory);
+  paths.member = areas_[0].*directory;
+  paths.snap = areas_[1].*directory;
+  paths.db = base::join_path(paths.snap, "db");
+  return paths;
 }
 
 Result<std::vector<Kept>> Staging::install() {
@@ -117,12 +120,35 @@ Status Staging::discard() {
   return areas_[0].built.empty() || can_resume(files_, paths_) ? Status() : remove_built();
 }
 
-bool Staging::can_resume(base::FileSystem& files, const Paths& paths) {
-  return read_marker(files, paths).has_value();
+std::vector<Paths> Staging::kept_members(base::FileSystem& files, const Paths& paths) {
+  std::set<std::string, std::greater<>> names;
+  for (const std::string& directory : {paths.data, paths.member, paths.snap}) {
+    for (const std::string& name : list_or_none(files, directory)) {
+      if (name.starts_with(std::string(kAside) + "2")) names.insert(name);
+    }
+  }
+  std::vector<Paths> members;
+  for (const std::string& name : names) {
+    Staging staging(files, paths, name.substr(kAside.size()));
+    staging.lay_out([&](const auto& place) { return files.exists(base::join_path(place, name)); });
+    members.push_back(staging.paths_in(&Area::aside));
+  }
+  return members;
+}
+
+std::optional<std::string> Staging::marked_label(base::FileSystem& files, const Paths& paths) {
+  if (const auto marker = read_marker(files, paths)) return marker->label;
+  return has_old_swap(files, paths) ? std::optional(std::string(kOldSwapLabel)) : std::nullopt;
 }
 
 Result<std::vector<Kept>> Staging::resume(base::FileSystem& files, const Paths& paths,
                                           const SetOwner& set_owner) {
+  if (has_old_swap(files, paths)) {
+    TRY_ASSIGN(const bool is_done, rewind_old_swap(files, paths));
+    const Staging old(files, paths, std::string(kOldSwapLabel), set_owner);
+    TRY(is_done ? old.unmark() : old.mark(Phase::kKeeping));
+    if (is_done) return std::vector<Kept>();
+  }
   const auto marker = read_marker(files, paths);
   if (!marker) return fail(Errc::kIo, "cannot read " + paths.restore_marker());
   Staging staging(files, paths, marker->label, set_owner);

@@ -10,6 +10,7 @@
 #pragma once
 
 #include <array>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -37,7 +38,7 @@ class Staging {
   // Finishes an earlier restore that is marked, and removes what any other has left.
   Status begin();
   // The directories in which to build. Only the one for the WAL does not exist yet.
-  Paths built() const;
+  Paths built() const { return paths_in(&Area::built); }
   // Gives all that was built to the server's user.
   Status set_owners() const;
   // All that was built must be durable.
@@ -45,7 +46,13 @@ class Staging {
   // Removes what was built, unless a marker needs it.
   Status discard();
 
-  static bool can_resume(base::FileSystem& files, const Paths& paths);
+  // The members that restores with a time as their label have set aside, the latest first.
+  static std::vector<Paths> kept_members(base::FileSystem& files, const Paths& paths);
+  // Returns the label of the restore that is marked, if that can be resumed.
+  static std::optional<std::string> marked_label(base::FileSystem& files, const Paths& paths);
+  static bool can_resume(base::FileSystem& files, const Paths& paths) {
+    return marked_label(files, paths).has_value();
+  }
   // Finishes the restore that is marked. Errors: kNotExist if a disk is missing; those of `files`.
   static Result<std::vector<Kept>> resume(base::FileSystem& files, const Paths& paths,
                                           const SetOwner& set_owner = {});
@@ -62,6 +69,7 @@ class Staging {
   template <typename IsApart>
   void lay_out(IsApart is_apart);
   void find_layout();
+  Paths paths_in(std::string Area::*directory) const;
   Status make_directory(const std::string& path) const;
   Status mark(Phase phase) const;
   Result<std::vector<Kept>> exchange(Phase phase);

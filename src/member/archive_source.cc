@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/metrics.h"
 #include "base/url.h"
+#include "datadir/contents.h"
 #include "member/room_options.h"
 #include "member/startup.h"
 #include "node/repair/containment.h"
@@ -52,8 +53,9 @@ Status check_wal_continues(const ReadWal& read_wal, wal::LogContents& wal,
 Result<restore::MemberList> only_member(base::FileSystem& files, const std::string& db,
                                         const cluster::InitialMember& self) {
   TRY_ASSIGN(const restore::DbState state, restore::read_db_state(files, db));
-  const restore::MemberList members = state.started_members();
-  if (members.size() == 1 && members.front().name == self.name) return restore::MemberList{self};
+  const restore::MemberList members = state.started_voters();
+  if (state.members.size() == 1 && members.size() == 1 && members.front().name == self.name)
+    return restore::MemberList{self};
   return fail(Errc::kInvalid, "the archive is of a cluster with the members " +
                                   cluster::to_string(members) + ", not of this member alone");
 }
@@ -75,7 +77,8 @@ Status check_db_is_not_newer(const Config& config, base::FileSystem& files,
                                   "snapshot restore --skip-hash-check' with a copy of " + path);
 }
 
-Status restore_only_member(const Config& config, base::FileSystem& files, archive::Store& store,
+Status restore_only_member(const Config& config, base::FileSystem& files,
+                           const base::DirectoryLock& lock, archive::Store& store,
                            std::vector<archive::Chain> catalog, base::Logger& log) {
   // A choice among histories, or a lesser state, is the operator's.
   TRY_ASSIGN(const archive::Source source, archive::find_target(store, catalog, {}));
@@ -87,9 +90,9 @@ Status restore_only_member(const Config& config, base::FileSystem& files, archiv
                                     base::to_strings(config.cluster.initial_advertise_peer_urls)};
   std::vector<std::string> kept;
   const restore::Replacement replacement{
-      .label = "repair",
+      .label = std::string(datadir::kRepairLabel),
       .on_kept = [&](const datadir::Kept& one) { kept.push_back(one.aside); },
-      .is_locked = true};
+      .lock = &lock};
   const auto choose_members = [&](const std::string& db) { return only_member(files, db, self); };
   TRY_ASSIGN(const restore::ArchiveRestored restored,
              restore::restore_archive(store, files,
@@ -164,11 +167,11 @@ Result<LogIndex> write_db_from_archive(const Config& config, base::FileSystem& f
 }
 
 Status restore_member_from_archive(const Config& config, base::FileSystem& files,
-                                   base::Logger& log) {
+                                   const base::DirectoryLock& lock, base::Logger& log) {
   const auto store = open_source_archive(config, files, log);
   if (!store) return fail(Errc::kInvalid, describe(store.error()));
   TRY_ASSIGN(auto catalog, list_quiet_archive(**store, config.archive.interval));
-  Status restored = restore_only_member(config, files, **store, std::move(catalog), log);
+  Status restored = restore_only_member(config, files, lock, **store, std::move(catalog), log);
   // A missing object must not pass for an empty archive, beside which a new cluster may begin.
   if (!restored && restored.error().code == Errc::kNotExist) restored.error().code = Errc::kInvalid;
   return restored;

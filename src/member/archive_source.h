@@ -46,6 +46,6 @@ Result<LogIndex> write_db_from_archive(const Config& config, base::FileSystem& f
 // of a cluster with one member, and has stopped growing; kInvalid if the member's db is sound and
 // newer; those of the storage and of `files`. The old member is never lost.
 Status restore_member_from_archive(const Config& config, base::FileSystem& files,
-                                   base::Logger& log);
+                                   const base::DirectoryLock& lock, base::Logger& log);
 
 }  // namespace etcd::member

@@ -1,5 +1,6 @@
 #include "member/intent.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <functional>
 #include <random>
@@ -25,6 +26,14 @@ bool may_bootstrap(const Config& config, const Intent& intent) {
     return intent.is_new && (intent.discovers || config.is_set("initial-cluster"));
   const auto& members = intent.node.start.initial_cluster;
   return !members.empty() && members.front().name == config.member.name;
+}
+
+std::string source_of_data(const Config& config) {
+  if (!config.lifecycle.restore_from.empty()) return "--restore-from";
+  const Texts own = base::to_strings(config.cluster.initial_advertise_peer_urls);
+  const auto is_own = [&](const std::string& url) { return std::ranges::count(own, url) > 0; };
+  if (!std::ranges::all_of(base::to_strings(config.repair.join), is_own)) return "--join";
+  return config.repair.mode == "lossy" && !config.archive.to.empty() ? "--repair=lossy" : "";
 }
 
 // With --force-new-cluster nothing is repaired: a restart would force a new cluster once more, and
@@ -69,7 +78,8 @@ Result<Intent> intent_of(const Config& config, base::FileSystem& files, base::Me
                                    flags.restore_to == LifecycleConfig().restore_to &&
                                    flags.restore_history.empty(),
                 .requires_empty_archive = flags.require_empty_archive,
-                .is_self_restart = config.is_self_restart};
+                .is_self_restart = config.is_self_restart,
+                .source_of_data = source_of_data(config)};
   TRY_ASSIGN(intent.node, node_options(config, metrics));
   intent.node.repair = repair_options(config, files, metrics, logger);
   if (auto members = cluster::parse_initial_cluster(config.cluster.initial_cluster))

@@ -11,6 +11,7 @@
 #include "config/build_info.h"
 #include "config/validate.h"
 #include "datadir/contents.h"
+#include "datadir/staging.h"
 #include "member/corruption_at_start.h"
 #include "member/forward_proxies.h"
 #include "member/intent.h"
@@ -80,11 +81,11 @@ void Member::end(End why) {
   process_.on_end(why);
 }
 
-Status Member::claim_data_directory() {
-  if (lock_) return {};
-  TRY(inspect_data_dir(config_, files_, logger_));
-  TRY_ASSIGN(lock_, datadir::lock(files_, paths_of(config_)));
-  return {};
+Status Member::check_data_directory() {
+  const datadir::Paths paths = paths_of(config_);
+  if (files_.exists(paths.restore_marker()) && !datadir::Staging::can_resume(files_, paths))
+    return fail(datadir::broken_restore_error(paths));
+  return inspect_data_dir(config_, files_, logger_);
 }
 
 Status Member::open() {
@@ -101,7 +102,7 @@ void Member::cancel() {
 }
 
 Status Member::open_parts() {
-  TRY(claim_data_directory());
+  TRY_ASSIGN(lock_, datadir::lock(files_, paths_of(config_)));
   const bool has_wal = wal::exists(files_, paths_of(config_).wal);
   TRY(check_listen_urls(config_.member));
   log_ports(config_.member, logger_);

@@ -66,8 +66,8 @@ class Member {
   Member(const Member&) = delete;
   Member& operator=(const Member&) = delete;
 
-  // Locks the data directory, and logs what is in it. open() does it unless this has.
-  Status claim_data_directory();
+  // Logs what is in the data directory, and refuses one that is of no use. Call it before open().
+  Status check_data_directory();
   // Opens the node, after a join, a repair or a restore if need be, and binds the ports. It may
   // wait for ever. Errors: kCanceled after cancel().
   Status open();

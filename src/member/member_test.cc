@@ -173,7 +173,6 @@ TEST_F(Members, ReportsAFailedDiskAndKeepsWhatItHasAcknowledged) {
 TEST_F(Members, HoldsTheDirectoryWhileItWaitsAndCanBeCanceled) {
   configure(2, {"--join=" + url(1, "peer")});
   Member waiting(members_[0].config, {members_[0].files, members_[0].logger});
-  ASSERT_TRUE(waiting.claim_data_directory());
   std::thread opener([&] { EXPECT_EQ(waiting.open().error().code, Errc::kCanceled); });
   EXPECT_TRUE(comes_true([&] { return std::filesystem::exists(root_ + "/peer0"); }));
   members_[1].config = members_[0].config;

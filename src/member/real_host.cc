@@ -64,12 +64,12 @@ Status RealHost::check_archive_is_empty() {
   return member::check_archive_is_empty(with_.config, with_.files, with_.logger);
 }
 
-Status RealHost::restore_as_requested() {
-  return restore_first_data(with_.config, with_.files, base::system_clock(), with_.logger);
+Status RealHost::restore_as_requested(const base::DirectoryLock& lock) {
+  return restore_first_data(with_.config, with_.files, lock, base::system_clock(), with_.logger);
 }
 
-Status RealHost::restore_newest() {
-  return restore_member_from_archive(with_.config, with_.files, with_.logger);
+Status RealHost::restore_newest(const base::DirectoryLock& lock) {
+  return restore_member_from_archive(with_.config, with_.files, lock, with_.logger);
 }
 
 }  // namespace etcd::member

@@ -40,8 +40,8 @@ class RealHost : public StartHost {
   Result<std::vector<cluster::InitialMember>> find_first_members() override;
   cluster::ResolveUrls resolver(bool waits_for_dns) override;
   Status check_archive_is_empty() override;
-  Status restore_as_requested() override;
-  Status restore_newest() override;
+  Status restore_as_requested(const base::DirectoryLock& lock) override;
+  Status restore_newest(const base::DirectoryLock& lock) override;
   Status open_node(node::NodeOptions options) override {
     return with_.open_node(std::move(options));
   }

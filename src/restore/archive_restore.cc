@@ -31,7 +31,13 @@ class ArchiveRestore {
     if (options_.replacement != nullptr) {
       TRY_ASSIGN(const auto all, archive::find_histories(store_, options_.catalog));
       replacement_ = *options_.replacement;
-      replacement_.successor_mark = archive::lineage_of(*options_.source.history, all);
+      const archive::Source& source = options_.source;
+      replacement_.successor_mark = archive::lineage_of(*source.history, all);
+      // Nothing is lost by choosing a cluster that begins with the very end of the last history.
+      replacement_.is_proven_successor =
+          replacement_.successor_mark == options_.replacement->successor_mark ||
+          (source.goal.index == archive::end_of(*source.history).index &&
+           archive::last_successor(source.history, all) == source.history);
     }
     std::vector<std::string> names = {options_.name};
     if (options_.name.empty()) {

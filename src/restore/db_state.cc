@@ -17,10 +17,11 @@ std::vector<MemberId> DbState::member_ids() const {
   return ids;
 }
 
-MemberList DbState::started_members() const {
+MemberList DbState::started_voters() const {
   MemberList started;
   for (const cluster::Member& member : members) {
-    if (member.is_started()) started.push_back({member.name, member.peer_urls});
+    if (member.is_started() && !member.is_learner)
+      started.push_back({member.name, member.peer_urls});
   }
   for (cluster::InitialMember& member : started) std::ranges::sort(member.peer_urls);
   std::ranges::sort(started, {}, &cluster::InitialMember::name);

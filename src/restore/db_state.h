@@ -22,7 +22,7 @@ struct DbState {
 
   std::vector<MemberId> member_ids() const;
   // A member has no name before its first start. They are sorted by name.
-  MemberList started_members() const;
+  MemberList started_voters() const;
 };
 
 // Reads only a few pages. Errors: those of bolt::read_file().

@@ -73,6 +73,7 @@ class Restore {
  private:
   Status check_folders() const;
   Status lock();
+  Status check_disk() const;
   Status lock_old_files();
   Status build();
   Status copy_snapshot(const std::string& db) const {
@@ -80,7 +81,7 @@ class Restore {
                    {.from = options_.snapshot, .to = db, .check_digest = options_.check_digest},
                    progress_);
   }
-  Status mark_as_successor(const datadir::Paths& built) const;
+  Status mark_as_successor(const datadir::Paths& built, const cluster::Bootstrap& cluster) const;
   Status renew_sums(const std::string& db) const;
   Status install();
   Status set_owner(const std::string& path);
@@ -125,11 +126,16 @@ Status in_use(const Error& error, const std::string& path) {
 
 Status Restore::lock() {
   TRY(lock_old_files());
-  if (replacement_ != nullptr && replacement_->is_locked) return {};
+  if (replacement_ != nullptr && replacement_->lock != nullptr) return check_disk();
   auto locked = datadir::lock(files_, paths_);
   if (!locked) return in_use(locked.error(), paths_.data);
   lock_ = std::move(*locked);
   return {};
+}
+
+Status Restore::check_disk() const {
+  if ((lock_ ? lock_.get() : replacement_->lock)->is_current()) return {};
+  return fail(Errc::kLocked, "a disk was mounted at " + paths_.data + " during the restore");
 }
 
 // Go's etcd locks only its db and its newest WAL segment.
@@ -156,7 +162,7 @@ Status Restore::build() {
   if (options_.on_mismatch) TRY(renew_sums(built.db));
   TRY_ASSIGN(const cluster::Bootstrap cluster,
              options_.choose_cluster ? options_.choose_cluster(built.db) : cluster_);
-  if (replacement_ != nullptr) TRY(mark_as_successor(built));
+  if (replacement_ != nullptr) TRY(mark_as_successor(built, cluster));
   TRY(found_db(files_, built.db,
                {.cluster = cluster,
                 .revision_bump = options_.revision_bump,
@@ -167,14 +173,20 @@ Status Restore::build() {
   return install();
 }
 
-// Only a restore in place does this: any other may be a drill.
-Status Restore::mark_as_successor(const datadir::Paths& built) const {
-  std::uint32_t mark = replacement_->successor_mark;
-  if (mark == 0) {
-    // A db has no cluster id. It follows from the ids of the members, unless those have changed.
-    TRY_ASSIGN(const DbState state, read_db_state(files_, built.db));
-    mark = archive::mark_of_cluster(cluster::cluster_id(state.member_ids()));
-  }
+// A restore on other hosts may be a drill, which must not take the place of the real cluster.
+Status Restore::mark_as_successor(const datadir::Paths& built,
+                                  const cluster::Bootstrap& cluster) const {
+  TRY_ASSIGN(const DbState backup, read_db_state(files_, built.db));
+  const auto is_same_host = [](const cluster::Member& a, const cluster::Member& b) {
+    return std::ranges::find_first_of(a.peer_urls, b.peer_urls) != a.peer_urls.end();
+  };
+  const auto shared = std::ranges::find_first_of(backup.members, cluster.members, is_same_host);
+  if (shared == backup.members.end() && !replacement_->is_proven_successor) return {};
+  // A db has no cluster id. It follows from the ids of the members, unless those have changed.
+  const std::uint32_t mark =
+      replacement_->successor_mark != 0
+          ? replacement_->successor_mark
+          : archive::mark_of_cluster(cluster::cluster_id(backup.member_ids()));
   return datadir::write_atomically(files_, built.archive_writers(),
                                    archive::to_json(archive::WriterList{.successor_mark = mark}));
 }
@@ -189,6 +201,7 @@ Status Restore::renew_sums(const std::string& db) const {
 
 // Go's etcd may have started in the directory meanwhile.
 Status Restore::install() {
+  TRY(check_disk());
   TRY(lock_old_files());
   if (replacement_ == nullptr && files_.exists(paths_.db))
     return fail(Errc::kInvalid, "a server has started in " + paths_.data + " during the restore");

@@ -26,10 +26,12 @@ struct Replacement {
   std::string label = {};  // gets a number if it is taken
   // It names the cluster that is replaced (archive/succession.h). With 0, that is the snapshot's.
   std::uint32_t successor_mark = 0;
+  // Otherwise the mark is set only if the new cluster has a peer URL of the backup's members.
+  bool is_proven_successor = false;
   datadir::SetOwner set_owner = {};  // The functions are optional.
   // This one is called for each old directory whose files are kept aside.
   std::function<void(const datadir::Kept&)> on_kept = {};
-  bool is_locked = false;  // The caller holds the lock of the data directory.
+  const base::DirectoryLock* lock = nullptr;  // The caller may hold that of the data directory.
 };
 
 struct RestoreOptions {

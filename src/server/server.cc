@@ -64,8 +64,8 @@ void run(config::Config config, base::Logger& logger, std::unique_ptr<base::File
   }
 
   member::Member member(config, std::move(process));
-  if (const Status claimed = member.claim_data_directory(); !claimed)
-    logger.fatal("cannot use the data directory", {base::LogField(claimed.error())});
+  if (const Status usable = member.check_data_directory(); !usable)
+    logger.fatal("cannot use the data directory", {base::LogField(usable.error())});
   std::optional<StopSignal> stop_signal;
   try {
     if (const Status opened = member.open(); !opened)

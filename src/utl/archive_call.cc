@@ -1,9 +1,10 @@
 #include "utl/archive_call.h"
 
-#include <filesystem>
-#include <system_error>
+#include <algorithm>
 #include <utility>
 
+#include "cluster/member.h"
+#include "datadir/moves.h"
 #include "s3/target.h"
 #include "utl/past_commands.h"
 #include "utl/server_settings.h"
@@ -12,14 +13,21 @@ namespace etcd::utl {
 
 namespace {
 
-// A prefix like /registry/ looks like a folder. So where both may stand, only a bucket or the
-// server's own folder counts as the archive.
+bool has_folder_of_cluster(base::FileSystem& files, const std::string& path) {
+  constexpr std::size_t kMinIdDigits = 12;
+  const auto is_id = [](const std::string& name) {
+    return name.size() >= kMinIdDigits && cluster::parse_hex_id(name);
+  };
+  return std::ranges::any_of(datadir::list_or_none(files, path), is_id);
+}
+
+// A prefix like /registry/ looks like a folder. So where both may stand, a folder counts as the
+// archive only if it looks like one.
 bool begins_with_archive(const std::vector<std::string>& words, const ArchiveUsage& usage,
-                         const std::string& of_server) {
+                         const std::string& of_server, base::FileSystem& files) {
   if (words.size() <= usage.min_words) return false;
-  std::error_code is_missing;
-  return words.size() > usage.max_words || of_server.empty() || s3::is_s3(words.front()) ||
-         std::filesystem::equivalent(words.front(), of_server, is_missing);
+  return words.size() > usage.max_words || of_server.empty() || words.front() == of_server ||
+         s3::is_s3(words.front()) || has_folder_of_cluster(files, words.front());
 }
 
 void take_place(ArchiveCall& call) {
@@ -32,7 +40,8 @@ Status take_server_settings(ArchiveCall& call, const ArchiveUsage& usage) {
              read_own_server_settings(call.settings.host.settings_from, call.world.files));
   Settings::Archive& flags = call.settings.archive;
   if (!flags.has_key_file) TRY(complete_path(flags.key_file, server.key_file, "--key-file"));
-  if (begins_with_archive(call.words, usage, server.archive.value_or(""))) take_place(call);
+  if (begins_with_archive(call.words, usage, server.archive.value_or(""), call.world.files))
+    take_place(call);
   TRY(complete_path(call.place, server.archive, "the archive as an argument"));
   if (call.place.empty())
     return fail(Errc::kInvalid, "the server has no --archive-to; give the archive as an argument");
@@ -59,6 +68,12 @@ std::function<cli::Outcome(const cli::Arguments&)> on_archive(
       return cli::bad_arguments(usage.error);
     return run(call);
   };
+}
+
+Result<ArchiveCall> call_on_own_archive(const Settings& settings, const World& world) {
+  ArchiveCall call{.world = world, .settings = settings};
+  TRY(take_server_settings(call, {0, 0, ""}));
+  return call;
 }
 
 cli::Flag archive_from_flag(Settings& settings) {

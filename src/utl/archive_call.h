@@ -31,6 +31,9 @@ std::function<cli::Outcome(const cli::Arguments&)> on_archive(
     ArchiveUsage usage, const Settings& settings, const World& world,
     std::function<cli::Outcome(const ArchiveCall&)> run);
 
+// The same for a command without such an argument. Errors: kInvalid.
+Result<ArchiveCall> call_on_own_archive(const Settings& settings, const World& world);
+
 cli::Flag archive_from_flag(Settings& settings);
 
 }  // namespace etcd::utl

@@ -8,7 +8,6 @@
 
 #include "archive/idle_marker.h"
 #include "archive/retention.h"
-#include "archive/succession.h"
 #include "cli/output.h"
 #include "utl/opened_archive.h"
 #include "utl/past_commands.h"
@@ -70,8 +69,7 @@ Status remove_history(const ArchiveCall& call, const RemovalFlags& flags) {
   std::erase(others, selected.front());
   const std::vector<std::string> names =
       archive::objects_only_of(archive.catalog(), *selected.front(), others);
-  const bool is_current = std::ranges::count(archive::current_histories(all), selected.front()) > 0;
-  if (flags.writes && is_current) TRY(check_is_not_written(archive, *selected.front()));
+  if (flags.writes) TRY(check_is_not_written(archive, *selected.front()));
   Report report(call.settings);
   report.line(std::to_string(names.size()) +
               " objects belong only to this history:" + archive::describe_choices(selected, all));

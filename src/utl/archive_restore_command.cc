@@ -137,12 +137,27 @@ class ArchiveRestoreRun {
     return fail(host_.lowering_error(options_.new_revision, flags_for_all()));
   }
 
+  // A restore of the newest state on spare hosts succeeds this cluster in the archive, too.
+  Status check_is_not_of_a_drill(const restore::DbState& restored) const {
+    const archive::Source& source = options_.source;
+    if (!replaced_ || replaced_->cluster == source.history->cluster || source.target.cluster ||
+        source.target.history ||
+        share_a_url(restored.started_voters(), replaced_->state.started_voters()))
+      return {};
+    TRY_ASSIGN(const auto all, archive_->histories());
+    const auto own = std::ranges::find(all, replaced_->cluster, &archive::History::cluster);
+    if (own == all.end() || !archive::succeeds(*source.history, **own, all)) return {};
+    return fail(Errc::kInvalid, "this member's cluster was restored on other hosts; choose one:" +
+                                    archive::describe_choices({*own, source.history}, all));
+  }
+
   Result<MemberList> choose_members(const std::string& db) {
     TRY_ASSIGN(const restore::DbState restored, restore::read_db_state(world_.files, db));
     if (is_said_to_be_newest() && replaced_->state.revision == restored.revision &&
         replaced_->state.auth_revision > restored.auth_revision) {
       TRY(lacks("has later changes of users or roles"));
     }
+    TRY(check_is_not_of_a_drill(restored));
     if (host_.has_given_members()) return host_.choose_members(restored, false);
     const auto last = last_state(restored, db + ".tmp.members");
     if (last) return host_.choose_members(*last, true);

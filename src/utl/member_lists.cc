@@ -20,15 +20,6 @@ bool has_member(const MemberList& members, const cluster::InitialMember& self,
          cluster::check_advertised(*named, self.peer_urls, resolve);
 }
 
-bool share_a_url(const MemberList& a, const MemberList& b) {
-  std::set<std::string> urls;
-  for (const cluster::InitialMember& member : a)
-    urls.insert(member.peer_urls.begin(), member.peer_urls.end());
-  return std::ranges::any_of(b, [&](const cluster::InitialMember& member) {
-    return std::ranges::any_of(member.peer_urls, [&](auto& url) { return urls.contains(url); });
-  });
-}
-
 bool has_later_data(const MemberFacts& facts) {
   return !facts.of_data.empty() && !facts.is_data_outdated;
 }
@@ -43,11 +34,13 @@ bool contradicts_backup(const MemberFacts& facts) {
 // The settings must not overlap with the backup, or other hosts would take the backup's members.
 bool has_moved(const MemberFacts& facts) {
   if (facts.of_settings.empty() || share_a_url(facts.of_settings, facts.of_backup)) return false;
-  if (has_later_data(facts) && !are_equal(facts.of_data, facts.of_backup)) return false;
+  const bool is_confirmed = has_later_data(facts) && are_equal(facts.of_data, facts.of_settings);
+  if (has_later_data(facts) && !is_confirmed && !are_equal(facts.of_data, facts.of_backup))
+    return false;
   if (facts.of_settings.size() > 1) return true;
-  const bool was_alone = facts.of_backup.size() <= 1;
   if (facts.of_backup.size() == 1 && facts.of_backup.front().name == facts.self.name) return true;
-  return !facts.expects_peers && (facts.are_settings_given || was_alone);
+  if (facts.expects_peers) return is_confirmed && facts.are_settings_given;
+  return facts.are_settings_given || is_confirmed || facts.of_backup.size() <= 1;
 }
 
 Error no_choice(const MemberFacts& facts, const cluster::ResolveUrls& resolve) {
@@ -74,6 +67,15 @@ Error no_choice(const MemberFacts& facts, const cluster::ResolveUrls& resolve) {
 
 }  // namespace
 
+bool share_a_url(const MemberList& a, const MemberList& b) {
+  std::set<std::string> urls;
+  for (const cluster::InitialMember& member : a)
+    urls.insert(member.peer_urls.begin(), member.peer_urls.end());
+  return std::ranges::any_of(b, [&](const cluster::InitialMember& member) {
+    return std::ranges::any_of(member.peer_urls, [&](auto& url) { return urls.contains(url); });
+  });
+}
+
 Result<MemberList> checked_members(const MemberFlags& flags, const cluster::ResolveUrls& resolve) {
   TRY_ASSIGN(const std::vector<base::Url> advertised, base::parse_member_urls(flags.peer_urls));
   TRY_ASSIGN(MemberList initial, cluster::parse_initial_cluster(flags.initial_cluster));
@@ -87,10 +89,6 @@ Result<MemberList> checked_members(const MemberFlags& flags, const cluster::Reso
 Result<MemberList> choose_members(const MemberFacts& facts, const cluster::ResolveUrls& resolve) {
   const bool is_in_backup = has_member(facts.of_backup, facts.self, resolve);
   if (is_in_backup && !contradicts_backup(facts)) return facts.of_backup;
-  const bool is_stray = facts.of_settings.size() == 1 && !facts.are_settings_given &&
-                        facts.expects_peers && facts.of_backup.size() > 1;
-  if (has_later_data(facts) && are_equal(facts.of_data, facts.of_settings) && !is_stray)
-    return facts.of_settings;
   if (!is_in_backup && has_moved(facts)) return facts.of_settings;
   return fail(no_choice(facts, resolve));
 }

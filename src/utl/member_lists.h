@@ -21,6 +21,8 @@ struct MemberFlags {
 // Checks the flags like a server that starts a new cluster, with the same error texts.
 Result<MemberList> checked_members(const MemberFlags& flags, const cluster::ResolveUrls& resolve);
 
+bool share_a_url(const MemberList& a, const MemberList& b);
+
 // What one host knows about the members. Each list is sorted by name.
 struct MemberFacts {
   cluster::InitialMember self;
@@ -36,7 +38,7 @@ struct MemberFacts {
 // Hosts restore one by one, and cannot ask each other. Their settings differ, since a server reads
 // --initial-cluster only at its first start, and some may have lost their data. Only the backup is
 // the same everywhere. So a host takes the backup's members, unless it knows of later ones. It
-// takes those of its settings if its data agrees, or if the backup is of other hosts altogether.
+// takes those of its settings only if the backup is of other hosts altogether.
 // Errors: kInvalid, with the choices.
 Result<MemberList> choose_members(const MemberFacts& facts, const cluster::ResolveUrls& resolve);
 

@@ -68,14 +68,10 @@ TEST(ChooseMembers, RefusesASnapshotOfOtherMembers) {
   EXPECT_TRUE(is_refused({'d', "abc"}));
   EXPECT_TRUE(is_refused({'C', "abc", "", "abC"}));
   EXPECT_TRUE(is_refused({'a', "abc", "", "abd"}));
+  EXPECT_TRUE(is_refused({'b', "a", "abc", "abc"})) << "an empty a would restore itself alone";
   const std::string moved = chosen_by({'a', "abc", "abC", "abc"});
   EXPECT_NE(moved.find(":\n  --initial-cluster " + text_of_list("abC") + " "), std::string::npos)
       << moved;
-}
-
-TEST(ChooseMembers, TakesSettingsThatTheDataConfirms) {
-  EXPECT_EQ(chosen_by({'a', "abc", "abd", "abd"}), text_of_list("abd"));
-  EXPECT_EQ(chosen_by({'x', "abc", "x", "x"}), text_of_list("x"));
 }
 
 TEST(ChooseMembers, TakesTheSettingsOfNewHosts) {
@@ -83,6 +79,7 @@ TEST(ChooseMembers, TakesTheSettingsOfNewHosts) {
   EXPECT_EQ(chosen_by({'A', "abc", "abc", "ABC"}), text_of_list("ABC"));
   EXPECT_EQ(chosen_by({'A', "a", "a"}), text_of_list("A"));
   EXPECT_EQ(chosen_by({'x', "abc", "", "x"}), text_of_list("x"));
+  EXPECT_EQ(chosen_by({'x', "abc", "x", "x"}), text_of_list("x"));
 }
 
 // Each host has the settings with which it has joined, or none, and any of them may be empty.

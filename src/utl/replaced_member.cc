@@ -6,6 +6,7 @@
 #include "archive/member_db.h"
 #include "archive/succession.h"
 #include "bolt/read_file.h"
+#include "datadir/staging.h"
 #include "wal/log_contents.h"
 
 namespace etcd::utl {
@@ -34,6 +35,19 @@ Result<restore::DbState> state_after_log(base::FileSystem& files, const std::str
                           .members = machine->cluster_view()->members};
 }
 
+Result<ReplacedMember> read_member(base::FileSystem& files, const datadir::Paths& paths) {
+  ReplacedMember member;
+  TRY_ASSIGN(member.state, restore::read_db_state(files, paths.db));
+  member.successor_mark = archive::load_writer_list(files, paths.member).successor_mark;
+  const auto log = wal::read_contents(files, paths.wal);
+  if (!log) return member;
+  member.state = state_after_log(files, paths.db, member.state, *log).value_or(member.state);
+  member.cluster = log->metadata.cluster;
+  member.is_just_restored = log->last_term() <= Term(1);
+  if (member.successor_mark == 0) member.successor_mark = archive::mark_of_cluster(member.cluster);
+  return member;
+}
+
 }  // namespace
 
 bool ReplacedMember::is_older_than(const restore::DbState& backup) const {
@@ -44,15 +58,13 @@ bool ReplacedMember::is_older_than(const restore::DbState& backup) const {
 }
 
 Result<ReplacedMember> read_replaced_member(base::FileSystem& files, const datadir::Paths& paths) {
-  ReplacedMember member;
-  TRY_ASSIGN(member.state, restore::read_db_state(files, paths.db));
-  member.successor_mark = archive::load_writer_list(files, paths.member).successor_mark;
-  const auto log = wal::read_contents(files, paths.wal);
-  if (!log) return member;
-  member.state = state_after_log(files, paths.db, member.state, *log).value_or(member.state);
-  member.cluster = log->metadata.cluster;
-  member.is_just_restored = log->last_term() <= Term(1);
-  if (member.successor_mark == 0) member.successor_mark = archive::mark_of_cluster(member.cluster);
+  TRY_ASSIGN(ReplacedMember member, read_member(files, paths));
+  if (!member.is_just_restored) return member;
+  for (const datadir::Paths& kept : datadir::Staging::kept_members(files, paths)) {
+    auto earlier = read_member(files, kept);
+    if (!earlier) break;
+    if (!earlier->is_just_restored) return earlier;
+  }
   return member;
 }
 

@@ -21,7 +21,8 @@ struct ReplacedMember {
   bool is_older_than(const restore::DbState& backup) const;
 };
 
-// Changes nothing. Errors: those of bolt::read_file().
+// If the member is just restored, this reads what that restore has set aside, as far as it is still
+// there. Changes nothing. Errors: those of bolt::read_file().
 Result<ReplacedMember> read_replaced_member(base::FileSystem& files, const datadir::Paths& paths);
 
 }  // namespace etcd::utl

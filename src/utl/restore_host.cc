@@ -8,6 +8,7 @@
 #include <system_error>
 #include <utility>
 
+#include "archive/succession.h"
 #include "base/clock.h"
 #include "base/hex.h"
 #include "base/time_text.h"
@@ -19,6 +20,7 @@
 #include "mvcc/newest_revision.h"
 #include "restore/snapshot_copy.h"
 #include "utl/file_owner.h"
+#include "utl/opened_archive.h"
 #include "utl/printing.h"
 
 namespace etcd::utl {
@@ -115,6 +117,21 @@ void RestoreHost::read_replaced() {
   if (!read) return;
   replaced_ = std::move(*read);
   replacement_.successor_mark = replaced_->successor_mark;
+  replacement_.is_proven_successor = true;
+  highest_revision_ = replaced_->state.revision;
+}
+
+// Without old data, only the server's archive knows the cluster that a snapshot replaces.
+Status RestoreHost::read_own_archive() {
+  cli::note("Reading the server's archive; if that hangs, take it out of the settings for now.");
+  TRY_ASSIGN(const ArchiveCall call, call_on_own_archive(settings_, world_));
+  TRY_ASSIGN(const OpenedArchive archive, OpenedArchive::open(call, {}));
+  TRY_ASSIGN(const auto all, archive.histories());
+  const std::vector<archive::HistoryPtr> current = archive::current_histories(all);
+  if (current.size() != 1) return {};
+  highest_revision_ = archive::end_of(*current.front()).revision;
+  replacement_.successor_mark = archive::lineage_of(*current.front(), all);
+  return {};
 }
 
 Status RestoreHost::prepare(std::string& name, const std::string& initial_cluster) {
@@ -123,6 +140,7 @@ Status RestoreHost::prepare(std::string& name, const std::string& initial_cluste
   TRY(take_folders(server));
   TRY(take_members(server, name, initial_cluster));
   read_replaced();
+  has_archive_ = server.archive != std::string();
   return {};
 }
 
@@ -130,6 +148,9 @@ Status RestoreHost::prepare_snapshot(const std::string& snapshot) {
   if (!is_used()) return {};
   Settings::Restore& flags = settings_.restore;
   TRY(prepare(flags.name, flags.initial_cluster));
+  const Status read = !replaced_ && !was_in_use_ && has_archive_ ? read_own_archive() : Status();
+  if (!read)
+    cli::note("Warning: the archive cannot be compared with the backup: " + text_of(read.error()));
   if (settings_.host.has_token) return {};
   // With the server's own token the cluster would keep its id, and accept members with other data.
   TRY_ASSIGN(const std::string fingerprint, restore::snapshot_fingerprint(world_.files, snapshot));
@@ -142,15 +163,19 @@ Status RestoreHost::prepare_archive() {
 }
 
 std::string RestoreHost::needed_bump(Revision first) const {
-  if (!replaced_ || first >= replaced_->state.revision) return {};
-  return std::to_string(mvcc::revision_far_above(replaced_->state.revision).value);
+  // The same restore once more would give the id and the revision of a cluster that has run.
+  const bool is_bumped = settings_.restore.revision_bump > 0 || !settings_.archive.name.empty();
+  const bool has_run = !replaced_ || !replaced_->is_just_restored;
+  if (first > highest_revision_ || (first == highest_revision_ && !(is_bumped && has_run)))
+    return {};
+  return std::to_string(mvcc::revision_far_above(highest_revision_).value);
 }
 
 Error RestoreHost::lowering_error(Revision first, const std::vector<std::string>& flags) const {
   return {Errc::kInvalid,
           "the restored cluster would begin at revision " + std::to_string(first.value) +
-              ", but the data that it replaces is at revision " +
-              std::to_string(replaced_->state.revision.value) +
+              ", but the one that it replaces is at revision " +
+              std::to_string(highest_revision_.value) +
               ", and clients would miss changes; run this on every host, also where the restore "
               "is done:\n  " +
               command_with(world_.command_line, flags)};
@@ -160,10 +185,10 @@ Result<MemberList> RestoreHost::choose_members(const restore::DbState& backup,
                                                bool is_current) const {
   if (was_in_use_) return fail(Errc::kLocked, "the server has only just stopped; try again");
   MemberFacts facts = members_;
-  facts.of_backup = backup.started_members();
+  facts.of_backup = backup.started_voters();
   facts.is_backup_current = is_current;
   if (replaced_) {
-    facts.of_data = replaced_->state.started_members();
+    facts.of_data = replaced_->state.started_voters();
     facts.is_data_outdated = replaced_->is_older_than(backup);
   }
   TRY_ASSIGN(MemberList members,

@@ -56,12 +56,15 @@ class RestoreHost {
                       const std::string& initial_cluster);
   Status take_owner(const ServerSettings& server);
   void read_replaced();
+  Status read_own_archive();
 
   Settings settings_;
   const World& world_;
   restore::Replacement replacement_;
   std::optional<ReplacedMember> replaced_;
+  Revision highest_revision_;  // Of the cluster that is replaced, as far as it is known.
   bool was_in_use_ = false;
+  bool has_archive_ = false;
   MemberFacts members_;
   bool forces_new_cluster_ = false;
   std::string owner_;  // "uid:gid", if the files get one

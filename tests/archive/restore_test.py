@@ -101,6 +101,8 @@ def test_refuses_to_call_an_older_state_the_newest(
     sh.refuses(f"{line} --to 2100-01-01T00:00:00Z", "ends before that")
     refusal = sh.refuses(line, "but this member's data")
     assert not list(host.disk.data.glob("before-*"))
+    sh(f"{line} --to 2")
+    sh.refuses(line, "but this member's data")
     sh.exits(0, printed_command(refusal), "Warning: this is not the state")
 
 
@@ -120,6 +122,28 @@ def test_refuses_to_lower_the_revision(cluster: Cluster, ours: Path) -> None:
         sh(printed_command(sh.refuses(on(host, line), f"is at revision {before},")))
         host.start()
         assert cluster.client.revision(host) > before
+
+
+def test_asks_the_archive_for_the_revision_of_a_lost_disk(cluster: Cluster, ours: Path) -> None:
+    [host] = bootstrap(cluster, ours)
+    Shell(host)("etcdctl snapshot save old.db")
+    put(host, "second")
+    host.stop()
+    host.disk.wipe()
+    Shell(host).refuses(on(host, "snapshot restore old.db"), "is at revision 3,")
+
+
+def test_does_not_take_a_drill_for_the_newest_state(cluster: Cluster, ours: Path) -> None:
+    [host] = bootstrap(cluster, ours)
+    put(host, "second")
+    host.stop()
+    for target in ("newest", "2"):
+        spare = cluster.new_host(ours)
+        restore_all([spare], f"archive restore --to {target}")
+        Shell(spare).retry("etcdctl put drill value")
+        spare.wait_for_line("stored a copy")
+        spare.stop()
+        Shell(host).refuses(on(host, "archive restore"), "choose one")
 
 
 def test_reads_and_restores_the_times_of_an_idle_cluster(cluster: Cluster, ours: Path) -> None:
@@ -157,6 +181,8 @@ def test_prints_json_and_keeps_names_on_one_line(cluster: Cluster, ours: Path) -
     assert json.loads(sh(on(host, "archive log /a --to 4 -w json")))["revision"] == 3
     assert json.loads(sh(on(host, "archive get last --at 4 -w json")))["value"] == "dmFsdWU="
     assert json.loads(sh(on(host, "archive check -w json")))["ok"]
+    sh(f"cp -a {cluster.work}/archive copy")
+    assert "last" in sh(on(host, "archive log copy"))
     assert json.loads(sh(on(host, "archive put-back /a --at 4 --write -w json")))["written"] == 1
     assert sh("etcdctl ls /").count("\n") == 0
     assert sh("etcdctl ls / -w json").isascii()

@@ -148,8 +148,6 @@ def restore_snapshot(site: Site) -> None:
     words = ["snapshot", "restore", backup.source, *MANUAL_BUMP]
     restore = Restore(site, backup, words, stop_for_restore(site))
     restore.run()
-    # A host without data knows only the snapshot's cluster, and may be the first that archives.
-    site.has_forked |= not restore.is_sound
     finish_restore(site, restore)
 
 

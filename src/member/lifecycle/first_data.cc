@@ -64,14 +64,15 @@ Error with_flags_of_server(Error error) {
   return error;
 }
 
-Status begin_from_archive(const Config& config, base::FileSystem& files, base::Logger& log) {
+Status begin_from_archive(const Config& config, base::FileSystem& files,
+                          const base::DirectoryLock& lock, base::Logger& log) {
   TRY_ASSIGN(const archive::Target target, restore_target(config.lifecycle));
   TRY_ASSIGN(const auto store, open_source_archive(config, files, log));
   TRY_ASSIGN(auto catalog, list_quiet_archive(*store, config.archive.interval));
   TRY_ASSIGN(const archive::Source source,
              archive::find_target(*store, catalog, target).map_error(with_flags_of_server));
   // With a replacement, the new history succeeds the old one, so the next restore needs no choice.
-  const restore::Replacement replacement{.label = "restore", .is_locked = true};
+  const restore::Replacement replacement{.label = "restore", .lock = &lock};
   TRY_ASSIGN(const restore::ArchiveRestored restored,
              restore::restore_archive(*store, files,
                                       {.catalog = std::move(catalog),
@@ -89,8 +90,8 @@ Status begin_from_archive(const Config& config, base::FileSystem& files, base::L
 
 // A snapshot does not say how far its cluster got, or whether it was restored before. No cluster
 // makes a million revisions a second, so the microseconds since 1970 are above all of them.
-Status begin_from_snapshot(const Config& config, base::FileSystem& files, base::Clock& clock,
-                           base::Logger& log) {
+Status begin_from_snapshot(const Config& config, base::FileSystem& files,
+                           const base::DirectoryLock& lock, base::Clock& clock, base::Logger& log) {
   TRY_ASSIGN(const OwnArchive own, list_own_archive(config, files, log));
   const auto now =
       std::chrono::floor<std::chrono::microseconds>(std::chrono::nanoseconds(clock.wall_ns()));
@@ -100,7 +101,7 @@ Status begin_from_snapshot(const Config& config, base::FileSystem& files, base::
   TRY_ASSIGN(const cluster::Bootstrap cluster,
              cluster::bootstrap({advertised_member(config)}, token, config.member.name));
   const restore::Replacement replacement{
-      .label = "restore", .successor_mark = own.lineage, .is_locked = true};
+      .label = "restore", .successor_mark = own.lineage, .lock = &lock};
   TRY(restore::restore(files, cluster,
                        {.snapshot = config.lifecycle.restore_from,
                         .data_folder = config.member.data_dir,
@@ -123,12 +124,12 @@ Status check_archive_is_empty(const Config& config, base::FileSystem& files, bas
               "it with --restore-from=archive, or choose another --archive-to");
 }
 
-Status restore_first_data(const Config& config, base::FileSystem& files, base::Clock& clock,
-                          base::Logger& log) {
+Status restore_first_data(const Config& config, base::FileSystem& files,
+                          const base::DirectoryLock& lock, base::Clock& clock, base::Logger& log) {
   const std::string& source = config.lifecycle.restore_from;
   const Status restored = source == config::kFromArchive
-                              ? begin_from_archive(config, files, log)
-                              : begin_from_snapshot(config, files, clock, log);
+                              ? begin_from_archive(config, files, lock, log)
+                              : begin_from_snapshot(config, files, lock, clock, log);
   if (restored) return {};
   return fail(Errc::kInvalid, "cannot restore from " + source + ": " + describe(restored.error()));
 }

@@ -15,7 +15,7 @@ namespace etcd::member {
 Status check_archive_is_empty(const Config& config, base::FileSystem& files, base::Logger& log);
 
 // Carries out --restore-from, as a cluster of one. The caller has locked the data directory.
-Status restore_first_data(const Config& config, base::FileSystem& files, base::Clock& clock,
-                          base::Logger& log);
+Status restore_first_data(const Config& config, base::FileSystem& files,
+                          const base::DirectoryLock& lock, base::Clock& clock, base::Logger& log);
 
 }  // namespace etcd::member

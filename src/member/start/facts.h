@@ -28,6 +28,8 @@ struct Intent {
   bool restores_newest = false;  // It asks for the state that --repair=lossy would restore.
   bool requires_empty_archive = false;
   bool is_self_restart = false;
+  // A flag that would give an empty member its data, even if --force-new-cluster has turned it off.
+  std::string source_of_data = {};
 };
 
 // A repair that this start has begun.

@@ -50,6 +50,8 @@ Step plan_without_cluster(const JoinFacts& facts, const Probes& probes) {
     if (has_url(facts.peer_urls, probe.url)) continue;
     if (founders.size() == 1 && is_this_process(facts, probe))
       return step::Wait{probe.url + " leads to this member, and may also lead to a cluster"};
+    if (probe.state && probe.state->awaits_restore && !facts.restores)
+      return step::Wait{probe.url + " has --restore-from; give that to all members, or to none"};
     if (has_no_entries(facts, probe)) continue;
     if (probe.has_answered) return step::Wait{probe.url + " has data, but does not list members"};
     const bool is_founder = std::ranges::any_of(founders, [&](const cluster::Member& founder) {

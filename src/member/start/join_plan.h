@@ -26,6 +26,7 @@ struct JoinFacts {
   std::size_t max_learners = 1;
   bool may_replace = true;
   std::vector<std::string> peers_in_files = {};  // The other members' URLs, by this member's data.
+  bool restores = false;                         // --restore-from
 };
 
 // Returns Wait, Refuse, Bootstrap, Remove, AddLearner or Join.

@@ -88,7 +88,8 @@ JoinFacts join_facts(const Intent& intent, const RepairNote& note, const Peers& 
                   .token = start.initial_cluster_token,
                   .max_learners = start.machine.max_learners,
                   .may_replace = options.is_enabled || note.has_consent(),
-                  .peers_in_files = peers.urls_in_files};
+                  .peers_in_files = peers.urls_in_files,
+                  .restores = intent.restores};
   if (!intent.may_bootstrap || intent.is_self_restart) return facts;
   auto founding = cluster::bootstrap(peers.first_members.value_or(start.initial_cluster),
                                      start.initial_cluster_token, start.name);
@@ -151,10 +152,10 @@ Step look_for_cluster(const Intent& intent, const Peers& peers) {
 }
 
 Step plan_first_start(const Intent& intent, const Disk& disk, const Peers& peers) {
-  if (intent.restores && intent.node.start.force_new_cluster) {
-    return refuse(
-        "--restore-from and --force-new-cluster contradict each other on a member without data; "
-        "remove --force-new-cluster");
+  if (intent.node.start.force_new_cluster && !intent.source_of_data.empty()) {
+    return refuse(intent.source_of_data +
+                  " and --force-new-cluster contradict each other on a member without data; "
+                  "remove --force-new-cluster");
   }
   if (Step next = look_for_cluster(intent, peers); !std::holds_alternative<step::Bootstrap>(next))
     return next;
@@ -174,17 +175,28 @@ Step plan_first_start(const Intent& intent, const Disk& disk, const Peers& peers
   return plan_by_initial_cluster(intent, peers);
 }
 
+Step plan_unfinished_restore(const Intent& intent, datadir::UnfinishedRestore restore) {
+  const datadir::Paths paths = intent.node.start.paths();
+  if (restore == datadir::UnfinishedRestore::kBroken)
+    return step::Refuse{datadir::broken_restore_error(paths)};
+  if (restore == datadir::UnfinishedRestore::kResumable || !intent.restores ||
+      intent.restores_newest)
+    return step::FinishRestore{};
+  return refuse(
+      "an interrupted repair restores another state than --restore-from asks for. Remove "
+      "--restore-from, or move all that is in " +
+      paths.data + " and the WAL away");
+}
+
 }  // namespace
 
 Step plan_start(const Intent& intent, const Disk& disk, const Peers& peers) {
   const datadir::Contents& contents = disk.contents;
-  if (contents.restore != datadir::UnfinishedRestore::kNone) {
-    // For an empty member with --restore-from, a start is the way to run the restore again.
-    if (contents.restore == datadir::UnfinishedRestore::kResumable ||
-        (intent.restores && !contents.has_data))
-      return step::FinishRestore{};
-    return refuse("a restore is running or was interrupted, since " +
-                  intent.node.start.paths().restore_marker() + " exists; run the restore again");
+  if (contents.restore != datadir::UnfinishedRestore::kNone)
+    return plan_unfinished_restore(intent, contents.restore);
+  if (intent.restores && contents.has_only_wal) {
+    return refuse("--restore-from needs an empty member, but " + intent.node.start.paths().wal +
+                  " still has a WAL; move that away, or remove --restore-from");
   }
   if (disk.repair) return continue_repair(intent, disk, peers);
   if (auto next = resume_repair(intent, disk)) return std::move(*next);

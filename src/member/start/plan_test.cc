@@ -68,6 +68,7 @@ std::optional<Intent> make_intent(Choices& choose) {
   intent.node.start.name = "a";
   intent.node.start.force_new_cluster = is_forced && !intent.is_self_restart;
   if (!intent.discovers) intent.node.start.initial_cluster = three_founders();
+  intent.source_of_data = intent.restores ? "--restore-from" : joins ? "--join" : "";
   if (!joins && (intent.restores || intent.requires_empty_archive)) return std::nullopt;
   if (intent.restores && intent.discovers) return std::nullopt;
   return intent;
@@ -89,15 +90,16 @@ node::RepairNote make_note(unsigned kind) {
 std::optional<Disk> make_disk(Choices& choose) {
   Disk disk{.now_s = kNow};
   datadir::Contents& contents = disk.contents;
-  contents.restore = static_cast<datadir::UnfinishedRestore>(choose.of(3));
-  const unsigned files = choose.of(4);
+  contents.restore = static_cast<datadir::UnfinishedRestore>(choose.of(4));
+  const unsigned files = choose.of(5);
   const unsigned note = choose.of(7);
   const unsigned fault = choose.of(3);
   const unsigned repair = choose.of(4);
   disk.has_order = choose.yes();
   contents.has_data = files > 0;
   contents.has_state_without_wal = files == 2;
-  contents.has_wal = files == 3;
+  contents.has_wal = files >= 3;
+  contents.has_only_wal = files == 4;
   if (contents.has_wal) contents.ids = {kOwnId, kOwnCluster};
   contents.has_note = note < 6;
   if (contents.has_note) disk.note = make_note(note);
@@ -116,6 +118,8 @@ std::optional<Peers> make_peers(Choices& choose) {
   peers.is_alone = kind == 10;
   peers.is_archive_empty = choose.yes();
   if (choose.yes()) peers.first_members = three_founders();
+  const bool restores = choose.yes();
+  if (restores && kind != 0) return std::nullopt;
   if (kind == 9) return peers;
   std::vector<cluster::Member> members = {{MemberId(2), "b", {"http://b"}, {"http://b:1"}},
                                           {MemberId(3), "c", {"http://c"}, {"http://c:1"}}};
@@ -127,7 +131,7 @@ std::optional<Peers> make_peers(Choices& choose) {
     if (peers.is_alone) break;
     node::PeerProbe probe{
         .url = url, .has_answered = kind != 1 && kind != 2, .is_refused = kind == 1};
-    if (kind == 0) probe.state = {.condition = node::Condition::kEmpty};
+    if (kind == 0) probe.state = {.condition = node::Condition::kEmpty, .awaits_restore = restores};
     if (kind >= 3) {
       probe.cluster = kOwnCluster;
       probe.members = members;
@@ -155,6 +159,11 @@ const char* check_restores(const Intent& intent, const Disk& disk, const Step& s
     return "restores without --repair=lossy";
   const bool is_marked = disk.contents.restore != datadir::UnfinishedRestore::kNone;
   if (is_marked && !is<step::FinishRestore, step::Refuse>(step)) return "ignores the marker";
+  if (intent.restores && !intent.restores_newest && is<step::FinishRestore>(step) &&
+      disk.contents.restore == datadir::UnfinishedRestore::kOfRepair)
+    return "finishes a restore of another state than the requested one";
+  if (intent.restores && disk.contents.has_only_wal && !is_marked && !is<step::Refuse>(step))
+    return "replays an old WAL in spite of --restore-from";
   return nullptr;
 }
 
@@ -170,7 +179,12 @@ const char* check_bootstraps(const Intent& intent, const Disk& disk, const Peers
     return "begins a cluster though it has had data";
   if (is<step::Bootstrap>(step) && intent.requires_empty_archive && !peers.is_archive_empty)
     return "bootstraps beside an archive";
+  if (intent.node.start.force_new_cluster && !intent.source_of_data.empty())
+    return "is forced to begin an empty cluster";
   if (intent.node.repair.join.empty()) return nullptr;
+  const auto awaits = [](const auto& probe) { return probe.state && probe.state->awaits_restore; };
+  if (!intent.restores && peers.probes && std::ranges::any_of(*peers.probes, awaits))
+    return "bootstraps beside a member with --restore-from";
   if (contents.has_data || contents.has_note) return "begins a cluster beside old files";
   const auto is_empty = [](const node::PeerProbe& probe) { return probe.state.has_value(); };
   if (!peers.is_alone && !(peers.probes && std::ranges::all_of(*peers.probes, is_empty)))

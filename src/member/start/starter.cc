@@ -98,6 +98,7 @@ void Starter::publish_state() {
   if (needs_db()) state.member = disk_.repair->note.member;
   const bool is_empty = !disk_.repair && !is_restoring_ && !disk_.contents.has_data;
   state.condition = is_empty ? node::Condition::kEmpty : node::Condition::kRepairing;
+  state.awaits_restore = is_empty && intent_.restores;
   *condition_ = state.condition;
   state.process = intent_.node.repair.process;
   state.can_repair = intent_.node.repair.is_enabled;
@@ -223,6 +224,8 @@ void Starter::log_failed_probes(const Probes& probes) {
 Status Starter::take(const step::Open& /*step*/) {
   node::NodeOptions options = intent_.node;
   options.start.initial_cluster = configured_members(intent_);
+  if (intent_.restores && !is_restoring_)
+    logger_.info("ignoring --restore-from, since this member has data");
   return open(std::move(options));
 }
 
@@ -278,12 +281,7 @@ Status Starter::take(const step::CheckArchiveIsEmpty& /*step*/) {
   return {};
 }
 
-// A marker that cannot be resumed gets here only if the member has no data.
 Status Starter::take(const step::FinishRestore& /*step*/) {
-  if (disk_.contents.restore == datadir::UnfinishedRestore::kBroken) {
-    TRY(files_.remove(paths_.restore_marker()));
-    return files_.sync_directory(paths_.data);
-  }
   const auto kept = datadir::Staging::resume(files_, paths_);
   if (!kept)
     return fail(Errc::kInvalid, "cannot finish an interrupted restore: " + describe(kept.error()));
@@ -297,7 +295,10 @@ Status Starter::take(const step::RestoreAsRequested& /*step*/) {
   is_restoring_ = true;
   publish_state();
   TRY(stand_by());
-  return host_.restore_as_requested();
+  const Status restored = host_.restore_as_requested(*lock_);
+  if (lock_->is_current()) return restored;
+  is_restoring_ = false;
+  return {};  // A disk was mounted meanwhile.
 }
 
 }  // namespace etcd::member

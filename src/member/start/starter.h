@@ -40,9 +40,9 @@ class StartHost {
   virtual Result<std::vector<cluster::InitialMember>> find_first_members() = 0;
   virtual cluster::ResolveUrls resolver(bool waits_for_dns) = 0;
   virtual Status check_archive_is_empty() = 0;
-  virtual Status restore_as_requested() = 0;
+  virtual Status restore_as_requested(const base::DirectoryLock& lock) = 0;
   // Errors: kNotExist only if the archive is empty.
-  virtual Status restore_newest() = 0;
+  virtual Status restore_newest(const base::DirectoryLock& lock) = 0;
   // `options.start.on_fault` is valid only during the call.
   virtual Status open_node(node::NodeOptions options) = 0;
 };

@@ -124,8 +124,9 @@ Status Starter::take(const step::RestoreNewest& /*step*/) {
   is_restoring_ = true;
   publish_state();
   TRY(stand_by());
-  const Status restored = host_.restore_newest();
+  const Status restored = host_.restore_newest(*lock_);
   is_restoring_ = false;
+  if (!lock_->is_current()) return {};  // A disk was mounted meanwhile.
   if (!restored && disk_.repair) {
     return fail(Errc::kCorrupt, disk_.repair->note.pending->fault.detail +
                                     " (cannot repair it: " + describe(restored.error()) + ")");

@@ -58,8 +58,8 @@ class StarterTest : public ::testing::Test {
   void restore_from_own_db() {
     make_member_with_keys();
     ASSERT_TRUE(disk_.link(paths_.db, "/backup"));
-    host_.restore = [this](base::CrashFs& disk) {
-      const restore::Replacement replacement{.label = "restore", .is_locked = true};
+    host_.restore = [this](base::CrashFs& disk, const base::DirectoryLock& lock) {
+      const restore::Replacement replacement{.label = "restore", .lock = &lock};
       return restore::restore(disk, *cluster::bootstrap(start_.initial_cluster, "new", "one"),
                               {.snapshot = "/backup",
                                .check_digest = false,
@@ -157,15 +157,52 @@ TEST_F(StarterTest, RestoresTheNewestStateDespiteAnInterruptionAnywhere) {
   });
 }
 
-// Release 1.1.0 leaves an empty marker.
-TEST_F(StarterTest, RunsARestoreAgainOnlyIfItsFlagsAskForOne) {
+// Release 1.1.0 leaves an empty marker, and renames whole directories.
+TEST_F(StarterTest, FinishesARestoreOfTheLastReleaseAfterEachOfItsRenames) {
+  const std::string wal = start_.wal_folder = "/log/wal";
   restore_from_own_db();
+  ASSERT_TRUE(disk_.rename(paths_.member, "/old") && disk_.rename("/old/wal", "/old-wal"));
+  ASSERT_TRUE(host_.restore(disk_, *datadir::lock(disk_, paths_).value()));
   ASSERT_TRUE(disk_.rename(paths_.member, paths_.member + ".tmp"));
+  ASSERT_TRUE(disk_.rename(wal, wal + ".restoring"));
+  ASSERT_TRUE(disk_.rename("/old", paths_.member) && disk_.rename("/old-wal", wal));
+  ASSERT_TRUE(disk_.open(paths_.restore_marker(), base::OpenMode::kCreate));
+  const ClusterId restored = cluster::bootstrap(start_.initial_cluster, "new", "one")->cluster_id;
+  const std::vector<std::pair<std::string, std::string>> renames = {
+      {paths_.member, paths_.data + "/before-T"},
+      {paths_.member + ".tmp", paths_.member},
+      {wal, wal + ".before-T"},
+      {wal + ".restoring", wal}};
+  for (std::size_t done = 0; done <= renames.size(); ++done) {
+    disk_.sync_all();
+    const auto disk = disk_.after_crash(base::keep_all());
+    const Status started = host_.start(*disk);
+    ASSERT_TRUE(started) << done << ": " << describe(started.error());
+    EXPECT_EQ(host_.ids.cluster, restored) << done;
+    if (done < renames.size()) {
+      ASSERT_TRUE(disk_.rename(renames[done].first, renames[done].second));
+    }
+  }
+}
+
+TEST_F(StarterTest, RefusesAMarkerWithoutNewFiles) {
+  make_member_with_keys();
   ASSERT_TRUE(disk_.open(paths_.restore_marker(), base::OpenMode::kCreate));
   EXPECT_TRUE(host_.start(disk_).error().detail.ends_with("run the restore again"));
+}
+
+TEST_F(StarterTest, OpensADiskThatIsMountedWhileItRestores) {
+  restore_from_own_db();
+  const ClusterId own = datadir::inspect(disk_, paths_, start_.db).ids.cluster;
+  ASSERT_TRUE(disk_.rename(paths_.data, "/disk"));
   host_.intent.restores = true;
+  host_.intent.node.repair.join = {kOwnUrl};
+  host_.restore = [&, restore = host_.restore](base::CrashFs& disk, const auto& lock) {
+    EXPECT_TRUE(disk.rename(paths_.data, "/covered") && disk.rename("/disk", paths_.data));
+    return restore(disk, lock);
+  };
   ASSERT_TRUE(host_.start(disk_));
-  EXPECT_EQ(host_.revision, kRevisionOfKeys);
+  EXPECT_EQ(host_.ids.cluster, own);
 }
 
 TEST_F(StarterTest, BootstrapsWithTheMembersThatItDiscoversBesideJoin) {

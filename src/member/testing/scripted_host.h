@@ -54,8 +54,10 @@ class ScriptedHost : public StartHost {
     return [this, waits_for_dns](const auto& urls) { return resolve(urls, waits_for_dns); };
   }
   Status check_archive_is_empty() override { return {}; }
-  Status restore_as_requested() override { return restore(*disk_); }
-  Status restore_newest() override { return restore(*disk_); }
+  Status restore_as_requested(const base::DirectoryLock& lock) override {
+    return restore(*disk_, lock);
+  }
+  Status restore_newest(const base::DirectoryLock& lock) override { return restore(*disk_, lock); }
   Status open_node(node::NodeOptions options) override {
     base::Logger& logger = base::null_logger();
     TRY_ASSIGN(const node::Recovery recovery, node::recover(*disk_, options.start, logger));
@@ -74,7 +76,9 @@ class ScriptedHost : public StartHost {
   std::optional<std::vector<cluster::InitialMember>> discovered;
   std::function<std::vector<std::string>(std::vector<std::string>, bool waits_for_dns)> resolve =
       [](auto urls, bool) { return urls; };
-  std::function<Status(base::CrashFs&)> restore = [](auto&) { return fail(Errc::kNotExist); };
+  std::function<Status(base::CrashFs&, const base::DirectoryLock&)> restore = [](auto&, auto&) {
+    return fail(Errc::kNotExist);
+  };
 
   int standbys = 0;
   wal::Metadata ids;  // These three are of the latest node.

@@ -72,6 +72,7 @@ std::string member_state_json(const MemberState& state) {
   std::vector<std::string> connected;
   for (const MemberId id : state.connected) connected.push_back(cluster::to_hex(id));
   json.field_if("connected", connected);
+  json.field_if("awaitsRestore", state.awaits_restore);
   return json.end_object().take();
 }
 
@@ -87,6 +88,7 @@ Result<MemberState> parse_member_state(std::string_view json) {
   TRY(read_hex_field(object, "member", state.member.value));
   TRY(read_hex_field(object, "process", state.process));
   TRY(object.read("canRepair", state.can_repair));
+  TRY(object.read("awaitsRestore", state.awaits_restore));
   TRY(object.read("hasSoundLog", state.has_sound_log));
   TRY(object.read("term", state.term.value));
   TRY(read_hex_field(object, "leader", state.leader.value));

@@ -43,6 +43,7 @@ struct MemberState {
   std::vector<IndexDigest> digests = {};  // They are sorted by index.
   Stopping stopping = Stopping::kNo;
   std::vector<MemberId> connected = {};  // The other members that answer this one.
+  bool awaits_restore = false;           // It is empty, and has --restore-from.
 
   friend bool operator==(const MemberState&, const MemberState&) = default;
 };
