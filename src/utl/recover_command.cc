@@ -15,6 +15,7 @@
 #include "archive/time_stamp.h"
 #include "base/clock.h"
 #include "base/url.h"
+#include "base/whole_file.h"
 #include "bolt/read_file.h"
 #include "cli/output.h"
 #include "cli/terminal.h"
@@ -36,6 +37,7 @@ using SteadyClock = std::chrono::steady_clock;
 constexpr std::chrono::milliseconds kRecoverPollInterval{50};
 // A server needs three surveys at most to confirm an order, and then opens its db twice.
 constexpr std::chrono::seconds kRestartTimeout{90};
+constexpr std::uint64_t kMaxWriterListBytes = 1 << 20;
 
 struct RecoverFlags {
   bool yes = false;
@@ -245,11 +247,19 @@ class Recover {
     }
   }
 
+  // A restore writes the file, too, but without writers.
+  bool has_had_archive() const {
+    const std::string path = datadir::Paths(folder_).archive_writers();
+    if (!world_.files.exists(path)) return false;
+    const auto json = base::read_whole_file(world_.files, path, kMaxWriterListBytes);
+    const auto list = archive::read_writer_list(json.value_or(""));
+    return !list || !list->writers.empty();
+  }
+
   Status check_archive() {
     if (flags_.ignores_archive || is_fenced_) return {};  // The archive has the other history.
     if (survivors_.paths.archive.empty()) {
-      const std::string writers = datadir::Paths(folder_).archive_writers();
-      if (is_running_ || !world_.files.exists(writers)) return {};
+      if (is_running_ || !has_had_archive()) return {};
       return fail(Errc::kInvalid,
                   "refused: this member has had an archive, which may hold later writes; give "
                   "--archive-to, or --ignore-archive");

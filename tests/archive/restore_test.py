@@ -124,6 +124,15 @@ def test_refuses_to_lower_the_revision(cluster: Cluster, ours: Path) -> None:
         assert cluster.client.revision(host) > before
 
 
+def test_recovers_a_restored_cluster_that_has_no_archive(cluster: Cluster, ours: Path) -> None:
+    hosts = cluster.bootstrap(ours, ours, ours)
+    Shell(hosts[0])("etcdctl snapshot save old.db")
+    restore_all(hosts, f"snapshot restore {hosts[0].root}/old.db")
+    for host in reversed(hosts):
+        host.stop()
+    hosts[0].run("etcdutl", "recover", hosts[0].data_dir)
+
+
 def test_asks_the_archive_for_the_revision_of_a_lost_disk(cluster: Cluster, ours: Path) -> None:
     [host] = bootstrap(cluster, ours)
     Shell(host)("etcdctl snapshot save old.db")
