@@ -84,6 +84,7 @@ class Restore {
   Status mark_as_successor(const datadir::Paths& built, const cluster::Bootstrap& cluster) const;
   Status renew_sums(const std::string& db) const;
   Status install();
+  void undo_install() const;
   Status set_owner(const std::string& path);
   void remove_made_folders() const;
   base::Logger::Fields description() const;
@@ -209,10 +210,20 @@ Status Restore::install() {
   for (const std::string& folder : made_folders_) {
     if (files_.exists(folder)) TRY(set_owner(folder));
   }
-  TRY_ASSIGN(const std::vector<datadir::Kept> kept, staging_.install());
+  const auto kept = staging_.install();
+  if (!kept && replacement_ == nullptr) undo_install();
+  if (!kept) return fail(kept.error());
   if (replacement_ != nullptr && replacement_->on_kept)
-    std::ranges::for_each(kept, replacement_->on_kept);
+    std::ranges::for_each(*kept, replacement_->on_kept);
   return {};
+}
+
+// Neither directory has had data before, so the same command can be run again.
+void Restore::undo_install() const {
+  for (const std::string& path :
+       {paths_.wal, paths_.member, paths_.restore_marker() + ".tmp", paths_.restore_marker()}) {
+    if (files_.exists(path) && !files_.remove_all(path)) return;
+  }
 }
 
 // Root may lack the right to give files away, in a container or on a share.
