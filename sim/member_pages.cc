@@ -37,10 +37,9 @@ void serve_hash(node::LocalNode& node, const std::string& body, Respond respond)
       return respond(node::PeerResponse{
           400, is_future ? "mvcc: required revision is a future revision" : "no hash"});
     }
-    respond(node::PeerResponse{200,
-                               R"({"hash":)" + std::to_string(hash->hash) +
-                                   R"(,"compact_revision":)" +
-                                   std::to_string(hash->compact_revision.value) + "}"});
+    respond(node::PeerResponse{200, R"({"hash":)" + std::to_string(hash->hash) +
+                                        R"(,"compact_revision":)" +
+                                        std::to_string(hash->compact_revision.value) + "}"});
   });
 }
 

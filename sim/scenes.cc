@@ -192,6 +192,7 @@ void World::power_loss_during_installation() {
 // All but one are lost for good, and this one goes on as a cluster of its own, which grows again. What is acknowledged and not known to be committed to
 // the one that is left is lost with the others, as in etcd; so all is at rest when it happens, and then nothing may be.
 void World::alone_by_force() {
+  if (wait_for_leader() == nullptr) return;
   if (rng_.one_in(2) && !changing_members_) {
     const std::size_t before = members_.size();
     add_member(true);  // it may be the one

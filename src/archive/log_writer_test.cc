@@ -73,6 +73,16 @@ TEST_F(IdleTest, ProvesTheTimesOfAnIdleClusterWithOneObject) {
   EXPECT_EQ(catalog().front().idle_marks.size(), 1u);
 }
 
+TEST_F(IdleTest, ReadsAMarkOfCommit3c2e320d) {
+  const Chain chain = catalog().front();
+  std::vector<StoredObject> objects = folder_.list("").value();
+  objects.push_back({.name = cluster_folder(chain.cluster) + "idle/" + cluster::to_hex(chain.id) +
+                             "-0000000000000042-20270101T000000.500Z"});
+  const IdleMark mark = read_catalog(objects).front().idle_marks.at(0);
+  EXPECT_EQ(mark.index, LogIndex(42));
+  EXPECT_EQ(mark.time_ms, 1'798'761'600'500);
+}
+
 TEST_F(IdleTest, ContinuesToMarkAfterARestart) {
   member_.restart(store_);
   idle_for_seconds(60);

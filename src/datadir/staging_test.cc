@@ -16,7 +16,7 @@
 namespace etcd::datadir {
 namespace {
 
-constexpr const char* kSegment = "/0000000000000000-0000000000000000.wal";
+constexpr const char* kSegment = "/0000000000000001-0000000000000009.wal";
 
 // The parameter is the directory that is on a disk of its own.
 class OwnDisk : public ::testing::TestWithParam<std::string> {
@@ -74,6 +74,16 @@ TEST_P(OwnDisk, InstallsARestoreAndKeepsTheOldFiles) {
   for (const char* text : {"old", "first", "second"}) EXPECT_EQ(count_files_with(text), 3) << text;
   EXPECT_EQ(read(paths_.wal + "/backup.db"), "foreign");
   EXPECT_FALSE(files_->exists(paths_.restore_marker()));
+}
+
+TEST_P(OwnDisk, ResumesFromTheMarkerOfCommit55bb0f70) {
+  Staging staging(*files_, paths_, "T");
+  ASSERT_TRUE(staging.begin());
+  write_member(staging.built(), "new");
+  std::ofstream(paths_.restore_marker()) << "T\nkeeping\n";
+  ASSERT_TRUE(Staging::resume(*files_, paths_));
+  EXPECT_EQ(read(paths_.db), "new");
+  EXPECT_EQ(count_files_with("old"), 3);
 }
 
 TEST_P(OwnDisk, KeepsTheFilesThatARepairReplaces) {

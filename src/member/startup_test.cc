@@ -12,7 +12,7 @@
 namespace etcd::member {
 namespace {
 
-class Startup : public testing::Test {
+class Startup : public ::testing::Test {
  protected:
   Startup() { config_.member.data_dir = "/d"; }
 
@@ -105,7 +105,7 @@ TEST_F(Startup, RefusesFoldersThatTakeNoNewFiles) {
 }
 
 TEST_F(Startup, WarnsOfFoldersThatOthersMayRead) {
-  const std::string folder = testing::TempDir() + "startup_open_folder";
+  const std::string folder = ::testing::TempDir() + "startup_open_folder";
   config_.member.data_dir = folder;
   std::filesystem::remove_all(folder);
   std::filesystem::create_directories(folder + "/member/snap");

@@ -146,7 +146,7 @@ TEST(Server, EndsInOrderWhileADefragmentASnapshotAndHashesAreUnderWay) {
     const config::Loaded loaded = configured(folder, {}, log, *files);
     Halt halt;
     const std::thread client([&] { stop_amid_maintenance(*log, halt); });
-    run(loaded.config, *loaded.logger, std::make_unique<HaltingFiles>(halt));
+    server::run(loaded.config, *loaded.logger, std::make_unique<HaltingFiles>(halt));
   };
   EXPECT_EXIT(serve(), ::testing::KilledBySignal(SIGTERM), "closed etcd server");
   EXPECT_TRUE(files->remove_all(folder));
@@ -159,7 +159,8 @@ TEST(Server, AddressesThatOverlapEndTheStartBeforeAClusterIsFounded) {
   const Addresses overlapping{.client = "0.0.0.0" + free_address.substr(free_address.rfind(':')), .peer = free_address};
   const config::Loaded loaded =
       configured(folder, overlapping, std::make_shared<WatchedLog>(), *files);
-  EXPECT_EXIT(run(loaded.config, *loaded.logger), ::testing::ExitedWithCode(1), "address already in use");
+  EXPECT_EXIT(server::run(loaded.config, *loaded.logger), ::testing::ExitedWithCode(1),
+              "address already in use");
   EXPECT_FALSE(files->exists(folder + "/member/wal"));
   EXPECT_TRUE(files->remove_all(folder));
 }
@@ -169,7 +170,7 @@ TEST(Server, RefusesAnInvalidEtcdppVariable) {
   const config::Loaded loaded =
       configured(test_folder(), {}, std::make_shared<WatchedLog>(), *files);
   EXPECT_EXIT(::setenv("ETCDPP_MOVE_PAGES", "no", 1);
-              run(loaded.config, *loaded.logger), ::testing::ExitedWithCode(1),
+              server::run(loaded.config, *loaded.logger), ::testing::ExitedWithCode(1),
               "discovery failed.*ETCDPP_MOVE_PAGES can only be");
 }
 
@@ -178,7 +179,7 @@ TEST(Server, LogsThatItDoesNotFindItsMembers) {
   const std::string folder = test_folder();
   config::Loaded loaded = configured(folder, {}, std::make_shared<WatchedLog>(), *files);
   loaded.config.cluster.initial_cluster = "two=http://127.0.0.1:2380";
-  EXPECT_EXIT(run(loaded.config, *loaded.logger), ::testing::ExitedWithCode(1),
+  EXPECT_EXIT(server::run(loaded.config, *loaded.logger), ::testing::ExitedWithCode(1),
               "bootstrap failed.*couldn't find local name");
   EXPECT_TRUE(files->remove_all(folder));
 }

@@ -7,7 +7,6 @@
 #include "base/wire.h"
 #include "bolt/read_file.h"
 #include "restore/restore.h"
-#include "utl/data_folder.h"
 #include "utl/defragment.h"
 #include "utl/history_hash.h"
 #include "utl/migration.h"

@@ -5,7 +5,6 @@
 #include "apply/snapshot.h"
 #include "base/new_folders.h"
 #include "node/recovery.h"
-#include "utl/data_folder.h"
 #include "utl/testing/sample.h"
 
 namespace etcd::utl {

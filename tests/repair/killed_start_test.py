@@ -109,7 +109,12 @@ def test_restore_from_a_snapshot(cluster: Cluster, host: Host) -> None:
 def test_new_db_from_the_wal(cluster: Cluster, host: Host) -> None:
     host.configure(SNAPSHOT_COUNT="2")
     put_back = run_and_stop(cluster, host)
-    survives_each_kill(cluster, host, lambda: (put_back(), host.disk.db.unlink()))
+
+    def lose_the_db() -> None:
+        put_back()
+        host.disk.db.unlink()
+
+    survives_each_kill(cluster, host, lose_the_db)
 
 
 @pytest.mark.parametrize("call", CALLS)

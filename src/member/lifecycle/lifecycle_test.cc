@@ -145,8 +145,9 @@ TEST_F(Lifecycle, LeavesNoMemberAfterAFailedRestore) {
   write("/db", "not a snapshot");
   Config config = read({"--data-dir=/data"}).value();
   config.lifecycle.restore_from = "/db";
+  const auto lock = datadir::lock(files_, datadir::Paths("/data")).value();
   const Status prepared =
-      restore_first_data(config, files_, base::system_clock(), base::null_logger());
+      restore_first_data(config, files_, *lock, base::system_clock(), base::null_logger());
   ASSERT_FALSE(prepared.has_value());
   EXPECT_NE(describe(prepared.error()).find("cannot restore from /db"), std::string::npos);
   EXPECT_FALSE(files_.exists("/data/member"));

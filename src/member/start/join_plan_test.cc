@@ -185,24 +185,24 @@ TEST_F(JoinPlan, EntersAnotherClusterWithConsentIfThatConsistsOfItsPeers) {
   facts_.note.cluster = ClusterId(8);
   facts_.peers_in_files = {"http://b", "http://c"};
   members_ = {started(2, "b")};
-  EXPECT_TRUE(plans<join::Wait>({listing("b")}));
-  facts_.note.pending->fault.finder = kFoundByConsent;
-  EXPECT_TRUE(plans<join::AddLearner>({listing("b")}));
+  EXPECT_TRUE(plans<step::Wait>({listing("b")}));
+  facts_.note.pending->fault.finder = node::kFoundByConsent;
+  EXPECT_TRUE(plans<step::AddLearner>({listing("b")}));
   members_.push_back(started(4, "stranger"));
-  EXPECT_TRUE(plans<join::Wait>({listing("b")}));
+  EXPECT_TRUE(plans<step::Wait>({listing("b")}));
 }
 
 TEST_F(JoinPlan, PrefersItsOwnClusterToAnotherOneOfItsPeers) {
   lose_log(MemberId(1));
-  facts_.note.pending->fault.finder = kFoundByConsent;
+  facts_.note.pending->fault.finder = node::kFoundByConsent;
   facts_.peers_in_files = {"http://b", "http://c"};
   members_ = {started(2, "b")};
   PeerProbe foreign = listing("b");
   foreign.cluster = ClusterId(8);
   members_ = {started(3, "c")};
   const std::vector<PeerProbe> probes = {foreign, listing("c"), own_};
-  const join::Step step = plan_join(facts_, probes);
-  EXPECT_EQ(std::get<join::AddLearner>(step).via->url, "http://c");
+  const Step next = plan_join(facts_, probes);
+  EXPECT_EQ(std::get<step::AddLearner>(next).via->url, "http://c");
 }
 
 TEST_F(JoinPlan, RespectsTheLimitOfLearnersTheVersionAndRepairNever) {

@@ -114,7 +114,7 @@ TEST_F(LoneRepair, DoesNotReplayTheLogOntoTheDbOfAnotherHistory) {
   const std::string foreign = other.contents(db_);
   set_db(foreign);
   options_.is_lossy = true;
-  host_.restore = [](auto&) { return Status(); };
+  host_.restore = [](auto&, auto&) { return Status(); };
   const Status repaired = repair(disk_);
   ASSERT_FALSE(repaired);
   EXPECT_NE(repaired.error().detail.find("of another history"), std::string::npos);
