@@ -53,6 +53,12 @@ def check_restored(site: Site, backup: Backup, first_new_key: int, hosts: list[H
         raise Violation(COMMAND, f"the cluster still has {len(later)} keys from after the backup")
 
 
+def remove_kept_files(host: Host) -> None:
+    """The disks are too small for the WALs of several restores."""
+    for kept in [*host.disk.data.glob("before-*"), *host.disk.root.glob("log/wal.before-*")]:
+        shutil.rmtree(kept)
+
+
 @dataclass
 class Restore:
     """An operator restores on every host, and does what the manual and the refusals say."""
@@ -66,6 +72,7 @@ class Restore:
         """Ends at the first refusal. An interrupted command is typed again."""
         site, outcomes = self.site, []
         for host in site.members:
+            remove_kept_files(host)
             words = [*self.words, "--settings-from", str(host.settings_file)]
             if site.is_interrupted():
                 site.execute(host, "etcdutl", *words, timeout_s=site.chance.uniform(0.01, 0.1))
@@ -138,8 +145,7 @@ def finish_restore(site: Site, restore: Restore) -> None:
         raise Violation(COMMAND, f"the revision has gone from {highest_revision} to {revision}")
     site.client.highest_revision = revision
     for host in site.members:
-        for kept in [*host.disk.data.glob("before-*"), *host.disk.root.glob("log/wal.before-*")]:
-            shutil.rmtree(kept)
+        remove_kept_files(host)
 
 
 def restore_snapshot(site: Site) -> None:
