@@ -200,6 +200,12 @@ groups:
         annotations:
           summary: "A repair of {{ $labels.instance }} has {{ $labels.outcome }} ({{ $labels.kind }})."
           action: "Look for 'repair is starting' in its log, and check its disk and memory."
+      - alert: EtcdSkippedV2Writes
+        expr: increase(etcdpp_skipped_v2_writes_total[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has skipped writes of the v2 API, which only members of etcd 3.5 have."
+          action: "Replace no further member. Move that client to the v3 API, and see docs/migration.md#checklist."
       - alert: EtcdScrubOverdue
         expr: time() - (etcdpp_scrub_finished_time_seconds > 0 or process_start_time_seconds) > 2 * (etcdpp_scrub_interval_seconds > 0) + 6 * 3600
         for: 10m

@@ -9,6 +9,7 @@
 #include "api/messages.h"
 #include "base/url.h"
 #include "cluster/identity.h"
+#include "cluster/older_members.h"
 
 namespace etcd::api {
 
@@ -124,6 +125,15 @@ void ClusterService::member_update(rpc::UnaryCall call) {
     // etcd, which takes any text for a URL, looks for the member alone.
     const bool is_known = context_.node.cluster()->find(request->id) != nullptr;
     return replies_.refuse(std::move(call), is_known ? urls.error() : Error{Errc::kMemberNotFound});
+  }
+  const auto view = context_.node.cluster();
+  const cluster::Member* const member = view->find(request->id);
+  if (member != nullptr && member->is_learner &&
+      cluster::runs_below(cluster::parse_version(view->cluster_version), 7)) {
+    return replies_.refuse(
+        std::move(call), Error{Errc::kUnsupported,
+                               "older members would list an updated learner as a voter; remove it, "
+                               "and add it again"});
   }
   const std::int64_t deadline_ns = call.info().deadline_ns;
   changes_.update({.id = request->id, .peer_urls = *urls}, deadline_ns, answer_with_members(std::move(call)));

@@ -234,7 +234,14 @@ void CorruptionChecks::judge_self(Revision revision) {
   });
 }
 
+// The cluster does not depend on a learner, so its writes go on.
 void CorruptionChecks::raise_alarm(MemberId corrupt) {
+  const auto view = context_.node.cluster();
+  if (const cluster::Member* member = view->find(corrupt);
+      member != nullptr && member->is_learner) {
+    return context_.logger.warn("a learner's hash differs; remove it",
+                                {{"remote-peer-id", cluster::to_hex(corrupt)}});
+  }
   const apply::AlarmRequest alarm{apply::AlarmAction::kActivate, corrupt, cluster::AlarmType::kCorrupt};
   context_.lanes.here().propose({.kind = node::RequestKind::kAlarm, .request = base::SharedBytes(apply::encode_alarm(alarm)), .done = {}});
 }

@@ -11,6 +11,7 @@
 #include "apply/read_only.h"
 #include "apply/request.h"
 #include "apply/response.h"
+#include "cluster/older_members.h"
 #include "mvcc/range.h"
 #include "rpc/turns.h"
 
@@ -137,15 +138,36 @@ void Kv::txn(rpc::UnaryCall call) {
   }
   if (auto refused = refuse_unknown_values(*request)) return replies_.refuse(std::move(call), std::move(*refused));
   if (!request->is_read_only()) {
-    const Write write{first_key_of(*request),
-                      write_cost(context_.node, *request, call.request().size())};
-    return propose(std::move(call), RequestType::kTxn, node::RequestKind::kTxn, write);
+    if (check_before_proposing(call, *request)) return propose_txn(std::move(call), *request);
+    // This member may not have applied yet that the permission was granted.
+    return after_barrier(std::move(call), RequestType::kTxn, [](Kv& kv, rpc::UnaryCall waited) {
+      const auto again = apply::decode_txn(waited.request().view());
+      const Status may = kv.check_before_proposing(waited, *again);
+      if (may) return kv.propose_txn(std::move(waited), *again);
+      kv.replies_.answer(std::move(waited), RequestType::kTxn, fail(may.error()));
+    });
   }
   if (may_read_now(request->is_serializable())) return txn_now(std::move(call), std::move(*request));
   after_barrier(std::move(call), RequestType::kReadonlyTxn, [](Kv& kv, rpc::UnaryCall waited) {
     auto again = apply::decode_txn(waited.request().view());
     kv.txn_now(std::move(waited), std::move(*again));
   });
+}
+
+void Kv::propose_txn(rpc::UnaryCall call, const apply::TxnRequest& request) {
+  const Write write{first_key_of(request),
+                    write_cost(context_.node, request, call.request().size())};
+  propose(std::move(call), RequestType::kTxn, node::RequestKind::kTxn, write);
+}
+
+// See cluster::has_lax_permissions(): such a member must not get the chance to apply it.
+Status Kv::check_before_proposing(rpc::UnaryCall& call, const apply::TxnRequest& request) {
+  if (!callers_.is_auth_enabled()) return {};
+  if (!cluster::runs_below(cluster::parse_version(context_.node.cluster()->cluster_version), 7))
+    return {};
+  apply::Accesses accesses;
+  apply::append_accesses(request, nullptr, accesses);
+  return callers_.check(call.info(), accesses);
 }
 
 void Kv::txn_now(rpc::UnaryCall call, apply::TxnRequest request) {

@@ -39,6 +39,8 @@ class Kv {
   // Calls `read` on this loop once the newest view is linearizable.
   void after_barrier(rpc::UnaryCall call, RequestType type, Read read);
   void range_now(rpc::UnaryCall call, const apply::RangeRequest& request);
+  void propose_txn(rpc::UnaryCall call, const apply::TxnRequest& request);
+  Status check_before_proposing(rpc::UnaryCall& call, const apply::TxnRequest& request);
   void txn_now(rpc::UnaryCall call, apply::TxnRequest request);
   struct Write {
     std::string_view key;

@@ -8,6 +8,7 @@
 #include "api/snapshot_sender.h"
 #include "apply/request.h"
 #include "base/go_text.h"
+#include "cluster/older_members.h"
 #include "cluster/version_policy.h"
 
 namespace etcd::api {
@@ -205,7 +206,7 @@ void Maintenance::after_barrier(rpc::UnaryCall call, base::UniqueFunction<void(r
 void Maintenance::validate_downgrade(rpc::UnaryCall call, const cluster::Version& target) {
   const auto cluster = context_.node.cluster();
   const auto present = cluster::parse_version(cluster->cluster_version);
-  if (!present || !cluster::is_one_minor_lower(target, *present)) {
+  if (!present || !cluster::is_one_minor_lower(target, *present) || target < cluster::kOldestPeer) {
     return refuse_downgrade(std::move(call), Error{Errc::kInvalidDowngradeTargetVersion});
   }
   if (cluster->downgrade.enabled) return refuse_downgrade(std::move(call), Error{Errc::kDowngradeInProcess});

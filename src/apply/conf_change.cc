@@ -42,7 +42,7 @@ Result<Applied> StateMachine::apply_conf_change(const raft::Entry& entry) {
   if (!decoded) return fail(Errc::kCorrupt, describe(decoded.error()));
   auto outcome = std::make_unique<ConfChangeOutcome>();
   outcome->change = std::move(*decoded);
-  if (entry.index > state_.applied) {
+  if (entry.index > state_.applied || state_.ids_in_db) {
     TRY(change_membership(outcome->change, *outcome));
     if (!outcome->status) cluster_lines().refused(outcome->status.error());
   } else {
@@ -103,6 +103,7 @@ Status StateMachine::change_membership(const raft::ConfChange& change, ConfChang
                                                           state_.changes);
       cluster_lines().updated(*now.find(change.node_id));
       note(ChangedMember::Kind::kUpdated);
+      note_update(*now.find(change.node_id));
     }
   } else if (described.is_promote) {
     outcome.status = now.check_promote(change.node_id);
@@ -112,7 +113,7 @@ Status StateMachine::change_membership(const raft::ConfChange& change, ConfChang
       note(ChangedMember::Kind::kPromoted);
     }
   } else {
-    outcome.status = now.check_add(described.member, options_.max_learners);
+    outcome.status = now.check_add(described.member, max_learners(change.node_id));
     if (outcome.status) {
       cluster_lines().added(described.member);
       state_.cluster.change_membership().add(std::move(described.member), state_.changes);

@@ -54,11 +54,10 @@ Result<Applied> StateMachine::apply_normal(const raft::Entry& entry, const Apply
   }
   auto decoded = decode_internal(entry.data.view());
   if (!decoded) {
-    auto request = describe_legacy_request(entry.data.view());
+    const auto request = decode_legacy_request(entry.data.view());
     if (!request || PLANTED(requests_of_etcd_35_are_refused))
       return fail(Errc::kCorrupt, describe(decoded.error()));
-    applied.dropped_request = std::move(*request);
-    return applied;
+    return apply_legacy(*request, /*is_new=*/true);
   }
   TRY(check_applicable(decoded->request));
   const Call call{.options = options,
@@ -105,6 +104,8 @@ Result<Rope> StateMachine::execute_within_limits(const AnyRequest& request, cons
   // The request has taken effect: the quota is a member's own, and must not make the members differ. But its sender is
   // told that space is short.
   call.applied.raise_no_space = true;
+  const cluster::Member* const self = state_.cluster.membership().find(options_.member);
+  if (self != nullptr && self->is_learner) return response;  // It raises no alarm.
   return fail(Errc::kNoSpaceQuota);
 }
 
@@ -232,20 +233,28 @@ Result<Rope> StateMachine::execute(const AlarmRequest& request, const Call& call
 }
 
 Result<Rope> StateMachine::execute(const ClusterVersionSetRequest& request, const Call& call) {
-  const auto version = cluster::parse_version(request.version);
-  CHECK(version.has_value());
-  const std::optional<cluster::Version> before = state_.cluster.version();
-  call.applied.cluster_version_lowered = before && *version < *before;
-  state_.cluster.set_version(*version, state_.changes);
-  cluster_lines().version_set(before, *version);
+  set_cluster_version(request.version, call.applied);
   return Rope();
 }
 
+void StateMachine::set_cluster_version(std::string_view text, Applied& applied) {
+  const auto version = cluster::parse_version(text);
+  CHECK(version.has_value());
+  const std::optional<cluster::Version> before = state_.cluster.version();
+  applied.cluster_version_lowered = before && *version < *before;
+  state_.cluster.set_version(*version, state_.changes);
+  cluster_lines().version_set(before, *version);
+}
+
 Result<Rope> StateMachine::execute(const ClusterMemberAttrSetRequest& request, const Call&) {
-  std::vector<std::string> client_urls(request.client_urls.begin(), request.client_urls.end());
-  TRY(state_.cluster.change_membership().set_attributes(request.member, std::string(request.name),
-                                                        std::move(client_urls), state_.changes));
+  TRY(set_attributes(request));
   return Rope();
+}
+
+Status StateMachine::set_attributes(const ClusterMemberAttrSetRequest& request) {
+  std::vector<std::string> client_urls(request.client_urls.begin(), request.client_urls.end());
+  return state_.cluster.change_membership().set_attributes(
+      request.member, std::string(request.name), std::move(client_urls), state_.changes);
 }
 
 Result<Rope> StateMachine::execute(const DowngradeInfoSetRequest& request, const Call&) {

@@ -24,23 +24,40 @@ std::string legacy(std::string_view method, std::string_view path, std::string_v
   return bytes;
 }
 
-TEST(LegacyRequest, DescribesTheTwoKindsAsEtcdDoes) {
-  EXPECT_EQ(describe_legacy_request(legacy("PUT", "/0/members/8e9e05c52164694d/attributes")),
+using LegacyKind = LegacyRequest::Kind;
+
+LegacyKind kind_of_legacy(std::string_view method, std::string_view path) {
+  return decode_legacy_request(legacy(method, path)).value().kind;
+}
+
+TEST(LegacyRequest, DescribesItselfAsEtcdDoes) {
+  const std::string entry = legacy("PUT", "/0/members/8e9e05c52164694d/attributes");
+  const LegacyRequest request = decode_legacy_request(entry).value();
+  EXPECT_EQ(request.kind, LegacyKind::kAttributes);
+  EXPECT_EQ(request.member, MemberId(0x8e9e05c52164694d));
+  EXPECT_EQ(describe_legacy_request(request),
             R"(RequestV2{ID:7 Method:"PUT" Path:"/0/members/8e9e05c52164694d/attributes"})");
-  EXPECT_EQ(describe_legacy_request(legacy("PUT", "/0/version", "3.5.0")),
-            R"(RequestV2{ID:7 Method:"PUT" Path:"/0/version"})");
+}
+
+TEST(LegacyRequest, TakesOnlyExactPathsForTheClustersOwn) {
+  EXPECT_EQ(kind_of_legacy("PUT", "/0/version"), LegacyKind::kVersion);
+  EXPECT_EQ(kind_of_legacy("QGET", "/0/version"), LegacyKind::kNoWrite);
+  EXPECT_EQ(kind_of_legacy("SYNC", ""), LegacyKind::kNoWrite);
+  EXPECT_EQ(kind_of_legacy("DELETE", "/0/version"), LegacyKind::kWrite);
+  for (const char* path : {"/1/app/version", "/1/members/1/attributes", "/0/members/attributes",
+                           "/0/members/x/attributes", "/0/members/1/version"})
+    EXPECT_EQ(kind_of_legacy("PUT", path), LegacyKind::kWrite) << path;
 }
 
 TEST(LegacyRequest, RejectsEverythingElse) {
   for (const std::string& bytes :
-       {legacy("GET", "/0/version"), legacy("PUT", "/1/key"), legacy("PUT", "/0/members/1/version"),
-        legacy("PUT", "/0/attributes"), legacy("", ""), std::string(), std::string("\xff\xff"),
+       {legacy("GET", "/0/version"), legacy("", ""), std::string(), std::string("\xff\xff"),
         encode_internal(1, RequestKind::kPut, "\x0a\x01k")}) {
-    EXPECT_FALSE(describe_legacy_request(bytes)) << ::testing::PrintToString(bytes);
+    EXPECT_FALSE(decode_legacy_request(bytes)) << ::testing::PrintToString(bytes);
   }
   std::string wrong_type;
   base::WireWriter(wrong_type).varint(2, 1);
-  EXPECT_FALSE(describe_legacy_request(wrong_type + legacy("PUT", "/0/version")));
+  EXPECT_FALSE(decode_legacy_request(wrong_type + legacy("PUT", "/0/version")));
 }
 
 TEST(LegacyRequest, IsNoRequestOfToday) {

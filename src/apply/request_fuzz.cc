@@ -34,6 +34,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   (void)decode_lease_checkpoint(bytes);
   (void)decode_alarm(bytes);
   const bool is_request = decode_internal(bytes).has_value();
-  CHECK(!is_request || !describe_legacy_request(bytes));
+  CHECK(!is_request || !decode_legacy_request(bytes));
   return 0;
 }

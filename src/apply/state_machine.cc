@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "apply/db_meta.h"
-#include "apply/legacy_request.h"
 #include "base/check.h"
 #include "base/plant.h"
 #include "bolt/schema.h"
@@ -80,8 +79,8 @@ Result<Applied> StateMachine::apply(const raft::Entry& entry, const ApplyOptions
     TRY_ASSIGN(applied, apply_conf_change(entry));
   } else if (is_new) {
     TRY_ASSIGN(applied, apply_normal(entry, options));
-  } else if (auto request = describe_legacy_request(entry.data.view())) {
-    applied.dropped_request = std::move(*request);
+  } else {
+    TRY_ASSIGN(applied, pass_over(entry));
   }
   position_.index = entry.index;
   position_.term = entry.term;

@@ -19,12 +19,14 @@
 //   members, and perhaps some that etcd 3.5 has left there after their removal: these do not vote.
 //
 // Unlike etcd, entries at or below the db's consistent index change nothing at all, not even the
-// membership in memory: it is loaded from the same transaction as that index.
+// membership in memory: it is loaded from the same transaction as that index. The one exception is
+// take_members().
 #pragma once
 
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -34,6 +36,7 @@
 #include "apply/cluster_lines.h"
 #include "apply/delta.h"
 #include "apply/flush.h"
+#include "apply/legacy_request.h"
 #include "apply/operation_counts.h"
 #include "apply/request.h"
 #include "apply/response.h"
@@ -45,6 +48,7 @@
 #include "bolt/read_tx.h"
 #include "bolt/write_batch.h"
 #include "cluster/cluster.h"
+#include "cluster/v2_store.h"
 #include "lease/lessor.h"
 #include "mvcc/store.h"
 #include "raft/types.h"
@@ -90,8 +94,9 @@ struct Applied {
   std::unique_ptr<ConfChangeOutcome> conf_change;
   std::string_view operation;  // etcd's name of the request that was executed ("Put"); empty: none was
   bool succeeded = false;      // that request; a compaction that comes too late counts as a success
-  // A request of version 2 that was passed over, see apply/legacy_request.h; empty: none.
+  // Describes a request of version 2, see apply/legacy_request.h; empty: none.
   std::string dropped_request;
+  bool has_skipped_write = false;  // That request was a client's, and has had no effect here.
   bool first_of_term = false;  // the leader's empty entry: a new leader may now serve reads, and promote the lessor
   // The db is over its quota and no alarm says so yet: propose one for this member. The reply, if one is wanted, waits
   // until that is applied.
@@ -134,6 +139,12 @@ class StateMachine {
   void continue_log_at(raft::SnapshotMetadata position);
   // applied(), with the members that the db lists.
   raft::SnapshotMetadata position_of_db() const;
+  // True in a cluster of etcd 3.5 or 3.4. These trust their v2 store, and their db may lack
+  // promotions, removals and URLs.
+  bool has_unreliable_members() const;
+  // Replaces the members by those of the v2 store at log_position(). The entries up to applied()
+  // then change the members, too.
+  void take_members(cluster::V2Store store);
 
   // Readers.
 
@@ -209,6 +220,9 @@ class StateMachine {
     cluster::Cluster cluster;
     bolt::WriteBatch changes;  // of the buckets that are not the store's, since the last cut
     DbSize db_size;
+    // Set by take_members(): the members, also removed ones, that the db had known before.
+    std::optional<std::set<MemberId>> ids_in_db;
+    std::set<MemberId> uncounted_learners;  // see max_learners()
   };
 
  private:
@@ -241,6 +255,12 @@ class StateMachine {
   void begin_delta(std::size_t others);
   void note_revision_of_others();
   Result<Applied> apply_normal(const raft::Entry& entry, const ApplyOptions& options);
+  Result<Applied> apply_legacy(const LegacyRequest& request, bool is_new);
+  Result<Applied> pass_over(const raft::Entry& entry);
+  void set_cluster_version(std::string_view text, Applied& applied);
+  Status set_attributes(const ClusterMemberAttrSetRequest& request);
+  std::size_t max_learners(MemberId added) const;
+  void note_update(const cluster::Member& member);
   Result<Applied> apply_conf_change(const raft::Entry& entry);
   Status change_membership(const raft::ConfChange& change, ConfChangeOutcome& outcome);
   Status recall(const raft::ConfChange& change) const;

@@ -176,7 +176,9 @@ TEST(StateMachine, PassesOverWhatEtcd35WroteForItself) {
   EXPECT_EQ(applied->dropped_request, R"(RequestV2{ID:7 Method:"PUT" Path:"/0/version"})");
   EXPECT_FALSE(applied->reply);
   EXPECT_EQ(replica.machine().applied(), LogIndex(1));
-  EXPECT_EQ(replica.apply_normal("\x12\x03PUT\x1a\x02/1").error().code, Errc::kCorrupt);
+  EXPECT_EQ(replica.machine().cluster_view()->cluster_version, "3.5.0");
+  EXPECT_TRUE(replica.apply_normal("\x12\x03PUT\x1a\x02/1").value().has_skipped_write);
+  EXPECT_EQ(replica.apply_normal("\x12\x03GET\x1a\x02/1").error().code, Errc::kCorrupt);
 }
 
 // A page rots in one member's db. With the request as merely refused there, it would hold other keys than the others from then on.

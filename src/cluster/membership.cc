@@ -1,6 +1,7 @@
 #include "cluster/membership.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
 #include "bolt/schema.h"
@@ -167,6 +168,28 @@ Status Membership::set_attributes(MemberId id, std::string name, std::vector<std
   found->second.client_urls = std::move(client_urls);
   store(found->second, changes);
   return {};
+}
+
+void Membership::replace(const std::vector<Member>& members, const std::vector<MemberId>& removed,
+                         bolt::WriteBatch& changes) {
+  const auto old_members = std::exchange(members_, {});
+  const auto old_removed = std::exchange(removed_, {removed.begin(), removed.end()});
+  for (const Member& member : members) {
+    if (is_removed(member.id)) continue;
+    members_[member.id] = member;
+    const auto old = old_members.find(member.id);
+    if (old == old_members.end() || old->second != member) store(member, changes);
+  }
+  for (const auto& [id, member] : old_members) {
+    if (find(id) == nullptr) changes.erase(bolt::schema::kMembers, to_hex(id));
+  }
+  for (const MemberId id : old_removed) {
+    if (!is_removed(id)) changes.erase(bolt::schema::kMembersRemoved, to_hex(id));
+  }
+  for (const MemberId id : removed_) {
+    if (!old_removed.contains(id))
+      changes.put(bolt::schema::kMembersRemoved, to_hex(id), std::string("removed"));
+  }
 }
 
 void Membership::store(const Member& member, bolt::WriteBatch& changes) const {

@@ -25,6 +25,7 @@ class Membership {
   Status load_removed(std::string_view key);
 
   const Member* find(MemberId id) const;
+  bool is_voter(MemberId id) const { return find(id) != nullptr && !find(id)->is_learner; }
   bool is_removed(MemberId id) const { return removed_.count(id) != 0; }
   std::vector<Member> list() const;  // by id
   const std::set<MemberId>& removed() const { return removed_; }
@@ -47,6 +48,9 @@ class Membership {
   // What a member publishes about itself when it starts. Of a removed member: nothing happens. kMemberNotFound for an
   // unknown one.
   Status set_attributes(MemberId id, std::string name, std::vector<std::string> client_urls, bolt::WriteBatch& changes);
+  // Writes only what differs.
+  void replace(const std::vector<Member>& members, const std::vector<MemberId>& removed,
+               bolt::WriteBatch& changes);
 
  private:
   std::vector<MemberId> ids_of(bool learners) const;

@@ -1,5 +1,6 @@
 #include "cluster/v2_store.h"
 
+#include <algorithm>
 #include <map>
 #include <vector>
 
@@ -162,25 +163,57 @@ Result<base::JsonReader> v2_child(const base::JsonReader& folder, std::string_vi
   return children.object(name);
 }
 
-}  // namespace
+// Of a record that is missing, it returns an empty member.
+Result<Member> v2_member_record(const base::JsonReader& member, std::string_view name) {
+  TRY_ASSIGN(const base::JsonReader record, v2_child(member, name));
+  std::string value = "{}";
+  TRY(record.read("Value", value));
+  return parse_member(value);
+}
 
-Result<std::vector<Member>> members_in_v2_store(std::string_view json) {
-  TRY_ASSIGN(const base::JsonReader store, base::JsonReader::parse(json));
-  TRY_ASSIGN(const base::JsonReader root, store.object("Root"));
-  TRY_ASSIGN(const base::JsonReader cluster, v2_child(root, "0"));
+Status read_v2_members(const base::JsonReader& cluster, V2Store& store) {
   TRY_ASSIGN(const base::JsonReader folder, v2_child(cluster, "members"));
   TRY_ASSIGN(const base::JsonReader children, folder.object("Children"));
-  std::vector<Member> members;
   for (const std::string& name : children.keys()) {
     TRY_ASSIGN(const base::JsonReader child, children.object(name));
-    TRY_ASSIGN(const base::JsonReader attributes, v2_child(child, "raftAttributes"));
-    std::string value;
-    TRY(attributes.read("Value", value));
-    TRY_ASSIGN(Member member, parse_member(value));
+    TRY_ASSIGN(Member member, v2_member_record(child, "attributes"));
+    TRY_ASSIGN(Member in_raft, v2_member_record(child, "raftAttributes"));
     member.id = MemberId(parse_hex_id(name).value_or(0));
-    members.push_back(std::move(member));
+    member.peer_urls = std::move(in_raft.peer_urls);
+    member.is_learner = in_raft.is_learner;
+    store.members.push_back(std::move(member));
   }
-  return members;
+  TRY_ASSIGN(const base::JsonReader removed, v2_child(cluster, "removed_members"));
+  TRY_ASSIGN(const base::JsonReader ids, removed.object("Children"));
+  for (const std::string& name : ids.keys())
+    store.removed.emplace_back(parse_hex_id(name).value_or(0));
+  return {};
+}
+
+// A directory has an object of children, and a key has null. JsonReader limits the depth.
+Status read_v2_keys(const base::JsonReader& folder, const std::string& path, V2Store& store) {
+  TRY_ASSIGN(const base::JsonReader children, folder.object("Children"));
+  for (const std::string& name : children.keys()) {
+    TRY_ASSIGN(const base::JsonReader child, children.object(name));
+    std::string key = path;
+    key.append("/").append(name);
+    TRY(read_v2_keys(child, key, store));
+    if (std::ranges::count(child.keys(), "Children") == 0) store.keys.push_back(std::move(key));
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<V2Store> parse_v2_store(std::string_view json) {
+  TRY_ASSIGN(const base::JsonReader document, base::JsonReader::parse(json));
+  TRY_ASSIGN(const base::JsonReader root, document.object("Root"));
+  V2Store store;
+  TRY_ASSIGN(const base::JsonReader cluster, v2_child(root, "0"));
+  TRY(read_v2_members(cluster, store));
+  TRY_ASSIGN(const base::JsonReader keys, v2_child(root, "1"));
+  TRY(read_v2_keys(keys, "", store));
+  return store;
 }
 
 std::string v2_store_json(const View& view) {

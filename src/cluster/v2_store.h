@@ -14,7 +14,13 @@ namespace etcd::cluster {
 // not.)
 std::string v2_store_json(const View& view);
 
-// Returns the members with their ids and peer URLs. Errors: kInvalid.
-Result<std::vector<Member>> members_in_v2_store(std::string_view json);
+struct V2Store {
+  std::vector<Member> members;
+  std::vector<MemberId> removed;
+  std::vector<std::string> keys;  // Of v2 clients.
+};
+
+// Errors: kInvalid.
+Result<V2Store> parse_v2_store(std::string_view json);
 
 }  // namespace etcd::cluster

@@ -48,6 +48,8 @@ TEST(VersionPolicy, DelaysADowngradeWhileAServerHasAnotherVersion) {
 
 TEST(VersionPolicy, AMemberJoinsClustersUpToItsOwnVersionOrOneThatComesDownToIt) {
   EXPECT_TRUE(may_join(v(0), false));
+  EXPECT_FALSE(may_join(v(4), false));
+  EXPECT_TRUE(may_join(v(5), false));
   EXPECT_TRUE(may_join(v(7), false));
   EXPECT_FALSE(may_join(v(8), false));
   EXPECT_TRUE(may_join(v(8), true));

@@ -14,6 +14,7 @@
 
 #include "base/go_text.h"
 #include "base/url.h"
+#include "cluster/version_policy.h"
 #include "config/feature_gates.h"
 
 namespace etcd::config {
@@ -72,9 +73,19 @@ struct ClusterConfig {
   std::int64_t max_learners = 1;
   std::string auto_compaction_mode = "periodic";  // or "revision"
   std::string auto_compaction_retention = "0";    // see compaction_retention() in validate.h
-  Texts v2_deprecation;                           // read and dropped, as etcd does
+  Texts v2_deprecation;
+  std::string cluster_version = "auto";
 
   bool is_new() const { return initial_cluster_state == "new"; }
+  bool may_drop_v2_keys() const;
+  cluster::VersionLimit version_limit() const;
+};
+
+// The values of the flags in old_flags.h, by name.
+struct OldSettings {
+  std::map<std::string, bool> switches;
+  std::map<std::string, Duration> durations;
+  std::map<std::string, std::string> texts;
 };
 
 struct DiscoveryConfig {
@@ -222,6 +233,7 @@ struct Config {
   LifecycleConfig lifecycle;
   ExtensionConfig extensions;
   FeatureGates features;
+  OldSettings old;
 
   std::vector<std::string> command_line;  // all of it, the program first
   SettingTexts setting_texts;             // A self-restart passes them on.
@@ -233,6 +245,7 @@ struct Config {
   std::vector<std::string> unknown_settings;  // in the file; they have no effect
 
   bool is_set(const std::string& flag) const { return explicitly_set.count(flag) != 0; }
+  bool uses_v2_discovery() const;
 };
 
 // "default=http://a:2380,default=http://b:2380": what --initial-cluster is when only the name was given. Empty without peer URLs.

@@ -10,6 +10,7 @@
 #include "config/config_text.h"
 #include "config/config_value.h"
 #include "config/flags.h"
+#include "config/old_flags.h"
 
 namespace etcd::config {
 
@@ -199,7 +200,8 @@ Status read_config_file(std::string_view file, Config& config) {
                            ? "; variables such as ETCD_NAME belong in the environment"
                            : ""));
     }
-    const std::vector<Flag> settings = file_table(config);
+    std::vector<Flag> settings = file_table(config);
+    std::ranges::copy(old_flag_table(config), std::back_inserter(settings));
     if (kind == YamlKind::kMap) TRY(collect(document, "", settings, keys));
     config.unknown_settings = unknown_settings(keys, settings);
     note_further_document(read, config);

@@ -78,24 +78,31 @@ std::vector<Flag> clustering_flags(Config& config) {
   ClusterConfig& c = config.cluster;
   constexpr std::string_view kSection = "Clustering";
   return {
-      {kSection, "initial-advertise-peer-urls", &c.initial_advertise_peer_urls, "Where other members find this one."},
+      {kSection, "initial-advertise-peer-urls", &c.initial_advertise_peer_urls,
+       "Where other members find this one."},
       {kSection, "advertise-client-urls", &c.advertise_client_urls,
        "Where clients find this member. Must be given when --listen-client-urls is."},
-      {kSection, "initial-cluster", &c.initial_cluster, "The members to begin with: name=URL,name=URL."},
+      {kSection, "initial-cluster", &c.initial_cluster,
+       "The members to begin with: name=URL,name=URL."},
       {kSection, "initial-cluster-state", Choice{&c.initial_cluster_state, {"new", "existing"}},
-       "'new' to found a cluster, 'existing' to join one. Without meaning once the member has data."},
-      {kSection, "initial-cluster-token", &c.initial_cluster_token, "Keeps clusters founded with the same URLs apart."},
-      {kSection, "strict-reconfig-check", &c.strict_reconfig_check, "Refuse changes of the membership that would cost the quorum."},
+       "'new' to found a cluster, 'existing' to join one. Without meaning once the member has "
+       "data."},
+      {kSection, "initial-cluster-token", &c.initial_cluster_token,
+       "Keeps clusters founded with the same URLs apart."},
+      {kSection, "strict-reconfig-check", &c.strict_reconfig_check,
+       "Refuse changes of the membership that would cost the quorum."},
       {kSection, "pre-vote", &c.pre_vote,
        "Hold a trial vote first, so that a member that comes back does not cause an election."},
       {kSection, "max-learners", &c.max_learners, "Most learners at a time."},
-      {kSection, "auto-compaction-mode", &c.auto_compaction_mode, "What --auto-compaction-retention counts: periodic (time) or revision."},
+      {kSection, "auto-compaction-mode", &c.auto_compaction_mode,
+       "What --auto-compaction-retention counts: periodic (time) or revision."},
       {kSection, "auto-compaction-retention", &c.auto_compaction_retention,
        "History to keep: 5m, 8 (hours), or a number of revisions; 0 keeps all."},
-      ignored("deprecated; the value is dropped",
-              {kSection, "v2-deprecation",
-               ChoiceList{&c.v2_deprecation, {"write-only", "write-only-skip-check", "write-only-drop-data", "gone"}},
-               "Stage of the v2 store's removal. Deprecated: write-only, whatever is given."}),
+      {kSection, "v2-deprecation",
+       ChoiceList{&c.v2_deprecation,
+                  {"write-only", "write-only-skip-check", "write-only-drop-data", "gone"}},
+       "With `write-only-drop-data` or `write-only-skip-check`, a member of etcd 3.5 or 3.4 gives "
+       "up its keys of the v2 API. Otherwise they stop the start."},
   };
 }
 
@@ -366,6 +373,11 @@ std::vector<Flag> extension_flags(Config& config) {
        "Bytes a second that defragmentation, index files and freeing space may use of the disk, at "
        "least 1048576; 0 for no limit. They also back off by themselves when the WAL's syncs get "
        "slower. See [Background work](operations.md#background-work)."},
+      {kSection, "cluster-version",
+       choice(config.cluster.cluster_version, {kAutomatic, "keep", "3.6", "3.7"}),
+       "How far this member, as the leader, raises the cluster's version: `keep` (3.5 and 3.6 "
+       "stay), `3.6`, `3.7`, or `auto` (3.5 stays, and 3.6 becomes 3.7). See [The way "
+       "back](migration.md#the-way-back)."},
       {kSection, "console", choice(e.console, {"local", "on", "off"}),
        "Who gets the [console](console.md) at `/console/`: `local` (browsers on this machine), "
        "`on` (all) or `off`."},

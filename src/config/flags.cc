@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/go_text.h"
+#include "config/old_flags.h"
 #include "config/secrets.h"
 #include "config/value_file.h"
 
@@ -59,7 +60,10 @@ struct FlagSet::Argument {
   std::optional<std::string_view> value;
 };
 
-FlagSet::FlagSet(Config& config) : config_(config), flags_(flag_table(config)) {}
+FlagSet::FlagSet(Config& config) : config_(config), flags_(flag_table(config)) {
+  const std::vector<Flag> old = old_flag_table(config);
+  flags_.insert(flags_.end(), old.begin(), old.end());
+}
 
 const Flag* FlagSet::lookup(std::string_view name) const {
   const auto at = std::find_if(flags_.begin(), flags_.end(), [&](const Flag& flag) { return flag.name == name; });

@@ -14,6 +14,7 @@
 #include "config/config_file.h"
 #include "config/flags.h"
 #include "config/header_trace.h"
+#include "config/old_flags.h"
 #include "config/secrets.h"
 #include "config/validate.h"
 
@@ -99,7 +100,6 @@ class Loading {
   Status read_all() {
     config().config_file = config_file_path();
     const Status read = config().config_file.empty() ? read_flags() : read_file();
-    config().cluster.v2_deprecation.clear();
     Duration& warn_after = config().monitoring.warning_unary_request_duration;
     if (warn_after == Duration(0)) warn_after = MonitoringConfig().warning_unary_request_duration;
     warn_of_deprecated();
@@ -142,6 +142,7 @@ class Loading {
       TRY_ASSIGN(texts_[kConfigFileKey], read_text(path));
     }
     Status valid = read_config_file(texts_[kConfigFileKey], config());
+    if (valid) valid = read_cluster_version_variable();
     if (valid) valid = set_up_and_validate();
     for (const std::string& setting : config().unknown_settings) {
       logger_->warn("unrecognized setting in the configuration file",
@@ -152,6 +153,15 @@ class Loading {
         "loaded server configuration, other configuration command line flags and environment variables will be ignored if provided",
         {{"path", path}});
     return {};
+  }
+
+  // To ignore it, like all other variables, would close the way back to the old program.
+  Status read_cluster_version_variable() {
+    if (config().is_set("cluster-version")) return {};
+    std::vector<std::string> variable = invocation_.environment;
+    std::erase_if(variable,
+                  [](const auto& one) { return !one.starts_with("ETCD_CLUSTER_VERSION="); });
+    return flags_.read_environment(variable, *logger_);
   }
 
   Result<std::string> read_text(const std::string& path) {
@@ -166,11 +176,14 @@ class Loading {
   }
 
   Status set_up_and_validate() {
+    TRY(take_old_flags(config()));
     // etcd panics at a level that is none, which looks like any value that a flag can't have.
     refusal_code_ = parse_log_level(config().logging.level) ? 1 : 2;
     if (make_logger_) {
       TRY_ASSIGN(logger_, make_logger_(config().logging));
     }
+    for (const std::string& text : describe_old_flags(config()))
+      logger_->warn("a flag of an older etcd is set", {{"flag", text}});
     return validate(config(), *logger_);
   }
 

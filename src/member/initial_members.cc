@@ -50,6 +50,10 @@ std::string expected_name(const Config& config, const std::vector<InitialMember>
 }
 
 Result<std::vector<InitialMember>> initial_members(const Config& config, const NameService& names, base::Logger& logger) {
+  if (config.uses_v2_discovery()) {
+    return fail(Errc::kInvalid,
+                "--discovery needs the v2 API; use --discovery-endpoints or --initial-cluster");
+  }
   const bool are_registered = !config.discovery.endpoints.empty();
   auto members = are_registered ? registered_members(config, logger) : named_members(config, names, logger);
   if (!members) return fail(Errc::kInvalid, (are_registered ? "" : "error setting up initial cluster: ") + describe(members.error()));

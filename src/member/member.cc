@@ -17,6 +17,7 @@
 #include "member/intent.h"
 #include "member/lifecycle/shrink_on_stop.h"
 #include "member/lifecycle/wanted_members.h"
+#include "member/older_peers.h"
 #include "member/real_host.h"
 #include "member/room_options.h"
 #include "member/serving_lines.h"
@@ -64,6 +65,7 @@ Member::Member(const Config& config, Process process)
     handshake_loops_.push_back(&handshakes_.back()->loop());
   }
   logger_.on_fatal([this] {
+    has_failed_ = true;
     end(End::kFailed);
     throw FatalError();
   });
@@ -74,7 +76,6 @@ Member::~Member() {
   logger_.on_fatal({});
 }
 
-// The graver reason counts.
 void Member::end(End why) {
   for (End known = end_; known < why && !end_.compare_exchange_weak(known, why);) {
   }
@@ -151,6 +152,7 @@ Status Member::run_starter() {
     clock.tick();
   }
   Status opened = starter.outcome().value_or(fail(Errc::kCanceled, "the start was canceled"));
+  if (opened) opened = check_older_peers(*node_, std::bind_front(&RealHost::ask, &host));
   if (opened) {
     log_quota(config_.member.quota_backend_bytes, logger_);
     log_request_limit(config_.member.max_request_bytes, logger_);
@@ -295,7 +297,7 @@ void Member::stop_parts() {
       {"advertise-peer-urls", base::to_strings(config_.cluster.initial_advertise_peer_urls)},
       {"advertise-client-urls", base::to_strings(config_.cluster.advertise_client_urls)}};
   logger_.info("closing etcd server", fields);
-  if (end_ != End::kFailed) transfer_leadership();
+  if (!has_failed_) transfer_leadership();
   api_->stop();
   drain(*clients_);
   if (monitors_) drain(*monitors_);
@@ -315,10 +317,10 @@ void Member::stop_parts() {
   // The node answers all callers that still wait. So their services must still exist, and this
   // thread runs their loops.
   try {
-    if (end_ != End::kFailed) node_->close();
+    if (!has_failed_) node_->close();
   } catch (const FatalError&) {  // NOLINT(bugprone-empty-catch): end() has noted it
   }
-  if (archive_ && end_ != End::kFailed) archive_->finish();
+  if (archive_ && !has_failed_) archive_->finish();
   for (auto& io : io_) io->loop().run_once(0);
   monitors_.reset();
   clients_.reset();

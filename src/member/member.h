@@ -37,12 +37,12 @@
 
 namespace etcd::member {
 
-// They are ordered by gravity.
+// Of several, the last one counts.
 enum class End : std::uint8_t {
   kStopped,  // Its owner has decided.
   kRemoved,
-  kNeedsRestart,  // The next start repairs it, or obeys a recovery order.
   kFailed,        // It has logged a fatal line, and writes nothing more.
+  kNeedsRestart,  // The next start repairs it, or obeys a recovery order. It may have failed, too.
 };
 
 // What a member needs of its process. The references must outlive the member.
@@ -119,6 +119,7 @@ class Member {
   base::FileSystem& files_ = process_.files;
   base::Logger& logger_ = process_.logger;
   std::atomic<End> end_ = End::kStopped;
+  std::atomic<bool> has_failed_ = false;
   const std::uint64_t descriptor_limit_ = raise_descriptor_limit();
   const ConnectionLimits max_connections_ = connections_under(descriptor_limit_);
   DescriptorWatch descriptors_{logger_};

@@ -12,6 +12,7 @@
 #include <thread>
 
 #include "base/base64.h"
+#include "cluster/identity.h"
 #include "config/load_config.h"
 #include "rpc/testing/socket_client.h"
 
@@ -44,14 +45,15 @@ struct TestMember {
   Status open() {
     member.reset();
     end = End::kStopped;
-    member.emplace(config, Process{files, logger, [this](End why) { end = why; }});
+    member.emplace(config,
+                   Process{files, logger, [this](End why) { end = std::max(end.load(), why); }});
     TRY(member->open());
     member->start();
     return {};
   }
 
   std::string post(const std::string& path, const std::string& json) const {
-    rpc::testing::SocketClient client(config.member.listen_client_urls.front().address());
+    rpc::testing::SocketClient client("unix:" + config.member.listen_client_urls.front().address());
     if (!client.is_open()) return "";
     client.send("POST /v3/" + path + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n" +
                 "Content-Length: " + std::to_string(json.size()) + "\r\n\r\n" + json);

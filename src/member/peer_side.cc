@@ -6,8 +6,9 @@
 #include <future>
 #include <utility>
 
-#include "base/json_reader.h"
+#include "cluster/older_members.h"
 #include "cluster/version_policy.h"
+#include "member/older_peers.h"
 #include "member/repair_pages.h"
 #include "node/repair/report_damage.h"
 #include "peer/message_stream.h"
@@ -33,14 +34,6 @@ peer::Peers::Options peer_options(const Config& config, node::Worker& files, Wor
           .stop = std::move(removed)};
 }
 
-std::optional<cluster::Version> server_version(const Result<peer::Answer>& answer) {
-  if (!answer || answer->status != 200) return std::nullopt;
-  const auto object = base::JsonReader::parse(answer->body);
-  std::string text;
-  if (!object || !object->read("etcdserver", text)) return std::nullopt;
-  return cluster::parse_version(text);
-}
-
 node::PeerResponse to_response(peer::Answer answer) {
   const auto cluster = peer::parse_hex_id(answer.fields.find("x-etcd-cluster-id").value_or(""));
   return {answer.status, std::move(answer.body), ClusterId(cluster.value_or(0))};
@@ -54,7 +47,8 @@ struct Versions {
 
   void add(const std::optional<cluster::Version>& version) {
     if (all && version) {
-      *all = {std::min(all->lowest, *version), std::max(all->highest, *version)};
+      *all = {std::min(all->lowest, *version), std::max(all->highest, *version),
+              cluster::has_lax_permissions(*version) ? version : all->lax};
     } else {
       all.reset();
     }
@@ -125,7 +119,8 @@ void PeerSide::ask_versions(std::shared_ptr<const cluster::View> view, node::Ver
                 [this, versions, member,
                  downgrade = view->downgrade](const Result<peer::Answer>& answer) {
                   if (!answer) log_no_version(member, answer.error());
-                  const auto version = server_version(answer);
+                  const auto version =
+                      answer ? server_version_in(to_response(*answer)) : std::nullopt;
                   if (version) log_delay(downgrade, member.id, *version);
                   versions->add(version);
                 });

@@ -63,6 +63,8 @@ Result<node::NodeOptions> node_options(const Config& config, base::Metrics& metr
   options.pre_vote = config.cluster.pre_vote;
   options.shorten_first_wait = config.member.initial_election_tick_advance;
   options.downgrade_check_ns = config.maintenance.downgrade_check_time.count();
+  options.version_limit = config.cluster.version_limit();
+  options.start.may_drop_v2_keys = config.cluster.may_drop_v2_keys();
 
   options.start.data_folder = config.member.data_dir;
   options.start.wal_folder = config.member.wal_dir;

@@ -165,6 +165,19 @@ Status check_takes_files(const std::string& folder, base::FileSystem& files) {
   return fail(Errc::kInvalid, "cannot write to " + folder + ": " + describe(made.error()));
 }
 
+// The packages of Debian and Fedora keep their data one level below the directory of ours.
+Status check_no_older_data(const std::string& folder, const Texts& names, base::FileSystem& files) {
+  for (const std::string& name : names) {
+    const std::string inner = base::join_path(folder, name);
+    if ((name != "default" && !name.ends_with(".etcd")) || !files.exists(datadir::Paths(inner).db))
+      continue;
+    return fail(Errc::kInvalid, "refusing to start an empty member, since " + inner +
+                                    " has a member's data: set --data-dir (ETCD_DATA_DIR) to it, "
+                                    "or move it away");
+  }
+  return {};
+}
+
 }  // namespace
 
 Status inspect_data_dir(const Config& config, base::FileSystem& files, base::Logger& logger) {
@@ -184,6 +197,7 @@ Status inspect_data_dir(const Config& config, base::FileSystem& files, base::Log
   }
   if (member && proxy) return fail(Errc::kInvalid, "invalid datadir; both member and proxy directories exist");
   if (proxy) return fail(Errc::kInvalid, "v2 http proxy has already been deprecated in 3.6");
+  if (!member && names) TRY(check_no_older_data(folder, *names, files));
   const char* message = member ? "server has already been initialized" : "Initialize and start etcd server";
   logger.info(message, {{"data-dir", folder}, {"dir-type", member ? "member" : "empty"}});
   const datadir::Paths paths = paths_of(config);

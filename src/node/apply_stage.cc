@@ -21,6 +21,7 @@ namespace {
 
 constexpr std::int64_t kNoBackgroundWork = std::numeric_limits<std::int64_t>::max();
 constexpr std::int64_t kExpireEveryNs = 100'000'000;
+constexpr std::int64_t kWarnEveryNs = 60'000'000'000;
 
 }  // namespace
 
@@ -166,7 +167,9 @@ void ApplyStage::apply_one(const raft::Entry& entry, ProposeCallback waiter,
     if (const Revision now = machine_.store().revision(); now != revision)
       progress->revision = now.value;
   }
-  if (!applied->dropped_request.empty()) {
+  if (applied->has_skipped_write) {
+    report_skipped_write(applied->dropped_request, now_ns);
+  } else if (!applied->dropped_request.empty()) {
     logger_.info("dropping legacy v2 WAL request", {{"request", applied->dropped_request}});
   }
   if (const Revision now = machine_.store().compact_revision(); now != compacted) {
@@ -180,7 +183,11 @@ void ApplyStage::apply_one(const raft::Entry& entry, ProposeCallback waiter,
   if (applied->cluster_version_lowered) checkpoints_.force_snapshot(entry.index);
   if (applied->conf_change) report_member_change(entry, *applied->conf_change);
   if (applied->conf_change) return on_conf_change(*applied->conf_change, std::move(waiter));
-  if (applied->raise_no_space) return raise_no_space(std::move(applied->reply), std::move(waiter));
+  if (applied->raise_no_space) {
+    if (machine_.cluster().membership().is_voter(options_.member))
+      return raise_no_space(std::move(applied->reply), std::move(waiter));
+    report_learner_over_quota(now_ns);
+  }
   if (!wanted) return;
   if (!applied->reply) return waiter(fail(Errc::kUnknownOutcome));
   answers_.push_back({std::move(waiter), std::move(applied->reply->response)});
@@ -189,6 +196,22 @@ void ApplyStage::apply_one(const raft::Entry& entry, ProposeCallback waiter,
 // The digest belongs to the state's own index, which may be ahead of the log.
 void ApplyStage::note_digest() {
   board_.digests.add({machine_.applied(), apply::digest_of(machine_)});
+}
+
+void ApplyStage::report_skipped_write(const std::string& request, std::int64_t now_ns) {
+  options_.metrics.skipped_v2_writes.add();
+  if (now_ns < v2_warning_ns_) return;
+  v2_warning_ns_ = now_ns + kWarnEveryNs;
+  logger_.warn("skipped a write of the v2 API; only members of etcd 3.5 have it",
+               {{"request", request}});
+}
+
+// An alarm would stop the writes of the whole cluster, for a member that it does not need.
+void ApplyStage::report_learner_over_quota(std::int64_t now_ns) {
+  if (now_ns < quota_warning_ns_) return;
+  quota_warning_ns_ = now_ns + kWarnEveryNs;
+  logger_.warn("this learner exceeds its quota; raise --quota-backend-bytes before you promote it",
+               {{"quota-size-bytes", options_.quota_bytes}});
 }
 
 // The caller gets its answer once the alarm is applied, or its proposal has failed.

@@ -106,6 +106,8 @@ class ApplyStage {
   void apply_one(const raft::Entry& entry, ProposeCallback waiter, base::RequestProgress* progress,
                  std::int64_t now_ns);
   void note_digest();
+  void report_skipped_write(const std::string& request, std::int64_t now_ns);
+  void report_learner_over_quota(std::int64_t now_ns);
   void raise_no_space(std::optional<apply::Reply> reply, ProposeCallback waiter);
   void on_conf_change(apply::ConfChangeOutcome& outcome, ProposeCallback waiter);
   void report_member_change(const raft::Entry& entry, const apply::ConfChangeOutcome& outcome);
@@ -137,6 +139,8 @@ class ApplyStage {
   std::vector<Answer> answers_;  // of this batch, until it is published
   bool unpublished_ = false;
   bool stopped_ = false;
+  std::int64_t v2_warning_ns_ = 0;
+  std::int64_t quota_warning_ns_ = 0;
   bool looks_for_strangers_ = true;  // until the log has come to the state's index
   std::int64_t measured_ns_ = 0;     // when the last request had been applied, or the batch began
   std::int64_t committed_ns_ = 0;    // when the next entries in the inbox were committed

@@ -10,6 +10,7 @@
 #include "base/plant.h"
 #include "cluster/v2_store.h"
 #include "node/repair/report_damage.h"
+#include "node/v2_data.h"
 
 namespace etcd::node {
 
@@ -135,7 +136,7 @@ void Checkpoints::send(raft::Message message, const bolt::ReadTx& db, const Cut&
 // has the state of the new file.
 void Checkpoints::install_if_due() {
   if (installs_.empty() || is_flushing()) return;
-  const raft::SnapshotMetadata& metadata = installs_.front();
+  const raft::SnapshotMetadata& metadata = installs_.front().metadata;
   const LogIndex position = parts_.machine.log_position().index;
   CHECK(metadata.index > position, metadata.index, position);
   parts_.logger.info("applying snapshot", {{"current-snapshot-index", snapshot_index_},
@@ -154,17 +155,26 @@ void Checkpoints::install_if_due() {
 // Callers whose proposals the snapshot covers never learn the outcome: they wait until their
 // deadlines.
 void Checkpoints::on(DbInstalled done) {
-  CHECK(installing_ && done.metadata.index == installs_.front().index, done.metadata.index);
+  CHECK(installing_ && done.metadata.index == installs_.front().metadata.index,
+        done.metadata.index);
   if (done.state && parts_.index != nullptr) parts_.index->db_replaced();
   if (done.state && parts_.verifier != nullptr) parts_.verifier->stop();
   parts_.inboxes.flush.push(Garbage{apply::install_state(
       parts_.machine, std::move(done.state), done.metadata, parts_.logger, snapshot_index_)});
+  if (parts_.machine.has_unreliable_members()) take_members(installs_.front().v2_store.view());
   installs_.pop_front();
   installing_ = false;
   parts_.board.snapshots_installing.store(0);
   snapshot_index_ = forgotten_to_ = done.metadata.index;
   log_bytes_ = 0;
   follow_lowered_version();
+}
+
+void Checkpoints::take_members(std::string_view v2_store) {
+  auto store = cluster::parse_v2_store(v2_store);
+  if (const Status has_none = check_no_v2_keys(store, {}); !has_none)
+    parts_.logger.warn("this member drops keys of the v2 API", {base::LogField(has_none.error())});
+  if (store && !store->members.empty()) parts_.machine.take_members(std::move(*store));
 }
 
 // The db's version follows the cluster's only after a raft snapshot. Here the cluster's version had

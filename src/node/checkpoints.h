@@ -73,7 +73,7 @@ class Checkpoints {
   // An entry of so many bytes was applied.
   void count_entry(std::uint64_t bytes) { log_bytes_ += bytes; }
   // The installation begins when no flush is under way.
-  void on(InstallSnapshot install) { installs_.push_back(std::move(install.metadata)); }
+  void on(InstallSnapshot install) { installs_.push_back(std::move(install)); }
   void on(FlushDone done, std::int64_t now_ns);
   void on(DbInstalled done);
 
@@ -118,16 +118,17 @@ class Checkpoints {
   bool snapshot_is_due(LogIndex index, std::uint64_t log_bytes) const;
   void save_snapshot_if_due(const Cut& cut);
   void send(raft::Message message, const bolt::ReadTx& db, const Cut& cut);
+  void take_members(std::string_view v2_store);
   void follow_lowered_version();
 
   Options options_;
   Parts parts_;
-  LogIndex snapshot_index_;                      // of the last raft snapshot on disk
-  std::uint64_t log_bytes_;                      // of the entries applied since that snapshot
-  LogIndex forced_snapshot_;                     // a snapshot as new as this is wanted
-  LogIndex forgotten_to_;                        // `applied` when the replica last forgot entries
-  std::optional<Cut> flushing_;                  // set while a flush is under way
-  std::deque<raft::SnapshotMetadata> installs_;  // the first is under way if installing_
+  LogIndex snapshot_index_;               // of the last raft snapshot on disk
+  std::uint64_t log_bytes_;               // of the entries applied since that snapshot
+  LogIndex forced_snapshot_;              // a snapshot as new as this is wanted
+  LogIndex forgotten_to_;                 // `applied` when the replica last forgot entries
+  std::optional<Cut> flushing_;           // set while a flush is under way
+  std::deque<InstallSnapshot> installs_;  // the first is under way if installing_
   bool installing_ = false;
   std::int64_t flush_begun_ns_ = std::numeric_limits<std::int64_t>::min() / 2;
   std::int64_t flush_ended_ns_ = std::numeric_limits<std::int64_t>::min() / 2;

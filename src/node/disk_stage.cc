@@ -196,7 +196,7 @@ void DiskStage::begin_anew(const raft::Snapshot& snapshot) {
   logger_.info("saved the leader's snapshot to disk", {{"snapshot-index", snapshot.metadata.index}});
   outlets_.board.saved_snapshot.store(snapshot.metadata.index.value);
   FAILPOINT(raftBeforeApplySnap);
-  outlets_.install(snapshot.metadata);
+  outlets_.install(snapshot);
   logger_.info("applied incoming Raft snapshot", {{"snapshot-index", snapshot.metadata.index}});
   FAILPOINT(raftAfterApplySnap);
 }

@@ -43,7 +43,7 @@ class DiskStage {
     Transport& transport;
     // A leader's snapshot is durable, and its db has been received. Called after the replica has
     // been told that the log is durable.
-    std::function<void(raft::SnapshotMetadata)> install;
+    std::function<void(const raft::Snapshot&)> install;
     Board& board;
     IoBudget& budget;  // It learns how long each sync takes.
   };

@@ -56,7 +56,7 @@ struct Surroundings {
   }
 
   DiskStage stage(base::CrashFs& disk, std::unique_ptr<wal::Wal> log, DiskStage::Options options,
-                  std::function<void(raft::SnapshotMetadata)> install = {}) {
+                  std::function<void(const raft::Snapshot&)> install = {}) {
     options.snap_folder = kSnap;
     return DiskStage(disk, std::move(log), std::move(options),
                      {inboxes, nobody, std::move(install), board, budget}, DiskMetrics(), clock,
@@ -89,7 +89,7 @@ bool write(base::CrashFs& disk, std::uint64_t after, const raft::Snapshot* then_
   for (std::uint64_t index = 1; index <= 10; ++index) old.push_back(entry_of(1, index));
   EXPECT_TRUE((*log)->save(raft::HardState{Term(1), MemberId(0), LogIndex(10)}, raft::Entries(std::move(old))) && (*log)->sync());
   // Apply may install the snapshot at once. By then the replica must know that it is durable.
-  const auto install = [&](const raft::SnapshotMetadata&) {
+  const auto install = [&](const raft::Snapshot&) {
     std::vector<ReplicaInput> told;
     EXPECT_TRUE(around.inboxes.replica.drain(told) &&
                 std::holds_alternative<raft::Persisted>(told.back()));
@@ -255,7 +255,7 @@ TEST(DiskStage, KeepsEachReceivedDbUntilItIsInstalled) {
   auto log = wal::Wal::create(disk, kWal, {MemberId(1), ClusterId(1)}, kOptions);
   ASSERT_TRUE(log);
   Surroundings around;
-  DiskStage stage = around.stage(disk, std::move(*log), {}, [](const raft::SnapshotMetadata&) {});
+  DiskStage stage = around.stage(disk, std::move(*log), {}, [](const raft::Snapshot&) {});
   stage.step();
   for (std::uint64_t number = 1; number <= 2; ++number) {
     raft::PersistBatch batch;

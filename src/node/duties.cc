@@ -4,10 +4,11 @@
 #include <utility>
 
 #include "apply/request.h"
-#include "base/plant.h"
 #include "base/failpoint.h"
 #include "base/go_text.h"
+#include "base/plant.h"
 #include "cluster/member_text.h"
+#include "cluster/older_members.h"
 #include "cluster/version_text.h"
 
 namespace etcd::node {
@@ -21,6 +22,7 @@ constexpr std::int64_t kExpiringNs = 2'000'000;       // while revocations are u
 constexpr std::size_t kCheckpointsInEntry = 1'000;
 constexpr int kCheckpointEntriesAtOnce = 500;
 constexpr std::int64_t kVersionsNs = 4'000'000'000;  // between two looks at the members' versions
+constexpr std::int64_t kOlderMembersNs = 60'000'000'000;
 constexpr cluster::Version kFirstStorageVersion{.major = 3, .minor = 5, .patch = 0};  // dbs had none before
 
 // When the lessor wants attention next.
@@ -60,6 +62,7 @@ std::int64_t Duties::step(apply::StateMachine& machine, std::int64_t now_ns) {
   if (board_.leader.load() != 0) publish_attributes(*view, now_ns);
   const bool leads = board_.is_leader.load();
   if (leads) decide_cluster_version(*view, now_ns);
+  if (machine.auth().enabled()) look_for_lax_members(*view, now_ns);
   follow_storage_version(machine);
   keep_leases(machine, now_ns);
   // The revision of a fenced member may be ahead of the others', so it must not compact for them.
@@ -91,6 +94,8 @@ void Duties::end_no_space(MemberId member) {
 void Duties::publish_attributes(const cluster::View& view, std::int64_t now_ns) {
   if (is_published_ || now_ns < publish_at_ns_) return;
   if (view.find(options_.member) == nullptr) return;
+  if (cluster::runs_below(cluster::parse_version(view.cluster_version), 5))
+    return log_wait_for_35(now_ns);
   publish_at_ns_ = now_ns + options_.retry_ns;
   FAILPOINT(beforePublishing);
   proposer_->propose({.kind = RequestKind::kClusterMemberAttrSet,
@@ -103,6 +108,26 @@ void Duties::publish_attributes(const cluster::View& view, std::int64_t now_ns) 
                         is_published_ = true;
                         published_();
                       }});
+}
+
+// A leader of 3.5 would pass the entry on to a member of 3.4, which exits at it.
+void Duties::log_wait_for_35(std::int64_t now_ns) {
+  if (now_ns < wait_line_at_ns_) return;
+  wait_line_at_ns_ = now_ns + kOlderMembersNs;
+  logger_.info("serving no clients until all members run, with etcd++ or etcd 3.5 or newer");
+}
+
+void Duties::look_for_lax_members(const cluster::View& view, std::int64_t now_ns) {
+  if (now_ns < lax_members_at_ns_ || !options_.ask_versions) return;
+  if (!cluster::runs_below(cluster::parse_version(view.cluster_version), 7)) return;
+  lax_members_at_ns_ = now_ns + kOlderMembersNs;
+  options_.ask_versions([this](const std::optional<cluster::VersionSpan>& members) {
+    if (!members || !members->lax) return;
+    logger_.warn(
+        "a member's etcd writes some transactions that a user has no permission for, so the "
+        "members may come to differ; upgrade it to 3.5.30 or 3.6.11, or replace it",
+        {{"remote-server-version", cluster::to_string(*members->lax)}});
+  });
 }
 
 void Duties::log_published(const Result<base::Rope>& response) {
@@ -128,8 +153,16 @@ void Duties::log_published(const Result<base::Rope>& response) {
 // downgrade is under way.
 void Duties::decide_cluster_version(const cluster::View& view, std::int64_t now_ns) {
   if (now_ns < version_at_ns_ || view.members.empty()) return;
-  const bool is_highest = view.cluster_version == cluster::to_string(cluster::minor_of(cluster::kServerVersion));
-  if (is_highest && !view.downgrade.enabled) return;
+  const auto present = cluster::parse_version(view.cluster_version);
+  const bool is_highest =
+      present && *present >= cluster::highest_cluster_version(options_.version_limit, present);
+  if (is_highest && !view.downgrade.enabled) {
+    if (cluster::runs_below(present, 7) && !std::exchange(has_logged_kept_version_, true)) {
+      logger_.info("keeping the cluster version; --cluster-version raises it",
+                   {{"cluster-version", cluster::without_patch(*present)}});
+    }
+    return;
+  }
   const bool is_often = view.downgrade.enabled && ends_downgrades();
   version_at_ns_ =
       now_ns + (is_often ? std::min(kVersionsNs, options_.downgrade_check_ns) : kVersionsNs);
@@ -147,10 +180,14 @@ void Duties::go_on_with_versions(const cluster::View& view, const std::optional<
     return propose(RequestKind::kDowngradeInfoSet, apply::encode_downgrade_info_set(false, ""));
   }
   const auto present = cluster::parse_version(view.cluster_version);
-  const auto next = cluster::next_cluster_version(present, members, view.downgrade);
+  auto next = cluster::next_cluster_version(present, members, view.downgrade);
   if (!next && present && members) log_stuck_downgrade(view.downgrade, *present, members->lowest);
   // Members of a later version wait for a leader of theirs: this one could not follow.
   if (!next || *next > cluster::minor_of(cluster::kServerVersion)) return;
+  if (!view.downgrade.enabled) {
+    next = std::min(*next, cluster::highest_cluster_version(options_.version_limit, present));
+    if (next <= present) return;
+  }
   const std::string text = cluster::to_string(*next);
   const std::string to = cluster::without_patch(text);
   if (present) {

@@ -40,6 +40,7 @@ class Duties {
     apply::SpaceQuota quota;
     // --downgrade-check-time; with 0, only `etcdctl downgrade cancel` ends a downgrade.
     std::int64_t downgrade_check_ns = 5'000'000'000;
+    cluster::VersionLimit version_limit = cluster::VersionLimit::kAuto;
     // Asks every member for its version; `told` is called on the apply thread. None: there are no other members.
     std::function<void(VersionsTold told)> ask_versions = {};
     // False while the log that a restart would read still holds what made the cluster version go down.
@@ -71,6 +72,8 @@ class Duties {
 
  private:
   void publish_attributes(const cluster::View& view, std::int64_t now_ns);
+  void log_wait_for_35(std::int64_t now_ns);
+  void look_for_lax_members(const cluster::View& view, std::int64_t now_ns);
   void log_published(const Result<base::Rope>& response);
   void decide_cluster_version(const cluster::View& view, std::int64_t now_ns);
   void go_on_with_versions(const cluster::View& view,
@@ -95,6 +98,9 @@ class Duties {
   bool is_published_ = false;
   std::int64_t publish_at_ns_ = 0;
   std::int64_t version_at_ns_ = 0;
+  std::int64_t wait_line_at_ns_ = 0;
+  std::int64_t lax_members_at_ns_ = 0;
+  bool has_logged_kept_version_ = false;
   std::shared_ptr<const cluster::View> view_;  // as of the last step
 };
 

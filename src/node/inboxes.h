@@ -160,6 +160,7 @@ struct DbInstalled {
 // From DiskStage: the log begins with a leader's snapshot, durably. The state machine follows.
 struct InstallSnapshot {
   raft::SnapshotMetadata metadata;
+  base::SharedBytes v2_store = {};
 };
 
 // Calls `done` with a version of the db that holds all entries that are applied now.

@@ -170,6 +170,7 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
       logger_(logger),
       cluster_id_(recovery.cluster_id),
       member_id_(recovery.member_id),
+      takes_over_from_go_(recovery.is_of_go),
       machine_(std::move(recovery.machine)),
       inboxes_(wakeups),
       ids_(member_id_, clock.wall_ns()),
@@ -182,8 +183,8 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
             {.inboxes = inboxes_,
              .transport = transport_,
              .install =
-                 [this](raft::SnapshotMetadata metadata) {
-                   inboxes_.apply.push(InstallSnapshot{std::move(metadata)});
+                 [this](const raft::Snapshot& snapshot) {
+                   inboxes_.apply.push(InstallSnapshot{snapshot.metadata, snapshot.data});
                  },
              .board = board_,
              .budget = budget_},
@@ -331,7 +332,8 @@ ApplyStage::Options LocalNode::apply_options() {
       .retry_ns = options_.limits.timeout_ns,
       .auto_compaction = options_.auto_compaction,
       .quota = {options_.start.machine.quota_bytes, options_.start.machine.manual_space_alarm},
-      .downgrade_check_ns = options_.downgrade_check_ns};
+      .downgrade_check_ns = options_.downgrade_check_ns,
+      .version_limit = options_.version_limit};
   if (!options_.ask_versions) return options;
   options.duties.ask_versions = [this](VersionsTold done) {
     options_.ask_versions(cluster(), [this, done = std::move(done)](

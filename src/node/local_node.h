@@ -76,6 +76,7 @@ struct NodeOptions {
   RepairOptions repair = {};
   bool shorten_first_wait = false;                  // --initial-election-tick-advance
   std::int64_t downgrade_check_ns = 5'000'000'000;  // --downgrade-check-time
+  cluster::VersionLimit version_limit = cluster::VersionLimit::kAuto;
   Metrics metrics = {};
   // Restarts the process, for a recovery order. It is called on the worker's thread.
   std::function<void()> restart_process = {};
@@ -99,6 +100,9 @@ class LocalNode : public Node {
                                                  std::function<void()> ready, base::Clock& clock,
                                                  base::Logger& logger);
   ~LocalNode() override;
+
+  // Whether Go's etcd was the last to write entries to the WAL.
+  bool takes_over_from_go() const { return takes_over_from_go_; }
 
   // Each steps one stage. They return when to call again if nothing arrives.
   std::int64_t step_replica(std::int64_t now_ns);
@@ -216,6 +220,7 @@ class LocalNode : public Node {
   base::Logger& logger_;
   ClusterId cluster_id_;
   MemberId member_id_;
+  bool takes_over_from_go_;
   // In this order: messages hold views of the state, and the stages send messages.
   std::unique_ptr<apply::StateMachine> machine_;
   Inboxes inboxes_;

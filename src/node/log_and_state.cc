@@ -63,10 +63,11 @@ Status continue_log(apply::StateMachine& machine, const LogFound& log, LogIndex 
   const raft::ConfState conf_state = ask_db ? machine.conf_state() : log.snapshot.conf_state;
   machine.continue_log_at(
       {.conf_state = conf_state, .index = log.snapshot.index, .term = log.snapshot.term});
+  if (log.v2_store) machine.take_members(*log.v2_store);
   for (const raft::Entry& entry : log.entries) {
     if (entry.index > end) break;
     TRY_ASSIGN(const apply::Applied applied, machine.apply(entry, {}));
-    if (!applied.dropped_request.empty())
+    if (!applied.dropped_request.empty() && !applied.has_skipped_write)
       logger.info("dropping legacy v2 WAL request", {{"request", applied.dropped_request}});
   }
   if (!machine.is_ahead_of_log()) {

@@ -25,6 +25,8 @@ struct LogFound {
   raft::HardState hard_state;
   const std::vector<raft::Entry>& entries;
   bool is_of_go = false;  // see wal::Opened
+  // As of the snapshot. If it is there, its members replace those of the db.
+  std::optional<cluster::V2Store> v2_store = {};
 
   LogIndex last() const { return entries.empty() ? snapshot.index : entries.back().index; }
 };

@@ -104,6 +104,9 @@ ApplyMetrics make_apply_metrics(base::Metrics& registry) {
       .slow_requests = registry.counter(
           "etcd_server_slow_apply_total",
           "The total number of slow apply requests (likely overloaded from slow disk)."),
+      .skipped_v2_writes =
+          registry.counter("etcdpp_skipped_v2_writes_total",
+                           "Writes of the v2 API, through older members, that this one skipped."),
       .ranges =
           registry.counter("etcd_mvcc_range_total", "Total number of ranges seen by this member."),
       .puts = registry.counter("etcd_mvcc_put_total", "Total number of puts seen by this member."),

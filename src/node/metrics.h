@@ -82,6 +82,7 @@ struct ApplyMetrics {
 
   RequestDurations requests;
   base::Counter slow_requests;
+  base::Counter skipped_v2_writes;
   base::Counter ranges;
   base::Counter puts;
   base::Counter deletes;

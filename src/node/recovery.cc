@@ -15,6 +15,7 @@
 #include "node/log_and_state.h"
 #include "node/lone_restart.h"
 #include "node/recovery_lines.h"
+#include "node/v2_data.h"
 #include "raft/codec.h"
 #include "wal/snap_file.h"
 
@@ -282,14 +283,34 @@ Status go_on_alone(Recovery& recovery, base::Logger& logger) {
   return {};
 }
 
+// Returns the store if its members count. A member that has run beside members with v2 clients has
+// skipped their writes already, and the cluster may need it for its quorum: it only warns.
+Result<std::optional<cluster::V2Store>> open_v2_store(const DataFolder& folder,
+                                                      const StartOptions& options,
+                                                      const wal::Snapshot& snapshot,
+                                                      const std::vector<raft::Entry>& entries,
+                                                      const Recovery& recovery) {
+  if (!recovery.machine->has_unreliable_members()) return std::nullopt;
+  auto store = read_v2_store(folder.files, folder.snap, snapshot);
+  if (const Status has_none = check_no_v2_keys(store, entries); !has_none) {
+    const bool is_alone = recovery.machine->cluster().membership().list().size() <= 1;
+    if ((recovery.is_of_go || is_alone) && !options.may_drop_v2_keys) return fail(has_none.error());
+    folder.logger.warn("this member drops keys of the v2 API", {base::LogField(has_none.error())});
+  }
+  if (!store || (store->members.empty() && snapshot.index > LogIndex(0))) return std::nullopt;
+  return std::move(*store);
+}
+
 // From here on the log says itself how far the db may be ahead: its next segments are this
 // program's.
-Status continue_log(base::FileSystem& files, wal::Snapshot snapshot, bool is_of_go,
-                    Recovery& recovery, base::Logger& logger) {
+Status continue_log(base::FileSystem& files, wal::Snapshot snapshot,
+                    std::optional<cluster::V2Store> v2_store, Recovery& recovery,
+                    base::Logger& logger) {
   const LogFound log{.snapshot = snapshot,
                      .hard_state = recovery.raft.hard_state,
                      .entries = recovery.raft.entries,
-                     .is_of_go = is_of_go};
+                     .is_of_go = recovery.is_of_go,
+                     .v2_store = std::move(v2_store)};
   TRY_ASSIGN(recovery.db_index, check_log_reaches(log, recovery.machine->applied()));
   TRY(continue_log(*recovery.machine, log, recovery.db_index, logger));
   if (const auto lone = snapshot_of_lone_db(*recovery.machine, log, recovery.member_id))
@@ -365,10 +386,11 @@ Result<Recovery> restart(base::FileSystem& files, const StartOptions& options, c
 
   apply::ClusterLines(logger, recovery.cluster_id, recovery.member_id).recovered(recovery.machine->cluster());
 
-  TRY(check_learners(recovery.machine->cluster_view()->members, options));
   TRY(check_db_knows_member(*recovery.machine, snapshot.conf_state, opened.entries,
                             recovery.member_id));
   TRY(check_log_is_of_db(*recovery.machine, snapshot.index, opened.entries, folders.wal));
+  recovery.is_of_go = opened.is_of_go;
+  TRY_ASSIGN(auto v2_store, open_v2_store(folder, options, snapshot, opened.entries, recovery));
   if (options.force_new_cluster) {
     const LogIndex last = opened.entries.empty() ? snapshot.index : opened.entries.back().index;
     TRY(check_lone_log_reaches(std::max(opened.hard_state.commit, recovery.machine->applied()),
@@ -380,7 +402,9 @@ Result<Recovery> restart(base::FileSystem& files, const StartOptions& options, c
       .conf_state = snapshot.conf_state, .index = snapshot.index, .term = snapshot.term};
   TRY(blame(Fault::Kind::kDamagedLog, options, complete_first_log(options, recovery, logger)));
   TRY(blame(Fault::Kind::kDamagedLog, options,
-            continue_log(files, snapshot, opened.is_of_go, recovery, logger)));
+            continue_log(files, snapshot, std::move(v2_store), recovery, logger)));
+  if (!recovery.machine->has_unreliable_members())
+    TRY(check_learners(recovery.machine->cluster_view()->members, options));
   TRY(wal::remove_segments_prepared_by_go(files, folders.wal));
   if (options.force_new_cluster) TRY(go_on_alone(recovery, logger));
   recovery.raft.applied = recovery.machine->log_position().index;

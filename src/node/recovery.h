@@ -40,6 +40,7 @@ struct StartOptions {
   std::optional<cluster::Bootstrap> join;
   // --force-new-cluster: where there is a WAL, this member goes on as the only one of its cluster, with what is committed as far as it knows.
   bool force_new_cluster = false;
+  bool may_drop_v2_keys = false;  // --v2-deprecation
   wal::Options wal;
   bolt::Options db;
   apply::Options machine;  // cluster and member are filled in
@@ -59,6 +60,7 @@ struct Recovery {
   std::string wal_folder;
   LogIndex snapshot_index;  // of the newest raft snapshot on disk
   LogIndex db_index;        // up to which the db may be ahead of the log, see log_and_state.h
+  bool is_of_go = false;    // see wal::Opened
   std::unique_ptr<wal::Wal> wal;
   std::unique_ptr<bolt::Db> db;
   std::unique_ptr<apply::StateMachine> machine;

@@ -7,7 +7,7 @@ namespace etcd::peer {
 
 namespace {
 
-constexpr std::string_view kMinClusterVersion = "3.0.0";
+constexpr std::string_view kMinClusterVersion = "3.5.0";  // see cluster::kOldestPeer
 constexpr std::string_view kVersionBefore21 = "2.0.0";  // of members that send none
 
 // Nothing for what is no version.

@@ -307,7 +307,6 @@ TEST_F(LoadConfig, SettingsThatDoNotGoTogetherAreRefusedWithEtcdsTexts) {
       {{"--tls-min-version=TLS1.3", "--tls-max-version=TLS1.2"}, "min version (TLS1.3) is greater than max version (TLS1.2)"},
       {{"--tls-min-version=TLS1.3", "--cipher-suites=a"}, "cipher suites cannot be configured when only TLS1.3 is enabled"},
       {{"--logger=foo"}, "unknown logger option \"foo\""},
-      {{"--logger=capnslog"}, "--logger=capnslog is removed in v3.5"},
       {{"--log-format=foo"}, "unknown log format: foo, supported values json, console"},
       {{"--log-outputs=default,stderr"}, "multi logoutput for \"default\" is not supported yet"},
       {{"--enable-log-rotation"}, "--log-outputs requires a single file path when --log-rotate-config-json is defined"},

@@ -139,8 +139,8 @@ Result<std::shared_ptr<base::LogSink>> open_outputs(const config::LoggingConfig&
 
 Result<std::unique_ptr<base::Logger>> make_logger(const config::LoggingConfig& config,
                                                   const LogWorld& world) {
-  if (config.logger == "capnslog") return fail(Errc::kInvalid, "--logger=capnslog is removed in v3.5");
-  if (config.logger != "zap") return fail(Errc::kInvalid, "unknown logger option " + base::go_quote(config.logger));
+  if (config.logger != "zap" && config.logger != "capnslog")
+    return fail(Errc::kInvalid, "unknown logger option " + base::go_quote(config.logger));
   const auto level = etcd::config::parse_log_level(config.level);
   if (!level) return fail(Errc::kInvalid, "unrecognized level: " + base::go_quote(config.level));
   TRY_ASSIGN(const base::LogFormat format, parse_format(config.format));

@@ -34,13 +34,18 @@ std::vector<cli::Flag> ClusterAccess::flags() {
       {.name = "cacert", .value = &ca_, .help = "The authority that has signed its certificates"},
       {.name = "cert", .value = &cert_, .help = "The certificate to show"},
       {.name = "key", .value = &key_, .help = "The private key of that certificate"},
-      {.name = "user", .value = &user_, .help = "A user who may write the keys: name[:password]"},
+      {.name = "user", .value = &user_, .help = "The user, as name[:password]"},
       {.name = "dial-timeout", .value = &dial_timeout_, .help = "How long to wait for a server"}};
 }
 
 tl::expected<std::unique_ptr<client::Client>, cli::Failure> ClusterAccess::connect(
     client::EventLoop& loop) {
-  client::Options options{.endpoints = endpoints_or_variable(endpoints_),
+  return connect_to(loop, endpoints_or_variable(endpoints_), true);
+}
+
+tl::expected<std::unique_ptr<client::Client>, cli::Failure> ClusterAccess::connect_to(
+    client::EventLoop& loop, const std::vector<std::string>& endpoints, bool logs_in) {
+  client::Options options{.endpoints = endpoints,
                           .tls = {.cert = value_or_variable(cert_, "ETCDCTL_CERT"),
                                   .key = value_or_variable(key_, "ETCDCTL_KEY"),
                                   .ca = value_or_variable(ca_, "ETCDCTL_CACERT")},
@@ -48,7 +53,7 @@ tl::expected<std::unique_ptr<client::Client>, cli::Failure> ClusterAccess::conne
                           .patience = dial_timeout_,
                           .uses_all_endpoints = false};  // one connection keeps the order
   options.connect_timeout = dial_timeout_;
-  const std::string user = value_or_variable(user_, "ETCDCTL_USER");
+  const std::string user = logs_in ? value_or_variable(user_, "ETCDCTL_USER") : "";
   const std::size_t colon = std::min(user.find(':'), user.size());
   options.user = user.substr(0, colon);
   options.password =
@@ -57,6 +62,7 @@ tl::expected<std::unique_ptr<client::Client>, cli::Failure> ClusterAccess::conne
     const auto password = cli::ask_password("Password: ");
     if (!password) return cli::failed(cli::kExitError, "the user's password is missing");
     options.password = *password;
+    user_ = options.user + ":" + *password;  // It asks only once.
   }
   auto client = client::Client::open(loop, options);
   if (!client) return cli::failed(cli::kExitNoConnection, client.error().text());

@@ -19,6 +19,9 @@ class ClusterAccess {
   // What no flag has set comes from ETCDCTL_ENDPOINTS and so on. Asks for the password if there is
   // a user without one.
   tl::expected<std::unique_ptr<client::Client>, cli::Failure> connect(client::EventLoop& loop);
+  // The same with other endpoints, and perhaps without the user.
+  tl::expected<std::unique_ptr<client::Client>, cli::Failure> connect_to(
+      client::EventLoop& loop, const std::vector<std::string>& endpoints, bool logs_in);
 
  private:
   std::vector<std::string> endpoints_;

@@ -20,6 +20,7 @@
 #include "utl/history_hash.h"
 #include "utl/member_lists.h"
 #include "utl/migration.h"
+#include "utl/preflight_command.h"
 #include "utl/printing.h"
 #include "utl/recover_command.h"
 #include "utl/rejoin_command.h"
@@ -127,7 +128,7 @@ Outcome run_restore(const Arguments& arguments, const Settings& given, const Wor
     options.choose_cluster = [&](const std::string& db) -> Result<cluster::Bootstrap> {
       TRY_ASSIGN(const restore::DbState backup, restore::read_db_state(world.files, db));
       first = restore::bumped(backup.revision, flags.revision_bump);
-      if (const std::string bump = host.needed_bump(first); !bump.empty())
+      if (const std::string bump = host.needed_bump(first, backup.revision); !bump.empty())
         return fail(host.lowering_error(first, {"--bump-revision", bump, "--mark-compacted"}));
       TRY_ASSIGN(const MemberList members, host.choose_members(backup, false));
       return cluster = cluster::bootstrap(members, flags.token, flags.name);
@@ -299,6 +300,7 @@ cli::Program program(Settings& settings, const World& world) {
                    migrate_command(settings, world),
                    archive_command(settings, world),
                    check_command(settings, world),
+                   preflight_command(settings, world),
                    recover_command(settings, world),
                    rejoin_command(settings, world),
                    space_command(settings, world)};

@@ -12,6 +12,7 @@
 #include "bolt/db.h"
 #include "bolt/schema.h"
 #include "cli/numbers.h"
+#include "cluster/cluster.h"
 #include "datadir/paths.h"
 #include "utl/db_lock.h"
 #include "wal/read_entries.h"
@@ -83,6 +84,7 @@ class Migration {
           "v3.5 and older");
       return fail(current.error());
     }
+    warn_of_cluster_version(db.begin_read());
     if (*current == options_.target) {
       log_.info("storage version up-to-date", {{"storage-version", without_patch(*current)}});
       return {};
@@ -106,6 +108,16 @@ class Migration {
     if (meta.storage_version) return *meta.storage_version;
     if (meta.term == Term(0)) return fail(Errc::kUnsupported, "missing term information");
     return kOldest;
+  }
+
+  // Only the cluster can lower it: the log has it, too.
+  void warn_of_cluster_version(const bolt::ReadTx& db) const {
+    const auto cluster = cluster::Cluster::load(db);
+    if (!cluster || !cluster->version() || *cluster->version() <= options_.target) return;
+    log_.warn("etcd " + without_patch(options_.target) +
+                  " will refuse this member's data until the cluster's version is lowered, with "
+                  "'etcdctl downgrade enable'",
+              {{"cluster-version", without_patch(*cluster->version())}});
   }
 
   Result<std::vector<raft::Entry>> log_entries() const {

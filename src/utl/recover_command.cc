@@ -22,6 +22,7 @@
 #include "datadir/paths.h"
 #include "node/quorum/quorum_assessment.h"
 #include "node/repair/note.h"
+#include "node/v2_data.h"
 #include "utl/file_owner.h"
 #include "utl/past_commands.h"
 #include "utl/peer_probe.h"
@@ -130,7 +131,8 @@ class Recover {
     }
     const auto stale = files_.read_survivors().value_or(node::Survivors());
     TRY(read_log(stale.paths));
-    auto described = node::describe_stopped_member(*db, log_);
+    auto described = node::describe_stopped_member(
+        *db, log_, node::read_v2_store(world_.files, datadir::Paths(folder_).snap, log_.snapshot));
     if (!described) {
       return fail(described.error().code,
                   describe(described.error()) + "; check --wal-dir, or start the server first");

@@ -162,13 +162,14 @@ Status RestoreHost::prepare_archive() {
   return is_used() ? prepare(settings_.archive.name, settings_.archive.initial_cluster) : Status();
 }
 
-std::string RestoreHost::needed_bump(Revision first) const {
+std::string RestoreHost::needed_bump(Revision first, Revision base) const {
   // The same restore once more would give the id and the revision of a cluster that has run.
   const bool is_bumped = settings_.restore.revision_bump > 0 || !settings_.archive.name.empty();
   const bool has_run = !replaced_ || !replaced_->is_just_restored;
   if (first > highest_revision_ || (first == highest_revision_ && !(is_bumped && has_run)))
     return {};
-  return std::to_string(mvcc::revision_far_above(highest_revision_).value);
+  return std::to_string(
+      mvcc::revision_far_above(Revision(highest_revision_.value - base.value)).value);
 }
 
 Error RestoreHost::lowering_error(Revision first, const std::vector<std::string>& flags) const {

@@ -39,8 +39,9 @@ class RestoreHost {
   const std::optional<ReplacedMember>& replaced() const { return replaced_; }
 
   // If a cluster that begins at `first` would take revisions back, returns a --bump-revision that
-  // avoids it. It is round, so that hosts with a little more or less data get the same.
-  std::string needed_bump(Revision first) const;
+  // avoids it. It is round, so that hosts with a little more or less data get the same. The restore
+  // adds the bump to `base`.
+  std::string needed_bump(Revision first, Revision base = {}) const;
   // Its text has the command with `flags`.
   Error lowering_error(Revision first, const std::vector<std::string>& flags) const;
   // See MemberFacts::is_backup_current. Errors: kInvalid, kLocked.

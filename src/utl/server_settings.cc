@@ -11,6 +11,7 @@
 #include "base/url.h"
 #include "config/default_host.h"
 #include "config/load_config.h"
+#include "config/old_flags.h"
 #include "config/static_pod.h"
 #include "s3/target.h"
 #include "utl/service_unit.h"
@@ -145,7 +146,10 @@ Result<ServerSettings> read_server_settings(const std::string& source, const Hos
       .archive = locate(config.archive.to),
       .key_file = locate(config.archive.key_file),
       .user = launch.user,
-      .environment = launch.environment};
+      .environment = launch.environment,
+      .old_flags = config::describe_old_flags(config),
+      .version_limit = config.cluster.version_limit(),
+      .may_drop_v2_keys = config.cluster.may_drop_v2_keys()};
 }
 
 Result<ServerSettings> read_own_server_settings(const std::string& source,

@@ -1,4 +1,4 @@
-// The settings with which this host starts its server, as far as a restore needs them. They are
+// The settings with which this host starts its server, as far as the tools need them. They are
 // read by the server's own code (config/load_config.h), so defaults and precedence are the same.
 #pragma once
 
@@ -7,6 +7,7 @@
 
 #include "base/file.h"
 #include "base/result.h"
+#include "cluster/version_policy.h"
 
 namespace etcd::utl {
 
@@ -25,6 +26,9 @@ struct ServerSettings {
   Result<std::string> key_file = {};          // empty: none
   std::string user = {};                      // empty: unknown
   std::vector<std::string> environment = {};  // KEY=value
+  std::vector<std::string> old_flags = {};    // see config::describe_old_flags()
+  cluster::VersionLimit version_limit = cluster::VersionLimit::kAuto;
+  bool may_drop_v2_keys = false;
 };
 
 struct HostFacts {

@@ -17,4 +17,9 @@ namespace etcd::wal {
 Result<std::vector<raft::Entry>> read_entries(base::FileSystem& files, const std::string& folder,
                                               const Snapshot& from);
 
+// The same while a server writes the log: its last segment ends where it cannot be read.
+Result<std::vector<raft::Entry>> read_entries_so_far(base::FileSystem& files,
+                                                     const std::string& folder,
+                                                     const Snapshot& from);
+
 }  // namespace etcd::wal

@@ -107,6 +107,21 @@ Result<std::vector<raft::Entry>> read_entries(base::FileSystem& files, const std
   return std::move(replay.entries());
 }
 
+Result<std::vector<raft::Entry>> read_entries_so_far(base::FileSystem& files,
+                                                     const std::string& folder,
+                                                     const Snapshot& from) {
+  TRY_ASSIGN(const auto segments, open_all(files, folder));
+  Replay replay(from);
+  std::size_t begun = 0;
+  const auto end = read_log(segments, [&](const Record& record) {
+    if (record.is(RecordType::kMetadata)) ++begun;
+    return replay.take(record);
+  });
+  if (!end && (end.error().code != Errc::kCorrupt || begun < segments.size()))
+    return fail(end.error());
+  return std::move(replay.entries());
+}
+
 Result<LogContents> read_contents(base::FileSystem& files, const std::string& folder,
                                   std::uint64_t earlier_entries) {
   TRY_ASSIGN(const Snapshot newest, newest_snapshot(files, folder));

@@ -510,6 +510,19 @@ tests:
             exp_annotations:
               summary: "a has repaired damage in its wal file."
               action: "No data was lost, but the disk has returned wrong bytes. Check it, and replace it if this happens again."
+  - name: Reports skipped writes of the v2 API
+    interval: 1m
+    input_series:
+      - {series: 'etcdpp_skipped_v2_writes_total{job="etcd", instance="a"}', values: 0 0 1}
+    alert_rule_test:
+      - {alertname: EtcdSkippedV2Writes, eval_time: 1m, exp_alerts: []}
+      - alertname: EtcdSkippedV2Writes
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: etcd, instance: a}
+            exp_annotations:
+              summary: "a has skipped writes of the v2 API, which only members of etcd 3.5 have."
+              action: "Replace no further member. Move that client to the v3 API, and see docs/migration.md#checklist."
   - name: Accepts two restarts, but not three
     interval: 1m
     input_series:

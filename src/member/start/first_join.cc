@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/older_members.h"
+
 namespace etcd::member {
 
 namespace {
@@ -35,6 +37,8 @@ Step join_if_compatible(cluster::Bootstrap cluster, const Peers& peers) {
     return peers.waited < kWaitForAnswer ? Step(step::Wait{}) : refuse(incompatible);
   if (std::ranges::all_of(probes, &node::PeerProbe::is_compatible))
     return step::Join{std::move(cluster)};
+  if (std::ranges::any_of(probes, [](const auto& one) { return runs_below(one.version, 5); }))
+    return refuse(incompatible + ": etcd++ cannot work beside members that are older than 3.5");
   if (std::ranges::none_of(probes, &node::PeerProbe::is_downgrading)) return refuse(incompatible);
   return refuse(incompatible +
                 ": it is being downgraded; to add this member, call that off with 'etcdctl "

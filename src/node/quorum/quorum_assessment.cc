@@ -10,7 +10,8 @@
 
 namespace etcd::node {
 
-Result<Survivors> describe_stopped_member(const bolt::ReadTx& db, const wal::LogContents& log) {
+Result<Survivors> describe_stopped_member(const bolt::ReadTx& db, const wal::LogContents& log,
+                                          Result<cluster::V2Store> v2_store) {
   // The server's limit on learners is not known here, and learners decide nothing.
   TRY_ASSIGN(const auto machine,
              apply::StateMachine::open(db, {.cluster = log.metadata.cluster,
@@ -21,8 +22,14 @@ Result<Survivors> describe_stopped_member(const bolt::ReadTx& db, const wal::Log
     return fail(Errc::kInvalid, "the WAL lacks the last entry that the database has applied, " +
                                     std::to_string(machine->applied().value));
   }
+  if (v2_store && machine->has_unreliable_members() && log.snapshot.index <= machine->applied()) {
+    machine->continue_log_at(
+        {.conf_state = {}, .index = log.snapshot.index, .term = log.snapshot.term});
+    machine->take_members(std::move(*v2_store));
+  }
+  const LogIndex committed = std::max(log.hard_state.commit, machine->applied());
   for (const raft::Entry& entry : log.entries) {
-    if (entry.index <= log.hard_state.commit) TRY(machine->apply(entry, {}));
+    if (entry.index <= committed) TRY(machine->apply(entry, {}));
   }
   Survivors survivors{.cluster = log.metadata.cluster,
                       .self = log.metadata.member,

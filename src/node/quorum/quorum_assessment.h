@@ -5,6 +5,7 @@
 
 #include "base/result.h"
 #include "bolt/read_tx.h"
+#include "cluster/v2_store.h"
 #include "node/quorum/quorum_verdict.h"
 #include "node/quorum/recovery_files.h"
 #include "wal/log_contents.h"
@@ -16,8 +17,11 @@ namespace etcd::node {
 inline constexpr std::uint64_t kMaxApplyLag = 5'000;
 
 // Describes a stopped member as its server would. No other member has answered yet.
+// `v2_store` is as of the log's snapshot; see StateMachine::take_members().
 // Errors: kInvalid if the db and the log do not belong together; those of the state machine.
-Result<Survivors> describe_stopped_member(const bolt::ReadTx& db, const wal::LogContents& log);
+Result<Survivors> describe_stopped_member(
+    const bolt::ReadTx& db, const wal::LogContents& log,
+    Result<cluster::V2Store> v2_store = fail(Errc::kNotExist));
 
 // `log` should have `max_apply_lag` entries before its snapshot.
 // Errors: kInvalid if `log` is not the one that `survivors` describes; kCorrupt.

@@ -68,9 +68,9 @@ std::optional<std::vector<std::string>> other_members(base::FileSystem& files,
   if (log != nullptr && !fits_log) return std::nullopt;
   UrlsById members;
   if (file) {
-    const auto listed = cluster::members_in_v2_store(file->data.view());
+    const auto listed = cluster::parse_v2_store(file->data.view());
     if (!listed) return std::nullopt;
-    for (const cluster::Member& member : *listed) members[member.id] = member.peer_urls;
+    for (const cluster::Member& member : listed->members) members[member.id] = member.peer_urls;
   }
   if (log != nullptr) {
     for (const raft::Entry& entry : log->opened.entries) follow_member_change(entry, members);

@@ -14,6 +14,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto note = etcd::node::decode_note(json + "\n" + checksum + "\n")) {
     CHECK(etcd::node::decode_note(etcd::node::encode_note(*note)).has_value());
   }
-  (void)etcd::cluster::members_in_v2_store(json);
+  (void)etcd::cluster::parse_v2_store(json);
   return 0;
 }
