@@ -155,6 +155,29 @@ check_rpm() {
   serve rpm /usr/bin/etcd --data-dir=/data
 }
 
+# The .rpm's script takes over the settings of Fedora's package, also after that was removed.
+check_fedora_settings() {
+  mkdir -p fedora/etc/etcd
+  tar -xf "$debians/bookworm.tar" -C fedora
+  echo 'ETCD_DATA_DIR="/var/lib/etcd/default.etcd"' >fedora/etc/etcd/etcd.conf.rpmsave
+  rpm -qp --queryformat '%{POSTIN}' "$dist"/etcdpp-[0-9]*."$(uname -m)".rpm | chroot fedora sh -e
+  cmp fedora/etc/etcd/etcd.conf.rpmsave fedora/etc/default/etcd || fail "the settings are missing"
+}
+
+# The names that Kubespray, kubeadm and etcd-operator expect.
+check_etcd_names() {
+  local name version
+  name=$(basename "$dist"/etcd-v*-linux-"$arch".tar.gz .tar.gz)
+  version=$(cut -d- -f2 <<<"$name")
+  tar -xzf "$dist/$name.tar.gz"
+  "$name/etcd" --version | grep -x "etcd Version: ${version#v}" >/dev/null || fail "wrong version"
+  tar -xOf "$dist/$name-image.tar" manifest.json |
+    jq -e --arg v "${version#v}" '.[0].RepoTags == ["localhost/etcd:v\($v)", "localhost/etcd:\($v)-0"]' \
+      >/dev/null || fail "the image has other tags"
+  python3 "$here/unpack.py" "$dist/$name-image.tar" etcd-image
+  serve etcd-image etcd
+}
+
 # The client library's packages pass the same test as an installation from the source.
 check_library() {
   dpkg-deb --extract "$dist"/libetcdpp-dev_*_"$arch".deb library-deb
@@ -181,6 +204,33 @@ check_service() {
   grep -qa _ZN4etcd heap || fail "the server has not found its symbols"
   kill "$container"
   wait "$container" || true
+}
+
+# Over Debian's package with data, systemd starts ours with the old data and settings.
+check_over_debian() {
+  local old=$here/../build/reference/etcd-server.deb
+  if [[ ! -e $old ]]; then
+    echo "skipped: Debian's package is missing; tests/compat/build-older.sh fetches it"
+    return
+  fi
+  mkdir over
+  tar -xf "$debians/bookworm.tar" -C over
+  cp "$old" "$dist"/etcdpp_*_"$arch".deb over/
+  chroot over dpkg -i --force-depends /etcd-server.deb >over.log 2>&1 || fail "$(cat over.log)"
+  chroot --userspec=etcd:etcd over etcd --data-dir=/var/lib/etcd/default >over.log 2>&1 &
+  local process=$!
+  chroot empty etcdctl --command-timeout=120s put old data >/dev/null
+  kill "$process"
+  wait "$process" || true
+  echo 'DAEMON_ARGS="--listen-metrics-urls http://127.0.0.1:2381"' >>over/etc/default/etcd
+  chroot over sh -c 'dpkg -i /etcdpp_*.deb' >over.log 2>&1 || fail "$(cat over.log)"
+  systemd-nspawn --quiet --boot --register=no --keep-unit --directory=over >over.log 2>&1 &
+  process=$!
+  try_put_and_get over over.log
+  [[ $(chroot over etcdctl get old --print-value-only) == data ]] || fail "the old data is missing"
+  curl --silent --fail http://127.0.0.1:2381/readyz >/dev/null || fail "DAEMON_ARGS has no effect"
+  kill "$process"
+  wait "$process" || true
 }
 
 # Only static linking and the missing signature may be errors; lintian-overrides names the former.
@@ -230,13 +280,13 @@ check_image() {
   local at=/etc/kubernetes/pki/etcd
   chroot image etcd \
     --advertise-client-urls=https://127.0.0.1:2379 --cert-file=$at/crt --client-cert-auth=true \
-    --data-dir=/var/lib/etcd --feature-gates=InitialCorruptCheck=true \
+    --data-dir=/var/lib/etcd --experimental-initial-corrupt-check=true \
     --initial-advertise-peer-urls=https://127.0.0.1:2380 \
     --initial-cluster=control=https://127.0.0.1:2380 --key-file=$at/key \
     --listen-client-urls=https://127.0.0.1:2379 --listen-metrics-urls=http://127.0.0.1:2381 \
     --listen-peer-urls=https://127.0.0.1:2380 --name=control --peer-cert-file=$at/crt \
     --peer-client-cert-auth=true --peer-key-file=$at/key --peer-trusted-ca-file=$at/crt \
-    --snapshot-count=10000 --trusted-ca-file=$at/crt --watch-progress-notify-interval=5s \
+    --snapshot-count=10000 --trusted-ca-file=$at/crt --experimental-watch-progress-notify-interval=5s \
     >image.log 2>&1 &
   local server=$!
   try_put_and_get image image.log --endpoints=https://127.0.0.1:2379 \
@@ -278,7 +328,7 @@ check_chart() {
 (cd "$dist" && sha256sum --quiet --check SHA256SUMS)
 passed=0
 checks=(empty_root hardening unit busybox "names hosts" "names dns" "debian bullseye" "debian bookworm"
-  rpm library service image linters contents signature chart)
+  rpm fedora_settings etcd_names library service over_debian image linters contents signature chart)
 [[ $arch == arm64 || ! -e $(echo "$dist"/etcdpp-v*-linux-arm64.tar.gz) ]] || checks+=(arm64)
 (($# == 1)) || checks=("${@:2}")
 for check in "${checks[@]}"; do

@@ -39,26 +39,31 @@ def write_packages(build: Path, target: Path, *, native_programs: Path) -> None:
     shell = shell_files(release, native_programs)
 
     everything = Tree({**documents.files, **shell.files})
-    write(target, f"{release.name}.tar.gz", compress(archive(release, everything)))
+    for name in (release.name, release.etcd_name):
+        write(target, f"{name}.tar.gz", compress(archive(release, everything, name)))
     installed = installed_files(release, Tree({**documents.files, **manual().files}), shell)
     write_deb(release, installed, libraries, target)
     write_rpm(release, installed, target)
     write_library_packages(release, build, documents.files["LICENSE"].data, target)
-    image = image_archive(release, image_root(release, documents))
-    write(target, f"{release.name}-image.tar", image)
+    root = image_root(release, documents)
+    own_tags = [f"etcdpp:v{release.version}"]
+    write(target, f"{release.name}-image.tar", image_archive(release, root, own_tags))
+    # The forms of etcd-operator and of kubeadm. A missing image is not pulled from a stranger.
+    tags = [f"localhost/etcd:v{release.etcd_version}", f"localhost/etcd:{release.etcd_version}-0"]
+    write(target, f"{release.etcd_name}-image.tar", image_archive(release, root, tags))
     write(target, f"etcdpp-{release.version}.tgz", compress(chart(release)))  # for each machine
     write(target, f"{release.name}.spdx.json", spdx(release, libraries).encode())
 
 
-def archive(release: Release, documents: Tree) -> bytes:
+def archive(release: Release, documents: Tree, folder: str) -> bytes:
     """One folder with the programs at its top, as etcd's releases have it."""
     tree = Tree()
     for name, program in release.programs.items():
-        tree.add(f"{release.name}/{name}", program, EXECUTABLE)
+        tree.add(f"{folder}/{name}", program, EXECUTABLE)
     for name in ("etcd.service", "etcd.default"):
-        tree.add(f"{release.name}/{name}", (ROOT / "packaging" / name).read_bytes())
+        tree.add(f"{folder}/{name}", (ROOT / "packaging" / name).read_bytes())
     for path, file in {**documents.files, **manual().files}.items():
-        tree.add(f"{release.name}/{path}", file.data)
+        tree.add(f"{folder}/{path}", file.data)
     return tree.tar(release.epoch)
 
 

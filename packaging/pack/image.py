@@ -53,7 +53,7 @@ def _add_zones(root: Tree) -> None:
             root.add(f"usr/share/zoneinfo/{name}", file.read_bytes())
 
 
-def image_archive(release: Release, root: Tree) -> bytes:
+def image_archive(release: Release, root: Tree, tags: list[str]) -> bytes:
     layer = root.tar(release.epoch)
     archive = _Layout()
     packed = archive.add_blob(compress(layer), "application/vnd.oci.image.layer.v1.tar+gzip")
@@ -71,7 +71,7 @@ def image_archive(release: Release, root: Tree) -> bytes:
         ),
         "application/vnd.oci.image.manifest.v1+json",
     )
-    archive.name(release, manifest, config, packed)
+    archive.name(release, tags, manifest, config, packed)
     return archive.tree.tar(release.epoch)
 
 
@@ -113,20 +113,24 @@ class _Layout:
         self.tree.add(_path(digest), data)
         return {"mediaType": media_type, "digest": digest, "size": len(data)}
 
-    def name(self, release: Release, manifest: Any, config: Any, layer: Any) -> None:
-        tag = f"etcdpp:v{release.version}"
-        named = {
-            **manifest,
-            "annotations": {
-                "org.opencontainers.image.ref.name": f"v{release.version}",
-                "io.containerd.image.name": f"docker.io/library/{tag}",
-            },
-            "platform": {"architecture": release.arch, "os": "linux"},
-        }
-        self.tree.add("index.json", _json({"schemaVersion": 2, "manifests": [named]}))
+    def name(
+        self, release: Release, tags: list[str], manifest: Any, config: Any, layer: Any
+    ) -> None:
+        named = [
+            {
+                **manifest,
+                "annotations": {
+                    "org.opencontainers.image.ref.name": tag.partition(":")[2],
+                    "io.containerd.image.name": tag if "/" in tag else f"docker.io/library/{tag}",
+                },
+                "platform": {"architecture": release.arch, "os": "linux"},
+            }
+            for tag in tags
+        ]
+        self.tree.add("index.json", _json({"schemaVersion": 2, "manifests": named}))
         docker = {
             "Config": _path(config["digest"]),
-            "RepoTags": [tag],
+            "RepoTags": tags,
             "Layers": [_path(layer["digest"])],
         }
         self.tree.add("manifest.json", _json([docker]))

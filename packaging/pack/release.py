@@ -38,6 +38,11 @@ class Release:
         return f"etcdpp-v{self.version}-linux-{self.arch}"
 
     @property
+    def etcd_name(self) -> str:
+        """Cluster managers take only the names of etcd's own releases."""
+        return f"etcd-v{self.etcd_version}-linux-{self.arch}"
+
+    @property
     def supplier(self) -> str:
         """The maintainer as SPDX writes an organization."""
         return "Organization: " + self.maintainer.replace("<", "(").replace(">", ")")

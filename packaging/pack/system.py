@@ -139,7 +139,9 @@ def _debian_files(release: Release, files: Tree, libraries: list[Library]) -> Tr
     tree = Tree(folders=dict(files.folders))
     for path, file in files.files.items():
         tree.files[path.replace("zsh/site-functions", "zsh/vendor-completions")] = file
-    del tree.files[f"{_DOCUMENTS}/LICENSE"]  # The copyright file refers to Debian's copy.
+    tree.files.pop(f"{_DOCUMENTS}/LICENSE", None)  # The copyright file refers to Debian's copy.
+    # For scripts/keep-debian-defaults.
+    tree.files["usr/share/etcdpp/etcd.service"] = tree.files["usr/lib/systemd/system/etcd.service"]
     server, symbols = _split_symbols(release)
     tree.add("usr/bin/etcd", server, EXECUTABLE)
     tree.add("usr/lib/debug/usr/bin/etcd.debug", symbols)
@@ -207,7 +209,8 @@ def _rpm_file_list(files: Tree) -> list[str]:
 def _deb_scripts() -> dict[str, str]:
     """Removal leaves the data, the user that owns it and /etc/default/etcd, also with --purge."""
     on = 'if [ "$1" = {} ]; then\n{}fi\n'
-    configure = "".join(map(_script, ("create-user", "create-settings", "reload-units")))
+    scripts = ("create-user", "keep-debian-defaults", "create-settings", "reload-units")
+    configure = "".join(map(_script, scripts))
     return {
         "postinst": on.format("configure", configure),
         "prerm": on.format("remove", _script("stop-service")),
