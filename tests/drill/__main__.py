@@ -23,6 +23,7 @@ from drill.site import Site
 
 ISOLATE = Path(__file__).resolve().parents[1] / "harness/isolate"
 BUILD_LAST_RELEASE = Path(__file__).resolve().with_name("build-last-release")
+BUILD_OLDER = Path(__file__).resolve().parents[1] / "compat/build-older.sh"
 SEED_TIMEOUT_S = 900
 
 
@@ -64,6 +65,8 @@ def run_seed(options: argparse.Namespace, seed: int) -> bool:
     if options.last_release:
         programs["release"] = options.last_release.resolve() / "etcd"
     plan, work = draw(seed), Path(tempfile.mkdtemp(prefix=f"drill-{seed}-"))
+    if older := plan.settings.older:
+        programs = {"ours": programs["ours"], "go": GO_ETCD.with_name(f"etcd-{older}")}
     site, failure = Site(work, plan.settings, programs), None
     try:
         play(site, plan)
@@ -111,6 +114,8 @@ def main() -> bool:
         if subprocess.run([BUILD_LAST_RELEASE], check=False).returncode != 0:
             return False
         options.last_release = Path("build/last-release")
+    if older := {draw(seed).settings.older for seed in options.seeds} - {""}:
+        subprocess.run([BUILD_OLDER, *older], check=True)
     options.bin = options.bin or Path("build/release/bin")
     with ThreadPoolExecutor(options.jobs) as pool:
         passed = list(pool.map(lambda seed: run_isolated(options, seed), options.seeds))

@@ -32,6 +32,7 @@ class Settings:
     snapshot_count: int
     config_file: bool = False
     churn: bool = False
+    older: str = ""  # If set, all programs but ours are this release of etcd 3.5.
 
 
 @dataclass(frozen=True)
@@ -97,6 +98,10 @@ def draw(seed: int) -> Plan:
     settings = replace(settings, config_file=chance.random() < 0.5, churn=chance.random() < 0.4)
     if chance.random() < (0.5 if settings.archive else 0.1):
         rounds.insert(chance.choice((0, len(rounds))), [draw_event(chance, {SERIES: 1})])
+    if chance.random() < 0.2 and len(settings.programs) > 1:
+        programs = (*settings.programs[:-1], "go")  # One such founder keeps the cluster at 3.5.
+        older = "3.5.37" if settings.users else "3.5.16"
+        settings = replace(settings, programs=programs, older=older)
     return Plan(settings, rounds)
 
 

@@ -18,6 +18,11 @@ from drill.troubles import TROUBLES
 GRACE_PERIOD_S = 14  # The members are left alone for longer than one comparison of digests.
 
 
+def runs_at_35(site: Site) -> bool:
+    page = site.client.monitor_page(site.members[0], "/metrics")[1]
+    return 'etcd_cluster_version{cluster_version="3.5"} 1' in page
+
+
 def bootstrap(site: Site) -> None:
     settings = site.settings
     for kind in settings.programs:
@@ -34,6 +39,8 @@ def bootstrap(site: Site) -> None:
         host.configure(INITIAL_CLUSTER_STATE=settings.state)
         if host in joiners:
             site.set_join(host)
+    if settings.older:  # Until then, replacing that founder would make it a cluster of 3.7.
+        site.expect(MAJORITY, "the cluster has the version 3.5", lambda: runs_at_35(site))
     if settings.users:
         site.client.enable_users(site.members[0])
     for _ in range(10):

@@ -6,7 +6,7 @@ import os
 import signal
 import tempfile
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
@@ -30,6 +30,19 @@ def theirs() -> Path:
     if not GO_ETCD.exists():
         pytest.skip("needs Go's etcd from tests/compat/build.sh")
     return GO_ETCD
+
+
+@pytest.fixture
+def older() -> Callable[[str], Path]:
+    """Finds the server of an older release by its version."""
+
+    def find(version: str) -> Path:
+        program = GO_ETCD.with_name(f"etcd-{version}")
+        if not program.exists():
+            pytest.skip(f"needs etcd {version} from tests/compat/build-older.sh")
+        return program
+
+    return find
 
 
 @pytest.fixture

@@ -20,6 +20,8 @@ UNIT = Load(cores=CORES, slots=1)
 BIN = "build/release/bin"
 PROGRAMS = ("build/release",)
 WITH_GO = ("build/release", "build/reference")
+WITH_OLDER = (*WITH_GO, "build/older")
+WITH_ALL_OLDER = (*WITH_OLDER, "build/older-more")
 WITH_GOFAIL = (*WITH_GO, "build/gofail")
 WITH_KUBE = (*WITH_GO, "build/kube")
 PLANTS = ("build/plants",)
@@ -83,6 +85,7 @@ def fuzzer(file: Path) -> Step:
 STEPS = [
     Step("lint/changed", "./dev lint changed", COMPUTES, (), CI, 60),
     build("reference", "tests/compat/build.sh", BOTH),
+    build("older", "tests/compat/build-older.sh 3.4 3.5.16", BOTH),
     build("release", "./dev build release programs etcdpp", BOTH),
     build("sim", "./dev build release etcd_sim", BOTH),
     build("fuzz-objects", "./dev build fuzz fuzz_objects", CI),
@@ -93,10 +96,10 @@ STEPS = [
     # The built programs, beside the builds above.
     suite("one-node", "", BOTH, ALONE),
     suite("peers", "", BOTH, ALONE),
-    Step("scenes/quick", f"tests/harness/pytest {BIN} tests -m 'not slow'", ALONE, WITH_GO, BOTH),
+    Step("scenes/quick", f"tests/harness/pytest {BIN} tests -m 'not slow'", ALONE, WITH_OLDER, BOTH),
     Step("drill/sample", f"./dev drill --seeds 2,7,11 --bin {BIN}", Load(slots=2), WITH_GO, BOTH),
     compat("compat/badinput", "", BOTH),
-    Step("manual", "tests/manual/run", WAITS, WITH_GO, BOTH),
+    Step("manual", "tests/manual/run", WAITS, WITH_OLDER, BOTH),
     *(suite(name, "-jobs 2", BOTH) for name in ("tls", "auth", "cluster-sample")),
     compat("compat/ctlcheck", "", BOTH),
     compat("compat/swap", "", BOTH),
@@ -120,6 +123,7 @@ STEPS = [
     Step("package/contents", f"packaging/check_contents --bin {BIN}", WAITS, PROGRAMS, BOTH),
     Step("console/quick", f"tests/console/run {BIN} quick", WAITS, PROGRAMS, BOTH),
     # Only `all` has the remaining steps. These compute.
+    Step("build/older-more", "tests/compat/build-older.sh", COMPUTES, ("build/older",), (), 120),
     build("gofail", "./dev build gofail etcd"),
     build("kube", "tests/compat/kube/build.sh"),
     *unit("tsan"),
@@ -169,8 +173,8 @@ STEPS = [
     Step("chart/scenes", "./dev chart", ALONE, WITH_GO, (), 60),
     Step("kube/put-back", f"tests/compat/kube/put-back {KUBERNETES}", WAITS, ("chart/scenes",)),
     Step("console/all", "./dev console", ALONE, PROGRAMS, (), 60),
-    Step("scenes/slow", f"tests/harness/pytest {BIN} tests -m slow", ALONE, WITH_GO, (), 60),
-    Step("drill/more", "./dev drill --seeds 1..40", ALONE, WITH_GO, (), 120),
+    Step("scenes/slow", f"tests/harness/pytest {BIN} tests -m slow", ALONE, WITH_ALL_OLDER, (), 60),
+    Step("drill/more", "./dev drill --seeds 1..40", ALONE, WITH_ALL_OLDER, (), 120),
     soak("dev", "build/dev-tests"),
     soak("tsan", "build/tsan-tests"),
 ]
