@@ -47,6 +47,7 @@ void ServerProcess::restore() {
       " snapshot restore old/member/snap/db --skip-hash-check --initial-cluster-token=restored"
       " --initial-cluster=default=unix://localhost:2380"
       " --initial-advertise-peer-urls=unix://localhost:2380 2>>log";
+  // NOLINTNEXTLINE(bugprone-command-processor): the test has made all of the command
   CHECK(std::system(command.c_str()) == 0, command);
   start();
 }
