@@ -28,6 +28,21 @@ bool can_repair_itself(const node::MemberReport& report) {
   return report.own_state() != nullptr && report.own_state()->can_repair;
 }
 
+// The cluster does not depend on a learner, so its writes go on. The suspect 0 stands for all.
+bool concerns_only_learners(MemberId suspect, const node::HashKvResult& own,
+                            const std::vector<MemberHash>& others, const cluster::View& view) {
+  const auto is_learner = [&](MemberId id) {
+    return view.find(id) != nullptr && view.find(id)->is_learner;
+  };
+  if (suspect != MemberId(0)) return is_learner(suspect);
+  const auto differs = [&](const MemberHash& one) {
+    return one.answer && one.answer->hash != own.hash;
+  };
+  return std::ranges::any_of(others, differs) &&
+         std::ranges::all_of(
+             others, [&](const MemberHash& one) { return !differs(one) || is_learner(one.id); });
+}
+
 }  // namespace
 
 CorruptionChecks::CorruptionChecks(Context& context)
@@ -160,10 +175,17 @@ void CorruptionChecks::ask_others(Revision revision, base::UniqueFunction<void(s
 // `suspects` are those for which etcd raises the alarm. An outvoted leader suspects the wrong ones.
 void CorruptionChecks::handle_mismatch(const std::vector<MemberId>& suspects, const Hash& own,
                                        const std::vector<MemberHash>& others) {
-  const auto raise_alarms = [this, suspects] {
-    for (const MemberId suspect : suspects) raise_alarm(suspect);
-  };
   const auto view = context_.node.cluster();
+  const auto raise_alarms = [this, suspects, view, own, others] {
+    for (const MemberId suspect : suspects) {
+      if (!concerns_only_learners(suspect, own, others, *view)) {
+        raise_alarm(suspect);
+      } else {
+        context_.logger.warn("a learner's hash differs; remove it",
+                             {{"remote-peer-id", cluster::to_hex(suspect)}});
+      }
+    }
+  };
   const node::NodeStatus status = context_.node.status();
   const std::vector<MemberId> outvoted = find_outvoted(status.member_id, own, others, *view);
   const auto is_outvoted = [&](MemberId id) { return std::ranges::count(outvoted, id) > 0; };
@@ -234,14 +256,7 @@ void CorruptionChecks::judge_self(Revision revision) {
   });
 }
 
-// The cluster does not depend on a learner, so its writes go on.
 void CorruptionChecks::raise_alarm(MemberId corrupt) {
-  const auto view = context_.node.cluster();
-  if (const cluster::Member* member = view->find(corrupt);
-      member != nullptr && member->is_learner) {
-    return context_.logger.warn("a learner's hash differs; remove it",
-                                {{"remote-peer-id", cluster::to_hex(corrupt)}});
-  }
   const apply::AlarmRequest alarm{apply::AlarmAction::kActivate, corrupt, cluster::AlarmType::kCorrupt};
   context_.lanes.here().propose({.kind = node::RequestKind::kAlarm, .request = base::SharedBytes(apply::encode_alarm(alarm)), .done = {}});
 }

@@ -73,6 +73,16 @@ TEST_F(CorruptionChecksTest, AMemberThatDiffersGetsTheAlarm) {
   expect_alarm_for(0xb2);
 }
 
+TEST_F(CorruptionChecksTest, RaisesNoAlarmForALearner) {
+  rig.node.cluster_state.members.back().is_learner = true;
+  rig.node.compaction_hashes_answer = {hash(1, 8)};
+  other = node::PeerResponse{200, hash_kv_json({}, hash(2))};
+  pass(31 * kSecond);
+  EXPECT_TRUE(rig.lines->has("finished compaction hash check"));
+  EXPECT_TRUE(rig.lines->has("a learner's hash differs; remove it"));
+  EXPECT_TRUE(rig.node.proposed.empty());
+}
+
 TEST_F(CorruptionChecksTest, WhoDoesNotLeadAsksNobody) {
   rig.node.now.leader = MemberId(0xb2);
   pass(40 * kSecond);
