@@ -141,7 +141,7 @@ TEST_F(Members, ReportsItsRemoval) {
 }
 
 TEST_F(Members, AsksForARestartAndRepairsItselfAtTheNextOpen) {
-  configure(1, {"--scrub-interval=1s"});
+  configure(1);
   TestMember& one = members_[0];
   const std::string key = "a key that the test finds in the file";
   ASSERT_TRUE(one.open() && one.puts(key));
@@ -151,7 +151,10 @@ TEST_F(Members, AsksForARestartAndRepairsItselfAtTheNextOpen) {
   const std::string bytes(std::istreambuf_iterator<char>(db), {});
   for (auto at = bytes.find(key); at != std::string::npos; at = bytes.find(key, at + 1))
     db.seekp(static_cast<std::streamoff>(at)).put('X').flush();
-  ASSERT_TRUE(comes_true([&] { return one.end == End::kNeedsRestart; }));
+  ASSERT_TRUE(comes_true([&] {
+    one.post("kv/range", R"({"key":")" + base::base64_encode(key) + "\"}");
+    return one.end == End::kNeedsRestart;
+  }));
   EXPECT_EQ(one.member->stop(), End::kNeedsRestart);
   ASSERT_TRUE(one.open());
   EXPECT_TRUE(one.has(key));

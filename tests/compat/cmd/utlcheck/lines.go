@@ -86,8 +86,8 @@ defrag --data-dir nodir
 migrate | ` + once + `
 migrate --data-dir data | ` + once + `
 migrate --data-dir data --target-version 3.7
-migrate --data-dir data --target-version 3.6
-migrate --data-dir data --target-version 3.5
+migrate --data-dir data --target-version 3.6 | ours warns of the cluster's version
+migrate --data-dir data --target-version 3.5 | ours warns of the cluster's version
 migrate --data-dir data --target-version 3.8
 migrate --data-dir data --target-version 3.8 --force
 migrate --data-dir data --target-version 4.0
