@@ -147,11 +147,12 @@ TEST_F(Members, AsksForARestartAndRepairsItselfAtTheNextOpen) {
   ASSERT_TRUE(one.open() && one.puts(key));
   one.member->stop();
   ASSERT_TRUE(one.open());
-  std::fstream db(root_ + "/m0/member/snap/db");
-  const std::string bytes(std::istreambuf_iterator<char>(db), {});
-  for (auto at = bytes.find(key); at != std::string::npos; at = bytes.find(key, at + 1))
-    db.seekp(static_cast<std::streamoff>(at)).put('X').flush();
+  // A commit that is under way may write a sound copy of the page.
   ASSERT_TRUE(comes_true([&] {
+    std::fstream db(root_ + "/m0/member/snap/db");
+    const std::string bytes(std::istreambuf_iterator<char>(db), {});
+    for (auto at = bytes.find(key); at != std::string::npos; at = bytes.find(key, at + 1))
+      db.seekp(static_cast<std::streamoff>(at)).put('X').flush();
     one.post("kv/range", R"({"key":")" + base::base64_encode(key) + "\"}");
     return one.end == End::kNeedsRestart;
   }));
