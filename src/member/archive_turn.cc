@@ -45,9 +45,9 @@ std::optional<ArchiveReport> read_archive_report(std::string_view json) {
 
 void ArchiveTurn::heard(MemberId member, const ArchiveReport& report, std::int64_t now_ns) {
   const std::lock_guard lock(mutex_);
-  Heard& heard = heard_[member];
+  Heard& heard = heard_.try_emplace(member, Heard{{}, now_ns, now_ns}).first->second;
   if (report.wrote_wrong_state && !heard.report.wrote_wrong_state) needs_base_ = true;
-  heard = {report, now_ns};
+  heard = {report, now_ns, heard.first_ns};
 }
 
 bool ArchiveTurn::take_need_for_base() {
@@ -62,8 +62,17 @@ std::optional<ArchiveReport> ArchiveTurn::report_of(MemberId member, std::int64_
   return found->second.report;
 }
 
+// Under a leader without an archive, members that have started together would begin together.
+bool ArchiveTurn::is_about_to_write(MemberId member, std::int64_t now_ns) const {
+  const auto report = report_of(member, now_ns);
+  if (has_been_writer_ || !report || report->is_writing) return false;
+  const std::lock_guard lock(mutex_);
+  return now_ns - std::max(heard_.at(member).first_ns, *first_leader_ns_) < 2 * kReportLastsNs;
+}
+
 void ArchiveTurn::look(const cluster::View& view, MemberId leader, std::int64_t now_ns) {
   if (leader == MemberId(0)) return;  // nothing is committed: all stays as it is
+  if (!first_leader_ns_) first_leader_ns_ = now_ns;
   const std::vector<MemberId> order = order_of(view, leader);
   const auto self = std::ranges::find(order, self_);
   const bool has_asked = now_ns - begun_ns_ > kReportLastsNs;
@@ -71,7 +80,9 @@ void ArchiveTurn::look(const cluster::View& view, MemberId leader, std::int64_t 
   for (auto before = order.begin(); before != self; ++before) {
     const auto report = report_of(*before, now_ns);
     if (report && report->is_writing && report->behind_ms < kMaxBehindMs) is_writer_ = false;
+    if (is_about_to_write(*before, now_ns)) is_writer_ = false;
   }
+  has_been_writer_ = has_been_writer_ || is_writer_;
   is_checker_ = self != order.end() && has_asked;
   for (auto after = self; is_checker_ && after != order.end(); ++after) {
     if (*after != self_ && report_of(*after, now_ns)) is_checker_ = false;

@@ -2,8 +2,8 @@
 //
 // The order is the leader, then the other voters by id. A member writes unless one before it does
 // and keeps up. So a leader without an archive, as a Go member, or one that cannot reach the
-// storage is skipped. Two that write at a time do no harm. Members learn about each other from GET
-// /archive on the peer port.
+// storage is skipped. Two that write at a time do no harm, unless both find the archive empty and
+// begin a history each. Members learn about each other from GET /archive on the peer port.
 //
 // Owner: the archive thread; heard() is for any thread. Pure.
 #pragma once
@@ -52,11 +52,15 @@ class ArchiveTurn {
   struct Heard {
     ArchiveReport report;
     std::int64_t at_ns;
+    std::int64_t first_ns;
   };
+  bool is_about_to_write(MemberId member, std::int64_t now_ns) const;
   std::optional<ArchiveReport> report_of(MemberId member, std::int64_t now_ns) const;
 
   MemberId self_;
   std::int64_t begun_ns_;
+  std::optional<std::int64_t> first_leader_ns_;
+  bool has_been_writer_ = false;
   bool is_writer_ = false;
   bool is_checker_ = false;
   mutable std::mutex mutex_;  // It guards the members below.

@@ -64,6 +64,16 @@ TEST_F(Turn, WaitsForFirstAnswersAfterAStart) {
   EXPECT_TRUE(fresh.is_writer());
 }
 
+TEST_F(Turn, LetsAnEarlierMemberBeginTheArchive) {
+  hear(1, kStandsBy);
+  look(3);
+  EXPECT_FALSE(turn_.is_writer());
+  now_ns_ += 7 * kSecondNs;
+  hear(1, kStandsBy);
+  look(3);
+  EXPECT_TRUE(turn_.is_writer()) << "member 1 has had its chance";
+}
+
 TEST_F(Turn, StaysAsItIsWithoutALeader) {
   look(2);
   look(0);
