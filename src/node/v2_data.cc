@@ -41,6 +41,13 @@ Result<cluster::V2Store> read_v2_store(base::FileSystem& files, const std::strin
                                    std::to_string(snapshot.index.value));
 }
 
+void take_members_of_35(apply::StateMachine& machine, const wal::Snapshot& snapshot,
+                        Result<cluster::V2Store> store) {
+  if (!store || !machine.has_unreliable_members() || snapshot.index > machine.applied()) return;
+  machine.continue_log_at({.conf_state = {}, .index = snapshot.index, .term = snapshot.term});
+  machine.take_members(std::move(*store));
+}
+
 Status check_no_v2_keys(const Result<cluster::V2Store>& store,
                         const std::vector<raft::Entry>& entries) {
   const std::string advice =

@@ -34,6 +34,7 @@ Result<DbState> read_db_state(base::FileSystem& files, const std::string& path) 
   TRY_ASSIGN(const apply::DbMeta meta, apply::read_db_meta(db));
   TRY_ASSIGN(const Revision revision, mvcc::newest_revision(db));
   DbState state{.revision = std::max(revision, Revision(1)), .index = meta.index};
+  state.has_storage_version = meta.storage_version.has_value();
   TRY(db.for_each(schema::kMembers, [&](std::string_view, std::string_view json) -> Status {
     TRY_ASSIGN(cluster::Member member, cluster::parse_member(json));
     state.members.push_back(std::move(member));

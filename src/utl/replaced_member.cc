@@ -7,14 +7,16 @@
 #include "archive/succession.h"
 #include "bolt/read_file.h"
 #include "datadir/staging.h"
+#include "node/v2_data.h"
 #include "wal/log_contents.h"
 
 namespace etcd::utl {
 
 namespace {
 
-// After a crash, the last writes are only in the WAL. This applies them in memory.
-Result<restore::DbState> state_after_log(base::FileSystem& files, const std::string& path,
+// After a crash, the last writes are only in the WAL, and so are some of etcd 3.5's changes of the
+// members. This applies them in memory.
+Result<restore::DbState> state_after_log(base::FileSystem& files, const datadir::Paths& paths,
                                          const restore::DbState& stored,
                                          const wal::LogContents& log) {
   // The only member has acknowledged all that it has stored.
@@ -22,12 +24,14 @@ Result<restore::DbState> state_after_log(base::FileSystem& files, const std::str
   const auto is_request = [&](const raft::Entry& entry) {
     return entry.index > stored.index && entry.index <= last && !entry.data.empty();
   };
-  if (std::ranges::none_of(log.entries, is_request)) return stored;
-  TRY_ASSIGN(const bolt::ReadTx db, bolt::read_file(files, path));
+  if (stored.has_storage_version && std::ranges::none_of(log.entries, is_request)) return stored;
+  TRY_ASSIGN(const bolt::ReadTx db, bolt::read_file(files, paths.db));
   TRY_ASSIGN(const auto machine, apply::StateMachine::open(db, {}));
   if (log.term_at(stored.index) != machine->applied_term()) return stored;
+  node::take_members_of_35(*machine, log.snapshot,
+                           node::read_v2_store(files, paths.snap, log.snapshot));
   for (const raft::Entry& entry : log.entries) {
-    if (entry.index > stored.index && entry.index <= last) TRY(machine->apply(entry, {}));
+    if (entry.index <= std::max(last, stored.index)) TRY(machine->apply(entry, {}));
   }
   return restore::DbState{.revision = machine->store().revision(),
                           .index = machine->applied(),
@@ -41,7 +45,7 @@ Result<ReplacedMember> read_member(base::FileSystem& files, const datadir::Paths
   member.successor_mark = archive::load_writer_list(files, paths.member).successor_mark;
   const auto log = wal::read_contents(files, paths.wal);
   if (!log) return member;
-  member.state = state_after_log(files, paths.db, member.state, *log).value_or(member.state);
+  member.state = state_after_log(files, paths, member.state, *log).value_or(member.state);
   member.cluster = log->metadata.cluster;
   member.is_just_restored = log->last_term() <= Term(1);
   if (member.successor_mark == 0) member.successor_mark = archive::mark_of_cluster(member.cluster);

@@ -163,6 +163,15 @@ def test_takes_the_members_from_a_snapshot_of_35(
     cluster.wait_for_voters(3)
 
 
+def test_restores_over_a_db_of_35_that_lacks_a_promotion(cluster: Cluster, older: Older) -> None:
+    [first] = found(cluster, older("3.5.16"), 1)
+    first.run("etcdctl", "snapshot", "save", "snapshot")
+    second = grow(cluster, older("3.5.16"))
+    first.stop()
+    restore = ["snapshot", "restore", "snapshot", "--bump-revision", "1000", "--mark-compacted"]
+    first.refuses(second.peer_url, "etcdutl", *restore, "--settings-from", first.settings_file)
+
+
 @pytest.mark.parametrize("is_mixed", [False, True])
 def test_counts_the_voters_that_35_adds_beside_an_updated_learner(
     cluster: Cluster, ours: Path, older: Older, is_mixed: bool

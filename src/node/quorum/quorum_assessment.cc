@@ -6,6 +6,7 @@
 
 #include "apply/state_machine.h"
 #include "base/check.h"
+#include "node/v2_data.h"
 #include "raft/codec.h"
 
 namespace etcd::node {
@@ -22,11 +23,7 @@ Result<Survivors> describe_stopped_member(const bolt::ReadTx& db, const wal::Log
     return fail(Errc::kInvalid, "the WAL lacks the last entry that the database has applied, " +
                                     std::to_string(machine->applied().value));
   }
-  if (v2_store && machine->has_unreliable_members() && log.snapshot.index <= machine->applied()) {
-    machine->continue_log_at(
-        {.conf_state = {}, .index = log.snapshot.index, .term = log.snapshot.term});
-    machine->take_members(std::move(*v2_store));
-  }
+  take_members_of_35(*machine, log.snapshot, std::move(v2_store));
   const LogIndex committed = std::max(log.hard_state.commit, machine->applied());
   for (const raft::Entry& entry : log.entries) {
     if (entry.index <= committed) TRY(machine->apply(entry, {}));
