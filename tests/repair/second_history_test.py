@@ -209,6 +209,23 @@ def test_resumes_the_interrupted_rejoin_of_a_forced_member(
     cluster.client.expect(m1, later)
 
 
+def test_rejoins_a_forced_member_whose_settings_name_no_peer(
+    cluster: Cluster, hosts: list[Host]
+) -> None:
+    m1, m2, m3 = hosts
+    bootstrap(cluster)
+    crash(m1, m2, m3)
+    m1.configure(INITIAL_CLUSTER=initial_cluster("http", [1]))
+    m1.start_with("--force-new-cluster")
+    cluster.client.write(m1)
+    m1.crash()
+    start(m2, m3)
+    later = cluster.client.write_many(m2, 3)
+    consent(m1)
+    m1.start_with()
+    cluster.client.expect(m1, later)
+
+
 def test_exits_if_restored_beside_the_old_members(cluster: Cluster, hosts: list[Host]) -> None:
     m1, _, m3 = hosts
     bootstrap(cluster, JOIN=peer_urls(3))

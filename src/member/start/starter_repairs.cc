@@ -49,6 +49,11 @@ Status Starter::read_files() {
   if (!log && log.error().code != Errc::kCorrupt) return fail(log.error());
   if (log && needs_db()) db_repair_->use_log(*log);
   if (log && log->is_learner(note.member)) note.promotes = false;
+  // A member that was forced to continue alone has removed the peers that it is to join.
+  if (log && note.has_consent()) {
+    const std::vector<std::string> former = log->announced_urls();
+    note.pending->peers.insert(note.pending->peers.end(), former.begin(), former.end());
+  }
   find_peers(node::other_members(files_, paths_, note.member, log ? &*log : nullptr));
   if (!needs_db()) examine_db();
   return {};

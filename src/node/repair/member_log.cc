@@ -51,6 +51,17 @@ bool MemberLog::is_learner(MemberId id) const {
   return is_learner;
 }
 
+std::vector<std::string> MemberLog::announced_urls() const {
+  std::vector<std::string> urls;
+  for (const raft::Entry& entry : opened.entries) {
+    UrlsById changed;
+    follow_member_change(entry, changed);
+    for (const auto& [id, of_member] : changed)
+      urls.insert(urls.end(), of_member.begin(), of_member.end());
+  }
+  return urls;
+}
+
 Result<MemberLog> MemberLog::read(base::FileSystem& files, const StartOptions& start) {
   const std::string folder = start.paths().wal;
   if (!wal::exists(files, folder)) return fail(Errc::kCorrupt, "there is no WAL in " + folder);

@@ -19,6 +19,8 @@ struct MemberLog {
   static Result<MemberLog> read(base::FileSystem& files, const StartOptions& start);
 
   bool is_learner(MemberId id) const;
+  // The peer URLs that the entries have given to members, also to those that were removed later.
+  std::vector<std::string> announced_urls() const;
 };
 
 // Returns the peer URLs of the members other than `self` that the newest .snap file and the log
