@@ -162,6 +162,7 @@ def end_round(site: Site) -> None:
     for key in lost:
         del site.client.acknowledged[key]
     site.copies.consented.clear()
+    site.client.highest_revision = site.client.revision(site.members[0])
     site.note(f"the cluster is whole, with {len(acknowledged) - len(lost)} of {len(acknowledged)}")
 
 
