@@ -47,6 +47,7 @@ class Raft::Core {
   void on(ReadIndex event);
   void on(TransferLeadership event);
   void on(Campaign);
+  void on(StepDown event);
   void on(ForgetLeader);
   void on(ReportUnreachable event);
   void on(ReportGone event);
@@ -176,6 +177,7 @@ class Raft::Core {
   Votes votes_;
   std::uint32_t election_elapsed_ = 0;  // ticks since the election timer was reset
   std::uint64_t succession_tick_ = 0;   // campaign at this tick, as the leader is gone; 0: never
+  std::uint64_t abstains_until_tick_ = 0;  // See StepDown.
   std::uint32_t election_timeout_ = 0;  // drawn anew with each reset
 
   Members members_;  // their progress counts only on a leader

@@ -16,7 +16,7 @@ const char* vote_response_name(VoteKind kind) { return kind == VoteKind::kPreVot
 
 void Raft::Core::tick_follower() {
   ++election_elapsed_;
-  if (!can_be_leader()) return;
+  if (!can_be_leader() || ticks_ < abstains_until_tick_) return;
   // Whoever is not heard then, since the others still count on the leader, is back when its time has come: that goes on as if nothing had happened.
   if (ticks_ == succession_tick_ && role_ == Role::kFollower && leader_ == MemberId(0)) return on(Campaign{});
   if (election_elapsed_ < election_timeout_) return;
@@ -69,6 +69,12 @@ void Raft::Core::step_down() {
   }
   become_follower(term_, MemberId(0));
   if (config_.names_successor && longest.second != MemberId(0)) send(longest.second, TimeoutNow{});
+}
+
+void Raft::Core::on(StepDown event) {
+  if (role_ != Role::kLeader) return;
+  abstains_until_tick_ = ticks_ + event.abstain_ticks;
+  step_down();
 }
 
 void Raft::Core::reset(Term term) {

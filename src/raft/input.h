@@ -58,6 +58,12 @@ struct TransferLeadership {
   MemberId to;
 };
 
+// A leader gives up its term, and starts no election by itself for so many ticks. Unlike a transfer
+// this needs no member that has all of its entries. No effect on other members.
+struct StepDown {
+  std::uint32_t abstain_ticks = 0;
+};
+
 // Start an election now, as if the election timeout had passed.
 struct Campaign {};
 
@@ -94,7 +100,9 @@ struct Compact {
   LogIndex index;
 };
 
-using Input = std::variant<Tick, Propose, ProposeConfChange, Receive, Persisted, Applied, ApplyConfChange, ReadIndex, TransferLeadership, Campaign,
-                           ForgetLeader, ReportUnreachable, ReportGone, ReportSnapshot, SnapshotTaken, Compact>;
+using Input =
+    std::variant<Tick, Propose, ProposeConfChange, Receive, Persisted, Applied, ApplyConfChange,
+                 ReadIndex, TransferLeadership, Campaign, StepDown, ForgetLeader, ReportUnreachable,
+                 ReportGone, ReportSnapshot, SnapshotTaken, Compact>;
 
 }  // namespace etcd::raft

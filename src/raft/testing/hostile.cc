@@ -136,6 +136,7 @@ class Hostile {
       case 13: return apply();
       case 14: return compact();
       case 15: return raft_.feed(ReportGone{MemberId(source_.below(6))});
+      case 16: return raft_.feed(StepDown{static_cast<std::uint32_t>(source_.below(20))});
       default: return receive();
     }
   }

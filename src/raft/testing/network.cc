@@ -116,6 +116,7 @@ void Network::random_event(Member& m) {
     case 10:
       if (rng_.one_in(20)) feed(m, TransferLeadership{any().config.id});
       if (rng_.one_in(20)) feed(m, ForgetLeader{});
+      if (rng_.one_in(40)) feed(m, StepDown{20});
       if (rng_.one_in(20)) feed(m, ReportGone{any().config.id});
       return;
     case 11: return feed(m, ReportUnreachable{any().config.id});
