@@ -15,6 +15,11 @@ constexpr std::string_view kRequireLeaderField = "hasleader";
 
 bool insists_on_leader(const rpc::CallInfo& info) { return info.metadata.find(kRequireLeaderField) == "true"; }
 
+// Clients insist on a leader so that they do not wait for events that this member misses.
+bool follows_leader(const node::NodeStatus& status) {
+  return status.leader != MemberId() && !node::is_behind(status.stall);
+}
+
 }  // namespace
 
 LeaderWatch::LeaderWatch(LeaderWatch&& other) noexcept : gate_(std::exchange(other.gate_, nullptr)), number_(other.number_) {}
@@ -61,7 +66,7 @@ Status Gate::admit(const rpc::CallInfo& info, Lane& lane, Lane::RequestCounts& c
   TRY(count(info, counts, kind));
   if (Status open = check_not_fenced(context_.node); !open && !passes_fence(*info.method))
     return open;
-  if (insists_on_leader(info) && lane.status().leader == MemberId()) return fail(Errc::kNoLeader);
+  if (insists_on_leader(info) && !follows_leader(lane.status())) return fail(Errc::kNoLeader);
   return check_rule(info);
 }
 
@@ -94,7 +99,7 @@ Status Gate::count(const rpc::CallInfo& info, Lane::RequestCounts& counts, const
 }
 
 void Gate::poll() {
-  const bool has_leader = context_.node.status().leader != MemberId();
+  const bool has_leader = follows_leader(context_.node.status());
   polls_without_leader_ = has_leader ? 0 : polls_without_leader_ + 1;
   if (polls_without_leader_ >= kPollsWithoutLeader) {
     std::map<std::uint64_t, rpc::StreamCall> ended;

@@ -102,6 +102,23 @@ TEST(Gate, ALeaderThatComesBackInTimeKeepsTheStream) {
   EXPECT_EQ(rig.outcome_of(stream).code, "not answered");
 }
 
+TEST(Gate, EndsTheStreamsThatInsistOnALeaderOnlyIfTheMemberIsBehind) {
+  for (const node::Stall stall :
+       {node::Stall::kLeaderUnreachable, node::Stall::kNoEntries, node::Stall::kNotApplying}) {
+    ApiRig rig;
+    const std::int32_t stream =
+        rig.begin("grpc.health.v1.Health/Watch", "", {{"hasleader", "true"}});
+    rig.node.now.stall = stall;
+    for (int poll = 0; poll < 3; ++poll) {
+      rig.clock.now_ns += Options().election_timeout_ns;
+      rig.settle();
+    }
+    const bool has_events = stall == node::Stall::kLeaderUnreachable;
+    EXPECT_EQ(rig.outcome_of(stream).code, has_events ? "not answered" : "14");
+    EXPECT_NE(rig.http("GET", "/readyz").find(node::reason_of(stall)), std::string::npos);
+  }
+}
+
 TEST(Gate, TheClientsVersionMustBeText) {
   ApiRig rig;
   const auto refused = rig.call("KV/Range", serializable_range(), {{"client-api-version", "3.\xff"}});

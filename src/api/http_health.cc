@@ -170,7 +170,10 @@ void HttpHealth::check_serializable_read(Verdict verdict) {
   verdict("");
 }
 
+// Scripts compare the list of checks, so a stall has no check of its own.
 void HttpHealth::check_linearizable_read(Verdict verdict) {
+  if (const node::Stall stall = context_.node.status().stall; stall != node::Stall::kNone)
+    return verdict(std::string(node::reason_of(stall)));
   context_.lanes.here().read_barrier(
       [verdict = std::move(verdict)](const Status& barrier) mutable { verdict(barrier ? "" : text_of(barrier.error())); });
 }

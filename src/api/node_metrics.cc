@@ -75,6 +75,8 @@ void NodeMetrics::add_node_series() {
         [](const Sample& s) { return s.node.leader == s.node.member_id ? 1 : 0; });
   gauge("etcd_server_is_learner", "Whether or not this member is a learner. 1 if is, 0 otherwise.",
         [](const Sample& s) { return s.node.is_learner ? 1 : 0; });
+  gauge("etcdpp_stalled", "1 if this member stays behind without applying entries.",
+        [](const Sample& s) { return node::is_behind(s.node.stall) ? 1 : 0; });
   counter("etcd_server_leader_changes_seen_total", "The number of leader changes seen.",
           [](const Sample& s) { return static_cast<double>(s.node.leader_changes); });
   counter("etcd_server_heartbeat_send_failures_total", "The total number of leader heartbeat send failures (likely overloaded from slow disk).",

@@ -70,6 +70,7 @@ struct ClusterConfig {
   std::string initial_cluster_token = "etcd-cluster";
   bool strict_reconfig_check = true;
   bool pre_vote = true;
+  std::int64_t leader_priority = 0;
   std::int64_t max_learners = 1;
   std::string auto_compaction_mode = "periodic";  // or "revision"
   std::string auto_compaction_retention = "0";    // see compaction_retention() in validate.h

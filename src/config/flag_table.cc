@@ -93,6 +93,9 @@ std::vector<Flag> clustering_flags(Config& config) {
        "Refuse changes of the membership that would cost the quorum."},
       {kSection, "pre-vote", &c.pre_vote,
        "Hold a trial vote first, so that a member that comes back does not cause an election."},
+      {kSection, "leader-priority", &c.leader_priority,
+       "The lead moves to the healthy member with the highest number, which may be negative. See "
+       "[Who leads](leadership.md#priorities)."},
       {kSection, "max-learners", &c.max_learners, "Most learners at a time."},
       {kSection, "auto-compaction-mode", &c.auto_compaction_mode,
        "What --auto-compaction-retention counts: periodic (time) or revision."},

@@ -32,13 +32,17 @@ rpc::HttpHandler with_repair_pages(node::LocalNode& node,
                                                         rpc::HttpResponder responder) {
     if (request.path == node::kDbRequestPath)
       return std::move(responder).respond(take_db_request(node, request));
-    if (request.path != node::kStatePath) return others(std::move(request), std::move(responder));
+    const bool is_brief = request.path == node::kProgressPath;
+    if (request.path != node::kStatePath && !is_brief)
+      return others(std::move(request), std::move(responder));
     if (request.method != "GET")
       return std::move(responder).respond(rpc::method_not_allowed("GET"));
-    node.state([&stopping, responder = std::move(responder)](node::MemberState state) mutable {
-      state.stopping = stopping;
-      std::move(responder).respond(state_page(state));
-    });
+    node.state(
+        [&stopping, is_brief, responder = std::move(responder)](node::MemberState state) mutable {
+          state.stopping = stopping;
+          if (is_brief) state.digests.clear();
+          std::move(responder).respond(state_page(state));
+        });
   };
 }
 

@@ -61,6 +61,7 @@ Result<node::NodeOptions> node_options(const Config& config, base::Metrics& metr
   options.heartbeat_ns = static_cast<std::int64_t>(config.member.heartbeat_ms) * 1'000'000;
   options.election_ns = static_cast<std::int64_t>(config.member.election_ms) * 1'000'000;
   options.pre_vote = config.cluster.pre_vote;
+  options.leader_priority = config.cluster.leader_priority;
   options.shorten_first_wait = config.member.initial_election_tick_advance;
   options.downgrade_check_ns = config.maintenance.downgrade_check_time.count();
   options.version_limit = config.cluster.version_limit();

@@ -12,6 +12,7 @@
 #include "auth/view_cell.h"
 #include "base/ids.h"
 #include "cluster/cluster.h"
+#include "node/progress/stall.h"
 #include "node/repair/digest_history.h"
 #include "node/repair/integrity.h"
 
@@ -55,6 +56,7 @@ struct Board {
   // This member leads, is the only voter, and has applied an entry of its term: then the published
   // view is linearizable without a question to other members.
   std::atomic<bool> reads_are_local{false};
+  std::atomic<Stall> stall{Stall::kNone};
   std::atomic<std::uint64_t> leader_changes{0};
   std::atomic<std::uint64_t> late_heartbeats{0};  // etcd's counter heartbeat_send_failures
   std::atomic<std::uint64_t> proposals_failed{0};

@@ -24,6 +24,7 @@
 #include "node/inbox.h"
 #include "node/lease_desk.h"
 #include "node/maintenance/index_files.h"
+#include "node/peers/survey.h"
 #include "node/read_barrier.h"
 #include "raft/entries.h"
 #include "raft/input.h"
@@ -71,6 +72,7 @@ struct TransferLeader {
   std::int64_t deadline_ns = 0;
   BarrierCallback done;
   std::int64_t begun_ns = 0;  // set by the replica
+  MemberId from = {};         // likewise
 };
 
 // Calls `look` with a copy of raft's state.
@@ -83,10 +85,15 @@ struct SendDb {
   MemberId to;
 };
 
+// The answers to Replica::Outlets::survey.
+struct Surveyed {
+  std::vector<MemberReport> reports;
+};
+
 using ReplicaInput =
     std::variant<ProposedBatch, ReadBarrier::Reader, raft::Persisted, raft::Applied,
                  raft::ApplyConfChange, ProposedChange, raft::Receive, SnapshotMade, TransferLeader,
-                 ReportUnreachable, ReportGone, ReportSnapshot, LookAtRaft, SendDb>;
+                 ReportUnreachable, ReportGone, ReportSnapshot, LookAtRaft, SendDb, Surveyed>;
 
 // To DiskStage.
 

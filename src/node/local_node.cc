@@ -294,8 +294,11 @@ Replica::Options LocalNode::replica_options() {
           .least_read_wait_ns = options_.election_ns,
           .max_tail_bytes = options_.limits.max_tail_bytes,
           .skipped_ticks = skips ? election_ticks(options_) - 2 : 0,
-          .slow_leader = {.election_timeout = std::chrono::nanoseconds(options_.election_ns),
-                          .max_apply_ahead_bytes = options_.max_apply_ahead_bytes}};
+          .leadership = {
+              .election_ticks = election_ticks(options_),
+              .priority = options_.leader_priority,
+              .slow_leader = {.election_timeout = std::chrono::nanoseconds(options_.election_ns),
+                              .max_apply_ahead_bytes = options_.max_apply_ahead_bytes}}};
 }
 
 Replica::Outlets LocalNode::replica_outlets() {
@@ -303,7 +306,22 @@ Replica::Outlets LocalNode::replica_outlets() {
           .transport = transport_,
           .waiters = waiters_,
           .others_answering = [this] { return contact_.others(*cluster()); },
-          .paused_ns = [this] { return base::paused_ns(clock_); }};
+          .paused_ns = [this] { return base::paused_ns(clock_); },
+          .survey = std::bind_front(&LocalNode::survey_progress, this)};
+}
+
+void LocalNode::survey_progress(const std::vector<MemberId>& ids) {
+  std::vector<cluster::Member> members = cluster()->members;
+  std::erase_if(members, [&](const cluster::Member& member) {
+    return !options_.ask_peer || std::ranges::count(ids, member.id) == 0;
+  });
+  survey(options_.ask_peer, cluster_id_, members,
+         [this](std::vector<MemberReport> reports) {
+           inboxes_.replica.push(Surveyed{std::move(reports)});
+         },
+         {.urls = {},
+          .target = std::string(kProgressPath),
+          .timeout = std::chrono::nanoseconds(options_.election_ns)});
 }
 
 FlushStage::Options LocalNode::flush_options(const Recovery& recovery) const {
@@ -484,6 +502,7 @@ NodeStatus LocalNode::status() {
   if (const std::int64_t at_ns = board_.foreign_entry_ns.load(); at_ns != 0) {
     status.foreign_entry_at = std::chrono::nanoseconds(at_ns);
   }
+  status.stall = board_.stall.load();
   status.is_flush_behind = board_.tail_bytes.load() > options_.limits.max_tail_bytes / 2;
   return status;
 }
@@ -517,28 +536,21 @@ void LocalNode::read_db(base::UniqueFunction<void(const bolt::ReadTx& db)> done)
 }
 
 void LocalNode::state(base::UniqueFunction<void(MemberState)> done) {
-  auto look = [this, done = std::move(done)](const raft::RaftStatus& status) mutable {
-    std::vector<MemberId> connected;
+  auto look = [this, done = std::move(done)](const raft::RaftStatus&) mutable {
+    MemberState state = replica_.describe();
+    state.cluster = cluster_id_;
+    state.can_repair = options_.repair.is_enabled;
+    state.has_sound_log = true;
+    state.revision = view()->revision();
+    state.digest_version = apply::kDigestVersion;
+    state.digests = board_.digests.list();
     const auto members = cluster();
     for (const cluster::Member& other : members->members) {
       if (other.id != member_id_ && contact_.is_known() &&
           contact_.with(other.id, clock_.monotonic_ns()))
-        connected.push_back(other.id);
+        state.connected.push_back(other.id);
     }
-    done({.cluster = cluster_id_,
-          .member = member_id_,
-          .condition = board_.integrity.condition(),
-          .can_repair = options_.repair.is_enabled,
-          .has_sound_log = true,
-          .term = status.term,
-          .leader = status.leader,
-          .last_index = status.last,
-          .last_term = status.last_term,
-          .applied = status.applied,
-          .revision = view()->revision(),
-          .digest_version = apply::kDigestVersion,
-          .digests = board_.digests.list(),
-          .connected = std::move(connected)});
+    done(std::move(state));
   };
   inboxes_.replica.push(LookAtRaft{std::move(look)});
 }

@@ -50,6 +50,7 @@ struct NodeOptions {
   std::int64_t heartbeat_ns = 100'000'000;
   std::int64_t election_ns = 1'000'000'000;
   bool pre_vote = true;
+  std::int64_t leader_priority = 0;
   // Entries in one message to another member; a single larger entry is sent all the same.
   std::uint64_t max_message_bytes = 1 << 20;
   // The member applies so many bytes of committed entries before its own WAL has them.
@@ -205,6 +206,7 @@ class LocalNode : public Node {
             base::Logger& logger);
   Replica::Options replica_options();
   Replica::Outlets replica_outlets();
+  void survey_progress(const std::vector<MemberId>& ids);
   FlushStage::Options flush_options(const Recovery& recovery) const;
   ApplyStage::Options apply_options();
   Scrub::Dependencies scrub_dependencies();

@@ -25,6 +25,7 @@
 #include "base/unique_function.h"
 #include "cluster/cluster.h"
 #include "mvcc/read_view.h"
+#include "node/progress/stall.h"
 #include "node/repair/integrity.h"
 #include "node/view_signals.h"
 #include "raft/types.h"
@@ -76,6 +77,7 @@ struct NodeStatus {
   std::optional<std::chrono::nanoseconds> foreign_entry_at = {};
   // Unflushed changes take more than half of the memory at which the member refuses proposals.
   bool is_flush_behind = false;
+  Stall stall = Stall::kNone;
 };
 
 struct DbStatus {

@@ -26,6 +26,9 @@ constexpr std::size_t kMostHeldForOthers = 4096;          // messages
 // Between two log lines about reads that wait for a leader.
 constexpr std::int64_t kBetweenReportsNs = 500'000'000;
 
+// The contexts of the questions for Leadership begin with this. The barrier's are shorter.
+constexpr std::string_view kCommitQuestion = "progress ";
+
 std::string duration_text(std::int64_t ns) { return base::format_duration(base::Duration(ns)); }
 
 std::vector<std::uint64_t> ids_of(const std::vector<Proposed>& proposals) {
@@ -98,7 +101,14 @@ Replica::Replica(raft::Raft raft, const Options& options, Outlets outlets, Board
       logger_(logger),
       paused_ns_(outlets_.paused_ns()),
       pace_(2 * options.tick_ns),
-      slow_leader_(options.slow_leader),
+      leadership_(options.leadership, {.transport = outlets_.transport,
+                                       .is_heard =
+                                           [this](MemberId id) {
+                                             return real_ns() - heard_at(id) <
+                                                    2 * options_.standstill_ns;
+                                           },
+                                       .integrity = board.integrity,
+                                       .logger = logger}),
       barrier_(options.first_question) {
   const raft::RaftStatus status = raft_.status();
   // The archive's writer reads these before the first step.
@@ -126,6 +136,7 @@ std::int64_t Replica::step(std::int64_t now_ns) {
     if (next_tick_ns_ <= now_ns) next_tick_ns_ = now_ns + options_.tick_ns;
     raft_.feed(raft::Tick{});
     look_for_others();
+    watch_progress();
     shorten_first_wait();
     if (!catch_ups_.empty() && catch_ups_.settle(raft_.status(), compact_to_, now_ns)) compact();
   }
@@ -246,6 +257,7 @@ void Replica::take_in(ReplicaInput& input) {
                  [&](ReportUnreachable& report) { raft_.feed(report); },
                  [&](ReportGone& report) { raft_.feed(report); },
                  [&](SendDb& request) { send_db(request.to); },
+                 [&](Surveyed& surveyed) { take_answers(surveyed); },
                  [&](ReportSnapshot& report) {
                    if (report.term == Term(0)) sending_db_.erase(report.member);
                    raft_.feed(report);
@@ -457,7 +469,10 @@ void Replica::carry_out(raft::Output output) {
     outlets_.inboxes.apply.push(CommitTime{now_ns_});
     outlets_.inboxes.apply.push(std::move(output.committed));
   }
-  for (const raft::ReadState& read : output.reads) barrier_.answered(read.context, read.index);
+  for (const raft::ReadState& read : output.reads) {
+    read.context.view().starts_with(kCommitQuestion) ? leadership_.learn_commit(read.index)
+                                                     : barrier_.answered(read.context, read.index);
+  }
   for (const base::SharedBytes& context : output.reads_dropped) barrier_.dropped(context);
   // All proposals of a step are one input of raft, so it drops all of them or none. Their callers
   // learn that the proposals were never in the log, and whether another member may take them now.
@@ -524,7 +539,6 @@ void Replica::on_soft_state(const raft::SoftState& state) {
   if (!leads) {
     board_.reads_are_local.store(false);
     pace_.forget();
-    slow_leader_.reset();
   }
   if (state.leader != MemberId(0) && state.leader.value != board_.leader.load()) {
     board_.leader_changes.fetch_add(1);
@@ -577,32 +591,51 @@ void Replica::begin_transfer(TransferLeader transfer) {
                 {"current-leader-member-id", cluster::to_hex(raft_.leader())},
                 {"transferee-member-id", cluster::to_hex(transfer.to)}});
   transfer.begun_ns = now_ns_;
+  transfer.from = raft_.leader();
   raft_.feed(raft::TransferLeadership{transfer.to});
   transfers_.push_back(std::move(transfer));
 }
 
+// A leader of Go drops a question if one with the same context is waiting.
+void Replica::watch_progress() {
+  const Leadership::Questions questions = leadership_.tick(raft_.status());
+  board_.stall.store(leadership_.stall());
+  if (!questions.of_progress.empty()) outlets_.survey(questions.of_progress);
+  if (!questions.of_commit_index) return;
+  raft_.feed(raft::ReadIndex{base::SharedBytes(std::string(kCommitQuestion) + cluster::to_hex(id_) +
+                                               " " + std::to_string(++commit_questions_))});
+}
+
+void Replica::take_answers(const Surveyed& surveyed) {
+  std::visit(Overloaded{[](std::monostate) {},
+                        [&](raft::TransferLeadership transfer) { transfer_to(transfer.to); },
+                        [&](raft::StepDown step_down) { raft_.feed(step_down); }},
+             leadership_.decide(raft_.status(), surveyed.reports));
+}
+
 void Replica::hand_over_if_disk_is_slow() {
-  if (raft_.role() != raft::Role::kLeader || only_voter_ || !transfers_.empty()) return;
-  const auto timing =
-      slow_leader_.observe({.now = std::chrono::nanoseconds(now_ns_),
-                            .last = raft_.last_index(),
-                            .durable = raft_.durable(),
-                            .committed = raft_.committed(),
-                            .unpersisted_committed_bytes = raft_.unpersisted_committed_bytes()});
-  if (!timing) return;
-  logger_.warn("slow disk on the leader; transferring leadership",
-               {{"local-member-id", cluster::to_hex(id_)},
-                {"local-write-took", base::format_duration(timing->local)},
-                {"quorum-write-took", base::format_duration(timing->quorum)}});
+  if (only_voter_) return;
+  const SlowLeader::Log log{
+      .now = std::chrono::nanoseconds(now_ns_),
+      .last = raft_.last_index(),
+      .durable = raft_.durable(),
+      .committed = raft_.committed(),
+      .unpersisted_committed_bytes = raft_.unpersisted_committed_bytes(),
+      .may_hand_over = raft_.role() == raft::Role::kLeader && transfers_.empty()};
+  if (!leadership_.observe_disk(log, id_)) return;
+  transfer_to(fastest_follower(raft_.status()));
+  carry_out_all();
+}
+
+void Replica::transfer_to(MemberId to) {
   begin_transfer(
-      {.to = fastest_follower(raft_.status()),
-       .deadline_ns = now_ns_ + options_.slow_leader.election_timeout.count(),
+      {.to = to,
+       .deadline_ns = now_ns_ + options_.tick_ns * options_.leadership.election_ticks,
        .done = [this](const Status& outcome) {
          if (outcome) return;
          logger_.warn("leadership transfer failed",
                       {{"local-member-id", cluster::to_hex(id_)}, base::LogField(outcome.error())});
        }});
-  carry_out_all();
 }
 
 void Replica::settle_transfer(std::int64_t now_ns) {
@@ -610,10 +643,10 @@ void Replica::settle_transfer(std::int64_t now_ns) {
     if (raft_.leader() == transfer.to) {
       logger_.info("leadership transfer finished",
                    {{"local-member-id", cluster::to_hex(id_)},
-                    {"old-leader-member-id", cluster::to_hex(id_)},
+                    {"old-leader-member-id", cluster::to_hex(transfer.from)},
                     {"new-leader-member-id", cluster::to_hex(transfer.to)},
                     {"took", duration_text(now_ns - transfer.begun_ns)},
-                    {"current-leader-member-id", cluster::to_hex(id_)},
+                    {"current-leader-member-id", cluster::to_hex(transfer.from)},
                     {"transferee-member-id", cluster::to_hex(transfer.to)}});
       transfer.done({});
     } else if (now_ns >= transfer.deadline_ns) {

@@ -25,8 +25,8 @@
 #include "node/catch_ups.h"
 #include "node/heartbeat_pace.h"
 #include "node/inboxes.h"
+#include "node/progress/leadership.h"
 #include "node/read_barrier.h"
-#include "node/slow_leader.h"
 #include "node/transport.h"
 #include "node/waiters.h"
 #include "raft/raft.h"
@@ -52,7 +52,7 @@ class Replica {
     // Ticks that are left out of the first wait for a leader, once other members answer: etcd's
     // --initial-election-tick-advance.
     std::uint32_t skipped_ticks = 0;
-    SlowLeader::Options slow_leader = {};
+    Leadership::Options leadership = {};
   };
   struct Outlets {
     Inboxes& inboxes;
@@ -62,6 +62,8 @@ class Replica {
     std::function<std::size_t()> others_answering = {};
     // Returns how much time the clock has left out, see base/running_clock.h.
     std::function<std::int64_t()> paused_ns = [] { return 0; };
+    // Asks these members for their progress, and sends Surveyed to the replica, once.
+    std::function<void(const std::vector<MemberId>&)> survey = [](const auto&) {};
   };
 
   Replica(raft::Raft raft, const Options& options, Outlets outlets, Board& board,
@@ -74,6 +76,8 @@ class Replica {
   void stop();
 
   raft::RaftStatus raft_status() const { return raft_.status(); }
+  // See Leadership::describe().
+  MemberState describe() const { return leadership_.describe(raft_.status()); }
 
  private:
   // The time of this step, pauses included: other members may have continued during them.
@@ -113,7 +117,10 @@ class Replica {
   void on_conf_state(const raft::ConfState& state);
   void on_applied(LogIndex index);
   void begin_transfer(TransferLeader transfer);
+  void watch_progress();
+  void take_answers(const Surveyed& surveyed);
   void hand_over_if_disk_is_slow();
+  void transfer_to(MemberId to);
   void settle_transfer(std::int64_t now_ns);
   void ask_for_readers();
   void log_slow_read();
@@ -133,7 +140,8 @@ class Replica {
   std::int64_t paused_ns_;   // as of this step
   std::int64_t next_tick_ns_ = 0;
   HeartbeatPace pace_;
-  SlowLeader slow_leader_;
+  Leadership leadership_;
+  std::uint64_t commit_questions_ = 0;
   std::int64_t first_wait_ends_ns_ = 0;
   ReadBarrier barrier_;
   MemberId asked_leader_;                 // got the barrier's last question

@@ -531,8 +531,8 @@ TEST(Replica, ProposesByItselfAfterAFailedTransfer) {
 
 TEST(Replica, HandsOverToTheFastestFollowerIfItsDiskIsFarBehind) {
   constexpr std::int64_t kMs = 1'000'000;
-  Member leader({.slow_leader = {.election_timeout = std::chrono::milliseconds(50),
-                                 .max_apply_ahead_bytes = 100}});
+  Member leader({.leadership = {.slow_leader = {.election_timeout = std::chrono::milliseconds(50),
+                                                .max_apply_ahead_bytes = 100}}});
   leader.lead();
   leader.propose(1, Member::kNever, base::SharedBytes(std::string(60, 'x')));
   leader.replica.step(1);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string_view>
 #include <vector>
@@ -32,6 +33,14 @@ inline bool is_for_repair(const raft::Message& snapshot) {
 // dropped it hears only that the member is out of reach, and would send all of it again and again.
 inline constexpr std::size_t kHeldForOneMember = 64 * 1024 * 1024;
 
+// The connections between this member and another one. Each of the two dials its own.
+struct Link {
+  bool is_dialled = true;      // This member has a working connection to the other's peer port.
+  bool has_dialled_in = true;  // The other member has one to this member's.
+  // Bytes of entries that the other host has received. They show that a large one is on its way.
+  std::uint64_t delivered_bytes = 0;
+};
+
 class Transport {
  public:
   virtual ~Transport() = default;
@@ -43,6 +52,8 @@ class Transport {
   // Whom to talk to from now on: the members as of the applied index, this one among them. Called from the apply thread when they have changed, and
   // once at the start.
   virtual void members_changed(std::shared_ptr<const cluster::View> members) = 0;
+  // It may be a tenth of a second old. Called from the replica's thread.
+  virtual Link link(MemberId /*member*/) const { return {}; }
 };
 
 }  // namespace etcd::node

@@ -138,7 +138,19 @@ void Peers::note_activity() {
   loop_.timers().start(activity_timer_, loop_.now_ns() + kNoteActivityNs);
   const std::lock_guard lock(activity_mutex_);
   active_since_.clear();
-  for (const auto& [id, remote] : remotes_) active_since_[id] = remote->active_since_ns();
+  links_.clear();
+  for (const auto& [id, remote] : remotes_) {
+    active_since_[id] = remote->active_since_ns();
+    if (remote->has_streams()) links_[id] = remote->link();
+  }
+}
+
+// A member that the applied log does not name yet has no streams, which says nothing of the
+// network.
+node::Link Peers::link(MemberId id) const {
+  const std::lock_guard lock(activity_mutex_);
+  const auto found = links_.find(id);
+  return found == links_.end() ? node::Link() : found->second;
 }
 
 std::int64_t Peers::active_since_ns(MemberId id) const {

@@ -54,6 +54,7 @@ class Peers : public node::Transport {
   void send(std::vector<raft::Message> messages) override;
   void send_snapshot(node::OutgoingSnapshot snapshot) override;
   void members_changed(std::shared_ptr<const cluster::View> members) override;
+  node::Link link(MemberId id) const override;
 
   // Serves /raft and what is below it. On the loop's thread.
   void serve(rpc::HttpRequest request, rpc::HttpResponder responder);
@@ -102,6 +103,7 @@ class Peers : public node::Transport {
 
   mutable std::mutex activity_mutex_;
   std::map<MemberId, std::int64_t> active_since_;  // under activity_mutex_
+  std::map<MemberId, node::Link> links_;           // likewise
 };
 
 }  // namespace etcd::peer

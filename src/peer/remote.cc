@@ -82,6 +82,12 @@ bool Remote::has_dialled_in() {
   return writers_[0]->is_open() || writers_[1]->is_open();
 }
 
+node::Link Remote::link() {
+  return {.is_dialled = readers_[0]->is_open() || readers_[1]->is_open(),
+          .has_dialled_in = has_dialled_in(),
+          .delivered_bytes = writer(StreamKind::kAppend).delivered_bytes()};
+}
+
 void Remote::update(const std::vector<std::string>& urls) {
   if (urls == picker_.urls()) return;
   picker_.update(urls);

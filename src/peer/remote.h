@@ -43,6 +43,8 @@ class Remote {
   std::int64_t active_since_ns() const { return activity_.active_since_ns(); }
   // Whether a stream that the remote has dialled is open.
   bool has_dialled_in();
+  // Only if it has streams.
+  node::Link link();
 
   // Where it is to be dialled from now on. What is connected stays so: the remote may serve new URLs only after its next start.
   void update(const std::vector<std::string>& urls);

@@ -68,8 +68,7 @@ std::int64_t StreamReader::real_ns() const {
 }
 
 void StreamReader::doubted() {
-  const bool is_open = incoming_ != nullptr && status_ == 200;
-  if (!is_open || real_ns() - heard_ns_ < kSilentNs) return;
+  if (!is_open() || real_ns() - heard_ns_ < kSilentNs) return;
   doubted_ = std::move(incoming_);
   lost(fail(Errc::kTimeout, "i/o timeout"));
 }

@@ -18,6 +18,7 @@ class StreamReader {
   // There was a cut. If the stream has been silent, too, it is dialled anew: TCP tries the old
   // connection again at ever longer intervals.
   void doubted();
+  bool is_open() const { return incoming_ != nullptr && status_ == 200; }
 
  private:
   // A connection that brings messages.

@@ -41,6 +41,13 @@ bool StreamWriter::is_open() {
   return is_answered_ = !waits && !rpc::is_unanswered(socket_, kUnansweredNs);
 }
 
+std::uint64_t StreamWriter::delivered_bytes() {
+  const std::uint64_t acknowledged = body_ ? rpc::acknowledged_bytes(socket_) : 0;
+  if (acknowledged > acknowledged_bytes_)
+    delivered_bytes_ += acknowledged - std::exchange(acknowledged_bytes_, acknowledged);
+  return delivered_bytes_;
+}
+
 std::uint64_t StreamWriter::attach(rpc::HttpBody body, int socket) {
   const base::Logger::Fields fields = {{"stream-writer-type", name_of(kind_)},
                                        {"local-member-id", to_hex(shared_.identity.member)},
@@ -54,6 +61,7 @@ std::uint64_t StreamWriter::attach(rpc::HttpBody body, int socket) {
   body_ = std::move(body);
   socket_ = socket;
   answers_ = {};
+  acknowledged_bytes_ = rpc::acknowledged_bytes(socket);
   is_answered_ = true;
   blocked_ = false;
   append_encoder_ = {};

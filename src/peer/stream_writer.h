@@ -19,6 +19,8 @@ class StreamWriter {
   // There is a connection, and the remote's system answers on it. Once the way to it was cut, TCP tries again at ever
   // longer intervals: what is written then may come seconds after the way is back, while a new connection finds it at once.
   bool is_open();
+  // The bytes that the remote's system has acknowledged, over all connections.
+  std::uint64_t delivered_bytes();
   std::uint64_t attach(rpc::HttpBody body, int socket);
   void lost(std::uint64_t number);
   // Queues a message; false if it was dropped because too much waits.
@@ -40,6 +42,8 @@ class StreamWriter {
   std::uint64_t number_ = 0;  // of the connection
   int socket_ = -1;           // its own
   rpc::AnswerWatch answers_;
+  std::uint64_t delivered_bytes_ = 0;
+  std::uint64_t acknowledged_bytes_ = 0;  // Of this connection, at the last look.
   bool is_answered_ = true;   // by the remote's system, at the last look
   std::int64_t looked_ns_ = 0;
   bool blocked_ = false;      // it has enough for now

@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <array>
 
 namespace etcd::rpc {
 
@@ -35,6 +36,15 @@ bool is_unanswered(int socket, std::int64_t time_ns) {
   if (getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &length) != 0) return false;  // a unix socket
   const int tries = std::max(info.tcpi_retransmits, info.tcpi_probes);  // since the last answer
   return tries > 1 && info.tcpi_last_ack_recv > time_ns / 1'000'000;
+}
+
+// The C library's tcp_info ends before tcpi_bytes_acked, and the kernel's header conflicts with it.
+std::uint64_t acknowledged_bytes(int socket) {
+  constexpr std::size_t kBytesAckedWord = 15;
+  std::array<std::uint64_t, kBytesAckedWord + 1> info{};
+  socklen_t length = sizeof info;
+  getsockopt(socket, IPPROTO_TCP, TCP_INFO, info.data(), &length);
+  return info.back();
 }
 
 bool AnswerWatch::is_unanswered(int socket, std::int64_t now_ns, std::int64_t time_ns) {

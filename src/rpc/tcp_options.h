@@ -20,6 +20,9 @@ void limit_unacknowledged(int socket, std::int64_t time_ns);
 // takes its time to read: its system answers.
 bool is_unanswered(int socket, std::int64_t time_ns);
 
+// How many bytes the other end's system has acknowledged; 0 if that is not known.
+std::uint64_t acknowledged_bytes(int socket);
+
 // Finds out whether the other end's system answers, even when TCP retries rarely: after a cut in
 // one direction TCP takes the length of the cut for the time of a round trip. Owner: the writer of
 // the socket, which calls is_unanswered() at intervals.

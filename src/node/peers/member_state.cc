@@ -20,6 +20,25 @@ Status read_hex_field(const base::JsonReader& object, std::string_view key, std:
   return {};
 }
 
+std::vector<std::string> hex_ids(const std::vector<MemberId>& ids) {
+  std::vector<std::string> texts;
+  texts.reserve(ids.size());
+  for (const MemberId id : ids) texts.push_back(cluster::to_hex(id));
+  return texts;
+}
+
+Status read_ids(const base::JsonReader& object, std::string_view key, std::vector<MemberId>& ids) {
+  std::vector<std::string> texts;
+  TRY(object.read(key, texts));
+  for (const std::string& text : texts) {
+    const auto id = cluster::parse_hex_id(text);
+    if (!id)
+      return fail(Errc::kInvalid, "a " + std::string(key) + " member's id is not a hex number");
+    ids.emplace_back(*id);
+  }
+  return {};
+}
+
 // One string is much faster to read than hundreds of objects.
 std::string digests_text(const std::vector<IndexDigest>& digests) {
   std::string text;
@@ -69,9 +88,10 @@ std::string member_state_json(const MemberState& state) {
   json.field("digests", digests_text(state.digests));
   if (state.stopping != Stopping::kNo)
     json.field("stopping", state.stopping == Stopping::kSoon ? "soon" : "afterRemoval");
-  std::vector<std::string> connected;
-  for (const MemberId id : state.connected) connected.push_back(cluster::to_hex(id));
-  json.field_if("connected", connected);
+  json.field_if("connected", hex_ids(state.connected));
+  json.field_if("linked", hex_ids(state.linked));
+  json.field_if("priority", state.priority);
+  json.field_if("canLead", state.can_lead);
   json.field_if("awaitsRestore", state.awaits_restore);
   return json.end_object().take();
 }
@@ -102,13 +122,10 @@ Result<MemberState> parse_member_state(std::string_view json) {
   TRY(object.read("stopping", stopping));
   if (!stopping.empty())
     state.stopping = stopping == "afterRemoval" ? Stopping::kAfterRemoval : Stopping::kSoon;
-  std::vector<std::string> connected;
-  TRY(object.read("connected", connected));
-  for (const std::string& text : connected) {
-    const auto id = cluster::parse_hex_id(text);
-    if (!id) return fail(Errc::kInvalid, "a connected member's id is not a hex number");
-    state.connected.emplace_back(*id);
-  }
+  TRY(read_ids(object, "connected", state.connected));
+  TRY(read_ids(object, "linked", state.linked));
+  TRY(object.read("priority", state.priority));
+  TRY(object.read("canLead", state.can_lead));
   return state;
 }
 

@@ -15,6 +15,8 @@
 namespace etcd::node {
 
 inline constexpr std::string_view kStatePath = "/etcdpp/state";
+// The same page without digests. It fits into a small packet, which passes a wrong MTU.
+inline constexpr std::string_view kProgressPath = "/etcdpp/progress";
 
 struct IndexDigest {
   LogIndex index;
@@ -44,6 +46,9 @@ struct MemberState {
   Stopping stopping = Stopping::kNo;
   std::vector<MemberId> connected = {};  // The other members that answer this one.
   bool awaits_restore = false;           // It is empty, and has --restore-from.
+  std::vector<MemberId> linked = {};     // The other voters to and from which it has connections.
+  std::int64_t priority = 0;             // --leader-priority
+  bool can_lead = false;                 // It is a sound voter, and has kept up for a while.
 
   friend bool operator==(const MemberState&, const MemberState&) = default;
 };

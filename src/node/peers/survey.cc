@@ -34,17 +34,18 @@ void fill_report(const PeerResponse& response, ClusterId cluster, MemberReport& 
 }  // namespace
 
 void survey(const AskPeer& ask, ClusterId cluster, const std::vector<cluster::Member>& members,
-            SurveyDone done) {
+            SurveyDone done, const PeerRequest& request) {
   const auto open = std::make_shared<OpenSurvey>();
   open->done = std::move(done);
   for (const cluster::Member& member : members) open->reports.push_back({.member = member});
   open->missing += members.size();
   for (std::size_t i = 0; i < members.size(); ++i) {
-    ask({.urls = members[i].peer_urls, .target = std::string(kStatePath)},
-        [open, cluster, i](const Result<PeerResponse>& response) {
-          if (response) fill_report(*response, cluster, open->reports[i]);
-          open->count_answer();
-        });
+    PeerRequest to_member = request;
+    to_member.urls = members[i].peer_urls;
+    ask(std::move(to_member), [open, cluster, i](const Result<PeerResponse>& response) {
+      if (response) fill_report(*response, cluster, open->reports[i]);
+      open->count_answer();
+    });
   }
   open->count_answer();
 }

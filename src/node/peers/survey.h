@@ -28,8 +28,9 @@ struct MemberReport {
 using SurveyDone = std::function<void(std::vector<MemberReport>)>;
 
 // `done` gets a report for each of `members`, in their order, on the thread of the last answer or
-// within the call. `cluster` is 0 if any cluster will do.
+// within the call. `cluster` is 0 if any cluster will do. `request` lacks only the URLs.
 void survey(const AskPeer& ask, ClusterId cluster, const std::vector<cluster::Member>& members,
-            SurveyDone done);
+            SurveyDone done,
+            const PeerRequest& request = {.urls = {}, .target = std::string(kStatePath)});
 
 }  // namespace etcd::node

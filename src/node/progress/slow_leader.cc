@@ -1,4 +1,4 @@
-#include "node/slow_leader.h"
+#include "node/progress/slow_leader.h"
 
 #include <algorithm>
 
@@ -24,11 +24,14 @@ std::optional<SlowLeader::Timing> SlowLeader::observe(const Log& log) {
   if (!timed_ && log.last > log.durable && log.last > log.committed) {
     timed_ = TimedEntry{.index = log.last, .appended = log.now, .committed = std::nullopt};
   }
-  if (!reason || (transferred_ && log.now - *transferred_ < kMinTimeBetweenTransfers)) {
-    return std::nullopt;
-  }
+  if (transferred_ && log.now - *transferred_ >= kMinTimeBetweenTransfers) transferred_.reset();
+  if (!reason || transferred_ || !log.may_hand_over) return std::nullopt;
   transferred_ = log.now;
   return reason;
+}
+
+bool SlowLeader::is_slow() const {
+  return transferred_ || score_ >= kMinSlowScore;
 }
 
 void SlowLeader::reset() {

@@ -4,7 +4,9 @@
 // An entry is committed first only if the other members form a quorum without this one. So a slow
 // disk counts only while another leader would do better.
 //
-// Owner: Replica. Pure.
+// A follower times its disk in the same way, to know whether it should lead.
+//
+// Owner: Leadership. Pure.
 #pragma once
 
 #include <chrono>
@@ -22,13 +24,14 @@ class SlowLeader {
     Duration election_timeout = std::chrono::seconds(1);
     std::uint64_t max_apply_ahead_bytes = 0;  // This is the limit of raft::Config.
   };
-  // The leader's log at one moment.
+  // The member's log at one moment.
   struct Log {
     Duration now;
     LogIndex last;
     LogIndex durable;
     LogIndex committed;
     std::uint64_t unpersisted_committed_bytes = 0;
+    bool may_hand_over = true;  // It leads other voters, and no transfer is under way.
   };
   // How long the last timed entry took, or has taken so far.
   struct Timing {
@@ -40,10 +43,12 @@ class SlowLeader {
 
   explicit SlowLeader(const Options& options) : options_(options) {}
 
-  // Call it after each step of a leader. Returns the reason if the leader should hand over now.
+  // Call it after each step. Returns the reason if the leader should hand over now.
   std::optional<Timing> observe(const Log& log);
-  // Call it while the member does not lead.
+  // Call it at the start of a term, which may replace the entry that is timed.
   void reset();
+  // Whether most of the latest entries were slow, or the member has handed over lately.
+  bool is_slow() const;
 
  private:
   struct TimedEntry {
@@ -59,7 +64,7 @@ class SlowLeader {
   // The score has been above 0 since `slow_since_`: most entries since then were slow here.
   int score_ = 0;
   Duration slow_since_{};
-  std::optional<Duration> transferred_;
+  std::optional<Duration> transferred_;  // It is forgotten after kMinTimeBetweenTransfers.
 };
 
 }  // namespace etcd::node

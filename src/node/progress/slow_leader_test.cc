@@ -1,4 +1,4 @@
-#include "node/slow_leader.h"
+#include "node/progress/slow_leader.h"
 
 #include <gtest/gtest.h>
 

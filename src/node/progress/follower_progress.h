@@ -1,0 +1,34 @@
+// FollowerProgress: what a leader knows of its way to one follower, apart from heartbeats.
+//
+// Owner: Leadership. Pure.
+#pragma once
+
+#include <cstdint>
+
+#include "base/ids.h"
+#include "node/progress/streak.h"
+#include "node/transport.h"
+#include "raft/status.h"
+
+namespace etcd::node {
+
+class FollowerProgress {
+ public:
+  void tick(const raft::ProgressStatus& progress, LogIndex last, const Link& link);
+
+  // For so many ticks, entries have waited for it in vain, and raft knows that some were lost. It
+  // is 0 behind a slow link or disk, which lose nothing, and while a snapshot is sent.
+  std::uint64_t blocked_ticks() const { return is_probed_ ? waiting_.ticks() : 0; }
+  // For so many ticks, it has had no connection to the leader's peer port.
+  std::uint64_t unconnected_ticks() const { return unconnected_.ticks(); }
+  LogIndex match() const { return match_; }
+
+ private:
+  LogIndex match_;
+  std::uint64_t delivered_bytes_ = 0;  // As of the last progress.
+  bool is_probed_ = false;
+  Streak waiting_;
+  Streak unconnected_;
+};
+
+}  // namespace etcd::node

@@ -1,0 +1,89 @@
+// Leadership: decides when the lead should move, for a member's health or for its priority.
+//
+// A suspicion leads to a survey, and only the answers lead to a change. A slow disk needs none: the
+// leader has timed the others' disks itself.
+//
+// Owner: Replica, which carries out the decisions. It sends nothing, and has no clock.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <variant>
+#include <vector>
+
+#include "base/log.h"
+#include "node/peers/survey.h"
+#include "node/progress/follower_progress.h"
+#include "node/progress/own_progress.h"
+#include "node/progress/slow_leader.h"
+#include "node/progress/succession.h"
+#include "node/repair/integrity.h"
+#include "node/transport.h"
+#include "raft/input.h"
+#include "raft/status.h"
+
+namespace etcd::node {
+
+class Leadership {
+ public:
+  struct Options {
+    std::uint32_t election_ticks = 10;
+    std::int64_t priority = 0;  // --leader-priority
+    SlowLeader::Options slow_leader = {};
+  };
+  struct Dependencies {
+    const Transport& transport;
+    // Whether a message of the member has come within an election timeout.
+    std::function<bool(MemberId)> is_heard;
+    const Integrity& integrity;
+    base::Logger& logger;
+  };
+  struct Questions {
+    bool of_commit_index = false;            // To the leader; the answer is for learn_commit().
+    std::vector<MemberId> of_progress = {};  // To these members; the answers are for decide().
+  };
+  using Decision = std::variant<std::monostate, raft::TransferLeadership, raft::StepDown>;
+
+  Leadership(const Options& options, Dependencies dependencies);
+
+  Questions tick(const raft::RaftStatus& raft);
+  void learn_commit(LogIndex index) { own_.learn_commit(index); }
+  // Call it once for each survey that tick() has asked for.
+  Decision decide(const raft::RaftStatus& raft, const std::vector<MemberReport>& reports);
+  // Call it after each step. Returns true if a leader is to hand over because its disk is slow.
+  bool observe_disk(const SlowLeader::Log& log, MemberId self);
+
+  Stall stall() const { return stall_; }
+  // The fields of the state page that this class and raft know.
+  MemberState describe(const raft::RaftStatus& raft) const;
+
+ private:
+  void watch_followers(const raft::RaftStatus& raft);
+  void watch_self(const raft::RaftStatus& raft, Questions& questions);
+  LeaderInTrouble assess(const raft::RaftStatus& raft) const;
+  bool can_lead(const raft::RaftStatus& raft) const;
+  bool cares_about_priority(const raft::RaftStatus& raft) const;
+  Decision hand_over(const raft::RaftStatus& raft, const std::vector<MemberReport>& reports);
+  Decision follow_priority(const raft::RaftStatus& raft, const std::vector<MemberReport>& reports);
+  void back_off();
+  std::uint64_t ticks(std::uint64_t timeouts) const { return timeouts * options_.election_ticks; }
+
+  Options options_;
+  Dependencies dependencies_;
+  OwnProgress own_;
+  SlowLeader slow_disk_;
+  Stall stall_ = Stall::kNone;
+  Term term_;
+  std::map<MemberId, FollowerProgress> followers_;  // The other voters, while this member leads.
+  Streak leading_;
+  std::optional<Term> surveyed_in_;  // The term of the survey that is under way.
+  Streak since_survey_;
+  // Each change that this member has tried lately doubles the time before its priority counts.
+  unsigned changes_ = 0;
+  unsigned attempts_ = 0;  // Those of them in this term.
+  Streak since_change_;
+};
+
+}  // namespace etcd::node

@@ -1,0 +1,47 @@
+// OwnProgress: whether this member follows the cluster.
+//
+// A heartbeat names only the entries that a follower has acknowledged, so a follower that gets no
+// entries takes the cluster for idle. It therefore asks the leader for its commit index once in an
+// election timeout.
+//
+// Owner: Leadership. Pure.
+#pragma once
+
+#include <cstdint>
+
+#include "base/ids.h"
+#include "node/progress/stall.h"
+#include "node/progress/streak.h"
+#include "raft/status.h"
+
+namespace etcd::node {
+
+class OwnProgress {
+ public:
+  explicit OwnProgress(std::uint32_t election_ticks) : election_ticks_(election_ticks) {}
+
+  // Returns true if the leader is to be asked for its commit index.
+  bool tick(const raft::RaftStatus& raft, bool reaches_leader);
+  void learn_commit(LogIndex index);
+
+  Stall stall() const;
+  // For so many ticks, this member has stored and applied what its present leader had committed an
+  // election timeout earlier.
+  std::uint64_t kept_up_ticks() const { return kept_up_.ticks(); }
+  void restart_keeping_up() { kept_up_.reset(); }
+
+ private:
+  std::uint64_t election_ticks_;
+  std::uint64_t ticks_ = 0;
+  Term term_;
+  LogIndex applied_;
+  LogIndex leaders_commit_;
+  bool is_answered_ = false;  // The leader has answered since the last question.
+  bool keeps_up_ = false;
+  Streak without_leaders_port_;
+  Streak without_entries_;
+  Streak without_applying_;
+  Streak kept_up_;
+};
+
+}  // namespace etcd::node

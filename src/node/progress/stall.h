@@ -1,0 +1,31 @@
+// Stall: why a member that knows a leader still cannot serve its clients.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+namespace etcd::node {
+
+enum class Stall : std::uint8_t {
+  kNone,
+  kLeaderUnreachable,  // Raft uses the leader's connections, but renewals of leases need its port.
+  kNoEntries,
+  kNotApplying,
+};
+
+// Whether the member's watches miss changes.
+constexpr bool is_behind(Stall stall) {
+  return stall == Stall::kNoEntries || stall == Stall::kNotApplying;
+}
+
+constexpr std::string_view reason_of(Stall stall) {
+  switch (stall) {
+    case Stall::kNone: return "";
+    case Stall::kLeaderUnreachable: return "this member cannot connect to the leader's peer URL";
+    case Stall::kNoEntries: return "this member is behind, and the leader's entries do not arrive";
+    case Stall::kNotApplying: return "this member has committed entries, and applies none";
+  }
+  return "";
+}
+
+}  // namespace etcd::node
