@@ -108,6 +108,7 @@ node::NodeOptions Member::options() {
   options.heartbeat_ns = profile.heartbeat_ns;
   options.election_ns = 10 * profile.heartbeat_ns;
   options.pre_vote = profile.pre_vote;
+  if (has_repair_pages()) options.leader_priority = priority();
   options.max_message_bytes = profile.max_message_bytes;
   options.max_apply_ahead_bytes = profile.apply_ahead_bytes;
   options.apply.checkpoints.flush_interval_ns = profile.flush_interval_ns;
@@ -488,6 +489,15 @@ void Member::send(std::vector<raft::Message> messages) {
   if (std::ranges::count(lost_ids_, id_) > 0)
     return around_.violation(*this, "sends a message under an id whose log it has lost");
   for (raft::Message& message : messages) around_.network.send(*this, std::move(message));
+}
+
+node::Link Member::link(MemberId member) const {
+  return around_.network.link(*this, member);
+}
+
+std::int64_t Member::priority() const {
+  const std::vector<std::int64_t>& drawn = around_.profile.priorities;
+  return drawn.empty() ? 0 : drawn[static_cast<std::size_t>(number()) % drawn.size()];
 }
 
 void Member::send_snapshot(node::OutgoingSnapshot snapshot) {

@@ -112,6 +112,8 @@ class Member : public node::Transport {
   // Only inside run_process().
   Result<std::unique_ptr<node::SnapshotReceiver>> begin_receiving(const raft::Message& message);
   void deliver(raft::Message message);
+  node::Link link(MemberId member) const override;
+  std::int64_t priority() const;
   // Answers a request to its peer port. `respond` is not called if the process ends first.
   void serve(const node::PeerRequest& request,
              std::function<void(const Result<node::PeerResponse>&)> respond);

@@ -76,8 +76,9 @@ void Member::serve(const node::PeerRequest& request, Respond respond) {
   run([&](node::LocalNode& node) {
     if (has_repair_pages() && request.target == node::kDbRequestPath)
       return respond(node::PeerResponse{.status = node.send_db(request.sender) ? 202 : 503});
-    if (!has_repair_pages() || request.target != node::kStatePath)
-      return serve_as_etcd(node, request, std::move(respond));
+    const bool is_state =
+        request.target == node::kStatePath || request.target == node::kProgressPath;
+    if (!has_repair_pages() || !is_state) return serve_as_etcd(node, request, std::move(respond));
     node.state([respond = std::move(respond)](const node::MemberState& state) {
       respond(state_page(state));
     });

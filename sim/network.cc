@@ -21,6 +21,16 @@ raft::Message through_the_wire(const raft::Message& message) {
   return std::move(*decoded);
 }
 
+std::size_t entry_bytes(const raft::Message& message) {
+  if (const auto* append = std::get_if<raft::AppendRequest>(&message.body))
+    return raft::payload_bytes(append->entries);
+  std::size_t bytes = 0;
+  if (const auto* proposal = std::get_if<raft::Proposal>(&message.body)) {
+    for (const raft::ProposedEntry& entry : proposal->entries) bytes += entry.data.size();
+  }
+  return bytes;
+}
+
 }  // namespace
 
 Network::Network(Scheduler& scheduler, Trace& trace, const Profile& profile, std::uint64_t seed)
@@ -35,6 +45,53 @@ void Network::cut(Member& from, Member& to) {
   cuts_[{from.number(), to.number()}] = true;
   trace_.add(scheduler_.now_ns(), from.number(), "is cut off from", static_cast<std::uint64_t>(to.number()));
   if (rng_.one_in(2)) refuse(from, to);  // by something on the way
+}
+
+void Network::close_port(Member& from, Member& to) {
+  closed_ports_.emplace(from.number(), to.number());
+  trace_.add(scheduler_.now_ns(), from.number(), "cannot dial",
+             static_cast<std::uint64_t>(to.number()));
+}
+
+void Network::drop_large(Member& one, Member& other, std::size_t max_bytes) {
+  max_bytes_[std::minmax({one.number(), other.number()})] = max_bytes;
+  trace_.add(scheduler_.now_ns(), one.number(), "loses large messages to and from",
+             static_cast<std::uint64_t>(other.number()));
+}
+
+void Network::mend_all() {
+  cuts_.clear();
+  closed_ports_.clear();
+  max_bytes_.clear();
+  queues_.clear();
+}
+
+bool Network::is_cut(const Member& from, const Member& to) const {
+  return cuts_.contains({from.number(), to.number()}) ||
+         (closed_ports_.contains({from.number(), to.number()}) &&
+          closed_ports_.contains({to.number(), from.number()}));
+}
+
+bool Network::can_dial(const Member& from, const Member& to) const {
+  return !is_cut(from, to) && !is_cut(to, from) &&
+         !closed_ports_.contains({from.number(), to.number()});
+}
+
+bool Network::fits(const Member& from, const Member& to, std::size_t bytes) const {
+  const auto found = max_bytes_.find(std::minmax({from.number(), to.number()}));
+  return found == max_bytes_.end() || bytes <= found->second;
+}
+
+bool Network::is_sound(const Member& leader, const Member& follower) const {
+  return follower.is_up() && can_dial(follower, leader) && fits(leader, follower, SIZE_MAX);
+}
+
+node::Link Network::link(const Member& from, MemberId to) const {
+  const auto found = members_.find(to);
+  if (found == members_.end()) return {};
+  const Member& other = *found->second;
+  return {.is_dialled = other.is_up() && can_dial(from, other),
+          .has_dialled_in = other.is_up() && can_dial(other, from)};
 }
 
 void Network::fill_queue(Member& to, std::int64_t most_ns) {
@@ -58,7 +115,7 @@ void Network::refuse(Member& from, Member& to) {
 }
 
 bool Network::passes(Member& from, Member& to) {
-  if (cuts_.contains({from.number(), to.number()})) return false;
+  if (is_cut(from, to)) return false;
   return calm_ || profile_.lose_one_in == 0 || !rng_.one_in(profile_.lose_one_in);
 }
 
@@ -77,6 +134,7 @@ void Network::send(Member& from, raft::Message message) {
       if (from.life() == life) from.run([&](node::LocalNode& node) { node.unreachable(to); });
     });
   }
+  if (!fits(from, to, entry_bytes(message))) return;
   if (profile_.encodes_messages) message = through_the_wire(message);
   // A connection never delivers twice; what raft itself may say again is repeated here. A proposal is said once: twice it would be two.
   const bool is_proposal = std::holds_alternative<raft::Proposal>(message.body);
@@ -114,7 +172,8 @@ void Network::ask(Member& from, node::PeerRequest request,
   };
   scheduler_.after(request.timeout.count(), [answer] { answer(fail(Errc::kTimeout)); });
   Member* const to = find_by_url(request.urls);
-  if (to == nullptr || !passes(from, *to)) return;
+  if (to == nullptr || closed_ports_.contains({from.number(), to->number()}) || !passes(from, *to))
+    return;
   scheduler_.after(latency_ns() + queued_ns(*to), [this, &from, to, request, answer] {
     to->serve(request, [this, &from, to, answer](const Result<node::PeerResponse>& response) {
       if (!passes(*to, from)) return;
@@ -166,7 +225,9 @@ void Network::send_next_part(std::uint64_t number) {
   if (found == transfers_.end()) return;
   Transfer& transfer = found->second;
   Member& to = *transfer.to;
-  if (cuts_.contains({transfer.from->number(), to.number()}) || to.life() != transfer.to_life)
+  const Member& from = *transfer.from;
+  if (is_cut(from, to) || closed_ports_.contains({from.number(), to.number()}) ||
+      !fits(from, to, SIZE_MAX) || to.life() != transfer.to_life)
     return finish(number, false);
   const bool listens = to.is_up() || (to.is_repairing() && node::is_for_repair(transfer.message));
   if (!listens || to.id() != transfer.message.to) return finish(number, false);

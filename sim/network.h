@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -44,7 +45,15 @@ class Network {
   // What is sent to the member comes later and later, up to so much, though no message is lost: as
   // behind a router whose queue fills up.
   void fill_queue(Member& to, std::int64_t most_ns);
-  void mend_all() { cuts_.clear(), queues_.clear(); }
+  // `from` cannot dial `to`. Their messages take the connections that `to` dials.
+  void close_port(Member& from, Member& to);
+  // Messages between the two are lost if their entries have more than so many bytes, and so are
+  // snapshots.
+  void drop_large(Member& one, Member& other, std::size_t max_bytes);
+  // Whether entries get from the leader to the follower, and requests to the leader's port.
+  bool is_sound(const Member& leader, const Member& follower) const;
+  node::Link link(const Member& from, MemberId to) const;
+  void mend_all();
   // From here on the network only delays.
   void calm() { calm_ = true; }
   // What a scene wants: only messages for which this is true get through; empty: all.
@@ -98,6 +107,9 @@ class Network {
   };
 
   bool passes(Member& from, Member& to);
+  bool is_cut(const Member& from, const Member& to) const;
+  bool can_dial(const Member& from, const Member& to) const;
+  bool fits(const Member& from, const Member& to, std::size_t bytes) const;
   void send_as_go(const Member& from, raft::Message& message);
   Member* find_by_url(const std::vector<std::string>& urls) const;
   std::int64_t latency_ns();
@@ -117,6 +129,8 @@ class Network {
   std::map<std::string, Member*> by_url_;
   std::map<std::pair<int, int>, std::int64_t> last_arrival_ns_;  // by link, where messages keep their order
   std::map<std::pair<int, int>, bool> cuts_;
+  std::set<std::pair<int, int>> closed_ports_;
+  std::map<std::pair<int, int>, std::size_t> max_bytes_;
   std::map<int, Queue> queues_;  // by the member behind each
   std::map<std::uint64_t, Transfer> transfers_;
   std::uint64_t transfers_begun_ = 0;

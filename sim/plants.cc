@@ -59,6 +59,10 @@ Scene scene_that_shows(std::string_view name) {
         "any_snapshot_replaces_the_db", "obeys_a_removal_on_hearsay"}) {
     if (name == of_histories) return Scene::kSecondHistory;
   }
+  if (name == "heartbeats_count_as_progress" || name == "priority_outranks_health" ||
+      name == "steps_down_without_a_successor") {
+    return Scene::kBadLinks;
+  }
   if (name == "pauses_count_against_others") return Scene::kSuspendedHost;
   if (name == "rewrites_a_damaged_page" || name == "moves_a_page_unchecked" ||
       name == "sends_a_snapshot_unchecked" || name == "scrubs_the_cache") {
@@ -115,6 +119,7 @@ std::vector<std::string_view> planted_bugs() {
           "flushes_ahead_of_the_log",
           "founds_after_a_timeout",
           "heartbeats_commit_what_may_differ",
+          "heartbeats_count_as_progress",
           "ignores_failed_writes",
           "index_committed_before_its_effects",
           "installs_a_db_before_it_reads_it",
@@ -131,6 +136,7 @@ std::vector<std::string_view> planted_bugs() {
           "obeys_an_old_order",
           "old_permissions_count",
           "pauses_count_against_others",
+          "priority_outranks_health",
           "progress_ahead_of_events",
           "promotes_a_foreign_learner",
           "raft_does_not_hear_of_learners",
@@ -152,6 +158,7 @@ std::vector<std::string_view> planted_bugs() {
           "scrubs_the_cache",
           "sends_a_snapshot_unchecked",
           "serves_a_record_unchecked",
+          "steps_down_without_a_successor",
           "strangers_in_the_db_vote",
           "takes_a_db_older_than_its_log",
           "the_index_of_a_received_db_is_lost",

@@ -99,6 +99,11 @@ void draw_disks(Draw& draw, Profile& profile) {
   profile.stalled_disk = draw.weight(8);
 }
 
+void draw_priorities(Draw& draw, Profile& profile) {
+  for (int i = 0; i < profile.members; ++i)
+    profile.priorities.push_back(static_cast<std::int64_t>(draw.between(0, 3)) - 1);
+}
+
 // Leaders come and go faster than they can replicate: what one leaves behind on a few members meets what the next does there.
 void draw_storm(Draw& draw, Profile& profile) {
   profile.members = draw.one_in(2) ? 5 : 3;
@@ -143,6 +148,15 @@ void draw_stage(Draw& draw, Profile& profile, Scene scene) {
     if (scene == Scene::kOneDbStaysFull) profile.duration_ns = 30 * kSecond;
     profile.snapshot_count = 1000;  // no member needs a snapshot, which would replace its db
     profile.catchup_entries = 500;
+    return;
+  }
+  if (scene == Scene::kBadLinks) {
+    profile.members = draw.one_in(4) ? 5 : 3;
+    profile.think_ns = draw.ns(50 * kMillisecond, 400 * kMillisecond);
+    profile.pre_vote = true;  // Without it, a member that is cut off causes elections.
+    profile.reorders = false;
+    profile.duration_ns = kSecond;
+    if (draw.one_in(2)) draw_priorities(draw, profile);
     return;
   }
   if (scene == Scene::kSuspendedHost) {
@@ -279,6 +293,7 @@ Profile draw_scene(std::uint64_t seed, Scene scene) {
   if (scene == Scene::kRottingDb) profile.go_members = false;  // They write pages without sums.
   profile.archive = draw.one_in(4);
   if (scene == Scene::kOneMemberDiffers) profile.go_members = profile.archive = false;
+  if (scene == Scene::kBadLinks) profile.go_members = false;
   profile.index_revisions = static_cast<std::int64_t>(draw.between(5, 200));
   profile.compaction_deletes = draw.one_in(4) ? draw.between(1, 4) : 1000;
   draw_disks(draw, profile);
@@ -291,6 +306,7 @@ Profile draw_scene(std::uint64_t seed, Scene scene) {
 
 Profile draw_profile(std::uint64_t seed) {
   if (seed % 25 == 24) return draw_scene(seed, Scene::kSecondHistory);
+  if (seed % 25 == 12) return draw_scene(seed, Scene::kBadLinks);
   if (const Scene scene = scene_in_turn(seed); scene != Scene::kNone)
     return draw_scene(seed, scene);
   Draw draw(seed);
@@ -308,6 +324,8 @@ Profile draw_profile(std::uint64_t seed) {
   profile.index_revisions = static_cast<std::int64_t>(draw.between(5, 200));
   profile.compaction_deletes = draw.one_in(4) ? draw.between(1, 4) : 1000;
   draw_disks(draw, profile);
+  profile.bad_links = draw.weight(10);
+  if (draw.one_in(3)) draw_priorities(draw, profile);
   return profile;
 }
 
@@ -337,7 +355,8 @@ std::string describe(const Profile& profile) {
                                                        ", one member differs",
                                                        ", disks rot and members repair themselves",
                                                        ", a StatefulSet",
-                                                       ", a second history"};
+                                                       ", a second history",
+                                                       ", bad links"};
   char text[400];
   std::snprintf(text, sizeof text, "seed %llu%s: %d members, %d clients on %d keys for %.0f s, snapshots every %llu entries, trouble every %.1f s",
                 static_cast<unsigned long long>(profile.seed), kSceneNames[static_cast<std::size_t>(profile.scene)], profile.members, profile.clients, profile.keys,

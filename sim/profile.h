@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 namespace etcd::sim {
 
@@ -34,8 +35,9 @@ enum class Scene : std::uint8_t {
   kRottingDisks,
   kStatefulSet,
   kSecondHistory,
+  kBadLinks,
 };
-inline constexpr int kScenes = 26;
+inline constexpr int kScenes = 27;
 
 // How the second history begins in the scene kSecondHistory.
 enum class Accident : std::uint8_t { kEmptyStart, kRollback, kRestore, kForcedMember };
@@ -57,6 +59,7 @@ struct Profile {
   int members = 3;  // at the start
   std::int64_t heartbeat_ns = 0;
   bool pre_vote = true;
+  std::vector<std::int64_t> priorities;  // The members take these in turn; empty: none has one.
   bool go_members = false;  // the members meet what Go's leave behind, see go_member.h
   std::uint64_t snapshot_count = 0;
   std::uint64_t catchup_entries = 0;
@@ -121,6 +124,7 @@ struct Profile {
   std::uint64_t one_way_cut = 0;
   std::uint64_t isolate = 0;
   std::uint64_t slow_link = 0;
+  std::uint64_t bad_links = 0;  // Closed ports, and links that lose large messages.
   std::uint64_t clock_jump = 0;
   std::uint64_t lost_disk = 0;
   std::uint64_t bit_flip = 0;  // at rest, in the log
@@ -135,7 +139,7 @@ struct Profile {
   std::uint64_t total_trouble() const {
     return kill + power_loss + power_loss_in_write + cluster_power_loss + pause + slow_disk +
            stalled_disk + failing_disk + failing_sync + partition + one_way_cut + isolate +
-           slow_link + clock_jump + lost_disk + bit_flip;
+           slow_link + bad_links + clock_jump + lost_disk + bit_flip;
   }
   std::uint64_t total_acts() const { return move_leader + defragment + compact + change_members; }
 };

@@ -53,6 +53,7 @@ void World::play_scene() {
     case Scene::kLogFallsBehind: return log_falls_behind();
     case Scene::kLeaderDiskStaysSlow: return leader_disk_stays_slow();
     case Scene::kOneMemberDiffers: return one_member_differs();
+    case Scene::kBadLinks: return play_bad_links();
   }
 }
 

@@ -70,6 +70,9 @@ TEST(Scenes, LosesNothingThatAMemberAppliedAheadOfItsLog) {
 TEST(Scenes, ReplacesALeaderWhoseDiskStaysSlow) {
   play(Scene::kLeaderDiskStaysSlow);
 }
+TEST(Scenes, ServesBesideAMemberWithBadLinks) {
+  play(Scene::kBadLinks);
+}
 TEST(Scenes, AllLosePowerAtAnyStepOfAnInstallation) { play(Scene::kPowerLossDuringInstallation); }
 
 }  // namespace

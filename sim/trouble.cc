@@ -88,6 +88,10 @@ void World::make_trouble() {
     network_.fill_queue(*member, static_cast<std::int64_t>(rng_.below(2 * kSecond)));
     return scheduler_.after(lasts_ns + 3 * kSecond, [this] { network_.mend_all(); });
   }
+  if (chosen(profile_.bad_links)) {
+    spoil_links(*member, rng_.below(profile_.value_bytes));
+    return scheduler_.after(lasts_ns + 3 * kSecond, [this] { network_.mend_all(); });
+  }
   if (chosen(profile_.clock_jump)) {
     const auto jump = static_cast<std::int64_t>(rng_.below(100 * kSecond)) - 50 * kSecond;
     trace_.add(now_ns, member->number(), "has its clock changed");

@@ -158,6 +158,14 @@ class World {
   void log_falls_behind();
   void leader_disk_stays_slow();
 
+  // Links that pass heartbeats, but not all else (link_scenes.cc).
+  void spoil_links(Member& member, std::size_t max_bytes);
+  void play_bad_links();
+  bool has_sound_quorum(const Member& leading);
+  bool wait_for_highest_priority();
+  void check_readiness(Member& leading);
+  void stay_without_a_successor(Member& leading);
+
   // Members that repair themselves (repair_scenes.cc).
   void play_rotting_disks();
   std::vector<Member*> choose_victims(std::size_t count);
