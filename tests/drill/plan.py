@@ -33,6 +33,7 @@ class Settings:
     config_file: bool = False
     churn: bool = False
     older: str = ""  # If set, all programs but ours are this release of etcd 3.5.
+    priorities: tuple[int, ...] = (0,)  # The hosts take these in turn.
 
 
 @dataclass(frozen=True)
@@ -102,6 +103,10 @@ def draw(seed: int) -> Plan:
         programs = (*settings.programs[:-1], "go")  # One such founder keeps the cluster at 3.5.
         older = "3.5.37" if settings.users else "3.5.16"
         settings = replace(settings, programs=programs, older=older)
+    if chance.random() < 0.3:
+        settings = replace(settings, priorities=tuple(chance.choices(range(-1, 3), k=3)))
+    if chance.random() < 0.25 and len(settings.programs) > 1:
+        rounds.append([Event("spoil_links", "one", chance.getrandbits(32))])
     return Plan(settings, rounds)
 
 

@@ -109,6 +109,8 @@ class Site:
     def install(self, host: Host, program: Path) -> None:
         """The last release gets the settings that docs/release-notes.md demands for it."""
         host.program = program
+        priority = self.settings.priorities[host.number % len(self.settings.priorities)]
+        host.configure(LEADER_PRIORITY=str(priority) if priority else None)
         if program == self.programs.get("release"):
             host.configure(REPAIR="never", JOIN=None)
         else:

@@ -6,13 +6,14 @@ import os
 import shutil
 import signal
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from functools import partial
 
-from harness.client import VALUE
+from harness.client import VALUE, encoded
 from harness.disk import Disk
 from harness.host import Host
-from harness.system import run
+from harness.network import LARGE
+from harness.system import NoAnswer, run
 
 from drill.copies import ROTTEN, content
 from drill.judges import COMMAND, Violation
@@ -52,6 +53,23 @@ def partition(site: Site, hosts: list[Host]) -> None:
             if "to" in direction:
                 site.cluster.network.block(source=other.number, target=host.number)
     site.trouble.undo.append(site.cluster.network.heal)
+
+
+def spoil_links(site: Site, hosts: list[Host]) -> None:
+    """Heartbeats pass, but no entries. A leader of Go's etcd would stop the cluster for good."""
+    for host in hosts:
+        if {host.program, *host.started[-1:]} != {site.ours}:
+            continue
+        site.note(f"let {host.name} lead, and drop large packets from and to it")
+        site.cluster.make_leader(host)
+        site.trouble.disturbed.add(host)
+        for other in site.others([host]):
+            site.cluster.network.drop(source=host.number, target=other.number, only=LARGE)
+            site.cluster.network.drop(source=other.number, target=host.number, only=LARGE)
+        large = {"key": encoded("no such key" * 500)}
+        with suppress(NoAnswer):
+            site.client.call_once(host, "kv/deleterange", large)
+        site.trouble.undo.append(site.cluster.network.heal)
 
 
 def rot(site: Site, hosts: list[Host]) -> None:
@@ -249,7 +267,7 @@ def restore_in_turn(site: Site, _: list[Host]) -> None:
 TROUBLES: dict[str, Callable[[Site, list[Host]], None]] = {
     event.__name__: event
     for event in (
-        *(kill, pause, partition, rot, fill),
+        *(kill, pause, partition, spoil_links, rot, fill),
         *(wipe, roll_back, mount_late, swap, force, clone, stage, restore_in_turn),
     )
 }

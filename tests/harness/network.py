@@ -11,6 +11,9 @@ from harness.system import run
 MAX_HOSTS = 16
 CLIENT_PORT, PEER_PORT, METRICS_PORT = 2379, 2380, 2381
 CLONE_NEWNET = 0x40000000
+# Which packets Network.drop() drops, in the words of nftables.
+LARGE = "meta length > 1450"  # As a network does whose MTU is below that of its hosts.
+CONNECTING = "tcp flags & (syn | ack) == syn"
 
 
 def address(number: int) -> str:
@@ -30,7 +33,8 @@ class Network:
             raise OSError(ctypes.get_errno(), "cannot make a network namespace")
         Path("/proc/sys/net/ipv4/ip_forward").write_text("1")
         run("ip", "link", "set", "lo", "up")
-        self.rules: set[str] = set()
+        chain = "chain faults { type filter hook forward priority 0; }"
+        run("nft", f"table ip router {{ {chain}; }}")
 
     def connect(self, number: int, namespace: Path) -> None:
         """Makes the namespace of a host, which lasts while the file is mounted."""
@@ -47,15 +51,15 @@ class Network:
             route add default via 10.0.{number}.1\n"""
         run("nsenter", f"--net={namespace}", "ip", "-batch", "-", stdin=host)
 
+    def drop(self, *, source: int, target: int, only: str = "") -> None:
+        """Drops packets silently, in one direction."""
+        hosts = f"ip saddr {address(source)} ip daddr {address(target)}"
+        run("nft", f"add rule ip router faults {hosts} {only} drop")
+
     def block(self, *, source: int, target: int) -> None:
         """Drops the packets of connections from source to target. The reverse ones still work."""
-        rule = f"from {address(source)} to {address(target)} ipproto tcp dport {PEER_PORT}"
-        reply = f"from {address(target)} to {address(source)} ipproto tcp sport {PEER_PORT}"
-        for new in {rule, reply} - self.rules:
-            run("ip", "rule", "add", *new.split(), "blackhole")
-            self.rules.add(new)
+        self.drop(source=source, target=target, only=f"tcp dport {PEER_PORT}")
+        self.drop(source=target, target=source, only=f"tcp sport {PEER_PORT}")
 
     def heal(self) -> None:
-        commands = "".join(f"rule delete {rule} blackhole\n" for rule in self.rules)
-        run("ip", "-batch", "-", stdin=commands)
-        self.rules.clear()
+        run("nft", "flush chain ip router faults")

@@ -147,7 +147,6 @@ def test_fences_a_member_whose_leader_has_another_term(cluster: Cluster, hosts: 
     m3.wait_for_line("another entry at the committed index")
 
 
-@pytest.mark.xfail(strict=True, raises=AssertionError, reason="such a leader stalls the cluster")
 def test_serves_or_fences_if_the_last_copy_leads(cluster: Cluster, hosts: list[Host]) -> None:
     """m3 wins an election with a later term, though the others have committed a longer log."""
     m1, m2, m3 = hosts

@@ -1,0 +1,1 @@
+"""Cuts between members, and clusters that are only slow."""

@@ -1,0 +1,93 @@
+"""Links that pass heartbeats but not all else, and the priorities of leaders."""
+
+from __future__ import annotations
+
+import time
+from pathlib import Path
+
+import pytest
+from harness.cluster import Cluster
+from harness.host import Host
+from harness.system import eventually, within
+
+from links.cuts import FAULTS, Fault, Outcome, prepare
+
+CLOSED_PORT = Fault(1, ("connections to it", "connections to it"))
+WRONG_MTU = Fault(1, ("large packets", "large packets"))
+QUICK = (CLOSED_PORT, WRONG_MTU, Fault(1, ("connections to it", "nothing")))
+NOTICED_S = 12  # By then a member has noticed its fault, and has ended its watches.
+
+
+def cut_and_probe(cluster: Cluster, fault: Fault) -> list[Outcome]:
+    """Waits until two members serve."""
+    probes = prepare(cluster)
+
+    def two_serve() -> bool:
+        return sum(outcome.works() for outcome in probes.outcomes.values()) >= 2
+
+    def wait() -> None:
+        time.sleep(NOTICED_S)
+        eventually("two members serve", two_serve, 30)
+        time.sleep(NOTICED_S / 2)
+
+    return probes.run(fault, wait)
+
+
+def leads(cluster: Cluster, host: Host) -> bool:
+    status = cluster.client.call(host, "maintenance/status")
+    return bool(status.get("leader") == status["header"]["member_id"])
+
+
+@pytest.mark.parametrize(
+    "fault",
+    [one if one in QUICK else pytest.param(one, marks=pytest.mark.slow) for one in FAULTS],
+    ids=str,
+)
+def test_serves_and_is_ready_only_where_it_works(cluster: Cluster, ours: Path, fault: Fault) -> None:
+    cluster.bootstrap(ours, ours, ours)
+    outcomes = cut_and_probe(cluster, fault)
+    assert not any(outcome.has_silent_watch for outcome in outcomes), outcomes
+    for host, outcome in zip(cluster.hosts, outcomes, strict=True):
+        if outcome.is_ready:  # A probe may have timed out on a busy machine; these calls retry.
+            cluster.client.write(host)
+            lease = cluster.client.call(host, "lease/grant", {"TTL": 600})["ID"]
+            renewal = {"ID": lease}
+            assert "result" in cluster.client.call(host, "lease/keepalive", renewal)
+
+
+@pytest.mark.slow
+@pytest.mark.cluster(tls=True)
+@pytest.mark.parametrize("fault", [CLOSED_PORT, WRONG_MTU], ids=str)
+def test_hands_over_to_members_of_go_with_tls(
+    cluster: Cluster, ours: Path, theirs: Path, fault: Fault
+) -> None:
+    m1, m2, m3 = cluster.bootstrap(ours, theirs, theirs)
+    cluster.make_leader(m1)
+    fault.apply(cluster.network)
+    m1.attempt("etcdctl", "put", "0", "x" * 5000)
+    eventually("a member of Go leads", lambda: leads(cluster, m2) or leads(cluster, m3))
+    cluster.client.write(m2)
+
+
+def test_moves_the_lead_to_the_highest_healthy_member(cluster: Cluster, ours: Path) -> None:
+    m1, m2, m3 = hosts = [cluster.new_host(ours) for _ in range(3)]
+    m1.configure(LEADER_PRIORITY="10")
+    m2.configure(LEADER_PRIORITY="5")
+    cluster.bootstrap_on(hosts)
+    cluster.make_leader(m3)
+    cluster.client.keep_writing(m3, 0.1)
+    eventually("m1 leads", lambda: leads(cluster, m1))
+    CLOSED_PORT.apply(cluster.network)
+    eventually("m2 leads", lambda: leads(cluster, m2))
+    assert not within(10, lambda: leads(cluster, m1))
+    cluster.network.heal()
+    eventually("m1 leads again", lambda: leads(cluster, m1), 120)
+    cluster.wait_for_voters(3)
+
+
+def test_takes_the_lead_from_go_by_priority(cluster: Cluster, ours: Path, theirs: Path) -> None:
+    m1, m2, _ = hosts = [cluster.new_host(program) for program in (ours, theirs, theirs)]
+    m1.flags = ["--leader-priority=1"]
+    cluster.bootstrap_on(hosts)
+    cluster.make_leader(m2)
+    eventually("m1 leads", lambda: leads(cluster, m1))
