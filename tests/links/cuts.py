@@ -153,7 +153,8 @@ class Probes:
 
     def read_readiness(self, host: Host) -> None:
         outcome = self.outcomes[host]
-        outcome.is_ready = self.cluster.client.monitor_page(host, "/readyz")[0] == 200
+        with suppress(NoAnswer):  # A member of Go that is behind does not answer.
+            outcome.is_ready = request(connect(host), "/readyz")[0] == 200
         outcome.has_silent_watch = self.watched.get(host, 0) < self.revision
 
     def run(self, fault: Fault, wait: Callable[[], object]) -> list[Outcome]:

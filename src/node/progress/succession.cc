@@ -86,7 +86,7 @@ MemberId choose_by_priority(MemberId leader, std::size_t voters,
   std::pair<std::int64_t, MemberId> best(present, MemberId(0));
   for (const MemberState& state : states) {
     const bool is_fit = state.can_lead && state.leader == leader &&
-                        state.stopping == Stopping::kNo &&
+                        state.stopping == Stopping::kNo && is_linked(state, leader) &&
                         is_as_well_linked(state, leading, voters);
     if (state.priority > present && (is_fit || PLANTED(priority_outranks_health)))
       best = std::max(best, {state.priority, state.member});
