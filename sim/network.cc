@@ -90,8 +90,10 @@ node::Link Network::link(const Member& from, MemberId to) const {
   const auto found = members_.find(to);
   if (found == members_.end()) return {};
   const Member& other = *found->second;
+  const auto breaks = breaks_.find({other.number(), from.number()});
   return {.is_dialled = other.is_up() && can_dial(from, other),
-          .has_dialled_in = other.is_up() && can_dial(other, from)};
+          .has_dialled_in = other.is_up() && can_dial(other, from),
+          .breaks = breaks == breaks_.end() ? 0 : breaks->second};
 }
 
 void Network::fill_queue(Member& to, std::int64_t most_ns) {
@@ -134,7 +136,10 @@ void Network::send(Member& from, raft::Message message) {
       if (from.life() == life) from.run([&](node::LocalNode& node) { node.unreachable(to); });
     });
   }
-  if (!fits(from, to, entry_bytes(message))) return;
+  if (!fits(from, to, entry_bytes(message))) {
+    ++breaks_[{from.number(), to.number()}];
+    return;
+  }
   if (profile_.encodes_messages) message = through_the_wire(message);
   // A connection never delivers twice; what raft itself may say again is repeated here. A proposal is said once: twice it would be two.
   const bool is_proposal = std::holds_alternative<raft::Proposal>(message.body);
@@ -174,6 +179,7 @@ void Network::ask(Member& from, node::PeerRequest request,
   Member* const to = find_by_url(request.urls);
   if (to == nullptr || closed_ports_.contains({from.number(), to->number()}) || !passes(from, *to))
     return;
+  if (!fits(from, *to, request.body.size())) return;
   scheduler_.after(latency_ns() + queued_ns(*to), [this, &from, to, request, answer] {
     to->serve(request, [this, &from, to, answer](const Result<node::PeerResponse>& response) {
       if (!passes(*to, from)) return;

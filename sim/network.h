@@ -131,6 +131,7 @@ class Network {
   std::map<std::pair<int, int>, bool> cuts_;
   std::set<std::pair<int, int>> closed_ports_;
   std::map<std::pair<int, int>, std::size_t> max_bytes_;
+  std::map<std::pair<int, int>, std::uint64_t> breaks_;  // The messages that were too large.
   std::map<int, Queue> queues_;  // by the member behind each
   std::map<std::uint64_t, Transfer> transfers_;
   std::uint64_t transfers_begun_ = 0;

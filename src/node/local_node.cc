@@ -310,18 +310,22 @@ Replica::Outlets LocalNode::replica_outlets() {
           .survey = std::bind_front(&LocalNode::survey_progress, this)};
 }
 
-void LocalNode::survey_progress(const std::vector<MemberId>& ids) {
+// Members refuse the large request, but only once they have it.
+void LocalNode::survey_progress(const Leadership::Questions& questions) {
   std::vector<cluster::Member> members = cluster()->members;
   std::erase_if(members, [&](const cluster::Member& member) {
-    return !options_.ask_peer || std::ranges::count(ids, member.id) == 0;
+    return !options_.ask_peer || std::ranges::count(questions.of_progress, member.id) == 0;
   });
-  survey(options_.ask_peer, cluster_id_, members,
-         [this](std::vector<MemberReport> reports) {
-           inboxes_.replica.push(Surveyed{std::move(reports)});
-         },
-         {.urls = {},
-          .target = std::string(kProgressPath),
-          .timeout = std::chrono::nanoseconds(options_.election_ns)});
+  const PeerRequest request{
+      .urls = {},
+      .method = questions.are_large ? "POST" : "GET",
+      .target = std::string(kProgressPath),
+      .body = std::string(questions.are_large ? MtuCheck::kRequestBytes : 0, ' '),
+      .timeout = std::chrono::nanoseconds(options_.election_ns)};
+  const auto done = [this](std::vector<MemberReport> reports) {
+    inboxes_.replica.push(Surveyed{std::move(reports)});
+  };
+  survey(options_.ask_peer, cluster_id_, members, done, request);
 }
 
 FlushStage::Options LocalNode::flush_options(const Recovery& recovery) const {

@@ -206,7 +206,7 @@ class LocalNode : public Node {
             base::Logger& logger);
   Replica::Options replica_options();
   Replica::Outlets replica_outlets();
-  void survey_progress(const std::vector<MemberId>& ids);
+  void survey_progress(const Leadership::Questions& questions);
   FlushStage::Options flush_options(const Recovery& recovery) const;
   ApplyStage::Options apply_options();
   Scrub::Dependencies scrub_dependencies();

@@ -600,7 +600,7 @@ void Replica::begin_transfer(TransferLeader transfer) {
 void Replica::watch_progress() {
   const Leadership::Questions questions = leadership_.tick(raft_.status());
   board_.stall.store(leadership_.stall());
-  if (!questions.of_progress.empty()) outlets_.survey(questions.of_progress);
+  if (!questions.of_progress.empty()) outlets_.survey(questions);
   if (!questions.of_commit_index) return;
   raft_.feed(raft::ReadIndex{base::SharedBytes(std::string(kCommitQuestion) + cluster::to_hex(id_) +
                                                " " + std::to_string(++commit_questions_))});

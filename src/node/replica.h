@@ -62,8 +62,8 @@ class Replica {
     std::function<std::size_t()> others_answering = {};
     // Returns how much time the clock has left out, see base/running_clock.h.
     std::function<std::int64_t()> paused_ns = [] { return 0; };
-    // Asks these members for their progress, and sends Surveyed to the replica, once.
-    std::function<void(const std::vector<MemberId>&)> survey = [](const auto&) {};
+    // Asks the members for their progress, and sends Surveyed to the replica, once.
+    std::function<void(const Leadership::Questions&)> survey = [](const auto&) {};
   };
 
   Replica(raft::Raft raft, const Options& options, Outlets outlets, Board& board,

@@ -85,7 +85,8 @@ bool Remote::has_dialled_in() {
 node::Link Remote::link() {
   return {.is_dialled = readers_[0]->is_open() || readers_[1]->is_open(),
           .has_dialled_in = has_dialled_in(),
-          .delivered_bytes = writer(StreamKind::kAppend).delivered_bytes()};
+          .delivered_bytes = writer(StreamKind::kAppend).delivered_bytes(),
+          .breaks = doubts_};
 }
 
 void Remote::update(const std::vector<std::string>& urls) {
@@ -139,6 +140,7 @@ void Remote::writable(StreamKind kind) { writer(kind).writable(); }
 void Remote::lost(StreamKind kind, std::uint64_t number) { writer(kind).lost(number); }
 
 void Remote::doubt_streams() {
+  ++doubts_;
   for (const auto& reader : readers_) {
     if (reader) reader->doubted();
   }

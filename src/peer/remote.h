@@ -84,6 +84,7 @@ class Remote {
   std::unique_ptr<Pipeline> pipeline_;
   std::list<std::unique_ptr<SnapshotSending>> snapshots_;
   rpc::Timer probe_timer_;
+  std::uint64_t doubts_ = 0;
   bool is_probed_ = false;           // at this moment
   std::int64_t round_trip_ns_ = 0;  // as last measured
   std::int64_t warned_of_clock_ns_ = 0;                         // monotonic; 0: not yet

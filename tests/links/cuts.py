@@ -50,9 +50,12 @@ class Fault:
 
     member: int
     cuts: tuple[str, str]
+    large_through: int = 0  # If set, only this member gets large values.
 
     def __str__(self) -> str:
-        return f"{'leader' if self.member == 1 else 'follower'}: {' / '.join(self.cuts)}"
+        text = f"{'leader' if self.member == 1 else 'follower'}: {' / '.join(self.cuts)}"
+        through = ["", "the leader", "a follower"][self.large_through]
+        return text + (f", large values only through {through}" if through else "")
 
     def apply(self, network: Network) -> None:
         others = [number for number in (1, 2, 3) if number != self.member]
@@ -63,6 +66,7 @@ class Fault:
 KINDS = list(CUTS)[1:]
 FAULTS = [
     *(Fault(1, (kind, kind)) for kind in KINDS),
+    *(Fault(1, ("large packets", "large packets"), through) for through in (1, 2)),
     *(Fault(1, (kind, "nothing")) for kind in KINDS),
     *(Fault(2, (kind, kind)) for kind in KINDS),
     Fault(1, ("all packets", "large packets")),
@@ -115,11 +119,13 @@ class Probes:
         self.revision = 0  # The newest that was acknowledged after the cut.
         self.watched: dict[Host, float] = {}  # The revision of the old watch; infinite once ended.
         self.outcomes = {host: Outcome() for host in cluster.hosts}
+        self.large_through = 0
         self.is_over = threading.Event()
         self.begun = time.monotonic()
 
     def write(self, host: Host) -> None:
-        answer = call(host, "kv/put", {"key": KEY, "value": VALUE})
+        is_large = self.large_through in (0, host.number)
+        answer = call(host, "kv/put", {"key": KEY, "value": VALUE if is_large else ""})
         self.revision = max(self.revision, int(answer["header"]["revision"]))
 
     def renew(self, host: Host) -> None:
@@ -163,6 +169,7 @@ class Probes:
         for host in hosts:
             arguments = (host, open_watch(host, 0, 600))
             threading.Thread(target=self.follow, args=arguments, daemon=True).start()
+        self.large_through = fault.large_through
         fault.apply(self.cluster.network)
         self.begun = time.monotonic()
         kinds = {"writes": self.write, "renewals": self.renew, "watches": self.watch}

@@ -10,10 +10,10 @@ from harness.cluster import Cluster
 from harness.host import Host
 from harness.system import eventually, within
 
-from links.cuts import FAULTS, Fault, Outcome, prepare
+from links.cuts import FAULTS, KEY, VALUE, Fault, Outcome, prepare
 
 CLOSED_PORT = Fault(1, ("connections to it", "connections to it"))
-WRONG_MTU = Fault(1, ("large packets", "large packets"))
+WRONG_MTU = Fault(1, ("large packets", "large packets"), large_through=1)
 QUICK = (CLOSED_PORT, WRONG_MTU, Fault(1, ("connections to it", "nothing")))
 NOTICED_S = 12  # By then a member has noticed its fault, and has ended its watches.
 
@@ -53,6 +53,16 @@ def test_serves_and_is_ready_only_where_it_works(cluster: Cluster, ours: Path, f
             lease = cluster.client.call(host, "lease/grant", {"TTL": 600})["ID"]
             renewal = {"ID": lease}
             assert "result" in cluster.client.call(host, "lease/keepalive", renewal)
+
+
+def test_hands_over_if_large_writes_get_lost_on_the_way_to_the_leader(
+    cluster: Cluster, ours: Path
+) -> None:
+    m1, m2, _ = cluster.bootstrap(ours, ours, ours)
+    cluster.make_leader(m1)
+    WRONG_MTU.apply(cluster.network)
+    cluster.client.call(m2, "kv/put", {"key": KEY, "value": VALUE})
+    assert m1.count_lines("its links lose large packets")
 
 
 @pytest.mark.slow

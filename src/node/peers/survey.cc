@@ -21,6 +21,7 @@ struct OpenSurvey {
 void fill_report(const PeerResponse& response, ClusterId cluster, MemberReport& report) {
   constexpr int kOk = 200;
   constexpr int kNotFound = 404;
+  report.has_answered = true;
   report.is_reachable = response.status == kNotFound;
   if (response.status != kOk) return;
   auto state = parse_member_state(response.body);

@@ -18,6 +18,7 @@ struct MemberReport {
   // Go's members and older releases have no state page. The state may name another id than
   // `member`, or none: the process at those URLs may have lost its data.
   std::optional<MemberState> state = {};
+  bool has_answered = false;  // Any response counts, also an error.
 
   // Returns the state only if it is that of this very member.
   const MemberState* own_state() const {

@@ -33,6 +33,7 @@ std::string_view reason_of(Trouble trouble) {
   switch (trouble) {
     case Trouble::kNone: return "";
     case Trouble::kCannotCommit: return "its entries do not reach a majority; check the MTU";
+    case Trouble::kLosesLargePackets: return "its links lose large packets; check the MTU";
     case Trouble::kUnreachable: return "a majority cannot connect to its peer URL";
     case Trouble::kNotApplying: return "it applies no entries";
   }
@@ -55,7 +56,11 @@ Leadership::Questions Leadership::tick(const raft::RaftStatus& raft) {
   if (since_change_.ticks() >= ticks(kForgetChangesTimeouts)) changes_ = 0;
   since_survey_.tick(!surveyed_in_);
   if (since_survey_.ticks() < ticks(1) || raft.transferee != MemberId(0)) return questions;
-  if (const LeaderInTrouble leader = assess(raft); trouble_of(leader) != Trouble::kNone) {
+  const LeaderInTrouble leader = assess(raft);
+  const bool is_in_trouble = trouble_of(leader) != Trouble::kNone;
+  if (!is_in_trouble) mtu_.forget_result();
+  questions.are_large = asks_large_ = !is_in_trouble && mtu_.is_due();
+  if (is_in_trouble || asks_large_) {
     for (const Candidate& one : leader.candidates) questions.of_progress.push_back(one.id);
   } else if (cares_about_priority(raft)) {
     questions.of_progress = other_voters(raft);
@@ -75,14 +80,19 @@ void Leadership::watch_followers(const raft::RaftStatus& raft) {
   std::erase_if(followers_, [&](const auto& follower) {
     return !leads || is_new_term || !is_voter(raft, follower.first);
   });
+  if (!leads || is_new_term) mtu_ = {};
   if (!leads) return;
+  std::uint64_t breaks = 0;
   for (const raft::ProgressStatus& progress : raft.progress) {
     if (progress.id == raft.id || progress.learner) continue;
     FollowerProgress& follower = followers_[progress.id];
     // A member that returns needs a moment to connect, and to find its place in the log.
     if (!dependencies_.is_heard(progress.id)) follower = {};
-    follower.tick(progress, raft.last, dependencies_.transport.link(progress.id));
+    const Link link = dependencies_.transport.link(progress.id);
+    follower.tick(progress, raft.last, link);
+    breaks += link.breaks;
   }
+  mtu_.tick(breaks);
 }
 
 void Leadership::watch_self(const raft::RaftStatus& raft, Questions& questions) {
@@ -100,8 +110,8 @@ void Leadership::watch_self(const raft::RaftStatus& raft, Questions& questions) 
 
 // A transfer that fails has held up all writes, so the next one waits longer.
 LeaderInTrouble Leadership::assess(const raft::RaftStatus& raft) const {
-  const bool may_transfer = attempts_ == 0 || since_change_.ticks() >= ticks(kLinkTimeouts)
-                                                                           << attempts_;
+  const std::uint64_t backoff = ticks(kLinkTimeouts << attempts_);
+  const bool may_transfer = attempts_ == 0 || since_change_.ticks() >= backoff;
   LeaderInTrouble leader{.id = raft.id,
                          .term = raft.term,
                          .applied = raft.applied,
@@ -113,19 +123,20 @@ LeaderInTrouble Leadership::assess(const raft::RaftStatus& raft) const {
         {.id = id,
          .match = follower.match(),
          .is_blocked = follower.blocked_ticks() >= ticks(kLinkTimeouts),
-         .is_unconnected = may_transfer && follower.unconnected_ticks() >= ticks(kLinkTimeouts)});
+         .is_unconnected = may_transfer && follower.unconnected_ticks() >= ticks(kLinkTimeouts),
+         .loses_large_packets = may_transfer && mtu_.has_failed(id)});
   }
   return leader;
 }
 
 bool Leadership::can_lead(const raft::RaftStatus& raft) const {
-  return is_voter(raft, raft.id) && own_.kept_up_ticks() >= ticks(kKeepUpTimeouts) << changes_ &&
+  return is_voter(raft, raft.id) && own_.kept_up_ticks() >= ticks(kKeepUpTimeouts << changes_) &&
          !slow_disk_.is_slow() && dependencies_.integrity.condition() == Condition::kSound;
 }
 
 // Members without a priority ask nobody, so a leader with a negative one has to act for them.
 bool Leadership::cares_about_priority(const raft::RaftStatus& raft) const {
-  if (options_.priority < 0 && leading_.ticks() >= ticks(kKeepUpTimeouts) << changes_) return true;
+  if (options_.priority < 0 && leading_.ticks() >= ticks(kKeepUpTimeouts << changes_)) return true;
   return options_.priority != 0 && can_lead(raft);
 }
 
@@ -151,6 +162,10 @@ Leadership::Decision Leadership::decide(const raft::RaftStatus& raft,
                                         const std::vector<MemberReport>& reports) {
   const bool is_current = std::exchange(surveyed_in_, std::nullopt) == raft.term;
   if (!is_current || raft.leader == MemberId(0) || raft.transferee != MemberId(0)) return {};
+  if (asks_large_) {
+    mtu_.take(reports);
+    return {};
+  }
   if (trouble_of(assess(raft)) != Trouble::kNone) return hand_over(raft, reports);
   return cares_about_priority(raft) ? follow_priority(raft, reports) : Decision();
 }
@@ -158,10 +173,13 @@ Leadership::Decision Leadership::decide(const raft::RaftStatus& raft,
 Leadership::Decision Leadership::hand_over(const raft::RaftStatus& raft,
                                            const std::vector<MemberReport>& reports) {
   LeaderInTrouble leader = assess(raft);
+  mtu_.forget_result();
   for (Candidate& candidate : leader.candidates) {
     const auto is_its = [&](const MemberReport& one) { return one.member.id == candidate.id; };
     const auto report = std::ranges::find_if(reports, is_its);
-    if (report != reports.end() && report->own_state() != nullptr) candidate.state = report->state;
+    const bool has_answered = report != reports.end() && report->has_answered;
+    if (has_answered && report->own_state() != nullptr) candidate.state = report->state;
+    if (!has_answered) candidate.loses_large_packets = false;
   }
   const Candidate* const successor = choose_successor(leader);
   if (successor == nullptr) return {};

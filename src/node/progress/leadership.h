@@ -16,6 +16,7 @@
 #include "base/log.h"
 #include "node/peers/survey.h"
 #include "node/progress/follower_progress.h"
+#include "node/progress/mtu_check.h"
 #include "node/progress/own_progress.h"
 #include "node/progress/slow_leader.h"
 #include "node/progress/succession.h"
@@ -43,6 +44,7 @@ class Leadership {
   struct Questions {
     bool of_commit_index = false;            // To the leader; the answer is for learn_commit().
     std::vector<MemberId> of_progress = {};  // To these members; the answers are for decide().
+    bool are_large = false;                  // They have MtuCheck::kRequestBytes.
   };
   using Decision = std::variant<std::monostate, raft::TransferLeadership, raft::StepDown>;
 
@@ -77,8 +79,10 @@ class Leadership {
   Stall stall_ = Stall::kNone;
   Term term_;
   std::map<MemberId, FollowerProgress> followers_;  // The other voters, while this member leads.
+  MtuCheck mtu_;
   Streak leading_;
   std::optional<Term> surveyed_in_;  // The term of the survey that is under way.
+  bool asks_large_ = false;          // That survey is for mtu_.
   Streak since_survey_;
   // Each change that this member has tried lately doubles the time before its priority counts.
   unsigned changes_ = 0;

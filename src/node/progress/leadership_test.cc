@@ -72,6 +72,8 @@ struct LeadershipRig : Transport {
       std::vector<MemberReport> reports;
       for (const MemberId id : questions.of_progress) {
         reports.push_back({.member = {.id = id}, .is_reachable = !silent.contains(id)});
+        reports.back().has_answered =
+            !unanswering.contains(id) && !(questions.are_large && narrow.contains(id));
         if (states.contains(id) && !silent.contains(id)) reports.back().state = states[id];
       }
       if (const auto decision = leadership.decide(raft, reports); decision.index() != 0)
@@ -96,6 +98,8 @@ struct LeadershipRig : Transport {
   std::map<MemberId, Link> links = {{kTwo, {}}, {kThree, {}}};
   std::uint64_t bytes_per_tick = 0;
   std::set<MemberId> silent;
+  std::set<MemberId> narrow;               // Large questions do not reach them.
+  std::set<MemberId> unanswering;          // No question does.
   std::map<MemberId, MemberState> states;  // A member without one is Go's.
   int surveys = 0;
   Leadership leadership;
@@ -159,6 +163,30 @@ TEST(Leadership, HandsOverOnlyIfAMajorityCannotConnect) {
   rig.links[kThree].has_dialled_in = false;
   rig.states[kThree].priority = 1;
   EXPECT_EQ(rig.transferee(4), kThree);
+}
+
+TEST(Leadership, ChecksForLargePacketsAfterABreakAndHandsOverIfAMajorityLosesThem) {
+  LeadershipRig rig(kSelf);
+  const auto break_once = [&] {
+    EXPECT_TRUE(rig.stays(5));
+    rig.surveys = 0;
+    ++rig.links[kTwo].breaks;
+  };
+  break_once();
+  EXPECT_TRUE(rig.stays(100));
+  EXPECT_EQ(rig.surveys, 1);
+  rig.narrow = {kTwo};
+  break_once();
+  EXPECT_TRUE(rig.stays(100));
+  rig.unanswering = {kThree};
+  break_once();
+  EXPECT_TRUE(rig.stays(100));
+  EXPECT_EQ(rig.surveys, 3);
+  rig.unanswering.clear();
+  rig.narrow = {kTwo, kThree};
+  break_once();
+  EXPECT_NE(rig.transferee(4), MemberId(0));
+  EXPECT_TRUE(rig.log->has("lose large packets"));
 }
 
 TEST(Leadership, WaitsLongerAfterAFailedTransferButNotInALaterTerm) {

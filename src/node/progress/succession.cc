@@ -31,7 +31,8 @@ bool would_have_quorum(const Candidate& candidate, const LeaderInTrouble& leader
   if (candidate.state) {
     peers = std::ssize(candidate.state->linked) - (is_linked(*candidate.state, leader.id) ? 1 : 0);
   }
-  return are_a_quorum(peers + (lacks_entries(candidate, leader.term) ? 0 : 1), leader.voters);
+  const bool has_bad_link = lacks_entries(candidate, leader.term) || candidate.loses_large_packets;
+  return are_a_quorum(peers + (has_bad_link ? 0 : 1), leader.voters);
 }
 
 bool may_succeed(const Candidate& candidate, const LeaderInTrouble& leader, Trouble trouble) {
@@ -56,9 +57,13 @@ Trouble trouble_of(const LeaderInTrouble& leader) {
     return are_a_quorum(std::ranges::count_if(leader.candidates, condition), leader.voters);
   };
   const auto gets_entries = [&](const Candidate& one) { return !lacks_entries(one, leader.term); };
-  const auto works = [&](const Candidate& one) { return gets_entries(one) && !one.is_unconnected; };
+  const auto gets_all = [&](const Candidate& one) {
+    return gets_entries(one) && !one.loses_large_packets;
+  };
+  const auto works = [&](const Candidate& one) { return gets_all(one) && !one.is_unconnected; };
   if (!are_a_quorum(std::ssize(leader.candidates), leader.voters)) return Trouble::kNone;
   if (!have_quorum(gets_entries)) return Trouble::kCannotCommit;
+  if (!have_quorum(gets_all)) return Trouble::kLosesLargePackets;
   if (!have_quorum(works)) return Trouble::kUnreachable;
   return leader.is_applying ? Trouble::kNone : Trouble::kNotApplying;
 }

@@ -16,6 +16,7 @@ struct Candidate {
   LogIndex match = {};
   bool is_blocked = false;      // The leader's entries do not arrive.
   bool is_unconnected = false;  // It cannot connect to the leader.
+  bool loses_large_packets = false;
   // It is missing for Go's members, and if the question was not answered.
   std::optional<MemberState> state = {};
 };
@@ -29,7 +30,13 @@ struct LeaderInTrouble {
   std::vector<Candidate> candidates = {};
 };
 
-enum class Trouble : std::uint8_t { kNone, kCannotCommit, kUnreachable, kNotApplying };
+enum class Trouble : std::uint8_t {
+  kNone,
+  kCannotCommit,
+  kLosesLargePackets,
+  kUnreachable,
+  kNotApplying
+};
 
 // Returns kNone, too, if the leader only misses heartbeats, which is raft's matter.
 Trouble trouble_of(const LeaderInTrouble& leader);
