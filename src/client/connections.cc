@@ -27,6 +27,7 @@ std::string hint_for(const etcd::Error& failure) {
 struct Connections::Slot {
   Endpoint endpoint;
   std::unique_ptr<rpc::GrpcConnection> connection = {};
+  std::shared_ptr<HealthMonitor> monitor = {};  // of the ready connection
   std::uint64_t number = 0;         // of the connection
   bool is_being_looked_up = false;  // on another thread
   bool is_ready = false;
@@ -39,6 +40,8 @@ struct Connections::Slot {
   etcd::Error failure{Errc::kIo};
 
   bool is_usable() const { return is_ready && connection->takes_calls(); }
+  bool is_healthy() const { return is_usable() && (!monitor || monitor->is_healthy()); }
+  bool is_silent() const { return monitor && monitor->is_silent(); }
   bool is_connecting() const { return is_being_looked_up || (connection != nullptr && !is_ready); }
 };
 
@@ -57,29 +60,69 @@ Connections::~Connections() {
 }
 
 rpc::GrpcConnection* Connections::pick() {
+  rpc::GrpcConnection* const healthy = pick_healthy();
+  return healthy != nullptr ? healthy : pick_unready();
+}
+
+rpc::GrpcConnection* Connections::pick_healthy() {
   rpc::GrpcConnection* const picked = settings_.uses_all ? pick_in_turn() : pick_one();
   if (picked == nullptr) wake_for_next_try();
   return picked;
 }
 
+// A member that owes the answer to a check is passed over, because it may turn out to hang.
 rpc::GrpcConnection* Connections::pick_in_turn() {
   for (const auto& slot : slots_) begin_if_due(*slot);
-  for (std::size_t i = 0; i < slots_.size(); ++i) {
-    const Slot& slot = at_turn(i);
-    if (!slot.is_usable()) continue;
-    turn_ += i + 1;
-    return slot.connection.get();
+  for (const bool accepts_doubt : {false, true}) {
+    for (std::size_t i = 0; i < slots_.size(); ++i) {
+      const Slot& slot = at_turn(i);
+      const bool is_in_doubt = slot.monitor && slot.monitor->is_checking();
+      if (!slot.is_healthy() || (is_in_doubt && !accepts_doubt)) continue;
+      turn_ += i + 1;
+      return slot.connection.get();
+    }
   }
   return nullptr;
 }
 
-// Tries the next endpoint if those before it have failed or are slow.
+// Tries the next endpoint if those before it have failed, are slow to connect or are unhealthy. The
+// calls do not return to an unhealthy member when it recovers.
 rpc::GrpcConnection* Connections::pick_one() {
+  bool has_passed_unhealthy = false;
   for (std::size_t i = 0; i < slots_.size(); ++i) {
     Slot& slot = at_turn(i);
-    if (slot.is_usable()) return slot.connection.get();
+    if (slot.is_healthy()) {
+      if (has_passed_unhealthy) turn_ += i;
+      return slot.connection.get();
+    }
+    has_passed_unhealthy |= slot.is_usable();
     begin_if_due(slot);
     if (slot.is_connecting() && loop_.clock().monotonic_ns() < slot.begun_ns + kSlowNs) break;
+  }
+  return nullptr;
+}
+
+// Such a member still serves some requests, and gives the reason for refusing the others.
+rpc::GrpcConnection* Connections::pick_unready() const {
+  for (std::size_t i = 0; i < slots_.size(); ++i) {
+    const Slot& slot = at_turn(i);
+    const bool is_unready = slot.is_usable() && !slot.is_healthy() && !slot.is_silent();
+    if (is_unready) return slot.connection.get();
+  }
+  return nullptr;
+}
+
+bool Connections::verify_any() {
+  return std::ranges::any_of(slots_, [this](const auto& slot) {
+    begin_if_due(*slot);
+    return slot->is_usable() && slot->monitor && slot->monitor->verify();
+  });
+}
+
+std::shared_ptr<HealthMonitor> Connections::monitor_of(
+    const rpc::GrpcConnection& connection) const {
+  for (const auto& slot : slots_) {
+    if (slot->connection.get() == &connection) return slot->monitor;
   }
   return nullptr;
 }
@@ -100,7 +143,7 @@ bool Connections::is_hopeless() const {
 std::string Connections::trouble() const {
   std::string text;
   for (const auto& slot : slots_) {
-    if (slot->failing_since_ns == 0 && !slot->is_connecting()) continue;
+    if (slot->failing_since_ns == 0 && !slot->is_connecting() && !slot->is_silent()) continue;
     const std::string why =
         slot->failing_since_ns != 0 ? slot->failure.detail + hint_for(slot->failure) : "no answer";
     text += (text.empty() ? "" : "; ") + slot->endpoint.text + ": " + why;
@@ -114,6 +157,7 @@ Connections::Slot& Connections::at_turn(std::size_t further) const {
 
 void Connections::replace_if_leaving(Slot& slot) {
   if (!slot.is_ready || slot.connection->takes_calls()) return;
+  slot.monitor.reset();
   leaving_.emplace(slot.number, std::move(slot.connection));
   slot.is_ready = false;
 }
@@ -151,6 +195,10 @@ void Connections::connect(Slot& slot, etcd::Result<std::vector<rpc::SocketAddres
   slot.number = ++begun_;
   const auto on_ready = [this, &slot] {
     slot.is_ready = has_ever_connected_ = true;
+    if (slots_.size() > 1) {
+      slot.monitor =
+          std::make_shared<HealthMonitor>(loop_, *slot.connection, [this] { change_at(0); });
+    }
     if (slot.is_reconnection) ++reconnections_;
     slot.failing_since_ns = slot.retry_at_ns = 0;
     slot.pause_ns = kFirstPauseNs;
@@ -166,6 +214,7 @@ void Connections::connect(Slot& slot, etcd::Result<std::vector<rpc::SocketAddres
 
 void Connections::on_closed(Slot& slot, std::uint64_t number, etcd::Error why) {
   if (leaving_.erase(number) != 0) return;
+  slot.monitor.reset();
   slot.connection.reset();
   if (std::exchange(slot.is_ready, false)) return change_at(0);
   fail(slot, std::move(why));

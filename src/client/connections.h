@@ -1,5 +1,5 @@
 // Connections: chooses the endpoint for each call. Keeps connections to one endpoint or to all, and
-// switches to others when they fail.
+// switches to others when they fail or their members hang.
 //
 // Owner: one client core, on its loop's thread. Invariant: there is a pause before an endpoint is
 // tried again, which grows to a second.
@@ -14,6 +14,7 @@
 
 #include "base/unique_function.h"
 #include "client/endpoint.h"
+#include "client/health_monitor.h"
 #include "rpc/grpc_connection.h"
 #include "rpc/socket_address.h"
 #include "tls/context.h"
@@ -40,8 +41,16 @@ class Connections {
   Connections& operator=(const Connections&) = delete;
 
   // Returns the connection for the next call; with `uses_all` the endpoints take turns. Null while
-  // none is ready.
+  // none is ready. It never returns that of a silent member, and that of a member that cannot serve
+  // only if there is no other.
   rpc::GrpcConnection* pick();
+  // Like pick(), but returns null unless the member is healthy.
+  rpc::GrpcConnection* pick_healthy();
+  // Returns true if a healthy member has just answered. If all are silent, the fault may be here.
+  // It connects and checks as needed, so a later call may return true.
+  bool verify_any();
+  // Null with a single endpoint: there is nothing to choose, so no checks are sent.
+  std::shared_ptr<HealthMonitor> monitor_of(const rpc::GrpcConnection& connection) const;
   // Makes the next pick() prefer another endpoint, because this one can't serve the call.
   void turn();
   // True if all endpoints have failed for longer than `patience_ns`, or in a way that can't change.
@@ -59,6 +68,7 @@ class Connections {
 
   rpc::GrpcConnection* pick_in_turn();
   rpc::GrpcConnection* pick_one();
+  rpc::GrpcConnection* pick_unready() const;
   Slot& at_turn(std::size_t further) const;
   void begin_if_due(Slot& slot);
   void begin(Slot& slot);

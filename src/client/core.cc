@@ -1,5 +1,7 @@
 #include "client/core.h"
 
+#include <algorithm>
+#include <array>
 #include <utility>
 
 #include "base/rng.h"
@@ -11,6 +13,14 @@ namespace {
 
 constexpr std::int64_t kMillisecondNs = 1'000'000;
 constexpr std::size_t kMostAttempts = 100;
+// A watch is moved later than a request, because a move is not free: a cache lists its keys again,
+// and a quiet watch may find its revision compacted.
+constexpr std::chrono::seconds kMoveWatchAfter{2};
+
+// These writes are retried after a failure, as in Go's client, but never while they are in flight.
+constexpr std::array kRetriedWrites = {LeaseGrantRequest::kMethod.path,
+                                       LeaseRevokeRequest::kMethod.path, AlarmRequest::kMethod.path,
+                                       MoveLeaderRequest::kMethod.path};
 
 Error error_of(const rpc::GrpcStatus& status) {
   return {static_cast<Code>(status.code), status.message};
@@ -59,9 +69,11 @@ void Exchange::start_timeout() {
 }
 
 void Exchange::send(std::string_view message) {
-  if (!call_) return;
-  sent_at_ = LeaseClock::now();
-  call_->send(message);
+  if (in_flight_.empty()) return;
+  Attempt& attempt = in_flight_.front();
+  sent_at_ = attempt.sent_at = LeaseClock::now();
+  attempt.health.expect_answer();
+  attempt.call->send(message);
 }
 
 bool Exchange::renew_login_after(std::string_view message) {
@@ -87,35 +99,81 @@ void Exchange::start_on(rpc::GrpcConnection& connection) {
   request.is_stream = spec_.kind == Kind::kTwoStreams;
   request.metadata = {{"client-api-version", "3.7"}};
   if (spec_.needs_leader) request.metadata.emplace_back("hasleader", "true");
-  token_ = spec_.is_login ? "" : core_.login_.token;
-  if (!token_.empty()) request.metadata.emplace_back("token", token_);
-  sent_at_ = LeaseClock::now();
+  using Monitored = HealthMonitor::Entry::Kind;
+  Attempt& attempt =
+      in_flight_.emplace_back(core_.connections_.monitor_of(connection),
+                              spec_.is_watch ? Monitored::kWatch : Monitored::kRequest, trouble_);
+  if (!spec_.is_login) attempt.token = core_.login_.token;
+  if (!attempt.token.empty()) request.metadata.emplace_back("token", attempt.token);
+  sent_at_ = attempt.sent_at;
   if (until_ns_ != 0) request.limit_ns = until_ns_ - core_.loop_.clock().monotonic_ns();
-  call_ = connection.start(request,
-                           {[this](base::SharedBytes message) { on_message(std::move(message)); },
-                            [this](const rpc::GrpcEnd& end) { on_end(end); }});
+  attempt.call = connection.start(
+      request,
+      {[this, &attempt](base::SharedBytes message) { on_message(attempt, std::move(message)); },
+       [this, &attempt](const rpc::GrpcEnd& end) { on_end(attempt, end); }});
 }
 
-void Exchange::on_message(base::SharedBytes message) {
+void Exchange::note_answer(Attempt& attempt) {
+  attempt.health.note_answer();
+  if (has_answer_) return;
+  token_ = std::move(attempt.token);
+  sent_at_ = attempt.sent_at;
+}
+
+void Exchange::on_message(Attempt& attempt, base::SharedBytes message) {
   const auto alive = shared_from_this();
+  note_answer(attempt);
   has_answer_ = true;
+  in_flight_.remove_if([&](const Attempt& other) { return &other != &attempt; });
   events_.on_message(std::move(message));
 }
 
-void Exchange::on_end(const rpc::GrpcEnd& end) {
+void Exchange::on_end(Attempt& attempt, const rpc::GrpcEnd& end) {
   const auto alive = shared_from_this();
-  call_.reset();
+  note_answer(attempt);
+  in_flight_.remove_if([&](const Attempt& other) { return &other == &attempt; });
   if (end.status.ok()) return this->end({});
   const bool may_repeat = !has_answer_ && attempts_ < kMostAttempts;
-  if (may_repeat && renew_login_after(end.status.message)) return pause_and_repeat();
+  if (may_repeat && renew_login_after(end.status.message)) {
+    in_flight_.clear();
+    return pause_and_repeat();
+  }
   if (!may_repeat || !is_worth_repeating(end)) return this->end(error_of(end.status));
   last_trouble_ = end.status.message;
   core_.connections_.turn();
-  pause_and_repeat();
+  if (in_flight_.empty()) pause_and_repeat();
+}
+
+// The earlier attempts stay in flight, because their members may only be slow.
+void Exchange::avoid_unhealthy_member() {
+  const auto has_trouble = [](const Attempt& attempt) { return attempt.health.has_trouble(); };
+  if (in_flight_.empty() || !std::ranges::all_of(in_flight_, has_trouble)) return;
+  if (has_answer_) {
+    has_left_member_ = should_leave(in_flight_.front().health);
+    if (has_left_member_) end(Error{Code::kUnavailable, "the member does not answer"});
+    return;
+  }
+  rpc::GrpcConnection* const other = may_duplicate() ? core_.connections_.pick_healthy() : nullptr;
+  if (other == nullptr) return;
+  was_duplicated_ = true;
+  start_on(*other);
+}
+
+bool Exchange::may_duplicate() const {
+  if (attempts_ >= kMostAttempts || (!spec_.is_login && core_.needs_login())) return false;
+  return spec_.is_idempotent ||
+         (spec_.method.is_repeatable && std::ranges::count(kRetriedWrites, spec_.method.path) == 0);
+}
+
+// A member without a leader ends its watches itself.
+bool Exchange::should_leave(const HealthMonitor::Entry& health) {
+  if (spec_.kind != Kind::kTwoStreams) return false;
+  if (spec_.is_watch) return health.silence() >= kMoveWatchAfter && core_.connections_.verify_any();
+  return health.is_waiting() && core_.connections_.pick_healthy() != nullptr;
 }
 
 bool Exchange::is_worth_repeating(const rpc::GrpcEnd& end) const {
-  const bool is_learner = end.status.message == "etcdserver: rpc not supported for learner";
+  const bool is_learner = end.status.message == kNotForLearner;
   if (is_learner) return core_.connections_.count() > 1;
   if (!end.was_processed) return true;
   return spec_.method.is_repeatable && end.status.code == rpc::GrpcCode::kUnavailable;
@@ -140,7 +198,7 @@ void Exchange::end(std::optional<Error> error) {
   const auto alive = weak_from_this().lock();
   limit_.cancel();
   pause_.cancel();
-  call_.reset();
+  in_flight_.clear();
   if (error && error->code == Code::kDeadlineExceeded && error->reason.empty()) {
     error->reason = last_trouble_.empty() ? core_.connections_.trouble() : last_trouble_;
   }

@@ -3,7 +3,8 @@
 //
 // Owner: a Client, on its loop's thread. Nothing blocks. Repetitions follow etcd's own client: what
 // may be repeated goes on while the server is unavailable, all else only if no server has begun
-// with it.
+// with it. If a member hangs, a read is also sent to another member, and the first answer wins. A
+// stream ends with kUnavailable, so that its owner opens it elsewhere. A write stays where it is.
 #pragma once
 
 #include <cstdint>
@@ -35,6 +36,8 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
     std::int64_t until_ns = 0;  // monotonic; 0: no limit
     bool needs_leader = false;  // a member without a leader ends the stream
     bool is_login = false;
+    bool is_watch = false;       // The server sends messages unasked.
+    bool is_idempotent = false;  // A second execution changes nothing, however late it is.
   };
   struct Events {
     base::UniqueFunction<void(base::SharedBytes message)> on_message;
@@ -51,19 +54,39 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   bool renew_login_after(std::string_view message);
   // When the last message was sent.
   LeaseClock::time_point sent_at() const { return sent_at_; }
+  // True if the request was in flight on two members at once, so that both may execute it.
+  bool was_duplicated() const { return was_duplicated_; }
+  // True if the stream has ended because its member hangs, and another member can take it at once.
+  bool has_left_member() const { return has_left_member_; }
   // As GrpcCall, for answers that are read slowly.
   void hold_answers(bool held_up) {
-    if (call_) call_->hold_answers(held_up);
+    for (const Attempt& attempt : in_flight_) attempt.call->hold_answers(held_up);
   }
 
  private:
   friend class Core;
 
+  // The request on one connection.
+  struct Attempt {
+    Attempt(const std::shared_ptr<HealthMonitor>& monitor, HealthMonitor::Entry::Kind kind,
+            rpc::Timer& on_trouble)
+        : health(monitor, kind, on_trouble) {}
+
+    HealthMonitor::Entry health;
+    std::unique_ptr<rpc::GrpcCall> call;
+    std::string token;
+    LeaseClock::time_point sent_at = LeaseClock::now();
+  };
+
   void start_timeout();
   void attempt();
   void start_on(rpc::GrpcConnection& connection);
-  void on_message(base::SharedBytes message);
-  void on_end(const rpc::GrpcEnd& end);
+  void on_message(Attempt& attempt, base::SharedBytes message);
+  void on_end(Attempt& attempt, const rpc::GrpcEnd& end);
+  void note_answer(Attempt& attempt);
+  void avoid_unhealthy_member();
+  bool may_duplicate() const;
+  bool should_leave(const HealthMonitor::Entry& health);
   bool is_worth_repeating(const rpc::GrpcEnd& end) const;
   void pause_and_repeat();
   void end(std::optional<Error> error);
@@ -74,14 +97,17 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   std::int64_t until_ns_ = spec_.until_ns;
   std::int64_t postponed_at_ns_ = 0;  // Since then it has waited for the first connection.
   Events events_;
-  std::unique_ptr<rpc::GrpcCall> call_;
-  std::string token_;  // that the call was sent with
+  rpc::Timer trouble_{[this] { avoid_unhealthy_member(); }};
+  std::list<Attempt> in_flight_;  // At most one for each member; only one after the first answer.
+  std::string token_;             // that the last answered call was sent with
   LeaseClock::time_point sent_at_;
   rpc::Timer limit_;
   rpc::Timer pause_;
   std::optional<Error> failure_;  // what pause_ ends it with
   std::string last_trouble_;
   bool has_answer_ = false;
+  bool was_duplicated_ = false;
+  bool has_left_member_ = false;
   std::size_t attempts_ = 0;
 };
 

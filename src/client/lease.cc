@@ -73,7 +73,7 @@ class KeepAlive::Stream : public std::enable_shared_from_this<Stream> {
     const auto ended = std::exchange(exchange_, {});
     if (error && !is_temporary(*error) && !ended->renew_login_after(error->message))
       return end(*error);
-    start(next_, now_ns() + kLeasePauseNs);
+    start(next_, now_ns() + (ended->has_left_member() ? 0 : kLeasePauseNs));
   }
 
   // The stream has no time limit, so kDeadlineExceeded means that no server accepted connections

@@ -58,8 +58,8 @@ class LeaseKeeper final : public detail::Activity {
         SharedClient(std::move(client)), lease_, ttl_, detail::TenureOwner(tenure_)})));
   }
 
-  // A member that hangs keeps its connections open. So while a renewal is overdue, further streams
-  // try other members. The first stream that gets a response replaces the others.
+  // A member can pass its health checks and still hold up a renewal. So while a renewal is overdue,
+  // further streams try other members. The first stream that gets a response replaces the others.
   void add_stream() {
     if (tenure_->loss()) return;
     const auto stream = streams_.emplace(streams_.end());

@@ -42,7 +42,7 @@ class Watch::Stream : public std::enable_shared_from_this<Stream> {
     create.create_request = request_;
     Exchange::Spec spec{
         .method = kWatch, .message = encode(create), .kind = Exchange::Kind::kTwoStreams};
-    spec.needs_leader = true;
+    spec.needs_leader = spec.is_watch = true;
     exchange_ = core_.start(std::move(spec),
                             {[this](const base::SharedBytes& bytes) { on_message(bytes.view()); },
                              [this](const std::optional<Error>& error) { on_end(error); }});

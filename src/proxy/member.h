@@ -1,7 +1,7 @@
 // Member: the gRPC proxy's connection to one endpoint, and what it knows of that member's health.
 //
 // The calls of all users share the connection, because each call carries its own token. The probe
-// is a gRPC health check that requires a leader; it needs no login.
+// is a client::HealthCheck.
 //
 // Owner: Members and the calls in flight on it, on the proxy's loop.
 #pragma once
@@ -9,25 +9,14 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <optional>
-#include <string_view>
 
 #include "client/connections.h"
+#include "client/health_check.h"
 #include "proxy/timing.h"
 #include "rpc/grpc_connection.h"
 
 namespace etcd::proxy {
-
-inline constexpr std::string_view kNoLeader = "etcdserver: no leader";
-inline constexpr std::string_view kNotForLearner = "etcdserver: rpc not supported for learner";
-inline constexpr std::string_view kServerStopped = "etcdserver: server stopped";
-
-// Returns true if a member gives this answer because of its own state, so that another member may
-// do better: it has no leader, is a learner, or is shutting down.
-bool is_from_unready_member(const rpc::GrpcStatus& status);
-// Returns true if the status stands for a broken connection, not for an answer.
-bool is_connection_failure(const rpc::GrpcStatus& status);
 
 class Member {
  public:
@@ -55,17 +44,13 @@ class Member {
 
  private:
   void make_connections();
-  void on_probe_end(const rpc::GrpcStatus& status);
 
   rpc::Loop& loop_;
   const client::Connections::Settings settings_;
   const std::function<void()> on_change_;
   std::optional<client::Connections> connections_;
-  std::unique_ptr<rpc::GrpcCall> probe_;
+  std::optional<client::HealthCheck> probe_;
   Time heard_at_{};
-  std::int64_t bytes_before_probe_ = 0;
-  std::int64_t delivered_bytes_ = 0;
-  bool is_serving_ = true;  // A member may report NOT_SERVING while it defragments.
   std::optional<bool> is_ready_;
   std::uint64_t disconnects_ = 0;
 };

@@ -125,7 +125,7 @@ TEST_F(MembersTest, StaysWithItsFirstMemberIfAnotherAnswersSooner) {
 TEST_F(MembersTest, RetriesAWriteThatALearnerRejectsBeforeTheFirstProbe) {
   serve(etcd_, 0);
   serve(other_etcd_, 1);
-  behavior_[0].error = {rpc::GrpcCode::kFailedPrecondition, std::string(kNotForLearner)};
+  behavior_[0].error = {rpc::GrpcCode::kFailedPrecondition, std::string(client::kNotForLearner)};
   cluster_.endpoints = {other_etcd_.start()};
   start();
   EXPECT_EQ(answering_member(*write()), 1);

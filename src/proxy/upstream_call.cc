@@ -98,13 +98,13 @@ class UpstreamCall::State final : public Members::Observer,
 
   void on_end(rpc::GrpcEnd end) {
     call_.reset();
-    const bool is_unready = is_from_unready_member(end.status);
+    const bool is_unready = client::is_from_unready_member(end.status);
     if (is_unready) members_.note_unready(*member_);
-    const bool is_stopping = end.status.message == kServerStopped;
+    const bool is_stopping = end.status.message == client::kServerStopped;
     // A learner executes nothing, and the probes will soon find another member.
-    const bool is_learner = end.status.message == kNotForLearner && members_.size() > 1;
-    const bool is_interruption = is_connection_failure(end.status) || is_stopping || is_learner ||
-                                 (is_unready && !is_on_current_member());
+    const bool is_learner = end.status.message == client::kNotForLearner && members_.size() > 1;
+    const bool is_interruption = client::is_connection_failure(end.status) || is_stopping ||
+                                 is_learner || (is_unready && !is_on_current_member());
     const bool is_safe = request_.method.is_repeatable || !end.was_processed || is_learner;
     if (!is_interruption || !is_safe || !may_retry()) {
       return finish({std::move(end.status), is_interruption});

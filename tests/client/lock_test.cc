@@ -300,6 +300,23 @@ TEST_F(MutexTest, NoticesTheDeletionOfItsKeyWhileItsWatchHangs) {
   client.close();
 }
 
+TEST_F(MutexTest, UnlocksElsewhereIfItsMemberHangs) {
+  // The unlock begins on the relay, because the second endpoint does not exist yet.
+  relay();
+  const std::string second = server_.folder() + "/second";
+  const SharedClient client = must(
+      SharedClient::open({.endpoints = {"unix:" + server_.folder() + "/relay", "unix:" + second},
+                          .request_timeout = 2 * kTestTimeout}));
+  const Lock lock = must(Mutex(must(Session::open(client, 1h)), "job").lock());
+  relay().drop_responses();
+  const Call<void> unlocked = lock.unlock();
+  ASSERT_TRUE(eventually([&] { return count_keys("job/") == 0; }));
+  std::filesystem::create_symlink(server_.socket(), second);
+  ASSERT_TRUE(unlocked.wait_for(10s));
+  // The second deletion finds no key, which is not a loss of the lock.
+  EXPECT_EQ(failure_of(unlocked), std::nullopt);
+}
+
 TEST_F(MutexTest, KeepsTheLockWhenItChecksItsKey) {
   const Lock lock = must(Mutex(must(Session::open(etcd_, 3s)), "job").lock());
   EXPECT_FALSE(lock.done().wait_for(3500ms));

@@ -23,6 +23,7 @@ void LoopRequest::attempt() {
   Exchange::Spec spec{.method = request_.method};
   spec.message =
       request_.retry == Retry::kIfSafe ? std::exchange(request_.message, {}) : request_.message;
+  spec.is_idempotent = request_.retry == Retry::kUntilAnswered;
   if (request_.timeout.count() > 0)
     spec.until_ns = core.loop().clock().monotonic_ns() + clamped_ns(request_.timeout);
   response_.reset();
@@ -32,6 +33,7 @@ void LoopRequest::attempt() {
 }
 
 void LoopRequest::on_end(std::optional<Error> error) {
+  was_retried_ |= exchange_->was_duplicated();
   sent_at_ = std::exchange(exchange_, {})->sent_at();
   if (!error && !response_) error = errors::malformed();
   if (error && request_.retry == Retry::kUntilAnswered && errors::is_transient(*error)) {
