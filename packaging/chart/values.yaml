@@ -6,6 +6,10 @@
 # The number of members: 1, 3 or 5. Change it with `helm upgrade`, and nothing else along with it.
 replicaCount: 3
 
+# The revision of the release that may restart the pods even if that costs the quorum. The refusal
+# names the number. It covers one upgrade, so --reuse-values does not keep the check off.
+forceRollout: 0
+
 nameOverride: ""
 fullnameOverride: ""
 commonLabels: {}

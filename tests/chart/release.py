@@ -77,11 +77,12 @@ class Release:
     def upgrade(self, values: str) -> None:
         self.run(f"helm upgrade etcd {CHART} --reuse-values --set {values}")
 
-    def expect_refusal(self, values: str, advice: str) -> None:
+    def expect_refusal(self, values: str, advice: str) -> str:
         before = self.statefulset()["metadata"]["generation"]
         done = self.attempt(f"helm upgrade etcd {CHART} --reuse-values --set {values}")
         assert done.returncode != 0 and advice in done.stdout, f"{values}: {done.stdout}"
         assert self.statefulset()["metadata"]["generation"] == before
+        return done.stdout
 
     def statefulset(self) -> Json:
         path = f"apis/apps/v1/namespaces/{self.namespace}/statefulsets/{self.name}"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shutil
 import threading
 import time
@@ -67,6 +68,44 @@ def scale_by_one(release: Release) -> None:
         release.upgrade(f"replicaCount={count}")
         wait_for_member_count(release)
         release.check(f"{count} members", count)
+
+
+def stop_pod(release: Release, number: int) -> None:
+    """The pod stays down until it is replaced."""
+    pods = release.kubelet.pods_in(release.namespace)
+    next(pod for pod in pods if pod.name == f"{release.name}-{number}").lose_node()
+    wait_for(
+        f"pod {number} is not ready",
+        lambda: release.statefulset()["status"]["readyReplicas"] == len(pods) - 1,
+    )
+
+
+def rollout(release: Release) -> None:
+    install(release, "image.repository=etcdpp")
+    stop_pod(release, 0)
+    release.upgrade("podDisruptionBudget.enabled=false")  # This restarts no pod.
+    refusal = release.expect_refusal("podLabels.a=1", f"not ready: {release.name}-0.")
+    (override,) = re.findall(r"forceRollout=\d+", refusal)
+    with release.replacing_pods(3):
+        release.upgrade(f"podLabels.a=1,{override}")
+    release.check("a forced roll-out", 3, may_pause=True)
+
+    stop_pod(release, 1)
+    release.expect_refusal("podLabels.a=2", f"not ready: {release.name}-1.")
+    with release.replacing_pods(1):
+        release.run(f"kubectl delete pod {release.name}-1 --wait=false")
+    release.settle(3)
+    stop_pod(release, 2)
+    with release.replacing_pods(3):
+        release.upgrade("podLabels.a=2")
+    release.check("a roll-out while the last pod is down", 3)
+
+    release.upgrade("replicaCount=5")
+    release.settle(5)
+    stop_pod(release, 0)
+    with release.replacing_pods(5):
+        release.upgrade("podLabels.a=3")
+    release.check("a roll-out while one of five pods is down", 5)
 
 
 def last_release(release: Release) -> None:
@@ -276,7 +315,7 @@ def no_persistence(release: Release) -> None:
     install(release, "persistence.enabled=false,auth.rootPasswordSecret=root")
     release.run("""kubectl patch secret root -p '{"stringData": {"password": "other"}}'""")
     release.writer.password = "other"
-    release.run("kubectl rollout restart statefulset/etcd-etcdpp")
+    release.type("Restart the pods")
     release.check("a restart with a new password", 3)
 
 
@@ -341,6 +380,7 @@ SCENES = {
         day_two,
         tls_off,
         scale,
+        rollout,
         volumes,
         histories,
         restores,

@@ -93,16 +93,14 @@ the new StatefulSet. `helm template` sees no cluster, and so refuses nothing.
 {{- if and (eq $before 0) (gt $after 0) (lt $after $last) $root.Values.persistence.enabled -}}
 {{- fail (printf "the cluster had %d members before replicaCount=0: return to that number, and then lower it" $last) -}}
 {{- end -}}
+{{- $checksum := dig "annotations" "etcdpp/pod-checksum" "" $live.metadata -}}
+{{- $changesPods := ne $checksum (get .annotations "etcdpp/pod-checksum") -}}
 {{- if and (lt $after $before) (gt $after 0) -}}
-{{- if or (not $isRolledOut) (ne (dig "annotations" "etcdpp/pod-checksum" "" $live.metadata) (get .annotations "etcdpp/pod-checksum")) -}}
+{{- if or (not $isRolledOut) $changesPods -}}
 {{- fail (printf "lower replicaCount in an upgrade of its own: first upgrade with replicaCount=%d, and wait for `kubectl rollout status statefulset/%s`" $before $name) -}}
 {{- end -}}
 {{- range $i := until $after -}}
-{{- $isReady := false -}}
-{{- range dig "status" "conditions" list (lookup "v1" "Pod" $namespace (printf "%s-%d" $name $i)) -}}
-{{- $isReady = or $isReady (and (eq .type "Ready") (eq .status "True")) -}}
-{{- end -}}
-{{- if not $isReady -}}
+{{- if not (include "etcdpp.isReady" (dict "root" $root "number" $i)) -}}
 {{- fail (printf "lower replicaCount only when the pods that stay are ready; %s-%d is not" $name $i) -}}
 {{- end -}}
 {{- end -}}
@@ -132,6 +130,45 @@ the new StatefulSet. `helm template` sees no cluster, and so refuses nothing.
 {{- if not $root.Values.persistence.enabled -}}
 {{- fail "without persistence, TLS between members cannot be switched; uninstall the release, and install it again" -}}
 {{- end -}}
+{{- end -}}
+{{- if and $changesPods $after (ne (int $root.Values.forceRollout) $root.Release.Revision) -}}
+{{- include "etcdpp.checkRollout" (dict "root" $root "count" $before) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- /*
+The controller replaces the pods from the last to the first, and waits for each. It looks neither at
+the earlier pods nor at the PodDisruptionBudget. So the worst moment is the restart of the last
+ready pod. It takes a dict: root, and the count of the live pods.
+*/ -}}
+{{- define "etcdpp.checkRollout" -}}
+{{- $name := include "etcdpp.name" .root -}}
+{{- $down := list -}}
+{{- $downMeanwhile := list -}}
+{{- range $i := until .count -}}
+{{- if include "etcdpp.isReady" (dict "root" $.root "number" $i) -}}
+{{- $downMeanwhile = $down -}}
+{{- else -}}
+{{- $down = append $down (printf "%s-%d" $name $i) -}}
+{{- end -}}
+{{- end -}}
+{{- $running := sub .count (add1 (len $downMeanwhile)) -}}
+{{- if and $downMeanwhile (le $running (div .count 2)) -}}
+{{- $problem := "the roll-out would cost the quorum, because these pods are not ready:" -}}
+{{- $pods := join ", " $downMeanwhile -}}
+{{- $advice := "Upgrade when they are ready, or accept the outage with --set forceRollout" -}}
+{{- fail (printf "%s %s. %s=%d" $problem $pods $advice .root.Release.Revision) -}}
+{{- end -}}
+{{- end -}}
+
+{{- /* It is empty unless the pod is ready and not stopping. It takes a dict: root, and number. */ -}}
+{{- define "etcdpp.isReady" -}}
+{{- $name := printf "%s-%d" (include "etcdpp.name" .root) .number -}}
+{{- $pod := lookup "v1" "Pod" .root.Release.Namespace $name -}}
+{{- if not (dig "metadata" "deletionTimestamp" "" $pod) -}}
+{{- range dig "status" "conditions" list $pod -}}
+{{- if and (eq .type "Ready") (eq .status "True") }}true{{ end -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
