@@ -148,7 +148,7 @@ void Exchange::on_end(Attempt& attempt, const rpc::GrpcEnd& end) {
 void Exchange::avoid_unhealthy_member() {
   const auto has_trouble = [](const Attempt& attempt) { return attempt.health.has_trouble(); };
   if (in_flight_.empty() || !std::ranges::all_of(in_flight_, has_trouble)) return;
-  if (has_answer_) {
+  if (has_answer_ || spec_.may_be_abandoned) {
     has_left_member_ = should_leave(in_flight_.front().health);
     if (has_left_member_) end(Error{Code::kUnavailable, "the member does not answer"});
     return;
@@ -167,6 +167,10 @@ bool Exchange::may_duplicate() const {
 
 // A member without a leader ends its watches itself.
 bool Exchange::should_leave(const HealthMonitor::Entry& health) {
+  if (spec_.may_be_abandoned) {
+    return !has_answer_ && health.silence() >= HealthMonitor::kSilentAfter &&
+           core_.connections_.verify_any();
+  }
   if (spec_.kind != Kind::kTwoStreams) return false;
   if (spec_.is_watch) return health.silence() >= kMoveWatchAfter && core_.connections_.verify_any();
   return health.is_waiting() && core_.connections_.pick_healthy() != nullptr;

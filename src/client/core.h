@@ -36,8 +36,9 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
     std::int64_t until_ns = 0;  // monotonic; 0: no limit
     bool needs_leader = false;  // a member without a leader ends the stream
     bool is_login = false;
-    bool is_watch = false;       // The server sends messages unasked.
-    bool is_idempotent = false;  // A second execution changes nothing, however late it is.
+    bool is_watch = false;          // The server sends messages unasked.
+    bool is_idempotent = false;     // A second execution changes nothing, however late it is.
+    bool may_be_abandoned = false;  // If its member hangs, it ends with an unknown outcome.
   };
   struct Events {
     base::UniqueFunction<void(base::SharedBytes message)> on_message;
@@ -56,7 +57,7 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   LeaseClock::time_point sent_at() const { return sent_at_; }
   // True if the request was in flight on two members at once, so that both may execute it.
   bool was_duplicated() const { return was_duplicated_; }
-  // True if the stream has ended because its member hangs, and another member can take it at once.
+  // True if it has ended because its member hangs, and another member can take over at once.
   bool has_left_member() const { return has_left_member_; }
   // As GrpcCall, for answers that are read slowly.
   void hold_answers(bool held_up) {

@@ -95,6 +95,17 @@ SharedClient WithServer::connect_through_relay(Options options) {
   return client;
 }
 
+SharedClient WithServer::connect_to_relay_and_second() {
+  relay();
+  const std::string folder = "unix:" + server_.folder();
+  return must(SharedClient::open(
+      {.endpoints = {folder + "/relay", folder + "/second"}, .request_timeout = 2 * kTestTimeout}));
+}
+
+void WithServer::start_second() const {
+  std::filesystem::create_symlink(server_.socket(), server_.folder() + "/second");
+}
+
 Relay& WithServer::relay() {
   if (!relay_) relay_.emplace(server_.folder() + "/relay", server_.socket());
   return *relay_;

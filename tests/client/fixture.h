@@ -71,6 +71,9 @@ class WithServer : public ::testing::Test {
   // The relay is started by the first of these two.
   SharedClient connect_through_relay(Options options = {});
   Relay& relay();
+  // The client's calls go through the relay, until its second endpoint is started.
+  SharedClient connect_to_relay_and_second();
+  void start_second() const;
 
   std::size_t count_keys(std::string_view prefix) const;
   void compact() const;

@@ -1,5 +1,4 @@
 // Sessions, locks and elections.
-#include <filesystem>
 #include <future>
 #include <string>
 #include <thread>
@@ -51,15 +50,11 @@ TEST_F(SessionTest, RenewsItsLeaseWhileACallbackBlocks) {
 }
 
 TEST_F(SessionTest, RenewsItsLeaseElsewhereIfAConnectionHangs) {
-  // The session begins on the relay, because the second endpoint does not exist yet.
-  relay();
-  const std::string second = server_.folder() + "/second";
-  const SharedClient client = must(
-      SharedClient::open({.endpoints = {"unix:" + server_.folder() + "/relay", "unix:" + second}}));
+  const SharedClient client = connect_to_relay_and_second();
   const Session session = must(Session::open(client, 4s));
   must(client.get("key"));
   relay().hold_requests();
-  std::filesystem::create_symlink(server_.socket(), second);
+  start_second();
   const auto later = LeaseClock::now() + 5s;
   EXPECT_TRUE(eventually([&] { return session.is_lost() || session.expiry() > later; }));
   EXPECT_FALSE(session.is_lost());
@@ -285,33 +280,36 @@ TEST_F(MutexTest, DeletesItsKeyLaterIfTheUnlockIsRefused) {
 }
 
 TEST_F(MutexTest, NoticesTheDeletionOfItsKeyWhileItsWatchHangs) {
-  // The watch begins on the relay, because the second endpoint does not exist yet.
-  relay();
-  const std::string second = server_.folder() + "/second";
-  const SharedClient client = must(
-      SharedClient::open({.endpoints = {"unix:" + server_.folder() + "/relay", "unix:" + second}}));
+  const SharedClient client = connect_to_relay_and_second();
   const Lock lock = must(Mutex(must(Session::open(client, 4s)), "job").lock());
   must(client.get("key"));
   relay().drop_responses();
-  std::filesystem::create_symlink(server_.socket(), second);
+  start_second();
   must(etcd_.del(lock.key()));
   EXPECT_EQ(failure_of(lock.done()), ErrorKind::kLockLost);
   EXPECT_FALSE(lock.session().is_lost());
   client.close();
 }
 
+TEST_F(MutexTest, StartsOverElsewhereIfItsMemberHangsAfterCreatingTheKey) {
+  const SharedClient client = connect_to_relay_and_second();
+  const Mutex mutex(must(Session::open(client, 1h)), "job");
+  relay().drop_responses();
+  const Call<Lock> locked = mutex.lock();
+  ASSERT_TRUE(eventually([&] { return count_keys("job/") == 1; }));
+  start_second();
+  ASSERT_TRUE(locked.wait_for(10s));
+  const Lock lock = must(locked);
+  EXPECT_EQ(count_keys("job/"), 1U);
+}
+
 TEST_F(MutexTest, UnlocksElsewhereIfItsMemberHangs) {
-  // The unlock begins on the relay, because the second endpoint does not exist yet.
-  relay();
-  const std::string second = server_.folder() + "/second";
-  const SharedClient client = must(
-      SharedClient::open({.endpoints = {"unix:" + server_.folder() + "/relay", "unix:" + second},
-                          .request_timeout = 2 * kTestTimeout}));
+  const SharedClient client = connect_to_relay_and_second();
   const Lock lock = must(Mutex(must(Session::open(client, 1h)), "job").lock());
   relay().drop_responses();
   const Call<void> unlocked = lock.unlock();
   ASSERT_TRUE(eventually([&] { return count_keys("job/") == 0; }));
-  std::filesystem::create_symlink(server_.socket(), second);
+  start_second();
   ASSERT_TRUE(unlocked.wait_for(10s));
   // The second deletion finds no key, which is not a loss of the lock.
   EXPECT_EQ(failure_of(unlocked), std::nullopt);

@@ -142,7 +142,9 @@ class Contender final : public Activity {
     Txn txn;
     if (!bid_.waits) txn.when(create_revision_of(Keys::prefix(bid_.prefix)) == 0);
     txn.then(op::put(key_, bid_.value, lease_), newest_keys(2));
-    request_.send(txn.request(), Retry::kIfSafe, [this](const Result<TxnResponse>& response) {
+    // If the member hangs after it has created the key, all other contenders wait for this one.
+    const Retry retry = bid_.waits ? Retry::kByCaller : Retry::kIfSafe;
+    request_.send(txn.request(), retry, [this](const Result<TxnResponse>& response) {
       if (!response) return on_creation_failed(response.error());
       on_created(*response);
     });

@@ -21,9 +21,9 @@ void LoopRequest::cancel() {
 void LoopRequest::attempt() {
   Core& core = runtime_.client().core();
   Exchange::Spec spec{.method = request_.method};
-  spec.message =
-      request_.retry == Retry::kIfSafe ? std::exchange(request_.message, {}) : request_.message;
   spec.is_idempotent = request_.retry == Retry::kUntilAnswered;
+  spec.may_be_abandoned = request_.retry == Retry::kByCaller;
+  spec.message = spec.is_idempotent ? request_.message : std::exchange(request_.message, {});
   if (request_.timeout.count() > 0)
     spec.until_ns = core.loop().clock().monotonic_ns() + clamped_ns(request_.timeout);
   response_.reset();

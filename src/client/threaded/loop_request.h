@@ -27,6 +27,7 @@ inline constexpr std::chrono::milliseconds kRetryBackoff{100};
 
 enum class Retry : std::uint8_t {
   kIfSafe,         // The client's usual rules and its request timeout apply.
+  kByCaller,       // Like kIfSafe, but it fails early if its member hangs. The outcome is unknown.
   kUntilAnswered,  // Only for requests whose second execution changes nothing, however late it is.
 };
 
