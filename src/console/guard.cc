@@ -14,11 +14,12 @@ namespace {
 constexpr std::string_view kPackage = "/etcdserverpb.";
 
 // Txn and Alarm are missing because they can write.
-constexpr std::array<std::string_view, 7> kAllowedMethods = {
+constexpr std::array<std::string_view, 10> kAllowedMethods = {
     "/etcdserverpb.KV/Range",           "/etcdserverpb.Maintenance/Status",
     "/etcdserverpb.Cluster/MemberList", "/etcdserverpb.Lease/LeaseTimeToLive",
-    "/etcdserverpb.Auth/Authenticate",  "/etcdserverpb.Auth/UserGet",
-    "/etcdserverpb.Auth/RoleGet"};
+    "/etcdserverpb.Lease/LeaseLeases",  "/etcdserverpb.Auth/Authenticate",
+    "/etcdserverpb.Auth/UserGet",       "/etcdserverpb.Auth/UserList",
+    "/etcdserverpb.Auth/RoleGet",       "/etcdserverpb.Auth/RoleList"};
 
 struct AllowedPage {
   std::string_view name;

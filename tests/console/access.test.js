@@ -34,12 +34,15 @@ browserTest(
     }
     assert.deepEqual(passed.sort(), [
       'Authenticate',
+      'LeaseLeases',
       'LeaseTimeToLive',
       'MemberList',
       'Range',
       'RoleGet',
+      'RoleList',
       'Status',
       'UserGet',
+      'UserList',
     ]);
 
     const page = await visit(member);
@@ -129,11 +132,43 @@ browserTest('requires the secret of etcdctl', async ({ rig, visit }) => {
   await see(page, 'Disconnected');
 });
 
+browserTest('passes the secret to a new tab, but to no other origin', async ({ rig, visit }) => {
+  const member = await rig.member();
+  await member.ctl('put', 'name', 'the value');
+  const site = await rig.etcdctlConsole([member]);
+  const page = await visit(site);
+  await show(page, 'keys');
+
+  const stranger = await page.context().newPage();
+  await stranger.goto(member.console);
+  await stranger.evaluate(() => {
+    window.heard = [];
+    window.channel = new BroadcastChannel('secret');
+    window.channel.onmessage = ({ data }) => window.heard.push(data);
+    window.channel.postMessage({ asks: true });
+  });
+
+  const opened = page.context().waitForEvent('page');
+  await page.getByRole('link', { name: 'name' }).click({ button: 'middle' });
+  const tab = await opened;
+  await see(tab, 'the value');
+  assert.deepEqual(await stranger.evaluate(() => window.heard), []);
+  assert.equal(tab.url(), `${site.console}#/key?key=name`);
+  assert.deepEqual(await page.context().storageState(), { cookies: [], origins: [] });
+
+  await Promise.all([page.close(), tab.close()]);
+  await stranger.goto(`${site.console}#/keys`);
+  await see(stranger, 'This tab does not have the secret');
+});
+
 browserTest('shows a user only the keys of their roles', async ({ rig, visit }) => {
   const member = await rig.member();
   for (const key of ['/app/config', '/hidden/a', '/hidden/b'])
     await member.ctl('put', key, 'value');
   await member.ctl('del', '/hidden/b');
+  const client = rig.connect(member);
+  await client.call('Lease/LeaseGrant', [1, 600], [2, 0xabc]);
+  await client.put('/hidden/leased', 'value', 0xabc);
   await enableAuth(member);
   const page = await visit(member);
   const bodies = [];
@@ -145,11 +180,19 @@ browserTest('shows a user only the keys of their roles', async ({ rig, visit }) 
   await see(page, 'The user or the password is wrong');
   await logIn(page, 'alice', 'alice');
   await see(page, 'Healthy');
-  for (const view of ['space', 'activity', 'key?key=/hidden/a']) {
+  for (const view of [
+    'space',
+    'activity',
+    'key?key=/hidden/a',
+    'leases',
+    'lease?id=abc',
+    'users',
+    'roles',
+  ]) {
     await show(page, view);
     await see(page, 'permission denied');
   }
-  for (const view of VIEWS) await show(page, view);
+  for (const view of [...VIEWS, 'keys?search=a']) await show(page, view);
   await page.getByRole('link', { name: '/app/*' }).click();
   await page.getByRole('link', { name: 'config' }).click();
   await page.getByRole('group', { name: 'Value' }).getByText('value').waitFor();

@@ -108,6 +108,11 @@ browserTest(
     );
     await show(page, 'key?key=b&tab=Changes');
     await see(page, '- old');
+    await show(page, 'keys?search=/2');
+    await see(page, '1 in 3 keys');
+    await members[0].ctl('lease', 'grant', '600');
+    await show(page, 'leases');
+    assert.equal((await rowsOf(page, 'Leases'))[0][3], '10 min');
     for (const view of ['space', 'activity']) {
       await show(page, view);
       await see(page, 'Only etcd++ records this');

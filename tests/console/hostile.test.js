@@ -1,6 +1,7 @@
 // Keys, values and names with markup or odd characters stay text in every view.
 import assert from 'node:assert/strict';
 import { card, escaped, logIn, press, see, show, VIEWS } from './support/browser.js';
+import { message } from './support/grpc.js';
 import { enableAuth, run, tokenOf } from './support/rig.js';
 import { browserTest } from './support/suite.js';
 
@@ -36,7 +37,7 @@ const STRINGS = [
   `\\x41\\u0041${'W'.repeat(150)}`,
 ];
 const OWN_TAGS =
-  `a br button canvas code dd details div dl dt form h1 h2 input li nav ol p pre section
+  `a br button canvas code dd details div dl dt form h1 h2 input li mark nav ol p pre section
   span strong summary table tbody td th thead tr ul`.split(/\s+/);
 
 async function assertOnlyText(page) {
@@ -59,15 +60,19 @@ browserTest('shows 50 hostile strings as text', async ({ rig, visit }) => {
   assert.equal(STRINGS.length, 50);
   const [member] = await rig.cluster([{ name: '<iframe>\u202e' }]);
   const client = rig.connect(member);
+  await client.call('Lease/LeaseGrant', [1, 3600], [2, 0xabc]);
   for (const text of STRINGS) {
+    await client.call('Auth/RoleAdd', [1, text]);
+    await client.call('Auth/RoleGrantPermission', [1, text], [2, message([[2, text]])]);
     await client.call('Auth/UserAdd', [1, text], [2, 'password']);
     await client.call('Auth/UserGrantRole', [1, text], [2, 'root']);
+    await client.call('Auth/UserGrantRole', [1, text], [2, text]);
   }
   await enableAuth(member);
   for (const text of STRINGS) {
     client.token = await tokenOf(member, text, 'password');
     // A large put is always sampled, so it is in the lists of prefixes and keys.
-    await client.put(`${text}/a/b`, 'x'.repeat(20_000));
+    await client.put(`${text}/a/b`, 'x'.repeat(20_000), 0xabc);
     await client.put(text, 'deleted');
     await client.call('KV/DeleteRange', [1, text]);
     await client.put(text, JSON.stringify({ [text]: text }));
@@ -84,6 +89,11 @@ browserTest('shows 50 hostile strings as text', async ({ rig, visit }) => {
       .click();
   await card(page, 'Clients').getByText(STRINGS[0]).first().waitFor();
   await assertOnlyText(page);
+  for (const view of ['users', 'roles', 'lease?id=abc', 'keys?search=script']) {
+    await show(page, view);
+    await see(page, STRINGS[0]);
+    await assertOnlyText(page);
+  }
   for (const view of VIEWS) {
     await show(page, view);
     await assertOnlyText(page);
@@ -93,6 +103,7 @@ browserTest('shows 50 hostile strings as text', async ({ rig, visit }) => {
     for (const route of [
       `space?prefix=${key}`,
       `keys?prefix=${key}`,
+      `keys?search=${key}`,
       `key?key=${key}&tab=Changes`,
       `key?key=${key}`,
     ]) {

@@ -1,6 +1,6 @@
 // The list of keys, and a key's value, history and deletions.
 import assert from 'node:assert/strict';
-import { card, press, rowsOf, see, settled, show } from './support/browser.js';
+import { card, holdCalls, press, rowsOf, see, settled, show } from './support/browser.js';
 import { browserTest } from './support/suite.js';
 
 const valueOf = (page) => page.locator('pre').textContent();
@@ -23,6 +23,7 @@ browserTest('lists a level in pages, all at one revision', async ({ rig, visit }
   await member.ctl('del', '--prefix', '/t/3');
   await page.getByRole('link', { name: 'Next 200 rows' }).click();
   await see(page, 'from here on');
+  await settled(page);
   const rows = [...first, ...(await rowsOf(page, 'Contents'))];
   assert.deepEqual(
     rows.map((cells) => cells.slice(0, 2)),
@@ -32,6 +33,69 @@ browserTest('lists a level in pages, all at one revision', async ({ rig, visit }
   await page.getByLabel('Prefix').fill('/t/101');
   await page.keyboard.press('Enter');
   await see(page, '5 keys, at revision 3');
+});
+
+browserTest('shows rows as they come, with their final counts', async ({ rig, visit }) => {
+  const member = await rig.member('--max-txn-ops=5000');
+  const keys = Array.from({ length: 2000 }, (_, at) => `${100 + (at % 20)}/${at}`);
+  await rig.connect(member).putAll(keys.map((key) => [key, '']));
+  const page = await visit(member);
+  const { release } = await holdCalls(page, 'KV/Range', 4);
+  await page.getByRole('link', { name: 'Keys', exact: true }).click();
+  await see(page, '102/');
+  assert.deepEqual(
+    await rowsOf(page, 'Contents'),
+    ['100/', '101/', '102/'].map((name) => [name, '100 keys']),
+  );
+  await see(page, 'Loading');
+  release();
+  await settled(page);
+  assert.equal((await rowsOf(page, 'Contents')).length, 20);
+});
+
+browserTest('finds keys by a part of their name, in pages', async ({ rig, visit }) => {
+  const member = await rig.member('--max-txn-ops=5000');
+  const wanted = Array.from({ length: 250 }, (_, at) => `/in/${1000 + at}/Grüße/x`);
+  const others = wanted.flatMap((key) => [key.replace('ü', 'u'), key.replace('/in/', '/out/')]);
+  await rig.connect(member).putAll([...wanted, ...others].map((key) => [key, 'grüße, a value']));
+  const page = await visit(member);
+  const bodies = [];
+  page.on('response', (answer) => answer.url().includes('KV/Range') && bodies.push(answer.text()));
+  await show(page, 'keys?prefix=/in/');
+  await page.getByLabel('Part of a name').fill('gRüß');
+  await page.keyboard.press('Enter');
+  await see(page, '200 in the first 400 of 500 keys');
+  assert.equal(await page.locator('mark').first().textContent(), 'Grüß');
+  const first = await rowsOf(page, 'Matches');
+  await page.getByRole('link', { name: 'Continue the search' }).click();
+  await see(page, '50 in 100 keys from here on');
+  assert.deepEqual(
+    [...first, ...(await rowsOf(page, 'Matches'))].map(([name]) => name),
+    wanted,
+  );
+  await show(page, 'keys?search=value');
+  await see(page, 'No name contains this');
+  assert.doesNotMatch((await Promise.all(bodies)).join(), /a value/);
+});
+
+browserTest('stops a search on request, and when its view is left', async ({ rig, visit }) => {
+  const member = await rig.member('--max-txn-ops=12000');
+  await rig.connect(member).putAll(Array.from({ length: 12_000 }, (_, at) => [`k${at}`, '']));
+  for (const leaves of [false, true]) {
+    const page = await visit(member);
+    const { held, release, calls } = await holdCalls(page, 'KV/Range', 1);
+    await page.evaluate(() => (location.hash = '#/keys?search=absent'));
+    await held;
+    await (leaves ? show(page, 'overview') : press(page, 'Stop'));
+    release();
+    // The page polls the cluster twice meanwhile, so a search would have had the time to continue.
+    for (let polls = 0; polls < 2; polls++) await page.waitForResponse(/MemberList/);
+    assert.equal(calls(), 2);
+    if (leaves) continue;
+    await see(page, '0 in the first 100 of 12,000 keys');
+    await page.getByRole('link', { name: 'Continue the search' }).click();
+    await see(page, '0 in 11,900 keys from here on');
+  }
 });
 
 browserTest('shows the history of a key, and who deleted it', async ({ rig, visit }) => {

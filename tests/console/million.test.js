@@ -1,6 +1,6 @@
-// With a million keys, a level still opens with few calls and bytes.
+// With a million keys, a level still opens with few calls and bytes, and a search is bounded.
 import assert from 'node:assert/strict';
-import { rowsOf, show } from './support/browser.js';
+import { rowsOf, see, show } from './support/browser.js';
 import { browserTest } from './support/suite.js';
 
 const PER_FOLDER = 2000;
@@ -37,4 +37,8 @@ browserTest('opens a level with at most 410 calls and 200 kB', async ({ t, rig, 
     );
     assert.ok(sizes.length > 0 && sizes.length <= 410 && bytes <= 200_000);
   }
+  sizes = [];
+  await show(page, 'keys?search=f4-1999');
+  await see(page, '50 in the first 100,000 of 1,000,000 keys');
+  assert.ok(sizes.length <= 25);
 });

@@ -63,6 +63,8 @@ browserTest(
       space: 'space',
       activity: 'activity',
       keys: 'keys?prefix=/registry/',
+      search: 'keys?prefix=/registry/&search=web-1',
+      leases: 'leases',
       key: deployment,
       changes: `${deployment}&tab=Changes`,
       secret: 'key?key=/registry/secrets/shop/web',
@@ -86,6 +88,29 @@ browserTest('a lost quorum', async ({ rig, visit }) => {
   await see(page, 'No quorum');
   await card(page, 'Doctor').getByText('Problem', { exact: true }).first().waitFor();
   for (const view of ['overview', 'activity']) await examine(page, `quorum-${view}`, view);
+});
+
+browserTest('users, roles and a lease, and a tab without the secret', async ({ rig, visit }) => {
+  const member = await rig.member();
+  const client = rig.connect(member);
+  await client.call('Lease/LeaseGrant', [1, 600], [2, 0x694d7a1b2c3d]);
+  for (const name of ['cart', 'search', 'web'])
+    await client.put(`/app/services/${name}`, '', 0x694d7a1b2c3d);
+  for (const line of [
+    'role add root',
+    'role add deploy',
+    'role grant-permission deploy --prefix readwrite /app/services/',
+    'role grant-permission deploy write /app/version',
+    'user add ci:ci',
+    'user grant-role ci deploy',
+  ])
+    await member.ctl(...line.split(' '));
+  await enableAuth(member);
+  const site = await rig.etcdctlConsole([member], '--user=root:root');
+  const page = await visit(site);
+  for (const view of ['users', 'roles']) await examine(page, view, view);
+  await examine(page, 'lease', 'lease?id=694d7a1b2c3d');
+  await examine(await visit({ ...site, url: site.console }), 'no-secret');
 });
 
 browserTest('a refused login, and a user who is not root', async ({ rig, visit }) => {

@@ -1,9 +1,9 @@
-// The overview, the charts, the treemap and the activity show what the cluster does.
+// The overview, the charts, the treemap, the activity and the lists show what the cluster does.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import { card, rowsOf, see, show } from './support/browser.js';
+import { card, holdCalls, rowsOf, see, settled, show } from './support/browser.js';
 import { message } from './support/grpc.js';
-import { freePorts } from './support/rig.js';
+import { enableAuth, freePorts } from './support/rig.js';
 import { browserTest } from './support/suite.js';
 
 browserTest('draws areas in proportion to `etcdctl space`', async ({ rig, visit }) => {
@@ -55,6 +55,85 @@ browserTest('puts a flooding client first, and charts its calls', async ({ rig, 
   await card(page, 'WAL sync latency')
     .getByText(/^p99[\d.]+ m?s$/)
     .waitFor();
+});
+
+browserTest('overlays the members in each chart', async ({ rig, visit }) => {
+  const members = await rig.cluster([{}, {}, {}]);
+  const page = await visit(await rig.etcdctlConsole(members));
+  rig.defer(
+    rig.connect(members[1]).flood(1, (client) => client.call('KV/Range', [1, 'a'], [7, 1])),
+  );
+  await show(page, 'charts');
+  const legend = card(page, 'Requests').getByRole('listitem');
+  await legend.getByText(/^\d[\d,]{2,}\/s$/).waitFor();
+  const lines = await card(page, 'Requests')
+    .locator('canvas')
+    .evaluate((canvas) =>
+      window.Chart.getChart(canvas).data.datasets.map(({ label, data }) => [
+        label,
+        data.some(({ y }) => y > 50),
+      ]),
+    );
+  assert.deepEqual(lines, [
+    ['etcd-1', false],
+    ['etcd-2', true],
+    ['etcd-3', false],
+  ]);
+
+  await members[2].stop();
+  await see(page, 'No new samples');
+  await card(page, 'Memory').getByText('etcd-3–').waitFor();
+  await page.getByRole('link', { name: 'etcd-2' }).click();
+  await card(page, 'Requests by method').getByText('Range').waitFor();
+});
+
+browserTest('lists leases with their keys, in pages', async ({ rig, visit }) => {
+  const member = await rig.member();
+  const client = rig.connect(member);
+  for (let id = 1; id <= 103; id++) await client.call('Lease/LeaseGrant', [1, 7300], [2, id]);
+  for (const key of 'edcba') await client.put(key, '', 1);
+  const page = await visit(member);
+  const { held, release } = await holdCalls(page, 'Lease/LeaseTimeToLive', 1);
+  await page.getByRole('link', { name: 'Leases' }).click();
+  await held;
+  await see(page, 'and 2 more');
+  await member.ctl('lease', 'revoke', '2');
+  release();
+  await settled(page);
+  const rows = await rowsOf(page, 'Leases');
+  assert.equal(rows.length, 100);
+  assert.deepEqual(rows.slice(0, 2), [
+    ['0000000000000001', 'abcand 2 more', '2 h', '2 h'],
+    ['0000000000000002', 'No keys', 'expired', ''],
+  ]);
+  await page.getByRole('link', { name: 'Next 100 rows' }).click();
+  await see(page, '0000000000000067');
+  assert.equal((await rowsOf(page, 'Leases')).length, 3);
+
+  await show(page, 'key?key=e');
+  await page.getByRole('link', { name: '1', exact: true }).click();
+  await see(page, 'are deleted when it ends');
+  assert.deepEqual((await rowsOf(page, 'Keys')).flat(), [...'abcde']);
+});
+
+browserTest('lists users and roles', async ({ rig, visit }) => {
+  const member = await rig.member();
+  await enableAuth(member);
+  for (const line of ['role grant-permission app write a c', 'role add idle', 'user add bob:bob'])
+    await member.ctl('--user=root:root', ...line.split(' '));
+  const page = await visit(await rig.etcdctlConsole([member], '--user=root:root'));
+  await show(page, 'users');
+  assert.deepEqual(await rowsOf(page, 'Users'), [
+    ['alice', 'app'],
+    ['bob', 'No roles'],
+    ['root', 'root'],
+  ]);
+  await page.getByRole('link', { name: 'app' }).click();
+  await see(page, 'No permissions');
+  assert.deepEqual(await rowsOf(page, 'Roles'), [
+    ['app', 'Read/app/*Writea to c'],
+    ['idle', 'No permissions'],
+  ]);
 });
 
 browserTest('follows a cluster as it loses its members', async ({ rig, visit }) => {

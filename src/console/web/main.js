@@ -1,18 +1,21 @@
 // Starts the page: it polls the cluster, and shows the login or the view that the URL names.
 import { h, patch } from './base/dom.js';
-import { isFailure, session } from './data/api.js';
+import { isFailure } from './data/api.js';
 import { Cluster, POLL_MS } from './data/cluster.js';
+import { secret } from './data/secret.js';
 import { activityView } from './views/activity.js';
 import { chartsView } from './views/charts.js';
 import { header } from './views/header.js';
 import { keyView } from './views/key.js';
 import { keysView } from './views/keys.js';
+import { leasesView, leaseView } from './views/leases.js';
 import { loginView } from './views/login.js';
 import { overviewView } from './views/overview.js';
 import { currentRoute, link } from './views/route.js';
 import { spaceView } from './views/space.js';
+import { rolesView, usersView } from './views/users.js';
 import { repeatWhileVisible, Visit } from './views/visit.js';
-import { failure, notice } from './views/widgets.js';
+import { failure, heading, notice } from './views/widgets.js';
 
 /** @import { View } from './views/visit.js' */
 
@@ -24,6 +27,10 @@ const VIEWS = new Map([
   ['activity', activityView],
   ['keys', keysView],
   ['key', keyView],
+  ['leases', leasesView],
+  ['lease', leaseView],
+  ['users', usersView],
+  ['roles', rolesView],
 ]);
 
 const [banner, main] = ['header', 'main'].map(
@@ -40,11 +47,20 @@ const unavailableView = (current) => {
 };
 
 /** @type {View} */
+const secretView =
+  ({ cluster: { error } }) =>
+  () => [
+    heading('This tab does not have the secret', 'It keeps other users of this machine out'),
+    h('section.card', failure(error)),
+  ];
+
+/** @type {View} */
 const unknownView = () => () =>
   notice('There is no such view.', h('a', { href: link('overview') }, 'Go to the overview'));
 
 function wantedView() {
   if (isFailure(cluster.error, 'login')) return loginView;
+  if (isFailure(cluster.error, 'secret')) return secretView;
   if (cluster.members.length === 0) return unavailableView;
   return VIEWS.get(currentRoute().view) ?? unknownView;
 }
@@ -64,9 +80,9 @@ async function poll() {
 
 /** Takes the secret out of the URL, so that a copied link does not have it. */
 function takeSecret() {
-  const secret = location.hash.match(/^#secret=(\w+)$/)?.[1];
-  if (!secret) return;
-  session.keepSecret(secret);
+  const given = location.hash.match(/^#secret=(\w+)$/)?.[1];
+  if (!given) return;
+  secret.keep(given);
   history.replaceState(null, '', link('overview'));
 }
 

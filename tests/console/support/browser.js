@@ -4,7 +4,16 @@ import fs from 'node:fs';
 import { chromium } from 'playwright-core';
 import { ROOT, run } from './rig.js';
 
-export const VIEWS = ['overview', 'charts', 'space', 'activity', 'keys'];
+export const VIEWS = [
+  'overview',
+  'charts',
+  'space',
+  'activity',
+  'keys',
+  'leases',
+  'users',
+  'roles',
+];
 const TYPES = { js: 'text/javascript', css: 'text/css', html: 'text/html', svg: 'image/svg+xml' };
 
 export async function launch() {
@@ -93,5 +102,24 @@ export const rowsOf = (page, name) =>
     .evaluateAll((rows) =>
       rows.map((row) => [...row.cells].map((cell) => cell.textContent.trim())),
     );
+
+/**
+ * Lets `count` more calls of the method pass, and holds the later ones until `release()`. `held`
+ * resolves when the first one waits, and `calls()` counts all.
+ */
+export async function holdCalls(page, method, count) {
+  let calls = 0;
+  let release, onHeld;
+  const released = new Promise((resolve) => (release = resolve));
+  const held = new Promise((resolve) => (onHeld = resolve));
+  await page.route(new RegExp(`/api/call/${method}`), async (route) => {
+    if (++calls > count) {
+      onHeld();
+      await released;
+    }
+    await route.continue();
+  });
+  return { held, release, calls: () => calls };
+}
 
 export const assertNoFaults = (page) => assert.deepEqual(page.faults, []);

@@ -1,15 +1,16 @@
-// The requests to the host of the page; console.h lists them. The token of a login and the secret
-// of `etcdctl console` last as long as the tab.
+// The requests to the host of the page; console.h lists them. The token of a login lasts as long
+// as the tab.
 import { fromArray, toArray, toQuery, toText } from '../base/bytes.js';
 import { Message } from '../base/protobuf.js';
+import { secret } from './secret.js';
 
 /** @import { Bytes } from '../base/bytes.js' */
 
 const TIMEOUT_MS = 60_000;
 
 /**
- * @typedef {'login' | 'denied' | 'compacted' | 'learner' | 'missing' | 'offline' | 'other'
- * } FailureKind
+ * @typedef {'login' | 'secret' | 'denied' | 'compacted' | 'learner' | 'missing' | 'offline'
+ *   | 'other'} FailureKind
  */
 
 export class Failure extends Error {
@@ -31,6 +32,7 @@ export const messageOf = (error) => (error instanceof Error ? error.message : St
 function kindOf(text) {
   if (/user name is empty|invalid auth token|revision of auth store is old/.test(text))
     return 'login';
+  if (text.startsWith('Open the whole URL')) return 'secret';
   if (text.endsWith('permission denied')) return 'denied';
   if (text.endsWith('not supported for learner')) return 'learner';
   return text.endsWith('has been compacted') ? 'compacted' : 'other';
@@ -52,15 +54,11 @@ export const session = {
   end() {
     this.begin('', '');
   },
-  /** @param {string} secret */
-  keepSecret(secret) {
-    sessionStorage.setItem('secret', secret);
-  },
 };
 
 /** @param {string} path @param {RequestInit} [options] */
-async function exchange(path, options) {
-  const headers = new Headers({ 'X-Etcd-Console': sessionStorage.getItem('secret') ?? '1' });
+async function send(path, options) {
+  const headers = new Headers({ 'X-Etcd-Console': secret.value ?? '1' });
   if (session.token) headers.set('Authorization', session.token);
   try {
     const signal = AbortSignal.timeout(TIMEOUT_MS);
@@ -69,6 +67,20 @@ async function exchange(path, options) {
   } catch {
     throw new Failure('The program that served this page does not answer.', 'offline');
   }
+}
+
+/**
+ * If the host refuses the tab's secret, the request is sent once more with that of another tab.
+ * @param {string} path @param {RequestInit} [options]
+ */
+async function exchange(path, options) {
+  const answer = await send(path, options);
+  const isRefused =
+    answer.response.status === 403 && kindOf(toText(fromArray(answer.body))) === 'secret';
+  secret.note(!isRefused);
+  if (!isRefused) return answer;
+  await secret.borrow();
+  return send(path, options);
 }
 
 /** @param {string} path @param {Record<string, Bytes | number | undefined>} parameters */

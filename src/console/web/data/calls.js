@@ -5,9 +5,10 @@ import { call } from './api.js';
 /** @import { Bytes } from '../base/bytes.js' */
 /** @typedef {Awaited<ReturnType<typeof status>>} Status */
 /** @typedef {Awaited<ReturnType<typeof range>>['kvs'][number]} KeyValue */
-/** @typedef {{ key: Bytes, end: Bytes }} Grant */
+/** @typedef {{ key: Bytes, end: Bytes, access: string }} Grant */
 
-const WRITE_ONLY = 1;
+const ACCESSES = ['Read', 'Write', 'Read and write'];
+const LEASE_DIGITS = 16;
 
 export async function memberList() {
   const response = await call('Cluster/MemberList', '');
@@ -71,10 +72,24 @@ export async function range({ key, end, limit, revision, keysOnly }) {
   };
 }
 
-/** Both numbers are seconds; `remaining` is negative for an expired lease. @param {string} lease */
-export async function timeToLive(lease) {
-  const response = await call('Lease/LeaseTimeToLive', encode({ 1: BigInt(`0x${lease}`) }));
-  return { remaining: response.number(3), granted: response.number(4) };
+/** Returns the ids with leading zeros, as etcdctl prints them. */
+export async function leaseList() {
+  const leases = (await call('Lease/LeaseLeases', '')).messages(2);
+  return leases.map((lease) => lease.id(1).padStart(LEASE_DIGITS, '0'));
+}
+
+/**
+ * Both numbers are seconds; `remaining` is negative for an expired lease.
+ * @param {string} lease @param {{ withKeys?: boolean }} options
+ */
+export async function timeToLive(lease, { withKeys } = {}) {
+  const request = encode({ 1: BigInt(`0x${lease}`), 2: withKeys });
+  const response = await call('Lease/LeaseTimeToLive', request);
+  return {
+    remaining: response.number(3),
+    granted: response.number(4),
+    keys: response.all(5).map(asBytes),
+  };
 }
 
 /** Returns a token. @param {Bytes} user @param {Bytes} password */
@@ -82,15 +97,27 @@ export async function authenticate(user, password) {
   return (await call('Auth/Authenticate', encode({ 1: user, 2: password }))).text(2);
 }
 
-/**
- * Returns the ranges that the user's roles may read.
- * @param {Bytes} user @returns {Promise<Grant[]>}
- */
+export const userList = async () => (await call('Auth/UserList', '')).all(2).map(asBytes);
+
+export const roleList = async () => (await call('Auth/RoleList', '')).all(2).map(asBytes);
+
+/** @param {Bytes} user */
+export const rolesOf = async (user) =>
+  (await call('Auth/UserGet', encode({ 1: user }))).all(2).map(asBytes);
+
+/** @param {Bytes} role @returns {Promise<Grant[]>} */
+export async function permissionsOf(role) {
+  return (await call('Auth/RoleGet', encode({ 1: role })))
+    .messages(2)
+    .map((permission) => ({
+      key: permission.bytes(2),
+      end: permission.bytes(3),
+      access: ACCESSES[permission.number(1)] ?? 'Unknown',
+    }));
+}
+
+/** Returns the ranges that the user's roles may read. @param {Bytes} user */
 export async function readGrants(user) {
-  const names = (await call('Auth/UserGet', encode({ 1: user }))).all(2).map(asBytes);
-  const roles = await Promise.all(names.map((name) => call('Auth/RoleGet', encode({ 1: name }))));
-  return roles
-    .flatMap((role) => role.messages(2))
-    .filter((permission) => permission.number(1) !== WRITE_ONLY)
-    .map((permission) => ({ key: permission.bytes(2), end: permission.bytes(3) }));
+  const grants = await Promise.all((await rolesOf(user)).map(permissionsOf));
+  return grants.flat().filter(({ access }) => access !== 'Write');
 }

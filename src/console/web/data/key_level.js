@@ -9,13 +9,18 @@ import { range } from './calls.js';
  * A row without `kv` is a folder: all keys that begin with `path`, which ends with a slash.
  * @typedef {{ path: Bytes, keys: number, kv?: KeyValue }} Row
  * @typedef {{ prefix: Bytes, from?: Bytes, to?: Bytes, revision?: number }} Selection
+ * @typedef {{ row: Row, first: Bytes, remaining: number }} Found
+ */
+/**
+ * `total` counts the keys from the first row on, and the next page begins at `next`.
+ * @typedef {{ rows: Row[], revision: number, total: number, next?: Bytes }} Level
  */
 
 export const PAGE_ROWS = 200;
 const MAX_BATCH = 64;
 
 /** @param {Selection} selection */
-function boundsOf({ prefix, from = '', to = NO_END }) {
+export function boundsOf({ prefix, from = '', to = NO_END }) {
   const ends = [prefixEnd(prefix), to].filter((end) => end !== NO_END).sort();
   return { start: from > prefix ? from : prefix, end: ends.at(0) ?? NO_END };
 }
@@ -29,14 +34,27 @@ function rowOf(prefix, kv) {
 /**
  * Each response counts the keys that remain in the range. So the size of a row is the difference
  * between the keys that remain at its start and at the start of the next row.
- * @param {Selection} selection
- * @returns {Promise<{ rows: Row[], revision: number, total: number, next?: Bytes }>} `total` counts
- *   the keys from the first row on, and the next page begins at `next`.
+ * @param {Found[]} found @param {number} known So many rows have a successor, or are the last.
+ * @param {number} revision @returns {Level}
  */
-export async function listLevel(selection) {
+function levelOf(found, known, revision) {
+  const rows = found
+    .slice(0, Math.min(known, PAGE_ROWS))
+    .map(({ row, remaining }, at) => ({
+      ...row,
+      keys: remaining - (found.at(at + 1)?.remaining ?? 0),
+    }));
+  return { rows, revision, total: found.at(0)?.remaining ?? 0, next: found.at(PAGE_ROWS)?.first };
+}
+
+/**
+ * Yields the rows that it knows after each call.
+ * @param {Selection} selection @returns {AsyncGenerator<Level>}
+ */
+export async function* listLevel(selection) {
   const { start, end } = boundsOf(selection);
   let revision = selection.revision ?? 0;
-  /** @type {{ row: Row, first: Bytes, remaining: number }[]} */
+  /** @type {Found[]} */
   const found = [];
   for (let key = start, limit = 1; found.length <= PAGE_ROWS && (end === NO_END || key < end);) {
     const batch = await range({ key, end, limit, revision, keysOnly: true });
@@ -48,16 +66,11 @@ export async function listLevel(selection) {
       found.push({ row, first: kv.key, remaining: batch.count - at });
     });
     if (batch.count <= batch.kvs.length) break;
+    yield levelOf(found, found.length - 1, revision);
     const last = found[found.length - 1].row;
     key = last.kv ? `${last.path}\0` : prefixEnd(last.path);
     // The batches grow only while they bring new rows, rather than more keys of one folder.
     limit = Math.min(2 * (found.length - rowsBefore), MAX_BATCH);
   }
-  const rows = found
-    .slice(0, PAGE_ROWS)
-    .map(({ row, remaining }, at) => ({
-      ...row,
-      keys: remaining - (found.at(at + 1)?.remaining ?? 0),
-    }));
-  return { rows, revision, total: found.at(0)?.remaining ?? 0, next: found.at(PAGE_ROWS)?.first };
+  yield levelOf(found, found.length, revision);
 }

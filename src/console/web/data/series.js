@@ -1,14 +1,19 @@
-// Turns a member's samples into the lines of the charts.
+// Turns the members' samples into the lines of the charts.
 import * as format from '../base/format.js';
 import { POLL_MS } from './cluster.js';
 import { quantile, rate } from './metrics.js';
 
 /** @import { Sample } from './metrics.js' */
 /**
- * A line has the value NaN where nothing is known.
+ * A line has a value for each sample, which is NaN where nothing is known.
  * @typedef {{ label: string, values: number[] }} Line
- * @typedef {{ title: string, unit: (value: number) => string, lines: (samples: Sample[]) => Line[],
- *   isWhole?: boolean, whenEmpty?: string }} Figure
+ * @typedef {(samples: Sample[]) => Line[]} Lines
+ */
+/**
+ * `lines` are those of one member. The chart of all members has the title `overlay.title`, and for
+ * each member the first of `overlay.lines`. Both default to the figure's own.
+ * @typedef {{ title: string, unit: (value: number) => string, lines: Lines,
+ *   overlay?: { title?: string, lines?: Lines }, isWhole?: boolean, whenEmpty?: string }} Figure
  */
 
 const MAX_METHODS = 5;
@@ -28,22 +33,22 @@ function derivedLine(label, samples, span, derive) {
   return { label, values };
 }
 
-/** @param {Record<string, string>} totals @returns {Figure['lines']} */
+/** @param {Record<string, string>} totals @returns {Lines} */
 const gauges = (totals) => (samples) =>
   Object.entries(totals).map(([label, name]) => ({
     label,
     values: samples.map((sample) => sample.totals[name] ?? NaN),
   }));
 
-/** @param {Record<string, string>} totals @returns {Figure['lines']} */
+/** @param {Record<string, string>} totals @returns {Lines} */
 const rates = (totals) => (samples) =>
   Object.entries(totals).map(([label, name]) =>
     derivedLine(label, samples, 1, (before, after) => rate(before, after, (s) => s.totals[name])),
   );
 
-/** @param {string} table @returns {Figure['lines']} */
-const quantiles = (table) => (samples) =>
-  [50, 99].map((percent) =>
+/** @param {string} table @param {number[]} percents @returns {Lines} */
+const quantiles = (table, percents) => (samples) =>
+  percents.map((percent) =>
     derivedLine(`p${percent}`, samples, SAMPLES_PER_QUANTILE, (before, after) =>
       quantile(before, after, table, percent / 100),
     ),
@@ -51,7 +56,7 @@ const quantiles = (table) => (samples) =>
 
 /**
  * The busiest methods are sorted by name, so that they keep their colours.
- * @type {Figure['lines']}
+ * @type {Lines}
  */
 function methods(samples) {
   const calls = (/** @type {string} */ method) => (/** @type {Sample} */ sample) =>
@@ -69,25 +74,41 @@ function methods(samples) {
     );
 }
 
+/** @param {Sample} sample */
+const traffic = ({ totals }) => (totals.receivedBytes ?? NaN) + (totals.sentBytes ?? NaN);
+
+/** @type {Lines} */
+const totalTraffic = (samples) => [
+  derivedLine('All', samples, 1, (before, after) => rate(before, after, traffic)),
+];
+
 /** @type {Figure[]} */
 export const FIGURES = [
-  { title: 'Requests by method', unit: (value) => `${format.number(value)}/s`, lines: methods },
+  {
+    title: 'Requests by method',
+    unit: (value) => `${format.number(value)}/s`,
+    lines: methods,
+    overlay: { title: 'Requests', lines: rates({ All: 'requests' }) },
+  },
   {
     title: 'Request latency',
     unit: format.duration,
-    lines: quantiles('requestSeconds'),
+    lines: quantiles('requestSeconds', [50, 99]),
+    overlay: { title: 'Request latency, p99', lines: quantiles('requestSeconds', [99]) },
     whenEmpty: 'No reads or writes in the last 10 s, or the member is older than etcd 3.7',
   },
   {
     title: 'WAL sync latency',
     unit: format.duration,
-    lines: quantiles('syncSeconds'),
+    lines: quantiles('syncSeconds', [50, 99]),
+    overlay: { title: 'WAL sync latency, p99', lines: quantiles('syncSeconds', [99]) },
     whenEmpty: 'No writes in the last 10 s',
   },
   {
     title: 'Client traffic',
     unit: (value) => `${format.bytes(value)}/s`,
     lines: rates({ Received: 'receivedBytes', Sent: 'sentBytes' }),
+    overlay: { title: 'Client traffic, in and out', lines: totalTraffic },
   },
   {
     title: 'Database size',
@@ -100,6 +121,11 @@ export const FIGURES = [
     lines: gauges({ All: 'watches', Behind: 'slowWatches' }),
     isWhole: true,
   },
-  { title: 'CPU', unit: format.percent, lines: rates({ 'Of one core': 'cpuSeconds' }) },
+  {
+    title: 'CPU',
+    unit: format.percent,
+    lines: rates({ 'Of one core': 'cpuSeconds' }),
+    overlay: { title: 'CPU, of one core' },
+  },
   { title: 'Memory', unit: format.bytes, lines: gauges({ Resident: 'residentBytes' }) },
 ];

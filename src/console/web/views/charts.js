@@ -1,16 +1,22 @@
-// Answers: how have the load and the speed of a member changed since this tab was opened?
+// Answers: how have the load and the speed of the members changed since this tab was opened?
 import { h, patch } from '../base/dom.js';
 import * as format from '../base/format.js';
 import { messageOf } from '../data/api.js';
-import { HISTORY_MS } from '../data/cluster.js';
+import { currentSamples, HISTORY_MS } from '../data/cluster.js';
 import { FIGURES, GAP_MS } from '../data/series.js';
 import { link } from './route.js';
 import { heading, memberChoice } from './widgets.js';
 
-/** @import { Sample } from '../data/metrics.js' */
+/** @import { Cluster, Member } from '../data/cluster.js' */
 /** @import { Figure, Line } from '../data/series.js' */
+/**
+ * A line as it is drawn. `newest` is NaN if the line has no current value.
+ * @typedef {{ label: string, points: { x: number, y: number }[], newest: number }} Curve
+ */
 
 const MIN_SPAN_MS = 60_000;
+const COLOURS = 7;
+const ALL_MEMBERS = { id: '', name: 'All members' };
 const TICK_STEPS_MS = [15_000, 30_000, 60_000, 120_000, 300_000];
 
 /** @param {string} name */
@@ -24,17 +30,21 @@ function roundTimes(from, to) {
   return ticks;
 }
 
-/** @param {Figure} figure @param {Sample[]} samples */
-function chartOptions({ unit, isWhole }, samples) {
-  const max = samples.at(-1)?.time ?? Date.now();
-  const min = Math.min(samples.at(0)?.time ?? max, max - MIN_SPAN_MS);
+/** Rounding gives the samples of one poll the same place, and one tooltip. @param {number} time */
+const wholeSecond = (time) => Math.round(time / 1000) * 1000;
+
+/** @param {Figure} figure @param {Member[]} members */
+function chartOptions({ unit, isWhole }, members) {
+  const times = members.flatMap(({ samples }) => samples.map(({ time }) => wholeSecond(time)));
+  const max = times.length > 0 ? Math.max(...times) : Date.now();
+  const min = Math.min(...times, max - MIN_SPAN_MS);
   const ticks = { color: colour('muted'), font: { family: colour('sans'), size: 11 } };
 
   return {
     animation: false,
     maintainAspectRatio: false,
     spanGaps: GAP_MS,
-    interaction: { mode: 'index', intersect: false },
+    interaction: { mode: 'nearest', axis: 'x', intersect: false },
     scales: {
       x: {
         type: 'linear',
@@ -77,58 +87,78 @@ function chartOptions({ unit, isWhole }, samples) {
   };
 }
 
-/** @param {Line[]} lines @param {Sample[]} samples */
-function datasetsOf(lines, samples) {
-  return lines.map(({ label, values }, place) => ({
+/** @param {Member} member @param {Line} line @returns {Curve} */
+function curveOf(member, { label, values }) {
+  const points = values.map((y, at) => ({ x: wholeSecond(member.samples[at].time), y }));
+  return {
     label,
-    data: values.map((y, at) => ({ x: samples[at].time, y })).filter(({ y }) => !Number.isNaN(y)),
-    borderColor: colour(`series-${place}`),
-    backgroundColor: `${colour(`series-${place}`)}1a`,
-    fill: lines.length <= 2,
+    points: points.filter(({ y }) => !Number.isNaN(y)),
+    newest: values[currentSamples(member).length - 1] ?? NaN,
+  };
+}
+
+/** @param {Figure} figure @param {Member[]} members @param {{ isOverlay: boolean }} kind */
+function curvesOf(figure, members, { isOverlay }) {
+  return members.flatMap((member) => {
+    if (!isOverlay) return figure.lines(member.samples).map((line) => curveOf(member, line));
+    const [{ values }] = (figure.overlay?.lines ?? figure.lines)(member.samples);
+    return curveOf(member, { label: member.name, values });
+  });
+}
+
+/** @param {Curve[]} curves @param {{ isOverlay: boolean }} kind */
+function datasetsOf(curves, { isOverlay }) {
+  return curves.map(({ label, points }, place) => ({
+    label,
+    data: points,
+    borderColor: colour(`series-${place % COLOURS}`),
+    backgroundColor: `${colour(`series-${place % COLOURS}`)}1a`,
+    fill: !isOverlay && curves.length <= 2,
     borderWidth: 2,
-    pointRadius: samples.length < 4 ? 2 : 0,
+    pointRadius: points.length < 4 ? 2 : 0,
   }));
 }
 
 /**
  * The legend has the newest values, so it is also the chart's text.
- * @param {Figure} figure @param {Line[]} lines
+ * @param {Figure} figure @param {Curve[]} curves
  */
-function legendOf({ unit, whenEmpty = 'Waiting for samples…' }, lines) {
-  const known = lines.map(({ values }) => !Number.isNaN(values.at(-1) ?? NaN));
-  if (!known.includes(true)) return h('li.muted', whenEmpty);
-  return lines.map(
-    ({ label, values }, place) =>
-      known[place] &&
-      h(
-        'li',
-        h('span.swatch', { style: { background: `var(--series-${place})` } }),
-        h('span.muted', label),
-        h('strong', unit(values[values.length - 1])),
-      ),
+function legendOf({ unit, whenEmpty = 'Waiting for samples…' }, curves) {
+  if (curves.every(({ newest }) => Number.isNaN(newest))) return h('li.muted', whenEmpty);
+  return curves.map(({ label, newest }, place) =>
+    h(
+      'li',
+      h('span.swatch', { style: { background: `var(--series-${place % COLOURS})` } }),
+      h('span.muted', label),
+      h('strong', Number.isNaN(newest) ? '–' : unit(newest)),
+    ),
   );
 }
 
-/** A canvas keeps its picture, so the card is made once and then updated. @param {Figure} figure */
-function chartCard(figure) {
-  const canvas = h('canvas', { role: 'img', 'aria-label': `Chart: ${figure.title}` });
+/**
+ * A canvas keeps its picture, so the card is made once and then updated.
+ * @param {Figure} figure @param {{ isOverlay: boolean }} kind
+ */
+function chartCard(figure, kind) {
+  const title = (kind.isOverlay && figure.overlay?.title) || figure.title;
+  const canvas = h('canvas', { role: 'img', 'aria-label': `Chart: ${title}` });
   const legend = h('ul.legend');
   /** @type {Chart | undefined} */
   let chart;
   return {
     element: h(
       'section.card.chart',
-      { 'aria-label': figure.title },
-      h('h2', figure.title),
+      { 'aria-label': title },
+      h('h2', title),
       legend,
       h('div.plot', canvas),
     ),
-    /** @param {Sample[]} samples */
-    update(samples) {
-      const lines = figure.lines(samples);
-      patch(legend, legendOf(figure, lines));
-      chart ??= new Chart(canvas, { type: 'line', options: chartOptions(figure, samples) });
-      const [options, datasets] = [chartOptions(figure, samples), datasetsOf(lines, samples)];
+    /** @param {Member[]} members */
+    update(members) {
+      const curves = curvesOf(figure, members, kind);
+      patch(legend, legendOf(figure, curves));
+      chart ??= new Chart(canvas, { type: 'line', options: chartOptions(figure, members) });
+      const [options, datasets] = [chartOptions(figure, members), datasetsOf(curves, kind)];
       options.scales.y.ticks.display = datasets.some(({ data }) => data.length > 0);
       chart.options = options;
       chart.data.datasets = datasets;
@@ -138,39 +168,46 @@ function chartCard(figure) {
   };
 }
 
+/** @param {Cluster} cluster @param {Member[]} members */
+function missingSamples(cluster, members) {
+  const reasons = members.flatMap(({ name, error, metricsError }) => {
+    const reason = error ?? metricsError;
+    return reason ? `${name}: ${reason}` : [];
+  });
+  const lines = cluster.error ? [messageOf(cluster.error)] : reasons;
+  if (lines.length === 0) return null;
+  const paragraphs = lines.map((line) => h('p', line));
+  return h('section.verdict.problem', { role: 'alert' }, h('h2', 'No new samples'), paragraphs);
+}
+
 /** @type {import('./visit.js').View} */
 export function chartsView(visit) {
   const { cluster } = visit;
-  const id = cluster.choose(visit.params.member)?.id;
-  const cards = FIGURES.map(chartCard);
+  const isOverlay = !visit.params.member && cluster.observed.length > 1;
+  const id = isOverlay ? ALL_MEMBERS.id : cluster.choose(visit.params.member)?.id;
+  const shownMembers = () => (isOverlay ? cluster.observed : [cluster.choose(id) ?? []].flat());
+  const cards = FIGURES.map((figure) => chartCard(figure, { isOverlay }));
   const grid = h(
     'div.charts',
     cards.map(({ element }) => element),
   );
   visit.onPoll = () => {
     visit.redraw();
-    for (const { update } of cards) update(cluster.choose(id)?.samples ?? []);
+    for (const { update } of cards) update(shownMembers());
   };
   visit.onEnd = () => cards.forEach(({ destroy }) => destroy());
   // The library needs the size of a canvas, so it starts once the cards are in the document.
   queueMicrotask(visit.onPoll);
   return () => {
-    const member = cluster.choose(id);
-    const error = cluster.error
-      ? messageOf(cluster.error)
-      : (member?.error ?? member?.metricsError);
+    const subject = isOverlay ? ALL_MEMBERS : cluster.choose(id);
     const span = format.duration(HISTORY_MS / 1000);
     return [
       heading(
         'Charts',
-        `${member?.name ?? 'No member'}, for up to ${span} while this tab is visible`,
-        memberChoice(cluster, id, (other) => link('charts', { member: other })),
+        `${subject?.name ?? 'No member'}, for up to ${span} while this tab is visible`,
+        memberChoice(cluster, id, (other) => link('charts', { member: other }), [ALL_MEMBERS]),
       ),
-      h(
-        'div',
-        error &&
-          h('section.verdict.problem', { role: 'alert' }, h('h2', 'No new samples'), h('p', error)),
-      ),
+      h('div', missingSamples(cluster, shownMembers())),
       grid,
     ];
   };

@@ -6,7 +6,13 @@ import { verdictOn } from '../data/health.js';
 import { currentRoute, link } from './route.js';
 import { button } from './widgets.js';
 
-const TITLES = ['Overview', 'Charts', 'Space', 'Activity', 'Keys'];
+const TITLES = ['Overview', 'Charts', 'Space', 'Activity', 'Keys', 'Leases', 'Users'];
+/** These views have no link of their own in the bar. */
+const PARENTS = new Map([
+  ['key', 'keys'],
+  ['lease', 'leases'],
+  ['roles', 'users'],
+]);
 
 // The reload drops all that the user has read.
 function logOut() {
@@ -17,8 +23,8 @@ function logOut() {
 /** @param {import('../data/cluster.js').Cluster} cluster */
 export function header(cluster) {
   const brand = h('span.brand', h('img', { src: 'icon.svg', alt: '' }), 'etcd++');
-  if (isFailure(cluster.error, 'login')) return brand;
-  const view = currentRoute().view.replace(/^key$/, 'keys');
+  if (isFailure(cluster.error, 'login') || isFailure(cluster.error, 'secret')) return brand;
+  const view = PARENTS.get(currentRoute().view) ?? currentRoute().view;
   const { tone, title } = verdictOn(cluster);
   return [
     brand,

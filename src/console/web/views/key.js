@@ -8,7 +8,7 @@ import { deletionsCard } from './key_deletions.js';
 import { versionsCard } from './key_versions.js';
 import { amendRoute, link } from './route.js';
 import { readVersion, valueCard } from './value.js';
-import { breadcrumbs, command, heading, notice, pendingCard, tile } from './widgets.js';
+import { breadcrumbs, command, heading, leaseLink, notice, pendingCard, tile } from './widgets.js';
 
 /** @import { Content } from '../base/dom.js' */
 /** @import { KeyValue } from '../data/calls.js' */
@@ -37,7 +37,7 @@ function facts({ version, modified, created }, lease) {
     tile('Version', format.number(version), 'writes since its creation'),
     tile('Mod revision', format.number(modified), 'of this version'),
     tile('Create revision', format.number(created), 'of version 1'),
-    lease ? tile('Lease', lease.id ? h('code', lease.id) : 'None', lease.text) : tile('Lease', '–'),
+    lease ? tile('Lease', lease.id ? leaseLink(lease.id) : 'None', lease.text) : tile('Lease', '–'),
   );
 }
 

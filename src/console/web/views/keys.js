@@ -1,43 +1,34 @@
 // Answers: which keys and folders are there below a prefix?
-import { folderOf, NO_END, prefixEnd, shown, unescaped } from '../base/bytes.js';
+import { folderOf, shown, unescaped } from '../base/bytes.js';
 import { h, withFields } from '../base/dom.js';
 import * as format from '../base/format.js';
 import { isFailure } from '../data/api.js';
 import { readGrants } from '../data/calls.js';
 import { listLevel, PAGE_ROWS } from '../data/key_level.js';
+import { searchKeys } from '../data/key_search.js';
+import { searchCard } from './key_search.js';
 import { link } from './route.js';
 import {
   breadcrumbs,
   card,
   command,
+  grantLink,
   heading,
-  keyLink,
   notice,
   pendingCard,
   table,
+  tableEnd,
 } from './widgets.js';
 
 /** @import { Grant } from '../data/calls.js' */
-/** @import { Row, Selection } from '../data/key_level.js' */
+/** @import { Level, Row, Selection } from '../data/key_level.js' */
+/** @import { Following, Visit } from './visit.js' */
 
 /** @type {import('./widgets.js').Column<Row>[]} */
 const KEY_COLUMNS = [
   ['Version', ({ kv }) => kv && format.number(kv.version), 'number'],
   ['Mod revision', ({ kv }) => kv && format.number(kv.modified), 'number.extra'],
 ];
-
-/** @param {Grant} grant */
-function grantLink({ key, end }) {
-  if (!end) return keyLink(key);
-  const from = key === '\0' ? '' : key;
-  if (end === prefixEnd(from))
-    return h('a.key', { href: link('keys', { prefix: from }) }, `${shown(from)}*`);
-  return h(
-    'a.key',
-    { href: link('keys', { from, to: end }) },
-    `${shown(from)} to ${end === NO_END ? 'the end' : shown(end)}`,
-  );
-}
 
 /** @param {Grant[]} grants */
 function grantsList(grants) {
@@ -71,11 +62,11 @@ function nameCell({ prefix, from, to }, { path, kv }) {
   return h('a.key.folder', { href: link('keys', { prefix: path, from: to && from, to }) }, name);
 }
 
-/** @param {Selection} selection @param {Awaited<ReturnType<typeof listLevel>>} level */
-function levelCard(selection, { rows, revision, total, next }) {
+/** @param {Selection} selection @param {Following<Level>} loading @param {Level} level */
+function levelCard(selection, loading, { rows, revision, total, next }) {
   const keyCount = format.count(total, 'key') + (selection.from ? ' from here on' : '');
   const head = { title: 'Contents', note: `${keyCount}, at revision ${format.number(revision)}` };
-  if (rows.length === 0) return card(head, noKeys(selection));
+  if (total === 0) return card(head, noKeys(selection));
   const hasKeys = rows.some(({ kv }) => kv);
   const list = table('Keys', rows, [
     ['Name', (row) => nameCell(selection, row), 'wide'],
@@ -83,36 +74,77 @@ function levelCard(selection, { rows, revision, total, next }) {
     ...(hasKeys ? KEY_COLUMNS : []),
   ]);
   const href = link('keys', { ...selection, from: next, revision });
-  return card(head, list, next && h('a.more', { href }, `Next ${PAGE_ROWS} rows`));
+  return card(
+    head,
+    list,
+    tableEnd(loading, next && h('a.more', { href }, `Next ${PAGE_ROWS} rows`)),
+  );
 }
 
-/** @param {string} prefix */
-function prefixForm(prefix) {
-  const onsubmit = withFields((fields) => {
-    location.hash = link('keys', { prefix: unescaped(fields.prefix) });
+/** @param {string} name @param {string} label @param {string} value */
+const field = (name, label, value) =>
+  h('input', {
+    name,
+    value: shown(value),
+    spellcheck: false,
+    'aria-label': label,
+    placeholder: label,
   });
-  const labels = { 'aria-label': 'Prefix', placeholder: 'Prefix' };
-  const input = h('input', { name: 'prefix', value: shown(prefix), spellcheck: false, ...labels });
-  return h('form.search', { role: 'search', onsubmit }, input, h('button', 'Go'));
+
+/** @param {Selection} selection @param {string} search */
+function searchForm({ prefix, from, to }, search) {
+  const onsubmit = withFields((fields) => {
+    const wanted = { prefix: unescaped(fields.prefix), search: unescaped(fields.search) };
+    // A user's range still applies to a search in it.
+    location.hash = link('keys', to && wanted.prefix === prefix ? { ...wanted, from, to } : wanted);
+  });
+  return h(
+    'form.search',
+    { role: 'search', onsubmit },
+    field('prefix', 'Prefix', prefix),
+    field('search', 'Part of a name', search),
+    h('button', 'Go'),
+  );
+}
+
+/**
+ * Shows the keys as they come. A user who may not read them gets the ranges of their roles instead.
+ * @template T @param {Visit} visit @param {AsyncGenerator<T>} steps
+ * @param {(loading: Following<T>, value: T) => import('../base/dom.js').Content} draw
+ */
+function keysOrGrants(visit, steps, draw) {
+  /** @type {Grant[] | undefined} */
+  let grants;
+  async function* read() {
+    try {
+      yield* steps;
+    } catch (error) {
+      if (!isFailure(error, 'denied') || !visit.cluster.user) throw error;
+      grants = await readGrants(visit.cluster.user);
+    }
+  }
+  const loading = visit.follow(read());
+  return () => {
+    if (grants) return h('section.card', grantsList(grants));
+    return loading.value ? draw(loading, loading.value) : pendingCard(loading);
+  };
 }
 
 /** @type {import('./visit.js').View} */
 export function keysView(visit) {
-  const { prefix = '', from, to, revision } = visit.params;
+  const { prefix = '', from, to, revision, search = '' } = visit.params;
   const selection = { prefix, from, to, revision: Number.parseInt(revision ?? '', 10) || 0 };
-  const loading = visit.load(async () => {
-    try {
-      const level = await listLevel(selection);
-      return () => levelCard(selection, level);
-    } catch (error) {
-      if (!isFailure(error, 'denied') || !visit.cluster.user) throw error;
-      const grants = await readGrants(visit.cluster.user);
-      return () => h('section.card', grantsList(grants));
-    }
-  });
+  const content = search
+    ? keysOrGrants(visit, searchKeys(selection, search), (loading, found) =>
+        searchCard(selection, search, loading, found),
+      )
+    : keysOrGrants(visit, listLevel(selection), (loading, level) =>
+        levelCard(selection, loading, level),
+      );
+  const subtitle = search ? 'On all levels below the prefix' : 'One level at a time';
   return () => [
-    heading('Keys', 'One level at a time', prefixForm(prefix)),
+    heading('Keys', subtitle, searchForm(selection, search)),
     breadcrumbs(prefix, (folder) => link('keys', { prefix: folder })),
-    loading.value?.() ?? pendingCard(loading),
+    content(),
   ];
 }

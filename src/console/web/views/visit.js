@@ -9,6 +9,12 @@ import { patch } from '../base/dom.js';
  * It has neither a value nor an error until the first load has ended.
  * @template T @typedef {{ value?: T, error?: unknown }} Loading
  */
+/**
+ * It keeps its last value after an error or a stop.
+ * @template T @typedef {Loading<T> & { isRunning: boolean, stop: () => void }} Following
+ */
+
+const MIN_REDRAW_PAUSE_MS = 100;
 
 /**
  * Runs the task at once, and again after each pause. A hidden tab sends no requests.
@@ -28,6 +34,7 @@ export async function repeatWhileVisible(task, pauseMs, isOver = () => false) {
 
 export class Visit {
   #isOver = false;
+  #isRedrawDue = false;
   #root;
   /** @type {() => Content} */
   #draw = () => null;
@@ -76,6 +83,42 @@ export class Visit {
     if (everyMs) repeatWhileVisible(refresh, everyMs, () => this.#isOver);
     else refresh();
     return loading;
+  }
+
+  /**
+   * Redraws the view with the values of `steps` as they come. After a stop, or once the visit is
+   * over, no further step begins.
+   * @template T @param {AsyncGenerator<T>} steps
+   */
+  follow(steps) {
+    /** @type {Following<T>} */
+    const following = {
+      isRunning: true,
+      stop: () => {
+        following.isRunning = false;
+        this.redraw();
+      },
+    };
+    const run = async () => {
+      for await (const value of steps) {
+        if (this.#isOver || !following.isRunning) return;
+        following.value = value;
+        this.#redrawSoon();
+      }
+    };
+    run()
+      .catch((error) => (following.error = error))
+      .finally(following.stop);
+    return following;
+  }
+
+  #redrawSoon() {
+    if (this.#isRedrawDue) return;
+    this.#isRedrawDue = true;
+    setTimeout(() => {
+      this.#isRedrawDue = false;
+      this.redraw();
+    }, MIN_REDRAW_PAUSE_MS);
   }
 
   end() {

@@ -1,20 +1,21 @@
 // The parts that several views have.
-import { shown } from '../base/bytes.js';
+import { NO_END, prefixEnd, shown } from '../base/bytes.js';
 import { h } from '../base/dom.js';
 import { Failure, messageOf } from '../data/api.js';
 import { link } from './route.js';
 
 /** @import { Content } from '../base/dom.js' */
 /** @import { Cluster } from '../data/cluster.js' */
-/** @import { Loading } from './visit.js' */
+/** @import { Following, Loading } from './visit.js' */
 
 /** @type {Record<import('../data/api.js').FailureKind, string>} */
 const ADVICE = {
   login: 'Log in again, or start etcdctl console with --user.',
+  secret: 'A new tab also works while another tab of this console is open.',
   denied: 'This needs a user with more rights, such as the role root.',
   compacted: 'The history no longer reaches back so far. Open the newest revision instead.',
   learner: 'Open the console of a voting member, or promote this one.',
-  missing: "Only etcd++ records this. Go's etcd has the overview, the charts and the keys.",
+  missing: "Only etcd++ records this. Go's etcd has no data for this view.",
   offline: 'Start it again, and reload the page.',
   other: 'Reload the page to try again. If the cluster is in trouble, etcdctl doctor says why.',
 };
@@ -115,6 +116,15 @@ export function table(label, rows, columns) {
   );
 }
 
+/**
+ * Ends a table whose rows appear as they come.
+ * @param {Following<unknown>} following @param {Content} more The link to the next page.
+ */
+export function tableEnd({ isRunning, error }, more) {
+  if (error) return failure(error);
+  return isRunning ? h('p.more.muted.loading', { role: 'status' }, 'Loading…') : more;
+}
+
 /** @param {string | null} line */
 export function command(line) {
   if (line === null) return null;
@@ -160,20 +170,42 @@ export const keyLink = (key) => h('a.key', { href: link('key', { key }) }, shown
 export const prefixLink = (prefix) =>
   h('a.key', { href: link('keys', { prefix }) }, shown(prefix) || 'all keys');
 
+/** @param {string} id */
+export const leaseLink = (id) => h('a.key', { href: link('lease', { id }) }, id);
+
+/** @param {import('../data/calls.js').Grant} grant */
+export function grantLink({ key, end }) {
+  if (!end) return keyLink(key);
+  const from = key === '\0' ? '' : key;
+  if (!from && end === NO_END) return prefixLink('');
+  if (end === prefixEnd(from))
+    return h('a.key', { href: link('keys', { prefix: from }) }, `${shown(from)}*`);
+  return h(
+    'a.key',
+    { href: link('keys', { from, to: end }) },
+    `${shown(from)} to ${end === NO_END ? 'the end' : shown(end)}`,
+  );
+}
+
+/** @param {string} label @param {{ name: string, href: string, isCurrent: boolean }[]} options */
+export const choice = (label, options) =>
+  h(
+    'nav.choice',
+    { 'aria-label': label },
+    options.map(({ name, href, isCurrent }) => h('a', { href, 'aria-current': isCurrent }, name)),
+  );
+
 /**
  * @param {Cluster} cluster
  * @param {string | undefined} chosen
  * @param {(id: string) => string} linkTo
+ * @param {{ id: string, name: string }[]} others These options come before the members.
  */
-export function memberChoice({ observed }, chosen, linkTo) {
-  return (
-    observed.length > 1 &&
-    h(
-      'nav.choice',
-      { 'aria-label': 'Member' },
-      observed.map(({ id, name }) =>
-        h('a', { href: linkTo(id), 'aria-current': id === chosen }, name),
-      ),
-    )
-  );
+export function memberChoice({ observed }, chosen, linkTo, others = []) {
+  const options = [...others, ...observed].map(({ id, name }) => ({
+    name,
+    href: linkTo(id),
+    isCurrent: id === chosen,
+  }));
+  return observed.length > 1 && choice('Member', options);
 }

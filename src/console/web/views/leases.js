@@ -1,0 +1,80 @@
+// Answers: which leases are there, when do they expire, and which keys go with them?
+import { h } from '../base/dom.js';
+import * as format from '../base/format.js';
+import { Failure } from '../data/api.js';
+import { leaseList, timeToLive } from '../data/calls.js';
+import { PAGE_ROWS } from '../data/key_level.js';
+import { listingCard } from './listing.js';
+import { link } from './route.js';
+import { card, heading, keyLink, leaseLink, notice, pendingCard, table, tile } from './widgets.js';
+
+/** @import { View } from './visit.js' */
+/** @typedef {Awaited<ReturnType<typeof readLease>>} Lease */
+
+const KEYS_IN_A_ROW = 3;
+
+/** Only the first names are kept, since a lease can have many keys. @param {string} id */
+async function readLease(id) {
+  const { keys, ...times } = await timeToLive(id, { withKeys: true });
+  return { id, ...times, keyCount: keys.length, keys: keys.sort().slice(0, PAGE_ROWS) };
+}
+
+/** @param {Lease} lease */
+function keysCell({ id, keys, keyCount }) {
+  if (keyCount === 0) return h('span.muted', 'No keys');
+  const more = keyCount - KEYS_IN_A_ROW;
+  return [
+    keys.slice(0, KEYS_IN_A_ROW).map((key) => h('div', keyLink(key))),
+    more > 0 && h('a.small', { href: link('lease', { id }) }, `and ${format.number(more)} more`),
+  ];
+}
+
+/** @param {Lease} lease */
+const timeLeft = ({ remaining }) => (remaining < 0 ? 'expired' : format.duration(remaining));
+
+/** @type {View} */
+export function leasesView(visit) {
+  const list = listingCard(visit, {
+    title: 'Leases',
+    whenEmpty: () => notice('There are no leases', 'A key with a lease is deleted when that ends.'),
+    list: leaseList,
+    read: readLease,
+    name: ['Lease', leaseLink],
+    columns: [
+      ['Keys', keysCell, 'wide.widest'],
+      ['Time left', timeLeft, 'number'],
+      ['TTL', ({ granted }) => granted > 0 && format.duration(granted), 'number.extra'],
+    ],
+  });
+  return () => [heading('Leases', 'As they were when this page was opened'), list()];
+}
+
+/** @param {Lease} lease */
+function leaseDetails(lease) {
+  const { granted, keys, keyCount } = lease;
+  const all = h('a', { href: link('leases') }, 'List all leases');
+  if (lease.remaining < 0) return h('section.card', notice('This lease does not exist', all));
+  const note = keys.length < keyCount && `The first ${keys.length}`;
+  return [
+    h(
+      'dl.tiles',
+      tile('Time left', timeLeft(lease), 'unless it is renewed'),
+      tile('TTL', format.duration(granted), 'after each renewal'),
+      tile('Keys', format.number(keyCount), 'are deleted when it ends'),
+    ),
+    keyCount > 0 && card({ title: 'Keys', note }, table('Keys', keys, [['Name', keyLink, 'wide']])),
+  ];
+}
+
+/** @type {View} */
+export function leaseView(visit) {
+  const { id = '' } = visit.params;
+  const loading = visit.load(async () => {
+    if (!/^[\da-f]{1,16}$/i.test(id)) throw new Failure('The URL names no lease.', 'other');
+    return readLease(id);
+  });
+  return () => [
+    heading('Lease', h('code', id)),
+    loading.value ? leaseDetails(loading.value) : pendingCard(loading),
+  ];
+}
