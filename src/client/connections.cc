@@ -28,8 +28,8 @@ struct Connections::Slot {
   Endpoint endpoint;
   std::unique_ptr<rpc::GrpcConnection> connection = {};
   std::shared_ptr<HealthMonitor> monitor = {};  // of the ready connection
-  std::uint64_t number = 0;         // of the connection
-  bool is_being_looked_up = false;  // on another thread
+  std::uint64_t number = 0;                     // of the connection
+  bool is_being_looked_up = false;              // on another thread
   bool is_ready = false;
   bool is_reconnection = false;
   std::int64_t begun_ns = 0;

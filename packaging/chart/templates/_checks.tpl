@@ -162,7 +162,7 @@ ready pod. It takes a dict: root, and the count of the live pods.
 {{- end -}}
 {{- end -}}
 
-{{- /* It is empty unless the pod is ready and not stopping. It takes a dict: root, and number. */ -}}
+{{- /* It is empty unless the pod is ready and not stopping. It takes a dict: root, number. */ -}}
 {{- define "etcdpp.isReady" -}}
 {{- $name := printf "%s-%d" (include "etcdpp.name" .root) .number -}}
 {{- $pod := lookup "v1" "Pod" .root.Release.Namespace $name -}}
