@@ -50,10 +50,33 @@ class Asking : public std::enable_shared_from_this<Asking> {
           was_closed ? ask_one(url, nullptr) : ended(std::move(outcome));
         });
     events.on_idle = [this, url](std::unique_ptr<rpc::Channel> left) {
-      network_.idle().put(place_of(url), std::move(left));
+      pass_on(place_of(url), std::move(left));
     };
+    stop_waiting();
+    if (!is_kept) wait_for_connection(url);
     call_ = std::make_unique<Call>(network_, url, std::move(request), rpc::ClientLimits{.connect_ns = network_.dial_ns(), .total_ns = limit_ns_},
                                    std::move(events));
+  }
+
+  // A firewall may drop new connections, and pass those that exist.
+  void wait_for_connection(const base::Url& url) {
+    waiting_ = network_.dialling().emplace(place_of(url),
+                                           [this, url](std::unique_ptr<rpc::Channel>& left) {
+                                             if (call_->has_reached_host()) return false;
+                                             ask_one(url, std::move(left));
+                                             return true;
+                                           });
+  }
+  void stop_waiting() {
+    if (waiting_) network_.dialling().erase(*std::exchange(waiting_, std::nullopt));
+  }
+  void pass_on(const std::string& place, std::unique_ptr<rpc::Channel> left) {
+    stop_waiting();
+    for (auto [one, end] = network_.dialling().equal_range(place); one != end; ++one) {
+      const Network::Taker take = one->second;  // It removes itself.
+      if (take(left)) return;
+    }
+    network_.idle().put(place, std::move(left));
   }
 
   void ended(Status outcome) {
@@ -64,6 +87,7 @@ class Asking : public std::enable_shared_from_this<Asking> {
   }
   void finish(Result<Answer> result) {
     auto done = std::exchange(done_, nullptr);
+    stop_waiting();
     call_.reset();
     network_.release(shared_from_this());
     done(std::move(result));
@@ -78,6 +102,7 @@ class Asking : public std::enable_shared_from_this<Asking> {
   std::size_t next_ = 0;
   Answer answer_;
   std::unique_ptr<Call> call_;
+  std::optional<std::multimap<std::string, Network::Taker>::iterator> waiting_;
 };
 
 }  // namespace

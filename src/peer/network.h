@@ -40,6 +40,10 @@ class Network {
   rpc::Loop& loop() { return loop_; }
   // What ask() has left, by scheme and host.
   rpc::IdleConnections& idle() { return idle_; }
+  // Requests of ask() that are dialling, by scheme and host. Each returns whether it has taken the
+  // connection that it is offered.
+  using Taker = std::function<bool(std::unique_ptr<rpc::Channel>&)>;
+  std::multimap<std::string, Taker>& dialling() { return dialling_; }
   // What ask() is about, until it is done. With the network it is given up, and nobody is told.
   void hold(std::shared_ptr<void> request) { under_way_.insert(std::move(request)); }
   void release(const std::shared_ptr<void>& request) { under_way_.erase(request); }
@@ -78,6 +82,7 @@ class Network {
   std::shared_ptr<tls::Context> tls_;
   rpc::ProxyChoice proxies_;
   rpc::IdleConnections idle_{loop_};
+  std::multimap<std::string, Taker> dialling_;
   std::set<std::shared_ptr<void>> under_way_;
   std::optional<rpc::SocketAddress> from_;
   std::map<std::string, Host> hosts_;
@@ -94,6 +99,9 @@ class Call {
   // `request`'s host is filled in. `begun` is told of the call under way, before any event: for bodies that stream.
   Call(Network& network, base::Url url, rpc::ClientRequest request, rpc::ClientLimits limits, rpc::ClientEvents events,
        base::UniqueFunction<void(rpc::HttpClientCall&)> begun = {});
+
+  // False while the host has not answered the attempt to connect.
+  bool has_reached_host() const { return call_ != nullptr && call_->server().has_value(); }
 
  private:
   void begin(const Result<Network::Addresses>& servers, rpc::ClientRequest request, const rpc::ClientLimits& limits);
