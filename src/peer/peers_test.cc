@@ -597,7 +597,11 @@ TEST(PeersSnapshot, HasTimeToBeSyncedWhileTheStreamsAreAlive) {
   ASSERT_EQ(leader.snapshots_sent, std::vector{false});
   follower.disk_hangs = true;
   send();
-  pass(36);
+  for (int step = 0; step < 400; ++step) {  // The window opens, and the buffers fill.
+    clock.now_ns += rpc::kSecond / 400;
+    for (int turn = 0; turn < 4; ++turn) loop.run_once(0);
+  }
+  pass(35);
   EXPECT_EQ(leader.snapshots_sent.size(), 1U) << "96 MiB may take six seconds more than 30";
   pass(8);
   EXPECT_EQ(leader.snapshots_sent.size(), 2U);

@@ -1,5 +1,6 @@
 #include "peer/snapshot_sending.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/go_text.h"
@@ -12,13 +13,14 @@ namespace etcd::peer {
 namespace {
 
 constexpr std::size_t kSliceBytes = 512 * 1024;
+constexpr std::int64_t kPauseNs = 2'000'000;  // An acknowledgement causes no event.
 constexpr std::size_t kMaxReplyBytes = 1024;
 constexpr std::int64_t kProgressLookNs = 5 * rpc::kSecond;  // between two looks whether it goes on
 
-Result<std::string> read_slice(bolt::SnapshotReader& reader) {
+Result<std::string> read_slice(bolt::SnapshotReader& reader, std::size_t size) {
   std::string slice;
-  while (slice.size() < kSliceBytes) {
-    TRY_ASSIGN(const std::string_view bytes, reader.next(kSliceBytes - slice.size()));
+  while (slice.size() < size) {
+    TRY_ASSIGN(const std::string_view bytes, reader.next(size - slice.size()));
     if (bytes.empty()) break;
     slice += bytes;
   }
@@ -34,7 +36,9 @@ SnapshotSending::SnapshotSending(Shared& shared, Remote& remote, node::OutgoingS
       begun_ns_(shared.network.loop().clock().monotonic_ns()),
       reader_(std::make_shared<bolt::SnapshotReader>(std::move(snapshot.db))),
       patience_(reader_->total_bytes(), shared.network.loop().now_ns()),
-      look_([this] { check_progress(); }) {
+      window_(std::chrono::nanoseconds(begun_ns_)),
+      look_([this] { check_progress(); }),
+      pause_([this] { read_next(); }) {
   const std::uint64_t bytes = reader_->total_bytes();
   fields_ = {{"snapshot-index", std::get<raft::InstallSnapshot>(message_.body).snapshot.metadata.index},
              {"remote-peer-id", to_hex(remote_.id())},
@@ -75,10 +79,19 @@ void SnapshotSending::begin() {
 }
 
 void SnapshotSending::read_next() {
-  if (read_all_ || std::exchange(reading_, true)) return;
-  shared_.outlets.read_files_apart([this, reader = reader_, alive = std::weak_ptr<bool>(alive_),
+  if (read_all_ || reading_) return;
+  const std::int64_t now_ns = shared_.network.loop().clock().monotonic_ns();
+  const std::uint64_t ahead =
+      std::min<std::uint64_t>(http_->unacknowledged_bytes(), written_bytes_);
+  window_.observe(written_bytes_ - ahead, std::chrono::nanoseconds(now_ns));
+  const std::size_t size = std::min<std::size_t>(kSliceBytes, window_.bytes() / 4);
+  if (ahead + size > window_.bytes())
+    return shared_.network.loop().timers().start(pause_, now_ns + kPauseNs);
+  reading_ = true;
+  shared_.outlets.read_files_apart([this, size, reader = reader_,
+                                    alive = std::weak_ptr<bool>(alive_),
                                     &loop = shared_.network.loop()]() mutable {
-    loop.post([this, slice = read_slice(*reader), alive = std::move(alive)]() mutable {
+    loop.post([this, slice = read_slice(*reader, size), alive = std::move(alive)]() mutable {
       if (!alive.expired()) send_slice(std::move(slice));
     });
   });
@@ -98,6 +111,7 @@ void SnapshotSending::send_slice(Result<std::string> slice) {
     return http_->end_body();
   }
   shared_.metrics.sent(remote_.id(), slice->size());
+  written_bytes_ += slice->size();
   if (http_->write(base::Rope(std::move(*slice)))) read_next();
 }
 

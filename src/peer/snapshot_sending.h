@@ -8,6 +8,7 @@
 #include "bolt/snapshot_reader.h"
 #include "peer/remote.h"
 #include "peer/snapshot_patience.h"
+#include "peer/snapshot_window.h"
 
 namespace etcd::peer {
 
@@ -31,6 +32,8 @@ class SnapshotSending {
   std::int64_t begun_ns_;
   std::shared_ptr<bolt::SnapshotReader> reader_;
   SnapshotPatience patience_;
+  SnapshotWindow window_;
+  std::uint64_t written_bytes_ = 0;
   std::unique_ptr<Call> call_;
   rpc::HttpClientCall* http_ = nullptr;  // call_'s, once it is under way
   bool reading_ = false;
@@ -40,6 +43,7 @@ class SnapshotSending {
   int status_ = 0;
   std::string text_;
   rpc::Timer look_;
+  rpc::Timer pause_;                                            // While the window is full.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // for slices that come back late
 };
 
