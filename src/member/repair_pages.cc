@@ -1,6 +1,10 @@
 #include "member/repair_pages.h"
 
+#include <algorithm>
+#include <string>
 #include <utility>
+
+#include "node/progress/mtu_check.h"
 
 namespace etcd::member {
 
@@ -35,6 +39,11 @@ rpc::HttpHandler with_repair_pages(node::LocalNode& node,
     const bool is_brief = request.path == node::kProgressPath;
     if (request.path != node::kStatePath && !is_brief)
       return others(std::move(request), std::move(responder));
+    if (is_brief && request.method == "POST") {
+      const std::size_t bytes = std::min(request.body.size(), node::MtuCheck::kLargeBytes);
+      return std::move(responder).respond(
+          {.status = 200, .body = base::Rope(std::string(bytes, ' '))});
+    }
     if (request.method != "GET")
       return std::move(responder).respond(rpc::method_not_allowed("GET"));
     node.state(

@@ -307,10 +307,11 @@ Replica::Outlets LocalNode::replica_outlets() {
           .waiters = waiters_,
           .others_answering = [this] { return contact_.others(*cluster()); },
           .paused_ns = [this] { return base::paused_ns(clock_); },
-          .survey = std::bind_front(&LocalNode::survey_progress, this)};
+          .survey = std::bind_front(&LocalNode::survey_progress, this),
+          .propose_nothing = [this] { propose_nothing(); }};
 }
 
-// Members refuse the large request, but only once they have it.
+// Go's members refuse the large request, but only once they have it.
 void LocalNode::survey_progress(const Leadership::Questions& questions) {
   std::vector<cluster::Member> members = cluster()->members;
   std::erase_if(members, [&](const cluster::Member& member) {
@@ -320,7 +321,7 @@ void LocalNode::survey_progress(const Leadership::Questions& questions) {
       .urls = {},
       .method = questions.are_large ? "POST" : "GET",
       .target = std::string(kProgressPath),
-      .body = std::string(questions.are_large ? MtuCheck::kRequestBytes : 0, ' '),
+      .body = std::string(questions.are_large ? MtuCheck::kLargeBytes : 0, ' '),
       .timeout = std::chrono::nanoseconds(options_.election_ns)};
   const auto done = [this](std::vector<MemberReport> reports) {
     inboxes_.replica.push(Surveyed{std::move(reports)});
@@ -367,22 +368,23 @@ ApplyStage::Options LocalNode::apply_options() {
 }
 
 // A request for the alarms goes through the log, as in etcd, and changes nothing.
+void LocalNode::propose_nothing() {
+  const std::unique_ptr<Proposer> proposer = make_proposer();
+  const apply::AlarmRequest request{apply::AlarmAction::kGet, MemberId(),
+                                    cluster::AlarmType::kNone};
+  proposer->propose({.kind = RequestKind::kAlarm,
+                     .request = base::SharedBytes(apply::encode_alarm(request)),
+                     .done = [](const Result<base::Rope>&) {}});
+  proposer->submit();
+}
+
 Scrub::Dependencies LocalNode::scrub_dependencies() {
-  const auto propose_nothing = [this] {
-    const std::unique_ptr<Proposer> proposer = make_proposer();
-    const apply::AlarmRequest request{apply::AlarmAction::kGet, MemberId(),
-                                      cluster::AlarmType::kNone};
-    proposer->propose({.kind = RequestKind::kAlarm,
-                       .request = base::SharedBytes(apply::encode_alarm(request)),
-                       .done = [](const Result<base::Rope>&) {}});
-    proposer->submit();
-  };
   return {.member = {.files = files_,
                      .wal_folder = options_.purge.wal_folder,
                      .inboxes = inboxes_,
                      .board = board_,
                      .wal_end = [this] { return disk_.durable_end(); },
-                     .propose_nothing = propose_nothing},
+                     .propose_nothing = [this] { propose_nothing(); }},
           .budget = budget_,
           .clock = clock_,
           .logger = logger_,

@@ -209,6 +209,7 @@ class LocalNode : public Node {
   void survey_progress(const Leadership::Questions& questions);
   FlushStage::Options flush_options(const Recovery& recovery) const;
   ApplyStage::Options apply_options();
+  void propose_nothing();
   Scrub::Dependencies scrub_dependencies();
   apply::LoadState state_loader();
   Status check_history(const apply::StateMachine::State& received);

@@ -601,6 +601,7 @@ void Replica::watch_progress() {
   const Leadership::Questions questions = leadership_.tick(raft_.status());
   board_.stall.store(leadership_.stall());
   if (!questions.of_progress.empty()) outlets_.survey(questions);
+  if (questions.of_disk) outlets_.propose_nothing();
   if (!questions.of_commit_index) return;
   raft_.feed(raft::ReadIndex{base::SharedBytes(std::string(kCommitQuestion) + cluster::to_hex(id_) +
                                                " " + std::to_string(++commit_questions_))});

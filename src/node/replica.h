@@ -64,6 +64,7 @@ class Replica {
     std::function<std::int64_t()> paused_ns = [] { return 0; };
     // Asks the members for their progress, and sends Surveyed to the replica, once.
     std::function<void(const Leadership::Questions&)> survey = [](const auto&) {};
+    std::function<void()> propose_nothing = [] {};
   };
 
   Replica(raft::Raft raft, const Options& options, Outlets outlets, Board& board,

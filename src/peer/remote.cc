@@ -83,10 +83,12 @@ bool Remote::has_dialled_in() {
 }
 
 node::Link Remote::link() {
-  return {.is_dialled = readers_[0]->is_open() || readers_[1]->is_open(),
-          .has_dialled_in = has_dialled_in(),
-          .delivered_bytes = writer(StreamKind::kAppend).delivered_bytes(),
-          .breaks = doubts_};
+  return {
+      .is_dialled = readers_[0]->is_open() || readers_[1]->is_open(),
+      .has_dialled_in = has_dialled_in(),
+      .delivered_bytes = writer(StreamKind::kAppend).delivered_bytes(),
+      .received_bytes = readers_[static_cast<std::size_t>(StreamKind::kAppend)]->received_bytes(),
+      .breaks = doubts_};
 }
 
 void Remote::update(const std::vector<std::string>& urls) {

@@ -81,6 +81,7 @@ void StreamReader::on_body(Incoming& from, std::string bytes) {
   }
   remote_.activity_.active();  // it may be counted as inactive since a single POST failed
   decoded_.clear();
+  received_bytes_ += bytes.size();
   shared_.metrics.received(remote_.id(), bytes.size());
   const Status decoded = std::visit(
       [&](auto& decoder) { return decoder.decode(base::SharedBytes(std::move(bytes)), decoded_); },

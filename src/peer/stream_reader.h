@@ -19,6 +19,7 @@ class StreamReader {
   // connection again at ever longer intervals.
   void doubted();
   bool is_open() const { return incoming_ != nullptr && status_ == 200; }
+  std::uint64_t received_bytes() const { return received_bytes_; }
 
  private:
   // A connection that brings messages.
@@ -45,6 +46,7 @@ class StreamReader {
   std::int64_t heard_ns_ = 0;                // by real_ns()
   std::size_t url_ = 0;                      // which of the remote's
   std::optional<std::size_t> connected_to_;  // likewise, if the call before this one had a stream
+  std::uint64_t received_bytes_ = 0;         // Over all connections.
   int status_ = 0;
   std::string remote_cluster_;
   std::string refusal_;  // the text of an answer other than 200

@@ -263,7 +263,10 @@ RaftStatus Raft::Core::status() const {
                     .installing = !installing_.empty(),
                     .conf_state = members_.conf,
                     .progress = {}};
-  for (const auto& [id, progress] : members_.progress) status.progress.push_back(progress.status(id, members_.is_learner(id)));
+  for (const auto& [id, progress] : members_.progress) {
+    status.progress.push_back(progress.status(id, members_.is_learner(id)));
+    status.progress.back().unacknowledged_bytes = log_.payload_of(progress.match(), log_.last());
+  }
   return status;
 }
 

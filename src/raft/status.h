@@ -26,6 +26,7 @@ struct ProgressStatus {
   bool paused = false;
   bool recent_active = false;
   bool learner = false;
+  std::uint64_t unacknowledged_bytes = 0;  // The payload of the entries after `match`.
 };
 
 struct RaftStatus {

@@ -91,13 +91,16 @@ def slow_snapshots(cluster: Cluster, program: Path, seconds: float) -> int:
     cluster.client.keep_writing(other, 0.1)
 
     def send_snapshot() -> None:
-        installed = behind.count_lines("applied snapshot")
         behind.stop()
         cluster.client.write_many(leader, 100)
         behind.start()
-        eventually("a snapshot", lambda: behind.count_lines("applied snapshot") > installed, 300)
+        eventually("the member has caught up", lambda: cluster.client.try_write(behind), 600)
 
-    return count_elections(cluster, seconds, send_snapshot)
+    elections = count_elections(cluster, seconds, send_snapshot)
+    snapshots = behind.count_lines("applied snapshot")
+    print(f"slow_snapshots: {snapshots} snapshots")
+    assert snapshots > 0
+    return elections
 
 
 SCENES = (overload, slow_disks, slow_snapshots)

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import json
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -63,6 +65,17 @@ def test_hands_over_if_large_writes_get_lost_on_the_way_to_the_leader(
     WRONG_MTU.apply(cluster.network)
     cluster.client.call(m2, "kv/put", {"key": KEY, "value": VALUE})
     assert m1.count_lines("its links lose large packets")
+
+
+def test_renews_many_leases_while_new_connections_are_dropped(cluster: Cluster, ours: Path) -> None:
+    _, m2, _ = cluster.bootstrap(ours, ours, ours)
+    probes = prepare(cluster)
+    Fault(1, ("new connections", "new connections")).apply(cluster.network)
+    renewals = json.dumps({"ID": probes.lease}) * 100  # The member forwards many of them at once.
+    url = f"{m2.client_url}/v3/lease/keepalive"
+    with ThreadPoolExecutor(20) as pool:
+        answers = pool.map(lambda _: m2.run("curl", "-s", "-d", renewals, url), range(20))
+    assert [answer.count('"TTL"') for answer in answers] == [100] * 20
 
 
 @pytest.mark.slow

@@ -4,22 +4,26 @@
 
 namespace etcd::node {
 
-namespace {
-
-// So many bytes are a part of a large entry. Empty messages do not add up to that in time.
-constexpr std::uint64_t kMinDeliveredBytes = std::uint64_t{16} << 10;
-
-}  // namespace
-
-void FollowerProgress::tick(const raft::ProgressStatus& progress, LogIndex last, const Link& link) {
+// A member that returns needs a moment to connect, and to find its place in the log. So its times
+// count only while it is heard.
+bool FollowerProgress::tick(const raft::ProgressStatus& progress, LogIndex last, const Link& link,
+                            bool is_heard) {
   const bool has_acknowledged = std::exchange(match_, progress.match) != progress.match;
-  const bool is_waiting = progress.match < last && !has_acknowledged &&
-                          progress.state != raft::ProgressState::kSnapshot &&
-                          link.delivered_bytes - delivered_bytes_ < kMinDeliveredBytes;
-  if (!is_waiting) delivered_bytes_ = link.delivered_bytes;
-  waiting_.tick(is_waiting);
+  const bool is_owed = is_heard && progress.match < last && !has_acknowledged &&
+                       progress.state != raft::ProgressState::kSnapshot;
+  if (!is_owed) delivered_when_owed_ = link.delivered_bytes;
+  // Beyond the size of the entries, a proxy takes only copies of them.
+  const bool is_delivering =
+      link.delivered_bytes - delivered_bytes_ >= kMinMovedBytes &&
+      link.delivered_bytes - delivered_when_owed_ <= progress.unacknowledged_bytes;
+  if (!is_owed || is_delivering) delivered_bytes_ = link.delivered_bytes;
+  waiting_.tick(is_owed && !is_delivering);
   is_probed_ = progress.state == raft::ProgressState::kProbe;
-  unconnected_.tick(!link.has_dialled_in);
+  unconnected_.tick(is_heard && !link.has_dialled_in);
+
+  const bool has_fallen_silent = std::exchange(is_heard_, is_heard) && !is_heard;
+  return std::exchange(breaks_, link.breaks).value_or(link.breaks) != link.breaks ||
+         has_fallen_silent;
 }
 
 }  // namespace etcd::node

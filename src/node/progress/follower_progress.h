@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "base/ids.h"
 #include "node/progress/streak.h"
@@ -14,7 +15,8 @@ namespace etcd::node {
 
 class FollowerProgress {
  public:
-  void tick(const raft::ProgressStatus& progress, LogIndex last, const Link& link);
+  // Returns true if a connection has broken since the last tick, or the follower has fallen silent.
+  bool tick(const raft::ProgressStatus& progress, LogIndex last, const Link& link, bool is_heard);
 
   // For so many ticks, entries have waited for it in vain, and raft knows that some were lost. It
   // is 0 behind a slow link or disk, which lose nothing, and while a snapshot is sent.
@@ -25,7 +27,10 @@ class FollowerProgress {
 
  private:
   LogIndex match_;
-  std::uint64_t delivered_bytes_ = 0;  // As of the last progress.
+  std::uint64_t delivered_bytes_ = 0;      // As of the last progress.
+  std::uint64_t delivered_when_owed_ = 0;  // As of the last acknowledgement.
+  std::optional<std::uint64_t> breaks_;
+  bool is_heard_ = false;
   bool is_probed_ = false;
   Streak waiting_;
   Streak unconnected_;

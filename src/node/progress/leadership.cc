@@ -50,53 +50,61 @@ Leadership::Leadership(const Options& options, Dependencies dependencies)
 
 Leadership::Questions Leadership::tick(const raft::RaftStatus& raft) {
   Questions questions;
+  if (std::exchange(term_, raft.term) != raft.term) begin_term();
   watch_followers(raft);
   watch_self(raft, questions);
   since_change_.tick(true);
   if (since_change_.ticks() >= ticks(kForgetChangesTimeouts)) changes_ = 0;
   since_survey_.tick(!surveyed_in_);
-  if (since_survey_.ticks() < ticks(1) || raft.transferee != MemberId(0)) return questions;
-  const LeaderInTrouble leader = assess(raft);
-  const bool is_in_trouble = trouble_of(leader) != Trouble::kNone;
-  if (!is_in_trouble) mtu_.forget_result();
-  questions.are_large = asks_large_ = !is_in_trouble && mtu_.is_due();
-  if (is_in_trouble || asks_large_) {
-    for (const Candidate& one : leader.candidates) questions.of_progress.push_back(one.id);
-  } else if (cares_about_priority(raft)) {
-    questions.of_progress = other_voters(raft);
+  questions.of_disk = std::exchange(wants_write_, false);
+  if (surveyed_in_ || raft.transferee != MemberId(0)) return questions;
+  // The disk has two election timeouts for its write, since it is judged once in each.
+  if (mtu_ && since_survey_.ticks() >= (chosen_ == raft.id ? ticks(2) : 0)) {
+    questions.of_progress = mtu_->suspects();
+    questions.are_large = true;
+  } else if (!mtu_ && since_survey_.ticks() >= ticks(1)) {
+    questions.of_progress = choose_whom_to_ask(raft);
   }
   if (!questions.of_progress.empty()) surveyed_in_ = raft.term;
   return questions;
 }
 
+void Leadership::begin_term() {
+  slow_disk_.reset();
+  followers_.clear();
+  leading_.reset();
+  mtu_.reset();
+  chosen_ = MemberId(0);
+  has_break_ = false;
+  attempts_ = 0;
+}
+
+std::vector<MemberId> Leadership::choose_whom_to_ask(const raft::RaftStatus& raft) const {
+  const LeaderInTrouble leader = assess(raft);
+  if (trouble_of(leader) == Trouble::kNone && !has_break_)
+    return cares_about_priority(raft) ? other_voters(raft) : std::vector<MemberId>();
+  std::vector<MemberId> heard;
+  heard.reserve(leader.candidates.size());
+  for (const Candidate& one : leader.candidates) heard.push_back(one.id);
+  return heard;
+}
+
 void Leadership::watch_followers(const raft::RaftStatus& raft) {
-  const bool is_new_term = std::exchange(term_, raft.term) != raft.term;
   const bool leads = raft.role == raft::Role::kLeader;
-  leading_.tick(leads && !is_new_term);
-  if (is_new_term) {
-    slow_disk_.reset();
-    attempts_ = 0;
-  }
-  std::erase_if(followers_, [&](const auto& follower) {
-    return !leads || is_new_term || !is_voter(raft, follower.first);
-  });
-  if (!leads || is_new_term) mtu_ = {};
-  if (!leads) return;
-  std::uint64_t breaks = 0;
+  leading_.tick(leads);
+  std::erase_if(followers_, [&](const auto& one) { return !leads || !is_voter(raft, one.first); });
+  has_break_ = has_break_ && leads;
   for (const raft::ProgressStatus& progress : raft.progress) {
-    if (progress.id == raft.id || progress.learner) continue;
-    FollowerProgress& follower = followers_[progress.id];
-    // A member that returns needs a moment to connect, and to find its place in the log.
-    if (!dependencies_.is_heard(progress.id)) follower = {};
-    const Link link = dependencies_.transport.link(progress.id);
-    follower.tick(progress, raft.last, link);
-    breaks += link.breaks;
+    if (!leads || progress.id == raft.id || progress.learner) continue;
+    const bool has_broken =
+        followers_[progress.id].tick(progress, raft.last, dependencies_.transport.link(progress.id),
+                                     dependencies_.is_heard(progress.id));
+    has_break_ = has_break_ || has_broken;
   }
-  mtu_.tick(breaks);
 }
 
 void Leadership::watch_self(const raft::RaftStatus& raft, Questions& questions) {
-  questions.of_commit_index = own_.tick(raft, dependencies_.transport.link(raft.leader).is_dialled);
+  questions.of_commit_index = own_.tick(raft, dependencies_.transport.link(raft.leader));
   if (std::exchange(stall_, own_.stall()) == own_.stall()) return;
   const base::LogField self("local-member-id", cluster::to_hex(raft.id));
   if (stall_ == Stall::kNone)
@@ -109,13 +117,15 @@ void Leadership::watch_self(const raft::RaftStatus& raft, Questions& questions) 
 }
 
 // A transfer that fails has held up all writes, so the next one waits longer.
+bool Leadership::may_transfer() const {
+  return attempts_ == 0 || since_change_.ticks() >= ticks(kLinkTimeouts << attempts_);
+}
+
 LeaderInTrouble Leadership::assess(const raft::RaftStatus& raft) const {
-  const std::uint64_t backoff = ticks(kLinkTimeouts << attempts_);
-  const bool may_transfer = attempts_ == 0 || since_change_.ticks() >= backoff;
   LeaderInTrouble leader{.id = raft.id,
                          .term = raft.term,
                          .applied = raft.applied,
-                         .is_applying = stall_ != Stall::kNotApplying || !may_transfer,
+                         .is_applying = stall_ != Stall::kNotApplying || !may_transfer(),
                          .voters = raft.conf_state.voters.size()};
   for (const auto& [id, follower] : followers_) {
     if (!dependencies_.is_heard(id) || PLANTED(heartbeats_count_as_progress)) continue;
@@ -123,8 +133,7 @@ LeaderInTrouble Leadership::assess(const raft::RaftStatus& raft) const {
         {.id = id,
          .match = follower.match(),
          .is_blocked = follower.blocked_ticks() >= ticks(kLinkTimeouts),
-         .is_unconnected = may_transfer && follower.unconnected_ticks() >= ticks(kLinkTimeouts),
-         .loses_large_packets = may_transfer && mtu_.has_failed(id)});
+         .is_unconnected = may_transfer() && follower.unconnected_ticks() >= ticks(kLinkTimeouts)});
   }
   return leader;
 }
@@ -161,25 +170,45 @@ MemberState Leadership::describe(const raft::RaftStatus& raft) const {
 Leadership::Decision Leadership::decide(const raft::RaftStatus& raft,
                                         const std::vector<MemberReport>& reports) {
   const bool is_current = std::exchange(surveyed_in_, std::nullopt) == raft.term;
-  if (!is_current || raft.leader == MemberId(0) || raft.transferee != MemberId(0)) return {};
-  if (asks_large_) {
-    mtu_.take(reports);
+  if (!is_current || raft.leader == MemberId(0) || raft.transferee != MemberId(0)) {
+    mtu_.reset();
+    chosen_ = MemberId(0);
     return {};
   }
-  if (trouble_of(assess(raft)) != Trouble::kNone) return hand_over(raft, reports);
-  return cares_about_priority(raft) ? follow_priority(raft, reports) : Decision();
+  if (mtu_) return continue_mtu_check(raft, reports);
+  if (trouble_of(assess(raft)) != Trouble::kNone) return hand_over(raft, reports, {});
+  // A leader notices a wrong MTU when its own entries get lost. But if large writes come only
+  // through followers, it sees nothing but connections that break.
+  if (std::exchange(has_break_, false)) {
+    mtu_.emplace(reports);
+  } else if (cares_about_priority(raft)) {
+    choose_by_priority(raft, reports);
+  }
+  if (mtu_ && mtu_->is_done()) {  // No member has answered.
+    mtu_.reset();
+    chosen_ = MemberId(0);
+  }
+  return {};
+}
+
+Leadership::Decision Leadership::continue_mtu_check(const raft::RaftStatus& raft,
+                                                    const std::vector<MemberReport>& reports) {
+  mtu_->take_large(reports);
+  if (!mtu_->is_done()) return {};
+  const MtuCheck check = *std::exchange(mtu_, std::nullopt);
+  if (chosen_ != MemberId(0)) return transfer_by_priority(raft, check.suspects());
+  return may_transfer() ? hand_over(raft, check.small_answers(), check.suspects()) : Decision();
 }
 
 Leadership::Decision Leadership::hand_over(const raft::RaftStatus& raft,
-                                           const std::vector<MemberReport>& reports) {
+                                           const std::vector<MemberReport>& reports,
+                                           const std::vector<MemberId>& behind_wrong_mtu) {
   LeaderInTrouble leader = assess(raft);
-  mtu_.forget_result();
   for (Candidate& candidate : leader.candidates) {
     const auto is_its = [&](const MemberReport& one) { return one.member.id == candidate.id; };
     const auto report = std::ranges::find_if(reports, is_its);
-    const bool has_answered = report != reports.end() && report->has_answered;
-    if (has_answered && report->own_state() != nullptr) candidate.state = report->state;
-    if (!has_answered) candidate.loses_large_packets = false;
+    if (report != reports.end() && report->own_state() != nullptr) candidate.state = report->state;
+    candidate.loses_large_packets = std::ranges::count(behind_wrong_mtu, candidate.id) > 0;
   }
   const Candidate* const successor = choose_successor(leader);
   if (successor == nullptr) return {};
@@ -192,25 +221,43 @@ Leadership::Decision Leadership::hand_over(const raft::RaftStatus& raft,
   return raft::StepDown{kAbstainTimeouts * options_.election_ticks};
 }
 
-// Only one member acts on a choice, so that each attempt slows down the next.
-Leadership::Decision Leadership::follow_priority(const raft::RaftStatus& raft,
-                                                 const std::vector<MemberReport>& reports) {
+// Only one member acts on a choice, so that each attempt slows down the next. Small packets in an
+// idle cluster prove little, so it first tries large ones, and its disk.
+void Leadership::choose_by_priority(const raft::RaftStatus& raft,
+                                    const std::vector<MemberReport>& reports) {
   std::vector<MemberState> states = {describe(raft)};
   for (const MemberReport& report : reports) {
-    if (report.member.id == raft.leader && !report.is_reachable) return {};
+    if (report.member.id == raft.leader && !report.is_reachable) return;
     if (const MemberState* const state = report.own_state()) states.push_back(*state);
   }
-  const MemberId chosen = choose_by_priority(raft.leader, raft.conf_state.voters.size(), states);
-  const auto state = std::ranges::find(states, chosen, &MemberState::member);
-  if (state == states.end()) return {};
-  if ((state->priority == 0 ? raft.leader : chosen) != raft.id) return {};
-  dependencies_.logger.info("transferring leadership to a member with a higher priority",
-                            {{"local-member-id", cluster::to_hex(raft.id)},
-                             {"transferee-member-id", cluster::to_hex(chosen)},
-                             {"transferee-priority", state->priority}});
-  back_off();
+  const MemberId highest = highest_priority(raft.leader, raft.conf_state.voters.size(), states);
+  const auto state = std::ranges::find(states, highest, &MemberState::member);
+  if (state == states.end() || (state->priority == 0 ? raft.leader : highest) != raft.id) return;
+  chosen_ = highest;
+  wants_write_ = highest == raft.id;
+  mtu_.emplace(reports);
+}
+
+Leadership::Decision Leadership::transfer_by_priority(
+    const raft::RaftStatus& raft, const std::vector<MemberId>& behind_wrong_mtu) {
+  const MemberId chosen = std::exchange(chosen_, MemberId(0));
+  const bool is_self = chosen == raft.id;
+  const bool is_healthy =
+      !is_self || (can_lead(raft) && !slow_disk_.has_slow_entry() && behind_wrong_mtu.empty());
   own_.restart_keeping_up();
   leading_.reset();
+  const base::LogField self("local-member-id", cluster::to_hex(raft.id));
+  if (!is_healthy) {
+    dependencies_.logger.warn(
+        "not taking the lead despite a higher priority",
+        {self,
+         {"reason", behind_wrong_mtu.empty() ? "this member is slow"
+                                             : reason_of(Trouble::kLosesLargePackets)}});
+    return {};
+  }
+  dependencies_.logger.info("transferring leadership to a member with a higher priority",
+                            {self, {"transferee-member-id", cluster::to_hex(chosen)}});
+  back_off();
   return raft::TransferLeadership{chosen};
 }
 

@@ -44,7 +44,8 @@ class Leadership {
   struct Questions {
     bool of_commit_index = false;            // To the leader; the answer is for learn_commit().
     std::vector<MemberId> of_progress = {};  // To these members; the answers are for decide().
-    bool are_large = false;                  // They have MtuCheck::kRequestBytes.
+    bool are_large = false;                  // They have MtuCheck::kLargeBytes.
+    bool of_disk = false;                    // An entry that changes nothing is to be proposed.
   };
   using Decision = std::variant<std::monostate, raft::TransferLeadership, raft::StepDown>;
 
@@ -62,13 +63,21 @@ class Leadership {
   MemberState describe(const raft::RaftStatus& raft) const;
 
  private:
+  void begin_term();
+  std::vector<MemberId> choose_whom_to_ask(const raft::RaftStatus& raft) const;
+  bool may_transfer() const;
   void watch_followers(const raft::RaftStatus& raft);
   void watch_self(const raft::RaftStatus& raft, Questions& questions);
   LeaderInTrouble assess(const raft::RaftStatus& raft) const;
   bool can_lead(const raft::RaftStatus& raft) const;
   bool cares_about_priority(const raft::RaftStatus& raft) const;
-  Decision hand_over(const raft::RaftStatus& raft, const std::vector<MemberReport>& reports);
-  Decision follow_priority(const raft::RaftStatus& raft, const std::vector<MemberReport>& reports);
+  Decision continue_mtu_check(const raft::RaftStatus& raft,
+                              const std::vector<MemberReport>& reports);
+  Decision hand_over(const raft::RaftStatus& raft, const std::vector<MemberReport>& reports,
+                     const std::vector<MemberId>& behind_wrong_mtu);
+  void choose_by_priority(const raft::RaftStatus& raft, const std::vector<MemberReport>& reports);
+  Decision transfer_by_priority(const raft::RaftStatus& raft,
+                                const std::vector<MemberId>& behind_wrong_mtu);
   void back_off();
   std::uint64_t ticks(std::uint64_t timeouts) const { return timeouts * options_.election_ticks; }
 
@@ -79,10 +88,12 @@ class Leadership {
   Stall stall_ = Stall::kNone;
   Term term_;
   std::map<MemberId, FollowerProgress> followers_;  // The other voters, while this member leads.
-  MtuCheck mtu_;
+  bool has_break_ = false;  // A connection to one of them has broken since the last check.
+  std::optional<MtuCheck> mtu_;
+  MemberId chosen_;  // It gets the lead by its priority if the checks pass.
+  bool wants_write_ = false;
   Streak leading_;
   std::optional<Term> surveyed_in_;  // The term of the survey that is under way.
-  bool asks_large_ = false;          // That survey is for mtu_.
   Streak since_survey_;
   // Each change that this member has tried lately doubles the time before its priority counts.
   unsigned changes_ = 0;

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <functional>
 #include <map>
 #include <set>
 #include <vector>
@@ -58,15 +59,22 @@ struct LeadershipRig : Transport {
   // The leader has an entry that no follower acknowledges.
   void send_in_vain(ProgressState state) {
     raft.last = raft.last.next();
-    for (raft::ProgressStatus& progress : raft.progress) progress.state = state;
+    for (raft::ProgressStatus& progress : raft.progress) {
+      progress.state = state;
+      progress.unacknowledged_bytes = 1'000'000;
+    }
   }
 
   // Returns the first decision within so many election timeouts.
   Leadership::Decision run(int timeouts) {
     for (int tick = 0; tick < 10 * timeouts; ++tick) {
-      for (auto& [id, one] : links) one.delivered_bytes += bytes_per_tick;
+      for (auto& [id, one] : links) {
+        one.delivered_bytes += bytes_per_tick;
+        one.received_bytes += bytes_per_tick;
+      }
       const Leadership::Questions questions = leadership.tick(raft);
-      if (questions.of_commit_index) leadership.learn_commit(leaders_commit);
+      if (questions.of_disk) on_write();
+      if (questions.of_commit_index && is_answered) leadership.learn_commit(leaders_commit);
       if (questions.of_progress.empty()) continue;
       ++surveys;
       std::vector<MemberReport> reports;
@@ -101,6 +109,8 @@ struct LeadershipRig : Transport {
   std::set<MemberId> narrow;               // Large questions do not reach them.
   std::set<MemberId> unanswering;          // No question does.
   std::map<MemberId, MemberState> states;  // A member without one is Go's.
+  bool is_answered = true;                 // By the leader, about its commit index.
+  std::function<void()> on_write = [] {};
   int surveys = 0;
   Leadership leadership;
 };
@@ -136,6 +146,7 @@ TEST(Leadership, StaysWhileEntriesOrSnapshotsAreOnTheirWay) {
   slow_link.bytes_per_tick = 1000;
   slow_link.send_in_vain(ProgressState::kProbe);
   EXPECT_TRUE(slow_link.stays(100));
+  EXPECT_TRUE(slow_link.steps_down(5)) << "more bytes than the entries have are copies";
 }
 
 TEST(Leadership, StaysIfTheFollowersWaitForTheirDisks) {
@@ -174,14 +185,13 @@ TEST(Leadership, ChecksForLargePacketsAfterABreakAndHandsOverIfAMajorityLosesThe
   };
   break_once();
   EXPECT_TRUE(rig.stays(100));
-  EXPECT_EQ(rig.surveys, 1);
+  EXPECT_EQ(rig.surveys, 2);
   rig.narrow = {kTwo};
   break_once();
   EXPECT_TRUE(rig.stays(100));
   rig.unanswering = {kThree};
   break_once();
   EXPECT_TRUE(rig.stays(100));
-  EXPECT_EQ(rig.surveys, 3);
   rig.unanswering.clear();
   rig.narrow = {kTwo, kThree};
   break_once();
@@ -221,13 +231,28 @@ TEST(Leadership, ReportsAFollowerThatGetsNoEntriesUntilItApplies) {
   }
 }
 
-TEST(Leadership, GivesALargeEntryMoreTimeToBeApplied) {
+TEST(Leadership, GivesALargeEntryMoreTimeToArriveOrToBeApplied) {
+  for (const bool has_arrived : {false, true}) {
+    LeadershipRig rig(kTwo);
+    rig.leaders_commit = LogIndex(11);
+    if (has_arrived) rig.raft.committed = rig.leaders_commit;
+    rig.bytes_per_tick = has_arrived ? 0 : 1000;
+    rig.run(9);
+    EXPECT_EQ(rig.leadership.stall(), Stall::kNone);
+    rig.run(3);
+    EXPECT_EQ(rig.leadership.stall(), Stall::kNotApplying);
+  }
+}
+
+TEST(Leadership, ReportsAFollowerWhoseQuestionsGetNoAnswerUnlessItsDiskIsBusy) {
   LeadershipRig rig(kTwo);
-  rig.raft.committed = rig.leaders_commit = LogIndex(11);
-  rig.run(9);
+  rig.is_answered = false;
+  rig.raft.last = rig.raft.last.next();
+  rig.run(20);
   EXPECT_EQ(rig.leadership.stall(), Stall::kNone);
-  rig.run(2);
-  EXPECT_EQ(rig.leadership.stall(), Stall::kNotApplying);
+  rig.raft.durable = rig.raft.last;
+  rig.run(5);
+  EXPECT_EQ(rig.leadership.stall(), Stall::kNoAnswer);
 }
 
 TEST(Leadership, ReportsAFollowerThatCannotConnectToItsLeader) {
@@ -244,7 +269,7 @@ TEST(Leadership, TakesTheLeadByPriorityAfterKeepingUpAndWaitsLongerEachTime) {
   LeadershipRig rig(kTwo, 5);
   for (const int timeouts : {10, 20, 40}) {
     EXPECT_TRUE(rig.stays(timeouts - 1));
-    EXPECT_EQ(rig.transferee(4), kSelf);
+    EXPECT_EQ(rig.transferee(6), kSelf);
   }
 }
 
@@ -254,7 +279,7 @@ TEST(Leadership, LeavesTheLeadToAnEqualLeaderAndToAHigherFollower) {
     rig.states[member].priority = priority;
     EXPECT_TRUE(rig.stays(100));
     rig.states[member].can_lead = false;
-    EXPECT_EQ(rig.transferee(2), member == kThree ? kSelf : MemberId(0));
+    EXPECT_EQ(rig.transferee(4), member == kThree ? kSelf : MemberId(0));
   }
 }
 
@@ -277,6 +302,16 @@ TEST(Leadership, PutsHealthAbovePriority) {
       [](LeadershipRig& rig) { rig.links[kTwo].has_dialled_in = false; },
       [](LeadershipRig& rig) { rig.links[kThree].is_dialled = false; },
       [](LeadershipRig& rig) { rig.integrity.report({.finder = "scrub", .detail = "rot"}); },
+      [](LeadershipRig& rig) { rig.narrow = {kThree}; },
+      [](LeadershipRig& rig) {
+        rig.on_write = [&rig] {
+          rig.raft.committed = rig.raft.applied = rig.leaders_commit = LogIndex(11);
+        };
+      },
+      [](LeadershipRig& rig) {
+        rig.states.clear();
+        rig.links[kThree].is_dialled = false;
+      },
       [](LeadershipRig& rig) {
         rig.raft.conf_state.voters = {kTwo, kThree};
       },

@@ -1,16 +1,12 @@
-// MtuCheck: finds the followers whose links to the leader lose large packets.
+// MtuCheck: finds the members that answer a small request, but no large one.
 //
-// A leader notices such a link when its own entries get lost. But if large writes come only through
-// followers, it sees nothing but connections that break. So after a break it sends each follower a
-// large request, and once more if one got no answer.
+// A check is one small survey and up to two large ones. The small one comes first, because a large
+// request that gets lost costs its connection, and a TLS handshake needs large packets, too.
 //
-// Owner: Leadership, which makes a new one for each term. Pure.
+// Owner: Leadership. Pure.
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
-#include <map>
-#include <optional>
 #include <utility>
 #include <vector>
 
@@ -21,33 +17,31 @@ namespace etcd::node {
 
 class MtuCheck {
  public:
-  static constexpr std::size_t kRequestBytes = 10'000;  // This is more than a jumbo frame.
+  // Of a large request, and of its answer. This is more than a jumbo frame.
+  static constexpr std::size_t kLargeBytes = 10'000;
 
-  // `breaks` is the sum of Link::breaks over the followers.
-  void tick(std::uint64_t breaks) {
-    const std::optional<std::uint64_t> before = std::exchange(breaks_, breaks);
-    if (before && breaks > *before && rounds_left_ == 0 && losses_.empty()) rounds_left_ = kRounds;
-  }
-  bool is_due() const { return rounds_left_ > 0; }
-  void take(const std::vector<MemberReport>& reports) {
-    for (const MemberReport& report : reports) {
-      if (!report.has_answered) ++losses_[report.member.id];
+  // `small` has the answers to the small survey.
+  explicit MtuCheck(std::vector<MemberReport> small) : small_(std::move(small)) {
+    for (const MemberReport& report : small_) {
+      if (report.has_answered) suspects_.push_back(report.member.id);
     }
-    rounds_left_ = losses_.empty() ? 0 : rounds_left_ - 1;
   }
-  // The member has answered no large request. Whether it answers a small one is still open.
-  bool has_failed(MemberId id) const { return losses_.contains(id) && losses_.at(id) == kRounds; }
-  // Forgets the result, if there is one, so that the next break starts another check.
-  void forget_result() {
-    if (!is_due()) losses_.clear();
+
+  void take_large(const std::vector<MemberReport>& reports) {
+    for (const MemberReport& report : reports) {
+      if (report.has_answered) std::erase(suspects_, report.member.id);
+    }
+    ++rounds_;
   }
+  bool is_done() const { return suspects_.empty() || rounds_ == 2; }
+  // They have answered no large request so far.
+  const std::vector<MemberId>& suspects() const { return suspects_; }
+  const std::vector<MemberReport>& small_answers() const { return small_; }
 
  private:
-  static constexpr int kRounds = 2;
-
-  std::optional<std::uint64_t> breaks_;
-  int rounds_left_ = 0;
-  std::map<MemberId, int> losses_;
+  std::vector<MemberReport> small_;
+  std::vector<MemberId> suspects_;
+  int rounds_ = 0;
 };
 
 }  // namespace etcd::node

@@ -12,6 +12,7 @@
 #include "base/ids.h"
 #include "node/progress/stall.h"
 #include "node/progress/streak.h"
+#include "node/transport.h"
 #include "raft/status.h"
 
 namespace etcd::node {
@@ -21,7 +22,7 @@ class OwnProgress {
   explicit OwnProgress(std::uint32_t election_ticks) : election_ticks_(election_ticks) {}
 
   // Returns true if the leader is to be asked for its commit index.
-  bool tick(const raft::RaftStatus& raft, bool reaches_leader);
+  bool tick(const raft::RaftStatus& raft, const Link& to_leader);
   void learn_commit(LogIndex index);
 
   Stall stall() const;
@@ -36,9 +37,11 @@ class OwnProgress {
   Term term_;
   LogIndex applied_;
   LogIndex leaders_commit_;
-  bool is_answered_ = false;  // The leader has answered since the last question.
+  std::uint64_t received_bytes_ = 0;  // As of the last progress.
+  bool is_answered_ = false;          // The leader has answered since the last question.
   bool keeps_up_ = false;
   Streak without_leaders_port_;
+  Streak without_answer_;
   Streak without_entries_;
   Streak without_applying_;
   Streak kept_up_;

@@ -49,6 +49,8 @@ class SlowLeader {
   void reset();
   // Whether most of the latest entries were slow, or the member has handed over lately.
   bool is_slow() const;
+  // Whether one of the latest entries was slow.
+  bool has_slow_entry() const { return score_ > 0; }
 
  private:
   struct TimedEntry {

@@ -9,21 +9,23 @@ namespace etcd::node {
 enum class Stall : std::uint8_t {
   kNone,
   kLeaderUnreachable,  // Raft uses the leader's connections, but renewals of leases need its port.
+  kNoAnswer,
   kNoEntries,
   kNotApplying,
 };
 
-// Whether the member's watches miss changes.
+// Whether the member's watches may miss changes.
 constexpr bool is_behind(Stall stall) {
-  return stall == Stall::kNoEntries || stall == Stall::kNotApplying;
+  return stall != Stall::kNone && stall != Stall::kLeaderUnreachable;
 }
 
 constexpr std::string_view reason_of(Stall stall) {
   switch (stall) {
     case Stall::kNone: return "";
     case Stall::kLeaderUnreachable: return "this member cannot connect to the leader's peer URL";
+    case Stall::kNoAnswer: return "this member hears the leader, but gets no answers from it";
     case Stall::kNoEntries: return "this member is behind, and the leader's entries do not arrive";
-    case Stall::kNotApplying: return "this member has committed entries, and applies none";
+    case Stall::kNotApplying: return "this member is behind, and applies no entries";
   }
   return "";
 }

@@ -11,6 +11,9 @@ inline constexpr std::uint32_t kLinkTimeouts = 3;
 // In election timeouts. A single large request or a busy disk may take nearly so long.
 inline constexpr std::uint32_t kApplyTimeouts = 10;
 
+// So many bytes are a part of a large entry. Empty messages do not add up to that in time.
+inline constexpr std::uint64_t kMinMovedBytes = std::uint64_t{16} << 10;
+
 // Counts the ticks for which a condition has held without a break.
 class Streak {
  public:

@@ -43,11 +43,12 @@ bool may_succeed(const Candidate& candidate, const LeaderInTrouble& leader, Trou
   return would_have_quorum(candidate, leader) || PLANTED(steps_down_without_a_successor);
 }
 
-// No member may lose its leader by the change.
+// No member may lose its leader by the change. A leader without a state may have all others.
 bool is_as_well_linked(const MemberState& state, const MemberState* leader, std::size_t voters) {
   const auto is_kept = [&](MemberId id) { return id == state.member || is_linked(state, id); };
+  if (leader == nullptr) return state.linked.size() + 1 == voters;
   return are_a_quorum(std::ssize(state.linked), voters) &&
-         (leader == nullptr || std::ranges::all_of(leader->linked, is_kept));
+         std::ranges::all_of(leader->linked, is_kept);
 }
 
 }  // namespace
@@ -83,8 +84,8 @@ const Candidate* choose_successor(const LeaderInTrouble& leader) {
   return best;
 }
 
-MemberId choose_by_priority(MemberId leader, std::size_t voters,
-                            const std::vector<MemberState>& states) {
+MemberId highest_priority(MemberId leader, std::size_t voters,
+                          const std::vector<MemberState>& states) {
   const auto found = std::ranges::find(states, leader, &MemberState::member);
   const MemberState* const leading = found == states.end() ? nullptr : &*found;
   const std::int64_t present = leading == nullptr ? 0 : leading->priority;

@@ -47,7 +47,7 @@ const Candidate* choose_successor(const LeaderInTrouble& leader);
 
 // Returns the member that should lead by its priority, or 0 if `leader` should stay. `states` are
 // those of the voters that have answered; a member without one has the priority 0.
-MemberId choose_by_priority(MemberId leader, std::size_t voters,
-                            const std::vector<MemberState>& states);
+MemberId highest_priority(MemberId leader, std::size_t voters,
+                          const std::vector<MemberState>& states);
 
 }  // namespace etcd::node
