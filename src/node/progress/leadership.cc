@@ -55,7 +55,7 @@ Leadership::Questions Leadership::tick(const raft::RaftStatus& raft) {
   watch_self(raft, questions);
   since_change_.tick(true);
   if (since_change_.ticks() >= ticks(kForgetChangesTimeouts)) changes_ = 0;
-  since_survey_.tick(!surveyed_in_);
+  since_survey_.tick(true);
   questions.of_disk = std::exchange(wants_write_, false);
   if (surveyed_in_ || raft.transferee != MemberId(0)) return questions;
   // The disk has two election timeouts for its write, since it is judged once in each.
@@ -169,6 +169,7 @@ MemberState Leadership::describe(const raft::RaftStatus& raft) const {
 
 Leadership::Decision Leadership::decide(const raft::RaftStatus& raft,
                                         const std::vector<MemberReport>& reports) {
+  since_survey_.reset();
   const bool is_current = std::exchange(surveyed_in_, std::nullopt) == raft.term;
   if (!is_current || raft.leader == MemberId(0) || raft.transferee != MemberId(0)) {
     mtu_.reset();

@@ -278,6 +278,7 @@ TEST(Leadership, LeavesTheLeadToAnEqualLeaderAndToAHigherFollower) {
     LeadershipRig rig(kTwo, 5);
     rig.states[member].priority = priority;
     EXPECT_TRUE(rig.stays(100));
+    EXPECT_LT(rig.surveys, 100);
     rig.states[member].can_lead = false;
     EXPECT_EQ(rig.transferee(4), member == kThree ? kSelf : MemberId(0));
   }
