@@ -86,6 +86,14 @@ void ArchiveSide::warn_of_same_disk() {
             {{"archive-to", to}, {"data-dir", data_dir}});
 }
 
+void ArchiveSide::check_sharing(std::int64_t now_ns) {
+  if (const std::string folder = turn_->base_of_other_writer(now_ns); !folder.empty()) {
+    sharing_->look_for(folder, std::chrono::nanoseconds(now_ns));
+  } else if (writer_->writing()) {
+    sharing_->note_only_writer();
+  }
+}
+
 // A list that has outlived the member's WAL describes other data.
 void ArchiveSide::load_writers() {
   const std::string name(archive::kKnownWritersFile);
@@ -128,6 +136,8 @@ void ArchiveSide::start(node::LocalNode& node, api::PeerAccess peers) {
                                                      committed, node.status().term);
   writer_ = make_writer();
   keeper_ = make_keeper();
+  sharing_ =
+      std::make_unique<ArchiveSharing>(*work_store_, node.status().cluster_id, registry_, log_);
   registry_.gauge_function("etcdpp_archive_behind_seconds",
                            "For how long the oldest change has not been stored that this member "
                            "is to store, less what a long --archive-interval makes it wait; or for "
@@ -135,8 +145,9 @@ void ArchiveSide::start(node::LocalNode& node, api::PeerAccess peers) {
                            [this] { return writer_->behind_seconds(); });
   is_started_.store(true);
   log_thread_.add([this](std::int64_t now_ns) { return step_log(now_ns); });
-  work_thread_.add([this](std::int64_t) {
+  work_thread_.add([this](std::int64_t now_ns) {
     warn_of_same_disk();
+    check_sharing(now_ns);
     return keeper_->step();
   });
   log_thread_.start();
@@ -256,10 +267,12 @@ void ArchiveSide::ask_others(const cluster::View& view) {
 }
 
 ArchiveReport ArchiveSide::report() const {
-  return {.is_writing = writer_->writing().has_value(),
+  const auto writing = writer_->writing();
+  return {.is_writing = writing.has_value(),
           .behind_ms = static_cast<std::int64_t>(writer_->lag_seconds() * 1000),
           .writers = writers_->to_report(node_->status().applied),
-          .wrote_wrong_state = node_->integrity().is_fenced()};
+          .wrote_wrong_state = node_->integrity().is_fenced(),
+          .base = writing && writing->base ? writing->base->folder : ""};
 }
 
 rpc::HttpHandler ArchiveSide::with_page(rpc::HttpHandler others) {

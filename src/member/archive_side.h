@@ -20,6 +20,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/metrics.h"
+#include "member/archive_sharing.h"
 #include "member/archive_turn.h"
 #include "member/detached_store.h"
 #include "member/settings.h"
@@ -55,6 +56,7 @@ class ArchiveSide : public apply::DeltaSink {
   void load_writers();
   Status save_writers(const archive::WriterList& list);
   void warn_of_same_disk();
+  void check_sharing(std::int64_t now_ns);
   archive::Position position();
   std::int64_t step_log(std::int64_t now_ns);
   void ask_others(const cluster::View& view);
@@ -92,6 +94,7 @@ class ArchiveSide : public apply::DeltaSink {
   std::atomic<bool> is_started_{false};
   std::unique_ptr<archive::LogWriter> writer_;
   std::unique_ptr<archive::Keeper> keeper_;
+  std::unique_ptr<ArchiveSharing> sharing_;
 };
 
 }  // namespace etcd::member

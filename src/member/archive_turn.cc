@@ -27,7 +27,7 @@ std::vector<MemberId> order_of(const cluster::View& view, MemberId leader) {
 std::string to_json(const ArchiveReport& report) {
   base::JsonWriter json;
   json.begin_object().field("writing", report.is_writing);
-  json.field("behindMilliseconds", report.behind_ms);
+  json.field("behindMilliseconds", report.behind_ms).field_if("base", report.base);
   write_fields(report.writers, json.field_if("wroteWrongState", report.wrote_wrong_state));
   return json.end_object().str() + "\n";
 }
@@ -38,6 +38,7 @@ std::optional<ArchiveReport> read_archive_report(std::string_view json) {
   if (!reader || !reader->read("writing", report.is_writing)) return std::nullopt;
   if (!reader->read("behindMilliseconds", report.behind_ms)) return std::nullopt;
   if (!reader->read("wroteWrongState", report.wrote_wrong_state)) return std::nullopt;
+  if (!reader->read("base", report.base)) return std::nullopt;
   // Earlier releases report no writers.
   report.writers = archive::read_writer_list(json).value_or(archive::WriterList());
   return report;
@@ -53,6 +54,15 @@ void ArchiveTurn::heard(MemberId member, const ArchiveReport& report, std::int64
 bool ArchiveTurn::take_need_for_base() {
   const std::lock_guard lock(mutex_);
   return std::exchange(needs_base_, false);
+}
+
+std::string ArchiveTurn::base_of_other_writer(std::int64_t now_ns) const {
+  const std::lock_guard lock(mutex_);
+  for (const auto& [member, heard] : heard_) {
+    if (now_ns - heard.at_ns <= kReportLastsNs && !heard.report.base.empty())
+      return heard.report.base;
+  }
+  return {};
 }
 
 std::optional<ArchiveReport> ArchiveTurn::report_of(MemberId member, std::int64_t now_ns) const {

@@ -5,7 +5,7 @@
 // storage is skipped. Two that write at a time do no harm, unless both find the archive empty and
 // begin a history each. Members learn about each other from GET /archive on the peer port.
 //
-// Owner: the archive thread; heard() is for any thread. Pure.
+// Owner: the archive thread; heard() and base_of_other_writer() are for any thread. Pure.
 #pragma once
 
 #include <cstdint>
@@ -29,6 +29,7 @@ struct ArchiveReport {
   archive::WriterList writers = {};
   // The member is fenced and has written before, so the archive may end with a wrong state.
   bool wrote_wrong_state = false;
+  std::string base = {};  // The folder of the copy of the db that its log continues, if it writes.
 };
 std::string to_json(const ArchiveReport& report);
 std::optional<ArchiveReport> read_archive_report(std::string_view json);
@@ -47,6 +48,8 @@ class ArchiveTurn {
   // Returns true once for each member that has reported `wrote_wrong_state`. The writer then needs
   // a new copy of the db.
   bool take_need_for_base();
+  // Returns the `base` of another member that writes; an empty text if there is none.
+  std::string base_of_other_writer(std::int64_t now_ns) const;
 
  private:
   struct Heard {

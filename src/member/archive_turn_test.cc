@@ -99,6 +99,13 @@ TEST(ArchiveReport, ReadsWhatItWrote) {
     EXPECT_FALSE(read_archive_report(json)) << json;
 }
 
+TEST(ArchiveTurnWithAnotherWriter, KnowsItsBaseWhileItReports) {
+  ArchiveTurn turn(MemberId(1), 0);
+  turn.heard(MemberId(2), *read_archive_report(to_json(ArchiveReport{.base = "a/b/"})), 1);
+  EXPECT_EQ(turn.base_of_other_writer(2), "a/b/");
+  EXPECT_EQ(turn.base_of_other_writer(10'000'000'000), "");
+}
+
 TEST(ArchiveTurnAfterAFence, AsksOnceForANewBase) {
   ArchiveTurn turn(MemberId(1), 0);
   turn.heard(MemberId(2), *read_archive_report(to_json(ArchiveReport{.is_writing = true})), 1);

@@ -232,10 +232,14 @@ void Member::open_lifecycle(std::string root_password) {
 void Member::start() {
   write_.add([this](std::int64_t now_ns) { return node_->step_replica(now_ns); });
   write_.add([this](std::int64_t now_ns) { return node_->step_apply(now_ns); });
-  disk_.add([this](std::int64_t) { return node_->step_disk(); });
+  disk_gauges_.emplace(paths_of(config_), metrics_, clock_).measure_volumes();
+  disk_.add([this](std::int64_t) {
+    return disk_gauges_->time_wal_step([this] { return node_->step_disk(); });
+  });
   flush_.add([this](std::int64_t) { return node_->step_flush(); });
   work_.add([this](std::int64_t) { return node_->step_worker(); });
   work_.add([this](std::int64_t now_ns) { return descriptors_.step(now_ns); });
+  work_.add([this](std::int64_t now_ns) { return look_at_files(now_ns); });
   verify_.add([this](std::int64_t) { return verifier_.step(); });
   clock_.start();
   peer_side_.start(*node_);
@@ -254,6 +258,15 @@ void Member::start() {
   write_.start();
   is_running_ = true;
   log_serving(config_, node_->status().member_id, logger_);
+}
+
+// Keeps the metrics of the volumes and of the certificates up to date.
+std::int64_t Member::look_at_files(std::int64_t now_ns) {
+  constexpr std::chrono::nanoseconds kInterval = std::chrono::seconds(2);
+  if (now_ns < next_file_look_ns_) return next_file_look_ns_;
+  disk_gauges_->measure_volumes();
+  reload_changed_files(tls_);
+  return next_file_look_ns_ = now_ns + kInterval.count();
 }
 
 // With --root-password-file, no client is served before authentication is enabled.

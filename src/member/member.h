@@ -21,6 +21,7 @@
 #include "base/metrics.h"
 #include "member/archive_side.h"
 #include "member/descriptors.h"
+#include "member/disk_gauges.h"
 #include "member/lifecycle/peer_scheme.h"
 #include "member/lifecycle/root_user.h"
 #include "member/member_console.h"
@@ -97,6 +98,7 @@ class Member {
   base::FileSystem& choose_node_files();
   Status open_api();
   void open_lifecycle(std::string root_password);
+  std::int64_t look_at_files(std::int64_t now_ns);
   void on_published();
   void on_removed();
   void stop_parts();
@@ -126,6 +128,8 @@ class Member {
   ProcessClock clock_;
   UnsyncedFiles unsynced_files_{files_};  // Only the node uses it: the archive always syncs.
   base::Metrics metrics_;
+  std::optional<DiskGauges> disk_gauges_;
+  std::int64_t next_file_look_ns_ = 0;  // Only the thread `work` uses it.
   TlsSide tls_;
 
   std::unique_ptr<base::DirectoryLock> lock_;

@@ -52,6 +52,19 @@ Result<node::AutoCompactionMode> auto_compaction(const ClusterConfig& config) {
   return node::AutoCompactionMode();
 }
 
+void export_retention(const node::AutoCompactionMode& mode, base::Metrics& metrics) {
+  const auto* const periodic = std::get_if<node::PeriodicCompaction>(&mode);
+  const auto* const by_revision = std::get_if<node::RevisionCompaction>(&mode);
+  metrics
+      .gauge("etcdpp_auto_compaction_retention_seconds",
+             "The value of --auto-compaction-retention in the mode periodic; otherwise 0.")
+      .set(periodic == nullptr ? 0 : static_cast<double>(periodic->period_ns) / 1e9);
+  metrics
+      .gauge("etcdpp_auto_compaction_retention_revisions",
+             "The value of --auto-compaction-retention in the mode revision; otherwise 0.")
+      .set(by_revision == nullptr ? 0 : static_cast<double>(by_revision->keep));
+}
+
 }  // namespace
 
 Result<node::NodeOptions> node_options(const Config& config, base::Metrics& metrics) {
@@ -93,6 +106,7 @@ Result<node::NodeOptions> node_options(const Config& config, base::Metrics& metr
   options.metrics = node::make_metrics(metrics);
   options.start.machine.persist_checkpoints = config.features.enabled("LeaseCheckpointPersist");
   TRY_ASSIGN(options.auto_compaction, auto_compaction(config.cluster));
+  export_retention(options.auto_compaction, metrics);
 
   options.hashes.of_each_compaction = config.features.enabled("CompactHashCheck");
   options.limits.max_request_bytes = config.member.max_request_bytes;

@@ -1,8 +1,10 @@
 #include "member/tls_side.h"
 
 #include <algorithm>
+#include <limits>
 
 #include "rpc/socket_address.h"
+#include "tls/ca_expiry.h"
 #include "tls/cipher_suites.h"
 #include "tls/self_signed.h"
 
@@ -41,6 +43,25 @@ bool any_secure(const Urls& urls) {
   return std::ranges::any_of(urls, [](const Url& url) { return url.is_secure(); });
 }
 
+void export_ca_expiry(const tls::CaExpiry& expiry, const base::Metrics::Labels& labels,
+                      base::Metrics& metrics) {
+  constexpr double kNever = std::numeric_limits<double>::infinity();
+  const auto seconds = [&](std::optional<std::int64_t> time_s) {
+    return time_s ? static_cast<double>(*time_s) : kNever;
+  };
+  metrics
+      .gauge("etcdpp_tls_issuer_expiry_time_seconds",
+             "When the first CA in the chain of the certificate expires, in seconds since 1970; "
+             "+Inf if the member's files have none.",
+             labels)
+      .set(seconds(expiry.issuer_s));
+  metrics
+      .gauge("etcdpp_tls_trusted_ca_expiry_time_seconds",
+             "When the next trusted CA expires, in seconds since 1970; +Inf without a file of CAs.",
+             labels)
+      .set(seconds(expiry.trusted_s));
+}
+
 // What clients or members share: where certificates come from, and how reloads are counted.
 class Opener {
  public:
@@ -69,7 +90,12 @@ class Opener {
     const auto failures = metrics_.counter("etcdpp_tls_reload_failures_total",
                                            "How often changed TLS files could not be used, and those before stayed.", labels);
     tls::Context::Events events{.reloaded = [reloads] { reloads.add(); }, .reload_failed = [failures] { failures.add(); }};
-    events.certificate_in_force = [&metrics = metrics_, labels](std::int64_t expires_s) {
+    const bool has_dial_file = role == tls::Role::kClient && !settings.client_cert_file.empty();
+    const tls::CaFiles files{has_dial_file ? settings.client_cert_file : settings.cert_file,
+                             settings.trusted_ca_file};
+    events.certificate_in_force = [&metrics = metrics_, &clock = clock_, labels,
+                                   files](std::int64_t expires_s) {
+      export_ca_expiry(tls::ca_expiry_in(files, clock.wall_ns() / 1'000'000'000), labels, metrics);
       metrics
           .gauge("etcdpp_tls_certificate_expiry_time_seconds",
                  "When the certificate that is in use expires, in seconds since 1970.", labels)
@@ -166,6 +192,13 @@ Result<TlsSide> open_tls(const Config& config, base::FileSystem& files, base::Me
   TRY(open_peers(config, opener, side, logger));
   TRY(open_clients(config, opener, side, logger));
   return side;
+}
+
+// A context looks at its files whenever a session begins, even one without a socket.
+void reload_changed_files(const TlsSide& side) {
+  for (const auto& context : {side.clients, side.peers, side.dial_peers}) {
+    if (context != nullptr) (void)context->accept(-1, {});
+  }
 }
 
 std::vector<ListenPlace> listen_places(const Urls& urls) {

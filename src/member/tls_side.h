@@ -29,6 +29,10 @@ struct TlsSide {
 Result<TlsSide> open_tls(const Config& config, base::FileSystem& files, base::Metrics& metrics, base::Clock& clock,
                          base::Logger& logger);
 
+// Members keep their connections, so none may come that would load a renewed file. Without this
+// call, the metrics would keep the expiry of the previous one. It reads files.
+void reload_changed_files(const TlsSide& side);
+
 // One socket may serve two URLs, one with TLS and one without.
 struct ListenPlace {
   std::string address;  // as rpc::Server::listen takes it
