@@ -25,6 +25,7 @@
 #include "api/maintenance.h"
 #include "api/membership_changes.h"
 #include "api/node_metrics.h"
+#include "api/page_service.h"
 #include "api/peer_pages.h"
 #include "api/quota_gate.h"
 #include "api/range_stream.h"
@@ -77,6 +78,7 @@ struct Api::Parts {
         passwords(usable_bcrypt_cost(options.bcrypt_cost, logger), options.hash_elsewhere, clock),
         auth({context, gate, callers, passwords, *tokens, replies}),
         pages(context, callers, watches, recorder, [this] { return node_metrics.text(); }),
+        page_service(context, callers, recorder, pages),
         peer_pages(node, changes, callers, options, clock, logger),
         corruption_checks(context),
         fence_watch(context, [this] {
@@ -121,6 +123,7 @@ struct Api::Parts {
   Passwords passwords;
   AuthService auth;
   HttpPages pages;
+  PageService page_service;
   PeerPages peer_pages;
   CorruptionChecks corruption_checks;
   FenceWatch fence_watch;
@@ -147,6 +150,7 @@ void Api::register_services(rpc::ServiceTable& table) {
   parts_->maintenance.register_methods(methods);
   parts_->auth.register_methods(methods);
   parts_->health.register_methods(methods);
+  parts_->page_service.register_methods(methods);
 }
 
 rpc::HttpHandler Api::http_handler(bool metrics_and_health_only) {

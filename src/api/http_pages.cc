@@ -89,6 +89,7 @@ void HttpPages::read(const rpc::HttpRequest& request, HttpAnswer answer) {
       return answer(std::move(*refused));
   }
   if (request.path == "/debug/requests") return answer(requests_list_page(recorder_, request));
+  if (health_.serve(request, answer)) return;
   answer_with_page(Pages::kAll, request, std::move(answer));
 }
 

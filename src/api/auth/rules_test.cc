@@ -57,6 +57,12 @@ std::string bytes_of(void (*fill)(Message&)) {
 }
 
 std::vector<Row> rows() {
+  // The target of a page has the field number of a key.
+  const auto page = [](const std::string& target) {
+    pb::RangeRequest request;
+    request.set_key(target);
+    return request.SerializeAsString();
+  };
   const std::string key = bytes_of<pb::RangeRequest>([](auto& m) { m.set_key("k1"); });
   const std::string read_txn =
       bytes_of<pb::TxnRequest>([](auto& m) { m.add_success()->mutable_request_range()->set_key("k1"); });
@@ -139,6 +145,12 @@ std::vector<Row> rows() {
       {"grpc.health.v1.Health/Check", "", kAnybodyIsServed},
       {"grpc.health.v1.Health/List", "", kAnybodyIsServed},
       {"grpc.health.v1.Health/Watch", "", kAnybodyIsServed},
+      {"etcdpp.Pages/Get", page("/metrics"), kAnybodyIsServed},
+      {"etcdpp.Pages/Get", page("/debug/space"), kAdminsAreServed},
+      {"etcdpp.Pages/Get", page("/debug/clients"), kAdminsAreServed},
+      {"etcdpp.Pages/Get", page("/debug/watches"), kAdminsAreServed},
+      {"etcdpp.Pages/Get", page("/debug/requests?list=deleted"), kAdminsAreServed},
+      {"etcdpp.Pages/Get", page("/debug/requests?list=follow"), kAdminsAreServed},
   };
 }
 

@@ -6,10 +6,8 @@
 namespace etcd::api {
 
 struct Followers::Follower {
-  const RecordFilter filter;
-  const std::function<bool()> is_still_allowed;
+  const Request request;
   rpc::Loop& loop;
-  rpc::HttpBody body = {};  // Only the loop uses it.
 
   // The mutex guards the remaining fields.
   std::string unsent = {};
@@ -17,28 +15,23 @@ struct Followers::Follower {
   bool will_send = true;  // A task is posted, or the loop waits until the body is writable.
 };
 
-void Followers::add(Request request, rpc::HttpResponder responder, rpc::Loop& loop) {
-  const auto follower = std::make_shared<Follower>(
-      Follower{std::move(request.filter), std::move(request.is_still_allowed), loop});
-  std::unique_lock lock(mutex_);
-  const bool is_accepted = followers_.size() < kMaxFollowers;
-  if (is_accepted) followers_.push_back(follower);
+std::optional<rpc::StreamEvents> Followers::add(Request request, rpc::Loop& loop) {
+  const auto follower = std::make_shared<Follower>(Follower{std::move(request), loop});
+  const std::lock_guard lock(mutex_);
+  if (followers_.size() >= kMaxFollowers) return std::nullopt;
+  followers_.push_back(follower);
   has_followers_ = true;
-  lock.unlock();
-  if (!is_accepted)
-    return std::move(responder).respond(rpc::plain_error(429, "too many followers"));
-  responder.set_events({.on_half_close = [this, follower] { remove(follower); },
-                        .on_writable = [this, follower] { send(follower); },
-                        .on_cancel = [this, follower] { remove(follower); }});
-  follower->body = std::move(responder).begin(200, std::move(request.headers));
   loop.post([this, follower] { send(follower); });
+  return rpc::StreamEvents{.on_half_close = [this, follower] { remove(follower); },
+                           .on_writable = [this, follower] { send(follower); },
+                           .on_cancel = [this, follower] { remove(follower); }};
 }
 
 void Followers::publish(const RequestRecord& record) {
   std::string line;
   const std::lock_guard lock(mutex_);
   for (const std::shared_ptr<Follower>& follower : followers_) {
-    if (!follower->filter.matches(record)) continue;
+    if (!follower->request.filter.matches(record)) continue;
     if (follower->unsent.size() >= kMaxUnsentBytes) {
       ++follower->dropped;
       continue;
@@ -60,8 +53,8 @@ void Followers::send(const std::shared_ptr<Follower>& follower) {
     follower->will_send = !lines.empty();
   }
   if (lines.empty()) return;
-  if (!follower->is_still_allowed()) return remove(follower);
-  if (follower->body.write(base::Rope(std::move(lines))))
+  if (!follower->request.is_still_allowed()) return remove(follower);
+  if (follower->request.write(std::move(lines)))
     follower->loop.post([this, follower] { send(follower); });
 }
 
@@ -71,7 +64,7 @@ void Followers::remove(const std::shared_ptr<Follower>& follower) {
   has_followers_ = !followers_.empty();
   follower->unsent.clear();
   follower->dropped = 0;
-  follower->loop.post([follower] { follower->body.end(); });
+  follower->loop.post([follower] { follower->request.end(); });
 }
 
 void Followers::stop() {

@@ -1,4 +1,4 @@
-// Followers: the HTTP responses that receive matching records as they are made.
+// Followers: the responses that receive matching records as they are made.
 //
 // publish() is for any thread and never waits for a reader. At most kMaxUnsentBytes wait for each
 // follower; further records are dropped, and a line says how many.
@@ -9,10 +9,12 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "api/requests/record.h"
-#include "rpc/http.h"
+#include "rpc/call.h"
 #include "rpc/loop.h"
 
 namespace etcd::api {
@@ -26,11 +28,15 @@ class Followers {
     RecordFilter filter;
     // It is asked on the loop before each write. The response ends once it returns false.
     std::function<bool()> is_still_allowed;
-    rpc::HttpFields headers;
+    // The loop calls these two after add() has returned. If `write` returns false, the next lines
+    // wait for the event on_writable.
+    std::function<bool(std::string lines)> write;
+    std::function<void()> end;
   };
 
-  // Call it in the request's handler, on `loop`.
-  void add(Request request, rpc::HttpResponder responder, rpc::Loop& loop);
+  // Call it in the request's handler, on `loop`. Returns the events that the caller must set for
+  // the response, or nothing if there are too many followers.
+  std::optional<rpc::StreamEvents> add(Request request, rpc::Loop& loop);
   bool empty() const { return !has_followers_.load(std::memory_order_relaxed); }
   void publish(const RequestRecord& record);
   // Ends all responses. Any thread.

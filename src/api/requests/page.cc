@@ -1,5 +1,6 @@
 #include "api/requests/page.h"
 
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -49,16 +50,36 @@ std::string list_lines(const RecordList& list, std::size_t limit, Matches matche
 
 }  // namespace
 
-void serve_requests_page(Context& context, const Callers& callers, Recorder& recorder,
-                         rpc::HttpRequest request, rpc::HttpResponder responder) {
-  if (query_value(request, "list") != "follow")
-    return std::move(responder).respond(requests_list_page(recorder, request));
-  const RecordFilter filter = filter_in(request);
-  auto is_allowed = [&context, &callers, request = std::move(request)] {
+bool follows_requests(const rpc::HttpRequest& request) {
+  return request.path == "/debug/requests" && query_value(request, "list") == "follow";
+}
+
+Followers::Request follower_for(Context& context, const Callers& callers,
+                                rpc::HttpRequest request) {
+  Followers::Request follower;
+  follower.filter = filter_in(request);
+  follower.is_still_allowed = [&context, &callers, request = std::move(request)] {
     return !refuse_private_page(context, callers, request);
   };
-  recorder.followers().add({filter, std::move(is_allowed), json_lines_headers()},
-                           std::move(responder), context.lanes.here().loop());
+  return follower;
+}
+
+rpc::HttpResponse too_many_followers() {
+  return rpc::plain_error(429, "too many followers");
+}
+
+void serve_requests_page(Context& context, const Callers& callers, Recorder& recorder,
+                         rpc::HttpRequest request, rpc::HttpResponder responder) {
+  if (!follows_requests(request))
+    return std::move(responder).respond(requests_list_page(recorder, request));
+  const auto body = std::make_shared<rpc::HttpBody>();
+  Followers::Request follower = follower_for(context, callers, std::move(request));
+  follower.write = [body](std::string lines) { return body->write(base::Rope(std::move(lines))); };
+  follower.end = [body] { body->end(); };
+  auto events = recorder.followers().add(std::move(follower), context.lanes.here().loop());
+  if (!events) return std::move(responder).respond(too_many_followers());
+  responder.set_events(std::move(*events));
+  *body = std::move(responder).begin(200, json_lines_headers());
 }
 
 rpc::HttpResponse requests_list_page(Recorder& recorder, const rpc::HttpRequest& request) {

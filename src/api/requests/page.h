@@ -14,6 +14,12 @@ namespace etcd::api {
 void serve_requests_page(Context& context, const Callers& callers, Recorder& recorder,
                          rpc::HttpRequest request, rpc::HttpResponder responder);
 
+// Whether the request asks for all requests as they end.
+bool follows_requests(const rpc::HttpRequest& request);
+// Returns the follower of such a request, without the functions that write to its response.
+Followers::Request follower_for(Context& context, const Callers& callers, rpc::HttpRequest request);
+rpc::HttpResponse too_many_followers();
+
 // Returns one of the two lists, for a request that refuse_private_page() has let pass.
 rpc::HttpResponse requests_list_page(Recorder& recorder, const rpc::HttpRequest& request);
 
