@@ -11,6 +11,27 @@ namespace etcd::ctl {
 
 namespace {
 
+constexpr std::string_view kClientsHelp =
+    R"(Shows the busiest clients, prefixes or keys of all members, or slow watches.
+Go's etcd does not record them. With authentication it needs the role root.
+
+Columns:
+  CONNS                open connections
+  REQUESTS/S, BYTES/S  calls and stream messages in the last 5 to 10 s, and their bytes
+  BUSY                 the time that the member works for the client; 100% is one core
+  WAITING              its requests that wait for their turn; a flood shows here
+  REQUESTS, ERRORS     totals
+  MOSTLY               the method that it has called most
+  CALLS, KEYS, BYTES   estimates for a prefix or key in the last 10 to 20 s
+  REVISIONS BEHIND     revisions whose events the watch has not got yet
+  UNSENT               bytes that wait on the watch's stream
+  READING              "stopped" if the client has not read its stream for a second
+
+Examples:
+  etcdctl clients
+  etcdctl clients --by prefix --limit 5
+  etcdctl clients --watches)";
+
 struct ClientsOptions {
   std::string by = "client";
   bool watches = false;
@@ -72,6 +93,7 @@ cli::Command clients_command(Session& session) {
   const auto options = std::make_shared<ClientsOptions>();
   return {.use = "clients [options]",
           .summary = "Shows the busiest clients, prefixes or keys of all members, or slow watches",
+          .description = kClientsHelp,
           .group = kClusterCommands,
           .flags = {{.name = "by",
                      .value = &options->by,

@@ -26,28 +26,30 @@ Result<Page> ask_once(Session& session, const std::string& endpoint, const std::
 
 }  // namespace
 
-Result<std::unique_ptr<rpc::HttpClientCall>> start_page(Session& session,
-                                                        const std::string& endpoint,
-                                                        const std::string& target,
-                                                        const PageOptions& options,
-                                                        rpc::ClientEvents events) {
+Result<std::unique_ptr<PageCall>> start_page(Session& session, const std::string& endpoint,
+                                             const std::string& target, const PageOptions& options,
+                                             rpc::ClientEvents events) {
   client::Endpoint place = client::parse_endpoint(endpoint);
-  rpc::ClientRequest request{.target = target, .host = place.authority};
-  if (!options.token.empty()) request.fields.emplace_back("Authorization", options.token);
+  TRY_ASSIGN(place.proxy, rpc::ProxyChoice::from_environment().choose(
+                              rpc::ProxyChoice::Scheme::kGrpc, place.address));
+  rpc::Dial::Target server{
+      .servers = {}, .server_name = place.host(), .proxy = place.proxy, .address = place.address};
   if (const client::TlsFiles files = session.tls_files(); client::wants_tls(place, files)) {
     auto context = client::open_tls(files);
     if (!context) return fail(Errc::kInvalid, context.error().message);
-    request.tls = std::move(*context);
+    server.tls = std::move(*context);
   }
-  // The page must be reachable wherever gRPC is, so it takes the same proxy and a tunnel.
-  TRY_ASSIGN(place.proxy, rpc::ProxyChoice::from_environment().choose(
-                              rpc::ProxyChoice::Scheme::kGrpc, place.address));
-  request.proxy = place.proxy;
-  request.wants_tunnel = true;
-  TRY_ASSIGN(const auto addresses, rpc::look_up(place.next_hop()));
-  return std::make_unique<rpc::HttpClientCall>(
-      session.loop().inner(), addresses, std::move(request),
-      rpc::ClientLimits{.total_ns = options.timeout.count()}, std::move(events));
+  TRY_ASSIGN(server.servers, rpc::look_up(place.next_hop()));
+  return std::make_unique<PageCall>(
+      session.loop().inner(),
+      PageCall::Request{std::move(server), place.authority, target, options.token, options.timeout},
+      std::move(events));
+}
+
+std::string with_login_hint(std::string error) {
+  if (error.ends_with("etcdserver: user name is empty")) return error + "; log in with --user";
+  if (error.ends_with("etcdserver: permission denied")) return error + "; this needs the role root";
+  return error;
 }
 
 Answer<std::string> token_for(Session& session, const std::string& endpoint) {
@@ -85,7 +87,7 @@ Answer<std::string> read_page(Session& session, const std::string& endpoint,
   auto page = get_page(session, endpoint, target, {.token = token});
   if (!page) return failed(page.error().detail);
   while (page->status != 200 && page->body.ends_with('\n')) page->body.pop_back();
-  if (page->status != 200) return failed(page->body);
+  if (page->status != 200) return failed(with_login_hint(page->body));
   return std::move(page->body);
 }
 

@@ -33,18 +33,12 @@ Result<std::string> MemberPages::read_one(const std::string& endpoint, const std
     if (!token) return fail(Errc::kInvalid, token.error().text);
     tokens_[endpoint] = std::move(*token);
   }
-  auto answer = get_page(session_, endpoint, target, {tokens_[endpoint], timeout});
-  if (!answer) {
-    return fail(answer.error().code, answer.error().detail +
-                                         "; with --listen-client-http-urls, only that port has " +
-                                         target.substr(0, target.find('?')));
-  }
-  Page& page = *answer;
+  TRY_ASSIGN(Page page, get_page(session_, endpoint, target, {tokens_[endpoint], timeout}));
   if (page.status == 200) return std::move(page.body);
   if (page.status == 404) return fail(Errc::kInvalid, "runs a release of etcd++ without " + target);
   const std::string reason(base::trimmed(page.body));
   if (reason == "etcdserver: invalid auth token") tokens_.erase(endpoint);
-  return fail(Errc::kInvalid, page.status == 403 ? reason + "; this needs the role root" : reason);
+  return fail(Errc::kInvalid, with_login_hint(reason));
 }
 
 }  // namespace etcd::ctl

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "ctl/advertised_url.h"
+#include "ctl/http_page.h"
 #include "rpc/loop.h"
 
 namespace etcd::ctl {
@@ -30,7 +31,8 @@ struct MemberSampler::Round {
         sample.at_ns = base::system_clock().monotonic_ns();
         sample.took = base::Duration(sample.at_ns - begun_ns);
       } else if (is_advertised && !sample.status) {
-        sample.error = response ? "another member answers at " + endpoint : response.error().text();
+        sample.error = response ? "another member answers at " + endpoint
+                                : with_login_hint(response.error().text());
       }
     }
   }
@@ -55,8 +57,9 @@ struct MemberSampler::Round {
 };
 
 Answer<MemberSampler> MemberSampler::open(Session& session) {
-  TRY_ASSIGN(const auto list, session.call(client::MemberListRequest{}));
-  return open(session, list.members);
+  const auto list = session.call(client::MemberListRequest{});
+  if (!list) return cli::failed(list.error().exit_status, with_login_hint(list.error().text));
+  return open(session, list->members);
 }
 
 Answer<MemberSampler> MemberSampler::open(Session& session,

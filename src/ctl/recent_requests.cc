@@ -17,6 +17,22 @@ namespace {
 
 constexpr std::size_t kMaxRequestLineBytes = std::size_t{4} << 20;
 
+constexpr std::string_view kRequestsHelp =
+    R"(Shows slow requests, who deleted a key, or all requests as they end.
+It asks all members; Go's etcd records nothing. With authentication it needs the role root.
+
+A line has the time, the member, the client, the request, its outcome, and how long it took:
+  turn   it waited for its client's turn, or for that client's earlier writes
+  raft   it waited for a majority to store it, or for the leader to confirm a read
+  queue  it waited for other requests on the same thread
+  work   it read or changed keys
+
+Examples:
+  etcdctl requests --slow
+  etcdctl requests --deleted /app/config
+  etcdctl requests --deleted --prefix /app/
+  etcdctl requests --follow --client 10.0.0.7)";
+
 struct RequestsOptions {
   bool slow = false;
   bool deleted = false;
@@ -71,7 +87,9 @@ struct MergedRequests {
   }
 };
 
-cli::Outcome list_requests(Session& session, std::vector<MemberPage> pages, std::uint64_t limit) {
+// `hint` follows the note that nothing was found.
+cli::Outcome list_requests(Session& session, std::vector<MemberPage> pages, std::uint64_t limit,
+                           const std::string& hint) {
   MergedRequests merged;
   for (MemberPage& page : pages) {
     const Status added = page.error.empty() ? merged.add(session, page) : Status();
@@ -86,7 +104,7 @@ cli::Outcome list_requests(Session& session, std::vector<MemberPage> pages, std:
               " older requests are not shown; see --limit.");
   if (lines.empty() && !merged.complete_since.empty())
     cli::note("Found no such request since " + merged.complete_since + " on " +
-              base::join(merged.members, ", ") + ".");
+              base::join(merged.members, ", ") + "." + hint);
   if (!lines.empty() && lines.back().first < merged.complete_since)
     note_member(merged.forgetful_member, "has no records from before " + merged.complete_since +
                                              ", so a newer request may be missing");
@@ -153,7 +171,7 @@ class FollowedMember {
   void on_end(const Status& outcome) {
     if (!outcome) return end(outcome.error().detail);
     end(status_ == 200 ? "the member stops, or the login has expired"
-                       : std::string(base::trimmed(unread_)));
+                       : with_login_hint(std::string(base::trimmed(unread_))));
   }
 
   void end(const std::string& reason) {
@@ -167,7 +185,7 @@ class FollowedMember {
   int status_ = 0;
   std::string unread_;
   bool has_ended_ = false;
-  std::unique_ptr<rpc::HttpClientCall> call_;
+  std::unique_ptr<PageCall> call_;
 };
 
 cli::Outcome follow_requests(Session& session, const std::vector<MemberSample>& samples,
@@ -196,7 +214,9 @@ cli::Outcome show_requests(Session& session, const RequestsOptions& options,
   const std::vector<MemberSample> samples = sampler.sample(timeout);
   const std::string target = requests_target(options, arguments);
   if (options.follow) return follow_requests(session, samples, target);
-  return list_requests(session, MemberPages(session).read(samples, target, timeout), options.limit);
+  const bool is_one_key = arguments.count() > 0 && !options.prefix;
+  return list_requests(session, MemberPages(session).read(samples, target, timeout), options.limit,
+                       is_one_key ? " For all keys that begin like this one, add --prefix." : "");
 }
 
 }  // namespace
@@ -206,6 +226,7 @@ cli::Command requests_command(Session& session) {
   return {
       .use = "requests (--slow | --deleted | --follow) [options] [key]",
       .summary = "Shows slow requests, who deleted a key, or all requests as they end",
+      .description = kRequestsHelp,
       .group = kClusterCommands,
       .flags = {{.name = "slow",
                  .value = &options->slow,

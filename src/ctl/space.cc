@@ -7,6 +7,21 @@ namespace etcd::ctl {
 
 namespace {
 
+constexpr std::string_view kSpaceHelp =
+    R"(Shows how much of the database the keys below each prefix take.
+It asks the first endpoint, which must run etcd++. With authentication it needs the role root.
+
+Columns:
+  SIZE       the bytes of keys and values in all revisions
+  NEWEST     what remains of them after a compaction
+  KEYS       the keys that exist
+  REVISIONS  their revisions, including those of deleted keys
+
+Examples:
+  etcdctl space
+  etcdctl space /registry/pods/
+  etcdctl space -w json)";
+
 cli::Outcome show_space(Session& session, const cli::Arguments& arguments) {
   if (arguments.count() > 1) return cli::bad_arguments("space command takes one prefix at most");
   TRY(session.begin({cli::Format::kSimple, cli::Format::kJson}));
@@ -24,6 +39,7 @@ cli::Outcome show_space(Session& session, const cli::Arguments& arguments) {
 cli::Command space_command(Session& session) {
   return {.use = "space [prefix]",
           .summary = "Shows how much of the database the keys below each prefix take",
+          .description = kSpaceHelp,
           .group = kClusterCommands,
           .run = [&session](const cli::Arguments& arguments) {
             return show_space(session, arguments);

@@ -23,6 +23,22 @@ namespace {
 
 constexpr std::size_t kTopClients = 5;
 
+constexpr std::string_view kTopHelp =
+    R"(Shows role, write rate, size, alarms and server of each member, and updates them.
+A terminal also gets the busiest clients; "etcdctl clients --help" explains their columns.
+
+Columns:
+  REVS/S, ENTRIES/S  new revisions and raft entries a second; reads do not count
+  BEHIND             entries that the member has not applied yet
+  STATUS TOOK        the time of one Status call, not the latency of clients
+  DB IN USE          the bytes in use, and the size of the file
+  SERVER             etcd++ or Go's etcd, with its version
+
+Examples:
+  etcdctl top
+  etcdctl top --count 1 -w table
+  etcdctl top --interval 10s -w json)";
+
 struct TopOptions {
   base::Duration interval = std::chrono::seconds(2);
   std::int64_t count = 0;
@@ -188,6 +204,11 @@ cli::Outcome top(Session& session, const TopOptions& options) {
       session.format() != cli::Format::kSimple || cli::is_terminal(STDOUT_FILENO);
   MemberPages member_pages(session);
   std::vector<MemberSample> before;
+  if (options.count == 1) {  // Rates need two samples.
+    before = sampler.sample(options.interval);
+    const base::Duration pause = std::chrono::seconds(1);
+    if (!session.loop().run_for(std::min(options.interval, pause))) return {};
+  }
   for (std::int64_t round = 1;; ++round) {
     const auto next_round = std::chrono::steady_clock::now() + options.interval;
     std::vector<MemberSample> samples = sampler.sample(options.interval);
@@ -210,6 +231,7 @@ cli::Command top_command(Session& session) {
   return {
       .use = "top [options]",
       .summary = "Shows role, write rate, size, alarms and server of each member, and updates them",
+      .description = kTopHelp,
       .group = kClusterCommands,
       .flags = {{.name = "interval", .value = &options->interval, .help = "time between updates"},
                 {.name = "count",

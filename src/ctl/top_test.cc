@@ -50,8 +50,8 @@ TEST_F(TopTest, ShowsMembersByNameWithTheirLagAndServer) {
   add_member("ours", 1000);
   add_member("go", 900);
   EXPECT_EQ(run(top_command(session_), {"--count=1"}), 0) << output_;
-  EXPECT_TRUE(shows("\tgo\trole=follower\trevisions=-\tentries=-\tbehind=100\t")) << output_;
-  EXPECT_TRUE(shows("\tours\trole=leader\trevisions=-\tentries=-\tbehind=0\t")) << output_;
+  EXPECT_TRUE(shows("\tgo\trole=follower\trevisions=0\tentries=0\tbehind=100\t")) << output_;
+  EXPECT_TRUE(shows("\tours\trole=leader\trevisions=0\tentries=0\tbehind=0\t")) << output_;
   EXPECT_TRUE(shows("\tserver=etcd 3.7.5\n")) << output_;
   EXPECT_TRUE(output_.ends_with("\tserver=etcd++ 1.2.3\n")) << output_;
 }

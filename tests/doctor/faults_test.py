@@ -10,6 +10,7 @@ from __future__ import annotations
 import json
 import os
 import re
+import shutil
 import signal
 import socket
 import sys
@@ -23,9 +24,9 @@ from harness.client import Json
 from harness.cluster import Cluster
 from harness.disk import mount_tmpfs
 from harness.host import Host
-from harness.network import CLIENT_PORT, address
+from harness.network import CLIENT_PORT, PEER_PORT, address
 from harness.shell import Shell
-from harness.system import eventually
+from harness.system import eventually, run
 
 pytestmark = pytest.mark.cluster(restarts=False)
 
@@ -82,6 +83,16 @@ class Doctor:
         assert (self.first["severity"], self.first["check"]) == (severity, check)
         assert re.search(pattern, self.first["text"])
         assert status == {"problem": 1, "warning": 0}[severity]
+
+    def soon_finds(self, severity: str, check: str, pattern: str) -> None:
+        """For a fault that the members take some seconds to notice."""
+
+        def is_found() -> bool:
+            self.examine()
+            return any(finding["check"] == check for finding in self.report["findings"])
+
+        eventually(f"the doctor finds {check}", is_found)
+        self.finds(severity, check, pattern)
 
     def remedy(self) -> str:
         assert self.first["commands"]
@@ -193,6 +204,78 @@ def test_finds_a_partition(cluster: Cluster, doctor: Doctor) -> None:
     doctor.finds("problem", "partition", "^m3 has no leader.*nothing from m1 and m2")
 
 
+def test_finds_followers_that_do_not_reach_each_other(cluster: Cluster, doctor: Doctor) -> None:
+    m1, _, _ = doctor.start(3)
+    cluster.make_leader(m1)
+    cluster.network.block(source=2, target=3)
+    cluster.network.block(source=3, target=2)
+    doctor.soon_finds("problem", "peers", "^m2 and m3 cannot reach each other")
+
+
+@pytest.mark.slow
+def test_finds_a_closed_peer_port(cluster: Cluster, doctor: Doctor) -> None:
+    m1, _, m3 = doctor.start(3)
+    cluster.make_leader(m1)
+    for other in (1, 2):
+        cluster.network.block(source=other, target=3)
+    text = f"^m1 and m2 cannot connect to the peer port of m3 at {m3.peer_url}"
+    doctor.soon_finds("problem", "peers", text)
+
+
+def drop_large_packets(host: Host) -> None:
+    """The router silently drops the large packets between this member and the others."""
+    chain = "add table ip t; add chain ip t c { type filter hook forward priority 0; }"
+    rules = [
+        f"add rule ip t c ip {end} {address(host.number)} tcp {port} {PEER_PORT}"
+        " meta length > 1450 drop"
+        for end in ("saddr", "daddr")
+        for port in ("sport", "dport")
+    ]
+    run("nft", "; ".join([chain, *rules]))
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not shutil.which("nft"), reason="needs nft")
+@pytest.mark.parametrize("number", [1, 3], ids=["leader", "follower"])
+def test_finds_a_wrong_mtu(cluster: Cluster, doctor: Doctor, number: int) -> None:
+    """A leader of etcd++ may hand over, and then is a follower without entries."""
+    hosts = doctor.start(3)
+    cluster.make_leader(hosts[0])
+    drop_large_packets(hosts[number - 1])
+    doctor.sh.attempt("printf %05000d 0 | etcdctl put large")
+
+    def blames_the_mtu() -> bool:
+        doctor.examine("--command-timeout 2s")
+        assert all(finding["check"] != "disk" for finding in doctor.report["findings"])
+        return bool(doctor.report["findings"]) and "MTU" in doctor.first["text"]
+
+    eventually("the doctor blames the MTU", blames_the_mtu)
+    assert doctor.first["severity"] == "problem"
+    assert re.search(f"^m{number} gets heartbeats|around m{number}", doctor.first["text"])
+
+
+@pytest.mark.slow
+def test_finds_a_followers_hanging_disk(cluster: Cluster, doctor: Doctor) -> None:
+    m1, _, m3 = doctor.start(3)
+    cluster.make_leader(m1)
+    with slow_disk(m3, delay_ms=60_000):
+        doctor.sh("etcdctl put key value")
+        doctor.finds("problem", "disk", "^The disk of m3 is slow: it finished only 0 syncs")
+        assert "MTU" not in json.dumps(doctor.report["findings"])
+
+
+def test_finds_a_member_that_waits_for_a_majority(doctor: Doctor) -> None:
+    m1, *_ = hosts = doctor.start(3)
+    for host in hosts:
+        host.crash()
+    m1.start()
+    eventually("m1 listens", lambda: "etcd_server_id" in doctor.metrics(m1))
+    if doctor.is_go():
+        pytest.skip("Go's etcd does not answer at all")
+    doctor.finds("problem", "endpoints", "waiting for a majority", "--command-timeout 15s")
+    assert "https" not in doctor.first["text"]
+
+
 def test_finds_two_clusters(cluster: Cluster, doctor: Doctor) -> None:
     (m1,) = doctor.start(1)
     (m2,) = cluster.bootstrap(doctor.server)
@@ -270,7 +353,7 @@ def test_finds_a_nearly_full_db(cluster: Cluster, doctor: Doctor) -> None:
     while int(cluster.client.call(m1, "maintenance/status")["dbSizeInUse"]) <= 6_600_000:
         doctor.sh(f"{FILL} && sleep 0.1")  # The size grows only with the next commit.
     doctor.finds("warning", "quota", "of its quota of 8.0 MB")
-    assert doctor.is_go() or "goes to /big/" in doctor.first["text"]
+    assert doctor.is_go() or "keys that begin with /big/" in doctor.first["text"]
     doctor.fixes_it()
 
 
@@ -280,6 +363,56 @@ def test_finds_a_full_db(doctor: Doctor) -> None:
     doctor.finds("problem", "alarms", "NOSPACE")
     doctor.fixes_it()
     doctor.sh(FILL)
+
+
+def test_advises_no_compaction_for_keys_that_were_written_once(doctor: Doctor) -> None:
+    doctor.start(1, QUOTA_BACKEND_BYTES="4000000")
+    doctor.sh(f"count=0; while {FILL}$count; do count=$((count + 1)); done")
+    doctor.finds("problem", "alarms", "delete keys.* raise --quota-backend-bytes")
+    assert doctor.is_go() or doctor.first["commands"] == []
+
+
+@pytest.mark.slow
+def test_knows_that_auto_compaction_is_set(doctor: Doctor) -> None:
+    (m1,) = doctor.start(1, AUTO_COMPACTION_RETENTION="1h")
+    if doctor.is_go():
+        pytest.skip("Go's etcd does not show its variables")
+    doctor.sh("""seq -f '{"key":"/many/%g","value":""}' 35000 >keys""")
+    doctor.sh("for _ in 1 2 3; do etcdctl import keys; done")
+    doctor.examine()
+    assert "compaction" in doctor.report["passed"]
+    m1.stop()
+    doctor.start(1, AUTO_COMPACTION_RETENTION="0")
+    doctor.finds("warning", "compaction", "^Nothing compacts")
+
+
+def test_finds_too_little_disk_space(cluster: Cluster, doctor: Doctor) -> None:
+    (m1,) = doctor.hosts(1)
+    m1.mount(cluster.new_disk(has_wal_dir=True, size_mib=400))
+    doctor.start(1, WAL_DIR=str(m1.mount_point / "log/wal"))
+    if doctor.is_go():
+        pytest.skip("Go's etcd does not report its disks")
+    doctor.finds("warning", "free-space", "^The data disk of m1 .* lower --quota-backend-bytes")
+    volume = m1.disk.volumes[1]
+    doctor.sh(f"fallocate --length {shutil.disk_usage(volume).free - 3_000_000} {volume}/ballast")
+    doctor.finds("problem", "free-space", r"^The WAL disk of m1 has only 3\.0 MB", "--interval 4s")
+
+
+@pytest.mark.slow
+def test_finds_an_archive_that_each_host_has_for_itself(doctor: Doctor) -> None:
+    hosts = doctor.start(3, ARCHIVE_TO="archive")  # Each host has its own working directory.
+    if doctor.is_go():
+        pytest.skip("Go's etcd has no archive")
+    doctor.soon_finds("problem", "archive", "missing or unreadable on m")
+    for host in hosts:
+        host.stop()
+    doctor.start(3, ARCHIVE_TO=str(hosts[0].root / "shared"))
+
+    def passes() -> bool:
+        doctor.examine()
+        return "archive" in doctor.report["passed"]
+
+    eventually("the archive passes", passes)
 
 
 def test_finds_a_corrupt_member(cluster: Cluster, doctor: Doctor) -> None:
@@ -293,6 +426,32 @@ def test_finds_a_corrupt_member(cluster: Cluster, doctor: Doctor) -> None:
 def test_finds_a_certificate_that_expires(doctor: Doctor) -> None:
     doctor.start(1, **use_tls(doctor.sh.host, days=2))
     doctor.finds("warning", "certificates", "certificate of m1 expires at")
+
+
+@pytest.mark.parametrize("side", ["client", "peer"])
+def test_finds_a_ca_that_expires(doctor: Doctor, side: str) -> None:
+    m1 = doctor.sh.host
+    request = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
+    settings = use_tls(m1, days=365)
+    doctor.sh(f"{request} -days 1 -subj /CN=ca -keyout ca.key -out ca.crt")
+    doctor.sh(
+        f"{request} -days 365 -subj /CN=m1 -addext subjectAltName=IP:{address(1)}"
+        " -CA ca.crt -CAkey ca.key -keyout signed.key -out signed.crt"
+    )
+    files = {"CERT_FILE": "signed.crt", "KEY_FILE": "signed.key"}
+    if side == "client":  # The server does not have that CA; only its clients do.
+        settings, m1.variables["ETCDCTL_CACERT"] = files, "ca.crt"
+    else:
+        settings |= {f"PEER_{name}": file for name, file in files.items()}
+        settings["PEER_TRUSTED_CA_FILE"] = "ca.crt"
+    doctor.start(1, **settings)
+    if side == "peer" and doctor.is_go():
+        pytest.skip("Go's etcd does not report its CAs")
+    place = {"client": "in --cacert", "peer": "of m1 for peers"}[side]
+    doctor.finds("warning", "ca-certificates", f"^A CA certificate {place} expires at")
+    doctor.sh("openssl req -x509 -key ca.key -days 365 -subj /CN=ca -out new && mv new ca.crt")
+    doctor.examine("--interval 4s")
+    assert all(finding["check"] != "ca-certificates" for finding in doctor.report["findings"])
 
 
 def test_asks_no_member_without_tls(doctor: Doctor) -> None:

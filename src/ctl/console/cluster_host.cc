@@ -40,7 +40,7 @@ struct ClusterHost::PageRead : std::enable_shared_from_this<PageRead> {
   OnPage done;
   bool has_logged_in = false;
   Page page;
-  std::unique_ptr<rpc::HttpClientCall> call;
+  std::unique_ptr<PageCall> call;
 };
 
 // Each new sampler logs in at every member, so it is replaced only if the members have changed.
@@ -48,7 +48,7 @@ cli::Outcome ClusterHost::find_members() {
   if (sampler_) samples_ = sampler_->sample(kSampleTimeout);
   TRY_ASSIGN(client::Client* const any, any_client());
   const auto list = any->call(client::MemberListRequest{});
-  if (!list) return fail(failure_of(list.error()));
+  if (!list) return cli::failed(cli::kExitError, with_login_hint(list.error().text()));
   std::string members = ids_and_urls(list->members);
   if (sampler_ && members == sampled_members_) return {};
   TRY_ASSIGN(MemberSampler sampler, MemberSampler::open(session_, list->members));

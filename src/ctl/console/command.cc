@@ -65,7 +65,11 @@ cli::Command console_command(Session& session) {
           .summary = "Shows the cluster in a browser",
           .description =
               "Serves a web console for the cluster on 127.0.0.1, and prints its URL. The console\n"
-              "only reads, with the certificate and the user of this command.",
+              "only reads, with the certificate and the user of this command.\n"
+              "\n"
+              "Examples:\n"
+              "  etcdctl console\n"
+              "  etcdctl --endpoints https://etcd-1:2379 --user root console --port 8080",
           .group = kClusterCommands,
           .flags = {{.name = "port", .value = port.get(), .help = "port to listen on; 0: any"}},
           .run = [&session, port](const cli::Arguments& arguments) -> cli::Outcome {

@@ -30,6 +30,61 @@ std::string rounded(Duration duration) {
   return std::to_string(tenths / 10) + fraction + (is_long ? " s" : " ms");
 }
 
+bool answers(const MemberFacts& member) {
+  return member.state.has_value();
+}
+
+bool sees_leader(const MemberFacts& member) {
+  return member.state && member.state->has_leader;
+}
+
+bool is_unsound(const MemberFacts& member) {
+  return (member.metrics && !member.metrics->condition.empty()) ||
+         (member.state && !member.state->errors.empty());
+}
+
+const Link* link_of(const MemberFacts& member, std::uint64_t peer) {
+  if (!member.metrics) return nullptr;
+  const auto link = std::ranges::find(member.metrics->links, peer, &Link::peer);
+  return link == member.metrics->links.end() ? nullptr : &*link;
+}
+
+std::optional<bool> hears(const MemberFacts& member, std::uint64_t peer) {
+  const Link* const link = link_of(member, peer);
+  return link == nullptr ? std::nullopt : std::optional(link->received_bytes > 0);
+}
+
+bool is_heard(const Facts& facts, const MemberFacts& silent) {
+  return std::ranges::any_of(
+      facts.members, [&](const MemberFacts& member) { return hears(member, silent.id) == true; });
+}
+
+std::int64_t entries_behind(const Facts& facts, const MemberFacts& member) {
+  std::int64_t committed = 0;
+  for (const MemberFacts& other : facts.members) {
+    if (other.earlier_state) committed = std::max(committed, other.earlier_state->committed);
+  }
+  return member.state ? committed - member.state->applied : 0;
+}
+
+// Go's etcd has no such metric. But it stops answering heartbeats while a write waits, and then
+// sends only the few bytes that keep its streams open.
+std::optional<bool> write_waits(const Facts& facts, const MemberFacts& member) {
+  constexpr Duration kMinWait = std::chrono::seconds(1);
+  constexpr std::int64_t kMaxIdleBytesPerSecond = 60;
+  if (!member.state || !member.metrics) return std::nullopt;
+  const MemberMetrics& metrics = *member.metrics;
+  if (metrics.syncs.slow > 0 && metrics.syncs.slow == metrics.syncs.count) return true;
+  if (metrics.wal_write_waiting) return *metrics.wal_write_waiting >= kMinWait;
+  const MemberFacts* const leader = leader_of(facts);
+  if (leader == &member) return metrics.syncs.count == 0;  // It writes before it sends.
+  const Link* const replies = leader == nullptr ? nullptr : link_of(*leader, member.id);
+  if (member.state->is_etcdpp || replies == nullptr || hears(member, leader->id) != true)
+    return std::nullopt;
+  const std::int64_t seconds = std::max<std::int64_t>(facts.interval / std::chrono::seconds(1), 1);
+  return replies->received_bytes <= kMaxIdleBytesPerSecond * seconds;
+}
+
 const MemberFacts* leader_of(const Facts& facts) {
   const auto leader = std::ranges::find_if(facts.members, [](const MemberFacts& member) {
     return member.state && member.state->is_leader;

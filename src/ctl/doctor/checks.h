@@ -3,6 +3,7 @@
 // diagnosis.cc has their order, what each of them needs, and which of them hide others.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,6 +11,9 @@
 #include "ctl/doctor/facts.h"
 
 namespace etcd::ctl::doctor {
+
+// Fewer probes of the log prove nothing.
+inline constexpr std::int64_t kMinProbes = 10;
 
 using Findings = std::vector<Finding>;
 
@@ -22,15 +26,19 @@ Findings check_kept_files(const Facts& facts);
 Findings check_quorum(const Facts& facts);
 Findings check_reachable(const Facts& facts);
 Findings check_started(const Facts& facts);
-Findings check_partitions(const Facts& facts);
 Findings check_lag(const Facts& facts);
 Findings check_learners(const Facts& facts);
 Findings check_voter_count(const Facts& facts);
 Findings check_versions(const Facts& facts);
 
+// These checks are in network_checks.cc.
+Findings check_partitions(const Facts& facts);
+Findings check_entries(const Facts& facts);
+Findings check_commits(const Facts& facts);
+Findings check_peers(const Facts& facts);
+
 // These checks are in speed_checks.cc.
 Findings check_disks(const Facts& facts);
-Findings check_commits(const Facts& facts);
 Findings check_links(const Facts& facts);
 Findings check_heartbeats(const Facts& facts);
 Findings check_elections(const Facts& facts);
@@ -41,10 +49,12 @@ Findings check_watches(const Facts& facts);
 // These checks are in data_checks.cc.
 Findings check_alarms(const Facts& facts);
 Findings check_quota(const Facts& facts);
+Findings check_free_space(const Facts& facts);
 Findings check_compaction(const Facts& facts);
 Findings check_hashes(const Facts& facts);
 Findings check_descriptors(const Facts& facts);
 Findings check_certificates(const Facts& facts);
+Findings check_cas(const Facts& facts);
 Findings check_archive(const Facts& facts);
 Findings check_fsync(const Facts& facts);
 
@@ -55,6 +65,19 @@ std::string label_of(const Facts& facts, std::uint64_t id);
 std::string in_words(const std::vector<std::string>& items);
 // Returns "0.4 ms", "31 ms" or "2.5 s".
 std::string rounded(Duration duration);
+
+bool answers(const MemberFacts& member);
+bool sees_leader(const MemberFacts& member);
+bool is_unsound(const MemberFacts& member);
+// Returns null if the member's metrics do not have the link.
+const Link* link_of(const MemberFacts& member, std::uint64_t peer);
+// Returns nothing if the member's metrics do not say.
+std::optional<bool> hears(const MemberFacts& member, std::uint64_t peer);
+bool is_heard(const Facts& facts, const MemberFacts& silent);
+// A member that has applied all that was committed at the start of the interval keeps up.
+std::int64_t entries_behind(const Facts& facts, const MemberFacts& member);
+// Whether a write to the member's WAL waits for its disk. Returns nothing if that is unknown.
+std::optional<bool> write_waits(const Facts& facts, const MemberFacts& member);
 
 // Returns null if no member says that it leads.
 const MemberFacts* leader_of(const Facts& facts);

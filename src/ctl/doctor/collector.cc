@@ -11,6 +11,7 @@
 #include "ctl/advertised_url.h"
 #include "ctl/doctor/readings.h"
 #include "ctl/doctor/source.h"
+#include "tls/ca_expiry.h"
 
 namespace etcd::ctl::doctor {
 
@@ -54,6 +55,8 @@ class Collector {
     std::ranges::stable_sort(facts_.members, {}, &MemberFacts::name);
     facts_.time_s = base::system_clock().wall_ns() / 1'000'000'000;
     facts_.compares_hashes = options_.compares_hashes;
+    facts_.own_ca_expires_s =
+        tls::ca_expiry_in({.trusted_ca_file = session_.options().cacert}, facts_.time_s).trusted_s;
     facts_.connection_flags = connection_flags(session_.options());
     return facts_;
   }
@@ -114,8 +117,9 @@ class Collector {
     if (!members_.empty()) return;
     for (const Source& source : sources_) {
       if (is_foreign(source) || source.member_id() == 0) continue;
-      facts_.member_list_error =
-          source.member_list() ? "the list is empty" : source.member_list().error().text();
+      facts_.member_list_error = source.member_list()
+                                     ? "the list is empty"
+                                     : with_login_hint(source.member_list().error().text());
       const MetricsPage& page = source.first().metrics;
       list_unnamed(source.member_id());
       for (const Link& link : metrics_of({page, page}).links) list_unnamed(link.peer);
@@ -136,24 +140,29 @@ class Collector {
     return urls;
   }
 
-  // An advertised URL is preferred, because the user's endpoint may be a load balancer.
+  // An advertised URL is preferred, because the user's endpoint may be a load balancer. A port
+  // that speaks only HTTP comes last.
   Source* source_of(const client::Member& member) {
+    const auto rank = [&](const Source& source) {
+      return std::pair(source.first().status.has_value(),
+                       std::ranges::count(member.clientURLs, source.endpoint()) > 0);
+    };
     Source* found = nullptr;
     for (Source& source : sources_) {
       if (is_foreign(source) || source.member_id() != member.ID) continue;
-      if (std::ranges::count(member.clientURLs, source.endpoint()) > 0) return &source;
-      if (found == nullptr) found = &source;
+      if (found == nullptr || rank(source) > rank(*found)) found = &source;
     }
     return found;
   }
 
   void add_member(const client::Member& listed) {
     const std::size_t place = facts_.members.size();
-    MemberFacts& member = facts_.members.emplace_back(MemberFacts{
-        .id = listed.ID,
-        .name = listed.name,
-        .is_learner = listed.isLearner,
-        .has_started = !listed.clientURLs.empty() || !facts_.member_list_error.empty()});
+    MemberFacts& member = facts_.members.emplace_back(
+        MemberFacts{.id = listed.ID,
+                    .name = listed.name,
+                    .is_learner = listed.isLearner,
+                    .has_started = !listed.clientURLs.empty() || !facts_.member_list_error.empty(),
+                    .peer_urls = listed.peerURLs});
     if (Source* const source = source_of(listed)) {
       member.has_started = true;
       member.is_learner |= source->first().metrics.value("etcd_server_is_learner") == 1.0;

@@ -11,6 +11,22 @@ namespace etcd::ctl {
 
 namespace {
 
+constexpr std::string_view kDoctorHelp =
+    R"(Examines all members, and says what is wrong and what to do.
+It changes no data and needs no quorum. The exit status is 1 if there is a problem, and 0 for
+warnings.
+
+Lines:
+  PROBLEM  something has failed, or the next failure will stop the cluster; causes come first
+  WARNING  something needs attention soon
+  OK       how many checks passed, and what was not checked
+  SKIPPED  why a check could not look at every member
+
+Examples:
+  etcdctl doctor
+  etcdctl doctor --deep --user root
+  etcdctl doctor --interval 30s -w json)";
+
 cli::Outcome run_doctor(Session& session, const doctor::CollectOptions& options) {
   if (options.interval < std::chrono::seconds(1))
     return cli::bad_arguments("--interval must be at least 1s");
@@ -30,23 +46,20 @@ cli::Outcome run_doctor(Session& session, const doctor::CollectOptions& options)
 
 cli::Command doctor_command(Session& session) {
   const auto options = std::make_shared<doctor::CollectOptions>();
-  return {
-      .use = "doctor [options]",
-      .summary = "Examines the cluster, and says what is wrong and what to do",
-      .description =
-          "Examines all members, and says what is wrong and what to do. It changes no data and\n"
-          "needs no quorum. The exit status is 1 if there is a problem, and 0 for warnings.",
-      .group = kClusterCommands,
-      .flags = {{.name = "interval",
-                 .value = &options->interval,
-                 .help = "for how long the members are observed"},
-                {.name = "deep",
-                 .value = &options->compares_hashes,
-                 .help = "also compare the members' data; each reads its whole database"}},
-      .run = [&session, options](const cli::Arguments& arguments) -> cli::Outcome {
-        if (arguments.count() > 0) return cli::bad_arguments("doctor takes no arguments");
-        return run_doctor(session, *options);
-      }};
+  return {.use = "doctor [options]",
+          .summary = "Examines the cluster, and says what is wrong and what to do",
+          .description = kDoctorHelp,
+          .group = kClusterCommands,
+          .flags = {{.name = "interval",
+                     .value = &options->interval,
+                     .help = "for how long the members are observed"},
+                    {.name = "deep",
+                     .value = &options->compares_hashes,
+                     .help = "also compare the members' data; each reads its whole database"}},
+          .run = [&session, options](const cli::Arguments& arguments) -> cli::Outcome {
+            if (arguments.count() > 0) return cli::bad_arguments("doctor takes no arguments");
+            return run_doctor(session, *options);
+          }};
 }
 
 }  // namespace etcd::ctl

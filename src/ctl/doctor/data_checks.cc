@@ -1,6 +1,8 @@
 // The checks of the data, its size and its safety. Their limits follow
 // packaging/monitoring/alerts.yaml.
 #include <algorithm>
+#include <map>
+#include <set>
 
 #include "base/go_text.h"
 #include "base/time_text.h"
@@ -12,6 +14,9 @@ namespace etcd::ctl::doctor {
 namespace {
 
 constexpr const char* kFullSection = "docs/troubleshooting.md#database-full";
+constexpr const char* kExpirySection = "docs/operations.md#certificates-that-expire";
+constexpr const char* kArchiveSection = "docs/backup.md#set-up-an-archive";
+constexpr std::int64_t kWalSegmentBytes = 64'000'000;
 constexpr std::int64_t kMaxRevisionsNeverCompacted = 100'000;
 constexpr std::int64_t kMaxRevisionsSinceCompaction = 10'000'000;
 constexpr std::int64_t kCertificateNoticeSeconds = 7 * 86'400;
@@ -32,21 +37,56 @@ std::string largest_prefixes(const MemberFacts& member) {
     if (prefixes.size() == 3) break;
     prefixes.push_back(quoted_if_odd(prefix.prefix) + " (" + bytes_in_words(prefix.bytes) + ")");
   }
-  return " The most space goes to " + in_words(prefixes) + ".";
+  return " The most space goes to keys that begin with " + in_words(prefixes) + ".";
+}
+
+void add_compaction(const Facts& facts, const MemberFacts& member, Finding& finding) {
+  const std::string revision = std::to_string(member.state->revision);
+  finding.only_if = "no client needs a revision before " + revision;
+  finding.commands.push_back(command_for(facts, {"compaction", "--physical", revision}));
 }
 
 // Go's etcd gives space back only in a defragmentation.
-void advise_compaction(const Facts& facts, const MemberFacts& member, Finding& finding) {
-  const std::int64_t revision = member.state->revision;
-  finding.manual = kFullSection;
-  if (!member.metrics || member.metrics->compact_revision < revision) {
-    finding.only_if = "no client needs a revision before " + std::to_string(revision);
-    finding.commands = {command_for(facts, {"compaction", "--physical", std::to_string(revision)})};
+void add_defragmentation(const Facts& facts, Finding& finding) {
+  for (const MemberFacts& member : facts.members) {
+    if (member.state && !member.state->is_etcdpp)
+      finding.commands.push_back(command_for(facts, member, {"defrag"}));
   }
+}
+
+// Returns about how many bytes a compaction would free; nothing if no member says.
+std::optional<std::int64_t> history_bytes(const Facts& facts, const MemberFacts& member) {
+  if (member.metrics && member.metrics->compact_revision >= member.state->revision) return 0;
   for (const MemberFacts& other : facts.members) {
-    if (other.state && !other.state->is_etcdpp)
-      finding.commands.push_back(command_for(facts, other, {"defrag"}));
+    if (other.pages) return member.state->db_in_use_bytes / 100 * other.pages->history_percent;
   }
+  return std::nullopt;
+}
+
+// A compaction cannot be undone, so it is advised only if it may end the shortage. Returns false
+// if no command can.
+bool advise_on_quota(const Facts& facts, const MemberFacts& member, Finding& finding) {
+  const std::string other_ways = "delete keys and then compact, or raise --quota-backend-bytes.";
+  const std::int64_t quota = member.state->quota_bytes;
+  const std::int64_t in_use = member.state->db_in_use_bytes;
+  const auto history = history_bytes(facts, member);
+  finding.manual = kFullSection;
+  if (!exceeds_four_fifths(in_use, quota)) {
+    add_defragmentation(facts, finding);
+    return true;
+  }
+  if (history && (20 * *history < quota || 10 * (in_use - *history) > 9 * quota)) {
+    finding.text += " Old revisions take only " + bytes_in_words(*history) + ", so " + other_ways;
+    return false;
+  }
+  if (history) finding.text += " Old revisions take about " + bytes_in_words(*history) + ".";
+  if (member.metrics && member.metrics->compacts_by_itself == true)
+    finding.text += " A shorter --auto-compaction-retention would keep fewer revisions.";
+  if (!history || exceeds_four_fifths(in_use - *history, quota))
+    finding.text += " If a compaction frees too little, " + other_ways;
+  add_compaction(facts, member, finding);
+  add_defragmentation(facts, finding);
+  return true;
 }
 
 // Returns the member that has the least space left. Some member must have a state.
@@ -73,15 +113,75 @@ bool is_nearly_full(const MemberState& state) {
                              state.quota_bytes);
 }
 
-// A compaction cannot be undone, so it is advised only if space is really short.
-Finding no_space(const Facts& facts) {
+// `alarm disarm` would end all alarms, so `may_disarm` is false if there are others.
+Finding no_space(const Facts& facts, bool may_disarm) {
   const MemberFacts& member = fullest_member(facts);
   Finding finding{.text = "The alarm NOSPACE is up, so writes fail. " + usage_of(member),
                   .manual = kFullSection};
-  if (is_nearly_full(*member.state)) advise_compaction(facts, member, finding);
-  finding.commands.push_back(command_for(facts, {"alarm", "disarm"}));
+  const bool has_space_then =
+      !is_nearly_full(*member.state) || advise_on_quota(facts, member, finding);
+  if (has_space_then && may_disarm)
+    finding.commands.push_back(command_for(facts, {"alarm", "disarm"}));
   return finding;
 }
+
+// Returns nothing if the volume has space for two segments, and for the database to reach its
+// quota. With less, the member exits before the quota can raise its alarm.
+std::optional<Finding> short_volume(const MemberFacts& member, const Volume& volume) {
+  const MemberState& state = *member.state;
+  const std::int64_t growth =
+      volume.name == "wal" ? 0 : std::max<std::int64_t>(state.quota_bytes - state.db_bytes, 0);
+  if (volume.free_bytes >= 2 * kWalSegmentBytes + growth) return std::nullopt;
+  const bool is_full = volume.free_bytes < kWalSegmentBytes;
+  std::string text = "The " + std::string(volume.name == "wal" ? "WAL" : "data") + " disk of " +
+                     label_of(member) + " has only " + bytes_in_words(volume.free_bytes) + " of " +
+                     bytes_in_words(volume.size_bytes) + " free";
+  if (is_full || growth == 0) {
+    text += ", and a segment of the WAL takes " + bytes_in_words(kWalSegmentBytes) +
+            ". The member exits when the disk is full. Free some space, or enlarge the disk.";
+  } else {
+    text += ", but the quota lets the database grow by " + bytes_in_words(growth) +
+            ", and the WAL needs space, too. Enlarge the disk, or lower --quota-backend-bytes.";
+  }
+  return Finding{.severity = is_full ? Severity::kProblem : Severity::kWarning,
+                 .text = text,
+                 .manual = "docs/troubleshooting.md#disk-full"};
+}
+
+// Only the leader compacts. Returns an empty text if every voter would.
+std::string compaction_advice(const Facts& facts) {
+  std::vector<std::string> unset;
+  bool is_set_anywhere = false;
+  bool is_unknown = false;
+  for (const MemberFacts& member : facts.members) {
+    if (member.is_learner || !member.metrics) continue;
+    const std::optional<bool> is_set = member.metrics->compacts_by_itself;
+    is_set_anywhere |= is_set == true;
+    is_unknown |= !is_set.has_value();
+    if (is_set != true) unset.push_back(label_of(member));
+  }
+  if (unset.empty()) return {};
+  const std::string where = is_set_anywhere ? in_words(unset) + ", too" : "all members";
+  return is_unknown ? "Make sure that --auto-compaction-retention is set on " + where + "."
+                    : "Set --auto-compaction-retention on " + where + ".";
+}
+
+std::string expiry_in_words(const Facts& facts, std::int64_t expires_s) {
+  return (expires_s <= facts.time_s ? " expired at " : " expires at ") +
+         base::utc_time(expires_s * 1'000'000'000).substr(0, 19) + "Z.";
+}
+
+// The users of the CAs that expire at one time.
+struct CaUsers {
+  std::vector<std::string> members;
+  std::set<std::string> sides;
+  bool is_issuer = false;
+
+  void add(const MemberFacts& member, const std::string& use) {
+    if (members.empty() || members.back() != label_of(member)) members.push_back(label_of(member));
+    sides.insert(use == "client" ? "clients" : "peers");
+  }
+};
 
 }  // namespace
 
@@ -102,12 +202,8 @@ Findings check_alarms(const Facts& facts) {
                                     : "It names " + label_of(facts, alarm.member) + "."),
          .manual = "docs/repair.md"});
   }
-  if (findings.size() < alarms.size()) {
-    Finding full = no_space(facts);
-    // `alarm disarm` would end the other alarms, too.
-    if (!findings.empty()) full.commands.pop_back();
-    findings.push_back(std::move(full));
-  }
+  if (findings.size() < alarms.size())
+    findings.push_back(no_space(facts, /*may_disarm=*/findings.empty()));
   return findings;
 }
 
@@ -115,11 +211,27 @@ Findings check_quota(const Facts& facts) {
   const MemberFacts& member = fullest_member(facts);
   if (!is_nearly_full(*member.state)) return {};
   Finding finding{.severity = Severity::kWarning, .text = usage_of(member)};
-  advise_compaction(facts, member, finding);
+  (void)advise_on_quota(facts, member, finding);
   return {finding};
 }
 
+Findings check_free_space(const Facts& facts) {
+  Findings findings;
+  for (const MemberFacts& member : facts.members) {
+    if (!member.state || !member.metrics) continue;
+    for (const Volume& volume : member.metrics->volumes) {
+      if (auto finding = short_volume(member, volume)) findings.push_back(std::move(*finding));
+    }
+  }
+  return findings;
+}
+
 Findings check_compaction(const Facts& facts) {
+  const std::string advice = compaction_advice(facts);
+  if (advice.empty()) return {};
+  const bool is_off = std::ranges::all_of(facts.members, [](const MemberFacts& member) {
+    return !member.metrics || member.metrics->compacts_by_itself == false;
+  });
   for (const MemberFacts& member : facts.members) {
     if (!member.state || !member.metrics) continue;
     const std::int64_t compacted = member.metrics->compact_revision;
@@ -127,11 +239,13 @@ Findings check_compaction(const Facts& facts) {
     const std::int64_t limit =
         compacted == 0 ? kMaxRevisionsNeverCompacted : kMaxRevisionsSinceCompaction;
     if (kept < limit || kept < 2 * member.metrics->keys) continue;
-    Finding finding{.severity = Severity::kWarning,
-                    .text = "Nothing compacts the history: it has " + std::to_string(kept) +
-                            " revisions for " + std::to_string(member.metrics->keys) +
-                            " keys. Set --auto-compaction-retention on all members."};
-    advise_compaction(facts, member, finding);
+    Finding finding{
+        .severity = Severity::kWarning,
+        .text = (is_off ? "Nothing compacts the history: it has " : "The history has ") +
+                std::to_string(kept) + " revisions for " + std::to_string(member.metrics->keys) +
+                " keys. " + advice,
+        .manual = kFullSection};
+    if (is_off) add_compaction(facts, member, finding);
     return {finding};
   }
   return {};
@@ -183,16 +297,45 @@ Findings check_certificates(const Facts& facts) {
     if (left_s >= kCertificateNoticeSeconds) continue;
     findings.push_back({.severity = left_s <= 0 ? Severity::kProblem : Severity::kWarning,
                         .text = "The " + quoted_if_odd(first.use) + " certificate of " +
-                                label_of(member) + (left_s <= 0 ? " expired at " : " expires at ") +
-                                base::utc_time(first.expires_s * 1'000'000'000).substr(0, 19) +
-                                "Z.",
-                        .manual = "docs/operations.md#certificates-that-expire"});
+                                label_of(member) + expiry_in_words(facts, first.expires_s),
+                        .manual = kExpirySection});
+  }
+  return findings;
+}
+
+// Members usually share their CAs, so each time gives one finding. A CA that is only trusted may
+// be a leftover that nobody needs, so it is never more than a warning.
+Findings check_cas(const Facts& facts) {
+  std::map<std::int64_t, CaUsers> users_by_time;
+  for (const MemberFacts& member : facts.members) {
+    if (!member.metrics) continue;
+    for (const CertificateExpiry& ca : member.metrics->trusted_cas)
+      users_by_time[ca.expires_s].add(member, ca.use);
+    for (const CertificateExpiry& ca : member.metrics->issuers) {
+      users_by_time[ca.expires_s].add(member, ca.use);
+      users_by_time[ca.expires_s].is_issuer = true;
+    }
+  }
+  if (facts.own_ca_expires_s) users_by_time.try_emplace(*facts.own_ca_expires_s);
+  Findings findings;
+  for (const auto& [expires_s, users] : users_by_time) {
+    if (expires_s - facts.time_s >= kCertificateNoticeSeconds) break;
+    const std::string which = users.members.empty()
+                                  ? "in --cacert"
+                                  : "of " + in_words(users.members) + " for " +
+                                        in_words({users.sides.begin(), users.sides.end()});
+    const bool is_outage = users.is_issuer && expires_s <= facts.time_s;
+    findings.push_back({.severity = is_outage ? Severity::kProblem : Severity::kWarning,
+                        .text = "A CA certificate " + which + expiry_in_words(facts, expires_s) +
+                                " All certificates that it has signed end with it.",
+                        .manual = kExpirySection});
   }
   return findings;
 }
 
 Findings check_archive(const Facts& facts) {
   Findings findings;
+  std::vector<std::string> unshared;
   bool is_wanted = false;
   bool may_have_writer = false;
   for (const MemberFacts& member : facts.members) {
@@ -201,6 +344,7 @@ Findings check_archive(const Facts& facts) {
     const ArchiveState& archive = *member.metrics->archive;
     is_wanted = true;
     may_have_writer |= archive.is_writer;
+    if (archive.is_shared == false) unshared.push_back(label_of(member));
     if (archive.foreign_histories > 0) {
       findings.push_back({.text = "The archive of " + label_of(member) +
                                   " has data that this cluster lacks. The cluster may have started "
@@ -210,14 +354,22 @@ Findings check_archive(const Facts& facts) {
       findings.push_back({.text = label_of(member) +
                                   " has stored nothing restorable in the archive for " +
                                   std::to_string(archive.behind_s) + " s. Its log says why.",
-                          .manual = "docs/backup.md#set-up-an-archive"});
+                          .manual = kArchiveSection});
     }
+  }
+  if (!unshared.empty()) {
+    findings.push_back({.text = "The files that another member stores in the archive are missing "
+                                "or unreadable on " +
+                                in_words(unshared) +
+                                ", so the hosts would restore different states. --archive-to must "
+                                "name storage that all members share.",
+                        .manual = kArchiveSection});
   }
   if (!is_wanted || may_have_writer || !findings.empty()) return findings;
   return {
       {.severity = Severity::kWarning,
        .text = "No member writes the archive. Look for 'archive cannot be written' in the logs.",
-       .manual = "docs/backup.md#set-up-an-archive"}};
+       .manual = kArchiveSection}};
 }
 
 Findings check_fsync(const Facts& facts) {

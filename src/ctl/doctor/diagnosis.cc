@@ -11,7 +11,18 @@ namespace etcd::ctl::doctor {
 
 namespace {
 
-enum class Needs : std::uint8_t { kNothing, kState, kMemberList, kProbes, kMetrics, kPages, kHash };
+enum class Needs : std::uint8_t {
+  kNothing,
+  kState,
+  kMemberList,
+  kProbes,
+  kMetrics,
+  kPages,
+  kHash,
+  kVolumes,
+  kCas,
+  kArchive
+};
 
 struct Check {
   std::string_view name;
@@ -26,18 +37,22 @@ std::vector<Check> all_checks() {
       {"login", check_login, Needs::kNothing},
       {"cluster-id", check_cluster_ids, Needs::kState},
       {"certificates", check_certificates, Needs::kMetrics},
+      {"ca-certificates", check_cas, Needs::kCas},
       {"condition", check_conditions, Needs::kNothing},
       {"endpoints", check_endpoints, Needs::kNothing, {"login"}},
       {"quorum", check_quorum, Needs::kState},
       {"started", check_started, Needs::kMemberList, {"quorum"}},
       {"reachable", check_reachable, Needs::kState, {"login", "quorum"}},
       {"alarms", check_alarms, Needs::kState},
+      {"free-space", check_free_space, Needs::kVolumes},
       {"hashes", check_hashes, Needs::kHash},
       {"disk", check_disks, Needs::kMetrics},
       {"partition", check_partitions, Needs::kState, {"quorum", "disk"}},
       {"commits", check_commits, Needs::kProbes, {"quorum", "disk", "partition"}},
-      {"lag", check_lag, Needs::kState, {"quorum", "condition", "disk", "partition"}},
-      {"links", check_links, Needs::kState, {"disk", "lag"}},
+      {"entries", check_entries, Needs::kState, {"quorum", "commits"}},
+      {"peers", check_peers, Needs::kMetrics, {"quorum", "partition", "commits", "entries"}},
+      {"lag", check_lag, Needs::kState, {"quorum", "condition", "disk", "partition", "entries"}},
+      {"links", check_links, Needs::kState, {"disk", "entries", "peers", "lag"}},
       {"clients", check_clients, Needs::kPages},
       {"heartbeats", check_heartbeats, Needs::kMetrics, {"disk"}},
       {"elections", check_elections, Needs::kMetrics, {"quorum", "disk", "partition"}},
@@ -45,7 +60,7 @@ std::vector<Check> all_checks() {
       {"compaction", check_compaction, Needs::kMetrics, {"alarms"}},
       {"watches", check_watches, Needs::kState},
       {"descriptors", check_descriptors, Needs::kMetrics},
-      {"archive", check_archive, Needs::kMetrics, {"quorum"}},
+      {"archive", check_archive, Needs::kArchive, {"quorum"}},
       {"kept-files", check_kept_files, Needs::kMetrics},
       {"fsync", check_fsync, Needs::kMetrics},
       {"clocks", check_clocks, Needs::kMetrics},
@@ -55,19 +70,41 @@ std::vector<Check> all_checks() {
   };
 }
 
+bool uses_tls(const MemberFacts& member) {
+  return !member.metrics->certificates.empty() ||
+         std::ranges::any_of(member.peer_urls,
+                             [](const std::string& url) { return url.starts_with("https:"); });
+}
+
 // Returns why the check cannot look at a member that answers; an empty text if it can.
 std::string obstacle_for(Needs needs, const MemberFacts& member) {
-  if (needs == Needs::kMetrics && !member.metrics) return "no /metrics: " + member.metrics_error;
   if (needs == Needs::kPages && !member.pages) return "no debug pages: " + member.pages_error;
   if (needs == Needs::kHash && !member.hash) return "HashKV failed; it needs the role root";
+  const bool needs_metrics = needs == Needs::kMetrics || needs == Needs::kVolumes ||
+                             needs == Needs::kCas || needs == Needs::kArchive;
+  if (!member.metrics) return needs_metrics ? "no /metrics: " + member.metrics_error : "";
+  const MemberMetrics& metrics = *member.metrics;
+  if (needs == Needs::kVolumes && metrics.volumes.empty()) return "it does not report its disks";
+  if (needs == Needs::kCas && !metrics.reports_cas && uses_tls(member))
+    return "it does not report its CAs, or its peer certificate";
+  if (needs == Needs::kArchive && metrics.archive && !metrics.archive->is_shared.has_value())
+    return "it has not said whether it sees the writer's files";
   return {};
+}
+
+// Without a login, the members refuse Status, so none is asked.
+std::string why_no_probes(const Facts& facts) {
+  const bool lacks_login = std::ranges::any_of(facts.members, [](const MemberFacts& member) {
+    return member.error.find("user name is empty") != std::string::npos;
+  });
+  return lacks_login ? "log in with --user" : "no voter accepts requests";
 }
 
 // Returns why the check could not look at everything; an empty text if it could.
 std::string gap_of(Needs needs, const Facts& facts) {
   if (needs == Needs::kMemberList && !facts.member_list_error.empty())
     return "no list of members: " + facts.member_list_error;
-  if (needs == Needs::kProbes && facts.probes.sent == 0) return "no voter accepts requests";
+  if (needs == Needs::kProbes && facts.probes.sent == 0) return why_no_probes(facts);
   if (needs == Needs::kHash && !facts.compares_hashes) return "add --deep";
   std::map<std::string, std::vector<std::string>> members_by_obstacle;
   for (const MemberFacts& member : facts.members) {
@@ -90,9 +127,11 @@ bool is_symptom(const Check& check, const Findings& findings) {
 }  // namespace
 
 Diagnosis diagnose(const Facts& facts) {
-  const bool has_answer = std::ranges::any_of(
-      facts.members, [](const MemberFacts& member) { return member.state.has_value(); });
+  const bool has_answer = std::ranges::any_of(facts.members, answers);
   Diagnosis diagnosis;
+  for (const MemberFacts& member : facts.members) {
+    if (!answers(member)) diagnosis.unexamined.push_back(label_of(member));
+  }
   for (const Check& check : all_checks()) {
     if (!has_answer && check.needs != Needs::kNothing) continue;
     if (is_symptom(check, diagnosis.findings)) continue;

@@ -33,6 +33,7 @@ struct Diagnosis {
   std::vector<Finding> findings;
   std::vector<std::string> passed;
   std::vector<SkippedCheck> skipped;
+  std::vector<std::string> unexamined;  // No check has looked at these members.
 
   bool has_problem() const {
     return !findings.empty() && findings.front().severity == Severity::kProblem;

@@ -14,6 +14,7 @@ namespace {
 
 using namespace std::chrono_literals;
 using Checks = std::vector<std::string>;
+constexpr std::int64_t kGb = 1'000'000'000;
 
 class DoctorTest : public ::testing::Test {
  protected:
@@ -34,11 +35,38 @@ class DoctorTest : public ::testing::Test {
                                .endpoint = "http://" + name,
                                .state = state,
                                .earlier_state = state,
-                               .metrics = MemberMetrics{.syncs = {20, 0, 2ms}},
+                               .metrics = MemberMetrics{.syncs = {20, 0, 2ms},
+                                                        .wal_write_waiting = 0s,
+                                                        .compacts_by_itself = false,
+                                                        .volumes = {{"data", kGb, 2 * kGb}},
+                                                        .reports_cas = true},
                                .clock = ClockOffset{-1s, 0s},
                                .pages = DebugPages{}});
     }
+    for (MemberFacts& member : facts.members) {
+      for (const MemberFacts& other : facts.members) {
+        if (other.id != member.id) member.metrics->links.push_back({other.id, 2000});
+      }
+    }
     return facts;
+  }
+
+  static Link& link(MemberFacts& from, const MemberFacts& to) {
+    return *std::ranges::find(from.metrics->links, to.id, &Link::peer);
+  }
+  // The member has a leader, and has not written or applied anything in the interval.
+  static void stall(MemberFacts& member) {
+    member.state->committed = member.state->applied = 90;
+    member.earlier_state = member.state;
+    member.metrics->syncs = {};
+  }
+  static void run_go(MemberFacts& member) {
+    member.state->is_etcdpp = false;
+    member.metrics = MemberMetrics{.syncs = member.metrics->syncs, .links = member.metrics->links};
+    member.pages.reset();
+  }
+  void forget_links() {
+    for (MemberFacts& member : facts_.members) member.metrics->links.clear();
   }
 
   Checks found() const {
@@ -47,7 +75,14 @@ class DoctorTest : public ::testing::Test {
     return checks;
   }
   std::string text() const { return report_text(diagnose(facts_)); }
-  bool says(std::string_view part) const { return text().find(part) != std::string::npos; }
+  bool says(std::string_view part) const {
+    std::string unwrapped = text();
+    const std::string_view fold = "\n         ";
+    for (std::size_t at = 0; (at = unwrapped.find(fold, at)) != std::string::npos; ++at) {
+      if (unwrapped[at + fold.size()] != ' ') unwrapped.replace(at, fold.size(), " ");
+    }
+    return unwrapped.find(part) != std::string::npos;
+  }
 
   Facts facts_ = healthy();
   MemberFacts& a_ = facts_.members[0];
@@ -62,7 +97,8 @@ TEST_F(DoctorTest, IgnoresOutliers) {
   b_.metrics->leader_changes = 1;
   b_.read_delay = {1, 900ms};
   c_.clock = {1500ms, 4s};
-  EXPECT_EQ(text(), "OK       28 checks passed.\nSKIPPED  hashes (add --deep)\n");
+  EXPECT_EQ(text(),
+            "OK       32 checks passed. Not checked: hashes.\nSKIPPED  hashes (add --deep)\n");
 }
 
 TEST_F(DoctorTest, HidesTheSymptomsOfASlowDisk) {
@@ -105,16 +141,19 @@ TEST_F(DoctorTest, NamesTheFilesThatARepairHasKept) {
 }
 
 TEST_F(DoctorTest, OnlyWarnsOfAMemberThatTheOthersHear) {
+  forget_links();
   c_.state.reset();
   EXPECT_TRUE(diagnose(facts_).has_problem());
   a_.metrics->links = {{.peer = c_.id, .received_bytes = 100}};
   EXPECT_EQ(found(), Checks{"reachable"});
   EXPECT_FALSE(diagnose(facts_).has_problem());
+  EXPECT_TRUE(says("checks passed. Not checked: hashes. Not examined: c.")) << text();
   c_.has_started = false;  // A fenced member cannot publish itself in the other history.
   EXPECT_EQ(found(), Checks{"reachable"});
 }
 
 TEST_F(DoctorTest, DoesNotAdviseRecoveryWhileAMajorityRuns) {
+  forget_links();
   for (MemberFacts& member : facts_.members) member.state = MemberState{};
   facts_.probes.committed = 0;
   EXPECT_EQ(found(), Checks{"quorum"});
@@ -129,9 +168,144 @@ TEST_F(DoctorTest, DoesNotDisarmACorruptCluster) {
   a_.state->alarms = {{"NOSPACE", a_.id}};
   EXPECT_TRUE(says("alarm disarm") && !says("compaction")) << text();
   a_.state->db_in_use_bytes = 990;
+  a_.pages->history_percent = 80;
   EXPECT_TRUE(says("alarm disarm") && says("If no client needs a revision before 50:")) << text();
   b_.state->alarms = {{"CORRUPT", c_.id}};
   EXPECT_TRUE(says("It names c.") && !says("alarm disarm")) << text();
+}
+
+TEST_F(DoctorTest, AdvisesACompactionOnlyIfItHelps) {
+  a_.state->alarms = {{"NOSPACE", a_.id}};
+  a_.state->db_in_use_bytes = 1000;
+  a_.pages->history_percent = 3;
+  EXPECT_TRUE(says("delete keys") && says("raise --quota-backend-bytes")) << text();
+  EXPECT_FALSE(says("etcdctl")) << text();
+  a_.pages->history_percent = 15;
+  EXPECT_TRUE(says("compaction --physical 50") && says("delete keys")) << text();
+  a_.pages->history_percent = 60;
+  EXPECT_TRUE(says("compaction --physical 50") && !says("delete keys")) << text();
+  for (MemberFacts& member : facts_.members) run_go(member);
+  a_.state->db_bytes = 1000;
+  EXPECT_TRUE(says("compaction --physical 50") && says("delete keys")) << text();
+  a_.metrics->compact_revision = 50;
+  EXPECT_TRUE(says("delete keys") && !says("etcdctl")) << text();
+  a_.state->db_in_use_bytes = 100;
+  EXPECT_TRUE(says("defrag") && says("alarm disarm") && !says("compact")) << text();
+}
+
+TEST_F(DoctorTest, KnowsWhereAutoCompactionIsSet) {
+  a_.state->revision = 200'000;
+  EXPECT_TRUE(says("Nothing compacts") && says("compaction --physical")) << text();
+  a_.metrics->compacts_by_itself = b_.metrics->compacts_by_itself = true;
+  EXPECT_TRUE(says("Set --auto-compaction-retention on c, too.")) << text();
+  EXPECT_FALSE(says("Nothing compacts") || says("--physical")) << text();
+  c_.metrics->compacts_by_itself.reset();
+  EXPECT_TRUE(says("Make sure that")) << text();
+  c_.metrics->compacts_by_itself = true;
+  EXPECT_EQ(found(), Checks{});
+}
+
+TEST_F(DoctorTest, ComparesFreeSpaceWithASegmentAndWithTheQuota) {
+  b_.state->quota_bytes = 2 * kGb;
+  EXPECT_TRUE(says("WARNING  The data disk of b has only 1.0 GB of 2.0 GB free, but the quota"))
+      << text();
+  b_.state->db_bytes = 3 * kGb / 2;
+  EXPECT_EQ(found(), Checks{});
+  b_.metrics->volumes.push_back({"wal", 100'000'000, kGb});
+  EXPECT_TRUE(says("WARNING  The WAL disk of b")) << text();
+  b_.metrics->volumes.back().free_bytes = 3'000'000;
+  EXPECT_TRUE(says("PROBLEM  The WAL disk of b has only 3.0 MB")) << text();
+}
+
+TEST_F(DoctorTest, ReportsACaOnceForAllMembers) {
+  const std::int64_t tomorrow = facts_.time_s + 86'400;
+  facts_.own_ca_expires_s = tomorrow;
+  EXPECT_TRUE(says("WARNING  A CA certificate in --cacert expires at")) << text();
+  a_.metrics->trusted_cas = {{"client", tomorrow}, {"peer", tomorrow + 30 * 86'400}};
+  b_.metrics->trusted_cas = {{"peer-dial", tomorrow}};
+  EXPECT_EQ(found(), Checks{"ca-certificates"});
+  EXPECT_TRUE(says("A CA certificate of a and b for clients and peers expires at")) << text();
+  facts_.time_s = tomorrow;
+  EXPECT_FALSE(diagnose(facts_).has_problem());
+  b_.metrics->issuers = b_.metrics->trusted_cas;
+  EXPECT_TRUE(says("PROBLEM  A CA certificate of a and b")) << text();
+}
+
+TEST_F(DoctorTest, ReportsAnArchiveThatIsNotShared) {
+  a_.metrics->archive = {.is_writer = true, .is_shared = true};
+  b_.metrics->archive = ArchiveState{};
+  EXPECT_TRUE(says("Not checked: hashes, archive.")) << text();
+  b_.metrics->archive->is_shared = false;
+  EXPECT_TRUE(says("missing or unreadable on b,") && diagnose(facts_).has_problem()) << text();
+}
+
+TEST_F(DoctorTest, ListsWhatGosEtcdDoesNotReport) {
+  run_go(c_);
+  EXPECT_TRUE(says("Not checked: free-space, hashes, clients.")) << text();
+  c_.peer_urls = {"https://c:2380"};
+  EXPECT_TRUE(says("Not checked: ca-certificates, free-space, hashes, clients.")) << text();
+}
+
+TEST_F(DoctorTest, ReportsEachBrokenLinkOnce) {
+  link(b_, c_).is_connected = link(c_, b_).is_connected = false;
+  EXPECT_EQ(found(), Checks{"peers"});
+  EXPECT_TRUE(says("PROBLEM  b and c cannot reach each other.")) << text();
+  link(c_, b_).is_connected = true;
+  link(a_, c_).is_connected = false;
+  c_.peer_urls = {"http://c:2380"};
+  EXPECT_EQ(found(), Checks{"peers"});
+  EXPECT_TRUE(says("a and b cannot connect to the peer port of c at http://c:2380.")) << text();
+  c_.state.reset();
+  c_.metrics.reset();
+  link(a_, c_).received_bytes = link(b_, c_).received_bytes = 0;
+  EXPECT_EQ(found(), Checks{"reachable"});
+}
+
+TEST_F(DoctorTest, BlamesADiskOnlyIfAWriteWaitsThere) {
+  stall(c_);
+  EXPECT_EQ(found(), Checks{"entries"});
+  EXPECT_TRUE(says("c gets heartbeats from a, but no entries") && says("MTU")) << text();
+  c_.metrics->wal_write_waiting = 7s;
+  EXPECT_EQ(found(), Checks{"disk"});
+  EXPECT_TRUE(says("a write has waited for 7.0 s")) << text();
+  run_go(c_);
+  EXPECT_EQ(found(), Checks{"entries"});
+  link(a_, c_).received_bytes = 100;  // It does not answer the heartbeats.
+  EXPECT_EQ(found(), Checks{"disk"});
+  c_.metrics.reset();  // A page is too large for that network, too.
+  EXPECT_TRUE(says("MTU") && says("Its disk was not examined.")) << text();
+}
+
+TEST_F(DoctorTest, DoesNotBlameTheMtuForOtherLag) {
+  stall(c_);
+  c_.metrics->gets_snapshot = true;
+  EXPECT_EQ(found(), Checks{"lag"});
+  c_.metrics->gets_snapshot = false;
+  c_.state->committed = c_.earlier_state->committed = 95;
+  EXPECT_EQ(found(), Checks{"lag"});
+}
+
+TEST_F(DoctorTest, NamesTheMtuIfNoFollowerGetsEntries) {
+  facts_.probes.committed = 0;
+  EXPECT_TRUE(says("none of 20 requests") && !says("MTU")) << text();
+  b_.metrics->syncs = c_.metrics->syncs = {};
+  EXPECT_EQ(found(), Checks{"commits"});
+  EXPECT_TRUE(says("MTU that is too large for the network around a")) << text();
+  b_.metrics->wal_write_waiting = c_.metrics->wal_write_waiting = 6s;
+  EXPECT_EQ(found(), (Checks{"disk", "disk"}));
+}
+
+TEST_F(DoctorTest, ExplainsWhatALackingLoginHides) {
+  facts_.probes = {};
+  a_.error = "etcdserver: user name is empty";
+  EXPECT_TRUE(says("commits (log in with --user)")) << text();
+  forget_links();
+  a_.state = MemberState{};
+  b_.state.reset();
+  c_.state.reset();
+  facts_.member_list_error = "no leader";
+  facts_.strays = {{.endpoint = "b:2379", .error = "connection refused"}};
+  EXPECT_TRUE(says("Start b and c. Nothing answers at b:2379 (connection refused).")) << text();
 }
 
 TEST_F(DoctorTest, NamesTheMinorityWhoseHashDiffers) {
@@ -183,6 +357,17 @@ TEST(DoctorReadings, TakesTheDifferenceOfTwoPages) {
   EXPECT_EQ(metrics.condition, "damaged");
   EXPECT_EQ(metrics.max_descriptors, 0);
   EXPECT_EQ(metrics_of({page(100, 100, 1), page(1, 4, 1)}).syncs.slow, 3) << "after a restart";
+}
+
+TEST(DoctorReadings, ReadsFlagsWithAndWithoutAnEqualsSign) {
+  const auto flags = [](const std::string& words) {
+    return flags_in(R"({"cmdline":["etcd",)" + words + "]}");
+  };
+  EXPECT_TRUE(flags(R"("--auto-compaction-retention","1h")").has_retention);
+  EXPECT_TRUE(flags(R"("-auto-compaction-retention=10")").has_retention);
+  EXPECT_FALSE(flags(R"("--auto-compaction-retention=0","--name=m1")").has_retention);
+  EXPECT_TRUE(flags(R"("--unsafe-no-fsync","--name=m1")").skips_fsync);
+  EXPECT_FALSE(flags(R"("--unsafe-no-fsync=false")").skips_fsync);
 }
 
 TEST(DoctorReadings, BoundsAClockByItsDateField) {

@@ -54,6 +54,7 @@ struct Link {
   std::uint64_t peer = 0;
   std::int64_t received_bytes = 0;
   Timings round_trips_since_start = {};
+  bool is_connected = true;  // At the end of the interval, it reaches that member's peer port.
 };
 
 struct CertificateExpiry {
@@ -61,10 +62,17 @@ struct CertificateExpiry {
   std::int64_t expires_s = 0;  // It counts from 1970.
 };
 
+struct Volume {
+  std::string name;  // It is "data", or "wal" if the WAL has a volume of its own.
+  std::int64_t free_bytes = 0;
+  std::int64_t size_bytes = 0;
+};
+
 struct ArchiveState {
   bool is_writer = false;
   std::int64_t behind_s = 0;
   std::int64_t foreign_histories = 0;
+  std::optional<bool> is_shared = {};  // The member sees the files that the writer stores.
 };
 
 struct MemberMetrics {
@@ -86,6 +94,15 @@ struct MemberMetrics {
   bool skips_fsync = false;
   std::vector<CertificateExpiry> certificates = {};
   std::optional<ArchiveState> archive = {};
+  bool gets_snapshot = false;  // It receives or installs a snapshot of the leader.
+
+  // Go's etcd and older releases report none of the following.
+  std::optional<Duration> wal_write_waiting = {};  // It is from the end of the interval.
+  std::optional<bool> compacts_by_itself = {};
+  std::vector<Volume> volumes = {};
+  bool reports_cas = false;
+  std::vector<CertificateExpiry> issuers = {};  // The CAs in the chains of its own certificates.
+  std::vector<CertificateExpiry> trusted_cas = {};
 };
 
 // A member's clock is ahead of the doctor's by an amount between these bounds.
@@ -122,6 +139,7 @@ struct DebugPages {
   std::vector<ClientLoad> clients = {};  // The busiest client is first.
   std::vector<LateWatch> watches = {};   // The watch that is furthest behind is first.
   std::vector<PrefixSize> prefixes = {};
+  std::int64_t history_percent = 0;  // A compaction would free about this share of the database.
 };
 
 struct KeySpaceHash {
@@ -135,6 +153,7 @@ struct MemberFacts {
   std::string name = {};
   bool is_learner = false;
   bool has_started = true;
+  std::vector<std::string> peer_urls = {};
   std::string endpoint = {};  // The member answered there, or should have.
   std::string error = {};     // It says why the last Status call failed.
   std::optional<MemberState> state = {};
@@ -173,6 +192,7 @@ struct Facts {
   std::vector<StrayEndpoint> strays = {};
   LogProbes probes = {};
   bool compares_hashes = false;
+  std::optional<std::int64_t> own_ca_expires_s = {};  // The next CA of --cacert expires then.
   // Printed commands need these flags to connect. They contain no secret.
   std::vector<std::string> connection_flags = {};
 };

@@ -14,29 +14,8 @@ namespace {
 constexpr const char* kMembersSection = "docs/troubleshooting.md#a-member-does-not-answer";
 constexpr const char* kChangesSection = "docs/troubleshooting.md#an-unfinished-change-of-members";
 
-bool answers(const MemberFacts& member) {
-  return member.state.has_value();
-}
-
-bool sees_leader(const MemberFacts& member) {
-  return member.state && member.state->has_leader;
-}
-
 bool is_voter(const MemberFacts& member) {
   return !member.is_learner;
-}
-
-// Returns nothing if the member's metrics do not say.
-std::optional<bool> hears(const MemberFacts& member, std::uint64_t peer) {
-  if (!member.metrics) return std::nullopt;
-  const auto link = std::ranges::find(member.metrics->links, peer, &Link::peer);
-  if (link == member.metrics->links.end()) return std::nullopt;
-  return link->received_bytes > 0;
-}
-
-bool is_heard(const Facts& facts, const MemberFacts& silent) {
-  return std::ranges::any_of(
-      facts.members, [&](const MemberFacts& member) { return hears(member, silent.id) == true; });
 }
 
 std::string why_silent(const MemberFacts& member) {
@@ -44,9 +23,16 @@ std::string why_silent(const MemberFacts& member) {
   return member.error.empty() ? "its endpoint is unknown" : member.error;
 }
 
-bool is_unsound(const MemberFacts& member) {
-  return (member.metrics && !member.metrics->condition.empty()) ||
-         (member.state && !member.state->errors.empty());
+// Returns "ENDPOINT (cause)" for each of the user's endpoints at which no cluster answers.
+std::vector<std::string> silent_endpoints(const Facts& facts) {
+  std::vector<std::string> causes;
+  for (const StrayEndpoint& stray : facts.strays) {
+    if (stray.cluster_id != 0) continue;
+    const std::string lead = stray.endpoint + ": ";
+    const std::string cause = stray.error.substr(stray.error.starts_with(lead) ? lead.size() : 0);
+    causes.push_back(quoted_if_odd(stray.endpoint) + " (" + cause + ")");
+  }
+  return causes;
 }
 
 Finding unsound(const std::string& who, const std::string& condition,
@@ -64,15 +50,6 @@ Finding unsound(const std::string& who, const std::string& condition,
           .manual = condition == "differs" ? "docs/repair.md#choose-a-history" : "docs/repair.md"};
 }
 
-// A member that has applied all that was committed at the start of the interval keeps up.
-std::int64_t entries_behind(const Facts& facts, const MemberFacts& member) {
-  std::int64_t committed = 0;
-  for (const MemberFacts& other : facts.members) {
-    if (other.earlier_state) committed = std::max(committed, other.earlier_state->committed);
-  }
-  return member.state ? committed - member.state->applied : 0;
-}
-
 }  // namespace
 
 Findings check_login(const Facts& facts) {
@@ -86,13 +63,7 @@ Findings check_login(const Facts& facts) {
 
 Findings check_endpoints(const Facts& facts) {
   const bool has_answer = std::ranges::any_of(facts.members, answers);
-  std::vector<std::string> causes;
-  for (const StrayEndpoint& stray : facts.strays) {
-    if (stray.cluster_id != 0) continue;
-    const std::string lead = stray.endpoint + ": ";
-    const std::string cause = stray.error.substr(stray.error.starts_with(lead) ? lead.size() : 0);
-    causes.push_back(quoted_if_odd(stray.endpoint) + " (" + cause + ")");
-  }
+  std::vector<std::string> causes = silent_endpoints(facts);
   if (has_answer) {
     // A member that is down has a finding of its own, perhaps under another URL.
     if (causes.empty() || !std::ranges::all_of(facts.members, answers)) return {};
@@ -159,10 +130,13 @@ Findings check_conditions(const Facts& facts) {
 Findings check_quorum(const Facts& facts) {
   if (std::ranges::any_of(facts.members, sees_leader)) return {};
   const std::int64_t voters = std::ranges::count_if(facts.members, is_voter);
+  // Without a list of members, the endpoints that do not answer cannot be assigned to them.
+  const std::vector<std::string> silent =
+      facts.member_list_error.empty() ? std::vector<std::string>() : silent_endpoints(facts);
   std::vector<std::string> missing;
   for (const MemberFacts& member : facts.members) {
-    if (is_voter(member) && !answers(member) && !is_heard(facts, member))
-      missing.push_back(label_of(member) + " (" + why_silent(member) + ")");
+    if (!is_voter(member) || answers(member) || is_heard(facts, member)) continue;
+    missing.push_back(label_of(member) + (silent.empty() ? " (" + why_silent(member) + ")" : ""));
   }
   const std::int64_t running = voters - std::ssize(missing);
   const std::string count = std::to_string(running) + " of " + std::to_string(voters) + " voters";
@@ -174,7 +148,8 @@ Findings check_quorum(const Facts& facts) {
              .manual = "docs/troubleshooting.md#no-leader"}};
   }
   return {{.text = "There is no quorum, so writes fail: only " + count + " can be reached. Start " +
-                   in_words(missing) + ".",
+                   in_words(missing) + "." +
+                   (silent.empty() ? "" : " Nothing answers at " + in_words(silent) + "."),
            .only_if = "those members are lost for good, run this on a survivor",
            .commands = {{"etcdutl", "recover", "--help"}},
            .manual = "docs/repair.md"}};
@@ -214,35 +189,19 @@ Findings check_started(const Facts& facts) {
   return findings;
 }
 
-Findings check_partitions(const Facts& facts) {
-  Findings findings;
-  const bool has_leader = std::ranges::any_of(facts.members, sees_leader);
-  for (const MemberFacts& member : facts.members) {
-    if (!answers(member) || is_unsound(member)) continue;
-    std::vector<std::string> unheard;
-    for (const MemberFacts& other : facts.members) {
-      if (answers(other) && hears(member, other.id) == false) unheard.push_back(label_of(other));
-    }
-    const bool has_followed = member.earlier_state && member.earlier_state->has_leader;
-    if (!has_leader || sees_leader(member) || (has_followed && unheard.empty())) continue;
-    findings.push_back(
-        {.text = label_of(member) + " has no leader, though other members have one." +
-                 (unheard.empty() ? "" : " It receives nothing from " + in_words(unheard) + ".") +
-                 " Check the network, its peer URL and its peer certificate.",
-         .manual = "docs/troubleshooting.md#no-leader"});
-  }
-  return findings;
-}
-
 Findings check_lag(const Facts& facts) {
   Findings findings;
   for (const MemberFacts& member : facts.members) {
     const std::int64_t behind = entries_behind(facts, member);
     if (behind <= 0) continue;
+    const bool gets_snapshot = member.metrics && member.metrics->gets_snapshot;
     findings.push_back({.severity = member.is_learner ? Severity::kWarning : Severity::kProblem,
                         .text = label_of(member) + " lags: it has not applied " +
                                 std::to_string(behind) + " entries that were committed " +
-                                rounded(facts.interval) + " ago.",
+                                rounded(facts.interval) + " ago." +
+                                (gets_snapshot ? " It is getting a snapshot; if that never ends, "
+                                                 "check the MTU."
+                                               : ""),
                         .manual = "docs/troubleshooting.md#a-member-lags"});
   }
   return findings;

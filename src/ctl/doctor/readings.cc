@@ -80,6 +80,13 @@ std::int64_t received_from(const MetricsPage& page, std::uint64_t peer) {
   return 0;
 }
 
+// The series appears with the first connection.
+bool is_connected_to(const MetricsPage& page, std::uint64_t peer) {
+  return std::ranges::any_of(page.all("etcd_network_active_peers"), [&](const auto& series) {
+    return hex_label(series, "Remote") == peer && series.value > 0;
+  });
+}
+
 std::vector<Link> links_in(const MetricsPair& pages) {
   const std::uint64_t self = member_id_of(pages.after);
   std::vector<Link> links;
@@ -90,16 +97,63 @@ std::vector<Link> links_in(const MetricsPair& pages) {
         pages.after, "etcd_network_peer_round_trip_time_seconds", kSlowRoundTrip, peer);
     links.push_back(
         {peer, increase_of(received_from(pages.before, peer), received_from(pages.after, peer)),
-         round_trips.since({})});
+         round_trips.since({}), is_connected_to(pages.after, peer)});
   }
   return links;
 }
 
 std::optional<ArchiveState> archive_in(const MetricsPage& page) {
   if (!page.value("etcdpp_archive_active")) return std::nullopt;
-  return ArchiveState{count_in(page, "etcdpp_archive_active") > 0,
-                      count_in(page, "etcdpp_archive_behind_seconds"),
-                      count_in(page, "etcdpp_archive_foreign_histories")};
+  ArchiveState archive{count_in(page, "etcdpp_archive_active") > 0,
+                       count_in(page, "etcdpp_archive_behind_seconds"),
+                       count_in(page, "etcdpp_archive_foreign_histories")};
+  if (const auto shared = page.value("etcdpp_archive_shared")) archive.is_shared = *shared > 0;
+  return archive;
+}
+
+bool has_series_above_zero(const MetricsPage& page, std::string_view name) {
+  return std::ranges::any_of(page.all(name), [](const auto& series) { return series.value > 0; });
+}
+
+// Later times would overflow as nanoseconds.
+std::vector<CertificateExpiry> expiries_in(const MetricsPage& page, std::string_view name) {
+  constexpr std::int64_t kMaxTimeSeconds = INT64_MAX / 1'000'000'000;
+  std::vector<CertificateExpiry> expiries;
+  for (const MetricsPage::Series& series : page.all(name)) {
+    if (series.value > 0)
+      expiries.push_back({series.label("use"), std::min(to_count(series.value), kMaxTimeSeconds)});
+  }
+  return expiries;
+}
+
+std::vector<Volume> volumes_in(const MetricsPage& page) {
+  std::vector<Volume> volumes;
+  for (const MetricsPage::Series& free : page.all("etcdpp_volume_free_bytes")) {
+    Volume& volume = volumes.emplace_back(Volume{free.label("volume"), to_count(free.value)});
+    for (const MetricsPage::Series& size : page.all("etcdpp_volume_size_bytes")) {
+      if (size.labels == free.labels) volume.size_bytes = to_count(size.value);
+    }
+  }
+  return volumes;
+}
+
+// The metrics of CAs are missing or infinite without such a CA. They are as old as the metric of
+// the WAL, so that one shows whether the member would report them.
+void read_own_metrics(const MetricsPage& page, MemberMetrics& metrics) {
+  if (const auto waiting_s = page.value("etcdpp_wal_write_waiting_seconds")) {
+    metrics.wal_write_waiting = Duration(to_count(*waiting_s * 1e9));
+    metrics.reports_cas = true;
+  }
+  if (const auto period_s = page.value("etcdpp_auto_compaction_retention_seconds")) {
+    metrics.compacts_by_itself =
+        *period_s > 0 || count_in(page, "etcdpp_auto_compaction_retention_revisions") > 0;
+  }
+  metrics.volumes = volumes_in(page);
+  metrics.certificates = expiries_in(page, "etcdpp_tls_certificate_expiry_time_seconds");
+  metrics.issuers = expiries_in(page, "etcdpp_tls_issuer_expiry_time_seconds");
+  metrics.trusted_cas = expiries_in(page, "etcdpp_tls_trusted_ca_expiry_time_seconds");
+  for (const MetricsPage::Series& series : page.all("etcdpp_kept_files"))
+    metrics.kept_files.push_back(series.label("path"));
 }
 
 // Status describes an alarm as "memberID:123 alarm:NOSPACE".
@@ -155,6 +209,26 @@ Result<std::vector<ClientLoad>> busiest_clients(const DebugBodies& bodies) {
   std::ranges::sort(clients, std::greater(), &ClientLoad::busy);
   clients.resize(std::min(clients.size(), kMaxListed));
   return clients;
+}
+
+// A revision takes some bytes in the database besides its key and value.
+Result<std::int64_t> history_percent_in(std::string_view space) {
+  constexpr double kRevisionBytes = 64;
+  TRY_ASSIGN(const auto page, base::JsonReader::parse(space));
+  TRY_ASSIGN(auto rows, page.objects("groups"));
+  TRY_ASSIGN(auto others, page.object("others"));
+  rows.push_back(std::move(others));
+  std::map<std::string_view, double> sums;
+  for (const base::JsonReader& row : rows) {
+    for (const std::string_view key : {"bytes", "revisions", "current_bytes", "keys"}) {
+      std::int64_t count = 0;
+      TRY(read_count(row, key, count));
+      sums[key] += static_cast<double>(count);
+    }
+  }
+  const double all = sums["bytes"] + kRevisionBytes * sums["revisions"];
+  const double current = sums["current_bytes"] + kRevisionBytes * sums["keys"];
+  return all > current ? to_count(100 * (all - current) / all) : 0;
 }
 
 }  // namespace
@@ -235,13 +309,11 @@ MemberMetrics metrics_of(const MetricsPair& pages) {
       .open_descriptors = count_in(page, "process_open_fds"),
       .max_descriptors = count_in(page, "process_max_fds"),
       .skips_fsync = count_in(page, "etcdpp_unsafe_no_fsync") > 0,
-      .archive = archive_in(page)};
-  for (const MetricsPage::Series& series : page.all("etcdpp_kept_files"))
-    metrics.kept_files.push_back(series.label("path"));
-  for (const MetricsPage::Series& series : page.all("etcdpp_tls_certificate_expiry_time_seconds")) {
-    if (series.value > 0)
-      metrics.certificates.push_back({series.label("use"), to_count(series.value)});
-  }
+      .archive = archive_in(page),
+      .gets_snapshot =
+          has_series_above_zero(page, "etcd_network_snapshot_receive_inflights_total") ||
+          has_series_above_zero(page, "etcd_server_snapshot_apply_in_progress_total")};
+  read_own_metrics(page, metrics);
   return metrics;
 }
 
@@ -254,13 +326,22 @@ std::optional<ClockOffset> clock_offset_of(const std::string& date, const Reques
   return ClockOffset{second - times.answered, second + std::chrono::seconds(1) - times.sent};
 }
 
-bool has_no_fsync_flag(std::string_view debug_vars) {
+FlagsSeen flags_in(std::string_view debug_vars) {
   std::vector<std::string> words;
   const auto page = base::JsonReader::parse(debug_vars);
-  if (!page || !page->read("cmdline", words)) return false;
-  return std::ranges::any_of(words, [](std::string_view word) {
-    return word.ends_with("-unsafe-no-fsync") || word.ends_with("-unsafe-no-fsync=true");
-  });
+  if (!page || !page->read("cmdline", words)) return {};
+  FlagsSeen seen;
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    const std::size_t equals = words[i].find('=');
+    const std::string name = words[i].substr(0, equals);
+    const bool has_value = equals != std::string::npos;
+    const std::string next = i + 1 < words.size() ? words[i + 1] : "";
+    const std::string value = has_value ? words[i].substr(equals + 1) : next;
+    if (name.ends_with("-unsafe-no-fsync")) seen.skips_fsync = !has_value || value == "true";
+    if (name.ends_with("-auto-compaction-retention"))
+      seen.has_retention = value.find_first_of("123456789") != std::string::npos;
+  }
+  return seen;
 }
 
 Result<DebugPages> debug_pages_of(const DebugBodies& bodies) {
@@ -281,6 +362,7 @@ Result<DebugPages> debug_pages_of(const DebugBodies& bodies) {
     TRY(row.read("prefix", prefix.prefix));
     TRY(read_count(row, "bytes", prefix.bytes));
   }
+  TRY_ASSIGN(pages.history_percent, history_percent_in(bodies.space));
   return pages;
 }
 

@@ -35,8 +35,12 @@ struct RequestTimes {
 // `date` is the Date field of the response.
 std::optional<ClockOffset> clock_offset_of(const std::string& date, const RequestTimes& times);
 
-// Whether /debug/vars has --unsafe-no-fsync on the command line.
-bool has_no_fsync_flag(std::string_view debug_vars);
+// What the command line in /debug/vars sets. Variables and files may set more.
+struct FlagsSeen {
+  bool skips_fsync = false;
+  bool has_retention = false;
+};
+FlagsSeen flags_in(std::string_view debug_vars);
 
 // The bodies of a member's debug pages, in JSON.
 struct DebugBodies {

@@ -40,6 +40,16 @@ std::string finding_text(const Finding& finding) {
   return text;
 }
 
+std::string summary_of(const Diagnosis& diagnosis) {
+  std::string text = std::to_string(diagnosis.passed.size()) + " checks passed.";
+  std::vector<std::string> checks;
+  for (const SkippedCheck& skipped : diagnosis.skipped) checks.push_back(skipped.check);
+  if (!checks.empty()) text += " Not checked: " + base::join(checks, ", ") + ".";
+  if (!diagnosis.unexamined.empty())
+    text += " Not examined: " + base::join(diagnosis.unexamined, ", ") + ".";
+  return text;
+}
+
 // Writes facts and findings as fields of an object.
 class FactsWriter {
  public:
@@ -90,14 +100,19 @@ class FactsWriter {
   }
   void write(const Link& l) {
     begin().field("peer", l.peer).field("received_bytes", l.received_bytes)
-        .field("round_trips_since_start", l.round_trips_since_start).end();
+        .field("round_trips_since_start", l.round_trips_since_start)
+        .field("is_connected", l.is_connected).end();
+  }
+  void write(const Volume& v) {
+    begin().field("name", v.name).field("free_bytes", v.free_bytes)
+        .field("size_bytes", v.size_bytes).end();
   }
   void write(const CertificateExpiry& c) {
     begin().field("use", c.use).field("expires_s", c.expires_s).end();
   }
   void write(const ArchiveState& a) {
     begin().field("is_writer", a.is_writer).field("behind_s", a.behind_s)
-        .field("foreign_histories", a.foreign_histories).end();
+        .field("foreign_histories", a.foreign_histories).field("is_shared", a.is_shared).end();
   }
   void write(const MemberMetrics& m) {
     begin().field("started_s", m.started_s).field("condition", m.condition)
@@ -110,7 +125,10 @@ class FactsWriter {
         .field("open_descriptors", m.open_descriptors).field("max_descriptors", m.max_descriptors)
         .field("is_disputed", m.is_disputed).field("kept_files", m.kept_files)
         .field("skips_fsync", m.skips_fsync).field("certificates", m.certificates)
-        .field("archive", m.archive).end();
+        .field("archive", m.archive).field("gets_snapshot", m.gets_snapshot)
+        .field("wal_write_waiting_us", m.wal_write_waiting)
+        .field("compacts_by_itself", m.compacts_by_itself).field("volumes", m.volumes)
+        .field("issuers", m.issuers).field("trusted_cas", m.trusted_cas).end();
   }
   void write(const ClockOffset& c) { begin().field("min_us", c.min).field("max_us", c.max).end(); }
   void write(const ReadDelay& r) {
@@ -129,7 +147,7 @@ class FactsWriter {
   }
   void write(const DebugPages& p) {
     begin().field("clients", p.clients).field("watches", p.watches).field("prefixes", p.prefixes)
-        .end();
+        .field("history_percent", p.history_percent).end();
   }
   void write(const KeySpaceHash& h) {
     begin().field("revision", h.revision).field("compact_revision", h.compact_revision)
@@ -138,6 +156,7 @@ class FactsWriter {
   void write(const MemberFacts& m) {
     begin().field("id", m.id).field("name", m.name).field("is_learner", m.is_learner)
         .field("has_started", m.has_started).field("endpoint", m.endpoint).field("error", m.error)
+        .field("peer_urls", m.peer_urls)
         .field("state", m.state).field("earlier_state", m.earlier_state)
         .field("metrics", m.metrics).field("metrics_error", m.metrics_error)
         .field("clock_offset", m.clock).field("read_delay", m.read_delay)
@@ -154,7 +173,7 @@ class FactsWriter {
     begin().field("time_s", f.time_s).field("interval_us", f.interval)
         .field("cluster_id", f.cluster_id).field("member_list_error", f.member_list_error)
         .field("members", f.members).field("stray_endpoints", f.strays)
-        .field("log_probes", f.probes).end();
+        .field("log_probes", f.probes).field("own_ca_expires_s", f.own_ca_expires_s).end();
   }
   void write(const SkippedCheck& s) {
     begin().field("check", s.check).field("reason", s.reason).end();
@@ -177,8 +196,7 @@ class FactsWriter {
 std::string report_text(const Diagnosis& diagnosis) {
   std::string text;
   for (const Finding& finding : diagnosis.findings) text += finding_text(finding);
-  if (!diagnosis.passed.empty())
-    text += wrapped("OK", std::to_string(diagnosis.passed.size()) + " checks passed.");
+  if (!diagnosis.passed.empty()) text += wrapped("OK", summary_of(diagnosis));
   std::vector<SkippedCheck> by_reason;
   for (const SkippedCheck& skipped : diagnosis.skipped) {
     const auto same = std::ranges::find(by_reason, skipped.reason, &SkippedCheck::reason);
@@ -196,6 +214,7 @@ std::string report_json(const Facts& facts, const Diagnosis& diagnosis) {
       .field("findings", diagnosis.findings)
       .field("passed", diagnosis.passed)
       .field("skipped", diagnosis.skipped)
+      .field("unexamined", diagnosis.unexamined)
       .field("facts", facts);
   return json.end_object().take();
 }

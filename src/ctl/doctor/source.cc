@@ -4,11 +4,13 @@
 #include <utility>
 
 #include "base/clock.h"
-#include "ctl/doctor/readings.h"
+#include "base/go_text.h"
 
 namespace etcd::ctl::doctor {
 
 namespace {
+
+constexpr std::size_t kMaxReasonBytes = 200;
 
 Duration wall_time() {
   return Duration(base::system_clock().wall_ns());
@@ -20,7 +22,7 @@ Duration monotonic_time() {
 
 // The cause of a timeout says more than the timeout.
 std::string cause_of(const client::Error& error) {
-  return error.reason.empty() ? error.message : error.reason;
+  return error.reason.empty() ? with_login_hint(error.message) : error.reason;
 }
 
 bool is_denial(const client::Error& error) {
@@ -42,7 +44,7 @@ struct Source::Download {
   std::function<void(Result<std::string>)> done;
   Duration sent = wall_time();
   Page page = {};
-  std::unique_ptr<rpc::HttpClientCall> call = {};
+  std::unique_ptr<PageCall> call = {};
 };
 
 std::optional<MemberState> Reading::state() const {
@@ -63,7 +65,7 @@ void Source::start_first_reading() {
     member_list_ = std::move(response);
   });
   download("/debug/vars", [this](const Result<std::string>& body) {
-    has_no_fsync_flag_ = body && has_no_fsync_flag(*body);
+    if (body) flags_ = flags_in(*body);
   });
 }
 
@@ -86,7 +88,9 @@ void Source::start_reading(Reading& reading) {
       return;
     }
     reading.metrics_error = body.error().detail;
-    if (body.error().code != Errc::kRefused || reading.status) return;
+    // A member that is starting explains itself over HTTP, and closes connections for gRPC.
+    const bool is_starting = body.error().code == Errc::kNoLeader;
+    if ((body.error().code != Errc::kRefused && !is_starting) || reading.status) return;
     is_refused_ = true;
     reading.status_error = endpoint_ + ": " + body.error().detail;
   });
@@ -99,6 +103,9 @@ void Source::download(const std::string& target, std::function<void(Result<std::
     --awaited_;
     if (!end) return download.done(fail(end.error()));
     if (download.page.status == 200) return download.done(std::move(download.page.body));
+    const std::string_view text = base::trimmed(download.page.body);
+    if (download.page.status == 503 && text.starts_with("this member is starting"))
+      return download.done(fail(Errc::kNoLeader, std::string(text.substr(0, kMaxReasonBytes))));
     download.done(fail(Errc::kInvalid, "HTTP status " + std::to_string(download.page.status)));
   });
   events.on_head = [this, &download](int status, const rpc::Metadata& fields) {
@@ -168,7 +175,8 @@ void Source::describe(MemberFacts& member) const {
   if (reads_ > 0) member.read_delay = {reads_, fastest_read_ - fastest_status_};
   if (first_.metrics.empty() || last_.metrics.empty()) return;
   member.metrics = metrics_of({.before = first_.metrics, .after = last_.metrics});
-  member.metrics->skips_fsync |= has_no_fsync_flag_ || applies_without_syncs(member);
+  member.metrics->skips_fsync |= flags_.skips_fsync || applies_without_syncs(member);
+  if (flags_.has_retention) member.metrics->compacts_by_itself = true;
   if (certificate_ && member.metrics->certificates.empty())
     member.metrics->certificates = {*certificate_};
 }

@@ -11,6 +11,7 @@
 
 #include "ctl/doctor/facts.h"
 #include "ctl/doctor/metrics_page.h"
+#include "ctl/doctor/readings.h"
 #include "ctl/http_page.h"
 #include "ctl/session.h"
 
@@ -70,7 +71,7 @@ class Source {
   std::optional<ClockOffset> clock_;
   std::optional<CertificateExpiry> certificate_;
   std::optional<KeySpaceHash> hash_;
-  bool has_no_fsync_flag_ = false;
+  FlagsSeen flags_;
 
   bool is_probing_read_ = false;
   std::int64_t reads_ = 0;

@@ -14,7 +14,6 @@ constexpr const char* kElectionsSection = "docs/troubleshooting.md#the-leader-ch
 constexpr const char* kClientsSection = "docs/troubleshooting.md#a-client-floods";
 constexpr std::int64_t kMinSamples = 3;
 constexpr std::int64_t kMinRareSamples = 20;
-constexpr std::int64_t kMinProbes = 10;
 constexpr std::int64_t kMinLateHeartbeats = 5;
 constexpr std::int64_t kMaxLeaderChangesInQuarterHour = 4;
 constexpr std::int64_t kMaxRevisionsBehind = 1'000;
@@ -29,17 +28,16 @@ std::string slow_share(const Timings& timings, const std::string& what, Duration
          " took over " + rounded(limit);
 }
 
-// Each probe asks for a sync, so a disk that finishes hardly any takes seconds for one, or hangs.
+// Each probe asks for a sync. A member that finishes hardly any has a disk that takes seconds for
+// one, or hangs, or else the entries do not reach it.
 bool has_stalled_disk(const Facts& facts, const MemberFacts& member) {
   const MemberMetrics& metrics = *member.metrics;
+  const bool is_measured = metrics.wal_write_waiting.value_or(Duration()) > facts.interval / 2;
   const bool has_work =
       facts.probes.committed >= kMinProbes ||
       (facts.probes.sent >= kMinProbes && member.state->is_leader && facts.members.size() == 1);
-  const bool is_connected =
-      facts.members.size() == 1 ||
-      std::ranges::any_of(metrics.links, [](const Link& link) { return link.received_bytes > 0; });
-  return has_work && is_connected && member.state->has_leader && !metrics.skips_fsync &&
-         metrics.syncs.count < kMinSamples && metrics.syncs.slow == metrics.syncs.count;
+  return (is_measured || (has_work && member.state->has_leader && !metrics.skips_fsync)) &&
+         metrics.syncs.count < kMinSamples && write_waits(facts, member) == true;
 }
 
 // Returns the evidence that the member's disk is slow at present; an empty text if there is none.
@@ -51,9 +49,12 @@ std::string slow_disk_evidence(const Facts& facts, const MemberFacts& member) {
            " on average";
   }
   if (has_stalled_disk(facts, member)) {
+    const Duration waiting = metrics.wal_write_waiting.value_or(Duration());
     return "it finished only " + std::to_string(metrics.syncs.count) + " syncs in " +
-           rounded(facts.interval) + ", though " + std::to_string(facts.probes.sent) +
-           " requests needed one";
+           rounded(facts.interval) +
+           (waiting > Duration()
+                ? ", and a write has waited for " + rounded(waiting)
+                : ", though " + std::to_string(facts.probes.sent) + " requests needed one");
   }
   if (metrics.syncs.count < kMinSamples && is_mostly_slow(metrics.syncs_since_start))
     return slow_share(metrics.syncs_since_start, "syncs since its start", kVerySlowSync);
@@ -138,13 +139,6 @@ Findings check_disks(const Facts& facts) {
     }
   }
   return findings;
-}
-
-Findings check_commits(const Facts& facts) {
-  if (facts.probes.sent < kMinProbes || facts.probes.committed > 0) return {};
-  return {{.text = "The cluster has a leader, but none of " + std::to_string(facts.probes.sent) +
-                   " requests passed through its log in " + rounded(facts.interval) + ".",
-           .manual = "docs/troubleshooting.md#slow-requests"}};
 }
 
 Findings check_links(const Facts& facts) {

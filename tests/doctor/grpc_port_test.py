@@ -1,0 +1,64 @@
+"""The tools that read a member's pages, at a client port that speaks only gRPC."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+from harness import members
+from harness.cluster import Cluster
+from harness.network import address
+from harness.shell import Shell
+
+HTTP_PORT = 2382
+
+
+def start(cluster: Cluster, program: Path) -> Shell:
+    host = cluster.new_host(program)
+    members.plan(host, LISTEN_CLIENT_HTTP_URLS=f"{cluster.scheme}://{address(1)}:{HTTP_PORT}")
+    host.start()
+    sh = Shell(host)
+    sh.retry("etcdctl put /app/config/color blue")
+    return sh
+
+
+def skipped_checks(sh: Shell, flags: str = "") -> dict[str, str]:
+    report = json.loads(sh.attempt(f"etcdctl doctor --interval 1s -w json {flags}").stdout)
+    return {one["check"]: one["reason"] for one in report["skipped"]}
+
+
+@pytest.mark.parametrize(
+    "scheme", ["http", pytest.param("https", marks=pytest.mark.cluster(tls=True))]
+)
+def test_reads_all_pages(cluster: Cluster, ours: Path, scheme: str) -> None:
+    sh = start(cluster, ours)
+    assert skipped_checks(sh).keys() == {"hashes"}
+    both = ",".join(f"{scheme}://{address(1)}:{port}" for port in (HTTP_PORT, 2379))
+    assert skipped_checks(sh, f"--endpoints {both} --command-timeout 2s").keys() == {"hashes"}
+    sh.exits(0, "etcdctl space", "/app/config/")
+    sh.exits(0, "etcdctl clients", address(1))
+    sh.exits(0, "etcdctl top --count 1 -w table", address(1))
+    writer = "while sleep 0.2; do etcdctl put /app/followed 1; done"
+    with sh.background(writer), sh.background("etcdctl requests --follow") as job:
+        job.wait_for("Put /app/followed")
+    sh("etcdctl del --prefix /app/")
+    sh.exits(0, "etcdctl requests --deleted /app/config/color", "DeleteRange /app/")
+    sh.exits(0, "etcdctl requests --deleted /app/", "add --prefix")
+
+
+def test_asks_for_the_permissions_of_the_page(cluster: Cluster, ours: Path) -> None:
+    sh = start(cluster, ours)
+    sh("etcdctl user add root:secret && etcdctl user add bob:secret && etcdctl auth enable")
+    for command in ("space", "clients", "requests --slow"):
+        sh.refuses(f"etcdctl {command}", "log in with --user")
+        sh.refuses(f"etcdctl {command} --user bob:secret", "this needs the role root")
+        sh(f"etcdctl {command} --user root:secret")
+    sh.refuses("etcdctl requests --follow --user bob:secret", "this needs the role root")
+    skipped = skipped_checks(sh)
+    assert "disk" not in skipped and "--user" in skipped["commits"]
+    assert skipped_checks(sh, "--user root:secret").keys() == {"hashes"}
+
+
+def test_says_where_gos_etcd_has_its_metrics(cluster: Cluster, theirs: Path) -> None:
+    assert "--listen-client-http-urls" in skipped_checks(start(cluster, theirs))["disk"]
