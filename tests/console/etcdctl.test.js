@@ -159,14 +159,42 @@ browserTest('outlives its endpoint', async ({ rig, visit }) => {
   await card(page, 'Doctor').getByText('The cluster has 2 voters').first().waitFor();
 });
 
-browserTest('says so if it cannot read the metrics', async ({ rig, visit }) => {
+browserTest('reads the pages from a port that speaks only gRPC', async ({ rig, visit }) => {
   const [port] = await freePorts(1);
   const member = await rig.member(`--listen-client-http-urls=http://127.0.0.1:${port}`);
+  await member.ctl('put', '/app/a/b', 'value');
   const page = await visit(await rig.etcdctlConsole([member]));
-  await see(page, 'The metrics of etcd-1 cannot be read');
-  assert.equal(await page.getByText('--archive-to turns it on').count(), 0);
-  await show(page, 'charts');
-  await see(page, 'No new samples');
+  await see(page, 'Not checked: hashes.');
+  await show(page, 'space');
+  assert.equal((await rowsOf(page, 'Prefixes'))[0][0], '/app/a/');
+});
+
+browserTest(
+  'says so if it cannot read the metrics',
+  async ({ rig, visit }) => {
+    const [port] = await freePorts(1);
+    const flags = [`--listen-client-http-urls=http://127.0.0.1:${port}`];
+    const members = await rig.cluster([{ flags, program: GO_ETCD }]);
+    const page = await visit(await rig.etcdctlConsole(members));
+    await see(page, 'The metrics of etcd-1 cannot be read');
+    assert.equal(await page.getByText('--archive-to turns it on').count(), 0);
+    await show(page, 'charts');
+    await see(page, 'No new samples');
+  },
+  withGo,
+);
+
+browserTest('examines again, also if the polls show no change', async ({ rig, visit }) => {
+  const members = await rig.cluster([{}, {}, {}]);
+  const page = await visit(await rig.etcdctlConsole(members));
+  await see(page, 'checks passed');
+  for (const member of [...members, ...members]) {
+    const [{ Status }] = JSON.parse(await member.ctl('endpoint', 'status', '-wjson', '--hex'));
+    const all = `--endpoints=${members.map(({ url }) => url).join()}`;
+    await run(`${process.env.BIN_DIR}/etcdctl`, [all, 'move-leader', Status.header.member_id]);
+  }
+  await card(page, 'Doctor').getByText('The leader changed').waitFor();
+  await page.locator('header').getByText('Needs attention').waitFor();
 });
 
 browserTest('exits with an error if it cannot serve', async ({ rig }) => {

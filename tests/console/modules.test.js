@@ -82,6 +82,47 @@ browserTest('modules', async ({ t, rig, visit }) => {
     assert.equal(await lineDiff(lines(1001, 'a'), lines(1000, 'b')), null);
   });
 
+  await t.test('gives the verdict that the metrics of three members call for', async () => {
+    // The text is added to the metrics of `b`, whose link to `c` is in the state `link`.
+    const verdictWith = (text, link = 1) =>
+      page.evaluate(
+        async ([extra, state]) => {
+          const { Cluster } = await import('/console/data/cluster.js');
+          const { verdictOn } = await import('/console/data/health.js');
+          const { parseSample } = await import('/console/data/metrics.js');
+          const members = [...'abc'].map((id) => {
+            const lines = [...'abc'].map(
+              (to) => `etcd_network_active_peers{Remote="${to}"} ${id + to === 'bc' ? state : 1}`,
+            );
+            const sample = parseSample([...lines, id === 'b' ? extra : ''].join('\n'), 1e9);
+            const status = { leader: 'a', term: 1, errors: [] };
+            const samples = [sample, sample, sample];
+            return { id, name: id, clientUrls: [id], isObserved: true, status, samples };
+          });
+          const { tone, title } = verdictOn(Object.assign(new Cluster(), { members }));
+          return `${tone}: ${title}`;
+        },
+        [text, link],
+      );
+    assert.equal(await verdictWith('', 0), 'problem: Broken link');
+    const quota = 'etcd_server_quota_backend_bytes 2e9';
+    for (const [text, verdict] of [
+      ['etcdpp_tls_issuer_expiry_time_seconds{use="peer"} +Inf', 'good: Healthy'],
+      ['etcdpp_tls_issuer_expiry_time_seconds{use="peer"} 1.1e6', 'warning: Certificate expires'],
+      ['etcdpp_tls_issuer_expiry_time_seconds{use="peer"} 9e5', 'problem: Certificate expired'],
+      ['etcdpp_tls_trusted_ca_expiry_time_seconds{use="peer"} 9e5', 'warning: Certificate expired'],
+      [`${quota}\netcdpp_volume_free_bytes{volume="wal"} 1e9`, 'good: Healthy'],
+      [`${quota}\netcdpp_volume_free_bytes{volume="data"} 1e9`, 'warning: Little disk space'],
+      ['etcdpp_volume_free_bytes{volume="wal"} 3e6', 'problem: Disk full'],
+      ['etcdpp_archive_active 1\netcdpp_archive_shared 0', 'problem: Archive fails'],
+      ['etcdpp_archive_active 0', 'warning: Archive fails'],
+      ['etcdpp_condition{condition="differs"} 1', 'problem: Damaged member'],
+      ['etcdpp_wal_write_waiting_seconds 6', 'problem: Disk hangs'],
+      ['etcdpp_stalled 1', 'problem: Stalled'],
+    ])
+      assert.equal(await verdictWith(text), verdict, text);
+  });
+
   await t.test('derives rates and quantiles from metrics', async () => {
     const metrics = (calls, ...buckets) =>
       [

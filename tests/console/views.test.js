@@ -61,7 +61,8 @@ browserTest('follows a cluster as it loses its members', async ({ rig, visit }) 
   const members = await rig.cluster([{}, {}, {}]);
   await members[0].ctl('put', 'a', 'still there');
   const page = await visit(members[0]);
-  await see(page, 'All 3 members are up');
+  await see(page, /All 3 members are up.* knows only its own condition/);
+  assert.equal(await page.locator('.verdict.good').count(), 0);
   assert.equal(
     await page.getByRole('link', { name: 'etcd-2' }).getAttribute('href'),
     members[1].console,
@@ -117,6 +118,15 @@ browserTest(
     await see(page, 'Learner');
   },
 );
+
+browserTest('reports an archive that cannot be written', async ({ rig, visit }) => {
+  fs.writeFileSync(`${rig.folder}/archive`, 'This is not a folder.');
+  const member = await rig.member(`--archive-to=${rig.folder}/archive`);
+  await member.ctl('put', 'a', 'b');
+  const page = await visit(member);
+  await see(page, 'etcd-1 has stored nothing restorable in the archive');
+  await see(page, 'behind the newest write');
+});
 
 browserTest('works with the keyboard alone', async ({ rig, visit }) => {
   const member = await rig.member();

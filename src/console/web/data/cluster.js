@@ -26,6 +26,11 @@ export class Cluster {
   error = null;
   /** @type {Awaited<ReturnType<typeof readHost>> | null} */
   host = null;
+  /**
+   * The doctor's last report, and when it came.
+   * @type {{ diagnosis: import('./pages.js').Diagnosis, time: number } | undefined}
+   */
+  examination;
 
   get isServedByMember() {
     return this.host?.program === 'etcd';

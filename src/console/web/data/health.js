@@ -1,20 +1,41 @@
-// Sums up the last poll in one verdict. The doctor looks deeper, but takes seconds.
-import * as format from '../base/format.js';
+// Sums up the last poll and the doctor's last report in one verdict. The doctor looks deeper, but
+// takes seconds.
 import { isFailure, messageOf } from './api.js';
 import { currentSamples } from './cluster.js';
+import {
+  checkArchive,
+  checkCertificates,
+  checkCondition,
+  checkFreeSpace,
+  checkProgress,
+  checkQuota,
+  gravest,
+} from './member_health.js';
 
-/** @import { Cluster } from './cluster.js' */
+/** @import { Cluster, Member } from './cluster.js' */
+/** @import { MemberCheck } from './member_health.js' */
+/** @import { Sample } from './metrics.js' */
 /**
- * `manual` is a section of docs/troubleshooting.md.
- * @typedef {{ tone: 'good' | 'warning' | 'problem', title: string, text: string, manual?: string }
- * } Verdict
+ * `manual` is a section of docs/troubleshooting.md. The tone is `plain` if nothing is wrong as far
+ * as the page sees, but it sees only one member of several.
+ * @typedef {{ tone: 'good' | 'plain' | 'warning' | 'problem', title: string, text: string,
+ *   manual?: string }} Verdict
  * @typedef {(cluster: Cluster) => Verdict | undefined} Check
  */
 
-export const QUOTA_WARNING_SHARE = 0.8;
+export const MAX_REPORT_AGE_MS = 60_000;
 
 /** @param {{ name: string }[]} members */
 const namesOf = (members) => new Intl.ListFormat('en').format(members.map(({ name }) => name));
+
+/** Applies a check to the metrics of each member. @param {MemberCheck} check @returns {Check} */
+const onEachMember = (check) => (cluster) =>
+  gravest(
+    cluster.answering.map((member) => {
+      const sample = currentSamples(member).at(-1);
+      return sample && check(member.name, sample);
+    }),
+  );
 
 /** @type {Check} */
 function checkConnection({ error, answering, observed }) {
@@ -51,50 +72,56 @@ function checkAlarms({ answering }) {
     return { tone: 'problem', title: 'Data differs', text, manual: 'ask-the-doctor' };
   }
   if (!errors.includes('alarm:NOSPACE')) return undefined;
-  const text = 'The alarm NOSPACE is raised, so puts fail. Delete keys or compact the history.';
+  const text = 'The alarm NOSPACE is raised, so puts fail. Free some space, or raise the quota.';
   return { tone: 'problem', title: 'Database full', text, manual: 'database-full' };
 }
 
-/** @type {Check} */
-function checkConditions({ answering }) {
-  for (const member of answering) {
-    const [condition] =
-      [...(currentSamples(member).at(-1)?.tables.conditions ?? [])].find(([, isSet]) => isSet) ??
-      [];
-    if (condition && condition !== 'sound') {
-      const text = `${member.name} reports the condition "${condition}".`;
-      return { tone: 'problem', title: 'Damaged member', text, manual: 'ask-the-doctor' };
-    }
-  }
-  return undefined;
-}
+/** @param {Member} from @param {Member} to @param {Sample[]} samples */
+const connects = (from, to, samples = currentSamples(from).slice(-1)) =>
+  samples.some(({ tables }) => tables.peers?.get(to.id) === 1);
 
-/** @type {Check} */
+/** A voter that the other members still reach is no danger to the quorum. @type {Check} */
 function checkMembers(cluster) {
   const down = cluster.members.filter((member) => cluster.isUp(member) === false);
   if (down.length === 0) return undefined;
+  const lacksVoter = down.some(
+    (member) => !member.isLearner && !cluster.answering.some((other) => connects(other, member)),
+  );
   return {
-    tone: 'warning',
+    tone: lacksVoter ? 'problem' : 'warning',
     title: 'Degraded',
     manual: 'a-member-does-not-answer',
     text: `${namesOf(down)} cannot be reached. The cluster still has a leader.`,
   };
 }
 
-/** @type {Check} */
-function checkQuota({ answering }) {
-  for (const member of answering) {
-    const { dbBytes = 0, quotaBytes = 0 } = currentSamples(member).at(-1)?.totals ?? {};
-    if (quotaBytes > 0 && dbBytes >= QUOTA_WARNING_SHARE * quotaBytes) {
-      const share = format.percent(dbBytes / quotaBytes);
-      const text = `The database of ${member.name} uses ${share} of its quota.`;
-      return { tone: 'warning', title: 'Almost full', text, manual: 'database-full' };
-    }
+/** A link counts as broken if two polls in a row say so. @type {Check} */
+function checkLinks({ answering }) {
+  for (const from of answering) {
+    const samples = currentSamples(from).slice(-2);
+    const missed = answering.filter((to) => to !== from && !connects(from, to, samples));
+    if (samples.length < 2 || missed.length === 0) continue;
+    return {
+      tone: from.isLearner || missed.every((to) => to.isLearner) ? 'warning' : 'problem',
+      title: 'Broken link',
+      manual: 'members-do-not-reach-each-other',
+      text: `${from.name} cannot connect to the peer port of ${namesOf(missed)}.`,
+    };
   }
   return undefined;
 }
 
-/** The checks of conditions and of the quota need the metrics. @type {Check} */
+/** @type {Check} */
+function checkArchiveWriter({ members }) {
+  const recent = members.map((member) => currentSamples(member).slice(-3));
+  if (recent.some((samples) => samples.length < 3)) return undefined;
+  const writes = recent.flat().map(({ totals }) => totals.writesArchive);
+  if (writes.includes(1) || !writes.includes(0)) return undefined;
+  const text = 'No member writes the archive.';
+  return { tone: 'warning', title: 'Archive fails', text, manual: 'ask-the-doctor' };
+}
+
+/** Most checks need the metrics. @type {Check} */
 function checkMetrics({ answering }) {
   const member = answering.find(({ metricsError }) => metricsError);
   if (!member) return undefined;
@@ -106,27 +133,50 @@ const CHECKS = [
   checkConnection,
   checkLeader,
   checkAlarms,
-  checkConditions,
+  onEachMember(checkCondition),
   checkMembers,
-  checkQuota,
+  onEachMember(checkProgress),
+  checkLinks,
+  onEachMember(checkFreeSpace),
+  onEachMember(checkCertificates),
+  onEachMember(checkArchive),
+  checkArchiveWriter,
+  onEachMember(checkQuota),
 ];
 
-/**
- * Returns the result of the first check that fails, or else the doctor's gravest finding.
- * @param {Cluster} cluster @param {import('./pages.js').Finding[]} findings @returns {Verdict}
- */
-export function verdictOn(cluster, [finding] = []) {
-  for (const check of CHECKS) {
-    const verdict = check(cluster);
-    if (verdict) return verdict;
-  }
-  if (finding) return { tone: finding.severity, title: 'Needs attention', text: finding.text };
-  const gap = checkMetrics(cluster);
-  if (gap) return gap;
-  const { members, leader } = cluster;
-  const text =
+/** Returns what is wrong according to the last poll, if anything is. @param {Cluster} cluster */
+export const faultInPoll = (cluster) => gravest(CHECKS.map((check) => check(cluster)));
+
+/** Returns the doctor's last report, unless it is outdated. @param {Cluster} cluster */
+export function currentDiagnosis({ examination }) {
+  const isCurrent = examination && Date.now() - examination.time < MAX_REPORT_AGE_MS;
+  return isCurrent ? examination.diagnosis : undefined;
+}
+
+/** Says what was found to be well, and what was not checked. @param {Cluster} cluster */
+function verdictWithoutFault(cluster) {
+  const { members, leader, isServedByMember } = cluster;
+  const state =
     members.length === 1
       ? 'The only member is up and has no alarm. It takes three members to survive a failure.'
       : `All ${members.length} members are up, ${leader?.name} leads, and there is no alarm.`;
-  return { tone: 'good', title: 'Healthy', text };
+  if (isServedByMember && members.length > 1) {
+    const text =
+      `${state} This member knows only its own condition. Not checked: the data, disks, ` +
+      'certificates, links and archive of the others; etcdctl doctor examines them.';
+    return /** @type {Verdict} */ ({ tone: 'plain', title: 'This member is well', text });
+  }
+  const skipped = currentDiagnosis(cluster)?.skipped.map(({ check }) => check);
+  const gaps = skipped ?? ['the speed of disks and links', 'clocks', 'clients'];
+  const text = gaps.length > 0 ? `${state} Not checked: ${gaps.join(', ')}.` : state;
+  return /** @type {Verdict} */ ({ tone: 'good', title: 'Healthy', text });
+}
+
+/** Returns the gravest fault that the last poll or the doctor shows. @param {Cluster} cluster */
+export function verdictOn(cluster) {
+  const finding = currentDiagnosis(cluster)?.findings.at(0);
+  const found = finding && { tone: finding.severity, title: 'Needs attention', text: finding.text };
+  return (
+    gravest([faultInPoll(cluster), found, checkMetrics(cluster)]) ?? verdictWithoutFault(cluster)
+  );
 }

@@ -12,6 +12,11 @@ const TOTALS = {
   etcd_network_client_grpc_sent_bytes_total: 'sentBytes',
   etcdpp_archive_active: 'writesArchive',
   etcdpp_archive_behind_seconds: 'archiveBehindSeconds',
+  etcdpp_archive_foreign_histories: 'foreignHistories',
+  etcdpp_archive_shared: 'sharesArchive',
+  etcdpp_digest_disputed: 'isDisputed',
+  etcdpp_stalled: 'isStalled',
+  etcdpp_wal_write_waiting_seconds: 'walWaitingSeconds',
   grpc_server_msg_received_total: 'requests',
   process_cpu_seconds_total: 'cpuSeconds',
   process_resident_memory_bytes: 'residentBytes',
@@ -26,6 +31,10 @@ const TABLES = {
   etcd_network_active_peers: ['peers', 'Remote'],
   etcd_server_id: ['ids', 'server_id'],
   etcdpp_condition: ['conditions', 'condition'],
+  etcdpp_tls_certificate_expiry_time_seconds: ['certificates', 'use'],
+  etcdpp_tls_issuer_expiry_time_seconds: ['issuers', 'use'],
+  etcdpp_tls_trusted_ca_expiry_time_seconds: ['trustedCas', 'use'],
+  etcdpp_volume_free_bytes: ['freeBytes', 'volume'],
 };
 
 /**

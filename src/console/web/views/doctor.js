@@ -1,7 +1,7 @@
 // The findings of `etcdctl doctor`, as a card of the overview.
 import { h } from '../base/dom.js';
 import * as format from '../base/format.js';
-import { verdictOn } from '../data/health.js';
+import { currentDiagnosis, faultInPoll, MAX_REPORT_AGE_MS } from '../data/health.js';
 import { readDiagnosis } from '../data/pages.js';
 import { badge, button, card, command, manual, whenLoaded } from './widgets.js';
 
@@ -64,31 +64,41 @@ const referral = () =>
   );
 
 /**
- * The doctor runs when the view opens, when the verdict changes, and on request. Returns a function
- * that gives the card and the findings.
+ * The doctor runs when the view opens, when the polls show something else, on request, and in time
+ * to replace its report before that is outdated. Returns a function that gives the card.
  * @param {import('./visit.js').Visit} visit
- * @returns {() => { card: HTMLElement, findings: Finding[] }}
  */
 export function doctorCard(visit) {
   const { cluster } = visit;
-  if (cluster.isServedByMember) return () => ({ card: referral(), findings: [] });
-  const examine = () => ({ title: verdictOn(cluster).title, loading: visit.load(readDiagnosis) });
+  if (cluster.isServedByMember) return referral;
+  const polled = () => faultInPoll(cluster)?.title;
+  const read = async () => {
+    const before = polled();
+    const diagnosis = await readDiagnosis();
+    if (polled() === before) cluster.examination = { diagnosis, time: Date.now() };
+    return diagnosis;
+  };
+  const examine = () => ({ title: polled(), time: Date.now(), loading: visit.load(read) });
   let last = examine();
   const examineNow = () => {
+    cluster.examination = undefined;
     last = examine();
     visit.redraw();
   };
   return () => {
-    const hasEnded = last.loading.value || last.loading.error;
-    if (hasEnded && last.title !== verdictOn(cluster).title) last = examine();
-    const { value: diagnosis, error } = last.loading;
+    const hasChanged = last.title !== polled();
+    if (hasChanged || last.loading.error) cluster.examination = undefined;
+    const isDue = hasChanged || Date.now() - last.time > MAX_REPORT_AGE_MS / 2;
+    if (isDue && (last.loading.value || last.loading.error)) last = examine();
+    const diagnosis = currentDiagnosis(cluster);
+    const { error } = last.loading;
     const note = diagnosis
       ? `Examined at ${format.clock(diagnosis.facts.time_s * 1000)}`
       : !error && 'It observes all members for 5 seconds.';
     const controls = button('Examine again', examineNow);
-    return {
-      card: card({ title: 'Doctor', note, controls }, whenLoaded(last.loading, report)),
-      findings: diagnosis?.findings ?? [],
-    };
+    return card(
+      { title: 'Doctor', note, controls },
+      whenLoaded({ value: diagnosis, error }, report),
+    );
   };
 }

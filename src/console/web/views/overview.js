@@ -2,7 +2,8 @@
 import { h } from '../base/dom.js';
 import * as format from '../base/format.js';
 import { currentSamples } from '../data/cluster.js';
-import { QUOTA_WARNING_SHARE, verdictOn } from '../data/health.js';
+import { verdictOn } from '../data/health.js';
+import { MAX_ARCHIVE_DELAY_S, QUOTA_WARNING_SHARE } from '../data/member_health.js';
 import { quantile, rate } from '../data/metrics.js';
 import { doctorCard } from './doctor.js';
 import { link } from './route.js';
@@ -72,8 +73,9 @@ function archiveTile({ answering, members }) {
   if (measured.length === 0) return tile('Archive', UNKNOWN);
   if (measured.every((totals) => totals.writesArchive === undefined))
     return tile('Archive', 'Off', '--archive-to turns it on');
-  const behind = measured.find((totals) => totals.writesArchive)?.archiveBehindSeconds;
-  if (behind !== undefined)
+  // A member whose storage fails stops writing, but still counts how far it is behind.
+  const behind = Math.max(...measured.map((totals) => totals.archiveBehindSeconds ?? 0));
+  if (behind > MAX_ARCHIVE_DELAY_S || measured.some((totals) => totals.writesArchive))
     return tile('Archive', format.duration(behind), 'behind the newest write');
   const seesAll = members.every((member) => member.isObserved);
   return tile(
@@ -200,10 +202,10 @@ export function overviewView(visit) {
   const doctor = doctorCard(visit);
   visit.redrawOnPoll();
   return () => {
-    const { card: findingsCard, findings } = doctor();
+    const findingsCard = doctor();
     return [
       heading('Overview', ['Cluster ', h('code', cluster.id)]),
-      verdictBanner(verdictOn(cluster, findings)),
+      verdictBanner(verdictOn(cluster)),
 
       // Without an answer, the last figures would look like present ones.
       !cluster.error && [tiles(cluster), membersCard(cluster), findingsCard],

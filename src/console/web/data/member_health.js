@@ -1,0 +1,107 @@
+// The checks that need only the metrics of one member. Their limits are those of the doctor and of
+// packaging/monitoring/alerts.yaml.
+import * as format from '../base/format.js';
+
+/** @import { Verdict } from './health.js' */
+/** @import { Sample } from './metrics.js' */
+/** @typedef {(name: string, sample: Sample) => Verdict | undefined} MemberCheck */
+
+export const QUOTA_WARNING_SHARE = 0.8;
+export const MAX_ARCHIVE_DELAY_S = 10;
+const MAX_WAL_WAIT_S = 5;
+const WAL_SEGMENT_BYTES = 64_000_000;
+const EXPIRY_NOTICE_S = 7 * 86_400;
+
+/** @param {(Verdict | undefined)[]} verdicts */
+export const gravest = (verdicts) =>
+  verdicts.find((verdict) => verdict?.tone === 'problem') ?? verdicts.find(Boolean);
+
+/** @type {MemberCheck} */
+export function checkCondition(name, { tables, totals }) {
+  const [condition] = [...(tables.conditions ?? [])].find(([, isSet]) => isSet) ?? [];
+  if (condition && condition !== 'sound') {
+    const text = `${name} reports the condition "${condition}".`;
+    return { tone: 'problem', title: 'Damaged member', text, manual: 'ask-the-doctor' };
+  }
+  if (!totals.isDisputed) return undefined;
+  const text = `${name} and another member hold different data.`;
+  return { tone: 'problem', title: 'Data differs', text, manual: 'ask-the-doctor' };
+}
+
+/** @type {MemberCheck} */
+export function checkProgress(name, { totals: { walWaitingSeconds = 0, isStalled } }) {
+  if (walWaitingSeconds > MAX_WAL_WAIT_S) {
+    const waited = format.duration(walWaitingSeconds);
+    const text = `A write has waited ${waited} for the disk of ${name}.`;
+    return { tone: 'problem', title: 'Disk hangs', text, manual: 'a-slow-disk' };
+  }
+  if (!isStalled) return undefined;
+  const text = `${name} is behind, and applies no entries. Check the MTU of its network.`;
+  return { tone: 'problem', title: 'Stalled', text, manual: 'heartbeats-pass-but-entries-do-not' };
+}
+
+/** @type {MemberCheck} */
+export function checkFreeSpace(name, { tables, totals: { dbBytes = 0, quotaBytes = 0 } }) {
+  return gravest(
+    [...(tables.freeBytes ?? [])].map(([volume, free]) => {
+      const growth = volume === 'wal' ? 0 : Math.max(0, quotaBytes - dbBytes);
+      if (free >= 2 * WAL_SEGMENT_BYTES + growth) return undefined;
+      const isFull = free < WAL_SEGMENT_BYTES;
+      const need = isFull || growth === 0 ? 'the WAL' : 'a database as large as its quota';
+      return {
+        tone: isFull ? 'problem' : 'warning',
+        title: isFull ? 'Disk full' : 'Little disk space',
+        manual: 'disk-full',
+        text: `A disk of ${name} has only ${format.bytes(free)} free, too little for ${need}.`,
+      };
+    }),
+  );
+}
+
+/** A CA that is only trusted may be a leftover that nobody needs. @type {MemberCheck} */
+export function checkCertificates(name, { tables, time }) {
+  /** @param {Map<string, number> | undefined} table @param {string} what */
+  const check = (table, what, isNeeded = true) =>
+    [...(table?.values() ?? [])].map((expiresAt) => {
+      const left = expiresAt - time / 1000;
+      if (!(left < EXPIRY_NOTICE_S)) return undefined; // "+Inf" is read as NaN.
+      const when = left > 0 ? `expires in ${format.duration(left)}` : 'has expired';
+      return /** @type {Verdict} */ ({
+        tone: isNeeded && left <= 0 ? 'problem' : 'warning',
+        title: left > 0 ? 'Certificate expires' : 'Certificate expired',
+        text: `${what} of ${name} ${when}.`,
+        manual: 'ask-the-doctor',
+      });
+    });
+  return gravest([
+    ...check(tables.certificates, 'A certificate'),
+    ...check(tables.issuers, 'A CA certificate'),
+    ...check(tables.trustedCas, 'A CA certificate', false),
+  ]);
+}
+
+/** @type {MemberCheck} */
+export function checkArchive(name, { totals }) {
+  const { archiveBehindSeconds: behind = 0, foreignHistories, sharesArchive } = totals;
+  const faults = [
+    foreignHistories && `The archive of ${name} has data that this cluster lacks.`,
+    behind > MAX_ARCHIVE_DELAY_S &&
+      `${name} has stored nothing restorable in the archive for ${format.duration(behind)}.`,
+    sharesArchive === 0 && `${name} does not see the files of the member that writes.`,
+  ];
+  const text = faults.find(Boolean);
+  if (!text) return undefined;
+  return { tone: 'problem', title: 'Archive fails', text, manual: 'ask-the-doctor' };
+}
+
+/** Go's etcd does not reuse free pages once its file has reached the quota. @type {MemberCheck} */
+export function checkQuota(
+  name,
+  { tables, totals: { dbBytes = 0, dbInUseBytes = 0, quotaBytes = 0 } },
+) {
+  const isEtcdpp = tables.conditions !== undefined;
+  const share = (isEtcdpp ? dbInUseBytes : dbBytes) / quotaBytes;
+  if (quotaBytes <= 0 || share <= QUOTA_WARNING_SHARE) return undefined;
+  const text = `The database of ${name} uses ${format.percent(share)} of its quota.`;
+  return { tone: 'warning', title: 'Almost full', text, manual: 'database-full' };
+}
