@@ -65,6 +65,17 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has no connection to member {{ $labels.Remote }}, although both run."
           action: "Look for a network partition: check the firewall, the peer URLs and the peer certificates."
+      - alert: EtcdMemberStalled
+        expr: |-
+          changes(etcd_server_proposals_applied_total[2m]) == 0
+          and etcd_server_proposals_applied_total < on (job, namespace) group_left
+            max by (job, namespace) (etcd_server_proposals_committed_total offset 1m)
+          and etcd_server_has_leader == 1
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has a leader, but is behind and applies no entries."
+          action: "Check the MTU of its network, and run 'etcdctl doctor'."
       - alert: EtcdNoLeader
         expr: etcd_server_has_leader == 0
         for: 1m
@@ -86,6 +97,37 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} needs {{ $value | humanizeDuration }} to sync the log (p99)."
           action: "Move the data to a faster disk, or other writers away from it."
+      - alert: EtcdDiskHangs
+        # EtcdSlowDisk sees only the syncs that have ended.
+        expr: etcdpp_wal_write_waiting_seconds > 5
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            A write has waited {{ $value | humanizeDuration }} for the disk of {{ $labels.instance
+            }}.
+          action: "See docs/troubleshooting.md#a-slow-disk."
+      - alert: EtcdDiskFull
+        expr: etcdpp_volume_free_bytes < 64e6
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            The {{ $labels.volume }} disk of {{ $labels.instance }} has no space for another segment
+            of the WAL.
+          action: "See docs/troubleshooting.md#disk-full."
+      - alert: EtcdDiskTooSmall
+        # It needs space for two segments of the WAL, and for the database to reach its quota.
+        expr: |-
+          etcdpp_volume_free_bytes < 128e6
+          or etcdpp_volume_free_bytes{volume="data"} - 128e6 < ignoring (volume) group_left ()
+            (etcd_server_quota_backend_bytes - etcd_mvcc_db_total_size_in_bytes)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The {{ $labels.volume }} disk of {{ $labels.instance }} may fill up before the database
+            reaches its quota.
+          action: "Enlarge the disk, or lower --quota-backend-bytes."
       - alert: EtcdDatabaseFull
         expr: etcdpp_space_level >= 3 or max without (server_id, alarm_type) (etcd_debugging_server_alarms{alarm_type="NOSPACE"}) == 1
         labels: {severity: critical}
@@ -146,6 +188,17 @@ groups:
         annotations:
           summary: "The {{ $labels.use }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
           action: "See docs/operations.md#certificates-that-expire."
+      - alert: EtcdCACertificateExpires
+        expr: |-
+          min by (job, namespace, instance) (
+            etcdpp_tls_issuer_expiry_time_seconds - time() < 7 * 86400
+            or etcdpp_tls_trusted_ca_expiry_time_seconds - time() < 7 * 86400
+          )
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            A CA certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.
+          action: "See docs/operations.md#certificates-that-expire."
       - alert: EtcdArchiveStopped
         expr: sum by (job, namespace) (etcdpp_archive_active) == 0
         for: 1m
@@ -160,6 +213,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has stored nothing restorable in the archive for {{ $value | humanizeDuration }}."
           action: "Check whether the archive's storage is slow, full or gone, or refuses the large parts of a copy."
+      - alert: EtcdArchiveNotShared
+        expr: etcdpp_archive_shared == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not see the files of the archive's writer."
+          action: "--archive-to must name storage that all members share."
       - alert: EtcdArchiveHasAnotherHistory
         expr: etcdpp_archive_foreign_histories > 0
         labels: {severity: critical}

@@ -536,3 +536,117 @@ tests:
             exp_annotations:
               summary: "a restarted 3 times in 30 minutes."
               action: "Look for the last line with level fatal in the log, and see docs/troubleshooting.md#fatal-log-lines."
+  - name: Tells a member that stands still from an idle one and from one that catches up
+    interval: 1m
+    input_series:
+      - {series: 'etcd_server_proposals_committed_total{job="etcd", instance="a"}', values: 100x20}
+      - {series: 'etcd_server_proposals_applied_total{job="etcd", instance="a"}', values: 100x20}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="a"}', values: 1x20}
+      - {series: 'etcd_server_proposals_applied_total{job="etcd", instance="b"}', values: 90x20}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="b"}', values: 1x20}
+      - {series: 'etcd_server_proposals_applied_total{job="etcd", instance="c"}', values: 10+1x20}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="c"}', values: 1x20}
+    alert_rule_test:
+      - {alertname: EtcdMemberStalled, eval_time: 3m, exp_alerts: []}
+      - alertname: EtcdMemberStalled
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: etcd, instance: b}
+            exp_annotations:
+              summary: "b has a leader, but is behind and applies no entries."
+              action: "Check the MTU of its network, and run 'etcdctl doctor'."
+  - name: Reports a write that does not return
+    interval: 1m
+    input_series:
+      - {series: 'etcdpp_wal_write_waiting_seconds{job="etcd", instance="a"}', values: 0 6 0 30 90}
+    alert_rule_test:
+      - {alertname: EtcdDiskHangs, eval_time: 2m, exp_alerts: []}
+      - alertname: EtcdDiskHangs
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: etcd, instance: a}
+            exp_annotations:
+              summary: "A write has waited 1m 30s for the disk of a."
+              action: "See docs/troubleshooting.md#a-slow-disk."
+  - name: Compares the free space with a segment
+    interval: 1m
+    input_series:
+      - series: 'etcdpp_volume_free_bytes{job="etcd", instance="a", volume="wal"}'
+        values: 65000000 3000000
+    alert_rule_test:
+      - {alertname: EtcdDiskFull, eval_time: 0m, exp_alerts: []}
+      - alertname: EtcdDiskFull
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: etcd, instance: a, volume: wal}
+            exp_annotations:
+              summary: "The wal disk of a has no space for another segment of the WAL."
+              action: "See docs/troubleshooting.md#disk-full."
+  - name: Compares the free space with what the quota still allows
+    interval: 1m
+    input_series:
+      - series: 'etcdpp_volume_free_bytes{job="etcd", instance="a", volume="data"}'
+        values: 1000000000x15
+      - series: 'etcdpp_volume_free_bytes{job="etcd", instance="a", volume="wal"}'
+        values: 200000000x15
+      - {series: 'etcd_server_quota_backend_bytes{job="etcd", instance="a"}', values: 2000000000x15}
+      - series: 'etcd_mvcc_db_total_size_in_bytes{job="etcd", instance="a"}'
+        values: 1000000000x15
+      - series: 'etcdpp_volume_free_bytes{job="etcd", instance="b", volume="data"}'
+        values: 1000000000x15
+      - series: 'etcdpp_volume_free_bytes{job="etcd", instance="b", volume="wal"}'
+        values: 100000000x15
+      - {series: 'etcd_server_quota_backend_bytes{job="etcd", instance="b"}', values: 2000000000x15}
+      - series: 'etcd_mvcc_db_total_size_in_bytes{job="etcd", instance="b"}'
+        values: 1500000000x15
+    alert_rule_test:
+      - {alertname: EtcdDiskTooSmall, eval_time: 9m, exp_alerts: []}
+      - alertname: EtcdDiskTooSmall
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: etcd, instance: a, volume: data}
+            exp_annotations:
+              summary: "The data disk of a may fill up before the database reaches its quota."
+              action: "Enlarge the disk, or lower --quota-backend-bytes."
+          - exp_labels: {severity: warning, job: etcd, instance: b, volume: wal}
+            exp_annotations:
+              summary: "The wal disk of b may fill up before the database reaches its quota."
+              action: "Enlarge the disk, or lower --quota-backend-bytes."
+  - name: Warns seven days before a CA expires, once for each member
+    interval: 1m
+    input_series:
+      - series: 'etcdpp_tls_issuer_expiry_time_seconds{job="etcd", instance="a", use="client"}'
+        values: 604920x5
+      - series: 'etcdpp_tls_issuer_expiry_time_seconds{job="etcd", instance="a", use="peer"}'
+        values: 604920x5
+      - series: 'etcdpp_tls_issuer_expiry_time_seconds{job="etcd", instance="b", use="client"}'
+        values: 9000000x5
+      - series: 'etcdpp_tls_trusted_ca_expiry_time_seconds{job="etcd", instance="b", use="client"}'
+        values: 604920x5
+    alert_rule_test:
+      - {alertname: EtcdCACertificateExpires, eval_time: 1m, exp_alerts: []}
+      - alertname: EtcdCACertificateExpires
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: etcd, instance: a}
+            exp_annotations:
+              summary: "A CA certificate of a expires in 6d 23h 59m 0s."
+              action: "See docs/operations.md#certificates-that-expire."
+          - exp_labels: {severity: warning, job: etcd, instance: b}
+            exp_annotations:
+              summary: "A CA certificate of b expires in 6d 23h 59m 0s."
+              action: "See docs/operations.md#certificates-that-expire."
+  - name: Reports an archive that each host has for itself
+    interval: 1m
+    input_series:
+      - {series: 'etcdpp_archive_shared{job="etcd", instance="a"}', values: 1x10}
+      - {series: 'etcdpp_archive_shared{job="etcd", instance="b"}', values: 1 0x9}
+    alert_rule_test:
+      - {alertname: EtcdArchiveNotShared, eval_time: 5m, exp_alerts: []}
+      - alertname: EtcdArchiveNotShared
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: etcd, instance: b}
+            exp_annotations:
+              summary: "b does not see the files of the archive's writer."
+              action: "--archive-to must name storage that all members share."
