@@ -75,13 +75,13 @@ class DoctorTest : public ::testing::Test {
     return checks;
   }
   std::string text() const { return report_text(diagnose(facts_)); }
+  // A part may span the lines of a wrapped sentence.
   bool says(std::string_view part) const {
-    std::string unwrapped = text();
+    std::string joined = text();
     const std::string_view fold = "\n         ";
-    for (std::size_t at = 0; (at = unwrapped.find(fold, at)) != std::string::npos; ++at) {
-      if (unwrapped[at + fold.size()] != ' ') unwrapped.replace(at, fold.size(), " ");
-    }
-    return unwrapped.find(part) != std::string::npos;
+    for (std::size_t at = 0; (at = joined.find(fold, at)) != std::string::npos;)
+      joined.replace(at, fold.size(), " ");
+    return text().find(part) != std::string::npos || joined.find(part) != std::string::npos;
   }
 
   Facts facts_ = healthy();
