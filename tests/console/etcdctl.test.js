@@ -188,11 +188,10 @@ browserTest('examines again, also if the polls show no change', async ({ rig, vi
   const members = await rig.cluster([{}, {}, {}]);
   const page = await visit(await rig.etcdctlConsole(members));
   await see(page, 'checks passed');
-  for (const member of [...members, ...members]) {
-    const [{ Status }] = JSON.parse(await member.ctl('endpoint', 'status', '-wjson', '--hex'));
-    const all = `--endpoints=${members.map(({ url }) => url).join()}`;
-    await run(`${process.env.BIN_DIR}/etcdctl`, [all, 'move-leader', Status.header.member_id]);
-  }
+  const all = `--endpoints=${members.map(({ url }) => url).join()}`;
+  const listed = JSON.parse(await members[0].ctl('member', 'list', '-wjson', '--hex')).members;
+  for (const { ID } of [...listed, ...listed])
+    await run(`${process.env.BIN_DIR}/etcdctl`, [all, 'move-leader', ID]);
   await card(page, 'Doctor').getByText('The leader changed').waitFor();
   await page.locator('header').getByText('Needs attention').waitFor();
 });

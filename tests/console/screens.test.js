@@ -88,6 +88,13 @@ browserTest('a lost quorum', async ({ rig, visit }) => {
   for (const view of ['overview', 'activity']) await examine(page, `quorum-${view}`, view);
 });
 
+browserTest("a member's own console in a cluster", async ({ rig, visit }) => {
+  const [member] = await rig.cluster([{}, {}, {}]);
+  const page = await visit(member);
+  await see(page, 'knows only its own condition');
+  await examine(page, 'member-overview');
+});
+
 browserTest('a refused login, and a user who is not root', async ({ rig, visit }) => {
   const member = await rig.member();
   await enableAuth(member);

@@ -87,7 +87,7 @@ export function checkArchive(name, { totals }) {
     foreignHistories && `The archive of ${name} has data that this cluster lacks.`,
     behind > MAX_ARCHIVE_DELAY_S &&
       `${name} has stored nothing restorable in the archive for ${format.duration(behind)}.`,
-    sharesArchive === 0 && `${name} does not see the files of the member that writes.`,
+    sharesArchive === 0 && `${name} does not see the files of the archive's writer.`,
   ];
   const text = faults.find(Boolean);
   if (!text) return undefined;
