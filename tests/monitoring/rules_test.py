@@ -165,7 +165,7 @@ def check_metric_names() -> None:
     expressions = " ".join(rule["expr"] for rule in RULES)
     names = set(re.findall(r"\b(?:etcd|etcdpp|grpc_server|process)_\w+", expressions))
     for name in sorted(names - NOT_AT_THE_START):
-        wait_for_data(name)
+        wait_for_data(f"count({name})")  # The value itself may be infinite.
 
 
 def check_dashboard(stranger: Host) -> None:
