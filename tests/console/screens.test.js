@@ -88,13 +88,6 @@ browserTest('a lost quorum', async ({ rig, visit }) => {
   for (const view of ['overview', 'activity']) await examine(page, `quorum-${view}`, view);
 });
 
-browserTest("a member's own console in a cluster", async ({ rig, visit }) => {
-  const [member] = await rig.cluster([{}, {}, {}]);
-  const page = await visit(member);
-  await see(page, 'knows only its own condition');
-  await examine(page, 'member-overview');
-});
-
 browserTest('a refused login, and a user who is not root', async ({ rig, visit }) => {
   const member = await rig.member();
   await enableAuth(member);
@@ -105,4 +98,11 @@ browserTest('a refused login, and a user who is not root', async ({ rig, visit }
   await logIn(page, 'alice', 'alice');
   await see(page, 'Healthy');
   for (const view of ['keys', 'space']) await examine(page, `alice-${view}`, view);
+});
+
+browserTest("a member's own console in a cluster", async ({ rig, visit }) => {
+  const [member] = await rig.cluster([{}, {}, {}]);
+  const page = await visit(member);
+  await see(page, 'knows only its own condition');
+  await examine(page, 'member-overview');
 });
