@@ -85,11 +85,11 @@ class Doctor:
         assert status == {"problem": 1, "warning": 0}[severity]
 
     def soon_finds(self, severity: str, check: str, pattern: str) -> None:
-        """For a fault that the members take some seconds to notice."""
+        """For a fault that the members notice one by one, within some seconds."""
 
         def is_found() -> bool:
             self.examine()
-            return any(finding["check"] == check for finding in self.report["findings"])
+            return any(re.search(pattern, finding["text"]) for finding in self.report["findings"])
 
         eventually(f"the doctor finds {check}", is_found)
         self.finds(severity, check, pattern)
