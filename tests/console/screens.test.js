@@ -124,3 +124,10 @@ browserTest('a refused login, and a user who is not root', async ({ rig, visit }
   await see(page, 'Healthy');
   for (const view of ['keys', 'space']) await examine(page, `alice-${view}`, view);
 });
+
+browserTest("a member's own console in a cluster", async ({ rig, visit }) => {
+  const [member] = await rig.cluster([{}, {}, {}]);
+  const page = await visit(member);
+  await see(page, 'knows only its own condition');
+  await examine(page, 'member-overview');
+});
