@@ -93,9 +93,6 @@ std::vector<Flag> clustering_flags(Config& config) {
        "Refuse changes of the membership that would cost the quorum."},
       {kSection, "pre-vote", &c.pre_vote,
        "Hold a trial vote first, so that a member that comes back does not cause an election."},
-      {kSection, "leader-priority", &c.leader_priority,
-       "The lead moves to the healthy member with the highest number, which may be negative. See "
-       "[Who leads](leadership.md#priorities)."},
       {kSection, "max-learners", &c.max_learners, "Most learners at a time."},
       {kSection, "auto-compaction-mode", &c.auto_compaction_mode,
        "What --auto-compaction-retention counts: periodic (time) or revision."},
@@ -387,6 +384,9 @@ std::vector<Flag> extension_flags(Config& config) {
       {kSection, "index-file", choice(e.index_file, {kAutomatic, "always", "never"}),
        "Which dbs have an index file, which a start reads instead of the whole db: `auto` (those "
        "of 64 MiB or more), `always` or `never`."},
+      {kSection, "leader-priority", &config.cluster.leader_priority,
+       "The lead moves to the healthy member with the highest number, which may be negative. See "
+       "[Who leads](leadership.md#priorities)."},
       {kSection, "move-pages", choice(e.move_pages, {kAutomatic, "never"}),
        "Whether pages move to make the db file smaller: `auto` or `never`. With `never`, only free "
        "pages at its very end leave the file; the others need `etcdctl defrag`, as in etcd."},

@@ -599,7 +599,7 @@ TEST(PeersSnapshot, HasTimeToBeSyncedWhileTheStreamsAreAlive) {
   send();
   for (int step = 0; step < 400; ++step) {  // The window opens, and the buffers fill.
     clock.now_ns += rpc::kSecond / 400;
-    for (int turn = 0; turn < 4; ++turn) loop.run_once(0);
+    for (int turn = 0; turn < 4; ++turn) loop.run_once(1);
   }
   pass(35);
   EXPECT_EQ(leader.snapshots_sent.size(), 1U) << "96 MiB may take six seconds more than 30";
