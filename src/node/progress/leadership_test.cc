@@ -17,7 +17,7 @@ namespace {
 using namespace std::chrono_literals;
 using raft::ProgressState;
 
-constexpr MemberId kSelf(1);
+constexpr MemberId kOne(1);
 constexpr MemberId kTwo(2);
 constexpr MemberId kThree(3);
 
@@ -29,8 +29,8 @@ struct LeadershipRig : Transport {
                     .is_heard = [this](MemberId id) { return !silent.contains(id); },
                     .integrity = integrity,
                     .logger = logger}) {
-    raft.id = kSelf;
-    raft.conf_state.voters = {kSelf, kTwo, kThree};
+    raft.id = kOne;
+    raft.conf_state.voters = {kOne, kTwo, kThree};
     raft.last = raft.durable = raft.committed = raft.applied = leaders_commit;
     for (const MemberId id : raft.conf_state.voters) {
       raft.progress.push_back({.id = id,
@@ -39,8 +39,8 @@ struct LeadershipRig : Transport {
                                .state = ProgressState::kReplicate,
                                .pending_snapshot = {}});
     }
-    states[kTwo] = {.member = kTwo, .linked = {kSelf, kThree}, .can_lead = true};
-    states[kThree] = {.member = kThree, .linked = {kSelf, kTwo}, .can_lead = true};
+    states[kTwo] = {.member = kTwo, .linked = {kOne, kThree}, .can_lead = true};
+    states[kThree] = {.member = kThree, .linked = {kOne, kTwo}, .can_lead = true};
     elect(leader);
   }
 
@@ -52,7 +52,7 @@ struct LeadershipRig : Transport {
   void elect(MemberId leader) {
     raft.term = raft.term.next();
     raft.leader = leader;
-    raft.role = leader == kSelf ? raft::Role::kLeader : raft::Role::kFollower;
+    raft.role = leader == kOne ? raft::Role::kLeader : raft::Role::kFollower;
     for (auto& [id, state] : states) state.leader = leader;
   }
 
@@ -116,7 +116,7 @@ struct LeadershipRig : Transport {
 };
 
 TEST(Leadership, AsksNobodyInAnIdleClusterWithoutPriorities) {
-  for (const MemberId leader : {kSelf, kTwo}) {
+  for (const MemberId leader : {kOne, kTwo}) {
     LeadershipRig rig(leader);
     EXPECT_TRUE(rig.stays(100));
     EXPECT_EQ(rig.surveys, 0);
@@ -126,7 +126,7 @@ TEST(Leadership, AsksNobodyInAnIdleClusterWithoutPriorities) {
 
 TEST(Leadership, StepsDownIfItsEntriesKeepGettingLost) {
   for (const bool are_others_of_go : {false, true}) {
-    LeadershipRig rig(kSelf);
+    LeadershipRig rig(kOne);
     if (are_others_of_go) rig.states.clear();
     rig.bytes_per_tick = 100;
     rig.send_in_vain(ProgressState::kProbe);
@@ -138,11 +138,11 @@ TEST(Leadership, StepsDownIfItsEntriesKeepGettingLost) {
 
 TEST(Leadership, StaysWhileEntriesOrSnapshotsAreOnTheirWay) {
   for (const ProgressState state : {ProgressState::kReplicate, ProgressState::kSnapshot}) {
-    LeadershipRig rig(kSelf);
+    LeadershipRig rig(kOne);
     rig.send_in_vain(state);
     EXPECT_TRUE(rig.stays(100));
   }
-  LeadershipRig slow_link(kSelf);
+  LeadershipRig slow_link(kOne);
   slow_link.bytes_per_tick = 1000;
   slow_link.send_in_vain(ProgressState::kProbe);
   EXPECT_TRUE(slow_link.stays(100));
@@ -150,7 +150,7 @@ TEST(Leadership, StaysWhileEntriesOrSnapshotsAreOnTheirWay) {
 }
 
 TEST(Leadership, StaysIfTheFollowersWaitForTheirDisks) {
-  LeadershipRig rig(kSelf);
+  LeadershipRig rig(kOne);
   rig.send_in_vain(ProgressState::kProbe);
   rig.states[kTwo].last_term = rig.raft.term;
   rig.states[kTwo].last_index = rig.raft.last;
@@ -158,17 +158,17 @@ TEST(Leadership, StaysIfTheFollowersWaitForTheirDisks) {
 }
 
 TEST(Leadership, StepsDownBesideASilentMemberOnlyIfTheOtherReachesIt) {
-  LeadershipRig rig(kSelf);
+  LeadershipRig rig(kOne);
   rig.send_in_vain(ProgressState::kProbe);
   rig.silent = {kThree};
-  rig.states[kTwo].linked = {kSelf};
+  rig.states[kTwo].linked = {kOne};
   EXPECT_TRUE(rig.stays(100));
-  rig.states[kTwo].linked = {kSelf, kThree};
+  rig.states[kTwo].linked = {kOne, kThree};
   EXPECT_TRUE(rig.steps_down(2));
 }
 
 TEST(Leadership, HandsOverOnlyIfAMajorityCannotConnect) {
-  LeadershipRig rig(kSelf);
+  LeadershipRig rig(kOne);
   rig.links[kTwo].has_dialled_in = false;
   EXPECT_TRUE(rig.stays(100));
   rig.links[kThree].has_dialled_in = false;
@@ -177,7 +177,7 @@ TEST(Leadership, HandsOverOnlyIfAMajorityCannotConnect) {
 }
 
 TEST(Leadership, ChecksForLargePacketsAfterABreakAndHandsOverIfAMajorityLosesThem) {
-  LeadershipRig rig(kSelf);
+  LeadershipRig rig(kOne);
   const auto break_once = [&] {
     EXPECT_TRUE(rig.stays(5));
     rig.surveys = 0;
@@ -200,17 +200,17 @@ TEST(Leadership, ChecksForLargePacketsAfterABreakAndHandsOverIfAMajorityLosesThe
 }
 
 TEST(Leadership, WaitsLongerAfterAFailedTransferButNotInALaterTerm) {
-  LeadershipRig rig(kSelf);
+  LeadershipRig rig(kOne);
   for (auto& [id, link] : rig.links) link.has_dialled_in = false;
   EXPECT_NE(rig.transferee(4), MemberId(0));
   EXPECT_TRUE(rig.stays(5));
   EXPECT_NE(rig.transferee(2), MemberId(0));
-  rig.elect(kSelf);
+  rig.elect(kOne);
   EXPECT_NE(rig.transferee(4), MemberId(0));
 }
 
 TEST(Leadership, HandsOverIfOnlyTheLeaderAppliesNothing) {
-  LeadershipRig rig(kSelf);
+  LeadershipRig rig(kOne);
   rig.raft.applied = rig.raft.applied.prev();
   EXPECT_TRUE(rig.stays(100));
   rig.states[kThree].applied = rig.raft.committed;
@@ -269,7 +269,7 @@ TEST(Leadership, TakesTheLeadByPriorityAfterKeepingUpAndWaitsLongerEachTime) {
   LeadershipRig rig(kTwo, 5);
   for (const int timeouts : {10, 20, 40}) {
     EXPECT_TRUE(rig.stays(timeouts - 1));
-    EXPECT_EQ(rig.transferee(6), kSelf);
+    EXPECT_EQ(rig.transferee(6), kOne);
   }
 }
 
@@ -280,18 +280,18 @@ TEST(Leadership, LeavesTheLeadToAnEqualLeaderAndToAHigherFollower) {
     EXPECT_TRUE(rig.stays(100));
     EXPECT_LT(rig.surveys, 100);
     rig.states[member].can_lead = false;
-    EXPECT_EQ(rig.transferee(4), member == kThree ? kSelf : MemberId(0));
+    EXPECT_EQ(rig.transferee(4), member == kThree ? kOne : MemberId(0));
   }
 }
 
 TEST(Leadership, TakesTheLeadFromALeaderOfGo) {
   LeadershipRig rig(kTwo, 1);
   rig.states.clear();
-  EXPECT_EQ(rig.transferee(15), kSelf);
+  EXPECT_EQ(rig.transferee(15), kOne);
 }
 
 TEST(Leadership, GivesTheLeadAwayWithANegativePriority) {
-  LeadershipRig rig(kSelf, -1);
+  LeadershipRig rig(kOne, -1);
   rig.states[kThree].can_lead = false;
   EXPECT_EQ(rig.transferee(15), kTwo);
 }
@@ -334,7 +334,7 @@ TEST(Leadership, LeavesTheLeadWhileItsDiskIsSlowerThanTheOthers) {
     for (LogIndex* const reached : {&log.last, &log.committed, &log.durable}) {
       *reached = log.last;
       log.now += reached == &log.durable ? 50ms : 1ms;
-      EXPECT_FALSE(rig.leadership.observe_disk(log, kSelf));
+      EXPECT_FALSE(rig.leadership.observe_disk(log, kOne));
     }
   }
   EXPECT_TRUE(rig.stays(100));
