@@ -322,7 +322,8 @@ void LocalNode::survey_progress(const Leadership::Questions& questions) {
       .method = questions.are_large ? "POST" : "GET",
       .target = std::string(kProgressPath),
       .body = std::string(questions.are_large ? MtuCheck::kLargeBytes : 0, ' '),
-      .timeout = std::chrono::nanoseconds(options_.election_ns)};
+      .timeout =
+          std::chrono::nanoseconds(options_.election_ns) * (questions.are_large ? 3 : 2) / 2};
   const auto done = [this](std::vector<MemberReport> reports) {
     inboxes_.replica.push(Surveyed{std::move(reports)});
   };

@@ -67,6 +67,7 @@ bool Progress::acknowledge(LogIndex index) {
   if (index <= match_) return false;
   match_ = index;
   next_ = std::max(next_, index.next());
+  has_missed_snapshot_ = false;
   flow_paused_ = false;
   return true;
 }
@@ -95,7 +96,8 @@ ProgressStatus Progress::status(MemberId id, bool learner) const {
           .inflight_full = inflights_.full(),
           .paused = paused(),
           .recent_active = recent_active,
-          .learner = learner};
+          .learner = learner,
+          .has_missed_snapshot = has_missed_snapshot_};
 }
 
 std::string describe(const ProgressStatus& progress) {

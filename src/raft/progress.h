@@ -59,7 +59,10 @@ class Progress {
   void become_replicate();
   void become_snapshot(LogIndex index);
   // The snapshot did not arrive: what was hoped to follow it is void.
-  void snapshot_failed() { pending_snapshot_ = LogIndex(0); }
+  void snapshot_failed() {
+    pending_snapshot_ = LogIndex(0);
+    has_missed_snapshot_ = true;
+  }
 
   // `count` entries from next() went out, `bytes` of payload; not in kSnapshot.
   void sent_entries(std::size_t count, std::uint64_t bytes);
@@ -87,6 +90,7 @@ class Progress {
   LogIndex pending_snapshot_;
   ProgressState state_ = ProgressState::kProbe;
   bool flow_paused_ = false;
+  bool has_missed_snapshot_ = false;
   Inflights inflights_;
 };
 

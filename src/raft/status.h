@@ -26,6 +26,7 @@ struct ProgressStatus {
   bool paused = false;
   bool recent_active = false;
   bool learner = false;
+  bool has_missed_snapshot = false;        // One has failed since the last acknowledgement.
   std::uint64_t unacknowledged_bytes = 0;  // The payload of the entries after `match`.
 };
 

@@ -50,8 +50,9 @@ def test_serves_and_is_ready_only_where_it_works(cluster: Cluster, ours: Path, f
     outcomes = cut_and_probe(cluster, fault)
     assert not any(outcome.has_silent_watch for outcome in outcomes), outcomes
     for host, outcome in zip(cluster.hosts, outcomes, strict=True):
+        is_large = fault.large_through in (0, host.number)
         if outcome.is_ready:  # A probe may have timed out on a busy machine; these calls retry.
-            cluster.client.write(host)
+            cluster.client.call(host, "kv/put", {"key": KEY, "value": VALUE if is_large else ""})
             lease = cluster.client.call(host, "lease/grant", {"TTL": 600})["ID"]
             renewal = {"ID": lease}
             assert "result" in cluster.client.call(host, "lease/keepalive", renewal)

@@ -9,8 +9,9 @@ namespace etcd::node {
 bool FollowerProgress::tick(const raft::ProgressStatus& progress, LogIndex last, const Link& link,
                             bool is_heard) {
   const bool has_acknowledged = std::exchange(match_, progress.match) != progress.match;
-  const bool is_owed = is_heard && progress.match < last && !has_acknowledged &&
-                       progress.state != raft::ProgressState::kSnapshot;
+  const bool is_owed =
+      is_heard && progress.match < last && !has_acknowledged &&
+      (progress.state != raft::ProgressState::kSnapshot || progress.has_missed_snapshot);
   if (!is_owed) delivered_when_owed_ = link.delivered_bytes;
   // Beyond the size of the entries, a proxy takes only copies of them.
   const bool is_delivering =
@@ -18,7 +19,7 @@ bool FollowerProgress::tick(const raft::ProgressStatus& progress, LogIndex last,
       link.delivered_bytes - delivered_when_owed_ <= progress.unacknowledged_bytes;
   if (!is_owed || is_delivering) delivered_bytes_ = link.delivered_bytes;
   waiting_.tick(is_owed && !is_delivering);
-  is_probed_ = progress.state == raft::ProgressState::kProbe;
+  has_loss_ = progress.state != raft::ProgressState::kReplicate;
   unconnected_.tick(is_heard && !link.has_dialled_in);
 
   const bool has_fallen_silent = std::exchange(is_heard_, is_heard) && !is_heard;

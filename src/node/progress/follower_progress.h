@@ -19,8 +19,9 @@ class FollowerProgress {
   bool tick(const raft::ProgressStatus& progress, LogIndex last, const Link& link, bool is_heard);
 
   // For so many ticks, entries have waited for it in vain, and raft knows that some were lost. It
-  // is 0 behind a slow link or disk, which lose nothing, and while a snapshot is sent.
-  std::uint64_t blocked_ticks() const { return is_probed_ ? waiting_.ticks() : 0; }
+  // is 0 behind a slow link or disk, which lose nothing, and during the first attempt at a
+  // snapshot.
+  std::uint64_t blocked_ticks() const { return has_loss_ ? waiting_.ticks() : 0; }
   // For so many ticks, it has had no connection to the leader's peer port.
   std::uint64_t unconnected_ticks() const { return unconnected_.ticks(); }
   LogIndex match() const { return match_; }
@@ -31,7 +32,7 @@ class FollowerProgress {
   std::uint64_t delivered_when_owed_ = 0;  // As of the last acknowledgement.
   std::optional<std::uint64_t> breaks_;
   bool is_heard_ = false;
-  bool is_probed_ = false;
+  bool has_loss_ = false;
   Streak waiting_;
   Streak unconnected_;
 };

@@ -23,6 +23,10 @@ bool is_voter(const raft::RaftStatus& raft, MemberId id) {
   return std::ranges::binary_search(raft.conf_state.voters, id);
 }
 
+bool follows(const raft::RaftStatus& raft) {
+  return raft.leader != MemberId(0) && raft.leader != raft.id;
+}
+
 std::vector<MemberId> other_voters(const raft::RaftStatus& raft) {
   std::vector<MemberId> others = raft.conf_state.voters;
   std::erase(others, raft.id);
@@ -58,6 +62,7 @@ Leadership::Questions Leadership::tick(const raft::RaftStatus& raft) {
   since_survey_.tick(true);
   questions.of_disk = std::exchange(wants_write_, false);
   if (surveyed_in_ || raft.transferee != MemberId(0)) return questions;
+  if (mtu_ && trouble_of(assess(raft)) != Trouble::kNone) end_mtu_check();
   // The disk has two election timeouts for its write, since it is judged once in each.
   if (mtu_ && since_survey_.ticks() >= (chosen_ == raft.id ? ticks(2) : 0)) {
     questions.of_progress = mtu_->suspects();
@@ -73,13 +78,19 @@ void Leadership::begin_term() {
   slow_disk_.reset();
   followers_.clear();
   leading_.reset();
-  mtu_.reset();
-  chosen_ = MemberId(0);
-  has_break_ = false;
+  end_mtu_check();
+  leader_breaks_.reset();
+  has_break_ = loses_large_packets_ = false;
   attempts_ = 0;
 }
 
+void Leadership::end_mtu_check() {
+  mtu_.reset();
+  chosen_ = MemberId(0);
+}
+
 std::vector<MemberId> Leadership::choose_whom_to_ask(const raft::RaftStatus& raft) const {
+  if (follows(raft) && (has_break_ || loses_large_packets_)) return {raft.leader};
   const LeaderInTrouble leader = assess(raft);
   if (trouble_of(leader) == Trouble::kNone && !has_break_)
     return cares_about_priority(raft) ? other_voters(raft) : std::vector<MemberId>();
@@ -93,7 +104,6 @@ void Leadership::watch_followers(const raft::RaftStatus& raft) {
   const bool leads = raft.role == raft::Role::kLeader;
   leading_.tick(leads);
   std::erase_if(followers_, [&](const auto& one) { return !leads || !is_voter(raft, one.first); });
-  has_break_ = has_break_ && leads;
   for (const raft::ProgressStatus& progress : raft.progress) {
     if (!leads || progress.id == raft.id || progress.learner) continue;
     const bool has_broken =
@@ -104,8 +114,14 @@ void Leadership::watch_followers(const raft::RaftStatus& raft) {
 }
 
 void Leadership::watch_self(const raft::RaftStatus& raft, Questions& questions) {
-  questions.of_commit_index = own_.tick(raft, dependencies_.transport.link(raft.leader));
-  if (std::exchange(stall_, own_.stall()) == own_.stall()) return;
+  const Link link = dependencies_.transport.link(raft.leader);
+  questions.of_commit_index = own_.tick(raft, link);
+  if (follows(raft) &&
+      std::exchange(leader_breaks_, link.breaks).value_or(link.breaks) != link.breaks)
+    has_break_ = true;
+  Stall stall = own_.stall();
+  if (stall == Stall::kNone && loses_large_packets_) stall = Stall::kLosesLargePackets;
+  if (std::exchange(stall_, stall) == stall) return;
   const base::LogField self("local-member-id", cluster::to_hex(raft.id));
   if (stall_ == Stall::kNone)
     return dependencies_.logger.info("member makes progress again", {self});
@@ -172,23 +188,19 @@ Leadership::Decision Leadership::decide(const raft::RaftStatus& raft,
   since_survey_.reset();
   const bool is_current = std::exchange(surveyed_in_, std::nullopt) == raft.term;
   if (!is_current || raft.leader == MemberId(0) || raft.transferee != MemberId(0)) {
-    mtu_.reset();
-    chosen_ = MemberId(0);
+    end_mtu_check();
     return {};
   }
   if (mtu_) return continue_mtu_check(raft, reports);
   if (trouble_of(assess(raft)) != Trouble::kNone) return hand_over(raft, reports, {});
   // A leader notices a wrong MTU when its own entries get lost. But if large writes come only
   // through followers, it sees nothing but connections that break.
-  if (std::exchange(has_break_, false)) {
+  if (std::exchange(has_break_, false) || loses_large_packets_) {
     mtu_.emplace(reports);
   } else if (cares_about_priority(raft)) {
     choose_by_priority(raft, reports);
   }
-  if (mtu_ && mtu_->is_done()) {  // No member has answered.
-    mtu_.reset();
-    chosen_ = MemberId(0);
-  }
+  if (mtu_ && mtu_->is_done()) end_mtu_check();  // No member has answered.
   return {};
 }
 
@@ -198,6 +210,7 @@ Leadership::Decision Leadership::continue_mtu_check(const raft::RaftStatus& raft
   if (!mtu_->is_done()) return {};
   const MtuCheck check = *std::exchange(mtu_, std::nullopt);
   if (chosen_ != MemberId(0)) return transfer_by_priority(raft, check.suspects());
+  loses_large_packets_ = follows(raft) && !check.suspects().empty();
   return may_transfer() ? hand_over(raft, check.small_answers(), check.suspects()) : Decision();
 }
 

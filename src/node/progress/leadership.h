@@ -64,6 +64,7 @@ class Leadership {
 
  private:
   void begin_term();
+  void end_mtu_check();
   std::vector<MemberId> choose_whom_to_ask(const raft::RaftStatus& raft) const;
   bool may_transfer() const;
   void watch_followers(const raft::RaftStatus& raft);
@@ -88,7 +89,10 @@ class Leadership {
   Stall stall_ = Stall::kNone;
   Term term_;
   std::map<MemberId, FollowerProgress> followers_;  // The other voters, while this member leads.
-  bool has_break_ = false;  // A connection to one of them has broken since the last check.
+  std::optional<std::uint64_t> leader_breaks_;      // Link::breaks, while it follows.
+  bool has_break_ =
+      false;  // A connection between leader and follower has broken since the last check.
+  bool loses_large_packets_ = false;  // To and from its leader.
   std::optional<MtuCheck> mtu_;
   MemberId chosen_;  // It gets the lead by its priority if the checks pass.
   bool wants_write_ = false;

@@ -255,6 +255,26 @@ TEST(Leadership, ReportsAFollowerWhoseQuestionsGetNoAnswerUnlessItsDiskIsBusy) {
   EXPECT_EQ(rig.leadership.stall(), Stall::kNoAnswer);
 }
 
+TEST(Leadership, ReportsAFollowerThatLosesLargePacketsUntilOnePasses) {
+  LeadershipRig rig(kTwo);
+  rig.narrow = {kTwo};
+  rig.run(10);
+  EXPECT_EQ(rig.leadership.stall(), Stall::kNone);
+  ++rig.links[kTwo].breaks;
+  rig.run(10);
+  EXPECT_EQ(rig.leadership.stall(), Stall::kLosesLargePackets);
+  rig.narrow.clear();
+  rig.run(2);
+  EXPECT_EQ(rig.leadership.stall(), Stall::kNone);
+}
+
+TEST(Leadership, StepsDownIfItsSnapshotsKeepFailing) {
+  LeadershipRig rig(kOne);
+  rig.send_in_vain(ProgressState::kSnapshot);
+  for (raft::ProgressStatus& progress : rig.raft.progress) progress.has_missed_snapshot = true;
+  EXPECT_TRUE(rig.steps_down(4));
+}
+
 TEST(Leadership, ReportsAFollowerThatCannotConnectToItsLeader) {
   LeadershipRig rig(kTwo);
   rig.links[kThree].is_dialled = false;

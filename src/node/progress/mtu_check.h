@@ -1,7 +1,7 @@
 // MtuCheck: finds the members that answer a small request, but no large one.
 //
-// A check is one small survey and up to two large ones. The small one comes first, because a large
-// request that gets lost costs its connection, and a TLS handshake needs large packets, too.
+// A check is one small survey and up to three large ones. The small one comes first, because a
+// large request that gets lost costs its connection, and a TLS handshake needs large packets, too.
 //
 // Owner: Leadership. Pure.
 #pragma once
@@ -33,7 +33,7 @@ class MtuCheck {
     }
     ++rounds_;
   }
-  bool is_done() const { return suspects_.empty() || rounds_ == 2; }
+  bool is_done() const { return suspects_.empty() || rounds_ == 3; }
   // They have answered no large request so far.
   const std::vector<MemberId>& suspects() const { return suspects_; }
   const std::vector<MemberReport>& small_answers() const { return small_; }
