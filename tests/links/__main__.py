@@ -44,7 +44,7 @@ def measure(program: Path, fault: cuts.Fault) -> str:
 
 
 def print_table(ours: Path) -> None:
-    print("| cut | etcd++: writes / renewals / watches | the third | Go's etcd | the third |")
+    print("| links of the | etcd++ | the third | etcd 3.7.5 | the third |")
     print("|---|---|---|---|---|")
     with ProcessPoolExecutor(SIDE_BY_SIDE) as pool:
         rows = {

@@ -106,8 +106,8 @@ class Outcome:
         if self.works() and self.is_ready:
             return "works"
         failing = [kind for kind, since in self.works_from.items() if since is None]
-        verdict = f"READY without {', '.join(failing)}" if self.is_ready else "not ready"
-        return verdict + (", SILENT WATCH" if self.has_silent_watch else "")
+        verdict = f"ready without {', '.join(failing)}" if self.is_ready else "not ready"
+        return verdict + ("; silent watch" if self.has_silent_watch else "")
 
 
 class Probes:

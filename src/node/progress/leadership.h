@@ -90,8 +90,8 @@ class Leadership {
   Term term_;
   std::map<MemberId, FollowerProgress> followers_;  // The other voters, while this member leads.
   std::optional<std::uint64_t> leader_breaks_;      // Link::breaks, while it follows.
-  bool has_break_ =
-      false;  // A connection between leader and follower has broken since the last check.
+  // A connection between leader and follower has broken since the last check.
+  bool has_break_ = false;
   bool loses_large_packets_ = false;  // To and from its leader.
   std::optional<MtuCheck> mtu_;
   MemberId chosen_;  // It gets the lead by its priority if the checks pass.
