@@ -199,6 +199,16 @@ TEST(Leadership, ChecksForLargePacketsAfterABreakAndHandsOverIfAMajorityLosesThe
   EXPECT_TRUE(rig.log->has("lose large packets"));
 }
 
+TEST(Leadership, PrefersASuccessorThatGetsItsEntries) {
+  LeadershipRig rig(kOne);
+  rig.narrow = {kTwo};
+  rig.links[kThree].has_dialled_in = false;
+  rig.states[kThree].linked = {kTwo};
+  EXPECT_TRUE(rig.stays(5));
+  ++rig.links[kTwo].breaks;
+  EXPECT_EQ(rig.transferee(2), kThree);
+}
+
 TEST(Leadership, WaitsLongerAfterAFailedTransferButNotInALaterTerm) {
   LeadershipRig rig(kOne);
   for (auto& [id, link] : rig.links) link.has_dialled_in = false;

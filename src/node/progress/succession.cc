@@ -72,9 +72,11 @@ Trouble trouble_of(const LeaderInTrouble& leader) {
 const Candidate* choose_successor(const LeaderInTrouble& leader) {
   const Trouble trouble = trouble_of(leader);
   if (trouble == Trouble::kNone) return nullptr;
-  const auto rank = [](const Candidate& one) {
+  // A transfer fails unless its target gets all entries.
+  const auto rank = [&](const Candidate& one) {
     const MemberState state = one.state.value_or(MemberState{.can_lead = true});
-    return std::tuple(state.can_lead, state.linked.size(), state.priority, one.match);
+    return std::tuple(!one.loses_large_packets, one.match >= leader.applied, state.can_lead,
+                      state.linked.size(), state.priority, one.match);
   };
   const Candidate* best = nullptr;
   for (const Candidate& candidate : leader.candidates) {
