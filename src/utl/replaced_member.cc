@@ -24,7 +24,7 @@ Result<restore::DbState> state_after_log(base::FileSystem& files, const datadir:
   const auto is_request = [&](const raft::Entry& entry) {
     return entry.index > stored.index && entry.index <= last && !entry.data.empty();
   };
-  if (stored.has_storage_version && std::ranges::none_of(log.entries, is_request)) return stored;
+  if (!stored.is_of_35 && std::ranges::none_of(log.entries, is_request)) return stored;
   TRY_ASSIGN(const bolt::ReadTx db, bolt::read_file(files, paths.db));
   TRY_ASSIGN(const auto machine, apply::StateMachine::open(db, {}));
   if (log.term_at(stored.index) != machine->applied_term()) return stored;
