@@ -7,6 +7,7 @@ from pathlib import Path
 
 from harness.client import Json, missing
 from harness.host import Host
+from harness.system import within
 
 from drill.copies import search
 from drill.judges import COMMAND, ONE_CLUSTER, Violation, check_voters, describe
@@ -66,7 +67,12 @@ def replace_member(site: Site, host: Host, serving: list[Host]) -> None:
     site.wipe(host)
     if host.program == site.ours and site.settings.repair != "never":
         site.set_join(host)
+        advice = "set --initial-cluster-state=existing to join that cluster"
+        refusals = host.count_lines(advice)
         host.start()
+        if within(2, lambda: host.count_lines(advice) > refusals):
+            site.note(f"{host.name} refuses to join with the state new; the operator corrects it")
+            host.configure(INITIAL_CLUSTER_STATE="existing")
     else:
         host.configure(JOIN=None)
         add_by_hand(site, host, serving)
