@@ -94,7 +94,9 @@ TEST_F(SessionTest, IsLostAfterAnOutageOfOneTtl) {
 
 TEST_F(SessionTest, IsLostAndRevokedAfterARestore) {
   const auto lock = must(mutex_.lock());
-  must(etcd_.call(DefragmentRequest{}));  // The db has the lease and the key from here on.
+  // The db has the lease and the key from here on.
+  const std::int64_t revision = must(etcd_.put("x", "y")).header.revision;
+  must(etcd_.call(CompactionRequest{.revision = revision, .physical = true}));
   server_.restore();
   EXPECT_TRUE(eventually([&] { return session_.is_lost(); }));
   EXPECT_NE(session_.loss()->text().find("restored"), std::string::npos);
