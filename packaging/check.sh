@@ -217,13 +217,16 @@ check_over_debian() {
   tar -xf "$debians/bookworm.tar" -C over
   cp "$old" "$dist"/etcdpp_*_"$arch".deb over/
   chroot over dpkg -i --force-depends /etcd-server.deb >over.log 2>&1 || fail "$(cat over.log)"
+  echo 127.0.0.1 localhost >over/etc/hosts
   chroot --userspec=etcd:etcd over etcd --data-dir=/var/lib/etcd/default >over.log 2>&1 &
   local process=$!
   chroot empty etcdctl --command-timeout=120s put old data >/dev/null
   kill "$process"
   wait "$process" || true
   echo 'DAEMON_ARGS="--listen-metrics-urls http://127.0.0.1:2381"' >>over/etc/default/etcd
+  mount -t proc proc over/proc  # Debian's script looks for the server there.
   chroot over sh -c 'dpkg -i /etcdpp_*.deb' >over.log 2>&1 || fail "$(cat over.log)"
+  umount over/proc
   systemd-nspawn --quiet --boot --register=no --keep-unit --directory=over >over.log 2>&1 &
   process=$!
   try_put_and_get over over.log
