@@ -245,6 +245,7 @@ def test_finds_a_wrong_mtu(cluster: Cluster, doctor: Doctor, number: int) -> Non
     doctor.sh.attempt("printf %05000d 0 | etcdctl put large")
 
     def blames_the_mtu() -> bool:
+        hosts[1].attempt("etcdctl", "put", "large", "0" * 5000)  # A new leader lacks the first one.
         doctor.examine("--command-timeout 2s")
         assert all(finding["check"] != "disk" for finding in doctor.report["findings"])
         return bool(doctor.report["findings"]) and "MTU" in doctor.first["text"]
