@@ -234,9 +234,11 @@ void World::db_ahead_of_log() {
   const bool rests = quiet_clients() && wait_for_a_quiet_second();
   Member& behind = *members_[rng_.below(members_.size())];
   if (rests) {
+    // The entries that add the founders were synced before the first start.
+    const std::uint64_t later_entries = status_of(behind).last.value - members_.size();
     for (const auto& member : members_) member->end(false);
     pass(3 * kSecond);  // what is on its way speaks to a log that has everything
-    behind.shorten_log(1 + rng_.below(8));
+    behind.shorten_log(std::min(1 + rng_.below(8), later_entries));
     behind.lose_power_in(1 + rng_.below(60));
     start_all();
   }
