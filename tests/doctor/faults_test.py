@@ -24,9 +24,9 @@ from harness.client import Json
 from harness.cluster import Cluster
 from harness.disk import mount_tmpfs
 from harness.host import Host
-from harness.network import CLIENT_PORT, PEER_PORT, address
+from harness.network import CLIENT_PORT, LARGE, PEER_PORT, address
 from harness.shell import Shell
-from harness.system import eventually, run
+from harness.system import eventually
 
 pytestmark = pytest.mark.cluster(restarts=False)
 
@@ -222,26 +222,22 @@ def test_finds_a_closed_peer_port(cluster: Cluster, doctor: Doctor) -> None:
     doctor.soon_finds("problem", "peers", text)
 
 
-def drop_large_packets(host: Host) -> None:
-    """The router silently drops the large packets between this member and the others."""
-    chain = "add table ip t; add chain ip t c { type filter hook forward priority 0; }"
-    rules = [
-        f"add rule ip t c ip {end} {address(host.number)} tcp {port} {PEER_PORT}"
-        " meta length > 1450 drop"
-        for end in ("saddr", "daddr")
-        for port in ("sport", "dport")
-    ]
-    run("nft", "; ".join([chain, *rules]))
+def drop_large_packets(cluster: Cluster, number: int) -> None:
+    """Only on the peer port, since the doctor runs on a host and reads the others' pages."""
+    for other in {1, 2, 3} - {number}:
+        for port in ("sport", "dport"):
+            only = f"tcp {port} {PEER_PORT} {LARGE}"
+            cluster.network.drop(source=number, target=other, only=only)
+            cluster.network.drop(source=other, target=number, only=only)
 
 
 @pytest.mark.slow
-@pytest.mark.skipif(not shutil.which("nft"), reason="needs nft")
 @pytest.mark.parametrize("number", [1, 3], ids=["leader", "follower"])
 def test_finds_a_wrong_mtu(cluster: Cluster, doctor: Doctor, number: int) -> None:
     """A leader of etcd++ may hand over, and then is a follower without entries."""
     hosts = doctor.start(3)
     cluster.make_leader(hosts[0])
-    drop_large_packets(hosts[number - 1])
+    drop_large_packets(cluster, number)
     doctor.sh.attempt("printf %05000d 0 | etcdctl put large")
 
     def blames_the_mtu() -> bool:
