@@ -27,8 +27,8 @@ std::string hint_for(const etcd::Error& failure) {
 struct Connections::Slot {
   Endpoint endpoint;
   std::unique_ptr<rpc::GrpcConnection> connection = {};
-  std::shared_ptr<HealthMonitor> monitor = {};  // of the ready connection
-  std::uint64_t number = 0;                     // of the connection
+  std::shared_ptr<HealthMonitor> monitor = {};  // It is set while the connection is ready.
+  std::uint64_t number = 0;                     // It identifies the connection.
   bool is_being_looked_up = false;              // on another thread
   bool is_ready = false;
   bool is_reconnection = false;

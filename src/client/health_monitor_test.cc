@@ -201,7 +201,7 @@ TEST_P(HangingMember, LeavesAMemberWithoutALeader) {
   EXPECT_TRUE(succeeds(read));
 }
 
-TEST_P(HangingMember, UsesAMemberWithoutALeaderIfThereIsNoOther) {
+TEST_P(HangingMember, FallsBackToALeaderlessMember) {
   first_.answers_reads = false;
   first_.health = {rpc::GrpcCode::kUnavailable, "etcdserver: no leader"};
   start(RangeRequest{});

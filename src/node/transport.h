@@ -40,8 +40,8 @@ struct Link {
   // Bytes of entries that the other host has received. They show that a large one is on its way.
   std::uint64_t delivered_bytes = 0;
   std::uint64_t received_bytes = 0;  // The same for entries from the other member.
-  std::uint64_t breaks =
-      0;  // It grows when the other member gives up a connection that is open here.
+  // It grows when the other member gives up a connection that is open here.
+  std::uint64_t breaks = 0;
 };
 
 class Transport {

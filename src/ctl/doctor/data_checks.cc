@@ -303,8 +303,8 @@ Findings check_certificates(const Facts& facts) {
   return findings;
 }
 
-// Members usually share their CAs, so each time gives one finding. A CA that is only trusted may
-// be a leftover that nobody needs, so it is never more than a warning.
+// Members usually share their CAs, so each time gives one finding. A trusted CA may be unused, so
+// its expiry is only a warning.
 Findings check_cas(const Facts& facts) {
   std::map<std::int64_t, CaUsers> users_by_time;
   for (const MemberFacts& member : facts.members) {

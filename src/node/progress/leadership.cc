@@ -159,7 +159,8 @@ bool Leadership::can_lead(const raft::RaftStatus& raft) const {
          !slow_disk_.is_slow() && dependencies_.integrity.condition() == Condition::kSound;
 }
 
-// Members without a priority ask nobody, so a leader with a negative one has to act for them.
+// Members with the priority 0 never request the lead, so a leader with a negative priority starts
+// the transfer itself.
 bool Leadership::cares_about_priority(const raft::RaftStatus& raft) const {
   if (options_.priority < 0 && leading_.ticks() >= ticks(kKeepUpTimeouts << changes_)) return true;
   return options_.priority != 0 && can_lead(raft);
