@@ -115,6 +115,16 @@ bool is_abandoned(const Chain& last, const History& history) {
   return last.version == 1 && first_base(last) == nullptr && first_base(history) != nullptr;
 }
 
+// An object may be stored in a chain while retention removes that chain and those that link it to
+// the history. Such a leftover restores nothing, and has ended before the history's first base.
+bool is_leftover(const History& branch, const History& history) {
+  const Base* const first = first_base(history);
+  if (first == nullptr || first_base(branch) != nullptr) return false;
+  const Reach end = end_of(branch);
+  return end.index <= first->index && end.revision <= first->revision &&
+         end.time_ms <= first->time_ms;
+}
+
 }  // namespace
 
 Result<bool> is_side_branch(Store& store, const std::vector<Chain>& catalog, const Chain& last,
@@ -131,7 +141,7 @@ Result<bool> is_side_branch(Store& store, const std::vector<Chain>& catalog, con
     if (!compared) return false;
     equal = std::max(equal, *compared);
   }
-  return equal >= end.revision || is_abandoned(last, history);
+  return equal >= end.revision || is_abandoned(last, history) || is_leftover(branch, history);
 }
 
 }  // namespace etcd::archive

@@ -12,8 +12,9 @@
 
 namespace etcd::archive {
 
-// Returns true if `history` has the newest change of the branch that ends with `last`, and nothing
-// contradicts. Reads a few log files of both. Errors: those of `store`.
+// Returns true if nothing contradicts, and either `history` has the newest change of the branch
+// that ends with `last`, or that branch is older and has no base. Reads a few log files of both.
+// Errors: those of `store`.
 Result<bool> is_side_branch(Store& store, const std::vector<Chain>& catalog, const Chain& last,
                             const History& history);
 

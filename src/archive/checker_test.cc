@@ -38,7 +38,7 @@ class Kept : public ::testing::Test {
                   asked_ = {revision, std::move(done)};
                   if (answers_hashes_) answer_hash();
                 },
-            .is_checker = [] { return true; },
+            .is_checker = [this] { return is_checker_; },
             .has_free_space = [this](std::uint64_t size) { return has_space_(size); }},
         member_.metrics, clock_, log_.logger);
   }
@@ -60,6 +60,24 @@ class Kept : public ::testing::Test {
       if (!call.path.starts_with("/archive")) return std::nullopt;
       return base::Fault{};
     });
+  }
+
+  // Three processes write a chain each, and nothing is joined or removed meanwhile.
+  void write_three_chains() {
+    tidy_interval_ns_ = 3'600'000'000'000;
+    for (int process = 0; process < 3; ++process) {
+      keeper_.reset();
+      member_.restart(store_);
+      make_keeper({});
+      run_for_seconds(65);
+    }
+    ASSERT_EQ(catalog().size(), 3u);
+  }
+  void keep_only_the_newest_base() {
+    tidy_interval_ns_ = 10'000'000'000;
+    is_checker_ = false;
+    make_keeper({.age_ms = 0, .bases = 1, .needs_check = false});
+    run_for_seconds(11);
   }
 
   std::vector<Chain> catalog() { return read_catalog(store_.list("").value()); }
@@ -86,6 +104,7 @@ class Kept : public ::testing::Test {
   base::Rng rng_{1};
   base::KeptLog log_;
   std::int64_t tidy_interval_ns_ = 10'000'000'000;
+  bool is_checker_ = true;
   bool answers_hashes_ = true;
   bool has_hashes_ = true;
   std::function<bool(std::uint64_t)> has_space_ = [](std::uint64_t) { return true; };
@@ -106,6 +125,47 @@ TEST_F(Kept, MakesChecksJoinsAndRemoves) {
   EXPECT_TRUE(log_.has("archive checked by restoring"));
   EXPECT_FALSE(log_.has("failed")) << log_.text();
   EXPECT_FALSE(disk_.exists("/check"));
+}
+
+TEST_F(Kept, JoinsNoFilesThatItRemoves) {
+  write_three_chains();
+  keep_only_the_newest_base();
+  EXPECT_EQ(catalog().size(), 1u);
+  expect_newest_restores();
+}
+
+// Another member joins files or checks a base meanwhile, or a slow storage finishes an old call.
+TEST_F(Kept, TakesNoLateObjectOfARemovedChainForAnotherHistory) {
+  write_three_chains();
+  const Chain first = catalog().front();
+  std::map<std::string, std::string> late = {
+      {first.bases.at(0).folder + std::string(kBaseChecked), "{}"}};
+  for (const std::string& name :
+       {first.logs.front().name, first.logs.back().name, first.bases.at(0).parts.at(0)})
+    late[name] = store_.get(name).value();
+  keep_only_the_newest_base();
+  run_for_seconds(20);
+  for (const auto& [name, content] : late) {
+    SCOPED_TRACE(name);
+    ASSERT_TRUE(store_.put(name, content));
+    ASSERT_EQ(catalog().size(), 2u);
+    expect_newest_restores();
+    run_for_seconds(20);
+    EXPECT_EQ(catalog().size(), 1u);
+  }
+  EXPECT_FALSE(log_.has("another history")) << log_.text();
+}
+
+// A clone may have stopped long ago, and still have a state that can be restored.
+TEST_F(Kept, OffersAnOldBranchWithABaseAsAChoice) {
+  write_three_chains();
+  const Base base = catalog().front().bases.back();
+  std::map<std::string, std::string> objects;
+  const std::vector<StoredObject> listed = store_.list(base.folder).value();
+  for (const StoredObject& object : listed) objects[object.name] = store_.get(object.name).value();
+  keep_only_the_newest_base();
+  for (const auto& [name, content] : objects) ASSERT_TRUE(store_.put(name, content));
+  EXPECT_EQ(find_histories(store_, catalog()).value().size(), 2u);
 }
 
 TEST_F(Kept, RemovesOldFilesThatACrashLeftUnfinished) {

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdlib>
 #include <memory>
+#include <string_view>
 #include <utility>
 
 #include "apply/db_meta.h"
@@ -207,8 +208,8 @@ void Keeper::tidy() {
   if (writing) check_own_chain(*found, *writing);
   if (!found->own) return;
   note("failed to remove joined files from the archive", remove_joined(found->catalog));
-  if (writing) join(*found, *writing);
   note("failed to remove old files from the archive", remove_old(*found));
+  if (writing) join(*found, *writing);
 }
 
 // A disk may be gone from its folder, or somebody may have removed files.
@@ -260,13 +261,18 @@ Status Keeper::remove_joined(const std::vector<Chain>& catalog) {
   return {};
 }
 
-Status Keeper::remove_old(const Survey& survey) {
+// Takes the expired log files out of the survey's catalog, too: a file that is joined from them
+// would outlast its chain.
+Status Keeper::remove_old(Survey& survey) {
   Keep keep = options_.keep;
   keep.now_ms = now_ms();
   std::vector<HistoryPtr> others = survey.foreign;
   others.insert(others.end(), survey.unproven.begin(), survey.unproven.end());
-  for (const std::string& name : expired_objects(survey.catalog, *survey.own, others, keep))
-    TRY(store_.remove(name));
+  const std::vector<std::string> names = expired_objects(survey.catalog, *survey.own, others, keep);
+  const std::set<std::string_view> expired(names.begin(), names.end());
+  for (Chain& chain : survey.catalog)
+    std::erase_if(chain.logs, [&](const LogFile& file) { return expired.contains(file.name); });
+  for (const std::string& name : names) TRY(store_.remove(name));
   return store_.remove_unfinished(
       cluster_folder(options_.cluster),
       std::min(last_stored_ms(*survey.own), keep.now_ms) - kMaxPutTime.count());

@@ -82,7 +82,7 @@ class Keeper {
   void report_damage(const Base& base, const Error& error);
   void join(const Survey& survey, const Writing& writing);
   Status remove_joined(const std::vector<Chain>& catalog);
-  Status remove_old(const Survey& survey);
+  Status remove_old(Survey& survey);
   void note(const char* failure, const Status& outcome);
   std::int64_t now_ms() const;
 
