@@ -1,7 +1,5 @@
 #include "api/page_service.h"
 
-#include <array>
-#include <ctime>
 #include <optional>
 #include <string>
 #include <utility>
@@ -9,15 +7,12 @@
 #include "api/debug_page.h"
 #include "api/requests/page.h"
 #include "base/wire.h"
+#include "rpc/pages.h"
 
 namespace etcd::api {
 
 namespace {
 
-constexpr std::uint32_t kPageTargetField = 1;
-constexpr std::uint32_t kPageStatusField = 1;
-constexpr std::uint32_t kPageDateField = 2;
-constexpr std::uint32_t kPageBodyField = 3;
 // The HTTP server limits a request's head. Here the target could be as long as any message.
 constexpr std::size_t kMaxPageTargetBytes = std::size_t{1} << 20;
 
@@ -27,7 +22,7 @@ std::optional<rpc::HttpRequest> page_request_of(const rpc::CallInfo& info,
   rpc::HttpRequest request;
   base::WireReader reader(message);
   while (const auto field = reader.next()) {
-    if (field->number == kPageTargetField) request.target = field->bytes;
+    if (field->number == rpc::kPageTargetField) request.target = field->bytes;
   }
   if (reader.failed() || request.target.size() > kMaxPageTargetBytes) return std::nullopt;
   const std::size_t mark = request.target.find('?');
@@ -40,21 +35,16 @@ std::optional<rpc::HttpRequest> page_request_of(const rpc::CallInfo& info,
 }
 
 base::Rope page_head(int status, std::int64_t wall_ns) {
-  const std::time_t time = wall_ns / 1'000'000'000;
-  std::tm parts{};
-  std::array<char, 32> date{};
-  const std::size_t size = std::strftime(date.data(), date.size(), "%a, %d %b %Y %H:%M:%S GMT",
-                                         ::gmtime_r(&time, &parts));
   std::string message;
   base::WireWriter writer(message);
-  writer.int64(kPageStatusField, status);
-  writer.bytes(kPageDateField, {date.data(), size});
+  writer.int64(rpc::kPageStatusField, status);
+  writer.bytes(rpc::kPageDateField, rpc::http_date_of(wall_ns / 1'000'000'000));
   return base::Rope(std::move(message));
 }
 
 base::Rope page_piece(std::string_view body) {
   std::string message;
-  base::WireWriter(message).bytes(kPageBodyField, body);
+  base::WireWriter(message).bytes(rpc::kPageBodyField, body);
   return base::Rope(std::move(message));
 }
 
@@ -76,15 +66,21 @@ void PageService::register_methods(Methods& methods) {
 void PageService::get(rpc::StreamCall call, const base::SharedBytes& message) {
   auto request = page_request_of(call.info(), message.view());
   if (!request) return call.finish({rpc::GrpcCode::kInvalidArgument, "the request is malformed"});
+  if (const auto refused = refuse(*request)) return send_whole_page(call, *refused, context_.clock);
   if (follows_requests(*request)) return follow(std::move(call), std::move(*request));
   pages_.read(*request, [call, &clock = context_.clock](const rpc::HttpResponse& page) mutable {
     send_whole_page(call, page, clock);
   });
 }
 
+// /health says what any call would show: whether the member serves.
+std::optional<rpc::HttpResponse> PageService::refuse(const rpc::HttpRequest& request) const {
+  if (request.path == "/health") return std::nullopt;
+  if (request.path != "/metrics" && !is_private_page(request.path)) return rpc::not_found();
+  return refuse_private_page(context_, callers_, request);
+}
+
 void PageService::follow(rpc::StreamCall call, rpc::HttpRequest request) {
-  if (const auto refused = refuse_private_page(context_, callers_, request))
-    return send_whole_page(call, *refused, context_.clock);
   Followers::Request follower = follower_for(context_, callers_, std::move(request));
   follower.write = [call](const std::string& lines) mutable {
     return call.send(page_piece(lines));

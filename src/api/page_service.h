@@ -1,9 +1,12 @@
-// PageService: the method etcdpp.Pages/Get, which gives the pages of HttpPages::read() over gRPC.
+// PageService: the method etcdpp.Pages/Get, which gives the pages that etcdctl needs over gRPC.
 // With --listen-client-http-urls, the port that members advertise to tools speaks no HTTP.
 //
-// Each page decides who may read it, exactly as over HTTP. So the method does not pass the Gate.
+// The operator may have hidden the HTTP port, so /metrics is a private page here. A refusal is a
+// page as over HTTP, so the method does not pass the Gate.
 // docs/monitoring.md#pages-over-grpc has the messages.
 #pragma once
+
+#include <optional>
 
 #include "api/auth/callers.h"
 #include "api/auth/methods.h"
@@ -23,6 +26,7 @@ class PageService {
 
  private:
   void get(rpc::StreamCall call, const base::SharedBytes& message);
+  std::optional<rpc::HttpResponse> refuse(const rpc::HttpRequest& request) const;
   void follow(rpc::StreamCall call, rpc::HttpRequest request);
 
   Context& context_;

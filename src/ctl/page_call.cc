@@ -3,17 +3,13 @@
 #include <utility>
 
 #include "base/wire.h"
+#include "rpc/pages.h"
 
 namespace etcd::ctl {
 
 namespace {
 
-// docs/monitoring.md#pages-over-grpc has the messages.
 constexpr const char* kPagesMethod = "/etcdpp.Pages/Get";
-constexpr std::uint32_t kTargetField = 1;
-constexpr std::uint32_t kStatusField = 1;
-constexpr std::uint32_t kDateField = 2;
-constexpr std::uint32_t kBodyField = 3;
 
 }  // namespace
 
@@ -58,7 +54,7 @@ void PageCall::on_http_end(Status outcome) {
 void PageCall::start_grpc_call() {
   if (!connection_->takes_calls()) return end(fail(http_error_));
   rpc::GrpcConnection::Request get{.path = kPagesMethod};
-  base::WireWriter(get.message).bytes(kTargetField, request_.target);
+  base::WireWriter(get.message).bytes(rpc::kPageTargetField, request_.target);
   if (!request_.token.empty()) get.metadata.emplace_back("token", request_.token);
   grpc_ = connection_->start(
       get, {[this](const base::SharedBytes& message) { on_grpc_message(message.view()); },
@@ -71,9 +67,9 @@ void PageCall::on_grpc_message(std::string_view message) {
   std::string body;
   base::WireReader reader(message);
   while (const auto field = reader.next()) {
-    if (field->number == kStatusField) status = field->as_int32();
-    if (field->number == kDateField) fields.add("date", field->bytes);
-    if (field->number == kBodyField) body = field->bytes;
+    if (field->number == rpc::kPageStatusField) status = field->as_int32();
+    if (field->number == rpc::kPageDateField) fields.add("date", field->bytes);
+    if (field->number == rpc::kPageBodyField) body = field->bytes;
   }
   if (reader.failed()) return end(fail(Errc::kInvalid, "the response is malformed"));
   if (std::exchange(has_head_, true)) return events_.on_body(std::move(body));

@@ -16,7 +16,8 @@ Answer<double> server_memory(Session& session, const std::string& endpoint) {
   const auto failed = [](const std::string& why) {
     return cli::failed(cli::kExitError, "fetch error: " + why);
   };
-  const auto metrics = get_page(session, endpoint, "/metrics");
+  TRY_ASSIGN(const std::string token, token_for(session, endpoint));
+  const auto metrics = get_page(session, endpoint, "/metrics", {.token = token});
   if (!metrics) return failed(metrics.error().detail);
   const std::size_t at = metrics->body.find(kMetric);
   if (at == std::string::npos)

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <array>
-#include <ctime>
 
 #include "base/check.h"
 #include "rpc/h2_calls.h"
 #include "rpc/local_call.h"
+#include "rpc/pages.h"
 
 namespace etcd::rpc {
 
@@ -227,11 +227,7 @@ const std::string& Shard::http_date() {
   const std::int64_t second = loop_.clock().wall_ns() / kSecond;
   if (second == date_second_) return date_;
   date_second_ = second;
-  std::tm parts{};
-  const std::time_t time = second;
-  gmtime_r(&time, &parts);
-  char text[32];
-  date_.assign(text, std::strftime(text, sizeof text, "%a, %d %b %Y %H:%M:%S GMT", &parts));
+  date_ = http_date_of(second);
   return date_;
 }
 

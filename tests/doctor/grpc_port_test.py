@@ -55,9 +55,20 @@ def test_asks_for_the_permissions_of_the_page(cluster: Cluster, ours: Path) -> N
         sh.refuses(f"etcdctl {command} --user bob:secret", "this needs the role root")
         sh(f"etcdctl {command} --user root:secret")
     sh.refuses("etcdctl requests --follow --user bob:secret", "this needs the role root")
-    skipped = skipped_checks(sh)
-    assert "disk" not in skipped and "--user" in skipped["commits"]
     assert skipped_checks(sh, "--user root:secret").keys() == {"hashes"}
+
+
+def test_gives_the_metrics_only_to_root(cluster: Cluster, ours: Path) -> None:
+    """The operator may have hidden the HTTP port, on which they need no login."""
+    sh = start(cluster, ours)
+    sh("etcdctl user add root:secret && etcdctl user add bob:secret && etcdctl auth enable")
+    sh.exits(1, "etcdctl doctor --interval 1s", "--user")
+    assert "this needs the role root" in skipped_checks(sh, "--user bob:secret")["disk"]
+    login = json.dumps({"name": "root", "password": "secret"})
+    url = f"http://{address(1)}:{HTTP_PORT}"
+    token = json.loads(sh.attempt(f"curl -s {url}/v3/auth/authenticate -d '{login}'").stdout)["token"]
+    assert "disk" not in skipped_checks(sh, f"--auth-jwt-token {token}")
+    assert "disk" not in skipped_checks(sh, f"--endpoints {url} --command-timeout 2s")
 
 
 def test_says_where_gos_etcd_has_its_metrics(cluster: Cluster, theirs: Path) -> None:

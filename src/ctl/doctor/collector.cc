@@ -76,10 +76,13 @@ class Collector {
   cli::Outcome read_first(const std::vector<std::string>& endpoints) {
     for (const std::string& endpoint : endpoints) {
       if (source_at(endpoint) != nullptr) continue;
-      TRY_ASSIGN(auto client, session_.open_client({endpoint}, [](client::Options& options) {
+      client::AuthenticateRequest login;
+      TRY_ASSIGN(auto client, session_.open_client({endpoint}, [&](client::Options& options) {
         options.connect_timeout = {};
+        login.name = options.user;
+        login.password = options.password;
       }));
-      sources_.emplace_back(session_, endpoint, std::move(client)).start_first_reading();
+      sources_.emplace_back(session_, endpoint, std::move(client), login).start_first_reading();
     }
     return wait();
   }

@@ -41,7 +41,7 @@ bool applies_without_syncs(const MemberFacts& member) {
 }  // namespace
 
 struct Source::Download {
-  std::function<void(Result<std::string>)> done;
+  OnBody done;
   Duration sent = wall_time();
   Page page = {};
   std::unique_ptr<PageCall> call = {};
@@ -96,18 +96,26 @@ void Source::start_reading(Reading& reading) {
   });
 }
 
-void Source::download(const std::string& target, std::function<void(Result<std::string>)> done) {
+void Source::download(const std::string& target, OnBody done, const std::string& token) {
   Download& download =
       *downloads_.emplace_back(std::make_shared<Download>(Download{std::move(done)}));
-  auto events = rpc::fetch(download.page, kMaxPageBytes, [this, &download](const Status& end) {
+  const bool may_log_in =
+      token.empty() && !(login_.name.empty() && session_.options().token.empty());
+  const auto on_end = [this, &download, target, may_log_in](const Status& end) {
     --awaited_;
     if (!end) return download.done(fail(end.error()));
     if (download.page.status == 200) return download.done(std::move(download.page.body));
     const std::string_view text = base::trimmed(download.page.body);
+    if (download.page.status == 403 && text.starts_with("etcdserver: ")) {
+      if (may_log_in) return download_with_login(target, std::move(download.done));
+      return download.done(
+          fail(Errc::kInvalid, with_login_hint(std::string(text.substr(0, kMaxReasonBytes)))));
+    }
     if (download.page.status == 503 && text.starts_with("this member is starting"))
       return download.done(fail(Errc::kNoLeader, std::string(text.substr(0, kMaxReasonBytes))));
     download.done(fail(Errc::kInvalid, "HTTP status " + std::to_string(download.page.status)));
-  });
+  };
+  auto events = rpc::fetch(download.page, kMaxPageBytes, on_end);
   events.on_head = [this, &download](int status, const rpc::Metadata& fields) {
     download.page.status = status;
     clock_ = clock_offset_of(std::string(fields.find("date").value_or("")),
@@ -116,10 +124,23 @@ void Source::download(const std::string& target, std::function<void(Result<std::
       certificate_ = {"client", shown->expires_s};
   };
   auto call = start_page(session_, endpoint_, target,
-                         {.timeout = session_.options().command_timeout}, std::move(events));
+                         {.token = token, .timeout = session_.options().command_timeout},
+                         std::move(events));
   if (!call) return download.done(fail(call.error()));
   download.call = std::move(*call);
   ++awaited_;
+}
+
+// Only a port for gRPC alone asks for it. Other ports give the metrics without a quorum, too.
+void Source::download_with_login(const std::string& target, OnBody done) {
+  if (const std::string& token = session_.options().token; !token.empty())
+    return download(target, std::move(done), token);
+  ++awaited_;
+  client_->start(login_, [this, target, done = std::move(done)](const auto& response) {
+    --awaited_;
+    if (response && !response->token.empty()) return download(target, done, response->token);
+    done(fail(Errc::kInvalid, response ? "the login gave no token" : cause_of(response.error())));
+  });
 }
 
 void Source::start_hash(std::int64_t revision) {

@@ -4,6 +4,7 @@
 // is_busy().
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -30,8 +31,13 @@ struct Reading {
 
 class Source {
  public:
-  Source(Session& session, std::string endpoint, std::unique_ptr<client::Client> client)
-      : session_(session), endpoint_(std::move(endpoint)), client_(std::move(client)) {}
+  // `login` has the user of `client`, if there is one.
+  Source(Session& session, std::string endpoint, std::unique_ptr<client::Client> client,
+         client::AuthenticateRequest login)
+      : session_(session),
+        endpoint_(std::move(endpoint)),
+        login_(std::move(login)),
+        client_(std::move(client)) {}
   Source(const Source&) = delete;
   Source& operator=(const Source&) = delete;
 
@@ -56,12 +62,15 @@ class Source {
 
  private:
   struct Download;
+  using OnBody = std::function<void(Result<std::string>)>;
 
   void start_reading(Reading& reading);
-  void download(const std::string& target, std::function<void(Result<std::string>)> done);
+  void download(const std::string& target, OnBody done, const std::string& token = {});
+  void download_with_login(const std::string& target, OnBody done);
 
   Session& session_;
   const std::string endpoint_;
+  const client::AuthenticateRequest login_;
   int awaited_ = 0;
   // The client would keep trying to connect until its timeout, so the owner does not wait for it.
   bool is_refused_ = false;
