@@ -77,6 +77,9 @@ void NodeMetrics::add_node_series() {
         [](const Sample& s) { return s.node.is_learner ? 1 : 0; });
   gauge("etcdpp_stalled", "1 if this member stays behind without applying entries.",
         [](const Sample& s) { return node::is_behind(s.node.stall) ? 1 : 0; });
+  gauge("etcdpp_large_packets_lost",
+        "1 if this member is not ready because the link to its leader loses large packets.",
+        [](const Sample& s) { return s.node.stall == node::Stall::kLosesLargePackets ? 1 : 0; });
   counter("etcd_server_leader_changes_seen_total", "The number of leader changes seen.",
           [](const Sample& s) { return static_cast<double>(s.node.leader_changes); });
   counter("etcd_server_heartbeat_send_failures_total", "The total number of leader heartbeat send failures (likely overloaded from slow disk).",

@@ -224,6 +224,8 @@ TEST_F(Kept, BeginsAnewAfterTheArchiveWasRemoved) {
   run_for_seconds(15);
   expect_newest_restores();
   EXPECT_EQ(member_.metric("damage_found_total"), 1);
+  EXPECT_NEAR(member_.metric("damage_found_time_seconds"),
+              static_cast<double>(clock_.wall_ms()) / 1e3, 15);
 }
 
 TEST_F(Kept, ReportsTheHistoryOfATwinAndLeavesItAlone) {

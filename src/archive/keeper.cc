@@ -225,7 +225,7 @@ void Keeper::check_own_chain(const Survey& survey, const Writing& writing) {
       reach_of(history, *base).index >= writing.stored.index) {
     return;
   }
-  metrics_.damaged.add();
+  count_damage();
   log_.error("files are missing in the archive; a new copy of the db follows",
              {{"chain", chain_folder(writing.chain)}});
   writer_.base_lost(writing.chain.id);
@@ -247,7 +247,7 @@ void Keeper::join(const Survey& survey, const Writing& writing) {
   if (outcome || !is_unreadable(outcome.error())) return;
   if (std::exchange(damaged_, outcome.error().detail) == outcome.error().detail) return;
   // The states after that file can be restored only from a new base.
-  metrics_.damaged.add();
+  count_damage();
   writer_.base_lost(writing.chain.id);
 }
 
@@ -317,9 +317,14 @@ bool Keeper::check_next(History& history) {
   return true;
 }
 
+void Keeper::count_damage() {
+  metrics_.damaged.add();
+  metrics_.damaged_time.set(static_cast<double>(now_ms()) / 1e3);
+}
+
 void Keeper::report_damage(const Base& base, const Error& error) {
   metrics_.failures.add();
-  metrics_.damaged.add();
+  count_damage();
   log_.error("archive check failed", {{"folder", base.folder}, base::LogField(error)});
 }
 

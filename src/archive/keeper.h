@@ -79,6 +79,7 @@ class Keeper {
   void check_own_chain(const Survey& survey, const Writing& writing);
   // Checks the oldest base that is due. False if there is none, or if it could not be checked.
   bool check_next(History& history);
+  void count_damage();
   void report_damage(const Base& base, const Error& error);
   void join(const Survey& survey, const Writing& writing);
   Status remove_joined(const std::vector<Chain>& catalog);

@@ -24,7 +24,10 @@ Metrics make_metrics(base::Metrics& registry) {
           "etcdpp_archive_foreign_histories",
           "Histories in the archive that have this cluster's id but are not its own."),
       .damaged = registry.counter("etcdpp_archive_damage_found_total",
-                                  "Times that objects of the archive were damaged or missing.")};
+                                  "Times that objects of the archive were damaged or missing."),
+      .damaged_time = registry.gauge(
+          "etcdpp_archive_damage_found_time_seconds",
+          "When objects of the archive were last found damaged or missing, since 1970.")};
 }
 
 }  // namespace etcd::archive

@@ -17,6 +17,7 @@ struct Metrics {
   base::Gauge restorable_time = {};
   base::Gauge foreign_histories = {};
   base::Counter damaged = {};
+  base::Gauge damaged_time = {};
 };
 
 Metrics make_metrics(base::Metrics& registry);

@@ -308,7 +308,11 @@ Replica::Outlets LocalNode::replica_outlets() {
           .others_answering = [this] { return contact_.others(*cluster()); },
           .paused_ns = [this] { return base::paused_ns(clock_); },
           .survey = std::bind_front(&LocalNode::survey_progress, this),
-          .propose_nothing = [this] { propose_nothing(); }};
+          .propose_nothing = [this] { propose_nothing(); },
+          .on_mtu_handover =
+              [this] {
+                options_.metrics.mtu_handover_time_s.set(seconds_between(0, clock_.wall_ns()));
+              }};
 }
 
 // Go's members refuse the large request, but only once they have it.
@@ -543,8 +547,8 @@ void LocalNode::read_db(base::UniqueFunction<void(const bolt::ReadTx& db)> done)
 }
 
 void LocalNode::state(base::UniqueFunction<void(MemberState)> done) {
-  auto look = [this, done = std::move(done)](const raft::RaftStatus&) mutable {
-    MemberState state = replica_.describe();
+  auto look = [this, done = std::move(done)](const raft::RaftStatus& raft) mutable {
+    MemberState state = replica_.describe(raft);
     state.cluster = cluster_id_;
     state.can_repair = options_.repair.is_enabled;
     state.has_sound_log = true;

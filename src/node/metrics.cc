@@ -178,7 +178,11 @@ Metrics make_metrics(base::Metrics& registry) {
           .db = make_db_metrics(registry),
           .received_db = make_received_db_metrics(registry),
           .apply = make_apply_metrics(registry),
-          .comparison = make_comparison_metrics(registry)};
+          .comparison = make_comparison_metrics(registry),
+          .mtu_handover_time_s = registry.gauge(
+              "etcdpp_mtu_handover_time_seconds",
+              "When this member last gave up the lead because its entries or other large packets "
+              "were lost; 0 if it has not since the start.")};
 }
 
 lease::LessorMetrics make_lessor_metrics(base::Metrics& registry) {

@@ -105,6 +105,7 @@ struct Metrics {
   ReceivedDbMetrics received_db;
   ApplyMetrics apply;
   ComparisonMetrics comparison;
+  base::Gauge mtu_handover_time_s;  // It counts seconds of the Unix epoch.
 };
 
 // `registry` must outlive the handles. Also registers the families that etcd shows and that stay 0.

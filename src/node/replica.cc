@@ -108,7 +108,8 @@ Replica::Replica(raft::Raft raft, const Options& options, Outlets outlets, Board
                                                     2 * options_.standstill_ns;
                                            },
                                        .integrity = board.integrity,
-                                       .logger = logger}),
+                                       .logger = logger,
+                                       .on_mtu_handover = outlets_.on_mtu_handover}),
       barrier_(options.first_question) {
   const raft::RaftStatus status = raft_.status();
   // The archive's writer reads these before the first step.

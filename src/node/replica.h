@@ -65,6 +65,7 @@ class Replica {
     // Asks the members for their progress, and sends Surveyed to the replica, once.
     std::function<void(const Leadership::Questions&)> survey = [](const auto&) {};
     std::function<void()> propose_nothing = [] {};
+    std::function<void()> on_mtu_handover = [] {};  // See Leadership::Dependencies.
   };
 
   Replica(raft::Raft raft, const Options& options, Outlets outlets, Board& board,
@@ -78,7 +79,7 @@ class Replica {
 
   raft::RaftStatus raft_status() const { return raft_.status(); }
   // See Leadership::describe().
-  MemberState describe() const { return leadership_.describe(raft_.status()); }
+  MemberState describe(const raft::RaftStatus& raft) const { return leadership_.describe(raft); }
 
  private:
   // The time of this step, pauses included: other members may have continued during them.

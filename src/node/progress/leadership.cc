@@ -23,10 +23,6 @@ bool is_voter(const raft::RaftStatus& raft, MemberId id) {
   return std::ranges::binary_search(raft.conf_state.voters, id);
 }
 
-bool follows(const raft::RaftStatus& raft) {
-  return raft.leader != MemberId(0) && raft.leader != raft.id;
-}
-
 std::vector<MemberId> other_voters(const raft::RaftStatus& raft) {
   std::vector<MemberId> others = raft.conf_state.voters;
   std::erase(others, raft.id);
@@ -231,6 +227,8 @@ Leadership::Decision Leadership::hand_over(const raft::RaftStatus& raft,
   dependencies_.logger.warn(
       "leader makes no progress; handing over",
       {{"local-member-id", cluster::to_hex(raft.id)}, {"reason", reason_of(trouble)}});
+  if (trouble == Trouble::kCannotCommit || trouble == Trouble::kLosesLargePackets)
+    dependencies_.on_mtu_handover();
   back_off();
   if (trouble != Trouble::kCannotCommit) return raft::TransferLeadership{successor->id};
   return raft::StepDown{kAbstainTimeouts * options_.election_ticks};

@@ -40,6 +40,8 @@ class Leadership {
     std::function<bool(MemberId)> is_heard;
     const Integrity& integrity;
     base::Logger& logger;
+    // It is called when this member gives up the lead, and the MTU is the likely cause.
+    std::function<void()> on_mtu_handover = [] {};
   };
   struct Questions {
     bool of_commit_index = false;            // To the leader; the answer is for learn_commit().

@@ -28,7 +28,8 @@ struct LeadershipRig : Transport {
                    {.transport = *this,
                     .is_heard = [this](MemberId id) { return !silent.contains(id); },
                     .integrity = integrity,
-                    .logger = logger}) {
+                    .logger = logger,
+                    .on_mtu_handover = [this] { ++mtu_handovers; }}) {
     raft.id = kOne;
     raft.conf_state.voters = {kOne, kTwo, kThree};
     raft.last = raft.durable = raft.committed = raft.applied = leaders_commit;
@@ -105,6 +106,7 @@ struct LeadershipRig : Transport {
   LogIndex leaders_commit{10};
   std::map<MemberId, Link> links = {{kTwo, {}}, {kThree, {}}};
   std::uint64_t bytes_per_tick = 0;
+  int mtu_handovers = 0;
   std::set<MemberId> silent;
   std::set<MemberId> narrow;               // Large questions do not reach them.
   std::set<MemberId> unanswering;          // No question does.
@@ -197,6 +199,7 @@ TEST(Leadership, ChecksForLargePacketsAfterABreakAndHandsOverIfAMajorityLosesThe
   break_once();
   EXPECT_NE(rig.transferee(4), MemberId(0));
   EXPECT_TRUE(rig.log->has("lose large packets"));
+  EXPECT_EQ(rig.mtu_handovers, 1);
 }
 
 TEST(Leadership, PrefersASuccessorThatGetsItsEntries) {
@@ -283,6 +286,7 @@ TEST(Leadership, StepsDownIfItsSnapshotsKeepFailing) {
   rig.send_in_vain(ProgressState::kSnapshot);
   for (raft::ProgressStatus& progress : rig.raft.progress) progress.has_missed_snapshot = true;
   EXPECT_TRUE(rig.steps_down(4));
+  EXPECT_EQ(rig.mtu_handovers, 1);
 }
 
 TEST(Leadership, ReportsAFollowerThatCannotConnectToItsLeader) {

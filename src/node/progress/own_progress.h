@@ -17,6 +17,10 @@
 
 namespace etcd::node {
 
+inline bool follows(const raft::RaftStatus& raft) {
+  return raft.leader != MemberId(0) && raft.leader != raft.id;
+}
+
 class OwnProgress {
  public:
   explicit OwnProgress(std::uint32_t election_ticks) : election_ticks_(election_ticks) {}
