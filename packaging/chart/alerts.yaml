@@ -76,6 +76,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has a leader, but is behind and applies no entries."
           action: "Check the MTU of its network, and run 'etcdctl doctor'."
+      - alert: EtcdLargePacketsLost
+        expr: |-
+          etcdpp_large_packets_lost == 1
+          or time() - (etcdpp_mtu_handover_time_seconds > 0) < 3600
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} loses large packets, or did so as the leader."
+          action: "Check the MTU of its network, and run 'etcdctl doctor'."
       - alert: EtcdNoLeader
         expr: etcd_server_has_leader == 0
         for: 1m

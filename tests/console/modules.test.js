@@ -106,6 +106,7 @@ browserTest('modules', async ({ t, rig, visit }) => {
       );
     assert.equal(await verdictWith('', 0), 'problem: Broken link');
     const quota = 'etcd_server_quota_backend_bytes 2e9';
+    const damage = 'etcdpp_archive_damage_found_total 1';
     for (const [text, verdict] of [
       ['etcdpp_tls_issuer_expiry_time_seconds{use="peer"} +Inf', 'good: Healthy'],
       ['etcdpp_tls_issuer_expiry_time_seconds{use="peer"} 1.1e6', 'warning: Certificate expires'],
@@ -119,6 +120,12 @@ browserTest('modules', async ({ t, rig, visit }) => {
       ['etcdpp_condition{condition="differs"} 1', 'problem: Damaged member'],
       ['etcdpp_wal_write_waiting_seconds 6', 'problem: Disk hangs'],
       ['etcdpp_stalled 1', 'problem: Stalled'],
+      ['etcdpp_large_packets_lost 1', 'problem: Large packets lost'],
+      ['etcdpp_mtu_handover_time_seconds 996401', 'warning: Large packets lost'],
+      ['etcdpp_mtu_handover_time_seconds 996400', 'good: Healthy'],
+      [damage, 'warning: Archive damaged'],
+      [`${damage}\netcdpp_archive_damage_found_time_seconds 996401`, 'warning: Archive damaged'],
+      [`${damage}\netcdpp_archive_damage_found_time_seconds 996400`, 'good: Healthy'],
     ])
       assert.equal(await verdictWith(text), verdict, text);
   });

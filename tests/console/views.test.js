@@ -207,6 +207,17 @@ browserTest('reports an archive that cannot be written', async ({ rig, visit }) 
   await see(page, 'behind the newest write');
 });
 
+browserTest('reports damage in the archive', async ({ rig, visit }) => {
+  const member = await rig.member(`--archive-to=${rig.folder}/archive`);
+  const page = await visit(member);
+  await see(page, 'behind the newest write');
+  const descriptions = () =>
+    fs.readdirSync(rig.folder, { recursive: true }).filter((name) => name.endsWith('base.json'));
+  while (descriptions().length === 0) await page.waitForTimeout(100);
+  fs.rmSync(`${rig.folder}/${descriptions()[0]}`);
+  await page.getByText('etcd-1 found damaged or missing objects').waitFor({ timeout: 60_000 });
+});
+
 browserTest('works with the keyboard alone', async ({ rig, visit }) => {
   const member = await rig.member();
   await member.ctl('put', 'folder/name', 'the value');

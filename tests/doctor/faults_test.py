@@ -248,7 +248,34 @@ def test_finds_a_wrong_mtu(cluster: Cluster, doctor: Doctor, number: int) -> Non
 
     eventually("the doctor blames the MTU", blames_the_mtu)
     assert doctor.first["severity"] == "problem"
-    assert re.search(f"^m{number} gets heartbeats|around m{number}", doctor.first["text"])
+    assert re.search(f"^m{number} (gets heartbeats|is not)|around m{number}", doctor.first["text"])
+
+
+@pytest.mark.slow
+def test_finds_a_wrong_mtu_that_blocks_no_entries(cluster: Cluster, doctor: Doctor) -> None:
+    """The large value never reaches the leader, so all members keep applying."""
+    m1, _, m3 = doctor.start(3)
+    if doctor.is_go():
+        pytest.skip("Go's etcd does not try large packets")
+    cluster.make_leader(m1)
+    drop_large_packets(cluster, 3)
+    m3.attempt("etcdctl", "put", "large", "0" * 5000)
+    doctor.soon_finds("problem", "mtu", "^m3 is not ready: its link to the leader m1 .* MTU")
+    assert cluster.client.monitor_page(m3, "/readyz")[0] == 503
+
+
+@pytest.mark.slow
+def test_finds_a_handover_for_a_wrong_mtu(cluster: Cluster, doctor: Doctor) -> None:
+    m1, m2, _ = doctor.start(3)
+    if doctor.is_go():
+        pytest.skip("Go's etcd does not hand over")
+    cluster.make_leader(m1)
+    drop_large_packets(cluster, 1)
+    m2.attempt("etcdctl", "put", "large", "0" * 5000)
+    eventually("m1 hands over", lambda: "\netcd_server_is_leader 0" in doctor.metrics(m1))
+    doctor.examine()
+    found = [one["text"] for one in doctor.report["findings"] if one["check"] == "mtu"]
+    assert any(re.search(r"^m1 gave up the lead \d+ s ago.* MTU .* around m1", t) for t in found)
 
 
 @pytest.mark.slow
@@ -410,6 +437,16 @@ def test_finds_an_archive_that_each_host_has_for_itself(doctor: Doctor) -> None:
         return "archive" in doctor.report["passed"]
 
     eventually("the archive passes", passes)
+
+
+@pytest.mark.slow
+def test_finds_damage_in_the_archive(doctor: Doctor) -> None:
+    (m1,) = doctor.start(1, ARCHIVE_TO="archive")
+    if doctor.is_go():
+        pytest.skip("Go's etcd has no archive")
+    doctor.sh.retry("rm archive/*/*/base/*/base.json")
+    doctor.soon_finds("warning", "archive", "^m1 found damaged or missing objects")
+    assert "\netcdpp_archive_damage_found_total 1" in doctor.metrics(m1)
 
 
 def test_finds_a_corrupt_member(cluster: Cluster, doctor: Doctor) -> None:

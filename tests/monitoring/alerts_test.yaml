@@ -555,6 +555,25 @@ tests:
             exp_annotations:
               summary: "b has a leader, but is behind and applies no entries."
               action: "Check the MTU of its network, and run 'etcdctl doctor'."
+  - name: Reports lost large packets, and for an hour a handover for that reason
+    interval: 1m
+    input_series:
+      - {series: 'etcdpp_large_packets_lost{job="etcd", instance="a"}', values: 0 0 1 1 1 0x65}
+      - {series: 'etcdpp_mtu_handover_time_seconds{job="etcd", instance="b"}', values: 0 0 120x68}
+    alert_rule_test:
+      - {alertname: EtcdLargePacketsLost, eval_time: 1m, exp_alerts: []}
+      - alertname: EtcdLargePacketsLost
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: etcd, instance: a}
+            exp_annotations:
+              summary: "a loses large packets, or did so as the leader."
+              action: "Check the MTU of its network, and run 'etcdctl doctor'."
+          - exp_labels: {severity: warning, job: etcd, instance: b}
+            exp_annotations:
+              summary: "b loses large packets, or did so as the leader."
+              action: "Check the MTU of its network, and run 'etcdctl doctor'."
+      - {alertname: EtcdLargePacketsLost, eval_time: 63m, exp_alerts: []}
   - name: Reports a write that does not return
     interval: 1m
     input_series:

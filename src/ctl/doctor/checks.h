@@ -14,6 +14,8 @@ namespace etcd::ctl::doctor {
 
 // Fewer probes of the log prove nothing.
 inline constexpr std::int64_t kMinProbes = 10;
+// An event is reported for so long, as by the alerts and the console.
+inline constexpr std::int64_t kEventNoticeSeconds = 3600;
 
 using Findings = std::vector<Finding>;
 
@@ -34,6 +36,7 @@ Findings check_versions(const Facts& facts);
 // These checks are in network_checks.cc.
 Findings check_partitions(const Facts& facts);
 Findings check_entries(const Facts& facts);
+Findings check_mtu(const Facts& facts);
 Findings check_commits(const Facts& facts);
 Findings check_peers(const Facts& facts);
 

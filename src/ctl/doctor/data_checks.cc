@@ -183,6 +183,24 @@ struct CaUsers {
   }
 };
 
+// Damage whose time is unknown may be recent.
+void find_archive_damage(const Facts& facts, Findings& findings) {
+  std::vector<std::string> finders;
+  for (const MemberFacts& member : facts.members) {
+    if (!member.metrics || !member.metrics->archive) continue;
+    const ArchiveState& archive = *member.metrics->archive;
+    const bool is_old =
+        archive.damage_found_s > 0 && facts.time_s - archive.damage_found_s >= kEventNoticeSeconds;
+    if (archive.has_found_damage && !is_old) finders.push_back(label_of(member));
+  }
+  if (finders.empty()) return;
+  findings.push_back({.severity = Severity::kWarning,
+                      .text = in_words(finders) +
+                              " found damaged or missing objects in the archive. Run 'etcdutl "
+                              "archive check' to see what is lost, and look for a failing disk.",
+                      .manual = kArchiveSection});
+}
+
 }  // namespace
 
 Findings check_alarms(const Facts& facts) {
@@ -365,11 +383,14 @@ Findings check_archive(const Facts& facts) {
                                 "name storage that all members share.",
                         .manual = kArchiveSection});
   }
-  if (!is_wanted || may_have_writer || !findings.empty()) return findings;
-  return {
-      {.severity = Severity::kWarning,
-       .text = "No member writes the archive. Look for 'archive cannot be written' in the logs.",
-       .manual = kArchiveSection}};
+  if (is_wanted && !may_have_writer && findings.empty()) {
+    findings.push_back(
+        {.severity = Severity::kWarning,
+         .text = "No member writes the archive. Look for 'archive cannot be written' in the logs.",
+         .manual = kArchiveSection});
+  }
+  find_archive_damage(facts, findings);
+  return findings;
 }
 
 Findings check_fsync(const Facts& facts) {

@@ -98,7 +98,7 @@ TEST_F(DoctorTest, IgnoresOutliers) {
   b_.read_delay = {1, 900ms};
   c_.clock = {1500ms, 4s};
   EXPECT_EQ(text(),
-            "OK       32 checks passed. Not checked: hashes.\nSKIPPED  hashes (add --deep)\n");
+            "OK       33 checks passed. Not checked: hashes.\nSKIPPED  hashes (add --deep)\n");
 }
 
 TEST_F(DoctorTest, HidesTheSymptomsOfASlowDisk) {
@@ -237,6 +237,27 @@ TEST_F(DoctorTest, ReportsAnArchiveThatIsNotShared) {
   EXPECT_TRUE(says("Not checked: hashes, archive.")) << text();
   b_.metrics->archive->is_shared = false;
   EXPECT_TRUE(says("missing or unreadable on b,") && diagnose(facts_).has_problem()) << text();
+}
+
+TEST_F(DoctorTest, ReportsDamageInTheArchiveForAnHour) {
+  a_.metrics->archive = {.is_writer = true, .is_shared = true};
+  c_.metrics->archive = {.is_shared = true, .has_found_damage = true};
+  EXPECT_TRUE(says("WARNING  c found damaged or missing objects")) << text();
+  c_.metrics->archive->damage_found_s = facts_.time_s - 3599;
+  EXPECT_EQ(found(), Checks{"archive"});
+  c_.metrics->archive->damage_found_s = facts_.time_s - 3600;
+  EXPECT_EQ(found(), Checks{});
+}
+
+TEST_F(DoctorTest, NamesTheMtuIfOnlyLargePacketsAreLost) {
+  c_.metrics->loses_large_packets = true;
+  EXPECT_EQ(found(), Checks{"mtu"});
+  EXPECT_TRUE(says("PROBLEM  c is not ready: its link to the leader a") && says("MTU")) << text();
+  c_.metrics->loses_large_packets = false;
+  b_.metrics->mtu_handover_s = facts_.time_s - 40;
+  EXPECT_TRUE(says("WARNING  b gave up the lead 40 s ago") && says("MTU")) << text();
+  b_.metrics->mtu_handover_s = facts_.time_s - 3600;
+  EXPECT_EQ(found(), Checks{});
 }
 
 TEST_F(DoctorTest, ListsWhatGosEtcdDoesNotReport) {

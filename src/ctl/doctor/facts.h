@@ -73,6 +73,8 @@ struct ArchiveState {
   std::int64_t behind_s = 0;
   std::int64_t foreign_histories = 0;
   std::optional<bool> is_shared = {};  // The member sees the files that the writer stores.
+  bool has_found_damage = false;       // It has done so since its start.
+  std::int64_t damage_found_s = 0;     // It counts from 1970. Release 1.1.0 leaves it 0.
 };
 
 struct MemberMetrics {
@@ -100,6 +102,8 @@ struct MemberMetrics {
   std::optional<Duration> wal_write_waiting = {};  // It is from the end of the interval.
   std::optional<bool> compacts_by_itself = {};
   std::vector<Volume> volumes = {};
+  bool loses_large_packets = false;  // It is not ready for that reason.
+  std::int64_t mtu_handover_s = 0;   // It last gave up the lead for lost packets then, or never.
   bool reports_cas = false;
   std::vector<CertificateExpiry> issuers = {};  // The CAs in the chains of its own certificates.
   std::vector<CertificateExpiry> trusted_cas = {};

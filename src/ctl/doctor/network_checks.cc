@@ -112,6 +112,31 @@ Findings check_entries(const Facts& facts) {
   return findings;
 }
 
+// The members try large packets themselves, so this finds what the doctor's small probes cannot.
+Findings check_mtu(const Facts& facts) {
+  const MemberFacts* const leader = leader_of(facts);
+  Findings findings;
+  for (const MemberFacts& member : facts.members) {
+    if (!member.metrics) continue;
+    if (member.metrics->loses_large_packets) {
+      const std::string name = leader == nullptr ? "" : " " + label_of(*leader);
+      findings.push_back({.severity = member.is_learner ? Severity::kWarning : Severity::kProblem,
+                          .text = label_of(member) + " is not ready: its link to the leader" +
+                                  name + " loses large packets." + blame_mtu("between them"),
+                          .manual = kMtuSection});
+    }
+    const std::int64_t ago_s = facts.time_s - member.metrics->mtu_handover_s;
+    if (member.metrics->mtu_handover_s == 0 || ago_s >= kEventNoticeSeconds) continue;
+    findings.push_back({.severity = Severity::kWarning,
+                        .text = label_of(member) + " gave up the lead " +
+                                std::to_string(std::max<std::int64_t>(ago_s, 0)) +
+                                " s ago, because its large packets did not reach a majority." +
+                                blame_mtu("around " + label_of(member)),
+                        .manual = kMtuSection});
+  }
+  return findings;
+}
+
 Findings check_commits(const Facts& facts) {
   if (facts.probes.sent < kMinProbes || facts.probes.committed > 0) return {};
   Finding finding{.text = "The cluster has a leader, but none of " +

@@ -108,6 +108,8 @@ std::optional<ArchiveState> archive_in(const MetricsPage& page) {
                        count_in(page, "etcdpp_archive_behind_seconds"),
                        count_in(page, "etcdpp_archive_foreign_histories")};
   if (const auto shared = page.value("etcdpp_archive_shared")) archive.is_shared = *shared > 0;
+  archive.has_found_damage = count_in(page, "etcdpp_archive_damage_found_total") > 0;
+  archive.damage_found_s = count_in(page, "etcdpp_archive_damage_found_time_seconds");
   return archive;
 }
 
@@ -149,6 +151,8 @@ void read_own_metrics(const MetricsPage& page, MemberMetrics& metrics) {
         *period_s > 0 || count_in(page, "etcdpp_auto_compaction_retention_revisions") > 0;
   }
   metrics.volumes = volumes_in(page);
+  metrics.loses_large_packets = count_in(page, "etcdpp_large_packets_lost") > 0;
+  metrics.mtu_handover_s = count_in(page, "etcdpp_mtu_handover_time_seconds");
   metrics.certificates = expiries_in(page, "etcdpp_tls_certificate_expiry_time_seconds");
   metrics.issuers = expiries_in(page, "etcdpp_tls_issuer_expiry_time_seconds");
   metrics.trusted_cas = expiries_in(page, "etcdpp_tls_trusted_ca_expiry_time_seconds");

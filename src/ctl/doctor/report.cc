@@ -112,7 +112,9 @@ class FactsWriter {
   }
   void write(const ArchiveState& a) {
     begin().field("is_writer", a.is_writer).field("behind_s", a.behind_s)
-        .field("foreign_histories", a.foreign_histories).field("is_shared", a.is_shared).end();
+        .field("foreign_histories", a.foreign_histories).field("is_shared", a.is_shared)
+        .field("has_found_damage", a.has_found_damage)
+        .field("damage_found_s", a.damage_found_s).end();
   }
   void write(const MemberMetrics& m) {
     begin().field("started_s", m.started_s).field("condition", m.condition)
@@ -128,6 +130,8 @@ class FactsWriter {
         .field("archive", m.archive).field("gets_snapshot", m.gets_snapshot)
         .field("wal_write_waiting_us", m.wal_write_waiting)
         .field("compacts_by_itself", m.compacts_by_itself).field("volumes", m.volumes)
+        .field("loses_large_packets", m.loses_large_packets)
+        .field("mtu_handover_s", m.mtu_handover_s)
         .field("issuers", m.issuers).field("trusted_cas", m.trusted_cas).end();
   }
   void write(const ClockOffset& c) { begin().field("min_us", c.min).field("max_us", c.max).end(); }

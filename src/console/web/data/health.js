@@ -4,9 +4,11 @@ import { isFailure, messageOf } from './api.js';
 import { currentSamples } from './cluster.js';
 import {
   checkArchive,
+  checkArchiveDamage,
   checkCertificates,
   checkCondition,
   checkFreeSpace,
+  checkMtu,
   checkProgress,
   checkQuota,
   gravest,
@@ -136,11 +138,13 @@ const CHECKS = [
   onEachMember(checkCondition),
   checkMembers,
   onEachMember(checkProgress),
+  onEachMember(checkMtu),
   checkLinks,
   onEachMember(checkFreeSpace),
   onEachMember(checkCertificates),
   onEachMember(checkArchive),
   checkArchiveWriter,
+  onEachMember(checkArchiveDamage),
   onEachMember(checkQuota),
 ];
 

@@ -11,6 +11,7 @@ export const MAX_ARCHIVE_DELAY_S = 10;
 const MAX_WAL_WAIT_S = 5;
 const WAL_SEGMENT_BYTES = 64_000_000;
 const EXPIRY_NOTICE_S = 7 * 86_400;
+const EVENT_NOTICE_S = 3600;
 
 /** @param {(Verdict | undefined)[]} verdicts */
 export const gravest = (verdicts) =>
@@ -38,6 +39,19 @@ export function checkProgress(name, { totals: { walWaitingSeconds = 0, isStalled
   if (!isStalled) return undefined;
   const text = `${name} is behind, and applies no entries. Check the MTU of its network.`;
   return { tone: 'problem', title: 'Stalled', text, manual: 'heartbeats-pass-but-entries-do-not' };
+}
+
+/** @type {MemberCheck} */
+export function checkMtu(name, { time, totals: { losesLargePackets, mtuHandoverAt } }) {
+  const fault = { title: 'Large packets lost', manual: 'heartbeats-pass-but-entries-do-not' };
+  const advice = 'Check the MTU of its network.';
+  if (losesLargePackets) {
+    const text = `${name} is not ready: its link to the leader loses large packets. ${advice}`;
+    return { ...fault, tone: 'problem', text };
+  }
+  if (!mtuHandoverAt || time / 1000 - mtuHandoverAt >= EVENT_NOTICE_S) return undefined;
+  const text = `${name} gave up the lead in the last hour, as large packets were lost. ${advice}`;
+  return { ...fault, tone: 'warning', text };
 }
 
 /** @type {MemberCheck} */
@@ -92,6 +106,16 @@ export function checkArchive(name, { totals }) {
   const text = faults.find(Boolean);
   if (!text) return undefined;
   return { tone: 'problem', title: 'Archive fails', text, manual: 'ask-the-doctor' };
+}
+
+/** Damage whose time is unknown may be recent. @type {MemberCheck} */
+export function checkArchiveDamage(name, { time, totals: { archiveDamages, archiveDamagedAt } }) {
+  const isOld = archiveDamagedAt && time / 1000 - archiveDamagedAt >= EVENT_NOTICE_S;
+  if (!archiveDamages || isOld) return undefined;
+  const text =
+    `${name} found damaged or missing objects in the archive. ` +
+    'Run etcdutl archive check to see what is lost.';
+  return { tone: 'warning', title: 'Archive damaged', text, manual: 'ask-the-doctor' };
 }
 
 /** Go's etcd does not reuse free pages once its file has reached the quota. @type {MemberCheck} */
