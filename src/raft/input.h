@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <limits>
 #include <variant>
 #include <vector>
 
@@ -96,8 +97,10 @@ struct SnapshotTaken {
 
 // Entries up to `index` may be forgotten; <= the index of the last snapshot (taken, installed or
 // recovered). Entries that are not durable here stay.
+// If the log still weighs more than `max_bytes`, later entries go too, up to that snapshot.
 struct Compact {
   LogIndex index;
+  std::uint64_t max_bytes = std::numeric_limits<std::uint64_t>::max();
 };
 
 using Input =

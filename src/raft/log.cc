@@ -158,6 +158,12 @@ LogIndex Log::fit(LogIndex first, LogIndex last, std::uint64_t limit) const {
   return last;
 }
 
+LogIndex Log::first_kept(std::uint64_t limit) const {
+  const std::uint64_t all = weight_of(compacted_, last_);
+  if (all <= limit) return compacted_.next();
+  return fit(compacted_.next(), last_, all - limit - 1).next().next();
+}
+
 std::uint64_t Log::weight_of(LogIndex after, LogIndex upto) const {
   after = std::max(after, compacted_);
   upto = std::min(upto, last_);

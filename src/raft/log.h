@@ -67,6 +67,8 @@ class Log {
   // The highest index for which the entries from `first` (> compacted()) to it weigh no more than `limit` and which is <= `last`;
   // first.prev() if not even one fits.
   LogIndex fit(LogIndex first, LogIndex last, std::uint64_t limit) const;
+  // The lowest index from which the entries up to last() weigh no more than `limit`.
+  LogIndex first_kept(std::uint64_t limit) const;
   // Weight and payload of the entries in (after, upto]; the part no longer in memory counts nothing.
   std::uint64_t weight_of(LogIndex after, LogIndex upto) const;
   std::uint64_t payload_of(LogIndex after, LogIndex upto) const;

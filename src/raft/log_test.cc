@@ -32,6 +32,20 @@ TEST(Log, KnowsTheTermOfWhatItHoldsAndOfItsBase) {
   EXPECT_EQ(log.last_id(), (EntryId{Term(5), LogIndex(12)}));
 }
 
+TEST(Log, FindsTheLongestEndThatWeighsNoMoreThanALimit) {
+  base::Rng rng(5);
+  Log log({Term(1), LogIndex(10)});
+  EXPECT_EQ(log.first_kept(0), LogIndex(11));
+  for (int i = 0; i < 1000; ++i)
+    log.append(entry(1, log.last().value + 1, std::string(rng.below(3), 'x')));
+  log.compact(LogIndex(100));
+  for (std::uint64_t limit = 0; limit < 25'000; limit += 1 + rng.below(10)) {
+    const LogIndex before = log.first_kept(limit).prev();
+    ASSERT_LE(log.weight_of(before, log.last()), limit);
+    ASSERT_TRUE(before == log.compacted() || log.weight_of(before.prev(), log.last()) > limit);
+  }
+}
+
 TEST(Log, IsUpToDateByTermThenByLength) {
   Log log = log_with({1, 2, 2});
   EXPECT_TRUE(log.is_up_to_date({Term(2), LogIndex(3)}));

@@ -93,6 +93,10 @@ LogIndex Raft::last_index() const { return core_->log_.last(); }
 LogIndex Raft::durable() const {
   return core_->log_.durable();
 }
+std::uint64_t Raft::log_bytes() const {
+  return core_->log_.weight_of(LogIndex(0), core_->log_.last());
+}
+
 std::uint64_t Raft::unpersisted_committed_bytes() const {
   return core_->log_.weight_of(durable(), committed());
 }
@@ -179,7 +183,8 @@ void Raft::Core::on(SnapshotTaken event) {
 
 void Raft::Core::on(Compact event) {
   CHECK(event.index <= snapshot_.metadata.index && event.index <= log_.last(), event.index, snapshot_.metadata.index);
-  const LogIndex index = std::min(event.index, log_.durable());
+  const LogIndex needless = std::max(event.index, log_.first_kept(event.max_bytes).prev());
+  const LogIndex index = std::min({needless, snapshot_.metadata.index, log_.durable()});
   if (index > log_.compacted()) log_.compact(index);
 }
 

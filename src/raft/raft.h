@@ -58,6 +58,8 @@ class Raft {
   LogIndex durable() const;
   // The weight of the committed entries after durable(); see Config::max_apply_ahead_bytes.
   std::uint64_t unpersisted_committed_bytes() const;
+  // The weight of all entries in memory. It takes time for each MiB of them.
+  std::uint64_t log_bytes() const;
   // A copy of everything an observer may want; some microseconds.
   RaftStatus status() const;
 
