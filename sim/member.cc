@@ -111,6 +111,8 @@ node::NodeOptions Member::options() {
   if (has_repair_pages()) options.leader_priority = priority();
   options.max_message_bytes = profile.max_message_bytes;
   options.max_apply_ahead_bytes = profile.apply_ahead_bytes;
+  if (profile.raft_log_bytes != 0)
+    options.memory->set_ceiling(base::MemoryKind::kRaftLog, profile.raft_log_bytes);
   options.apply.checkpoints.flush_interval_ns = profile.flush_interval_ns;
   options.apply.checkpoints.snapshot_count = profile.snapshot_count;
   options.apply.checkpoints.catchup_entries = profile.catchup_entries;

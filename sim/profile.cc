@@ -95,6 +95,8 @@ void draw_disks(Draw& draw, Profile& profile) {
     profile.apply_ahead_bytes = std::uint64_t{64} << 20;
   }
   if (profile.scene != Scene::kNone) return;
+  if (Draw apart(~profile.seed); apart.one_in(6))
+    profile.raft_log_bytes = static_cast<std::int64_t>(apart.between(2'000, 50'000));
   profile.slow_sync_ns = draw.one_in(2) ? draw.ns(5 * kMillisecond, 40 * kMillisecond) : 0;
   profile.stalled_disk = draw.weight(8);
 }

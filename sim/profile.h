@@ -70,6 +70,7 @@ struct Profile {
   std::uint64_t segment_bytes = 0;
   std::uint64_t max_message_bytes = 0;  // entries in one message
   std::uint64_t apply_ahead_bytes = 0;  // A member applies so much before its own WAL has it.
+  std::int64_t raft_log_bytes = 0;      // Its part of the memory budget; 0: that is ample.
 
   // Members repair themselves only in the scenes for that. Elsewhere the operator replaces them.
   bool repairs = false;

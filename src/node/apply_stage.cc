@@ -65,8 +65,9 @@ std::int64_t ApplyStage::step(std::int64_t now_ns) {
   for (ApplyInput& input : drained_) take_in(input, now_ns);
   drained_.clear();
   // Stored before the replica learns what is applied, since it may then take in more entries.
-  board_.tail_bytes.store(static_cast<std::int64_t>(machine_.unflushed_bytes()),
-                          std::memory_order_relaxed);
+  const auto tail_bytes = static_cast<std::int64_t>(machine_.unflushed_bytes());
+  board_.tail_bytes.store(tail_bytes, std::memory_order_relaxed);
+  tail_charge_.set(tail_bytes);
   publish_and_answer();
   std::int64_t again_ns = work_in_background(now_ns);
   checkpoints_.step(now_ns, pace());

@@ -131,6 +131,7 @@ class ApplyStage {
   Parts parts_;
   apply::StateMachine& machine_;
   Board& board_;
+  base::MemoryCharge tail_charge_{board_.memory, base::MemoryKind::kTail};
   base::Logger& logger_;
   std::vector<ApplyInput> drained_;
   std::function<void(const auth::TokenEvent&)> token_listener_ = [](const auth::TokenEvent&) {};

@@ -11,6 +11,7 @@
 
 #include "auth/view_cell.h"
 #include "base/ids.h"
+#include "base/memory_budget.h"
 #include "cluster/cluster.h"
 #include "node/progress/stall.h"
 #include "node/repair/digest_history.h"
@@ -43,6 +44,18 @@ class PublishedCluster {
 };
 
 struct Board {
+  explicit Board(
+      std::shared_ptr<base::MemoryBudget> budget = std::make_shared<base::MemoryBudget>())
+      : memory(std::move(budget)) {}
+
+  // Returns tail_bytes as a part of their limit. Above 1/2, heavy writes wait. Above 1, a follower
+  // takes no entries and a leader no forwarded proposals. Above 3/2, all proposals are refused.
+  double tail_load() const {
+    return static_cast<double>(tail_bytes.load(std::memory_order_relaxed)) /
+           static_cast<double>(memory->limit(base::MemoryKind::kTail));
+  }
+
+  const std::shared_ptr<base::MemoryBudget> memory;
   std::atomic<std::uint64_t> term{0};
   std::atomic<std::uint64_t> leader{0};  // member id; 0: none known
   std::atomic<std::int64_t> leader_since_ns{0};  // monotonic: when this leader became known

@@ -18,6 +18,7 @@ namespace {
 
 constexpr std::int64_t kNothingWaits = std::numeric_limits<std::int64_t>::max();
 constexpr std::int64_t kDeltaEveryNs = 100'000'000;
+constexpr std::uint64_t kForgetBytes = std::uint64_t{2} << 20;
 
 }  // namespace
 
@@ -30,7 +31,8 @@ Checkpoints::Checkpoints(const Options& options, LogIndex snapshot_index, const 
       parts_(parts),
       snapshot_index_(snapshot_index),
       log_bytes_(options.found_bytes),
-      forgotten_to_(snapshot_index) {
+      forgotten_to_(snapshot_index),
+      unforgotten_bytes_(options.found_bytes) {
   follow_lowered_version();
 }
 
@@ -166,7 +168,7 @@ void Checkpoints::on(DbInstalled done) {
   installing_ = false;
   parts_.board.snapshots_installing.store(0);
   snapshot_index_ = forgotten_to_ = done.metadata.index;
-  log_bytes_ = 0;
+  log_bytes_ = unforgotten_bytes_ = 0;
   follow_lowered_version();
 }
 
@@ -209,12 +211,13 @@ void Checkpoints::save_snapshot_if_due(const Cut& cut) {
 
 // Other members may still need the newest entries; a cluster of one needs none. If snapshots are
 // more frequent than forget_interval, entries are forgotten as often as snapshots are taken, as in
-// etcd.
+// etcd. Large entries are reported sooner, so that the replica can keep to the memory budget.
 void Checkpoints::forget_entries(LogIndex applied) {
   const std::uint64_t interval =
       std::min(options_.forget_interval, std::max<std::uint64_t>(options_.snapshot_count, 1));
-  if (applied.value - forgotten_to_.value < interval) return;
+  if (applied.value - forgotten_to_.value < interval && unforgotten_bytes_ < kForgetBytes) return;
   forgotten_to_ = applied;
+  unforgotten_bytes_ = 0;
   raft::Snapshot snapshot;
   snapshot.metadata = parts_.machine.log_position();
   const bool is_alone = parts_.machine.cluster_view()->members.size() == 1;

@@ -71,7 +71,10 @@ class Checkpoints {
   // Sends the message with the state and the db of the next flush.
   void on(SendSnapshot snapshot) { wanted_.emplace_back(std::move(snapshot)); }
   // An entry of so many bytes was applied.
-  void count_entry(std::uint64_t bytes) { log_bytes_ += bytes; }
+  void count_entry(std::uint64_t bytes) {
+    log_bytes_ += bytes;
+    unforgotten_bytes_ += bytes;
+  }
   // The installation begins when no flush is under way.
   void on(InstallSnapshot install) { installs_.push_back(std::move(install)); }
   void on(FlushDone done, std::int64_t now_ns);
@@ -127,6 +130,7 @@ class Checkpoints {
   std::uint64_t log_bytes_;               // of the entries applied since that snapshot
   LogIndex forced_snapshot_;              // a snapshot as new as this is wanted
   LogIndex forgotten_to_;                 // `applied` when the replica last forgot entries
+  std::uint64_t unforgotten_bytes_;       // of the entries applied since then
   std::optional<Cut> flushing_;           // set while a flush is under way
   std::deque<InstallSnapshot> installs_;  // the first is under way if installing_
   bool installing_ = false;

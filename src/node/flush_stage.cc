@@ -310,10 +310,9 @@ std::int64_t FlushStage::let_go_of_replaced() {
   return replaced_.empty() ? kNothingLeft : clock_.monotonic_ns() + kLookAgainNs;
 }
 
-// How urgently the apply stage needs its next flush. 0: not at all; 1: proposals are being refused.
+// How urgently the apply stage needs its next flush. 0: not at all; 1: entries are being held back.
 double FlushStage::pressure() const {
-  const std::int64_t tail_bytes = outlets_.board.tail_bytes.load(std::memory_order_relaxed);
-  return static_cast<double>(tail_bytes) / static_cast<double>(options_.max_tail_bytes);
+  return outlets_.board.tail_load();
 }
 
 apply::DbSize FlushStage::db_size() const {

@@ -47,8 +47,6 @@ class FlushStage {
     bool was_there = false;  // the db existed before this start
     mvcc::IndexFileId index_file = 0;  // that the db names, and may go on to name
     bool names_index_files = true;     // see StartOptions::uses_index_files
-    // While so much applied state is not in the db, proposals are refused.
-    std::int64_t max_tail_bytes = std::numeric_limits<std::int64_t>::max();
     SpaceKeeper::Options space = {};
     std::string spare_log = {};  // see make_room()
   };

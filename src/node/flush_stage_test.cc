@@ -231,7 +231,7 @@ TEST(FlushStage, WaitsForTheFreePagesIfTheFileIsCloseToItsQuota) {
   rig.write(0, 7000, 1, false);
   const apply::DbSize size = rig.stage->db_size();
   rig.options.space.quota_bytes = static_cast<std::uint64_t>(size.total);
-  rig.options.max_tail_bytes = 100;
+  rig.board.memory->set_ceiling(base::MemoryKind::kTail, 100);
   for (const bool is_urgent : {true, false}) {
     rig.restart();
     rig.board.tail_bytes = is_urgent ? 50 : 49;

@@ -27,6 +27,7 @@ constexpr std::uint32_t kStalledElections = 5;
 // A follower whose disk stalls keeps getting entries, and serving, for so many messages. With the
 // empty messages between them they fit into the 4,096 that a transport queues for one member.
 constexpr std::uint32_t kMaxInflightMessages = 2048;
+constexpr std::uint64_t kMaxUncommittedBytes = std::uint64_t{512} << 20;
 // Reads wait for a leader until there has been none for so many election timeouts, and for one
 // more.
 constexpr std::int64_t kElectionsWithoutLeader = 3;
@@ -117,23 +118,35 @@ NodeOptions complete(NodeOptions options, const Recovery& recovery) {
 
 }  // namespace
 
+// A start reads all entries since the last snapshot into memory.
+void use_budget(NodeOptions& options, std::shared_ptr<base::MemoryBudget> budget) {
+  const auto log_bytes =
+      static_cast<std::uint64_t>(budget->nominal_limit(base::MemoryKind::kRaftLog));
+  options.max_apply_ahead_bytes = std::min(options.max_apply_ahead_bytes, log_bytes / 2);
+  std::uint64_t& snapshot_bytes = options.apply.checkpoints.snapshot_bytes;
+  snapshot_bytes = std::min(snapshot_bytes, 2 * log_bytes);
+  options.memory = std::move(budget);
+}
+
 raft::Config raft_config(const NodeOptions& options, MemberId member) {
   raft::Config config;
   config.id = member;
   config.election_tick = election_ticks(options);
   config.pre_vote = options.pre_vote;
   config.max_message_bytes = options.max_message_bytes;
+  const auto log_bytes =
+      static_cast<std::uint64_t>(options.memory->nominal_limit(base::MemoryKind::kRaftLog));
   config.max_inflight_bytes =
-      std::max<std::uint64_t>(kHeldForOneMember / 2, options.max_message_bytes);
+      std::max(std::min(kHeldForOneMember / 2, log_bytes / 4), options.max_message_bytes);
   config.max_inflight_messages = kMaxInflightMessages;
   config.max_apply_ahead_bytes = options.max_apply_ahead_bytes;
   // A leader that can't write steps down, so that another member is elected: its heartbeats would
   // prevent that.
   config.disk_stall_ticks = kStalledElections * config.election_tick;
   config.names_successor = true;
-  // The limit of the proposer no longer counts a proposal that has timed out, though it is in the
-  // log. This limit does: a lone member must not fill its memory while its disk hangs.
-  config.max_uncommitted_bytes = 2 * options.limits.max_proposed_bytes;
+  // A proposal that has timed out does not count as a request, though it is in the log. It counts
+  // here: a lone member must not fill its memory while its disk hangs.
+  config.max_uncommitted_bytes = std::min(2 * log_bytes, kMaxUncommittedBytes);
   return config;
 }
 
@@ -292,7 +305,6 @@ Replica::Options LocalNode::replica_options() {
           .first_question = ids_.next(),
           .leaderless_patience_ns = kElectionsWithoutLeader * options_.election_ns,
           .least_read_wait_ns = options_.election_ns,
-          .max_tail_bytes = options_.limits.max_tail_bytes,
           .skipped_ticks = skips ? election_ticks(options_) - 2 : 0,
           .leadership = {
               .election_ticks = election_ticks(options_),
@@ -340,7 +352,6 @@ FlushStage::Options LocalNode::flush_options(const Recovery& recovery) const {
           .was_there = machine_->applied() != LogIndex(0),
           .index_file = recovery.index_file ? recovery.index_file->id : 0,
           .names_index_files = options_.start.uses_index_files,
-          .max_tail_bytes = options_.limits.max_tail_bytes,
           .space = options_.space,
           .spare_log = options_.disk.spare_log};
 }
@@ -514,7 +525,7 @@ NodeStatus LocalNode::status() {
     status.foreign_entry_at = std::chrono::nanoseconds(at_ns);
   }
   status.stall = board_.stall.load();
-  status.is_flush_behind = board_.tail_bytes.load() > options_.limits.max_tail_bytes / 2;
+  status.is_flush_behind = 2 * board_.tail_load() > 1;
   return status;
 }
 

@@ -57,6 +57,7 @@ struct NodeOptions {
   std::uint64_t max_apply_ahead_bytes = std::uint64_t{64} << 20;
   AutoCompactionMode auto_compaction;
   ProposalLimits limits;
+  std::shared_ptr<base::MemoryBudget> memory = std::make_shared<base::MemoryBudget>();
   ApplyStage::Options apply;
   DiskStage::Options disk;
   IoController::Options background_io;
@@ -88,6 +89,8 @@ struct NodeOptions {
 
 class QuorumWatch;
 
+// Sets `options.memory`, and lowers the fixed limits that a small budget cannot afford.
+void use_budget(NodeOptions& options, std::shared_ptr<base::MemoryBudget> budget);
 // How the node's raft behaves.
 raft::Config raft_config(const NodeOptions& options, MemberId member);
 
@@ -227,7 +230,7 @@ class LocalNode : public Node {
   // In this order: messages hold views of the state, and the stages send messages.
   std::unique_ptr<apply::StateMachine> machine_;
   Inboxes inboxes_;
-  Board board_;
+  Board board_{options_.memory};
   Waiters waiters_;
   ViewSignals signals_;
   RequestIds ids_;

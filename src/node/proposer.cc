@@ -12,6 +12,7 @@ namespace {
 
 constexpr int kMemberShift = 48;
 constexpr int kCountBits = 8;
+constexpr double kMaxTailLoad = 1.5;
 
 }  // namespace
 
@@ -31,7 +32,7 @@ void RaftProposer::propose(Proposal proposal) {
   const auto refuse = [&](Errc why) {
     if (proposal.done) proposal.done(fail(why));
   };
-  if (is_overloaded()) return refuse(Errc::kTooManyRequests);
+  if (parts_.board.tail_load() > kMaxTailLoad) return refuse(Errc::kTooManyRequests);
   // Every entry passes here, and members of all versions must read it alike.
   if (!apply::is_canonical(proposal.kind, proposal.request.view())) {
     auto canonical = apply::to_canonical(proposal.kind, proposal.request.view());
@@ -46,9 +47,7 @@ void RaftProposer::propose(Proposal proposal) {
   const std::int64_t deadline = proposal.deadline_ns == 0 ? own_limit : std::min(proposal.deadline_ns, own_limit);
   if (proposal.done) {
     if (proposal.progress != nullptr) proposal.progress->raft_ns = now_ns;
-    waiters_.push_back(
-        {id, deadline, std::move(proposal.done), now_ns, entry.size(), proposal.progress});
-    gathered_bytes_ += entry.size();
+    waiters_.push_back({id, deadline, std::move(proposal.done), now_ns, proposal.progress});
   }
   if (proposal.leader_term != Term(0) && proposal.leader_term != leaders_batch_.leader_term) {
     hand_over(leaders_batch_);
@@ -66,16 +65,9 @@ void RaftProposer::submit() {
 void RaftProposer::hand_over(ProposedBatch& batch) {
   if (batch.entries.empty()) return;
   parts_.waiters.add(waiters_);
-  gathered_bytes_ = 0;
   const Term leader_term = batch.leader_term;
   parts_.replica.push(std::exchange(batch, {}));
   batch.leader_term = leader_term;
-}
-
-bool RaftProposer::is_overloaded() const {
-  const std::size_t proposed = parts_.waiters.bytes() + gathered_bytes_;
-  const std::int64_t tail = parts_.board.tail_bytes.load(std::memory_order_relaxed);
-  return proposed > parts_.limits.max_proposed_bytes || tail > parts_.limits.max_tail_bytes;
 }
 
 }  // namespace etcd::node

@@ -15,11 +15,9 @@
 
 namespace etcd::node {
 
-// Limits on what may wait in this member, in bytes, checked before a request enters.
+// Limits on each proposal. The memory budget limits all together: see Board::tail_load().
 struct ProposalLimits {
   std::size_t max_request_bytes = 1536 * 1024;          // --max-request-bytes: of its entry, as in etcd
-  std::size_t max_proposed_bytes = 256 * 1024 * 1024;   // proposed, and somebody waits for it
-  std::int64_t max_tail_bytes = 512 * 1024 * 1024;      // applied and not yet in the db
   std::int64_t timeout_ns = 7'000'000'000;              // of a proposal without a deadline of its own
 };
 
@@ -52,13 +50,11 @@ class RaftProposer : public Proposer {
   void submit() override;
 
  private:
-  bool is_overloaded() const;
   void hand_over(ProposedBatch& batch);
 
   Parts parts_;
   ProposedBatch batch_;
   ProposedBatch leaders_batch_;  // those of one leader_term
-  std::size_t gathered_bytes_ = 0;  // of those in waiters_
   std::vector<Waiters::Waiter> waiters_;
 };
 

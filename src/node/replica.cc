@@ -23,6 +23,7 @@ constexpr std::int64_t kFirstWaitNs = 5'000'000'000;
 // Less than the time for which a member waits for its proposals.
 constexpr std::int64_t kHeldForOthersNs = 3'000'000'000;
 constexpr std::size_t kMostHeldForOthers = 4096;          // messages
+constexpr std::size_t kMinUsefulLogBytes = std::size_t{128} << 20;
 // Between two log lines about reads that wait for a leader.
 constexpr std::int64_t kBetweenReportsNs = 500'000'000;
 
@@ -139,7 +140,8 @@ std::int64_t Replica::step(std::int64_t now_ns) {
     look_for_others();
     watch_progress();
     shorten_first_wait();
-    if (!catch_ups_.empty() && catch_ups_.settle(raft_.status(), compact_to_, now_ns)) compact();
+    if (!catch_ups_.empty()) catch_ups_.settle(raft_.status(), compact_to_, now_ns);
+    compact();
   }
   look_for_leader();
   if (is_unsure()) carry_out_all();  // a message that came in may end the doubt
@@ -347,20 +349,23 @@ void Replica::take_back(raft::Proposal& proposal) {
 bool Replica::is_too_much(const raft::Message& message) {
   const auto* append = std::get_if<raft::AppendRequest>(&message.body);
   if (append == nullptr || append->entries.empty()) return false;
-  const std::int64_t tail_bytes = board_.tail_bytes.load(std::memory_order_relaxed);
   if (board_.snapshots_installing.load() > 0) behind_snapshot_ = append->entries.back().index;
-  if (applied_ >= behind_snapshot_ && tail_bytes <= options_.max_tail_bytes) behind_snapshot_ = LogIndex(0);
-  const std::size_t room = behind_snapshot_ != LogIndex(0) ? CatchUps::most_held_bytes(db_bytes()) : 0;
-  return tail_bytes - static_cast<std::int64_t>(room) > options_.max_tail_bytes;
+  if (board_.tail_load() <= 1) {
+    if (applied_ >= behind_snapshot_) behind_snapshot_ = LogIndex(0);
+    return false;
+  }
+  if (behind_snapshot_ == LogIndex(0)) return true;
+  const std::int64_t extra_bytes =
+      std::min(static_cast<std::int64_t>(CatchUps::most_held_bytes(db_bytes())),
+               board_.memory->limit(base::MemoryKind::kRaftLog));
+  return board_.tail_bytes.load() - extra_bytes > board_.memory->limit(base::MemoryKind::kTail);
 }
 
 // Followers look at their own dbs only. If the leader's is the slowest, what they forward has to
 // wait here, or the leader would run out of memory.
 bool Replica::takes_forwarded_proposals() const {
   if (!takes_proposals()) return false;
-  if (raft_.role() != raft::Role::kLeader) return true;
-  const std::int64_t tail_bytes = board_.tail_bytes.load(std::memory_order_relaxed);
-  return tail_bytes <= options_.max_tail_bytes;
+  return raft_.role() != raft::Role::kLeader || board_.tail_load() <= 1;
 }
 
 // Raft would drop a membership change that comes too early, and its caller would wait in vain.
@@ -518,8 +523,14 @@ void Replica::note_heartbeat(MemberId to) {
                 {"exceeded-duration", duration_text(*late_ns)}});
 }
 
+// A member that lacks forgotten entries gets a snapshot. That costs less than entries that are
+// larger than the db, unless the member has just had one.
 void Replica::compact() {
-  if (catch_ups_.empty()) raft_.feed(raft::Compact{compact_to_});
+  const auto limit = static_cast<std::size_t>(board_.memory->limit(base::MemoryKind::kRaftLog));
+  const std::size_t useful = std::max(kMinUsefulLogBytes, db_bytes());
+  raft_.feed(catch_ups_.empty() ? raft::Compact{compact_to_, std::min(limit, useful)}
+                                : raft::Compact{LogIndex(0), limit});
+  log_charge_.set(static_cast<std::int64_t>(raft_.log_bytes()));
 }
 
 void Replica::take_note(const raft::Note& note) {

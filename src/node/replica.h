@@ -10,7 +10,8 @@
 // two that change the voters, it refuses the second, which may leave no quorum after the first. A
 // member that stood still, or heard neither a quorum nor its leader for a while, proposes again
 // once a quorum has answered it and it has applied all committed entries. While a snapshot is on
-// its way to a member, the entries that follow it stay in memory, within the limits of CatchUps.
+// its way to a member, the entries that follow it stay in memory, within the limits of CatchUps
+// and of the memory budget.
 #pragma once
 
 #include <cstdint>
@@ -46,9 +47,6 @@ class Replica {
     std::int64_t leaderless_patience_ns = 3'000'000'000;
     // But each read waits at least this long: the network may have been repaired a moment ago.
     std::int64_t least_read_wait_ns = 0;
-    // If more applied state than this is not in the db yet, a follower takes no entries (but see
-    // is_too_much()), and a leader no proposals that followers forward.
-    std::int64_t max_tail_bytes = std::numeric_limits<std::int64_t>::max();
     // Ticks that are left out of the first wait for a leader, once other members answer: etcd's
     // --initial-election-tick-advance.
     std::uint32_t skipped_ticks = 0;
@@ -167,6 +165,7 @@ class Replica {
   std::vector<ProposedChange> held_changes_;  // wait like held_
   std::set<MemberId> sending_db_;             // These repairing members are getting the db.
   CatchUps catch_ups_;
+  base::MemoryCharge log_charge_{board_.memory, base::MemoryKind::kRaftLog};
   LogIndex compact_to_;  // entries up to here may go when no member is being caught up
   std::vector<TransferLeader> transfers_;
   LogIndex applied_;

@@ -98,6 +98,21 @@ TEST(Replica, KeepsTheEntriesBehindASnapshotThatIsSent) {
   EXPECT_EQ(member.replica.raft_status().compacted, LogIndex(12)) << "it is not held for longer than it is needed";
 }
 
+TEST(Replica, KeepsNoMoreEntriesBehindASnapshotThanTheBudgetAllows) {
+  Member member;
+  member.board.memory->set_ceiling(base::MemoryKind::kRaftLog, 3500);
+  ASSERT_NO_FATAL_FAILURE(send_snapshot(member));
+  for (std::uint64_t id = 1; id <= 10; ++id)
+    member.propose(id, 1000, base::SharedBytes(std::string(1000, 'x')));
+  member.step_durably();
+  member.commit(12);
+  member.take_snapshot(6);
+  EXPECT_EQ(member.replica.raft_status().compacted, LogIndex(6)) << "later ones are not applied";
+  member.take_snapshot(12);
+  EXPECT_EQ(member.replica.raft_status().compacted, LogIndex(9));
+  EXPECT_EQ(member.board.memory->used(base::MemoryKind::kRaftLog), 3 * 1024);
+}
+
 TEST(Replica, IgnoresTheEndOfASnapshotOfAnEarlierTerm) {
   Member member;
   ASSERT_NO_FATAL_FAILURE(send_snapshot(member));
@@ -118,7 +133,8 @@ TEST(Replica, IgnoresTheEndOfASnapshotOfAnEarlierTerm) {
 TEST(Replica, TakesNoEntriesWhileTheDbIsFarBehind) {
   constexpr std::int64_t kMostTail = 100;
   constexpr auto kBehindASnapshot = static_cast<std::int64_t>(CatchUps::kLeastHeldBytes);
-  Member member({.max_tail_bytes = kMostTail});
+  Member member;
+  member.board.memory->set_ceiling(base::MemoryKind::kTail, kMostTail);
   std::uint64_t last = 1;
   const auto takes_entry = [&] {
     const std::vector<raft::Entry> next = {{Term(2), LogIndex(last + 1), raft::EntryType::kNormal, base::SharedBytes(std::string("x"))}};
@@ -153,7 +169,8 @@ TEST(Replica, TakesNoEntriesWhileTheDbIsFarBehind) {
 // The followers' dbs may be faster: they forward all that their clients write.
 TEST(Replica, HoldsForwardedProposalsWhileTheLeadersDbIsFarBehind) {
   constexpr std::int64_t kMostTail = 100;
-  Member leader({.max_tail_bytes = kMostTail});
+  Member leader;
+  leader.board.memory->set_ceiling(base::MemoryKind::kTail, kMostTail);
   leader.lead();
   leader.board.tail_bytes = kMostTail + 1;
   leader.receive(3, 0, raft::Proposal{{{.data = base::SharedBytes(std::string("passed on"))}}});
@@ -167,7 +184,8 @@ TEST(Replica, HoldsForwardedProposalsWhileTheLeadersDbIsFarBehind) {
 TEST(Replica, DropsEachForwardedProposalInItsOwnTime) {
   constexpr std::int64_t kSecond = 1'000'000'000;
   constexpr std::int64_t kMostTail = 100;
-  Member leader({.standstill_ns = 10 * kSecond, .max_tail_bytes = kMostTail});
+  Member leader({.standstill_ns = 10 * kSecond});
+  leader.board.memory->set_ceiling(base::MemoryKind::kTail, kMostTail);
   leader.lead();
   leader.board.tail_bytes = kMostTail + 1;
   for (const std::int64_t now_ns : {kSecond, 3 * kSecond}) {

@@ -5,7 +5,6 @@
 // has been answered, or comes from another member or an earlier run of this one.
 #pragma once
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -24,7 +23,6 @@ class Waiters {
     std::int64_t deadline_ns = 0;
     ProposeCallback done;
     std::int64_t asked_ns = 0;  // when the proposal was made
-    std::size_t bytes = 0;      // of the proposal
     base::RequestProgress* progress = nullptr;
   };
 
@@ -41,13 +39,10 @@ class Waiters {
   // Fails every waiter, now and later, with kStopped.
   void stop();
   std::size_t size() const;
-  // Bytes of all proposals that are neither applied nor rejected nor expired.
-  std::size_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
 
  private:
   mutable std::mutex mutex_;
   bool stopped_ = false;
-  std::atomic<std::size_t> bytes_{0};  // changed under mutex_
   std::unordered_map<std::uint64_t, Waiter> waiting_;
 };
 

@@ -58,7 +58,7 @@ Result<std::unique_ptr<SingleNode>> SingleNode::open(base::CrashFs& disk, const 
   node.apply.checkpoints.flush_interval_ns = options.flush_interval_ns;
   node.apply.checkpoints.flush_revisions = options.flush_revisions;
   node.limits.max_request_bytes = options.max_request_bytes;
-  node.limits.max_tail_bytes = options.max_tail_bytes;
+  node.memory->set_ceiling(base::MemoryKind::kTail, options.max_tail_bytes);
   node.background_io = options.background_io;
   TRY_ASSIGN(single->node_,
              LocalNode::open(
