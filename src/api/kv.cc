@@ -84,7 +84,7 @@ void Kv::range_now(rpc::UnaryCall call, const apply::RangeRequest& request) {
   auto result = mvcc::range(*view, options);
   const std::size_t bytes = result ? LargeRange::bytes_of(*result) : 0;
   const bool is_too_large = !result && result.error().code == Errc::kRequestTooLarge;
-  if (is_too_large || long_reads_.takes(bytes)) return long_reads_.run(std::move(call), request);
+  if (is_too_large || long_reads_.takes(call.info(), bytes)) return long_reads_.run(std::move(call), request);
   context_.metrics.observe_range(result.has_value(), context_.clock.monotonic_ns() - begun_ns);
   if (!result) return replies_.answer(std::move(call), RequestType::kRange, fail(result.error()));
   if (result->count == 0 && !request.serializable && context_.progress_on_read.has_listeners()) {
@@ -96,7 +96,7 @@ void Kv::range_now(rpc::UnaryCall call, const apply::RangeRequest& request) {
   lane.note_keys(call.info(), {request.key, keys_read(options, count), bytes});
   base::Rope response;
   if (bytes >= LargeRange::kLargeBytes) {
-    response = base::Rope(std::make_unique<LargeRange>(header, std::move(view), std::move(*result), bytes, lane.loop()));
+    response = base::Rope(std::make_unique<LargeRange>(header, std::move(view), std::move(*result), bytes, lane.loop(), call.info().origin.account));
   } else {
     response = apply::encode_range_response(header, *result);
   }

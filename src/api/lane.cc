@@ -8,7 +8,8 @@ namespace etcd::api {
 
 Lane::Lane(rpc::Loop& loop, node::Node& node, const Options& options, const WatchMetrics& metrics,
            WriteWindows& windows, std::size_t number)
-    : loop_(loop),
+    : answer_memory(loop, rpc::MemoryKind::kAnswers),
+      loop_(loop),
       node_(node),
       hub_(loop, node, metrics),
       proposer_(node.make_proposer()),

@@ -22,6 +22,7 @@
 #include "auth/view_cell.h"
 #include "base/metrics.h"
 #include "node/node.h"
+#include "rpc/client_memory.h"
 #include "rpc/loop.h"
 
 namespace etcd::api {
@@ -87,6 +88,10 @@ class Lane {
   // The apply thread copies these lists, so a flood of them would delay all writes and renewals.
   ClientSlots lease_lists{1};
   ClientSlots lease_key_lists{8};
+  // LongReads uses these three.
+  ClientSlots long_reads{1};
+  ClientSlots postponed_reads{1};
+  rpc::MemoryQueue answer_memory;
 
  private:
   std::chrono::nanoseconds now() const { return std::chrono::nanoseconds(loop_.now_ns()); }

@@ -1,10 +1,14 @@
 #include "api/large_range.h"
 
 #include <algorithm>
+#include <functional>
+#include <map>
+#include <span>
 #include <utility>
 
 #include "base/check.h"
 #include "base/wire.h"
+#include "rpc/options.h"
 
 namespace etcd::api {
 
@@ -14,15 +18,29 @@ std::size_t LargeRange::bytes_of(const mvcc::RangeResult& result) {
   return bytes;
 }
 
-LargeRange::LargeRange(const apply::ResponseHeader& header, mvcc::ReadViewRef view, mvcc::RangeResult result, std::size_t kv_bytes, rpc::Loop& loop)
+std::size_t LargeRange::memory_of(const mvcc::RangeResult& result) {
+  std::size_t bytes = result.kvs.capacity() * sizeof(std::string_view);
+  for (const std::string& chunk : result.owned) bytes += chunk.capacity();
+  return bytes;
+}
+
+LargeRange::LargeRange(const apply::ResponseHeader& header, mvcc::ReadViewRef view, mvcc::RangeResult result, std::size_t kv_bytes, rpc::Loop& loop,
+                       std::shared_ptr<rpc::Account> account)
     : loop_(loop),
+      account_(std::move(account)),
+      begun_ns_(loop.now_ns()),
       view_(std::move(view)),
       result_(std::move(result)),
       small_(apply::range_response_start(header)),
       part_(small_),
-      patience_([this] { copy_some(); }) {
+      patience_([this] { on_timer(); }) {
   left_ = small_.size() + kv_bytes + apply::range_response_end(result_).size();
-  loop_.timers().start(patience_, loop_.now_ns() + kPatienceNs);
+  charge_.set(account_, memory_of(result_));
+  loop_.timers().start(patience_, begun_ns_ + kViewTime.count());
+}
+
+LargeRange::~LargeRange() {
+  set_waiting(false);
 }
 
 void LargeRange::append_next(std::size_t count, std::string& out) {
@@ -57,15 +75,63 @@ void LargeRange::next_part() {
   }
 }
 
+void LargeRange::on_timer() {
+  const std::chrono::nanoseconds age(loop_.now_ns() - begun_ns_);
+  if (view_) release_view();
+  if (age.count() < kPatienceNs) return loop_.timers().start(patience_, begun_ns_ + kPatienceNs);
+  const bool copies = !copied_.empty() || may_copy();
+  set_waiting(!copies && age >= kOverdueTime);
+  if (copies) return copy_some();
+  loop_.timers().start(patience_, loop_.now_ns() + rpc::kSecond);
+}
+
+// A view keeps its tail and its version of the index in memory. So the key-values that are not in
+// the db's file are copied, except for those that the result owns already.
+void LargeRange::release_view() {
+  db_ = view_->db();
+  std::map<const char*, const char*, std::greater<>> kept;  // The begin and end of each.
+  const std::string_view file = db_->mapped_bytes();
+  kept.emplace(file.data(), file.data() + file.size());
+  for (const std::string& chunk : result_.owned)
+    kept.emplace(chunk.data(), chunk.data() + chunk.size());
+  const auto own = [&](std::string_view& bytes) {
+    const auto before = kept.lower_bound(bytes.data());
+    if (before != kept.end() && std::less<>()(bytes.data(), before->second)) return;
+    bytes = result_.owned.emplace_back(bytes);
+  };
+  own(part_);
+  for (std::string_view& kv : std::span(result_.kvs).subspan(place_)) own(kv);
+  view_ = {};
+  charge_.set(account_, memory_of(result_));
+}
+
+bool LargeRange::may_copy() const {
+  constexpr std::int64_t kFewAnswers = std::int64_t{128} << 20;
+  const base::MemoryBudget& budget = account_->budget();
+  const std::int64_t limit = budget.limit(rpc::MemoryKind::kAnswers);
+  const bool is_overdue = loop_.now_ns() - begun_ns_ >= kOverdueTime.count();
+  return budget.used(rpc::MemoryKind::kAnswers) + static_cast<std::int64_t>(left_) <=
+         (is_overdue ? limit / 2 : std::min(limit / 4, kFewAnswers));
+}
+
+void LargeRange::set_waiting(bool is_waiting) {
+  if (std::exchange(is_waiting_, is_waiting) != is_waiting)
+    account_->budget().add_waiters(rpc::MemoryKind::kAnswers, is_waiting ? 1 : -1);
+}
+
 // What is sent meanwhile is either copied already or made in passing: no byte is lost or comes twice.
 void LargeRange::copy_some() {
-  if (copied_.empty()) copied_.reserve(left_);
+  if (copied_.empty()) {
+    copied_.reserve(left_);
+    charge_.set(account_, memory_of(result_) + left_);
+  }
   const std::size_t unmade = left_ - (copied_.size() - copied_sent_);
   make(std::min(unmade, kCopiedAtOnce), copied_);
   if (unmade > kCopiedAtOnce) return loop_.timers().start(patience_, loop_.now_ns() + 1);  // not in this pass
   part_ = {};
   result_ = {};
-  view_ = {};
+  db_.reset();
+  charge_.set(account_, copied_.size());
 }
 
 }  // namespace etcd::api

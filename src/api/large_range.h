@@ -1,12 +1,17 @@
 // LargeRange: the answer to a Range that lists much, encoded while it is sent, so that it never lies in memory as a whole and its first bytes leave
 // at once.
 //
-// Owner: the Rope of the response, on its connection's loop. It holds the ReadView that it reads, and with it pages of the db that could be used
-// again: for a client that takes longer than kPatienceNs what is left is copied to memory, a part in each pass of the loop, and the view let go.
+// Owner: the Rope of the response, on its connection's loop. It begins with the ReadView that it
+// reads. For a slow client it soon keeps only the db's version, which takes no private memory. But
+// the pages of that version cannot be used again, so after kPatienceNs the remainder is copied to
+// memory, a part in each pass of the loop, if the memory budget allows that.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -14,6 +19,7 @@
 #include "base/bytes.h"
 #include "mvcc/range.h"
 #include "mvcc/read_view.h"
+#include "rpc/client_memory.h"
 #include "rpc/loop.h"
 
 namespace etcd::api {
@@ -23,13 +29,22 @@ class LargeRange final : public base::RopeSource {
   // From so many bytes of key-values on it pays.
   static constexpr std::size_t kLargeBytes = 256 * 1024;
   static constexpr std::int64_t kPatienceNs = 5'000'000'000;
+  static constexpr std::chrono::nanoseconds kViewTime = std::chrono::milliseconds(100);
+  // Until then, only a few answers are copied. From then on the copy counts as waiting for memory,
+  // which ends connections that read nothing (rpc/connection.h).
+  static constexpr std::chrono::nanoseconds kOverdueTime = std::chrono::seconds(30);
   static constexpr std::size_t kCopiedAtOnce = 1024 * 1024;
 
   // Bytes of the key-values in the response; looks at each.
   static std::size_t bytes_of(const mvcc::RangeResult& result);
 
+  // Returns the private memory of the result itself.
+  static std::size_t memory_of(const mvcc::RangeResult& result);
+
   // `result` is of `view`, and `kv_bytes` what bytes_of() says of it. On the thread of `loop`, which must outlive it.
-  LargeRange(const apply::ResponseHeader& header, mvcc::ReadViewRef view, mvcc::RangeResult result, std::size_t kv_bytes, rpc::Loop& loop);
+  LargeRange(const apply::ResponseHeader& header, mvcc::ReadViewRef view, mvcc::RangeResult result, std::size_t kv_bytes, rpc::Loop& loop,
+             std::shared_ptr<rpc::Account> account);
+  ~LargeRange() override;
 
   std::size_t size() const override { return left_; }
   void append_next(std::size_t count, std::string& out) override;
@@ -37,10 +52,19 @@ class LargeRange final : public base::RopeSource {
  private:
   void make(std::size_t count, std::string& out);
   void next_part();
+  void on_timer();
+  void release_view();
+  bool may_copy() const;
+  void set_waiting(bool is_waiting);
   void copy_some();
 
   rpc::Loop& loop_;
+  const std::shared_ptr<rpc::Account> account_;
+  const std::int64_t begun_ns_;
+  rpc::ClientCharge charge_{rpc::MemoryKind::kAnswers};
+  bool is_waiting_ = false;  // for memory
   mvcc::ReadViewRef view_;
+  std::optional<bolt::ReadTx> db_;  // After view_, until the remainder is copied.
   mvcc::RangeResult result_;
   std::string small_;       // start, a tag or end
   std::string_view part_;   // what is made next, in small_ or in the view

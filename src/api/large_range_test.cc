@@ -19,7 +19,7 @@ class LargeRangeTest : public ::testing::Test {
   }
 
   mvcc::RangeResult all() { return mvcc::range(*store_.view(), {.key = "key", .range_end = "kez"}).value(); }
-  std::unique_ptr<LargeRange> large() { return std::make_unique<LargeRange>(header_, store_.view(), all(), LargeRange::bytes_of(all()), loop_); }
+  std::unique_ptr<LargeRange> large() { return std::make_unique<LargeRange>(header_, store_.view(), all(), LargeRange::bytes_of(all()), loop_, account_); }
   std::string expected() {
     const mvcc::ReadViewRef view = store_.view();
     return apply::encode_range_response(header_, all()).flatten();
@@ -31,6 +31,13 @@ class LargeRangeTest : public ::testing::Test {
     return out;
   }
 
+  void pass(std::chrono::nanoseconds time) {
+    clock_.now_ns += time.count() + 2'000'000;
+    loop_.run_once(0);
+  }
+  std::int64_t charged() const { return account_->held(rpc::MemoryKind::kAnswers); }
+
+  const std::shared_ptr<rpc::Account> account_ = std::make_shared<rpc::Account>(rpc::Client(), 0);
   base::Rng rng_{4};
   rpc::testing::ManualClock clock_;
   rpc::Loop loop_{clock_};
@@ -61,9 +68,9 @@ TEST_F(LargeRangeTest, ASlowClientHoldsTheViewForAWhileOnly) {
   (void)store_.view();
   EXPECT_EQ(store_.views().live_views(), 2U);
 
-  clock_.now_ns += LargeRange::kPatienceNs + 2'000'000;
-  loop_.run_once(0);
+  pass(LargeRange::kViewTime);
   store_.put("key", "newer still");
+  store_.flush();
   (void)store_.view();
   EXPECT_EQ(store_.views().live_views(), 1U);
   EXPECT_EQ(range->size(), whole.size() - out.size());
@@ -72,6 +79,7 @@ TEST_F(LargeRangeTest, ASlowClientHoldsTheViewForAWhileOnly) {
 
 TEST_F(LargeRangeTest, WhatASlowClientHasNotTakenIsCopiedInParts) {
   for (int i = 0; i < 50; ++i) store_.put("key" + std::to_string(i), std::string(LargeRange::kCopiedAtOnce / 10, static_cast<char>('a' + i % 26)));
+  store_.flush();
   const std::string whole = expected();
   const auto range = large();
   std::string out;
@@ -82,11 +90,31 @@ TEST_F(LargeRangeTest, WhatASlowClientHasNotTakenIsCopiedInParts) {
     clock_.now_ns += 2'000'000;
     loop_.run_once(0);
     if (passes % 2 == 0) range->append_next(100'000, out);  // it does take some
-    store_.put("other", std::to_string(passes));
-    (void)store_.view();
-  } while (store_.views().live_views() > 1);
-  EXPECT_GE(passes, 4);
+    store_.put("key1", std::to_string(passes));
+    store_.flush();
+  } while (passes < 10);
+  EXPECT_GT(charged(), 4'000'000);
   EXPECT_EQ(out + drain(*range), whole);
+}
+
+TEST_F(LargeRangeTest, CopiesOnlyTheTailWithoutFreeMemoryAndThenWaitsForSome) {
+  account_->budget().set_ceiling(rpc::MemoryKind::kAnswers, 100'000);
+  store_.flush();
+  store_.put("key7", std::string(20'000, 't'));
+  const std::string whole = expected();
+  auto range = large();
+  pass(std::chrono::nanoseconds(LargeRange::kPatienceNs));
+  for (int i = 0; i < kManyKeys; ++i) store_.put("key" + std::to_string(i), "newer");
+  store_.flush();
+  EXPECT_GT(charged(), 20'000);
+  EXPECT_LT(charged(), 40'000);
+  EXPECT_FALSE(account_->budget().has_waiters(rpc::MemoryKind::kAnswers));
+  pass(LargeRange::kOverdueTime);
+  EXPECT_TRUE(account_->budget().has_waiters(rpc::MemoryKind::kAnswers));
+  EXPECT_EQ(drain(*range), whole);
+  range.reset();
+  EXPECT_EQ(charged(), 0);
+  EXPECT_FALSE(account_->budget().has_waiters(rpc::MemoryKind::kAnswers));
 }
 
 }  // namespace

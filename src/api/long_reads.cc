@@ -14,8 +14,6 @@ namespace etcd::api {
 
 namespace {
 
-constexpr std::size_t kReadBytes = 1024;  // about what a read takes beside its request
-
 // How many keys at most the range looks at, whatever there are.
 std::int64_t most_keys(const mvcc::RangeOptions& options) {
   const bool cut_by_key = options.sort_order == mvcc::SortOrder::kNone ||
@@ -35,12 +33,14 @@ class WatchedAnswer final : public base::RopeSource {
     base::UniqueFunction<void(std::size_t slow)> on_gone;
   };
 
-  WatchedAnswer(base::Rope answer, rpc::Loop& loop, Events events)
+  WatchedAnswer(base::Rope answer, rpc::Loop& loop, const std::shared_ptr<rpc::Account>& account,
+                Events events)
       : answer_(std::move(answer)),
         left_(answer_.size()),
         loop_(loop),
         events_(std::move(events)),
         patience_([this] { tell_slow(); }) {
+    if (answer_.source() == nullptr) charge_.set(account, left_);
     wait();
   }
   ~WatchedAnswer() override { events_.on_gone(slow_); }
@@ -73,6 +73,7 @@ class WatchedAnswer final : public base::RopeSource {
   }
 
   base::Rope answer_;
+  rpc::ClientCharge charge_{rpc::MemoryKind::kAnswers};
   std::size_t left_;
   std::size_t piece_ = 0;  // of an answer that lies in memory
   std::size_t begun_ = 0;  // of that piece
@@ -103,9 +104,10 @@ struct LongReads::Read {
   rpc::Loop& loop;
   apply::ResponseHeader header = {};
   mvcc::ReadViewRef view = {};
+  rpc::ClientCharge charge{rpc::MemoryKind::kAnswers};  // for the result, until it is an answer
+  bool is_postponed = false;
 
-  // What it costs while it waits.
-  std::size_t bytes() const { return kReadBytes + call.request().size(); }
+  const std::shared_ptr<rpc::Account>& account() const { return call.info().origin.account; }
 };
 
 LongReads::LongReads(Context& context, Callers& callers, const Replies& replies)
@@ -134,6 +136,12 @@ bool is_long(const Context& context, const mvcc::ReadView& view, const mvcc::Ran
   return keys_read(view, options, LongReads::kKeysOnLoop + 1) > LongReads::kKeysOnLoop;
 }
 
+bool LongReads::takes(const rpc::CallInfo& call, std::size_t answer_bytes) const {
+  if (!context_.options.read_elsewhere || answer_bytes <= rpc::kMaxLightBytes) return false;
+  return answer_bytes > kBytesOnLoop ||
+         !has_free_memory(*call.origin.account, rpc::MemoryKind::kAnswers);
+}
+
 bool LongReads::takes(const mvcc::ReadView& view, const apply::TxnRequest& request) const {
   if (!context_.options.read_elsewhere) return false;
   std::int64_t left = kKeysOnLoop + 1;
@@ -156,17 +164,28 @@ void LongReads::enqueue(rpc::UnaryCall call, Job job) {
   std::unique_lock lock(mutex_);
   Line& line = lines_[std::move(peer)];
   const bool is_first = line.reads.empty();
-  if (!is_first && line.bytes + added.bytes() > kMaxWaitingBytes) {
-    lock.unlock();
-    return replies_.refuse(std::move(added.call), Error{Errc::kTooManyRequests});
-  }
-  line.bytes += added.bytes();
   line.reads.push_back(std::move(read));
   lock.unlock();
   if (is_first) start(added);
 }
 
+// Each read that is submitted holds a view, so a client has one at a time on each lane.
 void LongReads::start(Read& read) {
+  context_.lanes.here().long_reads.take(read.account()->client.id, [this, &read] { submit(read); });
+}
+
+void LongReads::wait_for_memory(Read& read) {
+  read.view = {};
+  Lane& lane = context_.lanes.here();
+  const auto wait = [this, &lane, &read] {
+    lane.answer_memory.wait(read.account(), [this, &read] { submit(read); });
+  };
+  if (std::exchange(read.is_postponed, true)) return wait();
+  lane.postponed_reads.take(read.account()->client.id, wait);
+  lane.long_reads.give_back(read.account()->client.id);
+}
+
+void LongReads::submit(Read& read) {
   read.view = context_.node.view();
   read.header = context_.lanes.here().header(*read.view);
   if (const Status may = check_caller(read); !may) {
@@ -176,9 +195,9 @@ void LongReads::start(Read& read) {
   context_.lanes.read_turns().run(read.call.info().origin.account, [this, &read] {
     // Nobody waits for what was cancelled, but its turn has to end.
     read.call.progress().work_ns = context_.clock.monotonic_ns();
-    if (!read.call.is_cancelled()) carry_out(read);
+    const bool is_done = read.call.is_cancelled() || try_to_carry_out(read);
     read.call.progress().work_end_ns = context_.clock.monotonic_ns();
-    read.loop.post([this, &read] { finish(read); });
+    read.loop.post([this, &read, is_done] { is_done ? finish(read) : wait_for_memory(read); });
   });
 }
 
@@ -193,17 +212,33 @@ Status LongReads::check_caller(const Read& read) {
   return callers_.check(read.call.info(), accesses);
 }
 
-// On the thread for it.
+// On the thread for it. Only the result shows whether the answer is small enough to pass anyway.
+bool LongReads::try_to_carry_out(Read& read) {
+  const bool has_memory = has_free_memory(*read.account(), rpc::MemoryKind::kAnswers);
+  if (!has_memory && read.is_postponed) return false;
+  carry_out(read);
+  const auto* const range = std::get_if<RangeJob>(&read.job);
+  const std::size_t bytes = range != nullptr ? range->bytes : read.charge.bytes();
+  if (has_memory || bytes <= rpc::kMaxLightBytes) return true;
+  std::visit([](auto& job) { job = {std::move(job.request)}; }, read.job);
+  read.charge.clear();
+  return false;
+}
+
 void LongReads::carry_out(Read& read) {
   if (auto* txn = std::get_if<TxnJob>(&read.job)) {
     txn->result = apply::run_read_txn(*read.view, txn->request, read.header, txn->counts);
     read.view = {};  // the response is whole
+    if (txn->result) read.charge.set(read.account(), txn->result->response.size());
     return;
   }
   auto& range = std::get<RangeJob>(read.job);
   const std::int64_t begun_ns = context_.clock.monotonic_ns();
   range.result = mvcc::range(*read.view, apply::range_options(range.request));
-  if (range.result) range.bytes = LargeRange::bytes_of(*range.result);
+  if (range.result) {
+    range.bytes = LargeRange::bytes_of(*range.result);
+    read.charge.set(read.account(), LargeRange::memory_of(*range.result));
+  }
   context_.metrics.observe_range(range.result.has_value(), context_.clock.monotonic_ns() - begun_ns);
 }
 
@@ -214,9 +249,13 @@ void LongReads::finish(Read& read) {
     const std::lock_guard lock(mutex_);
     Line& line = lines_.at(read.peer);
     owned = std::move(line.reads.front());
-    line.bytes -= owned->bytes();
   }
+  const std::uint64_t client = owned->account()->client.id;
+  Lane& lane = context_.lanes.here();
+  ClientSlots& slots = owned->is_postponed ? lane.postponed_reads : lane.long_reads;
   std::visit([&](auto& job) { answer(*owned, job); }, owned->job);
+  owned.reset();
+  slots.give_back(client);
 }
 
 void LongReads::answer(Read& read, RangeJob& job) {
@@ -225,7 +264,7 @@ void LongReads::answer(Read& read, RangeJob& job) {
   const std::int64_t keys = keys_read(apply::range_options(job.request), count);
   context_.lanes.here().note_keys(read.call.info(), {job.request.key, keys, job.bytes});
   if (job.bytes < LargeRange::kLargeBytes) return reply(read, RequestType::kRange, apply::encode_range_response(read.header, *job.result), count);
-  auto large = std::make_unique<LargeRange>(read.header, std::move(read.view), std::move(*job.result), job.bytes, read.loop);
+  auto large = std::make_unique<LargeRange>(read.header, std::move(read.view), std::move(*job.result), job.bytes, read.loop, read.account());
   reply(read, RequestType::kRange, base::Rope(std::move(large)), count);
 }
 
@@ -252,7 +291,7 @@ std::unique_ptr<base::RopeSource> LongReads::watched(base::Rope answer, const Re
   events.on_gone = [this, peer = read.peer, &loop = read.loop](std::size_t slow) {
     loop.post([this, peer, slow] { slow == 0 ? next(peer) : forget_slow(peer, slow); });
   };
-  return std::make_unique<WatchedAnswer>(std::move(answer), read.loop, std::move(events));
+  return std::make_unique<WatchedAnswer>(std::move(answer), read.loop, read.account(), std::move(events));
 }
 
 // Lets the next read begin although the answer is still here. False if too much is.

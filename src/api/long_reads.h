@@ -3,6 +3,8 @@
 // time: the next begins when the answer of the one before has left. So a client that asks for much
 // and reads little holds no more than one. If that takes long, the next begins nevertheless: behind
 // a proxy several clients share a connection, and one that is slow must not hold up the others.
+// If the client has no free memory for a large answer (rpc/client_memory.h), the result is dropped,
+// and the read is postponed until there is some.
 //
 // Called on the loops; the reading runs where Options::read_elsewhere has it run. Invariant:
 // whoever is in a line is started once, in order.
@@ -29,8 +31,6 @@ class LongReads {
  public:
   // More keys than that are read elsewhere: some 0.3 ms of work.
   static constexpr std::int64_t kKeysOnLoop = 2'000;
-  // Of requests that wait for one connection; above it the next is refused with kTooManyRequests.
-  static constexpr std::size_t kMaxWaitingBytes = 16 << 20;
   // An answer that takes longer to leave no longer holds up the connection's next read...
   static constexpr std::int64_t kSlowNs = 2'000'000'000;
   // ...unless others have taken as long, and all together would have more bytes than that.
@@ -44,7 +44,8 @@ class LongReads {
   static constexpr std::size_t kBytesOnLoop = 4 << 20;
 
   // Few keys may be many bytes. False also where there is no thread for it.
-  bool takes(std::size_t answer_bytes) const { return context_.options.read_elsewhere && answer_bytes > kBytesOnLoop; }
+  // While the client has no free memory, it also takes smaller answers, which then wait for some.
+  bool takes(const rpc::CallInfo& call, std::size_t answer_bytes) const;
   // Returns how many bytes of records a Range may read on the loop.
   std::size_t max_bytes_on_loop() const {
     return context_.options.read_elsewhere ? kBytesOnLoop : mvcc::RangeOptions().max_bytes;
@@ -63,13 +64,15 @@ class LongReads {
   using Job = std::variant<RangeJob, TxnJob>;
   struct Line {
     std::deque<std::unique_ptr<Read>> reads;
-    std::size_t bytes = 0;  // of their requests
     std::size_t slow_bytes = 0;  // of slow answers, for which no read waits
   };
 
   void enqueue(rpc::UnaryCall call, Job job);
   void start(Read& read);
+  void wait_for_memory(Read& read);
+  void submit(Read& read);
   Status check_caller(const Read& read);
+  bool try_to_carry_out(Read& read);
   void carry_out(Read& read);
   void finish(Read& read);
   void answer(Read& read, RangeJob& job);

@@ -181,17 +181,34 @@ TEST_F(LongReadsTest, OneThatIsCancelledMakesRoomForTheNext) {
 }
 
 TEST_F(LongReadsTest, WhatWaitsForOneConnectionIsBounded) {
+  rig_.memory->set_ceiling(base::MemoryKind::kRequests, 8 << 20);
   etcdserverpb::RangeRequest large;
-  large.set_key(std::string(1 << 20, 'a'));
+  large.set_key(std::string(500'000, 'a'));
   large.set_range_end("kez");
   const auto first = rig_.begin("KV/Range", all_keys());
   const auto second = rig_.begin("KV/Range", large.SerializeAsString());
   std::int32_t last = second;
-  for (std::size_t bytes = 0; bytes < LongReads::kMaxWaitingBytes; bytes += large.key().size()) last = rig_.begin("KV/Range", large.SerializeAsString());
+  for (int i = 0; i < 20; ++i) last = rig_.begin("KV/Range", large.SerializeAsString());
   EXPECT_FALSE(rig_.answer_of(second).ended);
-  EXPECT_EQ(rig_.outcome_of(last).message, "etcdserver: too many requests");
+  EXPECT_EQ(rig_.outcome_of(last).code, "8");
   run_one_job();
   EXPECT_EQ(count_of(rig_.outcome_of(first)), kKeys);
+}
+
+TEST_F(LongReadsTest, WaitsForMemoryWhileSmallReadsPass) {
+  base::MemoryCharge others(rig_.memory, base::MemoryKind::kAnswers);
+  others.set(rig_.memory->limit(base::MemoryKind::kAnswers) + 1);
+  rig_.memory->observe(rig_.memory->total());
+  const auto list = rig_.begin("KV/Range", all_keys(1000));
+  run_one_job();
+  rig_.pass(1'000'000'000);
+  EXPECT_TRUE(jobs_.empty());
+  EXPECT_FALSE(rig_.answer_of(list).ended);
+  EXPECT_EQ(rig_.call("KV/Range", one_key()).code, "0");
+  others.set(0);
+  rig_.pass(10'000'000);
+  run_one_job();
+  EXPECT_EQ(count_of(rig_.outcome_of(list)), 1000);
 }
 
 TEST_F(LongReadsTest, ALeaderIsLookedForElsewhereAmongManyCandidates) {

@@ -393,5 +393,18 @@ TEST(WatchService, StoppingEndsTheStreams) {
   EXPECT_EQ(late.answer().grpc_status(), "14");
 }
 
+TEST(WatchBudget, RefusesMoreWatchesOfACrowdedStreamWhileTheBudgetIsSpent) {
+  ApiRig rig;
+  Watching crowded(rig);
+  rig.memory->observe(rig.memory->total());
+  for (int i = 0; i < 100; ++i) crowded.create("k");
+  EXPECT_FALSE(crowded.take().back().canceled());
+  crowded.create("k");
+  EXPECT_EQ(crowded.take_one().cancel_reason(), "etcdserver: too many requests");
+  rig.memory->observe(0);
+  crowded.create("k");
+  EXPECT_FALSE(crowded.take_one().canceled());
+}
+
 }  // namespace
 }  // namespace etcd::api

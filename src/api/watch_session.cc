@@ -14,6 +14,8 @@ namespace etcd::api {
 namespace {
 
 constexpr std::uint32_t kRequestsAtOnce = 16;
+// A stream may have so many watches even if the memory budget is spent.
+constexpr std::size_t kGuaranteedWatches = 100;
 // What etcd allows a response beside what a request may have.
 constexpr std::size_t kResponseOverheadBytes = 512 * 1024;
 // Kubernetes' API server asks for progress again after 100 ms at the earliest.
@@ -119,6 +121,8 @@ void WatchSession::handle(const std::monostate&) {
 void WatchSession::handle(const WatchCreate& create) {
   if (create.request.start.value < 0) return refuse(text_of(Error{Errc::kCompacted}));
   if (const Status may = check_caller(create.request); !may) return refuse(whole_text(may.error()));
+  if (stream_.watches() >= kGuaranteedWatches && info().origin.account->budget().is_spent())
+    return refuse(text_of(Error{Errc::kTooManyRequests}));
   const auto started = stream_.watch(create.id, create.request);
   if (!started) return refuse(text_of(started.error()));
   if (auto span = StreamSpan::of_watch(lane_.context(), call_.info(), create.request))
@@ -219,7 +223,7 @@ bool WatchSession::on_progress(watch::WatchId id, Revision revision) {
 // If only the turn is over, flush() resumes the stream at the end of the pass.
 bool WatchSession::takes_more() {
   is_stalled_ |=
-      unsent_bytes() > kMaxUnsentBytes || is_finished_ || turns_.is_turn_over(rpc::Work::kEvents);
+      !call_.may_queue(unsent_bytes()) || is_finished_ || turns_.is_turn_over(rpc::Work::kEvents);
   return !is_stalled_;
 }
 

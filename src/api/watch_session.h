@@ -3,8 +3,9 @@
 // Requests come in, responses go out: those to requests at once, events when the hub steps. Both
 // gather in one batch of messages that leaves at the end of the loop's pass. A client that does not
 // read is sent no more than kMaxUnsentBytes and one response: above that the hub holds its events
-// back, in the log where they are anyway, and its requests are not read. The hub also holds them
-// back until the next pass once the client has used its turn for events (rpc/turns.h).
+// back, in the log where they are anyway, and its requests are not read. The hub holds them back
+// sooner while memory is short, and until the next pass once the client has used its turn for
+// events (rpc/turns.h).
 //
 // Owner of a session: the events of its call; it goes when the call is over. Everything on the
 // loop's thread.

@@ -17,11 +17,6 @@ bool is_heavy_write(std::int64_t cost) {
   return cost > WriteWindow::kMaxLightCost;
 }
 
-// A call takes about a kilobyte beside its request.
-std::int64_t bytes_held_by(const node::Proposal& proposal) {
-  return static_cast<std::int64_t>(proposal.request.size()) + 1024;
-}
-
 std::optional<Errc> reason_to_drop(const rpc::Origin& origin, const node::Proposal& proposal,
                                    std::chrono::nanoseconds now) {
   if (now.count() >= proposal.deadline_ns) return Errc::kTimeout;
@@ -40,9 +35,6 @@ void WriteQueues::write(const rpc::Origin& origin, std::int64_t cost, node::Prop
   follow_term(flow);
   if (flow.queue.empty() && has_room(flow) && (!is_heavy_write(cost) || admits_heavy(flow, now))) {
     return propose(flow, cost, std::move(proposal), now);
-  }
-  if (!flow.queue.empty() && deps_.windows.waiting_bytes > kMaxWaitingBytes) {
-    return proposal.done(fail(Errc::kTooManyRequests));
   }
   const std::int64_t limit_ns = (now + deps_.timeout).count();
   if (proposal.deadline_ns == 0 || proposal.deadline_ns > limit_ns) proposal.deadline_ns = limit_ns;
@@ -126,7 +118,6 @@ void WriteQueues::release(Flight& flight, std::int64_t cost, std::int64_t weight
 }
 
 void WriteQueues::enqueue(Flow& flow, Waiting write) {
-  deps_.windows.waiting_bytes += bytes_held_by(write.proposal);
   const rpc::TurnQueue* const connection = write.origin.turns.get();
   flow.queue.push(connection, std::move(write));
   if (!std::exchange(flow.is_backlogged, true)) backlogged_.push_back(&flow);
@@ -173,7 +164,6 @@ void WriteQueues::drop_unwanted(Flow& flow, std::chrono::nanoseconds now) {
 }
 
 void WriteQueues::end_wait(Flow& flow, Waiting write, std::chrono::nanoseconds now) {
-  deps_.windows.waiting_bytes -= bytes_held_by(write.proposal);
   write.origin.account->add_waited(now - write.since);
   if (const auto reason = reason_to_drop(write.origin, write.proposal, now)) {
     return write.proposal.done(fail(*reason));

@@ -3,6 +3,7 @@
 // A write may be proposed while its client has less than WriteWindow::kSize in flight on all lanes,
 // or less than an equal part of that on this lane. So a lane never depends on another to wake it.
 // Other writes wait in a queue for each connection, and a client's connections take turns.
+// Their calls count in the memory budget, so the server refuses a client that has too many.
 // Each raft term has new windows, because proposals that were lost with a leader keep their weight
 // until they time out.
 //
@@ -37,9 +38,6 @@ enum class WritePurpose : std::uint8_t { kData, kMaintenance };
 
 class WriteQueues {
  public:
-  // While more bytes wait on all lanes, a client that has a queue gets kTooManyRequests.
-  static constexpr std::int64_t kMaxWaitingBytes = 256 << 20;
-
   struct Dependencies {
     WriteWindows& windows;
     std::size_t lane;  // below windows.lanes()

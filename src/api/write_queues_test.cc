@@ -188,7 +188,6 @@ TEST_F(WriteQueuesTest, ReturnsTheWholeWindowWhateverHappensToWrites) {
     apply(log_.size());
   }
   EXPECT_EQ(std::ssize(answers_), writes_);
-  EXPECT_EQ(windows_.waiting_bytes, 0);
   EXPECT_EQ(windows_.window_of(connections[0].account->client.id)->weight, 0);
 }
 

@@ -70,8 +70,6 @@ class WriteWindows {
   void note_active(std::size_t lane, std::uint64_t client, std::chrono::nanoseconds now);
   bool are_others_active(std::uint64_t client, std::chrono::nanoseconds now) const;
 
-  std::atomic<std::int64_t> waiting_bytes = 0;  // in the queues of all lanes
-
  private:
   static constexpr std::int64_t kLongAgo = INT64_MIN / 2;
   // The last client of a lane, and when a different one was last active there.

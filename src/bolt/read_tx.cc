@@ -56,6 +56,10 @@ std::uint64_t ReadTx::txid() const {
   return version_->meta().txid;
 }
 
+std::string_view ReadTx::mapped_bytes() const {
+  return version_->pages().raw(PageId(0), version_->meta().high_water.value);
+}
+
 std::uint64_t ReadTx::size_bytes() const {
   return version_->size_bytes();
 }

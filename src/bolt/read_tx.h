@@ -64,6 +64,8 @@ class ReadTx {
   std::uint64_t txid() const;
   // The size of the db as this version has it: what SnapshotReader streams.
   std::uint64_t size_bytes() const;
+  // Returns those bytes. Every key and value of this version lies in them.
+  std::string_view mapped_bytes() const;
   // For a caller with checksums of its own, one of which does not match. Returns `mismatch`, unless
   // the db was opened with Options::on_mismatch: then it calls that, and returns success.
   Status on_mismatch(Error mismatch) const;

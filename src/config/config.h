@@ -192,6 +192,7 @@ struct ExtensionConfig {
   std::string space_alarm{kAutomatic};  // or "manual"
   bool progress_on_read = true;
   std::uint64_t background_io_limit = 0;  // It counts bytes a second; 0 means no limit.
+  std::uint64_t memory_budget = 0;        // It counts bytes; 0 follows the container's limit.
   std::string console = "local";          // It may also be "on" or "off".
   std::string request_log;                // If it is empty, no request log is written.
   std::string request_log_level = "writes";  // or "deletes", "all"

@@ -387,6 +387,10 @@ std::vector<Flag> extension_flags(Config& config) {
       {kSection, "leader-priority", &config.cluster.leader_priority,
        "The lead moves to the healthy member with the highest number, which may be negative. See "
        "[Who leads](leadership.md#priorities)."},
+      {kSection, "memory-budget", &e.memory_budget,
+       "Bytes of private memory that the member keeps within, at least 67108864; 0 for three "
+       "quarters of the container's limit or of the machine's memory. See "
+       "[Memory](sizing.md#memory)."},
       {kSection, "move-pages", choice(e.move_pages, {kAutomatic, "never"}),
        "Whether pages move to make the db file smaller: `auto` or `never`. With `never`, only free "
        "pages at its very end leave the file; the others need `etcdctl defrag`, as in etcd."},

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/go_text.h"
+#include "base/memory_budget.h"
 #include "base/wire.h"
 #include "config/flags.h"
 
@@ -206,6 +207,7 @@ Status validate(const Config& config, base::Logger& logger) {
     return invalid("--background-io-limit must be 0 or at least 1048576 bytes a second (set to " +
                    std::to_string(limit) + ")");
   }
+  TRY(check_memory_budget(config.extensions.memory_budget));
   if (const Duration absent = config.repair.remove_absent_after;
       absent != Duration(0) && absent < std::chrono::seconds(1)) {
     return invalid("--remove-absent-after must be 0 or at least 1s (set to " +
@@ -227,6 +229,13 @@ Status check_listen_urls(const MemberConfig& config) {
     }
   }
   return {};
+}
+
+Status check_memory_budget(std::uint64_t bytes) {
+  constexpr std::uint64_t kMin = base::MemoryBudget::kMinBytes;
+  if (bytes == 0 || bytes >= kMin) return {};
+  return invalid("--memory-budget must be 0 or at least " + std::to_string(kMin) +
+                 " bytes (set to " + std::to_string(bytes) + ")");
 }
 
 Result<Retention> compaction_retention(const ClusterConfig& config) {

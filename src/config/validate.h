@@ -24,6 +24,9 @@ Status check_listen_urls(const MemberConfig& config);
 // Of the versions of TLS, and whether cipher suites mean anything with them. kInvalid.
 Status check_tls_versions(const SecurityConfig& config);
 
+// Of --memory-budget. kInvalid.
+Status check_memory_budget(std::uint64_t bytes);
+
 // How much history auto-compaction keeps; none if neither is set.
 struct PeriodicRetention {
   Duration period;

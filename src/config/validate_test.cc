@@ -58,6 +58,17 @@ TEST(ListenUrls, GrpcAndHttpNeedAddressesOfTheirOwn) {
             "cannot bind both --listen-client-urls and --listen-client-http-urls on the same url http://localhost:2379");
 }
 
+TEST(Validate, RejectsAMemoryBudgetThatLooksLikeMebibytes) {
+  Config config;
+  config.extensions.memory_budget = 256;
+  const Status refused = validate(config, base::null_logger());
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().detail,
+            "--memory-budget must be 0 or at least 67108864 bytes (set to 256)");
+  config.extensions.memory_budget = 64 << 20;
+  EXPECT_TRUE(validate(config, base::null_logger()));
+}
+
 TEST(Validate, RejectsABackgroundIoLimitBelowAMebibyte) {
   Config config;
   config.extensions.background_io_limit = 50;

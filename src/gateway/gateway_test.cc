@@ -190,6 +190,22 @@ TEST(Gateway, ALargeAnswerBecomesJsonElsewhere) {
   EXPECT_GT(answer.body.size(), kLargeValueBytes);
 }
 
+TEST(Gateway, ConvertsALongListOnlyAsFastAsItsClientReads) {
+  etcdserverpb::RangeResponse list;
+  for (int i = 0; i < 5000; ++i) list.add_kvs()->set_value(std::string(1000, 'v'));
+  World world;
+  world.on_range = [&](rpc::UnaryCall call) { std::move(call).respond(encoded(list)); };
+  world.run([&] { world.calls->receive("POST /v3/kv/range HTTP/1.1\r\nHost: h\r\n\r\n"); });
+  for (int pass = 0; pass < 500; ++pass) world.run([] {});
+  EXPECT_GT(world.calls->unsent_bytes(), 0U);
+  EXPECT_LT(world.calls->unsent_bytes(), 1'200'000U);
+  std::string output;
+  for (int pass = 0; pass < 500; ++pass) output += world.output();
+  EXPECT_TRUE(output.ends_with("\r\n0\r\n\r\n"));
+  EXPECT_TRUE(parsed(output).body ==
+              Messages().of("/etcdserverpb.KV/Range").response.to_json(list.SerializeAsString()));
+}
+
 TEST(Gateway, AClientMayLeaveWhileItsAnswerBecomesJson) {
   World world;
   world.on_range = answer_much;
@@ -548,13 +564,15 @@ TEST(Gateway, AMessageOverAWebSocketHasALimit) {
 }
 
 TEST(Gateway, MessagesOverWebSocketsCountWithTheRequestsOfAllConnections) {
-  World world({.max_unfinished_bytes_of_all = 100, .granted_unfinished_bytes = 50});
+  World world;
+  world.shard->memory().set_ceiling(rpc::MemoryKind::kRequests, 100);
   std::optional<rpc::StreamCall> stream;
   bool half_closed = false;
   echo_watch(world, stream, half_closed);
   world.upgrade("/v3/watch");
-  EXPECT_EQ(world.say("{" + std::string(200, ' ')), std::vector<std::string>{"close 1013"});
-  EXPECT_EQ(world.shard->held_bytes(), 0U);
+  EXPECT_EQ(world.say("{" + std::string(200, ' ')), std::vector<std::string>{});
+  EXPECT_EQ(world.say(std::string(10'000, ' ')), std::vector<std::string>{"close 1013"});
+  EXPECT_EQ(world.shard->memory().used(rpc::MemoryKind::kRequests), 0);
 }
 
 TEST(Gateway, AMethodThatTakesNothingStopsAWebSocketsClient) {

@@ -23,6 +23,7 @@ void HttpCall::begin(const rpc::HttpRequest& request, const Route& route, const 
   listen_to_client();
   JsonCallEvents events;
   events.on_message = [this](std::string json) { on_message(std::move(json)); };
+  if (!is_stream_) events.on_piece = [this](std::string text) { write(std::move(text)); };
   events.on_end = [this](const rpc::GrpcStatus& status) { on_end(status); };
   call_ = std::make_unique<JsonCall>(client, *method, messages, std::move(head.call), std::move(events));
   if (!is_stream_ && run_elsewhere) call_->convert_elsewhere(run_elsewhere);
@@ -45,16 +46,21 @@ void HttpCall::on_message(std::string json) {
     answer_ = std::move(json);
     return;
   }
+  write(result_json(json) + "\n");
+}
+
+void HttpCall::write(std::string text) {
   if (!body_) {
     rpc::HttpFields head = fields();
     head.emplace_back("Grpc-Metadata-Content-Type", "application/grpc");
     body_ = std::move(*std::exchange(responder_, std::nullopt)).begin(200, std::move(head));
   }
-  if (!body_->write(base::Rope(result_json(json) + "\n"))) call_->pause();
+  if (!body_->write(base::Rope(std::move(text)))) call_->pause();
 }
 
 void HttpCall::on_end(const rpc::GrpcStatus& status) {
   if (is_stream_ && call_->was_made()) return end_stream(status);
+  if (body_) return status.ok() ? body_->end() : body_.reset();
   if (!status.ok()) return refuse(status);
   extra_.emplace_back("Grpc-Metadata-Content-Type", "application/grpc");
   respond(200, std::move(answer_));

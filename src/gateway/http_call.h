@@ -27,6 +27,7 @@ class HttpCall : public std::enable_shared_from_this<HttpCall> {
  private:
   void listen_to_client();
   void on_message(std::string json);
+  void write(std::string text);
   void on_end(const rpc::GrpcStatus& status);
   void end_stream(const rpc::GrpcStatus& status);
   void leave();
@@ -38,7 +39,7 @@ class HttpCall : public std::enable_shared_from_this<HttpCall> {
   std::unique_ptr<JsonCall> call_;
   bool is_stream_ = false;
   std::string answer_;                 // of a unary call
-  std::optional<rpc::HttpBody> body_;  // of a stream, once it has begun
+  std::optional<rpc::HttpBody> body_;  // of a stream or a large answer, once it has begun
 };
 
 }  // namespace etcd::gateway

@@ -3,6 +3,8 @@
 #include <utility>
 #include <variant>
 
+#include "rpc/turns.h"
+
 namespace etcd::gateway {
 
 namespace {
@@ -11,6 +13,9 @@ namespace {
 constexpr int kMessagesAtOnce = 64;
 // JSON of an answer with more takes milliseconds.
 constexpr std::size_t kBytesOnLoop = 1024 * 1024;
+// A larger answer is converted in parts, as its client reads them.
+constexpr std::size_t kMaxWholeBytes = std::size_t{256} << 10;
+constexpr std::size_t kPartBytes = std::size_t{32} << 10;
 
 rpc::GrpcStatus invalid(std::string text) {
   return {rpc::GrpcCode::kInvalidArgument, std::move(text)};
@@ -26,7 +31,7 @@ JsonCall::JsonCall(const rpc::LocalClient& client, const rpc::Method& method, co
       events_(std::move(events)) {
   rpc::LocalCallEvents of_call;
   of_call.on_wanted = [this] { pump(); };
-  of_call.on_message = [this](const base::Rope& message) { on_message(message); };
+  of_call.on_message = [this](base::Rope message) { on_message(std::move(message)); };
   of_call.on_end = [this](const rpc::GrpcStatus& status) { end(status); };
   call_ = client.make(method, std::move(head), std::move(of_call));
 }
@@ -108,24 +113,53 @@ void JsonCall::make(std::string request) {
   call_->start(base::SharedBytes(std::move(request)));
 }
 
-void JsonCall::on_message(const base::Rope& message) {
+void JsonCall::on_message(base::Rope message) {
   if (over_) return;
-  std::string bytes = message.flatten();
-  if (run_elsewhere_ == nullptr || bytes.size() <= kBytesOnLoop) return tell(messages_.response.to_json(bytes));
-  call_->pause();  // the end waits, too
+  if (events_.on_piece && message.size() > kMaxWholeBytes) {
+    parts_.emplace(std::move(message), kPartBytes);
+    call_->pause();
+    return convert_later();
+  }
+  auto json = messages_.response.to_json(message.flatten());
+  json ? events_.on_message(std::move(*json)) : end({rpc::GrpcCode::kInternal, json.error().detail});
+}
+
+void JsonCall::pause() {
+  is_paused_ = true;
+  call_->pause();
+}
+
+void JsonCall::resume() {
+  is_paused_ = false;
+  parts_ ? convert_later() : call_->resume();
+}
+
+void JsonCall::convert_later() {
+  if (is_paused_ || over_ || std::exchange(is_converting_, true)) return;
+  client_.origin().turns->defer([this, alive = std::weak_ptr(is_posted_)] {
+    if (!alive.expired() && !over_ && parts_) convert();
+  });
+  client_.post([] {});  // The loop looks at the turns at the end of a pass.
+}
+
+void JsonCall::convert() {
+  JsonParts::Part part = parts_->take();
+  if (run_elsewhere_ == nullptr || part.encoded.size() <= kBytesOnLoop)
+    return tell_piece(part.to_json(messages_.response), part.is_last);
   (*run_elsewhere_)(client_.origin(), [this, client = client_, type = messages_.response,
-                                       bytes = std::move(bytes),
-                                       alive = std::weak_ptr(is_posted_)] {
-    client.post([this, alive, json = type.to_json(bytes)]() mutable {
-      if (alive.expired() || over_) return;
-      tell(std::move(json));
-      call_->resume();
+                                       part = std::move(part), alive = std::weak_ptr(is_posted_)] {
+    client.post([this, alive, text = part.to_json(type), is_last = part.is_last]() mutable {
+      if (!alive.expired() && !over_) tell_piece(std::move(text), is_last);
     });
   });
 }
 
-void JsonCall::tell(Result<std::string> json) {
-  json ? events_.on_message(std::move(*json)) : end({rpc::GrpcCode::kInternal, json.error().detail});
+void JsonCall::tell_piece(Result<std::string> text, bool is_last) {
+  is_converting_ = false;
+  if (!text || is_last) parts_.reset();
+  if (!text) return end({rpc::GrpcCode::kInternal, text.error().detail});
+  events_.on_piece(std::move(*text));
+  is_last ? call_->resume() : convert_later();
 }
 
 void JsonCall::end(const rpc::GrpcStatus& status) {
@@ -135,6 +169,7 @@ void JsonCall::end(const rpc::GrpcStatus& status) {
 
 void JsonCall::cancel() {
   over_ = true;
+  parts_.reset();
   call_->cancel();
 }
 

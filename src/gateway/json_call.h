@@ -8,10 +8,12 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "base/unique_function.h"
+#include "gateway/json_parts.h"
 #include "gateway/json_splitter.h"
 #include "gateway/messages.h"
 #include "gateway/routes.h"
@@ -26,6 +28,8 @@ using RunElsewhere = std::function<void(const rpc::Origin&, base::UniqueFunction
 struct JsonCallEvents {
   // A message of the method, as JSON without a line break.
   base::UniqueFunction<void(std::string json)> on_message = {};
+  // If this is set, the large answer of a unary method comes here instead, in pieces of one text.
+  base::UniqueFunction<void(std::string text)> on_piece = {};
   // Nothing follows.
   base::UniqueFunction<void(const rpc::GrpcStatus&)> on_end = {};
   // More text may be fed: what came is used up, but for the beginning of a message.
@@ -41,16 +45,15 @@ class JsonCall {
   // Of a unary or server-streaming method the first message makes the call, and no text an empty one; what follows is
   // passed over. A bidirectional call begins at once; text that is no message ends its input, as in etcd.
   void start();
-  // Has `run`, which must outlive it, make JSON of a large answer. Before start(), and for a unary method alone:
-  // meanwhile the call is paused, whatever the client's end says.
+  // Has `run`, which must outlive it, convert the pieces that are large themselves. Before start().
   void convert_elsewhere(const RunElsewhere& run) { run_elsewhere_ = &run; }
   void feed(std::string_view text);
   void end_input();
   // Text that is held here, at most one unfinished message once the call is hungry.
   std::size_t held_bytes() const { return splitter_.held_bytes(); }
 
-  void pause() { call_->pause(); }
-  void resume() { call_->resume(); }
+  void pause();
+  void resume();
   // The client has gone: no more events.
   void cancel();
   // The method was called; else its request could not be read.
@@ -64,8 +67,10 @@ class JsonCall {
   void make(std::string request);
   void finish_input();
   void end(const rpc::GrpcStatus& status);
-  void on_message(const base::Rope& message);
-  void tell(Result<std::string> json);
+  void on_message(base::Rope message);
+  void convert_later();
+  void convert();
+  void tell_piece(Result<std::string> text, bool is_last);
 
   const rpc::LocalClient client_;
   const MethodMessages& messages_;
@@ -74,6 +79,9 @@ class JsonCall {
   JsonSplitter splitter_;
   std::unique_ptr<rpc::LocalCall> call_;
   const RunElsewhere* run_elsewhere_ = nullptr;
+  std::optional<JsonParts> parts_;  // While it is set, call_ is paused, so that its end waits.
+  bool is_converting_ = false;      // The next of parts_ is under way.
+  bool is_paused_ = false;
   bool hungry_ = false;      // nothing whole is left of the text
   bool input_over_ = false;  // the method gets no more messages
   bool was_made_ = false;

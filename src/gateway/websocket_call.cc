@@ -1,5 +1,6 @@
 #include "gateway/websocket_call.h"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -10,8 +11,6 @@ namespace etcd::gateway {
 
 WebSocketCall::WebSocketCall(rpc::LocalClient client, std::size_t max_message_bytes)
     : client_(std::move(client)), max_message_bytes_(max_message_bytes), reader_(max_message_bytes) {}
-
-WebSocketCall::~WebSocketCall() { client_.hold(held_bytes_, 0); }
 
 // What listens keeps this alive until the connection is done.
 void WebSocketCall::open(rpc::HttpResponder responder, rpc::HttpResponse handshake) {
@@ -89,7 +88,13 @@ void WebSocketCall::advance() {
 void WebSocketCall::hold() {
   const std::size_t waiting = waiting_ ? waiting_->size() : 0;
   const std::size_t taken = call_ ? call_->held_bytes() : 0;
-  if (!client_.hold(held_bytes_, input_.size() + reader_.held_bytes() + waiting + taken)) close(CloseCode::kTryAgainLater);
+  const std::size_t bytes = input_.size() + reader_.held_bytes() + waiting + taken;
+  const std::shared_ptr<rpc::Account>& account = client_.origin().account;
+  const bool may_grow =
+      bytes <= std::max(held_.bytes(), rpc::kMaxSmallRequestBytes) ||
+      rpc::has_free_memory(*account, rpc::MemoryKind::kRequests, rpc::load_of(held_.bytes()));
+  held_.set(account, bytes);
+  if (!may_grow) close(CloseCode::kTryAgainLater);
 }
 
 void WebSocketCall::take(WebSocketEvent event) {

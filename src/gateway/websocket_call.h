@@ -12,6 +12,7 @@
 
 #include "gateway/json_call.h"
 #include "gateway/websocket_frames.h"
+#include "rpc/client_memory.h"
 #include "rpc/http.h"
 
 namespace etcd::gateway {
@@ -19,7 +20,6 @@ namespace etcd::gateway {
 class WebSocketCall : public std::enable_shared_from_this<WebSocketCall> {
  public:
   WebSocketCall(rpc::LocalClient client, std::size_t max_message_bytes);
-  ~WebSocketCall();
   WebSocketCall(const WebSocketCall&) = delete;
   WebSocketCall& operator=(const WebSocketCall&) = delete;
 
@@ -44,7 +44,7 @@ class WebSocketCall : public std::enable_shared_from_this<WebSocketCall> {
 
   const rpc::LocalClient client_;
   const std::size_t max_message_bytes_;
-  std::size_t held_bytes_ = 0;  // as charged to all connections
+  rpc::ClientCharge held_{rpc::MemoryKind::kRequests};
   WebSocketReader reader_;
   std::optional<rpc::HttpBody> tunnel_;  // until this side is closed
   std::unique_ptr<JsonCall> call_;

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <chrono>
 #include <future>
-#include <thread>
 #include <utility>
 
 #include "api/auth/passwords.h"
 #include "api/auth/tokens.h"
+#include "api/memory_metrics.h"
 #include "config/build_info.h"
 #include "config/validate.h"
 #include "datadir/contents.h"
@@ -54,7 +54,7 @@ void drain(rpc::Server& server) {
 
 Member::Member(const Config& config, Process process)
     : config_(config), process_(std::move(process)) {
-  const unsigned cores = std::thread::hardware_concurrency();
+  const unsigned cores = base::usable_cores();
   for (std::size_t i = 0; i < io_thread_count(cores); ++i) {
     io_.push_back(std::make_unique<LoopThread>("io-" + std::to_string(i), clock_));
     io_loops_.push_back(&io_.back()->loop());
@@ -114,6 +114,7 @@ Status Member::open_parts() {
   peer_side_.use_proxies(proxies);
   log_summary(config_, has_wal, logger_);
   config::add_build_info(metrics_);
+  api::export_memory(process_.memory, metrics_);
   TRY_ASSIGN(traces_, TraceExporter::open(config_.monitoring, metrics_, logger_));
   TRY_ASSIGN(request_log_, RequestLog::open(config_, files_, metrics_));
   std::string root_password;
@@ -171,6 +172,7 @@ Status Member::open_node(node::NodeOptions options) {
     TRY_ASSIGN(archive_, ArchiveSide::open(config_, files_, metrics_, clock_, logger_));
   }
   options.apply.archive = archive_.get();
+  node::use_budget(options, process_.memory);
   if (config_.repair.checksums == "warn")
     options.start.db.on_mismatch = bolt::log_mismatches(logger_);
   options.transport = &peer_side_.peers();

@@ -19,6 +19,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/metrics.h"
+#include "base/process_limits.h"
 #include "member/archive_side.h"
 #include "member/descriptors.h"
 #include "member/disk_gauges.h"
@@ -57,6 +58,7 @@ struct Process {
   std::function<void(bool)> watch_mapped_files = [](bool) {};
   decltype(api::Options::pprof) pprof = {};
   std::optional<node::Fault> fault = {};  // It has caused this start.
+  std::shared_ptr<base::MemoryBudget> memory = std::make_shared<base::MemoryBudget>();
 };
 
 class Member {
@@ -142,7 +144,7 @@ class Member {
   StageThread work_{"work", clock_};
   // A client uses one at a time, so its long reads leave the other to the rest.
   WorkerThreads read_{"read", 2, clock_, Share::kWhole};
-  WorkerThreads hash_{"hash", std::thread::hardware_concurrency(), clock_};  // For passwords.
+  WorkerThreads hash_{"hash", base::usable_cores(), clock_};  // For passwords.
   // For signed tokens. They do not wait behind passwords, which take a thousand times as long.
   StageThread verify_{"verify", clock_};
   node::Worker verifier_{verify_.wakeup()};

@@ -2,6 +2,7 @@
 #include <chrono>
 #include <utility>
 
+#include "api/errors.h"
 #include "api/requests/call_spans.h"
 #include "member/lifecycle/wanted_members.h"
 #include "member/member.h"
@@ -59,6 +60,7 @@ Status Member::listen_for_monitors() {
   const Urls& urls = config_.monitoring.listen_metrics_urls;
   if (urls.empty()) return {};
   rpc::Options options = rpc_options(config_);
+  options.use_budget(process_.memory);
   options.max_connections = max_connections_.monitors;
   options.http_idle_timeout_ns = 5 * rpc::kMinute;  // Forgotten connections must not fill the port.
   monitors_ = std::make_unique<rpc::Server>(options, no_services_, api_->http_handler(true),
@@ -73,6 +75,8 @@ Status Member::listen_for_monitors() {
 
 rpc::Options Member::client_options() {
   rpc::Options options = rpc_options(config_);
+  options.use_budget(process_.memory);
+  options.overload_message = api::text_of(Error{Errc::kTooManyRequests});
   options.turn = std::chrono::milliseconds(1);
   options.hold_before_serving = kHoldClients;
   options.max_connections = max_connections_.clients;

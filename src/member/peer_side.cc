@@ -176,7 +176,8 @@ void PeerSide::use_tls(const TlsSide& tls) {
 }
 
 Status PeerSide::listen(rpc::HttpHandler pages, std::vector<rpc::Loop*> handshake_loops, std::size_t max_connections) {
-  rpc::Options options;
+  rpc::Options options;  // It has a budget of its own, so that no client can hold up a member.
+  options.memory->set_ceiling(base::MemoryKind::kRequests, 2 * peer::kMaxMessageBytes);
   options.max_connections = max_connections;
   options.max_handshakes = std::min(options.max_handshakes, max_connections / 8);  // four times as many at most: strangers leave half to the members
   options.max_http_body_bytes = peer::kMaxMessageBytes;

@@ -1,7 +1,7 @@
-// Account: the work that one client has caused on one loop.
+// Account: the work that one client has caused on one loop, and the memory that it holds there.
 //
 // Owner: the loop's Accounts, and each call of the client. Only the loop counts requests, errors
-// and bytes. Any thread may add time and read the counters.
+// and bytes. Any thread may add time, hold memory and read the counters.
 #pragma once
 
 #include <array>
@@ -10,9 +10,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <list>
+#include <memory>
 #include <utility>
 #include <vector>
 
+#include "base/memory_budget.h"
 #include "rpc/client.h"
 
 namespace etcd::rpc {
@@ -53,7 +55,9 @@ inline constexpr std::size_t kKindsOfWork = 3;
 class Account {
  public:
   // `methods` is the size of the server's ServiceTable.
-  Account(Client of, std::size_t methods) : client(std::move(of)), by_method_(methods) {}
+  Account(Client of, std::size_t methods,
+          std::shared_ptr<base::MemoryBudget> budget = std::make_shared<base::MemoryBudget>())
+      : client(std::move(of)), by_method_(methods), budget_(std::move(budget)) {}
 
   const Client client;
 
@@ -73,6 +77,16 @@ class Account {
   void add_waited(std::chrono::nanoseconds time) {
     counters_.waited_ns.fetch_add(time.count(), std::memory_order_relaxed);
   }
+
+  // See client_memory.h. `bytes` may be negative.
+  void hold(base::MemoryKind kind, std::int64_t bytes) {
+    held_[static_cast<std::size_t>(kind)].fetch_add(bytes, std::memory_order_relaxed);
+    budget_->add(kind, bytes);
+  }
+  std::int64_t held(base::MemoryKind kind) const {
+    return held_[static_cast<std::size_t>(kind)].load(std::memory_order_relaxed);
+  }
+  base::MemoryBudget& budget() const { return *budget_; }
 
   Usage usage() const {
     Usage usage;
@@ -96,6 +110,8 @@ class Account {
 
   UsageIn<Counter> counters_;
   std::vector<Counter> by_method_;
+  const std::shared_ptr<base::MemoryBudget> budget_;
+  std::array<Counter, base::kMemoryKinds> held_ = {};
 
   // The remaining fields belong to Turns.
   std::uint64_t pass_ = 0;  // the pass to which used_ refers

@@ -10,7 +10,7 @@ std::shared_ptr<Account> Accounts::enter(Client client, std::chrono::nanoseconds
   const auto [found, is_new] = entries_.try_emplace(client.id);
   Entry& entry = found->second;
   if (is_new) {
-    entry.account = std::make_shared<Account>(std::move(client), methods_);
+    entry.account = std::make_shared<Account>(std::move(client), methods_, budget_);
     entry.older = entry.newer = {{}, now};
   } else if (entry.connections == 0) {
     departed_.erase(entry.place);

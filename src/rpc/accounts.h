@@ -12,6 +12,7 @@
 #include <memory>
 #include <mutex>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "rpc/account.h"
@@ -38,7 +39,9 @@ class Accounts {
   static constexpr std::chrono::seconds kPeriod{5};
 
   // `methods` is the size of the server's ServiceTable. All times are monotonic.
-  explicit Accounts(std::size_t methods) : methods_(methods) {}
+  explicit Accounts(std::size_t methods, std::shared_ptr<base::MemoryBudget> budget =
+                                             std::make_shared<base::MemoryBudget>())
+      : methods_(methods), budget_(std::move(budget)) {}
 
   // Adds a connection to the client's account, which is created if necessary.
   std::shared_ptr<Account> enter(Client client, std::chrono::nanoseconds now);
@@ -70,6 +73,7 @@ class Accounts {
   void begin_period(std::chrono::nanoseconds now);
 
   const std::size_t methods_;
+  const std::shared_ptr<base::MemoryBudget> budget_;
   std::size_t connected_ = 0;  // clients
   std::chrono::nanoseconds shared_until_ = std::chrono::nanoseconds::min();
   std::chrono::nanoseconds next_period_ = std::chrono::nanoseconds::min();

@@ -102,6 +102,9 @@ bool StreamCall::send(MessageBatch messages) {
 std::size_t StreamCall::queued_bytes() const {
   return (*handle_)->queued_bytes();
 }
+bool StreamCall::may_queue(std::size_t bytes) const {
+  return (*handle_)->may_queue(bytes);
+}
 void StreamCall::finish(GrpcStatus status) {
   (*handle_)->end(std::move(status));
 }

@@ -144,6 +144,8 @@ class StreamCall {
   bool send(MessageBatch messages);
   // Bytes that were sent here and have not gone to the socket.
   std::size_t queued_bytes() const;
+  // Returns false if send() would return false with so many bytes queued.
+  bool may_queue(std::size_t bytes) const;
   // Ends the call after what was queued. The first one counts.
   void finish(GrpcStatus status);
 

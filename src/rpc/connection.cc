@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <optional>
 #include <utility>
 
@@ -19,6 +20,12 @@ constexpr int kReadsAtOnce = 4;    // from one connection in one pass
 constexpr int kBatchesAtOnce = 4;  // written to one connection in one pass
 constexpr std::size_t kPiecesAtOnce = 64;
 constexpr std::int64_t kLinger = kSecond;  // for the client to read the last output
+constexpr std::chrono::nanoseconds kReadersInterval = std::chrono::milliseconds(100);
+// A client is slow if more than a batch has waited for the first time, or anything for the second.
+// It is stalled if it has taken nothing for the second.
+constexpr std::chrono::nanoseconds kSlowReaderTime = std::chrono::milliseconds(500);
+constexpr std::chrono::nanoseconds kStalledReaderTime = std::chrono::seconds(5);
+constexpr std::size_t kMinProgressBytes = 4096;  // Answers to pings are not progress.
 
 enum class Opening : std::uint8_t { kTooShort, kHttp1, kHttp2, kNeither };
 
@@ -115,6 +122,7 @@ void Connection::read_some() {
     if (stage_ == Stage::kDead) return;
     if (got.bytes < buffer.size() && !channel_->has_input()) return;
     if (protocol_ != nullptr && protocol_->turns().must_wait()) break;
+    if (!wants_input()) break;
   }
   note_unread();
 }
@@ -181,7 +189,30 @@ void Connection::update_interest() {
 
 // ---- Output
 
+std::size_t Connection::unsent_bytes() const {
+  return (blocked_ != nullptr ? blocked_->size() : 0) +
+         (protocol_ != nullptr ? protocol_->unsent_bytes() : 0);
+}
+
+void Connection::count_answers() {
+  if (protocol_ == nullptr || stage_ == Stage::kDead) return;
+  const std::size_t blocked = blocked_ != nullptr ? blocked_->held_bytes() : 0;
+  answers_.set_roughly(protocol_->turns().account(), blocked + protocol_->answer_memory());
+}
+
+void Connection::note_backlog() {
+  count_answers();
+  if (unsent_bytes() == 0) return behind_since_ns_.reset();
+  if (!behind_since_ns_ || written_bytes_ >= kMinProgressBytes) {
+    progress_ns_ = shard_.now_ns();
+    written_bytes_ = 0;
+  }
+  if (!behind_since_ns_) behind_since_ns_ = shard_.now_ns();
+  owner_.watch_readers();
+}
+
 void Connection::note_output() {
+  count_answers();
   if (std::exchange(noted_, true)) return;
   owner_.noted_.push_back(this);
 }
@@ -190,6 +221,7 @@ bool Connection::flush() {
   noted_ = false;
   if (stage_ != Stage::kDead && !more_to_write_) write_some();
   if (stage_ == Stage::kDead) return false;
+  note_backlog();
   keep_time();
   update_interest();
   return true;
@@ -210,11 +242,13 @@ void Connection::write_some() {
       return;
     }
     OutputBatch& batch = owner_.scratch_;
+    batch.set_full_bytes(shard_.queue_limit(OutputBatch::kFullBytes));
     protocol_->produce(batch);
     if (batch.empty()) break;
     if (write_out(batch)) continue;
     if (stage_ == Stage::kDead) return;
     blocked_ = std::make_unique<OutputBatch>(std::exchange(batch, OutputBatch()));
+    if (blocked_->full_bytes() < OutputBatch::kFullBytes) blocked_->shrink();
     return;
   }
   if (protocol_ != nullptr && protocol_->is_over()) finish_output();
@@ -233,6 +267,7 @@ bool Connection::write_out(OutputBatch& batch) {
       return false;
     }
     batch.drop(put.bytes);
+    written_bytes_ += put.bytes;
   }
   return true;
 }
@@ -343,6 +378,45 @@ void Connections::flush() {
   shard_->end_pass();
 }
 
+void Connections::watch_readers() {
+  if (readers_timer_.started()) return;
+  shard_->loop().timers().start(readers_timer_, shard_->now_ns() + kReadersInterval.count());
+}
+
+// A stalled reader goes if other work waits for its memory. If the process is about to exceed its
+// budget, slow readers go too, the one with most output first.
+void Connections::disconnect_slow_readers() {
+  const base::MemoryBudget& memory = shard_->memory();
+  std::vector<Connection*> behind;
+  for (Connection* one = first_; one != nullptr; one = one->next_) {
+    if (one->behind_since_ns_ && one->protocol_ != nullptr) behind.push_back(one);
+  }
+  if (!behind.empty()) watch_readers();
+  const bool is_wanted = memory.has_waiters(MemoryKind::kAnswers);
+  if (!is_wanted && !memory.is_nearly_spent()) return;
+  std::ranges::sort(behind, std::greater<>(), &Connection::unsent_bytes);
+  std::size_t closed = 0;
+  std::string largest;
+  for (Connection* one : behind) {
+    const std::int64_t now_ns = shard_->now_ns();
+    const bool is_stalled = now_ns - one->progress_ns_ >= kStalledReaderTime.count();
+    const bool has_much = one->unsent_bytes() > OutputBatch::kFullBytes;
+    const bool is_slow = now_ns - one->behind_since_ns_.value_or(now_ns) >=
+                         (has_much ? kSlowReaderTime : kStalledReaderTime).count();
+    const bool is_over = memory.is_nearly_spent() &&
+                         memory.used(MemoryKind::kAnswers) > memory.limit(MemoryKind::kAnswers);
+    const std::int64_t held = one->protocol_->turns().account()->held(MemoryKind::kAnswers);
+    if (held == 0 || !((is_wanted && is_stalled) || (is_over && is_slow))) continue;
+    if (closed++ == 0) largest = one->peer_->address;
+    destroy(one);
+  }
+  if (closed == 0) return;
+  shard_->logger().warn("closed connections that do not read their answers; memory is short",
+                        {{"connections", closed},
+                         {"remote-addr", largest},
+                         {"memory-budget-bytes", memory.total()}});
+}
+
 void Connections::destroy(Connection* connection) {
   if (connection->previous_ != nullptr) connection->previous_->next_ = connection->next_;
   if (connection->next_ != nullptr) connection->next_->previous_ = connection->previous_;
@@ -362,6 +436,7 @@ void Connections::drain() {
 
 void Connections::close_all() {
   draining_ = true;
+  readers_timer_.cancel();
   noted_.clear();
   while (first_ != nullptr) destroy(first_);
   noted_.clear();

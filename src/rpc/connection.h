@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -53,6 +54,9 @@ class Connection {
   void receive(std::string_view bytes);
   void sniff(std::string_view bytes);
   void note_output();
+  std::size_t unsent_bytes() const;
+  void count_answers();
+  void note_backlog();
   bool must_postpone_output() const;
   void write_some();
   bool write_out(OutputBatch& batch);
@@ -85,6 +89,11 @@ class Connection {
   bool waits_to_read_ = false;            // resume_reading() is in the TurnQueue
   bool is_parked_ = false;                // Until that task runs, epoll reports no input.
 
+  ClientCharge answers_{MemoryKind::kAnswers};
+  std::optional<std::int64_t> behind_since_ns_;  // Since then, some output has always waited.
+  std::int64_t progress_ns_ = 0;                 // When the client last took a part of it.
+  std::size_t written_bytes_ = 0;                // Since progress_ns_.
+
   Timer timer_;
   std::int64_t timer_at_ns_ = kNoDeadline;
   std::int64_t deadline_ns_;    // for the first bytes; while lingering, for the client to close
@@ -92,8 +101,9 @@ class Connection {
   Connection* previous_ = nullptr;
 };
 
-// All connections of one loop. Owner: the server. It lives on the loop's thread; it may also be
-// created and destroyed while no loop runs.
+// All connections of one loop. When the memory for answers has run out, it closes those that do not
+// read theirs. Owner: the server. It lives on the loop's thread; it may also be created and
+// destroyed while no loop runs.
 class Connections {
  public:
   explicit Connections(std::shared_ptr<Shard> shard, std::function<void()> on_closed);
@@ -112,6 +122,8 @@ class Connections {
 
   void flush();
   void read_unread();
+  void watch_readers();
+  void disconnect_slow_readers();
   void destroy(Connection* connection);
 
   std::shared_ptr<Shard> shard_;
@@ -125,6 +137,7 @@ class Connections {
   OutputBatch scratch_;
   std::vector<char> read_buffer_;
   bool draining_ = false;
+  Timer readers_timer_{[this] { disconnect_slow_readers(); }};  // It runs while any is behind.
 };
 
 }  // namespace etcd::rpc

@@ -165,14 +165,14 @@ TEST_F(ConnectionTurnsTest, ServesAnotherClientBesideAFloodOnManyConnections) {
 
 TEST_F(ConnectionTurnsTest, LeavesAFloodOnManyConnectionsInItsSockets) {
   connect("10.0.0.2");
-  constexpr std::size_t kConnections = 10;
-  for (std::size_t i = 0; i < kConnections; ++i) {
+  constexpr std::int64_t kConnections = 10;
+  for (std::int64_t i = 0; i < kConnections; ++i) {
     Remote& greedy = connect("10.0.0.1");
     for (int call = 0; call < 1000; ++call) greedy.h2.call("/test.T/Unary", "g");
   }
   passes(30);
-  EXPECT_GT(shard_->held_bytes(), 0U);
-  EXPECT_LT(shard_->held_bytes(), kConnections * 400'000);
+  EXPECT_GT(shard_->memory().used(MemoryKind::kRequests), 0);
+  EXPECT_LT(shard_->memory().used(MemoryKind::kRequests), kConnections * 700'000);
 }
 
 TEST_F(ConnectionTurnsTest, ServesAnotherClientBesideAFloodOfStreamMessages) {

@@ -26,12 +26,18 @@ bool StreamExchange::order(Change&& change) {
   return true;
 }
 
+// Short queues, which are the rule, do not look at the budget.
+bool StreamExchange::may_queue(std::size_t bytes) const {
+  const std::size_t mark = shard->options().stream_high_water_bytes;
+  return bytes <= (bytes <= kShortQueueBytes ? mark : shard->queue_limit(mark));
+}
+
 bool StreamExchange::send(base::Rope bytes) {
   const std::size_t size = bytes.size() + (kind == ExchangeKind::kStream ? OutputQueue::kHeadBytes : 0);
   bool below = true;
   const bool taken = order([&] {
     orders_.messages.push_back(std::move(bytes));
-    below = queued_.fetch_add(size, std::memory_order_relaxed) + size <= shard->options().stream_high_water_bytes;
+    below = may_queue(queued_.fetch_add(size, std::memory_order_relaxed) + size);
     if (!below) wants_writable_.store(true, std::memory_order_relaxed);
   });
   return taken && below;
@@ -51,8 +57,7 @@ bool StreamExchange::send(MessageBatch messages) {
     if (closed_) return false;
   }
   const std::size_t size = messages.size();
-  const bool below =
-      queued_.fetch_add(size, std::memory_order_relaxed) + size <= shard->options().stream_high_water_bytes;
+  const bool below = may_queue(queued_.fetch_add(size, std::memory_order_relaxed) + size);
   if (!below) wants_writable_.store(true, std::memory_order_relaxed);
   (*h2)->write(*this, std::move(messages));
   return below;
@@ -130,7 +135,8 @@ void StreamExchange::drained(std::size_t bytes) {
   // Only the loop takes away. Framing may make `bytes` a little more than was queued.
   bytes = std::min(bytes, queued_.load(std::memory_order_relaxed));
   const std::size_t left = queued_.fetch_sub(bytes, std::memory_order_relaxed) - bytes;
-  if (left > shard->options().stream_low_water_bytes || !wants_writable_.load(std::memory_order_relaxed)) return;
+  if (!wants_writable_.load(std::memory_order_relaxed)) return;
+  if (left > shard->queue_limit(shard->options().stream_low_water_bytes)) return;
   wants_writable_.store(false, std::memory_order_relaxed);
   if (!events->on_writable) return;
   shard->loop().calls_handler();

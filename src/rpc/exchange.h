@@ -23,6 +23,7 @@
 #include "base/bytes.h"
 #include "base/unique_function.h"
 #include "rpc/call.h"
+#include "rpc/client_memory.h"
 #include "rpc/http.h"
 #include "rpc/message_reader.h"
 #include "rpc/status.h"
@@ -51,7 +52,8 @@ struct Exchange {
   Timer deadline;               // (loop)
   H2Stream* stream = nullptr;   // (loop) of HTTP/2; null once the exchange is over
   bool handed_out = false;      // (loop) a handler has it
-  std::size_t held_bytes = 0;   // (loop) of its request, as counted by H2Budget
+  std::size_t held_bytes = 0;   // (loop) of its request, as counted by H2Budget; 0: not counted
+  bool is_guaranteed = false;   // (loop) See H2Budget::kGuaranteedCalls.
   // (loop) The size of the last request that was counted in the client's account.
   std::optional<std::size_t> counted_bytes = {};
   // (loop) While it waits in H2Budget to be handed out.
@@ -72,6 +74,14 @@ class UnaryExchange : public Exchange {
   H2Calls* calls = nullptr;                // (loop)
   LocalCall* local = nullptr;  // (loop) of a call within the process, which has no stream
   base::UniqueFunction<void()> on_cancel;  // (loop)
+
+  // (loop) These concern a request that is longer than the stream's window.
+  std::optional<MemoryQueue::Ticket> ticket;  // While it waits for its reservation.
+  bool is_admitted = false;                   // The client may send all of it.
+  std::int64_t admitted_ns = 0;
+  ClientCharge reserved{MemoryKind::kLargeRequests};
+  // (loop) The request of a canceled call, while its handler still has it.
+  ClientCharge abandoned{MemoryKind::kRequests};
 };
 
 // Status and fields of an HTTP answer, and the length of its body if that is known.
@@ -105,6 +115,8 @@ class StreamExchange : public Exchange, public std::enable_shared_from_this<Stre
   // The last handle is gone.
   void abandon();
   std::size_t queued_bytes() const { return queued_.load(std::memory_order_relaxed); }
+  // Returns false if `bytes` of queued output are above the high-water mark.
+  bool may_queue(std::size_t bytes) const;
 
   // (loop) Called from within an event or the handler. Has no effect if the exchange is over.
   void set_events(StreamEvents events);

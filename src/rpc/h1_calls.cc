@@ -29,7 +29,7 @@ H1Calls::H1Calls(Shard& shard, std::shared_ptr<const Peer> peer,
       waiting_since_ns_(shard.now_ns()) {}
 
 H1Calls::~H1Calls() {
-  shard_.hold(held_bytes_, 0);
+  release_body();
   if (const auto exchange = std::exchange(exchange_, nullptr)) exchange->cancel();
 }
 
@@ -43,15 +43,46 @@ void H1Calls::receive(std::string_view bytes) {
   hold();
 }
 
-// Counts the bytes of the request being read among those of all connections. Refuses the request if
-// these are too many.
+// Counts the requests in the memory budget. Refuses the one being read if there is no memory.
 void H1Calls::hold() {
-  const bool has_room = shard_.hold(held_bytes_, input_.size() + (parser_ != nullptr ? parser_->body_bytes() : 0));
-  if (has_room || exchange_ != nullptr || closing_) return;
-  refuse(503);
-  input_.clear();
-  read_ = 0;
-  shard_.hold(held_bytes_, 0);
+  const std::size_t body_bytes = running_bytes_ + (parser_ != nullptr ? parser_->body_bytes() : 0);
+  const std::size_t bytes = input_.size() + (reserved_.bytes() == 0 ? body_bytes : 0);
+  const std::size_t before = std::exchange(held_bytes_, bytes);
+  const std::shared_ptr<Account>& account = turns().account();
+  const bool may_grow = bytes <= std::max(before, kMaxSmallRequestBytes) ||
+                        has_free_memory(*account, MemoryKind::kRequests, load_of(before));
+  if (!may_grow && exchange_ == nullptr && !closing_) {
+    refuse(503);
+    input_.clear();
+    read_ = held_bytes_ = 0;
+  }
+  charge_.set_roughly(account, held_bytes_);
+}
+
+void H1Calls::reserve_body() {
+  const bool is_large = parser_->announced_bytes() > shard_.options().stream_window_bytes;
+  if (!is_large || is_admitted_ || ticket_) return;
+  if (!shard_.large_requests().must_wait(*turns().account())) return admit_body();
+  ticket_ = shard_.large_requests().wait(turns().account(), [this] {
+    ticket_.reset();
+    admit_body();
+    on_output_();
+  });
+}
+
+// A handler usually makes a decoded copy of the body.
+void H1Calls::admit_body() {
+  is_admitted_ = true;
+  admitted_ns_ = waiting_since_ns_ = shard_.now_ns();
+  reserved_.set(turns().account(), 2 * parser_->announced_bytes());
+}
+
+void H1Calls::release_body() {
+  if (const auto ticket = std::exchange(ticket_, std::nullopt))
+    shard_.large_requests().cancel(*ticket);
+  reserved_.clear();
+  is_admitted_ = false;
+  running_bytes_ = 0;
 }
 
 bool H1Calls::end_input() {
@@ -70,15 +101,22 @@ bool H1Calls::drain() {
 }
 
 std::int64_t H1Calls::next_check_ns(SocketState socket) const {
+  if (exchange_ == nullptr && reserved_.bytes() != 0)
+    return later(admitted_ns_, kReservationTime.count());
   const bool client_reads = socket == SocketState::kBlocked || !output_.empty();
-  if (exchange_ != nullptr || client_reads) return kNoDeadline;
+  if (exchange_ != nullptr || client_reads || ticket_) return kNoDeadline;
   const Options& options = shard_.options();
   const bool idle = parser_ == nullptr && input_.empty();
   const std::int64_t most_ns = idle ? options.http_idle_timeout_ns : options.header_timeout_ns;
   return most_ns == 0 ? kNoDeadline : later(waiting_since_ns_, most_ns);
 }
 
+// A client that is slow or dead loses its reservation, so that it does not hold up the others.
 bool H1Calls::check_time() {
+  if (exchange_ == nullptr && shard_.now_ns() - admitted_ns_ >= kReservationTime.count()) {
+    reserved_.clear();
+    hold();
+  }
   return next_check_ns(SocketState::kFree) > shard_.now_ns();
 }
 
@@ -131,6 +169,7 @@ bool H1Calls::advance_once() {
     case H1Parser::State::kBody:
       if (parser_->streams_body()) return start_streamed_request();
       waiting_since_ns_ = shard_.now_ns();
+      reserve_body();
       if (parser_->expects_continue() && !std::exchange(continued_, true)) {
         output_.push({}, base::Rope(std::string(kContinue)));
         on_output_();
@@ -148,6 +187,8 @@ bool H1Calls::advance_once() {
 bool H1Calls::start_request() {
   H1Request parsed = parser_->take();
   parser_.reset();
+  if (ticket_) release_body();
+  running_bytes_ = parsed.body.size();
   return hand_over(std::move(parsed), /*streams_body=*/false);
 }
 
@@ -192,12 +233,14 @@ void H1Calls::refuse(int status) {
   closing_ = true;
   body_open_ = false;
   read_ = input_.size();
+  release_body();
   parser_.reset();
   on_output_();
 }
 
 void H1Calls::carry_out(StreamExchange& exchange, StreamOrders orders) {
   const auto keep = exchange.shared_from_this();
+  if (orders.head) release_body();
   if (orders.head) orders.head->status == 101 ? open_tunnel(*orders.head) : write_head(exchange, *orders.head);
   for (base::Rope& piece : orders.messages) write_piece(std::move(piece));
   if (orders.end) {
@@ -316,7 +359,7 @@ void H1Calls::finish_request() {
 
 void H1Calls::produce(OutputBatch& batch) {
   const std::size_t before = batch.size();
-  output_.take(std::min(output_.size(), OutputBatch::kFullBytes), batch);
+  output_.take(std::min(output_.size(), batch.full_bytes()), batch);
   if (batch.size() > before) waiting_since_ns_ = shard_.now_ns();
   if (exchange_ != nullptr) return exchange_->drained(batch.size() - before);
   if (!input_.empty() || input_ended_) advance();  // requests may have waited for this

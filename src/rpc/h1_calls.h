@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -34,9 +35,11 @@ class H1Calls final : public Protocol {
   bool end_input() override;
   void produce(OutputBatch& batch) override;
   bool wants_output() const override { return !output_.empty(); }
+  std::size_t unsent_bytes() const override { return output_.size(); }
+  std::size_t answer_memory() const override { return output_.held_bytes(); }
   // True also after a refusal: a client may send its whole request before it reads the answer.
   bool wants_input(SocketState) const override {
-    return input_.size() < kMaxWaitingInput || is_reading_head();
+    return !ticket_ && (input_.size() < kMaxWaitingInput || is_reading_head());
   }
   bool is_over() const override { return closing_ && exchange_ == nullptr && output_.empty(); }
   // Ends the connection after the running request.
@@ -58,6 +61,9 @@ class H1Calls final : public Protocol {
   bool is_reading_head() const { return parser_ != nullptr && exchange_ == nullptr && !is_behind(); }
   bool is_behind() const { return output_.size() >= kMaxWaitingOutput; }
   void hold();
+  void reserve_body();
+  void admit_body();
+  void release_body();
   void advance();
   bool has_turn();
   bool advance_once();
@@ -79,7 +85,14 @@ class H1Calls final : public Protocol {
   std::unique_ptr<H1Parser> parser_;  // while a request is being read
   std::string input_;                 // not parsed; while advance() runs, parsed up to read_
   std::size_t read_ = 0;
-  std::size_t held_bytes_ = 0;  // of the request being read, as counted by the shard
+  // A body that is longer than Options::stream_window_bytes is read once its memory is reserved.
+  std::optional<MemoryQueue::Ticket> ticket_;  // while it waits for that
+  bool is_admitted_ = false;
+  std::int64_t admitted_ns_ = 0;
+  ClientCharge reserved_{MemoryKind::kLargeRequests};
+  std::size_t running_bytes_ = 0;  // the body of the request that a handler has
+  std::size_t held_bytes_ = 0;     // of all requests, without the reservation
+  ClientCharge charge_{MemoryKind::kRequests};
   OutputQueue output_;
   std::shared_ptr<StreamExchange> exchange_;  // the running request
   std::int64_t waiting_since_ns_;

@@ -108,6 +108,10 @@ std::size_t H1Parser::body_bytes() const {
   return beast_->parser.get().body().size();
 }
 
+std::size_t H1Parser::announced_bytes() const {
+  return beast_->parser.content_length().value_or(0);
+}
+
 std::string H1Parser::take_body_part() {
   return std::exchange(beast_->parser.get().body(), std::string());
 }

@@ -53,6 +53,8 @@ class H1Parser {
   std::string take_body_part();
   // Of the body, held here.
   std::size_t body_bytes() const;
+  // After the head: the Content-Length, or 0.
+  std::size_t announced_bytes() const;
 
  private:
   struct Beast;

@@ -18,26 +18,42 @@ H2Budget::H2Budget(Shard& shard)
       lines_{Line{.mark = shard.options().max_queued_output_bytes},
              Line{.mark = shard.options().max_queued_small_bytes},
              Line{.mark = shard.options().max_queued_small_bytes},
-             Line{.mark = kSlowShare * shard.options().max_queued_output_bytes}} {}
+             Line{.mark = kSlowShare * shard.options().max_queued_output_bytes}},
+      guaranteed_calls_(shard.services().methods().size() + 1) {}
 
 // ---- Requests
 
+// The messages of a stream that is open count as guaranteed, too: they may be renewals.
 bool H2Budget::hold(Exchange& exchange, std::size_t bytes) {
   const std::size_t before = exchange.held_bytes;
-  const std::size_t own_bytes = exchange.handed_out ? 0 : kExchangeBytes;
-  const bool all_have_room =
-      count(exchange, bytes + own_bytes + exchange.info.metadata.list_size());
-  if (exchange.held_bytes <= before) return true;
-  return all_have_room && held_bytes_ <= shard_.options().max_unfinished_request_bytes;
+  if (before == 0 && guaranteed_calls_of(exchange) < kGuaranteedCalls) {
+    ++guaranteed_calls_of(exchange);
+    exchange.is_guaranteed = true;
+  }
+  const std::size_t after = bytes + kCallBytes + exchange.info.metadata.list_size();
+  const bool is_exempt = exchange.handed_out
+                             ? bytes <= kMaxSmallRequestBytes
+                             : exchange.is_guaranteed && after <= kMaxSmallRequestBytes;
+  const bool may_grow =
+      after <= before || is_exempt ||
+      has_free_memory(*exchange.info.origin.account, MemoryKind::kRequests, load_of(held_bytes_));
+  count(exchange, after);
+  return may_grow;
 }
 
-bool H2Budget::count(Exchange& exchange, std::size_t bytes) {
-  const std::size_t before = std::exchange(exchange.held_bytes, bytes);
-  return shard_.hold(held_bytes_, held_bytes_ + bytes - before);
+std::uint8_t& H2Budget::guaranteed_calls_of(const Exchange& exchange) {
+  const Method* const method = exchange.info.method;
+  return method == nullptr ? guaranteed_calls_.back() : guaranteed_calls_[method->index];
+}
+
+void H2Budget::count(Exchange& exchange, std::size_t bytes) {
+  held_bytes_ += bytes - std::exchange(exchange.held_bytes, bytes);
+  charge_.set_roughly(exchange.info.origin.account, held_bytes_);
 }
 
 void H2Budget::release(Exchange& exchange) {
   count(exchange, 0);
+  if (std::exchange(exchange.is_guaranteed, false)) --guaranteed_calls_of(exchange);
   const auto place = std::exchange(exchange.place_in_line, std::nullopt);
   if (place) line_of(exchange).waiting.erase(*place);
 }
@@ -49,7 +65,7 @@ H2Budget::Line& H2Budget::line_of(const Exchange& exchange) {
 
 bool H2Budget::admit(Exchange& exchange) {
   Line& line = line_of(exchange);
-  if (line.waiting.empty() && line.queued_bytes <= line.mark) return true;
+  if (line.waiting.empty() && fits(line, line.queued_bytes)) return true;
   enqueue(exchange);
   return false;
 }
@@ -101,15 +117,19 @@ void H2Budget::pass_over(H2Stream& stream) {
   if (stream.charged_bytes == 0 || stream.charged_to != kAny) return;
   Line& slow = lines_[kSlow];
   const std::size_t all = slow.queued_bytes + stream.charged_bytes;
-  if (slow.queued_bytes != 0 && all > slow.mark) return;
+  if (slow.queued_bytes != 0 && !fits(slow, all)) return;
   lines_[kAny].queued_bytes -= stream.charged_bytes;
   slow.queued_bytes = all;
   stream.charged_to = kSlow;
 }
 
 bool H2Budget::has_room_for_requests(std::size_t untold_streams) const {
+  return fits(lines_[static_cast<std::size_t>(AnswerSize::kSmall)], small_bytes(untold_streams));
+}
+
+std::size_t H2Budget::small_bytes(std::size_t untold_streams) const {
   const Line& small = lines_[static_cast<std::size_t>(AnswerSize::kSmall)];
-  return small.queued_bytes + untold_streams * kExchangeBytes <= small.mark;
+  return small.queued_bytes + untold_streams * kExchangeBytes;
 }
 
 std::size_t H2Budget::queued_bytes() const {

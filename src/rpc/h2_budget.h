@@ -13,6 +13,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <list>
+#include <vector>
 
 #include "rpc/exchange.h"
 #include "rpc/h2_session.h"
@@ -25,13 +26,18 @@ class H2Budget {
  public:
   // About what an exchange costs beside its messages, and what an answer costs beside its bytes.
   static constexpr std::size_t kExchangeBytes = 1024;
+  // About what a call costs here, in nghttp2 and in its handler, beside its fields and messages.
+  static constexpr std::size_t kCallBytes = 2048;
+  // A connection may always have so many small calls of each method. So no flood of one method
+  // stops the renewals or the compactions of the same client.
+  static constexpr std::uint8_t kGuaranteedCalls = 4;
 
-  // `shard` must outlive it: it also counts the requests of all connections of its loop.
+  // `shard` must outlive it.
   explicit H2Budget(Shard& shard);
 
-  // Sets how many bytes of the exchange's request wait here. The exchange itself counts until a
-  // handler has it, its header fields until release(). False if the sum has grown and is too much:
-  // the caller must then end the request.
+  // Sets how many bytes of the exchange's messages are in memory without a reservation. The call
+  // itself counts until release(). False if the sum has grown and the memory budget does not allow
+  // that: the caller must then end the request.
   bool hold(Exchange& exchange, std::size_t bytes);
   // The exchange is over: none of its request counts any more, and it no longer waits.
   void release(Exchange& exchange);
@@ -46,7 +52,7 @@ class H2Budget {
   bool has_next(AnswerSize size, Limit limit) const {
     const Line& line = lines_[static_cast<std::size_t>(size)];
     return !line.waiting.empty() &&
-           line.queued_bytes <= (limit == Limit::kHalf ? line.mark / 2 : line.mark);
+           fits(line, limit == Limit::kHalf ? 2 * line.queued_bytes : line.queued_bytes);
   }
   // Takes the oldest request out of a line. Null unless has_next().
   Exchange* next(AnswerSize size, Limit limit = Limit::kHalf);
@@ -67,6 +73,8 @@ class H2Budget {
   // False while so many small answers wait that no more requests should be read. The resets of
   // H2Session::untold_streams() wait with them.
   bool has_room_for_requests(std::size_t untold_streams) const;
+  // Returns what the small answers and those resets cost.
+  std::size_t small_bytes(std::size_t untold_streams) const;
   // What all answers are charged.
   std::size_t queued_bytes() const;
 
@@ -84,12 +92,18 @@ class H2Budget {
   void subtract(H2Stream& stream, std::size_t bytes);
   // Whose requests may wait for the stream's answer to leave.
   static AnswerSize line_behind(const H2Stream& stream);
-  // False if the requests of all connections together hold too much.
-  bool count(Exchange& exchange, std::size_t bytes);
+  // Returns whether `bytes` are within the line's mark, which is low while memory is short.
+  bool fits(const Line& line, std::size_t bytes) const {
+    return bytes <= (bytes <= kShortQueueBytes ? line.mark : shard_.queue_limit(line.mark));
+  }
+  std::uint8_t& guaranteed_calls_of(const Exchange& exchange);
+  void count(Exchange& exchange, std::size_t bytes);
 
   Shard& shard_;
   std::array<Line, kAnswerSizes + 1> lines_;  // by AnswerSize, then kSlow
   std::size_t held_bytes_ = 0;                // of all requests
+  ClientCharge charge_{MemoryKind::kRequests};
+  std::vector<std::uint8_t> guaranteed_calls_;  // by Method::index, then for plain HTTP
 };
 
 }  // namespace etcd::rpc

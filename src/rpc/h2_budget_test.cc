@@ -22,16 +22,14 @@ constexpr std::size_t kExchange = H2Budget::kExchangeBytes;
 class H2BudgetTest : public ::testing::Test {
  protected:
   H2BudgetTest() {
+    for (std::size_t i = 0; i < kAnswerSizes; ++i)
+      services_.add("test.T", std::to_string(i), UnaryHandler(), static_cast<AnswerSize>(i));
     Options options;
     options.max_queued_output_bytes = 10'000;
     options.max_queued_small_bytes = 20'000;
-    options.max_unfinished_request_bytes = 50'000;
-    options.max_unfinished_bytes_of_all = 60'000;
-    options.granted_unfinished_bytes = 5'000;
     ServerParts parts{options, services_, HttpHandler(), base::null_logger()};
     shard_ = std::make_shared<Shard>(std::make_shared<const ServerParts>(std::move(parts)), loop_);
     budget_.emplace(*shard_);
-    for (std::size_t i = 0; i < kAnswerSizes; ++i) methods_[i].answers = static_cast<AnswerSize>(i);
   }
   ~H2BudgetTest() override {
     requests_.clear();
@@ -41,14 +39,14 @@ class H2BudgetTest : public ::testing::Test {
   // A new request to a method whose answers are of this size.
   Exchange& request(AnswerSize size = AnswerSize::kAny) {
     Exchange& made = *requests_.emplace_back(std::make_unique<UnaryExchange>(shard_));
-    made.info.method = &methods_[static_cast<std::size_t>(size)];
+    made.info.method = services_.methods()[static_cast<std::size_t>(size)].get();
+    made.info.origin = shard_->own_origin();
     return made;
   }
 
   testing::ManualClock clock_;
   Loop loop_{clock_};
   ServiceTable services_;
-  std::array<Method, kAnswerSizes> methods_;
   std::shared_ptr<Shard> shard_;
   std::optional<H2Budget> budget_;
   std::vector<std::unique_ptr<UnaryExchange>> requests_;
@@ -134,35 +132,25 @@ TEST_F(H2BudgetTest, LetsRequestsPassOverSlowAnswersWithinALimit) {
   EXPECT_EQ(budget_->queued_bytes(), 0U);
 }
 
-TEST_F(H2BudgetTest, CountsOnlyTheFieldsOfARequestThatAHandlerHas) {
-  Exchange& one = request();
-  one.info.metadata.add("name", "value");
-  const std::size_t fields = one.info.metadata.list_size();
-  EXPECT_TRUE(budget_->hold(one, 100));
-  EXPECT_EQ(shard_->held_bytes(), 100 + kExchange + fields);
-  one.handed_out = true;
-  EXPECT_TRUE(budget_->hold(one, 0));
-  EXPECT_EQ(shard_->held_bytes(), fields);
-  budget_->release(one);
-  EXPECT_EQ(shard_->held_bytes(), 0U);
-}
-
-TEST_F(H2BudgetTest, RefusesARequestThatGrowsAboveTheLimit) {
+TEST_F(H2BudgetTest, RefusesOnlyARequestThatGrows) {
+  shard_->memory().set_ceiling(MemoryKind::kRequests, 100'000);
   Exchange& large = request();
-  Exchange& small = request();
-  EXPECT_TRUE(budget_->hold(large, 50'000 - kExchange));
-  EXPECT_FALSE(budget_->hold(small, 0));
-  EXPECT_TRUE(budget_->hold(large, 49'999 - kExchange)) << "it has become less";
+  EXPECT_TRUE(budget_->hold(large, 90'000));
+  EXPECT_FALSE(budget_->hold(large, 90'001));
+  EXPECT_TRUE(budget_->hold(large, 89'999));
 }
 
-TEST_F(H2BudgetTest, GrantsEachConnectionALittleWhenAllTogetherHoldTooMuch) {
-  H2Budget second(*shard_);
-  H2Budget third(*shard_);
-  EXPECT_TRUE(budget_->hold(request(), 50'000 - kExchange));
-  EXPECT_TRUE(second.hold(request(), 10'000 - kExchange));
-  Exchange& growing = request();
-  EXPECT_TRUE(third.hold(growing, 5'000 - kExchange));
-  EXPECT_FALSE(third.hold(growing, 5'001 - kExchange));
+TEST_F(H2BudgetTest, GuaranteesAFewSmallCallsOfEachMethod) {
+  shard_->memory().set_ceiling(MemoryKind::kRequests, 100'000);
+  EXPECT_TRUE(budget_->hold(request(AnswerSize::kStream), 200'000));
+  Exchange& first = request();
+  EXPECT_TRUE(budget_->hold(first, 100));
+  for (int i = 1; i < H2Budget::kGuaranteedCalls; ++i) EXPECT_TRUE(budget_->hold(request(), 100));
+  EXPECT_FALSE(budget_->hold(request(), 100));
+  EXPECT_TRUE(budget_->hold(request(AnswerSize::kSmall), 100));
+  EXPECT_FALSE(budget_->hold(request(AnswerSize::kSmall), kMaxSmallRequestBytes));
+  budget_->release(first);
+  EXPECT_TRUE(budget_->hold(request(), 100));
 }
 
 TEST_F(H2BudgetTest, StopsReadingWhenManySmallAnswersAndResetsWait) {
@@ -214,7 +202,8 @@ TEST_F(H2BudgetTest, KeepsItsSumsAndItsOrderThroughRandomChanges) {
   EXPECT_GT(went_on, 100U);
   std::size_t held = 0;
   for (const auto& one : requests_) held += one->held_bytes;
-  EXPECT_EQ(shard_->held_bytes(), held);
+  EXPECT_NEAR(static_cast<double>(shard_->memory().used(MemoryKind::kRequests)),
+              static_cast<double>(held), 16 * 1024);
 }
 
 }  // namespace

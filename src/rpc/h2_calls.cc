@@ -17,7 +17,7 @@ namespace {
 constexpr std::size_t kSliceBytes = 4096;
 constexpr std::size_t kExchangeBytes = H2Budget::kExchangeBytes;
 constexpr std::int64_t kDrainNotice = 5 * kSecond;  // for the client to hear of the drain
-constexpr std::int64_t kLook = kSecond;             // between two looks at the answers
+constexpr std::int64_t kLook = kSecond;             // between two looks at the streams
 
 constexpr H2Field kStatus200{":status", "200", true};
 constexpr H2Field kGrpcType{"content-type", "application/grpc", true};
@@ -53,6 +53,10 @@ std::int64_t deadline_of(std::int64_t now_ns, const GrpcHead& head) {
 
 PingRule ping_rule_of(const Peer& peer, bool with_http) {
   return peer.is_secure && with_http ? PingRule::kNone : PingRule::kStrikes;
+}
+
+std::size_t unreserved(const UnaryExchange& exchange, std::size_t bytes) {
+  return bytes - std::min(bytes, exchange.reserved.bytes());
 }
 
 // What an answer is charged for its bytes. A rationed answer limits its own memory.
@@ -145,20 +149,29 @@ std::int64_t H2Calls::next_check_ns(SocketState socket) const {
 
 bool H2Calls::check_time() {
   if (drain_until_ns_ != 0 && shard_.now_ns() >= drain_until_ns_) refuse_new_streams();
-  if (look_ns_ != 0 && shard_.now_ns() >= look_ns_) look_at_answers();
+  if (look_ns_ != 0 && shard_.now_ns() >= look_ns_) look_at_streams();
   return check_keepalive();
 }
 
 // A proxy may send the requests of several clients over one connection. A client that reads slowly,
 // or not at all, must not hold up the others. An answer is slow if it is still here at the second
 // look.
-void H2Calls::look_at_answers() {
-  session_.for_each_stream([this](H2Stream& stream) {
+void H2Calls::look_at_streams() {
+  bool has_reservations = false;
+  session_.for_each_stream([&](H2Stream& stream) {
+    auto* const exchange = static_cast<Exchange*>(stream.user);
+    if (exchange != nullptr && exchange->kind == ExchangeKind::kUnary)
+      has_reservations |= keep_reservation(unary(*exchange));
     if (stream.charged_bytes == 0) return;
     if (std::exchange(stream.is_slow, true)) budget_.pass_over(stream);
   });
   dispatch_waiting(AnswerSize::kAny);
-  look_ns_ = budget_.has_waiting() ? later(shard_.now_ns(), kLook) : 0;
+  look_ns_ = 0;
+  if (budget_.has_waiting() || has_reservations) look_later();
+}
+
+void H2Calls::look_later() {
+  if (look_ns_ == 0) look_ns_ = later(shard_.now_ns(), kLook);
 }
 
 // False if the client has sent nothing since the last ping, and time is up.
@@ -265,7 +278,7 @@ void H2Calls::open_stream(H2Stream& stream, const Method& method, const GrpcHead
   const auto exchange = link_stream(ExchangeKind::kStream, stream);
   fill(*exchange, stream, &method, head);
   if (!hold(*exchange, 0) || !is_bidi(*exchange)) return;
-  hand_out(*exchange);
+  exchange->handed_out = true;
   shard_.count_started(method);
   std::get<BidiHandler>(method.handler)(StreamHandle::call_of(exchange));
 }
@@ -273,7 +286,7 @@ void H2Calls::open_stream(H2Stream& stream, const Method& method, const GrpcHead
 void H2Calls::open_http(H2Stream& stream) {
   const auto exchange = link_stream(ExchangeKind::kHttp, stream);
   fill(*exchange, stream, nullptr, {});
-  hold(*exchange, 0);
+  if (!hold(*exchange, 0)) return;
   exchange->answers_head = exchange->info.metadata.find(":method") == "HEAD";
 }
 
@@ -283,11 +296,51 @@ void H2Calls::unary_data(UnaryExchange& exchange, std::string_view bytes) {
   auto message = exchange.reader.take(bytes);
   if (exchange.reader.error()) return fail(exchange, GrpcStatus(*exchange.reader.error()));
   if (!message) {
-    if (hold(exchange, exchange.reader.held_bytes())) session_.consume(*exchange.stream, size);
-    return;
+    if (!hold(exchange, unreserved(exchange, exchange.reader.held_bytes()))) return;
+    const bool is_large = exchange.reader.announced_bytes() > shard_.options().stream_window_bytes;
+    if (is_large && !exchange.is_admitted) return reserve(exchange);
+    return session_.consume(*exchange.stream, size);
   }
+  stop_waiting_for_memory(exchange);
   exchange.request = std::move(*message);
-  take_turn(exchange, exchange.request.size());
+  take_turn(exchange, unreserved(exchange, exchange.request.size()));
+}
+
+// Until the memory is reserved, flow control stops this stream alone.
+void H2Calls::reserve(UnaryExchange& exchange) {
+  if (exchange.ticket) return;
+  const std::shared_ptr<Account>& account = exchange.info.origin.account;
+  if (!shard_.large_requests().must_wait(*account)) return admit_large(exchange);
+  exchange.ticket = shard_.large_requests().wait(account, [this, &exchange] {
+    exchange.ticket.reset();
+    admit_large(exchange);
+    on_output_();
+  });
+}
+
+void H2Calls::admit_large(UnaryExchange& exchange) {
+  exchange.is_admitted = true;
+  exchange.admitted_ns = shard_.now_ns();
+  exchange.reserved.set(exchange.info.origin.account, exchange.reader.announced_bytes());
+  budget_.hold(exchange, 0);
+  session_.widen_window(*exchange.stream, exchange.reader.announced_bytes());
+  session_.consume(*exchange.stream, exchange.reader.held_bytes());
+  look_later();
+}
+
+void H2Calls::stop_waiting_for_memory(UnaryExchange& exchange) {
+  if (const auto ticket = std::exchange(exchange.ticket, std::nullopt))
+    shard_.large_requests().cancel(*ticket);
+}
+
+// A client that is slow or dead must not hold up the others, so its request only counts as far as
+// it has arrived. Returns true if the request is unfinished and keeps its reservation.
+bool H2Calls::keep_reservation(UnaryExchange& exchange) {
+  if (exchange.reserved.bytes() == 0 || exchange.reader.is_empty()) return false;
+  if (shard_.now_ns() - exchange.admitted_ns < kReservationTime.count()) return true;
+  exchange.reserved.clear();
+  budget_.hold(exchange, exchange.reader.held_bytes());
+  return false;
 }
 
 void H2Calls::unary_end(UnaryExchange& exchange) {
@@ -298,14 +351,14 @@ void H2Calls::unary_end(UnaryExchange& exchange) {
 // A complete request goes to its handler, or waits for its client's turn and until earlier answers
 // have left.
 void H2Calls::take_turn(Exchange& exchange, std::size_t request_bytes) {
+  if (!hold(exchange, request_bytes)) return;
   if (turns().must_wait()) {
     budget_.enqueue(exchange);
     wait_for_turn();
   } else if (budget_.admit(exchange)) {
     return dispatch(exchange);
   }
-  if (look_ns_ == 0) look_ns_ = later(shard_.now_ns(), kLook);
-  hold(exchange, request_bytes);
+  look_later();
 }
 
 void H2Calls::dispatch_waiting(AnswerSize size) {
@@ -359,15 +412,9 @@ void H2Calls::dispatch(Exchange& exchange) {
   }
 }
 
-// The handler owns the request from here on: only its header fields still count here.
-void H2Calls::hand_out(Exchange& exchange) {
-  exchange.handed_out = true;
-  budget_.hold(exchange, 0);
-}
-
 void H2Calls::dispatch_unary(UnaryExchange& exchange) {
   if (exchange.info.deadline_ns <= shard_.now_ns()) return expire(exchange);
-  hand_out(exchange);
+  exchange.handed_out = true;
   const Method& method = *exchange.info.method;
   shard_.count_started(method);
   shard_.count_received(exchange, exchange.request.size());
@@ -417,7 +464,7 @@ void H2Calls::dispatch_stream(StreamExchange& exchange) {
     // thousands of streams.
     budget_.charge(*exchange.stream, method.answers, shard_.options().stream_high_water_bytes);
   }
-  hand_out(exchange);
+  exchange.handed_out = true;
   shard_.count_started(method);
   shard_.count_received(exchange, exchange.request.size());
   std::get<ServerStreamHandler>(method.handler)(StreamHandle::call_of(exchange.shared_from_this()),
@@ -504,7 +551,7 @@ void H2Calls::http_end(StreamExchange& exchange) {
 }
 
 void H2Calls::dispatch_http(StreamExchange& exchange) {
-  hand_out(exchange);
+  exchange.handed_out = true;
   HttpResponder responder(std::make_shared<StreamHandle>(exchange.shared_from_this()));
   auto request =
       http_request_of(std::move(exchange.info.metadata), base::SharedBytes(exchange.unread.take_all()), peer_);
@@ -516,7 +563,7 @@ void H2Calls::dispatch_http(StreamExchange& exchange) {
 // returns false.
 bool H2Calls::hold(Exchange& exchange, std::size_t bytes) {
   if (budget_.hold(exchange, bytes)) return true;
-  fail(exchange, {GrpcCode::kResourceExhausted, "too many bytes of unfinished requests"});
+  fail(exchange, {GrpcCode::kResourceExhausted, shard_.options().overload_message});
   return false;
 }
 
@@ -657,6 +704,7 @@ void H2Calls::expire(Exchange& exchange) {
 // The client no longer expects an answer. Notifies the handler; recycles a unary exchange that no
 // handler has.
 void H2Calls::give_up(Exchange& exchange, GrpcCode code) {
+  const std::size_t held_bytes = exchange.held_bytes;
   detach(exchange);
   exchange.cancelled.store(true, std::memory_order_relaxed);
   if (exchange.kind != ExchangeKind::kUnary) {
@@ -666,7 +714,9 @@ void H2Calls::give_up(Exchange& exchange, GrpcCode code) {
     return stream.cancel();
   }
   UnaryExchange& call = unary(exchange);
+  stop_waiting_for_memory(call);
   if (!call.handed_out) return shard_.recycle(&call);
+  call.abandoned.set(call.info.origin.account, held_bytes);
   shard_.count_handled(call.info, {code});
   auto notify = std::move(call.on_cancel);  // moved: it may answer, and so destroy the exchange
   if (!notify) return;

@@ -8,6 +8,7 @@
 // when a request has to wait.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <list>
 #include <memory>
@@ -40,6 +41,10 @@ class H2Calls final : public Protocol {
   bool end_input() override { return false; }
   void produce(OutputBatch& batch) override;
   bool wants_output() const override { return session_.wants_output(); }
+  std::size_t unsent_bytes() const override { return session_.unsent_bytes(); }
+  std::size_t answer_memory() const override {
+    return std::max(session_.held_bytes(), budget_.small_bytes(session_.untold_streams()));
+  }
   // While the socket takes output, window updates must be read: without them answers can't leave.
   bool wants_input(SocketState socket) const override;
   bool is_over() const override { return session_.is_over(); }
@@ -76,7 +81,8 @@ class H2Calls final : public Protocol {
   void ping();
   bool check_keepalive();
   void refuse_new_streams();
-  void look_at_answers();
+  void look_later();
+  void look_at_streams();
 
   // Requests.
   void open_grpc(H2Stream& stream);
@@ -86,6 +92,10 @@ class H2Calls final : public Protocol {
   void fill(Exchange& exchange, H2Stream& stream, const Method* method, const GrpcHead& head);
   std::shared_ptr<StreamExchange> link_stream(ExchangeKind kind, H2Stream& stream);
   void unary_data(UnaryExchange& exchange, std::string_view bytes);
+  void reserve(UnaryExchange& exchange);
+  void admit_large(UnaryExchange& exchange);
+  void stop_waiting_for_memory(UnaryExchange& exchange);
+  bool keep_reservation(UnaryExchange& exchange);
   void unary_end(UnaryExchange& exchange);
   void take_turn(Exchange& exchange, std::size_t request_bytes);
   void dispatch_waiting(AnswerSize size);
@@ -97,7 +107,6 @@ class H2Calls final : public Protocol {
   void dispatch_unary(UnaryExchange& exchange);
   void dispatch_stream(StreamExchange& exchange);
   void dispatch_http(StreamExchange& exchange);
-  void hand_out(Exchange& exchange);
   void server_stream_data(StreamExchange& exchange, std::string_view bytes);
   void server_stream_end(StreamExchange& exchange);
   void pump(StreamExchange& exchange);
@@ -136,7 +145,7 @@ class H2Calls final : public Protocol {
   std::int64_t read_ns_;
   std::int64_t ping_sent_ns_ = 0;    // 0: no ping is unanswered
   std::int64_t drain_until_ns_ = 0;  // when new streams are refused; 0: not draining, or refused
-  std::int64_t look_ns_ = 0;         // when to look_at_answers(); 0: no request waits for them
+  std::int64_t look_ns_ = 0;         // when to look_at_streams(); 0: there is no need
 };
 
 }  // namespace etcd::rpc

@@ -316,7 +316,8 @@ TEST(H2CallsBacklog, FreesTheBeginningOfAnInterruptedRequest) {
 }
 
 TEST(H2CallsBacklog, LimitsUnfinishedRequestsOfAConnection) {
-  H2World world({.max_receive_message_bytes = 1'000'000, .max_unfinished_request_bytes = 300'000});
+  H2World world({.max_receive_message_bytes = 1'000'000});
+  world.shard->memory().set_ceiling(MemoryKind::kRequests, 600'000);
   std::vector<std::int32_t> ids;
   for (int i = 0; i < 10; ++i) {
     ids.push_back(world.client.open_call("/test.T/Unary"));
@@ -329,6 +330,7 @@ TEST(H2CallsBacklog, LimitsUnfinishedRequestsOfAConnection) {
   EXPECT_LT(refused, 10U);
   for (const auto id : ids) {
     if (world.client.answer(id).ended) continue;
+    world.shard->memory().set_ceiling(MemoryKind::kRequests, 6'000'000);
     world.client.send(id, std::string(40'005, 'x'), true);
     world.run();
   }
@@ -350,36 +352,14 @@ TEST(H2CallsBacklog, TakesManyLargeRequestsAtOnce) {
 }
 
 TEST(H2CallsBacklog, LimitsTheFieldsOfRunningCalls) {
-  H2World world({.max_unfinished_request_bytes = 300'000});
+  H2World world;
+  world.shard->memory().set_ceiling(MemoryKind::kRequests, 600'000);
   std::vector<StreamCall> begun;
   world.on_both = [&](StreamCall call) { begun.push_back(std::move(call)); };
   for (int i = 0; i < 100; ++i) world.client.call("/test.T/Both", "x", {{"x", std::string(10'000, 'x')}});
   world.run();
   EXPECT_GT(begun.size(), 20U);
   EXPECT_LT(begun.size(), 31U);
-}
-
-TEST(H2CallsBacklog, LimitsUnfinishedRequestsOfAllConnectionsTogether) {
-  H2World world({.max_unfinished_bytes_of_all = 300'000, .granted_unfinished_bytes = 50'000});
-  const auto begin_call = [](H2Client& client, std::size_t bytes) {
-    const auto id = client.open_call("/test.T/Unary");
-    client.send(id, framed(std::string(2 * bytes, 'x')).substr(0, bytes), false);
-    return id;
-  };
-  const auto greedy = begin_call(world.client, 290'000);
-  world.run();
-  EXPECT_FALSE(world.client.answer(greedy).ended);
-  H2Calls other(*world.shard, world.peer, /*with_http=*/true, [] {});
-  H2Client neighbour;
-  const auto large = begin_call(neighbour, 60'000);
-  const auto small = begin_call(neighbour, 20'000);
-  world.loop.post([&] {
-    other.receive(neighbour.take_output());
-    neighbour.receive(H2World::produce_all(other));
-  });
-  world.loop.run_once(0);
-  EXPECT_EQ(neighbour.answer(large).grpc_status(), "8");
-  EXPECT_FALSE(neighbour.answer(small).ended);
 }
 
 }  // namespace

@@ -52,7 +52,9 @@ class Target {
       options.max_header_list_bytes = 300;
       options.max_queued_output_bytes = 100;
       options.max_queued_small_bytes = 400;
-      options.max_unfinished_request_bytes = 5'000;
+      for (const MemoryKind kind :
+           {MemoryKind::kRequests, MemoryKind::kLargeRequests, MemoryKind::kAnswers})
+        options.memory->set_ceiling(kind, 5'000);
       options.stream_window_bytes = 500;
       options.max_concurrent_streams = 3;
       options.reset_limit = {.burst = 5, .per_second = 1};

@@ -244,7 +244,7 @@ struct H2Callbacks {
     auto& stream = *static_cast<H2Stream*>(source->ptr);
     if (self.batch_->is_full()) return NGHTTP2_ERR_WOULDBLOCK;
     self.batch_->copy(as_text(frame_header, kFrameHeaderBytes));
-    stream.output_.take(length, *self.batch_);
+    self.change_output(stream, [&](OutputQueue& output) { output.take(length, *self.batch_); });
     if (stream.reports_drained && length > 0) self.events_.push_back(H2Drained{&stream, length});
     return 0;
   }
@@ -357,7 +357,7 @@ bool H2Session::tell_request(H2Stream& stream) {
 
 void H2Session::close_stream(H2Stream& stream, std::uint32_t error) {
   stream.closed_ = true;
-  stream.output_.clear();
+  change_output(stream, [](OutputQueue& output) { output.clear(); });
   --active_;
   if (!stream.told_) --untold_;
   ++may_be_reset_late_;
@@ -438,7 +438,7 @@ void H2Session::submit(H2Stream& stream, std::span<const H2Field> fields, bool w
 void H2Session::write(H2Stream& stream, std::string_view head, base::Rope body) {
   if (stream.closed_) return;
   CHECK(stream.answered_ && !stream.finished_, stream.id_);
-  stream.output_.push(head, std::move(body));
+  change_output(stream, [&](OutputQueue& output) { output.push(head, std::move(body)); });
   resume(stream);
 }
 
@@ -498,6 +498,13 @@ void H2Session::reset(H2Stream& stream, H2Error error) {
 
 void H2Session::consume(H2Stream& stream, std::size_t bytes) {
   if (!stream.closed_ && !stream.ended_) nghttp2_session_consume_stream(session_, stream.id_, bytes);
+}
+
+void H2Session::widen_window(H2Stream& stream, std::size_t bytes) {
+  if (stream.closed_ || stream.ended_ || bytes <= options_.stream_window_bytes) return;
+  // The acknowledgement of our SETTINGS may still add to the window.
+  const auto window = static_cast<std::int32_t>(std::min<std::size_t>(bytes, INT32_MAX / 2));
+  nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, stream.id_, window);
 }
 
 void H2Session::notice_shutdown() {

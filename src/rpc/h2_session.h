@@ -162,6 +162,9 @@ class H2Session {
   std::size_t active_streams() const { return active_; }
   // Those whose requests were none, so that no event told of them, and whose reset has not left yet.
   std::size_t untold_streams() const { return untold_; }
+  // The sums of OutputQueue::size() and OutputQueue::held_bytes() over all streams.
+  std::size_t unsent_bytes() const { return unsent_bytes_; }
+  std::size_t held_bytes() const { return held_bytes_; }
 
   // The answer: either answer() alone, or begin(), any number of write(), and one of the finish calls. On a closed
   // stream all are no-ops.
@@ -186,6 +189,8 @@ class H2Session {
   // The handler has taken `bytes` of the request's body: lets the client send as many more. (The connection's window is
   // refilled on arrival.)
   void consume(H2Stream& stream, std::size_t bytes);
+  // Makes the stream's window at least `bytes` wide.
+  void widen_window(H2Stream& stream, std::size_t bytes);
 
   // GOAWAY in two steps: a notice that new requests should go elsewhere; then no new requests are taken.
   void notice_shutdown();
@@ -199,6 +204,15 @@ class H2Session {
 
   void submit(H2Stream& stream, std::span<const H2Field> fields, bool with_body);
   void resume(H2Stream& stream);
+  // Calls `change` with the stream's output, and keeps the sums.
+  template <typename Change>
+  void change_output(H2Stream& stream, Change change) {
+    unsent_bytes_ -= stream.output_.size();
+    held_bytes_ -= stream.output_.held_bytes();
+    change(stream.output_);
+    unsent_bytes_ += stream.output_.size();
+    held_bytes_ += stream.output_.held_bytes();
+  }
   H2Stream& open_stream(std::int32_t id);
   bool tell_request(H2Stream& stream);
   void close_stream(H2Stream& stream, std::uint32_t error);
@@ -220,6 +234,8 @@ class H2Session {
   H2Stream* streams_ = nullptr;  // all that are not released
   std::size_t active_ = 0;
   std::size_t untold_ = 0;
+  std::size_t unsent_bytes_ = 0;
+  std::size_t held_bytes_ = 0;
   const PingRule ping_rule_;
   PingPolicy ping_policy_;
   TokenBucket nuisances_;

@@ -216,7 +216,6 @@ std::int64_t LocalClient::now_ns() const {
 std::size_t LocalClient::max_request_bytes() const {
   return shard_->options().max_receive_message_bytes;
 }
-bool LocalClient::hold(std::size_t& held, std::size_t bytes) const { return shard_->hold(held, bytes); }
 void LocalClient::post(base::UniqueFunction<void()> task) const { shard_->post(std::move(task)); }
 
 std::unique_ptr<LocalCall> LocalClient::make(const Method& method, LocalCallHead head, LocalCallEvents events) const {

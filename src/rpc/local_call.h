@@ -120,8 +120,6 @@ class LocalClient {
   GrpcStatus explain_missing(std::string_view path) const;
   std::int64_t now_ns() const;
   std::size_t max_request_bytes() const;  // of a message
-  // Counts `bytes` of an unfinished request with those of all connections, in place of `held`. False if they are more than before, and too many.
-  bool hold(std::size_t& held, std::size_t bytes) const;
   // Runs `task` in the next pass of the loop, unless the server is closed by then.
   void post(base::UniqueFunction<void()> task) const;
   std::unique_ptr<LocalCall> make(const Method& method, LocalCallHead head, LocalCallEvents events) const;

@@ -32,6 +32,8 @@ class MessageReader {
   const std::optional<GrpcStatus>& error() const { return error_; }
   // Bytes of an unfinished message that are held here.
   std::size_t held_bytes() const { return block_ ? filled_ : prefix_filled_; }
+  // Returns the length of the unfinished message with its prefix, or 0 before the prefix is whole.
+  std::size_t announced_bytes() const { return length_ == 0 ? 0 : kPrefixBytes + length_; }
   bool is_empty() const { return prefix_filled_ == 0; }
 
  private:

@@ -1,11 +1,17 @@
 // Options: the limits of a server. Times in nanoseconds, sizes in bytes; 0 means "none" only where it says so.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
+#include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
+
+#include "base/memory_budget.h"
 
 namespace etcd::rpc {
 
@@ -63,6 +69,7 @@ struct Options {
   KeepalivePings keepalive_pings = {};
   ResetLimit reset_limit = {};
 
+  // A longer request waits until memory for all of it is reserved, in HTTP/1.1, too.
   std::uint32_t stream_window_bytes = 1024 * 1024;
   std::uint32_t connection_window_bytes = 4 * 1024 * 1024;
   // A streaming call's queued output: send() returns false above the high mark, on_writable comes below the low one.
@@ -72,12 +79,10 @@ struct Options {
   // answers are small have a mark of their own, above which the connection is not even read while its socket is full.
   std::size_t max_queued_output_bytes = 16 * 1024 * 1024;
   std::size_t max_queued_small_bytes = 64 * 1024 * 1024;  // and as much again for server streams: each has its high mark of that until it is over
-  // Parts of unfinished request messages, and fields of calls under way, on one connection; above it the message that grows is refused with
-  // kResourceExhausted. Clients send the messages of all their calls in turn, so a hundred large writes are all unfinished at once.
-  std::size_t max_unfinished_request_bytes = 192 * 1024 * 1024;
-  // And on all connections of a loop; above it each may go on up to what it is granted.
-  std::size_t max_unfinished_bytes_of_all = 256 * 1024 * 1024;
-  std::size_t granted_unfinished_bytes = 2 * 1024 * 1024;
+  // Requests and answers of all connections count in it; see client_memory.h. Never null.
+  std::shared_ptr<base::MemoryBudget> memory = std::make_shared<base::MemoryBudget>();
+  // A call for which there is no memory gets kResourceExhausted with this message.
+  std::string overload_message = "too many bytes of unfinished requests";
 
   // HTTP/1.1 requests for which it is true go to the handler with their heads, and their bodies follow (HttpResponder::read): chunked
   // ones of any length, others up to max_http_body_bytes. Empty: none.
@@ -90,6 +95,14 @@ struct Options {
   std::vector<double> handling_buckets = {};
   // If it is set, it is called on the loop once for each gRPC call that a handler had, at its end.
   std::function<void(const CallInfo&, const GrpcStatus&)> on_call_end = {};
+
+  // Sets `memory`, and a window so small that a thousand calls can wait within the budget.
+  void use_budget(std::shared_ptr<base::MemoryBudget> budget) {
+    const std::int64_t window = budget->nominal_limit(base::MemoryKind::kRequests) / 1024;
+    stream_window_bytes = static_cast<std::uint32_t>(
+        std::clamp<std::int64_t>(window, std::int64_t{32} << 10, stream_window_bytes));
+    memory = std::move(budget);
+  }
 };
 
 }  // namespace etcd::rpc

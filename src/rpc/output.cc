@@ -89,6 +89,7 @@ void OutputQueue::push(std::string_view head, base::Rope body) {
   item.head_bytes = static_cast<std::uint8_t>(head.size());
   item.body = std::move(body);
   size_ += item.size();
+  if (item.body.source() == nullptr) held_bytes_ += item.body.size();
 }
 
 void OutputQueue::take(std::size_t count, OutputBatch& batch) {
@@ -129,6 +130,7 @@ std::size_t OutputQueue::take_made(Item& item, std::size_t count, OutputBatch& b
 }
 
 void OutputQueue::end_item(Item& item) {
+  if (item.body.source() == nullptr) held_bytes_ -= item.body.size();
   item.body = base::Rope();
   part_ = 0;
   ++first_;
@@ -137,7 +139,7 @@ void OutputQueue::end_item(Item& item) {
 void OutputQueue::clear() {
   if (items_.capacity() > kKeptItems) items_ = std::vector<Item>();
   items_.clear();
-  first_ = part_ = offset_ = size_ = 0;
+  first_ = part_ = offset_ = size_ = held_bytes_ = 0;
 }
 
 }  // namespace etcd::rpc

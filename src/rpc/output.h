@@ -4,6 +4,7 @@
 
 #include <sys/uio.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <span>
 #include <string>
@@ -27,7 +28,14 @@ class OutputBatch {
 
   std::size_t size() const { return size_; }
   bool empty() const { return size_ == 0; }
-  bool is_full() const { return size_ >= kFullBytes; }
+  // A batch that the socket does not take stays in memory, so it may be made smaller.
+  void set_full_bytes(std::size_t bytes) { full_bytes_ = bytes; }
+  std::size_t full_bytes() const { return full_bytes_; }
+  bool is_full() const { return size_ >= full_bytes_; }
+  // Returns about how much memory the batch keeps from being freed.
+  std::size_t held_bytes() const { return std::max(size_, text_.size()); }
+  // Frees the memory that earlier, larger batches have left.
+  void shrink() { text_.shrink_to_fit(); }
 
   // Describes the front of the batch for writev; returns how many of `out` were used. Valid until the batch changes.
   std::size_t describe(std::span<iovec> out) const;
@@ -47,6 +55,7 @@ class OutputBatch {
 
   std::string text_;
   std::vector<Piece> pieces_;
+  std::size_t full_bytes_ = kFullBytes;
   std::size_t first_ = 0;  // pieces before it are written
   std::size_t size_ = 0;
 };
@@ -60,6 +69,8 @@ class OutputQueue {
 
   std::size_t size() const { return size_; }
   bool empty() const { return size_ == 0; }
+  // Returns the bytes that are in memory. A body is freed as a whole; a RopeSource counts nothing.
+  std::size_t held_bytes() const { return held_bytes_; }
   // For how many pushes there is memory.
   std::size_t capacity() const { return items_.capacity(); }
   // Moves the first `count` bytes (at most size()) into `batch`.
@@ -82,6 +93,7 @@ class OutputQueue {
   std::size_t first_ = 0;   // items before it are taken
   std::size_t part_ = 0;    // of that item: where the next byte is
   std::size_t offset_ = 0;  // in that part
+  std::size_t held_bytes_ = 0;
   std::size_t size_ = 0;
 };
 

@@ -36,6 +36,9 @@ class Protocol {
   // Adds output to `batch` until the batch is full or no output is left.
   virtual void produce(OutputBatch& batch) = 0;
   virtual bool wants_output() const = 0;
+  // Returns the bytes of answers that are not produced yet, and the memory that they take.
+  virtual std::size_t unsent_bytes() const = 0;
+  virtual std::size_t answer_memory() const = 0;
   // False while nothing more should be read, because too much waits already.
   virtual bool wants_input(SocketState socket) const = 0;
   // Nothing more will be sent or received.

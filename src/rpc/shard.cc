@@ -38,7 +38,7 @@ Shard::Shard(std::shared_ptr<const ServerParts> parts, Loop& loop)
     : parts_(std::move(parts)),
       loop_(loop),
       runner_(loop.runner()),
-      accounts_(parts_->services.methods().size()),
+      accounts_(parts_->services.methods().size(), parts_->options.memory),
       turns_(loop.clock(), parts_->options.turn),
       cells_(std::make_unique<Cell[]>(parts_->services.methods().size())) {
   const std::size_t bounds = options().handling_buckets.size();
@@ -138,7 +138,9 @@ void Shard::recycle(UnaryExchange* exchange) {
   exchange->next = nullptr;
   exchange->stream = nullptr;
   exchange->local = nullptr;
-  exchange->held_bytes = 0;
+  exchange->reserved.clear();
+  exchange->abandoned.clear();
+  exchange->is_admitted = false;
   exchange->handed_out = false;
   exchange->on_cancel = nullptr;
   free_.push_back(exchange);
@@ -156,6 +158,7 @@ void Shard::close() {
   }
   while (inbox != nullptr) delete std::exchange(inbox, inbox->next);
   if (own_turns_ != nullptr) own_turns_->close();
+  large_requests_.clear();
   end_pass();
   for (UnaryExchange* exchange : std::exchange(free_, {})) delete exchange;
 }
@@ -215,12 +218,6 @@ void Shard::set_client_name(Exchange& exchange, std::string_view name) {
 Origin Shard::own_origin() {
   if (own_turns_ == nullptr) own_turns_ = connect_client({});
   return {own_turns_->account(), own_turns_};
-}
-
-bool Shard::hold(std::size_t& held, std::size_t bytes) {
-  const std::size_t before = std::exchange(held, bytes);
-  held_bytes_ += bytes - before;
-  return bytes <= before || held_bytes_ <= options().max_unfinished_bytes_of_all || bytes <= options().granted_unfinished_bytes;
 }
 
 const std::string& Shard::http_date() {

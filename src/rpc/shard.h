@@ -17,6 +17,7 @@
 #include "base/log.h"
 #include "rpc/accounts.h"
 #include "rpc/call_slots.h"
+#include "rpc/client_memory.h"
 #include "rpc/counters.h"
 #include "rpc/exchange.h"
 #include "rpc/h2_session.h"
@@ -87,10 +88,14 @@ class Shard : public std::enable_shared_from_this<Shard> {
   bool has_one_client() const { return turns_.has_one_client(); }
 
   H2StreamPool& h2_streams() { return h2_streams_; }
-  // What all connections hold of requests that no handler has yet, and of the fields of all calls.
-  std::size_t held_bytes() const { return held_bytes_; }
-  // Counts `bytes` there in place of `held`, which is what one connection holds. False if they are more than before, and too many.
-  bool hold(std::size_t& held, std::size_t bytes);
+  base::MemoryBudget& memory() const { return *parts_->options.memory; }
+  // Large requests wait here until their memory is reserved.
+  MemoryQueue& large_requests() { return large_requests_; }
+  // Returns `usual` bytes, or fewer while answers are under pressure. Any thread.
+  std::size_t queue_limit(std::size_t usual) const {
+    if (!memory().is_under_pressure(MemoryKind::kAnswers)) return usual;
+    return std::min(usual, kShortQueueBytes);
+  }
   // RFC 9110's Date, made once a second.
   const std::string& http_date();
 
@@ -120,7 +125,7 @@ class Shard : public std::enable_shared_from_this<Shard> {
   Turns turns_;
   std::shared_ptr<TurnQueue> own_turns_;  // null until own_origin() is called
   H2StreamPool h2_streams_;
-  std::size_t held_bytes_ = 0;
+  MemoryQueue large_requests_{loop_, MemoryKind::kLargeRequests};
   std::uint64_t calls_ = 0;
   std::vector<UnaryExchange*> free_;
   std::vector<std::unique_ptr<StreamEvents>> discarded_;

@@ -12,6 +12,7 @@
 #include "config/secrets.h"
 #include "member/member.h"
 #include "server/init_notice.h"
+#include "server/memory_watch.h"
 #include "server/pprof/pages.h"
 #include "server/restart.h"
 #include "server/startup_pages.h"
@@ -46,7 +47,8 @@ void run(config::Config config, base::Logger& logger, std::unique_ptr<base::File
   if (const Status read = read_etcdpp_variables(config); !read)
     logger.fatal("discovery failed", {base::LogField(read.error())});
   std::optional<RestartOnUnreadablePage> restart_on_unreadable_page;
-  member::Process process{.files = *files, .logger = logger};
+  MemoryWatch memory(config.extensions.memory_budget, logger);
+  member::Process process{.files = *files, .logger = logger, .memory = memory.budget()};
   process.on_end = [&](member::End end) { act_on(end, flush_log); };
   process.on_ready = [&] {
     notify_init_daemon(logger);
@@ -72,6 +74,7 @@ void run(config::Config config, base::Logger& logger, std::unique_ptr<base::File
       logger.fatal("discovery failed", {base::LogField(opened.error())});
     stop_signal.emplace();
     if (pprof) pprof->start();
+    memory.start();
     member.start();
   } catch (const std::system_error& error) {
     logger.fatal("failed to start a thread", {{"error", error.what()}});

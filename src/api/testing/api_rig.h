@@ -32,6 +32,7 @@ class ApiRig {
 
   FakeNode node;
   rpc::testing::ManualClock clock;
+  const std::shared_ptr<base::MemoryBudget> memory = std::make_shared<base::MemoryBudget>();
   std::shared_ptr<KeptLines> lines = std::make_shared<KeptLines>();
 
   Api& api() { return *api_; }

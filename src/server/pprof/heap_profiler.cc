@@ -14,10 +14,7 @@
 #include "base/url.h"
 #include "base/whole_file.h"
 #include "rpc/channel.h"
-
-// Its address is null in programs without jemalloc.
-extern "C" [[gnu::weak]] int mallctl(const char* name, void* old_value, std::size_t* old_size,
-                                     void* new_value, std::size_t new_size);
+#include "server/allocator.h"
 
 namespace etcd::server::pprof {
 
@@ -25,12 +22,9 @@ namespace {
 
 template <typename Value>
 Status set_jemalloc_control(const char* name, Value value) {
-  const int error = &mallctl == nullptr
-                        ? ENOENT
-                        : mallctl(name, nullptr, nullptr, static_cast<void*>(&value), sizeof value);
-  if (error == 0) return {};
-  if (error == ENOENT) return fail(Errc::kUnsupported, "this build has no heap profiler");
-  return fail(Errc::kIo, std::string(name) + ": " + base::error_text(error));
+  Status set = set_allocator_control(name, static_cast<void*>(&value), sizeof value);
+  if (set || set.error().code != Errc::kUnsupported) return set;
+  return fail(Errc::kUnsupported, "this build has no heap profiler");
 }
 
 // If `text` begins with `prefix` and a number, consumes both.

@@ -7,6 +7,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/process_limits.h"
 #include "base/url.h"
 #include "cli/output.h"
 #include "dns/name_service.h"
@@ -95,7 +96,7 @@ cli::Outcome run_gateway(const GatewayFlags& flags, base::Logger& log) {
     return proxy_failure(describe(listens.error()));
   }
   notify_init_daemon(log);
-  member::WorkerThreads names("names", std::thread::hardware_concurrency(), base::system_clock());
+  member::WorkerThreads names("names", base::usable_cores(), base::system_clock());
   names.start();
   member::ProcessClock clock;
   clock.start();

@@ -10,8 +10,10 @@
 #include <thread>
 #include <utility>
 
+#include "api/memory_metrics.h"
 #include "api/serving_metrics.h"
 #include "base/metrics.h"
+#include "base/process_limits.h"
 #include "base/url.h"
 #include "cli/output.h"
 #include "config/validate.h"
@@ -21,6 +23,7 @@
 #include "proxy/grpc_proxy.h"
 #include "rpc/server.h"
 #include "server/init_notice.h"
+#include "server/memory_watch.h"
 #include "server/pprof/pages.h"
 #include "server/proxy/grpc_proxy_flags.h"
 #include "server/proxy/proxy_commands.h"
@@ -147,8 +150,10 @@ Status run(const GrpcProxyFlags& flags, const std::vector<std::string>& argument
   TRY_ASSIGN(const std::shared_ptr<tls::Context> tls, open_listen_tls(flags, *files, log));
   member::ProcessClock clock;
   clock.start();
+  MemoryWatch memory(flags.memory_budget, log);
+  memory.start();
   rpc::Loop loop(clock);
-  member::WorkerThreads names("names", std::thread::hardware_concurrency(), base::system_clock());
+  member::WorkerThreads names("names", base::usable_cores(), base::system_clock());
   names.start();
   client::Options to_cluster = client_options(flags, endpoints);
   to_cluster.run_apart = [&](std::function<void()> job) { names.push(std::move(job)); };
@@ -156,6 +161,7 @@ Status run(const GrpcProxyFlags& flags, const std::vector<std::string>& argument
   base::Metrics metrics;
   TRY_ASSIGN(const auto members, proxy::Members::open(loop, to_cluster, {}, metrics, log));
   api::ServingMetrics serving(metrics);
+  api::export_memory(memory.budget(), metrics);
   proxy::GrpcProxy::Options options = proxy_options(flags);
   TRY_ASSIGN(options.pages.tls, pages_tls(flags, endpoints.front(), log));
   options.pages.run_blocking = [&](proxy::BlockingJob job) { names.push(std::move(job)); };
@@ -170,7 +176,9 @@ Status run(const GrpcProxyFlags& flags, const std::vector<std::string>& argument
   }
   proxy::GrpcProxy proxy(*members, std::move(options), metrics, log);
 
-  rpc::Server server(server_options(flags), proxy.services(), proxy.http_handler(), {&loop}, log);
+  rpc::Options to_clients = server_options(flags);
+  to_clients.use_budget(memory.budget());
+  rpc::Server server(to_clients, proxy.services(), proxy.http_handler(), {&loop}, log);
   serving.observe(server);
   TRY(listen(server, flags.listen_address, rpc::Serves::kBoth, tls));
   log.info("listening for gRPC proxy client requests", {{"address", flags.listen_address}});
@@ -191,6 +199,8 @@ Status run(const GrpcProxyFlags& flags, const std::vector<std::string>& argument
 cli::Outcome start(const GrpcProxyFlags& flags, const std::shared_ptr<base::LogSink>& output,
                    const std::vector<std::string>& arguments) {
   TRY(check(flags));
+  if (const Status valid = config::check_memory_budget(flags.memory_budget); !valid)
+    return proxy_failure(describe(valid.error()));
   const auto level = flags.logs_debug ? base::LogLevel::kDebug : base::LogLevel::kInfo;
   base::Logger log(output, level, base::LogFormat::kJson, base::system_clock());
   if (!flags.leasing_prefix.empty()) {
@@ -206,6 +216,10 @@ std::vector<cli::Flag> general_flags(GrpcProxyFlags& flags) {
   return {{.name = "listen-addr",
            .value = &flags.listen_address,
            .help = "Address on which the proxy serves clients."},
+          {.name = "memory-budget",
+           .value = &flags.memory_budget,
+           .help = "Bytes of private memory that the proxy keeps within. 0: three quarters of the "
+                   "container's limit or of the machine's memory."},
           {.name = "metrics-addr",
            .value = &flags.metrics_address,
            .help = "URL of another port for /metrics."},

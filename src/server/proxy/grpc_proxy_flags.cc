@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/errors.h"
 #include "member/room_options.h"
 
 namespace etcd::server {
@@ -33,10 +34,7 @@ rpc::Options server_options(const GrpcProxyFlags& flags) {
   rpc::Options options;
   options.max_receive_message_bytes =
       std::max(options.max_receive_message_bytes, max_request_bytes(flags));
-  options.max_unfinished_request_bytes =
-      std::max(options.max_unfinished_request_bytes, options.max_receive_message_bytes);
-  options.max_unfinished_bytes_of_all =
-      std::max(options.max_unfinished_bytes_of_all, options.max_receive_message_bytes);
+  options.overload_message = api::text_of(Error{Errc::kTooManyRequests});
   if (flags.max_streams != 0) {
     options.max_concurrent_streams = static_cast<std::uint32_t>(
         std::min<std::uint64_t>(flags.max_streams, rpc::kUnlimitedStreams));

@@ -25,6 +25,7 @@ struct GrpcProxyFlags {
   bool orders_reads = false;
   std::string data_folder = "default.proxy";
   bool logs_debug = false;
+  std::uint64_t memory_budget = 0;
 
   // These flags concern the connections to members.
   std::vector<std::string> endpoints = {"127.0.0.1:2379"};

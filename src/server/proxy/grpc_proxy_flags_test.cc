@@ -38,8 +38,6 @@ TEST(GrpcProxyFlags, AcceptsAnyRequestThatItMaySend) {
     const std::size_t sent = client_options(flags, {}).max_request_bytes;
     const rpc::Options serving = server_options(flags);
     EXPECT_GE(serving.max_receive_message_bytes, sent);
-    EXPECT_GE(serving.max_unfinished_request_bytes, sent);
-    EXPECT_GE(serving.max_unfinished_bytes_of_all, sent);
   }
 }
 

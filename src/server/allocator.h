@@ -1,0 +1,14 @@
+// The controls of jemalloc. A program without it has none.
+#pragma once
+
+#include <cstddef>
+
+#include "base/result.h"
+
+namespace etcd::server {
+
+// Sets the control `name` to the bytes of `value`, or triggers it if `value` is null.
+// Errors: kUnsupported if there is no such control; kIo.
+Status set_allocator_control(const char* name, void* value = nullptr, std::size_t size = 0);
+
+}  // namespace etcd::server

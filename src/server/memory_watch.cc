@@ -1,0 +1,50 @@
+#include "server/memory_watch.h"
+
+#include <algorithm>
+
+#include "base/process_limits.h"
+#include "server/allocator.h"
+
+namespace etcd::server {
+
+using std::chrono::nanoseconds;
+
+MemoryWatch::MemoryWatch(std::uint64_t flag_bytes, base::Logger& logger)
+    : flag_bytes_(flag_bytes),
+      logger_(logger),
+      budget_(std::make_shared<base::MemoryBudget>(wanted_total())) {
+  thread_.add([this](std::int64_t now_ns) { return now_ns + step(nanoseconds(now_ns)).count(); });
+}
+
+std::int64_t MemoryWatch::wanted_total() const {
+  if (flag_bytes_ == 0) return base::usable_memory_bytes() / 4 * 3;
+  return static_cast<std::int64_t>(
+      std::min<std::uint64_t>(flag_bytes_, base::MemoryBudget::kAmpleBytes));
+}
+
+// Returns the pause until the next step.
+nanoseconds MemoryWatch::step(nanoseconds now) {
+  if (now >= next_limit_check_) {
+    next_limit_check_ = now + std::chrono::seconds(10);
+    budget_->set_total(wanted_total());
+  }
+  // By itself, jemalloc returns free pages only after a delay, and only while the process is busy.
+  (void)set_allocator_control("arena.0.decay");
+  budget_->observe(base::private_memory_bytes());
+  if (budget_->is_nearly_spent()) {
+    (void)set_allocator_control("arena.0.purge");
+    budget_->observe(base::private_memory_bytes());
+  }
+  if (budget_->other() > budget_->total() && now >= next_warning_) {
+    next_warning_ = now + std::chrono::minutes(10);
+    logger_.warn(
+        "keys, history, leases and connections exceed the memory budget; compact, or add "
+        "memory",
+        {{"used-bytes", budget_->other()}, {"memory-budget-bytes", budget_->total()}});
+  }
+  // A flood fills memory at about a byte in each nanosecond, and a quarter of the budget is spare.
+  return std::clamp<nanoseconds>(nanoseconds(budget_->total() / 8), std::chrono::milliseconds(25),
+                                 std::chrono::seconds(1));
+}
+
+}  // namespace etcd::server
