@@ -137,34 +137,36 @@ def run_modest_client(server: Any, seconds: float) -> list[tuple[int, int]]:
 
 
 @contextlib.contextmanager
-def running(process: subprocess.Popen[Any]) -> Iterator[None]:
+def running(*processes: subprocess.Popen[Any]) -> Iterator[None]:
     try:
         time.sleep(1)
-        if process.poll() is not None:
-            raise SystemExit(f"fairness: the flood has ended early: {process.args!r}")
+        if all(process.poll() is not None for process in processes):
+            raise SystemExit(f"fairness: the flood has ended early: {processes[0].args!r}")
         yield
     finally:
-        process.kill()
-        process.wait()
+        for process in processes:
+            process.kill()
+            process.wait()
 
 
 @contextlib.contextmanager
-def flooding(server: Any, name: str, seconds: float) -> Iterator[None]:
+def flooding(server: Any, name: str | Flood, seconds: float, factor: int = 1) -> Iterator[None]:
+    """`factor` multiplies the connections."""
     if name == "renewals":
-        load = {"op": "lease-keepalive", "keys": LEASE, "connections": 100, "streams": 200}
+        load = {"op": "lease-keepalive", "keys": LEASE, "connections": 100 * factor, "streams": 200}
         with running(server.background_load(seconds=seconds + 5, **load)):
             yield
     elif name == "watches":
         load = {"watchers": 100_000, "connections": 4, "streams": 25, "in_flight": 20}
-        with running(server.background_watch_load(0, puts=10**6, **load)):
+        with running(*(server.background_watch_load(0, puts=10**6, **load) for _ in range(factor))):
             yield
     else:
-        flood = FLOODS[name]
+        flood = FLOODS[name] if isinstance(name, str) else name
         with tempfile.NamedTemporaryFile() as body:
             body.write(b"\0" + len(flood.request).to_bytes(4, "big") + flood.request)
             body.flush()
             command = ["h2load", f"-D{int(seconds) + 5}", "-d", body.name]
-            command += [f"-c{flood.connections}", f"-m{flood.streams}"]
+            command += [f"-c{flood.connections * factor}", f"-m{flood.streams}"]
             command += ["-H", "content-type: application/grpc", "-H", "te: trailers"]
             command += [f"http://{server.endpoint}/etcdserverpb.{flood.method}"]
             with running(subprocess.Popen(command, stdout=subprocess.DEVNULL)):

@@ -34,6 +34,7 @@ class Settings:
     churn: bool = False
     older: str = ""  # If set, all programs but ours are this release of etcd 3.5.
     priorities: tuple[int, ...] = (0,)  # The hosts take these in turn.
+    short_of_memory: bool = False
 
 
 @dataclass(frozen=True)
@@ -107,6 +108,8 @@ def draw(seed: int) -> Plan:
         settings = replace(settings, priorities=tuple(chance.choices(range(-1, 3), k=3)))
     if chance.random() < 0.25 and len(settings.programs) > 1:
         rounds.append([Event("spoil_links", "one", chance.getrandbits(32))])
+    if chance.random() < 0.2:
+        settings = replace(settings, short_of_memory=True)
     return Plan(settings, rounds)
 
 

@@ -19,6 +19,7 @@ from harness.system import NoAnswer
 from drill.churn import keep_churning
 from drill.config_file import use_config_file
 from drill.copies import search
+from drill.greed import BUDGET_BYTES, keep_uploading
 from drill.judges import MAJORITY, ONE_CLUSTER, LastCopyJudge, Violation, agreed_keys, check_voters
 from drill.plan import Settings
 
@@ -102,6 +103,9 @@ class Site:
         self.client.keep_writing(host, WRITE_PAUSE_S)
         if self.settings.churn:
             keep_churning(self.client, host)
+        if self.settings.short_of_memory:
+            host.configure(MEMORY_BUDGET=str(BUDGET_BYTES))
+            keep_uploading(self.client, host)
         if self.settings.config_file:
             use_config_file(host, self.ours)
         return host
