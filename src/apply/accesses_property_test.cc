@@ -2,12 +2,15 @@
 // operation by operation, and looks at every key.
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <array>
 #include <deque>
 #include <random>
 
 #include "apply/accesses.h"
 #include "apply/testing/encode.h"
 #include "auth/testing/store_rig.h"
+#include "base/rng.h"
 #include "base/testing/units.h"
 #include "lease/lessor.h"
 
@@ -82,7 +85,9 @@ class World {
     bool expected = true;
     const AnyRequest decoded = any_request(user, request, expected);
     Accesses accesses;
-    append_accesses(decoded, &lessor_, accesses);
+    const auto permitted = rig_.store.view()->permitted(user.name);
+    const LeaseKeys leases{lessor_, permitted->writes};
+    append_accesses(decoded, &leases, accesses);
     const auth::Who who(user.name, rig_.store.revision());
     ASSERT_EQ(rig_.store.view()->check(who, accesses).has_value(), expected) << user.name;
   }
@@ -225,9 +230,43 @@ TEST(Accesses, ATransactionListsTheKeysOfALeaseOnce) {
   put.key = "k";
   TxnBuilder txn;
   for (int i = 0; i < 1'000; ++i) i % 2 == 0 ? txn.success(put) : txn.failure(TxnBuilder().success(put));
+  auth::KeyRanges writable;
+  writable.add("leased0", "leased5");
+  writable.add("leased5", "leased9");  // The two merge, and do not cover leased9.
+  writable.merge();
+  const LeaseKeys leases{lessor, writable};
   Accesses accesses;
-  append_accesses(decode_txn(txn.bytes()).value(), &lessor, accesses);
-  EXPECT_EQ(accesses.size(), 2'000u);
+  append_accesses(decode_txn(txn.bytes()).value(), &leases, accesses);
+  ASSERT_EQ(accesses.size(), 1'002U);
+  EXPECT_EQ(accesses.back().key, "leased9");
+}
+
+TEST(Accesses, ListsOneKeyOfALeaseForEachRangeAndDecidesAsAllKeysWould) {
+  base::Rng rng(1);
+  const auto random_key = [&] { return std::to_string(100 + rng.below(100)); };
+  std::array<int, 2> outcomes = {};
+  for (int round = 0; round < 100; ++round) {
+    auth::KeyRanges writable;
+    for (int i = 0; i < 6; ++i) writable.add(random_key(), random_key());
+    writable.merge();
+    lease::Lessor lessor;
+    bolt::WriteBatch changes;
+    for (const int id : {1, 2}) ASSERT_TRUE(lessor.grant(LeaseId(id), 60, 0, changes));
+    const LeaseKeys leases{lessor, writable};
+    const auto may_write = [&](std::string_view key) { return writable.covers(key, ""); };
+    for (int step = 0; step < 300; ++step) {
+      const std::string key = random_key();
+      const bool attaches = may_write(key) ? rng.below(5) != 0 : rng.below(20) == 0;
+      lessor.attach(key, LeaseId(attaches ? 1 : 2 * (step % 2)));
+      Accesses accesses;
+      append_accesses(LeaseRevokeRequest{LeaseId(1)}, &leases, accesses);
+      const bool expected = std::ranges::all_of(lessor.keys_of(LeaseId(1)), may_write);
+      ASSERT_EQ(std::ranges::all_of(accesses, may_write, &auth::Access::key), expected);
+      ASSERT_LE(accesses.size(), writable.size() + 1);
+      ++outcomes[expected ? 1 : 0];
+    }
+  }
+  EXPECT_GT(std::ranges::min(outcomes), 1000);
 }
 
 }  // namespace

@@ -122,10 +122,16 @@ Status StateMachine::check_alarms(const AnyRequest& request, std::int64_t cost) 
 // at any revision, so there is no need to list them.
 Status StateMachine::check_permissions(const AnyRequest& request, const auth::Who& who) {
   const auth::View& view = *state_.auth.view();
-  if (const auto* auth = std::get_if<auth::Request>(&request)) return check_auth_permissions(*auth, view, who);
-  const bool is_root = view.check_admin(who).has_value();
+  if (const auto* auth = std::get_if<auth::Request>(&request))
+    return check_auth_permissions(*auth, view, who);
   accesses_.clear();
-  append_accesses(request, is_root ? nullptr : &state_.lessor, accesses_);
+  if (view.check_admin(who)) {
+    append_accesses(request, nullptr, accesses_);
+  } else {
+    const auto permitted = view.permitted(who.name);
+    const LeaseKeys leases{state_.lessor, permitted->writes};
+    append_accesses(request, &leases, accesses_);
+  }
   if (PLANTED(old_permissions_count)) return view.check({who.name, view.revision()}, accesses_);
   return view.check(who, accesses_);
 }

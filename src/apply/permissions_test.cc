@@ -194,7 +194,9 @@ struct Permissions : ::testing::Test {
     const auto decoded = decode_internal(entry);
     EXPECT_TRUE(decoded);
     Accesses accesses;
-    append_accesses(decoded->request, &replica.machine().lessor(), accesses);
+    const auto permitted = replica.machine().auth_view()->permitted(who.name);
+    const LeaseKeys leases{replica.machine().lessor(), permitted->writes};
+    append_accesses(decoded->request, &leases, accesses);
     return replica.machine().auth_view()->check(who, accesses);
   }
   Status apply(const Case& one, const auth::Who& who) {

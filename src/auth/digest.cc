@@ -15,6 +15,11 @@ std::uint64_t mix_in(std::uint64_t digest, std::string_view bytes) {
   return base::Rng(base::Rng(digest).next() + base::crc32c(0, bytes)).next();
 }
 
+std::uint64_t share_within(std::uint64_t role, const Permission& permission) {
+  const std::uint64_t typed = role + static_cast<std::uint64_t>(permission.type);
+  return mix_in(mix_in(typed, permission.key), permission.range_end);
+}
+
 }  // namespace
 
 std::uint64_t digest_share(const User& user) {
@@ -28,11 +33,12 @@ std::uint64_t digest_share(const User& user) {
 std::uint64_t digest_share(const Role& role) {
   const std::uint64_t own = mix_in(kRole, role.name);
   std::uint64_t share = own;
-  for (const Permission& permission : role.permissions) {
-    const std::uint64_t typed = own + static_cast<std::uint64_t>(permission.type);
-    share += mix_in(mix_in(typed, permission.key), permission.range_end);
-  }
+  for (const Permission& permission : role.permissions) share += share_within(own, permission);
   return share;
+}
+
+std::uint64_t digest_share(std::string_view role, const Permission& permission) {
+  return share_within(mix_in(kRole, role), permission);
 }
 
 }  // namespace etcd::auth

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 #include "auth/records.h"
 
@@ -13,5 +14,7 @@ namespace etcd::auth {
 
 std::uint64_t digest_share(const User& user);
 std::uint64_t digest_share(const Role& role);
+// Returns what one permission adds to the share of its role.
+std::uint64_t digest_share(std::string_view role, const Permission& permission);
 
 }  // namespace etcd::auth

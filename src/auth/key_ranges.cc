@@ -48,13 +48,22 @@ bool KeyRanges::covers(std::string_view key, std::string_view range_end) const {
   if (key.empty()) return false;
   const bool has_end = !range_end.empty() && range_end != kWithoutEnd;
   if (has_end && range_end < key) return unmerged_.permits(key, range_end);
-  const auto after = std::upper_bound(ranges_.begin(), ranges_.end(), key,
-                                      [](std::string_view sought, const Range& range) { return sought < range.begin; });
-  if (after == ranges_.begin()) return false;
-  const Range& range = *std::prev(after);
-  if (!is_before(key, range.end)) return false;
+  const Range* const range = range_at(key);
+  if (range == nullptr) return false;
   if (range_end.empty()) return true;
-  return range_end == kWithoutEnd ? range.end.empty() : !end_less(range.end, range_end);
+  return range_end == kWithoutEnd ? range->end.empty() : !end_less(range->end, range_end);
+}
+
+std::optional<std::string_view> KeyRanges::end_of_range_at(std::string_view key) const {
+  const Range* const range = range_at(key);
+  if (range == nullptr || range->end.empty()) return std::nullopt;
+  return range->end;
+}
+
+const KeyRanges::Range* KeyRanges::range_at(std::string_view key) const {
+  const auto after = std::ranges::upper_bound(ranges_, key, std::less<>(), &Range::begin);
+  if (after == ranges_.begin() || !is_before(key, std::prev(after)->end)) return nullptr;
+  return &*std::prev(after);
 }
 
 }  // namespace etcd::auth

@@ -4,6 +4,7 @@
 // one key that is in neither - so a range of keys is covered by the set only if it is covered by a single one of them.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -25,6 +26,10 @@ class KeyRanges {
   // is never covered. Of a range that ends before it begins, permission_tree.h decides.
   bool covers(std::string_view key, std::string_view range_end) const;
 
+  // Returns the first key after `key` that is not in the set. Returns nothing if `key` itself is
+  // not in the set, or if all later keys are.
+  std::optional<std::string_view> end_of_range_at(std::string_view key) const;
+
   std::size_t size() const { return ranges_.size(); }
   bool empty() const { return ranges_.empty(); }
 
@@ -33,6 +38,9 @@ class KeyRanges {
     std::string begin;
     std::string end;  // first key after it; empty: without end
   };
+
+  // Returns null if no range has the key.
+  const Range* range_at(std::string_view key) const;
 
   std::vector<Range> ranges_;
   PermissionTree unmerged_;

@@ -45,6 +45,12 @@ bool read_permission(std::string_view bytes, Permission& out) {
   return !reader.failed();
 }
 
+void write_permission(const Permission& permission, WireWriter& writer) {
+  writer.int64_if(1, static_cast<std::int64_t>(permission.type));
+  writer.bytes_if(2, permission.key);
+  writer.bytes_if(3, permission.range_end);
+}
+
 }  // namespace
 
 bool User::has_role(std::string_view role) const { return std::find(roles.begin(), roles.end(), role) != roles.end(); }
@@ -67,16 +73,20 @@ std::string encode(const Role& role) {
   std::string out;
   WireWriter writer(out);
   writer.bytes_if(1, role.name);
-  for (const Permission& permission : role.permissions) writer.bytes(2, encode(permission));
+  std::string one;
+  WireWriter one_writer(one);
+  for (const Permission& permission : role.permissions) {
+    one.clear();
+    write_permission(permission, one_writer);
+    writer.bytes(2, one);
+  }
   return out;
 }
 
 std::string encode(const Permission& permission) {
   std::string out;
   WireWriter writer(out);
-  writer.int64_if(1, static_cast<std::int64_t>(permission.type));
-  writer.bytes_if(2, permission.key);
-  writer.bytes_if(3, permission.range_end);
+  write_permission(permission, writer);
   return out;
 }
 

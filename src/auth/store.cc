@@ -55,48 +55,46 @@ Result<Store> Store::load(const bolt::ReadTx& db, bolt::WriteBatch& changes) {
     return {};
   }));
   if (store.revision_ == 0) store.bump_revision(changes);
-  for (const auto& [name, user] : store.users_) store.changed_users_.insert(name);
-  for (const auto& [name, user] : store.users_) store.digest_ += digest_share(user);
-  for (const auto& [name, role] : store.roles_) store.digest_ += digest_share(role);
+  for (const auto& [name, user] : store.users_) {
+    store.add_to_view(name, user);
+    for (const std::string& role : user.roles) store.grants_.emplace(role, name);
+  }
+  for (const auto& [name, role] : store.roles_) {
+    store.digest_ += digest_share(role);
+    store.add_to_view(name, base::SharedBytes(encode(role)));
+  }
   return store;
 }
 
 const std::shared_ptr<const View>& Store::view() {
   if (!view_is_old_) return view_;
-  auto next = view_ ? std::make_shared<View>(*view_) : std::make_shared<View>();
-  next->enabled_ = enabled_;
-  next->revision_ = revision_;
-  for (const std::string& name : changed_users_) {
-    if (const User* user = find_user(name)) {
-      next->users_[name] = view_of(*user);
-    } else {
-      next->users_.erase(name);
-    }
-  }
-  changed_users_.clear();
+  next_view_.enabled_ = enabled_;
+  next_view_.revision_ = revision_;
   view_is_old_ = false;
-  return view_ = std::move(next);
+  return view_ = std::make_shared<const View>(next_view_);
 }
 
-std::shared_ptr<const UserView> Store::view_of(const User& user) const {
-  auto view = std::make_shared<UserView>();
-  view->name = user.name;
-  view->password_hash = user.password_hash;
-  view->no_password = user.no_password();
-  view->roles = user.roles;
-  view->is_root = user.has_role(kRootRole);
-  for (const std::string& name : user.roles) {
-    const Role* role = find_role(name);
-    if (role == nullptr) continue;
-    for (const Permission& permission : role->permissions) {
-      const bool both = permission.type == PermissionType::kReadWrite;
-      if (both || permission.type == PermissionType::kRead) view->reads.add(permission.key, permission.range_end);
-      if (both || permission.type == PermissionType::kWrite) view->writes.add(permission.key, permission.range_end);
-    }
-  }
-  view->reads.merge();
-  view->writes.merge();
-  return view;
+void Store::add_to_view(const std::string& name, const User& user) {
+  digest_ += digest_share(user);
+  SharedRoleSet& shared = role_sets_[user.roles];
+  if (shared.users++ == 0) shared.roles = std::make_shared<const RoleSet>(user.roles);
+  next_view_.users_.put({.name = name,
+                         .password_hash = user.password_hash,
+                         .no_password = user.no_password(),
+                         .is_root = user.has_role(kRootRole),
+                         .roles = shared.roles});
+}
+
+void Store::remove_from_view(const std::string& name, const User& user) {
+  digest_ -= digest_share(user);
+  const auto shared = role_sets_.find(user.roles);
+  if (--shared->second.users == 0) role_sets_.erase(shared);
+  next_view_.users_.erase(name);
+}
+
+void Store::add_to_view(const std::string& name, base::SharedBytes role_record) {
+  RoleRecords& roles = next_view_.roles_;
+  roles.by_name.put({name, std::move(role_record), ++roles.version});
 }
 
 const User* Store::find_user(std::string_view name) const { return find_in(users_, name); }
@@ -111,24 +109,17 @@ void Store::bump_revision(bolt::WriteBatch& changes) {
 }
 
 void Store::put_user(User user, bolt::WriteBatch& changes) {
-  changed_users_.insert(user.name);
   changes.put(schema::kAuthUsers, user.name, encode(user));
-  if (const User* before = find_user(user.name)) digest_ -= digest_share(*before);
-  digest_ += digest_share(user);
+  if (const User* before = find_user(user.name)) remove_from_view(user.name, *before);
+  add_to_view(user.name, user);
   std::string name = user.name;
   users_.insert_or_assign(std::move(name), std::move(user));
 }
 
-// What a role permits shows in all who have it.
-void Store::put_role(Role role, bolt::WriteBatch& changes) {
-  for (const auto& [name, user] : users_) {
-    if (user.has_role(role.name)) changed_users_.insert(name);
-  }
-  changes.put(schema::kAuthRoles, role.name, encode(role));
-  if (const Role* before = find_role(role.name)) digest_ -= digest_share(*before);
-  digest_ += digest_share(role);
-  std::string name = role.name;
-  roles_.insert_or_assign(std::move(name), std::move(role));
+void Store::write_role(const Role& role, bolt::WriteBatch& changes) {
+  const base::SharedBytes record(encode(role));
+  changes.put(schema::kAuthRoles, role.name, record);
+  add_to_view(role.name, record);
 }
 
 Status Store::enable(bolt::WriteBatch& changes) {

@@ -16,6 +16,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "auth/records.h"
@@ -96,21 +97,32 @@ class Store {
   using Users = std::map<std::string, User, std::less<>>;
   using Roles = std::map<std::string, Role, std::less<>>;
 
+  struct SharedRoleSet {
+    std::shared_ptr<const RoleSet> roles;
+    std::size_t users = 0;
+  };
+
   void bump_revision(bolt::WriteBatch& changes);
   void put_user(User user, bolt::WriteBatch& changes);
-  void put_role(Role role, bolt::WriteBatch& changes);
-  std::shared_ptr<const UserView> view_of(const User& user) const;
+  // These keep the digest, the role sets and the next View in step with `users_`.
+  void add_to_view(const std::string& name, const User& user);
+  void remove_from_view(const std::string& name, const User& user);
+  // The caller has changed the role in place, and the digest.
+  void write_role(const Role& role, bolt::WriteBatch& changes);
+  void add_to_view(const std::string& name, base::SharedBytes role_record);
 
   bool enabled_ = false;
   std::uint64_t revision_ = 0;
   std::uint64_t digest_ = 0;
   Users users_;
   Roles roles_;
+  std::set<std::pair<std::string, std::string>> grants_;  // Each is a role and one of its users.
+  std::map<std::vector<std::string>, SharedRoleSet> role_sets_;
   std::vector<TokenEvent> token_events_;
 
   std::shared_ptr<const View> view_;       // as of the last view()
   bool view_is_old_ = true;
-  std::set<std::string, std::less<>> changed_users_;  // since then: their part of it is to be made again
+  View next_view_;  // Its users and roles are always current.
 };
 
 }  // namespace etcd::auth

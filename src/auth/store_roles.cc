@@ -24,9 +24,10 @@ Status Store::add_role(std::string_view name, bolt::WriteBatch& changes) {
   if (name.empty()) return fail(Errc::kRoleEmpty);
   if (name.size() > kMaxNameBytes) return fail(Errc::kRequestTooLarge);
   if (find_role(name) != nullptr) return fail(Errc::kRoleAlreadyExist);
-  Role role;
+  Role& role = roles_[std::string(name)];
   role.name = name;
-  put_role(std::move(role), changes);
+  digest_ += digest_share(role);
+  write_role(role, changes);
   bump_revision(changes);
   return {};
 }
@@ -36,12 +37,14 @@ Status Store::delete_role(std::string_view name, bolt::WriteBatch& changes) {
   const auto role = roles_.find(name);
   if (role == roles_.end()) return fail(Errc::kRoleNotFound);
   changes.erase(bolt::schema::kAuthRoles, role->first);
-  std::vector<User> stripped;
-  for (const auto& [user_name, user] : users_) {
-    if (!user.has_role(name)) continue;
-    std::erase(stripped.emplace_back(user).roles, name);
+  for (auto grant = grants_.lower_bound({role->first, {}});
+       grant != grants_.end() && grant->first == name; grant = grants_.erase(grant)) {
+    User user = users_.at(grant->second);
+    std::erase(user.roles, name);
+    put_user(std::move(user), changes);
   }
-  for (User& user : stripped) put_user(std::move(user), changes);
+  next_view_.roles_.by_name.erase(name);
+  ++next_view_.roles_.version;
   digest_ -= digest_share(role->second);
   roles_.erase(role);
   bump_revision(changes);
@@ -53,31 +56,36 @@ Status Store::grant_permission(const RoleGrantPermissionRequest& request, bolt::
   if (!request.permission) return fail(Errc::kPermissionNotGiven);
   const PermissionGrant& grant = *request.permission;
   if (!is_valid_range(grant.key, grant.range_end)) return fail(Errc::kInvalidAuthManagement);
-  const Role* before = find_role(request.role);
-  if (before == nullptr) return fail(Errc::kRoleNotFound);
-  Role role = *before;
+  const auto found = roles_.find(request.role);
+  if (found == roles_.end()) return fail(Errc::kRoleNotFound);
+  Role& role = found->second;
   const auto first =
       std::lower_bound(role.permissions.begin(), role.permissions.end(), grant.key,
                        [](const Permission& permission, std::string_view key) { return permission.key < key; });
+  Permission granted{grant.type, std::string(grant.key), std::string(grant.range_end)};
+  digest_ += digest_share(role.name, granted);
   if (first != role.permissions.end() && first->key == grant.key && first->range_end == grant.range_end) {
+    digest_ -= digest_share(role.name, *first);
     first->type = grant.type;
   } else {
-    insert_permission(role.permissions, {grant.type, std::string(grant.key), std::string(grant.range_end)});
+    insert_permission(role.permissions, std::move(granted));
   }
-  put_role(std::move(role), changes);
+  write_role(role, changes);
   bump_revision(changes);
   return {};
 }
 
 Status Store::revoke_permission(const RoleRevokePermissionRequest& request, bolt::WriteBatch& changes) {
-  const Role* before = find_role(request.role);
-  if (before == nullptr) return fail(Errc::kRoleNotFound);
-  Role role = *before;
+  const auto found = roles_.find(request.role);
+  if (found == roles_.end()) return fail(Errc::kRoleNotFound);
+  Role& role = found->second;
   const std::size_t revoked = std::erase_if(role.permissions, [&](const Permission& permission) {
-    return permission.key == request.key && permission.range_end == request.range_end;
+    if (permission.key != request.key || permission.range_end != request.range_end) return false;
+    digest_ -= digest_share(role.name, permission);
+    return true;
   });
   if (revoked == 0) return fail(Errc::kPermissionNotGranted);
-  put_role(std::move(role), changes);
+  write_role(role, changes);
   bump_revision(changes);
   return {};
 }

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "auth/testing/store_rig.h"
+#include "base/rng.h"
 #include "base/testing/units.h"
 
 namespace etcd::auth {
@@ -33,9 +34,11 @@ void expect_equal(StoreRig& rig) {
     const UserView& was = *rig.store.view()->find_user(name);
     const UserView& is = *again.view()->find_user(name);
     EXPECT_EQ(is.is_root, was.is_root);
-    EXPECT_EQ(is.reads.size(), was.reads.size());
-    EXPECT_EQ(is.writes.size(), was.writes.size());
+    const auto keys = again.view()->permitted(name);
+    EXPECT_EQ(keys->reads.size(), rig.store.view()->permitted(name)->reads.size());
+    EXPECT_EQ(keys->writes.size(), rig.store.view()->permitted(name)->writes.size());
   }
+  EXPECT_EQ(again.digest(), rig.store.digest());
 }
 
 TEST(Store, ANewOneIsAtRevisionOneAndSaysSoInTheDb) {
@@ -288,6 +291,36 @@ TEST(Store, DamagedRecordsAreCorrupt) {
     const auto loaded = Store::load(db->begin_read(), changes);
     ASSERT_FALSE(loaded) << damage.bucket;
     EXPECT_EQ(loaded.error().code, Errc::kCorrupt);
+  }
+}
+
+TEST(Store, EqualsALoadedOneAfterRandomChanges) {
+  StoreRig rig;
+  base::Rng rng(1);
+  for (int step = 1; step <= 3000; ++step) {
+    const std::string user(1, static_cast<char>('a' + rng.below(4)));
+    const std::string role(1, static_cast<char>('r' + rng.below(3)));
+    const std::string key(1, static_cast<char>('k' + rng.below(4)));
+    const auto type = static_cast<PermissionType>(rng.below(3));
+    Store& store = rig.store;
+    switch (rng.below(12)) {
+      case 0: (void)store.delete_user(user, rig.changes); break;
+      case 1: (void)store.delete_role(role, rig.changes); break;
+      case 2: (void)store.revoke_role({user, role}, rig.changes); break;
+      case 3: (void)store.revoke_permission({role, key, ""}, rig.changes); break;
+      case 4: (void)store.add_user({user, "", UserOptions(), ""}, rig.changes); break;
+      case 5: (void)store.add_role(role, rig.changes); break;
+      case 6:
+      case 7: (void)store.grant_role({user, role}, rig.changes); break;
+      default: (void)store.grant_permission({role, {{type, key, ""}}}, rig.changes);
+    }
+    if (step % 10 != 0) continue;
+    expect_equal(rig);
+    for (const std::string_view name : store.user_names()) {
+      for (const std::string& held : store.find_user(name)->roles)
+        ASSERT_NE(store.find_role(held), nullptr) << step;
+    }
+    if (step % 100 == 0) rig.store = rig.load();
   }
 }
 

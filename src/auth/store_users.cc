@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "auth/digest.h"
 #include "auth/store.h"
 #include "base/base64.h"
 #include "bolt/schema.h"
@@ -42,9 +41,9 @@ Status Store::delete_user(std::string_view name, bolt::WriteBatch& changes) {
   const auto user = users_.find(name);
   if (user == users_.end()) return fail(Errc::kUserNotFound);
   changes.erase(bolt::schema::kAuthUsers, user->first);
-  changed_users_.insert(user->first);
+  for (const std::string& role : user->second.roles) grants_.erase({role, user->first});
   token_events_.emplace_back(UserTokensRevoked{user->first});
-  digest_ -= digest_share(user->second);
+  remove_from_view(user->first, user->second);
   users_.erase(user);
   bump_revision(changes);
   return {};
@@ -73,6 +72,7 @@ Status Store::grant_role(const UserGrantRoleRequest& request, bolt::WriteBatch& 
   User user = *before;
   user.roles.emplace_back(request.role);
   std::sort(user.roles.begin(), user.roles.end());
+  grants_.emplace(request.role, user.name);
   put_user(std::move(user), changes);
   bump_revision(changes);
   return {};
@@ -84,6 +84,7 @@ Status Store::revoke_role(const UserRevokeRoleRequest& request, bolt::WriteBatch
   if (before == nullptr) return fail(Errc::kUserNotFound);
   User user = *before;
   if (std::erase(user.roles, request.role) == 0) return fail(Errc::kRoleNotGranted);
+  grants_.erase({std::string(request.role), user.name});
   put_user(std::move(user), changes);
   bump_revision(changes);
   return {};

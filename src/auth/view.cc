@@ -4,18 +4,13 @@
 
 namespace etcd::auth {
 
-bool UserView::may(const Access& access) const {
-  const KeyRanges& permitted = access.kind == Access::Kind::kRead ? reads : writes;
-  return is_root || permitted.covers(access.key, access.range_end);
-}
-
 bool UserView::has_role(std::string_view role) const {
-  return std::find(roles.begin(), roles.end(), role) != roles.end();
+  return std::ranges::find(roles->names(), role) != roles->names().end();
 }
 
-const UserView* View::find_user(std::string_view name) const {
-  const auto found = users_.find(name);
-  return found == users_.end() ? nullptr : found->second.get();
+std::shared_ptr<const PermittedKeys> View::permitted(std::string_view user) const {
+  const UserView* const found = find_user(user);
+  return found != nullptr ? found->roles->permitted(roles_) : std::make_shared<PermittedKeys>();
 }
 
 // The revision is looked at only when something is to be permitted: a root that touches nothing but keys of a lease passes
@@ -23,11 +18,16 @@ const UserView* View::find_user(std::string_view name) const {
 Status View::check(const Who& who, std::span<const Access> accesses) const {
   if (!enabled_) return {};
   const UserView* user = find_user(who.name);
+  std::shared_ptr<const PermittedKeys> keys;
   for (const Access& access : accesses) {
     if (access.of_lease && user != nullptr && user->is_root) continue;
     if (who.revision == 0) return fail(Errc::kUserEmpty);
     if (who.revision < revision_) return fail(Errc::kAuthOldRevision);
-    if (user == nullptr || !user->may(access)) return fail(Errc::kPermissionDenied);
+    if (user == nullptr) return fail(Errc::kPermissionDenied);
+    if (user->is_root) continue;
+    if (!keys) keys = user->roles->permitted(roles_);
+    const KeyRanges& permitted = access.kind == Access::Kind::kRead ? keys->reads : keys->writes;
+    if (!permitted.covers(access.key, access.range_end)) return fail(Errc::kPermissionDenied);
   }
   return {};
 }

@@ -13,23 +13,19 @@
 #include <vector>
 
 #include "auth/identity.h"
-#include "auth/key_ranges.h"
+#include "auth/name_map.h"
+#include "auth/role_set.h"
 #include "base/result.h"
-#include "base/text_map.h"
 
 namespace etcd::auth {
 
-// A user with all that its roles permit, unified.
 struct UserView {
   std::string name;
   std::string password_hash;       // bcrypt's text
   bool no_password = false;        // comes in by certificate alone
-  std::vector<std::string> roles;  // sorted
   bool is_root = false;            // has the role root: may do everything
-  KeyRanges reads;
-  KeyRanges writes;
+  std::shared_ptr<const RoleSet> roles;
 
-  bool may(const Access& access) const;
   bool has_role(std::string_view role) const;
 };
 
@@ -39,11 +35,14 @@ class View {
   // Counts the changes of users and roles; 0 only before the first state is loaded.
   std::uint64_t revision() const { return revision_; }
   // Null if there is no such user. As long as the View lives.
-  const UserView* find_user(std::string_view name) const;
+  const UserView* find_user(std::string_view name) const { return users_.find(name); }
+  // Returns what the user's roles permit together. For an unknown user that is nothing.
+  std::shared_ptr<const PermittedKeys> permitted(std::string_view user) const;
 
-  // Whether `who` may do all of it; always, while auth is disabled, and for an empty list. In etcd's order: kUserEmpty
-  // (nobody, revision 0), kAuthOldRevision, kPermissionDenied (unknown user, or not permitted). O(accesses * log of the
-  // user's ranges), allocates nothing on success.
+  // Whether `who` may do all of it; always, while auth is disabled, and for an empty list. In
+  // etcd's order: kUserEmpty (nobody, revision 0), kAuthOldRevision, kPermissionDenied (unknown
+  // user, or not permitted). O(accesses * log of the user's ranges), but see RoleSet for the first
+  // check after a change.
   Status check(const Who& who, std::span<const Access> accesses) const;
   Status check(const Who& who, const Access& access) const { return check(who, std::span(&access, 1)); }
   // Whether `who` has the role root, at whatever revision; always, while auth is disabled. kUserEmpty, kUserNotFound,
@@ -59,7 +58,8 @@ class View {
 
   bool enabled_ = false;
   std::uint64_t revision_ = 0;
-  base::TextMap<std::shared_ptr<const UserView>> users_;
+  NameMap<UserView> users_;
+  RoleRecords roles_;
 };
 
 }  // namespace etcd::auth

@@ -4,6 +4,7 @@
 
 #include "auth/testing/store_rig.h"
 #include "auth/view_cell.h"
+#include "base/testing/allocated_bytes.h"
 #include "base/testing/units.h"
 
 namespace etcd::auth {
@@ -153,6 +154,43 @@ TEST_F(ViewTest, ItIsTheSameObjectUntilSomethingChanges) {
   EXPECT_EQ(first->find_user("dave"), nullptr);
   EXPECT_NE(second->find_user("dave"), nullptr);
   EXPECT_EQ(second->find_user("alice"), first->find_user("alice"));  // whom it does not concern
+}
+
+TEST_F(ViewTest, MergesRangesOnceForAllUsersWithEqualRoles) {
+  rig.grant_role("bob", "writer");
+  const auto view = rig.store.view();
+  const auto merged = view->permitted("alice");
+  EXPECT_EQ(view->permitted("bob"), merged);
+  rig.grant("nothing", PermissionType::kRead, "z");
+  EXPECT_EQ(rig.store.view()->permitted("bob"), merged);
+  rig.grant("writer", PermissionType::kRead, "z");
+  EXPECT_TRUE(rig.store.view()->permitted("bob")->reads.covers("z", ""));
+  EXPECT_FALSE(view->permitted("bob")->reads.covers("z", "")) << "an old View keeps its answers";
+  EXPECT_TRUE(rig.store.view()->permitted("alice")->reads.covers("z", ""));
+}
+
+// Each View is kept, so the memory counts what the changes have copied or rebuilt.
+TEST(ViewCost, DoesNotGrowWithTheNumberOfUsers) {
+  const auto bytes_of_changes = [](int users) {
+    StoreRig rig;
+    rig.add_role("shared");
+    for (int i = 0; i < users; ++i) {
+      const std::string name = "user" + std::to_string(i);
+      rig.add_user(name);
+      rig.add_role(name);
+      for (const std::string& role : {name, std::string("shared")}) rig.grant_role(name, role);
+    }
+    rig.write();
+    std::vector views = {rig.store.view()};
+    const std::size_t before = base::allocated_bytes();
+    for (int i = 0; i < 50; ++i) {
+      rig.grant("shared", PermissionType::kRead, "key" + std::to_string(i));
+      rig.add_user("new" + std::to_string(i));
+      views.push_back(rig.store.view());
+    }
+    return base::allocated_bytes() - before;
+  };
+  EXPECT_LT(bytes_of_changes(2000), 3 * bytes_of_changes(100));
 }
 
 TEST_F(ViewTest, EveryWayToChangeAPermissionShows) {

@@ -148,12 +148,15 @@ bool Lessor::attach(std::string_view key, LeaseId id) {
   Keys::value_type& entry = place != keys_.end() ? *place : *keys_.emplace(std::string(key), KeyEntry{}).first;
   entry.second = {.lease = id, .place = lease->second.keys.size()};
   lease->second.keys.push_back(&entry);
+  if (lease->second.sorted_keys) lease->second.sorted_keys->insert(entry.first);
   return true;
 }
 
 // Takes the key off its lease's list: the last of the list moves to its place.
 void Lessor::leave(Keys::value_type& key) {
-  auto& keys = leases_.at(key.second.lease).keys;
+  Lease& lease = leases_.at(key.second.lease);
+  if (lease.sorted_keys) lease.sorted_keys->erase(key.first);
+  auto& keys = lease.keys;
   Keys::value_type* last = keys.back();
   keys[key.second.place] = last;
   last->second.place = key.second.place;
@@ -165,6 +168,27 @@ std::vector<std::string_view> Lessor::keys_of(LeaseId id) const {
   for_each_key(id, [&keys](std::string_view key) { keys.push_back(key); });
   std::sort(keys.begin(), keys.end());
   return keys;
+}
+
+std::optional<std::string_view> Lessor::first_key_from(LeaseId id, std::string_view from) const {
+  constexpr std::size_t kMaxUnsortedKeys = 16;
+  const auto found = leases_.find(id);
+  if (found == leases_.end()) return std::nullopt;
+  const Lease& lease = found->second;
+  std::optional<std::string_view> first;
+  if (lease.keys.size() <= kMaxUnsortedKeys) {
+    for_each_key(id, [&](std::string_view key) {
+      if (key >= from && (!first || key < *first)) first = key;
+    });
+    return first;
+  }
+  if (!lease.sorted_keys) {
+    const std::vector<std::string_view> keys = keys_of(id);
+    lease.sorted_keys = std::make_unique<std::set<std::string_view>>(keys.begin(), keys.end());
+  }
+  const auto at = lease.sorted_keys->lower_bound(from);
+  if (at != lease.sorted_keys->end()) first = *at;
+  return first;
 }
 
 LeaseInfo Lessor::info(LeaseId id, const Lease& lease, std::int64_t now_ns) const {

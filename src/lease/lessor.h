@@ -15,7 +15,9 @@
 #include <compare>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -142,6 +144,9 @@ class Lessor {
     if (found == leases_.end()) return;
     for (const Keys::value_type* key : found->second.keys) visit(std::string_view(key->first));
   }
+  // Returns the lease's smallest key that is not below `from`. It is valid until a change.
+  // O(log n), but the first call for a lease of many keys sorts them, and they are kept sorted.
+  std::optional<std::string_view> first_key_from(LeaseId id, std::string_view from) const;
   std::size_t size() const { return leases_.size(); }
   // Returns a sum over the leases' ids and granted TTLs that is equal on every member at equal
   // index. Short TTLs all count alike, since each member raises them to its own min_ttl_s.
@@ -202,6 +207,7 @@ class Lessor {
     bool clearing = false;  // begin_clearing(), and no cleared remainder has come since: no other may be handed out behind it
     std::int64_t checkpoint_due_ns = 0;  // of the entry in checkpoints_ that stands for this lease
     std::vector<Keys::value_type*> keys;
+    mutable std::unique_ptr<std::set<std::string_view>> sorted_keys;  // See first_key_from().
   };
 
   static std::int64_t effective_ttl_s(const Lease& lease) {
