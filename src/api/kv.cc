@@ -127,13 +127,15 @@ void Kv::delete_range(rpc::UnaryCall call) {
 }
 
 void Kv::txn(rpc::UnaryCall call) {
-  auto request = apply::decode_txn(call.request().view());
-  if (!request) return replies_.refuse(std::move(call), malformed_request(request.error()));
+  const auto survey = apply::survey_txn(call.request().view(), context_.options.max_txn_ops);
+  if (!survey) return replies_.refuse(std::move(call), malformed_request(survey.error()));
   if (const Status admitted = gate_.admit_unary(call.info(), ForLearner::kRefused); !admitted) {
     return replies_.refuse(std::move(call), admitted.error());
   }
-  if (!quota_.admit(call, apply::quota_cost(*request))) return;
-  if (const Status checked = apply::check_txn(*request, context_.options.max_txn_ops); !checked) {
+  if (!quota_.admit(call, survey->quota_cost)) return;
+  if (!survey->shape) return replies_.refuse(std::move(call), survey->shape.error());
+  auto request = apply::decode_txn(call.request().view());
+  if (const Status checked = apply::check_overlaps(*request); !checked) {
     return replies_.refuse(std::move(call), checked.error());
   }
   if (auto refused = refuse_unknown_values(*request)) return replies_.refuse(std::move(call), std::move(*refused));

@@ -50,7 +50,8 @@ class LongReads {
   std::size_t max_bytes_on_loop() const {
     return context_.options.read_elsewhere ? kBytesOnLoop : mvcc::RangeOptions().max_bytes;
   }
-  // The keys of its compares and of the ranges in both branches count together: which branch is taken takes reading to know. It has passed check_txn.
+  // The keys of its compares and of the ranges in both branches count together: which branch is
+  // taken takes reading to know. It has passed its checks.
   bool takes(const mvcc::ReadView& view, const apply::TxnRequest& request) const;
   // On the call's loop. `request` looks into the call's bytes. The newest view at the time of reading is read, if the caller may read it then.
   void run(rpc::UnaryCall call, const apply::RangeRequest& request);

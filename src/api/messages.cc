@@ -1,6 +1,7 @@
 #include "api/messages.h"
 
 #include "api/wire_fields.h"
+#include "base/url.h"
 #include "base/wire.h"
 
 namespace etcd::api {
@@ -82,12 +83,16 @@ Result<bool> decode_member_list(std::string_view bytes) {
 Result<MemberChangeRequest> decode_member_change(std::string_view bytes) {
   MemberChangeRequest request;
   bool is_text = true;
+  bool are_urls_valid = true;
   TRY(read_fields(bytes, [&](const WireField& field) {
     if (is_field(field, 1, base::WireType::kVarint)) request.id = MemberId(field.varint);
     if (is_field(field, 2, base::WireType::kVarint)) request.is_learner = field.as_bool();
     if (!is_field(field, 1, base::WireType::kBytes) && !is_field(field, 2, base::WireType::kBytes)) return;
     is_text = is_text && base::is_utf8(field.bytes);
+    // The URLs after an invalid one do not matter, and could take 16 times the request's size.
+    if (!are_urls_valid) return;
     request.peer_urls.emplace_back(field.bytes);
+    are_urls_valid = base::parse_member_urls(std::vector{field.bytes}).has_value();
   }));
   if (!is_text) return fail(Errc::kInvalid, "string field contains invalid UTF-8");
   return request;

@@ -1,7 +1,8 @@
 #include "apply/canonical.h"
 
 #include <algorithm>
-#include <span>
+#include <bit>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -72,149 +73,182 @@ bool has_canonical_fields(const EncodedMessage& message, std::vector<EncodedMess
   return size == message.bytes.size();
 }
 
-// One appearance of a known field on the wire.
-struct Occurrence {
-  const FieldSchema* schema;
-  WireField field;
-  bool is_replaced = false;  // another member of its oneof comes later
+// Reads the fields of a message that came in pieces, which merge.
+class PieceReader {
+ public:
+  explicit PieceReader(std::vector<std::string_view> pieces) : pieces_(std::move(pieces)) {}
+
+  // Returns nothing at the end, and at a piece that is not well-formed by itself.
+  std::optional<WireField> next() {
+    for (;; reader_ = WireReader(pieces_[next_piece_++])) {
+      if (auto field = reader_.next()) {
+        ++fields_read_;
+        return field;
+      }
+      if (reader_.failed() || next_piece_ == pieces_.size()) return std::nullopt;
+    }
+  }
+  bool failed() const { return reader_.failed(); }
+  std::size_t fields_read() const { return fields_read_; }
+  // Call it at the end.
+  void rewind() { next_piece_ = fields_read_ = 0; }
+
+ private:
+  std::vector<std::string_view> pieces_;
+  WireReader reader_{std::string_view()};
+  std::size_t next_piece_ = 0;
+  std::size_t fields_read_ = 0;
 };
 
-// All members of the oneof are replaced, except for the last one since it was last switched to.
-void mark_replaced(std::vector<Occurrence>& occurrences) {
-  const FieldSchema* last = nullptr;
-  bool is_replaced = false;
-  for (auto each = occurrences.rbegin(); each != occurrences.rend(); ++each) {
-    if (each->schema->label != FieldLabel::kOneof) continue;
-    if (last == nullptr) last = each->schema;
-    is_replaced = is_replaced || each->schema != last;
-    each->is_replaced = is_replaced;
-  }
-}
-
-// The known fields of a message, by number and then in their order on the wire. Each piece of the
-// message must be well-formed by itself.
-Result<std::vector<Occurrence>> read_pieces(const MessageSchema& message,
-                                            std::span<const Occurrence> pieces) {
-  std::vector<Occurrence> occurrences;
-  for (const Occurrence& piece : pieces) {
-    TRY(base::read_message("request", piece.field.bytes, [&](WireField field) {
-      const FieldSchema* const schema = find_field(message, field);
-      if (schema == nullptr) return;
-      field.varint = canonical_varint(*schema, field);
-      occurrences.push_back({schema, field});
-    }));
-  }
-  mark_replaced(occurrences);
-  std::ranges::stable_sort(occurrences, {},
-                           [](const Occurrence& each) { return each.field.number; });
-  return occurrences;
-}
-
-// Walks a request depth first and lists the fields of the output. It writes them afterwards, when
-// the lengths of all sub-messages are known, so that a value is copied once at any depth.
+// Walks a request depth first, and reads each message once for each of its distinct fields. So it
+// keeps nothing for a single field, however many of them a client sends.
 class CanonicalWriter {
  public:
+  explicit CanonicalWriter(std::size_t max_depth) : max_depth_(max_depth) {}
+
   Result<std::string> rewrite(const MessageSchema& schema, std::string_view request);
 
  private:
   struct OpenMessage {
-    std::vector<Occurrence> occurrences;
-    std::size_t next = 0;         // in occurrences
-    std::size_t head = 0;         // the place in output_ of the message's tag and length
-    std::size_t size_before = 0;  // size_ when the message was opened
+    const MessageSchema* schema;
+    PieceReader reader;
+    std::uint32_t unwritten = 0;     // It has a bit for each field of the schema that occurs.
+    std::size_t replaced_up_to = 0;  // A later member of the oneof replaces those up to this field.
+    std::size_t start = 0;           // This is the place of its first field in output_.
+    std::size_t extra_bytes_before = 0;
     bool is_replaced = false;
   };
-  struct OutputField {
-    WireField field;  // for a sub-message, `varint` is its length, and its fields follow
-    bool is_message = false;
+  // output_ has one byte for the length of each sub-message. This length needs more.
+  struct LongLength {
+    std::size_t place;
+    std::size_t length;
   };
 
-  static std::span<const Occurrence> take_value(OpenMessage& message);
-  Status add_value(std::span<const Occurrence> value);
+  Status open_message(const MessageSchema& schema, std::vector<std::string_view> pieces);
+  Status open_field(const FieldSchema& schema, std::vector<std::string_view> pieces);
+  Status continue_field(OpenMessage& message);
+  void write_scalar(const FieldSchema& schema, WireField field);
   void close_message();
-  std::string write() const;
+  std::string with_long_lengths();
 
+  const std::size_t max_depth_;
   std::vector<OpenMessage> open_;  // each nested in the one before
-  std::vector<OutputField> output_;
-  // This is the encoded size of output_, without the heads of open messages.
-  std::size_t size_ = 0;
+  std::string output_;
+  std::vector<LongLength> long_lengths_;
+  std::size_t extra_bytes_ = 0;  // The long lengths add this much to output_.
 };
 
 Result<std::string> CanonicalWriter::rewrite(const MessageSchema& schema,
                                              std::string_view request) {
-  const Occurrence whole{nullptr, {.bytes = request}};
-  TRY_ASSIGN(std::vector<Occurrence> occurrences, read_pieces(schema, {&whole, 1}));
-  open_.push_back({.occurrences = std::move(occurrences)});
+  TRY(open_message(schema, {request}));
   for (;;) {
-    const std::span<const Occurrence> value = take_value(open_.back());
-    if (!value.empty()) {
-      TRY(add_value(value));
+    if (open_.back().unwritten != 0) {
+      TRY(continue_field(open_.back()));
     } else if (open_.size() > 1) {
       close_message();
     } else {
-      return write();
+      return with_long_lengths();
     }
   }
 }
 
-// The next occurrences that make one value together; none at the end of the message.
-std::span<const Occurrence> CanonicalWriter::take_value(OpenMessage& message) {
-  const auto rest = std::span(message.occurrences).subspan(message.next);
-  if (rest.empty()) return {};
-  const Occurrence& first = rest.front();
-  const auto end = std::find_if(rest.begin() + 1, rest.end(), [&](const Occurrence& each) {
-    return first.schema->label == FieldLabel::kRepeated || each.schema != first.schema ||
-           each.is_replaced != first.is_replaced;
-  });
-  const std::span<const Occurrence> value(rest.begin(), end);
-  message.next += value.size();
-  return value;
+// All members of the oneof are replaced, except for the last one since it was last switched to.
+Status CanonicalWriter::open_message(const MessageSchema& schema,
+                                     std::vector<std::string_view> pieces) {
+  if (open_.size() >= max_depth_) return fail(Errc::kInvalid, "malformed request: nested too deep");
+  OpenMessage message{.schema = &schema,
+                      .reader = PieceReader(std::move(pieces)),
+                      .start = output_.size(),
+                      .extra_bytes_before = extra_bytes_};
+  const FieldSchema* chosen = nullptr;
+  while (const auto field = message.reader.next()) {
+    const FieldSchema* const known = find_field(schema, *field);
+    if (known == nullptr) continue;
+    message.unwritten |= 1U << (known - schema.fields.data());
+    if (known->label == FieldLabel::kOneof && std::exchange(chosen, known) != known)
+      message.replaced_up_to = message.reader.fields_read() - 1;
+  }
+  if (message.reader.failed()) return base::malformed("request");
+  message.reader.rewind();
+  open_.push_back(std::move(message));
+  return {};
 }
 
-// The pieces of a sub-message merge. Of a scalar, the last occurrence counts.
-Status CanonicalWriter::add_value(std::span<const Occurrence> value) {
-  const Occurrence last = value.back();
-  if (last.schema->type == FieldType::kMessage) {
-    TRY_ASSIGN(std::vector<Occurrence> occurrences, read_pieces(*last.schema->message, value));
-    open_.push_back({.occurrences = std::move(occurrences),
-                     .head = output_.size(),
-                     .size_before = size_,
-                     .is_replaced = last.is_replaced});
-    output_.push_back({.field = last.field, .is_message = true});
-  } else if (!last.is_replaced && !is_left_out(*last.schema, last.field)) {
-    output_.push_back({.field = last.field});
-    size_ += shortest_size(last.field);
+Status CanonicalWriter::open_field(const FieldSchema& schema,
+                                   std::vector<std::string_view> pieces) {
+  base::WireWriter(output_).bytes_header(schema.number, 0);
+  return open_message(*schema.message, std::move(pieces));
+}
+
+// Writes the lowest field that is left, but returns as soon as it has opened a sub-message. The
+// pieces of a sub-message merge. Of a scalar, the last occurrence counts.
+Status CanonicalWriter::continue_field(OpenMessage& message) {
+  const FieldSchema& schema =
+      message.schema->fields[static_cast<std::size_t>(std::countr_zero(message.unwritten))];
+  const bool is_message = schema.type == FieldType::kMessage;
+  std::optional<WireField> last;
+  std::vector<std::string_view> pieces;
+  while (const auto field = message.reader.next()) {
+    if (field->number != schema.number || find_field(*message.schema, *field) == nullptr) continue;
+    if (schema.label == FieldLabel::kRepeated) {
+      if (is_message) return open_field(schema, {field->bytes});
+      write_scalar(schema, *field);
+    } else if (schema.label != FieldLabel::kOneof ||
+               message.reader.fields_read() > message.replaced_up_to) {
+      last = field;
+      if (is_message && !field->bytes.empty()) pieces.push_back(field->bytes);
+    } else if (is_message) {
+      TRY(open_message(*schema.message, {field->bytes}));
+      open_.back().is_replaced = true;
+      return {};
+    }
   }
+  message.reader.rewind();
+  message.unwritten &= message.unwritten - 1;
+  if (last && is_message) return open_field(schema, std::move(pieces));
+  if (last) write_scalar(schema, *last);
   return {};
+}
+
+void CanonicalWriter::write_scalar(const FieldSchema& schema, WireField field) {
+  field.varint = canonical_varint(schema, field);
+  if (is_left_out(schema, field)) return;
+  base::WireWriter writer(output_);
+  if (field.type == WireType::kBytes) return writer.bytes(field.number, field.bytes);
+  writer.varint(field.number, field.varint);
 }
 
 // A replaced message was read only because Go refuses the request if it is malformed.
 void CanonicalWriter::close_message() {
   const OpenMessage& message = open_.back();
+  const std::size_t length =
+      output_.size() - message.start + extra_bytes_ - message.extra_bytes_before;
   if (message.is_replaced) {
-    output_.resize(message.head);
-    size_ = message.size_before;
+    output_.resize(message.start);
+    while (!long_lengths_.empty() && long_lengths_.back().place >= message.start)
+      long_lengths_.pop_back();
+    extra_bytes_ = message.extra_bytes_before;
+  } else if (base::varint_size(length) == 1) {
+    output_[message.start - 1] = static_cast<char>(length);
   } else {
-    WireField& head = output_[message.head].field;
-    head.varint = size_ - message.size_before;
-    size_ += head_size(head.number, head.varint);
+    long_lengths_.push_back({message.start - 1, length});
+    extra_bytes_ += base::varint_size(length) - 1;
   }
   open_.pop_back();
 }
 
-std::string CanonicalWriter::write() const {
+// The long lengths are inserted last, so that a value is copied twice at any depth.
+std::string CanonicalWriter::with_long_lengths() {
+  std::ranges::sort(long_lengths_, {}, &LongLength::place);
   std::string bytes;
-  bytes.reserve(size_);
-  base::WireWriter writer(bytes);
-  for (const auto& [field, is_message] : output_) {
-    if (is_message) {
-      writer.bytes_header(field.number, field.varint);
-    } else if (field.type == WireType::kBytes) {
-      writer.bytes(field.number, field.bytes);
-    } else {
-      writer.varint(field.number, field.varint);
-    }
+  bytes.reserve(output_.size() + extra_bytes_);
+  std::size_t copied = 0;
+  for (const auto& [place, length] : long_lengths_) {
+    bytes.append(output_, copied, place - copied);
+    base::put_varint(bytes, length);
+    copied = place + 1;
   }
+  bytes.append(output_, copied);
   return bytes;
 }
 
@@ -231,8 +265,9 @@ bool is_canonical(RequestKind kind, std::string_view request) {
   return false;
 }
 
-Result<std::string> to_canonical(RequestKind kind, std::string_view request) {
-  return CanonicalWriter().rewrite(schema_of(kind), request);
+Result<std::string> to_canonical(RequestKind kind, std::string_view request,
+                                 std::size_t max_depth) {
+  return CanonicalWriter(max_depth).rewrite(schema_of(kind), request);
 }
 
 }  // namespace etcd::apply

@@ -12,6 +12,8 @@
 // Values are not checked here: see check.h, and the decoders for UTF-8.
 #pragma once
 
+#include <cstddef>
+#include <limits>
 #include <string>
 #include <string_view>
 
@@ -24,7 +26,9 @@ namespace etcd::apply {
 bool is_canonical(RequestKind kind, std::string_view request);
 
 // The same request in the canonical encoding; kInvalid if Go's etcd 3.7 would find its wire format
-// malformed. Time and memory grow with the size of the request, whatever its depth.
-Result<std::string> to_canonical(RequestKind kind, std::string_view request);
+// malformed, or if messages nest deeper than `max_depth`. It takes a few times the size of the
+// request in memory, and about 150 bytes for each level of nesting.
+Result<std::string> to_canonical(RequestKind kind, std::string_view request,
+                                 std::size_t max_depth = std::numeric_limits<std::size_t>::max());
 
 }  // namespace etcd::apply

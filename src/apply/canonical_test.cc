@@ -77,6 +77,21 @@ TEST(Canonical, RewritesDeepNestingWithoutRecursion) {
   EXPECT_TRUE(is_canonical(RequestKind::kTxn, canonical));
 }
 
+TEST(Canonical, RefusesNestingBeyondTheGivenDepth) {
+  const std::string request = length_field(2, length_field(4, length_field(1, "")));
+  EXPECT_TRUE(to_canonical(RequestKind::kTxn, request, 4));
+  EXPECT_FALSE(to_canonical(RequestKind::kTxn, request, 3));
+}
+
+TEST(Canonical, KeepsLongLengthsAroundAReplacedMessage) {
+  const std::string put = length_field(2, length_field(1, std::string(200, 'k')));
+  const std::string nested = length_field(4, length_field(2, put));
+  expect_rewritten(
+      RequestKind::kTxn,
+      length_field(2, put) + length_field(2, nested + put) + length_field(3, put + nested),
+      length_field(2, put) + length_field(2, put) + length_field(3, nested));
+}
+
 TEST(Canonical, LeavesTheMembersOwnRequestsAlone) {
   EXPECT_TRUE(is_canonical(RequestKind::kClusterVersionSet, encode_cluster_version_set("3.7.0")));
   EXPECT_TRUE(is_canonical(RequestKind::kDowngradeInfoSet, encode_downgrade_info_set(true, "3.6")));

@@ -23,49 +23,6 @@ bool is_default_order(const RangeRequest& request) {
          (request.sort_target == SortTarget::kKey && request.sort_order == SortOrder::kAscend);
 }
 
-// The longest of a part's lists: what counts against the limit.
-std::size_t op_count(const TxnRequest::Part& part) {
-  return std::max({part.compares.size(), part.success.size(), part.failure.size()});
-}
-
-// Walks a transaction in the order of its operations. Depth is limited by kMaxTxnDepth.
-class ShapeCheck {
- public:
-  explicit ShapeCheck(const TxnRequest& request) : request_(request) {}
-
-  Status check_part(const TxnRequest::Part& part, std::size_t max_ops) const {
-    const std::size_t count = op_count(part);
-    if (count > max_ops) return fail(Errc::kTooManyOps);
-    for (std::uint32_t i = part.compares.begin; i < part.compares.end; ++i) {
-      if (request_.compares[i].key.empty()) return fail(Errc::kEmptyKey);
-    }
-    for (std::uint32_t i = part.success.begin; i < part.success.end; ++i)
-      TRY(check_op(request_.ops[i], max_ops - count));
-    for (std::uint32_t i = part.failure.begin; i < part.failure.end; ++i)
-      TRY(check_op(request_.ops[i], max_ops - count));
-    return {};
-  }
-
- private:
-  Status check_op(const TxnOp& op, std::size_t max_ops) const {
-    switch (op.kind) {
-      case TxnOp::Kind::kNone:
-        break;
-      case TxnOp::Kind::kRange:
-        return check_range(request_.ranges[op.place]);
-      case TxnOp::Kind::kPut:
-        return check_put(request_.puts[op.place]);
-      case TxnOp::Kind::kDeleteRange:
-        return check_delete_range(request_.deletes[op.place]);
-      case TxnOp::Kind::kTxn:
-        return check_part(request_.parts[op.place], max_ops);
-    }
-    return fail(Errc::kKeyNotFound);
-  }
-
-  const TxnRequest& request_;
-};
-
 using Keys = std::set<std::string_view>;
 
 // Adds `more` to `keys`; false if some were there. The smaller set goes into the larger one, here and below: what is nested deep is not copied at each level.
@@ -233,11 +190,18 @@ Status check_delete_range(const DeleteRangeRequest& request) {
   return {};
 }
 
-Status check_txn(const TxnRequest& request, std::size_t max_ops) {
+Status check_overlaps(const TxnRequest& request) {
   const TxnRequest::Part& outermost = request.parts.front();
-  TRY(ShapeCheck(request).check_part(outermost, max_ops));
   TRY(OverlapCheck(request).check(outermost.success));
   return OverlapCheck(request).check(outermost.failure);
+}
+
+Result<TxnRequest> decode_checked_txn(std::string_view bytes, std::size_t max_ops) {
+  TRY_ASSIGN(TxnSurvey survey, survey_txn(bytes, max_ops));
+  TRY(std::move(survey.shape));
+  TRY_ASSIGN(TxnRequest request, decode_txn(bytes));
+  TRY(check_overlaps(request));
+  return request;
 }
 
 std::int64_t quota_cost(const PutRequest& request) {

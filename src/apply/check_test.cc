@@ -36,7 +36,8 @@ Errc code(const Status& status) {
   return status ? Errc::kIo : status.error().code;
 }
 Errc check(const TxnBuilder& txn, std::size_t max_ops = kMaxOps) {
-  return code(check_txn(decode_txn(txn.bytes()).value(), max_ops));
+  const auto checked = decode_checked_txn(txn.bytes(), max_ops);
+  return checked ? Errc::kIo : checked.error().code;
 }
 
 TEST(CheckRange, NeedsAKeyAndKnownSortOptions) {
@@ -235,13 +236,39 @@ TEST(CheckTxn, NestedOverlapsAgreeWithANaiveModel) {
 TEST(QuotaCost, CountsTheLargerBranchWithWhatIsNested) {
   PutRequest ten = put("0123456789");
   EXPECT_EQ(quota_cost(ten), 266);
-  const auto cost = [](const TxnBuilder& txn) { return quota_cost(decode_txn(txn.bytes()).value()); };
+  const auto cost = [](const TxnBuilder& txn) {
+    const std::int64_t decoded = quota_cost(decode_txn(txn.bytes()).value());
+    EXPECT_EQ(survey_txn(txn.bytes(), 1)->quota_cost, decoded);
+    return decoded;
+  };
   EXPECT_EQ(cost(TxnBuilder()), 0);
   EXPECT_EQ(cost(TxnBuilder().success(range("a")).failure(del("a"))), 0);
   EXPECT_EQ(cost(TxnBuilder().success(ten).success(ten).failure(ten)), 532);
   const TxnBuilder nested = TxnBuilder().success(ten).failure(TxnBuilder().failure(ten).failure(ten));
   EXPECT_EQ(cost(nested), 532);
   EXPECT_EQ(cost(TxnBuilder().success(ten).failure(nested).failure(ten)), 798);
+}
+
+TEST(SurveyTxn, ChecksTheSuccessBranchFirstInAnyOrderOfFields) {
+  EXPECT_EQ(check(TxnBuilder().failure(put("")).success(std::string())), Errc::kKeyNotFound);
+  EXPECT_EQ(check(TxnBuilder().success(std::string()).compare(Compare())), Errc::kEmptyKey);
+}
+
+TEST(SurveyTxn, FindsMalformedBytesAfterTheLimit) {
+  const TxnBuilder txn = TxnBuilder().success(put("a")).success(put("b"));
+  EXPECT_EQ(check(txn, 1), Errc::kTooManyOps);
+  EXPECT_EQ(check(TxnBuilder(txn).failure(std::string("\x0a\x01\x08")), 1), Errc::kInvalid);
+}
+
+TEST(SurveyTxn, CountsWhatDecodingAllocates) {
+  TxnBuilder nested;
+  for (int i = 0; i < 10'000; ++i) nested.compare(Compare()).failure(range("a")).success(del("a"));
+  const TxnBuilder txn = TxnBuilder().success(put("a")).failure(nested).failure(range("b"));
+  const TxnRequest decoded = decode_txn(txn.bytes()).value();
+  EXPECT_EQ(decoded.compares.capacity(), 10'000U);
+  EXPECT_EQ(decoded.ranges.capacity(), 10'001U);
+  EXPECT_EQ(decoded.deletes.capacity(), 10'000U);
+  EXPECT_EQ(decoded.ops.capacity(), 20'003U);
 }
 
 }  // namespace

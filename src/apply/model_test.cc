@@ -133,7 +133,7 @@ Sent next_request(Requests& requests, Model& model) {
     case 7: {
       const std::string bytes = requests.txn(model.revision(), 0).bytes();
       const TxnRequest txn = decode_txn(bytes).value();
-      if (!check_txn(txn, kMaxModelOps)) break;
+      if (!decode_checked_txn(bytes, kMaxModelOps)) break;
       return {RequestKind::kTxn, bytes, model.txn(txn)};
     }
     default:

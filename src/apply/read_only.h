@@ -25,8 +25,9 @@ struct ReadTxnResult {
   bool succeeded = false;  // as it says
 };
 
-// Of a request with is_read_only() that has passed check_txn. header.revision is filled in from the view. kCompacted,
-// kFutureRevision for a range at such a revision in the branch taken. Adds what it did to `counts`, if it succeeds.
+// Of a request with is_read_only() that has passed its checks. header.revision is filled in from
+// the view. kCompacted, kFutureRevision for a range at such a revision in the branch taken. Adds
+// what it did to `counts`, if it succeeds.
 Result<ReadTxnResult> run_read_txn(const mvcc::ReadView& view, const TxnRequest& request, ResponseHeader header,
                                    OperationCounts& counts);
 

@@ -24,9 +24,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     (void)check_put(*put);
   }
   if (const auto del = decode_delete_range(bytes)) (void)check_delete_range(*del);
+  const auto survey = survey_txn(bytes, 128);
+  CHECK(survey.has_value() == decode_txn(bytes).has_value());
   if (const auto txn = decode_txn(bytes)) {
     CHECK(!txn->parts.empty());
-    CHECK(check_txn(*txn, 128).has_value() || quota_cost(*txn) >= 0);
+    CHECK(survey->quota_cost == quota_cost(*txn) && survey->ops == txn->ops.size());
+    (void)check_overlaps(*txn);
     (void)txn->is_serializable();
   }
   (void)decode_compaction(bytes);

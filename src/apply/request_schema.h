@@ -22,7 +22,7 @@ struct FieldSchema {
 };
 
 struct MessageSchema {
-  std::span<const FieldSchema> fields;
+  std::span<const FieldSchema> fields;  // There are at most 32, in ascending order.
 };
 
 const MessageSchema& schema_of(RequestKind kind);

@@ -7,6 +7,7 @@
 #include "apply/state_machine.h"
 #include "base/check.h"
 #include "base/testing/crash_fs.h"
+#include "base/wire.h"
 #include "bolt/db.h"
 
 namespace {
@@ -19,12 +20,15 @@ bool passes_the_api(const apply::AnyRequest& request) {
   if (const auto* put = std::get_if<apply::PutRequest>(&request)) return apply::check_put(*put).has_value();
   if (const auto* del = std::get_if<apply::DeleteRangeRequest>(&request))
     return apply::check_delete_range(*del).has_value();
-  if (const auto* txn = std::get_if<apply::TxnRequest>(&request)) return apply::check_txn(*txn, 128).has_value();
   return true;
 }
 
 bool may_be_in_the_log(std::string_view data) {
   const auto decoded = apply::decode_internal(data);
+  for (base::WireReader reader(data); const auto field = reader.next();) {
+    const bool is_txn = field->number == static_cast<std::uint32_t>(apply::RequestKind::kTxn);
+    if (decoded && is_txn && !apply::decode_checked_txn(field->bytes, 128)) return false;
+  }
   return !decoded || passes_the_api(decoded->request);
 }
 

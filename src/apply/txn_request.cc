@@ -1,8 +1,12 @@
-// A TxnRequest with all transactions nested in it, decoded into the flat lists of request.h.
+// A TxnRequest with all transactions nested in it, decoded into the flat lists of request.h, or
+// only surveyed (check.h).
 #include <algorithm>
+#include <array>
+#include <limits>
 #include <utility>
 
 #include "apply/canonical.h"
+#include "apply/check.h"
 #include "apply/request.h"
 #include "base/wire_fields.h"
 
@@ -50,114 +54,240 @@ Status read_compare(std::string_view bytes, Compare& out) {
   });
 }
 
-// Decodes one TxnRequest with everything nested in it.
-class TxnDecoder {
- public:
-  explicit TxnDecoder(std::size_t max_depth) : max_depth_(max_depth) {}
+// The lists of a transaction, in the order of their fields 1 to 3.
+enum TxnList : std::uint8_t { kCompareList, kSuccessList, kFailureList };
+using TxnListSizes = std::array<std::uint32_t, 3>;
+struct EmptyOp {};
 
-  Status read(std::string_view bytes);
+// Passes a transaction's compares, then its success and its failure operations to a sink, depth
+// first. For each part that is open, it keeps a Sink::Part.
+template <typename Sink>
+class TxnWalk {
+ public:
+  TxnWalk(Sink& sink, std::size_t max_depth) : sink_(sink), max_depth_(max_depth) {}
+
+  Status read(std::string_view bytes) {
+    TRY(begin_part(bytes));
+    while (!open_.empty()) {
+      Open& open = open_.back();
+      const std::optional<std::string_view> item = open.next_item();
+      if (!item) {
+        end_part();
+      } else if (open.list == kCompareList) {
+        Compare compare;
+        TRY(read_compare(*item, compare));
+        sink_.add(compare);
+      } else {
+        TRY(read_op(*item));
+      }
+    }
+    return {};
+  }
   // True if read() failed at an operation with several requests, or with one in pieces.
   bool needs_canonical() const { return needs_canonical_; }
-  TxnRequest take() { return std::move(txn_); }
 
  private:
-  // A part whose operations are being read: where the next ones of either branch go.
   struct Open {
+    std::optional<std::string_view> next_item() {
+      for (; unread[list] == 0; reader = WireReader(bytes)) {
+        if (list == kFailureList) return std::nullopt;
+        list = static_cast<TxnList>(list + 1);
+      }
+      --unread[list];
+      while (const auto field = reader.next()) {
+        if (field->type == WireType::kBytes && field->number == list + 1U) return field->bytes;
+      }
+      return std::nullopt;
+    }
+
+    std::string_view bytes;
     WireReader reader;
-    std::uint32_t success;
-    std::uint32_t failure;
+    TxnListSizes unread;
+    TxnList list;
+    typename Sink::Part part;
   };
 
-  static std::uint32_t size_of(const auto& list) { return static_cast<std::uint32_t>(list.size()); }
-
-  Status begin_part(std::string_view bytes);
-  Status read_op(std::string_view bytes, std::uint32_t slot);
-  Result<std::uint32_t> read_request(TxnOp::Kind kind, std::string_view bytes);
-  template <typename Request>
-  static Result<std::uint32_t> append(std::vector<Request>& list, Result<Request> request) {
-    if (!request) return fail(std::move(request).error());
-    list.push_back(*request);
-    return size_of(list) - 1;
+  Status begin_part(std::string_view bytes) {
+    if (open_.size() >= max_depth_)
+      return fail(Errc::kInvalid, "malformed TxnRequest: nested too deep");
+    TxnListSizes sizes = {};
+    TRY(read_message("TxnRequest", bytes, [&](const WireField& field) {
+      if (field.type == WireType::kBytes && field.number <= sizes.size()) ++sizes[field.number - 1];
+    }));
+    const auto part = sink_.begin_part(open_.empty() ? nullptr : &open_.back().part, sizes);
+    open_.push_back({bytes, WireReader(bytes), sizes, kCompareList, part});
+    return {};
   }
 
-  TxnRequest txn_;
-  std::vector<Open> open_;  // each nested in the one before
-  std::size_t max_depth_;
+  void end_part() {
+    const typename Sink::Part part = open_.back().part;
+    open_.pop_back();
+    if (open_.empty()) return sink_.end_outermost(part);
+    sink_.end_nested(open_.back().part, open_.back().list, part);
+  }
+
+  Status read_op(std::string_view bytes) {
+    TxnOp::Kind kind = TxnOp::Kind::kNone;
+    std::string_view request;
+    TRY(read_message("RequestOp", bytes, [&](const WireField& field) {
+      if (field.type != WireType::kBytes || field.number < 1 || field.number > 4) return;
+      needs_canonical_ = needs_canonical_ || kind != TxnOp::Kind::kNone;
+      kind = static_cast<TxnOp::Kind>(field.number);
+      request = field.bytes;
+    }));
+    if (needs_canonical_) return malformed("RequestOp");
+    switch (kind) {
+      case TxnOp::Kind::kRange: return add_op(decode_range(request));
+      case TxnOp::Kind::kPut: return add_op(decode_put(request));
+      case TxnOp::Kind::kDeleteRange: return add_op(decode_delete_range(request));
+      case TxnOp::Kind::kTxn: return begin_part(request);
+      case TxnOp::Kind::kNone: break;
+    }
+    return add_op(Result<EmptyOp>());
+  }
+
+  template <typename Request>
+  Status add_op(const Result<Request>& request) {
+    if (!request) return fail(request.error());
+    sink_.add(open_.back().part, open_.back().list, *request);
+    return {};
+  }
+
+  Sink& sink_;
+  const std::size_t max_depth_;
+  std::vector<Open> open_;  // Each part is nested in the one before.
   bool needs_canonical_ = false;
 };
 
-Status TxnDecoder::read(std::string_view bytes) {
-  TRY(begin_part(bytes));
-  while (!open_.empty()) {
-    Open& part = open_.back();
-    const auto field = part.reader.next();
-    if (!field) {
-      open_.pop_back();
-    } else if (field->type == WireType::kBytes && (field->number == 2 || field->number == 3)) {
-      TRY(read_op(field->bytes, field->number == 2 ? part.success++ : part.failure++));
-    }
+// Returns the sink that has seen the whole transaction. If an operation comes in pieces, the sink
+// sees the canonical encoding instead, which is added to `arena`.
+template <typename MakeSink>
+auto walk_txn(std::string_view bytes, std::size_t max_depth, std::list<std::string>& arena,
+              const MakeSink& make_sink) -> Result<decltype(make_sink())> {
+  for (;;) {
+    auto sink = make_sink();
+    TxnWalk walk(sink, max_depth);
+    Status read = walk.read(bytes);
+    if (read) return sink;
+    if (!walk.needs_canonical()) return fail(std::move(read).error());
+    // A transaction, its operation and that operation's request are three messages.
+    TRY_ASSIGN(arena.emplace_back(), to_canonical(RequestKind::kTxn, bytes, 2 * max_depth + 1));
+    bytes = arena.back();
   }
-  return {};
 }
 
-Status TxnDecoder::begin_part(std::string_view bytes) {
-  if (open_.size() >= max_depth_)
-    return fail(Errc::kInvalid, "malformed TxnRequest: nested too deep");
-  // The operations of a part lie together, before those of parts nested in it: first their number, then each.
-  TxnRequest::Part part;
-  part.compares.begin = size_of(txn_.compares);
-  std::uint32_t successes = 0;
-  std::uint32_t failures = 0;
-  Status compares_read;
-  TRY(read_message("TxnRequest", bytes, [&](const WireField& field) {
-    if (field.type != WireType::kBytes) return;
-    if (field.number == 1 && compares_read) compares_read = read_compare(field.bytes, txn_.compares.emplace_back());
-    if (field.number == 2) ++successes;
-    if (field.number == 3) ++failures;
-  }));
-  TRY(std::move(compares_read));
-  part.compares.end = size_of(txn_.compares);
-  part.success = {size_of(txn_.ops), size_of(txn_.ops) + successes};
-  part.failure = {part.success.end, part.success.end + failures};
-  txn_.ops.resize(part.failure.end);
-  txn_.parts.push_back(part);
-  open_.push_back({WireReader(bytes), part.success.begin, part.failure.begin});
-  return {};
-}
+// Counts and checks what it is given, and keeps none of it.
+class TxnSurveyor {
+ public:
+  struct Part {
+    std::size_t max_nested_ops = 0;
+    std::array<std::int64_t, 3> quota_costs = {};  // The index is a TxnList.
+  };
 
-// Puts the request into the list of its kind; returns its place there.
-Result<std::uint32_t> TxnDecoder::read_request(TxnOp::Kind kind, std::string_view bytes) {
-  switch (kind) {
-    case TxnOp::Kind::kNone:
-      break;
-    case TxnOp::Kind::kRange:
-      return append(txn_.ranges, decode_range(bytes));
-    case TxnOp::Kind::kPut:
-      return append(txn_.puts, decode_put(bytes));
-    case TxnOp::Kind::kDeleteRange:
-      return append(txn_.deletes, decode_delete_range(bytes));
-    case TxnOp::Kind::kTxn: {
-      const std::uint32_t place = size_of(txn_.parts);
-      TRY(begin_part(bytes));
-      return place;
-    }
+  explicit TxnSurveyor(std::size_t max_ops) : max_ops_(max_ops) {}
+  TxnSurvey& survey() { return survey_; }
+
+  Part begin_part(const Part* outer, const TxnListSizes& sizes) {
+    ++survey_.parts;
+    survey_.compares += sizes[kCompareList];
+    survey_.ops += std::size_t{sizes[kSuccessList]} + sizes[kFailureList];
+    const std::size_t max_ops = outer == nullptr ? max_ops_ : outer->max_nested_ops;
+    const std::size_t longest = std::ranges::max(sizes);
+    if (longest > max_ops) note(fail(Errc::kTooManyOps));
+    return {.max_nested_ops = max_ops - std::min(longest, max_ops)};
   }
-  return 0;
-}
+  void end_nested(Part& outer, TxnList list, const Part& part) {
+    outer.quota_costs[list] += std::ranges::max(part.quota_costs);
+  }
+  void end_outermost(const Part& part) { survey_.quota_cost = std::ranges::max(part.quota_costs); }
 
-Status TxnDecoder::read_op(std::string_view bytes, std::uint32_t slot) {
-  TxnOp op;
-  std::string_view request;
-  TRY(read_message("RequestOp", bytes, [&](const WireField& field) {
-    if (field.type != WireType::kBytes || field.number < 1 || field.number > 4) return;
-    needs_canonical_ = needs_canonical_ || op.kind != TxnOp::Kind::kNone;
-    op.kind = static_cast<TxnOp::Kind>(field.number);
-    request = field.bytes;
-  }));
-  if (needs_canonical_) return malformed("RequestOp");
-  TRY_ASSIGN(op.place, read_request(op.kind, request));
-  txn_.ops[slot] = op;
-  return {};
+  void add(const Compare& compare) {
+    if (compare.key.empty()) note(fail(Errc::kEmptyKey));
+  }
+  void add(Part&, TxnList, EmptyOp) { note(fail(Errc::kKeyNotFound)); }
+  void add(Part&, TxnList, const RangeRequest& range) {
+    ++survey_.ranges;
+    note(check_range(range));
+  }
+  void add(Part& part, TxnList list, const PutRequest& put) {
+    ++survey_.puts;
+    part.quota_costs[list] += quota_cost(put);
+    note(check_put(put));
+  }
+  void add(Part&, TxnList, const DeleteRangeRequest& deletion) {
+    ++survey_.deletes;
+    note(check_delete_range(deletion));
+  }
+
+ private:
+  void note(Status checked) {
+    if (!checked && survey_.shape) survey_.shape = std::move(checked);
+  }
+
+  std::size_t max_ops_;
+  TxnSurvey survey_;
+};
+
+// Fills the lists of a TxnRequest. The operations of a part lie together, before those of the parts
+// that are nested in it.
+class TxnAssembler {
+ public:
+  struct Part {
+    std::uint32_t next_op = 0;
+  };
+
+  explicit TxnAssembler(const TxnSurvey& expected) {
+    txn_.parts.reserve(expected.parts);
+    txn_.compares.reserve(expected.compares);
+    txn_.ops.reserve(expected.ops);
+    txn_.ranges.reserve(expected.ranges);
+    txn_.puts.reserve(expected.puts);
+    txn_.deletes.reserve(expected.deletes);
+  }
+  TxnRequest& txn() { return txn_; }
+
+  Part begin_part(Part* outer, const TxnListSizes& sizes) {
+    if (outer != nullptr) txn_.ops[outer->next_op++] = {TxnOp::Kind::kTxn, size_of(txn_.parts)};
+    TxnRequest::Part& part = txn_.parts.emplace_back();
+    part.compares = {size_of(txn_.compares), size_of(txn_.compares) + sizes[kCompareList]};
+    part.success = {size_of(txn_.ops), size_of(txn_.ops) + sizes[kSuccessList]};
+    part.failure = {part.success.end, part.success.end + sizes[kFailureList]};
+    txn_.ops.resize(part.failure.end);
+    return {part.success.begin};
+  }
+  void end_nested(Part&, TxnList, const Part&) {}
+  void end_outermost(const Part&) {}
+
+  void add(const Compare& compare) { txn_.compares.push_back(compare); }
+  void add(Part& part, TxnList, EmptyOp) { ++part.next_op; }
+  void add(Part& part, TxnList, const RangeRequest& range) {
+    append(part, TxnOp::Kind::kRange, txn_.ranges, range);
+  }
+  void add(Part& part, TxnList, const PutRequest& put) {
+    append(part, TxnOp::Kind::kPut, txn_.puts, put);
+  }
+  void add(Part& part, TxnList, const DeleteRangeRequest& deletion) {
+    append(part, TxnOp::Kind::kDeleteRange, txn_.deletes, deletion);
+  }
+
+ private:
+  static std::uint32_t size_of(const auto& list) { return static_cast<std::uint32_t>(list.size()); }
+
+  template <typename Request>
+  void append(Part& part, TxnOp::Kind kind, std::vector<Request>& list, const Request& request) {
+    txn_.ops[part.next_op++] = {kind, size_of(list)};
+    list.push_back(request);
+  }
+
+  TxnRequest txn_;
+};
+
+Result<TxnSurvey> survey_to_depth(std::string_view bytes, std::size_t max_ops,
+                                  std::size_t max_depth) {
+  std::list<std::string> arena;
+  TRY_ASSIGN(TxnSurveyor surveyor,
+             walk_txn(bytes, max_depth, arena, [&] { return TxnSurveyor(max_ops); }));
+  return std::move(surveyor.survey());
 }
 
 }  // namespace
@@ -167,18 +297,23 @@ bool TxnRequest::is_serializable() const {
          std::all_of(ranges.begin(), ranges.end(), [](const RangeRequest& range) { return range.serializable; });
 }
 
+Result<TxnSurvey> survey_txn(std::string_view bytes, std::size_t max_ops) {
+  return survey_to_depth(bytes, max_ops, kMaxTxnDepth);
+}
+
 Result<TxnRequest> decode_txn(std::string_view bytes, std::size_t max_depth) {
-  TxnDecoder decoder(max_depth);
-  Status read = decoder.read(bytes);
-  if (read) return decoder.take();
-  if (!decoder.needs_canonical()) return fail(std::move(read).error());
-  std::list<std::string> arena(1);
-  TRY_ASSIGN(arena.front(), to_canonical(RequestKind::kTxn, bytes));
-  TxnDecoder again(max_depth);
-  TRY(again.read(arena.front()));
-  TxnRequest txn = again.take();
-  txn.arena = std::move(arena);
-  return txn;
+  // The lists of a large transaction are counted first, because growing them triples their memory.
+  constexpr std::size_t kMaxUncountedBytes = std::size_t{64} << 10;
+  TxnSurvey expected;
+  if (bytes.size() > kMaxUncountedBytes) {
+    TRY_ASSIGN(expected,
+               survey_to_depth(bytes, std::numeric_limits<std::size_t>::max(), max_depth));
+  }
+  std::list<std::string> arena;
+  TRY_ASSIGN(TxnAssembler assembler,
+             walk_txn(bytes, max_depth, arena, [&] { return TxnAssembler(expected); }));
+  assembler.txn().arena = std::move(arena);
+  return std::move(assembler.txn());
 }
 
 }  // namespace etcd::apply

@@ -3,6 +3,7 @@
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
 #include <google/protobuf/util/json_util.h>
+#include <google/protobuf/util/type_resolver_util.h>
 
 #include <algorithm>
 #include <array>
@@ -69,6 +70,25 @@ Status check_items(std::string_view json, const pb::Descriptor& type) {
   return {};
 }
 
+// The object of an item like {} takes 30 times the bytes of its text.
+bool has_many_items(std::string_view json) {
+  constexpr std::ptrdiff_t kMaxItemsInObject = 10'000;
+  return std::ranges::count(json, ',') > kMaxItemsInObject;
+}
+
+// Makes no message object. The fields keep the order of the text, and their default values.
+Result<std::string> transcode(std::string_view json, const pb::Descriptor& type,
+                              const pb::util::JsonParseOptions& options) {
+  const std::string prefix = "type.googleapis.com";
+  const std::unique_ptr<pb::util::TypeResolver> types(
+      pb::util::NewTypeResolverForDescriptorPool(prefix, type.file()->pool()));
+  std::string encoded;
+  const auto status = pb::util::JsonToBinaryString(types.get(), prefix + "/" + type.full_name(),
+                                                   {json.data(), json.size()}, &encoded, options);
+  if (status.ok()) return encoded;
+  return fail(Errc::kInvalid, "proto: " + first_words(std::string(status.message())));
+}
+
 }  // namespace
 
 MessageType::MessageType(const pb::Descriptor& descriptor)
@@ -84,6 +104,7 @@ Result<std::string> MessageType::encode(std::string_view json) const {
   options.ignore_unknown_fields = true;
   std::string unbroken;
   if (may_have_breaks(json)) json = unbroken = without_base64_breaks(json, *message->GetDescriptor());
+  if (has_many_items(json)) return transcode(json, *message->GetDescriptor(), options);
   const auto status = pb::util::JsonStringToMessage({json.data(), json.size()}, message.get(), options);
   if (!status.ok()) return fail(Errc::kInvalid, "proto: " + first_words(std::string(status.message())));
   return message->SerializeAsString();

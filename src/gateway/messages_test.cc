@@ -181,5 +181,21 @@ TEST(Messages, DeepInputIsRefusedAndDoesNotRecurse) {
   }()));
 }
 
+TEST(Messages, ReadsManyItemsAsItReadsFew) {
+  std::string items;
+  for (int i = 0; i < 20'000; ++i) items += R"({"version":"7","key":"YQ=="},)";
+  const std::string txn = "/etcdserverpb.KV/Txn";
+  const auto many = read<etcdserverpb::TxnRequest>(txn, R"({"compare":[)" + items + "{}]}");
+  ASSERT_EQ(many.compare_size(), 20'001);
+  EXPECT_EQ(many.compare(19'999).key(), "a");
+  EXPECT_EQ(many.compare(19'999).version(), 7);
+  const auto error_after = [&](const std::string& valid) {
+    const std::string json = R"({"compare":[)" + valid + R"({"key":7}]})";
+    const std::string text = messages().of(txn).request.encode(json).error().detail;
+    return text.substr(text.find(']'));
+  };
+  EXPECT_EQ(error_after(items), error_after(""));
+}
+
 }  // namespace
 }  // namespace etcd::gateway

@@ -79,9 +79,8 @@ void LocalClient::undo(const CreatedTxn& txn, TxnCallback done) const {
 void LocalClient::propose_txn(const CreatedTxn& txn, std::int64_t deadline_ns, Queueing queueing,
                               TxnCallback done) const {
   const base::SharedBytes request(encode(txn));
-  const auto decoded = apply::decode_txn(request.view());
-  Status checked = decoded ? apply::check_txn(*decoded, context_.options.max_txn_ops) : Status(fail(decoded.error()));
-  if (!checked) return done(fail(checked.error()));
+  const auto decoded = apply::decode_checked_txn(request.view(), context_.options.max_txn_ops);
+  if (!decoded) return done(fail(decoded.error()));
   auto answered = [done = std::move(done)](const Result<base::Rope>& response) mutable {
     done(response ? decode_txn_answer(base::SharedBytes(response->flatten())) : Result<TxnAnswer>(fail(response.error())));
   };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "apply/check.h"
 #include "apply/request.h"
 #include "base/url.h"
 #include "base/wire.h"
@@ -132,6 +133,21 @@ void describe_txn(const apply::TxnRequest& txn, const base::Rope* response, Requ
   }
 }
 
+// A refused transaction may have any number of operations. If it has many, they are only counted.
+void describe_encoded_txn(std::string_view request, const base::Rope* response,
+                          RequestRecord& record) {
+  constexpr std::size_t kMaxDecodedItems = 10'000;
+  if (response == nullptr) {
+    const auto survey = apply::survey_txn(request, 0);
+    if (!survey) return;
+    if (survey->compares + survey->ops > kMaxDecodedItems) {
+      record.omitted_operations = survey->ranges + survey->puts + survey->deletes;
+      return;
+    }
+  }
+  if (const auto txn = apply::decode_txn(request)) describe_txn(*txn, response, record);
+}
+
 // A URL may contain a password, so a record has only its host and port.
 std::string address_in(const std::string& url) {
   return base::Url::parse(url).value_or(base::Url{}).host;
@@ -188,7 +204,7 @@ void describe_request(std::string_view request, const base::Rope* response, Requ
   } else if (method == "DeleteRange") {
     add_decoded(record, apply::decode_delete_range(request));
   } else if (method == "Txn") {
-    if (const auto txn = apply::decode_txn(request)) describe_txn(*txn, response, record);
+    describe_encoded_txn(request, response, record);
   } else if (method == "LeaseGrant") {
     if (response != nullptr) record.lease = LeaseId(leading_number(*response, 2));
   } else {
