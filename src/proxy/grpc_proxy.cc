@@ -1,5 +1,6 @@
 #include "proxy/grpc_proxy.h"
 
+#include <functional>
 #include <utility>
 
 #include "proxy/forwarded.h"
@@ -25,6 +26,10 @@ rpc::HttpHandler GrpcProxy::http_handler() {
   return [this](const rpc::HttpRequest& request, rpc::HttpResponder responder) {
     pages_.serve(request, std::move(responder));
   };
+}
+
+rpc::HttpHandler GrpcProxy::monitoring_handler() {
+  return std::bind_front(&Pages::serve_monitoring, &pages_);
 }
 
 }  // namespace etcd::proxy

@@ -35,6 +35,8 @@ class GrpcProxy {
 
   const rpc::ServiceTable& services() const { return services_; }
   rpc::HttpHandler http_handler();
+  // Serves only metrics and health, for --metrics-addr.
+  rpc::HttpHandler monitoring_handler();
 
  private:
   Upstream upstream_;

@@ -87,6 +87,25 @@ TEST_F(GrpcProxyTest, InvalidatesAKeyThatAClientWrites) {
   EXPECT_EQ(revision_read("a"), 8);
 }
 
+TEST_F(GrpcProxyTest, ReadsAHugeKeyWithoutTheCacheAndInOrder) {
+  answer_reads_at({9, 7, 9});
+  start({.kv = {.orders_reads = true}});
+  EXPECT_EQ(revision_read(std::string(100'000, 'k')), 9);
+  EXPECT_FALSE(asked_.at(0).serializable);
+  EXPECT_EQ(revision_read("a"), 9);
+}
+
+TEST_F(GrpcProxyTest, RefusesAMalformedRenewalAfterTheEarlierOnes) {
+  serve_renewals();
+  start();
+  const auto stream = open_stream(kKeepAliveMethod);
+  stream->call->send(encode(LeaseKeepAliveRequest{1}));
+  stream->call->send("\x08");
+  ASSERT_TRUE(run_until([&] { return stream->end.has_value(); }));
+  EXPECT_EQ(stream->responses.size(), 1U);
+  EXPECT_EQ(stream->end->code, rpc::GrpcCode::kInternal);
+}
+
 TEST_F(GrpcProxyTest, CachesNoResponseThatIsOlderThanAWrite) {
   answer_reads_at({7, 8, 9});
   etcd_.on<PutRequest>([](const PutRequest&, const rpc::Metadata&) {

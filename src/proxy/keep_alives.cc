@@ -5,6 +5,8 @@
 #include <optional>
 #include <utility>
 
+#include "client/encoding.h"
+
 namespace etcd::proxy {
 
 namespace {
@@ -48,16 +50,22 @@ class KeepAlives::Stream : public std::enable_shared_from_this<Stream> {
     if (!std::exchange(is_reading_, true)) call_.read(1);
   }
 
-  void renew(const base::SharedBytes& request) {
+  // Only the id is kept, because a request may have any amount of unknown fields.
+  void renew(const base::SharedBytes& bytes) {
     is_reading_ = false;
     Slot& slot = answers_.emplace_back(Slot{owner_.upstream_.new_id()});
+    client::LeaseKeepAliveRequest request;
+    if (!client::decode(bytes.view(), request)) {
+      slot.answer = tl::unexpected(malformed_request());
+      return send_answers();
+    }
     auto on_answer = [weak = weak_from_this(), &slot](Upstream::Answer answer) {
       const auto self = weak.lock();
       if (!self) return;
       slot.answer = std::move(answer);
       self->send_answers();
     };
-    owner_.renew({std::string(request.view()), caller_},
+    owner_.renew({client::encode(request), caller_},
                  {.id = slot.id, .on_answer = std::move(on_answer)});
     read_next();
   }

@@ -107,14 +107,12 @@ bool ends_empty(std::string_view message, std::uint32_t number) {
   return is_empty;
 }
 
-// `change` returns the new value of each key and range end, even of an optional key that the
-// message omits. If it returns nothing, the field is dropped.
+// Appends the changed message to `bytes`. `change` returns the new value of each key and range end,
+// even of an optional key that the message omits. If it returns nothing, the field is dropped.
 template <typename Change>
-Result<std::string> rewrite(std::string_view message, const MessageShape& shape,
-                            const Change& change, int depth = 0) {
+Status rewrite(std::string_view message, const MessageShape& shape, const Change& change,
+               std::string& bytes, int depth = 0) {
   if (depth > kMaxDepth) return fail(Errc::kInvalid, "transactions are nested too deep");
-  std::string bytes;
-  bytes.reserve(message.size() + 64);
   base::WireWriter out(bytes);
   const auto write_changed = [&](const KeyField& field, std::string_view value) {
     const std::optional<std::string> changed = change(field.kind, value);
@@ -131,8 +129,14 @@ Result<std::string> rewrite(std::string_view message, const MessageShape& shape,
     if (keys == nullptr) {
       copy(*field, out);
     } else if (keys->kind == Kind::kMessage) {
-      TRY_ASSIGN(const std::string inner, rewrite(field->bytes, *keys->message, change, depth + 1));
-      out.bytes(field->number, inner);
+      // The new length mostly takes as many bytes as the old one, and then nothing is moved.
+      out.bytes_header(field->number, field->bytes.size());
+      const std::size_t start = bytes.size();
+      TRY(rewrite(field->bytes, *keys->message, change, bytes, depth + 1));
+      std::string length;
+      base::put_varint(length, bytes.size() - start);
+      const std::size_t old_bytes = base::varint_size(field->bytes.size());
+      bytes.replace(start - old_bytes, old_bytes, length);
     } else if (keys != end || !has_empty_end) {
       if (keys == omitted) omitted = nullptr;
       write_changed(*keys, field->bytes);
@@ -140,6 +144,15 @@ Result<std::string> rewrite(std::string_view message, const MessageShape& shape,
   }
   if (reader.failed()) return fail(Errc::kInvalid, "malformed message");
   if (omitted != nullptr) write_changed(*omitted, {});
+  return {};
+}
+
+template <typename Change>
+Result<std::string> rewritten(std::string_view message, const MessageShape& shape,
+                              const Change& change) {
+  std::string bytes;
+  bytes.reserve(message.size() + message.size() / 8 + 64);
+  TRY(rewrite(message, shape, change, bytes));
   return bytes;
 }
 
@@ -175,19 +188,27 @@ MethodShape shape_of(std::string_view path) {
 KeyPrefix::KeyPrefix(std::string prefix)
     : prefix_(std::move(prefix)), end_(client::end_of_prefix(prefix_)) {}
 
-Result<std::string> KeyPrefix::add_to(std::string_view request, const MessageShape* shape) const {
+Result<std::string> KeyPrefix::add_to(std::string_view request, const MessageShape* shape,
+                                      std::size_t max_key_bytes) const {
   if (prefix_.empty() || shape == nullptr) return std::string(request);
   TRY(check_keys(request, *shape));
-  return rewrite(request, *shape, [&](Kind kind, std::string_view value) {
-    return kind == Kind::kRangeEnd && value == client::kToTheEnd ? end_
-                                                                 : prefix_ + std::string(value);
+  std::size_t key_bytes = 0;
+  auto bytes = rewritten(request, *shape, [&](Kind kind, std::string_view value) {
+    const bool is_to_the_end = kind == Kind::kRangeEnd && value == client::kToTheEnd;
+    key_bytes += is_to_the_end ? end_.size() : prefix_.size() + value.size();
+    if (key_bytes > max_key_bytes) return std::optional<std::string>();
+    return std::optional(is_to_the_end ? end_ : prefix_ + std::string(value));
   });
+  if (!bytes || key_bytes <= max_key_bytes) return bytes;
+  return fail(Errc::kRequestTooLarge, "trying to send message larger than max (" +
+                                          std::to_string(key_bytes) + " vs. " +
+                                          std::to_string(max_key_bytes) + ")");
 }
 
 Result<std::string> KeyPrefix::strip_from(std::string_view response,
                                           const MessageShape* shape) const {
   if (prefix_.empty() || shape == nullptr) return std::string(response);
-  return rewrite(response, *shape, [&](Kind kind, std::string_view value) {
+  return rewritten(response, *shape, [&](Kind kind, std::string_view value) {
     if (value.starts_with(prefix_)) return std::optional(std::string(value.substr(prefix_.size())));
     return kind == Kind::kKeyOfLease ? std::nullopt : std::optional(std::string(value));
   });

@@ -7,6 +7,7 @@
 // Pure. Messages stay encoded, and fields without keys are copied unchanged.
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <string_view>
 
@@ -32,7 +33,9 @@ class KeyPrefix {
   bool is_empty() const { return prefix_.empty(); }
   // Errors: kEmptyKey if a required key is missing, since the request must not reach the key that
   // equals the prefix. kInvalid for malformed bytes and for transactions nested more than 100 deep.
-  Result<std::string> add_to(std::string_view request, const MessageShape* shape) const;
+  // kRequestTooLarge, with gRPC's text, if all keys with their prefixes exceed `max_key_bytes`.
+  Result<std::string> add_to(std::string_view request, const MessageShape* shape,
+                             std::size_t max_key_bytes = std::string::npos) const;
   Result<std::string> strip_from(std::string_view response, const MessageShape* shape) const;
 
  private:

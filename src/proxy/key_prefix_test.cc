@@ -131,5 +131,22 @@ TEST(KeyPrefix, RejectsDeepNesting) {
             Errc::kInvalid);
 }
 
+TEST(KeyPrefix, RefusesKeysThatThePrefixMakesTooLarge) {
+  TxnRequest txn;
+  txn.compare.resize(100);
+  for (Compare& compare : txn.compare) compare.key = "k";
+  const MessageShape* const shape = shape_of(TxnRequest::kMethod.path).request;
+  EXPECT_TRUE(kPrefix.add_to(encode(txn), shape, 500));
+  EXPECT_EQ(kPrefix.add_to(encode(txn), shape, 499).error().code, Errc::kRequestTooLarge);
+}
+
+TEST(KeyPrefix, WidensALengthThatOutgrowsItsBytes) {
+  for (std::size_t size = 100; size < 130; ++size) {
+    TxnRequest txn;
+    txn.success.emplace_back().request_put.emplace().key = std::string(size, 'k');
+    EXPECT_EQ(sent(txn).success.at(0).request_put->key, "app/" + std::string(size, 'k'));
+  }
+}
+
 }  // namespace
 }  // namespace etcd::proxy

@@ -17,36 +17,13 @@ using mvcc::KeyRange;
 // A member gives up on a proposal after seven seconds, if it has the default election timeout.
 constexpr std::chrono::nanoseconds kMaxCommitDelay = std::chrono::seconds(10);
 
+// Sharing and caching a read takes several copies of its request.
+constexpr std::size_t kMaxSharedReadBytes = std::size_t{64} << 10;
+
 bool is_outcome_unknown(rpc::GrpcCode code) {
   using enum rpc::GrpcCode;
   return code == kUnavailable || code == kDeadlineExceeded || code == kCanceled ||
          code == kUnknown || code == kInternal;
-}
-
-struct TxnKeys {
-  KvService::Ranges written;
-  KvService::Ranges compared;
-};
-
-// Collects the keys of both branches, at any depth.
-TxnKeys keys_of(const client::TxnRequest& txn) {
-  TxnKeys keys;
-  std::vector<const client::TxnRequest*> remaining = {&txn};
-  while (!remaining.empty()) {
-    const client::TxnRequest& next = *remaining.back();
-    remaining.pop_back();
-    for (const client::Compare& compare : next.compare)
-      keys.compared.emplace_back(compare.key, compare.range_end);
-    for (const auto* branch : {&next.success, &next.failure}) {
-      for (const client::RequestOp& op : *branch) {
-        if (op.request_put) keys.written.emplace_back(op.request_put->key, "");
-        if (const auto& deletion = op.request_delete_range)
-          keys.written.emplace_back(deletion->key, deletion->range_end);
-        for (const client::TxnRequest& nested : op.request_txn) remaining.push_back(&nested);
-      }
-    }
-  }
-  return keys;
 }
 
 // Reads the revision in the header of a response without decoding the remainder.
@@ -82,12 +59,19 @@ KvService::KvService(Upstream& upstream, const Options& options, base::Metrics& 
 void KvService::register_methods(rpc::ServiceTable& services) {
   const std::string kv = "etcdserverpb.KV";
   services.add(kv, "Range", [this](rpc::UnaryCall call) { range(std::move(call)); });
-  services.add(kv, "Put", [this](rpc::UnaryCall call) { put(std::move(call)); });
-  services.add(kv, "DeleteRange", [this](rpc::UnaryCall call) { delete_range(std::move(call)); });
-  services.add(kv, "Txn", [this](rpc::UnaryCall call) { txn(std::move(call)); });
+  const auto add_write = [&](const char* name, const client::Method& method, auto keys_of) {
+    services.add(kv, name, [this, method, keys_of](rpc::UnaryCall call) {
+      ChangedKeys keys = keys_of(call.request().view());
+      write(method, std::move(call), std::move(keys));
+    });
+  };
+  add_write("Put", client::PutRequest::kMethod, keys_of_put);
+  add_write("DeleteRange", client::DeleteRangeRequest::kMethod, keys_of_deletion);
+  add_write("Txn", client::TxnRequest::kMethod, keys_of_txn);
 }
 
 void KvService::range(rpc::UnaryCall call) {
+  if (call.request().size() > kMaxSharedReadBytes) return read_alone(std::move(call));
   const client::Method& method = client::RangeRequest::kMethod;
   client::RangeRequest request;
   // The member words the error for a malformed request.
@@ -155,10 +139,29 @@ void KvService::read_in_order(Upstream::CallId id, client::RangeRequest request,
   upstream_.call_for_many(id, std::move(forwarded), std::move(check));
 }
 
+// If reads are ordered, this one is made linearizable, so that it never needs a retry.
+void KvService::read_alone(rpc::UnaryCall call) {
+  constexpr std::uint32_t kSerializableField = 7;
+  Upstream::Request forwarded =
+      request_of(client::RangeRequest::kMethod, call.info(), call.request());
+  if (options_.orders_reads) base::WireWriter(forwarded.message).varint(kSerializableField, 0);
+  const Upstream::CallId id = upstream_.new_id();
+  call.on_cancel([this, id] { upstream_.cancel(id); });
+  upstream_.call_for_many(
+      id, std::move(forwarded), [this, call = std::move(call)](Upstream::Answer answer) mutable {
+        if (answer && options_.orders_reads)
+          newest_revision_ = std::max(newest_revision_, revision_of(answer->view()));
+        respond(std::move(call), std::move(answer));
+      });
+}
+
 // The keys are dropped before and after the write, because it may take effect at any time between.
-void KvService::write(const client::Method& method, rpc::UnaryCall call, Ranges ranges) {
-  const auto drop = [this, ranges = std::move(ranges)] {
-    for (const auto& [key, range_end] : ranges) cache_.drop(KeyRange::of(key, range_end));
+void KvService::write(client::Method method, rpc::UnaryCall call, ChangedKeys keys) {
+  method.is_repeatable = keys.is_read_only;
+  // The keys point into the request.
+  const auto drop = [this, keys = std::move(keys), request = call.request()] {
+    if (keys.is_any_key) cache_.clear();
+    for (const KeyRange& range : keys.ranges) cache_.drop(range);
     update_size();
   };
   drop();
@@ -179,42 +182,7 @@ void KvService::note_write(const Upstream::Answer& answer) {
 }
 
 void KvService::forward_and_clear_cache(const client::Method& method, rpc::UnaryCall call) {
-  const auto clear = [this] {
-    cache_.clear();
-    update_size();
-  };
-  clear();
-  upstream_.forward(method, std::move(call), [this, clear](const Upstream::Answer& answer) {
-    note_write(answer);
-    clear();
-  });
-}
-
-// Only the key is decoded, because the value may be large.
-void KvService::put(rpc::UnaryCall call) {
-  std::string_view key;
-  (void)base::read_message("PutRequest", call.request().view(), [&](const base::WireField& field) {
-    if (field.number == 1) base::set(key, field);
-  });
-  write(client::PutRequest::kMethod, std::move(call), {{std::string(key), ""}});
-}
-
-void KvService::delete_range(rpc::UnaryCall call) {
-  client::DeleteRangeRequest request;
-  (void)client::decode(call.request().view(), request);  // The member rejects malformed requests.
-  write(client::DeleteRangeRequest::kMethod, std::move(call), {{request.key, request.range_end}});
-}
-
-void KvService::txn(rpc::UnaryCall call) {
-  client::TxnRequest request;
-  client::Method method = client::TxnRequest::kMethod;
-  if (!client::decode(call.request().view(), request))
-    return forward_and_clear_cache(method, std::move(call));
-  auto [ranges, compared] = keys_of(request);
-  method.is_repeatable = ranges.empty();
-  // A client whose comparison has failed reads that key next, and needs its new value.
-  ranges.insert(ranges.end(), compared.begin(), compared.end());
-  write(method, std::move(call), std::move(ranges));
+  write(method, std::move(call), {.is_any_key = true});
 }
 
 // A cached response ages during a pause of the proxy, too.

@@ -9,11 +9,10 @@
 
 #include <cstdint>
 #include <string>
-#include <utility>
-#include <vector>
 
 #include "base/metrics.h"
 #include "client/messages.h"
+#include "proxy/changed_keys.h"
 #include "proxy/read_cache.h"
 #include "proxy/shared_calls.h"
 #include "proxy/upstream.h"
@@ -27,7 +26,6 @@ class KvService {
     // No response is older than an earlier one (--experimental-serializable-ordering).
     bool orders_reads = false;
   };
-  using Ranges = std::vector<std::pair<std::string, std::string>>;  // Each is key and range_end.
 
   // The references must outlive it.
   KvService(Upstream& upstream, const Options& options, base::Metrics& metrics);
@@ -42,11 +40,9 @@ class KvService {
             Upstream::OnAnswer on_answer);
   void read_in_order(Upstream::CallId id, client::RangeRequest request, Upstream::Request forwarded,
                      Upstream::OnAnswer on_answer);
-  void write(const client::Method& method, rpc::UnaryCall call, Ranges ranges);
+  void read_alone(rpc::UnaryCall call);
+  void write(client::Method method, rpc::UnaryCall call, ChangedKeys keys);
   void note_write(const Upstream::Answer& answer);
-  void put(rpc::UnaryCall call);
-  void delete_range(rpc::UnaryCall call);
-  void txn(rpc::UnaryCall call);
   std::int64_t real_time_ns();
   void update_size() { keys_.set(static_cast<double>(cache_.size())); }
 

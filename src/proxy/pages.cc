@@ -44,9 +44,13 @@ Pages::Pages(Upstream& upstream, Options options, base::Logger& log)
     : upstream_(upstream), options_(std::move(options)), log_(log) {}
 
 void Pages::serve(const rpc::HttpRequest& request, rpc::HttpResponder responder) {
-  if (request.path == "/metrics") return fetch_metrics(std::move(responder));
   if (options_.pprof && request.path.starts_with("/debug/pprof"))
     return options_.pprof(request, std::move(responder));
+  serve_monitoring(request, std::move(responder));
+}
+
+void Pages::serve_monitoring(const rpc::HttpRequest& request, rpc::HttpResponder responder) {
+  if (request.path == "/metrics") return fetch_metrics(std::move(responder));
   if (request.path == "/proxy/metrics")
     return std::move(responder).respond(metrics_page(options_.own_metrics()));
   if (request.path != "/health" && request.path != "/proxy/health")

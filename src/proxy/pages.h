@@ -30,6 +30,8 @@ class Pages {
   Pages(Upstream& upstream, Options options, base::Logger& log);
 
   void serve(const rpc::HttpRequest& request, rpc::HttpResponder responder);
+  // Serves all but the profiles.
+  void serve_monitoring(const rpc::HttpRequest& request, rpc::HttpResponder responder);
 
  private:
   // The argument is empty if the check has passed.

@@ -10,6 +10,7 @@ namespace {
 using mvcc::KeyRange;
 
 constexpr std::size_t kRememberedChanges = 4096;
+constexpr std::size_t kMaxRememberedBytes = std::size_t{2} << 20;
 
 // Returns true if `range` begins after the last key of `other`.
 bool is_after(const KeyRange& range, const KeyRange& other) {
@@ -41,13 +42,15 @@ const base::SharedBytes* ReadCache::find(std::string_view request, std::int64_t 
 
 void ReadCache::add(const Ticket& ticket, std::string request, const std::optional<KeyRange>& keys,
                     base::SharedBytes answer) {
-  const std::size_t bytes = request.size() + answer.size();
+  // The entry and its index each have a copy of the first key.
+  const std::size_t key_bytes = keys ? 2 * keys->begin.size() + keys->end.size() : 0;
+  const std::size_t bytes = request.size() + answer.size() + key_bytes;
   if (ticket.change < cleared_at_change_) return;
   if (bytes > limits_.bytes || (keys && has_changed_since(ticket, *keys))) return;
   if (const auto before = by_request_.find(request); before != by_request_.end())
     remove(before->second);
   answers_.push_front({std::move(request), keys ? std::optional(Keys(*keys)) : std::nullopt,
-                       std::move(answer), ticket.begun_ns + limits_.age_ns});
+                       std::move(answer), ticket.begun_ns + limits_.age_ns, bytes});
   const Answers::iterator added = answers_.begin();
   by_request_.emplace(added->request, added);
   if (added->keys) index_of(*added->keys).emplace(added->keys->begin, added);
@@ -56,10 +59,20 @@ void ReadCache::add(const Ticket& ticket, std::string request, const std::option
     remove(std::prev(answers_.end()));
 }
 
-void ReadCache::drop(const KeyRange& keys) {
+// A change that is too large makes the cache forget it and all earlier ones.
+void ReadCache::remember(const KeyRange& change) {
   ++changes_made_;
-  changes_.emplace_back(keys);
-  if (changes_.size() > kRememberedChanges) changes_.pop_front();
+  const std::size_t bytes = change.begin.size() + change.end.size();
+  while (!changes_.empty() && (changes_.size() == kRememberedChanges ||
+                               bytes_of_changes_ + bytes > kMaxRememberedBytes)) {
+    bytes_of_changes_ -= changes_.front().size();
+    changes_.pop_front();
+  }
+  if (bytes <= kMaxRememberedBytes) bytes_of_changes_ += changes_.emplace_back(change).size();
+}
+
+void ReadCache::drop(const KeyRange& keys) {
+  remember(keys);
   const auto drop_from = [&](Index& index, Index::iterator at) {
     while (at != index.end() && !is_after(at->second->keys->view(), keys)) {
       const Answers::iterator answer = (at++)->second;
@@ -73,6 +86,7 @@ void ReadCache::drop(const KeyRange& keys) {
 void ReadCache::clear() {
   cleared_at_change_ = ++changes_made_;
   changes_.clear();
+  bytes_of_changes_ = 0;
   while (!answers_.empty()) remove(answers_.begin());
 }
 
@@ -91,7 +105,7 @@ void ReadCache::remove(Answers::iterator answer) {
     while (at != end && at->second != answer) ++at;
     if (at != end) index.erase(at);
   }
-  bytes_ -= answer->request.size() + answer->bytes.size();
+  bytes_ -= answer->counted_bytes;
   answers_.erase(answer);
 }
 

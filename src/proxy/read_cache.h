@@ -56,6 +56,7 @@ class ReadCache {
     explicit Keys(const mvcc::KeyRange& range)
         : begin(range.begin), end(range.end), kind(range.kind) {}
     mvcc::KeyRange view() const { return {begin, end, kind}; }
+    std::size_t size() const { return begin.size() + end.size(); }
 
     std::string begin;
     std::string end;
@@ -66,10 +67,12 @@ class ReadCache {
     std::optional<Keys> keys;
     base::SharedBytes bytes;
     std::int64_t expires_at_ns;
+    std::size_t counted_bytes;
   };
   using Answers = std::list<Answer>;  // The most recently used entry is first.
   using Index = std::multimap<std::string, Answers::iterator, std::less<>>;
 
+  void remember(const mvcc::KeyRange& change);
   bool has_changed_since(const Ticket& ticket, const mvcc::KeyRange& keys) const;
   void remove(Answers::iterator answer);
   Index& index_of(const Keys& keys) {
@@ -84,6 +87,7 @@ class ReadCache {
   Index ranges_;
   std::size_t bytes_ = 0;
   std::deque<Keys> changes_;  // Only the latest writes are remembered.
+  std::size_t bytes_of_changes_ = 0;
   std::uint64_t changes_made_ = 0;
   std::uint64_t cleared_at_change_ = 0;
 };

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/rng.h"
+#include "base/testing/allocated_bytes.h"
 
 namespace etcd::proxy {
 namespace {
@@ -106,6 +107,21 @@ TEST(ReadCache, DropsOnlyTheEntriesThatAWriteAffects) {
         EXPECT_NE(cache.find(std::to_string(i), 0), nullptr) << round << " " << i;
       }
     }
+  }
+}
+
+TEST(ReadCache, ForgetsLargeWrittenKeysButNotTheirEffect) {
+  for (const std::size_t size : {50'000U, 3'000'000U}) {
+    ReadCache cache({});
+    const std::string key(size, 'k');
+    const ReadCache::Ticket ticket = cache.begin_read(0);
+    const std::size_t before = base::allocated_bytes();
+    for (int i = 0; i < 200; ++i) cache.drop(KeyRange::of(key, ""));
+    EXPECT_LT(base::allocated_bytes(), before + 2'500'000);
+    cache.add(ticket, "read", KeyRange::of(key, ""), bytes("old"));
+    EXPECT_EQ(cache.find("read", 0), nullptr);
+    cache.add(cache.begin_read(0), "read", KeyRange::of(key, ""), bytes("new"));
+    EXPECT_NE(cache.find("read", 0), nullptr);
   }
 }
 

@@ -11,6 +11,8 @@ constexpr std::chrono::seconds kMinSharedCallTimeout{30};
 rpc::GrpcStatus status_of(const Error& error) {
   if (error.code == Errc::kEmptyKey)
     return {rpc::GrpcCode::kInvalidArgument, "etcdserver: key is not provided"};
+  if (error.code == Errc::kRequestTooLarge)
+    return {rpc::GrpcCode::kResourceExhausted, error.detail};
   return {rpc::GrpcCode::kInternal, describe(error)};
 }
 
@@ -37,7 +39,10 @@ tl::expected<std::unique_ptr<UpstreamCall>, rpc::GrpcStatus> Upstream::open(
     Request request, UpstreamCall::Events events) {
   const MethodShape shape = prefix_.is_empty() ? MethodShape() : shape_of(request.method.path);
   if (shape.request != nullptr) {
-    auto message = prefix_.add_to(request.message, shape.request);
+    // A watch has only two keys, and its callers expect no failure here.
+    auto message =
+        prefix_.add_to(request.message, shape.request,
+                       request.is_bidirectional ? std::string::npos : members_.max_request_bytes());
     if (!message) return tl::unexpected(status_of(message.error()));
     request.message = std::move(*message);
   }
@@ -120,6 +125,11 @@ Upstream::Request request_of(const client::Method& method, const rpc::CallInfo& 
 void respond(rpc::UnaryCall call, Upstream::Answer answer) {
   if (!answer) return std::move(call).fail(std::move(answer.error()));
   std::move(call).respond(rope_of(std::move(*answer)));
+}
+
+rpc::GrpcStatus malformed_request() {
+  return {rpc::GrpcCode::kInternal,
+          "grpc: error unmarshalling request: proto: cannot parse invalid wire-format data"};
 }
 
 base::Rope rope_of(base::SharedBytes bytes) {

@@ -76,6 +76,8 @@ class Upstream {
 Upstream::Request request_of(const client::Method& method, const rpc::CallInfo& info,
                              const base::SharedBytes& message);
 void respond(rpc::UnaryCall call, Upstream::Answer answer);
+// Returns what Go's gRPC answers to a request that is not valid protobuf.
+rpc::GrpcStatus malformed_request();
 base::Rope rope_of(base::SharedBytes bytes);
 
 template <typename Response, typename Message, typename OnResponse>

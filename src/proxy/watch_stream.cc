@@ -5,11 +5,14 @@
 #include <utility>
 
 #include "client/encoding.h"
+#include "proxy/upstream.h"
 
 namespace etcd::proxy {
 
 namespace {
 
+// A watch takes several copies of its request. Go's proxy has this limit for all requests.
+constexpr std::size_t kMaxWatchRequestBytes = std::size_t{4} * 1024 * 1024;
 // This is one flow-control window of a source, which is what a detached source wastes at most.
 constexpr std::size_t kPauseAtBytes = std::size_t{4} * 1024 * 1024;
 // Each held source may add another window, and a stream may have thousands of them.
@@ -78,12 +81,13 @@ void WatchStream::read_next() {
 }
 
 void WatchStream::on_request(const base::SharedBytes& bytes) {
-  client::WatchRequest request;
-  if (!client::decode(bytes.view(), request)) {
-    return call_.finish({rpc::GrpcCode::kInternal,
-                         "grpc: error unmarshalling request: proto: cannot parse invalid "
-                         "wire-format data"});
+  if (bytes.size() > kMaxWatchRequestBytes) {
+    return call_.finish({rpc::GrpcCode::kResourceExhausted,
+                         "grpc: received message larger than max (" + std::to_string(bytes.size()) +
+                             " vs. " + std::to_string(kMaxWatchRequestBytes) + ")"});
   }
+  client::WatchRequest request;
+  if (!client::decode(bytes.view(), request)) return call_.finish(malformed_request());
   if (request.create_request) return create(std::move(*request.create_request));
   if (request.cancel_request) cancel(request.cancel_request->watch_id);
   if (request.progress_request) request_progress();

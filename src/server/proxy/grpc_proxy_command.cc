@@ -183,9 +183,12 @@ Status run(const GrpcProxyFlags& flags, const std::vector<std::string>& argument
   TRY(listen(server, flags.listen_address, rpc::Serves::kBoth, tls));
   log.info("listening for gRPC proxy client requests", {{"address", flags.listen_address}});
   log.info("create proxy client", {{"grpcProxyAdvertiseClientURL", flags.advertised_url}});
+  const rpc::ServiceTable no_services;
+  std::optional<rpc::Server> monitors;
   if (!flags.metrics_address.empty()) {
+    monitors.emplace(to_clients, no_services, proxy.monitoring_handler(), std::vector{&loop}, log);
     TRY_ASSIGN(const base::Url url, base::Url::parse(flags.metrics_address));
-    TRY(listen(server, rpc::address_of(url), rpc::Serves::kHttpOnly,
+    TRY(listen(*monitors, rpc::address_of(url), rpc::Serves::kHttpOnly,
                url.is_secure() ? tls : nullptr));
     log.info("gRPC proxy listening for metrics", {{"address", url.to_string()}});
     log.info("gRPC proxy server metrics URL serving");
