@@ -2,11 +2,13 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <charconv>
 #include <cmath>
 #include <cstdio>
 #include <cstdlib>
+#include <optional>
 #include <span>
 
 #include "base/time_text.h"
@@ -45,6 +47,70 @@ void append_escaped_ascii(std::string& out, char c) {
   out += "\\u00";
   out.push_back(kHex[c >> 4 & 0xf]);
   out.push_back(kHex[c & 0xf]);
+}
+
+// The name of a user fits, even if each of its 32,768 bytes is escaped.
+constexpr std::size_t kMaxFieldBytes = 6 * 32768 + 2;
+// This much is left of a longer value.
+constexpr std::size_t kTruncatedFieldBytes = 8192;
+// A line omits the fields after so many bytes, so that it fits the queue of any output.
+constexpr std::size_t kMaxBytesOfFields = std::size_t{1} << 20;
+
+// Escapes whole characters until `out` has `size` bytes. Returns how many bytes it has taken.
+std::size_t escape_up_to(std::string& out, std::string_view text, std::size_t size) {
+  std::string_view rest = text;
+  while (!rest.empty() && out.size() < size) {
+    const std::size_t length = character_length(rest);
+    if (length == 0) {
+      out += "\\ufffd";
+    } else if (length == 1) {
+      append_escaped_ascii(out, rest.front());
+    } else {
+      out.append(rest.substr(0, length));
+    }
+    rest.remove_prefix(length == 0 ? 1 : length);
+  }
+  return text.size() - rest.size();
+}
+
+// Returns the beginning of a long text, in whole characters, and its size.
+std::string truncated(std::string_view text) {
+  std::string escaped;
+  const std::size_t kept = escape_up_to(escaped, text, kTruncatedFieldBytes);
+  return std::string(text.substr(0, kept)) + "... (" + std::to_string(text.size()) + " bytes)";
+}
+
+std::string bounded_json(std::string_view text) {
+  std::string out = "\"";
+  if (escape_up_to(out, text, kMaxFieldBytes - 1) == text.size() && out.size() < kMaxFieldBytes)
+    return out + '"';
+  return json_string(truncated(text));
+}
+
+// A list that is too long stays a list. Its last item says how many are missing.
+std::string bounded_json(const std::vector<std::string>& texts) {
+  std::string out = "[";
+  for (std::size_t i = 0; i < texts.size(); ++i) {
+    const std::string item = bounded_json(texts[i]);
+    constexpr std::size_t kReserve = 64;  // This is for the last item.
+    if (i > 0) out.push_back(',');
+    if (out.size() + item.size() + kReserve > kMaxFieldBytes)
+      return out + "\"... (" + std::to_string(texts.size() - i) + " more)\"]";
+    out += item;
+  }
+  return out + ']';
+}
+
+// Returns nothing if the fields fit a line.
+std::optional<Logger::Fields> without_excess(std::span<const LogField> fields) {
+  std::size_t bytes = 0;
+  const auto excess = std::ranges::find_if(fields, [&](const LogField& field) {
+    return (bytes += field.encoded().size()) > kMaxBytesOfFields;
+  });
+  if (excess == fields.end()) return std::nullopt;
+  Logger::Fields kept(fields.begin(), excess);
+  kept.emplace_back("omitted-fields", fields.end() - excess);
+  return kept;
 }
 
 std::string json_number(double value) {
@@ -168,17 +234,7 @@ std::string json_strings(const std::vector<std::string>& texts) {
 
 void append_json_string(std::string& out, std::string_view text) {
   out.push_back('"');
-  while (!text.empty()) {
-    const std::size_t length = character_length(text);
-    if (length == 0) {
-      out += "\\ufffd";
-    } else if (length == 1) {
-      append_escaped_ascii(out, text.front());
-    } else {
-      out.append(text.substr(0, length));
-    }
-    text.remove_prefix(length == 0 ? 1 : length);
-  }
+  escape_up_to(out, text, std::string::npos);
   out.push_back('"');
 }
 
@@ -186,14 +242,19 @@ LogField::LogField(std::string_view key, std::string_view json, Raw) {
   append_json_string(encoded_, key);
   encoded_.push_back(':');
   value_at_ = encoded_.size();
-  encoded_.append(json);
+  if (json.size() > kMaxFieldBytes) {
+    append_json_string(encoded_, truncated(json));
+  } else {
+    encoded_.append(json);
+  }
 }
 
-LogField::LogField(std::string_view key, std::string_view text) : LogField(key, json_string(text), Raw{}) {}
+LogField::LogField(std::string_view key, std::string_view text)
+    : LogField(key, bounded_json(text), Raw{}) {}
 LogField::LogField(std::string_view key, bool value) : LogField(key, value ? "true" : "false", Raw{}) {}
 LogField::LogField(std::string_view key, double value) : LogField(key, json_number(value), Raw{}) {}
 LogField::LogField(std::string_view key, const std::vector<std::string>& texts)
-    : LogField(key, json_strings(texts), Raw{}) {}
+    : LogField(key, bounded_json(texts), Raw{}) {}
 LogField::LogField(const Error& error) : LogField("error", std::string_view(describe(error))) {}
 
 Logger::Logger(std::shared_ptr<LogSink> sink, LogLevel level, LogFormat format, Clock& clock)
@@ -205,7 +266,11 @@ void Logger::log(LogLevel level, const LogMessage& message, const Fields& fields
   if (sampler_ && level < LogLevel::kPanic && !sampler_->take(static_cast<unsigned>(level), message.text, now_ns)) return;
   const std::string_view name = logger_name(fields);
   const std::span others = std::span(fields).subspan(name.empty() ? 0 : 1);
-  const Line line{level, log_time(now_ns), name, caller_of(message.place), message.text, others};
+  Line line{level, log_time(now_ns), name, caller_of(message.place), message.text, others};
+  std::string short_message;
+  if (line.message.size() > kMaxFieldBytes) line.message = short_message = truncated(message.text);
+  const std::optional<Fields> fewer = without_excess(others);
+  if (fewer) line.fields = *fewer;
   sink_->write(format_ == LogFormat::kJson ? json_line(line) : console_line(line));
 }
 

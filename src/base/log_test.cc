@@ -98,5 +98,41 @@ TEST_F(LogTest, AFatalLineEndsTheProcessWithCodeOne) {
   EXPECT_EXIT(logger.fatal("the end"), ::testing::ExitedWithCode(1), "\"level\":\"fatal\".*\"msg\":\"the end\"");
 }
 
+TEST_F(LogTest, KeepsTheLongestNameOfAUserWhole) {
+  const std::string name(32768, '\1');
+  EXPECT_TRUE(LogField("user", name).value() == json_string(name));
+  const std::vector<std::string> roles(5000, "a-role-with-a-long-name");
+  EXPECT_TRUE(LogField("roles", roles).value() == json_strings(roles));
+}
+
+TEST_F(LogTest, TruncatesALongTextBetweenCharacters) {
+  for (std::size_t offset = 0; offset < 4; ++offset) {
+    std::string text(offset, 'a');
+    while (text.size() < 1'000'000) text += "\xf0\x9f\x98\x80";
+    const std::string value(LogField("user", text).value());
+    EXPECT_LT(value.size(), 9000U);
+    EXPECT_TRUE(value.ends_with("\x80... (" + std::to_string(text.size()) + " bytes)\""));
+    EXPECT_EQ(value.find("\\ufffd"), std::string::npos);
+  }
+  EXPECT_LT(LogField("user", std::string(32769, '\1')).value().size(), 9000U);
+}
+
+TEST_F(LogTest, KeepsALineOfAnyContentWithinTheQueueOfAnOutput) {
+  const std::string huge(5'000'000, '\1');
+  Logger::Fields fields = {{"list", std::vector<std::string>(1'000'000)},
+                           {"items", std::vector{huge, huge}},
+                           LogField::raw("raw", json_string(huge)),
+                           LogField(Error{Errc::kIo, huge})};
+  EXPECT_TRUE(fields[0].value().ends_with(" more)\"]"));
+  fields.insert(fields.end(), 50, LogField("name", huge.substr(0, 32768)));
+  for (const LogFormat format : {LogFormat::kJson, LogFormat::kConsole}) {
+    for (const std::string& message : {huge, huge.substr(0, 196'000)}) {
+      const std::string text = line(format, message, fields);
+      EXPECT_LT(text.size(), std::size_t{3} << 20);
+      EXPECT_NE(text.find("\"omitted-fields\":"), std::string::npos);
+    }
+  }
+}
+
 }  // namespace
 }  // namespace etcd::base
