@@ -2,11 +2,17 @@
 
 #include <algorithm>
 #include <functional>
+#include <utility>
 #include <vector>
 
 namespace etcd::api {
 
 namespace {
+
+constexpr const char* kClientRequests = "etcdpp_client_requests_total";
+constexpr const char* kClientBytes = "etcdpp_client_bytes_total";
+constexpr const char* kClientBusy = "etcdpp_client_busy_seconds_total";
+constexpr const char* kClientWaited = "etcdpp_client_waited_seconds_total";
 
 // A counter must not go down, but an account begins anew if its client was away for long.
 rpc::Usage growth_of(rpc::Usage now, const rpc::Usage& before) {
@@ -36,6 +42,13 @@ void ClientMetrics::name_busy_clients(const rpc::ClientsUsage& usage) {
   }
 }
 
+void ClientMetrics::drop_names() {
+  for (const auto& [id, series] : std::exchange(named_, {})) {
+    for (const char* name : {kClientRequests, kClientBytes, kClientBusy, kClientWaited})
+      metrics_.remove(name, {{"client", series.label}});
+  }
+}
+
 // The earlier work of a client that has just got its name stays in `other`, too.
 void ClientMetrics::update(const rpc::ClientsUsage& usage) {
   rpc::Usage all = usage.others;
@@ -57,14 +70,12 @@ void ClientMetrics::count(const std::string& label, const rpc::Usage& more) {
   const auto add = [&](const char* name, const char* help, std::int64_t amount, double unit) {
     metrics_.counter(name, help, {{"client", label}}).add(static_cast<double>(amount) / unit);
   };
-  add("etcdpp_client_requests_total", "How many calls and stream messages a client has sent.",
-      more.requests, 1);
-  add("etcdpp_client_bytes_total", "Bytes of the messages from and to a client.",
+  add(kClientRequests, "How many calls and stream messages a client has sent.", more.requests, 1);
+  add(kClientBytes, "Bytes of the messages from and to a client.",
       more.bytes_received + more.bytes_sent, 1);
-  add("etcdpp_client_busy_seconds_total",
-      "How long the event loops and read threads have worked for a client.", more.busy_ns, 1e9);
-  add("etcdpp_client_waited_seconds_total",
-      "How long the work of a client has waited for its turn.", more.waited_ns, 1e9);
+  add(kClientBusy, "How long the event loops and read threads have worked for a client.",
+      more.busy_ns, 1e9);
+  add(kClientWaited, "How long the work of a client has waited for its turn.", more.waited_ns, 1e9);
 }
 
 }  // namespace etcd::api

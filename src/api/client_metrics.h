@@ -1,7 +1,7 @@
 // ClientMetrics: the etcdpp_client_* series.
 //
 // A client gets series of its own once it causes 1 % of the recent requests or busy time, and keeps
-// them while the process runs. All others together are `other`. With auth enabled no further client
+// them while the process runs. All others together are `other`. With auth enabled no client
 // is named, because /metrics needs no login.
 // Owner: NodeMetrics, which makes one call at a time.
 #pragma once
@@ -25,6 +25,8 @@ class ClientMetrics {
 
   // Gives series to the busy clients that have none, while there are fewer than kMaxNamed.
   void name_busy_clients(const rpc::ClientsUsage& usage);
+  // Removes the series of all named clients.
+  void drop_names();
   // Adds to the counters what was used since the last call.
   void update(const rpc::ClientsUsage& usage);
 

@@ -139,6 +139,7 @@ TEST_F(ClientsPageTest, NamesClientsInMetricsUntilAuthIsEnabled) {
   metrics = get("/metrics");
   EXPECT_TRUE(has(metrics, "etcdpp_client_requests_total{client=\"other\"} 5\n"));
   EXPECT_FALSE(has(metrics, "keeper"));
+  EXPECT_FALSE(has(metrics, "client=\"unix\""));
 }
 
 TEST(ClientMetrics, NamesTwentyClientsAtMostAndOnlyAsText) {

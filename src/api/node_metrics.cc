@@ -165,7 +165,11 @@ void NodeMetrics::measure_passes() {
 void NodeMetrics::update_clients() {
   if (server_ == nullptr) return;
   const rpc::ClientsUsage usage = server_->clients();
-  if (!context_.node.auth_view()->enabled()) clients_.name_busy_clients(usage);
+  if (context_.node.auth_view()->enabled()) {
+    clients_.drop_names();
+  } else {
+    clients_.name_busy_clients(usage);
+  }
   clients_.update(usage);
 }
 
@@ -237,7 +241,8 @@ void NodeMetrics::update_alarms() {
 void NodeMetrics::update_cluster_version() {
   const std::string version = cluster::without_patch(context_.node.cluster()->cluster_version);
   if (version == cluster_version_) return;
-  if (!cluster_version_.empty()) metrics_.remove_gauge("etcd_cluster_version", {{"cluster_version", cluster_version_}});
+  if (!cluster_version_.empty())
+    metrics_.remove("etcd_cluster_version", {{"cluster_version", cluster_version_}});
   cluster_version_ = version;
   if (version.empty()) return;
   metrics_

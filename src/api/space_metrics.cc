@@ -1,6 +1,7 @@
 #include "api/space_metrics.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/go_text.h"
 
@@ -15,6 +16,12 @@ constexpr std::size_t kMostNamed = 50;
 constexpr std::size_t kMostWithLargest = 100;
 constexpr std::size_t kLargest = 3;
 
+constexpr const char* kPrefixKeys = "etcdpp_prefix_keys";
+constexpr const char* kPrefixRevisions = "etcdpp_prefix_revisions";
+constexpr const char* kPrefixBytes = "etcdpp_prefix_bytes";
+constexpr const char* kPrefixWrites = "etcdpp_prefix_writes_total";
+constexpr const char* kPrefixWrittenBytes = "etcdpp_prefix_written_bytes_total";
+
 template <typename Number>
 bool is_a_hundredth(Number part, Number whole) {
   return part > 0 && part >= whole / 100;
@@ -26,10 +33,24 @@ void SpaceMetrics::update() {
   const mvcc::ReadViewRef view = context_.node.view();
   const mvcc::KeyGroups found = mvcc::groups_below(view->index(), {});
   const mvcc::PrefixWrites::Counts written = view->writes().counts();
-  if (!context_.node.auth_view()->enabled()) name_large_ones(found, written);
+  if (context_.node.auth_view()->enabled()) {
+    drop_names();
+  } else {
+    name_large_ones(found, written);
+  }
   sum_up(found, written);
   for (auto& [prefix, shown] : named_) show(prefix, shown);
   show("other", others_);
+}
+
+// The writes that were counted under a name do not count again for the others.
+void SpaceMetrics::drop_names() {
+  for (const auto& [prefix, shown] : std::exchange(named_, {})) {
+    others_.counted += shown.counted;
+    for (const char* name :
+         {kPrefixKeys, kPrefixRevisions, kPrefixBytes, kPrefixWrites, kPrefixWrittenBytes})
+      metrics_.remove(name, {{"prefix", prefix}});
+  }
 }
 
 void SpaceMetrics::name_large_ones(const mvcc::KeyGroups& found,
@@ -80,10 +101,9 @@ void SpaceMetrics::show(const std::string& label, Shown& shown) {
   const auto gauge = [&](const char* name, const char* help, std::int64_t value) {
     metrics_.gauge(name, help, labels).set(static_cast<double>(value));
   };
-  gauge("etcdpp_prefix_keys", "How many keys exist below a prefix.", shown.usage.keys);
-  gauge("etcdpp_prefix_revisions", "How many revisions keys below a prefix have.",
-        shown.usage.revisions);
-  gauge("etcdpp_prefix_bytes", "Bytes of keys and values below a prefix, in all revisions.",
+  gauge(kPrefixKeys, "How many keys exist below a prefix.", shown.usage.keys);
+  gauge(kPrefixRevisions, "How many revisions keys below a prefix have.", shown.usage.revisions);
+  gauge(kPrefixBytes, "Bytes of keys and values below a prefix, in all revisions.",
         shown.usage.bytes);
   const auto count = [&](const char* name, const char* help, std::uint64_t now,
                          std::uint64_t& counted) {
@@ -92,11 +112,10 @@ void SpaceMetrics::show(const std::string& label, Shown& shown) {
     if (now > counted) counter.add(static_cast<double>(now - counted));
     counted = now;
   };
-  count("etcdpp_prefix_writes_total", "How many changes below a prefix have reached the database.",
+  count(kPrefixWrites, "How many changes below a prefix have reached the database.",
         shown.writes.writes, shown.counted.writes);
-  count("etcdpp_prefix_written_bytes_total",
-        "Bytes of keys and values that have been written below a prefix.", shown.writes.bytes,
-        shown.counted.bytes);
+  count(kPrefixWrittenBytes, "Bytes of keys and values that have been written below a prefix.",
+        shown.writes.bytes, shown.counted.bytes);
 }
 
 }  // namespace etcd::api

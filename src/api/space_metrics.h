@@ -3,7 +3,7 @@
 //
 // A prefix gets series of its own once it has 1 % of the bytes, or of the writes, and keeps them
 // while the process runs; there are 50 at most. The three largest prefixes get series in any case,
-// until there are 100. All others together are `other`. With auth enabled no further prefix is
+// until there are 100. All others together are `other`. With auth enabled no prefix is
 // named, since names of keys may be secret.
 #pragma once
 
@@ -32,6 +32,7 @@ class SpaceMetrics {
     mvcc::WriteCount writes;   // until now
     mvcc::WriteCount counted;  // that the counters have
   };
+  void drop_names();
   void name_large_ones(const mvcc::KeyGroups& found, const mvcc::PrefixWrites::Counts& written);
   // Does nothing if `most` prefixes have names.
   void name_prefix(const std::string& prefix, std::size_t most);

@@ -96,6 +96,15 @@ TEST_F(SpacePageTest, NamesPrefixesInMetrics) {
   EXPECT_FALSE(has(metrics, "prefix=\"/registry/leases/\""));
 }
 
+TEST_F(SpacePageTest, DropsTheNamesOfPrefixesWhenAuthIsEnabled) {
+  put("/registry/jobs/one", 10'000);
+  EXPECT_TRUE(has(get("/metrics"), "prefix=\"/registry/"));
+  const testing::AuthWorld users(rig_);
+  const std::string metrics = get("/metrics");
+  EXPECT_TRUE(has(metrics, "etcdpp_prefix_keys{prefix=\"other\"}"));
+  EXPECT_FALSE(has(metrics, "/registry/"));
+}
+
 // In a new cluster, many prefixes have a hundredth of the little that there is.
 TEST_F(SpacePageTest, NamesTheLargestPrefixesHoweverManyHaveANameBefore) {
   for (int i = 0; i < 60; ++i) put("/registry/kind" + std::to_string(i) + "/one", 1000);

@@ -169,13 +169,12 @@ void Metrics::histogram_function(const std::string& name, const std::string& hel
                     [&] { return Series(ReadHistogram{bucket_texts(bounds), std::move(read)}); });
 }
 
-void Metrics::remove_gauge(const std::string& name, const Labels& labels) {
+void Metrics::remove(const std::string& name, const Labels& labels) {
   Labels sorted = labels;
   std::sort(sorted.begin(), sorted.end());
   const std::lock_guard lock(registry_->mutex);
   const auto family = registry_->families.find(name);
   if (family == registry_->families.end()) return;
-  CHECK(family->second.kind == MetricKind::kGauge, name);
   family->second.series.erase(sorted);
 }
 

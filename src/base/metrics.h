@@ -83,8 +83,8 @@ class Metrics {
   void gauge_function(const std::string& name, const std::string& help, std::function<double()> read, const Labels& labels = {});
   void histogram_function(const std::string& name, const std::string& help, const std::vector<double>& bounds,
                           std::function<HistogramSample()> read, const Labels& labels = {});
-  // Takes a gauge out of the text; its handles must not be used any more.
-  void remove_gauge(const std::string& name, const Labels& labels);
+  // Takes a series out of the text; its handles must not be used any more.
+  void remove(const std::string& name, const Labels& labels);
 
   // All families in the text format, version 0.0.4.
   std::string text() const;

@@ -86,10 +86,10 @@ TEST(Metrics, ARemovedGaugeLeavesTheText) {
   Metrics metrics;
   metrics.gauge("version", "h", {{"v", "3.6"}}).set(1);
   metrics.gauge("version", "h", {{"v", "3.7"}}).set(1);
-  metrics.remove_gauge("version", {{"v", "3.6"}});
-  metrics.remove_gauge("version", {{"v", "never"}});
+  metrics.remove("version", {{"v", "3.6"}});
+  metrics.remove("version", {{"v", "never"}});
   EXPECT_EQ(metrics.text(), "# HELP version h\n# TYPE version gauge\nversion{v=\"3.7\"} 1\n");
-  metrics.remove_gauge("version", {{"v", "3.7"}});
+  metrics.remove("version", {{"v", "3.7"}});
   EXPECT_EQ(metrics.text(), "");
 }
 

@@ -140,7 +140,7 @@ void Caretaker::tend_kept_files() {
   if (base::Metrics* const metrics = site.options.metrics) {
     for (const std::string& path : std::exchange(kept_paths_, kept.kept_for_good())) {
       if (std::ranges::count(kept_paths_, path) == 0)
-        metrics->remove_gauge(kKeptFilesMetric, {{"path", path}});
+        metrics->remove(kKeptFilesMetric, {{"path", path}});
     }
     for (const std::string& path : kept_paths_) {
       metrics
