@@ -10,7 +10,9 @@
 
 #include <array>
 #include <atomic>
+#include <cerrno>
 #include <csignal>
+#include <cstdint>
 #include <cstdlib>
 #include <iomanip>
 #include <sstream>
@@ -108,15 +110,27 @@ std::string read_handover(int handover) {
   give_up_restart();
 }
 
+// The kernel reads the page in place of this process, and reports a fault as EFAULT.
+bool is_mapped_but_unreadable(char* address) {
+  char* const page = address - reinterpret_cast<std::uintptr_t>(address) % ::getauxval(AT_PAGESZ);
+  return ::msync(page, 1, MS_ASYNC) == 0 && ::access(page, F_OK) != 0 && errno == EFAULT;
+}
+
 void restart_if_page_is_unreadable(int signal, siginfo_t* info, void* /*context*/) {
-  const auto* const address = static_cast<const char*>(info->si_addr);
-  const bool is_in_program = address >= __executable_start && address < _end;
-  if (info->si_code == BUS_ADRERR && !is_in_program) execute_again(g_restart.envp.data());
+  if (is_unreadable_page(*info)) execute_again(g_restart.envp.data());
   (void)::sigaction(signal, &g_restart.earlier_action, nullptr);
   (void)::raise(signal);
 }
 
 }  // namespace
+
+// gVisor's SIGBUS keeps the code of a SIGSEGV, which on Linux would mean a misaligned access.
+bool is_unreadable_page(const siginfo_t& bus_error) {
+  auto* const address = static_cast<char*>(bus_error.si_addr);
+  if (address >= __executable_start && address < _end) return false;
+  return bus_error.si_code == BUS_ADRERR ||
+         (bus_error.si_code == SEGV_MAPERR && is_mapped_but_unreadable(address));
+}
 
 std::optional<config::SettingTexts> inherit_from_restart() {
   const char* const variable = std::getenv(kHandoverVariable);

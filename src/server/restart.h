@@ -5,6 +5,7 @@
 // replaced: it inherits a descriptor of the program, and the texts that the first start has read.
 #pragma once
 
+#include <csignal>
 #include <functional>
 #include <optional>
 
@@ -25,6 +26,10 @@ bool prepare_restart(const config::Config& config, std::function<void()> flush_l
 
 // The process has been asked to stop, so from here on it exits instead of restarting.
 void stop_restarting();
+
+// Returns true if the SIGBUS is about a mapped file other than the program. A signal handler may
+// call it.
+bool is_unreadable_page(const siginfo_t& bus_error);
 
 // While this object lives, a SIGBUS in a mapped file restarts the process instead of killing it.
 class RestartOnUnreadablePage {
