@@ -94,7 +94,8 @@ Status FlagSet::set_argument(const Argument& argument, const Flag& flag) {
   if (!argument.value) return fail(Errc::kInvalid, "flag needs an argument: -" + name);
   if (Status set_to = set(flag, *argument.value); !set_to.has_value()) {
     return fail(Errc::kInvalid,
-                "invalid value " + base::go_quote(*argument.value) + " for flag -" + name + ": " + set_to.error().detail);
+                without_url_passwords("invalid value " + base::go_quote(*argument.value) +
+                                      " for flag -" + name + ": " + set_to.error().detail));
   }
   return {};
 }
@@ -143,7 +144,9 @@ Status FlagSet::read_environment(const std::vector<std::string>& environment, ba
     if (on_command_line.count(name) != 0 || value == values.end() || value->second.empty()) continue;
     used.insert(name);
     if (Status set_to = set(*flag, value->second); !set_to.has_value()) {
-      outcome = fail(Errc::kInvalid, "invalid value " + base::go_quote(value->second) + " for " + name + ": " + set_to.error().detail);
+      outcome = fail(Errc::kInvalid,
+                     without_url_passwords("invalid value " + base::go_quote(value->second) +
+                                           " for " + name + ": " + set_to.error().detail));
       continue;
     }
     logger.info("recognized and used environment variable",
@@ -167,7 +170,7 @@ Result<SettingTexts> FlagSet::read_folder(base::FileSystem& files, const std::st
     const std::string shown = without_secret(name, value);
     if (const Status taken = set(*flag, value); !taken) {
       return fail(Errc::kInvalid, "invalid value " + base::go_quote(shown) + " in " + path + ": " +
-                                      taken.error().detail);
+                                      without_url_passwords(taken.error().detail));
     }
     logger.info("read a flag from its file", {{"path", path}, {"value", shown}});
     values[name] = value;

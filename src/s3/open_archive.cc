@@ -7,6 +7,7 @@
 #include "archive/folder_store.h"
 #include "archive/sealed_store.h"
 #include "base/disk_of.h"
+#include "config/secrets.h"
 #include "config/value_file.h"
 #include "s3/store.h"
 #include "s3/target.h"
@@ -23,7 +24,8 @@ Result<std::unique_ptr<archive::Store>> open_plain(const ArchivePlace& place,
     return S3Store::open(std::move(parsed), dependencies);
   }
   if (target.find("://") != std::string::npos)
-    return fail(Errc::kInvalid, "the archive \"" + target + "\" is neither a folder nor s3://...");
+    return fail(Errc::kInvalid, "the archive \"" + config::without_url_passwords(target) +
+                                    "\" is neither a folder nor s3://...");
   const auto folder_on = [&](base::FileSystem& files) {
     return std::make_unique<archive::FolderStore>(files, target, archive::file_changed_ms,
                                                   base::mount_point_of);
