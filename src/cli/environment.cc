@@ -31,6 +31,11 @@ std::string variable_name(std::string_view prefix, std::string_view flag) {
   return name;
 }
 
+std::string password_in_variable(std::string value) {
+  value.erase(value.find_last_not_of("\r\n") + 1);
+  return value;
+}
+
 void read_environment(std::string_view prefix, std::vector<Flag>& flags,
                       const std::vector<std::string_view>& known) {
   base::Logger logger(base::fd_log_sink(STDERR_FILENO), base::LogLevel::kWarn,

@@ -16,4 +16,8 @@ void read_environment(std::string_view prefix, std::vector<Flag>& flags,
 // "command-timeout" -> "ETCDCTL_COMMAND_TIMEOUT".
 std::string variable_name(std::string_view prefix, std::string_view flag);
 
+// Drops the line breaks at the end of a variable's value. A Secret that was made from a file has
+// them, and the server drops them from --root-password-file.
+std::string password_in_variable(std::string value);
+
 }  // namespace etcd::cli

@@ -82,7 +82,9 @@ cli::Failure failure_of(const client::Error& error) {
 }
 
 void Session::read_environment() {
+  const bool has_password = !options_.password.empty();
   cli::read_environment(kPrefix, flags_, kOtherVariables);
+  if (!has_password) options_.password = cli::password_in_variable(options_.password);
 }
 
 cli::Outcome Session::begin(const Formats& formats) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/url.h"
+#include "cli/environment.h"
 #include "cli/terminal.h"
 
 namespace etcd::utl {
@@ -56,8 +57,9 @@ tl::expected<std::unique_ptr<client::Client>, cli::Failure> ClusterAccess::conne
   const std::string user = logs_in ? value_or_variable(user_, "ETCDCTL_USER") : "";
   const std::size_t colon = std::min(user.find(':'), user.size());
   options.user = user.substr(0, colon);
-  options.password =
-      colon < user.size() ? user.substr(colon + 1) : value_or_variable("", "ETCDCTL_PASSWORD");
+  options.password = colon < user.size()
+                         ? user.substr(colon + 1)
+                         : cli::password_in_variable(value_or_variable("", "ETCDCTL_PASSWORD"));
   if (!user.empty() && options.password.empty()) {
     const auto password = cli::ask_password("Password: ");
     if (!password) return cli::failed(cli::kExitError, "the user's password is missing");
