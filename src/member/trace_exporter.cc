@@ -1,9 +1,8 @@
 #include "member/trace_exporter.h"
 
+#include <algorithm>
 #include <random>
 #include <utility>
-
-#include "trace/otlp.h"
 
 namespace etcd::member {
 
@@ -12,22 +11,25 @@ namespace {
 constexpr std::chrono::nanoseconds kExportInterval = std::chrono::seconds(5);
 constexpr std::chrono::nanoseconds kExportTimeout = std::chrono::seconds(10);
 constexpr std::chrono::nanoseconds kLastExportTimeout = std::chrono::seconds(1);
+constexpr std::chrono::nanoseconds kFirstExportBackoff = std::chrono::milliseconds(200);
 
-struct ExportResponse {};
 struct ExportRequest {
-  using Response = ExportResponse;
-  // A collector that has restarted has closed the connection, so the call must be retried.
-  static constexpr client::Method kMethod{trace::kExportPath, true};
+  using Response = trace::ExportResponse;
+  // The client's own retries would come every 25 ms.
+  static constexpr client::Method kMethod{trace::kExportPath, false};
 
   std::string encoded;
 };
 
-// Client::call() finds these two by their arguments.
+// Client::call() finds this by its argument.
 std::string encode(const ExportRequest& request) {
   return request.encoded;
 }
-bool decode(std::string_view, ExportResponse&) {
-  return true;
+
+// These are the codes that OTLP calls retryable, except for those of this side's own making.
+bool is_retryable(client::Code code) {
+  using enum client::Code;
+  return code == kUnavailable || code == kAborted || code == kOutOfRange || code == kDataLoss;
 }
 
 std::uint64_t random_seed() {
@@ -87,18 +89,46 @@ void TraceExporter::stop() {
   }
 }
 
+// The pauses double, and vary so that the members of a cluster do not retry together.
+client::Result<trace::ExportResponse> TraceExporter::export_with_backoff(
+    std::chrono::nanoseconds timeout) {
+  const ExportRequest request{trace::encode_spans(resource_, batch_)};
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
+  for (auto backoff = kFirstExportBackoff;; backoff *= 2) {
+    auto sent = collector_->call(request, {.timeout = timeout});
+    if (sent || !is_retryable(sent.error().code)) return sent;
+    const auto pause = backoff * static_cast<std::int64_t>(75 + random_seed() % 51) / 100;
+    timeout = deadline - std::chrono::steady_clock::now() - pause;
+    if (timeout.count() <= 0 || !loop_.run_for(pause)) return sent;
+  }
+}
+
+// OTLP forbids sending rejected spans again.
+void TraceExporter::note_rejections(const trace::ExportResponse& response, std::size_t spans) {
+  const auto rejected =
+      std::clamp<std::int64_t>(response.rejected_spans, 0, static_cast<std::int64_t>(spans));
+  dropped_.add(static_cast<double>(rejected));
+  const bool is_partial = rejected > 0 || !response.message.empty();
+  if (is_partial && !was_partial_) {
+    logger_.warn(
+        "the collector accepted traces only in part",
+        {{"address", address_}, {"rejected-spans", rejected}, {"error", response.message}});
+  }
+  was_partial_ = is_partial;
+}
+
 bool TraceExporter::send_batch(std::chrono::nanoseconds timeout) {
   const bool is_left_over = !batch_.empty();
   if (!is_left_over) batch_ = tracer_.take_batch();
   if (batch_.empty()) return false;
-  const auto sent =
-      collector_->call(ExportRequest{trace::encode_spans(resource_, batch_)}, {.timeout = timeout});
+  const auto sent = export_with_backoff(timeout);
   if (!sent && is_stopping_) return false;  // stop() sends an interrupted batch again.
   const std::size_t count = std::exchange(batch_, {}).size();
   if (!sent) dropped_.add(static_cast<double>(count));
   if (!sent && !is_failing_)
     logger_.warn("failed to send traces", {{"address", address_}, {"error", sent.error().text()}});
   is_failing_ = !sent;
+  if (sent) note_rejections(*sent, count);
   return sent && (is_left_over || count == trace::kSpansInBatch);
 }
 

@@ -16,6 +16,7 @@
 #include "member/settings.h"
 #include "member/threads.h"
 #include "member/worker_threads.h"
+#include "trace/otlp.h"
 #include "trace/tracer.h"
 
 namespace etcd::member {
@@ -35,6 +36,8 @@ class TraceExporter {
   TraceExporter(const MonitoringConfig& config, base::Metrics& metrics, base::Logger& logger);
   // Returns whether it has sent a full batch, so that more may be waiting.
   bool send_batch(std::chrono::nanoseconds timeout);
+  client::Result<trace::ExportResponse> export_with_backoff(std::chrono::nanoseconds timeout);
+  void note_rejections(const trace::ExportResponse& response, std::size_t spans);
 
   base::Logger& logger_;
   const std::string address_;
@@ -45,6 +48,7 @@ class TraceExporter {
   std::unique_ptr<client::Client> collector_;
   std::vector<trace::Span> batch_;
   bool is_failing_ = false;
+  bool was_partial_ = false;
   std::atomic<bool> is_stopping_ = false;
   WorkerThreads names_{"trace-names", 1, base::system_clock()};
   StageThread thread_{"trace", base::system_clock(), Share::kHalf};

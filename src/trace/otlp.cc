@@ -2,7 +2,7 @@
 
 #include "base/go_text.h"
 #include "base/overloaded.h"
-#include "base/wire.h"
+#include "base/wire_fields.h"
 
 // The field numbers are those of opentelemetry/proto/trace/v1/trace.proto and common.proto.
 namespace etcd::trace {
@@ -99,6 +99,20 @@ std::string encode_spans(const std::vector<Attribute>& resource, const std::vect
   std::string request;
   WireWriter(request).bytes(1, resource_spans);
   return request;
+}
+
+bool decode(std::string_view bytes, ExportResponse& response) {
+  std::string_view partial;
+  std::string_view message;
+  const Status outer = base::read_message("response", bytes, [&](const base::WireField& field) {
+    if (field.number == 1) base::set(partial, field);
+  });
+  const Status inner = base::read_message("response", partial, [&](const base::WireField& field) {
+    if (field.number == 1) base::set(response.rejected_spans, field);
+    if (field.number == 2) base::set(message, field);
+  });
+  response.message = message;
+  return outer && inner;
 }
 
 }  // namespace etcd::trace
