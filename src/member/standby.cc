@@ -21,6 +21,8 @@ Standby::~Standby() {
     peers_->stop();
     peers_->close();
   }
+  name_checks_->stop();
+  names_.stop();
   loop_.stop();
 }
 
@@ -46,11 +48,14 @@ Status Standby::serve_monitors() {
         std::move(responder).respond(page(request));
       },
       std::vector<rpc::Loop*>{&loop_.loop()}, logger_);
+  const auto names = config_.security.client.skip_client_san_verification ? nullptr : name_checks_;
   for (const ListenPlace& place : listen_places(config_.monitoring.listen_metrics_urls)) {
-    const rpc::TlsListen secure{.context = tls_.clients, .plain_too = place.is_plain};
+    const rpc::TlsListen secure{
+        .context = tls_.clients, .plain_too = place.is_plain, .names = names};
     TRY(monitors_->listen(place.address, rpc::Serves::kHttpOnly,
                           place.is_secure ? std::make_shared<rpc::TlsListen>(secure) : nullptr));
   }
+  if (tls_.clients) names_.start();
   loop_.start();
   return {};
 }

@@ -6,6 +6,7 @@
 
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "base/log.h"
 #include "base/metrics.h"
@@ -14,6 +15,8 @@
 #include "member/start/starter.h"
 #include "member/threads.h"
 #include "member/tls_side.h"
+#include "member/worker_threads.h"
+#include "rpc/name_checks.h"
 #include "rpc/server.h"
 
 namespace etcd::member {
@@ -42,6 +45,9 @@ class Standby {
   base::Logger& logger_;
   ProcessClock clock_;
   LoopThread loop_{"standby", clock_};
+  const std::shared_ptr<rpc::NameChecks> name_checks_ = std::make_shared<rpc::NameChecks>(
+      tls::system_names(), [this](node::Job job) { names_.push(std::move(job)); }, clock_);
+  WorkerThreads names_{"metrics-names", 2, clock_};
   rpc::ServiceTable no_services_;
   std::unique_ptr<rpc::Server> monitors_;
   base::Metrics unshown_;  // The peers' metrics would name an id that the member is about to lose.

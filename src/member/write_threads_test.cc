@@ -55,12 +55,16 @@ class Running {
     options.heartbeat_ns = 10 * kMillisecond;
     options.election_ns = 100 * kMillisecond;
     options.limits.timeout_ns = 1'000 * kMillisecond;
+    const auto local = std::make_shared<int>();
+    options.start.on_fault = [local](const node::Fault&) {};
     const node::NodeWakeups wakeups{write_.wakeup(), write_.wakeup(), disk_.wakeup(),
                                     flush_.wakeup(), work_.wakeup()};
     auto opened = node::LocalNode::open(
         disk, options, wakeups, [this] { ready_.set_value(); }, base::system_clock(),
         base::null_logger());
     EXPECT_TRUE(opened) << describe(opened.error());
+    options.start.on_fault = {};
+    EXPECT_EQ(local.use_count(), 1) << "the node keeps a callback that was only for its start";
     node_ = std::move(*opened);
     proposer_ = node_->make_proposer();
     write_.add([this](std::int64_t now_ns) { return node_->step_replica(now_ns); });

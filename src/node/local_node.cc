@@ -100,6 +100,7 @@ std::uint32_t election_ticks(const NodeOptions& options) {
 NodeOptions complete(NodeOptions options, const Recovery& recovery) {
   constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
   if (!options.start.uses_index_files) options.index.least_db_bytes = kNever;
+  options.start.on_fault = [](const Fault&) {};  // The caller's is valid only during open().
   options.purge.wal_folder = recovery.wal_folder;
   options.purge.snap_folder = options.disk.snap_folder = recovery.snap_folder;
   options.disk.spare_log = options.purge.spare_log();
