@@ -11,6 +11,7 @@ namespace etcd::client {
 
 EventLoop::EventLoop() : EventLoop(base::system_clock()) {}
 EventLoop::EventLoop(base::Clock& clock) : loop_(std::make_unique<rpc::Loop>(clock)) {}
+EventLoop::EventLoop(std::unique_ptr<rpc::Loop> loop) : loop_(std::move(loop)) {}
 EventLoop::~EventLoop() = default;
 
 bool EventLoop::run_until(const std::function<bool()>& is_done) {

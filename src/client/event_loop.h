@@ -21,8 +21,10 @@ namespace etcd::client {
 
 class EventLoop {
  public:
+  // Aborts the process if it has no free descriptors.
   EventLoop();
-  explicit EventLoop(base::Clock& clock);  // internal to this project
+  explicit EventLoop(base::Clock& clock);               // internal to this project
+  explicit EventLoop(std::unique_ptr<rpc::Loop> loop);  // internal to this project
   ~EventLoop();
   EventLoop(const EventLoop&) = delete;
   EventLoop& operator=(const EventLoop&) = delete;

@@ -2,6 +2,7 @@
 
 #include <list>
 #include <mutex>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -48,6 +49,11 @@ class CacheKeeper final : public Activity, PrefixFollower::Listener {
  private:
   static constexpr std::chrono::milliseconds kProgressInterval{100};
 
+  using KeySet = std::set<std::string>;
+  struct Subscriber {
+    Subscription feed;
+    KeySet unseen;  // These keys are in the feed's last item, and the reader does not have them.
+  };
   struct Waiter {
     std::int64_t revision;
     LeaseClock::time_point deadline;
@@ -61,6 +67,7 @@ class CacheKeeper final : public Activity, PrefixFollower::Listener {
   void on_events(const std::vector<Event>& events, std::int64_t revision) override;
   void on_failure(const Error& error) override;
   void apply(const Changes& changes);
+  static void notify(Subscriber& subscriber, const Changes& changes, const KeySet& absent);
   void end(const Error& error);
   void poll();
 
@@ -68,7 +75,7 @@ class CacheKeeper final : public Activity, PrefixFollower::Listener {
   const std::string prefix_;
   const std::shared_ptr<CacheContent> content_ = std::make_shared<CacheContent>();
   bool is_open_ = false;
-  std::list<Subscription> feeds_;
+  std::list<Subscriber> subscribers_;
   std::list<Waiter> waiters_;
   rpc::Timer poll_{[this] { poll(); }};
   PrefixFollower follower_{runtime_, prefix_, *this};
@@ -118,7 +125,31 @@ void CacheKeeper::on_events(const std::vector<Event>& events, std::int64_t revis
   apply(changes);
 }
 
+// A key that comes and goes before the reader has seen it is dropped. So an unread item has at
+// most the keys that exist, and those that the reader has.
+void CacheKeeper::notify(Subscriber& subscriber, const Changes& changes, const KeySet& absent) {
+  bool is_merged = false;
+  subscriber.feed->push_or_merge(changes, [&](Changes& unread, Changes&& newer) {
+    is_merged = true;
+    for (auto& [key, kv] : newer.keys) {
+      if (absent.contains(key) && !unread.keys.contains(key)) subscriber.unseen.insert(key);
+      if (!kv && subscriber.unseen.erase(key) > 0) {
+        unread.keys.erase(key);
+      } else {
+        unread.keys[key] = std::move(kv);
+      }
+    }
+    unread.revision = newer.revision;
+  });
+  if (!is_merged) subscriber.unseen = absent;
+}
+
 void CacheKeeper::apply(const Changes& changes) {
+  subscribers_.remove_if([](const Subscriber& each) { return each.feed->has_ended(); });
+  KeySet absent;  // The cache did not have these keys before.
+  for (const auto& [key, kv] : changes.keys) {
+    if (!subscribers_.empty() && !content_->keys.contains(key)) absent.insert(absent.end(), key);
+  }
   {
     const std::lock_guard lock(content_->mutex);
     for (const auto& [key, kv] : changes.keys) {
@@ -130,14 +161,8 @@ void CacheKeeper::apply(const Changes& changes) {
     }
     content_->revision = changes.revision;
   }
-  feeds_.remove_if([](const Subscription& feed) { return feed->has_ended(); });
   if (!changes.keys.empty()) {
-    for (const Subscription& feed : feeds_) {
-      feed->push_or_merge(changes, [](Changes& unread, Changes&& newer) {
-        for (auto& [key, kv] : newer.keys) unread.keys[key] = std::move(kv);
-        unread.revision = newer.revision;
-      });
-    }
+    for (Subscriber& subscriber : subscribers_) notify(subscriber, changes, absent);
   }
   waiters_.remove_if([&](Waiter& waiter) {
     if (has_reached(waiter.revision)) waiter.promise.finish({});
@@ -157,7 +182,7 @@ void CacheKeeper::end(const Error& error) {
     content_->failure = error;
   }
   promise_.fail(error);
-  for (const Subscription& feed : std::exchange(feeds_, {})) feed->end(error);
+  for (const Subscriber& each : std::exchange(subscribers_, {})) each.feed->end(error);
   for (Waiter& waiter : std::exchange(waiters_, {})) waiter.promise.fail(error);
 }
 
@@ -166,8 +191,10 @@ void CacheKeeper::subscribe(Subscription feed) {
   Changes all{.revision = content_->revision};
   all.keys.insert(content_->keys.begin(), content_->keys.end());
   feed->push(std::move(all), 0);
-  feeds_.remove_if([](const Subscription& other) { return other->has_ended(); });
-  feeds_.push_back(std::move(feed));
+  KeySet unseen;
+  for (const auto& [key, kv] : content_->keys) unseen.insert(unseen.end(), key);
+  subscribers_.remove_if([](const Subscriber& each) { return each.feed->has_ended(); });
+  subscribers_.push_back({std::move(feed), std::move(unseen)});
 }
 
 void CacheKeeper::wait_for(std::int64_t revision, Promise<void> promise) {

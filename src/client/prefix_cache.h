@@ -48,8 +48,8 @@ class PrefixCache {
   Call<void> wait_for_revision(std::int64_t revision) const;
 
   // Delivers the whole content, even if that is empty, and then what has changed. For a slow
-  // reader, changes are merged: it gets the latest state of each key. The stream keeps the cache
-  // running.
+  // reader, changes are merged: it gets the latest state of each key, and nothing about a key that
+  // has come and gone meanwhile. The stream keeps the cache running.
   Stream<Changes> changes() const;
 
   // This is internal to the library.

@@ -68,7 +68,8 @@ concept UnaryRequest = requires {
 
 class SharedClient {
  public:
-  // Reads the TLS files. The first request connects. Errors: kInvalidArgument for invalid options.
+  // Reads the TLS files. The first request connects. Errors: kInvalidArgument for invalid options;
+  // kResourceExhausted if the process cannot get the descriptors or threads that a client needs.
   // Here a keepalive_time of 0 means 10 s; nanoseconds::max() turns the pings off.
   static Result<SharedClient> open(const Options& options);
 

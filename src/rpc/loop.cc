@@ -24,14 +24,27 @@ struct Loop::FlushHook {
   Task hook;
 };
 
-Loop::Loop(base::Clock& clock)
+Loop::Loop(base::Clock& clock) : Loop(clock, epoll_create1(EPOLL_CLOEXEC)) {
+  CHECK(is_open(), errno);
+}
+
+std::unique_ptr<Loop> Loop::try_open(base::Clock& clock) {
+  std::unique_ptr<Loop> loop(new Loop(clock, epoll_create1(EPOLL_CLOEXEC)));
+  if (loop->is_open()) return loop;
+  const int reason = errno;
+  loop.reset();
+  errno = reason;
+  return nullptr;
+}
+
+Loop::Loop(base::Clock& clock, int epoll_fd)
     : clock_(clock),
-      epoll_fd_(epoll_create1(EPOLL_CLOEXEC)),
+      epoll_fd_(epoll_fd),
       wake_fd_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
       now_ns_(clock.monotonic_ns()),
       timers_(now_ns_),
       ready_(kReadyAtOnce) {
-  CHECK(epoll_fd_ >= 0 && wake_fd_ >= 0, errno);
+  if (!is_open()) return;
   watch(wake_fd_, EPOLLIN, [this](std::uint32_t) {
     std::uint64_t count;
     [[maybe_unused]] const auto got = read(wake_fd_, &count, sizeof count);

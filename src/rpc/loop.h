@@ -35,6 +35,8 @@ class Loop {
 
   // `clock` must outlive the loop. Ends the process if the system has no descriptors left for epoll and eventfd.
   explicit Loop(base::Clock& clock);
+  // Returns null instead, and leaves the reason in errno.
+  static std::unique_ptr<Loop> try_open(base::Clock& clock);
   ~Loop();
   Loop(const Loop&) = delete;
   Loop& operator=(const Loop&) = delete;
@@ -92,6 +94,8 @@ class Loop {
   struct Watch;
   struct FlushHook;
 
+  Loop(base::Clock& clock, int epoll_fd);
+  bool is_open() const { return epoll_fd_ >= 0 && wake_fd_ >= 0; }
   std::int64_t serve_ready(int wait_ms);
   void run_posted();
   void run_hooks();

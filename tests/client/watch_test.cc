@@ -154,6 +154,28 @@ TEST_F(PrefixCacheTest, ReportsTheDifferenceAfterACompaction) {
   EXPECT_EQ(must(cache.list()).kvs, must(etcd_.list(Keys::prefix("app/"))).kvs);
 }
 
+TEST_F(PrefixCacheTest, ForgetsKeysThatASlowReaderHasNeverSeen) {
+  for (const char* key : {"app/again", "app/early"}) must(etcd_.put(key, "1"));
+  const PrefixCache cache = must(PrefixCache::open(etcd_, "app/"));
+  const auto changes = cache.changes();
+  const auto catch_up = [&] {
+    must(cache.wait_for_revision(must(etcd_.put("other", "")).header.revision));
+  };
+  const auto come_and_go = [&](const std::string& key) {
+    must(etcd_.put(key, "2"));
+    catch_up();
+    must(etcd_.del(key));
+    catch_up();
+  };
+  come_and_go("app/early");
+  EXPECT_EQ(text_of(must(changes.next())), "app/again=1 ");
+  come_and_go("app/first");
+  come_and_go("app/again");
+  come_and_go("app/again");
+  come_and_go("app/last");
+  EXPECT_EQ(text_of(must(changes.next())), "app/again=gone ");
+}
+
 TEST_F(PrefixCacheTest, LeavesAConnectionThatHangs) {
   const SharedClient client = connect_through_relay({.keepalive_timeout = 1s});
   const PrefixCache cache = must(PrefixCache::open(client, "app/").get());

@@ -3,6 +3,8 @@
 #include <pthread.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <system_error>
 
 #include "client/core.h"
 #include "client/durations.h"
@@ -15,6 +17,11 @@ bool has_host_names(Client& client) {
   return std::ranges::any_of(
       client.core().connections().settings().endpoints,
       [](const Endpoint& endpoint) { return !rpc::numeric_address(endpoint.next_hop()); });
+}
+
+tl::unexpected<Error> cannot_start(const std::error_code& reason) {
+  return tl::unexpected(
+      Error{Code::kResourceExhausted, "etcdpp: cannot start the client: " + reason.message()});
 }
 
 }  // namespace
@@ -38,7 +45,10 @@ ClientHandle::~ClientHandle() {
 }
 
 Result<std::shared_ptr<ClientHandle>> Runtime::start(Options options) {
-  const auto runtime = std::make_shared<Runtime>();
+  SharedLoopDescriptors descriptors;
+  auto loop = descriptors.are_open() ? rpc::Loop::try_open(base::system_clock()) : nullptr;
+  if (!loop) return cannot_start({errno, std::generic_category()});
+  const auto runtime = std::make_shared<Runtime>(std::move(loop), std::move(descriptors));
   // A slow name service must not delay the renewal of leases. The user's function must not run on
   // the loop either: it may need a mutex that the thread with the turn holds.
   options.run_apart = [&self = *runtime, custom = options.run_apart](std::function<void()> job) {
@@ -54,9 +64,13 @@ Result<std::shared_ptr<ClientHandle>> Runtime::start(Options options) {
   // The handle comes first, because it stops the other threads if one cannot be started.
   auto handle = std::make_shared<ClientHandle>(runtime);
   runtime->handle_ = handle;
-  runtime->callbacks_ = JobThread::start("etcd-callbacks");
-  if (has_host_names(*runtime->client_)) runtime->lookups_ = JobThread::start("etcd-lookups");
-  runtime->io_thread_ = std::thread([&self = *runtime] { self.run(); });
+  try {
+    runtime->callbacks_ = JobThread::start("etcd-callbacks");
+    if (has_host_names(*runtime->client_)) runtime->lookups_ = JobThread::start("etcd-lookups");
+    runtime->io_thread_ = std::thread([&self = *runtime] { self.run(); });
+  } catch (const std::system_error& error) {
+    return cannot_start(error.code());
+  }
   return handle;
 }
 

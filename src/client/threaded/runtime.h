@@ -67,6 +67,8 @@ class ClientHandle {
 class Runtime : public std::enable_shared_from_this<Runtime> {
  public:
   static Result<std::shared_ptr<ClientHandle>> start(Options options);
+  Runtime(std::unique_ptr<rpc::Loop> loop, SharedLoopDescriptors descriptors)
+      : loop_(std::move(loop)), shared_loop_(loop_.inner(), std::move(descriptors)) {}
 
   // Runs `task` on the loop. If the client is closed, destroys it instead.
   void post(rpc::Loop::Task task) { shared_loop_.post(std::move(task)); }
@@ -104,7 +106,7 @@ class Runtime : public std::enable_shared_from_this<Runtime> {
   std::shared_ptr<JobThread> lookups_;  // It exists only if an endpoint has a host name.
   std::atomic<int> requests_in_flight_ = 0;
   EventLoop loop_;
-  SharedLoop shared_loop_{loop_.inner()};
+  SharedLoop shared_loop_;
 
   // These are used only on the loop.
   std::unique_ptr<Client> client_;

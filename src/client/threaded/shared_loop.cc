@@ -39,10 +39,14 @@ class SharedLoop::Turn {
   int cancel_state_ = 0;
 };
 
-SharedLoop::SharedLoop(rpc::Loop& loop)
+SharedLoopDescriptors::SharedLoopDescriptors()
+    : epoll(::epoll_create1(EPOLL_CLOEXEC)),
+      alarm(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK)) {}
+
+SharedLoop::SharedLoop(rpc::Loop& loop, SharedLoopDescriptors descriptors)
     : loop_(loop),
-      io_thread_epoll_(::epoll_create1(EPOLL_CLOEXEC)),
-      alarm_(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK)) {
+      io_thread_epoll_(std::move(descriptors.epoll)),
+      alarm_(std::move(descriptors.alarm)) {
   CHECK(io_thread_epoll_.is_open() && alarm_.is_open(), errno);
   loop_.watch(alarm_.get(), EPOLLIN, [this](std::uint32_t) {
     std::uint64_t expirations = 0;

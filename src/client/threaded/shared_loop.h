@@ -24,10 +24,19 @@
 
 namespace etcd::client::detail {
 
+// These are the descriptors of one SharedLoop, which aborts the process unless they are open.
+struct SharedLoopDescriptors {
+  SharedLoopDescriptors();
+  bool are_open() const { return epoll.is_open() && alarm.is_open(); }
+
+  rpc::Descriptor epoll;
+  rpc::Descriptor alarm;
+};
+
 class SharedLoop {
  public:
-  // `loop` must use the system's clock. Aborts the process if there are no descriptors left.
-  explicit SharedLoop(rpc::Loop& loop);
+  // `loop` must use the system's clock.
+  explicit SharedLoop(rpc::Loop& loop, SharedLoopDescriptors descriptors = {});
   ~SharedLoop();
   SharedLoop(const SharedLoop&) = delete;
   SharedLoop& operator=(const SharedLoop&) = delete;
