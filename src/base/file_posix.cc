@@ -1,12 +1,15 @@
 #include <dirent.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <climits>
 #include <csignal>
@@ -14,6 +17,7 @@
 #include <cstring>
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <system_error>
 
 #include "base/file.h"
@@ -91,7 +95,7 @@ class PosixFile : public File {
   Result<std::uint64_t> size() override;
   Status try_lock() override;
   bool is_private() override;
-  bool is_open_elsewhere() override { return try_lease() == EAGAIN; }
+  bool is_open_elsewhere() override { return try_lease() == EAGAIN && grants_leases(); }
   Result<std::unique_ptr<Mapping>> map(std::size_t reserve) override;
   Status map_anew(const Mapping& mapping, std::size_t from) override;
   const std::string& path() const override { return path_; }
@@ -110,10 +114,12 @@ class PosixFile : public File {
   }
 
   int try_lease() const;
+  bool grants_leases();
 
   int descriptor_;
   std::string path_;
   bool is_writable_;
+  std::optional<bool> grants_leases_;
 };
 
 Result<std::size_t> PosixFile::pread(std::uint64_t offset, char* out, std::size_t size) {
@@ -250,6 +256,21 @@ int PosixFile::try_lease() const {
                           ::fcntl(descriptor_, F_SETLEASE, F_WRLCK) == 0 &&
                           ::fcntl(descriptor_, F_SETLEASE, F_UNLCK) == 0;
   return is_granted ? 0 : errno;
+}
+
+// Network file systems refuse a lease unless their server has delegated the file, which says
+// nothing about its users here. Others are tried with a file that has no name, and so no users.
+bool PosixFile::grants_leases() {
+  constexpr std::array<std::uint32_t, 3> kRemote = {NFS_SUPER_MAGIC, 0xff534d42,
+                                                    0xfe534d42};  // SMB
+  if (grants_leases_) return *grants_leases_;
+  struct statfs found {};
+  if (::fstatfs(descriptor_, &found) == 0 &&
+      std::ranges::count(kRemote, static_cast<std::uint32_t>(found.f_type)) > 0)
+    return grants_leases_.emplace(false);
+  const int unused = ::open(parent_path(path_).c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, kFileMode);
+  if (unused < 0) return true;
+  return grants_leases_.emplace(PosixFile(unused, path_, true).try_lease() != EAGAIN);
 }
 
 bool PosixFile::is_private() {

@@ -210,6 +210,27 @@ TEST_F(PosixFileTest, NoticesAnotherReaderButNotItsOwnMapping) {
   EXPECT_FALSE(file->is_open_elsewhere());
 }
 
+// As NFS 4 does, the filter answers each F_SETLEASE with EAGAIN. It holds for its thread alone.
+TEST_F(PosixFileTest, SeesNoOtherUserWhereNoFileGetsALease) {
+  const auto file = open("a");
+  std::optional<bool> is_open_elsewhere;
+  std::thread([&] {
+    std::array<sock_filter, 6> steps = {
+        {BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr)),
+         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_fcntl, 0, 3),
+         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, args[1])),
+         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, F_SETLEASE, 0, 1),
+         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EAGAIN),
+         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)}};
+    const sock_fprog program{.len = steps.size(), .filter = steps.data()};
+    if (::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+        ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0)
+      is_open_elsewhere = file->is_open_elsewhere();
+  }).join();
+  if (!is_open_elsewhere) GTEST_SKIP() << "no seccomp filters here";
+  EXPECT_FALSE(*is_open_elsewhere);
+}
+
 TEST_F(PosixFileTest, ALockExcludesOtherOpenFilesUntilClosed) {
   auto first = open("a");
   auto second = open("a");
