@@ -19,11 +19,14 @@ bool QuotaGate::admit(rpc::UnaryCall& call, std::int64_t cost) const {
 
 bool fits_quota(Lane& lane, std::int64_t cost) {
   const node::DbStatus& db = lane.db_status();
+  // The state machine would refuse it, too, but only after the WAL has taken space for it.
+  if (db.has_full_disks && cost > 0) return false;
   const apply::SpaceQuota quota{.bytes = db.quota, .is_manual = db.manual_space_alarm};
   return !quota.is_exceeded({.total = db.size, .in_use = db.in_use}, cost);
 }
 
 void refuse_for_quota(Lane& lane, std::int64_t deadline_ns, node::ProposeCallback refused) {
+  if (lane.db_status().has_full_disks) return refused(fail(Errc::kNoSpaceQuota));
   const apply::AlarmRequest alarm{.action = apply::AlarmAction::kActivate,
                                   .member = lane.status().member_id,
                                   .alarm = node::AlarmType::kNoSpace};

@@ -84,6 +84,7 @@ std::string unfinished_copy_path(const std::string& snap_folder) {
 }
 
 bool is_unfinished(std::string_view name) {
+  if (name == kReserveName || name == kRetentionNotesName) return false;
   return (name.starts_with("tmp") || name.starts_with("db.tmp")) && !index_file_id(name);
 }
 

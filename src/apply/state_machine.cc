@@ -128,7 +128,7 @@ std::size_t StateMachine::unflushed_bytes() const {
   return state_.store->pending_bytes() + state_.changes.bytes() + flushing_bytes_;
 }
 
-Flush StateMachine::take_flush() {
+Flush StateMachine::take_flush(std::size_t max_places) {
   CHECK(!flushing_, cut_);
   flushing_ = true;
   flushing_bytes_ = state_.changes.bytes();
@@ -139,7 +139,7 @@ Flush StateMachine::take_flush() {
   } else {
     begin_delta(0);
   }
-  return {.revisions = state_.store->take_flush(),
+  return {.revisions = state_.store->take_flush(max_places),
           .others = std::exchange(state_.changes, {}),
           .index = state_.applied,
           .term = state_.term,

@@ -169,9 +169,10 @@ class StateMachine {
   bool needs_flush() const;
   // Bytes of changes that wait for a flush, or for the one under way: refuse proposals above a limit.
   std::size_t unflushed_bytes() const;
-  // Cuts off everything that was applied since the last cut. The flush stage writes it (Flush::write_to, then commit)
-  // and gives it back to flushed(). At most one at a time (CHECK).
-  Flush take_flush();
+  // Cuts off everything that was applied since the last cut. The flush stage writes it
+  // (Flush::write_to, then commit) and gives it back to flushed(). At most one at a time (CHECK).
+  // `max_places`: see mvcc::Store::take_flush().
+  Flush take_flush(std::size_t max_places = SIZE_MAX);
   // `flush` is committed and durable; `db` was begun after that. Lets go of what was kept in memory for it.
   Status flushed(Flush flush, const bolt::ReadTx& db, const DbSize& size);
   // What was applied since the last call, or since the last cut if that came later. Publishes it.

@@ -156,6 +156,10 @@ std::uint64_t Db::spare_bytes() const {
   return state_->spare_bytes();
 }
 
+void Db::set_growth_bytes(std::uint64_t bytes) {
+  state_->options.growth_bytes = bytes;
+}
+
 void Db::cut_file(std::uint64_t most) {
   CHECK(!state_->writing, state_->path);
   state_->cut_file(most);

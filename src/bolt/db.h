@@ -97,6 +97,8 @@ class Db {
   // mapping, begin_write() fails from then on.
   std::uint64_t spare_bytes() const;
   void cut_file(std::uint64_t most);
+  // For the writer, between transactions: replaces Options::growth_bytes.
+  void set_growth_bytes(std::uint64_t bytes);
 
   // Compares what the writer believes about pages with what is reachable: one line for each fault, none if all is
   // well. No WriteTx may be open. For tests.

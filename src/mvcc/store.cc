@@ -91,15 +91,16 @@ bool Store::needs_flush() const {
   return state_.revision_ > state_.flushed_ || compaction_.needs_flush();
 }
 
-std::optional<FlushBatch> Store::take_flush() {
+std::optional<FlushBatch> Store::take_flush(std::size_t max_places) {
   if (flushing_ || !needs_flush()) return std::nullopt;
   if (unpublished_) publish();
   flushing_ = true;
   FlushBatch batch(publisher_.acquire(), state_.flushed_);
   const TailCursor changes =
       compaction_.progress().deleting ? state_.tail_.seek(state_.flushed_.next()) : TailCursor();
-  Compaction::FlushPart part =
-      compaction_.take_flush(deletes_beside(changes, options_.compaction_deletes_per_flush));
+  DropList::Portion portion = deletes_beside(changes, options_.compaction_deletes_per_flush);
+  portion.places = std::min(portion.places, max_places);
+  Compaction::FlushPart part = compaction_.take_flush(portion);
   batch.deletes_ = std::move(part.deletes);
   batch.scheduled_compaction_ = part.scheduled;
   batch.finished_compaction_ = part.finished;

@@ -151,9 +151,10 @@ class Store {
   // file needs. Not while a compaction takes some out of the index, and then out of the db.
   bool has_whole_index() const { return compaction_.has_whole_index(); }
 
-  // Takes what is not yet in the db: publishes first if need be. At most one flush at a time: nothing until the last
-  // one was flushed(). Its cost here does not depend on its size.
-  std::optional<FlushBatch> take_flush();
+  // Takes what is not yet in the db: publishes first if need be. At most one flush at a time:
+  // nothing until the last one was flushed(). Its cost here does not depend on its size. A
+  // compaction's deletions rewrite the db's pages at `max_places` at most (DropList::Portion).
+  std::optional<FlushBatch> take_flush(std::size_t max_places = SIZE_MAX);
   // Something is there for take_flush().
   bool needs_flush() const;
   // `batch` was committed and `db` sees it, in the same file or in the compacted copy that replaced it. Shows in the

@@ -20,19 +20,25 @@ class Lines : public base::LogSink {
 
 // Moves one AutoCompaction through time; the store's revision grows by one each minute.
 struct Rig {
-  explicit Rig(const AutoCompactionMode& mode)
-      : compaction(
-            mode,
-            [this](Revision revision, base::UniqueFunction<void(Status)> done) {
-              asked.push_back(revision.value);
-              if (answer) done(*answer);
-              else waiting = std::move(done);
-            },
-            logger) {}
+  explicit Rig(const AutoCompactionMode& mode, RetentionNotes found = {})
+      : compaction(mode,
+                   [this](Revision revision, base::UniqueFunction<void(Status)> done) {
+                     asked.push_back(revision.value);
+                     if (answer)
+                       done(*answer);
+                     else
+                       waiting = std::move(done);
+                   },
+                   logger,
+                   {std::move(found), [this](RetentionNotes notes) { saved = std::move(notes); }}) {
+  }
   void pass(std::int64_t ns) {
     for (const std::int64_t end = now + ns; now < end;) {
       now = std::min({end, std::max(again, now + 1), now + kMinute});
-      again = compaction.step({.revision = Revision(now / kMinute), .leads = leads, .ns = now});
+      again = compaction.step({.revision = Revision(now / kMinute),
+                               .leads = leads,
+                               .ns = now,
+                               .short_pause = short_pause});
     }
   }
 
@@ -42,6 +48,8 @@ struct Rig {
   std::optional<Status> answer = Status();
   base::UniqueFunction<void(Status)> waiting;
   AutoCompaction compaction;
+  RetentionNotes saved;
+  std::optional<std::chrono::nanoseconds> short_pause;
   bool leads = true;
   std::int64_t now = 1000 * kMinute;
   std::int64_t again = 0;
@@ -124,6 +132,44 @@ TEST(AutoCompaction, ByRevisionTheNewestAreKeptEveryFiveMinutes) {
   Rig young{RevisionCompaction{5000}};
   young.pass(60 * kMinute);
   EXPECT_TRUE(young.asked.empty());
+}
+
+// Runs for `minutes` at a time, eight times. The clock of the revisions stands still in between.
+std::vector<std::int64_t> asked_across_restarts(const AutoCompactionMode& mode, int minutes) {
+  RetentionNotes notes;
+  std::vector<std::int64_t> asked;
+  for (int run = 0; run < 8; ++run) {
+    Rig rig(mode, notes);
+    rig.now += kMinute * run * minutes;
+    for (int second = 0; second < minutes * 60; ++second) rig.pass(kMinute / 60);
+    notes = rig.saved;
+    asked.insert(asked.end(), rig.asked.begin(), rig.asked.end());
+  }
+  return asked;
+}
+
+TEST(AutoCompaction, ContinuesThePeriodAfterRestarts) {
+  EXPECT_TRUE(asked_across_restarts(PeriodicCompaction{60 * kMinute}, 7).empty());
+  EXPECT_EQ(asked_across_restarts(PeriodicCompaction{60 * kMinute}, 8), std::vector{1000L});
+  EXPECT_EQ(asked_across_restarts(RevisionCompaction{100}, 1), std::vector{905L});
+}
+
+TEST(AutoCompaction, SavesFewNotesOfALongPeriod) {
+  Rig rig{PeriodicCompaction{6000 * kMinute}};
+  rig.pass(7000 * kMinute);
+  EXPECT_LE(rig.saved.size(), 102U);
+  EXPECT_GE(rig.saved.front().age, std::chrono::minutes(6000));
+}
+
+TEST(AutoCompaction, HurriesWhileSpaceIsShortButKeepsTheRetention) {
+  Rig by_revision{RevisionCompaction{100}};
+  by_revision.short_pause = std::chrono::minutes(1);
+  for (int second = 0; second < 150; ++second) by_revision.pass(kMinute / 60);
+  EXPECT_EQ(by_revision.asked, (std::vector<std::int64_t>{900, 901, 902}));
+  Rig periodic{PeriodicCompaction{60 * kMinute}};
+  periodic.short_pause = std::chrono::minutes(1);
+  periodic.pass(73 * kMinute);
+  EXPECT_EQ(periodic.asked, (std::vector<std::int64_t>{1000, 1006, 1012}));
 }
 
 }  // namespace

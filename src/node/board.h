@@ -13,6 +13,7 @@
 #include "base/ids.h"
 #include "base/memory_budget.h"
 #include "cluster/cluster.h"
+#include "node/disk_space/disk_state.h"
 #include "node/progress/stall.h"
 #include "node/repair/digest_history.h"
 #include "node/repair/integrity.h"
@@ -87,6 +88,7 @@ struct Board {
   std::atomic<std::uint64_t> live_views{0};
   // Index of the newest snapshot that is durable, as a file and in the WAL.
   std::atomic<std::uint64_t> saved_snapshot{0};
+  DiskState disk;
   PublishedCluster cluster;
   auth::ViewCell auth_views;
   DigestHistory digests;

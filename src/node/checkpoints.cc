@@ -84,11 +84,22 @@ void Checkpoints::start_flush(std::int64_t now_ns) {
   static_assert(apply::kDigestVersion == 1, "The WAL needs another field for another version.");
   if (!parts_.machine.is_ahead_of_log()) flushing_->digest = apply::digest_of(parts_.machine);
   if (!PLANTED(archive_delta_after_the_cut)) hand_out_delta(now_ns);
-  apply::Flush flush = parts_.machine.take_flush();
+  apply::Flush flush = parts_.machine.take_flush(max_compaction_places());
   const mvcc::IndexFileId file = parts_.index == nullptr ? 0 : parts_.index->name(flush);
   WriteFlush job{std::move(flush), file};
   if (PLANTED(flushes_ahead_of_the_log)) return parts_.inboxes.flush.push(std::move(job));
   parts_.inboxes.disk.push(std::move(job));
+}
+
+// At each place, a compaction copies the records beside the deleted ones. So it needs space before
+// it frees any. The index does not know the sizes of these records, so their mean stands in.
+std::size_t Checkpoints::max_compaction_places() const {
+  constexpr std::int64_t kMinPlaceBytes = std::int64_t{256} << 10;
+  constexpr std::int64_t kMaxPlaceBytes = std::int64_t{4} << 20;
+  const auto keys = static_cast<std::int64_t>(parts_.machine.store().index().key_count());
+  const std::int64_t key_bytes = parts_.machine.db_size().in_use / (keys + 1);
+  const std::int64_t place_bytes = std::clamp(4 * key_bytes, kMinPlaceBytes, kMaxPlaceBytes);
+  return static_cast<std::size_t>(parts_.board.disk.usable_bytes.load() / place_bytes) + 1;
 }
 
 void Checkpoints::hand_out_delta(std::int64_t now_ns) {

@@ -116,6 +116,7 @@ class Checkpoints {
   bool flush_is_due(std::int64_t now_ns, Pace pace) const;
   std::int64_t next_flush_ns(Pace pace) const;
   void start_flush(std::int64_t now_ns);
+  std::size_t max_compaction_places() const;
   void hand_out_delta(std::int64_t now_ns);
   std::int64_t next_delta_ns() const;
   bool snapshot_is_due(LogIndex index, std::uint64_t log_bytes) const;

@@ -1,6 +1,7 @@
 #include "node/disk_stage.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "apply/snapshot.h"
@@ -16,6 +17,9 @@ namespace etcd::node {
 namespace {
 
 constexpr std::int64_t kSlowSyncNs = 1'000'000'000;
+// These are upper bounds of what the WAL writes: beside an entry's data, and beside the entries.
+constexpr std::uint64_t kEntryFrameBytes = 64;
+constexpr std::uint64_t kOtherRecordsBytes = 1024;
 
 }  // namespace
 
@@ -32,6 +36,7 @@ DiskStage::DiskStage(base::FileSystem& files, std::unique_ptr<wal::Wal> wal, Opt
       segment_(wal_->segment_path()),
       snapshot_index_(options_.snapshot_index) {
   outlets_.board.saved_snapshot.store(snapshot_index_.value);
+  outlets_.board.disk.first_needed_segment.store(wal_->first_sequence());
   publish_durable_end();
 }
 
@@ -46,7 +51,10 @@ void DiskStage::publish_durable_end() {
 }
 
 void DiskStage::step() {
-  if (!outlets_.inboxes.disk.drain(drained_)) return;
+  if (!outlets_.inboxes.disk.drain(drained_) && waiting_.empty()) return;
+  drained_.insert(drained_.begin(), std::move_iterator(waiting_.begin()),
+                  std::move_iterator(waiting_.end()));
+  waiting_.clear();
   const auto is_batch = [](const DiskInput& input) {
     return std::holds_alternative<raft::PersistBatch>(input);
   };
@@ -55,13 +63,15 @@ void DiskStage::step() {
   for (DiskInput& input : drained_) {
     if (auto* flush = std::get_if<WriteFlush>(&input))
       outlets_.inboxes.flush.push(std::move(*flush));
-    if (const auto* save = std::get_if<SaveSnapshot>(&input)) save_snapshot(*save);
+    if (const auto* save = std::get_if<SaveSnapshot>(&input); save && !save_snapshot(*save))
+      waiting_.emplace_back(*save);
     if (std::holds_alternative<BeginSegment>(input)) {
       must(wal_->begin_segment(), "failed to sync the WAL");
     }
   }
   publish_durable_end();
   drained_.clear();
+  if (waiting_.empty()) has_logged_wait_ = false;
   if (wal_->segment_path() != segment_) {
     segment_ = wal_->segment_path();
     logger_.info("created a new WAL segment", {{"path", segment_}});
@@ -73,11 +83,52 @@ void DiskStage::step() {
   if (!prepared) logger_.warn("failed to preallocate space when creating a new WAL", {base::LogField(prepared.error())});
 }
 
+// Old segments go first, then the reserve.
+bool DiskStage::finds_space(const std::function<Status()>& allocate, const char* failure) {
+  Status done = allocate();
+  if (make_room(done, files_, options_.spare_log, logger_)) done = allocate();
+  if (outlets_.reserve != nullptr) done = outlets_.reserve->retry(std::move(done), allocate);
+  if (!lacks_space(done) || stopping_.load()) {
+    must(done, failure);
+    return true;
+  }
+  if (!std::exchange(has_logged_wait_, true))
+    logger_.warn("the WAL waits for disk space", {base::LogField(done.error())});
+  return false;
+}
+
+// Returns false if the batch has to wait. It leaves space for the record of a raft snapshot, which
+// may free segments.
+bool DiskStage::prepare(const raft::PersistBatch& batch) {
+  std::uint64_t bytes = 2 * kOtherRecordsBytes;
+  for (const raft::Entry& entry : batch.append) bytes += entry.data.size() + kEntryFrameBytes;
+  const auto allocate = [this, bytes] { return wal_->make_space(bytes); };
+  if (!finds_space(allocate, "failed to save Raft hard state and entries")) return false;
+  if (!batch.snapshot || PLANTED(leaders_snapshot_is_not_recorded)) return true;
+  FAILPOINT(raftBeforeSaveSnap);
+  return write_snap_file(*batch.snapshot);
+}
+
+// A flush must not pass the entries before it. A raft snapshot may: its entries are written.
+void DiskStage::postpone_from(std::size_t first) {
+  std::vector<DiskInput> inputs = std::exchange(drained_, {});
+  for (std::size_t i = 0; i < inputs.size(); ++i) {
+    const bool waits = i >= first && !std::holds_alternative<SaveSnapshot>(inputs[i]);
+    (waits ? waiting_ : drained_).push_back(std::move(inputs[i]));
+  }
+}
+
 void DiskStage::write_batches() {
   const std::int64_t start_ns = clock_.monotonic_ns();
   slow_disk_.begin(std::chrono::nanoseconds(start_ns));
-  for (const DiskInput& input : drained_) {
-    if (const auto* batch = std::get_if<raft::PersistBatch>(&input)) append(*batch);
+  for (std::size_t i = 0; i < drained_.size(); ++i) {
+    const auto* const batch = std::get_if<raft::PersistBatch>(&drained_[i]);
+    if (batch == nullptr) continue;
+    if (!prepare(*batch)) {
+      postpone_from(i);
+      break;
+    }
+    append(*batch);
   }
   metrics_.wal_write_s.observe(seconds_between(start_ns, clock_.monotonic_ns()));
   const bool syncs = std::exchange(must_sync_, false) && !PLANTED(acknowledges_before_fsync);
@@ -99,7 +150,6 @@ void DiskStage::append(const raft::PersistBatch& batch) {
 // durable before the first entry behind them is written.
 void DiskStage::begin_log_at(const raft::PersistBatch& batch) {
   CHECK(batch.hard_state, batch.number);
-  FAILPOINT(raftBeforeSaveSnap);
   // When the record is read, the db is at most as new as this: it came with this snapshot, or with
   // one that was received before.
   const LogIndex received(
@@ -144,17 +194,25 @@ void DiskStage::confirm() {
   }
 }
 
-// Writes the file first: the WAL must never name a snapshot without a file.
-void DiskStage::record_snapshot(const raft::Snapshot& snapshot, LogIndex db_index,
-                                std::uint64_t digest) {
+// Returns false if the snapshot has to wait for space.
+bool DiskStage::write_snap_file(const raft::Snapshot& snapshot) {
   const std::int64_t start_ns = clock_.monotonic_ns();
   const std::string content = wal::encode_snap_file(snapshot);
   const std::int64_t encoded_ns = clock_.monotonic_ns();
-  must(wal::write_snap_file(files_, options_.snap_folder, snapshot.metadata, content), "failed to save Raft snapshot");
+  const auto write = [&] {
+    return wal::write_snap_file(files_, options_.snap_folder, snapshot.metadata, content);
+  };
+  if (!finds_space(write, "failed to save Raft snapshot")) return false;
   const std::int64_t written_ns = clock_.monotonic_ns();
   metrics_.snap_encode_s.observe(seconds_between(start_ns, encoded_ns));
   metrics_.snap_write_s.observe(seconds_between(encoded_ns, written_ns));
   metrics_.snap_total_s.observe(seconds_between(start_ns, written_ns));
+  return true;
+}
+
+// The file must be written first: the WAL must never name a snapshot without a file.
+void DiskStage::record_snapshot(const raft::Snapshot& snapshot, LogIndex db_index,
+                                std::uint64_t digest) {
   snapshot_index_ = snapshot.metadata.index;
   FAILPOINT(raftBeforeWALSaveSnaphot);
   const raft::SnapshotMetadata& metadata = snapshot.metadata;
@@ -168,17 +226,22 @@ void DiskStage::record_snapshot(const raft::Snapshot& snapshot, LogIndex db_inde
 
 // The db holds the state of the snapshot, so the log before it is not needed any more. While the db
 // was written, a newer snapshot may have come from the leader. Then the log already begins there,
-// and no older record may follow.
-void DiskStage::save_snapshot(const SaveSnapshot& save) {
+// and no older record may follow. Returns false if the snapshot has to wait for space.
+bool DiskStage::save_snapshot(const SaveSnapshot& save) {
   const raft::Snapshot& snapshot = save.snapshot;
-  if (snapshot.metadata.index <= snapshot_index_) return;
+  if (snapshot.metadata.index <= snapshot_index_) return true;
+  const auto allocate = [this] { return wal_->make_space(kOtherRecordsBytes); };
+  if (!finds_space(allocate, "failed to save Raft snapshot") || !write_snap_file(snapshot))
+    return false;
   record_snapshot(snapshot, LogIndex(0), save.digest);
   publish_durable_end();  // It must not name a segment that may be purged.
   wal_->release_to(snapshot.metadata.index);
+  outlets_.board.disk.first_needed_segment.store(wal_->first_sequence());
   FAILPOINT(raftAfterWALRelease);
   outlets_.board.saved_snapshot.store(snapshot.metadata.index.value);
   logger_.info("saved snapshot to disk", {{"snapshot-index", snapshot.metadata.index}});
   remove_received_dbs();
+  return true;
 }
 
 // Removes the received dbs of older snapshots. No installation can need them any more: this state
@@ -204,6 +267,7 @@ void DiskStage::begin_anew(const raft::Snapshot& snapshot) {
 void DiskStage::must(const Status& status, const char* failure) {
   if (status || PLANTED(ignores_failed_writes)) return;
   (void)make_room(status, files_, options_.spare_log, logger_);  // for the next start
+  if (lacks_space(status) && outlets_.reserve != nullptr) outlets_.reserve->release_all();
   logger_.fatal(failure, {base::LogField(status.error())});
 }
 

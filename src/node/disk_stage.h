@@ -4,7 +4,8 @@
 // the db.
 //
 // Owner: the disk's thread. A write or sync that fails ends the process (STYLE.md, Errors): after
-// it, the state of the log on the disk is unknown.
+// it, the state of the log on the disk is unknown. So it allocates space first. If there is none,
+// the write waits, as it would for a disk that hangs.
 #pragma once
 
 #include <atomic>
@@ -20,6 +21,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "node/board.h"
+#include "node/disk_space/reserve.h"
 #include "node/inboxes.h"
 #include "node/maintenance/io_budget.h"
 #include "node/metrics.h"
@@ -46,6 +48,7 @@ class DiskStage {
     std::function<void(const raft::Snapshot&)> install;
     Board& board;
     IoBudget& budget;  // It learns how long each sync takes.
+    Reserve* reserve = nullptr;
   };
 
   DiskStage(base::FileSystem& files, std::unique_ptr<wal::Wal> wal, Options options,
@@ -53,6 +56,12 @@ class DiskStage {
 
   // Handles the inbox. Blocks for the disk.
   void step();
+  // If it is true, step() has to be called again after a while.
+  bool waits_for_space() const { return !waiting_.empty(); }
+  // From now on a write that finds no space ends the process. Any thread may call it.
+  void stop() { stopping_.store(true); }
+  // For the disk's thread, between two steps.
+  wal::Wal& wal() { return *wal_; }
   // Logs a write that hangs. Call it now and then from one other thread.
   void report_stall(std::chrono::nanoseconds now) { slow_disk_.report_stall(now); }
   std::uint64_t wal_bytes_written() const { return wal_bytes_written_.load(std::memory_order_relaxed); }
@@ -61,13 +70,17 @@ class DiskStage {
 
  private:
   void publish_durable_end();
+  bool finds_space(const std::function<Status()>& allocate, const char* failure);
+  bool prepare(const raft::PersistBatch& batch);
+  void postpone_from(std::size_t first);
   void write_batches();
   void append(const raft::PersistBatch& batch);
   void begin_log_at(const raft::PersistBatch& batch);
   void begin_anew(const raft::Snapshot& snapshot);
   void sync();
   void confirm();
-  void save_snapshot(const SaveSnapshot& save);
+  bool save_snapshot(const SaveSnapshot& save);
+  bool write_snap_file(const raft::Snapshot& snapshot);
   void record_snapshot(const raft::Snapshot& snapshot, LogIndex db_index, std::uint64_t digest = 0);
   void remove_received_dbs();
   // Ends the process with `failure` as its log line unless `status` is success.
@@ -82,6 +95,9 @@ class DiskStage {
   base::Logger& logger_;
   SlowDiskLog slow_disk_{options_.member, logger_};
   std::vector<DiskInput> drained_;
+  std::vector<DiskInput> waiting_;  // These wait for space.
+  bool has_logged_wait_ = false;
+  std::atomic<bool> stopping_{false};
   bool must_sync_ = false;
   std::string segment_;      // that the WAL appends to
   LogIndex snapshot_index_;  // of the newest snapshot in the log

@@ -4,6 +4,7 @@
 
 #include "apply/snapshot.h"
 #include "base/testing/crash_fs.h"
+#include "base/testing/kept_lines.h"
 #include "node/maintenance/purger.h"
 #include "node/testing/single_node.h"
 #include "wal/segment.h"
@@ -298,6 +299,72 @@ TEST(DiskStage, PassesAFlushOnOnlyAfterTheEarlierEntriesAreDurable) {
     std::vector<FlushInput> jobs;
     EXPECT_EQ(around.inboxes.flush.drain(jobs), !sync_fails);
   }
+}
+
+TEST(DiskStage, WaitsForSpaceUntilItStops) {
+  base::CrashFs disk;
+  Surroundings around;
+  auto log = wal::Wal::create(disk, kWal, {MemberId(1), ClusterId(1)}, kOptions);
+  ASSERT_TRUE(log);
+  DiskStage stage = around.stage(disk, std::move(*log), {});
+  bool is_full = true;
+  disk.set_fault_rule([&](const base::FileOperation& operation) {
+    const bool fails = is_full && operation.call == base::FileCall::kAllocate;
+    return fails ? std::optional(base::Fault{Errc::kNoSpace}) : std::nullopt;
+  });
+  const auto push = [&](std::uint64_t index, std::size_t bytes) {
+    raft::Entry entry = entry_of(1, index);
+    entry.data = base::SharedBytes(std::string(bytes, 'x'));
+    raft::PersistBatch batch;
+    batch.number = index;
+    batch.append = raft::Entries({entry});
+    batch.must_sync = true;
+    around.inboxes.disk.push(std::move(batch));
+    around.inboxes.disk.push(WriteFlush{});
+  };
+  const auto expect_step = [&](std::uint64_t persisted, std::size_t flushes) {
+    stage.step();
+    std::vector<ReplicaInput> answers;
+    ASSERT_TRUE(around.inboxes.replica.drain(answers));
+    EXPECT_EQ(std::get<raft::Persisted>(answers.back()).batch, persisted);
+    std::vector<FlushInput> jobs;
+    around.inboxes.flush.drain(jobs);
+    EXPECT_EQ(jobs.size(), flushes);
+  };
+  push(1, 10);
+  push(2, kOptions.segment_bytes);
+  push(3, 10);
+  expect_step(1, 1);
+  EXPECT_TRUE(stage.waits_for_space());
+  is_full = false;
+  expect_step(3, 2);
+  is_full = true;
+  push(4, kOptions.segment_bytes);
+  stage.step();
+  stage.stop();
+  EXPECT_THROW(stage.step(), testing::ProcessEnded);
+}
+
+TEST(Purger, NamesASegmentThatAnotherProgramHasLocked) {
+  base::CrashFs disk;
+  ASSERT_TRUE(disk.make_directory(kSnap));
+  auto opened = wal::Wal::open(disk, kWal, write_long_log(disk), kOptions);
+  ASSERT_TRUE(opened);
+  const std::string oldest = kWal + "/" + wal::SegmentName{}.text();
+  auto locked = disk.open(oldest, base::OpenMode::kReadWrite);
+  ASSERT_TRUE((*locked)->try_lock());
+  Surroundings around;
+  const DiskStage stage = around.stage(disk, std::move(opened->wal), {});
+  base::KeptLog log;
+  Purger purger(disk, {.wal_folder = kWal, .snap_folder = kSnap, .keep_wals = 1}, around.board,
+                around.budget, around.clock, log.logger);
+  for (int round = 0; round < 5; ++round) {
+    if (round == 2) locked->reset();
+    purger.step();
+    around.clock.now_ns += 30'000'000'000;
+  }
+  EXPECT_TRUE(log.has(R"("msg":"failed to lock file","path":")" + oldest));
+  EXPECT_EQ(log.count("failed to lock file"), 1U) << "The WAL's own locks do not count.";
 }
 
 }  // namespace

@@ -45,7 +45,7 @@ Duties::Duties(const Options& options, std::unique_ptr<Proposer> proposer,
           [this](Revision revision, base::UniqueFunction<void(Status)> done) {
             compact(revision, std::move(done));
           },
-          logger),
+          logger, options.retention_notes),
       space_watch_(
           {.quota = options.quota,
            .member = options.member,
@@ -67,13 +67,23 @@ std::int64_t Duties::step(apply::StateMachine& machine, std::int64_t now_ns) {
   keep_leases(machine, now_ns);
   // The revision of a fenced member may be ahead of the others', so it must not compact for them.
   const bool compacts = leads && !board_.integrity.is_fenced();
-  const std::int64_t compaction_ns = auto_compaction_.step(
-      {.revision = machine.store().revision(), .leads = compacts, .ns = now_ns});
+  const std::int64_t compaction_ns = auto_compaction_.step({.revision = machine.store().revision(),
+                                                            .leads = compacts,
+                                                            .ns = now_ns,
+                                                            .short_pause = short_pause(machine)});
   const std::int64_t space_ns = space_watch_.step(machine, compacts, now_ns);
   proposer_->submit();
   const bool settled = is_published_ && !view->cluster_version.empty();
   return std::min({now_ns + (settled ? kStepNs : kSoonNs), leases_due_ns(machine.lessor(), now_ns),
                    compaction_ns, space_ns});
+}
+
+// Each compaction visits the whole index and may hash the db, so a larger db pauses for longer.
+std::optional<std::chrono::nanoseconds> Duties::short_pause(
+    const apply::StateMachine& machine) const {
+  constexpr std::int64_t kBytesPerSecondOfPause = 100'000'000;
+  if (!board_.disk.is_low.load() && !space_watch_.is_short_of_space(machine)) return std::nullopt;
+  return std::chrono::seconds(1 + machine.db_size().in_use / kBytesPerSecondOfPause);
 }
 
 void Duties::raise_no_space(base::UniqueFunction<void()> then) {

@@ -37,6 +37,7 @@ class Duties {
     std::int64_t election_ns = 1'000'000'000;  // leases are extended by it after a change of leader
     std::int64_t retry_ns = 5'000'000'000;     // a proposal that did not take effect is made again after this
     AutoCompactionMode auto_compaction;
+    AutoCompaction::Storage retention_notes = {};
     apply::SpaceQuota quota;
     // --downgrade-check-time; with 0, only `etcdctl downgrade cancel` ends a downgrade.
     std::int64_t downgrade_check_ns = 5'000'000'000;
@@ -83,6 +84,7 @@ class Duties {
                            const cluster::Version& lowest);
   void keep_leases(apply::StateMachine& machine, std::int64_t now_ns);
   void revoke_lease(LeaseId id, apply::StateMachine& machine);
+  std::optional<std::chrono::nanoseconds> short_pause(const apply::StateMachine& machine) const;
   void end_no_space(MemberId member);
   void compact(Revision revision, base::UniqueFunction<void(Status)> done);
   void propose(RequestKind kind, std::string request, Term leader_term = {});

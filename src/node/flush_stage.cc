@@ -22,6 +22,15 @@ constexpr std::int64_t kNothingLeft = std::numeric_limits<std::int64_t>::max();
 // A flush waits for the free pages only while the tail is below this part of its limit.
 constexpr double kMostPressureOfWaiting = 0.5;
 
+// Each attempt builds the whole transaction.
+constexpr std::int64_t kSpaceRetryNs = 500'000'000;
+constexpr std::uint64_t kTightGrowthBytes = std::uint64_t{256} << 10;
+
+// Only this failure leaves the db usable, and may end by itself.
+bool cannot_grow(const Status& committed) {
+  return lacks_space(committed) && committed.error().detail.starts_with("fallocate");
+}
+
 // etcd removes the records of a compaction with several commits. Here each flush removes a part.
 struct CompactionPart {
   explicit CompactionPart(const apply::Flush& flush)
@@ -92,6 +101,7 @@ FlushStage::FlushStage(base::FileSystem& files, std::unique_ptr<bolt::Db> db, Op
            .is_near_quota = [this](const bolt::Db& of) { return shrinker_.is_near_quota(of); }}),
       db_(std::move(db)) {
   search_.begin(*db_);
+  follow_disk();
 }
 
 std::int64_t FlushStage::step() {
@@ -102,19 +112,39 @@ std::int64_t FlushStage::step() {
   }
   drained_.clear();
   if (defragmentation_) continue_defragment();
-  for (; !defragmentation_ && !waiting_.empty(); waiting_.pop_front()) handle(waiting_.front());
+  follow_disk();
+  while (!defragmentation_ && !waiting_.empty() && handle(waiting_.front())) waiting_.pop_front();
   auto due = defragmentation_ ? defragmentation_->copy.due() : shrinker_.step(*db_);
   if (!search_.is_finished()) due = std::min(due, search_.due());
   if (bolt::Db* const db = idle_db()) due = std::min(due, filler_.step(*db));
+  if (retry_ns_ != 0) due = std::min(due, std::chrono::nanoseconds(retry_ns_));
+  follow_disk();
   metrics_.unsummed_bytes.set(static_cast<double>(db_->unsummed_bytes()));
   return std::min(due.count(), let_go_of_replaced());
 }
 
-void FlushStage::handle(FlushInput& input) {
-  if (auto* job = std::get_if<WriteFlush>(&input)) write(*job);
+// A tight disk has no space for a large step that the db may never use.
+void FlushStage::follow_disk() {
+  DiskState& disk = outlets_.board.disk;
+  const std::uint64_t usual = options_.db.growth_bytes;
+  db_->set_growth_bytes(disk.is_tight.load() ? std::min(usual, kTightGrowthBytes) : usual);
+  shrinker_.set_disk_is_low(disk.is_low.load());
+  const apply::DbSize size = db_size();
+  disk.db_in_use_bytes.store(size.in_use);
+  disk.db_free_bytes.store(search_.is_finished()
+                               ? size.total - size.in_use -
+                                     static_cast<std::int64_t>(db_->awaiting_bytes())
+                               : DiskState::kUnknown);
+  disk.flush_waits.store(retry_ns_ != 0);
+}
+
+// Returns false if the input has to wait for space.
+bool FlushStage::handle(FlushInput& input) {
+  if (auto* job = std::get_if<WriteFlush>(&input)) return write(*job);
   if (auto* job = std::get_if<Defragment>(&input)) begin_defragment(*job);
   if (auto* job = std::get_if<InstallDb>(&input)) install(*job);
   if (auto* job = std::get_if<KeepReceivedDb>(&input)) keep(*job);
+  return true;
 }
 
 // At the end of the search, apply learns how much of the db is free.
@@ -132,8 +162,8 @@ bool FlushStage::waits_for_free_pages() const {
          pressure() < kMostPressureOfWaiting && !stopping_.load();
 }
 
-void FlushStage::write(WriteFlush& job) {
-  while (waits_for_free_pages()) search_free_pages();
+// Old segments go first, then the reserve.
+Status FlushStage::commit_with_all_space(const WriteFlush& job) {
   Status done = commit(job);
   // A full disk may have space in the file, in free pages that are not known yet.
   if (!done && done.error().code == Errc::kNoSpace && !search_.is_finished()) {
@@ -141,7 +171,23 @@ void FlushStage::write(WriteFlush& job) {
     done = commit(job);
   }
   if (make_room(done, files_, options_.spare_log, logger_)) done = commit(job);
+  if (outlets_.reserve == nullptr || !cannot_grow(done)) return done;
+  return outlets_.reserve->retry(std::move(done), [&] { return commit(job); });
+}
+
+bool FlushStage::write(WriteFlush& job) {
+  if (retry_ns_ != 0 && clock_.monotonic_ns() < retry_ns_ && !stopping_.load()) return false;
+  while (waits_for_free_pages()) search_free_pages();
+  const Status done = commit_with_all_space(job);
+  if (cannot_grow(done) && !stopping_.load()) {
+    if (retry_ns_ == 0)
+      logger_.warn("the database waits for disk space", {base::LogField(done.error())});
+    retry_ns_ = clock_.monotonic_ns() + kSpaceRetryNs;
+    return false;
+  }
+  retry_ns_ = 0;
   if (!done) {
+    if (lacks_space(done) && outlets_.reserve != nullptr) outlets_.reserve->release_all();
     report_fatal_damage(outlets_.board.integrity, "flush", done.error());
     logger_.fatal("failed to commit to the database", {base::LogField(done.error())});
   }
@@ -153,6 +199,7 @@ void FlushStage::write(WriteFlush& job) {
   if (!received_.empty() && received_.begin()->first <= index) {
     remove_received_dbs_below(index.next());
   }
+  return true;
 }
 
 Status FlushStage::commit(const WriteFlush& job) {

@@ -7,7 +7,7 @@
 // stay in apply's tail and go to the new file. Invariant: the file named <snap>/db always holds one
 // whole applied state with its index; FlushDone is sent when the changes of a flush are in it. A
 // write or sync of the db that fails ends the process; a Defragment that fails leaves the old file
-// in place.
+// in place. If the file only cannot grow, the flush waits for space.
 #pragma once
 
 #include <atomic>
@@ -28,6 +28,7 @@
 #include "base/log.h"
 #include "bolt/db.h"
 #include "node/board.h"
+#include "node/disk_space/reserve.h"
 #include "node/inboxes.h"
 #include "node/maintenance/defragmenter.h"
 #include "node/maintenance/file_shrinker.h"
@@ -56,12 +57,14 @@ class FlushStage {
     apply::LoadState load;
     Board& board;
     IoBudget& budget;
+    Reserve* reserve = nullptr;
   };
 
   FlushStage(base::FileSystem& files, std::unique_ptr<bolt::Db> db, Options options,
              Outlets outlets, const DbMetrics& metrics, base::Clock& clock, base::Logger& logger);
 
-  // Gives up a Defragment that is under way. Any thread.
+  // Gives up a Defragment that is under way. From now on a flush that finds no space ends the
+  // process. Any thread.
   void stop() { stopping_.store(true); }
   // Handles the inbox; blocks for the disk. Between flushes it looks for the free pages of the db
   // and gives space back. Returns when to call again if nothing arrives.
@@ -85,10 +88,12 @@ class FlushStage {
     Defragmenter copy;
   };
 
-  void handle(FlushInput& input);
+  bool handle(FlushInput& input);
+  void follow_disk();
   void search_free_pages();
   bool waits_for_free_pages() const;
-  void write(WriteFlush& job);
+  bool write(WriteFlush& job);
+  Status commit_with_all_space(const WriteFlush& job);
   Status commit(const WriteFlush& job);
   Status commit_moved_pages(bolt::WriteTx& tx);
   Status name_index_file(bolt::WriteTx& tx, mvcc::IndexFileId id) const;
@@ -110,7 +115,8 @@ class FlushStage {
   base::Logger& logger_;
   mvcc::IndexFileId index_file_;  // that the db names
   std::vector<FlushInput> drained_;
-  std::deque<FlushInput> waiting_;  // These wait for the end of a Defragment.
+  std::deque<FlushInput> waiting_;  // These wait for the end of a Defragment, or for space.
+  std::int64_t retry_ns_ = 0;       // A flush that has found no space waits until then.
   std::atomic<bool> stopping_{false};
   FreePageSearch search_;
   FileShrinker shrinker_;

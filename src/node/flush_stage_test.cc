@@ -295,6 +295,25 @@ TEST(FlushStage, RemovesOldLogSegmentsIfTheDiskIsFull) {
   EXPECT_EQ(wal::list_segments(rig.disk, "/wal")->size(), 1u);
 }
 
+TEST(FlushStage, WaitsWhileTheDbCannotGrow) {
+  SpaceRig rig;
+  rig.write(0, 10, 1, true);
+  const LogIndex before = rig.index;
+  rig.disk.set_fault_rule([](const base::FileOperation& operation) -> std::optional<base::Fault> {
+    if (operation.call != base::FileCall::kAllocate) return std::nullopt;
+    return base::Fault{.code = Errc::kNoSpace};
+  });
+  rig.write(10, 5000, 1, true);
+  EXPECT_EQ(apply::read_db_meta(*rig.newest)->index, before);
+  EXPECT_TRUE(rig.board.disk.flush_waits);
+  EXPECT_EQ(rig.log.count("the database waits for disk space"), 1U);
+  rig.disk.set_fault_rule({});
+  rig.clock.now_ns += 1'000'000'000;
+  rig.step();
+  EXPECT_EQ(apply::read_db_meta(*rig.newest)->index, rig.index);
+  EXPECT_FALSE(rig.board.disk.flush_waits);
+}
+
 TEST(FlushStage, GivesSpaceBackOnceAnOldReaderIsGone) {
   SpaceRig rig;
   rig.write(0, 8000, 1, true);

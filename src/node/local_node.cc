@@ -10,6 +10,7 @@
 #include "base/plant.h"
 #include "base/rng.h"
 #include "base/running_clock.h"
+#include "base/whole_file.h"
 #include "bolt/snapshot_reader.h"
 #include "node/first_wait_lines.h"
 #include "node/quorum/lone_start.h"
@@ -33,6 +34,8 @@ constexpr std::uint64_t kMaxUncommittedBytes = std::uint64_t{512} << 20;
 constexpr std::int64_t kElectionsWithoutLeader = 3;
 // A leader that has not run for so many ticks may have been replaced. As in etcd.
 constexpr std::int64_t kTicksOfPause = 3;
+constexpr std::chrono::milliseconds kWalSpaceRetry(200);
+constexpr std::uint64_t kMaxNotesBytes = std::uint64_t{64} << 10;
 
 // For a cluster of one, which has no other members.
 class NoTransport : public Transport {
@@ -192,7 +195,12 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
       no_transport_(options_.transport == nullptr ? std::make_unique<NoTransport>() : nullptr),
       transport_(options_.transport == nullptr ? *no_transport_ : *options_.transport),
       ready_(std::move(ready)),
+      reserve_(files, base::join_path(recovery.snap_folder, apply::kReserveName)),
       replica_(std::move(raft), replica_options(), replica_outlets(), board_, logger),
+      disk_alarm_({.member = member_id_,
+                   .election_timeout = std::chrono::nanoseconds(options_.election_ns),
+                   .is_manual = options_.start.machine.manual_space_alarm},
+                  disk_alarm_dependencies(wakeups.replica)),
       disk_(files, std::move(recovery.wal), options_.disk,
             {.inboxes = inboxes_,
              .transport = transport_,
@@ -201,11 +209,18 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
                    inboxes_.apply.push(InstallSnapshot{snapshot.metadata, snapshot.data});
                  },
              .board = board_,
-             .budget = budget_},
+             .budget = budget_,
+             .reserve = &reserve_},
             options_.metrics.disk, clock, logger),
+      meter_(options_.volumes, has_full_disks_alarm(*machine_->cluster_view()),
+             meter_dependencies()),
       purger_(files, options_.purge, board_, budget_, clock, logger),
       flush_(files, std::move(recovery.db), flush_options(recovery),
-             {.inboxes = inboxes_, .load = state_loader(), .board = board_, .budget = budget_},
+             {.inboxes = inboxes_,
+              .load = state_loader(),
+              .board = board_,
+              .budget = budget_,
+              .reserve = &reserve_},
              options_.metrics.db, clock, logger),
       scrub_(options_.scrub, scrub_dependencies(),
              base::Rng(member_id_.value + static_cast<std::uint64_t>(clock.wall_ns()))),
@@ -274,6 +289,7 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
     known->members = options_.start.join->members;
     transport_.members_changed(std::move(known));
   }
+  meter_.step(std::chrono::nanoseconds(clock.monotonic_ns()), false);
   caretaker_.begin();
   machine_->views().on_damage(
       [this](const Error& error) { report_damage(board_.integrity, "range", error); });
@@ -371,6 +387,7 @@ ApplyStage::Options LocalNode::apply_options() {
       .election_ns = options_.election_ns,
       .retry_ns = options_.limits.timeout_ns,
       .auto_compaction = options_.auto_compaction,
+      .retention_notes = retention_storage(),
       .quota = {options_.start.machine.quota_bytes, options_.start.machine.manual_space_alarm},
       .downgrade_check_ns = options_.downgrade_check_ns,
       .version_limit = options_.version_limit};
@@ -384,11 +401,61 @@ ApplyStage::Options LocalNode::apply_options() {
   return options;
 }
 
+// Notes that are lost only delay a compaction, so errors are ignored. A run without a retention
+// removes them, since it does not keep them up to date.
+AutoCompaction::Storage LocalNode::retention_storage() {
+  const std::string path = base::join_path(options_.disk.snap_folder, apply::kRetentionNotesName);
+  if (std::holds_alternative<std::monostate>(options_.auto_compaction)) {
+    if (files_.exists(path)) (void)files_.remove(path);
+    return {};
+  }
+  const RetentionOwner owner{.cluster = cluster_id_, .member = member_id_};
+  const std::string found = base::read_whole_file(files_, path, kMaxNotesBytes).value_or("");
+  return {.found = decode_retention_notes(found, owner, machine_->store().revision()),
+          .save = [this, path, owner](const RetentionNotes& notes) {
+            run_in_background([this, path, text = encode_retention_notes(owner, notes)] {
+              (void)write_retention_notes(files_, path, text);
+            });
+          }};
+}
+
+SpaceMeter::Dependencies LocalNode::meter_dependencies() {
+  return {.files = files_,
+          .wal = disk_.wal(),
+          .spare_log = options_.disk.spare_log,
+          .reserve = reserve_,
+          .inboxes = inboxes_,
+          .board = board_,
+          .propose_nothing = [this] { propose_nothing(); },
+          .logger = logger_};
+}
+
+DiskAlarm::Dependencies LocalNode::disk_alarm_dependencies(Wakeup& wakeup) {
+  const auto ask = [this](const std::vector<cluster::Member>& members, SurveyDone done) {
+    if (!options_.ask_peer) return done(std::vector<MemberReport>(members.size()));
+    survey(options_.ask_peer, cluster_id_, members, std::move(done),
+           {.urls = {},
+            .target = std::string(kProgressPath),
+            .timeout = std::chrono::nanoseconds(options_.election_ns)});
+  };
+  const auto transfer = [this](MemberId to) {
+    move_leader(to, clock_.monotonic_ns() + options_.election_ns, [](const Status&) {});
+  };
+  return {.board = board_,
+          .wakeup = wakeup,
+          .survey = ask,
+          .propose = std::bind_front(&LocalNode::propose_alarm, this),
+          .transfer_lead = transfer,
+          .logger = logger_};
+}
+
 // A request for the alarms goes through the log, as in etcd, and changes nothing.
 void LocalNode::propose_nothing() {
+  propose_alarm({apply::AlarmAction::kGet, MemberId(), cluster::AlarmType::kNone});
+}
+
+void LocalNode::propose_alarm(const apply::AlarmRequest& request) {
   const std::unique_ptr<Proposer> proposer = make_proposer();
-  const apply::AlarmRequest request{apply::AlarmAction::kGet, MemberId(),
-                                    cluster::AlarmType::kNone};
   proposer->propose({.kind = RequestKind::kAlarm,
                      .request = base::SharedBytes(apply::encode_alarm(request)),
                      .done = [](const Result<base::Rope>&) {}});
@@ -437,13 +504,17 @@ std::int64_t LocalNode::step_worker() {
 
 std::int64_t LocalNode::step_replica(std::int64_t now_ns) {
   disk_.report_stall(std::chrono::nanoseconds(now_ns));
+  disk_alarm_.step(std::chrono::nanoseconds(now_ns));
   return replica_.step(now_ns);
 }
 
 std::int64_t LocalNode::step_disk() {
   const std::lock_guard lock(wal_mutex_);
   disk_.step();
-  return std::numeric_limits<std::int64_t>::max();
+  const std::chrono::nanoseconds now(clock_.monotonic_ns());
+  const bool waits = disk_.waits_for_space();
+  const std::chrono::nanoseconds due = meter_.step(now, waits);
+  return (waits ? std::min(due, now + kWalSpaceRetry) : due).count();
 }
 
 std::int64_t LocalNode::step_flush() {
@@ -455,6 +526,7 @@ std::int64_t LocalNode::step_flush() {
 
 void LocalNode::stop_waiting() {
   flush_.stop();
+  disk_.stop();
   stopping_.store(true);
   repair_jobs_.stop();
   hashes_.stop();
@@ -536,6 +608,7 @@ DbStatus LocalNode::db_status() {
           .in_use = sizes.in_use,
           .quota = options_.start.machine.quota_bytes,
           .manual_space_alarm = options_.start.machine.manual_space_alarm,
+          .has_full_disks = has_full_disks_alarm(*cluster()),
           .storage_version = board_.cluster.storage_version(),
           .open_reads = board_.live_views.load(std::memory_order_relaxed),
           .wal_bytes_written = disk_.wal_bytes_written()};
@@ -654,6 +727,11 @@ Result<std::unique_ptr<SnapshotReceiver>> LocalNode::begin_receiving(
       .is_outdated = [this, term] { return board_.term.load() > term.value; },
       .wanted = wanted,
       .keep = keep,
+      // The leader's next attempt gets the reserve: its db may be much smaller than the own.
+      .write_failed =
+          [this](const Error& error) {
+            if (error.code == Errc::kNoSpace && board_.disk.is_exhausted) reserve_.release_all();
+          },
       .finished = finished};
   return SnapshotReceiver::begin(files_, options, metadata, clock_);
 }

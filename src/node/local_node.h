@@ -19,6 +19,9 @@
 #include "node/apply_stage.h"
 #include "node/board.h"
 #include "node/contact.h"
+#include "node/disk_space/disk_alarm.h"
+#include "node/disk_space/reserve.h"
+#include "node/disk_space/space_meter.h"
 #include "node/disk_stage.h"
 #include "node/flush_stage.h"
 #include "node/hashes.h"
@@ -64,6 +67,7 @@ struct NodeOptions {
   Purger::Options purge;
   Scrub::Options scrub;
   SpaceKeeper::Options space;
+  SpaceMeter::Options volumes;
   Hashes::Options hashes;
   IndexKeeper::Options index;
   // To the other members; must outlive the node. None: there are no others.
@@ -212,6 +216,10 @@ class LocalNode : public Node {
   void survey_progress(const Leadership::Questions& questions);
   FlushStage::Options flush_options(const Recovery& recovery) const;
   ApplyStage::Options apply_options();
+  AutoCompaction::Storage retention_storage();
+  SpaceMeter::Dependencies meter_dependencies();
+  DiskAlarm::Dependencies disk_alarm_dependencies(Wakeup& wakeup);
+  void propose_alarm(const apply::AlarmRequest& request);
   void propose_nothing();
   Scrub::Dependencies scrub_dependencies();
   apply::LoadState state_loader();
@@ -246,8 +254,11 @@ class LocalNode : public Node {
   std::atomic<bool> is_serving_ = false;
   std::mutex wal_mutex_;  // A repair holds it while it reads the WAL.
   IoBudget budget_{options_.background_io, clock_};
+  Reserve reserve_;
   Replica replica_;
+  DiskAlarm disk_alarm_;
   DiskStage disk_;
+  SpaceMeter meter_;
   Purger purger_;
   FlushStage flush_;
   Scrub scrub_;

@@ -85,6 +85,7 @@ struct DbStatus {
   std::int64_t in_use = 0;       // bytes of its pages that hold data
   std::int64_t quota = 0;        // effective quota in bytes; 0 or less: none
   bool manual_space_alarm = false;  // see apply::SpaceQuota
+  bool has_full_disks = false;      // cluster::kFullDisksAlarm is up.
   std::string storage_version;   // "3.7.0"; empty: none yet
   std::uint64_t open_reads = 0;         // versions of the db that somebody reads
   std::uint64_t wal_bytes_written = 0;  // by this process

@@ -27,6 +27,8 @@ constexpr std::size_t kMinUsefulLogBytes = std::size_t{128} << 20;
 // Between two log lines about reads that wait for a leader.
 constexpr std::int64_t kBetweenReportsNs = 500'000'000;
 
+constexpr std::size_t kMaxSmallEntryBytes = 256;
+
 // The contexts of the questions for Leadership begin with this. The barrier's are shorter.
 constexpr std::string_view kCommitQuestion = "progress ";
 
@@ -110,7 +112,8 @@ Replica::Replica(raft::Raft raft, const Options& options, Outlets outlets, Board
                                            },
                                        .integrity = board.integrity,
                                        .logger = logger,
-                                       .on_mtu_handover = outlets_.on_mtu_handover}),
+                                       .on_mtu_handover = outlets_.on_mtu_handover,
+                                       .disk = &board.disk}),
       barrier_(options.first_question) {
   const raft::RaftStatus status = raft_.status();
   // The archive's writer reads these before the first step.
@@ -349,6 +352,7 @@ void Replica::take_back(raft::Proposal& proposal) {
 bool Replica::is_too_much(const raft::Message& message) {
   const auto* append = std::get_if<raft::AppendRequest>(&message.body);
   if (append == nullptr || append->entries.empty()) return false;
+  if (board_.disk.declines_entries()) return true;
   if (board_.snapshots_installing.load() > 0) behind_snapshot_ = append->entries.back().index;
   if (board_.tail_load() <= 1) {
     if (applied_ >= behind_snapshot_) behind_snapshot_ = LogIndex(0);
@@ -370,7 +374,22 @@ bool Replica::takes_forwarded_proposals() const {
 
 // Raft would drop a membership change that comes too early, and its caller would wait in vain.
 bool Replica::takes_forwarded(const raft::Proposal& proposal) const {
+  const auto waits = [&](const raft::ProposedEntry& entry) {
+    return entry.type == raft::EntryType::kNormal && waits_for_disk_space(entry.data.size(), 0);
+  };
+  if (std::ranges::any_of(proposal.entries, waits)) return false;
   return takes_forwarded_proposals() && !(raft_.has_unapplied_conf_change() && change_in(proposal));
+}
+
+// The alarm stops only the entries that follow it in the log, so those before it must fit on the
+// disk. A leader with a full disk first raises the alarm, or hands over. Small entries always pass:
+// among them are the alarm itself, and what frees space.
+bool Replica::waits_for_disk_space(std::size_t entry_bytes, std::size_t fed_bytes) const {
+  if (entry_bytes <= kMaxSmallEntryBytes || raft_.role() != raft::Role::kLeader) return false;
+  const DiskState& disk = board_.disk;
+  if (disk.is_full.load() && !disk.has_alarm.load()) return true;
+  const auto unapplied = static_cast<std::int64_t>(raft_.uncommitted_bytes() + fed_bytes);
+  return unapplied + board_.tail_bytes.load() > disk.max_in_flight_bytes.load();
 }
 
 std::size_t Replica::db_bytes() const { return static_cast<std::size_t>(board_.db_bytes.load(std::memory_order_relaxed)); }
@@ -407,6 +426,8 @@ void Replica::drop_late() {
 void Replica::feed_proposals() {
   drop_late();
   if (takes_proposals()) feed_membership_changes();
+  // The proposals that only this leader may make follow these, and must not wait for the next one.
+  const std::size_t may_wait = held_.size();
   admit_as_leader();
   if (!takes_proposals()) return;
   if (takes_forwarded_proposals()) {
@@ -419,12 +440,24 @@ void Replica::feed_proposals() {
     }
   }
   if (held_.empty()) return;
-  fed_ids_ = ids_of(held_);
   raft::Propose proposal;
   proposal.data.reserve(held_.size());
-  for (Proposed& one : held_) proposal.data.push_back(std::move(one.entry));
+  fed_ids_.clear();
+  std::size_t fed_bytes = 0;
+  std::vector<Proposed> waiting;
+  for (std::size_t i = 0; i < held_.size(); ++i) {
+    Proposed& one = held_[i];
+    if (i < may_wait && waits_for_disk_space(one.entry.size(), fed_bytes)) {
+      waiting.push_back(std::move(one));
+      continue;
+    }
+    fed_bytes += one.entry.size();
+    fed_ids_.push_back(one.id);
+    proposal.data.push_back(std::move(one.entry));
+  }
   held_.clear();
-  raft_.feed(std::move(proposal));
+  std::ranges::move(waiting, std::back_inserter(held_));
+  if (!proposal.data.empty()) raft_.feed(std::move(proposal));
 }
 
 // Feeds one change at a time and carries out its output, so that it is certain which change raft

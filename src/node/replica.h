@@ -101,6 +101,7 @@ class Replica {
   void shorten_first_wait();
   void hold(ProposedBatch& batch);
   void feed_proposals();
+  bool waits_for_disk_space(std::size_t entry_bytes, std::size_t fed_bytes) const;
   void drop_late();
   void feed_membership_changes();
   void carry_out_all();

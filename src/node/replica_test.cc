@@ -563,5 +563,38 @@ TEST(Replica, HandsOverToTheFastestFollowerIfItsDiskIsFarBehind) {
   EXPECT_TRUE(std::holds_alternative<raft::TimeoutNow>(leader.transport.last[3]));
 }
 
+TEST(Replica, HoldsLargeProposalsThatMayNotFitOnTheDisk) {
+  Member leader;
+  leader.lead();
+  leader.board.disk.max_in_flight_bytes = 1500;
+  const base::SharedBytes large(std::string(1000, 'x'));
+  for (std::uint64_t id = 1; id <= 4; ++id) leader.propose(id, 1000, large);
+  leader.propose(5, 1000);
+  leader.step_durably();
+  EXPECT_EQ(leader.last(), 5U) << "two large ones and the small one";
+  leader.board.disk.is_full = true;
+  leader.commit(5);
+  EXPECT_EQ(leader.last(), 5U);
+  leader.board.disk.has_alarm = true;
+  leader.replica.step(1);
+  EXPECT_EQ(leader.last(), 7U);
+}
+
+TEST(Replica, DeclinesEntriesOnAFullDiskOnlyIfTheOthersAreAQuorum) {
+  for (const bool others_have_space : {true, false}) {
+    Member member;
+    member.board.disk.is_exhausted = true;
+    member.board.disk.others_have_space = others_have_space;
+    raft::AppendRequest append;
+    append.prev_index = LogIndex(1);
+    append.prev_term = Term(1);
+    append.entries =
+        raft::Entries({raft::Entry{Term(2), LogIndex(2), raft::EntryType::kNormal, {}}});
+    member.receive(2, 2, std::move(append));
+    member.replica.step(1);
+    EXPECT_EQ(member.last(), others_have_space ? 1U : 2U);
+  }
+}
+
 }  // namespace
 }  // namespace etcd::node

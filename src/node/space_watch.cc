@@ -8,6 +8,7 @@
 
 #include "base/go_text.h"
 #include "base/plant.h"
+#include "cluster/full_disks.h"
 #include "mvcc/key_groups.h"
 
 namespace etcd::node {
@@ -56,13 +57,20 @@ SpaceWatch::SpaceWatch(const Options& options, Outlets outlets, base::Logger& lo
       has_retention_(options.has_retention),
       outlets_(std::move(outlets)),
       logger_(logger),
-      kubernetes_(kKubernetes, outlets_.compact, logger) {}
+      kubernetes_(kKubernetes, outlets_.compact, logger, {}) {}
 
 std::int64_t SpaceWatch::step(apply::StateMachine& machine, bool leads, std::int64_t now_ns) {
   warn(machine);
   end_alarms(machine, leads, now_ns);
   const bool helps = compacts_for_kubernetes(machine) && leads;
   return kubernetes_.step({.revision = machine.store().revision(), .leads = helps, .ns = now_ns});
+}
+
+// People raise their alarms under the id 0, as a rule.
+bool SpaceWatch::is_short_of_space(const apply::StateMachine& machine) const {
+  const auto alarms = machine.cluster().alarms().list(cluster::AlarmType::kNoSpace);
+  const auto has_id = [](const cluster::Alarm& alarm) { return alarm.member != MemberId(0); };
+  return quota_.level(size_of(machine)) > 0 || std::ranges::any_of(alarms, has_id);
 }
 
 // A person may raise the alarm to stop all writes, so the alarm alone proves nothing. The request
@@ -74,7 +82,9 @@ bool SpaceWatch::compacts_for_kubernetes(const apply::StateMachine& machine) {
   } else if (size.total >= quota_.bytes - quota_.bytes / 20) {
     reached_quota_ = true;
   }
-  return reached_quota_ && !quota_.is_manual && !has_retention_ &&
+  const auto alarms = machine.cluster().alarms().list(cluster::AlarmType::kNoSpace);
+  const bool has_full_disks = std::ranges::count(alarms, cluster::kFullDisksAlarm) > 0;
+  return (reached_quota_ || has_full_disks) && !quota_.is_manual && !has_retention_ &&
          is_kubernetes(machine.store().state());
 }
 

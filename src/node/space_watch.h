@@ -8,6 +8,7 @@
 // - As the leader it compacts for Kubernetes while an alarm is up and its db is full: the API
 //   server can't, since it first puts a key, which is refused. A compaction cannot be undone, so
 //   there is none in doubt; docs/troubleshooting.md#database-full has the rule.
+//   The same holds under the alarm for full disks, which DiskAlarm raises and ends.
 // --space-alarm=manual leaves both to people, as etcd does.
 // Owner: Duties, on the apply thread.
 #pragma once
@@ -42,6 +43,8 @@ class SpaceWatch {
 
   // Returns when it wants to be called again.
   std::int64_t step(apply::StateMachine& machine, bool leads, std::int64_t now_ns);
+  // Whether this member's db nears its quota, or an alarm says that some member lacks space.
+  bool is_short_of_space(const apply::StateMachine& machine) const;
   // A leader's snapshot has replaced the state: this member did not see why its alarms were raised.
   void on_snapshot() {
     was_full_ = true;

@@ -100,6 +100,9 @@ std::uint64_t Raft::log_bytes() const {
 std::uint64_t Raft::unpersisted_committed_bytes() const {
   return core_->log_.weight_of(durable(), committed());
 }
+std::uint64_t Raft::uncommitted_bytes() const {
+  return core_->leading_.uncommitted_bytes;
+}
 RaftStatus Raft::status() const { return core_->status(); }
 
 bool Output::empty() const {

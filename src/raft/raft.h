@@ -60,6 +60,8 @@ class Raft {
   std::uint64_t unpersisted_committed_bytes() const;
   // The weight of all entries in memory. It takes time for each MiB of them.
   std::uint64_t log_bytes() const;
+  // The payload that this leader has appended, and not handed out to apply yet.
+  std::uint64_t uncommitted_bytes() const;
   // A copy of everything an observer may want; some microseconds.
   RaftStatus status() const;
 

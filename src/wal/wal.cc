@@ -28,6 +28,12 @@ constexpr std::size_t kRewriteBytes = 256 * 1024;
 // The page cache may keep one write as one folio, and each later sync looks through all of that.
 constexpr std::size_t kZerosInOneWrite = 32 * 1024;
 
+constexpr std::uint64_t kFileBlockBytes = 4096;
+
+std::uint64_t whole_blocks(std::uint64_t bytes) {
+  return (bytes + kFileBlockBytes - 1) / kFileBlockBytes * kFileBlockBytes;
+}
+
 std::uint64_t draw_marker_key() {
   std::random_device device;
   return (std::uint64_t{device()} << 32 | device()) | 1;
@@ -186,7 +192,7 @@ Status Wal::save(const std::optional<raft::HardState>& hard_state, const raft::E
       if (new_state) hard_state_ = *hard_state;
       if (new_state) append_hard_state();
     }));
-    return offset_ < options_.segment_bytes ? Status() : cut();
+    return offset_ < segment_bytes_ ? Status() : cut_if_possible();
   });
 }
 
@@ -209,6 +215,31 @@ Status Wal::sync() {
     FAILPOINT(walAfterSync);
     synced_ = true;
     return {};
+  });
+}
+
+// The file ends with a whole block: Go's etcd takes a part of a frame's length for a torn write.
+Status Wal::make_space(std::uint64_t bytes) {
+  if (offset_ + bytes <= allocated_) return {};
+  const std::uint64_t wanted = whole_blocks(offset_ + bytes);
+  TRY(allocate_if_possible(tail(), wanted));
+  TRY_ASSIGN(allocated_, tail().size());
+  if (allocated_ >= wanted) return {};
+  return fail(Errc::kNoSpace, "fallocate " + segment_path() + ": no space left on device");
+}
+
+Status Wal::limit_segments(std::uint64_t bytes) {
+  return guarded([&]() -> Status {
+    segment_bytes_ =
+        std::min(whole_blocks(std::min(bytes, options_.segment_bytes)), options_.segment_bytes);
+    prepare_failed_ = false;
+    allocated_ = 0;
+    next_.reset();
+    TRY(remove_if_there(files_, base::join_path(folder_, kNextName)));
+    if (segment_bytes_ == options_.segment_bytes)
+      return allocate_if_possible(tail(), segment_bytes_);
+    TRY_ASSIGN(const std::uint64_t size, tail().size());
+    return tail().truncate(std::min(size, whole_blocks(offset_) + segment_bytes_));
   });
 }
 
@@ -272,7 +303,7 @@ Status Wal::prepare_next_segment() {
   prepare_failed_ = true;  // unless it comes to the end
   const std::string path = base::join_path(folder_, kNextName);
   TRY_ASSIGN(auto file, files_.open(path, OpenMode::kCreateTruncate));
-  if (Status allocated = file->allocate(options_.segment_bytes); !allocated) {
+  if (Status allocated = file->allocate(segment_bytes_); !allocated) {
     file.reset();
     (void)files_.remove(path);
     return allocated;
@@ -282,17 +313,32 @@ Status Wal::prepare_next_segment() {
   return {};
 }
 
+// The first block is written, so that the head finds space in any case.
+Status Wal::open_next() {
+  TRY_ASSIGN(auto file,
+             files_.open(base::join_path(folder_, kNextName), OpenMode::kCreateTruncate));
+  TRY(allocate_if_possible(*file, segment_bytes_));
+  TRY_ASSIGN(const std::uint64_t size, file->size());
+  if (size == 0) TRY(file->pwrite(0, std::string(kFileBlockBytes, '\0')));
+  next_ = std::move(file);
+  return {};
+}
+
+// Without space for another file, the present segment grows.
+Status Wal::cut_if_possible() {
+  const Status opened = next_ ? Status() : open_next();
+  if (opened) return cut();
+  return opened.error().code == Errc::kNoSpace ? Status() : opened;
+}
+
 // The old segment is durable whole before the new one has a name, and the new one's head before that too. On a full disk there may still be space for
 // what is written next.
 Status Wal::cut() {
   TRY(tail().truncate(offset_));
   TRY(tail().sync());
-  if (!next_) {
-    TRY_ASSIGN(next_, files_.open(base::join_path(folder_, kNextName), OpenMode::kCreateTruncate));
-    TRY(allocate_if_possible(*next_, options_.segment_bytes));
-  }
+  if (!next_) TRY(open_next());
   prepare_failed_ = false;
-  offset_ = 0;
+  offset_ = allocated_ = 0;
   zero_fill_.restart();
   append_head();
   TRY(flush(*next_));

@@ -68,13 +68,21 @@ class Wal {
   Wal(const Wal&) = delete;
   Wal& operator=(const Wal&) = delete;
 
-  // Appends the entries, then the hard state, in one write. Entries begin at most one behind the last entry, and replace what the log has from
-  // their first index on. Starts a new segment, which also syncs, when this one is full.
+  // Appends the entries, then the hard state, in one write. Entries begin at most one behind the
+  // last entry, and replace what the log has from their first index on. Starts a new segment, which
+  // also syncs, when this one is full and the disk has space for another file.
   Status save(const std::optional<raft::HardState>& hard_state, const raft::Entries& entries);
   // Appends a record of the snapshot, whose file is durable already, and syncs. conf_state is that of its index.
   Status save_snapshot(const Snapshot& snapshot);
   // Makes everything saved durable; does nothing if it is.
   Status sync();
+
+  // Allocates what a save() or save_snapshot() of so many bytes needs. After kNoSpace the log is as
+  // before, and the call may be repeated.
+  Status make_space(std::uint64_t bytes);
+  // Makes segments no longer than `bytes`, or than the options say, and gives back what is
+  // allocated beyond that. It fails as sync() does.
+  Status limit_segments(std::uint64_t bytes);
 
   // Syncs, and continues in a new segment though this one is not full. It fails as sync() does.
   Status begin_segment();
@@ -87,13 +95,19 @@ class Wal {
   // Allocates the next segment beforehand, so that save() need not. For a quiet moment, when wants_next_segment(). A failure (kNoSpace, above all)
   // does no harm yet: the log goes on in the segment that it has, and when that is full in one that takes its space as it grows.
   Status prepare_next_segment();
-  bool wants_next_segment() const { return !next_ && !prepare_failed_ && offset_ > options_.segment_bytes / 2; }
+  bool wants_next_segment() const {
+    return !next_ && !prepare_failed_ && offset_ > segment_bytes_ / 2;
+  }
 
   // Gives up the locks of the segments that hold nothing behind `index`, but for the last of those; purge_segments() may then remove them.
   void release_to(LogIndex index);
 
   // Bytes appended since the log was opened, for metrics.
   std::uint64_t bytes_written() const { return bytes_written_; }
+  LogIndex last_index() const { return last_index_; }
+  // The sequence number of the oldest segment that is not released.
+  std::uint64_t first_sequence() const { return segments_.front().name.sequence; }
+  const SegmentName& newest_segment() const { return segments_.back().name; }
   // The segment that is appended to.
   const std::string& segment_path() const { return segments_.back().file->path(); }
 
@@ -113,6 +127,8 @@ class Wal {
   void append_snapshot(const Snapshot& snapshot);
   Status flush(base::File& file);
   void fill_ahead();
+  Status open_next();
+  Status cut_if_possible();
   Status cut();
   Status add_segment(const SegmentName& name);
 
@@ -125,6 +141,8 @@ class Wal {
   Metadata metadata_;
   Options options_;
   std::uint64_t marker_key_;
+  std::uint64_t segment_bytes_ = options_.segment_bytes;
+  std::uint64_t allocated_ = 0;  // The last segment has at least so many bytes.
   ZeroFill zero_fill_{options_.zero_fill_bytes};
   std::vector<OpenSegment> segments_;  // those with a lock, oldest first; the last is appended to
   std::unique_ptr<base::File> next_;   // prepared, not yet part of the log

@@ -439,5 +439,41 @@ TEST(Wal, OneSyncCoversAllThatWasSaved) {
   EXPECT_EQ(disk->operations() - before, 11u);
 }
 
+TEST(Wal, GivesSpaceBackAndBeginsSmallSegmentsOnceTheyAreLimited) {
+  const auto disk = empty_disk();
+  {
+    const auto wal = create_log(*disk);
+    ASSERT_TRUE(wal->prepare_next_segment());
+    ASSERT_TRUE(wal->limit_segments(8000));
+    EXPECT_EQ(disk->list(kFolder)->size(), 1U);
+    EXPECT_EQ(disk->file_size(last_segment(*disk)), 4096U + 8192U);
+    ASSERT_TRUE(save_synced(*wal, state_of(1, 9), entries_of(1, 1, 9, 1000)));
+    EXPECT_EQ(disk->file_size(last_segment(*disk)), 8192U);
+    ASSERT_TRUE(wal->limit_segments(UINT64_MAX));
+    EXPECT_EQ(disk->file_size(last_segment(*disk)), kSmallOptions.segment_bytes);
+    disk->crash(base::lose_all());
+  }
+  EXPECT_EQ(open_log(*disk).entries, entries_of(1, 1, 9, 1000));
+}
+
+TEST(Wal, ContinuesInAFullSegmentWithoutSpaceForAnother) {
+  const auto disk = empty_disk();
+  {
+    const auto wal = create_log(*disk);
+    disk->set_fault_rule([](const base::FileOperation& operation) {
+      const bool is_next = operation.path.ends_with("next.tmp");
+      const bool fails = is_next && (operation.call == base::FileCall::kAllocate ||
+                                     operation.call == base::FileCall::kWrite);
+      return fails ? std::optional(base::Fault{Errc::kNoSpace}) : std::nullopt;
+    });
+    ASSERT_TRUE(save_synced(*wal, state_of(1, 70), entries_of(1, 1, 70, 1000)));
+    EXPECT_EQ(wal->newest_segment().sequence, 0U);
+    disk->set_fault_rule({});
+    ASSERT_TRUE(save_synced(*wal, state_of(1, 71), entries_of(1, 71, 71, 1000)));
+    EXPECT_EQ(wal->newest_segment().sequence, 1U);
+  }
+  EXPECT_EQ(open_log(*disk).entries, entries_of(1, 1, 71, 1000));
+}
+
 }  // namespace
 }  // namespace etcd::wal

@@ -6,6 +6,7 @@
 
 #include "base/go_text.h"
 #include "base/time_text.h"
+#include "cluster/full_disks.h"
 #include "ctl/doctor/checks.h"
 #include "ctl/quoting.h"
 
@@ -126,7 +127,7 @@ Finding no_space(const Facts& facts, bool may_disarm) {
 }
 
 // Returns nothing if the volume has space for two segments, and for the database to reach its
-// quota. With less, the member exits before the quota can raise its alarm.
+// quota. With less, the disk fills before the quota can raise its alarm.
 std::optional<Finding> short_volume(const MemberFacts& member, const Volume& volume) {
   const MemberState& state = *member.state;
   const std::int64_t growth =
@@ -138,7 +139,7 @@ std::optional<Finding> short_volume(const MemberFacts& member, const Volume& vol
                      bytes_in_words(volume.size_bytes) + " free";
   if (is_full || growth == 0) {
     text += ", and a segment of the WAL takes " + bytes_in_words(kWalSegmentBytes) +
-            ". The member exits when the disk is full. Free some space, or enlarge the disk.";
+            ". Writes stop when the disk is full. Free some space, or enlarge the disk.";
   } else {
     text += ", but the quota lets the database grow by " + bytes_in_words(growth) +
             ", and the WAL needs space, too. Enlarge the disk, or lower --quota-backend-bytes.";
@@ -213,6 +214,12 @@ Findings check_alarms(const Facts& facts) {
   }
   Findings findings;
   for (const Alarm& alarm : alarms) {
+    if (alarm == Alarm{"NOSPACE", cluster::kFullDisksAlarm.member.value}) {
+      findings.push_back(
+          {.text = "The alarm NOSPACE is up, so writes fail: no majority has disk space. Compact, "
+                   "delete keys, free some space, or enlarge the disks.",
+           .manual = "docs/troubleshooting.md#disk-full"});
+    }
     if (alarm.type == "NOSPACE") continue;
     findings.push_back(
         {.text = "The alarm " + quoted_if_odd(alarm.type) + " is up, so writes fail. " +

@@ -174,6 +174,11 @@ TEST_F(DoctorTest, DoesNotDisarmACorruptCluster) {
   EXPECT_TRUE(says("It names c.") && !says("alarm disarm")) << text();
 }
 
+TEST_F(DoctorTest, TellsFullDisksFromAFullDatabase) {
+  a_.state->alarms = {{"NOSPACE", 0xd15c}};
+  EXPECT_TRUE(says("no majority has disk space") && !says("alarm disarm")) << text();
+}
+
 TEST_F(DoctorTest, AdvisesACompactionOnlyIfItHelps) {
   a_.state->alarms = {{"NOSPACE", a_.id}};
   a_.state->db_in_use_bytes = 1000;

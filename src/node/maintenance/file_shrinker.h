@@ -45,6 +45,7 @@ class FileShrinker {
   void on_other_commit() { committed_ = now(); }
   // Another file has replaced the db.
   void on_new_db() { place_ = {}; }
+  void set_disk_is_low(bool is_low) { space_.set_disk_is_low(is_low); }
   bool is_near_quota(const bolt::Db& db) const { return space_.is_nearly_full(db.size_bytes()); }
 
  private:

@@ -45,6 +45,7 @@ std::int64_t Purger::step() {
   if (options_.keep_snapshots != 0 && is_due) {
     report(wal::purge_snap_files(files_, options_.snap_folder, options_.keep_snapshots, snapshot_));
   }
+  if (board_.disk.is_tight.load()) removed_.free_all();
   return std::min(due_ns_, removed_.step());
 }
 
@@ -56,7 +57,22 @@ void Purger::purge_segments(std::int64_t now_ns) {
     purged_ns_ = now_ns;
     removed_.add(std::move(file), within_ns);
   };
-  report(wal::purge_segments(files_, options_.wal_folder, options_.keep_wals, take));
+  const std::uint64_t first_needed = board_.disk.first_needed_segment.load();
+  const auto purged = wal::purge_segments(files_, options_.wal_folder, options_.keep_wals, take);
+  report(purged);
+  if (purged) report_foreign_lock(first_needed);
+}
+
+// The WAL had released all segments below `first_needed` before the purge. But the disk thread
+// locks such a segment for a moment if it removes it, so only a second look counts.
+void Purger::report_foreign_lock(std::uint64_t first_needed) {
+  const auto names = wal::list_segments(files_, options_.wal_folder);
+  if (!names || names->size() <= options_.keep_wals || names->front().sequence >= first_needed)
+    return;
+  const std::string path = base::join_path(options_.wal_folder, names->front().text());
+  if (std::exchange(locked_, path) != path) return;
+  logger_.warn("failed to lock file",
+               {{"path", path}, {"error", "another program has locked it, so old segments stay"}});
 }
 
 void Purger::report(const Result<std::vector<std::string>>& purged) {

@@ -1,5 +1,6 @@
 // Purger: removes the WAL segments and .snap files that --max-wals and --max-snapshots do not keep.
-// A segment that the log still needs is locked, and stays.
+// A segment that the log still needs is locked, and stays. If another program has locked one, all
+// later ones stay, too, and the log says so.
 //
 // Owner: the flush thread. To remove a segment takes ten milliseconds or more, and no write may
 // wait for that. Segments become old only after a flush, so they cannot pile up while that thread
@@ -41,6 +42,7 @@ class Purger {
  private:
   void announce(const char* suffix, const std::string& folder, std::size_t keep);
   void purge_segments(std::int64_t now_ns);
+  void report_foreign_lock(std::uint64_t first_needed);
   void report(const Result<std::vector<std::string>>& purged);
 
   base::FileSystem& files_;
@@ -51,6 +53,7 @@ class Purger {
   LogIndex snapshot_;  // the newest in the log, at the last step
   std::int64_t due_ns_ = 0;
   std::int64_t purged_ns_;  // when segments were last removed
+  std::string locked_;      // The last purge has stopped at this segment.
   RemovedFiles removed_;
 };
 

@@ -29,6 +29,7 @@ class RemovedFiles {
   // space is free after `within_ns`: the slices grow if that takes it. A file that another program
   // can still read is closed, and stays whole.
   void add(std::unique_ptr<base::File> file, std::int64_t within_ns);
+  void free_all() { files_.clear(); }
   // Frees a slice if one is due, and blocks for the disk. Returns when to step again, or kAllFreed.
   std::int64_t step();
 

@@ -14,8 +14,8 @@ constexpr std::uint64_t kLeastStretch = 256 << 20;
 
 std::optional<std::uint64_t> SpaceKeeper::cut(const Look& look) {
   if (!options_.moves_pages) return std::nullopt;
-  const std::uint64_t least =
-      is_nearly_full(look.size) ? options_.quota_bytes / 50 : options_.spare_bytes;
+  const std::uint64_t limit = is_disk_low_ ? look.size : options_.quota_bytes;
+  const std::uint64_t least = is_nearly_full(look.size) ? limit / 50 : options_.spare_bytes;
   const std::uint64_t spare = std::min(least, options_.spare_bytes);
   if (!is_moving_ && look.size > look.in_use + look.in_use / 5 + spare) {
     is_moving_ = true;

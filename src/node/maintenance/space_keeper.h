@@ -35,15 +35,18 @@ class SpaceKeeper {
   // Pages that lie behind so many bytes of the file move with the next commit; nothing if none do.
   std::optional<std::uint64_t> cut(const Look& look);
   bool is_moving() const { return is_moving_; }
+  // A disk that is nearly full counts like a quota that is nearly reached.
+  void set_disk_is_low(bool is_low) { is_disk_low_ = is_low; }
   // A file of this size is close to the quota.
   bool is_nearly_full(std::uint64_t size) const {
-    return options_.quota_bytes > 0 && size >= options_.quota_bytes / 10 * 9;
+    return is_disk_low_ || (options_.quota_bytes > 0 && size >= options_.quota_bytes / 10 * 9);
   }
   // That commit has looked through a part of the db, or the last part of it, and found some pages.
   void searched(std::uint64_t found, bool to_the_end, std::int64_t now_ns);
 
  private:
   Options options_;
+  bool is_disk_low_ = false;
   bool is_moving_ = false;
   std::uint64_t stretch_ = 0;  // bytes of the file that one search clears
   std::uint64_t front_ = 0;    // this search leaves the pages before it alone

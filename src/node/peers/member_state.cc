@@ -92,6 +92,7 @@ std::string member_state_json(const MemberState& state) {
   json.field_if("linked", hex_ids(state.linked));
   json.field_if("priority", state.priority);
   json.field_if("canLead", state.can_lead);
+  json.field_if("hasFullDisk", state.has_full_disk);
   json.field_if("awaitsRestore", state.awaits_restore);
   return json.end_object().take();
 }
@@ -126,6 +127,7 @@ Result<MemberState> parse_member_state(std::string_view json) {
   TRY(read_ids(object, "linked", state.linked));
   TRY(object.read("priority", state.priority));
   TRY(object.read("canLead", state.can_lead));
+  TRY(object.read("hasFullDisk", state.has_full_disk));
   return state;
 }
 

@@ -49,6 +49,7 @@ struct MemberState {
   std::vector<MemberId> linked = {};     // The other voters to and from which it has connections.
   std::int64_t priority = 0;             // --leader-priority
   bool can_lead = false;                 // It is a sound voter, and has kept up for a while.
+  bool has_full_disk = false;
 
   friend bool operator==(const MemberState&, const MemberState&) = default;
 };

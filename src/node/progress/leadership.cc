@@ -117,6 +117,8 @@ void Leadership::watch_self(const raft::RaftStatus& raft, Questions& questions) 
     has_break_ = true;
   Stall stall = own_.stall();
   if (stall == Stall::kNone && loses_large_packets_) stall = Stall::kLosesLargePackets;
+  if (follows(raft) && has_full_disk() && dependencies_.disk->declines_entries())
+    stall = Stall::kDiskFull;
   if (std::exchange(stall_, stall) == stall) return;
   const base::LogField self("local-member-id", cluster::to_hex(raft.id));
   if (stall_ == Stall::kNone)
@@ -150,7 +152,12 @@ LeaderInTrouble Leadership::assess(const raft::RaftStatus& raft) const {
   return leader;
 }
 
+bool Leadership::has_full_disk() const {
+  return dependencies_.disk != nullptr && dependencies_.disk->is_full.load();
+}
+
 bool Leadership::can_lead(const raft::RaftStatus& raft) const {
+  if (has_full_disk()) return false;
   return is_voter(raft, raft.id) && own_.kept_up_ticks() >= ticks(kKeepUpTimeouts << changes_) &&
          !slow_disk_.is_slow() && dependencies_.integrity.condition() == Condition::kSound;
 }
@@ -177,7 +184,8 @@ MemberState Leadership::describe(const raft::RaftStatus& raft) const {
           .applied = raft.applied,
           .linked = std::move(linked),
           .priority = options_.priority,
-          .can_lead = can_lead(raft)};
+          .can_lead = can_lead(raft),
+          .has_full_disk = has_full_disk()};
 }
 
 Leadership::Decision Leadership::decide(const raft::RaftStatus& raft,

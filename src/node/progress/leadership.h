@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/log.h"
+#include "node/disk_space/disk_state.h"
 #include "node/peers/survey.h"
 #include "node/progress/follower_progress.h"
 #include "node/progress/mtu_check.h"
@@ -42,6 +43,7 @@ class Leadership {
     base::Logger& logger;
     // It is called when this member gives up the lead, and the MTU is the likely cause.
     std::function<void()> on_mtu_handover = [] {};
+    const DiskState* disk = nullptr;  // Without it, the disk always has space.
   };
   struct Questions {
     bool of_commit_index = false;            // To the leader; the answer is for learn_commit().
@@ -72,6 +74,7 @@ class Leadership {
   void watch_followers(const raft::RaftStatus& raft);
   void watch_self(const raft::RaftStatus& raft, Questions& questions);
   LeaderInTrouble assess(const raft::RaftStatus& raft) const;
+  bool has_full_disk() const;
   bool can_lead(const raft::RaftStatus& raft) const;
   bool cares_about_priority(const raft::RaftStatus& raft) const;
   Decision continue_mtu_check(const raft::RaftStatus& raft,

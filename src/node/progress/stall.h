@@ -13,11 +13,13 @@ enum class Stall : std::uint8_t {
   kNoAnswer,
   kNoEntries,
   kNotApplying,
+  kDiskFull,
 };
 
 // Whether the member's watches may miss changes.
 constexpr bool is_behind(Stall stall) {
-  return stall == Stall::kNoAnswer || stall == Stall::kNoEntries || stall == Stall::kNotApplying;
+  return stall == Stall::kNoAnswer || stall == Stall::kNoEntries || stall == Stall::kNotApplying ||
+         stall == Stall::kDiskFull;
 }
 
 constexpr std::string_view reason_of(Stall stall) {
@@ -29,6 +31,7 @@ constexpr std::string_view reason_of(Stall stall) {
     case Stall::kNoAnswer: return "this member hears the leader, but gets no answers from it";
     case Stall::kNoEntries: return "this member is behind, and the leader's entries do not arrive";
     case Stall::kNotApplying: return "this member is behind, and applies no entries";
+    case Stall::kDiskFull: return "this member takes no entries, since its disk is full";
   }
   return "";
 }

@@ -1,0 +1,114 @@
+#include "node/disk_space/disk_alarm.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "cluster/full_disks.h"
+
+namespace etcd::node {
+
+namespace {
+
+constexpr std::chrono::milliseconds kAlarmLookInterval(50);
+// Under the alarm, a disk needs more space to count as not full. SpaceMeter judges anew by then.
+constexpr std::chrono::milliseconds kTimeToMeasure(500);
+// A transfer that fails holds up all writes for one election timeout.
+constexpr int kTimeoutsBetweenTransfers = 5;
+
+bool reports_full_disk(const MemberReport& report) {
+  return report.own_state() != nullptr && report.state->has_full_disk;
+}
+
+bool reports_space(const MemberReport& report) {
+  if (!report.state) return report.is_reachable;
+  return report.own_state() != nullptr && !report.state->has_full_disk;
+}
+
+}  // namespace
+
+bool has_full_disks_alarm(const cluster::View& cluster) {
+  return std::ranges::count(cluster.alarms, cluster::kFullDisksAlarm) > 0;
+}
+
+DiskAlarm::DiskAlarm(const Options& options, Dependencies dependencies)
+    : options_(options), with_(std::move(dependencies)), answers_(with_.wakeup) {}
+
+void DiskAlarm::step(Duration now) {
+  DiskState& disk = with_.board.disk;
+  if (std::vector<std::vector<MemberReport>> answers; is_surveying_ && answers_.drain(answers)) {
+    is_surveying_ = false;
+    decide(answers.front(), now);
+  }
+  const bool is_full = disk.is_full.load();
+  if (std::exchange(was_full_, is_full) != is_full) next_look_ = next_survey_ = now;
+  if (now < next_look_) return;
+  next_look_ = now + kAlarmLookInterval;
+  const auto cluster = with_.board.cluster.view();
+  const bool has_alarm = has_full_disks_alarm(*cluster);
+  if (disk.has_alarm.exchange(has_alarm) != has_alarm)
+    next_survey_ = has_alarm ? now + kTimeToMeasure : now;
+  if (!is_full) disk.others_have_space.store(false);
+  if ((!is_full && !has_alarm) || is_surveying_ || now < next_survey_) return;
+  next_survey_ = now + options_.election_timeout / 2;
+  begin_survey(*cluster);
+}
+
+void DiskAlarm::begin_survey(const cluster::View& cluster) {
+  std::vector<cluster::Member> others = cluster.members;
+  std::erase_if(others, [&](const cluster::Member& one) {
+    return one.is_learner || one.id == options_.member;
+  });
+  is_surveying_ = true;
+  with_.survey(others,
+               [this](std::vector<MemberReport> reports) { answers_.push(std::move(reports)); });
+}
+
+// `reports` are those of the other voters.
+void DiskAlarm::decide(const std::vector<MemberReport>& reports, Duration now) {
+  const auto cluster = with_.board.cluster.view();
+  const cluster::Member* const self = cluster->find(options_.member);
+  const bool is_voter = self != nullptr && !self->is_learner;
+  const bool is_full = with_.board.disk.is_full.load();
+  const std::ptrdiff_t voters = std::ssize(reports) + (is_voter ? 1 : 0);
+  const std::ptrdiff_t quorum = voters / 2 + 1;
+  const std::ptrdiff_t with_space = std::ranges::count_if(reports, reports_space);
+  with_.board.disk.others_have_space.store(is_full && with_space >= quorum);
+  if (!is_voter || with_.board.leader.load() == 0) return;
+
+  const std::ptrdiff_t full = std::ranges::count_if(reports, reports_full_disk) + (is_full ? 1 : 0);
+  if (has_full_disks_alarm(*cluster)) {
+    if (options_.is_manual || with_space + (is_full ? 0 : 1) < quorum) return;
+    with_.logger.info("ending the alarm NOSPACE, since a majority has disk space again");
+    propose(apply::AlarmAction::kDeactivate);
+  } else if (voters - full < quorum) {
+    with_.logger.warn("raising the alarm NOSPACE, since no majority has disk space",
+                      {{"full-members", full}, {"voting-members", voters}});
+    propose(apply::AlarmAction::kActivate);
+  } else if (is_full && with_.board.is_leader.load()) {
+    hand_over(reports, now);
+  }
+}
+
+void DiskAlarm::propose(apply::AlarmAction action) const {
+  with_.propose({.action = action,
+                 .member = cluster::kFullDisksAlarm.member,
+                 .alarm = cluster::kFullDisksAlarm.type});
+}
+
+// Go's members do not say how far they are, so they come after those that keep up.
+void DiskAlarm::hand_over(const std::vector<MemberReport>& reports, Duration now) {
+  const auto rank = [](const MemberReport& report) {
+    const MemberState state = report.state.value_or(MemberState());
+    return std::tuple(reports_space(report) && state.condition == Condition::kSound, state.can_lead,
+                      state.last_index);
+  };
+  const auto best = std::ranges::max_element(reports, {}, rank);
+  if (now < next_transfer_ || best == reports.end() || !std::get<0>(rank(*best))) return;
+  next_transfer_ = now + kTimeoutsBetweenTransfers * options_.election_timeout;
+  with_.logger.warn("full disk on the leader; transferring leadership",
+                    {{"local-member-id", cluster::to_hex(options_.member)}});
+  with_.transfer_lead(best->member.id);
+}
+
+}  // namespace etcd::node

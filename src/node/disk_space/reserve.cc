@@ -1,0 +1,58 @@
+#include "node/disk_space/reserve.h"
+
+#include <algorithm>
+
+namespace etcd::node {
+
+namespace {
+
+constexpr std::int64_t kFirstReleaseBytes = std::int64_t{256} << 10;
+
+}  // namespace
+
+Reserve::Reserve(base::FileSystem& files, std::string path)
+    : files_(files),
+      path_(std::move(path)),
+      bytes_(files.exists(path_) ? static_cast<std::int64_t>(files.file_size(path_).value_or(0))
+                                 : 0) {}
+
+std::int64_t Reserve::bytes() const {
+  const std::lock_guard lock(mutex_);
+  return bytes_;
+}
+
+// A call that fails may have taken a part of the space.
+void Reserve::grow_to(std::int64_t bytes) {
+  const std::lock_guard lock(mutex_);
+  if (bytes <= bytes_) return;
+  const auto file = files_.open(path_, base::OpenMode::kCreate);
+  if (!file) return;
+  if ((*file)->allocate(static_cast<std::uint64_t>(bytes))) {
+    bytes_ = bytes;
+  } else {
+    (void)(*file)->truncate(static_cast<std::uint64_t>(bytes_));
+  }
+}
+
+void Reserve::release_all() {
+  release(bytes());
+}
+
+bool Reserve::release(std::int64_t bytes) {
+  const std::lock_guard lock(mutex_);
+  if (bytes_ == 0) return false;
+  const std::int64_t kept = std::max<std::int64_t>(bytes_ - bytes, 0);
+  const auto file = files_.open(path_, base::OpenMode::kReadWrite);
+  if (!file && file.error().code == Errc::kNotExist) bytes_ = 0;  // A person has removed it.
+  if (!file || !(*file)->truncate(static_cast<std::uint64_t>(kept))) return false;
+  bytes_ = kept;
+  return true;
+}
+
+Status Reserve::retry(Status outcome, const std::function<Status()>& attempt) {
+  for (std::int64_t bytes = kFirstReleaseBytes; lacks_space(outcome) && release(bytes); bytes *= 2)
+    outcome = attempt();
+  return outcome;
+}
+
+}  // namespace etcd::node

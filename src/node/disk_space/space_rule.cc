@@ -1,0 +1,57 @@
+#include "node/disk_space/space_rule.h"
+
+#include <algorithm>
+
+namespace etcd::node {
+
+namespace {
+
+constexpr std::int64_t kMaxReserveBytes = std::int64_t{16} << 20;
+// A WAL of the usual kind takes space in such steps, and needs time to give some back.
+constexpr std::int64_t kTwoSegmentsBytes = 128'000'000;
+
+// `margin` is the free space above the level full.
+bool is_tight(std::int64_t margin, bool was_tight) {
+  return margin < (was_tight ? 2 : 1) * kTwoSegmentsBytes;
+}
+
+}  // namespace
+
+std::int64_t reserve_bytes_of(const VolumeSpace& volume) {
+  return std::min(kMaxReserveBytes, volume.size_bytes / 16);
+}
+
+SpaceLevel judge_space(const SpaceUse& use, const SpaceLevel& before) {
+  const std::int64_t reserve = reserve_bytes_of(use.data);
+  const std::int64_t free = use.data.free_bytes;
+  // Deletions write a record for each key, so a larger db needs more space for them.
+  const std::int64_t kept = 2 * reserve + use.db_in_use_bytes / 20;
+  // Free pages count half, since large records may be unable to use them, and the WAL cannot. While
+  // they are unknown, the volume stays as full as it was.
+  const std::int64_t pages = use.db_free_bytes.value_or(before.is_full ? 0 : 2 * kept) / 2;
+  const std::int64_t margin = std::min(free - reserve, free + pages - kept);
+  const std::int64_t left = free - use.unflushed_bytes;
+
+  SpaceLevel level;
+  level.is_tight = is_tight(free - kept, before.is_tight);
+  level.is_wal_tight = level.is_tight;
+  level.is_full = before.is_full ? left < 2 * reserve || left + pages < kept + 2 * reserve
+                                 : margin < use.unflushed_bytes;
+  level.is_exhausted = use.waits || left < reserve / 2;
+  level.usable_bytes = std::max<std::int64_t>(left + use.db_free_bytes.value_or(0) / 2, 0);
+  // Each byte goes to the WAL and to the db, whose pages may be half empty.
+  level.max_in_flight_bytes = std::max(margin, reserve) / 4;
+  if (use.wal) {
+    const std::int64_t wal_reserve = reserve_bytes_of(*use.wal);
+    const std::int64_t wal_margin = use.wal->free_bytes - wal_reserve;
+    level.is_wal_tight = is_tight(wal_margin, before.is_wal_tight);
+    level.is_full = level.is_full || wal_margin < (before.is_full ? 2 * wal_reserve : 0);
+    level.max_in_flight_bytes =
+        std::min(level.max_in_flight_bytes, std::max(wal_margin, wal_reserve) / 4);
+  }
+  level.is_full = level.is_full || level.is_exhausted;
+  level.is_low = level.is_full || margin < use.db_in_use_bytes / 4;
+  return level;
+}
+
+}  // namespace etcd::node

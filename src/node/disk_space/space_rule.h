@@ -1,0 +1,46 @@
+// How a member judges the free space of its volumes. Pure.
+//
+// The levels, from the first that a filling volume reaches to the last:
+//   tight      The volume cannot afford whole segments and old ones.
+//   low        Less than a quarter of the db is left before it is full.
+//   full       The remainder is for deletions and compactions.
+//   exhausted  Half of the reserve is spent, too.
+// Each limit follows the size of the volume or of the db, so that small volumes stay usable.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+namespace etcd::node {
+
+struct VolumeSpace {
+  std::int64_t free_bytes = 0;
+  std::int64_t size_bytes = 0;
+};
+
+struct SpaceUse {
+  VolumeSpace data;                     // Its free bytes include the reserve file.
+  std::optional<VolumeSpace> wal = {};  // It is set if the WAL has a volume of its own.
+  std::int64_t db_in_use_bytes = 0;
+  std::optional<std::int64_t> db_free_bytes = 0;  // They are unknown for a while after a start.
+  std::int64_t unflushed_bytes = 0;               // The db has yet to take them.
+  bool waits = false;                             // A write has found no space.
+};
+
+struct SpaceLevel {
+  bool is_tight = false;
+  bool is_wal_tight = false;
+  bool is_low = false;
+  bool is_full = false;
+  bool is_exhausted = false;
+  std::int64_t usable_bytes = 0;         // A flush can write so much.
+  std::int64_t max_in_flight_bytes = 0;  // So many may be on their way to the db without a risk.
+};
+
+// Returns the size of the reserve file. The other limits are multiples of it.
+std::int64_t reserve_bytes_of(const VolumeSpace& volume);
+
+// A volume leaves the levels tight and full only with clearly more space, so `before` counts.
+SpaceLevel judge_space(const SpaceUse& use, const SpaceLevel& before);
+
+}  // namespace etcd::node
