@@ -19,6 +19,7 @@ COMMAND = "a command that exits with 0 has done what it says"
 ONE_CLUSTER = "a procedure followed to its end leaves exactly one cluster"
 MAJORITY = "with a sound majority the cluster serves, and nothing is lost"
 NO_REFUSAL = "a restore is not refused where only one answer is possible"
+FULL_DISK = "a member whose disk is full keeps running"
 STAGED = "edited settings take effect only when the service starts the member"
 
 EXCHANGE_TIMEOUT_S = 10  # A member that exchanges its database has none for a moment.

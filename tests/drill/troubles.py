@@ -16,7 +16,7 @@ from harness.network import LARGE
 from harness.system import NoAnswer, run
 
 from drill.copies import ROTTEN, content
-from drill.judges import COMMAND, Violation
+from drill.judges import COMMAND, FULL_DISK, Violation
 from drill.restores import check_restored, save_backup
 from drill.site import Site, names
 
@@ -90,11 +90,25 @@ def rot(site: Site, hosts: list[Host]) -> None:
 
 
 def fill(site: Site, hosts: list[Host]) -> None:
+    """Another program takes all free space, and then also what the members give back."""
     site.note(f"fill the disks of {names(hosts)}")
-    site.trouble.disturbed.update(hosts)
-    for host in hosts:
-        host.disk.fill()
-        site.trouble.undo.append(host.disk.free)
+    trouble = site.trouble
+    is_calm = not (trouble.disturbed or trouble.damaged or trouble.misled)
+    ours = {host: host.service.process for host in hosts if host.started[-1:] == [site.ours]}
+    trouble.disturbed.update(hosts)
+    trouble.undo.extend(host.disk.free for host in hosts)
+    for _ in range(3):
+        for host in hosts:
+            host.disk.fill()
+        site.wait(1)
+    for host, process in ours.items() if is_calm else ():
+        if process and process.poll() is not None:
+            raise Violation(FULL_DISK, f"{host.name} has exited")
+        site.expect(FULL_DISK, f"{host.name} serves reads", partial(reads_locally, site, host))
+
+
+def reads_locally(site: Site, host: Host) -> bool:
+    return bool(site.client.call_once(host, "kv/range", {"key": "AA==", "serializable": True}))
 
 
 @contextmanager
