@@ -19,6 +19,8 @@ constexpr std::chrono::nanoseconds kMaxCommitDelay = std::chrono::seconds(10);
 
 // Sharing and caching a read takes several copies of its request.
 constexpr std::size_t kMaxSharedReadBytes = std::size_t{64} << 10;
+// A read of several keys reserves this much, which limits the answers that arrive at once.
+constexpr std::size_t kExpectedListBytes = std::size_t{1} << 20;
 
 bool is_outcome_unknown(rpc::GrpcCode code) {
   using enum rpc::GrpcCode;
@@ -50,6 +52,8 @@ std::string cache_key_of(client::RangeRequest request) {
 KvService::KvService(Upstream& upstream, const Options& options, base::Metrics& metrics)
     : upstream_(upstream),
       options_(options),
+      cache_({.bytes = static_cast<std::size_t>(
+                  options.memory->nominal_limit(base::MemoryKind::kCache))}),
       keys_(
           metrics.gauge("etcd_grpc_proxy_cache_keys_total", "Total number of keys/ranges cached")),
       hits_(metrics.gauge("etcd_grpc_proxy_cache_hits_total", "Total number of cache hits")),
@@ -70,7 +74,7 @@ void KvService::register_methods(rpc::ServiceTable& services) {
   add_write("Txn", client::TxnRequest::kMethod, keys_of_txn);
 }
 
-void KvService::range(rpc::UnaryCall call) {
+void KvService::range(rpc::UnaryCall call, Reservation reserved) {
   if (call.request().size() > kMaxSharedReadBytes) return read_alone(std::move(call));
   const client::Method& method = client::RangeRequest::kMethod;
   client::RangeRequest request;
@@ -82,6 +86,8 @@ void KvService::range(rpc::UnaryCall call) {
     if (const base::SharedBytes* const cached = find_cached(cache_key_of(request)))
       return respond(std::move(call), *cached);
   }
+  if (!reserved && !request.range_end.empty() && !request.count_only)
+    return reserve(std::move(call), lists_, kExpectedListBytes);
   const SharedCalls::Id id = upstream_.new_id();
   call.on_cancel([this, id] { reads_.remove(id); });
   auto start = [this, request, forwarded](SharedCalls::Id shared, std::optional<Time> deadline,
@@ -89,11 +95,40 @@ void KvService::range(rpc::UnaryCall call) {
     forwarded.deadline = deadline;
     read(shared, request, std::move(forwarded), std::move(on_answer));
   };
-  auto on_answer = [call = std::move(call)](Upstream::Answer answer) mutable {
-    respond(std::move(call), std::move(answer));
+  auto on_answer = [this, call = std::move(call),
+                    reserved = std::move(reserved)](Upstream::Answer answer) mutable {
+    finish_range(std::move(call), std::move(reserved), std::move(answer));
   };
   reads_.add({std::move(forwarded.message), std::move(forwarded.caller)}, std::move(start),
              {id, forwarded.deadline, std::move(on_answer)});
+}
+
+// Starts the read once its client has free memory of the queue's kind.
+void KvService::reserve(rpc::UnaryCall call, rpc::MemoryQueue& queue, std::size_t bytes) {
+  const std::shared_ptr<rpc::Account> account = call.info().origin.account;
+  auto start = [this, call = std::move(call), account, kind = queue.kind(), bytes]() mutable {
+    if (call.is_cancelled()) return;
+    auto reserved = std::make_unique<rpc::ClientCharge>(kind);
+    reserved->set(account, bytes);
+    range(std::move(call), std::move(reserved));
+  };
+  queue.must_wait(*account) ? void(queue.wait(account, std::move(start))) : start();
+}
+
+// A large answer for which there is no memory is dropped, and read again once its size is reserved.
+void KvService::finish_range(rpc::UnaryCall call, Reservation reserved, Upstream::Answer answer) {
+  const bool is_retry = reserved && reserved->kind() == retries_.kind();
+  reserved.reset();
+  if (!is_retry && answer && answer->size() > rpc::kMaxLightBytes &&
+      !has_free_memory(*call.info().origin.account, retries_.kind())) {
+    return reserve(std::move(call), retries_, answer->size());
+  }
+  respond(std::move(call), std::move(answer));
+}
+
+void KvService::update_size() {
+  keys_.set(static_cast<double>(cache_.size()));
+  cache_charge_.set(static_cast<std::int64_t>(cache_.bytes()));
 }
 
 const base::SharedBytes* KvService::find_cached(const std::string& cache_key) {

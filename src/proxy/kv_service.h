@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "base/metrics.h"
@@ -16,6 +17,7 @@
 #include "proxy/read_cache.h"
 #include "proxy/shared_calls.h"
 #include "proxy/upstream.h"
+#include "rpc/client_memory.h"
 #include "rpc/service.h"
 
 namespace etcd::proxy {
@@ -25,6 +27,7 @@ class KvService {
   struct Options {
     // No response is older than an earlier one (--experimental-serializable-ordering).
     bool orders_reads = false;
+    std::shared_ptr<base::MemoryBudget> memory = std::make_shared<base::MemoryBudget>();
   };
 
   // The references must outlive it.
@@ -34,7 +37,11 @@ class KvService {
   void forward_and_clear_cache(const client::Method& method, rpc::UnaryCall call);
 
  private:
-  void range(rpc::UnaryCall call);
+  using Reservation = std::unique_ptr<rpc::ClientCharge>;
+
+  void range(rpc::UnaryCall call, Reservation reserved = nullptr);
+  void reserve(rpc::UnaryCall call, rpc::MemoryQueue& queue, std::size_t bytes);
+  void finish_range(rpc::UnaryCall call, Reservation reserved, Upstream::Answer answer);
   const base::SharedBytes* find_cached(const std::string& cache_key);
   void read(Upstream::CallId id, const client::RangeRequest& request, Upstream::Request forwarded,
             Upstream::OnAnswer on_answer);
@@ -44,12 +51,15 @@ class KvService {
   void write(client::Method method, rpc::UnaryCall call, ChangedKeys keys);
   void note_write(const Upstream::Answer& answer);
   std::int64_t real_time_ns();
-  void update_size() { keys_.set(static_cast<double>(cache_.size())); }
+  void update_size();
 
   Upstream& upstream_;
   const Options options_;
   SharedCalls reads_{[this](SharedCalls::Id call) { upstream_.cancel(call); }};
-  ReadCache cache_{{}};
+  ReadCache cache_;
+  base::MemoryCharge cache_charge_{options_.memory, base::MemoryKind::kCache};
+  rpc::MemoryQueue lists_{upstream_.loop(), base::MemoryKind::kLargeRequests};
+  rpc::MemoryQueue retries_{upstream_.loop(), base::MemoryKind::kAnswers};
   std::int64_t newest_revision_ = 0;  // It is tracked only if reads are ordered.
   std::int64_t written_revision_ = 0;
   std::int64_t in_doubt_until_ns_ = 0;

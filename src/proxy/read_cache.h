@@ -49,6 +49,7 @@ class ReadCache {
   void clear();
 
   std::size_t size() const { return answers_.size(); }
+  std::size_t bytes() const { return bytes_; }
 
  private:
   // Unlike a KeyRange, this owns its bytes.

@@ -59,6 +59,7 @@ class ClientCharge {
     if (bytes_ != 0) set(nullptr, 0);
   }
   std::size_t bytes() const { return bytes_; }
+  MemoryKind kind() const { return kind_; }
 
  private:
   const MemoryKind kind_;
@@ -76,6 +77,7 @@ class MemoryQueue {
   MemoryQueue(const MemoryQueue&) = delete;
   MemoryQueue& operator=(const MemoryQueue&) = delete;
 
+  MemoryKind kind() const { return kind_; }
   // True if there is no free memory for the client, or if earlier work of it waits.
   bool must_wait(const Account& account) const;
   // Runs `task` when there is free memory for the client, never within this call.

@@ -101,15 +101,15 @@ def test_proxy_keeps_its_budget_beside_slow_readers(cluster: Cluster, ours: Path
     [host] = cluster.bootstrap(ours)
     for number in range(10):
         put_large(host, f"a{number}")
-    for number in range(100):  # The proxy would share equal requests.
+    for number in range(40):  # The proxy would share equal requests.
         request = b"\n\x01a\x12\x02b" + bytes([number])
         (host.root / f"list{number}").write_bytes(b"\0" + len(request).to_bytes(4) + request)
     sh = Shell(host)
     flags = f"--endpoints {host.client_url} --listen-addr {PROXY} --memory-budget {BUDGET}"
     grpc = "--http2-prior-knowledge -H content-type:application/grpc --data-binary @$file"
-    reader = f"curl -s -m 8 {grpc} {PROXY}/etcdserverpb.KV/Range | (sleep 3; wc -c >>sizes)"
+    reader = f"curl -s {grpc} {PROXY}/etcdserverpb.KV/Range | (sleep 3; wc -c >>sizes)"
     with sh.background(f"etcd grpc-proxy start {flags}") as proxy:
         sh.retry(f"curl -fsS http://{PROXY}/health")
         assert peak_beside(sh, proxy.process.pid, f"for file in list*; do {reader} & done") < BUDGET
-        assert max(map(int, sh("cat sizes").split())) > 10_000_000
+        assert min(map(int, sh("cat sizes").split())) > 10_000_000
         assert sh(f"ETCDCTL_ENDPOINTS={PROXY} etcdctl get a --prefix | wc -l") == "20"

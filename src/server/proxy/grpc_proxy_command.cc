@@ -163,6 +163,7 @@ Status run(const GrpcProxyFlags& flags, const std::vector<std::string>& argument
   api::ServingMetrics serving(metrics);
   api::export_memory(memory.budget(), metrics);
   proxy::GrpcProxy::Options options = proxy_options(flags);
+  options.kv.memory = memory.budget();
   TRY_ASSIGN(options.pages.tls, pages_tls(flags, endpoints.front(), log));
   options.pages.run_blocking = [&](proxy::BlockingJob job) { names.push(std::move(job)); };
   options.pages.own_metrics = [&] {
