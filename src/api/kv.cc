@@ -84,7 +84,8 @@ void Kv::range_now(rpc::UnaryCall call, const apply::RangeRequest& request) {
   auto result = mvcc::range(*view, options);
   const std::size_t bytes = result ? LargeRange::bytes_of(*result) : 0;
   const bool is_too_large = !result && result.error().code == Errc::kRequestTooLarge;
-  if (is_too_large || long_reads_.takes(call.info(), bytes)) return long_reads_.run(std::move(call), request);
+  if (is_too_large || long_reads_.takes(call.info(), bytes))
+    return long_reads_.run(std::move(call), request);
   context_.metrics.observe_range(result.has_value(), context_.clock.monotonic_ns() - begun_ns);
   if (!result) return replies_.answer(std::move(call), RequestType::kRange, fail(result.error()));
   if (result->count == 0 && !request.serializable && context_.progress_on_read.has_listeners()) {
@@ -96,7 +97,8 @@ void Kv::range_now(rpc::UnaryCall call, const apply::RangeRequest& request) {
   lane.note_keys(call.info(), {request.key, keys_read(options, count), bytes});
   base::Rope response;
   if (bytes >= LargeRange::kLargeBytes) {
-    response = base::Rope(std::make_unique<LargeRange>(header, std::move(view), std::move(*result), bytes, lane.loop(), call.info().origin.account));
+    response = base::Rope(std::make_unique<LargeRange>(header, std::move(view), std::move(*result),
+                                                       bytes, lane.loop(), call.info().origin));
   } else {
     response = apply::encode_range_response(header, *result);
   }
@@ -185,6 +187,8 @@ void Kv::txn_now(rpc::UnaryCall call, apply::TxnRequest request) {
   call.progress().work_ns = context_.clock.monotonic_ns();
   apply::OperationCounts counts;
   auto result = apply::run_read_txn(*view, request, context_.lanes.here().header(*view), counts);
+  if (result && long_reads_.lacks_memory(call.info(), result->response.size()))
+    return long_reads_.run(std::move(call), std::move(request));
   context_.metrics.count(counts);
   if (!result) return replies_.answer(std::move(call), RequestType::kReadonlyTxn, fail(result.error()));
   context_.lanes.here().note_keys(call.info(),

@@ -1,5 +1,5 @@
-// LargeRange: the answer to a Range that lists much, encoded while it is sent, so that it never lies in memory as a whole and its first bytes leave
-// at once.
+// LargeRange: the answer to a Range that lists much, encoded while it is sent, so that it never
+// lies in memory as a whole and its first bytes leave at once.
 //
 // Owner: the Rope of the response, on its connection's loop. It begins with the ReadView that it
 // reads. For a slow client it soon keeps only the db's version, which takes no private memory. But
@@ -10,7 +10,6 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -19,6 +18,7 @@
 #include "base/bytes.h"
 #include "mvcc/range.h"
 #include "mvcc/read_view.h"
+#include "rpc/call.h"
 #include "rpc/client_memory.h"
 #include "rpc/loop.h"
 
@@ -30,8 +30,8 @@ class LargeRange final : public base::RopeSource {
   static constexpr std::size_t kLargeBytes = 256 * 1024;
   static constexpr std::int64_t kPatienceNs = 5'000'000'000;
   static constexpr std::chrono::nanoseconds kViewTime = std::chrono::milliseconds(100);
-  // Until then, only a few answers are copied. From then on the copy counts as waiting for memory,
-  // which ends connections that read nothing (rpc/connection.h).
+  // Until then, only a few answers are copied. If this one cannot be copied even then, its client
+  // must keep reading: see TurnQueue::add_overdue_answers().
   static constexpr std::chrono::nanoseconds kOverdueTime = std::chrono::seconds(30);
   static constexpr std::size_t kCopiedAtOnce = 1024 * 1024;
 
@@ -42,8 +42,8 @@ class LargeRange final : public base::RopeSource {
   static std::size_t memory_of(const mvcc::RangeResult& result);
 
   // `result` is of `view`, and `kv_bytes` what bytes_of() says of it. On the thread of `loop`, which must outlive it.
-  LargeRange(const apply::ResponseHeader& header, mvcc::ReadViewRef view, mvcc::RangeResult result, std::size_t kv_bytes, rpc::Loop& loop,
-             std::shared_ptr<rpc::Account> account);
+  LargeRange(const apply::ResponseHeader& header, mvcc::ReadViewRef view, mvcc::RangeResult result,
+             std::size_t kv_bytes, rpc::Loop& loop, rpc::Origin origin);
   ~LargeRange() override;
 
   std::size_t size() const override { return left_; }
@@ -55,14 +55,14 @@ class LargeRange final : public base::RopeSource {
   void on_timer();
   void release_view();
   bool may_copy() const;
-  void set_waiting(bool is_waiting);
+  void set_overdue(bool is_overdue);
   void copy_some();
 
   rpc::Loop& loop_;
-  const std::shared_ptr<rpc::Account> account_;
+  const rpc::Origin origin_;
   const std::int64_t begun_ns_;
   rpc::ClientCharge charge_{rpc::MemoryKind::kAnswers};
-  bool is_waiting_ = false;  // for memory
+  bool is_overdue_ = false;
   mvcc::ReadViewRef view_;
   std::optional<bolt::ReadTx> db_;  // After view_, until the remainder is copied.
   mvcc::RangeResult result_;

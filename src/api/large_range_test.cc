@@ -5,6 +5,7 @@
 #include "base/rng.h"
 #include "mvcc/testing/store_rig.h"
 #include "rpc/testing/manual_clock.h"
+#include "rpc/turns.h"
 
 namespace etcd::api {
 namespace {
@@ -19,7 +20,10 @@ class LargeRangeTest : public ::testing::Test {
   }
 
   mvcc::RangeResult all() { return mvcc::range(*store_.view(), {.key = "key", .range_end = "kez"}).value(); }
-  std::unique_ptr<LargeRange> large() { return std::make_unique<LargeRange>(header_, store_.view(), all(), LargeRange::bytes_of(all()), loop_, account_); }
+  std::unique_ptr<LargeRange> large() {
+    return std::make_unique<LargeRange>(header_, store_.view(), all(), LargeRange::bytes_of(all()),
+                                        loop_, rpc::Origin{account_, connection_});
+  }
   std::string expected() {
     const mvcc::ReadViewRef view = store_.view();
     return apply::encode_range_response(header_, all()).flatten();
@@ -41,6 +45,9 @@ class LargeRangeTest : public ::testing::Test {
   base::Rng rng_{4};
   rpc::testing::ManualClock clock_;
   rpc::Loop loop_{clock_};
+  rpc::Turns turns_{clock_, {}};
+  const std::shared_ptr<rpc::TurnQueue> connection_ =
+      std::make_shared<rpc::TurnQueue>(turns_, account_);
   mvcc::testing::StoreRig store_;
   apply::ResponseHeader header_{.cluster = ClusterId(1), .member = MemberId(2), .revision = Revision(3), .term = Term(4)};
 };
@@ -97,24 +104,25 @@ TEST_F(LargeRangeTest, WhatASlowClientHasNotTakenIsCopiedInParts) {
   EXPECT_EQ(out + drain(*range), whole);
 }
 
-TEST_F(LargeRangeTest, CopiesOnlyTheTailWithoutFreeMemoryAndThenWaitsForSome) {
+TEST_F(LargeRangeTest, CopiesOnlyTheTailWithoutFreeMemoryAndThenIsOverdue) {
   account_->budget().set_ceiling(rpc::MemoryKind::kAnswers, 100'000);
   store_.flush();
   store_.put("key7", std::string(20'000, 't'));
   const std::string whole = expected();
   auto range = large();
+  EXPECT_GT(charged(), 20'000);
   pass(std::chrono::nanoseconds(LargeRange::kPatienceNs));
   for (int i = 0; i < kManyKeys; ++i) store_.put("key" + std::to_string(i), "newer");
   store_.flush();
   EXPECT_GT(charged(), 20'000);
   EXPECT_LT(charged(), 40'000);
-  EXPECT_FALSE(account_->budget().has_waiters(rpc::MemoryKind::kAnswers));
+  EXPECT_FALSE(connection_->has_overdue_answers());
   pass(LargeRange::kOverdueTime);
-  EXPECT_TRUE(account_->budget().has_waiters(rpc::MemoryKind::kAnswers));
+  EXPECT_TRUE(connection_->has_overdue_answers());
   EXPECT_EQ(drain(*range), whole);
   range.reset();
   EXPECT_EQ(charged(), 0);
-  EXPECT_FALSE(account_->budget().has_waiters(rpc::MemoryKind::kAnswers));
+  EXPECT_FALSE(connection_->has_overdue_answers());
 }
 
 }  // namespace

@@ -137,8 +137,12 @@ bool is_long(const Context& context, const mvcc::ReadView& view, const mvcc::Ran
 }
 
 bool LongReads::takes(const rpc::CallInfo& call, std::size_t answer_bytes) const {
-  if (!context_.options.read_elsewhere || answer_bytes <= rpc::kMaxLightBytes) return false;
-  return answer_bytes > kBytesOnLoop ||
+  return (context_.options.read_elsewhere && answer_bytes > kBytesOnLoop) ||
+         lacks_memory(call, answer_bytes);
+}
+
+bool LongReads::lacks_memory(const rpc::CallInfo& call, std::size_t answer_bytes) const {
+  return answer_bytes > rpc::kMaxLightBytes && context_.options.read_elsewhere &&
          !has_free_memory(*call.origin.account, rpc::MemoryKind::kAnswers);
 }
 
@@ -264,7 +268,9 @@ void LongReads::answer(Read& read, RangeJob& job) {
   const std::int64_t keys = keys_read(apply::range_options(job.request), count);
   context_.lanes.here().note_keys(read.call.info(), {job.request.key, keys, job.bytes});
   if (job.bytes < LargeRange::kLargeBytes) return reply(read, RequestType::kRange, apply::encode_range_response(read.header, *job.result), count);
-  auto large = std::make_unique<LargeRange>(read.header, std::move(read.view), std::move(*job.result), job.bytes, read.loop, read.account());
+  auto large =
+      std::make_unique<LargeRange>(read.header, std::move(read.view), std::move(*job.result),
+                                   job.bytes, read.loop, read.call.info().origin);
   reply(read, RequestType::kRange, base::Rope(std::move(large)), count);
 }
 
@@ -291,7 +297,8 @@ std::unique_ptr<base::RopeSource> LongReads::watched(base::Rope answer, const Re
   events.on_gone = [this, peer = read.peer, &loop = read.loop](std::size_t slow) {
     loop.post([this, peer, slow] { slow == 0 ? next(peer) : forget_slow(peer, slow); });
   };
-  return std::make_unique<WatchedAnswer>(std::move(answer), read.loop, read.account(), std::move(events));
+  return std::make_unique<WatchedAnswer>(std::move(answer), read.loop, read.account(),
+                                         std::move(events));
 }
 
 // Lets the next read begin although the answer is still here. False if too much is.

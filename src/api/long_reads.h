@@ -44,8 +44,9 @@ class LongReads {
   static constexpr std::size_t kBytesOnLoop = 4 << 20;
 
   // Few keys may be many bytes. False also where there is no thread for it.
-  // While the client has no free memory, it also takes smaller answers, which then wait for some.
   bool takes(const rpc::CallInfo& call, std::size_t answer_bytes) const;
+  // True if such an answer should be dropped, and the read should wait here for memory.
+  bool lacks_memory(const rpc::CallInfo& call, std::size_t answer_bytes) const;
   // Returns how many bytes of records a Range may read on the loop.
   std::size_t max_bytes_on_loop() const {
     return context_.options.read_elsewhere ? kBytesOnLoop : mvcc::RangeOptions().max_bytes;

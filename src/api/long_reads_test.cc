@@ -211,6 +211,21 @@ TEST_F(LongReadsTest, WaitsForMemoryWhileSmallReadsPass) {
   EXPECT_EQ(count_of(rig_.outcome_of(list)), 1000);
 }
 
+TEST_F(LongReadsTest, PostponesATxnOfFewKeysAndManyBytesWithoutFreeMemory) {
+  base::MemoryCharge others(rig_.memory, base::MemoryKind::kAnswers);
+  others.set(rig_.memory->limit(base::MemoryKind::kAnswers) + 1);
+  rig_.memory->observe(rig_.memory->total());
+  etcdserverpb::TxnRequest txn;
+  ASSERT_TRUE(txn.add_success()->mutable_request_range()->ParseFromString(all_keys(1000)));
+  const auto list = rig_.begin("KV/Txn", txn.SerializeAsString());
+  run_one_job();
+  EXPECT_FALSE(rig_.answer_of(list).ended);
+  others.set(0);
+  rig_.pass(10'000'000);
+  run_one_job();
+  EXPECT_EQ(keys_in(rig_.outcome_of(list)), 1000);
+}
+
 TEST_F(LongReadsTest, ALeaderIsLookedForElsewhereAmongManyCandidates) {
   for (int i = 0; i < kKeys; ++i) rig_.node.store.put("e/" + std::to_string(i), "");
   v3electionpb::LeaderRequest request;

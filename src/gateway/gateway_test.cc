@@ -206,6 +206,20 @@ TEST(Gateway, ConvertsALongListOnlyAsFastAsItsClientReads) {
               Messages().of("/etcdserverpb.KV/Range").response.to_json(list.SerializeAsString()));
 }
 
+TEST(Gateway, CountsALongListAndGivesItsLengthToAClientOfHttp10) {
+  etcdserverpb::RangeResponse list;
+  for (int i = 0; i < 500; ++i) list.add_kvs()->set_value(std::string(1000, 'v'));
+  World world;
+  world.on_range = [&](rpc::UnaryCall call) { std::move(call).respond(encoded(list)); };
+  world.run([&] { world.calls->receive("POST /v3/kv/range HTTP/1.0\r\n\r\n"); });
+  EXPECT_GT(world.shard->memory().used(rpc::MemoryKind::kAnswers), 1'000'000);
+  for (int pass = 0; pass < 100; ++pass) world.run([] {});
+  const Answer answer = parsed(world.output());
+  EXPECT_GT(answer.body.size(), 500'000U);
+  EXPECT_TRUE(answer.has("Content-Length: " + std::to_string(answer.body.size())));
+  EXPECT_EQ(world.shard->memory().used(rpc::MemoryKind::kAnswers), 0);
+}
+
 TEST(Gateway, AClientMayLeaveWhileItsAnswerBecomesJson) {
   World world;
   world.on_range = answer_much;

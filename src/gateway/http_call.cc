@@ -23,7 +23,7 @@ void HttpCall::begin(const rpc::HttpRequest& request, const Route& route, const 
   listen_to_client();
   JsonCallEvents events;
   events.on_message = [this](std::string json) { on_message(std::move(json)); };
-  if (!is_stream_) events.on_piece = [this](std::string text) { write(std::move(text)); };
+  if (!request.is_http10) events.on_piece = [this](std::string text) { write(std::move(text)); };
   events.on_end = [this](const rpc::GrpcStatus& status) { on_end(status); };
   call_ = std::make_unique<JsonCall>(client, *method, messages, std::move(head.call), std::move(events));
   if (!is_stream_ && run_elsewhere) call_->convert_elsewhere(run_elsewhere);

@@ -23,11 +23,12 @@ rpc::GrpcStatus invalid(std::string text) {
 
 }  // namespace
 
-JsonCall::JsonCall(const rpc::LocalClient& client, const rpc::Method& method, const MethodMessages& messages,
-                   rpc::LocalCallHead head, JsonCallEvents events)
+JsonCall::JsonCall(const rpc::LocalClient& client, const rpc::Method& method,
+                   const MethodMessages& messages, rpc::LocalCallHead head, JsonCallEvents events)
     : client_(client),
       messages_(messages),
       is_bidi_(std::holds_alternative<rpc::BidiHandler>(method.handler)),
+      is_unary_(std::holds_alternative<rpc::UnaryHandler>(method.handler)),
       events_(std::move(events)) {
   rpc::LocalCallEvents of_call;
   of_call.on_wanted = [this] { pump(); };
@@ -115,13 +116,17 @@ void JsonCall::make(std::string request) {
 
 void JsonCall::on_message(base::Rope message) {
   if (over_) return;
-  if (events_.on_piece && message.size() > kMaxWholeBytes) {
+  if (is_unary_ && message.size() > kMaxWholeBytes) {
+    const std::size_t encoded_bytes = message.source() == nullptr ? message.size() : 0;
+    const std::size_t text_bytes = events_.on_piece ? 0 : message.size() / 3 * 4;
+    charge_.set(client_.origin().account, encoded_bytes + text_bytes);
     parts_.emplace(std::move(message), kPartBytes);
     call_->pause();
     return convert_later();
   }
   auto json = messages_.response.to_json(message.flatten());
-  json ? events_.on_message(std::move(*json)) : end({rpc::GrpcCode::kInternal, json.error().detail});
+  json ? events_.on_message(std::move(*json))
+       : end({rpc::GrpcCode::kInternal, json.error().detail});
 }
 
 void JsonCall::pause() {
@@ -156,10 +161,17 @@ void JsonCall::convert() {
 
 void JsonCall::tell_piece(Result<std::string> text, bool is_last) {
   is_converting_ = false;
-  if (!text || is_last) parts_.reset();
   if (!text) return end({rpc::GrpcCode::kInternal, text.error().detail});
-  events_.on_piece(std::move(*text));
-  is_last ? call_->resume() : convert_later();
+  events_.on_piece ? events_.on_piece(std::move(*text)) : void(gathered_ += *text);
+  if (!is_last) return convert_later();
+  if (!events_.on_piece) events_.on_message(std::exchange(gathered_, {}));
+  drop_parts();
+  call_->resume();
+}
+
+void JsonCall::drop_parts() {
+  parts_.reset();
+  charge_.clear();
 }
 
 void JsonCall::end(const rpc::GrpcStatus& status) {
@@ -169,7 +181,7 @@ void JsonCall::end(const rpc::GrpcStatus& status) {
 
 void JsonCall::cancel() {
   over_ = true;
-  parts_.reset();
+  drop_parts();
   call_->cancel();
 }
 

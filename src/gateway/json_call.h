@@ -17,6 +17,7 @@
 #include "gateway/json_splitter.h"
 #include "gateway/messages.h"
 #include "gateway/routes.h"
+#include "rpc/client_memory.h"
 #include "rpc/local_call.h"
 #include "rpc/status.h"
 
@@ -69,18 +70,22 @@ class JsonCall {
   void end(const rpc::GrpcStatus& status);
   void on_message(base::Rope message);
   void convert_later();
+  void drop_parts();
   void convert();
   void tell_piece(Result<std::string> text, bool is_last);
 
   const rpc::LocalClient client_;
   const MethodMessages& messages_;
   const bool is_bidi_;
+  const bool is_unary_;
   JsonCallEvents events_;
   JsonSplitter splitter_;
   std::unique_ptr<rpc::LocalCall> call_;
   const RunElsewhere* run_elsewhere_ = nullptr;
   std::optional<JsonParts> parts_;  // While it is set, call_ is paused, so that its end waits.
-  bool is_converting_ = false;      // The next of parts_ is under way.
+  std::string gathered_;            // The pieces so far, without on_piece.
+  rpc::ClientCharge charge_{rpc::MemoryKind::kAnswers};  // For those two.
+  bool is_converting_ = false;                           // The next of parts_ is under way.
   bool is_paused_ = false;
   bool hungry_ = false;      // nothing whole is left of the text
   bool input_over_ = false;  // the method gets no more messages

@@ -34,7 +34,8 @@ void ClientCharge::set(const std::shared_ptr<Account>& account, std::size_t byte
 
 bool MemoryQueue::must_wait(const Account& account) const {
   const auto first = waiters_.lower_bound({account.client.id, 0});
-  const bool has_earlier = first != waiters_.end() && std::get<0>(first->first) == account.client.id;
+  const bool has_earlier =
+      first != waiters_.end() && std::get<0>(first->first) == account.client.id;
   return has_earlier || !has_free_memory(account, kind_);
 }
 

@@ -1,5 +1,6 @@
 // How the clients of a server share a base::MemoryBudget.
-// ClientCharge: the bytes that one owner counts for a client. MemoryQueue: work that waits for some.
+// ClientCharge: the bytes that one owner counts for a client.
+// MemoryQueue: work that waits for memory.
 //
 // A client is greedy while it holds more than a sixteenth of a kind's limit on one loop. A greedy
 // client gets no more once half the limit is used; the other half is kept for the rest. Free memory

@@ -45,7 +45,7 @@ class ClientMemoryTest : public ::testing::Test {
                     call.set_events({.on_message = [call](const base::SharedBytes&) mutable {
                       call.send(base::Rope(std::string("renewed")));
                     }});
-                    call.read(1000);
+                    call.read(10000);
                   }));
     HttpHandler http = [this](const HttpRequest&, HttpResponder responder) {
       responders_.push_back(std::move(responder));
@@ -171,10 +171,10 @@ TEST_F(ClientMemoryTest, ServesRenewalsAndOtherMethodsWhenNoMemoryIsLeft) {
   const std::size_t before = calls_.size();
   greedy.h2.call("/test.T/Compact", "c");
   const std::int32_t renewals = greedy.h2.open_call("/test.T/Renew");
-  for (int i = 0; i < 20; ++i) greedy.h2.send(renewals, testing::framed("lease"), false);
+  for (int i = 0; i < 2000; ++i) greedy.h2.send(renewals, testing::framed("lease"), false);
   run();
   EXPECT_EQ(calls_.size(), before + 1);
-  EXPECT_EQ(greedy.h2.answer(renewals).messages().size(), 20U);
+  EXPECT_EQ(greedy.h2.answer(renewals).messages().size(), 2000U);
 }
 
 TEST_F(ClientMemoryTest, CountsCanceledCallsWhileTheirHandlersHaveThem) {
@@ -252,6 +252,20 @@ TEST_F(ClientMemoryTest, ClosesAStalledReaderOnlyIfOthersWaitForItsMemory) {
   EXPECT_TRUE(has_run);
   EXPECT_TRUE(stalled.is_closed);
   EXPECT_FALSE(idle.is_closed);
+}
+
+TEST_F(ClientMemoryTest, ClosesOnlyTheStalledReaderThatHasAnOverdueAnswer) {
+  Remote& overdue = connect_h2("10.0.0.1");
+  Remote& other = connect_h2("10.0.0.1");
+  flood(overdue, 1, 1);
+  for (Remote* stalled : {&overdue, &other}) {
+    stalled->reads = false;
+    stalled->h2.call("/test.T/List", "");
+  }
+  calls_.front().info().origin.turns->add_overdue_answers(1);
+  run(std::chrono::seconds(6));
+  EXPECT_TRUE(overdue.is_closed);
+  EXPECT_FALSE(other.is_closed);
 }
 
 TEST_F(ClientMemoryTest, ClosesSlowReadersOnlyIfTheProcessReallyLacksMemory) {

@@ -8,6 +8,7 @@
 
 #include "rpc/h1_calls.h"
 #include "rpc/h2_calls.h"
+#include "rpc/tcp_options.h"
 
 namespace etcd::rpc {
 
@@ -211,6 +212,29 @@ void Connection::note_backlog() {
   owner_.watch_readers();
 }
 
+bool Connection::is_too_slow() {
+  constexpr MemoryKind kAnswers = MemoryKind::kAnswers;
+  const base::MemoryBudget& memory = shard_.memory();
+  const TurnQueue& turns = protocol_->turns();
+  if (turns.account()->held(kAnswers) == 0) return false;
+  const bool has_much = unsent_bytes() > OutputBatch::kFullBytes;
+  const bool is_slow = shard_.now_ns() - behind_since_ns_.value_or(shard_.now_ns()) >=
+                       (has_much ? kSlowReaderTime : kStalledReaderTime).count();
+  if (is_slow && memory.is_nearly_spent() && memory.used(kAnswers) > memory.limit(kAnswers))
+    return true;
+  return is_stalled() && (memory.has_waiters(kAnswers) || turns.has_overdue_answers());
+}
+
+// A socket may take nothing for a long time although its client reads, since its buffer is large.
+bool Connection::is_stalled() {
+  if (blocked_ != nullptr && shard_.now_ns() - progress_ns_ >= kSlowReaderTime.count()) {
+    const std::uint64_t acknowledged = acknowledged_bytes(channel_->fd());
+    if (acknowledged != std::exchange(acknowledged_bytes_, acknowledged))
+      progress_ns_ = shard_.now_ns();
+  }
+  return shard_.now_ns() - progress_ns_ >= kStalledReaderTime.count();
+}
+
 void Connection::note_output() {
   count_answers();
   if (std::exchange(noted_, true)) return;
@@ -386,27 +410,16 @@ void Connections::watch_readers() {
 // A stalled reader goes if other work waits for its memory. If the process is about to exceed its
 // budget, slow readers go too, the one with most output first.
 void Connections::disconnect_slow_readers() {
-  const base::MemoryBudget& memory = shard_->memory();
   std::vector<Connection*> behind;
   for (Connection* one = first_; one != nullptr; one = one->next_) {
     if (one->behind_since_ns_ && one->protocol_ != nullptr) behind.push_back(one);
   }
   if (!behind.empty()) watch_readers();
-  const bool is_wanted = memory.has_waiters(MemoryKind::kAnswers);
-  if (!is_wanted && !memory.is_nearly_spent()) return;
   std::ranges::sort(behind, std::greater<>(), &Connection::unsent_bytes);
   std::size_t closed = 0;
   std::string largest;
   for (Connection* one : behind) {
-    const std::int64_t now_ns = shard_->now_ns();
-    const bool is_stalled = now_ns - one->progress_ns_ >= kStalledReaderTime.count();
-    const bool has_much = one->unsent_bytes() > OutputBatch::kFullBytes;
-    const bool is_slow = now_ns - one->behind_since_ns_.value_or(now_ns) >=
-                         (has_much ? kSlowReaderTime : kStalledReaderTime).count();
-    const bool is_over = memory.is_nearly_spent() &&
-                         memory.used(MemoryKind::kAnswers) > memory.limit(MemoryKind::kAnswers);
-    const std::int64_t held = one->protocol_->turns().account()->held(MemoryKind::kAnswers);
-    if (held == 0 || !((is_wanted && is_stalled) || (is_over && is_slow))) continue;
+    if (!one->is_too_slow()) continue;
     if (closed++ == 0) largest = one->peer_->address;
     destroy(one);
   }
@@ -414,7 +427,7 @@ void Connections::disconnect_slow_readers() {
   shard_->logger().warn("closed connections that do not read their answers; memory is short",
                         {{"connections", closed},
                          {"remote-addr", largest},
-                         {"memory-budget-bytes", memory.total()}});
+                         {"memory-budget-bytes", shard_->memory().total()}});
 }
 
 void Connections::destroy(Connection* connection) {

@@ -57,6 +57,8 @@ class Connection {
   std::size_t unsent_bytes() const;
   void count_answers();
   void note_backlog();
+  bool is_too_slow();
+  bool is_stalled();
   bool must_postpone_output() const;
   void write_some();
   bool write_out(OutputBatch& batch);
@@ -93,6 +95,7 @@ class Connection {
   std::optional<std::int64_t> behind_since_ns_;  // Since then, some output has always waited.
   std::int64_t progress_ns_ = 0;                 // When the client last took a part of it.
   std::size_t written_bytes_ = 0;                // Since progress_ns_.
+  std::uint64_t acknowledged_bytes_ = 0;         // By the client's host, at the last look.
 
   Timer timer_;
   std::int64_t timer_at_ns_ = kNoDeadline;

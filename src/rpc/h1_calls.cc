@@ -214,6 +214,7 @@ bool H1Calls::hand_over(H1Request parsed, bool streams_body) {
   request.headers = std::move(parsed.fields);
   request.body = base::SharedBytes(std::move(parsed.body));
   request.peer = peer_;
+  request.is_http10 = !is_http11_;
   request.streams_body = streams_body;
   exchange_ = std::make_shared<StreamExchange>(ExchangeKind::kHttp, shard_.shared_from_this());
   exchange_->link = this;

@@ -23,7 +23,8 @@ H2Budget::H2Budget(Shard& shard)
 
 // ---- Requests
 
-// The messages of a stream that is open count as guaranteed, too: they may be renewals.
+// The messages of an open stream may be renewals. A client may send two windows of them before it
+// has our SETTINGS.
 bool H2Budget::hold(Exchange& exchange, std::size_t bytes) {
   const std::size_t before = exchange.held_bytes;
   if (before == 0 && guaranteed_calls_of(exchange) < kGuaranteedCalls) {
@@ -31,8 +32,9 @@ bool H2Budget::hold(Exchange& exchange, std::size_t bytes) {
     exchange.is_guaranteed = true;
   }
   const std::size_t after = bytes + kCallBytes + exchange.info.metadata.list_size();
+  const std::size_t window = exchange.is_guaranteed ? shard_.options().stream_window_bytes : 0;
   const bool is_exempt = exchange.handed_out
-                             ? bytes <= kMaxSmallRequestBytes
+                             ? bytes <= 2 * window + kMaxSmallRequestBytes
                              : exchange.is_guaranteed && after <= kMaxSmallRequestBytes;
   const bool may_grow =
       after <= before || is_exempt ||

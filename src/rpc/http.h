@@ -25,6 +25,7 @@ struct HttpRequest {
   std::string query;   // not decoded: "exclude=NOSPACE"
   std::string host;    // Host field or :authority
   bool is_http2 = false;
+  bool is_http10 = false;     // Its client cannot tell whether a body without a length is whole.
   bool streams_body = false;  // see Options::streams_body
   Metadata headers;  // lower-case names
   base::SharedBytes body;

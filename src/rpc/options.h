@@ -96,7 +96,7 @@ struct Options {
   // If it is set, it is called on the loop once for each gRPC call that a handler had, at its end.
   std::function<void(const CallInfo&, const GrpcStatus&)> on_call_end = {};
 
-  // Sets `memory`, and a window so small that a thousand calls can wait within the budget.
+  // Sets `memory`, and a window so small that some hundred calls of a client can wait.
   void use_budget(std::shared_ptr<base::MemoryBudget> budget) {
     const std::int64_t window = budget->nominal_limit(base::MemoryKind::kRequests) / 1024;
     stream_window_bytes = static_cast<std::uint32_t>(

@@ -104,6 +104,11 @@ class TurnQueue : public std::enable_shared_from_this<TurnQueue> {
   // client's turn, and regains a tenth of the time that passes.
   void charge(Work work, std::chrono::nanoseconds time);
 
+  // Counts the answers that keep something that they should have given up by now. A connection
+  // that has any is closed when its client reads nothing.
+  void add_overdue_answers(int count) { overdue_answers_ += count; }
+  bool has_overdue_answers() const { return overdue_answers_ > 0; }
+
   // The connection belongs to another client from here on.
   void move_to(std::shared_ptr<Account> account);
   void close();
@@ -123,6 +128,7 @@ class TurnQueue : public std::enable_shared_from_this<TurnQueue> {
   std::shared_ptr<Account> account_;
   std::list<Waiting> tasks_;
   std::optional<std::list<TurnQueue*>::iterator> place_;  // in the account's queue
+  int overdue_answers_ = 0;
   bool is_closed_ = false;
 };
 

@@ -54,9 +54,9 @@ struct ApiRig::Socket {
 ApiRig::ApiRig(Options options, base::LogLevel level) : logger_(lines, level, base::LogFormat::kJson, clock), loop_(clock) {
   api_ = std::make_unique<Api>(node, std::move(options), std::vector<rpc::Loop*>{&loop_}, metrics_, clock, logger_);
   api_->register_services(services_);
-  server_ =
-      std::make_unique<rpc::Server>(rpc::Options{.turn = std::chrono::milliseconds(1), .memory = memory}, services_,
-                                    http_handler(), std::vector<rpc::Loop*>{&loop_}, logger_);
+  server_ = std::make_unique<rpc::Server>(
+      rpc::Options{.turn = std::chrono::milliseconds(1), .memory = memory}, services_,
+      http_handler(), std::vector<rpc::Loop*>{&loop_}, logger_);
   metrics_server_ = std::make_unique<rpc::Server>(rpc::Options{}, no_services_, api_->http_handler(true), std::vector<rpc::Loop*>{&loop_}, logger_);
   api_->observe(*server_);
   address_ = socket_path("clients");
