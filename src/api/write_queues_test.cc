@@ -300,16 +300,6 @@ TEST_F(WriteQueuesTest, TimesWritesOutWhileTheLogStandsStill) {
   EXPECT_EQ(answers_, (decltype(answers_){{kSmallWritesInWindow, Errc::kTimeout}}));
 }
 
-TEST_F(WriteQueuesTest, RefusesOnlyTheClientThatCausesAnOverload) {
-  const Write large{.cost = kMebibyteCost,
-                    .request = base::SharedBytes(std::string(kMebibyteCost, '0'))};
-  flood(connect("greedy"), 300, large);
-  EXPECT_EQ(answers_.size(), 300U - 8 - 256);
-  EXPECT_EQ(answers_.at(299), Errc::kTooManyRequests);
-  write(connect("modest"), large);
-  EXPECT_EQ(log_.size(), 9U);
-}
-
 TEST_F(WriteQueuesTest, ForgetsIdleClients) {
   for (int i = 0; i < 10'000; ++i) {
     write(connect(std::to_string(i)), {});

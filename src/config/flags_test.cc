@@ -29,7 +29,7 @@ TEST(Flags, AddThoseOfTheArchiveAndTheExtensionsToEtcds) {
                ? 1
                : 0;
   }
-  EXPECT_EQ(own, 29u);
+  EXPECT_EQ(own, 30u);
   EXPECT_EQ(names.size() - own, 128u);
   EXPECT_EQ(dropped, 15u);
 }

@@ -141,10 +141,11 @@ void JsonCall::resume() {
 
 void JsonCall::convert_later() {
   if (is_paused_ || over_ || std::exchange(is_converting_, true)) return;
-  client_.origin().turns->defer([this, alive = std::weak_ptr(is_posted_)] {
-    if (!alive.expired() && !over_ && parts_) convert();
+  client_.post([this, turns = client_.origin().turns, alive = std::weak_ptr(is_posted_)] {
+    turns->run([this, alive] {
+      if (!alive.expired() && !over_ && parts_) convert();
+    });
   });
-  client_.post([] {});  // The loop looks at the turns at the end of a pass.
 }
 
 void JsonCall::convert() {

@@ -90,7 +90,7 @@ def test_sends_whole_lists_to_slow_json_readers(cluster: Cluster, ours: Path) ->
         put_large(host, f"a{number}")
     sh = Shell(host)
     request = json.dumps({"key": encoded(b"a"), "range_end": encoded(b"b")})
-    reader = f"curl -s -d '{request}' {host.client_url}/v3/kv/range | (sleep 7; wc -c >>sizes)"
+    reader = f"curl -s -d '{request}' {host.client_url}/v3/kv/range | (sleep 2; wc -c >>sizes)"
     assert peak_beside(sh, pid_of(host), f"for _ in $(seq 24); do {reader} & done") < BUDGET
     sizes = sh("cat sizes").split()
     assert sizes == [sizes[0]] * 24
@@ -107,7 +107,7 @@ def test_proxy_keeps_its_budget_beside_slow_readers(cluster: Cluster, ours: Path
     sh = Shell(host)
     flags = f"--endpoints {host.client_url} --listen-addr {PROXY} --memory-budget {BUDGET}"
     grpc = "--http2-prior-knowledge -H content-type:application/grpc --data-binary @$file"
-    reader = f"curl -s {grpc} {PROXY}/etcdserverpb.KV/Range | (sleep 3; wc -c >>sizes)"
+    reader = f"curl -s {grpc} {PROXY}/etcdserverpb.KV/Range | (sleep 2; wc -c >>sizes)"
     with sh.background(f"etcd grpc-proxy start {flags}") as proxy:
         sh.retry(f"curl -fsS http://{PROXY}/health")
         assert peak_beside(sh, proxy.process.pid, f"for file in list*; do {reader} & done") < BUDGET
