@@ -7,6 +7,7 @@
 #include "api/errors.h"
 #include "cluster/member_text.h"
 #include "cluster/membership.h"
+#include "node/peers/survey.h"
 
 namespace etcd::api {
 
@@ -73,17 +74,42 @@ void MembershipChanges::count_promotion(const Status& outcome) {
 }
 
 // This member counts; the others if they have answered for long enough.
-std::size_t MembershipChanges::connected(const std::vector<cluster::Member>& voters) const {
+std::size_t MembershipChanges::connected(const std::vector<cluster::Member>& voters,
+                                         const Ids& full) const {
   const std::int64_t since_ns = clock_.monotonic_ns() - kHealthIntervalNs;
   const MemberId self = node_.status().member_id;
   return static_cast<std::size_t>(std::ranges::count_if(voters, [&](const cluster::Member& voter) {
+    if (std::ranges::count(full, voter.id) > 0) return false;
     if (voter.id == self) return true;
     const std::int64_t active_ns = options_.peers.active_since_ns ? options_.peers.active_since_ns(voter.id) : 0;
     return active_ns != 0 && active_ns < since_ns;
   }));
 }
 
-Status MembershipChanges::may_add(const cluster::Member& member) const {
+// A voter with a full disk answers, but stops taking entries while the others are a quorum. It
+// would miss the change that makes it necessary. Under the alarm, all voters take entries.
+void MembershipChanges::find_full_voters(base::UniqueFunction<void(const Ids&)> then) const {
+  std::vector<cluster::Member> voters = voters_of(*node_.cluster());
+  if (!options_.strict_reconfig_check || !options_.peers.ask || voters.size() < 3 ||
+      node_.db_status().has_full_disks) {
+    return then({});
+  }
+  std::erase_if(voters, [&](const cluster::Member& voter) { return connected({voter}) == 0; });
+  const auto done = [then = std::make_shared<decltype(then)>(std::move(then))](
+                        const std::vector<node::MemberReport>& reports) {
+    Ids full;
+    for (const node::MemberReport& report : reports) {
+      if (report.state && report.state->has_full_disk) full.push_back(report.member.id);
+    }
+    (*then)(full);
+  };
+  node::survey(options_.peers.ask, node_.status().cluster_id, voters, done,
+               {.urls = {},
+                .target = std::string(node::kProgressPath),
+                .timeout = std::chrono::nanoseconds(options_.election_timeout_ns)});
+}
+
+Status MembershipChanges::may_add(const cluster::Member& member, const Ids& full) const {
   if (!options_.strict_reconfig_check) return {};
   const auto view = node_.cluster();
   std::vector<cluster::Member> voters = voters_of(*view);
@@ -93,11 +119,12 @@ Status MembershipChanges::may_add(const cluster::Member& member) const {
     return fail(Errc::kMemberNotEnoughStarted);
   }
   // The new member does not work yet, but counts.
-  if (voters.size() > 1 && connected(voters) < (voters.size() + 1) / 2 + 1) return fail(Errc::kUnhealthy);
+  if (voters.size() > 1 && connected(voters, full) < (voters.size() + 1) / 2 + 1)
+    return fail(Errc::kUnhealthy);
   return {};
 }
 
-Status MembershipChanges::may_remove(MemberId id) const {
+Status MembershipChanges::may_remove(MemberId id, Ids full) const {
   if (!options_.strict_reconfig_check) return {};
   const auto view = node_.cluster();
   const cluster::Member* const member = view->find(id);
@@ -111,12 +138,21 @@ Status MembershipChanges::may_remove(MemberId id) const {
   // One that is down is no part of the quorum that works.
   const bool is_down = !options_.peers.active_since_ns || options_.peers.active_since_ns(id) == 0;
   if (id != node_.status().member_id && is_down) return {};
-  if (connected(voters) - 1 < 1 + (voters.size() - 1) / 2) return fail(Errc::kUnhealthy);
+  std::erase(full, id);
+  if (connected(voters, full) < 2 + (voters.size() - 1) / 2) return fail(Errc::kUnhealthy);
   return {};
 }
 
 void MembershipChanges::add(const cluster::Member& member, std::int64_t deadline_ns, Done done) {
-  if (const Status may = may_add(member); !may) {
+  if (member.is_learner) return add(member, {}, deadline_ns, std::move(done));
+  find_full_voters([this, member, deadline_ns, done = std::move(done)](const Ids& full) mutable {
+    add(member, full, deadline_ns, std::move(done));
+  });
+}
+
+void MembershipChanges::add(const cluster::Member& member, const Ids& full,
+                            std::int64_t deadline_ns, Done done) {
+  if (const Status may = may_add(member, full); !may) {
     const bool few_started = may.error().code == Errc::kMemberNotEnoughStarted;
     logger_.warn(few_started ? "rejecting member add request; not enough healthy members"
                              : "rejecting member add request; local member has not been connected to "
@@ -150,7 +186,13 @@ void MembershipChanges::log_no_removal(MemberId id, const Error& why) const {
 }
 
 void MembershipChanges::remove(MemberId id, std::int64_t deadline_ns, Done done) {
-  if (const Status may = may_remove(id); !may) {
+  find_full_voters([this, id, deadline_ns, done = std::move(done)](const Ids& full) mutable {
+    remove(id, full, deadline_ns, std::move(done));
+  });
+}
+
+void MembershipChanges::remove(MemberId id, const Ids& full, std::int64_t deadline_ns, Done done) {
+  if (const Status may = may_remove(id, full); !may) {
     log_no_removal(id, may.error());
     logger_.warn(
         "rejecting member remove request",

@@ -39,10 +39,15 @@ class MembershipChanges {
   void promote_here(MemberId id, std::int64_t deadline_ns, Done done);
 
  private:
-  Status may_add(const cluster::Member& member) const;
-  Status may_remove(MemberId id) const;
+  using Ids = std::vector<MemberId>;
+
+  void find_full_voters(base::UniqueFunction<void(const Ids& full)> then) const;
+  void add(const cluster::Member& member, const Ids& full, std::int64_t deadline_ns, Done done);
+  void remove(MemberId id, const Ids& full, std::int64_t deadline_ns, Done done);
+  Status may_add(const cluster::Member& member, const Ids& full) const;
+  Status may_remove(MemberId id, Ids full) const;
   void log_no_removal(MemberId id, const Error& why) const;
-  std::size_t connected(const std::vector<cluster::Member>& voters) const;
+  std::size_t connected(const std::vector<cluster::Member>& voters, const Ids& full = {}) const;
   void change(raft::ConfChangeType type, MemberId id, std::string context, std::int64_t deadline_ns, Done done);
   void promote_at_leader(MemberId id, const std::string& token, std::int64_t deadline_ns, Done done);
 

@@ -1,5 +1,6 @@
 #include "peer/snapshot_intake.h"
 
+#include <chrono>
 #include <utility>
 
 #include "base/go_text.h"
@@ -84,7 +85,8 @@ void SnapshotIntake::finished(const Status& outcome) {
     if (!reply_) return;
     log_fields_.push_back(base::LogField(outcome.error()));
     shared_.logger.warn("failed to save incoming database snapshot", log_fields_);
-    return refuse(500, "failed to save KV snapshot (" + describe(outcome.error()) + ")");
+    const std::string text = "failed to save KV snapshot (" + describe(outcome.error()) + ")";
+    return outcome.error().code == Errc::kNoSpace ? refuse_later(text) : refuse(500, text);
   }
   const std::int64_t took_ns = shared_.network.loop().clock().monotonic_ns() - begun_ns_;
   log_fields_.emplace_back("incoming-snapshot-size-bytes", bytes_);
@@ -98,8 +100,19 @@ void SnapshotIntake::finished(const Status& outcome) {
 
 void SnapshotIntake::refuse(int status, const std::string& text) { end(rpc::plain_error(status, text)); }
 
+// The leader sends the next snapshot as soon as it is refused, and that one would not fit either.
+void SnapshotIntake::refuse_later(const std::string& text) {
+  constexpr std::chrono::nanoseconds kPause = std::chrono::seconds(5);
+  shared_.outlets.read_files_apart([self = shared_from_this()] { self->file_.reset(); });
+  if (pause_.started()) return;
+  pause_.set_callback([this, text] { refuse(500, text); });
+  rpc::Loop& loop = shared_.network.loop();
+  loop.timers().start(pause_, loop.now_ns() + kPause.count());
+}
+
 void SnapshotIntake::end(rpc::HttpResponse response) {
   const auto self = shared_from_this();
+  pause_.cancel();
   if (begun_ns_ != 0) {
     const std::int64_t took_ns = shared_.network.loop().clock().monotonic_ns() - begun_ns_;
     shared_.metrics.snapshot_receive_ended(body_.message()->from, response.status == 204, static_cast<double>(took_ns) / 1e9);

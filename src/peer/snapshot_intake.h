@@ -13,6 +13,7 @@
 #include "peer/reply.h"
 #include "peer/shared.h"
 #include "peer/snapshot_body.h"
+#include "rpc/timer_wheel.h"
 
 namespace etcd::peer {
 
@@ -40,12 +41,14 @@ class SnapshotIntake : public std::enable_shared_from_this<SnapshotIntake> {
   void finish();
   void finished(const Status& outcome);
   void refuse(int status, const std::string& text);
+  void refuse_later(const std::string& text);
   void end(rpc::HttpResponse response);
 
   Shared& shared_;
   Parts parts_;
   std::optional<Reply> reply_;  // until it is given
   SnapshotBodyDecoder body_;
+  rpc::Timer pause_;
   bool announced_ = false;
   std::uint64_t bytes_ = 0;
   std::int64_t begun_ns_ = 0;  // once it is taken

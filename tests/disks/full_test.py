@@ -173,6 +173,56 @@ def test_keeps_all_segments_if_told_so(cluster: Cluster, ours: Path) -> None:
     cluster.client.write(m1)
 
 
+def test_refuses_changes_of_members_that_need_a_full_one(cluster: Cluster, ours: Path) -> None:
+    m1, m2, m3 = start(cluster, ours, 400, 400, 80)
+    cluster.make_leader(m1)
+    ids = [f"{int(cluster.member_id(host)):x}" for host in (m2, m3)]
+    time.sleep(6)  # A connection counts after five seconds.
+    for _ in range(200):
+        put(m1)
+    m3.wait_for_line("the disk is full")
+    m1.refuses("unhealthy", "etcdctl", "member", "add", "m4", "--peer-urls=http://10.0.4.2:2380")
+    m1.refuses("unhealthy", "etcdctl", "member", "remove", ids[0])
+    m1.run("etcdctl", "member", "remove", ids[1])
+    cluster.client.write(m1)
+
+
+def test_raises_the_alarm_if_one_disk_is_full_and_one_member_is_down(
+    cluster: Cluster, ours: Path
+) -> None:
+    m1, m2, _ = start(cluster, ours, 400, 400, 80)
+    cluster.make_leader(m1)
+    m2.crash()
+    put_until_refused(m1)
+    compact(cluster, m1)
+    cluster.client.write(m1)
+
+
+def test_pauses_between_snapshots_that_do_not_fit(cluster: Cluster, ours: Path) -> None:
+    m1, _, m3 = start(
+        cluster, ours, 400, 400, 80, SNAPSHOT_CATCHUP_ENTRIES="10", SNAPSHOT_COUNT="20"
+    )
+    cluster.make_leader(m1)
+    for _ in range(240):
+        put(m1)
+    m3.wait_for_line("failed to save incoming database snapshot")
+    before = m3.count_lines("receiving database snapshot")
+    time.sleep(5)
+    assert m3.count_lines("receiving database snapshot") - before <= 3
+
+
+def test_lets_a_person_end_the_alarm_after_a_short_spike(cluster: Cluster, ours: Path) -> None:
+    (m1,) = start(cluster, ours, 400)
+    put_until_refused(m1)
+    run("mount", "-o", "remount,size=415m", m1.disk.data)
+    time.sleep(2)
+    assert alarms(cluster, m1) == [FULL_DISKS]
+    m1.run("etcdctl", "alarm", "disarm")
+    time.sleep(2)
+    assert alarms(cluster, m1) == []
+    cluster.client.write(m1)
+
+
 @pytest.mark.parametrize("leader", [1, 3])
 @pytest.mark.parametrize("is_foreign", [False, True])
 def test_writes_beside_one_full_disk(

@@ -22,7 +22,19 @@ bool reports_full_disk(const MemberReport& report) {
 
 bool reports_space(const MemberReport& report) {
   if (!report.state) return report.is_reachable;
-  return report.own_state() != nullptr && !report.state->has_full_disk;
+  return report.own_state() != nullptr && !report.state->has_full_disk &&
+         report.state->condition == Condition::kSound;
+}
+
+// A member that does not answer may still work with the others. It is down if all members that
+// answer say that they do not reach it either, and there is one.
+bool is_down(const MemberReport& silent, const std::vector<MemberReport>& reports) {
+  const auto may_reach_it = [&](const MemberReport& other) {
+    if (!other.is_reachable) return false;
+    return !other.state || std::ranges::count(other.state->connected, silent.member.id) > 0;
+  };
+  return !silent.is_reachable && std::ranges::any_of(reports, &MemberReport::is_reachable) &&
+         std::ranges::none_of(reports, may_reach_it);
 }
 
 }  // namespace
@@ -46,8 +58,11 @@ void DiskAlarm::step(Duration now) {
   next_look_ = now + kAlarmLookInterval;
   const auto cluster = with_.board.cluster.view();
   const bool has_alarm = has_full_disks_alarm(*cluster);
-  if (disk.has_alarm.exchange(has_alarm) != has_alarm)
-    next_survey_ = has_alarm ? now + kTimeToMeasure : now;
+  if (disk.has_alarm.exchange(has_alarm) != has_alarm) {
+    next_survey_ = now + kTimeToMeasure;
+    // So `alarm disarm` helps a disk that is between the levels at which the alarm begins and ends.
+    if (!has_alarm && !disk.is_exhausted.load()) disk.is_full.store(false);
+  }
   if (!is_full) disk.others_have_space.store(false);
   if ((!is_full && !has_alarm) || is_surveying_ || now < next_survey_) return;
   next_survey_ = now + options_.election_timeout / 2;
@@ -77,11 +92,13 @@ void DiskAlarm::decide(const std::vector<MemberReport>& reports, Duration now) {
   if (!is_voter || with_.board.leader.load() == 0) return;
 
   const std::ptrdiff_t full = std::ranges::count_if(reports, reports_full_disk) + (is_full ? 1 : 0);
+  const std::ptrdiff_t down =
+      std::ranges::count_if(reports, [&](const auto& one) { return is_down(one, reports); });
   if (has_full_disks_alarm(*cluster)) {
     if (options_.is_manual || with_space + (is_full ? 0 : 1) < quorum) return;
     with_.logger.info("ending the alarm NOSPACE, since a majority has disk space again");
     propose(apply::AlarmAction::kDeactivate);
-  } else if (voters - full < quorum) {
+  } else if (voters - full - (is_full ? down : 0) < quorum) {
     with_.logger.warn("raising the alarm NOSPACE, since no majority has disk space",
                       {{"full-members", full}, {"voting-members", voters}});
     propose(apply::AlarmAction::kActivate);
@@ -100,8 +117,7 @@ void DiskAlarm::propose(apply::AlarmAction action) const {
 void DiskAlarm::hand_over(const std::vector<MemberReport>& reports, Duration now) {
   const auto rank = [](const MemberReport& report) {
     const MemberState state = report.state.value_or(MemberState());
-    return std::tuple(reports_space(report) && state.condition == Condition::kSound, state.can_lead,
-                      state.last_index);
+    return std::tuple(reports_space(report), state.can_lead, state.last_index);
   };
   const auto best = std::ranges::max_element(reports, {}, rank);
   if (now < next_transfer_ || best == reports.end() || !std::get<0>(rank(*best))) return;

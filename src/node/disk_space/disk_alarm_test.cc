@@ -13,7 +13,7 @@ namespace etcd::node {
 namespace {
 
 // Returns what member 1, the leader, does. `voters` has a letter for each voter: it has (s)pace, is
-// (f)ull, is (d)own, or is (g)o's.
+// (f)ull, is (d)own, is (c)ut off from member 1 alone, or is (g)o's.
 std::string reaction_to(std::string_view voters, const std::vector<cluster::Alarm>& alarms = {},
                         bool is_manual = false) {
   auto cluster = std::make_shared<cluster::View>();
@@ -30,10 +30,12 @@ std::string reaction_to(std::string_view voters, const std::vector<cluster::Alar
     std::vector<MemberReport> reports;
     for (const cluster::Member& member : members) {
       const char kind = voters.at(member.id.value - 1);
-      reports.push_back({.member = member, .is_reachable = kind != 'd'});
+      reports.push_back({.member = member, .is_reachable = kind != 'd' && kind != 'c'});
       if (kind == 's' || kind == 'f')
         reports.back().state = {
             .member = member.id, .can_lead = true, .has_full_disk = kind == 'f'};
+      if (const std::size_t cut = voters.find('c'); cut != voters.npos && reports.back().state)
+        reports.back().state->connected = {MemberId(cut + 1)};
     }
     done(std::move(reports));
   };
@@ -57,7 +59,7 @@ std::string reaction_to(std::string_view voters, const std::vector<cluster::Alar
 }
 
 TEST(DiskAlarm, RaisesTheAlarmIfEveryQuorumHasAFullDisk) {
-  for (const char* voters : {"f", "fs", "ffs", "ffd", "ffss", "fffss"})
+  for (const char* voters : {"f", "fs", "ffs", "ffd", "fds", "ffss", "fffss"})
     EXPECT_EQ(reaction_to(voters), "raises") << voters;
 }
 
@@ -65,7 +67,8 @@ TEST(DiskAlarm, HandsOverIfAMinorityIsFull) {
   EXPECT_EQ(reaction_to("sff"), "") << "The full members see to it.";
   EXPECT_EQ(reaction_to("fgs"), "hands to 3, is not needed");
   EXPECT_EQ(reaction_to("ffggg"), "hands to 3, is not needed");
-  EXPECT_EQ(reaction_to("fds"), "hands to 3");
+  EXPECT_EQ(reaction_to("fcs"), "hands to 3");
+  EXPECT_EQ(reaction_to("fdg"), "hands to 3");
   EXPECT_EQ(reaction_to("fdd"), "");
 }
 

@@ -22,7 +22,8 @@ SpaceMeter::Duration SpaceMeter::step(Duration now, bool wal_waits) {
   note_writes();
   const bool has_spare_segments = level_.is_wal_tight && with_.wal.first_sequence() > purged_below_;
   if (now < due_ && with_.wal.bytes_written() < due_bytes_ && !has_spare_segments) return due_;
-  due_ = now + kMeasureInterval;
+  const bool is_first = std::exchange(due_, now + kMeasureInterval) == Duration::zero();
+  if (!is_first) level_.is_full = with_.board.disk.is_full.load();  // DiskAlarm may reset it.
   due_bytes_ = UINT64_MAX;
   std::optional<SpaceUse> use = measure(wal_waits);
   if (!use) return due_;
