@@ -29,13 +29,14 @@ SpaceLevel judge_space(const SpaceUse& use, const SpaceLevel& before) {
   // Free pages count half, since large records may be unable to use them, and the WAL cannot. While
   // they are unknown, the volume stays as full as it was.
   const std::int64_t pages = use.db_free_bytes.value_or(before.is_full ? 0 : 2 * kept) / 2;
-  const std::int64_t margin = std::min(free - reserve, free + pages - kept);
+  // Half of the kept space must be on the volume itself.
+  const std::int64_t margin = std::min(free - kept / 2, free + pages - kept);
   const std::int64_t left = free - use.unflushed_bytes;
 
   SpaceLevel level;
   level.is_tight = is_tight(free - kept, before.is_tight);
   level.is_wal_tight = level.is_tight;
-  level.is_full = before.is_full ? left < 2 * reserve || left + pages < kept + 2 * reserve
+  level.is_full = before.is_full ? left < kept / 2 + reserve || left + pages < kept + 2 * reserve
                                  : margin < use.unflushed_bytes;
   level.is_exhausted = use.waits || left < reserve / 2;
   level.usable_bytes = std::max<std::int64_t>(left + use.db_free_bytes.value_or(0) / 2, 0);

@@ -35,17 +35,17 @@ TEST(SpaceRule, StaysFullUntilThereIsClearlyMoreSpace) {
   EXPECT_FALSE(judge_space(use_of(64, 1000), {.is_full = true}).is_full);
 }
 
-TEST(SpaceRule, CountsFreePagesButNotInPlaceOfTheReserve) {
-  SpaceUse use = use_of(40, 3000, 2000);
+TEST(SpaceRule, CountsFreePagesButOnlyForHalfOfTheKeptSpace) {
+  SpaceUse use = use_of(100, 3000, 2000);
   EXPECT_TRUE(judge_space(use, {}).is_full);
   use.db_free_bytes = 500 * kRuleMiB;
   EXPECT_FALSE(judge_space(use, {.is_full = true}).is_full);
-  use.data.free_bytes = 15 * kRuleMiB;
+  use.data.free_bytes = 60 * kRuleMiB;
   EXPECT_TRUE(judge_space(use, {}).is_full);
 }
 
 TEST(SpaceRule, KeepsTheLevelWhileTheFreePagesAreUnknown) {
-  SpaceUse use = use_of(40, 3000, 2000);
+  SpaceUse use = use_of(100, 3000, 2000);
   use.db_free_bytes.reset();
   EXPECT_FALSE(judge_space(use, {}).is_full);
   EXPECT_TRUE(judge_space(use, {.is_full = true}).is_full);
