@@ -229,11 +229,11 @@ def test_writes_beside_one_full_disk(
     cluster: Cluster, ours: Path, leader: int, is_foreign: bool
 ) -> None:
     m1, _, m3 = hosts = start(
-        cluster, ours, 400, 400, 400 if is_foreign else 80, SNAPSHOT_CATCHUP_ENTRIES="10",
+        cluster, ours, 400, 400, 400 if is_foreign else 160, SNAPSHOT_CATCHUP_ENTRIES="10",
         SNAPSHOT_COUNT="100",
     )  # fmt: skip
     cluster.make_leader(hosts[leader - 1])
-    for count in range(240):
+    for count in range(240 if is_foreign else 380):
         if is_foreign and count % 20 == 0:
             m3.disk.fill()
         put(m1)

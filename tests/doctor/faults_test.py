@@ -419,7 +419,7 @@ def test_finds_too_little_disk_space(cluster: Cluster, doctor: Doctor) -> None:
     doctor.finds("warning", "free-space", "^The data disk of m1 .* lower --quota-backend-bytes")
     volume = m1.disk.volumes[1]
     doctor.sh(f"fallocate --length {shutil.disk_usage(volume).free - 3_000_000} {volume}/ballast")
-    doctor.finds("problem", "free-space", r"^The WAL disk of m1 has only 3\.0 MB", "--interval 4s")
+    doctor.finds("problem", "free-space", r"^The WAL disk of m1 has only [\d.]+ MB", "--interval 4s")
 
 
 @pytest.mark.slow

@@ -38,7 +38,7 @@ SpaceLevel judge_space(const SpaceUse& use, const SpaceLevel& before) {
   level.is_wal_tight = level.is_tight;
   level.is_full = before.is_full ? left < kept / 2 + reserve || left + pages < kept + 2 * reserve
                                  : margin < use.unflushed_bytes;
-  level.is_exhausted = use.waits || left < reserve / 2;
+  level.is_exhausted = use.waits || left < (kept - reserve) / 2;
   level.usable_bytes = std::max<std::int64_t>(left + use.db_free_bytes.value_or(0) / 2, 0);
   // Each byte goes to the WAL and to the db, whose pages may be half empty.
   level.max_in_flight_bytes = std::max(margin, reserve) / 4;

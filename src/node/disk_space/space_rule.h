@@ -4,7 +4,7 @@
 //   tight      The volume cannot afford whole segments and old ones.
 //   low        Less than a quarter of the db is left before it is full.
 //   full       The remainder is for deletions and compactions.
-//   exhausted  Half of the reserve is spent, too.
+//   exhausted  Most of that is spent, too.
 // Each limit follows the size of the volume or of the db, so that small volumes stay usable.
 #pragma once
 
