@@ -117,7 +117,9 @@ void Leadership::watch_self(const raft::RaftStatus& raft, Questions& questions) 
     has_break_ = true;
   Stall stall = own_.stall();
   if (stall == Stall::kNone && loses_large_packets_) stall = Stall::kLosesLargePackets;
-  if (follows(raft) && has_full_disk() && dependencies_.disk->declines_entries())
+  // A member that would take entries again may need a snapshot that does not fit.
+  if (follows(raft) && has_full_disk() &&
+      (is_behind(stall) || dependencies_.disk->declines_entries()))
     stall = Stall::kDiskFull;
   if (std::exchange(stall_, stall) == stall) return;
   const base::LogField self("local-member-id", cluster::to_hex(raft.id));
