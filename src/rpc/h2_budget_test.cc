@@ -7,10 +7,10 @@
 #include <deque>
 #include <memory>
 #include <optional>
-#include <random>
 #include <string>
 #include <vector>
 
+#include "base/rng.h"
 #include "rpc/testing/manual_clock.h"
 
 namespace etcd::rpc {
@@ -161,8 +161,8 @@ TEST_F(H2BudgetTest, StopsReadingWhenManySmallAnswersAndResetsWait) {
 
 // Against a model that adds everything up again after each change.
 TEST_F(H2BudgetTest, KeepsItsSumsAndItsOrderThroughRandomChanges) {
-  std::mt19937 random(7);
-  const auto below = [&](std::size_t limit) { return random() % limit; };
+  base::Rng random(7);
+  const auto below = [&](std::size_t limit) { return random.below(limit); };
   std::array<H2Stream, 8> streams;
   std::array<std::deque<Exchange*>, kAnswerSizes> waiting;
   std::size_t went_on = 0;
