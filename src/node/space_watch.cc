@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -18,6 +19,8 @@ namespace {
 constexpr std::int64_t kSecondNs = 1'000'000'000;
 // An alarm that is still there after this is ended again.
 constexpr std::int64_t kEndAgainNs = 5 * kSecondNs;
+// An alarm that a full db has caused may take this long to reach the log, as during an election.
+constexpr std::chrono::nanoseconds kMaxAlarmDelay = std::chrono::seconds(30);
 // As Kubernetes does, to the revision of five minutes before; but more often, so that what is
 // deleted now has gone in six minutes.
 constexpr PeriodicCompaction kKubernetes{.period_ns = 300 * kSecondNs, .pause_ns = 60 * kSecondNs};
@@ -108,7 +111,9 @@ void SpaceWatch::end_alarms(const apply::StateMachine& machine, bool leads, std:
   const cluster::Cluster& cluster = machine.cluster();
   const auto is_up = [&](const cluster::Alarm& alarm) { return alarm.member == member_; };
   const auto alarms = cluster.alarms().list(cluster::AlarmType::kNoSpace);
-  was_full_ = !has_room || (was_full_ && std::ranges::any_of(alarms, is_up));
+  if (!has_room) alarm_expected_until_ns_ = now_ns + kMaxAlarmDelay.count();
+  was_full_ =
+      now_ns < alarm_expected_until_ns_ || (was_full_ && std::ranges::any_of(alarms, is_up));
   // A cluster applies no request in its first term, so an alarm of that term came with a restore.
   if (!inherited_) {
     inherited_ = machine.applied_term() <= Term(1) ? alarms : std::vector<cluster::Alarm>();

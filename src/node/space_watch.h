@@ -64,7 +64,8 @@ class SpaceWatch {
   base::Logger& logger_;
   AutoCompaction kubernetes_;
   int warned_level_ = 0;
-  bool was_full_ = true;        // at the last step() before its own alarm was up, or at a later one
+  bool was_full_ = true;  // shortly before its own alarm was up, or at a later step()
+  std::int64_t alarm_expected_until_ns_ = 0;
   bool reached_quota_ = false;  // The db was full under this alarm, and has had no room since.
   // The alarms that came with a restored backup; empty before the first step.
   std::optional<std::vector<cluster::Alarm>> inherited_;

@@ -75,6 +75,7 @@ TEST_F(SpaceWatchTest, EndsAnAlarmIfRoomCameBeforeIt) {
   set_use(kQuotaBytes);
   EXPECT_FALSE(ends_alarm());
   set_use(kQuotaBytes / 2);
+  EXPECT_FALSE(ends_alarm());
   raise_alarm();
   EXPECT_TRUE(ends_alarm());
 }
