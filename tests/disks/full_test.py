@@ -213,8 +213,12 @@ def test_pauses_between_snapshots_that_do_not_fit(cluster: Cluster, ours: Path) 
 
 def test_lets_a_person_end_the_alarm_after_a_short_spike(cluster: Cluster, ours: Path) -> None:
     (m1,) = start(cluster, ours, 400)
-    put_until_refused(m1)
-    run("mount", "-o", "remount,size=415m", m1.disk.data)
+    for _ in range(10):  # The other program also takes what the member frees.
+        m1.disk.fill()
+        time.sleep(0.5)
+    eventually("the alarm is up", lambda: alarms(cluster, m1) == [FULL_DISKS])
+    m1.disk.fill()
+    run("mount", "-o", "remount,size=438m", m1.disk.data)  # Above the kept space, but not by 32 MiB.
     time.sleep(2)
     assert alarms(cluster, m1) == [FULL_DISKS]
     m1.run("etcdctl", "alarm", "disarm")

@@ -337,6 +337,7 @@ def test_keeps_a_running_member_beside_its_copy(
         host.configure(NAME=m3.name, INITIAL_ADVERTISE_PEER_URLS=url)
     start(*hosts)
     wait_for_voter_count(cluster, m1, 3)
+    cluster.client.write(m3)  # Until m3 has published itself, a copy may take its place.
     copy.start()
     copy.wait_for_line("is connected to member")
     ctl(m3, "put", "again", "value")
