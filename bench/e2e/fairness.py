@@ -13,6 +13,7 @@ import base64
 import concurrent.futures
 import contextlib
 import dataclasses
+import functools
 import http.client
 import json
 import shutil
@@ -137,16 +138,15 @@ def run_modest_client(server: Any, seconds: float) -> list[tuple[int, int]]:
 
 
 @contextlib.contextmanager
-def running(*processes: subprocess.Popen[Any]) -> Iterator[None]:
+def running(process: subprocess.Popen[Any], *, may_end: bool = False) -> Iterator[None]:
     try:
         time.sleep(1)
-        if all(process.poll() is not None for process in processes):
-            raise SystemExit(f"fairness: the flood has ended early: {processes[0].args!r}")
+        if process.poll() is not None and not may_end:
+            raise SystemExit(f"fairness: the flood has ended early: {process.args!r}")
         yield
     finally:
-        for process in processes:
-            process.kill()
-            process.wait()
+        process.kill()
+        process.wait()
 
 
 @contextlib.contextmanager
@@ -158,7 +158,11 @@ def flooding(server: Any, name: str | Flood, seconds: float, factor: int = 1) ->
             yield
     elif name == "watches":
         load = {"watchers": 100_000, "connections": 4, "streams": 25, "in_flight": 20}
-        with running(*(server.background_watch_load(0, puts=10**6, **load) for _ in range(factor))):
+        start = functools.partial(server.background_watch_load, 0, puts=10**6, **load)
+        with contextlib.ExitStack() as more, running(start()):
+            for process in [start() for _ in range(factor - 1)]:  # These end if they are refused.
+                more.callback(process.wait)
+                more.callback(process.kill)
             yield
     else:
         flood = FLOODS[name] if isinstance(name, str) else name
@@ -169,7 +173,8 @@ def flooding(server: Any, name: str | Flood, seconds: float, factor: int = 1) ->
             command += [f"-c{flood.connections * factor}", f"-m{flood.streams}"]
             command += ["-H", "content-type: application/grpc", "-H", "te: trailers"]
             command += [f"http://{server.endpoint}/etcdserverpb.{flood.method}"]
-            with running(subprocess.Popen(command, stdout=subprocess.DEVNULL)):
+            process = subprocess.Popen(command, stdout=subprocess.DEVNULL)
+            with running(process, may_end=factor > 1):  # It ends if all connections are refused.
                 yield
 
 

@@ -31,14 +31,21 @@ READERS = 32
 LARGE_VALUES = fairness.Flood(
     "KV/Put", fairness.proto((1, b"/flood"), (2, b"v" * 500_000)), connections=2, streams=50
 )
+BYTES_OF_EACH = {
+    "etcd_debugging_mvcc_keys_total": 40,
+    "etcd_debugging_mvcc_current_revision": 60,
+    "etcd_debugging_lease_granted_total": 200,
+    "etcd_debugging_mvcc_watcher_total": 200,
+    "process_open_fds": 30_000,
+}
 SINGLE_LOADS = [
     "watches",
     "renewals",
-    *fairness.FLOODS,
     "large values",
     "slow gRPC readers",
     "slow JSON readers",
     "slow watchers",
+    *fairness.FLOODS,
 ]
 FOLLOWER_DOWN = "a follower that is down"
 LOADS = {
@@ -165,14 +172,10 @@ class Peak:
 
 def predicted_mib(leader: Any) -> float:
     """Returns the formula of docs/sizing.md for what the leader has at the moment."""
-    granted = leader.metric("etcd_debugging_lease_granted_total")
-    state = (
-        40 * leader.metric("etcd_debugging_mvcc_keys_total")
-        + 60 * leader.metric("etcd_debugging_mvcc_current_revision")
-        + 200 * granted
-        + 200 * leader.metric("etcd_debugging_mvcc_watcher_total")
-        + 30_000 * leader.metric("process_open_fds")
-    )
+    with contextlib.closing(fairness.connect(leader, "127.0.0.2")) as connection:
+        connection.request("GET", "/metrics")
+        metrics = dict(re.findall(r"^(\w+) (.*)", connection.getresponse().read().decode(), re.MULTILINE))
+    state = sum(size * float(metrics[name]) for name, size in BYTES_OF_EACH.items())
     return float(min(20 + state / MIB + BUDGET_MIB * 3 / 4, BUDGET_MIB))
 
 
@@ -222,7 +225,7 @@ def memory_group(cluster: Any, options: argparse.Namespace) -> dict[str, float]:
         for factor in (1, 10) if has_budget else (1,):
             peak, failures, predicted = run(cluster, LOADS[name], factor, options.seconds)
             figures[f"{name}{', tenfold' if factor > 1 else ''}: peak, MiB"] = peak
-            print(f"{name} x{factor}: {peak:.0f} of {predicted:.0f} MiB, {failures} failed")
+            print(f"{name} x{factor}: {peak:.0f} MiB; formula {predicted:.0f}; {failures} failed")
             failed += failures
             of_formula = max(of_formula, peak / predicted)
     figures["modest client: failed calls"] = failed

@@ -14,7 +14,7 @@ namespace etcd::api {
 namespace {
 
 constexpr std::uint32_t kRequestsAtOnce = 16;
-// A stream may have so many watches even if the memory budget is spent.
+// A stream may have so many watches even if there is no memory for more.
 constexpr std::size_t kGuaranteedWatches = 100;
 // What etcd allows a response beside what a request may have.
 constexpr std::size_t kResponseOverheadBytes = 512 * 1024;
@@ -28,6 +28,13 @@ std::string whole_text(const Error& error) {
                            : status.code == rpc::GrpcCode::kInvalidArgument ? "InvalidArgument"
                                                                             : "PermissionDenied";
   return std::string("rpc error: code = ") + code + " desc = " + status.message;
+}
+
+// Watches may take a quarter of the budget, in equal parts for each loop.
+bool has_memory_for_watches(WatchLane& lane, const base::MemoryBudget& budget) {
+  constexpr std::size_t kWatchBytes = 200;
+  const std::size_t watches = lane.lane().hub().watchers() * lane.context().lanes.all().size();
+  return !budget.is_spent() && std::cmp_less(watches * kWatchBytes, budget.total() / 4);
 }
 
 }  // namespace
@@ -121,7 +128,8 @@ void WatchSession::handle(const std::monostate&) {
 void WatchSession::handle(const WatchCreate& create) {
   if (create.request.start.value < 0) return refuse(text_of(Error{Errc::kCompacted}));
   if (const Status may = check_caller(create.request); !may) return refuse(whole_text(may.error()));
-  if (stream_.watches() >= kGuaranteedWatches && info().origin.account->budget().is_spent())
+  if (stream_.watches() >= kGuaranteedWatches &&
+      !has_memory_for_watches(lane_, info().origin.account->budget()))
     return refuse(text_of(Error{Errc::kTooManyRequests}));
   const auto started = stream_.watch(create.id, create.request);
   if (!started) return refuse(text_of(started.error()));

@@ -293,6 +293,19 @@ TEST_F(ClientMemoryTest, MakesOneAnswerAtATimeForAConnectionUnderPressure) {
   EXPECT_EQ(slow.h2.answer(last).grpc_status(), "0");
 }
 
+TEST_F(ClientMemoryTest, ClosesFurtherConnectionsOfAGreedyClientNearTheBudget) {
+  const auto is_served = [&](const std::string& host) {
+    flood(connect_h2(host), 1, 1);
+    return answer_all() == 1;
+  };
+  for (int i = 0; i < 150; ++i) connect("10.0.0.1");
+  run();
+  EXPECT_TRUE(is_served("10.0.0.1"));
+  budget_->observe(budget_->total());
+  EXPECT_FALSE(is_served("10.0.0.1"));
+  EXPECT_TRUE(is_served("10.0.0.2"));
+}
+
 TEST_F(ClientMemoryTest, LetsWaitingClientsTakeTurns) {
   MemoryQueue queue(loop_, MemoryKind::kAnswers);
   base::MemoryCharge others(budget_, MemoryKind::kAnswers);

@@ -26,6 +26,7 @@ constexpr std::chrono::nanoseconds kReadersInterval = std::chrono::milliseconds(
 // It is stalled if it has taken nothing for the second.
 constexpr std::chrono::nanoseconds kSlowReaderTime = std::chrono::milliseconds(500);
 constexpr std::chrono::nanoseconds kStalledReaderTime = std::chrono::seconds(5);
+constexpr std::int64_t kConnectionBytes = 30'000;  // About what a busy one takes by itself.
 constexpr std::size_t kMinProgressBytes = 4096;  // Answers to pings are not progress.
 
 enum class Opening : std::uint8_t { kTooShort, kHttp1, kHttp2, kNeither };
@@ -168,8 +169,22 @@ void Connection::sniff(std::string_view bytes) {
   } else {
     protocol_ = std::make_unique<H1Calls>(shard_, peer_, note);
   }
+  if (is_one_too_many()) {
+    stage_ = Stage::kDead;
+    return note_output();
+  }
   const TurnMeter meter(protocol_->turns(), Work::kRequests);
   receive(std::exchange(first_bytes_, std::string()));
+}
+
+// Near the budget, a client's connections on one loop may take a sixteenth of it.
+bool Connection::is_one_too_many() const {
+  if (!shard_.memory().is_nearly_spent()) return false;
+  std::int64_t left = shard_.memory().total() / 16 / kConnectionBytes;
+  const std::shared_ptr<Account>& client = protocol_->turns().account();
+  for (const Connection* one = owner_.first_; one != nullptr && left >= 0; one = one->next_)
+    left -= one->protocol_ != nullptr && one->protocol_->turns().account() == client ? 1 : 0;
+  return left < 0;
 }
 
 bool Connection::wants_input() const {

@@ -53,6 +53,7 @@ class Connection {
   void end_input();
   void receive(std::string_view bytes);
   void sniff(std::string_view bytes);
+  bool is_one_too_many() const;
   void note_output();
   std::size_t unsent_bytes() const;
   void count_answers();

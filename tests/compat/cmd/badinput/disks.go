@@ -111,7 +111,7 @@ func fullUnderWAL(st *stage) (string, error) {
 		return "", err
 	}
 	defer unmount()
-	v, err := st.newVictim(st.Etcd, "--wal-dir="+filepath.Join(disk, "wal"))
+	v, err := st.newVictim(st.Etcd, "--wal-dir="+filepath.Join(disk, "wal"), "--max-wals=0")
 	if err != nil {
 		return "", err
 	}
@@ -156,7 +156,12 @@ func (v *victim) fillAndRecover(disk string, roomLater int) (string, error) {
 	if err := resize(disk, roomLater); err != nil {
 		return "", err
 	}
-	if err := v.restart(); err != nil {
+	err := v.restart()
+	for tries := 0; tries < 100 && err != nil && strings.Contains(err.Error(), "space exceeded"); tries++ {
+		time.Sleep(200 * time.Millisecond) // The alarm ends once the member has measured its disk.
+		err = v.intact()
+	}
+	if err != nil {
 		return "", fmt.Errorf("with room again: %w", err)
 	}
 	return fmt.Sprintf("after %d MB: %s; all there with room again", len(v.acked), happened), nil
