@@ -225,7 +225,8 @@ def memory_group(cluster: Any, options: argparse.Namespace) -> dict[str, float]:
         for factor in (1, 10) if has_budget else (1,):
             peak, failures, predicted = run(cluster, LOADS[name], factor, options.seconds)
             figures[f"{name}{', tenfold' if factor > 1 else ''}: peak, MiB"] = peak
-            print(f"{name} x{factor}: {peak:.0f} MiB; formula {predicted:.0f}; {failures} failed")
+            if failures:
+                print(f"{name}, factor {factor}: {failures} calls of the modest client have failed")
             failed += failures
             of_formula = max(of_formula, peak / predicted)
     figures["modest client: failed calls"] = failed
