@@ -20,8 +20,8 @@ Status check_delete_range(const DeleteRangeRequest& request);
 
 // What can be said of an encoded transaction without keeping its operations in memory.
 struct TxnSurvey {
-  // The first fault. At each level: kTooManyOps if the longest of its three lists, on top of those
-  // of the levels around it, is over `max_ops`; kEmptyKey for a compare; the errors of each
+  // The first fault. Each level is checked in this order: kTooManyOps if its longest list and the
+  // longest lists of all enclosing levels exceed `max_ops`; kEmptyKey for a compare; errors of each
   // operation, and kKeyNotFound for an empty one.
   Status shape;
   std::int64_t quota_cost = 0;

@@ -1,7 +1,7 @@
 // NameMap: immutable values by their field `name`, in a hash trie whose versions share their nodes.
 //
-// A copy costs O(1), and a change O(log n). A change does not show in other copies, so any thread
-// may read a copy that nobody changes.
+// A copy costs O(1), and a change O(log n). A change does not show in other copies. Several threads
+// may read the same copy, as long as no thread modifies it.
 #pragma once
 
 #include <algorithm>

@@ -40,7 +40,7 @@ class View {
   std::shared_ptr<const PermittedKeys> permitted(std::string_view user) const;
 
   // Whether `who` may do all of it; always, while auth is disabled, and for an empty list. In
-  // etcd's order: kUserEmpty (nobody, revision 0), kAuthOldRevision, kPermissionDenied (unknown
+  // etcd's order: kUserEmpty (no user, revision 0), kAuthOldRevision, kPermissionDenied (unknown
   // user, or not permitted). O(accesses * log of the user's ranges), but see RoleSet for the first
   // check after a change.
   Status check(const Who& who, std::span<const Access> accesses) const;

@@ -8,7 +8,7 @@ namespace {
 
 struct MemoryShare {
   std::string_view name;
-  std::int64_t sixteenths;  // of the pool
+  std::int64_t sixteenths;  // The kind's share, in sixteenths of the pool.
   std::int64_t ceiling_mib;
 };
 

@@ -39,7 +39,7 @@ class HttpCall : public std::enable_shared_from_this<HttpCall> {
   std::unique_ptr<JsonCall> call_;
   bool is_stream_ = false;
   std::string answer_;                 // of a unary call
-  std::optional<rpc::HttpBody> body_;  // of a stream or a large answer, once it has begun
+  std::optional<rpc::HttpBody> body_;  // The body of a stream or a large answer, once begun.
 };
 
 }  // namespace etcd::gateway

@@ -1,7 +1,7 @@
 // JsonParts: converts a large encoded message to JSON in parts, so that neither is in memory whole.
 //
-// A part ends between two items of a repeated field of the message itself, and is a valid message
-// of the same type. The fields must be encoded in the order of their numbers.
+// A part ends between two items of a top-level repeated field, so each part is a valid message.
+// The fields must be encoded in the order of their numbers.
 // Invariant: the joined texts are the JSON of the whole message.
 // Owner: a JsonCall, on its loop.
 #pragma once

@@ -131,7 +131,7 @@ class Checkpoints {
   std::uint64_t log_bytes_;               // of the entries applied since that snapshot
   LogIndex forced_snapshot_;              // a snapshot as new as this is wanted
   LogIndex forgotten_to_;                 // `applied` when the replica last forgot entries
-  std::uint64_t unforgotten_bytes_;       // of the entries applied since then
+  std::uint64_t unforgotten_bytes_;       // The bytes applied after forgotten_to_.
   std::optional<Cut> flushing_;           // set while a flush is under way
   std::deque<InstallSnapshot> installs_;  // the first is under way if installing_
   bool installing_ = false;

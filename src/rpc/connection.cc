@@ -22,8 +22,8 @@ constexpr int kBatchesAtOnce = 4;  // written to one connection in one pass
 constexpr std::size_t kPiecesAtOnce = 64;
 constexpr std::int64_t kLinger = kSecond;  // for the client to read the last output
 constexpr std::chrono::nanoseconds kReadersInterval = std::chrono::milliseconds(100);
-// A client is slow if more than a batch has waited for the first time, or anything for the second.
-// It is stalled if it has taken nothing for the second.
+// A client is slow if it has been behind for kSlowReaderTime with more than a batch unsent, or for
+// kStalledReaderTime with less. It is stalled if it has read nothing for kStalledReaderTime.
 constexpr std::chrono::nanoseconds kSlowReaderTime = std::chrono::milliseconds(500);
 constexpr std::chrono::nanoseconds kStalledReaderTime = std::chrono::seconds(5);
 constexpr std::int64_t kConnectionBytes = 30'000;  // About what a busy one takes by itself.
