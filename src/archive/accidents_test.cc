@@ -288,9 +288,10 @@ TEST(Accidents, GiveTheRightStateOrARefusal) {
   EXPECT_GT(demands, (last - first) / 2);
 }
 
-// In these a clone has continued the roles of its original, or has answered for it.
+// In these a clone has continued the roles of its original, has answered for it, or has run on
+// beside a restored cluster with its clock set back.
 TEST(Accidents, GiveTheRightStateWithRareSeeds) {
-  for (const std::uint64_t seed : {327, 7702})
+  for (const std::uint64_t seed : {327, 7702, 271})
     EXPECT_EQ(AccidentRun(seed).run(), std::vector<std::string>()) << seed;
 }
 

@@ -25,6 +25,15 @@ std::uint32_t own_or_inherited_mark(const History& history) {
   return mark_in(history) != 0 ? mark_in(history) : mark_of_cluster(history.cluster);
 }
 
+// This is later than the time of its end if a clock was set back.
+std::int64_t latest_time_ms(const History& history) {
+  std::int64_t latest = end_of(history).time_ms;
+  for (const Base& base : history.bases) latest = std::max(latest, base.time_ms);
+  for (const LogFile& file : history.logs) latest = std::max(latest, file.time_ms);
+  for (const IdleMark& mark : history.idle_marks) latest = std::max(latest, mark.time_ms);
+  return latest;
+}
+
 }  // namespace
 
 std::uint32_t mark_of_cluster(ClusterId cluster) {
@@ -47,9 +56,9 @@ std::uint32_t lineage_of(const History& history, const std::vector<HistoryPtr>& 
 bool succeeds(const History& later, const History& earlier, const std::vector<HistoryPtr>& all) {
   if (mark_in(later) == 0 || later.cluster == earlier.cluster) return false;
   if (mark_in(later) == mark_of_end(earlier)) return true;
-  const Reach end = end_of(earlier);
   const Reach beginning = beginning_of(later);
-  return end.time_ms <= beginning.time_ms && end.revision <= beginning.revision &&
+  return latest_time_ms(earlier) <= beginning.time_ms &&
+         end_of(earlier).revision <= beginning.revision &&
          lineage_of(later, all) == lineage_of(earlier, all);
 }
 
