@@ -397,6 +397,8 @@ TEST(WatchBudget, RefusesMoreWatchesOfACrowdedStreamWhileTheBudgetIsSpent) {
   ApiRig rig;
   Watching crowded(rig);
   rig.memory->observe(rig.memory->total());
+  crowded.create(std::string(2000, 'k'));
+  EXPECT_TRUE(crowded.take_one().canceled());
   for (int i = 0; i < 100; ++i) crowded.create("k");
   EXPECT_FALSE(crowded.take().back().canceled());
   crowded.create("k");

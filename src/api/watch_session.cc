@@ -6,6 +6,7 @@
 #include "api/errors.h"
 #include "apply/response.h"
 #include "base/failpoint.h"
+#include "base/watch_memory.h"
 #include "rpc/message_reader.h"
 #include "rpc/turns.h"
 
@@ -14,8 +15,6 @@ namespace etcd::api {
 namespace {
 
 constexpr std::uint32_t kRequestsAtOnce = 16;
-// A stream may have so many watches even if there is no memory for more.
-constexpr std::size_t kGuaranteedWatches = 100;
 // What etcd allows a response beside what a request may have.
 constexpr std::size_t kResponseOverheadBytes = 512 * 1024;
 // Kubernetes' API server asks for progress again after 100 ms at the earliest.
@@ -30,11 +29,10 @@ std::string whole_text(const Error& error) {
   return std::string("rpc error: code = ") + code + " desc = " + status.message;
 }
 
-// Watches may take a quarter of the budget, in equal parts for each loop.
-bool has_memory_for_watches(WatchLane& lane, const base::MemoryBudget& budget) {
+// Each loop has an equal part of the memory for watches.
+std::size_t bytes_of_watches(WatchLane& lane) {
   constexpr std::size_t kWatchBytes = 200;
-  const std::size_t watches = lane.lane().hub().watchers() * lane.context().lanes.all().size();
-  return !budget.is_spent() && std::cmp_less(watches * kWatchBytes, budget.total() / 4);
+  return lane.lane().hub().watchers() * lane.context().lanes.all().size() * kWatchBytes;
 }
 
 }  // namespace
@@ -128,8 +126,10 @@ void WatchSession::handle(const std::monostate&) {
 void WatchSession::handle(const WatchCreate& create) {
   if (create.request.start.value < 0) return refuse(text_of(Error{Errc::kCompacted}));
   if (const Status may = check_caller(create.request); !may) return refuse(whole_text(may.error()));
-  if (stream_.watches() >= kGuaranteedWatches &&
-      !has_memory_for_watches(lane_, info().origin.account->budget()))
+  if (!admits_watch(info().origin.account->budget(),
+                    {.key_bytes = create.request.key.size() + create.request.range_end.size(),
+                     .watches_of_stream = stream_.watches(),
+                     .bytes_of_all_watches = bytes_of_watches(lane_)}))
     return refuse(text_of(Error{Errc::kTooManyRequests}));
   const auto started = stream_.watch(create.id, create.request);
   if (!started) return refuse(text_of(started.error()));

@@ -104,6 +104,7 @@ class SharedWatches {
   // sources recent, so that they can resume after a compaction.
   void refresh(std::size_t count);
 
+  std::size_t watchers() const { return watchers_; }
   std::size_t sources() const { return sources_.size(); }
 
  private:

@@ -4,8 +4,10 @@
 #include <chrono>
 #include <utility>
 
+#include "base/watch_memory.h"
 #include "client/encoding.h"
 #include "proxy/upstream.h"
+#include "rpc/client_memory.h"
 
 namespace etcd::proxy {
 
@@ -13,6 +15,8 @@ namespace {
 
 // A watch takes several copies of its request. Go's proxy has this limit for all requests.
 constexpr std::size_t kMaxWatchRequestBytes = std::size_t{4} * 1024 * 1024;
+constexpr std::size_t kWatchBytes = 300;
+constexpr std::size_t kSourceBytes = 2000;
 // This is one flow-control window of a source, which is what a detached source wastes at most.
 constexpr std::size_t kPauseAtBytes = std::size_t{4} * 1024 * 1024;
 // Each held source may add another window, and a stream may have thousands of them.
@@ -88,10 +92,31 @@ void WatchStream::on_request(const base::SharedBytes& bytes) {
   }
   client::WatchRequest request;
   if (!client::decode(bytes.view(), request)) return call_.finish(malformed_request());
-  if (request.create_request) return create(std::move(*request.create_request));
+  if (request.create_request) {
+    if (has_memory_for(*request.create_request)) return create(std::move(*request.create_request));
+    refuse_for_lack_of_memory();
+  }
   if (request.cancel_request) cancel(request.cancel_request->watch_id);
   if (request.progress_request) request_progress();
   read_next();
+}
+
+bool WatchStream::has_memory_for(const client::WatchCreateRequest& request) const {
+  return admits_watch(call_.info().origin.account->budget(),
+                      {.key_bytes = request.key.size() + request.range_end.size(),
+                       .watches_of_stream = watches_.size(),
+                       .bytes_of_all_watches =
+                           shared_.watchers() * kWatchBytes + shared_.sources() * kSourceBytes});
+}
+
+// The response is the one that a member gives.
+void WatchStream::refuse_for_lack_of_memory() {
+  client::WatchResponse response;
+  response.header = newest_;
+  response.watch_id = kNoWatchId;
+  response.created = response.canceled = true;
+  response.cancel_reason = "etcdserver: too many requests";
+  send_in_order(response);
 }
 
 void WatchStream::create(client::WatchCreateRequest request) {
@@ -270,7 +295,11 @@ void WatchStream::send(base::Rope response) {
   if (queued > kPauseAtBytes && !std::exchange(is_paused_, true)) {
     for (const auto& [id, watch] : watches_) shared_.pause(*watch);
   }
-  if (queued > kDetachAtBytes && !is_detached_) detach_watches();
+  const bool lacks_memory =
+      !has_free_memory(*call_.info().origin.account, rpc::MemoryKind::kAnswers);
+  if (is_detached_ || (queued <= kDetachAtBytes && !lacks_memory)) return;
+  is_paused_ = true;
+  detach_watches();
 }
 
 void WatchStream::detach_watches() {

@@ -6,8 +6,8 @@
 // target. It then defers all later events until every source has reached the target.
 //
 // Slow clients: if too much output is queued, the watches are paused. If their sources still
-// deliver too much, the watches leave them. They resume when the client has read the output, so the
-// client misses nothing and the queue stays bounded.
+// deliver too much, or if the client has no free memory for answers, the watches leave them. They
+// resume when the client has read the output, so it misses nothing and the queue stays bounded.
 //
 // Owner: the events of its call, on the proxy's loop.
 #pragma once
@@ -50,6 +50,8 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
 
   void read_next();
   void on_request(const base::SharedBytes& bytes);
+  bool has_memory_for(const client::WatchCreateRequest& request) const;
+  void refuse_for_lack_of_memory();
   void create(client::WatchCreateRequest request);
   void on_created(client::WatchResponse response);
   void cancel(std::int64_t id);

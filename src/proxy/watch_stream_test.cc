@@ -200,6 +200,42 @@ TEST_F(WatchStreamTest, KeepsTheSourceOfASlowClientWhoseTokenHasExpired) {
   EXPECT_FALSE(stream_->end);
 }
 
+TEST_F(WatchStreamTest, RefusesMoreWatchesWhileTheBudgetIsSpent) {
+  const auto memory = std::make_shared<base::MemoryBudget>();
+  rpc::Options serving;
+  serving.use_budget(memory);
+  start_watching(serving);
+  for (int i = 0; i < 100; ++i) create("a");
+  EXPECT_EQ(receive(100).back(), "99 created@7");
+  memory->observe(memory->total());
+  create("a");
+  EXPECT_EQ(receive(1), Texts{"-1 canceled@7"});
+  memory->observe(0);
+  create("a");
+  EXPECT_EQ(receive(1), Texts{"100 created@7"});
+}
+
+TEST_F(WatchStreamTest, DetachesASlowClientWithoutFreeMemoryAndResumesAfterItsLastEvent) {
+  const auto memory = std::make_shared<base::MemoryBudget>();
+  rpc::Options serving;
+  serving.use_budget(memory);
+  memory->set_ceiling(base::MemoryKind::kAnswers, 1'000'000);
+  start_watching(serving);
+  create("a");
+  receive(1);
+  stream_->call->hold_answers(true);
+  while (!sources_.at(0).call.is_cancelled() && revision_ < 15) {
+    send_event(sources_.at(0), ++revision_, std::string(1'000'000, 'x'));
+    run_for(std::chrono::milliseconds(100));
+  }
+  EXPECT_TRUE(sources_.at(0).call.is_cancelled());
+  stream_->call->hold_answers(false);
+  ASSERT_TRUE(run_until([&] { return sources_.size() == 2; }));
+  ASSERT_TRUE(run_until([&] { return sources_.back().request.start_revision != 0; }));
+  const std::int64_t last = sources_.back().request.start_revision - 1;
+  EXPECT_EQ(receive(static_cast<std::size_t>(last - 7)).back(), "0 event@" + std::to_string(last));
+}
+
 TEST_F(WatchStreamTest, DetachesASlowClientIfItsHeldSourcesDeliverTooMuch) {
   constexpr std::size_t kWatches = 16;
   start_watching();
