@@ -113,8 +113,8 @@ void Kv::put(rpc::UnaryCall call) {
   }
   if (!quota_.admit(call, apply::quota_cost(*request))) return;
   if (const Status checked = apply::check_put(*request); !checked) return replies_.refuse(std::move(call), checked.error());
-  const Write write{request->key, {write_cost(call.request().size())}};
-  propose(std::move(call), RequestType::kPut, node::RequestKind::kPut, write);
+  Write write{request->key, {write_cost(call.request().size())}, claim_answer(call, *request)};
+  propose_write(std::move(call), RequestType::kPut, node::RequestKind::kPut, std::move(write));
 }
 
 void Kv::delete_range(rpc::UnaryCall call) {
@@ -124,8 +124,10 @@ void Kv::delete_range(rpc::UnaryCall call) {
     return replies_.refuse(std::move(call), admitted.error());
   }
   if (const Status checked = apply::check_delete_range(*request); !checked) return replies_.refuse(std::move(call), checked.error());
-  const Write write{request->key, write_cost(context_.node, *request, call.request().size())};
-  propose(std::move(call), RequestType::kDeleteRange, node::RequestKind::kDeleteRange, write);
+  Write write{request->key, write_cost(context_.node, *request, call.request().size()),
+              claim_answer(call, *request)};
+  propose_write(std::move(call), RequestType::kDeleteRange, node::RequestKind::kDeleteRange,
+                std::move(write));
 }
 
 void Kv::txn(rpc::UnaryCall call) {
@@ -159,9 +161,9 @@ void Kv::txn(rpc::UnaryCall call) {
 }
 
 void Kv::propose_txn(rpc::UnaryCall call, const apply::TxnRequest& request) {
-  const Write write{first_key_of(request),
-                    write_cost(context_.node, request, call.request().size())};
-  propose(std::move(call), RequestType::kTxn, node::RequestKind::kTxn, write);
+  Write write{first_key_of(request), write_cost(context_.node, request, call.request().size()),
+              claim_answer(call, request)};
+  propose_write(std::move(call), RequestType::kTxn, node::RequestKind::kTxn, std::move(write));
 }
 
 // See cluster::has_lax_permissions(): such a member must not get the chance to apply it.
@@ -235,14 +237,30 @@ void Kv::wait_for_compaction(rpc::UnaryCall call, Result<base::Rope> response) {
   });
 }
 
+void Kv::propose_write(rpc::UnaryCall call, RequestType type, node::RequestKind kind, Write write) {
+  if (!write.answer || !write.answer->is_large())
+    return propose(std::move(call), type, kind, std::move(write));
+  const std::shared_ptr<rpc::Account> account = call.info().origin.account;
+  auto start = [this, call = std::move(call), type, kind, write = std::move(write)]() mutable {
+    if (call.is_cancelled()) return replies_.answer(std::move(call), type, fail(Errc::kCanceled));
+    write.answer->charge(call.info().origin.account);
+    propose(std::move(call), type, kind, std::move(write));
+  };
+  rpc::MemoryQueue& memory = context_.lanes.here().answer_memory;
+  if (!memory.must_wait(*account)) return start();
+  memory.wait(account, std::move(start));
+}
+
 void Kv::propose(rpc::UnaryCall call, RequestType type, node::RequestKind kind,
-                 const std::optional<Write>& write) {
+                 std::optional<Write> write) {
   auto who = callers_.identity(call.info());
   if (!who) return replies_.refuse(std::move(call), who.error());
   const base::SharedBytes request = call.request();
   const rpc::CallInfo& info = call.info();
   base::RequestProgress* const progress = &call.progress();
-  auto done = [this, type, call = std::move(call)](Result<base::Rope> response) mutable {
+  auto answer = write ? std::move(write->answer) : nullptr;
+  auto done = [this, type, call = std::move(call),
+               answer = std::move(answer)](Result<base::Rope> response) mutable {
     replies_.answer(std::move(call), type, std::move(response));
   };
   node::Proposal proposal{.kind = kind,

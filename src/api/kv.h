@@ -4,6 +4,7 @@
 // is built.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string_view>
 
@@ -12,6 +13,7 @@
 #include "api/long_reads.h"
 #include "api/quota_gate.h"
 #include "api/replies.h"
+#include "api/write_answers.h"
 #include "api/write_cost.h"
 #include "apply/request.h"
 #include "rpc/service.h"
@@ -45,10 +47,18 @@ class Kv {
   struct Write {
     std::string_view key;
     WriteCost cost;
+    std::unique_ptr<WriteAnswers::Claim> answer;
   };
+  template <typename Request>
+  std::unique_ptr<WriteAnswers::Claim> claim_answer(const rpc::UnaryCall& call,
+                                                    const Request& request) {
+    return write_answers_.claim(returned_ranges(request), call.info().origin.account->budget());
+  }
+  // Proposes the write once its client has memory for the answer.
+  void propose_write(rpc::UnaryCall call, RequestType type, node::RequestKind kind, Write write);
   // Without `write`, the proposal counts as maintenance.
   void propose(rpc::UnaryCall call, RequestType type, node::RequestKind kind,
-               const std::optional<Write>& write = {});
+               std::optional<Write> write = {});
   void wait_for_compaction(rpc::UnaryCall call, Result<base::Rope> response);
 
   Context& context_;
@@ -57,6 +67,7 @@ class Kv {
   const QuotaGate& quota_;
   const Replies& replies_;
   LongReads long_reads_;
+  WriteAnswers write_answers_{context_};
 };
 
 }  // namespace etcd::api

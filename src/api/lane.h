@@ -88,9 +88,10 @@ class Lane {
   // The apply thread copies these lists, so a flood of them would delay all writes and renewals.
   ClientSlots lease_lists{1};
   ClientSlots lease_key_lists{8};
-  // LongReads uses these three.
+  // LongReads uses these two.
   ClientSlots long_reads{1};
   ClientSlots postponed_reads{1};
+  // Reads and writes with large answers wait here.
   rpc::MemoryQueue answer_memory;
 
  private:

@@ -40,6 +40,8 @@ struct RangeOptions {
   // Checking the records takes time in proportion to their bytes. A range that has to read more
   // than this fails with kRequestTooLarge.
   std::size_t max_bytes = std::numeric_limits<std::size_t>::max();
+  // Off: the records are not compared with their checksums, so only their sizes may be used.
+  bool checks_records = true;
 };
 
 struct RangeResult {

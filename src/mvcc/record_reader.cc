@@ -58,6 +58,8 @@ class ForwardReader {
   double density_ = 1;  // records a main revision
 };
 
+}  // namespace
+
 Result<std::vector<std::string_view>> find_records(const ReadView& view,
                                                    const std::vector<KeyState>& states) {
   std::vector<std::string_view> records(states.size());
@@ -78,8 +80,6 @@ Result<std::vector<std::string_view>> find_records(const ReadView& view,
   }
   return records;
 }
-
-}  // namespace
 
 Result<std::vector<std::string_view>> read_records(const ReadView& view,
                                                    const std::vector<KeyState>& states,

@@ -20,5 +20,8 @@ class ReadView;
 Result<std::vector<std::string_view>> read_records(const ReadView& view,
                                                    const std::vector<KeyState>& states,
                                                    std::size_t max_bytes);
+// The same without the checks.
+Result<std::vector<std::string_view>> find_records(const ReadView& view,
+                                                   const std::vector<KeyState>& states);
 
 }  // namespace etcd::mvcc

@@ -97,6 +97,30 @@ def test_sends_whole_lists_to_slow_json_readers(cluster: Cluster, ours: Path) ->
     assert int(sizes[0]) > 13_000_000
 
 
+# Each is a Txn with a put, and then a range of one large value or of all ten.
+RETURNING_WRITES = {
+    "one key": (b"\x12\x05\x12\x03\n\x01x\x12\x06\n\x04\n\x02a0", 1000),
+    "a range": (b"\x12\x05\x12\x03\n\x01x\x12\x08\n\x06\n\x01a\x12\x01b", 100),
+}
+
+
+@pytest.mark.parametrize("kind", RETURNING_WRITES)
+def test_makes_writes_wait_for_the_memory_of_their_answers(
+    cluster: Cluster, ours: Path, kind: str
+) -> None:
+    [host] = cluster.bootstrap(ours, MEMORY_BUDGET=str(BUDGET))
+    for number in range(10):
+        put_large(host, f"a{number}")
+    request, count = RETURNING_WRITES[kind]
+    (host.root / "txn").write_bytes(b"\0" + len(request).to_bytes(4) + request)
+    sh = Shell(host)
+    flags = f"-n{count} -m{count} -d txn -H content-type:application/grpc"
+    writer = f"h2load {flags} {host.client_url}/etcdserverpb.KV/Txn >report"
+    assert peak_beside(sh, pid_of(host), writer) < BUDGET
+    assert int(re.findall(r"\((\d+)\) data", sh("cat report"))[0]) > 1000 * 1_000_000
+    assert json.loads(sh("etcdctl get x -w json"))["kvs"][0]["version"] == count
+
+
 def test_proxy_keeps_its_budget_beside_slow_readers(cluster: Cluster, ours: Path) -> None:
     [host] = cluster.bootstrap(ours)
     for number in range(10):
