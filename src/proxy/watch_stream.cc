@@ -116,7 +116,10 @@ void WatchStream::refuse_for_lack_of_memory() {
   response.watch_id = kNoWatchId;
   response.created = response.canceled = true;
   response.cancel_reason = "etcdserver: too many requests";
-  send_in_order(response);
+  drop_target();
+  // Go's clients before 3.7 crash without a header, and an empty one is not encoded.
+  constexpr std::string_view kEmptyHeader("\n\0", 2);
+  send(base::Rope(std::string(kEmptyHeader) + client::encode(response)));
 }
 
 void WatchStream::create(client::WatchCreateRequest request) {

@@ -215,6 +215,18 @@ TEST_F(WatchStreamTest, RefusesMoreWatchesWhileTheBudgetIsSpent) {
   EXPECT_EQ(receive(1), Texts{"100 created@7"});
 }
 
+TEST_F(WatchStreamTest, RefusesTheFirstWatchOfAStreamWithAHeader) {
+  const auto memory = std::make_shared<base::MemoryBudget>();
+  rpc::Options serving;
+  serving.use_budget(memory);
+  start_watching(serving);
+  memory->observe(memory->total());
+  create(std::string(2000, 'k'));
+  ASSERT_TRUE(run_until([&] { return !stream_->responses.empty(); }));
+  EXPECT_EQ(stream_->responses.front().front(), '\n');
+  EXPECT_EQ(receive(1), Texts{"-1 canceled@0"});
+}
+
 TEST_F(WatchStreamTest, DetachesASlowClientWithoutFreeMemoryAndResumesAfterItsLastEvent) {
   const auto memory = std::make_shared<base::MemoryBudget>();
   rpc::Options serving;
