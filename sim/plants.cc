@@ -63,6 +63,10 @@ Scene scene_that_shows(std::string_view name) {
       name == "steps_down_without_a_successor") {
     return Scene::kBadLinks;
   }
+  if (name == "a_learner_confirms_a_read" || name == "asker_confirms_before_a_commit" ||
+      name == "reuses_read_contexts_after_a_restart" || name == "two_members_confirm_a_read") {
+    return Scene::kStaleReads;
+  }
   if (name == "pauses_count_against_others") return Scene::kSuspendedHost;
   if (name == "rewrites_a_damaged_page" || name == "moves_a_page_unchecked" ||
       name == "sends_a_snapshot_unchecked" || name == "scrubs_the_cache") {
@@ -84,6 +88,7 @@ Scene scene_that_shows(std::string_view name) {
 std::vector<std::string_view> planted_bugs() {
   return {"a_db_ahead_of_its_log_is_refused",
           "a_db_ahead_of_its_snapshot_is_refused",
+          "a_learner_confirms_a_read",
           "a_majority_replaces_sound_data",
           "a_short_log_counts_as_damaged",
           "a_snapshot_takes_the_state_back",
@@ -96,6 +101,7 @@ std::vector<std::string_view> planted_bugs() {
           "archive_delta_after_the_cut",
           "archive_not_whole_after_a_hand_over",
           "archive_removes_before_it_merges",
+          "asker_confirms_before_a_commit",
           "asks_again_with_the_same_context",
           "asks_before_it_announces",
           "awaited_progress_ahead_of_events",
@@ -152,6 +158,7 @@ std::vector<std::string_view> planted_bugs() {
           "repair_founds_a_cluster",
           "repairs_for_ever",
           "requests_of_etcd_35_are_refused",
+          "reuses_read_contexts_after_a_restart",
           "revokes_without_its_term",
           "rewrites_a_damaged_page",
           "saves_a_trimmed_index",
@@ -163,6 +170,7 @@ std::vector<std::string_view> planted_bugs() {
           "takes_a_db_older_than_its_log",
           "the_index_of_a_received_db_is_lost",
           "trusts_the_db_under_its_index",
+          "two_members_confirm_a_read",
           "trusts_the_file_after_other_writers",
           "users_outlive_a_snapshot",
           "votes_without_fsync",

@@ -262,6 +262,30 @@ void draw_second_history(Draw& draw, Profile& profile) {
   profile.archive = false;
 }
 
+// These worlds are short, too. They have no faults of disks, which other worlds cover.
+void draw_stale_reads(Draw& draw, Profile& profile) {
+  profile.members = static_cast<int>(draw.one_in(2) ? 3 : draw.between(2, 5));
+  profile.duration_ns = kSecond;
+  profile.think_ns = draw.ns(20 * kMillisecond, 300 * kMillisecond);
+  profile.reads = 70;
+  profile.keys = std::min(profile.keys, 2);
+  profile.value_bytes = 100;
+  profile.lease_holders = profile.watchers = 0;
+  profile.archive = false;
+  profile.snapshot_count = 1000;
+  profile.catchup_entries = 500;
+  profile.repeat_one_in = draw.between(5, 50);
+  profile.lose_one_in = draw.one_in(3) ? draw.between(10, 200) : 0;
+  profile.reorders = draw.one_in(2);
+  profile.trouble_every_ns = draw.ns(500 * kMillisecond, 4 * kSecond);
+  profile.act_every_ns = draw.ns(500 * kMillisecond, 4 * kSecond);
+  profile.trouble_lasts_ns = 2 * kSecond;
+  for (std::uint64_t* weight : {&profile.kill, &profile.power_loss, &profile.pause,
+                                &profile.partition, &profile.one_way_cut, &profile.slow_link,
+                                &profile.clock_jump, &profile.move_leader, &profile.change_members})
+    *weight = draw.between(1, 10);
+}
+
 // One world in five plays a scene, each in its turn. A disk that hangs also comes as slow_disk.
 Scene scene_in_turn(std::uint64_t seed) {
   constexpr std::uint64_t kEvery = 5;
@@ -303,6 +327,7 @@ Profile draw_scene(std::uint64_t seed, Scene scene) {
       scene == Scene::kSecondHistory)
     draw_repairs(draw, profile);
   if (scene == Scene::kSecondHistory) draw_second_history(draw, profile);
+  if (scene == Scene::kStaleReads) draw_stale_reads(draw, profile);
   return profile;
 }
 
@@ -358,7 +383,8 @@ std::string describe(const Profile& profile) {
                                                        ", disks rot and members repair themselves",
                                                        ", a StatefulSet",
                                                        ", a second history",
-                                                       ", bad links"};
+                                                       ", bad links",
+                                                       ", stale reads"};
   char text[400];
   std::snprintf(text, sizeof text, "seed %llu%s: %d members, %d clients on %d keys for %.0f s, snapshots every %llu entries, trouble every %.1f s",
                 static_cast<unsigned long long>(profile.seed), kSceneNames[static_cast<std::size_t>(profile.scene)], profile.members, profile.clients, profile.keys,

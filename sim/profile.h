@@ -36,8 +36,9 @@ enum class Scene : std::uint8_t {
   kStatefulSet,
   kSecondHistory,
   kBadLinks,
+  kStaleReads,
 };
-inline constexpr int kScenes = 27;
+inline constexpr int kScenes = 28;
 
 // How the second history begins in the scene kSecondHistory.
 enum class Accident : std::uint8_t { kEmptyStart, kRollback, kRestore, kForcedMember };

@@ -54,6 +54,7 @@ void World::play_scene() {
     case Scene::kLeaderDiskStaysSlow: return leader_disk_stays_slow();
     case Scene::kOneMemberDiffers: return one_member_differs();
     case Scene::kBadLinks: return play_bad_links();
+    case Scene::kStaleReads: return play_stale_reads();
   }
 }
 

@@ -73,6 +73,9 @@ TEST(Scenes, ReplacesALeaderWhoseDiskStaysSlow) {
 TEST(Scenes, ServesBesideAMemberWithBadLinks) {
   play(Scene::kBadLinks);
 }
+TEST(Scenes, AnswersNoReadThroughAMemberThatLacksAWrite) {
+  play(Scene::kStaleReads);
+}
 TEST(Scenes, AllLosePowerAtAnyStepOfAnInstallation) { play(Scene::kPowerLossDuringInstallation); }
 
 }  // namespace

@@ -166,6 +166,14 @@ class World {
   void check_readiness(Member& leading);
   void stay_without_a_successor(Member& leading);
 
+  // Members that lack an acknowledged write are asked to read (read_scenes.cc).
+  void play_stale_reads();
+  bool writes_through(Member& member);
+  void read_for(Member& asker, std::int64_t ns);
+  void read_through_an_old_leader(Member& old, Member& asker);
+  void read_through_a_new_leader(Member& old, Member& asker);
+  void read_with_answers_from_before_a_restart(Member& leading, Member& asker);
+
   // Members that repair themselves (repair_scenes.cc).
   void play_rotting_disks();
   std::vector<Member*> choose_victims(std::size_t count);

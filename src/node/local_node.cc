@@ -148,6 +148,7 @@ raft::Config raft_config(const NodeOptions& options, MemberId member) {
   // prevent that.
   config.disk_stall_ticks = kStalledElections * config.election_tick;
   config.names_successor = true;
+  config.counts_the_asker = true;
   // A proposal that has timed out does not count as a request, though it is in the log. It counts
   // here: a lone member must not fill its memory while its disk hangs.
   config.max_uncommitted_bytes = std::min(2 * log_bytes, kMaxUncommittedBytes);
@@ -319,7 +320,7 @@ Replica::Options LocalNode::replica_options() {
   const bool skips = options_.shorten_first_wait && contact_.is_known();
   return {.tick_ns = options_.heartbeat_ns,
           .standstill_ns = options_.election_ns / 2,
-          .first_question = ids_.next(),
+          .first_question = PLANTED(reuses_read_contexts_after_a_restart) ? 0 : ids_.next(),
           .leaderless_patience_ns = kElectionsWithoutLeader * options_.election_ns,
           .least_read_wait_ns = options_.election_ns,
           .skipped_ticks = skips ? election_ticks(options_) - 2 : 0,

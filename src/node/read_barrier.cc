@@ -12,6 +12,7 @@ namespace etcd::node {
 namespace {
 
 constexpr std::int64_t kAskAgainNs = 500'000'000;
+constexpr std::int64_t kMinPauseNs = 2'000'000;
 constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
 
 base::SharedBytes context_of(std::uint64_t question) {
@@ -31,15 +32,30 @@ std::uint64_t question_of(const base::SharedBytes& context) {
 
 }  // namespace
 
+// While a question is under way, in_flight_ is not empty.
+std::int64_t ReadBarrier::repeat_at_ns() const {
+  return std::max(in_flight_.front().sent_ns, repeated_ns_) + kAskAgainNs;
+}
+
+std::int64_t ReadBarrier::next_question_ns() const {
+  if (asking_.empty()) return repeat_at_ns();
+  const std::int64_t pause_ns = std::max(kMinPauseNs, (sent_ns_ - in_flight_.front().sent_ns) / 8);
+  return std::min(repeat_at_ns(), sent_ns_ + pause_ns);
+}
+
 std::optional<base::SharedBytes> ReadBarrier::next_question(std::int64_t now_ns) {
-  const bool overdue = under_way_ && now_ns - sent_ns_ >= kAskAgainNs;
-  if (under_way_ ? !overdue : asking_.empty()) return std::nullopt;
-  counts_.repeated += overdue ? 1 : 0;
-  under_way_ = !asking_.empty() || !in_flight_.empty();
-  if (!under_way_) return std::nullopt;
+  if (under_way_ ? now_ns < next_question_ns() : asking_.empty()) return std::nullopt;
+  if (under_way_ && now_ns >= repeat_at_ns()) {
+    ++counts_.repeated;
+    repeated_ns_ = now_ns;
+  }
+  if (!under_way_ || !PLANTED(asks_again_with_the_same_context)) ++question_;
+  under_way_ = true;
   sent_ns_ = now_ns;
-  if (!overdue || !PLANTED(asks_again_with_the_same_context)) ++question_;
-  for (Reader& reader : asking_) reader.question = question_;
+  for (Reader& reader : asking_) {
+    reader.question = question_;
+    reader.sent_ns = now_ns;
+  }
   std::move(asking_.begin(), asking_.end(), std::back_inserter(in_flight_));
   asking_.clear();
   return context_of(question_);
@@ -109,7 +125,7 @@ void ReadBarrier::fail_all(const Error& error) {
 }
 
 std::int64_t ReadBarrier::wake_at_ns() const {
-  std::int64_t at = under_way_ ? sent_ns_ + kAskAgainNs : kNever;
+  std::int64_t at = under_way_ ? next_question_ns() : kNever;
   for (const auto* readers : {&asking_, &in_flight_}) {
     for (const Reader& reader : *readers) at = std::min(at, reader.deadline_ns);
   }

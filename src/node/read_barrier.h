@@ -1,11 +1,11 @@
 // ReadBarrier: makes linearizable reads wait until this member has applied all that was committed
 // when they asked.
 //
-// One question (raft ReadIndex) is under way at a time and carries everybody who had asked before
-// it was sent; those who come later wait for the next. A question without an answer is asked again,
-// with a fresh context. A late answer to the first question still serves the readers that had asked
-// before it was sent, but no later ones: so reads succeed even if the leader is far away. A
-// question that its leader can't answer any more is asked again, too.
+// A question (raft ReadIndex) carries the readers that had asked before it was sent, and its answer
+// serves no later ones. Those wait for the next question. That is sent when all are answered, or
+// after a pause: 2 ms, or an eighth of the age of the oldest open question. So batches stay large
+// on a fast network, and few questions are in flight on a slow one. A question that stays
+// unanswered, or that its leader can't answer any more, is asked again with a fresh context.
 //
 // Owner: the replica stage. Invariant: each callback runs once - with success only after applied >=
 // the index learnt by a question sent after it asked.
@@ -32,6 +32,7 @@ class ReadBarrier {
     BarrierCallback done;
     std::int64_t asked_ns = 0;
     std::uint64_t question = 0;  // the first that was sent for it; the barrier's own
+    std::int64_t sent_ns = 0;    // of that question
   };
   // Questions, not readers.
   struct Counts {
@@ -45,7 +46,7 @@ class ReadBarrier {
   explicit ReadBarrier(std::uint64_t first_question = 0) : question_(first_question) {}
 
   void ask(Reader reader) { asking_.push_back(std::move(reader)); }
-  // The context of the question to send now, if there is one: readers wait and none is under way, or it has gone unanswered for too long.
+  // The context of the question to send now, if there is one: see above.
   std::optional<base::SharedBytes> next_question(std::int64_t now_ns);
   // The answer to the question with this context.
   void answered(const base::SharedBytes& context, LogIndex index);
@@ -73,6 +74,8 @@ class ReadBarrier {
     std::vector<Reader> readers;
   };
 
+  std::int64_t repeat_at_ns() const;
+  std::int64_t next_question_ns() const;
   void take_back();
   void fail_readers(std::vector<Reader>& readers, const Error& error);
   template <typename Condition>
@@ -84,6 +87,7 @@ class ReadBarrier {
   std::uint64_t question_;               // number of the last question
   bool under_way_ = false;
   std::int64_t sent_ns_ = 0;
+  std::int64_t repeated_ns_ = 0;
   LogIndex applied_;
   Counts counts_;
 };

@@ -75,6 +75,33 @@ TEST_F(ReadBarrierTest, LetsALaterReaderWaitForTheNextQuestion) {
   EXPECT_NE(*next, *question);
 }
 
+TEST_F(ReadBarrierTest, AsksForALaterReaderAfterAPauseWhileAQuestionIsInFlight) {
+  Outcome first, second;
+  ask(first);
+  const auto question = barrier_.next_question(0);
+  ask(second);
+  EXPECT_EQ(barrier_.wake_at_ns(), 2'000'000);
+  const auto next = barrier_.next_question(2'000'000);
+  ASSERT_TRUE(next);
+  barrier_.answered(*question, LogIndex(0));
+  EXPECT_EQ(first.calls, 1);
+  EXPECT_EQ(second.calls, 0);
+  barrier_.answered(*next, LogIndex(0));
+  EXPECT_EQ(second.calls, 1);
+  EXPECT_EQ(barrier_.counts().repeated + barrier_.counts().late, 0U);
+}
+
+TEST_F(ReadBarrierTest, SendsFewQuestionsToALeaderThatDoesNotAnswer) {
+  Outcome outcome;
+  int questions = 0;
+  for (std::int64_t now_ns = 0; now_ns < 5 * kSecond; now_ns += kSecond / 1000) {
+    ask(outcome);
+    questions += barrier_.next_question(now_ns) ? 1 : 0;
+  }
+  EXPECT_LT(questions, 64);
+  EXPECT_EQ(barrier_.counts().repeated, 9U);
+}
+
 TEST_F(ReadBarrierTest, UsesALateAnswerOnlyForReadersFromBeforeItsQuestion) {
   Outcome early, late;
   ask(early);
@@ -111,7 +138,7 @@ TEST_F(ReadBarrierTest, RepeatsAQuestionThatWasDroppedOrWhoseLeaderIsGone) {
     ask(first);
     const auto question = barrier_.next_question(1);
     ask(second);
-    EXPECT_FALSE(barrier_.has_unasked()) << "one at a time";
+    EXPECT_FALSE(barrier_.has_unasked());
     is_dropped ? barrier_.dropped(*question) : barrier_.leader_changed();
     EXPECT_TRUE(barrier_.has_unasked());
     EXPECT_EQ(first.calls, 0);

@@ -37,6 +37,8 @@ struct Config {
   // log to take over at once: the others may have heard it all the while, and would wait out an
   // election timeout.
   bool names_successor = false;
+  // A leader answers a follower's ReadIndex at once if the two are a quorum. See reads.cc.
+  bool counts_the_asker = false;
 
   // Only tests and benchmarks set the fields below; the product runs with these defaults.
 

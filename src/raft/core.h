@@ -117,6 +117,7 @@ class Raft::Core {
   void drop_reads();
   void release_postponed_reads();
   bool committed_in_own_term() const;
+  bool is_confirmed_by_asking(MemberId asker) const;
 
   // reconfigure.cc
   std::optional<DropReason> propose(std::vector<ProposedEntry> entries, MemberId from);

@@ -25,15 +25,31 @@ void Raft::Core::on(ReadIndex event) {
 
 bool Raft::Core::committed_in_own_term() const { return log_.term(committed_) == term_; }
 
+// A request reaches only leaders of the asker's term or a later one, also if it is forwarded. So
+// neither member was in a later term than this one when the read began. That is all that the
+// asker's answer to a heartbeat would prove. docs/decisions/0013 has the whole argument.
+bool Raft::Core::is_confirmed_by_asking(MemberId asker) const {
+  if (!config_.counts_the_asker || asker == MemberId(0)) return false;
+  if (PLANTED(a_learner_confirms_a_read) && !members_.is_voter(asker)) return true;
+  if (PLANTED(two_members_confirm_a_read) && members_.is_voter(asker)) return true;
+  const auto has_confirmed = [&](MemberId id) -> std::uint64_t {
+    return id == config_.id || id == asker ? 1 : 0;
+  };
+  return joint_reached(members_.conf.voters, members_.conf.voters_outgoing, has_confirmed) == 1;
+}
+
 // Before its term's first commit a leader does not know what is committed: a read waits for that, even with a single voter.
 void Raft::Core::handle_read(ReadRequest request) {
   if (leading_.reads.size() + leading_.postponed_reads.size() >= kMaxWaitingReads) {
     if (request.from == MemberId(0)) out_.reads_dropped.push_back(std::move(request.context));
   } else if (PLANTED(reads_without_a_quorum)) {
     answer_read(request, committed_);
+  } else if (PLANTED(asker_confirms_before_a_commit) && is_confirmed_by_asking(request.from)) {
+    answer_read(request, committed_);
   } else if (!committed_in_own_term()) {
     leading_.postponed_reads.push_back(std::move(request));
-  } else if (members_.singleton() && members_.is_voter(config_.id)) {
+  } else if ((members_.singleton() && members_.is_voter(config_.id)) ||
+             is_confirmed_by_asking(request.from)) {
     answer_read(request, committed_);
   } else {
     leading_.reads.add(std::move(request), committed_);

@@ -134,6 +134,7 @@ void Interaction::add_nodes(const ScriptCommand& command) {
   config.validate_conf_changes = !command.is_true("disable-conf-change-validation");
   config.step_down_on_removal = command.is_true("step-down-on-removal");
   config.names_successor = command.is_true("names-successor");
+  config.counts_the_asker = command.is_true("counts-the-asker");
   config.debug_notes = true;
   bool async = command.is_true("async-storage-writes");
   config.apply_before_persisted = !async;

@@ -49,6 +49,7 @@ Network::Network(const NetworkOptions& options) : options_(options), rng_(option
     m.config.max_apply_ahead_bytes = rng_.below(3) * 300;
     m.config.disk_stall_ticks = rng_.one_in(2) ? 30 : 0;
     m.config.names_successor = m.config.disk_stall_ticks > 0;
+    m.config.counts_the_asker = id != 2;  // That one leads as Go's raft does.
     m.config.step_down_on_removal = true;
     if (id <= options.voters) {
       m.disk.state = {Term(1), MemberId(0), LogIndex(1)};
