@@ -5,6 +5,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <cstdint>
 #include <string_view>
 
@@ -25,6 +27,22 @@ inline void give_hint(CacheHint hint, std::string_view bytes) {
   const std::string_view pages =
       from_page_start(bytes, static_cast<std::size_t>(::sysconf(_SC_PAGESIZE)));
   (void)::madvise(const_cast<char*>(pages.data()), pages.size(), static_cast<int>(hint));
+}
+
+// Returns false if a read of the bytes would wait for the disk, and true if that is unknown.
+inline bool is_cached(std::string_view bytes) {
+  if (bytes.empty()) return true;
+  const auto page_size = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
+  const std::string_view pages = from_page_start(bytes, page_size);
+  std::array<unsigned char, 64> states{};
+  for (std::size_t at = 0; at < pages.size(); at += states.size() * page_size) {
+    const std::string_view part = pages.substr(at, states.size() * page_size);
+    states.fill(1);
+    if (::mincore(const_cast<char*>(part.data()), part.size(), states.data()) != 0) return true;
+    if (std::ranges::any_of(states, [](unsigned char state) { return (state & 1) == 0; }))
+      return false;
+  }
+  return true;
 }
 
 }  // namespace etcd::bolt

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/testing/crash_fs.h"
-#include "bolt/read_ahead.h"
+#include "bolt/page_loader.h"
 #include "bolt/testing/model_bucket.h"
 
 namespace etcd::bolt {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/failpoint.h"
-#include "bolt/read_ahead.h"
+#include "bolt/page_loader.h"
 #include "bolt/schema.h"
 #include "mvcc/key_value.h"
 

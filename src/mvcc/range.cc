@@ -180,9 +180,7 @@ class Range {
     std::vector<KeyState> states;
     states.reserve(found.size());
     for (const Found& f : found) states.push_back(f.state);
-    TRY_ASSIGN(result_.kvs, options_.checks_records
-                                ? read_records(view_, states, options_.max_bytes)
-                                : find_records(view_, states));
+    TRY_ASSIGN(result_.kvs, read_records(view_, states, options_));
     return {};
   }
 

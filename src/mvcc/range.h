@@ -15,6 +15,7 @@
 namespace etcd::mvcc {
 
 class ReadView;
+class RecordLoader;
 
 // The numbers are the protocol's.
 enum class SortOrder : std::uint8_t { kNone = 0, kAscend = 1, kDescend = 2 };
@@ -42,6 +43,9 @@ struct RangeOptions {
   std::size_t max_bytes = std::numeric_limits<std::size_t>::max();
   // Off: the records are not compared with their checksums, so only their sizes may be used.
   bool checks_records = true;
+  // If it is set, a range that would wait for the disk adds its records there and fails with
+  // kRefused.
+  RecordLoader* loader = nullptr;
 };
 
 struct RangeResult {

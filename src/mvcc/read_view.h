@@ -18,6 +18,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "bolt/read_tx.h"
+#include "mvcc/cache_misses.h"
 #include "mvcc/index.h"
 #include "mvcc/prefix_writes.h"
 #include "mvcc/reclaimer.h"
@@ -34,8 +35,9 @@ using DamageListener = std::function<void(const Error&)>;
 //   revision().
 class ReadView {
  public:
-  ReadView(IndexView index, TailView tail, bolt::ReadTx db, PrefixWrites& writes)
-      : index_(index), tail_(tail), db_(std::move(db)), writes_(&writes) {}
+  ReadView(IndexView index, TailView tail, bolt::ReadTx db, PrefixWrites& writes,
+           CacheMisses& misses)
+      : index_(index), tail_(tail), db_(std::move(db)), writes_(&writes), misses_(&misses) {}
 
   // Main revision of the newest change in the view; 1 for an empty store.
   Revision revision() const { return revision_; }
@@ -56,6 +58,7 @@ class ReadView {
   const std::optional<bolt::BucketView>& keys() const { return keys_; }
   // What flushes have carried to the db until now: not of this view's moment.
   PrefixWrites& writes() const { return *writes_; }
+  CacheMisses& cache_misses() const { return *misses_; }
 
   // Returns the encoded KeyValue of a state from the index, checked against the state's sum.
   // Errors: kCorrupt, which a published view also passes to its publisher's DamageListener.
@@ -76,6 +79,7 @@ class ReadView {
   bolt::ReadTx db_;
   std::optional<bolt::BucketView> keys_;
   PrefixWrites* writes_;
+  CacheMisses* misses_;
   const DamageListener* on_damage_ = nullptr;  // The owner of a working state handles its errors.
   Revision revision_{1};
   Term term_{0};
@@ -156,6 +160,7 @@ class ViewPublisher {
   std::size_t live_views() const { return live_.size(); }
   Reclaimer& reclaimer() { return reclaimer_; }
   PrefixWrites& writes() { return writes_; }
+  CacheMisses& cache_misses() { return misses_; }
 
  private:
   static constexpr std::uint32_t kSlots = 1u << 20;  // more views at a time than anyone can hold
@@ -179,6 +184,7 @@ class ViewPublisher {
   DamageListener on_damage_;
   Reclaimer reclaimer_;
   PrefixWrites writes_;
+  CacheMisses misses_;
 };
 
 }  // namespace etcd::mvcc

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "mvcc/read_view.h"
+#include "mvcc/record_loader.h"
 #include "mvcc/revision_key.h"
 
 namespace etcd::mvcc {
@@ -12,6 +13,9 @@ namespace {
 constexpr std::size_t kManyRecords = 32;
 // A record so few records ahead is nearer by stepping than by a search from the root.
 constexpr double kNear = 24;
+constexpr std::size_t kManyPageFaults = 64;
+constexpr std::uint64_t kMaxShortRead = 2048;
+constexpr std::size_t kReadAheadBytes = std::size_t{128} << 10;
 
 struct Wanted {
   RevisionPair revision;
@@ -58,36 +62,77 @@ class ForwardReader {
   double density_ = 1;  // records a main revision
 };
 
-}  // namespace
-
-Result<std::vector<std::string_view>> find_records(const ReadView& view,
-                                                   const std::vector<KeyState>& states) {
-  std::vector<std::string_view> records(states.size());
+// Calls `found` with the place in `states` and the record, until that fails.
+template <typename Found>
+Status find_records(const ReadView& view, const std::vector<KeyState>& states, Found found) {
   std::vector<Wanted> in_db;
   for (std::size_t i = 0; i < states.size(); ++i) {
     const RevisionPair revision = states[i].modified;
     if (view.keys() && states.size() >= kManyRecords && revision.main <= view.flushed()) {
       in_db.push_back({revision, i});
     } else {
-      TRY_ASSIGN(records[i], view.read_unchecked(revision));
+      TRY_ASSIGN(const std::string_view record, view.read_unchecked(revision));
+      TRY(found(i, record));
     }
   }
-  if (in_db.empty()) return records;
+  if (in_db.empty()) return {};
   if (!std::ranges::is_sorted(in_db, {}, &Wanted::revision)) std::ranges::sort(in_db, {}, &Wanted::revision);
   ForwardReader reader(view, view.keys()->unchecked());
   for (const Wanted& wanted : in_db) {
-    TRY_ASSIGN(records[wanted.place], reader.read(wanted.revision));
+    TRY_ASSIGN(const std::string_view record, reader.read(wanted.revision));
+    TRY(found(wanted.place, record));
   }
-  return records;
+  return {};
 }
+
+// Many page faults in a row would stall a loop for long. So one of many records is always tested.
+bool may_be_cold(const ReadView& view, const std::vector<KeyState>& states,
+                 const RangeOptions& options) {
+  if (options.loader != nullptr && states.size() >= kManyPageFaults) {
+    RecordLoader().add_missing(view, {&states[states.size() / 2].modified, 1});
+  }
+  if (!view.cache_misses().are_recent()) return false;
+  // The system's read-ahead is faster for a long read that needs a page in each of its windows.
+  return states.size() <= std::max(kMaxShortRead, view.db().size_bytes() / kReadAheadBytes);
+}
+
+// A ForwardReader would step through leaves that were not loaded.
+template <typename Found>
+Status find_cold_records(const ReadView& view, const std::vector<KeyState>& states,
+                         RecordLoader* loader, Found found) {
+  std::vector<RevisionPair> in_db;
+  for (const KeyState& state : states) {
+    if (state.modified.main <= view.flushed()) in_db.push_back(state.modified);
+  }
+  std::ranges::sort(in_db);
+  if (loader == nullptr) load_records(view, in_db);
+  if (loader != nullptr && loader->add_missing(view, in_db)) return fail(Errc::kRefused);
+  for (std::size_t i = 0; i < states.size(); ++i) {
+    TRY_ASSIGN(const std::string_view record, view.read_unchecked(states[i].modified));
+    TRY(found(i, record));
+  }
+  return {};
+}
+
+}  // namespace
 
 Result<std::vector<std::string_view>> read_records(const ReadView& view,
                                                    const std::vector<KeyState>& states,
-                                                   std::size_t max_bytes) {
-  TRY_ASSIGN(std::vector<std::string_view> records, find_records(view, states));
+                                                   const RangeOptions& options) {
+  // Without a limit, a record is checked while it is in the processor's cache.
+  const bool checks_at_once =
+      options.checks_records && options.max_bytes == RangeOptions().max_bytes;
+  std::vector<std::string_view> records(states.size());
   std::size_t bytes = 0;
-  for (const std::string_view record : records) bytes += record.size();
-  if (bytes > max_bytes) return fail(Errc::kRequestTooLarge);
+  const auto found = [&](std::size_t place, std::string_view record) {
+    records[place] = record;
+    bytes += record.size();
+    return checks_at_once ? view.check(states[place], record) : Status();
+  };
+  TRY(may_be_cold(view, states, options) ? find_cold_records(view, states, options.loader, found)
+                                         : find_records(view, states, found));
+  if (checks_at_once || !options.checks_records) return records;
+  if (bytes > options.max_bytes) return fail(Errc::kRequestTooLarge);
   for (std::size_t i = 0; i < records.size(); ++i) {
     if (i + 1 < records.size()) __builtin_prefetch(records[i + 1].data());
     TRY(view.check(states[i], records[i]));

@@ -30,7 +30,8 @@ Store::Store(ViewPublisher& publisher, bolt::ReadTx db, const StoreOptions& opti
       options_(options),
       index_(publisher.reclaimer()),
       tail_(publisher.reclaimer()),
-      state_(index_.view(), tail_.view(), std::move(db), publisher.writes()) {}
+      state_(index_.view(), tail_.view(), std::move(db), publisher.writes(),
+             publisher.cache_misses()) {}
 
 Store::~Store() {
   CHECK(!in_txn_);

@@ -10,23 +10,27 @@
 #include "bolt/check.h"
 #include "bolt/compacted_copy.h"
 #include "bolt/db.h"
+#include "bolt/page_loader.h"
 #include "bolt/page_scrub.h"
 #include "bolt/snapshot_reader.h"
+#include "bolt/version.h"
 
 namespace etcd::bolt {
 
 // Walks the bucket and those in it both ways; at most `buckets` of them, since damaged ones may contain themselves.
 // False on damage.
-inline bool walk_bucket(const BucketView& bucket, int depth, int& buckets) {
+inline bool walk_bucket(const Pages& pages, const BucketView& bucket, int depth, int& buckets) {
   Cursor cursor = bucket.cursor();
+  PageLoader loader(pages, bucket.root());
   bool whole = true;
   std::size_t elements = 0;
   for (cursor.first(); cursor.valid(); cursor.next(), ++elements) {
+    loader.load(cursor.key());
     const auto value = bucket.get(cursor.key());
     whole = whole && value.has_value() && value->has_value() == !cursor.is_bucket();
     if (!cursor.is_bucket() || --buckets < 0 || depth == 0) continue;
     const auto inner = bucket.bucket(cursor.key());
-    whole = inner && *inner && walk_bucket(**inner, depth - 1, buckets) && whole;
+    whole = inner && *inner && walk_bucket(pages, **inner, depth - 1, buckets) && whole;
   }
   whole = whole && cursor.status().has_value();
   std::size_t backwards = 0;
@@ -80,7 +84,8 @@ inline bool read_and_change(base::FileSystem& disk, const std::string& path,
   const bool sound = check(tx).faults.empty();
 
   int buckets = 100;
-  const bool walked = walk_bucket(tx.root(), static_cast<int>(kMaxBucketDepth), buckets);
+  const bool walked =
+      walk_bucket(tx.version().pages(), tx.root(), static_cast<int>(kMaxBucketDepth), buckets);
   const bool copied = copy_compacted(disk, path + ".copy", tx).has_value();
   SnapshotReader reader(tx);
   std::uint64_t streamed = 0;

@@ -1,0 +1,34 @@
+// CacheMisses: whether reads of the db have lately met pages that are not in memory.
+//
+// Only then do readers ask the system about each page first, which takes longer than a warm read.
+// Owner: the ViewPublisher. Any thread.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+
+namespace etcd::mvcc {
+
+class CacheMisses {
+ public:
+  static constexpr std::chrono::seconds kRecent{10};
+
+  bool are_recent() const { return are_recent_.load(std::memory_order_relaxed); }
+  // A reader has found that a page is missing. It will take no page fault for it.
+  void note_miss() { are_recent_ = has_missed_ = true; }
+  // Call it now and then with the process's count of major page faults.
+  void observe(std::int64_t major_faults, std::chrono::nanoseconds now) {
+    const bool has_faulted = major_faults_.exchange(major_faults) != major_faults;
+    if (has_missed_.exchange(false) || has_faulted) recent_until_ = now + kRecent;
+    are_recent_ = now < recent_until_.load();
+  }
+
+ private:
+  std::atomic<bool> are_recent_ = false;
+  std::atomic<bool> has_missed_ = false;
+  std::atomic<std::int64_t> major_faults_ = 0;
+  std::atomic<std::chrono::nanoseconds> recent_until_ = std::chrono::nanoseconds::min();
+};
+
+}  // namespace etcd::mvcc
