@@ -1,5 +1,6 @@
 #include "api/kv.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -71,7 +72,53 @@ void Kv::after_barrier(rpc::UnaryCall call, RequestType type, Read read) {
   });
 }
 
-void Kv::range_now(rpc::UnaryCall call, const apply::RangeRequest& request) {
+void Kv::after_loading(rpc::UnaryCall call, RequestType type, mvcc::RecordLoader records,
+                       Read read) {
+  const rpc::Origin origin = call.info().origin;
+  call.progress().queued_ns = context_.clock.monotonic_ns();
+  context_.lanes.here().cold_reads.wait(
+      origin, std::move(records), [this, call = std::move(call), type, read]() mutable {
+        if (!call.is_cancelled()) return read(*this, std::move(call));
+        replies_.answer(std::move(call), type, fail(Errc::kCanceled));
+      });
+}
+
+template <typename Request>
+ReadRanges Kv::permitted_ranges(const rpc::UnaryCall& call, const Request& request, Reads reads) {
+  ReadRanges ranges = read_ranges(request, reads);
+  const auto is_denied = [&](const mvcc::RangeOptions& range) {
+    return !callers_.check_read(call.info(), range.key, range.range_end);
+  };
+  if (std::ranges::any_of(ranges, is_denied)) ranges.clear();
+  return ranges;
+}
+
+template <typename Request>
+std::unique_ptr<WriteAnswers::Claim> Kv::claim_answer(const rpc::UnaryCall& call,
+                                                      const Request& request) {
+  return write_answers_.claim(permitted_ranges(call, request, Reads::kReturned),
+                              call.info().origin.account->budget());
+}
+
+// A write waits here, since the apply thread would make all clients wait with it.
+template <typename Request>
+bool Kv::waits_for_disk(rpc::UnaryCall& call, RequestType type, const Request& request, Read read) {
+  if (!context_.lanes.here().cold_reads.are_likely()) return false;
+  const mvcc::ReadViewRef view = context_.node.view();
+  const ReadRanges ranges = permitted_ranges(call, request, Reads::kAll);
+  if (keys_read(*view, ranges) > LongReads::kKeysOnLoop) return false;
+  mvcc::RecordLoader records;
+  for (mvcc::RangeOptions range : ranges) {
+    range.checks_records = false;
+    range.loader = &records;
+    (void)mvcc::range(*view, range);
+  }
+  if (records.missing() == 0) return false;
+  after_loading(std::move(call), type, std::move(records), read);
+  return true;
+}
+
+void Kv::range_now(rpc::UnaryCall call, const apply::RangeRequest& request, Attempt attempt) {
   mvcc::ReadViewRef view = context_.node.view();
   if (const Status may = callers_.check_read(call.info(), request.key, request.range_end); !may) {
     return replies_.answer(std::move(call), RequestType::kRange, fail(may.error()));
@@ -81,7 +128,17 @@ void Kv::range_now(rpc::UnaryCall call, const apply::RangeRequest& request) {
   if (is_long(context_, *view, options)) return long_reads_.run(std::move(call), request);
   const std::int64_t begun_ns = context_.clock.monotonic_ns();
   call.progress().work_ns = begun_ns;
+  mvcc::RecordLoader records;
+  if (context_.options.read_elsewhere) options.loader = &records;
   auto result = mvcc::range(*view, options);
+  if (records.missing() > 0) {
+    if (attempt == Attempt::kAfterLoading) return long_reads_.run(std::move(call), request);
+    const auto again = [](Kv& kv, rpc::UnaryCall waited) {
+      const auto decoded = apply::decode_range(waited.request().view());
+      kv.range_now(std::move(waited), *decoded, Attempt::kAfterLoading);
+    };
+    return after_loading(std::move(call), RequestType::kRange, std::move(records), again);
+  }
   const std::size_t bytes = result ? LargeRange::bytes_of(*result) : 0;
   const bool is_too_large = !result && result.error().code == Errc::kRequestTooLarge;
   if (is_too_large || long_reads_.takes(call.info(), bytes))
@@ -113,7 +170,16 @@ void Kv::put(rpc::UnaryCall call) {
   }
   if (!quota_.admit(call, apply::quota_cost(*request))) return;
   if (const Status checked = apply::check_put(*request); !checked) return replies_.refuse(std::move(call), checked.error());
-  Write write{request->key, {write_cost(call.request().size())}, claim_answer(call, *request)};
+  const auto again = [](Kv& kv, rpc::UnaryCall waited) {
+    const auto decoded = apply::decode_put(waited.request().view());
+    kv.propose_put(std::move(waited), *decoded);
+  };
+  if (!waits_for_disk(call, RequestType::kPut, *request, again))
+    propose_put(std::move(call), *request);
+}
+
+void Kv::propose_put(rpc::UnaryCall call, const apply::PutRequest& request) {
+  Write write{request.key, {write_cost(call.request().size())}, claim_answer(call, request)};
   propose_write(std::move(call), RequestType::kPut, node::RequestKind::kPut, std::move(write));
 }
 
@@ -124,8 +190,17 @@ void Kv::delete_range(rpc::UnaryCall call) {
     return replies_.refuse(std::move(call), admitted.error());
   }
   if (const Status checked = apply::check_delete_range(*request); !checked) return replies_.refuse(std::move(call), checked.error());
-  Write write{request->key, write_cost(context_.node, *request, call.request().size()),
-              claim_answer(call, *request)};
+  const auto again = [](Kv& kv, rpc::UnaryCall waited) {
+    const auto decoded = apply::decode_delete_range(waited.request().view());
+    kv.propose_delete(std::move(waited), *decoded);
+  };
+  if (!waits_for_disk(call, RequestType::kDeleteRange, *request, again))
+    propose_delete(std::move(call), *request);
+}
+
+void Kv::propose_delete(rpc::UnaryCall call, const apply::DeleteRangeRequest& request) {
+  Write write{request.key, write_cost(context_.node, request, call.request().size()),
+              claim_answer(call, request)};
   propose_write(std::move(call), RequestType::kDeleteRange, node::RequestKind::kDeleteRange,
                 std::move(write));
 }
@@ -144,12 +219,13 @@ void Kv::txn(rpc::UnaryCall call) {
   }
   if (auto refused = refuse_unknown_values(*request)) return replies_.refuse(std::move(call), std::move(*refused));
   if (!request->is_read_only()) {
-    if (check_before_proposing(call, *request)) return propose_txn(std::move(call), *request);
+    if (check_before_proposing(call, *request))
+      return load_and_propose_txn(std::move(call), *request);
     // This member may not have applied yet that the permission was granted.
     return after_barrier(std::move(call), RequestType::kTxn, [](Kv& kv, rpc::UnaryCall waited) {
       const auto again = apply::decode_txn(waited.request().view());
       const Status may = kv.check_before_proposing(waited, *again);
-      if (may) return kv.propose_txn(std::move(waited), *again);
+      if (may) return kv.load_and_propose_txn(std::move(waited), *again);
       kv.replies_.answer(std::move(waited), RequestType::kTxn, fail(may.error()));
     });
   }
@@ -158,6 +234,15 @@ void Kv::txn(rpc::UnaryCall call) {
     auto again = apply::decode_txn(waited.request().view());
     kv.txn_now(std::move(waited), std::move(*again));
   });
+}
+
+void Kv::load_and_propose_txn(rpc::UnaryCall call, const apply::TxnRequest& request) {
+  const auto again = [](Kv& kv, rpc::UnaryCall waited) {
+    const auto decoded = apply::decode_txn(waited.request().view());
+    kv.propose_txn(std::move(waited), *decoded);
+  };
+  if (!waits_for_disk(call, RequestType::kTxn, request, again))
+    propose_txn(std::move(call), request);
 }
 
 void Kv::propose_txn(rpc::UnaryCall call, const apply::TxnRequest& request) {
@@ -176,7 +261,7 @@ Status Kv::check_before_proposing(rpc::UnaryCall& call, const apply::TxnRequest&
   return callers_.check(call.info(), accesses);
 }
 
-void Kv::txn_now(rpc::UnaryCall call, apply::TxnRequest request) {
+void Kv::txn_now(rpc::UnaryCall call, apply::TxnRequest request, Attempt attempt) {
   const mvcc::ReadViewRef view = context_.node.view();
   if (callers_.is_auth_enabled()) {
     apply::Accesses accesses;
@@ -186,6 +271,12 @@ void Kv::txn_now(rpc::UnaryCall call, apply::TxnRequest request) {
     }
   }
   if (long_reads_.takes(*view, request)) return long_reads_.run(std::move(call), std::move(request));
+  const auto again = [](Kv& kv, rpc::UnaryCall waited) {
+    auto decoded = apply::decode_txn(waited.request().view());
+    kv.txn_now(std::move(waited), std::move(*decoded), Attempt::kAfterLoading);
+  };
+  if (attempt == Attempt::kFirst && waits_for_disk(call, RequestType::kReadonlyTxn, request, again))
+    return;
   call.progress().work_ns = context_.clock.monotonic_ns();
   apply::OperationCounts counts;
   auto result = apply::run_read_txn(*view, request, context_.lanes.here().header(*view), counts);
@@ -241,8 +332,12 @@ void Kv::propose_write(rpc::UnaryCall call, RequestType type, node::RequestKind 
   if (!write.answer || !write.answer->is_large())
     return propose(std::move(call), type, kind, std::move(write));
   const std::shared_ptr<rpc::Account> account = call.info().origin.account;
-  auto start = [this, call = std::move(call), type, kind, write = std::move(write)]() mutable {
+  const std::int64_t end_ns = context_.clock.monotonic_ns() + context_.options.request_timeout_ns;
+  auto start = [this, call = std::move(call), type, kind, write = std::move(write),
+                end_ns]() mutable {
     if (call.is_cancelled()) return replies_.answer(std::move(call), type, fail(Errc::kCanceled));
+    if (context_.clock.monotonic_ns() >= end_ns)
+      return replies_.answer(std::move(call), type, fail(Errc::kTimeout));
     write.answer->charge(call.info().origin.account);
     propose(std::move(call), type, kind, std::move(write));
   };

@@ -40,20 +40,32 @@ class Kv {
   bool may_read_now(bool serializable);
   // Calls `read` on this loop once the newest view is linearizable.
   void after_barrier(rpc::UnaryCall call, RequestType type, Read read);
-  void range_now(rpc::UnaryCall call, const apply::RangeRequest& request);
+  // Calls `read` on this loop once the records are in memory.
+  void after_loading(rpc::UnaryCall call, RequestType type, mvcc::RecordLoader records, Read read);
+  // If the request's records are not in memory, this takes the call for after_loading().
+  template <typename Request>
+  bool waits_for_disk(rpc::UnaryCall& call, RequestType type, const Request& request, Read read);
+  // A call waits for its records only once, since they may leave the memory again.
+  enum class Attempt : std::uint8_t { kFirst, kAfterLoading };
+  void range_now(rpc::UnaryCall call, const apply::RangeRequest& request,
+                 Attempt attempt = Attempt::kFirst);
+  void propose_put(rpc::UnaryCall call, const apply::PutRequest& request);
+  void propose_delete(rpc::UnaryCall call, const apply::DeleteRangeRequest& request);
+  void load_and_propose_txn(rpc::UnaryCall call, const apply::TxnRequest& request);
   void propose_txn(rpc::UnaryCall call, const apply::TxnRequest& request);
   Status check_before_proposing(rpc::UnaryCall& call, const apply::TxnRequest& request);
-  void txn_now(rpc::UnaryCall call, apply::TxnRequest request);
+  void txn_now(rpc::UnaryCall call, apply::TxnRequest request, Attempt attempt = Attempt::kFirst);
   struct Write {
     std::string_view key;
     WriteCost cost;
     std::unique_ptr<WriteAnswers::Claim> answer;
   };
+  // Returns none if the caller may not read one of them: the log will refuse such a write.
+  template <typename Request>
+  ReadRanges permitted_ranges(const rpc::UnaryCall& call, const Request& request, Reads reads);
   template <typename Request>
   std::unique_ptr<WriteAnswers::Claim> claim_answer(const rpc::UnaryCall& call,
-                                                    const Request& request) {
-    return write_answers_.claim(returned_ranges(request), call.info().origin.account->budget());
-  }
+                                                    const Request& request);
   // Proposes the write once its client has memory for the answer.
   void propose_write(rpc::UnaryCall call, RequestType type, node::RequestKind kind, Write write);
   // Without `write`, the proposal counts as maintenance.

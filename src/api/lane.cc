@@ -9,6 +9,7 @@ namespace etcd::api {
 Lane::Lane(rpc::Loop& loop, node::Node& node, const Options& options, const WatchMetrics& metrics,
            WriteWindows& windows, std::size_t number)
     : answer_memory(loop, rpc::MemoryKind::kAnswers),
+      cold_reads(loop, node),
       loop_(loop),
       node_(node),
       hub_(loop, node, metrics),
@@ -33,6 +34,7 @@ void Lane::end_pass() {
   proposer_->submit();
   leases_.submit();
   ask_for_readers();
+  cold_reads.observe();
   status_is_fresh_ = false;
   db_status_is_fresh_ = false;
 }

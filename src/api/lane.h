@@ -14,6 +14,7 @@
 #include "api/auth/caller.h"
 #include "api/busy_keys.h"
 #include "api/client_slots.h"
+#include "api/cold_reads.h"
 #include "api/leader_leases.h"
 #include "api/loop_hub.h"
 #include "api/read_turns.h"
@@ -93,6 +94,7 @@ class Lane {
   ClientSlots postponed_reads{1};
   // Reads and writes with large answers wait here.
   rpc::MemoryQueue answer_memory;
+  ColdReads cold_reads;
 
  private:
   std::chrono::nanoseconds now() const { return std::chrono::nanoseconds(loop_.now_ns()); }

@@ -126,6 +126,13 @@ std::int64_t keys_read(const mvcc::ReadView& view, const mvcc::RangeOptions& opt
   return std::max(counted, std::min({limit, most_keys(options), view.index().count(range, at)}));
 }
 
+std::int64_t keys_read(const mvcc::ReadView& view, const ReadRanges& ranges) {
+  std::int64_t keys = 0;
+  for (const mvcc::RangeOptions& range : ranges)
+    keys += keys_read(view, range, LongReads::kKeysOnLoop + 1 - keys);
+  return keys;
+}
+
 std::int64_t keys_read(const mvcc::RangeOptions& options, std::int64_t count) {
   return options.count_only ? 1 : std::min(count, most_keys(options));
 }

@@ -18,6 +18,7 @@
 
 #include "api/auth/callers.h"
 #include "api/context.h"
+#include "api/read_ranges.h"
 #include "api/replies.h"
 #include "apply/operation_counts.h"
 #include "apply/read_only.h"
@@ -97,6 +98,8 @@ class LongReads {
 // Returns how many keys the range looks at, or `limit` if that is fewer.
 std::int64_t keys_read(const mvcc::ReadView& view, const mvcc::RangeOptions& options,
                        std::int64_t limit);
+// The same for all of the ranges, with a limit of one more than LongReads::kKeysOnLoop.
+std::int64_t keys_read(const mvcc::ReadView& view, const ReadRanges& ranges);
 // Returns about how many keys a range has looked at that has counted `count`.
 std::int64_t keys_read(const mvcc::RangeOptions& options, std::int64_t count);
 

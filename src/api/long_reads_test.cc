@@ -211,6 +211,27 @@ TEST_F(LongReadsTest, WaitsForMemoryWhileSmallReadsPass) {
   EXPECT_EQ(count_of(rig_.outcome_of(list)), 1000);
 }
 
+TEST_F(LongReadsTest, ProposesAWriteWithALargeAnswerOnlyWithMemoryAndInTime) {
+  base::MemoryCharge others(rig_.memory, base::MemoryKind::kAnswers);
+  const std::int64_t limit = rig_.memory->limit(base::MemoryKind::kAnswers);
+  rig_.memory->observe(rig_.memory->total());
+  etcdserverpb::DeleteRangeRequest erase;
+  erase.set_key("key1");
+  erase.set_range_end("key2");
+  erase.set_prev_kv(true);
+  others.set(limit + 1);
+  const auto late = rig_.begin("KV/DeleteRange", erase.SerializeAsString());
+  rig_.pass(8'000'000'000);
+  rig_.begin("KV/DeleteRange", erase.SerializeAsString());
+  rig_.pass(1'000'000'000);
+  EXPECT_TRUE(rig_.node.proposed.empty());
+  others.set(0);
+  rig_.pass(10'000'000);
+  EXPECT_EQ(rig_.outcome_of(late).message, "etcdserver: request timed out");
+  EXPECT_EQ(rig_.node.proposed.size(), 1U);
+  EXPECT_GT(rig_.memory->used(base::MemoryKind::kAnswers), 200'000);
+}
+
 TEST_F(LongReadsTest, PostponesATxnOfFewKeysAndManyBytesWithoutFreeMemory) {
   base::MemoryCharge others(rig_.memory, base::MemoryKind::kAnswers);
   others.set(rig_.memory->limit(base::MemoryKind::kAnswers) + 1);

@@ -45,7 +45,7 @@ class LoopHub : private watch::Host {
   void wake() override;
   void report_damage(const Error& error) override;
   void run();
-  void step();
+  bool step();
   void await_history(std::int64_t now_ns);
 
   rpc::Loop& loop_;
@@ -56,7 +56,7 @@ class LoopHub : private watch::Host {
   bool is_scheduled_ = false;
   std::chrono::nanoseconds step_began_{0};
   watch::Pace pace_;
-  rpc::Timer pause_;  // until the next slice of history
+  rpc::Timer pause_;  // until the next slice of history, or the next look at requested pages
   node::ViewSignal signal_;
 };
 

@@ -89,7 +89,9 @@ class Streamer : public std::enable_shared_from_this<Streamer> {
       term_ = view_->term();
     }
     const mvcc::RangeOptions chunk = next_options();
-    if (!is_long(context_, *view_, chunk)) return send(read(chunk));
+    const bool may_wait_for_disk =
+        context_.options.read_elsewhere && view_->cache_misses().are_recent();
+    if (!may_wait_for_disk && !is_long(context_, *view_, chunk)) return send(read(chunk));
     // Weak, since a job that never runs must not hold the view.
     context_.lanes.read_turns().run(
         call_.info().origin.account,

@@ -12,27 +12,20 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <vector>
 
 #include "api/context.h"
-#include "apply/request.h"
-#include "mvcc/range.h"
+#include "api/read_ranges.h"
 #include "rpc/client_memory.h"
 
 namespace etcd::api {
 
-// The ranges whose records a write may return. They point into the request.
-using ReturnedRanges = std::vector<mvcc::RangeOptions>;
-ReturnedRanges returned_ranges(const apply::PutRequest& request);
-ReturnedRanges returned_ranges(const apply::DeleteRangeRequest& request);
-ReturnedRanges returned_ranges(const apply::TxnRequest& request);
-
 class WriteAnswers {
  public:
+  using KeyCount = std::atomic<std::int64_t>;
   // A write keeps it until it is answered.
   class Claim {
    public:
-    Claim(std::atomic<std::int64_t>& unmeasured_keys, std::int64_t keys);
+    Claim(std::shared_ptr<KeyCount> unmeasured_keys, std::int64_t keys);
     explicit Claim(std::size_t bytes) : bytes_(bytes) {}
     ~Claim();
     Claim(const Claim&) = delete;
@@ -43,21 +36,21 @@ class WriteAnswers {
     void charge(const std::shared_ptr<rpc::Account>& account) { charge_.set(account, bytes_); }
 
    private:
-    std::atomic<std::int64_t>* unmeasured_keys_ = nullptr;
+    std::shared_ptr<KeyCount> unmeasured_keys_;
     std::int64_t keys_ = 0;
     std::size_t bytes_ = 0;
     rpc::ClientCharge charge_{rpc::MemoryKind::kAnswers};
   };
 
-  // `context` must outlive it, and it must outlive its claims.
+  // `context` must outlive it.
   explicit WriteAnswers(const Context& context) : context_(context) {}
 
   // Returns null if there are no ranges. The size is that of the newest view.
-  std::unique_ptr<Claim> claim(const ReturnedRanges& ranges, const base::MemoryBudget& budget);
+  std::unique_ptr<Claim> claim(const ReadRanges& ranges, const base::MemoryBudget& budget);
 
  private:
   const Context& context_;
-  std::atomic<std::int64_t> unmeasured_keys_ = 0;
+  const std::shared_ptr<KeyCount> unmeasured_keys_ = std::make_shared<KeyCount>(0);
 };
 
 }  // namespace etcd::api

@@ -120,6 +120,9 @@ class Hub {
   // Tells what is new, up to the limits. True if there is more to do right away, `history` allowing. Not from within a
   // Sink.
   bool step(History history = History::kFast);
+  // True if a step since the last call has requested pages of the db. Then the next step should
+  // come after a short pause, whatever step() has returned.
+  bool take_waits_for_disk() { return slice_.take_waits_for_disk(); }
   // Nobody watches: no need to step, whatever is published.
   bool is_idle() const { return watchers_ == 0; }
   // Synced watchers have been told everything below.

@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import os
 import signal
-import subprocess
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
@@ -33,27 +32,19 @@ def put_keys(cluster: Cluster, host: Host, count: int) -> list[int]:
     return [cluster.client.write(host, call_without_retry) for _ in range(count)]
 
 
-@pytest.fixture
-def disk(cluster: Cluster) -> LoopDisk:
-    if subprocess.run(["losetup", "--find"], check=False, capture_output=True).returncode != 0:
-        pytest.skip("needs a loop device")
-    mount_tmpfs(cluster.work)
-    return LoopDisk(cluster.work / "loop")
-
-
 @pytest.mark.parametrize("leader", [1, 2])
 def test_takes_over_a_disk_that_was_behind(
-    cluster: Cluster, disk: LoopDisk, ours: Path, theirs: Path, leader: int
+    cluster: Cluster, loop_disk: LoopDisk, ours: Path, theirs: Path, leader: int
 ) -> None:
     """m1 acknowledges writes that its frozen WAL lacks, and is killed. Each program follows it."""
     client = cluster.client
-    m1, *_ = hosts = [cluster.new_host(ours, one) for one in (disk, None, None)]
+    m1, *_ = hosts = [cluster.new_host(ours, one) for one in (loop_disk, None, None)]
     # A leader with a frozen disk steps down after five election timeouts. The puts must end before.
     cluster.bootstrap_on(hosts, VERIFY="all", ELECTION_TIMEOUT="10000")
     for program in (theirs, ours):
         cluster.make_leader(hosts[leader - 1])
         put_keys(cluster, m1, 10)
-        with disk.frozen():
+        with loop_disk.frozen():
             last = put_keys(cluster, m1, 100)[-1]
             read = call_without_retry(m1, "kv/range", {"key": "AA==", "range_end": "AA=="})
             assert len(read["kvs"]) == len(client.acknowledged), "a read is stale"

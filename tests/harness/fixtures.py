@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import signal
+import subprocess
 import tempfile
 import threading
 from collections.abc import Callable, Iterator
@@ -12,6 +13,7 @@ from pathlib import Path
 import pytest
 
 from harness.cluster import GO_ETCD, Cluster
+from harness.disk import LoopDisk, mount_tmpfs
 
 TIME_LIMIT_S = 600
 
@@ -55,6 +57,14 @@ def cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
         for host in made.hosts:  # pytest shows this only if the scene has failed.
             print(*host.last_warnings(), sep="\n")
         made.close()
+
+
+@pytest.fixture
+def loop_disk(cluster: Cluster) -> LoopDisk:
+    if subprocess.run(["losetup", "--find"], check=False, capture_output=True).returncode != 0:
+        pytest.skip("needs a loop device")
+    mount_tmpfs(cluster.work)
+    return LoopDisk(cluster.work / "loop")
 
 
 def limit_time(item: pytest.Item) -> Iterator[None]:
