@@ -98,6 +98,18 @@ Result<cluster::Bootstrap> new_cluster(const Settings::Restore& flags, const Wor
   return cluster::bootstrap(initial, flags.token, flags.name);
 }
 
+// A member commits its database up to ten seconds after its WAL.
+void warn_of_a_members_database(const std::string& file, const World& world) {
+  constexpr std::string_view kEnd = "snap/db";
+  if (!file.ends_with(kEnd)) return;
+  const std::string wal = file.substr(0, file.size() - kEnd.size()) + "wal";
+  if (!world.files.exists(wal)) return;
+  world.log.warn(
+      "this database may lack the last ten seconds of writes before a crash; `etcdutl recover` "
+      "keeps them",
+      {{"path", file}, {"wal-dir", wal}});
+}
+
 Outcome run_restore(const Arguments& arguments, const Settings& given, const World& world) {
   RestoreHost host(given, world);
   const Settings& settings = host.settings();
@@ -113,6 +125,7 @@ Outcome run_restore(const Arguments& arguments, const Settings& given, const Wor
   if (!prepared) return failure(prepared.error());
   auto cluster = host.is_used() ? cluster::Bootstrap() : new_cluster(flags, world);
   if (!cluster) return failure(cluster.error());
+  if (flags.skip_hash_check) warn_of_a_members_database(arguments[0], world);
   restore::RestoreOptions options{
       .snapshot = arguments[0],
       .check_digest = !flags.skip_hash_check,
