@@ -15,7 +15,7 @@ from typing import Any
 
 CALLS = 20_000
 # With more calls in flight, Valgrind makes each one slow enough to be logged as a slow request.
-STREAMS = 16
+STREAMS = 128
 KEYS_TO_READ = 1000
 
 

@@ -16,6 +16,7 @@ import subprocess
 import tempfile
 import time
 from collections.abc import Iterator
+from typing import NamedTuple
 
 CLONE_NEWNS = 0x20000
 MKFS = {
@@ -36,15 +37,23 @@ def keep_mounts_private() -> None:
 
 
 @contextlib.contextmanager
-def slow_device(folder: pathlib.Path, delay_ms: int, file_system: str) -> Iterator[None]:
-    """Mounts 2 GB at `folder`. All processes that use it must exit within the block."""
+def slow_device(
+    folder: pathlib.Path, delay_ms: int, file_system: str, *, has_slow_reads: bool = False
+) -> Iterator[None]:
+    """Mounts 2 GB at `folder`. All processes that use it must exit within the block.
+
+    With slow reads, the device also has the throughput and the read-ahead of a cloud's disk.
+    """
     folder.mkdir(parents=True)
     with contextlib.ExitStack() as cleanup:
         work = pathlib.Path(cleanup.enter_context(tempfile.TemporaryDirectory()))
         fuse, ready = work / "fuse", work / "pid"
         fuse.mkdir()
-        nbdkit = ["nbdkit", "-s", "--exit-with-parent", "-t", "16", "--filter=delay", "memory"]
-        command = [*nbdkit, "2G", f"delay-write={delay_ms}ms"]
+        nbdkit = ["nbdkit", "-s", "--exit-with-parent", "-t", "16", "--filter=delay"]
+        disk = ["memory", "2G", f"delay-write={delay_ms}ms"]
+        if has_slow_reads:
+            disk = ["--filter=rate", *disk, f"delay-read={delay_ms}ms", "rate=1000M"]
+        command = [*nbdkit, *disk]
         server = subprocess.Popen(["nbdfuse", "-P", ready, fuse / "disk", "--command", *command])
         cleanup.callback(server.wait)
         while not ready.exists():
@@ -54,11 +63,25 @@ def slow_device(folder: pathlib.Path, delay_ms: int, file_system: str) -> Iterat
         cleanup.callback(run, "umount", "--lazy", fuse)
         loop = run("losetup", "--find", "--show", "--direct-io=on", fuse / "disk")
         cleanup.callback(run, "losetup", "--detach", loop)
+        if has_slow_reads:
+            run("blockdev", "--setra", "256", loop)
         run(*MKFS[file_system], loop)
         run("mount", loop, folder)
         cleanup.callback(run, "umount", folder)
         folder.chmod(0o700)
         yield
+
+
+class DeviceCounts(NamedTuple):
+    read_bytes: int
+    written_bytes: int
+
+
+def device_counts(folder: pathlib.Path) -> DeviceCounts:
+    device = folder.stat().st_dev
+    stat = pathlib.Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat")
+    fields = stat.read_text().split()
+    return DeviceCounts(int(fields[2]) * 512, int(fields[6]) * 512)
 
 
 @contextlib.contextmanager

@@ -21,8 +21,10 @@ std::atomic<bool> interrupted{false};  // by SIGINT: no more calls are started, 
 
 constexpr const char* kUsage = R"(etcd_load [--name=value ...]
   --endpoint=127.0.0.1:2379  --connections=50  --streams=20 (calls in flight on each)
-  --op=put | put-mixed | range | range-serializable | range-limit | range-all | count | lease-grant | lease-keepalive
-  --keys=100000 (or leases)  --sequential=0|1  --value-bytes=256  --limit=500  --ttl=60 (seconds)  --seed=1
+  --op=put | put-mixed | put-prev | range | range-serializable | range-limit | range-page
+       | range-all | count | lease-grant | lease-keepalive
+  --keys=100000 (or leases)  --sequential=0|1  --step=1  --value-bytes=256
+  --limit=500  --ttl=60 (seconds)  --seed=1
   --calls=N (stop after N)  --seconds=5 (or after this time, or at SIGINT)  --pid=N (of the server: CPU and memory)
   --rate=0 (calls a second; 0: as they are answered)  --random-times=0|1 (with a rate)
   --histogram=0|1 (also print the latencies, as pairs of microseconds and calls)
@@ -61,6 +63,8 @@ bool parse(int argc, char** argv, Settings& settings) {
     else if (name == "keys") settings.workload.keys = number;
     else if (name == "sequential") settings.workload.sequential = number != 0;
     else if (name == "value-bytes") settings.workload.value_bytes = number;
+    else if (name == "step")
+      settings.workload.step = number;
     else if (name == "limit") settings.workload.limit = number;
     else if (name == "ttl") settings.workload.ttl_s = number;
     else if (name == "seed") settings.workload.seed = static_cast<std::uint64_t>(number);

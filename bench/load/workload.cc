@@ -10,8 +10,9 @@ namespace etcd::bench {
 
 namespace {
 
-constexpr std::array kPuts = {"put", "put-mixed"};
-constexpr std::array kRanges = {"range", "range-serializable", "range-limit", "range-all", "count"};
+constexpr std::array kPuts = {"put", "put-mixed", "put-prev"};
+constexpr std::array kRanges = {"range",      "range-serializable", "range-limit",
+                                "range-page", "range-all",          "count"};
 constexpr std::array kLeases = {"lease-grant", "lease-keepalive"};
 constexpr std::int64_t kMixedSizes[] = {16, 64, 256, 1024, 4096, 16384};
 
@@ -63,7 +64,8 @@ void Workload::next(std::string& request) {
 
 std::string Workload::next_key() {
   const auto keys = static_cast<std::uint64_t>(options_.keys);
-  const std::uint64_t number = options_.sequential ? static_cast<std::uint64_t>(made_) % keys : rng_.below(keys);
+  const auto place = static_cast<std::uint64_t>(made_ * options_.step);
+  const std::uint64_t number = options_.sequential ? place % keys : rng_.below(keys);
   char text[32];
   std::snprintf(text, sizeof text, "key-%020llu", static_cast<unsigned long long>(number));
   return text;
@@ -74,14 +76,16 @@ void Workload::put(std::string& request) {
   base::WireWriter writer(request);
   writer.bytes(1, next_key());
   writer.bytes(2, std::string_view(value_).substr(0, static_cast<std::size_t>(size)));
+  if (options_.op == "put-prev") writer.varint(4, 1);
 }
 
 void Workload::range(std::string& request) {
   base::WireWriter writer(request);
   const bool single = options_.op == "range" || options_.op == "range-serializable";
-  writer.bytes(1, single ? next_key() : "key-");
+  const bool is_page = options_.op == "range-page";
+  writer.bytes(1, single || is_page ? next_key() : "key-");
   if (!single) writer.bytes(2, "key.");
-  if (options_.op == "range-limit") writer.int64(3, options_.limit);
+  if (options_.op == "range-limit" || is_page) writer.int64(3, options_.limit);
   if (options_.op == "range-serializable") writer.varint(7, 1);
   if (options_.op == "count") writer.varint(9, 1);
 }

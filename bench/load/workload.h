@@ -10,11 +10,12 @@
 namespace etcd::bench {
 
 struct WorkloadOptions {
-  std::string op = "put";          // put, put-mixed, range, range-serializable, range-limit, range-all, count, lease-grant, lease-keepalive
+  std::string op = "put";          // The help of etcd_load lists them.
   std::int64_t keys = 100000;      // keys are 24 bytes: "key-" and 20 digits below this
   bool sequential = false;         // keys in order, else drawn at random
+  std::int64_t step = 1;           // between such keys; a large prime shuffles them
   std::int64_t value_bytes = 256;
-  std::int64_t limit = 500;        // of range-limit
+  std::int64_t limit = 500;        // of range-limit and range-page
   std::int64_t ttl_s = 60;         // of lease-grant; leases have the ids from 1 to `keys`
   std::uint64_t seed = 1;
 };

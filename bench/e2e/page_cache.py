@@ -1,0 +1,1 @@
+../../tests/harness/page_cache.py
