@@ -171,7 +171,7 @@ class Peak:
 
 
 def predicted_mib(leader: Any) -> float:
-    """Returns the formula of docs/sizing.md for what the leader has at the moment."""
+    """Returns the formula of docs/start/sizing.md for what the leader has at the moment."""
     with contextlib.closing(fairness.connect(leader, "127.0.0.2")) as connection:
         connection.request("GET", "/metrics")
         metrics = dict(re.findall(r"^(\w+) (.*)", connection.getresponse().read().decode(), re.MULTILINE))

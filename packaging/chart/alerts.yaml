@@ -9,14 +9,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "etcd {{ $labels.job }}: fewer than a majority of members are up; writes fail."
-          action: "Start the stopped members. If their disks are lost, see docs/operations.md#lost-quorum."
+          action: "Start the stopped members. If their disks are lost, see docs/emergencies/recover.md#lost-quorum."
       - alert: EtcdMemberDown
         expr: up{job=~".*etcd.*"} == 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "etcd member {{ $labels.instance }} has been down for five minutes."
-          action: "Read the member's log. See docs/operations.md#replace-a-member."
+          action: "Read the member's log. See docs/emergencies/recover.md#replace-a-member."
       - alert: EtcdMemberMissing
         # A Pending or deleted pod is not a target, so it has no `up`. The other members still list it.
         # The rule finds members that are neither scraped nor connected, if targets are missing.
@@ -33,7 +33,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Member {{ $labels.Remote }} of {{ $labels.job }} is gone: it is not a target, and no other member reaches it."
-          action: "Look for a Pending pod. 'etcdctl member list' has its name. See docs/troubleshooting.md#a-member-does-not-answer."
+          action: "Look for a Pending pod. 'etcdctl member list' has its name. See docs/emergencies/troubleshooting.md#a-member-does-not-answer."
       - alert: EtcdFewerMembersThanPods
         # The Helm chart removes a member that stays away, which ends EtcdMemberMissing. The rule needs
         # kube-state-metrics, and the label "service" that a ServiceMonitor gives to its targets.
@@ -45,7 +45,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }} has {{ $value }} members, which is fewer than its replicaCount."
-          action: "Look for a Pending pod; it joins again when it runs. See docs/kubernetes.md#scale."
+          action: "Look for a Pending pod; it joins again when it runs. See docs/start/kubernetes.md#scale."
       - alert: EtcdClusterMissing
         expr: |-
           count by (job, namespace) (last_over_time(etcd_server_has_leader{job=~".*etcd.*"}[1h]))
@@ -115,7 +115,7 @@ groups:
           summary: >-
             A write has waited {{ $value | humanizeDuration }} for the disk of {{ $labels.instance
             }}.
-          action: "See docs/troubleshooting.md#a-slow-disk."
+          action: "See docs/emergencies/troubleshooting.md#a-slow-disk."
       - alert: EtcdDiskFull
         expr: etcdpp_volume_free_bytes < 64e6
         labels: {severity: critical}
@@ -123,7 +123,7 @@ groups:
           summary: >-
             The {{ $labels.volume }} disk of {{ $labels.instance }} has no space for another segment
             of the WAL.
-          action: "See docs/troubleshooting.md#disk-full."
+          action: "See docs/emergencies/troubleshooting.md#disk-full."
       - alert: EtcdDiskTooSmall
         # It needs space for two segments of the WAL, and for the database to reach its quota.
         expr: |-
@@ -142,14 +142,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The database of {{ $labels.instance }} is full; the cluster refuses writes."
-          action: "See docs/troubleshooting.md#database-full."
+          action: "See docs/emergencies/troubleshooting.md#database-full."
       - alert: EtcdDatabaseNearlyFull
         expr: etcd_mvcc_db_total_size_in_use_in_bytes / etcd_server_quota_backend_bytes > 0.8
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "The database of {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota."
-          action: "See docs/troubleshooting.md#database-full."
+          action: "See docs/emergencies/troubleshooting.md#database-full."
       - alert: EtcdCorrupt
         expr: |-
           max by (job, namespace) (etcd_debugging_server_alarms{alarm_type="CORRUPT"}) == 1
@@ -157,14 +157,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The members of {{ $labels.job }} hold different data; the cluster refuses writes."
-          action: "See docs/operations.md#members-with-different-data."
+          action: "See docs/emergencies/recover.md#choose-a-history."
       - alert: EtcdMembersDifferWithoutMajority
         expr: etcdpp_digest_disputed == 1
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} and another member hold different data, and no majority shows which is right."
-          action: "Start the members that are down. See docs/repair.md#members-that-differ."
+          action: "Start the members that are down. See docs/emergencies/recover.md#choose-a-history."
       - alert: EtcdStateNotCompared
         expr: etcdpp_digest_agreed_time_seconds > 0 and time() - etcdpp_digest_agreed_time_seconds > 900
         labels: {severity: warning}
@@ -196,7 +196,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The {{ $labels.use }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
-          action: "See docs/operations.md#certificates-that-expire."
+          action: "See docs/operate/security.md#certificates-that-expire."
       - alert: EtcdCACertificateExpires
         expr: |-
           min by (job, namespace, instance) (
@@ -207,7 +207,7 @@ groups:
         annotations:
           summary: >-
             A CA certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.
-          action: "See docs/operations.md#certificates-that-expire."
+          action: "See docs/operate/security.md#certificates-that-expire."
       - alert: EtcdArchiveStopped
         expr: sum by (job, namespace) (etcdpp_archive_active) == 0
         for: 1m
@@ -234,7 +234,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The archive of {{ $labels.instance }} has data that this cluster lacks. It may have started empty, or be a clone."
-          action: "See docs/backup.md#several-histories."
+          action: "See docs/emergencies/restore.md#several-histories."
       - alert: EtcdArchiveDamaged
         expr: increase(etcdpp_archive_damage_found_total[1h]) > 0
         labels: {severity: warning}
@@ -254,14 +254,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has wrong data ({{ $labels.condition }}) and has not begun its repair."
-          action: "Look for 'repair is waiting' or 'member is fenced' in its log, and see docs/repair.md."
+          action: "Look for 'repair is waiting' or 'member is fenced' in its log, and see docs/emergencies/recover.md#a-damaged-member."
       - alert: EtcdMemberWaitsForData
         expr: etcdpp_condition{condition=~"repairing|empty"} == 1
         for: 15m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has been {{ $labels.condition }} for 15 minutes."
-          action: "Look for 'repair is waiting' or 'waiting to join a cluster' in its log, and see docs/repair.md."
+          action: "Look for 'repair is waiting' or 'waiting to join a cluster' in its log, and see docs/emergencies/recover.md#a-damaged-member."
       - alert: EtcdMemberRepaired
         # The counter begins with the process, and repairs happen at its start.
         expr: etcdpp_repairs_total > 0 unless etcdpp_repairs_total offset 1h > 0
@@ -274,7 +274,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has skipped writes of the v2 API, which only members of etcd 3.5 have."
-          action: "Replace no further member. Move that client to the v3 API, and see docs/migration.md#checklist."
+          action: "Replace no further member. Move that client to the v3 API, and see docs/start/migration.md#checklist."
       - alert: EtcdScrubOverdue
         expr: time() - (etcdpp_scrub_finished_time_seconds > 0 or process_start_time_seconds) > 2 * (etcdpp_scrub_interval_seconds > 0) + 6 * 3600
         for: 10m
@@ -293,4 +293,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} restarted {{ $value }} times in 30 minutes."
-          action: "Look for the last line with level fatal in the log, and see docs/troubleshooting.md#fatal-log-lines."
+          action: "Look for the last line with level fatal in the log, and see docs/emergencies/troubleshooting.md#fatal-log-lines."

@@ -15,7 +15,7 @@ _SUMMARY = "C++ client library for etcd"
 _DESCRIPTION = (
     "Headers and a static library for C++20 programs that use etcd or etcd++. The client is"
     " thread-safe, has watches, transactions, sessions, locks and elections, and needs no gRPC"
-    " library. The package etcdpp has its manual, docs/client.md."
+    " library. The package etcdpp has its manual, docs/reference/cpp-client.md."
 )
 
 

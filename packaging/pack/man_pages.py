@@ -93,7 +93,7 @@ def _options(flags: list[Flag]) -> list[str]:
 
 def _item(title: str, text: str) -> list[str]:
     """The server's help has links in Markdown, which become paths of the installed manual."""
-    text = re.sub(r"\[([^]]*)\]\(([\w-]+\.md)[^)]*\)", rf"\1 ({_MANUAL}/docs/\2)", text)
+    text = re.sub(r"\[([^]]*)\]\(\.\./([\w/-]+\.md)[^)]*\)", rf"\1 ({_MANUAL}/docs/\2)", text)
     return [".TP", title, _escape(text.replace("`", ""))]
 
 

@@ -17,7 +17,7 @@ from .tree import EXECUTABLE, Tree, compress
 
 REVISION = "1"
 _DOCUMENTS = "usr/share/doc/etcdpp"
-_CHANGE = "See docs/release-notes.md for what is new and how to upgrade."
+_CHANGE = "See docs/reference/releases.md for what is new and how to upgrade."
 
 
 def installed_files(release: Release, documents: Tree, shell: Tree) -> Tree:

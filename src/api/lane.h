@@ -70,7 +70,7 @@ class Lane {
   const auth::View& users() { return users_.get(); }
   CallerMemory& callers() { return callers_; }
   // `term` is that of the view which the response was read from, and never raft's current term:
-  // clients recognize a stale member by it. See docs/compat.md#response-headers.
+  // clients recognize a stale member by it. See docs/internals/behaviour.md#response-headers.
   apply::ResponseHeader header(Revision revision, Term term);
   apply::ResponseHeader header(const mvcc::ReadView& view) {
     return header(view.revision(), view.term());

@@ -8,7 +8,8 @@ namespace etcd::api {
 
 namespace {
 
-constexpr std::uint32_t kEtcdppVersionField = 100;  // etcd does not have it (docs/formats.md).
+constexpr std::uint32_t kEtcdppVersionField =
+    100;  // etcd does not have it (docs/internals/formats.md).
 
 using base::WireField;
 using base::WireWriter;

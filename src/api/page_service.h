@@ -3,7 +3,7 @@
 //
 // The operator may have hidden the HTTP port, so /metrics is a private page here. A refusal is a
 // page as over HTTP, so the method does not pass the Gate.
-// docs/monitoring.md#pages-over-grpc has the messages.
+// docs/internals/pages.md#pages-over-grpc has the messages.
 #pragma once
 
 #include <optional>

@@ -1,4 +1,4 @@
-// /debug/watches: the watches that are furthest behind. docs/clients.md describes its JSON.
+// /debug/watches: the watches that are furthest behind. docs/internals/pages.md describes its JSON.
 //
 // Watches are not counted as they go. The page visits the loops one after the other, and looks at a
 // limited number of watches in each pass. It may miss a watch that begins or ends meanwhile.

@@ -194,7 +194,8 @@ class StateMachine {
   using StatePtr = std::unique_ptr<State>;
   Result<StatePtr> load(const bolt::ReadTx& db);
   StatePtr take_over(StatePtr state);
-  // The version of the db's format as the next flush stores it; see docs/formats.md. From 3.6 on it is stored at all.
+  // The version of the db's format as the next flush stores it; see docs/internals/formats.md.
+  // From 3.6 on it is stored at all.
   void set_storage_version(const cluster::Version& version);
   const std::optional<cluster::Version>& storage_version() const { return state_.storage_version; }
 

@@ -1,5 +1,5 @@
-// Catalog: what an archive holds, from the names of its objects alone. docs/formats.md#archive has
-// the names. Pure.
+// Catalog: what an archive holds, from the names of its objects alone.
+// docs/internals/formats.md#archive has the names. Pure.
 //
 // A base is a copy of the db, and a log file holds deltas. A chain is a folder of bases and log
 // files that one process writes. Its name says which chain it continues: see archive/history.h.

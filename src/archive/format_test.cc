@@ -40,7 +40,8 @@ struct SampleLog {
   }
 };
 
-// The sample in docs/formats.md. Archives of all releases must stay readable: never change it.
+// The sample in docs/internals/formats.md. Archives of all releases must stay readable: never
+// change it.
 constexpr std::string_view kSampleHex =
     "0a63080410061a0908fbd095ffbc311003221d080222190a086772656574696e671002180220012a"
     "0568656c6c6f3007220d08031001180122050a036f6c642a160a056c656173651208313233343536"

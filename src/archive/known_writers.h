@@ -8,7 +8,8 @@
 // member had at its start. If the raft term has changed since it was saved, the data has run
 // without it, perhaps as another cluster. Then it only says which histories are worth a comparison.
 //
-// Owner: the server; any thread may call it. docs/formats.md#archive has the file's format.
+// Owner: the server; any thread may call it. docs/internals/formats.md#archive has the file's
+// format.
 #pragma once
 
 #include <cstdint>

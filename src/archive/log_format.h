@@ -1,5 +1,5 @@
-// The log of an archive: what has changed between raft indexes. docs/formats.md#archive has the
-// protobuf messages. Encoded logs that are joined end to end are again a log.
+// The log of an archive: what has changed between raft indexes. docs/internals/formats.md#archive
+// has the protobuf messages. Encoded logs that are joined end to end are again a log.
 #pragma once
 
 #include <cstddef>

@@ -6,7 +6,7 @@
 // at least. Each kind of buffer has a fixed part of the pool, except that the raft log also takes
 // what the others leave. This class only counts: the owner of a buffer drops, waits or refuses.
 //
-// Owner: the process. Any thread. docs/sizing.md has the same numbers for operators.
+// Owner: the process. Any thread. docs/internals/limits.md has the same numbers for operators.
 #pragma once
 
 #include <array>

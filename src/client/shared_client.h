@@ -93,7 +93,8 @@ class SharedClient {
   // Finishes when the server has created the watch, so the stream has every later change. Each
   // revision comes completely, once and in order, also after lost connections. The changes for a
   // slow reader wait on the server. If they are compacted there, the stream ends with kCompacted.
-  // A watch does not notice that the cluster was restored from a backup (docs/client.md).
+  // A watch does not notice that the cluster was restored from a backup
+  // (docs/reference/cpp-client.md).
   Call<Stream<WatchResponse>> watch(const Keys& keys, WatchOptions options = {}) const;
 
   // Closes the client for all its copies. Calls and streams fail with kClientClosed. Sessions and

@@ -9,7 +9,8 @@ namespace etcd::config {
 
 // The commit of the source, short; "Not provided" where it was not built from a git checkout.
 std::string_view git_sha();
-// The version of etcd++ itself (docs/versions.md); cluster::kServerVersion is the etcd it speaks.
+// The version of etcd++ itself (docs/reference/releases.md); cluster::kServerVersion is the etcd it
+// speaks.
 std::string_view product_version();
 // Adds etcdpp_build_info.
 void add_build_info(base::Metrics& metrics);

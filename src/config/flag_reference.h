@@ -1,5 +1,5 @@
-// The tables of docs/configuration.md: every flag with its default and meaning, made from the table
-// that the server itself reads.
+// The tables of docs/reference/configuration.md: every flag with its default and meaning, made from
+// the table that the server itself reads.
 #pragma once
 
 #include <string>

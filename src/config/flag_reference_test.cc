@@ -10,7 +10,7 @@
 namespace etcd::config {
 namespace {
 
-constexpr const char* kPage = "../../docs/configuration.md";
+constexpr const char* kPage = "../../docs/reference/configuration.md";
 constexpr std::string_view kBegin = "<!-- begin: made from src/config/flag_table.cc -->\n";
 constexpr std::string_view kEnd = "<!-- end -->\n";
 

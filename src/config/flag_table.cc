@@ -26,11 +26,10 @@ std::vector<Flag> member_flags(Config& config) {
   constexpr std::string_view kSection = "Member";
   return {
       {kSection, "name", &m.name, "Name of this member, as in --initial-cluster."},
-      {kSection, "data-dir", &m.data_dir, "Folder for the data of this member."},
-      {kSection, "wal-dir", &m.wal_dir,
-       "Folder for the write-ahead log alone, e.g. on a disk of its own."},
+      {kSection, "data-dir", &m.data_dir, "The data directory of this member."},
+      {kSection, "wal-dir", &m.wal_dir, "Directory for the WAL alone, e.g. on a disk of its own."},
       {kSection, "snapshot-count", &m.snapshot_count,
-       "Applied entries after which the log may be cut behind a snapshot."},
+       "Applied entries after which a snapshot lets the log be truncated."},
       {kSection, "snapshot-catchup-entries", &m.snapshot_catchup_entries,
        "Entries kept before a snapshot so that a slow follower can catch up without it."},
       {kSection, "heartbeat-interval", &m.heartbeat_ms,
@@ -46,7 +45,7 @@ std::vector<Flag> member_flags(Config& config) {
        "Where to listen for HTTP alone; --listen-client-urls then serve only gRPC."},
       {kSection, "max-snapshots", &m.max_snapshots,
        "Snapshot files to keep; 0 keeps all. Deprecated."},
-      {kSection, "max-wals", &m.max_wals, "Log files to keep if the disk has room; 0 keeps all."},
+      {kSection, "max-wals", &m.max_wals, "WAL files to keep if the disk has space; 0 keeps all."},
       no_effect("the database is read through the page cache",
                 {kSection, "memory-mlock", &m.memory_mlock, "Lock the process's memory into RAM."}),
       {kSection, "quota-backend-bytes", &m.quota_backend_bytes,
@@ -103,7 +102,7 @@ std::vector<Flag> clustering_flags(Config& config) {
       {kSection, "initial-cluster", &c.initial_cluster,
        "The members to begin with: name=URL,name=URL."},
       {kSection, "initial-cluster-state", Choice{&c.initial_cluster_state, {"new", "existing"}},
-       "'new' to found a cluster, 'existing' to join one. Without meaning once the member has "
+       "'new' to bootstrap a cluster, 'existing' to join one. Without meaning once the member has "
        "data."},
       {kSection, "initial-cluster-token", &c.initial_cluster_token,
        "Keeps clusters founded with the same URLs apart."},
@@ -271,7 +270,7 @@ std::vector<Flag> monitoring_flags(Config& config) {
       {kSection, "listen-metrics-urls", &o.listen_metrics_urls,
        "Where to serve /metrics and the health pages besides."},
       {kTracing, "enable-distributed-tracing", &o.enable_distributed_tracing,
-       "Send [traces](requests.md#tracing) to an OpenTelemetry collector."},
+       "Send [traces](../operate/monitoring.md#tracing) to an OpenTelemetry collector."},
       {kTracing, "distributed-tracing-address", &o.tracing_address, "The collector."},
       {kTracing, "distributed-tracing-service-name", &o.tracing_service_name,
        "Name of the service, the same for all members."},
@@ -304,8 +303,8 @@ std::vector<Flag> maintenance_flags(Config& config) {
       {kUnsafe, "force-new-cluster", &f.force_new_cluster,
        "Make this member's data a new cluster of one. Loses what only others had."},
       {kUnsafe, "unsafe-no-fsync", &f.unsafe_no_fsync,
-       "Do not sync the data folder until the server stops; for tests. A power cut can destroy the "
-       "member's data."},
+       "Do not sync the data directory until the server stops; for tests. A power cut can destroy "
+       "the member's data."},
   };
 }
 
@@ -314,9 +313,9 @@ std::vector<Flag> archive_flags(Config& config) {
   constexpr std::string_view kSection = "Archive";
   return {
       {kSection, "archive-to", &a.to,
-       "Where every change is written all the time, the same for all members: a folder, or "
+       "Where every change is written all the time, the same for all members: a directory, or "
        "s3://bucket/prefix?region=R&endpoint=URL; empty for none. See "
-       "[Backup](backup.md#set-up-an-archive)."},
+       "[Backup](../operate/backup.md#set-up-an-archive)."},
       {kSection, "archive-interval", &a.interval, "Time between two files of changes."},
       {kSection, "archive-base-interval", &a.base_interval,
        "Time between two whole copies of the data."},
@@ -346,7 +345,7 @@ std::vector<Flag> repair_flags(Config& config) {
        "How often the database and the WAL are read from the disk to find damage; 0 for never."},
       {kSection, "join", &r.join,
        "Peer URLs of the cluster. With them, a member adds and promotes itself, and returns under "
-       "a new id if it loses its WAL. See [Joining](repair.md#joining)."},
+       "a new id if it loses its WAL. See [Joining](../internals/repair.md#joining)."},
       {kSection, "remove-absent-after", &r.remove_absent_after,
        "The leader removes members that have not answered for so long, down to three voters; 0 "
        "for never."},
@@ -358,7 +357,7 @@ std::vector<Flag> lifecycle_flags(Config& config) {
   constexpr std::string_view kSection = "Orchestration";
   return {
       {kSection, "flags-dir", &l.flags_dir,
-       "Folder in which each file has the name and the value of a flag, as in a mounted Secret. "
+       "Directory in which each file has the name and the value of a flag, as in a mounted Secret. "
        "The files win over variables, and the command line wins over them.",
        kNotInFile},
       {kSection, "root-password-file", &l.root_password_file,
@@ -368,7 +367,7 @@ std::vector<Flag> lifecycle_flags(Config& config) {
        "The last members by name leave the cluster when they stop, if the file `initial-cluster` "
        "of `--flags-dir` omits them. Without that file, two or more must stop at once while no "
        "member is down. A removed member exits, so that a restart joins again. "
-       "Needs `--join`. See [Scale](kubernetes.md#scale)."},
+       "Needs `--join`. See [Scale](../start/kubernetes.md#scale)."},
       {kSection, "require-empty-archive", &l.require_empty_archive,
        "Exit instead of founding an empty cluster if `--archive-to` has data. Needs `--join`."},
       {kSection, "restore-from", &l.restore_from,
@@ -390,32 +389,32 @@ std::vector<Flag> extension_flags(Config& config) {
       {kSection, "background-io-limit", &e.background_io_limit,
        "Bytes a second that defragmentation, index files and freeing space may use of the disk, at "
        "least 1048576; 0 for no limit. They also back off by themselves when the WAL's syncs get "
-       "slower. See [Background work](operations.md#background-work)."},
+       "slower. See [Background work](../operate/members.md#background-work)."},
       {kSection, "cluster-version",
        choice(config.cluster.cluster_version, {kAutomatic, "keep", "3.6", "3.7"}),
        "How far this member, as the leader, raises the cluster's version: `keep` (3.5 and 3.6 "
        "stay), `3.6`, `3.7`, or `auto` (3.5 stays, and 3.6 becomes 3.7). See [The way "
-       "back](migration.md#the-way-back)."},
+       "back](../start/migration.md#the-way-back)."},
       {kSection, "console", choice(e.console, {"local", "on", "off"}),
        "Who gets the [console](console.md) at `/console/`: `local` (browsers on this machine), "
        "`on` (all) or `off`."},
       {kSection, "index-file", choice(e.index_file, {kAutomatic, "always", "never"}),
-       "Which dbs have an index file, which a start reads instead of the whole db: `auto` (those "
-       "of 64 MiB or more), `always` or `never`."},
+       "Which databases have an index file, which a start reads instead of all records: `auto` "
+       "(those of 64 MiB or more), `always` or `never`."},
       {kSection, "leader-priority", &config.cluster.leader_priority,
        "The lead moves to the healthy member with the highest number, which may be negative. See "
-       "[Who leads](leadership.md#priorities)."},
+       "[Who leads](../operate/members.md#choose-the-leader)."},
       {kSection, "memory-budget", &e.memory_budget,
        "Bytes of private memory that the member keeps within, at least 67108864; 0 for three "
        "quarters of the container's limit or of the machine's memory. See "
-       "[Memory](sizing.md#memory)."},
+       "[Memory](../start/sizing.md#memory)."},
       {kSection, "move-pages", choice(e.move_pages, {kAutomatic, "never"}),
-       "Whether pages move to make the db file smaller: `auto` or `never`. With `never`, only free "
-       "pages at its very end leave the file; the others need `etcdctl defrag`, as in etcd."},
+       "Whether pages move to make the database smaller: `auto` or `never`. With `never`, only "
+       "free pages at its very end leave the file; the others need `etcdctl defrag`, as in etcd."},
       {kSection, "progress-on-read", &e.progress_on_read,
        "A read of a key that does not exist sends progress notifications to the watches below it."},
       {kSection, "request-log", &e.request_log,
-       "File for the [request log](requests.md#the-request-log); empty for none."},
+       "File for the [request log](../operate/monitoring.md#the-request-log); empty for none."},
       {kSection, "request-log-level", choice(e.request_log_level, {"deletes", "writes", "all"}),
        "Which requests the request log has: `deletes`, `writes` or `all`."},
       {kSection, "space-alarm", choice(e.space_alarm, {kAutomatic, "manual"}),

@@ -15,7 +15,7 @@
 
 namespace etcd::config {
 
-// How far a flag goes here; docs/compat.md#flags lists those that don't go all the way.
+// How far a flag goes here; docs/reference/compat.md#flags lists those that don't go all the way.
 enum class Support : std::uint8_t {
   kFull,
   kNoEffect,  // accepted: doing without it harms nobody
@@ -81,7 +81,7 @@ std::string environment_name(std::string_view flag);
 // The short usage, and the list of all flags that --help adds.
 std::string usage_text();
 std::string help_text();
-// The rows of docs/compat.md#flags: every flag whose support is not full.
+// The rows of docs/reference/compat.md#flags: every flag whose support is not full.
 std::string support_table();
 
 }  // namespace etcd::config

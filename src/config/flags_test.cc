@@ -55,8 +55,8 @@ TEST(Flags, TheirVariablesAreUpperCaseWithUnderscores) {
 }
 
 TEST(Flags, TheCompatibilityPageListsThoseWithoutFullSupport) {
-  EXPECT_NE(read_text("../../docs/compat.md").find(support_table()), std::string::npos)
-      << "put this under 'Flags' in docs/compat.md:\n"
+  EXPECT_NE(read_text("../../docs/reference/compat.md").find(support_table()), std::string::npos)
+      << "put this under 'Flags' in docs/reference/compat.md:\n"
       << support_table();
 }
 

@@ -70,7 +70,7 @@ cli::Command defrag_command(Session& session) {
                      .help = "use all client URLs of the cluster's members"},
                     {.name = "data-dir",
                      .value = data_folder.get(),
-                     .help = "run etcdutl defrag on this data folder of a stopped member",
+                     .help = "run etcdutl defrag on this data directory of a stopped member",
                      .was_given = is_offline.get()}},
           .run = [&session, of_cluster, data_folder,
                   is_offline](const cli::Arguments&) -> cli::Outcome {

@@ -1,4 +1,4 @@
-// Paths: where a member's files are. docs/formats.md describes each of them.
+// Paths: where a member's files are. docs/internals/formats.md describes each of them.
 #pragma once
 
 #include <string>

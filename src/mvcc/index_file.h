@@ -4,7 +4,7 @@
 //
 // The checksum is the CRC-32C of all payloads until then, each with its size before it. The first
 // payload is the head: mark, version, id, revision. The others have keys in order, each with its
-// changes. docs/formats.md has the fields.
+// changes. docs/internals/formats.md has the fields.
 //
 // The db names its file: the sequence number of the bucket `meta` has the file's id, mixed with the
 // number of the transaction. Each transaction that does not name a file again thereby names none,

@@ -1,6 +1,6 @@
-// Folders that earlier versions of this server have left: they must open for ever. docs/formats.md
-// says which versions of our own formats there are; each has a folder here, named after the commit
-// that brought it. The zeros at the ends of the logs are cut off.
+// Folders that earlier versions of this server have left: they must open for ever.
+// docs/internals/formats.md says which versions of our own formats there are; each has a folder
+// here, named after the commit that brought it. The zeros at the ends of the logs are cut off.
 #include <gtest/gtest.h>
 
 #include <filesystem>

@@ -2,7 +2,7 @@
 //
 // Ages count only the time for which the member has run. No clock is trusted across a restart, so
 // notes can delay a compaction, but never bring it forward. Without them the period begins anew.
-// Format: docs/formats.md.
+// Format: docs/internals/formats.md.
 #pragma once
 
 #include <chrono>

@@ -7,7 +7,7 @@
 //   that a restored backup has brought from another cluster.
 // - As the leader it compacts for Kubernetes while an alarm is up and its db is full: the API
 //   server can't, since it first puts a key, which is refused. A compaction cannot be undone, so
-//   there is none in doubt; docs/troubleshooting.md#database-full has the rule.
+//   there is none in doubt; docs/emergencies/troubleshooting.md#database-full has the rule.
 //   The same holds under the alarm for full disks, which DiskAlarm raises and ends.
 // --space-alarm=manual leaves both to people, as etcd does.
 // Owner: Duties, on the apply thread.

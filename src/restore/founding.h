@@ -2,7 +2,7 @@
 //
 // This is done for each member separately, from the same snapshot and --initial-cluster, and
 // results in the same log: one entry for each member, all committed and applied, followed by a raft
-// snapshot. Format: docs/formats.md. Go's servers can start from it, too.
+// snapshot. Format: docs/internals/formats.md. Go's servers can start from it, too.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// What servers and tools share about pages. docs/monitoring.md#pages-over-grpc has the messages of
-// etcdpp.Pages/Get. Pure.
+// What servers and tools share about pages. docs/internals/pages.md#pages-over-grpc has the
+// messages of etcdpp.Pages/Get. Pure.
 #pragma once
 
 #include <array>

@@ -90,11 +90,11 @@ cli::Outcome run_file_check(const cli::Arguments& words, const Settings& setting
 
 cli::Command check_command(Settings& settings, const World& world) {
   return {
-      .use = "check <data folder or snapshot>",
+      .use = "check <data directory or snapshot>",
       .summary = "Looks for damage in a stopped member's database and log, or in a snapshot",
       .flags = {{.name = "wal-dir",
                  .value = &settings.checked_wal_folder,
-                 .help = "folder of the log, if it is not in the data folder"}},
+                 .help = "directory of the WAL, if it is not in the data directory"}},
       .run = [&](const cli::Arguments& words) { return run_file_check(words, settings, world); }};
 }
 

@@ -198,13 +198,13 @@ Command restore_command(Settings& settings, const World& world) {
   Settings::Restore& flags = settings.restore;
   return {
       .use = "restore <filename> --data-dir {output dir} [options]",
-      .summary = "Makes a member's data folder from a snapshot",
+      .summary = "Makes a member's data directory from a snapshot",
       .flags = {{.name = "data-dir",
                  .value = &settings.data_folder,
-                 .help = "the data folder to make; it must be empty or missing"},
+                 .help = "the data directory to make; it must be empty or missing"},
                 {.name = "wal-dir",
                  .value = &flags.wal_folder,
-                 .help = "folder for the log, if it should not be in the data folder"},
+                 .help = "directory for the WAL, if it should not be in the data directory"},
                 {.name = "initial-cluster",
                  .value = &flags.initial_cluster,
                  .help = "all members of the new cluster, as NAME=PEER-URL,...",
@@ -223,7 +223,8 @@ Command restore_command(Settings& settings, const World& world) {
                  .was_given = &settings.host.has_name},
                 {.name = "skip-hash-check",
                  .value = &flags.skip_hash_check,
-                 .help = "accept a file without a checksum, such as the db of a data folder"},
+                 .help =
+                     "accept a file without a checksum, such as the database of a data directory"},
                 {.name = "initial-memory-map-size",
                  .value = &flags.initial_map_bytes,
                  .help = "has no effect; Go's etcdutl needs it"},
@@ -253,7 +254,7 @@ Command snapshot_command(Settings& settings, const World& world) {
 
 Command hashkv_command(Settings& settings, const World& world) {
   return {.use = "hashkv <filename>",
-          .summary = "Prints a hash of all keys and their history in a db or snapshot",
+          .summary = "Prints a hash of all keys and their history in a database or snapshot",
           .flags = {{.name = "rev",
                      .value = &settings.hash_revision,
                      .help = "hash the state of this revision; 0: the latest"},
@@ -266,7 +267,7 @@ Command defrag_command(Settings& settings, const World& world) {
           .summary = "Releases unused space in a stopped member's database",
           .flags = {{.name = "data-dir",
                      .value = &settings.data_folder,
-                     .help = "data folder of the stopped member",
+                     .help = "data directory of the stopped member",
                      .is_required = true},
                     checksums_flag(settings)},
           .run = [&](const Arguments&) { return run_defrag(settings, world); }};
@@ -277,7 +278,7 @@ Command migrate_command(Settings& settings, const World& world) {
           .summary = "Prepares the files of a stopped member for another version of etcd",
           .flags = {{.name = "data-dir",
                      .value = &settings.data_folder,
-                     .help = "data folder of the stopped member",
+                     .help = "data directory of the stopped member",
                      .is_required = true},
                     {.name = "target-version",
                      .value = &settings.target_version,

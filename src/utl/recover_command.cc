@@ -385,7 +385,7 @@ class Recover {
 
 cli::Command recover_command(Settings& settings, const World& world) {
   const auto flags = std::make_shared<RecoverFlags>();
-  return {.use = "recover <data folder> [options]",
+  return {.use = "recover <data directory> [options]",
           .summary = "Says what a lost quorum costs, and lets a surviving member continue alone",
           .flags = {{.name = "yes",
                      .value = &flags->yes,

@@ -48,7 +48,7 @@ cli::Outcome show_space(const cli::Arguments& words, const Settings& settings, c
 
 cli::Command space_command(const Settings& settings, const World& world) {
   return {
-      .use = "space <data folder or snapshot> [prefix]",
+      .use = "space <data directory or snapshot> [prefix]",
       .summary =
           "Shows how much space the keys below each prefix take, in a stopped member or a snapshot",
       .run = [&](const cli::Arguments& words) { return show_space(words, settings, world); }};

@@ -21,8 +21,8 @@ BLOCK = r"<!-- not run: tests/chart/run does -->\n```sh\n(.*?)```"
 
 
 def read_manual() -> dict[tuple[str, int], str]:
-    """The blocks of commands in docs/kubernetes.md, by their heading and number."""
-    parts = re.split(r"(?m)^#+ (.*)\n", (ROOT / "docs/kubernetes.md").read_text())
+    """The blocks of commands in docs/start/kubernetes.md, by their heading and number."""
+    parts = re.split(r"(?m)^#+ (.*)\n", (ROOT / "docs/start/kubernetes.md").read_text())
     return {
         (heading, number): block
         for heading, text in zip(parts[1::2], parts[2::2], strict=True)

@@ -454,7 +454,7 @@ def test_finds_a_corrupt_member(cluster: Cluster, doctor: Doctor) -> None:
     alarm = {"action": "ACTIVATE", "alarm": "CORRUPT", "memberID": cluster.member_id(m2)}
     cluster.client.call(m1, "maintenance/alarm", alarm)
     doctor.examine()
-    assert "m2" in doctor.first["text"] and doctor.first["manual"] == "docs/repair.md"
+    assert "m2" in doctor.first["text"] and doctor.first["manual"] == "docs/emergencies/recover.md#a-damaged-member"
 
 
 def test_finds_a_certificate_that_expires(doctor: Doctor) -> None:

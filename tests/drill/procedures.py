@@ -1,4 +1,4 @@
-"""The procedures of docs/operations.md, membership.md, migration.md and repair.md."""
+"""The procedures of docs/start/install.md, membership.md, migration.md and repair.md."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The procedures of docs/backup.md and docs/restore.md."""
+"""The procedures of docs/operate/backup.md and docs/emergencies/restore.md."""
 
 from __future__ import annotations
 

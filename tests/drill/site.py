@@ -111,7 +111,7 @@ class Site:
         return host
 
     def install(self, host: Host, program: Path) -> None:
-        """The last release gets the settings that docs/release-notes.md demands for it."""
+        """The last release gets the settings that docs/reference/releases.md demands for it."""
         host.program = program
         priority = self.settings.priorities[host.number % len(self.settings.priorities)]
         host.configure(LEADER_PRIORITY=str(priority) if priority else None)

@@ -27,10 +27,10 @@ def read_steps(page: Path) -> list[Step]:
     text = page.read_text()
     steps = []
     for name, heading in re.findall(RUN_FIRST, text, re.MULTILINE):
-        other = page.with_name(name)
+        other = page.parent / name
         earlier = other.read_text()
         end = earlier.count("\n", 0, earlier.index(f"\n{heading}") + 1)
-        steps += [step for step in read_steps(other) if step.page != name or step.line <= end]
+        steps += [one for one in read_steps(other) if one.page != other.name or one.line <= end]
     for match in re.finditer(f"{BLOCK}|{COMMENT}", text, re.MULTILINE | re.DOTALL):
         line = text.count("\n", 0, match.start()) + 1
         if match["on"]:

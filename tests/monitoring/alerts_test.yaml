@@ -18,7 +18,7 @@ tests:
           - exp_labels: {severity: critical, job: etcd, namespace: prod}
             exp_annotations:
               summary: "etcd etcd: fewer than a majority of members are up; writes fail."
-              action: "Start the stopped members. If their disks are lost, see docs/operations.md#lost-quorum."
+              action: "Start the stopped members. If their disks are lost, see docs/emergencies/recover.md#lost-quorum."
   - name: Waits five minutes for a member, and ignores other jobs
     interval: 1m
     input_series:
@@ -32,7 +32,7 @@ tests:
           - exp_labels: {severity: warning, job: etcd, instance: a}
             exp_annotations:
               summary: "etcd member a has been down for five minutes."
-              action: "Read the member's log. See docs/operations.md#replace-a-member."
+              action: "Read the member's log. See docs/emergencies/recover.md#replace-a-member."
   - name: Notices a member whose target has vanished
     interval: 1m
     input_series:
@@ -60,7 +60,7 @@ tests:
           - exp_labels: {severity: warning, job: etcd, Remote: c3}
             exp_annotations:
               summary: "Member c3 of etcd is gone: it is not a target, and no other member reaches it."
-              action: "Look for a Pending pod. 'etcdctl member list' has its name. See docs/troubleshooting.md#a-member-does-not-answer."
+              action: "Look for a Pending pod. 'etcdctl member list' has its name. See docs/emergencies/troubleshooting.md#a-member-does-not-answer."
   - name: Notices a member that has never started
     interval: 1m
     input_series:
@@ -83,7 +83,7 @@ tests:
           - exp_labels: {severity: warning, job: etcd, Remote: c3}
             exp_annotations:
               summary: "Member c3 of etcd is gone: it is not a target, and no other member reaches it."
-              action: "Look for a Pending pod. 'etcdctl member list' has its name. See docs/troubleshooting.md#a-member-does-not-answer."
+              action: "Look for a Pending pod. 'etcdctl member list' has its name. See docs/emergencies/troubleshooting.md#a-member-does-not-answer."
   - name: Leaves a target that is down to EtcdMemberDown
     interval: 1m
     input_series:
@@ -138,7 +138,7 @@ tests:
           - exp_labels: {severity: warning, job: etcd, namespace: "n", service: kv-peers}
             exp_annotations:
               summary: "etcd has 1 members, which is fewer than its replicaCount."
-              action: "Look for a Pending pod; it joins again when it runs. See docs/kubernetes.md#scale."
+              action: "Look for a Pending pod; it joins again when it runs. See docs/start/kubernetes.md#scale."
       - {alertname: EtcdFewerMembersThanPods, eval_time: 21m, exp_alerts: []}
   - name: Accepts a member that runs but is not scraped
     interval: 1m
@@ -252,7 +252,7 @@ tests:
           - exp_labels: {severity: critical, job: etcd, instance: a}
             exp_annotations:
               summary: "The database of a is full; the cluster refuses writes."
-              action: "See docs/troubleshooting.md#database-full."
+              action: "See docs/emergencies/troubleshooting.md#database-full."
       - {alertname: EtcdDatabaseFull, eval_time: 4m, exp_alerts: []}
   - name: Notices the alarm of a member that runs Go's etcd
     interval: 1m
@@ -265,7 +265,7 @@ tests:
           - exp_labels: {severity: critical, job: etcd, instance: a}
             exp_annotations:
               summary: "The database of a is full; the cluster refuses writes."
-              action: "See docs/troubleshooting.md#database-full."
+              action: "See docs/emergencies/troubleshooting.md#database-full."
   - name: Warns above 80 % of the quota
     interval: 1m
     input_series:
@@ -279,7 +279,7 @@ tests:
           - exp_labels: {severity: warning, job: etcd, instance: a}
             exp_annotations:
               summary: "The database of a uses 85% of its quota."
-              action: "See docs/troubleshooting.md#database-full."
+              action: "See docs/emergencies/troubleshooting.md#database-full."
   - name: Fires with the alarm CORRUPT, before any call has failed
     interval: 1m
     input_series:
@@ -294,7 +294,7 @@ tests:
           - exp_labels: {severity: critical, job: etcd}
             exp_annotations:
               summary: "The members of etcd hold different data; the cluster refuses writes."
-              action: "See docs/operations.md#members-with-different-data."
+              action: "See docs/emergencies/recover.md#choose-a-history."
       - {alertname: EtcdCorrupt, eval_time: 4m, exp_alerts: []}
   - name: Fires when calls to etcd fail with DataLoss
     interval: 1m
@@ -309,7 +309,7 @@ tests:
           - exp_labels: {severity: critical, job: etcd}
             exp_annotations:
               summary: "The members of etcd hold different data; the cluster refuses writes."
-              action: "See docs/operations.md#members-with-different-data."
+              action: "See docs/emergencies/recover.md#choose-a-history."
   - name: Reports a dispute that lasts
     interval: 1m
     input_series:
@@ -322,7 +322,7 @@ tests:
           - exp_labels: {severity: critical, job: etcd, instance: a}
             exp_annotations:
               summary: "a and another member hold different data, and no majority shows which is right."
-              action: "Start the members that are down. See docs/repair.md#members-that-differ."
+              action: "Start the members that are down. See docs/emergencies/recover.md#choose-a-history."
   - name: Reports an old agreement, but not a member that has never had one
     interval: 1m
     input_series:
@@ -402,7 +402,7 @@ tests:
           - exp_labels: {severity: warning, job: etcd, instance: a, use: client}
             exp_annotations:
               summary: "The client certificate of a expires in 6d 23h 59m 0s."
-              action: "See docs/operations.md#certificates-that-expire."
+              action: "See docs/operate/security.md#certificates-that-expire."
   - name: Accepts that another member takes the archive over
     interval: 1m
     input_series:
@@ -442,7 +442,7 @@ tests:
           - exp_labels: {severity: critical, job: etcd, instance: a}
             exp_annotations:
               summary: "The archive of a has data that this cluster lacks. It may have started empty, or be a clone."
-              action: "See docs/backup.md#several-histories."
+              action: "See docs/emergencies/restore.md#several-histories."
   - name: Reports damage in the archive
     interval: 1m
     input_series:
@@ -469,7 +469,7 @@ tests:
           - exp_labels: {severity: critical, job: etcd, instance: a, condition: damaged}
             exp_annotations:
               summary: "a has wrong data (damaged) and has not begun its repair."
-              action: "Look for 'repair is waiting' or 'member is fenced' in its log, and see docs/repair.md."
+              action: "Look for 'repair is waiting' or 'member is fenced' in its log, and see docs/emergencies/recover.md#a-damaged-member."
   - name: Gives a repair 15 minutes
     interval: 1m
     input_series:
@@ -482,7 +482,7 @@ tests:
           - exp_labels: {severity: critical, job: etcd, instance: a, condition: repairing}
             exp_annotations:
               summary: "a has been repairing for 15 minutes."
-              action: "Look for 'repair is waiting' or 'waiting to join a cluster' in its log, and see docs/repair.md."
+              action: "Look for 'repair is waiting' or 'waiting to join a cluster' in its log, and see docs/emergencies/recover.md#a-damaged-member."
   - name: Reports a repair for an hour, although its counter begins at 1
     interval: 1m
     input_series:
@@ -522,7 +522,7 @@ tests:
           - exp_labels: {severity: critical, job: etcd, instance: a}
             exp_annotations:
               summary: "a has skipped writes of the v2 API, which only members of etcd 3.5 have."
-              action: "Replace no further member. Move that client to the v3 API, and see docs/migration.md#checklist."
+              action: "Replace no further member. Move that client to the v3 API, and see docs/start/migration.md#checklist."
   - name: Accepts two restarts, but not three
     interval: 1m
     input_series:
@@ -535,7 +535,7 @@ tests:
           - exp_labels: {severity: warning, job: etcd, instance: a}
             exp_annotations:
               summary: "a restarted 3 times in 30 minutes."
-              action: "Look for the last line with level fatal in the log, and see docs/troubleshooting.md#fatal-log-lines."
+              action: "Look for the last line with level fatal in the log, and see docs/emergencies/troubleshooting.md#fatal-log-lines."
   - name: Tells a member that stands still from an idle one and from one that catches up
     interval: 1m
     input_series:
@@ -586,7 +586,7 @@ tests:
           - exp_labels: {severity: critical, job: etcd, instance: a}
             exp_annotations:
               summary: "A write has waited 1m 30s for the disk of a."
-              action: "See docs/troubleshooting.md#a-slow-disk."
+              action: "See docs/emergencies/troubleshooting.md#a-slow-disk."
   - name: Compares the free space with a segment
     interval: 1m
     input_series:
@@ -600,7 +600,7 @@ tests:
           - exp_labels: {severity: critical, job: etcd, instance: a, volume: wal}
             exp_annotations:
               summary: "The wal disk of a has no space for another segment of the WAL."
-              action: "See docs/troubleshooting.md#disk-full."
+              action: "See docs/emergencies/troubleshooting.md#disk-full."
   - name: Compares the free space with what the quota still allows
     interval: 1m
     input_series:
@@ -650,11 +650,11 @@ tests:
           - exp_labels: {severity: warning, job: etcd, instance: a}
             exp_annotations:
               summary: "A CA certificate of a expires in 6d 23h 59m 0s."
-              action: "See docs/operations.md#certificates-that-expire."
+              action: "See docs/operate/security.md#certificates-that-expire."
           - exp_labels: {severity: warning, job: etcd, instance: b}
             exp_annotations:
               summary: "A CA certificate of b expires in 6d 23h 59m 0s."
-              action: "See docs/operations.md#certificates-that-expire."
+              action: "See docs/operate/security.md#certificates-that-expire."
   - name: Reports an archive that each host has for itself
     interval: 1m
     input_series:

@@ -62,7 +62,7 @@ def test_passes_the_cases_of_each_alert() -> None:
 
 def test_agrees_with_the_manual(tmp_path: Path) -> None:
     """The manual must list each alert, and its prometheus.yml must load the rules."""
-    page = (ROOT / "docs/monitoring.md").read_text()
+    page = (ROOT / "docs/operate/monitoring.md").read_text()
     assert set(re.findall(r"`(Etcd\w+)`", page)) == {rule["alert"] for rule in RULES}
     (settings,) = re.findall(r"prometheus.yml\n(.*?)```", page, re.DOTALL)
     shutil.copy(ALERTS, tmp_path)

@@ -75,7 +75,7 @@ def test_builds_with_cmake(cluster: Cluster, sh: Shell, prefix: Path) -> None:
 
 def test_runs_the_examples_of_the_manual(cluster: Cluster, sh: Shell, prefix: Path) -> None:
     """An example is a block that begins with "// NAME.cc". The next block of text is its output."""
-    page = (HERE.parents[1] / "docs/client.md").read_text()
+    page = (HERE.parents[1] / "docs/reference/cpp-client.md").read_text()
     examples = re.findall(r"```cpp\n(// ([a-z_]+)\.cc.*?)```.*?```text\n(.*?)```", page, re.DOTALL)
     assert 0 < len(examples) == len(re.findall(r"```cpp\n// [a-z_]+\.cc", page))
     flags = sh(f"PKG_CONFIG_PATH=$(echo {prefix}/lib*/pkgconfig) pkg-config --cflags --libs etcdpp")

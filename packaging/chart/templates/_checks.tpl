@@ -84,7 +84,7 @@ the new StatefulSet. `helm template` sees no cluster, and so refuses nothing.
 {{- $after := int $root.Values.replicaCount -}}
 {{- $restore := $root.Values.restore | default dict -}}
 {{- if and $status.readyReplicas (or $restore.to $restore.history ($restore.snapshot).file) -}}
-{{- fail "the cluster runs, so nothing would be restored until all volumes are lost, and then an old state would come back: upgrade with `--set restore.to=,restore.history=,restore.snapshot.claim=,restore.snapshot.file=`, or see \"Restore a release\" in docs/kubernetes.md" -}}
+{{- fail "the cluster runs, so nothing would be restored until all volumes are lost, and then an old state would come back: upgrade with `--set restore.to=,restore.history=,restore.snapshot.claim=,restore.snapshot.file=`, or see \"Restore a release\" in docs/start/kubernetes.md" -}}
 {{- end -}}
 {{- if and (include "etcdpp.hasFirstImage" $root) $before $after (ne $before $after) -}}
 {{- fail "etcd++ 1.0 cannot add or remove members by itself: upgrade image.tag before you change replicaCount" -}}

@@ -1,5 +1,5 @@
 // /debug/requests: the lists of slow requests and of deletions, or all requests as they end, as
-// lines of JSON. docs/requests.md has the parameters.
+// lines of JSON. docs/internals/pages.md has the parameters.
 #pragma once
 
 #include "api/auth/callers.h"

@@ -14,9 +14,9 @@ namespace etcd::ctl::doctor {
 
 namespace {
 
-constexpr const char* kFullSection = "docs/troubleshooting.md#database-full";
-constexpr const char* kExpirySection = "docs/operations.md#certificates-that-expire";
-constexpr const char* kArchiveSection = "docs/backup.md#set-up-an-archive";
+constexpr const char* kFullSection = "docs/emergencies/troubleshooting.md#database-full";
+constexpr const char* kExpirySection = "docs/operate/security.md#certificates-that-expire";
+constexpr const char* kArchiveSection = "docs/operate/backup.md#set-up-an-archive";
 constexpr std::int64_t kWalSegmentBytes = 64'000'000;
 constexpr std::int64_t kMaxRevisionsNeverCompacted = 100'000;
 constexpr std::int64_t kMaxRevisionsSinceCompaction = 10'000'000;
@@ -146,7 +146,7 @@ std::optional<Finding> short_volume(const MemberFacts& member, const Volume& vol
   }
   return Finding{.severity = is_full ? Severity::kProblem : Severity::kWarning,
                  .text = text,
-                 .manual = "docs/troubleshooting.md#disk-full"};
+                 .manual = "docs/emergencies/troubleshooting.md#disk-full"};
 }
 
 // Only the leader compacts. Returns an empty text if every voter would.
@@ -218,14 +218,14 @@ Findings check_alarms(const Facts& facts) {
       findings.push_back(
           {.text = "The alarm NOSPACE is up, so writes fail: no majority has disk space. Compact, "
                    "delete keys, free some space, or enlarge the disks.",
-           .manual = "docs/troubleshooting.md#disk-full"});
+           .manual = "docs/emergencies/troubleshooting.md#disk-full"});
     }
     if (alarm.type == "NOSPACE") continue;
     findings.push_back(
         {.text = "The alarm " + quoted_if_odd(alarm.type) + " is up, so writes fail. " +
                  (alarm.member == 0 ? "No majority of the members holds the same data."
                                     : "It names " + label_of(facts, alarm.member) + "."),
-         .manual = "docs/repair.md"});
+         .manual = "docs/emergencies/recover.md#a-damaged-member"});
   }
   if (findings.size() < alarms.size())
     findings.push_back(no_space(facts, /*may_disarm=*/findings.empty()));
@@ -291,7 +291,7 @@ Findings check_hashes(const Facts& facts) {
     if (differing.size() < agreeing) continue;
     findings.push_back({.text = label_of(member) + " holds other data than " + in_words(differing) +
                                 " at revision " + std::to_string(member.hash->revision) + ".",
-                        .manual = "docs/repair.md"});
+                        .manual = "docs/emergencies/recover.md#a-damaged-member"});
   }
   return findings;
 }
@@ -374,7 +374,7 @@ Findings check_archive(const Facts& facts) {
       findings.push_back({.text = "The archive of " + label_of(member) +
                                   " has data that this cluster lacks. The cluster may have started "
                                   "empty, or be a clone.",
-                          .manual = "docs/backup.md#several-histories"});
+                          .manual = "docs/emergencies/restore.md#several-histories"});
     } else if (archive.behind_s > kMaxArchiveDelaySeconds) {
       findings.push_back({.text = label_of(member) +
                                   " has stored nothing restorable in the archive for " +

@@ -117,7 +117,9 @@ TEST_F(DoctorTest, NamesEachConditionThatIsNotSound) {
   for (const char* condition : {"damaged", "differs", "leaving", "repairing", "empty", "new"}) {
     b_.metrics->condition = condition;
     EXPECT_EQ(found(), Checks{"condition"}) << condition;
-    EXPECT_TRUE(text().starts_with("PROBLEM  b ") && says("docs/repair.md")) << text();
+    EXPECT_TRUE(text().starts_with("PROBLEM  b ") &&
+                says("docs/emergencies/recover.md#a-damaged-member"))
+        << text();
   }
   b_.state.reset();
   EXPECT_EQ(found(), Checks{"condition"});

@@ -11,8 +11,10 @@ namespace etcd::ctl::doctor {
 
 namespace {
 
-constexpr const char* kMembersSection = "docs/troubleshooting.md#a-member-does-not-answer";
-constexpr const char* kChangesSection = "docs/troubleshooting.md#an-unfinished-change-of-members";
+constexpr const char* kMembersSection =
+    "docs/emergencies/troubleshooting.md#a-member-does-not-answer";
+constexpr const char* kChangesSection =
+    "docs/emergencies/troubleshooting.md#an-unfinished-change-of-members";
 
 bool is_voter(const MemberFacts& member) {
   return !member.is_learner;
@@ -47,7 +49,8 @@ Finding unsound(const std::string& who, const std::string& condition,
   std::string text = who + " " + (meaning == kMeanings.end() ? "is not sound" : meaning->second);
   if (!errors.empty()) text += ": " + base::join(errors, "; ");
   return {.text = text + ".",
-          .manual = condition == "differs" ? "docs/repair.md#choose-a-history" : "docs/repair.md"};
+          .manual = condition == "differs" ? "docs/emergencies/recover.md#choose-a-history"
+                                           : "docs/emergencies/recover.md#a-damaged-member"};
 }
 
 }  // namespace
@@ -86,7 +89,7 @@ Findings check_cluster_ids(const Facts& facts) {
                                 cluster::to_hex(stray.cluster_id) + ", not to " +
                                 cluster::to_hex(facts.cluster_id) +
                                 ". Clients that use both see different data.",
-                        .manual = "docs/troubleshooting.md#two-clusters"});
+                        .manual = "docs/emergencies/troubleshooting.md#two-clusters"});
   }
   return findings;
 }
@@ -100,7 +103,7 @@ Findings check_kept_files(const Facts& facts) {
                           .text = label_of(member) + " keeps its earlier data in " +
                                   quoted_if_odd(path) +
                                   ". Remove that directory once no write is missing.",
-                          .manual = "docs/repair.md#kept-files"});
+                          .manual = "docs/emergencies/recover.md#kept-files"});
     }
   }
   return findings;
@@ -118,7 +121,7 @@ Findings check_conditions(const Facts& facts) {
     findings.push_back(
         {.text = label_of(member) +
                  " and another member hold different data, and no majority shows which is right.",
-         .manual = "docs/repair.md#members-that-differ"});
+         .manual = "docs/emergencies/recover.md#choose-a-history"});
   }
   for (const StrayEndpoint& stray : facts.strays) {
     if (!stray.condition.empty())
@@ -145,14 +148,14 @@ Findings check_quorum(const Facts& facts) {
     return {{.text = "There is no leader, though " + count +
                      " run: they do not reach each other. Check the network, the peer URLs and "
                      "the peer certificates.",
-             .manual = "docs/troubleshooting.md#no-leader"}};
+             .manual = "docs/emergencies/troubleshooting.md#no-leader"}};
   }
   return {{.text = "There is no quorum, so writes fail: only " + count + " can be reached. Start " +
                    in_words(missing) + "." +
                    (silent.empty() ? "" : " Nothing answers at " + in_words(silent) + "."),
            .only_if = "those members are lost for good, run this on a survivor",
            .commands = {{"etcdutl", "recover", "--help"}},
-           .manual = "docs/repair.md"}};
+           .manual = "docs/emergencies/recover.md#a-damaged-member"}};
 }
 
 Findings check_reachable(const Facts& facts) {
@@ -202,7 +205,7 @@ Findings check_lag(const Facts& facts) {
                                 (gets_snapshot ? " It is getting a snapshot; if that never ends, "
                                                  "check the MTU."
                                                : ""),
-                        .manual = "docs/troubleshooting.md#a-member-lags"});
+                        .manual = "docs/emergencies/troubleshooting.md#a-member-lags"});
   }
   return findings;
 }
@@ -246,7 +249,7 @@ Findings check_versions(const Facts& facts) {
   return {{.severity = Severity::kWarning,
            .text = "The members run different versions of etcd: " + base::join(groups, "; ") +
                    ". Finish the upgrade.",
-           .manual = "docs/operations.md#upgrade"}};
+           .manual = "docs/operate/members.md#upgrade"}};
 }
 
 }  // namespace etcd::ctl::doctor

@@ -8,8 +8,10 @@ namespace etcd::ctl::doctor {
 
 namespace {
 
-constexpr const char* kMtuSection = "docs/troubleshooting.md#heartbeats-pass-but-entries-do-not";
-constexpr const char* kPeersSection = "docs/troubleshooting.md#members-do-not-reach-each-other";
+constexpr const char* kMtuSection =
+    "docs/emergencies/troubleshooting.md#heartbeats-pass-but-entries-do-not";
+constexpr const char* kPeersSection =
+    "docs/emergencies/troubleshooting.md#members-do-not-reach-each-other";
 
 std::string blame_mtu(const std::string& place) {
   return " The likely cause is an MTU that is too large for the network " + place +
@@ -90,7 +92,7 @@ Findings check_partitions(const Facts& facts) {
         {.text = label_of(member) + " has no leader, though other members have one." +
                  (unheard.empty() ? "" : " It receives nothing from " + in_words(unheard) + ".") +
                  " Check the network, its peer URL and its peer certificate.",
-         .manual = "docs/troubleshooting.md#no-leader"});
+         .manual = "docs/emergencies/troubleshooting.md#no-leader"});
   }
   return findings;
 }
@@ -142,7 +144,7 @@ Findings check_commits(const Facts& facts) {
   Finding finding{.text = "The cluster has a leader, but none of " +
                           std::to_string(facts.probes.sent) +
                           " requests passed through its log in " + rounded(facts.interval) + ".",
-                  .manual = "docs/troubleshooting.md#slow-requests"};
+                  .manual = "docs/emergencies/troubleshooting.md#slow-requests"};
   const MemberFacts* const leader = leader_of(facts);
   if (leader != nullptr && write_waits(facts, *leader) != true &&
       has_idle_majority(facts, *leader)) {

@@ -9,9 +9,10 @@ namespace etcd::ctl::doctor {
 
 namespace {
 
-constexpr const char* kDiskSection = "docs/troubleshooting.md#a-slow-disk";
-constexpr const char* kElectionsSection = "docs/troubleshooting.md#the-leader-changes-often";
-constexpr const char* kClientsSection = "docs/troubleshooting.md#a-client-floods";
+constexpr const char* kDiskSection = "docs/emergencies/troubleshooting.md#a-slow-disk";
+constexpr const char* kElectionsSection =
+    "docs/emergencies/troubleshooting.md#the-leader-changes-often";
+constexpr const char* kClientsSection = "docs/emergencies/troubleshooting.md#a-client-floods";
 constexpr std::int64_t kMinSamples = 3;
 constexpr std::int64_t kMinRareSamples = 20;
 constexpr std::int64_t kMinLateHeartbeats = 5;
@@ -95,7 +96,7 @@ Finding slow_disk(const Facts& facts, const MemberFacts& member, const std::stri
 Finding slow_link(const std::string& text) {
   return {.severity = Severity::kWarning,
           .text = text,
-          .manual = "docs/troubleshooting.md#a-slow-network"};
+          .manual = "docs/emergencies/troubleshooting.md#a-slow-network"};
 }
 
 bool reads_slowly(const MemberFacts& member) {
@@ -233,7 +234,7 @@ Findings check_watches(const Facts& facts) {
   Findings findings;
   for (const MemberFacts& member : facts.members) {
     Finding finding{.severity = Severity::kWarning,
-                    .manual = "docs/troubleshooting.md#watches-fall-behind"};
+                    .manual = "docs/emergencies/troubleshooting.md#watches-fall-behind"};
     if (member.pages && !member.pages->watches.empty()) {
       const LateWatch& watch = member.pages->watches.front();
       if (watch.revisions_behind < kMaxRevisionsBehind) continue;

@@ -276,7 +276,7 @@ TEST(LoneStart, SurvivesAPowerLossAtEachStepWithTheDbOfTheArchive) {
   });
 }
 
-// The samples of docs/formats.md. Later releases must read them: never change them.
+// The samples of docs/internals/formats.md. Later releases must read them: never change them.
 TEST(RecoveryFiles, KeepTheirFormat) {
   constexpr std::string_view kSurvivors =
       R"({"version":1,"cluster":"c1","member":"a","round":7,"lastContactMs":1700000000000,)"

@@ -1,5 +1,6 @@
 // The two files through which `etcdutl recover` and a server talk, in the folder `member`. Access
-// to the folder is the authority, since logins need a quorum. docs/formats.md has both formats.
+// to the folder is the authority, since logins need a quorum. docs/internals/formats.md has both
+// formats.
 #pragma once
 
 #include <chrono>

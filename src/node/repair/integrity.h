@@ -47,7 +47,8 @@ inline constexpr std::string_view kFoundOutdated = "outdated";
 // A member that keeps its data against the word of others says this.
 inline constexpr std::string_view kChoices =
     "to give up this member's data, run 'etcdutl rejoin DATA_DIR --yes'; to make it the cluster's, "
-    "stop the other members and run 'etcdutl recover DATA_DIR' (docs/repair.md)";
+    "stop the other members and run 'etcdutl recover DATA_DIR' "
+    "(docs/emergencies/recover.md#choose-a-history)";
 
 enum class Leaving : std::uint8_t { kForRepair, kToContinueAlone };
 

@@ -1,7 +1,7 @@
 // RepairNote: the file `member/repair`, which carries a repair across restarts and crashes.
 //
-// Format: one line of JSON, then a line with its CRC-32C in hex (docs/formats.md). Go's etcd
-// ignores the file. A member that has never needed a repair has none.
+// Format: one line of JSON, then a line with its CRC-32C in hex (docs/internals/formats.md). Go's
+// etcd ignores the file. A member that has never needed a repair has none.
 #pragma once
 
 #include <chrono>

@@ -18,8 +18,8 @@ import {
 /** @import { MemberCheck } from './member_health.js' */
 /** @import { Sample } from './metrics.js' */
 /**
- * `manual` is a section of docs/troubleshooting.md. The tone is `plain` if nothing is wrong as far
- * as the page sees, but it sees only one member of several.
+ * `manual` is a section of docs/emergencies/troubleshooting.md. The tone is `plain` if nothing is
+ * wrong as far as the page sees, but it sees only one member of several.
  * @typedef {{ tone: 'good' | 'plain' | 'warning' | 'problem', title: string, text: string,
  *   manual?: string }} Verdict
  * @typedef {(cluster: Cluster) => Verdict | undefined} Check

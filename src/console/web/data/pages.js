@@ -1,5 +1,5 @@
-// The pages that only etcd++ has, and the doctor's report. docs/clients.md and docs/requests.md
-// describe their fields. Keys and names in them have Go's escapes, except in the page of space.
+// The pages that only etcd++ has, and the doctor's report. docs/internals/pages.md
+// describes their fields. Keys and names in them have Go's escapes, except in the page of space.
 import { get } from './api.js';
 
 /** @import { Bytes } from '../base/bytes.js' */

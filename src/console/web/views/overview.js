@@ -47,7 +47,7 @@ function verdictBanner(verdict) {
     { role: 'status' },
     h('h2', verdict.title),
     h('p', verdict.text),
-    verdict.manual && manual(`docs/troubleshooting.md#${verdict.manual}`),
+    verdict.manual && manual(`docs/emergencies/troubleshooting.md#${verdict.manual}`),
   );
 }
 

@@ -21,7 +21,7 @@ type request struct {
 	headers            map[string]string
 
 	// What our server answers on purpose where Go answers something else, and
-	// why: see docs/compat.md.
+	// why: see docs/internals/behaviour.md.
 	instead int
 	reason  string
 }

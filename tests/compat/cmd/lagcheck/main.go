@@ -20,7 +20,7 @@ import (
 // fields maps "route call message field" to the value of that field.
 type fields map[string]string
 
-// A difference is intended, and docs/compat.md names it.
+// A difference is intended, and docs/internals/behaviour.md names it.
 type difference struct {
 	stage      string // If it is empty, the difference is in every stage.
 	field      *regexp.Regexp

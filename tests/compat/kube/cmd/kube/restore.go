@@ -33,7 +33,7 @@ type disaster struct {
 }
 
 // destroyAndRestore destroys all data of etcd twice, and restores it as
-// docs/restore.md says. The API server and its informers run on. In the end
+// docs/emergencies/restore.md says. The API server and its informers run on. In the end
 // each cache must hold what etcd holds.
 func destroyAndRestore(ctx context.Context, o options, results *report.Report) error {
 	d := &disaster{options: o, archive: filepath.Join(o.work, "archive"), results: results}
