@@ -15,7 +15,7 @@ from .client_library import write_library_packages
 from .image import image_archive, image_root
 from .libraries import libraries_in, notices
 from .manual import manual
-from .release import APACHE_TEXT, ROOT, Release, read_release
+from .release import ROOT, Release, read_release
 from .sbom import spdx
 from .shell import shell_files
 from .system import installed_files, write_deb, write_rpm
@@ -34,7 +34,7 @@ def write_packages(build: Path, target: Path, *, native_programs: Path) -> None:
     release = read_release(build / "bin")
     libraries = libraries_in(build, release.programs)
     documents = Tree()
-    documents.add("LICENSE", (ROOT / "LICENSE").read_text() + "\n" + APACHE_TEXT.read_text())
+    documents.add("LICENSE", (ROOT / "LICENSE").read_text())
     documents.add("NOTICES.gz", compress(notices(libraries).encode()))  # 2 MB, mostly of Boost
     shell = shell_files(release, native_programs)
 

@@ -13,7 +13,6 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 PROGRAMS = ("etcd", "etcdctl", "etcdutl")
-APACHE_TEXT = Path("/usr/share/common-licenses/Apache-2.0")
 SUMMARY = "Distributed, reliable key-value store that takes the place of etcd"
 DESCRIPTION = (
     "etcd++ speaks etcd's gRPC and HTTP API and uses its flags and files, at a fraction of its "
