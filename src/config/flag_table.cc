@@ -336,7 +336,7 @@ std::vector<Flag> repair_flags(Config& config) {
       {kSection, "repair", Choice{&r.mode, {"safe", "never", "lossy"}, true},
        "Whether a member repairs its own data: `safe`, `never` (it only reports), or `lossy` (a "
        "single member may also restore its archive, and lose its last writes). See "
-       "[Repairs](repair.md)."},
+       "[Repairs](../emergencies/recover.md#a-damaged-member)."},
       {kSection, "checksums", Choice{&r.checksums, {"enforce", "warn"}, true},
        "What happens if a checksum of the database does not match: `enforce` (the request or the "
        "start fails) or `warn` (it is logged, and the damaged bytes are used). `warn` is for "
@@ -396,8 +396,8 @@ std::vector<Flag> extension_flags(Config& config) {
        "stay), `3.6`, `3.7`, or `auto` (3.5 stays, and 3.6 becomes 3.7). See [The way "
        "back](../start/migration.md#the-way-back)."},
       {kSection, "console", choice(e.console, {"local", "on", "off"}),
-       "Who gets the [console](console.md) at `/console/`: `local` (browsers on this machine), "
-       "`on` (all) or `off`."},
+       "Who gets the [console](../operate/monitoring.md#the-console) at `/console/`: `local` "
+       "(browsers on this machine), `on` (all) or `off`."},
       {kSection, "index-file", choice(e.index_file, {kAutomatic, "always", "never"}),
        "Which databases have an index file, which a start reads instead of all records: `auto` "
        "(those of 64 MiB or more), `always` or `never`."},
