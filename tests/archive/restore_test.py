@@ -83,6 +83,7 @@ def test_needs_no_choice_after_restores_in_a_row(cluster: Cluster, ours: Path) -
     host.start_with("--restore-from=archive", f"--join={host.peer_url}")
     sh.retry("etcdctl get '' --prefix --keys-only", "first\n\nlast")
     assert "mistake" not in sh("etcdctl get '' --prefix --keys-only")
+    put(host, "archived")
     assert "needs a choice" not in sh(on(host, "archive check"))
 
 

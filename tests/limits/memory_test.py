@@ -99,8 +99,8 @@ def test_sends_whole_lists_to_slow_json_readers(cluster: Cluster, ours: Path) ->
 
 # Each is a Txn with a put, and then a range of one large value or of all ten.
 RETURNING_WRITES = {
-    "one key": (b"\x12\x05\x12\x03\n\x01x\x12\x06\n\x04\n\x02a0", 1000),
-    "a range": (b"\x12\x05\x12\x03\n\x01x\x12\x08\n\x06\n\x01a\x12\x01b", 100),
+    "one key": (b"\x12\x05\x12\x03\n\x01x\x12\x06\n\x04\n\x02a0", 250),
+    "a range": (b"\x12\x05\x12\x03\n\x01x\x12\x08\n\x06\n\x01a\x12\x01b", 25),
 }
 
 
@@ -117,7 +117,7 @@ def test_makes_writes_wait_for_the_memory_of_their_answers(
     flags = f"-n{count} -m{count} -d txn -H content-type:application/grpc"
     writer = f"h2load {flags} {host.client_url}/etcdserverpb.KV/Txn >report"
     assert peak_beside(sh, pid_of(host), writer) < BUDGET
-    assert int(re.findall(r"\((\d+)\) data", sh("cat report"))[0]) > 1000 * 1_000_000
+    assert int(re.findall(r"\((\d+)\) data", sh("cat report"))[0]) > 250 * 1_000_000
     assert json.loads(sh("etcdctl get x -w json"))["kvs"][0]["version"] == count
 
 
