@@ -79,7 +79,7 @@ snapshot restore changed.db --data-dir r | ` + undone + `
 snapshot restore changed.db --data-dir r --skip-hash-check
 snapshot restore short.db --data-dir r | ` + undone + `
 snapshot restore data/member/snap/db --data-dir r | ` + undone + `
-snapshot restore data/member/snap/db --data-dir r --skip-hash-check
+snapshot restore data/member/snap/db --data-dir r --skip-hash-check | ours warns that the WAL may have later writes
 defrag | ` + once + `
 defrag --data-dir data
 defrag --data-dir nodir
