@@ -8,7 +8,8 @@ namespace {
 // A few seeds of the scene: nothing is violated, and it was played to its end at least once in them.
 void play(Scene scene) {
   std::uint64_t played = 0;
-  for (std::uint64_t seed = 1; seed <= 3; ++seed) {
+  // Some scenes come to their end in only one world of four.
+  for (std::uint64_t seed = 1; seed <= 3 || (played == 0 && seed <= 12); ++seed) {
     const Report report = World(draw_scene(seed, scene), 100).run();
     EXPECT_FALSE(report.violation) << "seed " << seed << ": " << *report.violation << "\n" << report.trace;
     played += report.scenes_played;
