@@ -72,17 +72,13 @@ def first_list(server: Any, **load: int | str) -> float:
     return float(time.monotonic() - server.began)
 
 
-def wait_for_background_reads(server: Any) -> None:
-    """After a start, a member checks all records."""
-    last = None
-    while last != (last := device_counts(server.folder).read_bytes):
-        time.sleep(2)
-
-
 def cold_group(server: Any, options: argparse.Namespace) -> disks.Figures:
     figures: disks.Figures = {}
     with on_device(server):
         server.load(op="put", value_bytes=4000, seconds=600, **SHUFFLED, **disks.FULL)
+        time.sleep(2)
+        for title in ("no work", *LOADS):
+            figures |= beside_other_client(server, title, options.seconds)
         figures["from a boot to a list of 30,000 keys, s"] = first_list(
             server, op="range-limit", limit=FIRST_LIST_KEYS, calls=1
         )
@@ -90,9 +86,6 @@ def cold_group(server: Any, options: argparse.Namespace) -> disks.Figures:
         figures["the same in pages of 500, s"] = first_list(
             server, op="range-page", sequential=1, **pages
         )
-        wait_for_background_reads(server)
-        for title in ("no work", *LOADS):
-            figures |= beside_other_client(server, title, options.seconds)
     return figures
 
 

@@ -18,7 +18,6 @@ import json
 import pathlib
 import signal
 import subprocess
-import sys
 import time
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -226,8 +225,6 @@ def measure(
     parts = options.disk_parts.split(",")
     if unknown := set(parts) - set(PARTS):
         raise SystemExit(f"unknown --disk-parts: {', '.join(sorted(unknown))}")
-    # SIGTERM would otherwise leave the devices behind, and perhaps a frozen file system.
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
     keep_mounts_private()
     figures: Figures = {}
     for part in parts:

@@ -11,8 +11,10 @@ import ctypes
 import mmap
 import os
 import pathlib
+import signal
 import statistics
 import subprocess
+import sys
 import tempfile
 import time
 from collections.abc import Iterator
@@ -34,6 +36,8 @@ def keep_mounts_private() -> None:
     if ctypes.CDLL(None).unshare(CLONE_NEWNS) != 0:
         raise SystemExit("slow devices need root, to mount file systems")
     run("mount", "--make-rprivate", "/")
+    # SIGTERM would otherwise leave the devices behind, and perhaps a frozen file system.
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
 
 
 @contextlib.contextmanager
