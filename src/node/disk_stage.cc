@@ -66,7 +66,9 @@ void DiskStage::step() {
     if (const auto* save = std::get_if<SaveSnapshot>(&input); save && !save_snapshot(*save))
       waiting_.emplace_back(*save);
     if (std::holds_alternative<BeginSegment>(input)) {
+      const std::string before = wal_->segment_path();
       must(wal_->begin_segment(), "failed to sync the WAL");
+      if (wal_->segment_path() == before) waiting_.emplace_back(BeginSegment{});
     }
   }
   publish_durable_end();

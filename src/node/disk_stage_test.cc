@@ -345,6 +345,27 @@ TEST(DiskStage, WaitsForSpaceUntilItStops) {
   EXPECT_THROW(stage.step(), testing::ProcessEnded);
 }
 
+TEST(DiskStage, BeginsASegmentOnceAFileFindsSpace) {
+  base::CrashFs disk;
+  Surroundings around;
+  auto log = wal::Wal::create(disk, kWal, {MemberId(1), ClusterId(1)}, kOptions);
+  ASSERT_TRUE(log);
+  DiskStage stage = around.stage(disk, std::move(*log), {});
+  bool is_full = true;
+  disk.set_fault_rule([&](const base::FileOperation& operation) {
+    const bool fails = is_full && operation.call == base::FileCall::kCreate;
+    return fails ? std::optional(base::Fault{Errc::kNoSpace}) : std::nullopt;
+  });
+  around.inboxes.disk.push(BeginSegment{});
+  stage.step();
+  EXPECT_TRUE(stage.waits_for_space());
+  EXPECT_EQ(stage.durable_end().sequence, 0U);
+  is_full = false;
+  stage.step();
+  EXPECT_FALSE(stage.waits_for_space());
+  EXPECT_EQ(stage.durable_end().sequence, 1U);
+}
+
 TEST(Purger, NamesASegmentThatAnotherProgramHasLocked) {
   base::CrashFs disk;
   ASSERT_TRUE(disk.make_directory(kSnap));

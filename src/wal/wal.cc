@@ -244,7 +244,7 @@ Status Wal::limit_segments(std::uint64_t bytes) {
 }
 
 Status Wal::begin_segment() {
-  return guarded([&] { return cut(); });
+  return guarded([&] { return cut_if_possible(); });
 }
 
 // What a segment begins with. Its marker gives the log's key to those who read on from here.

@@ -84,7 +84,7 @@ class Wal {
   // allocated beyond that. It fails as sync() does.
   Status limit_segments(std::uint64_t bytes);
 
-  // Syncs, and continues in a new segment though this one is not full. It fails as sync() does.
+  // Syncs and continues in a new segment, unless no file finds space. It fails as sync() does.
   Status begin_segment();
   // Returns where the last record ends, if everything is durable.
   std::optional<Position> durable_end() const {
