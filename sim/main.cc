@@ -30,7 +30,7 @@ struct Arguments {
 };
 
 constexpr const char* kUsage =
-    "usage: etcd_sim [--seed N | --seeds A..B | --minutes M [--from N]] [--scene 1..25] [--trace] "
+    "usage: etcd_sim [--seed N | --seeds A..B | --minutes M [--from N]] [--scene N] [--trace] "
     "[--quiet]\n"
     "       with planted bugs (ETCD_PLANTS): [--plant NAME] | --plants [--seeds A..B]\n";
 constexpr std::size_t kKeptOnViolation = 200;

@@ -1,4 +1,4 @@
-// Every thread of the process is made here.
+// The threads of a member's stages and I/O loops are made here.
 //
 // A stage is a function that works off what has gathered and says when it wants to be called again. Stages that share a thread share its Wakeup and are
 // stepped in turn until none has anything left; then the thread sleeps.
@@ -88,7 +88,7 @@ class LoopThread {
 // Starts a detached thread, for calls that may never return.
 void start_detached_thread(std::string name, Share share, std::function<void()> work);
 
-// How many I/O threads a machine gets: half of its cores, since writes and much else need some, but two at least (decision 6).
+// Half of the cores, since writes and much else need some, but two to four (decision 6).
 std::size_t io_thread_count(unsigned cores);
 // And how many of each kind that only computes: one for each core, up to four.
 std::size_t computing_thread_count(unsigned cores);
