@@ -26,6 +26,9 @@ type result struct {
 	final   bool // The failure must not be retried.
 }
 
+// These tests expect the alarm CORRUPT or an exit where a member repairs itself.
+var expectsNoRepair = regexp.MustCompile(`(?i)corrupt|BreakConsistentIndex`)
+
 // place is the folder that looks to the suites like etcd's source tree:
 // <work>/bin with the three programs, <work>/tests/fixtures, and
 // <work>/tests/here<number> as working folder, so that their relative paths hold.
@@ -168,8 +171,7 @@ func (p *place) execute(t test, folder string) ([]byte, error) {
 		"-bin-dir="+filepath.Join(p.work, "bin"))
 	command.Dir = folder
 	command.Env = append(os.Environ(), "TMPDIR="+temporary)
-	// These tests expect the alarm CORRUPT, which a member that repairs itself does not get.
-	if strings.Contains(strings.ToLower(t.pattern()), "corrupt") {
+	if expectsNoRepair.MatchString(t.pattern()) {
 		command.Env = append(command.Env, "ETCD_REPAIR=never")
 	}
 	// The members' logs go into the output, and a failed scenario's data beside it.
