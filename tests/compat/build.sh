@@ -7,7 +7,7 @@
 # common.test and e2e.test are the suites as they are. Many of their tests start
 # three members, or peer TLS, only because that is the framework's default;
 # common.single.test and e2e.single.test are the same suites with the default
-# changed to one member without TLS, nothing else.
+# changed to one member without TLS, and with more keys in TestIssue20271.
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -65,7 +65,7 @@ build_suites() { # file name suffix, further arguments of go test
   done
 }
 
-# Copies the tests' module and changes its two defaults; each must match once.
+# Copies the tests' module and changes it; each expression must match once.
 make_single_member_copy() {
   local copy=$1 source
   source=$(go list -m -f '{{.Dir}}' "$tests_module")
@@ -77,6 +77,8 @@ make_single_member_copy() {
     's/ClusterSize: +3,/ClusterSize: 1,/'
   replace_once "$copy/tests/framework/e2e/cluster.go" \
     '/^func NewConfigAutoTLS/,/^}/ s/WithIsPeerTLS\(true\)/WithIsPeerTLS(false)/'
+  # A paused member needs a snapshot only if it misses more messages than a leader has in flight.
+  replace_once "$copy/tests/e2e/reproduce_20271_test.go" 's/keyCount = 1024/keyCount = 2560/'
   cp "$here/go.mod" "$here/go.sum" "$copy"
   go mod edit -replace "$tests_module=$copy/tests" "$copy/go.mod"
 }
