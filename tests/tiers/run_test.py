@@ -41,6 +41,12 @@ def test_continues_after_a_failure_and_shows_it(capsys: pytest.CaptureFixture[st
     assert "1 passed, 2 failed, 0 skipped" in output
 
 
+@pytest.mark.parametrize("mark", ["[  FAILED  ]", "[ TIMEOUT  ]", "SUMMARY:", "FAILED", "FAIL "])
+def test_names_the_failed_case_in_the_table(mark: str, capsys: pytest.CaptureFixture[str]) -> None:
+    assert not succeeds([step("one", f"echo '{mark} Some.Case'; echo 9 passed; false")], "test")
+    assert capsys.readouterr().out.splitlines()[-2].split()[-2:] == ["one", "Some.Case"]
+
+
 @pytest.mark.parametrize("line", ["skipped: no Go", "SKIP  a  no root", "SKIPPED [1] a.py: why"])
 def test_fails_on_a_skip_only_in_ci(line: str) -> None:
     steps = [step("one", f"echo '{line}'; echo 3 passed")]

@@ -20,6 +20,8 @@ GRACE_S = 10
 # How scripts, the tools of tests/compat and pytest report a check that they could not make.
 SKIP = re.compile(r"skipped: |SKIP |SKIPPED \[")
 FAILURE = re.compile(r"FAIL|Traceback|error:|ERROR|WARNING: ThreadSanitizer")
+# How GoogleTest, the sanitizers, pytest and the tools of tests/compat name what has failed.
+FAILED_CASE = re.compile(r"(?:\[ +(?:FAILED|TIMEOUT) +\]|SUMMARY:|FAILED|FAIL) +(\S.{0,119})")
 TOTALS = re.compile(r"\d+ passed.*|\d+% tests passed.*")
 
 
@@ -97,9 +99,10 @@ def execute(step: Step, log: Path, is_canceled: threading.Event) -> Result:
     if status is None:
         reason = "canceled" if is_canceled.is_set() else f"over {step.limit_minutes:g} minutes"
         return Result(Verdict.FAILED, seconds, reason)
-    totals = next((found.group() for found in map(TOTALS.search, reversed(lines)) if found), "")
     if status != 0:
-        return Result(Verdict.FAILED, seconds, totals or f"exit status {status}")
+        case = next((found[1] for found in map(FAILED_CASE.match, lines) if found), "")
+        return Result(Verdict.FAILED, seconds, case or f"exit status {status}")
+    totals = next((found.group() for found in map(TOTALS.search, reversed(lines)) if found), "")
     if skip := next((line for line in lines if SKIP.match(line)), None):
         return Result(Verdict.SKIPPED, seconds, " ".join(skip.split()))
     return Result(Verdict.PASSED, seconds, totals)
