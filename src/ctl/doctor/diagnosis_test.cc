@@ -117,8 +117,9 @@ TEST_F(DoctorTest, NamesEachConditionThatIsNotSound) {
   for (const char* condition : {"damaged", "differs", "leaving", "repairing", "empty", "new"}) {
     b_.metrics->condition = condition;
     EXPECT_EQ(found(), Checks{"condition"}) << condition;
-    EXPECT_TRUE(text().starts_with("PROBLEM  b ") &&
-                says("docs/emergencies/recover.md#a-damaged-member"))
+    const std::string section =
+        b_.metrics->condition == "differs" ? "choose-a-history" : "a-damaged-member";
+    EXPECT_TRUE(text().starts_with("PROBLEM  b ") && says("docs/emergencies/recover.md#" + section))
         << text();
   }
   b_.state.reset();
