@@ -30,6 +30,7 @@ from repair.steps import (
     wait_for_archive,
     wait_for_file,
     wait_for_flush,
+    wait_for_survey,
     wait_for_voter_count,
     wait_for_writes,
 )
@@ -80,7 +81,7 @@ def test_loses_nothing_with_one_of_two_tls_and_users(cluster: Cluster, ours: Pat
     wait_for_writes(cluster, 10)
     crash(follower, leader)
     follower.start()
-    wait_for_file(follower, "survivors")
+    wait_for_survey(follower)
     recover(follower, "Nothing acknowledged is lost unless m1 has continued alone", "--yes")
     expect_no_loss(cluster, follower)
     expect_authentication(follower)
@@ -207,8 +208,8 @@ def test_lets_only_one_of_two_survivors_continue(cluster: Cluster, ours: Path) -
     eventually("recover names the newer log", is_refused)
     m2.crash()
     start(m2, m3)
-    wait_for_file(m2, "survivors")
-    wait_for_file(m3, "survivors")
+    wait_for_survey(m2)
+    wait_for_survey(m3)
     with ThreadPoolExecutor() as pool:
         outcomes = list(pool.map(try_to_recover, (m2, m3)))
     assert sum(outcome.status == 0 for outcome in outcomes) == 1, outcomes
@@ -263,7 +264,7 @@ def test_takes_later_writes_from_the_archive(
     recover_refuses(m1, "cannot be read", "--yes", f"--archive-to={cluster.work}/elsewhere")
     recover(m1, "may be lost", "--ignore-archive")
     m1.start()
-    wait_for_file(m1, "survivors")
+    wait_for_survey(m1)
     recover(m1, "put     2", "--yes")
     wait_for_archive(cluster, cluster.client.write(m1))
     cluster.client.expect(m1)

@@ -7,6 +7,7 @@ import os
 import re
 import shutil
 import signal
+from contextlib import suppress
 from pathlib import Path
 
 from harness.client import encoded
@@ -83,6 +84,19 @@ def lift_the_daily_limit(host: Host) -> None:
 
 def wait_for_file(host: Host, name: str) -> None:
     eventually(f"{host.name} writes {name}", (host.disk.data / "member" / name).exists)
+
+
+def wait_for_survey(host: Host) -> None:
+    """Waits until the server asks the others for their logs. An election may have left a file."""
+    file = host.disk.data / "member/survivors"
+
+    def answers() -> str:
+        with suppress(FileNotFoundError):
+            return file.read_text()
+        return ""
+
+    earlier = answers()
+    eventually(f"{host.name} writes {file.name}", lambda: answers() not in ("", earlier))
 
 
 def wait_for_voter_count(cluster: Cluster, host: Host, count: int) -> None:
