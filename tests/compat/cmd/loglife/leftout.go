@@ -52,6 +52,7 @@ var leftOut = map[string]reason{
 	"warn  rejecting member remove request; local ":  {true, "the members may have been connected for long enough"},
 	"warn  failed to promote a member":               {true, "a learner may be ready when it is first asked"},
 	"warn  request stats":                            {true, "a request may be slow"},
+	"info  trace":                                    {true, "a request may be slow; \"request stats\" has its phases"},
 	"warn  slow fdatasync":                           {true, "the disk may be slow"},
 	"warn  failed to publish local member":           {true, "the machine may be slow"},
 	"info raft X [logterm: N, index: N, vote: ":      {true, "who asks for votes first"},
