@@ -454,7 +454,8 @@ def test_finds_a_corrupt_member(cluster: Cluster, doctor: Doctor) -> None:
     alarm = {"action": "ACTIVATE", "alarm": "CORRUPT", "memberID": cluster.member_id(m2)}
     cluster.client.call(m1, "maintenance/alarm", alarm)
     doctor.examine()
-    assert "m2" in doctor.first["text"] and doctor.first["manual"] == "docs/emergencies/recover.md#a-damaged-member"
+    assert "m2" in doctor.first["text"]
+    assert doctor.first["manual"] == "docs/emergencies/recover.md#the-alarm-corrupt"
 
 
 def test_finds_a_certificate_that_expires(doctor: Doctor) -> None:

@@ -225,7 +225,7 @@ Findings check_alarms(const Facts& facts) {
         {.text = "The alarm " + quoted_if_odd(alarm.type) + " is up, so writes fail. " +
                  (alarm.member == 0 ? "No majority of the members holds the same data."
                                     : "It names " + label_of(facts, alarm.member) + "."),
-         .manual = "docs/emergencies/recover.md#a-damaged-member"});
+         .manual = "docs/emergencies/recover.md#the-alarm-corrupt"});
   }
   if (findings.size() < alarms.size())
     findings.push_back(no_space(facts, /*may_disarm=*/findings.empty()));
@@ -291,7 +291,7 @@ Findings check_hashes(const Facts& facts) {
     if (differing.size() < agreeing) continue;
     findings.push_back({.text = label_of(member) + " holds other data than " + in_words(differing) +
                                 " at revision " + std::to_string(member.hash->revision) + ".",
-                        .manual = "docs/emergencies/recover.md#a-damaged-member"});
+                        .manual = "docs/emergencies/recover.md#choose-a-history"});
   }
   return findings;
 }

@@ -162,7 +162,7 @@ TEST_F(DoctorTest, DoesNotAdviseRecoveryWhileAMajorityRuns) {
   EXPECT_EQ(found(), Checks{"quorum"});
   b_.state.reset();
   c_.state.reset();
-  EXPECT_TRUE(says("etcdutl recover")) << text();
+  EXPECT_TRUE(says("etcdutl recover") && says("#lost-quorum")) << text();
   a_.metrics->links = {{.peer = c_.id, .received_bytes = 100}};
   EXPECT_FALSE(says("etcdutl recover")) << text();
 }
@@ -343,7 +343,7 @@ TEST_F(DoctorTest, NamesTheMinorityWhoseHashDiffers) {
   EXPECT_EQ(found(), Checks{});
   c_.hash->compact_revision = 10;
   EXPECT_EQ(found(), Checks{"hashes"});
-  EXPECT_TRUE(says("c holds other data than a and b")) << text();
+  EXPECT_TRUE(says("c holds other data than a and b") && says("#choose-a-history")) << text();
 }
 
 TEST_F(DoctorTest, PutsProblemsBeforeWarnings) {

@@ -155,7 +155,7 @@ Findings check_quorum(const Facts& facts) {
                    (silent.empty() ? "" : " Nothing answers at " + in_words(silent) + "."),
            .only_if = "those members are lost for good, run this on a survivor",
            .commands = {{"etcdutl", "recover", "--help"}},
-           .manual = "docs/emergencies/recover.md#a-damaged-member"}};
+           .manual = "docs/emergencies/recover.md#lost-quorum"}};
 }
 
 Findings check_reachable(const Facts& facts) {
