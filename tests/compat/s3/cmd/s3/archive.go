@@ -62,9 +62,11 @@ func checkArchive(storage *storage, programs, work string, results *report.Repor
 func (l *life) run(program string, arguments ...string) (string, error) {
 	command := exec.Command(filepath.Join(l.programs, program), arguments...)
 	command.Env = append(l.environment(), "ETCDCTL_ENDPOINTS="+l.server.Endpoint(), "TMPDIR="+l.folder)
-	output, err := command.CombinedOutput()
+	var notes strings.Builder
+	command.Stderr = &notes
+	output, err := command.Output()
 	if err != nil {
-		return "", fmt.Errorf("%s %s: %w: %s", program, strings.Join(arguments, " "), err, output)
+		return "", fmt.Errorf("%s %s: %w: %s%s", program, strings.Join(arguments, " "), err, output, &notes)
 	}
 	return string(output), nil
 }
