@@ -47,7 +47,9 @@ def test_names_the_failed_case_in_the_table(mark: str, capsys: pytest.CaptureFix
     assert capsys.readouterr().out.splitlines()[-2].split()[-2:] == ["one", "Some.Case"]
 
 
-@pytest.mark.parametrize("line", ["skipped: no Go", "SKIP  a  no root", "SKIPPED [1] a.py: why"])
+@pytest.mark.parametrize(
+    "line", ["skipped: no Go", "SKIP  a  no root", "SKIPPED [1] a.py: why", "# skipped 1"]
+)
 def test_fails_on_a_skip_only_in_ci(line: str) -> None:
     steps = [step("one", f"echo '{line}'; echo 3 passed")]
     assert succeeds(steps, "test")

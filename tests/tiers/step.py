@@ -17,8 +17,8 @@ CORES = len(os.sched_getaffinity(0))
 SLOTS = 3  # So many steps that mostly wait run side by side.
 GRACE_S = 10
 
-# How scripts, the tools of tests/compat and pytest report a check that they could not make.
-SKIP = re.compile(r"skipped: |SKIP |SKIPPED \[")
+# How scripts, the tools of tests/compat, pytest and Node.js report a check that they cannot make.
+SKIP = re.compile(r"skipped: |SKIP |SKIPPED \[|\S skipped [1-9]")
 FAILURE = re.compile(r"FAIL|Traceback|error:|ERROR|WARNING: ThreadSanitizer")
 # How GoogleTest, the sanitizers, pytest and the tools of tests/compat name what has failed.
 FAILED_CASE = re.compile(r"(?:\[ +(?:FAILED|TIMEOUT) +\]|SUMMARY:|FAILED|FAIL) +(\S.{0,119})")

@@ -172,7 +172,7 @@ STEPS = [
     Step("kube/storage", "tests/compat/kube/storage-tests.sh", ALONE, PROGRAMS, (), 120),
     Step("chart/scenes", "./dev chart", ALONE, WITH_GO, (), 60),
     Step("kube/put-back", f"tests/compat/kube/put-back {KUBERNETES}", WAITS, ("chart/scenes",)),
-    Step("console/all", "./dev console", ALONE, PROGRAMS, (), 60),
+    Step("console/all", "./dev console", ALONE, WITH_KUBE, (), 60),
     Step("scenes/slow", f"tests/harness/pytest {BIN} tests -m slow", ALONE, WITH_ALL_OLDER, (), 60),
     Step("drill/more", "./dev drill --seeds 1..40,132,134", ALONE, WITH_ALL_OLDER, (), 120),
     Step("links/calm", "./dev links calm 30", ALONE, WITH_GO, (), 60),
