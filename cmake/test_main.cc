@@ -10,7 +10,7 @@
 
 namespace {
 
-constexpr unsigned kDefaultTimeoutSeconds = 300;
+constexpr unsigned kDefaultTimeoutSeconds = ETCD_CASE_TIMEOUT;
 
 char timeout_message[512];
 std::size_t timeout_message_size = 0;
