@@ -536,7 +536,7 @@ TEST_F(CommandsTest, KeepsFewChangesInMemoryIfTheMirrorIsSlow) {
   });
   options_.endpoints = {source.start()};
   EXPECT_EQ(run(make_mirror_command(session_), {"--rev=2", etcd_.start()}), cli::kExitError);
-  EXPECT_EQ(output_, "context canceled");
+  EXPECT_TRUE(output_.ends_with("context canceled")) << output_;  // A count comes every 30 s.
   EXPECT_EQ(written, EagerSource::kChanges);
   EXPECT_LT(most_under_way * EagerSource::kValueBytes, 32 * 1024 * 1024);
 }
@@ -564,7 +564,7 @@ TEST_F(CommandsTest, ContinuesAMirrorAfterAnOutageOfItsDestination) {
   options_.has_command_timeout = true;
   destination = etcd_.start();
   EXPECT_EQ(run(make_mirror_command(session_), {"--rev=2", destination}), cli::kExitError);
-  EXPECT_EQ(output_, "context canceled");
+  EXPECT_TRUE(output_.ends_with("context canceled")) << output_;  // A count comes every 30 s.
   EXPECT_EQ(written, EagerSource::kChanges);
 }
 

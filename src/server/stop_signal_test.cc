@@ -23,16 +23,6 @@ int status_of_child(Work work) {
   return status;
 }
 
-void be_stopped_early() {
-  end_on_stop_signals();
-  (void)::raise(SIGTERM);
-}
-
-TEST(StopSignal, EndsAProcessThatDoesNotWaitForItYet) {
-  const int status = status_of_child(be_stopped_early);
-  EXPECT_TRUE(WIFSIGNALED(status) && WTERMSIG(status) == SIGTERM) << status;
-}
-
 TEST(StopSignal, IsNoneOfThoseThatAreForAProgramsOwnUse) {
   const int status = status_of_child([] {
     end_on_stop_signals();
@@ -74,6 +64,18 @@ TEST(StopSignal, ReportsLeaksBeforeTheSignalEndsTheProcess) {
 }
 #endif
 
+// TSan blocks signals during a handler, and its thread prevents a new user namespace.
+#ifndef __SANITIZE_THREAD__
+void be_stopped_early() {
+  end_on_stop_signals();
+  (void)::raise(SIGTERM);
+}
+
+TEST(StopSignal, EndsAProcessThatDoesNotWaitForItYet) {
+  const int status = status_of_child(be_stopped_early);
+  EXPECT_TRUE(WIFSIGNALED(status) && WTERMSIG(status) == SIGTERM) << status;
+}
+
 TEST(StopSignal, EndsTheFirstProcessOfAContainer) {
   constexpr int kNoContainers = 99;
   const int status = status_of_child([] {
@@ -85,6 +87,7 @@ TEST(StopSignal, EndsTheFirstProcessOfAContainer) {
   if (WEXITSTATUS(status) == kNoContainers) GTEST_SKIP() << "this machine lets nobody make one";
   EXPECT_EQ(WEXITSTATUS(status), 128 + SIGTERM);
 }
+#endif
 
 TEST(StopSignal, IsSomethingToWaitFor) {
   const int status = status_of_child([] {

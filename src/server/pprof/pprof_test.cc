@@ -29,6 +29,7 @@ TEST(Symbols, RejectsTruncatedFiles) {
   EXPECT_FALSE(Symbols::parse("\177ELF\2" + std::string(100, '\xff'), 0));
 }
 
+#ifndef __SANITIZE_THREAD__  // TSan delays a signal until the next call into a library.
 TEST(CpuProfiler, FindsTheFunctionThatUsesTheCpu) {
   auto profiler = CpuProfiler::start().value();
   EXPECT_EQ(CpuProfiler::start().error().code, Errc::kLocked);
@@ -47,6 +48,7 @@ TEST(CpuProfiler, FindsTheFunctionThatUsesTheCpu) {
   EXPECT_GT(spinning * 2, all);
   EXPECT_TRUE(CpuProfiler::start());
 }
+#endif
 
 TEST(HeapDump, ScalesSamplesByTheirProbability) {
   const auto profile = parse_heap_dump(
