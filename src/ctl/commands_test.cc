@@ -526,6 +526,11 @@ class EagerSource {
   std::int64_t sent_ = 0;
 };
 
+// A mirror prints its count of changes every 30 seconds.
+std::string after_counts(std::string output) {
+  return output.erase(0, output.find_first_not_of("0123456789\n"));
+}
+
 TEST_F(CommandsTest, KeepsFewChangesInMemoryIfTheMirrorIsSlow) {
   EagerSource source(session_.loop());
   std::int64_t written = 0, most_under_way = 0;
@@ -536,7 +541,7 @@ TEST_F(CommandsTest, KeepsFewChangesInMemoryIfTheMirrorIsSlow) {
   });
   options_.endpoints = {source.start()};
   EXPECT_EQ(run(make_mirror_command(session_), {"--rev=2", etcd_.start()}), cli::kExitError);
-  EXPECT_TRUE(output_.ends_with("context canceled")) << output_;  // A count comes every 30 s.
+  EXPECT_EQ(after_counts(output_), "context canceled");
   EXPECT_EQ(written, EagerSource::kChanges);
   EXPECT_LT(most_under_way * EagerSource::kValueBytes, 32 * 1024 * 1024);
 }
@@ -564,7 +569,7 @@ TEST_F(CommandsTest, ContinuesAMirrorAfterAnOutageOfItsDestination) {
   options_.has_command_timeout = true;
   destination = etcd_.start();
   EXPECT_EQ(run(make_mirror_command(session_), {"--rev=2", destination}), cli::kExitError);
-  EXPECT_TRUE(output_.ends_with("context canceled")) << output_;  // A count comes every 30 s.
+  EXPECT_EQ(after_counts(output_), "context canceled");
   EXPECT_EQ(written, EagerSource::kChanges);
 }
 
