@@ -3,7 +3,13 @@
 #   linkage have to differ within a room for that: tools/check_names. (UNITY_BUILD of CMake includes
 #   files by their absolute path, so that no two clones could share what they have compiled.)
 option(ETCD_JOIN "Compile several source files of a room at once" ON)
-set(ETCD_JOIN_MOST 8 CACHE STRING "How many source files at most")
+# Large groups make a build from nothing faster, and a build after a change slower.
+set(most "$ENV{ETCD_JOIN_MOST}")
+if(NOT most)
+  set(most 8)
+endif()
+set(ETCD_JOIN_MOST ${most} CACHE STRING "How many source files at most")
+math(EXPR etcd_join_least "${ETCD_JOIN_MOST} / 2")
 
 if(ETCD_JOIN)
   # A local variable may have a name that another file of the room uses.
@@ -31,7 +37,7 @@ function(etcd_join variable)
     # A digest of the name says where a group ends, so that a new file changes few other groups.
     list(LENGTH group count)
     string(MD5 digest ${path})
-    if(count EQUAL ETCD_JOIN_MOST OR (count GREATER 3 AND digest MATCHES "^[0-3]"))
+    if(count EQUAL ETCD_JOIN_MOST OR (count GREATER_EQUAL etcd_join_least AND digest MATCHES "^[0-3]"))
       etcd_write_group()
     endif()
   endforeach()
