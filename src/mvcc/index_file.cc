@@ -16,7 +16,7 @@ namespace etcd::mvcc {
 namespace {
 
 constexpr std::string_view kMark = "etcd++ index";
-constexpr std::uint64_t kVersion = 2;
+constexpr std::uint64_t kFileVersion = 2;
 constexpr std::size_t kFileBlockBytes = 256 << 10;
 constexpr std::size_t kBlockHead = 8;
 constexpr std::size_t kMostPayload = std::numeric_limits<std::uint32_t>::max();
@@ -148,7 +148,7 @@ std::string index_block_head(std::string_view payload, std::uint32_t& checksum) 
 
 std::string index_file_head(IndexFileId id, Revision revision) {
   std::string payload(kMark);
-  base::put_varint(payload, kVersion);
+  base::put_varint(payload, kFileVersion);
   base::put_varint(payload, id);
   base::put_varint(payload, static_cast<std::uint64_t>(revision.value));
   return payload;
@@ -235,7 +235,7 @@ Status IndexFileReader::read_head(IndexFileId id) {
   rest_.remove_prefix(kMark.size());
   Numbers numbers(rest_);
   const std::uint64_t version = numbers.take();
-  if (numbers.is_sound() && version != kVersion) {
+  if (numbers.is_sound() && version != kFileVersion) {
     return fail(Errc::kUnsupported, "index file: version " + std::to_string(version));
   }
   const std::uint64_t own_id = numbers.take();
