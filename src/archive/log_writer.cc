@@ -20,7 +20,7 @@ constexpr std::int64_t kMaxClockStepNs = 2 * kSecondNs;
 constexpr std::size_t kMaxArrived = 100;  // A delta has the changes of 100 ms.
 // A delta comes when a flush begins, so two cores get work at once. Clients' requests go first
 // after each slice of it, but only for so long: the next delta must not find it unfinished.
-constexpr std::size_t kSliceBytes = 64 << 10;
+constexpr std::size_t kLogSliceBytes = 64 << 10;
 constexpr std::int64_t kGiveWayNs = 40 * kLogNsPerMs;
 
 // This is cheap enough for the apply thread: there are few writes beside those of the key space.
@@ -226,9 +226,9 @@ void LogWriter::add(const Piece& piece, std::int64_t hurry_ns) {
   }
   if (!unstored_) unstored_.emplace(Unstored());
   unstored_->end = {piece.to, piece.revision, piece.time_ms};
-  for (std::size_t from = 0; from < piece.log.size(); from += kSliceBytes) {
+  for (std::size_t from = 0; from < piece.log.size(); from += kLogSliceBytes) {
     if (clock_.monotonic_ns() < hurry_ns) dependencies_.give_way();
-    unstored_->log.add(std::string_view(piece.log).substr(from, kSliceBytes));
+    unstored_->log.add(std::string_view(piece.log).substr(from, kLogSliceBytes));
   }
 }
 

@@ -10,7 +10,7 @@ namespace etcd::node {
 namespace {
 
 using base::kSecond;
-constexpr std::int64_t kQuotaBytes = 100'000'000;
+constexpr std::int64_t kWatchedQuotaBytes = 100'000'000;
 
 struct SpaceWatchTest : ::testing::Test {
   void raise_alarm() {
@@ -32,7 +32,7 @@ struct SpaceWatchTest : ::testing::Test {
   apply::testing::Replica state;
   std::int64_t now_ns = 0;
   bool has_ended = false;
-  SpaceWatch watch{{.quota = {.bytes = kQuotaBytes}, .member = MemberId(1)},
+  SpaceWatch watch{{.quota = {.bytes = kWatchedQuotaBytes}, .member = MemberId(1)},
                    {.end_alarm = [this](MemberId) { has_ended = true; }, .compact = {}},
                    base::null_logger()};
 };
@@ -72,9 +72,9 @@ TEST_F(SpaceWatchTest, EndsTheAlarmOfARestoredBackupAsTheLeader) {
 
 // A Defragment may end while the alarm is on its way through the log.
 TEST_F(SpaceWatchTest, EndsAnAlarmIfRoomCameBeforeIt) {
-  set_use(kQuotaBytes);
+  set_use(kWatchedQuotaBytes);
   EXPECT_FALSE(ends_alarm());
-  set_use(kQuotaBytes / 2);
+  set_use(kWatchedQuotaBytes / 2);
   EXPECT_FALSE(ends_alarm());
   raise_alarm();
   EXPECT_TRUE(ends_alarm());
