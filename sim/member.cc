@@ -346,8 +346,7 @@ void Member::run(const std::function<void(node::LocalNode&)>& work) {
   } catch (const ProcessEnded&) {
     ended = true;
   } catch (const ProcessRestarts&) {
-    end(has_lost_power());
-    return restart_after(kMillisecond);
+    return restart_itself();
   }
   after_work(ended);
 }

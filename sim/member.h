@@ -210,6 +210,7 @@ class Member : public node::Transport {
   // These are in member_start.cc.
   member::Intent intent();
   node::RepairOptions repair_options();
+  void restart_itself();
   Status begin_standby();
   Status open_node(node::NodeOptions options);
   Result<node::PeerResponse> answer_at_once(const node::PeerRequest& request) const;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/repair/fence.h"
+#include "node/repair/note.h"
 #include "sim/member.h"
 #include "sim/network.h"
 
@@ -117,16 +118,23 @@ Status Member::try_empty_disk() {
   return trial.starter.outcome().value_or(fail(Errc::kTimeout));
 }
 
+// With a new db at hand the start takes no time here, so the restart stands for the whole absence.
+void Member::restart_itself() {
+  end(has_lost_power());
+  const Result<node::RepairNote> repair = node::read_note(disk_, "/data");
+  is_away_by_choice_ = repair && repair->pending && !repair->pending->fault.is_fatal &&
+                       repair->pending->kind == node::RepairKind::kNewDb;
+  if (is_away_by_choice_) around_.left(*this);
+  restart_after(200 * kMillisecond);
+}
+
 Status Member::begin_standby() {
   if (has_lost_power()) return fail(Errc::kIo);
   const std::optional<member::Repair>& repair = starting_->starter.repair();
   const node::RepairNote::Pending* const pending = repair ? &*repair->note.pending : nullptr;
   note("begins to repair or join", repair ? static_cast<std::uint64_t>(pending->kind) : 9);
-  const bool is_of_db = repair && pending->kind == node::RepairKind::kNewDb;
   if (starting_->has_repaired && !damaged_)
     around_.violation(*this, "cannot start after its repair");
-  is_away_by_choice_ = is_of_db && !pending->fault.is_fatal;
-  if (is_away_by_choice_) around_.left(*this);
   starting_->is_standing_by = starting_->has_stood_by = true;
   starting_->had_log = wal::exists(disk_, "/data/member/wal");
   starting_->is_repair = repair.has_value();
