@@ -111,6 +111,16 @@ func (d *disaster) goBack(ctx context.Context) error {
 	return d.compareAll(ctx, "set back", before)
 }
 
+// settings returns what /etc/default/etcd would hold on the host of member i.
+func (d *disaster) settings(i int) []byte {
+	return fmt.Appendf(nil, `ETCD_NAME=%s
+ETCD_DATA_DIR=%s
+ETCD_INITIAL_ADVERTISE_PEER_URLS=http://127.0.0.1:%d
+ETCD_INITIAL_CLUSTER=%s
+ETCD_ARCHIVE_TO=%s
+`, memberName(i), d.etcds[i].DataDir, d.etcds[i].PeerPort, initialCluster(d.etcds), d.archive)
+}
+
 // destroy kills all members, removes their data, types what the manual says, and
 // waits until the API server writes again.
 func (d *disaster) destroy(ctx context.Context, to ...string) error {
@@ -120,8 +130,11 @@ func (d *disaster) destroy(ctx context.Context, to ...string) error {
 		if err := os.RemoveAll(filepath.Join(etcd.DataDir, "member")); err != nil {
 			return err
 		}
-		arguments := append([]string{"archive", "restore", d.archive, "--data-dir=" + etcd.DataDir,
-			"--name=" + memberName(i), "--initial-cluster=" + initialCluster(d.etcds)}, to...)
+		settings := etcd.DataDir + ".default"
+		if err := os.WriteFile(settings, d.settings(i), 0o600); err != nil {
+			return err
+		}
+		arguments := append([]string{"archive", "restore", "--settings-from=" + settings}, to...)
 		output, err := etcdproc.Run(ctx, filepath.Join(filepath.Dir(d.etcd), "etcdutl"), arguments...)
 		if err != nil {
 			return err
