@@ -79,17 +79,28 @@ def replace_member(site: Site, host: Host, serving: list[Host]) -> None:
     wait_for_voter(site, ONE_CLUSTER, host, serving)
 
 
+def rejoin(site: Site, host: Host, serving: list[Host]) -> bool:
+    """Returns False where the manual says to replace the member instead."""
+    if not site.execute(host, "etcdutl", "rejoin", str(host.data_dir), "--yes")[0]:
+        return False
+    host.start()
+    try:
+        wait_for_voter(site, COMMAND, host, serving)
+    except Violation:
+        if not any("but this member's data to" in line for line in host.last_warnings()[-1:]):
+            raise
+        site.note(f"{host.name} has the data of an unrelated cluster, and keeps waiting")
+        return False
+    return True
+
+
 def bring_back(site: Site, serving: list[Host]) -> None:
     """Makes all other hosts new members: by `etcdutl rejoin` if it accepts, else by replacement."""
     learners = [m["peerURLs"][0] for m in listed(site, serving[0]) if m.get("isLearner")]
     for host in sorted(site.others(serving), key=lambda host: host.peer_url not in learners):
         host.stop()
         site.copies.consent(host.disk)
-        rejoin = ["rejoin", str(host.data_dir), "--yes"]
-        if host.program == site.ours and site.execute(host, "etcdutl", *rejoin)[0]:
-            host.start()
-            wait_for_voter(site, COMMAND, host, serving)
-        else:
+        if host.program != site.ours or not rejoin(site, host, serving):
             replace_member(site, host, serving)
         serving = [*serving, host]
 

@@ -86,6 +86,12 @@ def agrees(site: Site, hosts: list[Host]) -> bool:
     return not any(search(host.disk.segments()).is_rotten for host in hosts)
 
 
+def has_cut_its_log(site: Site, host: Host) -> bool:
+    """A forced etcd 3.5 may drop entries that its db has. No new member gets those writes."""
+    is_older = bool(site.settings.older) and host.program != site.ours
+    return is_older and host.count_lines("discarding uncommitted WAL entries") > 0
+
+
 def choose_a_history(site: Site) -> None:
     """Continues with the host that has the most writes, or else with the last backup."""
     site.copies.look()
@@ -93,6 +99,8 @@ def choose_a_history(site: Site) -> None:
     worth = {h: len(site.copies.holdings[h.disk].sound_writes & acknowledged) for h in site.members}
     best = max(site.members, key=lambda host: (worth[host], host.program == site.ours))
     side = [host for host in site.members if agrees(site, [best, host])]
+    if any(has_cut_its_log(site, host) for host in side):
+        side = []
     site.note(f"the operator chooses the history of {best.name}")
     site.has_forked = True
     for host in site.others(side or [best]):
