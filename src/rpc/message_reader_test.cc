@@ -8,18 +8,14 @@
 
 #include "base/rng.h"
 #include "rpc/gzip.h"
+#include "rpc/testing/h2_client.h"
 
 namespace etcd::rpc {
 namespace {
 
-constexpr std::size_t kMax = 1000;
+using testing::framed;
 
-std::string framed(std::string_view message, char flag = 0) {
-  const auto prefix = message_prefix(message.size());
-  std::string out(prefix.data(), prefix.size());
-  out[0] = flag;
-  return out.append(message);
-}
+constexpr std::size_t kMax = 1000;
 
 std::string gzipped(std::string_view plain) {
   z_stream stream{};
