@@ -87,10 +87,18 @@ def rejoin(site: Site, host: Host, serving: list[Host]) -> bool:
     try:
         wait_for_voter(site, COMMAND, host, serving)
     except Violation:
-        if not any("but this member's data to" in line for line in host.last_warnings()[-1:]):
+        reason, settings = "".join(host.last_warnings()[-1:]), str(host.settings())
+        if "but this member's data to" in reason:
+            site.note(f"{host.name} has the data of an unrelated cluster, and keeps waiting")
+            return False
+        have_moved = not any(other.peer_url in settings for other in serving)
+        if not have_moved or "no member of the cluster answers" not in reason:
             raise
-        site.note(f"{host.name} has the data of an unrelated cluster, and keeps waiting")
-        return False
+        site.note(f"{host.name} knows only former URLs; the operator sets ETCD_JOIN")
+        host.stop()
+        site.set_join(host)
+        host.start()
+        wait_for_voter(site, COMMAND, host, serving)
     return True
 
 
