@@ -1,6 +1,6 @@
 #include "bench/load/flags.h"
 
-#include <cstdlib>
+#include "base/whole_number.h"
 
 namespace etcd::bench {
 
@@ -15,10 +15,14 @@ bool read_flags(int argc, char** argv, const Flags& flags) {
     if (name == "endpoint") {
       const auto colon = value.rfind(':');
       if (colon == std::string::npos) return false;
+      const auto port = base::whole_number<int>(value.substr(colon + 1));
+      if (!port) return false;
       flags.host = value.substr(0, colon);
-      flags.port = std::atoi(value.c_str() + colon + 1);
+      flags.port = *port;
     } else if (number != flags.numbers.end()) {
-      *number->second = std::atoll(value.c_str());
+      const auto read = base::whole_number<std::int64_t>(value);
+      if (!read) return false;
+      *number->second = *read;
     } else if (!flags.other(name, value)) {
       return false;
     }

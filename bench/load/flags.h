@@ -17,7 +17,7 @@ struct Flags {
       [](const std::string&, const std::string&) { return false; };
 };
 
-// False if an argument is no flag, or has an unknown name.
+// False if an argument is no flag, or has an unknown name or a malformed number.
 bool read_flags(int argc, char** argv, const Flags& flags);
 
 }  // namespace etcd::bench

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "base/whole_number.h"
 #include "bench/load/clients.h"
 #include "bench/load/flags.h"
 #include "bench/load/object_writes.h"
@@ -43,19 +44,21 @@ struct Settings {
   std::vector<int> pids;
 };
 
-std::vector<int> numbers_in(const std::string& list) {
-  std::vector<int> numbers;
+bool read_numbers(const std::string& list, std::vector<int>& numbers) {
+  numbers.clear();
   std::istringstream words(list);
-  for (std::string word; std::getline(words, word, ',');)
-    numbers.push_back(std::atoi(word.c_str()));
-  return numbers;
+  for (std::string word; std::getline(words, word, ',');) {
+    const auto number = base::whole_number<int>(word);
+    if (!number) return false;
+    numbers.push_back(*number);
+  }
+  return true;
 }
 
 bool parse(int argc, char** argv, Settings& settings) {
   const auto read_list = [&](const std::string& name, const std::string& value) {
-    if (name == "pid") settings.pids = numbers_in(value);
-    if (name == "rate") settings.rates = numbers_in(value);
-    return name == "pid" || name == "rate";
+    if (name == "pid") return read_numbers(value, settings.pids);
+    return name == "rate" && read_numbers(value, settings.rates);
   };
   const bool are_read = read_flags(argc, argv,
                                    {.host = settings.host,

@@ -20,7 +20,7 @@ inline std::string file_number(std::uint64_t number) {
 inline std::optional<std::uint64_t> parse_file_number(std::string_view digits) {
   std::uint64_t number = 0;
   const char* const end = digits.data() + digits.size();
-  const auto parsed = std::from_chars(digits.data(), end, number, 16);
+  const auto parsed = std::from_chars(digits.data(), end, number, 16);  // NOLINT(*-data-usage)
   if (digits.size() != 16 || parsed.ec != std::errc() || parsed.ptr != end) return std::nullopt;
   return number;
 }

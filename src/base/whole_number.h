@@ -13,7 +13,7 @@ template <typename Number>
 std::optional<Number> whole_number(std::string_view text, int radix = 10) {
   Number number = 0;
   const char* const end = text.data() + text.size();
-  const auto read = std::from_chars(text.data(), end, number, radix);
+  const auto read = std::from_chars(text.data(), end, number, radix);  // NOLINT(*-data-usage)
   if (read.ec != std::errc() || read.ptr != end) return std::nullopt;
   return number;
 }

@@ -160,9 +160,11 @@ bool decode(std::string_view bytes, Message& message) {
 }
 
 // Requests can be decoded and responses encoded, too: the servers in tests do so.
+// NOLINTBEGIN(bugprone-macro-parentheses): the argument is a type
 #define ETCD_MESSAGE(Message)                          \
   template std::string encode(const Message& message); \
   template bool decode(std::string_view bytes, Message& message)
+// NOLINTEND(bugprone-macro-parentheses)
 #define ETCD_METHOD(Name)      \
   ETCD_MESSAGE(Name##Request); \
   ETCD_MESSAGE(Name##Response)

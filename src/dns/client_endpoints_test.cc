@@ -7,7 +7,7 @@
 namespace etcd::dns {
 namespace {
 
-NameService names_with(std::map<std::string, std::vector<SrvRecord>> services) {
+NameService names_with(const std::map<std::string, std::vector<SrvRecord>>& services) {
   return {.look_up_srv = [services](const std::string& service,
                                     const std::string& domain) -> Result<std::vector<SrvRecord>> {
             const auto found = services.find(service + " " + domain);

@@ -19,8 +19,9 @@ const char* remedy(Errc code) {
 
 void SnapshotRefusals::refused(const Error& why) {
   board_.snapshots_refused.fetch_add(1);
+  ++in_a_row_;
   // At the 3rd, the 6th, the 12th...
-  if (++in_a_row_ % kPatience != 0 || !std::has_single_bit(in_a_row_ / kPatience)) return;
+  if (in_a_row_ % kPatience != 0 || !std::has_single_bit(in_a_row_ / kPatience)) return;
   logger_.warn(
       "this member can't catch up: it has refused all of the leader's latest snapshots",
       {{"refused-in-a-row", in_a_row_}, base::LogField(why), {"what-to-do", remedy(why.code)}});

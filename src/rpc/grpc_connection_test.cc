@@ -43,7 +43,7 @@ class GrpcConnectionTest : public ::testing::Test {
                                      .on_half_close = [call]() mutable { call.finish({}); }});
                     call.read(1);
                   }));
-    const HttpHandler http = [](HttpRequest, HttpResponder responder) {
+    const HttpHandler http = [](const HttpRequest&, HttpResponder responder) {
       std::move(responder).respond(not_found());
     };
     server_ = std::make_unique<Server>(Options(), services_, http, std::vector{&loop_},

@@ -62,7 +62,7 @@ bool is_ascii(std::string_view text) {
 // ---- Names, and limits of names
 
 // Adds `name` to the list of its kind. Returns false for kinds that `Names` does not have.
-Result<bool> add_name(const GENERAL_NAME* name, Names& names, std::string what) {
+Result<bool> add_name(const GENERAL_NAME* name, Names& names, const std::string& what) {
   int kind = 0;
   const auto* const value = static_cast<const ASN1_STRING*>(GENERAL_NAME_get0_value(name, &kind));
   std::vector<std::string>* const list = kind == GEN_DNS     ? &names.dns

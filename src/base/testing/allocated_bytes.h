@@ -6,6 +6,7 @@
 #include <cstddef>
 
 // Exists only under a sanitizer, whose heap mallinfo2() does not see.
+// NOLINTNEXTLINE(bugprone-reserved-identifier)
 extern "C" __attribute__((weak)) std::size_t __sanitizer_get_current_allocated_bytes();
 
 namespace etcd::base {
