@@ -193,8 +193,11 @@ class AccidentRun {
                                .keys = old.data().keys};
     data.path[LogIndex(1)] = &site_.history.add(*state, std::move(content));
     const History& history = *answer->source.history;
+    // A known limit: after a wipe, only the clocks of the two tell that the old cluster runs on.
+    const bool may_mislead =
+        !gone_.contains(&old) && draws(Accident::kWipedArchive) && draws(Accident::kClockJump);
     // The examiner counts the writes of a replaced cluster as lost, unless it was the only one.
-    if (answer->source.goal.index == end_of(history).index && clusters_.size() == 1)
+    if (answer->source.goal.index == end_of(history).index && clusters_.size() == 1 && !may_mislead)
       data.writers.successor_mark = lineage_of(history, {});
     add_cluster(std::move(data), old.clock);
   }
