@@ -24,6 +24,8 @@ WITH_OLDER = (*WITH_GO, "build/older")
 WITH_ALL_OLDER = (*WITH_OLDER, "build/older-more")
 WITH_GOFAIL = (*WITH_GO, "build/gofail")
 WITH_KUBE = (*WITH_GO, "build/kube")
+WITH_HELM = (*PROGRAMS, "chart/render")  # That step installs Helm.
+HELM = 'PATH="$PATH:$PWD/build/tools/helm/bin"'
 PLANTS = ("build/plants",)
 PLANTED_SIM = "build/plants/bin/etcd_sim"
 KUBERNETES = "build/tools/kube-apiserver/bin"
@@ -135,7 +137,7 @@ STEPS = [
     simulation("501..2000"),
     Step("mutants", "nice tests/mutants/run", ONE_CORE, ("build/dev-tests",), (), 180),
     *unit("arm64"),
-    Step("package/all", "./dev package arm64 --check", UNIT, PROGRAMS, (), 120),
+    Step("package/all", f"{HELM} ./dev package arm64 --check", UNIT, WITH_HELM, (), 120),
     Step("lint/all", "./dev lint", COMPUTES, (), (), 120),
     build("benchmarks", "./dev build release benchmarks"),
     # These mostly wait.
