@@ -1,12 +1,13 @@
 // Numbers in the names of files: 16 lower-case hexadecimal digits, as etcd writes them.
 #pragma once
 
-#include <charconv>
 #include <cstdint>
 #include <cstdio>
 #include <optional>
 #include <string>
 #include <string_view>
+
+#include "base/whole_number.h"
 
 namespace etcd::base {
 
@@ -18,11 +19,8 @@ inline std::string file_number(std::uint64_t number) {
 
 // Nothing unless `digits` are exactly 16; upper case is read, too.
 inline std::optional<std::uint64_t> parse_file_number(std::string_view digits) {
-  std::uint64_t number = 0;
-  const char* const end = digits.data() + digits.size();
-  const auto parsed = std::from_chars(digits.data(), end, number, 16);  // NOLINT(*-data-usage)
-  if (digits.size() != 16 || parsed.ec != std::errc() || parsed.ptr != end) return std::nullopt;
-  return number;
+  if (digits.size() != 16) return std::nullopt;
+  return whole_number<std::uint64_t>(digits, 16);
 }
 
 }  // namespace etcd::base
