@@ -2,7 +2,6 @@
 // its kubelet renews, and a Pod. Prints a line of JSON for each phase. See --help.
 #include <algorithm>
 #include <cstdio>
-#include <cstdlib>
 #include <iostream>
 #include <sstream>
 #include <string>
