@@ -86,7 +86,9 @@ def rejoin(site: Site, host: Host, serving: list[Host]) -> bool:
     host.start()
     try:
         wait_for_voter(site, COMMAND, host, serving)
-    except Violation:
+    except Violation as violation:
+        if violation.judge != COMMAND:
+            raise
         reason, settings = "".join(host.last_warnings()[-1:]), str(host.settings())
         if "but this member's data to" in reason:
             site.note(f"{host.name} has the data of an unrelated cluster, and keeps waiting")
