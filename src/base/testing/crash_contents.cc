@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <cstring>
+#include <mutex>
+#include <vector>
 
 #include "base/check.h"
 
@@ -15,15 +17,41 @@ constexpr std::size_t kPageBytes = 4096;
 
 std::size_t up_to_page(std::size_t size) { return (size + kPageBytes - 1) / kPageBytes * kPageBytes; }
 
+// Regions are used again: QEMU spends time on each page that is mapped, and memory for good.
+struct SpareRegions {
+  std::mutex mutex;
+  std::vector<char*> addresses;
+};
+
+SpareRegions& spare_regions() {
+  static auto* const spare = new SpareRegions;  // Outlives the disks that are static.
+  return *spare;
+}
+
+char* take_spare_region() {
+  SpareRegions& spare = spare_regions();
+  const std::lock_guard lock(spare.mutex);
+  if (spare.addresses.empty()) return nullptr;
+  char* const address = spare.addresses.back();
+  spare.addresses.pop_back();
+  return address;
+}
+
 }  // namespace
 
-CrashRegion::CrashRegion() {
+CrashRegion::CrashRegion() : data_(take_spare_region()) {
+  if (data_ != nullptr) return;
   void* address = ::mmap(nullptr, kMaxBytes, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
   CHECK(address != MAP_FAILED);
   data_ = static_cast<char*>(address);
 }
 
-CrashRegion::~CrashRegion() { ::munmap(data_, kMaxBytes); }
+CrashRegion::~CrashRegion() {
+  resize(0);
+  SpareRegions& spare = spare_regions();
+  const std::lock_guard lock(spare.mutex);
+  spare.addresses.push_back(data_);
+}
 
 void CrashRegion::resize(std::size_t size) {
   CHECK(size <= kMaxBytes, size);
