@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <thread>
+#include <utility>
 
 #include "archive/fetched_log.h"
 #include "archive/member_db.h"
@@ -37,18 +38,26 @@ Result<bool> has_later_writes(archive::Store& store, const archive::History& his
 
 Status print_later_changes(archive::Store& store, const archive::History& history, Revision after) {
   std::size_t count = 0;
+  std::int64_t unlogged = archive::end_of(history).revision.value - after.value;
+  Revision last = after;
   const auto print = [&](const mvcc::Change& change, const archive::Moment&) -> Status {
     TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(change.kv));
+    if (std::exchange(last, change.id.revision.main) != change.id.revision.main) --unlogged;
     if (++count > kMaxListedChanges) return {};
     cli::print_line("  " + std::to_string(change.id.revision.main.value) +
                     (change.id.tombstone ? "  delete  " : "  put     ") + cli::listed_name(kv.key));
     return {};
   };
   TRY(archive::past_changes(store, history, {.after = {.revision = after}}, {.change = print}));
-  if (count == 0) cli::print_line("  Its log has no later keys; users or leases may have changed.");
-  if (count <= kMaxListedChanges) return {};
-  cli::print_line("  and " + std::to_string(count - kMaxListedChanges) + " more, which `etcdutl " +
-                  "archive log --from " + std::to_string(after.value) + "` lists");
+  if (count > kMaxListedChanges) {
+    cli::print_line("  and " + std::to_string(count - kMaxListedChanges) + " more, which " +
+                    "`etcdutl archive log --from " + std::to_string(after.value) + "` lists");
+  }
+  if (unlogged > 0) {
+    cli::print_line("  It also has changes of keys that are only in a base, and cannot be listed.");
+  } else if (count == 0) {
+    cli::print_line("  Its log has no later keys; users or leases may have changed.");
+  }
   return {};
 }
 

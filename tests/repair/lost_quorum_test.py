@@ -246,6 +246,7 @@ def fall_behind_the_archive(cluster: Cluster, program: Path) -> list[Host]:
     writers = m1.disk.data / "member/archive.json"
     wait_for_file(m1, writers.name)
     eventually("m1 knows all writers", lambda: writers.read_text().count('"live"') == 3)
+    wait_for_archive(cluster, 1)
     m1.crash()
     wait_for_archive(cluster, cluster.client.write(m2))
     return hosts
@@ -269,6 +270,20 @@ def test_takes_later_writes_from_the_archive(
     wait_for_archive(cluster, cluster.client.write(m1))
     cluster.client.expect(m1)
     assert cluster_id(m1) == before
+
+
+def test_mentions_later_writes_that_only_a_base_has(
+    cluster: Cluster, ours: Path, archive_flag: str
+) -> None:
+    m1, m2, m3 = fall_behind_the_archive(cluster, ours)
+    crash(m2, m3)
+    shutil.rmtree(cluster.work / "archive")
+    m2.start()
+    m3.start()
+    wait_for_archive(cluster, 2)
+    crash(m2, m3)
+    text = try_to_recover(m1, archive_flag).text
+    assert "only in a base" in text and "no later keys" not in text, text
 
 
 def test_names_a_restore_for_later_writes_of_an_unknown_writer(
