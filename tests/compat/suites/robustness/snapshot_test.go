@@ -4,6 +4,7 @@ package robustness
 
 import (
 	"context"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -44,19 +45,29 @@ func runAndCheck(
 	t.Log("all checks have run")
 }
 
+var receivedIndex = regexp.MustCompile(
+	`"received and saved database snapshot".*"incoming-snapshot-index":(\d+)`)
+
 // installedSnapshot returns the log line in which an isolated member reports an installed
-// snapshot, or "". A member that crashes during the installation completes it when it starts.
+// snapshot, or "". A member that crashes during the installation either completes it when it
+// starts, or finds its database at the snapshot's index.
 func installedSnapshot(cluster *e2e.EtcdProcessCluster) string {
 	for _, process := range cluster.Procs {
 		m := process.(*member)
 		if !m.wasIsolated {
 			continue
 		}
-		received := false
+		index := ""
 		for _, line := range m.logLines()[m.isolatedAt:] {
 			says := func(text string) bool { return strings.Contains(line, `"msg":"`+text+`"`) }
-			received = received || says("received and saved database snapshot")
-			if received && (says("applied snapshot") || says("Recovering from snapshot backend")) {
+			if match := receivedIndex.FindStringSubmatch(line); match != nil {
+				index = match[1]
+			}
+			if index == "" {
+				continue
+			}
+			if says("applied snapshot") || says("Recovering from snapshot backend") ||
+				strings.Contains(line, `"msg":"restore consistentIndex","index":`+index+"}") {
 				return strings.TrimSpace(line)
 			}
 		}
