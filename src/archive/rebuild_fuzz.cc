@@ -52,5 +52,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       {.store = archive.store, .files = archive.disk, .chain = archive.chain, .base = archive.base},
       "/db", [](std::uint64_t, std::uint64_t) { return Status(); });
   (void)archive.disk.remove("/db");
+  archive.disk.sync_all();  // Until then the disk keeps removed files, for a crash.
   return 0;
 }
