@@ -17,6 +17,8 @@ SANITIZER_REPORT = re.compile(r"(?:(?:ERROR|WARNING): \w+Sanitizer|runtime error
 # Connections to peers and to the proxy are opened on demand, and stay open.
 DESCRIPTOR_SLACK = 8
 DESCRIPTOR_TIMEOUT_S = 30
+# TSan blocks signals during a handler, so the proxy's handler exits with a shell's status instead.
+CLEAN_STOPS = (0, -signal.SIGTERM, 128 + signal.SIGTERM)
 
 
 def check_is_running(host: Host) -> None:
@@ -28,7 +30,7 @@ def stop_cleanly(host: Host) -> None:
     """As Go's etcd does, a member shuts down and then lets the signal end its process."""
     check_is_running(host)
     host.stop()
-    if host.service.process and host.service.process.returncode not in (0, -signal.SIGTERM):
+    if host.service.process and host.service.process.returncode not in CLEAN_STOPS:
         raise Violation(f"unexpected exit: {host.name} after SIGTERM: {host.service.process}")
 
 
