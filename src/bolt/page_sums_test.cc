@@ -208,6 +208,23 @@ TEST_F(PageSums, CopiesADamagedDbIfMismatchesAreTolerated) {
   EXPECT_EQ(report.pages_unsummed, 0U);
 }
 
+TEST_F(PageSums, SendsADbWithAnySumDamagedIfMismatchesAreTolerated) {
+  make_small_db();
+  const std::string sound = file();
+  const Meta meta = newest_meta_of(sound);
+  const std::uint64_t gap = sound.find("SUM1", meta.root.value * meta.page_size);
+  on_mismatch_ = [](const Error&) {};
+  for (std::uint64_t bucket = 0; bucket < 3; ++bucket) {
+    open_file(sound);
+    flip(gap + sums_bytes(bucket));
+    open();
+    EXPECT_EQ(stream_fails_at(), std::nullopt) << bucket;
+    // A write gives the root page a fresh sum, and carries over the sums of the other buckets.
+    put(0, 1, "new");
+    EXPECT_EQ(stream_fails_at(), std::nullopt) << bucket;
+  }
+}
+
 TEST_F(PageSums, OpensTheRightVersionWhateverBitOfTheRootSumFlips) {
   make_small_db();
   const std::string sound = file();

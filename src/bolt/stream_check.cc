@@ -70,10 +70,12 @@ Status StreamCheck::check_page(PageRef ref) {
   for (std::uint32_t i = 0; i < page->count(); ++i) {
     const auto element = page->leaf_element(i);
     if (!element || element->sum == kNoSum) continue;
-    const PageId root = bucket_target(element->value).value_or(PageId(0));
-    if (root.value < sums_.size() && sums_[root.value] == element->sum) continue;
+    const auto root = bucket_target(element->value);
+    if (!root) return fail(corrupt_page(ref.page));
+    if (*root == PageId(0)) continue;  // An inline bucket has no page that a sum could describe.
+    if (root->value < sums_.size() && sums_[root->value] == element->sum) continue;
     PageSet seen;
-    PageWalk walk(*pages_, {root, element->sum});
+    PageWalk walk(*pages_, {*root, element->sum});
     while (walk.next()) {
       if (!seen.insert(walk.page())) return fail(page_used_twice(walk.page()));
     }
