@@ -237,6 +237,11 @@ TEST_F(ClientTest, RejectsATooLargeRequestBeforeSendingIt) {
             "vs. 10)");
 }
 
+TEST_F(ClientTest, NamesTheCodeOfAnErrorWithoutAMessage) {
+  EXPECT_EQ(Error{Code::kCanceled}.text(), "rpc error: code = Canceled desc = ");
+  EXPECT_EQ(Error{Code::kDeadlineExceeded}.text(), "rpc error: code = DeadlineExceeded desc = ");
+}
+
 TEST_F(ClientTest, LogsInAndRenewsAStaleToken) {
   int logins = 0;
   etcd_.on<AuthenticateRequest>([&](const AuthenticateRequest& request, const rpc::Metadata&) {

@@ -74,7 +74,7 @@ std::string Error::text() const {
       message.starts_with("etcdserver: ") || message.starts_with("rpc error: ") ||
       message.starts_with("etcdpp: ") || code == Code::kDeadlineExceeded || code == Code::kCanceled;
   std::string text = message;
-  if (!speaks_for_itself) {
+  if (!speaks_for_itself || message.empty()) {
     const auto name = rpc::name_of(static_cast<rpc::GrpcCode>(code));
     text = "rpc error: code = " + std::string(name) + " desc = " + message;
   }
