@@ -36,7 +36,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::size_t piece = std::max<std::size_t>(data[0], 1);
   const AppendDecoder append_decoder(MemberId(1), MemberId(2));
 
-  const auto appends = decode(append_decoder, bytes, piece);
+  auto appends = decode(append_decoder, bytes, piece);
   CHECK(appends == decode(append_decoder, bytes, bytes.size() + 1));
   const auto messages = decode(MessageDecoder(), bytes, piece);
   CHECK(messages == decode(MessageDecoder(), bytes, bytes.size() + 1));
@@ -44,6 +44,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   base::Rope framed;
   for (const raft::Message& message : messages) encode_framed(message, framed);
   CHECK(decode(MessageDecoder(), framed.flatten(), piece) == messages);
+  // No leader has term 0: raft drops such a request, and no encoder ever gets one.
+  std::erase_if(appends, [](const raft::Message& message) { return message.term == Term(0); });
   AppendEncoder encoder;
   base::Rope encoded;
   for (const raft::Message& message : appends) encoder.encode(message, encoded);
