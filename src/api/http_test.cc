@@ -4,6 +4,7 @@
 
 #include "api/http_pages.h"
 #include "api/testing/api_rig.h"
+#include "base/testing/emulator.h"
 #include "rpc/gzip.h"
 
 namespace etcd::api {
@@ -311,6 +312,7 @@ TEST(NodeMetrics, EveryMethodIsThereWithAllCodesFromTheStart) {
 }
 
 TEST(NodeMetrics, TheProcessIsMeasured) {
+  if (base::is_emulated()) GTEST_SKIP() << "an emulator fills /proc/self/stat with zeros";
   ApiRig rig;
   const std::string metrics = rig.http("GET", "/metrics");
   for (const char* name : {"os_fd_limit", "os_fd_used", "process_cpu_seconds_total", "process_open_fds", "process_max_fds",

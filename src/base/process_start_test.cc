@@ -4,13 +4,14 @@
 #include <gtest/gtest.h>
 #include <pthread.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <csignal>
 #include <thread>
+
+#include "base/testing/emulator.h"
 
 namespace etcd::base {
 namespace {
@@ -69,7 +70,7 @@ std::size_t stack_of_this_thread() {
 }
 
 TEST(ProcessStart, GivesThreadsStacksOfOneSize) {
-  if (::prctl(PR_GET_SECCOMP) < 0) GTEST_SKIP() << "an emulated program cannot start itself again";
+  if (is_emulated()) GTEST_SKIP() << "an emulated program cannot start itself again";
   // In a new process: a forked one would use the stacks of earlier tests' threads again.
   GTEST_FLAG_SET(death_test_style, "threadsafe");
   EXPECT_EXIT(measure_the_stack_of_a_thread(), testing::ExitedWithCode(0), "");

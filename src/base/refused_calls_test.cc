@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 #include <linux/seccomp.h>
-#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -11,6 +10,8 @@
 #include <cstdlib>
 #include <system_error>
 #include <thread>
+
+#include "base/testing/emulator.h"
 
 namespace etcd::base {
 namespace {
@@ -27,7 +28,7 @@ namespace {
 
 // Each in a process of its own, since a filter stays.
 TEST(RefusedCalls, AllowsThreadsUnderRuntimesThatRefuseUnknownCalls) {
-  if (::prctl(PR_GET_SECCOMP) < 0) GTEST_SKIP() << "an emulator lets no process have a filter";
+  if (is_emulated()) GTEST_SKIP() << "an emulator lets no process have a filter";
   EXPECT_EXIT(answer_call(SYS_clone3, EPERM); start_thread(), ::testing::ExitedWithCode(1), "")
       << "else this shows nothing";
   EXPECT_EXIT(answer_call(SYS_clone3, EPERM); allow_threads();
@@ -36,7 +37,7 @@ TEST(RefusedCalls, AllowsThreadsUnderRuntimesThatRefuseUnknownCalls) {
 }
 
 TEST(RefusedCalls, TriesACallThatMayEndTheProcess) {
-  if (::prctl(PR_GET_SECCOMP) < 0) GTEST_SKIP() << "an emulator lets no process have a filter";
+  if (is_emulated()) GTEST_SKIP() << "an emulator lets no process have a filter";
   const auto call = [] { (void)::getppid(); };
   EXPECT_TRUE(survives(call));
   EXPECT_EXIT(answer_call(SYS_getppid, EPERM);

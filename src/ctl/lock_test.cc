@@ -1,6 +1,5 @@
 // `lock` and `elect`, in particular after they have lost their key or lease.
 #include <gtest/gtest.h>
-#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -10,6 +9,7 @@
 #include <thread>
 
 #include "base/refused_calls.h"
+#include "base/testing/emulator.h"
 #include "client/testing/fake_lock_service.h"
 #include "client/testing/when.h"
 #include "ctl/commands.h"
@@ -70,6 +70,11 @@ TEST_F(LockTest, ReturnsTheExitStatusOfItsCommandAndUnlocks) {
   EXPECT_EQ(lock("test $ETCD_LOCK_KEY = job/1"), 0);
   EXPECT_EQ(lock("exit 7"), 7);
   EXPECT_EQ(output_, "exit status 7");
+  EXPECT_TRUE(service_.keys().empty());
+}
+
+TEST_F(LockTest, ReportsACommandThatCannotStartAndUnlocks) {
+  if (base::is_emulated()) GTEST_SKIP() << "an emulator hides the errors of posix_spawn";
   EXPECT_EQ(run(lock_command(session_), {"job", "/no/such/program"}), cli::kExitError);
   EXPECT_EQ(output_, "fork/exec /no/such/program: no such file or directory");
   EXPECT_TRUE(service_.keys().empty());
@@ -113,6 +118,7 @@ TEST_F(LockTest, TerminatesAStoppedCommandWhenTheKeyIsDeleted) {
 }
 
 TEST_F(LockTest, KillsAnOrphanInAnotherSessionThatIgnoresSigterm) {
+  if (base::is_emulated()) GTEST_SKIP() << "an emulator lets no process adopt orphans";
   const When started = once_started([&] { revoke(); });
   EXPECT_EQ(lock(R"((setsid sh -c 'trap "" TERM; echo $$ >pid; exec sleep 30' &); sleep 30)"),
             cli::kExitError);
@@ -154,7 +160,7 @@ TEST_F(LockTest, FailsIfItsCommandEndsBeforeTheLossIsReported) {
 }
 
 TEST_F(LockTest, RenewsBeyondTheTtlOnKernelsWithoutPidfd) {
-  if (::prctl(PR_GET_SECCOMP) < 0) GTEST_SKIP() << "an emulator lets no process have a filter";
+  if (base::is_emulated()) GTEST_SKIP() << "an emulator lets no process have a filter";
   const auto lock_for_long = [&] {
     base::answer_call(SYS_pidfd_open, ENOSYS);
     const When renewed(

@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 #include <linux/seccomp.h>
-#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -15,6 +14,7 @@
 #include <thread>
 
 #include "base/refused_calls.h"
+#include "base/testing/emulator.h"
 
 namespace etcd::member {
 namespace {
@@ -49,7 +49,7 @@ TEST(WorkerThreads, DoTwoJobsAtATimeAndGiveWayToOthers) {
 }
 
 TEST(WorkerThreads, StartWhereAUnitForbidsOtherPriorities) {
-  if (::prctl(PR_GET_SECCOMP) < 0) GTEST_SKIP() << "an emulator lets no process have a filter";
+  if (base::is_emulated()) GTEST_SKIP() << "an emulator lets no process have a filter";
   GTEST_FLAG_SET(death_test_style, "threadsafe");
   EXPECT_EXIT(if (base::filter_call(SYS_setpriority, SECCOMP_RET_KILL_PROCESS)) do_one_job(),
               ::testing::ExitedWithCode(0), "");

@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "base/clock.h"
+#include "base/testing/emulator.h"
 #include "rpc/listener.h"
 #include "rpc/socket_address.h"
 
@@ -23,6 +24,7 @@ void silence(int socket) {
 }
 
 TEST(TcpOptions, AHostThatIsGoneIsToldFromOneWhoseProcessReadsNothing) {
+  if (base::is_emulated()) GTEST_SKIP() << "an emulator cuts TCP_INFO to four bytes";
   Listener listener = *Listener::bind("127.0.0.1:0");
   ASSERT_TRUE(listener.listen());
   const SocketAddress address = *numeric_address(listener.address());
@@ -42,6 +44,7 @@ TEST(TcpOptions, AHostThatIsGoneIsToldFromOneWhoseProcessReadsNothing) {
 }
 
 TEST(AnswerWatch, NoticesAHostThatIsGone) {
+  if (base::is_emulated()) GTEST_SKIP() << "an emulator cuts TCP_INFO to four bytes";
   constexpr std::int64_t kLimitNs = 100'000'000;
   Listener listener = *Listener::bind("127.0.0.1:0");
   ASSERT_TRUE(listener.listen());

@@ -2,6 +2,7 @@
 // them.
 #include "s3/credential_provider.h"
 
+#include "base/testing/emulator.h"
 #include "base/time_text.h"
 #include "s3/testing/fixture.h"
 
@@ -216,7 +217,8 @@ TEST_F(CredentialProviderTest, KeepsSecretsOutOfErrors) {
   write("config", "[default]\ncredential_process = sh -c 'echo hidden; echo hidden >&2; exit 3'");
   expect_no_secret("credential_process: sh: exited with status 3");
   write("config", "[default]\ncredential_process = PASSWORD=hidden program");
-  expect_no_secret("cannot be started");
+  // Under an emulator, posix_spawn does not learn why its child has failed.
+  expect_no_secret(base::is_emulated() ? "status 127" : "cannot be started");
   EXPECT_EQ(log_.text(), "");
 }
 

@@ -4,6 +4,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "base/testing/emulator.h"
 #include "rpc/channel.h"
 
 namespace etcd::server {
@@ -17,6 +18,7 @@ bool counts_as_unreadable(int code, void* address) {
 }
 
 TEST(UnreadablePage, IsRecognizedWithTheCodeOfLinuxOrOfGVisor) {
+  if (base::is_emulated()) GTEST_SKIP() << "an emulator reads the page itself, and crashes";
   const auto page = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
   const rpc::Descriptor file(::memfd_create("db", MFD_CLOEXEC));
   ASSERT_EQ(::ftruncate(file.get(), static_cast<off_t>(page)), 0);
