@@ -7,22 +7,13 @@
 #include <sanitizer/lsan_interface.h>
 #endif
 
+#include "cli/end_by_signal.h"
+
 namespace etcd::server {
-
-namespace {
-
-// The handler is gone by now, so that the parent learns what ended the process. The first one of a container is still there after that.
-void end_process(int signal) {
-  (void)::raise(signal);
-  ::_exit(128 + signal);
-}
-
-}  // namespace
 
 void end_on_stop_signals() {
   struct sigaction action{};
-  action.sa_handler = end_process;
-  action.sa_flags = static_cast<int>(SA_RESETHAND) | SA_NODEFER;
+  action.sa_handler = cli::end_by_signal;
   (void)::sigaction(SIGTERM, &action, nullptr);
   (void)::sigaction(SIGINT, &action, nullptr);
   // As Go's runtime has it. The server starts no other programs, which would inherit this.

@@ -17,8 +17,7 @@ SANITIZER_REPORT = re.compile(r"(?:(?:ERROR|WARNING): \w+Sanitizer|runtime error
 # Connections to peers and to the proxy are opened on demand, and stay open.
 DESCRIPTOR_SLACK = 8
 DESCRIPTOR_TIMEOUT_S = 30
-# TSan blocks signals during a handler, so the proxy's handler exits with a shell's status instead.
-CLEAN_STOPS = (0, -signal.SIGTERM, 128 + signal.SIGTERM)
+CLEAN_STOPS = (0, -signal.SIGTERM)
 
 
 def check_is_running(host: Host) -> None:
