@@ -312,7 +312,6 @@ TEST(NodeMetrics, EveryMethodIsThereWithAllCodesFromTheStart) {
 }
 
 TEST(NodeMetrics, TheProcessIsMeasured) {
-  if (base::is_emulated()) GTEST_SKIP() << "an emulator fills /proc/self/stat with zeros";
   ApiRig rig;
   const std::string metrics = rig.http("GET", "/metrics");
   for (const char* name : {"os_fd_limit", "os_fd_used", "process_cpu_seconds_total", "process_open_fds", "process_max_fds",
@@ -320,6 +319,7 @@ TEST(NodeMetrics, TheProcessIsMeasured) {
                            "process_start_time_seconds", "process_network_receive_bytes_total", "process_network_transmit_bytes_total"}) {
     EXPECT_NE(metrics.find(std::string("\n") + name + " "), std::string::npos) << name;
   }
+  if (base::is_emulated()) GTEST_SKIP() << "an emulator fills /proc/self/stat with zeros";
   const auto value = [&](const std::string& name) {
     return std::stod(metrics.substr(metrics.find("\n" + name + " ") + name.size() + 2, 40));
   };
