@@ -54,7 +54,7 @@ Status print_later_changes(archive::Store& store, const archive::History& histor
                     "`etcdutl archive log --from " + std::to_string(after.value) + "` lists");
   }
   if (unlogged > 0) {
-    cli::print_line("  It also has changes of keys that are only in a base, and cannot be listed.");
+    cli::print_line("  It also has revisions that are only in a base, and cannot be listed.");
   } else if (count == 0) {
     cli::print_line("  Its log has no later keys; users or leases may have changed.");
   }
