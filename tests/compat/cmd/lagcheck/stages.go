@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -102,15 +101,9 @@ func (l *life) awaitInStep() error {
 	return l.await("catch up", func(status *clientv3.StatusResponse) bool {
 		var err error
 		l.current, err = l.Members[l.leader].Status()
-		return err == nil && isMigrated(status) && status.Leader == l.ids[l.leader] &&
-			status.RaftAppliedIndex == l.current.RaftIndex
+		return err == nil && cluster.HasStorageVersion(status) &&
+			status.Leader == l.ids[l.leader] && status.RaftAppliedIndex == l.current.RaftIndex
 	})
-}
-
-// A new member of Go's etcd reports no storage version at first, and then 3.5.0 for some seconds.
-func isMigrated(status *clientv3.StatusResponse) bool {
-	minor, hasVersion := strings.CutSuffix(status.StorageVersion, ".0")
-	return hasVersion && strings.HasPrefix(status.Version, minor+".")
 }
 
 func (l *life) lead(next int) error {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -51,6 +52,13 @@ func (m *Member) Status() (status *clientv3.StatusResponse, err error) {
 		return err
 	})
 	return status, err
+}
+
+// HasStorageVersion says whether the database has the server's version. A new member of
+// Go's etcd reports none at first, and then 3.5.0 for some seconds.
+func HasStorageVersion(status *clientv3.StatusResponse) bool {
+	minor, isSet := strings.CutSuffix(status.StorageVersion, ".0")
+	return isSet && strings.HasPrefix(status.Version, minor+".")
 }
 
 // ID is the member's id. It asks the member, which has to run.
