@@ -6,7 +6,18 @@ add_executable(shared_client_test ${sources})
 target_link_libraries(shared_client_test PRIVATE etcd_client etcd_test_main)
 target_compile_options(shared_client_test PRIVATE -O0)
 etcd_test(shared_client shared_client_test --gtest_brief=1)
-set_tests_properties(shared_client PROPERTIES ENVIRONMENT ETCD_BINARY=${CMAKE_BINARY_DIR}/bin/etcd)
+set(programs ${CMAKE_BINARY_DIR}/bin)
+if(CMAKE_CROSSCOMPILING_EMULATOR)
+  # The programs that a test starts need the emulator, too.
+  list(JOIN CMAKE_CROSSCOMPILING_EMULATOR " " emulator)
+  foreach(program etcd etcdutl)
+    file(GENERATE OUTPUT emulated/${program}
+         CONTENT "#!/bin/sh\nexec ${emulator} ${programs}/${program} \"$@\"\n"
+         FILE_PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE)
+  endforeach()
+  set(programs ${CMAKE_CURRENT_BINARY_DIR}/emulated)
+endif()
+set_tests_properties(shared_client PROPERTIES ENVIRONMENT ETCD_BINARY=${programs}/etcd)
 
 # The C++ side of `./dev client locks`.
 add_executable(etcd_lock_worker EXCLUDE_FROM_ALL lock_worker.cc)
