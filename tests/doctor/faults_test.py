@@ -244,10 +244,12 @@ def test_finds_a_wrong_mtu(cluster: Cluster, doctor: Doctor, number: int) -> Non
         hosts[1].attempt("etcdctl", "put", "large", "0" * 5000)  # A new leader lacks the first one.
         doctor.examine("--command-timeout 2s")
         assert all(finding["check"] != "disk" for finding in doctor.report["findings"])
-        return bool(doctor.report["findings"]) and "MTU" in doctor.first["text"]
+        if not doctor.report["findings"]:
+            return False
+        # Right after a handover, the only finding may be a warning about it.
+        return doctor.first["severity"] == "problem" and "MTU" in doctor.first["text"]
 
     eventually("the doctor blames the MTU", blames_the_mtu)
-    assert doctor.first["severity"] == "problem"
     assert re.search(f"^m{number} (gets heartbeats|is not)|around m{number}", doctor.first["text"])
 
 
