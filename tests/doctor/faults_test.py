@@ -244,12 +244,13 @@ def test_finds_a_wrong_mtu(cluster: Cluster, doctor: Doctor, number: int) -> Non
         hosts[1].attempt("etcdctl", "put", "large", "0" * 5000)  # A new leader lacks the first one.
         doctor.examine("--command-timeout 2s")
         assert all(finding["check"] != "disk" for finding in doctor.report["findings"])
-        if not doctor.report["findings"]:
+        if not doctor.report["findings"] or "MTU" not in doctor.first["text"]:
             return False
-        # Right after a handover, the only finding may be a warning about it.
-        return doctor.first["severity"] == "problem" and "MTU" in doctor.first["text"]
+        # Right after the leader's handover, the only finding may be a warning about it.
+        return number != 1 or doctor.first["severity"] == "problem"
 
     eventually("the doctor blames the MTU", blames_the_mtu)
+    assert doctor.first["severity"] == "problem"
     assert re.search(f"^m{number} (gets heartbeats|is not)|around m{number}", doctor.first["text"])
 
 
