@@ -1,7 +1,6 @@
 #include "server/stop_signal.h"
 
 #include <pthread.h>
-#include <unistd.h>
 
 #ifdef __SANITIZE_ADDRESS__
 #include <sanitizer/lsan_interface.h>
@@ -28,13 +27,7 @@ void end_as_stopped(int signal) {
   // LeakSanitizer looks for leaks in an exit handler, which neither a signal nor _exit() runs.
   __lsan_do_leak_check();
 #endif
-  if (::getpid() == 1) return;
-  sigset_t stopping;
-  ::sigemptyset(&stopping);
-  ::sigaddset(&stopping, signal);
-  (void)::signal(signal, SIG_DFL);
-  (void)::raise(signal);
-  ::pthread_sigmask(SIG_UNBLOCK, &stopping, nullptr);
+  if (!cli::is_first_process()) cli::end_by_signal(signal);
 }
 
 StopSignal::StopSignal() {
