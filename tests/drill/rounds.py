@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from harness.client import missing
 from harness.host import Host
 from harness.system import NoAnswer
@@ -87,9 +89,16 @@ def agrees(site: Site, hosts: list[Host]) -> bool:
 
 
 def has_cut_its_log(site: Site, host: Host) -> bool:
-    """A forced etcd 3.5 may drop entries that its db has. No new member gets those writes."""
-    is_older = bool(site.settings.older) and host.program != site.ours
-    return is_older and host.count_lines("discarding uncommitted WAL entries") > 0
+    """Whether Go's etcd has writes in its db that its log lacks. No new member gets those.
+
+    A forced etcd 3.5 may drop such entries. Without a WAL, etcd begins a new log beside its db.
+    """
+    if host.program == site.ours:
+        return False
+    log = "\n".join(host.log_lines())
+    revisions = re.findall(r'"starting local member".*?"current-rev":(\d+)', log, re.DOTALL)
+    has_discarded = bool(site.settings.older) and "discarding uncommitted WAL entries" in log
+    return has_discarded or any(int(revision) > 1 for revision in revisions)
 
 
 def choose_a_history(site: Site) -> None:
