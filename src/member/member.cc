@@ -21,6 +21,7 @@
 #include "member/real_host.h"
 #include "member/room_options.h"
 #include "member/serving_lines.h"
+#include "member/sparse_files.h"
 #include "member/startup.h"
 
 namespace etcd::member {
@@ -188,6 +189,7 @@ Status Member::open_node(node::NodeOptions options) {
       choose_node_files(), options, wakeups, [this] { on_published(); }, clock_, logger_);
   if (!opened) process_.watch_mapped_files(false);
   TRY_ASSIGN(node_, std::move(opened));
+  allocate_sparse_files(files_, paths_of(config_), logger_);
   return {};
 }
 

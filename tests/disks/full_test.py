@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import time
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -54,6 +55,14 @@ def compact(cluster: Cluster, host: Host) -> None:
 def start(cluster: Cluster, program: Path, *sizes_mib: int, **settings: str) -> list[Host]:
     hosts = [cluster.new_host(program, cluster.new_disk(size_mib=size)) for size in sizes_mib]
     return cluster.bootstrap_on(hosts, **settings)
+
+
+def fill_until_the_alarm(cluster: Cluster, host: Host) -> None:
+    def is_refused() -> bool:
+        host.disk.fill()  # The other program also takes what the member frees.
+        return alarms(cluster, host) == [FULL_DISKS]
+
+    eventually("the alarm is up", is_refused)
 
 
 def expect_no_exit(cluster: Cluster) -> None:
@@ -148,18 +157,43 @@ def test_serves_on_a_disk_that_another_program_fills(
         m1.crash()
         disk.fill()
         m1.start()
-
-    def is_refused() -> bool:
-        disk.fill()  # The other program also takes what the member frees.
-        return alarms(cluster, m1) == [FULL_DISKS]
-
-    eventually("the alarm is up", is_refused)
+    fill_until_the_alarm(cluster, m1)
     disk.fill()
     client.expect(m1)
     assert call(m1, "kv/deleterange", {"key": encoded(HISTORY)})["deleted"] == "1"
     compact(cluster, m1)
     disk.free()
     client.write(m1)
+    expect_no_exit(cluster)
+
+
+@pytest.mark.parametrize("is_of_go", [False, True])
+def test_owns_the_space_of_sparse_files(
+    cluster: Cluster, ours: Path, theirs: Path, is_of_go: bool
+) -> None:
+    """A copy has holes for the zeros of the WAL and the database."""
+    (m1,) = start(cluster, theirs if is_of_go else ours, 400)
+    cluster.client.write_many(m1, 10)
+    call(m1, "kv/put", {"key": encoded(HISTORY), "value": encoded("\0" * 500_000)})
+    compact(cluster, m1)  # The database has the value afterwards.
+    m1.crash()
+    image = cluster.new_disk()
+    image.copy_from(m1.disk)
+    m1.disk.copy_from(image)
+    m1.program = ours
+    m1.start()
+    cluster.client.expect(m1)
+
+    def has_holes(file: Path) -> bool:
+        return file.stat().st_blocks * 512 < file.stat().st_size
+
+    assert has_holes(image.db) and has_holes(image.segments()[-1])
+    assert not has_holes(m1.disk.db) and not has_holes(m1.disk.segments()[-1])
+    m1.disk.fill()
+    with suppress(NoAnswer):  # The alarm may come first.
+        put(m1)
+    fill_until_the_alarm(cluster, m1)
+    cluster.client.expect(m1)
     expect_no_exit(cluster)
 
 
