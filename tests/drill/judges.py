@@ -67,8 +67,8 @@ class LastCopyJudge:
     them has had a sound copy and no consent.
     """
 
-    def __init__(self, client: Client, hosts: list[Host], ours: Path) -> None:
-        self.client, self.hosts, self.ours = client, hosts, ours
+    def __init__(self, client: Client, hosts: list[Host], ours: Path, repair: str) -> None:
+        self.client, self.hosts, self.ours, self.repair = client, hosts, ours, repair
         self.holdings: dict[Disk, Holdings] = {}
         self.consented: set[Disk] = set()
         self.starts_seen: dict[Host, int] = {}
@@ -85,6 +85,10 @@ class LastCopyJudge:
         since, self.starts_seen[host] = self.starts_seen.get(host, 1), max(1, len(host.started))
         return set(host.started[since - 1 :]) == {self.ours}
 
+    def has_trusted_a_snapshot(self, host: Host) -> bool:
+        """--repair=never is consent to any snapshot of a leader, as in etcd."""
+        return self.repair == "never" and host.count_lines("restored snapshot") > 0
+
     def look(self) -> None:
         before = {disk: holdings.sound_writes for disk, holdings in self.holdings.items()}
         remaining = self.refresh()
@@ -94,7 +98,11 @@ class LastCopyJudge:
             if self.has_run_only_ours(host) and host.disk not in self.consented
         }
         end = time.monotonic() + EXCHANGE_TIMEOUT_S
-        while losers := [host for host, writes in guarded.items() if writes - remaining]:
+        while losers := [
+            host
+            for host, writes in guarded.items()
+            if writes - remaining and not self.has_trusted_a_snapshot(host)
+        ]:
             if time.monotonic() > end:
                 lost = set().union(*guarded.values()) - remaining
                 names = ", ".join(host.name for host in losers)
