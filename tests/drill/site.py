@@ -70,7 +70,7 @@ class Site:
         self.settings, self.programs, self.ours = settings, programs, programs["ours"]
         self.cluster = Cluster(work, tls=settings.tls)
         self.client = self.cluster.client
-        self.copies = LastCopyJudge(self.client, self.cluster.hosts, self.ours, self.settings.repair)
+        self.copies = LastCopyJudge(self.client, self.cluster.hosts, self.ours, settings.repair)
         self.members: list[Host] = []  # The hosts that the operator wants in the cluster.
         self.backups: list[Backup] = []
         self.trouble = Trouble()
