@@ -239,7 +239,9 @@ std::int64_t ArchiveSide::step_log(std::int64_t now_ns) {
   writer_->set_turn(turn_->is_writer() && !is_fenced);
   const std::int64_t next_ns = writer_->step();
   if (const auto writing = writer_->writing()) {
-    if (turn_->take_need_for_base()) writer_->base_lost(writing->chain.id);
+    const std::uint64_t changes = node_->integrity().dispute_changes();
+    const bool has_disputed = std::exchange(dispute_changes_, changes) != changes;
+    if (turn_->take_need_for_base() || has_disputed) writer_->base_lost(writing->chain.id);
   }
   // Clients write as soon as there is a leader, so the archive begins soon after the election.
   return leader == MemberId(0) ? std::min(next_ns, now_ns + kLookForLeaderNs) : next_ns;
@@ -272,6 +274,7 @@ ArchiveReport ArchiveSide::report() const {
           .behind_ms = static_cast<std::int64_t>(writer_->lag_seconds() * 1000),
           .writers = writers_->to_report(node_->status().applied),
           .wrote_wrong_state = node_->integrity().is_fenced(),
+          .dispute_changes = node_->integrity().dispute_changes(),
           .base = writing && writing->base ? writing->base->folder : ""};
 }
 

@@ -89,6 +89,7 @@ class ArchiveSide : public apply::DeltaSink {
   archive::Question<Status> barrier_{[this](auto done) { node_->read_barrier(std::move(done)); },
                                      [this] { log_thread_.wakeup().notify(); }};
   bool has_caught_up_ = false;
+  std::uint64_t dispute_changes_ = 0;  // This member had so many when it last wrote.
   std::shared_ptr<ArchiveTurn> turn_;  // Questions in flight share it.
   std::atomic<bool> is_checker_{false};
   std::atomic<bool> is_started_{false};

@@ -117,5 +117,19 @@ TEST(ArchiveTurnAfterAFence, AsksOnceForANewBase) {
   EXPECT_FALSE(turn.take_need_for_base());
 }
 
+TEST(ArchiveTurnInADispute, AsksForANewBaseAtItsBeginningAndAtItsEnd) {
+  ArchiveTurn turn(MemberId(1), 0);
+  const auto needs_base_after = [&](std::uint64_t changes) {
+    const ArchiveReport report{.dispute_changes = changes};
+    turn.heard(MemberId(2), *read_archive_report(to_json(report)), 1);
+    return turn.take_need_for_base();
+  };
+  EXPECT_FALSE(needs_base_after(0));
+  EXPECT_TRUE(needs_base_after(1));
+  EXPECT_FALSE(needs_base_after(1));
+  EXPECT_TRUE(needs_base_after(2));
+  EXPECT_FALSE(needs_base_after(0)) << "the member has restarted";
+}
+
 }  // namespace
 }  // namespace etcd::member

@@ -128,10 +128,20 @@ def test_keeps_the_fence_across_a_restart(cluster: Cluster, ours: Path) -> None:
     assert not value(m3), "the restart has lifted the fence"
 
 
+def archived_value(cluster: Cluster, archive: Path) -> str:
+    """Restores the archive on the spare host of restore_three()."""
+    spare = cluster.hosts[3]
+    member = f"--name={spare.name}", f"--initial-cluster={initial_cluster('http', [4])}"
+    spare.run("etcdutl", "archive", "restore", archive, "--data-dir", spare.data_dir, *member)
+    spare.start()
+    cluster.client.revision(spare)
+    return value(spare)
+
+
 def test_replaces_the_archive_of_a_wrong_writer(cluster: Cluster, ours: Path) -> None:
     """The wrong member leads and writes the archive until the third one makes a majority."""
     m1, m2, m3 = restore_three(cluster, ours, "old", "wrong")
-    archive, spare = cluster.work / "archive", cluster.hosts[3]
+    archive = cluster.work / "archive"
     m3.start_with(f"--archive-to={archive}")
     m2.start()
     cluster.client.revision(m3)
@@ -140,11 +150,30 @@ def test_replaces_the_archive_of_a_wrong_writer(cluster: Cluster, ours: Path) ->
     m1.start_with(f"--archive-to={archive}")
     expect_only_m3_to_differ(cluster)
     eventually("there is a second base", lambda: len(list(archive.rglob("base.json"))) >= 2)
-    member = f"--name={spare.name}", f"--initial-cluster={initial_cluster('http', [4])}"
-    spare.run("etcdutl", "archive", "restore", archive, "--data-dir", spare.data_dir, *member)
-    spare.start()
-    cluster.client.revision(spare)
-    assert value(spare) == "right", "the archive has kept the wrong state"
+    assert archived_value(cluster, archive) == "right", "the archive has kept the wrong state"
+
+
+@pytest.mark.parametrize("was_there", [True, False], ids=["witness", "latecomer"])
+def test_replaces_the_archive_after_a_dispute(
+    cluster: Cluster, ours: Path, was_there: bool
+) -> None:
+    """The wrong member writes the archive, and goes down before a majority can fence it."""
+    m1, m2, m3 = restore_three(cluster, ours, "old", "wrong")
+    archive = cluster.work / "archive"
+    m3.start_with(f"--archive-to={archive}")
+    m2.start_with(f"--archive-to={archive}")
+    cluster.client.revision(m3)
+    cluster.make_leader(m3)
+    eventually("m3 stores a base", lambda: m3.count_lines("stored a copy of the db"))
+    wait_for_metric(cluster, m2, "etcdpp_digest_disputed 1")
+    cluster.client.write(m3)
+    wait_for_metric(cluster, m2, "etcdpp_archive_shared 1")  # It has heard of the writer.
+    m3.stop()
+    writer = m2 if was_there else m1
+    m1.start_with(f"--archive-to={archive}")
+    cluster.make_leader(writer)
+    eventually("there is a new base", lambda: writer.count_lines("stored a copy of the db"))
+    assert archived_value(cluster, archive) == "right", "the archive has kept the wrong state"
 
 
 def test_fences_a_member_with_another_old_revision(cluster: Cluster, ours: Path) -> None:

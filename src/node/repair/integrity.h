@@ -67,6 +67,11 @@ class Integrity {
     (reason == Leaving::kForRepair ? leaves_for_repair_ : leaves_to_continue_alone_) = is_leaving;
   }
 
+  // In a dispute, the members differ and no majority shows which is right.
+  void note_dispute_change() { ++dispute_changes_; }
+  // Returns how often a dispute has begun or ended.
+  std::uint64_t dispute_changes() const { return dispute_changes_; }
+
   Condition condition() const;
   // A fenced member serves no clients and takes no part in raft. It costs one atomic load.
   bool is_fenced() const { return is_fenced_.load(std::memory_order_relaxed); }
@@ -77,6 +82,7 @@ class Integrity {
   mutable std::mutex mutex_;
   std::optional<Fault> fault_;
   std::atomic<bool> is_fenced_ = false;
+  std::atomic<std::uint64_t> dispute_changes_ = 0;
   std::atomic<bool> leaves_for_repair_ = false;
   std::atomic<bool> leaves_to_continue_alone_ = false;
 };
