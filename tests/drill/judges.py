@@ -22,6 +22,7 @@ NO_REFUSAL = "a restore is not refused where only one answer is possible"
 FULL_DISK = "a member whose disk is full keeps running"
 STAGED = "edited settings take effect only when the service starts the member"
 
+SNAPSHOT_LINE = "applied incoming Raft snapshot"
 EXCHANGE_TIMEOUT_S = 10  # A member that exchanges its database has none for a moment.
 
 
@@ -71,6 +72,7 @@ class LastCopyJudge:
         self.client, self.hosts, self.ours, self.repair = client, hosts, ours, repair
         self.holdings: dict[Disk, Holdings] = {}
         self.consented: set[Disk] = set()
+        self.earlier_snapshots: dict[Host, int] = {}  # Those of the rounds before this one.
         self.starts_seen: dict[Host, int] = {}
 
     def refresh(self) -> set[int]:
@@ -87,7 +89,8 @@ class LastCopyJudge:
 
     def has_trusted_a_snapshot(self, host: Host) -> bool:
         """--repair=never is consent to any snapshot of a leader, as in etcd."""
-        return self.repair == "never" and host.count_lines("restored snapshot") > 0
+        earlier = self.earlier_snapshots.get(host, 0)
+        return self.repair == "never" and host.count_lines(SNAPSHOT_LINE) > earlier
 
     def look(self) -> None:
         before = {disk: holdings.sound_writes for disk, holdings in self.holdings.items()}
@@ -123,6 +126,10 @@ class LastCopyJudge:
         """The operator gives up the data of these disks. This lasts until the round ends."""
         self.look()
         self.consented.update(disks)
+
+    def end_consent(self) -> None:
+        self.consented.clear()
+        self.earlier_snapshots = {host: host.count_lines(SNAPSHOT_LINE) for host in self.hosts}
 
     def watch(self, timeout_s: float, condition: Callable[[], object]) -> str | None:
         """Keeps looking until the condition holds. After the timeout, returns why it does not."""

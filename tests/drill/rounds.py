@@ -178,7 +178,7 @@ def end_round(site: Site) -> None:
     site.copies.look()
     for key in lost:
         del site.client.acknowledged[key]
-    site.copies.consented.clear()
+    site.copies.end_consent()
     site.client.highest_revision = site.client.revision(site.members[0])
     site.note(f"the cluster is whole, with {len(acknowledged) - len(lost)} of {len(acknowledged)}")
 
