@@ -238,13 +238,21 @@ std::int64_t ArchiveSide::step_log(std::int64_t now_ns) {
   is_checker_.store(turn_->is_checker() && !is_fenced);
   writer_->set_turn(turn_->is_writer() && !is_fenced);
   const std::int64_t next_ns = writer_->step();
-  if (const auto writing = writer_->writing()) {
-    const std::uint64_t changes = node_->integrity().dispute_changes();
-    const bool has_disputed = std::exchange(dispute_changes_, changes) != changes;
-    if (turn_->take_need_for_base() || has_disputed) writer_->base_lost(writing->chain.id);
-  }
+  replace_doubtful_base();
   // Clients write as soon as there is a leader, so the archive begins soon after the election.
   return leader == MemberId(0) ? std::min(next_ns, now_ns + kLookForLeaderNs) : next_ns;
+}
+
+// A writer that begins anew finds the old base again, until the new one is stored.
+void ArchiveSide::replace_doubtful_base() {
+  const auto writing = writer_->writing();
+  if (!writing) return;
+  const std::uint64_t settled = node_->integrity().settled_disputes();
+  const bool has_settled = std::exchange(settled_disputes_, settled) != settled;
+  const bool has_doubt = turn_->take_need_for_base() || has_settled;
+  if (!writing->base) return;
+  if (has_doubt) doubtful_base_ = writing->base->folder;
+  if (writing->base->folder == doubtful_base_) writer_->base_lost(writing->chain.id);
 }
 
 void ArchiveSide::ask_others(const cluster::View& view) {
@@ -274,7 +282,7 @@ ArchiveReport ArchiveSide::report() const {
           .behind_ms = static_cast<std::int64_t>(writer_->lag_seconds() * 1000),
           .writers = writers_->to_report(node_->status().applied),
           .wrote_wrong_state = node_->integrity().is_fenced(),
-          .dispute_changes = node_->integrity().dispute_changes(),
+          .settled_disputes = node_->integrity().settled_disputes(),
           .base = writing && writing->base ? writing->base->folder : ""};
 }
 

@@ -59,6 +59,7 @@ class ArchiveSide : public apply::DeltaSink {
   void check_sharing(std::int64_t now_ns);
   archive::Position position();
   std::int64_t step_log(std::int64_t now_ns);
+  void replace_doubtful_base();
   void ask_others(const cluster::View& view);
   ArchiveReport report() const;
   std::unique_ptr<archive::LogWriter> make_writer();
@@ -89,7 +90,9 @@ class ArchiveSide : public apply::DeltaSink {
   archive::Question<Status> barrier_{[this](auto done) { node_->read_barrier(std::move(done)); },
                                      [this] { log_thread_.wakeup().notify(); }};
   bool has_caught_up_ = false;
-  std::uint64_t dispute_changes_ = 0;  // This member had so many when it last wrote.
+  std::uint64_t settled_disputes_ = 0;  // This member had so many when it last wrote.
+  std::string doubtful_base_;           // This base may have another member's state.
+
   std::shared_ptr<ArchiveTurn> turn_;  // Questions in flight share it.
   std::atomic<bool> is_checker_{false};
   std::atomic<bool> is_started_{false};

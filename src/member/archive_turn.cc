@@ -28,7 +28,7 @@ std::string to_json(const ArchiveReport& report) {
   base::JsonWriter json;
   json.begin_object().field("writing", report.is_writing);
   json.field("behindMilliseconds", report.behind_ms).field_if("base", report.base);
-  if (report.dispute_changes > 0) json.field("disputeChanges", report.dispute_changes);
+  if (report.settled_disputes > 0) json.field("settledDisputes", report.settled_disputes);
   write_fields(report.writers, json.field_if("wroteWrongState", report.wrote_wrong_state));
   return json.end_object().str() + "\n";
 }
@@ -39,7 +39,7 @@ std::optional<ArchiveReport> read_archive_report(std::string_view json) {
   if (!reader || !reader->read("writing", report.is_writing)) return std::nullopt;
   if (!reader->read("behindMilliseconds", report.behind_ms)) return std::nullopt;
   if (!reader->read("wroteWrongState", report.wrote_wrong_state)) return std::nullopt;
-  if (!reader->read("disputeChanges", report.dispute_changes)) return std::nullopt;
+  if (!reader->read("settledDisputes", report.settled_disputes)) return std::nullopt;
   if (!reader->read("base", report.base)) return std::nullopt;
   // Earlier releases report no writers.
   report.writers = archive::read_writer_list(json).value_or(archive::WriterList());
@@ -50,7 +50,7 @@ void ArchiveTurn::heard(MemberId member, const ArchiveReport& report, std::int64
   const std::lock_guard lock(mutex_);
   Heard& heard = heard_.try_emplace(member, Heard{{}, now_ns, now_ns}).first->second;
   if (report.wrote_wrong_state && !heard.report.wrote_wrong_state) needs_base_ = true;
-  if (report.dispute_changes > heard.report.dispute_changes) needs_base_ = true;
+  if (report.settled_disputes > heard.report.settled_disputes) needs_base_ = true;
   heard = {report, now_ns, heard.first_ns};
 }
 

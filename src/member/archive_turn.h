@@ -29,8 +29,8 @@ struct ArchiveReport {
   archive::WriterList writers = {};
   // The member is fenced and has written before, so the archive may end with a wrong state.
   bool wrote_wrong_state = false;
-  // Integrity::dispute_changes(). In a dispute, a writer may continue the log of another state.
-  std::uint64_t dispute_changes = 0;
+  // While members differed, the writer may have continued the log of another state.
+  std::uint64_t settled_disputes = 0;
   std::string base = {};  // The folder of the copy of the db that its log continues, if it writes.
 };
 std::string to_json(const ArchiveReport& report);
@@ -47,7 +47,7 @@ class ArchiveTurn {
   bool is_writer() const { return is_writer_; }
   // The last in the order that has an archive: one that stands by, unless it is alone.
   bool is_checker() const { return is_checker_; }
-  // Returns true once after a member has reported `wrote_wrong_state` or more `dispute_changes`.
+  // Returns true once after a member has reported `wrote_wrong_state` or more `settled_disputes`.
   // The writer then needs a new copy of the db.
   bool take_need_for_base();
   // Returns the `base` of another member that writes; an empty text if there is none.

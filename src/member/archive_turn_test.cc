@@ -117,10 +117,10 @@ TEST(ArchiveTurnAfterAFence, AsksOnceForANewBase) {
   EXPECT_FALSE(turn.take_need_for_base());
 }
 
-TEST(ArchiveTurnInADispute, AsksForANewBaseAtItsBeginningAndAtItsEnd) {
+TEST(ArchiveTurnAfterADispute, AsksOnceForANewBase) {
   ArchiveTurn turn(MemberId(1), 0);
-  const auto needs_base_after = [&](std::uint64_t changes) {
-    const ArchiveReport report{.dispute_changes = changes};
+  const auto needs_base_after = [&](std::uint64_t disputes) {
+    const ArchiveReport report{.settled_disputes = disputes};
     turn.heard(MemberId(2), *read_archive_report(to_json(report)), 1);
     return turn.take_need_for_base();
   };

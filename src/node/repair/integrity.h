@@ -68,9 +68,8 @@ class Integrity {
   }
 
   // In a dispute, the members differ and no majority shows which is right.
-  void note_dispute_change() { ++dispute_changes_; }
-  // Returns how often a dispute has begun or ended.
-  std::uint64_t dispute_changes() const { return dispute_changes_; }
+  void note_settled_dispute() { ++settled_disputes_; }
+  std::uint64_t settled_disputes() const { return settled_disputes_; }
 
   Condition condition() const;
   // A fenced member serves no clients and takes no part in raft. It costs one atomic load.
@@ -82,7 +81,7 @@ class Integrity {
   mutable std::mutex mutex_;
   std::optional<Fault> fault_;
   std::atomic<bool> is_fenced_ = false;
-  std::atomic<std::uint64_t> dispute_changes_ = 0;
+  std::atomic<std::uint64_t> settled_disputes_ = 0;
   std::atomic<bool> leaves_for_repair_ = false;
   std::atomic<bool> leaves_to_continue_alone_ = false;
 };
