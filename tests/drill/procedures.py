@@ -83,6 +83,11 @@ def rejoin(site: Site, host: Host, serving: list[Host]) -> bool:
     """Returns False where the manual says to replace the member instead."""
     if not site.execute(host, "etcdutl", "rejoin", str(host.data_dir), "--yes")[0]:
         return False
+    return follow_rejoin(site, host, serving)
+
+
+def follow_rejoin(site: Site, host: Host, serving: list[Host]) -> bool:
+    """Starts a host that has consent, and does what the manual says if it keeps waiting."""
     host.start()
     try:
         wait_for_voter(site, COMMAND, host, serving)
@@ -99,8 +104,7 @@ def rejoin(site: Site, host: Host, serving: list[Host]) -> bool:
         site.note(f"{host.name} knows only former URLs; the operator sets ETCD_JOIN")
         host.stop()
         site.set_join(host)
-        host.start()
-        wait_for_voter(site, COMMAND, host, serving)
+        return follow_rejoin(site, host, serving)
     return True
 
 
