@@ -250,6 +250,12 @@ def stage(site: Site, hosts: list[Host]) -> None:
         site.install(host, site.programs[kind])
 
 
+def can_outvote_one(site: Site) -> bool:
+    """Other programs take no side when digests differ, so they can deny ours a majority."""
+    ours = sum(host.program == site.ours for host in site.members)
+    return ours == len(site.members) or ours - 1 > len(site.members) // 2
+
+
 def restore_in_turn(site: Site, _: list[Host]) -> None:
     """A playbook restores host by host with etcd's flags, and stops at an unhealthy host."""
     site.note("a playbook restores a snapshot host by host")
@@ -274,6 +280,9 @@ def restore_in_turn(site: Site, _: list[Host]) -> None:
     try:
         check_restored(site, backup, first_new_key, site.members[-1:])
     except Violation as violation:
+        if not can_outvote_one(site):
+            site.note("the restore is undone, as in etcd")
+            return
         detail = f"each host was restored and became healthy, but {violation.detail}"
         raise Violation(COMMAND, detail) from violation
 
