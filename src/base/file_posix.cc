@@ -22,6 +22,7 @@
 
 #include "base/file.h"
 #include "base/go_text.h"
+#include "base/system_call.h"
 
 namespace etcd::base {
 
@@ -30,30 +31,6 @@ namespace {
 constexpr mode_t kFileMode = 0600;
 constexpr mode_t kFolderMode = 0700;
 constexpr int kMapFlags = MAP_SHARED | MAP_NORESERVE;
-
-Errc code_of(int error_number) {
-  switch (error_number) {
-    case ENOENT: return Errc::kNotExist;
-    case EEXIST: return Errc::kExists;
-    case ENOSPC:
-    case EDQUOT: return Errc::kNoSpace;
-    default: return Errc::kIo;
-  }
-}
-
-tl::unexpected<Error> system_error(int error_number, const char* call, const std::string& path) {
-  return fail(code_of(error_number), std::string(call) + " " + path + ": " + error_text(error_number));
-}
-tl::unexpected<Error> system_error(const char* call, const std::string& path) { return system_error(errno, call, path); }
-
-// Calls `call` until it is not interrupted by a signal.
-template <typename Call>
-auto retry_interrupted(Call call) {
-  for (;;) {
-    const auto result = call();
-    if (result >= 0 || errno != EINTR) return result;
-  }
-}
 
 class PosixMapping : public Mapping {
  public:
@@ -219,9 +196,7 @@ Status PosixFile::allocate(std::uint64_t size) {
   // Only what is new: XFS and ZFS want space for all that is asked for, whether or not it has blocks already.
   const auto begin = static_cast<off_t>(current), length = static_cast<off_t>(size - current);
   if (retry_interrupted([&] { return ::fallocate(descriptor_, 0, begin, length); }) == 0) return {};
-  // Sandboxes refuse the call or lack it.
-  const bool is_missing = errno == EOPNOTSUPP || errno == ENOSYS || errno == EPERM;
-  return is_missing ? truncate(size) : system_error("fallocate", path_);
+  return lacks_fallocate(errno) ? truncate(size) : system_error("fallocate", path_);
 }
 
 Result<std::uint64_t> PosixFile::size() {

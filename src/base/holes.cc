@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "base/go_text.h"
+#include "base/system_call.h"
 
 namespace etcd::base {
 
@@ -19,11 +19,6 @@ struct Hole {
   off_t offset = 0;
   off_t length = 0;
 };
-
-tl::unexpected<Error> failure(int error_number, const std::string& call, const std::string& path) {
-  const Errc code = error_number == ENOSPC ? Errc::kNoSpace : Errc::kIo;
-  return fail(code, call + " " + path + ": " + error_text(error_number));
-}
 
 std::vector<Hole> find_holes(int descriptor, off_t size) {
   std::vector<Hole> holes;
@@ -39,7 +34,7 @@ std::vector<Hole> find_holes(int descriptor, off_t size) {
 
 Status allocate_holes_of(int descriptor, const std::string& path) {
   struct stat file {};
-  if (::fstat(descriptor, &file) != 0) return failure(errno, "fstat", path);
+  if (::fstat(descriptor, &file) != 0) return system_error("fstat", path);
   // To lseek, allocated space that was never written is a hole, too.
   if (file.st_blocks * S_BLKSIZE >= file.st_size) return {};
   const std::vector<Hole> holes = find_holes(descriptor, file.st_size);
@@ -48,14 +43,13 @@ Status allocate_holes_of(int descriptor, const std::string& path) {
   std::uint64_t bytes = 0;
   for (const Hole& hole : holes) bytes += static_cast<std::uint64_t>(hole.length);
   struct statvfs volume {};
-  if (::fstatvfs(descriptor, &volume) != 0) return failure(errno, "fstatvfs", path);
-  if (bytes > volume.f_bavail * volume.f_frsize) return failure(ENOSPC, "fallocate", path);
+  if (::fstatvfs(descriptor, &volume) != 0) return system_error("fstatvfs", path);
+  if (bytes > volume.f_bavail * volume.f_frsize) return system_error(ENOSPC, "fallocate", path);
 
   for (const Hole& hole : holes) {
-    while (::fallocate(descriptor, FALLOC_FL_KEEP_SIZE, hole.offset, hole.length) != 0) {
-      if (errno == EOPNOTSUPP || errno == ENOSYS || errno == EPERM) return {};
-      if (errno != EINTR) return failure(errno, "fallocate", path);
-    }
+    const int result = retry_interrupted(
+        [&] { return ::fallocate(descriptor, FALLOC_FL_KEEP_SIZE, hole.offset, hole.length); });
+    if (result != 0) return lacks_fallocate(errno) ? Status() : system_error("fallocate", path);
   }
   return {};
 }
@@ -64,7 +58,7 @@ Status allocate_holes_of(int descriptor, const std::string& path) {
 
 Status allocate_holes(const std::string& path) {
   const int descriptor = ::open(path.c_str(), O_RDWR | O_CLOEXEC);
-  if (descriptor < 0) return failure(errno, "open", path);
+  if (descriptor < 0) return system_error("open", path);
   Status allocated = allocate_holes_of(descriptor, path);
   ::close(descriptor);
   return allocated;
