@@ -28,7 +28,7 @@ std::string to_json(const ArchiveReport& report) {
   base::JsonWriter json;
   json.begin_object().field("writing", report.is_writing);
   json.field("behindMilliseconds", report.behind_ms).field_if("base", report.base);
-  if (report.settled_disputes > 0) json.field("settledDisputes", report.settled_disputes);
+  json.field_if("settledDisputes", report.settled_disputes);
   write_fields(report.writers, json.field_if("wroteWrongState", report.wrote_wrong_state));
   return json.end_object().str() + "\n";
 }
