@@ -11,6 +11,21 @@
 
 namespace etcd::restore {
 
+namespace {
+
+Result<std::optional<StoredChange>> first_change_from(const bolt::ReadTx& db, Revision revision) {
+  TRY_ASSIGN(const auto keys, db.bucket(bolt::schema::kKey));
+  if (!keys) return std::nullopt;
+  bolt::Cursor cursor = keys->cursor();
+  const bool is_found = cursor.seek(mvcc::RevisionKey(RevisionPair{revision, 0}).view());
+  TRY(cursor.status());
+  if (!is_found) return std::nullopt;
+  TRY_ASSIGN(const mvcc::ChangeId id, mvcc::parse_revision_key(cursor.key()));
+  return StoredChange{id, std::string(cursor.value())};
+}
+
+}  // namespace
+
 std::vector<MemberId> DbState::member_ids() const {
   std::vector<MemberId> ids;
   ids.reserve(members.size());
@@ -35,6 +50,7 @@ Result<DbState> read_db_state(base::FileSystem& files, const std::string& path) 
   TRY_ASSIGN(const apply::DbMeta meta, apply::read_db_meta(db));
   TRY_ASSIGN(const Revision revision, mvcc::newest_revision(db));
   DbState state{.revision = std::max(revision, Revision(1)), .index = meta.index};
+  state.last_write = first_change_from(db, revision).value_or(std::nullopt);
   state.is_of_35 = !meta.storage_version || cluster::runs_below(meta.storage_version, 6);
   TRY(db.for_each(schema::kMembers, [&](std::string_view, std::string_view json) -> Status {
     TRY_ASSIGN(cluster::Member member, cluster::parse_member(json));

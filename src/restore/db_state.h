@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -9,13 +10,21 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "cluster/bootstrap.h"
+#include "mvcc/revision_key.h"
 
 namespace etcd::restore {
 
 using MemberList = std::vector<cluster::InitialMember>;
 
+struct StoredChange {
+  mvcc::ChangeId id = {};
+  std::string kv = {};  // The encoded KeyValue.
+};
+
 struct DbState {
   Revision revision = {};
+  // The first change of that revision; nothing if it is compacted or damaged.
+  std::optional<StoredChange> last_write = {};
   LogIndex index = {};
   std::uint64_t auth_revision = 0;  // It grows with each change of users and roles.
   std::vector<cluster::Member> members = {};

@@ -129,10 +129,19 @@ class ArchiveRestoreRun {
                                     command_with(world_.command_line, flags));
   }
 
+  Status check_has_replaced_writes() {
+    const Revision revision = replaced_->state.revision;
+    const std::string number = std::to_string(revision.value);
+    if (revision > options_.source.goal.revision) return lacks("is at revision " + number);
+    TRY_ASSIGN(const auto all, archive_->histories());
+    const auto has_left = replaced_->has_left(*options_.source.history, all, archive_->store());
+    if (!has_left) warn_of_uncompared_data(has_left.error());
+    return has_left.value_or(false) ? lacks("has another write at revision " + number) : Status();
+  }
+
   // These come before the long work.
   Status check_revisions() {
-    if (is_said_to_be_newest() && replaced_->state.revision > options_.source.goal.revision)
-      TRY(lacks("is at revision " + std::to_string(replaced_->state.revision.value)));
+    if (is_said_to_be_newest()) TRY(check_has_replaced_writes());
     if (host_.needed_bump(options_.new_revision).empty()) return {};
     return fail(host_.lowering_error(options_.new_revision, flags_for_all()));
   }

@@ -1,18 +1,28 @@
 #include "utl/replaced_member.h"
 
 #include <algorithm>
+#include <optional>
+#include <string>
 
 #include "apply/state_machine.h"
 #include "archive/member_db.h"
+#include "archive/past.h"
 #include "archive/succession.h"
 #include "bolt/read_file.h"
 #include "datadir/staging.h"
+#include "mvcc/changes.h"
 #include "node/v2_data.h"
 #include "wal/log_contents.h"
 
 namespace etcd::utl {
 
 namespace {
+
+std::optional<restore::StoredChange> last_write_of(const mvcc::ReadView& view) {
+  const auto change = mvcc::changes(view, view.revision(), view.revision()).next();
+  if (!change) return std::nullopt;
+  return restore::StoredChange{change->id, std::string(change->kv)};
+}
 
 // After a crash, the last writes are only in the WAL, and so are some of etcd 3.5's changes of the
 // members. This applies them in memory.
@@ -34,6 +44,7 @@ Result<restore::DbState> state_after_log(base::FileSystem& files, const datadir:
     if (entry.index <= std::max(last, stored.index)) TRY(machine->apply(entry, {}));
   }
   return restore::DbState{.revision = machine->store().revision(),
+                          .last_write = last_write_of(machine->store().state()),
                           .index = machine->applied(),
                           .auth_revision = machine->auth().revision(),
                           .members = machine->cluster_view()->members};
@@ -52,6 +63,24 @@ Result<ReplacedMember> read_member(base::FileSystem& files, const datadir::Paths
   return member;
 }
 
+// Returns false if the history's log lacks that place.
+Result<bool> has_other_change(const archive::History& history, const restore::StoredChange& own,
+                              archive::Store& store) {
+  std::optional<bool> differs;
+  const auto compare = [&](const mvcc::Change& archived, const archive::Moment&) -> Status {
+    if (archived.id.revision != own.id.revision) return {};
+    differs = archived.id != own.id || archived.kv != own.kv;
+    return fail(Errc::kCanceled, "the change is found");
+  };
+  const Revision revision = own.id.revision.main;
+  const Status read = archive::past_changes(
+      store, history,
+      {.after = {.revision = Revision(revision.value - 1)}, .last = {.revision = revision}},
+      {.change = compare});
+  if (!differs) TRY(read);
+  return differs.value_or(false);
+}
+
 }  // namespace
 
 bool ReplacedMember::is_older_than(const restore::DbState& backup) const {
@@ -59,6 +88,18 @@ bool ReplacedMember::is_older_than(const restore::DbState& backup) const {
   const std::vector<MemberId> ids = backup.member_ids();
   const auto is_in_backup = [&](MemberId id) { return std::ranges::count(ids, id) > 0; };
   return state.index < backup.index && std::ranges::any_of(state.member_ids(), is_in_backup);
+}
+
+Result<bool> ReplacedMember::has_left(const archive::History& history,
+                                      const std::vector<archive::HistoryPtr>& all,
+                                      archive::Store& store) const {
+  if (!state.last_write || history.cluster != cluster) return false;
+  for (const archive::HistoryPtr& one : all) {
+    if (one->cluster != cluster || archive::end_of(*one).revision < state.revision) continue;
+    TRY_ASSIGN(const bool differs, has_other_change(*one, *state.last_write, store));
+    if (!differs) return false;
+  }
+  return true;
 }
 
 Result<ReplacedMember> read_replaced_member(base::FileSystem& files, const datadir::Paths& paths) {

@@ -2,7 +2,10 @@
 #pragma once
 
 #include <cstdint>
+#include <vector>
 
+#include "archive/history.h"
+#include "archive/store.h"
 #include "base/file.h"
 #include "base/ids.h"
 #include "base/result.h"
@@ -19,6 +22,10 @@ struct ReplacedMember {
 
   // Indexes can be compared only within one cluster, which the ids of its members show.
   bool is_older_than(const restore::DbState& backup) const;
+  // Whether `history` has another write in the place of the member's last, as after its disk was
+  // set back, and no other history in `all` can have that write. Errors: those of `store`.
+  Result<bool> has_left(const archive::History& history,
+                        const std::vector<archive::HistoryPtr>& all, archive::Store& store) const;
 };
 
 // If the member is just restored, this reads what that restore has set aside, as far as it is still

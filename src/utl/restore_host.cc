@@ -113,7 +113,7 @@ void RestoreHost::read_replaced() {
   auto read = read_replaced_member(world_.files, paths);
   was_in_use_ = !read && read.error().code == Errc::kLocked;
   if (!read && !was_in_use_ && read.error().code != Errc::kNotExist)
-    cli::note("Warning: the old data cannot be compared with the backup: " + text_of(read.error()));
+    warn_of_uncompared_data(read.error());
   if (!read) return;
   replaced_ = std::move(*read);
   replacement_.successor_mark = replaced_->successor_mark;
@@ -225,6 +225,10 @@ void RestoreHost::report(const std::vector<std::string>& data_folders, Report& r
   if (!settings_.restore.wal_folder.empty()) wal_folders = {settings_.restore.wal_folder};
   warn_unless_among("ETCD_DATA_DIR", data_folders);
   warn_unless_among("ETCD_WAL_DIR", wal_folders);
+}
+
+void warn_of_uncompared_data(const Error& error) {
+  cli::note("Warning: the old data cannot be compared with the backup: " + text_of(error));
 }
 
 void report_new_cluster(const cluster::Bootstrap& cluster, Revision revision, Report& report) {

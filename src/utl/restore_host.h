@@ -72,6 +72,8 @@ class RestoreHost {
   std::vector<datadir::Kept> kept_;
 };
 
+void warn_of_uncompared_data(const Error& error);
+
 // One line, which is equal on all hosts exactly if they form one cluster.
 void report_new_cluster(const cluster::Bootstrap& cluster, Revision revision, Report& report);
 

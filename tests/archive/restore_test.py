@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -105,6 +106,52 @@ def test_refuses_to_call_an_older_state_the_newest(
     sh(f"{line} --to 2")
     sh.refuses(line, "but this member's data")
     sh.exits(0, printed_command(refusal), "Warning: this is not the state")
+
+
+def write_and_set_back(cluster: Cluster, host: Host) -> None:
+    host.stop()
+    earlier = cluster.copy_disk(host.disk)
+    host.start()
+    for key in "abc":
+        put(host, key)
+    host.stop()
+    host.disk.copy_from(earlier)
+
+
+@pytest.mark.parametrize("end", [Host.stop, Host.crash], ids=["in-the-db", "in-the-wal"])
+@pytest.mark.parametrize("change", [None, "put a other", "put a value; etcdctl del a"])
+def test_notices_writes_on_a_disk_that_was_set_back(
+    cluster: Cluster, ours: Path, change: str | None, end: Callable[[Host], None]
+) -> None:
+    [host] = bootstrap(cluster, ours)
+    sh = Shell(host)
+    write_and_set_back(cluster, host)
+    host.configure(ARCHIVE_TO=None)
+    host.start()
+    cluster.client.revision(host)
+    sh(f"etcdctl {change or 'put a value'}")  # Without a change, it repeats the archived write.
+    end(host)
+    line = on(host, f"archive restore {cluster.work}/archive")
+    if change is None:
+        assert "Warning" not in sh.exits(0, line, "Restored revision 5").text
+        return
+    refusal = sh.refuses(line, "but this member's data has another write at revision")
+    assert not list(host.disk.data.glob("before-*"))
+    sh.exits(0, printed_command(refusal), "Warning: this is not the state")
+
+
+def test_replaces_an_archived_history_without_a_refusal(cluster: Cluster, ours: Path) -> None:
+    [host] = bootstrap(cluster, ours)
+    sh = Shell(host)
+    write_and_set_back(cluster, host)
+    host.start()
+    cluster.client.revision(host)
+    sh("etcdctl put other value")
+    sh.retry(on(host, "archive log"), "other")
+    host.stop()
+    choices = sh.refuses(on(host, "archive restore"), "choose one")
+    older, _ = re.findall(r"--history \w+", choices)
+    sh.exits(0, on(host, f"archive restore {older}"), "Restored revision 5")
 
 
 def test_refuses_to_lower_the_revision(cluster: Cluster, ours: Path) -> None:

@@ -16,7 +16,6 @@ from drill.judges import COMMAND, NO_REFUSAL, ONE_CLUSTER, Violation, describe
 from drill.site import Backup, Site
 
 ARCHIVE_DELAY_S = 4  # The manual promises about a second.
-ROLLBACK_DELAY_S = 10  # A member waits so long to catch up with an archive that is ahead of it.
 MANUAL_BUMP = ("--bump-revision", "3000000000", "--mark-compacted")
 MAX_ATTEMPTS = 5
 
@@ -182,7 +181,7 @@ def restore_archive(site: Site) -> None:
         return
     site.note("restore the archive on all hosts")
     backup, first_recent_key = present_state(site, "newest"), next(site.client.serials)
-    site.wait(ARCHIVE_DELAY_S + (ROLLBACK_DELAY_S if site.has_forked else 0))
+    site.wait(ARCHIVE_DELAY_S)
     is_sound = stop_for_restore(site)
     recent = {k: w for k, w in site.client.acknowledged.copy().items() if k > first_recent_key}
     stored = search([host.disk.db for host in site.members]).sound_writes()
@@ -195,6 +194,8 @@ def restore_archive(site: Site) -> None:
     has_warned = "--accept-less" in restore.words
     if is_sound and not has_warned:
         restore.backup = replace(backup, writes=backup.writes | recent)
+    if has_warned and site.has_forked:  # The hosts' history may be missing as a whole.
+        restore.backup = replace(backup, writes={})
     finish_restore(site, restore)
     keys = site.read(COMMAND, site.members)
     if is_sound and has_warned and not site.settings.churn and stored <= set(keys):
