@@ -225,6 +225,24 @@ def test_rejoins_a_forced_member_whose_settings_name_no_peer(
     cluster.client.expect(m1, later)
 
 
+def test_rejoins_from_another_cluster_id_with_one_known_peer(
+    cluster: Cluster, hosts: list[Host]
+) -> None:
+    """Only the list of m1 names m2, without which m3 finds no quorum to remove its old id."""
+    m1, m2, m3 = hosts
+    keys = bootstrap(cluster)
+    crash(m1, m2, m3)
+    m3.disk.wipe()
+    m3.configure(INITIAL_CLUSTER=initial_cluster("http", [1, 3]), INITIAL_CLUSTER_STATE="new")
+    m3.start()
+    eventually("m3 has its own cluster id", lambda: m3.count_lines("starting etcd server") > 1)
+    m3.stop()
+    start(m1, m2)
+    consent(m3)
+    m3.start()
+    cluster.client.expect(m3, keys + cluster.client.write_many(m2, 1))
+
+
 def test_exits_if_restored_beside_the_old_members(cluster: Cluster, hosts: list[Host]) -> None:
     m1, _, m3 = hosts
     bootstrap(cluster, JOIN=peer_urls(3))

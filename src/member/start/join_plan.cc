@@ -186,6 +186,14 @@ bool consists_of_own_peers(const JoinFacts& facts, const PeerProbe& list) {
 
 }  // namespace
 
+bool is_of_wanted_cluster(const PeerProbe& probe, const RepairNote& note,
+                          const std::vector<std::string>& peer_urls) {
+  if (!note.pending || note.cluster == ClusterId(0) || probe.cluster == note.cluster) return true;
+  return note.has_consent() && std::ranges::any_of(probe.members, [&](const auto& member) {
+           return node::has_any_url(member, peer_urls);
+         });
+}
+
 Step plan_join(const JoinFacts& facts, const Probes& probes) {
   if (auto wait = check_own_urls(facts, probes)) return std::move(*wait);
   const ClusterId own = facts.note.pending ? facts.note.cluster : ClusterId(0);
@@ -194,9 +202,7 @@ Step plan_join(const JoinFacts& facts, const Probes& probes) {
   const PeerProbe* of_own_peers = nullptr;
   for (const PeerProbe& probe : probes) {
     if (probe.members.empty()) continue;
-    // A restore may have given the cluster, or this member, another cluster id.
-    const bool is_chosen = facts.note.has_consent() && find_holder(facts, probe) != nullptr;
-    if (own != ClusterId(0) && probe.cluster != own && !is_chosen) {
+    if (!is_of_wanted_cluster(probe, facts.note, facts.peer_urls)) {
       foreign = &probe;
       if (probe.is_current && consists_of_own_peers(facts, probe)) of_own_peers = &probe;
       continue;

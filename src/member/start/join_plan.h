@@ -29,6 +29,11 @@ struct JoinFacts {
   bool restores = false;                         // --restore-from
 };
 
+// Whether the peer is of the member's own cluster, or of one that lists its `peer_urls` while it
+// has consent: a restore or a bootstrap may have given either of them another cluster id.
+bool is_of_wanted_cluster(const node::PeerProbe& probe, const node::RepairNote& note,
+                          const std::vector<std::string>& peer_urls);
+
 // Returns Wait, Refuse, Bootstrap, Remove, AddLearner or Join.
 // `probes` include the member's own URLs, and must outlive the result.
 Step plan_join(const JoinFacts& facts, const Probes& probes);

@@ -7,6 +7,7 @@
 #include "datadir/kept_files.h"
 #include "datadir/staging.h"
 #include "member/start/first_join.h"
+#include "member/start/join_plan.h"
 #include "member/start/plan.h"
 #include "node/quorum/lone_start.h"
 
@@ -193,15 +194,15 @@ void Starter::take_probes(Probes probes, node::ProbeDepth depth) {
 // Returns true if a list names URLs that have not been probed yet.
 bool Starter::learn_urls(const Probes& probes) {
   const std::size_t known = urls_.size();
-  const ClusterId own = disk_.repair ? disk_.repair->note.cluster : ClusterId(0);
+  const std::vector<std::string>& own_urls = intent_.node.repair.peer_urls;
   for (const node::PeerProbe& probe : probes) {
-    if (own != ClusterId(0) && probe.cluster != own) continue;
+    if (disk_.repair && !is_of_wanted_cluster(probe, disk_.repair->note, own_urls)) continue;
     for (const cluster::Member& member : probe.members) {
       if (urls_.size() < kMaxProbedUrls)
         urls_.insert(member.peer_urls.begin(), member.peer_urls.end());
     }
   }
-  for (const std::string& url : intent_.node.repair.peer_urls) urls_.erase(url);
+  for (const std::string& url : own_urls) urls_.erase(url);
   return urls_.size() > known;
 }
 
