@@ -64,6 +64,8 @@ def add_by_hand(site: Site, host: Host, serving: list[Host]) -> None:
 
 def replace_member(site: Site, host: Host, serving: list[Host]) -> None:
     site.note(f"replace {host.name}")
+    if [one for one in (host, *serving) if one.program == site.ours] == [host]:
+        site.has_forked = True  # No other member knows which history is the cluster's own.
     site.wipe(host)
     if host.program == site.ours and site.settings.repair != "never":
         site.set_join(host)

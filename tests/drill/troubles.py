@@ -250,12 +250,12 @@ def stage(site: Site, hosts: list[Host]) -> None:
         site.install(host, site.programs[kind])
 
 
-def can_outvote_the_first(site: Site) -> bool:
+def can_fence_the_first(site: Site) -> bool:
     """Only sound members of ours take a side when digests differ, and a fence needs a majority."""
     unsound = site.trouble.disturbed | site.trouble.damaged | site.trouble.misled
     others = site.members[1:]
     votes = sum(host.program == site.ours and host not in unsound for host in others)
-    return not others or votes > len(site.members) // 2
+    return not others or (votes > len(site.members) // 2 and site.settings.repair != "never")
 
 
 def restore_in_turn(site: Site, _: list[Host]) -> None:
@@ -263,7 +263,7 @@ def restore_in_turn(site: Site, _: list[Host]) -> None:
     site.note("a playbook restores a snapshot host by host")
     backup = site.backups[-1] if site.trouble.is_present() else save_backup(site)
     site.work()
-    expects_fence = can_outvote_the_first(site)
+    expects_fence = can_fence_the_first(site)
     first_new_key = next(site.client.serials)
     bump = ["--bump-revision", str(site.client.highest_revision + 10**9), "--mark-compacted"]
     for host in site.members:
