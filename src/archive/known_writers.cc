@@ -109,6 +109,11 @@ void KnownWriters::restart(WriterId self, LogIndex applied) {
   self_ = self;
 }
 
+void KnownWriters::inherit_mark(std::uint32_t mark) {
+  std::uint32_t none = 0;
+  successor_mark_.compare_exchange_strong(none, mark);
+}
+
 void KnownWriters::distrust(WriterId writer) {
   const std::lock_guard lock(mutex_);
   const auto found = std::ranges::find(others_, writer, &KnownWriter::id);

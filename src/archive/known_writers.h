@@ -12,6 +12,7 @@
 // format.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <mutex>
 #include <string>
@@ -62,17 +63,19 @@ class KnownWriters {
 
   // `applied` is this member's index.
   WriterList to_report(LogIndex applied) const;
-  // The result changes only with the term, and when a process starts.
+  // The result changes only with the term or the mark, and when a process starts.
   WriterList to_save(Term term) const;
   // Continues as a process that has just started, with a new id.
   void restart(WriterId self, LogIndex applied);
 
   void add(const std::vector<KnownWriter>& writers);
+  // A member that has joined a restored cluster has no mark until it takes another member's.
+  void inherit_mark(std::uint32_t mark);
   // Notes that the member's db contradicts a chain that this writer was thought to vouch for.
   void distrust(WriterId writer);
 
  private:
-  const std::uint32_t successor_mark_;
+  std::atomic<std::uint32_t> successor_mark_;
   mutable std::mutex mutex_;  // It guards the members below.
   WriterId self_;
   std::vector<KnownWriter> others_;  // Their number is bounded; the highest index comes first.

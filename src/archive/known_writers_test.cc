@@ -34,6 +34,12 @@ TEST(KnownWriters, VouchesForNoChangeIfTheDataHasRunWithoutTheList) {
   EXPECT_EQ(later.vouches_up_to(chain_by(1)), LogIndex(1));
 }
 
+TEST(KnownWriters, InheritsOnlyTheFirstMark) {
+  KnownWriters writers(1, {}, LogIndex(0), kTerm);
+  for (const std::uint32_t mark : {0U, 7U, 0U, 9U}) writers.inherit_mark(mark);
+  EXPECT_EQ(writers.to_save(kTerm).successor_mark, 7U);
+}
+
 TEST(KnownWriters, KeepsALongLivedLeaderBesideAMemberThatRestartsOften) {
   KnownWriters writers(1, {}, LogIndex(0), kTerm);
   for (WriterId id = 100; id < 1100; ++id)

@@ -266,8 +266,11 @@ void ArchiveSide::ask_others(const cluster::View& view) {
       if (!answer || answer->status != 200) return;
       const auto report = read_archive_report(answer->body);
       if (!report) return;
+      if (writers) {
+        writers->inherit_mark(report->writers.successor_mark);
+        writers->add(report->writers.writers);
+      }
       turn->heard(id, *report, clock.monotonic_ns());
-      if (writers) writers->add(report->writers.writers);
     };
     peers_.ask({.urls = member.peer_urls,
                 .target = std::string(kPagePath),

@@ -88,6 +88,28 @@ def test_needs_no_choice_after_restores_in_a_row(cluster: Cluster, ours: Path) -
     assert "needs a choice" not in sh(on(host, "archive check"))
 
 
+@pytest.mark.parametrize("founder_archive", ["archive", "elsewhere"])
+def test_needs_no_choice_if_a_later_member_begins_a_history(
+    cluster: Cluster, ours: Path, founder_archive: str
+) -> None:
+    """That member writes the restored cluster's first chain, or is restored from other URLs."""
+    [founder] = bootstrap(cluster, ours)
+    put(founder, "mistake")
+    line = f"archive restore {cluster.work}/archive --to 2"
+    founder.configure(ARCHIVE_TO=str(cluster.work / founder_archive))
+    restore_all([founder], line)
+    joiner = cluster.new_host(ours)
+    joiner.configure(JOIN=founder.peer_url, INITIAL_CLUSTER_STATE="existing")
+    joiner.start()
+    Shell(founder).retry("etcdctl member list", f"{joiner.client_url}, false")
+    cluster.make_leader(joiner)
+    put(joiner, "second")
+    joiner.stop()
+    founder.stop()
+    restore_all([joiner], f"{line} --initial-cluster {joiner.name}={joiner.peer_url}")
+    put(joiner, "third")
+
+
 @pytest.mark.parametrize("change", ["put late value", "role add late"])
 def test_refuses_to_call_an_older_state_the_newest(
     cluster: Cluster, ours: Path, change: str
