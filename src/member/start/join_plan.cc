@@ -24,10 +24,9 @@ bool is_this_process(const JoinFacts& facts, const PeerProbe& probe) {
   return probe.state && probe.state->process == facts.process;
 }
 
-const cluster::Member* find_holder(const JoinFacts& facts, const PeerProbe& list) {
-  const auto found = std::ranges::find_if(list.members, [&](const cluster::Member& member) {
-    return node::has_any_url(member, facts.peer_urls);
-  });
+const cluster::Member* find_holder(const std::vector<std::string>& urls, const PeerProbe& list) {
+  const auto found = std::ranges::find_if(
+      list.members, [&](const cluster::Member& member) { return node::has_any_url(member, urls); });
   return found == list.members.end() ? nullptr : &*found;
 }
 
@@ -75,11 +74,11 @@ cluster::Bootstrap bootstrap_as(const cluster::Member& self, const PeerProbe& li
 // so every other voter has to confirm that the id has never been used.
 Step plan_without_quorum(const JoinFacts& facts, const Probes& probes, const PeerProbe& list) {
   const step::Wait wait{"the cluster has no quorum; if it is lost for good, see 'etcdutl recover'"};
-  const cluster::Member* const holder = find_holder(facts, list);
+  const cluster::Member* const holder = find_holder(facts.peer_urls, list);
   if (facts.note.pending || holder == nullptr) return wait;
   const auto confirms = [&](const PeerProbe& probe) {
     if (probe.members.empty()) return has_no_entries(facts, probe);
-    const cluster::Member* const there = find_holder(facts, probe);
+    const cluster::Member* const there = find_holder(facts.peer_urls, probe);
     return probe.members.size() == list.members.size() && there != nullptr &&
            there->id == holder->id && there->client_urls.empty();
   };
@@ -136,7 +135,7 @@ bool describes_another_cluster(const JoinFacts& facts, const PeerProbe& list) {
 
 Step plan_with_quorum(const JoinFacts& facts, const Probes& probes, const PeerProbe& list) {
   if (!list.is_compatible()) return refuse("incompatible with current running cluster");
-  const cluster::Member* const holder = find_holder(facts, list);
+  const cluster::Member* const holder = find_holder(facts.peer_urls, list);
   const RepairNote& note = facts.note;
   for (const cluster::Member& member : list.members) {
     if (!note.pending || member.id != note.member || &member == holder) continue;
@@ -189,9 +188,7 @@ bool consists_of_own_peers(const JoinFacts& facts, const PeerProbe& list) {
 bool is_of_wanted_cluster(const PeerProbe& probe, const RepairNote& note,
                           const std::vector<std::string>& peer_urls) {
   if (!note.pending || note.cluster == ClusterId(0) || probe.cluster == note.cluster) return true;
-  return note.has_consent() && std::ranges::any_of(probe.members, [&](const auto& member) {
-           return node::has_any_url(member, peer_urls);
-         });
+  return note.has_consent() && find_holder(peer_urls, probe) != nullptr;
 }
 
 Step plan_join(const JoinFacts& facts, const Probes& probes) {
