@@ -77,6 +77,11 @@ WriterId KnownWriters::self() const {
   return self_;
 }
 
+std::uint32_t KnownWriters::successor_mark() const {
+  const std::lock_guard lock(mutex_);
+  return successor_mark_;
+}
+
 LogIndex KnownWriters::vouches_up_to(ChainId chain) const {
   const std::lock_guard lock(mutex_);
   if (writer_of(chain) == self_) return kMaxIndex;
@@ -109,9 +114,10 @@ void KnownWriters::restart(WriterId self, LogIndex applied) {
   self_ = self;
 }
 
-void KnownWriters::inherit_mark(std::uint32_t mark) {
-  std::uint32_t none = 0;
-  successor_mark_.compare_exchange_strong(none, mark);
+void KnownWriters::hear(const WriterList& report) {
+  add(report.writers);
+  const std::lock_guard lock(mutex_);
+  if (successor_mark_ == 0) successor_mark_ = report.successor_mark;
 }
 
 void KnownWriters::distrust(WriterId writer) {

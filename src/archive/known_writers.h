@@ -12,7 +12,6 @@
 // format.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <mutex>
 #include <string>
@@ -57,7 +56,7 @@ class KnownWriters {
   KnownWriters(WriterId self, WriterList saved, LogIndex committed, Term term);
 
   WriterId self() const;
-  std::uint32_t successor_mark() const { return successor_mark_; }
+  std::uint32_t successor_mark() const;
   // Returns kMaxIndex for a live writer, and 0 for an unknown one.
   LogIndex vouches_up_to(ChainId chain) const;
 
@@ -69,14 +68,14 @@ class KnownWriters {
   void restart(WriterId self, LogIndex applied);
 
   void add(const std::vector<KnownWriter>& writers);
-  // A member that has joined a restored cluster has no mark until it takes another member's.
-  void inherit_mark(std::uint32_t mark);
+  // Adds another member's writers. A member that has joined a restored cluster takes its mark, too.
+  void hear(const WriterList& report);
   // Notes that the member's db contradicts a chain that this writer was thought to vouch for.
   void distrust(WriterId writer);
 
  private:
-  std::atomic<std::uint32_t> successor_mark_;
   mutable std::mutex mutex_;  // It guards the members below.
+  std::uint32_t successor_mark_;
   WriterId self_;
   std::vector<KnownWriter> others_;  // Their number is bounded; the highest index comes first.
 };

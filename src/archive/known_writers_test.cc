@@ -36,7 +36,7 @@ TEST(KnownWriters, VouchesForNoChangeIfTheDataHasRunWithoutTheList) {
 
 TEST(KnownWriters, InheritsOnlyTheFirstMark) {
   KnownWriters writers(1, {}, LogIndex(0), kTerm);
-  for (const std::uint32_t mark : {0U, 7U, 0U, 9U}) writers.inherit_mark(mark);
+  for (const std::uint32_t mark : {0U, 7U, 0U, 9U}) writers.hear({.successor_mark = mark});
   EXPECT_EQ(writers.to_save(kTerm).successor_mark, 7U);
 }
 

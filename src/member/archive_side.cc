@@ -266,10 +266,7 @@ void ArchiveSide::ask_others(const cluster::View& view) {
       if (!answer || answer->status != 200) return;
       const auto report = read_archive_report(answer->body);
       if (!report) return;
-      if (writers) {
-        writers->inherit_mark(report->writers.successor_mark);
-        writers->add(report->writers.writers);
-      }
+      if (writers) writers->hear(report->writers);
       turn->heard(id, *report, clock.monotonic_ns());
     };
     peers_.ask({.urls = member.peer_urls,

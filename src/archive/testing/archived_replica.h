@@ -80,7 +80,7 @@ class ArchivedReplica {
 
   // Takes the report of another member of the cluster.
   void hear(ArchivedReplica& other) {
-    writers_->add(other.writers_->to_report(other.replica.machine().applied()).writers);
+    writers_->hear(other.writers_->to_report(other.replica.machine().applied()));
   }
   bolt::ReadTx read_db() {
     flush();
