@@ -89,7 +89,7 @@ def rejoin(site: Site, host: Host, serving: list[Host]) -> bool:
 
 
 def follow_rejoin(site: Site, host: Host, serving: list[Host]) -> bool:
-    """Starts a host that has consent, and does what the manual says if it keeps waiting."""
+    """Starts a host that has consent, and does what the manual says if it waits or exits."""
     host.start()
     try:
         wait_for_voter(site, COMMAND, host, serving)
@@ -100,12 +100,16 @@ def follow_rejoin(site: Site, host: Host, serving: list[Host]) -> bool:
         if "but this member's data to" in reason:
             site.note(f"{host.name} has the data of an unrelated cluster, and keeps waiting")
             return False
-        have_moved = not any(other.peer_url in settings for other in serving)
-        if not have_moved or "no member of the cluster answers" not in reason:
+        is_lonely = "no member of the cluster answers" in reason or "knows of no other" in reason
+        if is_lonely and not any(other.peer_url in settings for other in serving):
+            site.note(f"{host.name} knows only former URLs; the operator sets ETCD_JOIN")
+            site.set_join(host)
+        elif "describes a new cluster" in reason and "existing" not in settings:
+            site.note(f"{host.name} refuses to join with the state new; the operator corrects it")
+            host.configure(INITIAL_CLUSTER_STATE="existing")
+        else:
             raise
-        site.note(f"{host.name} knows only former URLs; the operator sets ETCD_JOIN")
         host.stop()
-        site.set_join(host)
         return follow_rejoin(site, host, serving)
     return True
 
