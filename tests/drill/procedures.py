@@ -62,10 +62,15 @@ def add_by_hand(site: Site, host: Host, serving: list[Host]) -> None:
     site.insist(guide, *promote, done="can only promote a learner member\n")
 
 
+def expect_new_history(site: Site, host: Host, serving: list[Host]) -> None:
+    """Go's members cannot tell a new member which history of the archive is the cluster's own."""
+    if [one for one in (host, *serving) if one.program == site.ours] == [host]:
+        site.has_forked = True
+
+
 def replace_member(site: Site, host: Host, serving: list[Host]) -> None:
     site.note(f"replace {host.name}")
-    if [one for one in (host, *serving) if one.program == site.ours] == [host]:
-        site.has_forked = True  # No other member knows which history is the cluster's own.
+    expect_new_history(site, host, serving)
     site.wipe(host)
     if host.program == site.ours and site.settings.repair != "never":
         site.set_join(host)
@@ -183,6 +188,7 @@ def replace(site: Site) -> None:
 def grow(site: Site) -> None:
     serving, host = list(site.members), site.new_member(site.ours)
     site.note(f"add {host.name}")
+    expect_new_history(site, host, serving)
     host.configure(INITIAL_CLUSTER_STATE="existing")
     if site.chance.random() < 0.7:
         site.set_join(host)
