@@ -43,7 +43,7 @@ Result<cluster::V2Store> read_v2_store(base::FileSystem& files, const std::strin
 
 void take_members_of_35(apply::StateMachine& machine, const wal::Snapshot& snapshot,
                         Result<cluster::V2Store> store) {
-  if (!store || !machine.has_unreliable_members() || snapshot.index > machine.applied()) return;
+  if (!store || snapshot.index > machine.applied()) return;
   machine.continue_log_at({.conf_state = {}, .index = snapshot.index, .term = snapshot.term});
   machine.take_members(std::move(*store));
 }

@@ -18,7 +18,7 @@ namespace etcd::node {
 Result<cluster::V2Store> read_v2_store(base::FileSystem& files, const std::string& snap_folder,
                                        const wal::Snapshot& snapshot);
 
-// In a cluster of etcd 3.5, gives the machine the members of `store`, which is as of `snapshot`.
+// For a db of etcd 3.5: gives the machine the members of `store`, which is as of `snapshot`.
 // The caller then applies all entries after `snapshot`, also those that the db has.
 void take_members_of_35(apply::StateMachine& machine, const wal::Snapshot& snapshot,
                         Result<cluster::V2Store> store);

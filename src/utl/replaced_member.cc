@@ -38,8 +38,11 @@ Result<restore::DbState> state_after_log(base::FileSystem& files, const datadir:
   TRY_ASSIGN(const bolt::ReadTx db, bolt::read_file(files, paths.db));
   TRY_ASSIGN(const auto machine, apply::StateMachine::open(db, {}));
   if (log.term_at(stored.index) != machine->applied_term()) return stored;
-  node::take_members_of_35(*machine, log.snapshot,
-                           node::read_v2_store(files, paths.snap, log.snapshot));
+  // The cluster's version does not show this: it is 3.0 until all members have answered.
+  if (stored.is_of_35) {
+    node::take_members_of_35(*machine, log.snapshot,
+                             node::read_v2_store(files, paths.snap, log.snapshot));
+  }
   for (const raft::Entry& entry : log.entries) {
     if (entry.index <= std::max(last, stored.index)) TRY(machine->apply(entry, {}));
   }

@@ -172,6 +172,24 @@ def test_restores_over_a_db_of_35_that_lacks_a_promotion(cluster: Cluster, older
     first.refuses(second.peer_url, "etcdutl", *restore, "--settings-from", first.settings_file)
 
 
+def test_restores_over_a_db_of_35_in_a_cluster_without_a_version(
+    cluster: Cluster, older: Older
+) -> None:
+    hosts = [cluster.new_host(older("3.5.16")) for _ in range(3)]
+    first, second, _ = hosts
+    for host in hosts:
+        host.configure(INITIAL_CLUSTER=initial_cluster(cluster.scheme, (h.number for h in hosts)))
+    for host in (first, second):
+        host.start()
+    wait_for_version(first, "3.0.0")
+    first.run("etcdctl", "snapshot", "save", "snapshot")
+    member, moved = cluster.member_id(second), second.peer_url.replace(":2380", ":2382")
+    cluster.client.call(first, "cluster/member/update", {"ID": member, "peerURLs": [moved]})
+    first.stop()
+    restore = ["snapshot", "restore", "snapshot", "--bump-revision", "1000", "--mark-compacted"]
+    first.refuses(moved, "etcdutl", *restore, "--settings-from", first.settings_file)
+
+
 @pytest.mark.parametrize("is_mixed", [False, True])
 def test_counts_the_voters_that_35_adds_beside_an_updated_learner(
     cluster: Cluster, ours: Path, older: Older, is_mixed: bool

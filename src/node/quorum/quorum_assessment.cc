@@ -23,7 +23,8 @@ Result<Survivors> describe_stopped_member(const bolt::ReadTx& db, const wal::Log
     return fail(Errc::kInvalid, "the WAL lacks the last entry that the database has applied, " +
                                     std::to_string(machine->applied().value));
   }
-  take_members_of_35(*machine, log.snapshot, std::move(v2_store));
+  if (machine->has_unreliable_members())
+    take_members_of_35(*machine, log.snapshot, std::move(v2_store));
   const LogIndex committed = std::max(log.hard_state.commit, machine->applied());
   for (const raft::Entry& entry : log.entries) {
     if (entry.index <= committed) TRY(machine->apply(entry, {}));
