@@ -136,6 +136,9 @@ def stop_for_restore(site: Site) -> bool:
 
 def finish_restore(site: Site, restore: Restore) -> None:
     first_new_key, highest_revision = next(site.client.serials), site.client.highest_revision
+    have_moved = not any(host.peer_url in restore.backup.members for host in site.members)
+    if have_moved and not restore.is_sound:
+        site.has_forked = True  # Without the old data, this looks like a trial on spare hosts.
     for host in site.members:
         host.start()
     site.expect(ONE_CLUSTER, "the restored hosts are one cluster", site.is_whole)
