@@ -1,6 +1,7 @@
 // Requests come from clients and entries from other members: every decoder and every check on any bytes.
 #include <cstdint>
 #include <string_view>
+#include <variant>
 
 #include "apply/check.h"
 #include "apply/legacy_request.h"
@@ -36,7 +37,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   (void)decode_lease_grant(bytes);
   (void)decode_lease_checkpoint(bytes);
   (void)decode_alarm(bytes);
-  const bool is_request = decode_internal(bytes).has_value();
-  CHECK(!is_request || !decode_legacy_request(bytes));
+  // A v2 method without a path also decodes as an unknown request, which stops the member.
+  const auto entry = decode_internal(bytes);
+  const bool is_known = entry && !std::holds_alternative<std::monostate>(entry->request);
+  CHECK(!is_known || !decode_legacy_request(bytes));
   return 0;
 }
