@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
 from pathlib import Path
@@ -115,13 +116,15 @@ def test_notices_a_copy_that_ran_without_archive(sh: Shell, server: Server) -> N
     """The copy's list of writers is from before the crash, and its log has grown since."""
     server.start_with_copy("data")
     server.put("common")
+    index = json.loads(sh("etcdctl endpoint status -w json"))[0]["Status"]["raftIndex"]
     server.host.crash()
     assert '"live":true' in sh("cat data/member/archive.json")
     sh("cp -a data copy")
     server.start_archiving("data")
     server.put("original")
     server.stop()
-    assert re.search('{"id":"[0-9a-f]*","index":5}', sh("cat data/member/archive.json"))
+    writers = json.loads(sh("cat data/member/archive.json"))["writers"]
+    assert index in [writer["index"] for writer in writers]
     server.start("copy")
     for key in ("one", "two", "three", "four"):
         sh(f"etcdctl put {key} value")
