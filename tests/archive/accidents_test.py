@@ -226,7 +226,9 @@ def test_restores_a_small_db_from_much_history(sh: Shell, server: Server) -> Non
     assert "Restored revision 42 " in sh(f"{RESTORE} new")
     sh(f"{RESTORE} from-copy --copy copy")
     for data_dir in ("new", "from-copy"):
-        assert (server.host.root / data_dir / "member/snap/db").stat().st_size < 4_000_000
+        # The quota counts this size. The file may be longer, by free space at its end.
+        status = json.loads(sh(f"etcdutl snapshot status {data_dir}/member/snap/db -w json"))
+        assert status["totalSize"] < 4_000_000
     server.start("new")
     assert sh("etcdctl get key --print-value-only") == value
 
