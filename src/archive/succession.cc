@@ -79,8 +79,10 @@ HistoryPtr last_successor(const HistoryPtr& history, const std::vector<HistoryPt
 
 bool is_live(const History& history, const std::vector<HistoryPtr>& all, std::int64_t now_ms) {
   const std::int64_t end_ms = end_of(history).time_ms;
+  // The history's own first base may bear a later time than the changes that follow it.
   const auto began_later = [&](const HistoryPtr& one) {
-    return beginning_of(*one).time_ms > end_ms && lineage_of(*one, all) == lineage_of(history, all);
+    return one.get() != &history && beginning_of(*one).time_ms > end_ms &&
+           lineage_of(*one, all) == lineage_of(history, all);
   };
   return now_ms - end_ms < kMaxSilence.count() && std::ranges::none_of(all, began_later);
 }

@@ -102,6 +102,19 @@ TEST_F(SuccessionTest, ListsTheChoicesByTimeAndMarksTheLiveOne) {
   EXPECT_EQ(text.find(" (live)"), text.size() - 7) << text;
 }
 
+TEST_F(SuccessionTest, SeesALiveHistoryWhoseBaseIsNewerThanItsLog) {
+  add(0xc, 0, {1, 100, 100});
+  const LogFile file{.from = LogIndex(5),
+                     .to = LogIndex(6),
+                     .revision = Revision(2),
+                     .time_ms = 99'000,
+                     .writer = 1};
+  store_.objects[log_name(catalog().front(), file)] = {};
+  const std::vector<HistoryPtr> all = find_histories(store_, catalog()).value();
+  ASSERT_EQ(end_of(*all.at(0)).time_ms, file.time_ms);
+  EXPECT_TRUE(is_live(*all.at(0), all, 101'000));
+}
+
 // The release has made this mark for chain 100000000 at index 5.
 TEST_F(SuccessionTest, ReadsTheMarksOfTheLastRelease) {
   add(0xc, 0, {50, 100, 200});
