@@ -1,12 +1,11 @@
 #include "utl/opened_archive.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
 #include <optional>
+#include <random>
 #include <system_error>
 #include <thread>
 #include <utility>
@@ -151,7 +150,9 @@ std::string OpenedArchive::temporary_db_path() {
   std::error_code is_missing;  // An image may have nothing but the program.
   std::filesystem::path folder = std::filesystem::temp_directory_path(is_missing);
   if (is_missing) folder = "/tmp";  // The error names it if a file is needed.
-  return folder / ("etcdutl-" + std::to_string(::getpid()) + ".db");
+  // Containers that share the folder have equal process ids.
+  std::random_device random;
+  return folder / ("etcdutl-" + cluster::to_hex(std::uint64_t{random()} << 32 | random()) + ".db");
 }
 
 std::int64_t wall_ms() {

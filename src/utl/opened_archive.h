@@ -46,7 +46,7 @@ class OpenedArchive {
   // Calls `read` as archive::read_with_fallback() does, and warns of what was skipped.
   Result<archive::Source> read(const archive::Source& source,
                                const std::function<Status(const archive::PastState&)>& read) const;
-  // A file that commands may use for a copy of the db.
+  // Returns a new name for a copy of the db.
   static std::string temporary_db_path();
 
   archive::Store& store() const { return *store_; }

@@ -135,6 +135,17 @@ def test_notices_a_copy_that_ran_without_archive(sh: Shell, server: Server) -> N
     sh.refuses(f"{RESTORE} new", "several histories")
 
 
+def test_reads_from_containers_that_share_a_temporary_folder(sh: Shell, server: Server) -> None:
+    """Each command is process 1 of its container."""
+    server.start("data")
+    sh("etcdctl put key value")
+    server.stop()
+    server.start_with_copy("data")
+    server.stop()
+    get = f"TMPDIR=$PWD unshare --pid --fork {GET} key --at newest"
+    assert sh(f"seq 100 | xargs -P8 -I{{}} env {get}").split() == ["value"] * 100
+
+
 def test_refills_a_disk_that_is_mounted_late(sh: Shell, server: Server) -> None:
     sh("mkdir archive")
     server.start_with_copy("data")
