@@ -160,6 +160,8 @@ def test_replaces_the_archive_after_a_dispute(
     """The wrong member writes the archive, and goes down before a majority can fence it."""
     m1, m2, m3 = restore_three(cluster, ours, "old", "wrong")
     archive = cluster.work / "archive"
+    # The first leader stores the base, so m2 must not win the first election.
+    m2.configure(ELECTION_TIMEOUT="5000", INITIAL_ELECTION_TICK_ADVANCE="false")
     m3.start_with(f"--archive-to={archive}")
     m2.start_with(f"--archive-to={archive}")
     cluster.client.revision(m3)
