@@ -34,6 +34,14 @@ def remove(site: Site, guide: Host, member: Json) -> None:
         raise Violation(COMMAND, f"the removed member {member['peerURLs']} is still listed")
 
 
+def keep_only(site: Site, guide: Host, hosts: list[Host]) -> None:
+    """Removes each member that has the URL of none of these hosts."""
+    urls = [host.peer_url for host in hosts]
+    for member in listed(site, guide):
+        if member["peerURLs"][0] not in urls:
+            remove(site, guide, member)
+
+
 def wait_for_voter(site: Site, judge: str, host: Host, serving: list[Host]) -> None:
     def is_voter() -> bool:
         answer = site.client.call_once(serving[0], "cluster/member/list", {"linearizable": True})
@@ -47,10 +55,8 @@ def wait_for_voter(site: Site, judge: str, host: Host, serving: list[Host]) -> N
 
 def add_by_hand(site: Site, host: Host, serving: list[Host]) -> None:
     """etcd adds no member while another is down, so all absent members are removed first."""
-    guide, urls = serving[0], [other.peer_url for other in serving]
-    for member in listed(site, guide):
-        if member["peerURLs"][0] not in urls:
-            remove(site, guide, member)
+    guide = serving[0]
+    keep_only(site, guide, serving)
     add = ["member", "add", host.name, "--learner", "--peer-urls", host.peer_url]
     site.insist(guide, *add, done="Peer URLs already exists")
     added = [member for member in listed(site, guide) if member["peerURLs"] == [host.peer_url]]

@@ -12,7 +12,7 @@ from drill.copies import search
 from drill.judges import MAJORITY, ONE_CLUSTER, Violation, agreed_keys, describe
 from drill.mistakes import MISTAKES, check_staged
 from drill.plan import Event, Plan
-from drill.procedures import LOSSLESS, LOSSY, bring_back, continue_alone
+from drill.procedures import LOSSLESS, LOSSY, bring_back, continue_alone, keep_only
 from drill.restores import restore_snapshot, save_backup
 from drill.site import Site, Trouble, names
 from drill.troubles import TROUBLES
@@ -115,6 +115,7 @@ def choose_a_history(site: Site) -> None:
     for host in site.others(side or [best]):
         host.crash()
     if side and site.copies.watch(5, lambda: agrees(site, side)) is None:
+        keep_only(site, best, site.members)  # That history may list a host that has left since.
         bring_back(site, side)
         return
     for host in site.members:
