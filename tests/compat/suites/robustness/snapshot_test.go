@@ -4,13 +4,17 @@ package robustness
 
 import (
 	"context"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"go.etcd.io/etcd/tests/v3/framework/e2e"
 	"go.etcd.io/etcd/tests/v3/robustness/failpoint"
+	"go.etcd.io/etcd/tests/v3/robustness/identity"
+	"go.etcd.io/etcd/tests/v3/robustness/report"
 	"go.etcd.io/etcd/tests/v3/robustness/scenarios"
 	"go.uber.org/zap"
 )
@@ -27,14 +31,41 @@ var snapshotFaults = []failpoint.Failpoint{
 	isolateMinority,
 }
 
+// crashAfterWALRelease sets the failpoint only when the partition has ended. Our member reaches it
+// after each snapshot of its own, and the suite cannot isolate a member that has crashed already.
+type crashAfterWALRelease struct{ failpoint.Failpoint }
+
+func (crashAfterWALRelease) Inject(
+	ctx context.Context, t *testing.T, _ *zap.Logger, cluster *e2e.EtcdProcessCluster,
+	_ time.Time, _ identity.Provider,
+) ([]report.ClientReport, error) {
+	const untilSnapshot = true
+	follower := cluster.Procs[(cluster.WaitLeader(t)+1)%len(cluster.Procs)]
+	if err := failpoint.Blackhole(ctx, t, follower, cluster, untilSnapshot); err != nil {
+		return nil, err
+	}
+	if err := follower.Failpoints().SetupHTTP(ctx, "raftAfterWALRelease", "panic"); err != nil {
+		return nil, err
+	}
+	// Wait also reports the exit code of the crash as an error.
+	if err := follower.Wait(ctx); ctx.Err() != nil {
+		return nil, fmt.Errorf("the member has not crashed: %w", err)
+	}
+	return nil, follower.Start(ctx)
+}
+
 // runAndCheck takes the place of the suite's testRobustness. It also fails if a fault that is about
 // snapshots has not made the isolated member install one.
 func runAndCheck(
 	ctx context.Context, t *testing.T, logger *zap.Logger,
 	scenario scenarios.TestScenario, cluster *e2e.EtcdProcessCluster,
 ) {
+	needsSnapshot := slices.Contains(snapshotFaults, scenario.Failpoint)
+	if scenario.Failpoint == failpoint.RaftAfterWALReleasePanic {
+		scenario.Failpoint = crashAfterWALRelease{scenario.Failpoint}
+	}
 	testRobustness(ctx, t, logger, scenario, cluster)
-	if slices.Contains(snapshotFaults, scenario.Failpoint) {
+	if needsSnapshot {
 		proof := installedSnapshot(cluster)
 		if proof == "" {
 			t.Fatal("no isolated member has installed its leader's snapshot")
