@@ -48,7 +48,8 @@ func (crashAfterWALRelease) Inject(
 		return nil, err
 	}
 	// Wait also reports the exit code of the crash as an error.
-	if err := follower.Wait(ctx); ctx.Err() != nil {
+	err := follower.Wait(ctx)
+	if err != nil && !strings.Contains(err.Error(), "unexpected exit code") {
 		return nil, fmt.Errorf("the member has not crashed: %w", err)
 	}
 	return nil, follower.Start(ctx)
