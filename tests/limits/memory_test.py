@@ -85,15 +85,16 @@ def test_keeps_entries_for_a_follower_as_far_as_they_fit(cluster: Cluster, ours:
 
 
 def test_sends_whole_lists_to_slow_json_readers(cluster: Cluster, ours: Path) -> None:
+    """The lists exceed the budget. More readers would bring the member near it, and be closed."""
     [host] = cluster.bootstrap(ours, MEMORY_BUDGET=str(BUDGET))
     for number in range(10):
         put_large(host, f"a{number}")
     sh = Shell(host)
     request = json.dumps({"key": encoded(b"a"), "range_end": encoded(b"b")})
     reader = f"curl -s -d '{request}' {host.client_url}/v3/kv/range | (sleep 2; wc -c >>sizes)"
-    assert peak_beside(sh, pid_of(host), f"for _ in $(seq 24); do {reader} & done") < BUDGET
+    assert peak_beside(sh, pid_of(host), f"for _ in $(seq 12); do {reader} & done") < BUDGET
     sizes = sh("cat sizes").split()
-    assert sizes == [sizes[0]] * 24
+    assert sizes == [sizes[0]] * 12
     assert int(sizes[0]) > 13_000_000
 
 
