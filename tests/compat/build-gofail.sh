@@ -38,6 +38,6 @@ enable go.etcd.io/etcd/server/v3 "$out/server"
 enable go.etcd.io/bbolt "$out/bbolt"
 cp "$here/go.mod" "$here/go.sum" "$out"
 go mod edit -replace "go.etcd.io/etcd/server/v3=$out/server" -replace "go.etcd.io/bbolt=$out/bbolt" "$out/go.mod"
-nice go build -modfile "$out/go.mod" -trimpath -o "$out/etcd" go.etcd.io/etcd/server/v3
+nice go build -modfile "$out/go.mod" -o "$out/etcd" go.etcd.io/etcd/server/v3
 echo "$stamp" >"$out/.stamp"
 "$out/etcd" --version | sed -n 1p

@@ -28,7 +28,7 @@ for version; do
   if [[ $version == 3.4 ]]; then
     unpack_debian_package
   else
-    CGO_ENABLED=0 nice go build -C "$here/older/$version" -trimpath -o "$out/etcd-$version" \
+    CGO_ENABLED=0 nice go build -C "$here/older/$version" -o "$out/etcd-$version" \
       go.etcd.io/etcd/server/v3
   fi
 done

@@ -8,6 +8,9 @@
 # three members, or peer TLS, only because that is the framework's default;
 # common.single.test and e2e.single.test are the same suites with the default
 # changed to one member without TLS, and with more keys in TestIssue20271.
+#
+# Programs and suites share compiled packages only if their build flags agree: add -trimpath to
+# all or to none.
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -36,7 +39,7 @@ build_last_release() {
   version=$(sed -n 's|.*go.etcd.io/etcd/server/v3 v||p' "$here/last-release/go.mod" | cut -d' ' -f1)
   "$out/etcd-last-release" --version 2>/dev/null | grep -xF "etcd Version: $version" > /dev/null && return  # not -q: it would leave before all is written
   echo "building etcd $version"
-  (cd "$here/last-release" && CGO_ENABLED=0 nice go build -trimpath -o "$out/etcd-last-release" go.etcd.io/etcd/server/v3)
+  (cd "$here/last-release" && CGO_ENABLED=0 nice go build -o "$out/etcd-last-release" go.etcd.io/etcd/server/v3)
 }
 
 up_to_date() {
@@ -52,7 +55,7 @@ build_programs() {
   local item
   for item in "${programs[@]}"; do
     echo "building ${item%%=*}"
-    nice go build -trimpath -o "$out/${item%%=*}" "${item#*=}"
+    nice go build -o "$out/${item%%=*}" "${item#*=}"
   done
 }
 
@@ -61,7 +64,7 @@ build_suites() { # file name suffix, further arguments of go test
   shift
   for item in "${suites[@]}"; do
     echo "building $item$suffix"
-    nice go test -c -tags e2e "$@" -o "$out/$item$suffix" "$tests_module/$item"
+    nice go test -c -vet=off -tags e2e "$@" -o "$out/$item$suffix" "$tests_module/$item"
   done
 }
 
