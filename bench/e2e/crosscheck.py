@@ -39,7 +39,7 @@ def crosscheck_group(server: Any, _: argparse.Namespace) -> Figures:
 
 def build_tool() -> None:
     package = "go.etcd.io/etcd/v3/tools/benchmark"
-    command = ["env", "CGO_ENABLED=0", "go", "build", "-trimpath", "-o", str(TOOL), package]
+    command = ["env", "CGO_ENABLED=0", "go", "build", "-o", str(TOOL), package]
     if subprocess.run(command, cwd=ROOT / "tests/compat/benchmark", check=False).returncode != 0:
         raise SystemExit("etcd's benchmark tool cannot be built; it needs Go 1.26")
 
