@@ -111,14 +111,10 @@ class Site:
         return host
 
     def install(self, host: Host, program: Path) -> None:
-        """The last release gets the settings that docs/reference/releases.md demands for it."""
         host.program = program
         priority = self.settings.priorities[host.number % len(self.settings.priorities)]
         host.configure(LEADER_PRIORITY=str(priority) if priority else None)
-        if program == self.programs.get("release"):
-            host.configure(REPAIR="never", JOIN=None)
-        else:
-            host.configure(REPAIR=self.settings.repair)
+        host.configure(REPAIR=self.settings.repair)
 
     def set_join(self, host: Host) -> None:
         host.configure(JOIN=",".join(member.peer_url for member in self.members))
