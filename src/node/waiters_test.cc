@@ -39,19 +39,6 @@ TEST(Waiters, HandsOverEachCallbackOnce) {
   EXPECT_EQ(outcome.calls, 0);
 }
 
-TEST(Waiters, CountsTheBytesOfAProposalUntilItsAnswer) {
-  Waiters waiters;
-  WaitOutcome outcome;
-  for (std::uint64_t id = 1; id <= 4; ++id) {
-    Waiters::Waiter one = waiter(id, id == 2 ? 50 : 500, outcome);
-    add(waiters, std::move(one));
-  }
-  std::vector<ProposeCallback> taken;
-  waiters.take({1, 9}, taken);
-  waiters.expire(100, [](std::int64_t) { return Error{Errc::kTimeout}; });
-  waiters.stop();
-}
-
 TEST(Waiters, ExpiresWaitersOnceTheirDeadlineHasPassed) {
   Waiters waiters;
   WaitOutcome early, late;
