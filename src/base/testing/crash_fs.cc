@@ -398,7 +398,7 @@ Status CrashFs::link(const std::string& from, const std::string& to) {
   if (admission.fault) return admission.error("link", from);
   if (!find(from) || !folder_of(to)) return missing("link", from);
   if (!find(to)) folder_of(to)->link(name_of(to), *find(from));
-  if (file_at(from)->bytes() == file_at(to)->bytes()) return {};
+  if (file_at(from) == file_at(to) || file_at(from)->bytes() == file_at(to)->bytes()) return {};
   return error_of(Errc::kExists, "link", to, "File exists");
 }
 
