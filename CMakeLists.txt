@@ -10,12 +10,14 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test-bin)
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 find_program(CCACHE ccache)
 if(CCACHE)  # with paths as seen from here, so that clones and work trees share what they have compiled
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE})
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
+      CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})  # Precompiled headers need this sloppiness.
 endif()
 
 include(EtcdFlags)
 include(EtcdJoin)
 include(EtcdTest)
+include(EtcdPrecompile)
 include(EtcdModule)
 include(EtcdProgram)
 include(EtcdLibraries)

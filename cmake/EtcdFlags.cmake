@@ -4,12 +4,15 @@ target_include_directories(etcd_flags INTERFACE ${CMAKE_SOURCE_DIR}/src ${CMAKE_
 target_compile_options(etcd_flags INTERFACE -Wall -Wextra -Wshadow -Wconversion -Werror -fno-omit-frame-pointer)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)  # whose warning depends on what it inlines, and is often wrong
   target_compile_options(etcd_flags INTERFACE -Wno-error=maybe-uninitialized)
+  # The compiler collects its garbage at 1 GiB instead of 256 MiB, which saves time in large units.
+  add_compile_options(--param=ggc-min-heapsize=524288 --param=ggc-min-expand=100)
 endif()
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
   target_compile_options(etcd_flags INTERFACE -fsigned-char)  # as on x86-64
 endif()
 
 set(ETCD_SANITIZE "" CACHE STRING "Sanitizers for the whole build: empty, 'address,undefined' or 'thread'")
+option(ETCD_EVERY_CHECK "UBSan also makes the checks that are slow to compile" OFF)
 option(ETCD_PLANTS "Bugs can be switched on, for the simulator to find (src/base/plant.h)" OFF)
 option(ETCD_FAILPOINTS "etcd's failpoints and their HTTP endpoint, for etcd's own tests (src/base/failpoint.h)" OFF)
 option(ETCD_FUZZ "Build the libFuzzer targets (clang only)" OFF)
@@ -36,10 +39,10 @@ endif()
 if(ETCD_SANITIZE)
   add_compile_options(-fsanitize=${ETCD_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${ETCD_SANITIZE})
-  if(ETCD_SANITIZE MATCHES undefined)
-    # These checks stand at every access to a member and double the time that the build takes.
-    # ASan stops at the null and stray pointers that they would report.
-    add_compile_options(-fno-sanitize=null,alignment,object-size,vptr)
+  if(ETCD_SANITIZE MATCHES undefined AND NOT ETCD_EVERY_CHECK)
+    # These checks stand at every access to a member and at all arithmetic on pointers, and more than
+    # double the time that the build takes. ASan stops at most of the pointers that they would report.
+    add_compile_options(-fno-sanitize=null,alignment,object-size,vptr,pointer-overflow)
   endif()
 endif()
 if(ETCD_FUZZ)

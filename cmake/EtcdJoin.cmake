@@ -3,12 +3,9 @@
 #   linkage have to differ within a room for that: tools/check_names. (UNITY_BUILD of CMake includes
 #   files by their absolute path, so that no two clones could share what they have compiled.)
 option(ETCD_JOIN "Compile several source files of a room at once" ON)
-# Large groups make a build from nothing faster, and a build after a change slower.
-set(most "$ENV{ETCD_JOIN_MOST}")
-if(NOT most)
-  set(most 8)
-endif()
-set(ETCD_JOIN_MOST ${most} CACHE STRING "How many source files at most")
+# Large groups make a build from nothing faster, and a build after a change slower. Only the preset
+# `edit` has small groups, so that all whole builds share what ccache has stored.
+set(ETCD_JOIN_MOST 48 CACHE STRING "How many source files at most")
 math(EXPR etcd_join_least "${ETCD_JOIN_MOST} / 2")
 
 if(ETCD_JOIN)
@@ -32,6 +29,7 @@ function(etcd_join variable)
       list(APPEND joined ${file})
       continue()
     endif()
+    cmake_path(ABSOLUTE_PATH file)
     file(RELATIVE_PATH path ${CMAKE_SOURCE_DIR} ${file})
     list(APPEND group ${path})
     # A digest of the name says where a group ends, so that a new file changes few other groups.

@@ -20,3 +20,24 @@ function(etcd_test name)
   add_test(NAME ${name} COMMAND ${ARGN} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   set_tests_properties(${name} PROPERTIES TIMEOUT ${ETCD_TEST_TIMEOUT})
 endfunction()
+
+# etcd_test_program(name source... LIBRARIES target...): the gtest program `<name>_test`, and its test.
+function(etcd_test_program name)
+  cmake_parse_arguments(ARG "" "" "LIBRARIES" ${ARGN})
+  etcd_join(ARG_UNPARSED_ARGUMENTS)
+  add_executable(${name}_test ${ARG_UNPARSED_ARGUMENTS})
+  target_link_libraries(${name}_test PRIVATE ${ARG_LIBRARIES} etcd_test_main)
+  # Halves the time that tests take to compile; the code that they test is optimized.
+  target_compile_options(${name}_test PRIVATE -O0)
+  etcd_precompile(${name}_test tests)
+  etcd_test(${name} ${name}_test --gtest_brief=1)
+endfunction()
+
+# etcd_test_helpers(module source...): the library `etcd_<module>_testing`, for the tests of any module.
+function(etcd_test_helpers module)
+  set(sources ${ARGN})
+  etcd_join(sources)
+  add_library(etcd_${module}_testing STATIC EXCLUDE_FROM_ALL ${sources})
+  target_link_libraries(etcd_${module}_testing PUBLIC etcd_${module})
+  etcd_precompile(etcd_${module}_testing code)
+endfunction()

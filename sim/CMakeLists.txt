@@ -13,11 +13,11 @@ list(FILTER start EXCLUDE REGEX "_test\\.cc$")
 
 etcd_join(start)
 etcd_join(sources)
-etcd_join(tests)
 
 add_library(etcd_world STATIC ${sources} ${start})
 target_link_libraries(etcd_world PUBLIC
   etcd_node etcd_archive etcd_restore etcd_watch etcd_base_testing)
+etcd_precompile(etcd_world code)
 
 set(ETCD_SIM_SEEDS 60 CACHE STRING "How many worlds the test sim_seeds runs")
 
@@ -25,8 +25,6 @@ add_executable(etcd_sim main.cc)
 target_link_libraries(etcd_sim PRIVATE etcd_world)
 set_target_properties(etcd_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 
-add_executable(sim_test ${tests})
-target_link_libraries(sim_test PRIVATE etcd_world etcd_test_main)
-etcd_test(sim sim_test --gtest_brief=1)
+etcd_test_program(sim ${tests} LIBRARIES etcd_world)
 # A sample of seeds; `./dev sim` runs others, and more.
 etcd_test(sim_seeds etcd_sim --seeds 1..${ETCD_SIM_SEEDS} --quiet)

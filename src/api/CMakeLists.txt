@@ -1,5 +1,5 @@
 etcd_module(api DEPS base mvcc watch cluster apply node rpc gateway trace TEST_DEPS etcd_api_testing)
 
 # The services over a node that answers as the test tells it.
-add_library(etcd_api_testing STATIC EXCLUDE_FROM_ALL testing/fake_node.cc testing/api_rig.cc testing/auth_world.cc)
-target_link_libraries(etcd_api_testing PUBLIC etcd_api etcd_rpc_testing etcd_base_testing etcd_proto GTest::gtest)
+etcd_test_helpers(api testing/fake_node.cc testing/api_rig.cc testing/auth_world.cc)
+target_link_libraries(etcd_api_testing PUBLIC etcd_rpc_testing etcd_base_testing etcd_proto GTest::gtest)

@@ -1,5 +1,5 @@
 etcd_module(apply DEPS base raft bolt mvcc lease auth cluster TEST_DEPS etcd_apply_testing)
 
 # A state machine on a disk in memory, a naive model of it, and the language of the scripts.
-add_library(etcd_apply_testing STATIC testing/describe.cc testing/model.cc testing/scripted.cc)
-target_link_libraries(etcd_apply_testing PUBLIC etcd_apply etcd_base_testing GTest::gtest)
+etcd_test_helpers(apply testing/describe.cc testing/model.cc testing/scripted.cc)
+target_link_libraries(etcd_apply_testing PUBLIC etcd_base_testing GTest::gtest)

@@ -2,6 +2,4 @@ etcd_module(base JOIN_APART json_reader.cc DEPS LIBRARIES crypto TEST_DEPS etcd_
 target_link_libraries(etcd_base PUBLIC pthread)
 
 # What the tests of other rooms and the simulator put in the place of the machine.
-add_library(etcd_base_testing STATIC testing/crash_contents.cc testing/crash_folder.cc testing/crash_fs.cc
-            testing/script.cc)
-target_link_libraries(etcd_base_testing PUBLIC etcd_base)
+etcd_test_helpers(base testing/crash_contents.cc testing/crash_folder.cc testing/crash_fs.cc testing/script.cc)

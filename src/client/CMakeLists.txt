@@ -22,7 +22,8 @@ set_target_properties(etcdpp PROPERTIES LINKER_LANGUAGE CXX)
 # Shared libraries can contain the archive. The programs link the same objects, which are compiled
 # once: with these options, calls are still direct and functions are still inlined.
 foreach(module base tls rpc client)
-  set_target_properties(etcd_${module} PROPERTIES POSITION_INDEPENDENT_CODE ON VISIBILITY_INLINES_HIDDEN ON)
+  set_target_properties(etcd_${module} PROPERTIES POSITION_INDEPENDENT_CODE ON VISIBILITY_INLINES_HIDDEN ON
+                        DISABLE_PRECOMPILE_HEADERS ON)  # The precompiled headers do not fit these options.
   target_compile_options(etcd_${module} PRIVATE -fno-semantic-interposition)
 endforeach()
 

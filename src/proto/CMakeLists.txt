@@ -19,5 +19,8 @@ add_custom_target(proto_sources DEPENDS ${sources})
 # Generated code keeps to its own warnings, not to ours.
 add_library(etcd_proto STATIC EXCLUDE_FROM_ALL ${sources})
 target_compile_options(etcd_proto PRIVATE ${etcd_release_options})
+if(ETCD_SANITIZE)  # Optimizing would double the time to compile, and these classes are on no hot path.
+  target_compile_options(etcd_proto PRIVATE -O0)
+endif()
 target_include_directories(etcd_proto SYSTEM PUBLIC ${generated} ${Protobuf_INCLUDE_DIRS})
 target_link_libraries(etcd_proto PUBLIC protobuf Threads::Threads)

@@ -1,8 +1,8 @@
 etcd_module(rpc DEPS base tls LIBRARIES nghttp2 z TEST_DEPS etcd_rpc_testing etcd_tls_testing nghttp2 z)
 
 # Clients for tests and benchmarks.
-add_library(etcd_rpc_testing STATIC testing/h2_client.cc testing/socket_client.cc)
-target_link_libraries(etcd_rpc_testing PUBLIC etcd_rpc PRIVATE nghttp2)
+etcd_test_helpers(rpc testing/h2_client.cc testing/socket_client.cc)
+target_link_libraries(etcd_rpc_testing PRIVATE nghttp2)
 
 # What a call costs: see README.md.
 add_executable(rpc_echo EXCLUDE_FROM_ALL testing/echo_server.cc)

@@ -1,5 +1,5 @@
 etcd_module(tls DEPS base LIBRARIES ssl crypto resolv TEST_DEPS etcd_tls_testing ssl crypto)
 
 # Certificates for the tests of this room and of others.
-add_library(etcd_tls_testing STATIC testing/authority.cc testing/made.cc testing/both_ends.cc)
-target_link_libraries(etcd_tls_testing PUBLIC etcd_tls PRIVATE crypto)
+etcd_test_helpers(tls testing/authority.cc testing/made.cc testing/both_ends.cc)
+target_link_libraries(etcd_tls_testing PRIVATE crypto)

@@ -1,11 +1,6 @@
 # The thread-safe client against a real server, which the variable ETCD_BINARY names.
 file(GLOB sources CONFIGURE_DEPENDS *_test.cc)
-list(APPEND sources ${CMAKE_CURRENT_SOURCE_DIR}/fixture.cc ${CMAKE_CURRENT_SOURCE_DIR}/relay.cc)
-etcd_join(sources)
-add_executable(shared_client_test ${sources})
-target_link_libraries(shared_client_test PRIVATE etcd_client etcd_test_main)
-target_compile_options(shared_client_test PRIVATE -O0)
-etcd_test(shared_client shared_client_test --gtest_brief=1)
+etcd_test_program(shared_client ${sources} fixture.cc relay.cc LIBRARIES etcd_client)
 set(programs ${CMAKE_BINARY_DIR}/bin)
 if(CMAKE_CROSSCOMPILING_EMULATOR)
   # The programs that a test starts need the emulator, too.
