@@ -39,6 +39,9 @@ struct Config {
   bool names_successor = false;
   // A leader answers a follower's ReadIndex at once if the two are a quorum. See reads.cc.
   bool counts_the_asker = false;
+  // A leader repeats an unanswered probe after a pause, which doubles up to an election timeout.
+  // Otherwise each answer to a heartbeat repeats it, and every linearizable read is a heartbeat.
+  bool paces_probes = false;
 
   // Only tests and benchmarks set the fields below; the product runs with these defaults.
 

@@ -66,6 +66,7 @@ class Raft::Core {
   bool settle_higher_term(const Message& message);
   void answer_lower_term(const Message& message);
   void dispatch(Message message);
+  bool is_for_another_leader(const Proposal& proposal) const;
   void dispatch_as_leader(Message message);
   void dispatch_as_candidate(Message message);
   void dispatch_as_follower(Message message);
@@ -120,7 +121,7 @@ class Raft::Core {
   bool is_confirmed_by_asking(MemberId asker) const;
 
   // reconfigure.cc
-  std::optional<DropReason> propose(std::vector<ProposedEntry> entries, MemberId from);
+  std::optional<DropReason> propose(Proposal proposal, MemberId from);
   std::optional<DropReason> propose_as_leader(std::vector<ProposedEntry> entries);
   void check_conf_change(ProposedEntry& entry, LogIndex index);
   void switch_to(Members members);

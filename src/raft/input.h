@@ -19,6 +19,7 @@ struct Tick {};
 // never: whoever proposes needs an id of his own in the payload, and a deadline.
 struct Propose {
   std::vector<base::SharedBytes> data;
+  bool is_bound = false;  // A follower binds the proposal to its term: see Proposal::bound_term.
 };
 
 // As Propose, for one membership change. One that cannot follow the configuration (another is pending, joint where it must not be) becomes an

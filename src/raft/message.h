@@ -24,6 +24,9 @@ struct ProposedEntry {
 // MsgProp: append these for me. Never empty.
 struct Proposal {
   std::vector<ProposedEntry> entries;
+  // If it is not 0, only the leader of this term appends the entries, and no member forwards them.
+  // It travels as `logTerm`, which Go's raft ignores in a proposal.
+  Term bound_term = {};
   friend bool operator==(const Proposal&, const Proposal&) = default;
 };
 

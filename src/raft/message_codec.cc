@@ -135,6 +135,7 @@ struct Encoder {
 
   void operator()(const Proposal& body) const {
     MessageWriter writer(WireKind::kProp, message, out);
+    writer.number(5, body.bound_term.value);
     for (const ProposedEntry& entry : body.entries) writer.proposed(entry.type, entry.data);
   }
   void operator()(const AppendRequest& body) const {
@@ -232,6 +233,7 @@ Result<MessageBody> append_request(WireMessage& wire) {
 Result<MessageBody> proposal(WireMessage& wire) {
   if (wire.entries.empty()) return fail(Errc::kInvalid, "raftpb.Message: empty proposal");
   Proposal proposal;
+  proposal.bound_term = Term(wire.log_term);
   proposal.entries.reserve(wire.entries.size());
   for (Entry& entry : wire.entries) proposal.entries.push_back({entry.type, std::move(entry.data)});
   return proposal;

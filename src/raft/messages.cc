@@ -1,5 +1,6 @@
 // A message's way in: is it sane, what does its term say, who handles it in which role.
 
+#include "base/plant.h"
 #include "raft/core.h"
 
 namespace etcd::raft {
@@ -103,7 +104,18 @@ void Raft::Core::answer_lower_term(const Message& message) {
   }
 }
 
+// The sender proposes such entries again once it knows that their term is over.
+bool Raft::Core::is_for_another_leader(const Proposal& proposal) const {
+  if (proposal.bound_term == Term(0)) return false;
+  if (role_ != Role::kLeader) return true;
+  return proposal.bound_term != term_ && !PLANTED(appends_a_proposal_of_another_term);
+}
+
 void Raft::Core::dispatch(Message message) {
+  if (auto* const proposal = std::get_if<Proposal>(&message.body)) {
+    if (PLANTED(forwards_a_bound_proposal) && role_ != Role::kLeader) proposal->bound_term = {};
+    if (is_for_another_leader(*proposal)) return;
+  }
   if (const VoteRequest* request = std::get_if<VoteRequest>(&message.body)) return handle_vote_request(message, *request);
   switch (role_) {
     case Role::kLeader: return dispatch_as_leader(std::move(message));
@@ -139,7 +151,7 @@ void Raft::Core::dispatch_as_candidate(Message message) {
     bool late = response->kind == VoteKind::kPreVote && response->granted && message.term != term_.next();
     if (response->kind == ours && !late) poll(message.from, response->kind, response->granted);
   } else if (auto* proposal = std::get_if<Proposal>(&message.body)) {
-    propose(std::move(proposal->entries), message.from);
+    propose(std::move(*proposal), message.from);
   } else if (std::holds_alternative<TimeoutNow>(message.body)) {
     note(kDebug, "{} [term {} state {}] ignored MsgTimeoutNow from {}", config_.id, term_,
          role_name(role_), message.from);
@@ -159,7 +171,7 @@ void Raft::Core::dispatch_as_follower(Message message) {
   } else if (auto* snapshot = std::get_if<InstallSnapshot>(&message.body)) {
     handle_snapshot(from, *snapshot);
   } else if (auto* proposal = std::get_if<Proposal>(&message.body)) {
-    propose(std::move(proposal->entries), from);
+    propose(std::move(*proposal), from);
   } else if (std::holds_alternative<TransferRequest>(message.body)) {
     on(TransferLeadership{from});
   } else if (std::holds_alternative<TimeoutNow>(message.body)) {

@@ -26,6 +26,7 @@ void Inflights::clear() {
 
 void Progress::enter(ProgressState state) {
   flow_paused_ = false;
+  probe_pause_ticks_ = 0;
   pending_snapshot_ = LogIndex(0);
   state_ = state;
   inflights_.clear();
@@ -63,6 +64,13 @@ void Progress::sent_entries(std::size_t count, std::uint64_t bytes) {
   flow_paused_ = inflights_.full();
 }
 
+bool Progress::may_repeat_probe(std::uint64_t tick, std::uint64_t max_pause_ticks) {
+  if (tick < probe_repeated_tick_ + probe_pause_ticks_) return false;
+  probe_repeated_tick_ = tick;
+  probe_pause_ticks_ = std::clamp<std::uint64_t>(2 * probe_pause_ticks_, 1, max_pause_ticks);
+  return true;
+}
+
 bool Progress::acknowledge(LogIndex index) {
   if (index <= match_) return false;
   match_ = index;
@@ -81,6 +89,7 @@ bool Progress::reject(LogIndex rejected, LogIndex hint) {
     if (rejected != next_.prev()) return false;  // not the answer to the last probe
     next_ = std::max(std::min(rejected, hint.next()), match_.next());
     flow_paused_ = false;
+    probe_pause_ticks_ = 0;
   }
   sent_commit_ = std::min(sent_commit_, next_.prev());
   return true;

@@ -75,6 +75,10 @@ class Progress {
   // A probe or a full window holds back until the next heartbeat's answer (or an acknowledgement).
   void pause_flow() { flow_paused_ = true; }
   void resume_flow() { flow_paused_ = false; }
+  // Returns whether the leader waits for the answer to a probe with entries.
+  bool awaits_probe() const { return state_ == ProgressState::kProbe && flow_paused_; }
+  // Returns whether that probe may be repeated at `tick`. If so, the next pause is twice as long.
+  bool may_repeat_probe(std::uint64_t tick, std::uint64_t max_pause_ticks);
 
   // It was heard from since the last quorum check.
   bool recent_active = false;
@@ -91,6 +95,8 @@ class Progress {
   ProgressState state_ = ProgressState::kProbe;
   bool flow_paused_ = false;
   bool has_missed_snapshot_ = false;
+  std::uint64_t probe_pause_ticks_ = 0;  // 0: no probe has been repeated since the last answer.
+  std::uint64_t probe_repeated_tick_ = 0;
   Inflights inflights_;
 };
 

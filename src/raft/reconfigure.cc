@@ -29,23 +29,26 @@ void Raft::Core::on(Propose event) {
   std::vector<ProposedEntry> entries;
   entries.reserve(event.data.size());
   for (base::SharedBytes& data : event.data) entries.push_back({EntryType::kNormal, std::move(data)});
-  if (std::optional<DropReason> reason = propose(std::move(entries), config_.id)) out_.dropped.push_back(*reason);
+  const Term bound_term = event.is_bound ? term_ : Term(0);
+  if (const auto reason = propose({std::move(entries), bound_term}, config_.id))
+    out_.dropped.push_back(*reason);
 }
 
 void Raft::Core::on(ProposeConfChange event) {
   std::vector<ProposedEntry> entries;
   entries.push_back(encode_change(event.change));
-  if (std::optional<DropReason> reason = propose(std::move(entries), config_.id)) out_.dropped.push_back(*reason);
+  if (std::optional<DropReason> reason = propose({std::move(entries)}, config_.id))
+    out_.dropped.push_back(*reason);
 }
 
 // Appends as leader or passes on as follower; else says why not.
-std::optional<DropReason> Raft::Core::propose(std::vector<ProposedEntry> entries, MemberId from) {
-  if (role_ == Role::kLeader) return propose_as_leader(std::move(entries));
+std::optional<DropReason> Raft::Core::propose(Proposal proposal, MemberId from) {
+  if (role_ == Role::kLeader) return propose_as_leader(std::move(proposal.entries));
   if (role_ != Role::kFollower || leader_ == MemberId(0)) {
     note(kInfo, "{} no leader at term {}; dropping proposal", config_.id, term_);
     return DropReason::kNoLeader;
   }
-  out_.send_now.push_back({from, leader_, Term(0), Proposal{std::move(entries)}});
+  out_.send_now.push_back({from, leader_, Term(0), std::move(proposal)});
   return std::nullopt;
 }
 

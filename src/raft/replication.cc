@@ -152,7 +152,8 @@ void Raft::Core::handle_rejected(MemberId from, Progress& progress, const Append
 
 void Raft::Core::handle_heartbeat_response(MemberId from, Progress& progress, const HeartbeatResponse& response) {
   progress.recent_active = true;
-  progress.resume_flow();
+  const bool is_paced = config_.paces_probes && progress.awaits_probe();
+  if (!is_paced || progress.may_repeat_probe(ticks_, config_.election_tick)) progress.resume_flow();
   if (progress.match() < log_.last() || progress.state() == ProgressState::kProbe) send_append(from);
   std::optional<std::uint64_t> position = ReadQueue::position(response.context);
   if (!position) return;

@@ -95,6 +95,37 @@ TEST(Election, LatePreVotesOfAnEarlierRoundDoNotCount) {
   EXPECT_EQ(raft.role(), Role::kCandidate);
 }
 
+TEST(Replication, AppendsABoundProposalOnlyAsTheLeaderOfItsTerm) {
+  const auto bound_to = [](std::uint64_t term) {
+    return from(2, 0, Proposal{{{.data = bytes("a")}}, Term(term)});
+  };
+  Raft raft = leader_of_three();
+  const LogIndex last = raft.status().last;
+  raft.step(bound_to(1));
+  raft.step(bound_to(3));
+  EXPECT_EQ(raft.status().last, last);
+  raft.step(bound_to(2));
+  EXPECT_EQ(raft.status().last, last.next());
+  raft.step(from(3, 3, Heartbeat{LogIndex(1), {}}));
+  EXPECT_TRUE(of_kind<Proposal>(raft.step(bound_to(3)).send_now).empty());
+  EXPECT_EQ(of_kind<Proposal>(raft.step(bound_to(0)).send_now).size(), 1U);
+}
+
+TEST(Replication, RepeatsAnUnansweredProbeByTicksAndNotByHeartbeats) {
+  Config settings = config(1);
+  settings.paces_probes = true;
+  Raft raft = leader_of_three(settings);
+  raft.flush();
+  std::size_t probes = 0;
+  for (int tick = 0; tick < 100; ++tick) {
+    raft.step(Tick{});
+    for (int read = 0; read < 20; ++read)
+      probes += of_kind<AppendRequest>(raft.step(from(2, 2, HeartbeatResponse{})).send_now).size();
+  }
+  EXPECT_GE(probes, 10U);
+  EXPECT_LE(probes, 15U);
+}
+
 TEST(Replication, SendsEntriesBeforeTheyAreDurableHere) {
   Raft raft = leader_of_three();
   raft.step(from(2, 2, AppendAccepted{LogIndex(1)}));
