@@ -30,6 +30,7 @@ enum class Errc : std::uint8_t {
   kCanceled,
   kDeadlineExceeded,
   kNoLeader,
+  kCannotServe,  // It has had no effect, and another member may serve it. The detail says why.
   kNotLeader,
   kLeaderChanged,
   kTooManyRequests,

@@ -31,20 +31,6 @@ namespace {
 constexpr std::int64_t kDrainNs = 2'000'000'000;
 constexpr std::int64_t kTransferNs = 2'000'000'000;
 
-// Of the members that can lead, the one that has been reachable for longest; 0: there is none.
-MemberId best_successor(const peer::Peers& peers, const cluster::View& view, MemberId local) {
-  MemberId best;
-  std::int64_t since_ns = 0;
-  for (const cluster::Member& member : view.members) {
-    const std::int64_t active_ns = peers.active_since_ns(member.id);
-    const bool can_lead = member.id != local && !member.is_learner && active_ns != 0;
-    if (!can_lead || (best != MemberId(0) && active_ns >= since_ns)) continue;
-    best = member.id;
-    since_ns = active_ns;
-  }
-  return best;
-}
-
 void drain(rpc::Server& server) {
   std::promise<void> drained;
   server.drain(kDrainNs, [&] { drained.set_value(); });
@@ -361,7 +347,11 @@ void Member::transfer_leadership() {
           view->members, [](const cluster::Member& member) { return !member.is_learner; }) == 1) {
     return skip_transfer(status, " for single voting member cluster");
   }
-  const MemberId to = best_successor(peer_side_.peers(), *view, status.member_id);
+  std::promise<MemberId> best;
+  node_->rank_successors([&](const std::vector<MemberId>& ranked) {
+    best.set_value(ranked.empty() ? MemberId(0) : ranked.front());
+  });
+  const MemberId to = best.get_future().get();
   if (to == MemberId(0)) {
     return logger_.warn("failed to transfer leadership, no member answers",
                         {{"local-member-id", cluster::to_hex(status.member_id)},

@@ -14,6 +14,7 @@
 #include "base/memory_budget.h"
 #include "cluster/cluster.h"
 #include "node/disk_space/disk_state.h"
+#include "node/progress/outage.h"
 #include "node/progress/stall.h"
 #include "node/repair/digest_history.h"
 #include "node/repair/integrity.h"
@@ -71,6 +72,7 @@ struct Board {
   // view is linearizable without a question to other members.
   std::atomic<bool> reads_are_local{false};
   std::atomic<Stall> stall{Stall::kNone};
+  std::atomic<Outage> outage{Outage::kNone};
   std::atomic<std::uint64_t> leader_changes{0};
   std::atomic<std::uint64_t> late_heartbeats{0};  // etcd's counter heartbeat_send_failures
   std::atomic<std::uint64_t> proposals_failed{0};

@@ -25,6 +25,7 @@
 #include "node/lease_desk.h"
 #include "node/maintenance/index_files.h"
 #include "node/peers/survey.h"
+#include "node/progress/outage.h"
 #include "node/read_barrier.h"
 #include "raft/entries.h"
 #include "raft/input.h"
@@ -41,6 +42,7 @@ struct Proposed {
   base::SharedBytes entry;       // encoded
   std::uint64_t id = 0;          // of its waiter
   std::int64_t deadline_ns = 0;  // of the waiter
+  Requester requester = Requester::kMember;
 };
 
 // Entries in the order in which they were proposed.

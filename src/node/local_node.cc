@@ -32,6 +32,8 @@ constexpr std::uint64_t kMaxUncommittedBytes = std::uint64_t{512} << 20;
 // Reads wait for a leader until there has been none for so many election timeouts, and for one
 // more.
 constexpr std::int64_t kElectionsWithoutLeader = 3;
+// A voter campaigns within so many election timeouts after it has last heard its leader.
+constexpr std::int64_t kTimeoutsOfAnElection = 2;
 // A leader that has not run for so many ticks may have been replaced. As in etcd.
 constexpr std::int64_t kTicksOfPause = 3;
 constexpr std::chrono::milliseconds kWalSpaceRetry(200);
@@ -149,6 +151,7 @@ raft::Config raft_config(const NodeOptions& options, MemberId member) {
   config.disk_stall_ticks = kStalledElections * config.election_tick;
   config.names_successor = true;
   config.counts_the_asker = true;
+  config.paces_probes = true;
   // A proposal that has timed out does not count as a request, though it is in the log. It counts
   // here: a lone member must not fill its memory while its disk hangs.
   config.max_uncommitted_bytes = std::min(2 * log_bytes, kMaxUncommittedBytes);
@@ -323,6 +326,7 @@ Replica::Options LocalNode::replica_options() {
           .first_question = PLANTED(reuses_read_contexts_after_a_restart) ? 0 : ids_.next(),
           .leaderless_patience_ns = kElectionsWithoutLeader * options_.election_ns,
           .least_read_wait_ns = options_.election_ns,
+          .leaderless_outage_ns = kTimeoutsOfAnElection * options_.election_ns,
           .skipped_ticks = skips ? election_ticks(options_) - 2 : 0,
           .leadership = {
               .election_ticks = election_ticks(options_),
@@ -431,22 +435,26 @@ SpaceMeter::Dependencies LocalNode::meter_dependencies() {
           .logger = logger_};
 }
 
+void LocalNode::ask_for_progress(const std::vector<cluster::Member>& members,
+                                 std::chrono::nanoseconds timeout, SurveyDone done) {
+  if (options_.ask_peer) {
+    return survey(options_.ask_peer, cluster_id_, members, std::move(done),
+                  {.urls = {}, .target = std::string(kProgressPath), .timeout = timeout});
+  }
+  std::vector<MemberReport> unanswered;
+  unanswered.reserve(members.size());
+  for (const cluster::Member& member : members) unanswered.push_back({.member = member});
+  done(std::move(unanswered));
+}
+
 DiskAlarm::Dependencies LocalNode::disk_alarm_dependencies(Wakeup& wakeup) {
   const auto ask = [this](const std::vector<cluster::Member>& members, SurveyDone done) {
-    if (!options_.ask_peer) return done(std::vector<MemberReport>(members.size()));
-    survey(options_.ask_peer, cluster_id_, members, std::move(done),
-           {.urls = {},
-            .target = std::string(kProgressPath),
-            .timeout = std::chrono::nanoseconds(options_.election_ns)});
-  };
-  const auto transfer = [this](MemberId to) {
-    move_leader(to, clock_.monotonic_ns() + options_.election_ns, [](const Status&) {});
+    ask_for_progress(members, std::chrono::nanoseconds(options_.election_ns), std::move(done));
   };
   return {.board = board_,
           .wakeup = wakeup,
           .survey = ask,
           .propose = std::bind_front(&LocalNode::propose_alarm, this),
-          .transfer_lead = transfer,
           .logger = logger_};
 }
 
@@ -571,9 +579,11 @@ std::unique_ptr<LeaseQuestions> LocalNode::make_lease_questions(std::function<vo
       std::move(post), [this](LeaseBatch batch) { inboxes_.apply.push(std::move(batch)); });
 }
 
-void LocalNode::read_barrier(base::UniqueFunction<void(Status)> done) {
-  inboxes_.replica.push(ReadBarrier::Reader{
-      .deadline_ns = clock_.monotonic_ns() + options_.limits.timeout_ns, .done = std::move(done)});
+void LocalNode::read_barrier_for(Requester requester, base::UniqueFunction<void(Status)> done) {
+  inboxes_.replica.push(
+      ReadBarrier::Reader{.deadline_ns = clock_.monotonic_ns() + options_.limits.timeout_ns,
+                          .done = std::move(done),
+                          .requester = requester});
 }
 
 NodeStatus LocalNode::status() {
@@ -599,6 +609,7 @@ NodeStatus LocalNode::status() {
     status.foreign_entry_at = std::chrono::nanoseconds(at_ns);
   }
   status.stall = board_.stall.load();
+  status.outage = board_.integrity.is_fenced() ? Outage::kFenced : board_.outage.load();
   status.is_flush_behind = 2 * board_.tail_load() > 1;
   return status;
 }
@@ -669,6 +680,23 @@ void LocalNode::snapshot(base::UniqueFunction<void(Result<std::unique_ptr<Snapsh
 
 void LocalNode::wait_compaction(base::UniqueFunction<void(Status)> done) {
   inboxes_.apply.push(WantCompacted{std::move(done)});
+}
+
+// The timeout is short, because a member that stops waits for this.
+void LocalNode::rank_successors(base::UniqueFunction<void(std::vector<MemberId>)> done) {
+  std::vector<cluster::Member> voters = cluster()->members;
+  std::erase_if(voters, [&](const cluster::Member& one) {
+    return one.is_learner || one.id == member_id_ ||
+           (contact_.is_known() && !contact_.with(one.id, clock_.monotonic_ns()));
+  });
+  const auto shared = std::make_shared<decltype(done)>(std::move(done));
+  const auto rank = [this, shared](std::vector<MemberReport> reports) {
+    inboxes_.replica.push(
+        LookAtRaft{[this, shared, reports = std::move(reports)](const raft::RaftStatus& raft) {
+          (*shared)(replica_.successors(raft, reports));
+        }});
+  };
+  ask_for_progress(voters, std::chrono::nanoseconds(options_.election_ns) / 2, rank);
 }
 
 void LocalNode::move_leader(MemberId transferee, std::int64_t deadline_ns,

@@ -150,7 +150,7 @@ class LocalNode : public Node {
   bool view_is_linearizable() override {
     return board_.reads_are_local.load(std::memory_order_acquire);
   }
-  void read_barrier(base::UniqueFunction<void(Status)> done) override;
+  void read_barrier_for(Requester requester, base::UniqueFunction<void(Status)> done) override;
   NodeStatus status() override;
   DbStatus db_status() override;
   std::shared_ptr<const ClusterView> cluster() override { return board_.cluster.view(); }
@@ -179,6 +179,7 @@ class LocalNode : public Node {
     hashes_.list_compactions(std::move(done));
   }
   void wait_compaction(base::UniqueFunction<void(Status)> done) override;
+  void rank_successors(base::UniqueFunction<void(std::vector<MemberId>)> done) override;
   void move_leader(MemberId transferee, std::int64_t deadline_ns,
                    base::UniqueFunction<void(Status)> done) override;
   void change_membership(raft::ConfChange change, std::int64_t deadline_ns,
@@ -214,6 +215,8 @@ class LocalNode : public Node {
   Replica::Options replica_options();
   Replica::Outlets replica_outlets();
   void survey_progress(const Leadership::Questions& questions);
+  void ask_for_progress(const std::vector<cluster::Member>& members,
+                        std::chrono::nanoseconds timeout, SurveyDone done);
   FlushStage::Options flush_options(const Recovery& recovery) const;
   ApplyStage::Options apply_options();
   AutoCompaction::Storage retention_storage();

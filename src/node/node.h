@@ -5,6 +5,7 @@
 // the node synchronously. After LocalNode::close() every pending callback has run.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -25,6 +26,7 @@
 #include "base/unique_function.h"
 #include "cluster/cluster.h"
 #include "mvcc/read_view.h"
+#include "node/progress/outage.h"
 #include "node/progress/stall.h"
 #include "node/repair/integrity.h"
 #include "node/view_signals.h"
@@ -50,6 +52,10 @@ struct Proposal {
   auth::Identity who = {};
   // If it is set, the stages fill it in before they call `done`. It must live until then.
   base::RequestProgress* progress = nullptr;
+  // A client's proposal is repeated if it is certainly lost, and may end with kCannotServe.
+  Requester requester = Requester::kMember;
+  // A canceled proposal is not repeated. If the flag is set, it must live until `done` is called.
+  const std::atomic<bool>* is_canceled = nullptr;
 };
 
 using ExpiryListener = std::function<void(LeaseId, const base::RequestProgress&)>;
@@ -78,6 +84,7 @@ struct NodeStatus {
   // Unflushed changes take more than half of the memory at which the member refuses proposals.
   bool is_flush_behind = false;
   Stall stall = Stall::kNone;
+  Outage outage = Outage::kNone;
 };
 
 struct DbStatus {
@@ -176,8 +183,13 @@ class Node {
   virtual void remove_signal(ViewSignal& signal) = 0;
   // True if view() is linearizable at this moment without asking anybody: this member leads, is the only voter, and has applied an entry of its term.
   virtual bool view_is_linearizable() = 0;
-  // Calls back once view() is linearizable as of the call; kNoLeader, if there has been none for long, or kTimeout after the request timeout otherwise.
-  virtual void read_barrier(base::UniqueFunction<void(Status)> done) = 0;
+  // Calls back once view() is linearizable as of the call; kNoLeader, if there has been none for
+  // long, or kTimeout after the request timeout otherwise. A client's read may also end with
+  // kCannotServe: see is_sent_away().
+  virtual void read_barrier_for(Requester requester, base::UniqueFunction<void(Status)> done) = 0;
+  void read_barrier(base::UniqueFunction<void(Status)> done) {
+    read_barrier_for(Requester::kMember, std::move(done));
+  }
 
   virtual NodeStatus status() = 0;
   virtual DbStatus db_status() = 0;
@@ -217,6 +229,9 @@ class Node {
   virtual void compaction_hashes(base::UniqueFunction<void(std::vector<HashKvResult>)> done) = 0;
   // Calls back when the compaction last applied has removed its revisions from the db (physical compaction).
   virtual void wait_compaction(base::UniqueFunction<void(Status)> done) = 0;
+  // Asks the other voters how they are, and calls back with those that could take this leader's
+  // place, the best first. The list is empty if this member does not lead.
+  virtual void rank_successors(base::UniqueFunction<void(std::vector<MemberId>)> done) = 0;
   virtual void move_leader(MemberId transferee, std::int64_t deadline_ns, base::UniqueFunction<void(Status)> done) = 0;
 
   // Proposes a change of the membership; its id is filled in. `done` has success once this member has applied it.

@@ -47,14 +47,15 @@ void RaftProposer::propose(Proposal proposal) {
   const std::int64_t deadline = proposal.deadline_ns == 0 ? own_limit : std::min(proposal.deadline_ns, own_limit);
   if (proposal.done) {
     if (proposal.progress != nullptr) proposal.progress->raft_ns = now_ns;
-    waiters_.push_back({id, deadline, std::move(proposal.done), now_ns, proposal.progress});
+    waiters_.push_back({id, deadline, std::move(proposal.done), now_ns, proposal.progress,
+                        proposal.requester, proposal.is_canceled});
   }
   if (proposal.leader_term != Term(0) && proposal.leader_term != leaders_batch_.leader_term) {
     hand_over(leaders_batch_);
     leaders_batch_.leader_term = proposal.leader_term;
   }
   ProposedBatch& batch = proposal.leader_term == Term(0) ? batch_ : leaders_batch_;
-  batch.entries.push_back({.entry = std::move(entry), .id = id, .deadline_ns = deadline});
+  batch.entries.push_back({std::move(entry), id, deadline, proposal.requester});
 }
 
 void RaftProposer::submit() {

@@ -103,14 +103,20 @@ void ReadBarrier::applied(LogIndex index) {
 
 void ReadBarrier::expire(std::int64_t now_ns) {
   const auto is_late = [now_ns](const Reader& reader) { return reader.deadline_ns <= now_ns; };
-  const Error timeout{Errc::kTimeout};
-  fail_those(asking_, is_late, timeout);
-  fail_those(in_flight_, is_late, timeout);
-  if (under_way_ && in_flight_.empty()) {
-    under_way_ = false;
-    ++counts_.timed_out;
-  }
-  for (Confirmed& confirmed : confirmed_) fail_those(confirmed.readers, is_late, timeout);
+  if (fail_everywhere(is_late, Error{Errc::kTimeout})) ++counts_.timed_out;
+}
+
+void ReadBarrier::send_away(Outage outage) {
+  const auto leaves = [outage](const Reader& one) { return is_sent_away(one.requester, outage); };
+  fail_everywhere(leaves, error_of(outage));
+}
+
+template <typename Condition>
+bool ReadBarrier::fail_everywhere(Condition condition, const Error& error) {
+  fail_those(asking_, condition, error);
+  fail_those(in_flight_, condition, error);
+  for (Confirmed& confirmed : confirmed_) fail_those(confirmed.readers, condition, error);
+  return in_flight_.empty() && std::exchange(under_way_, false);
 }
 
 void ReadBarrier::refuse_unasked(std::int64_t asked_by_ns, const Error& error) {

@@ -20,6 +20,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "base/unique_function.h"
+#include "node/progress/outage.h"
 
 namespace etcd::node {
 
@@ -33,6 +34,7 @@ class ReadBarrier {
     std::int64_t asked_ns = 0;
     std::uint64_t question = 0;  // the first that was sent for it; the barrier's own
     std::int64_t sent_ns = 0;    // of that question
+    Requester requester = Requester::kMember;
   };
   // Questions, not readers.
   struct Counts {
@@ -62,6 +64,8 @@ class ReadBarrier {
   void applied(LogIndex index);
   // Fails those whose deadline has passed with kTimeout.
   void expire(std::int64_t now_ns);
+  // Fails the readers that the outage sends to another member.
+  void send_away(Outage outage);
   void fail_all(const Error& error);
 
   // When next_question() or expire() have something to do again, if nothing else happens.
@@ -78,6 +82,9 @@ class ReadBarrier {
   std::int64_t next_question_ns() const;
   void take_back();
   void fail_readers(std::vector<Reader>& readers, const Error& error);
+  // Returns true if that leaves no reader for the question that was under way.
+  template <typename Condition>
+  bool fail_everywhere(Condition condition, const Error& error);
   template <typename Condition>
   void fail_those(std::vector<Reader>& readers, Condition condition, const Error& error);
 

@@ -64,16 +64,6 @@ bool changes_voters(const raft::ConfChange& change, const raft::ConfState& conf)
                          change.type == raft::ConfChangeType::kRemoveNode);
 }
 
-// Of the other voters, the one that has acknowledged most entries.
-MemberId fastest_follower(const raft::RaftStatus& status) {
-  std::pair<LogIndex, MemberId> fastest;
-  for (const raft::ProgressStatus& member : status.progress) {
-    if (member.id == status.id || member.learner) continue;
-    fastest = std::max(fastest, {member.match, member.id});
-  }
-  return fastest.second;
-}
-
 // A leader of another history would write to the member's files, and its vote would count for that
 // history. Raft still ticks, so a fenced leader steps down.
 bool is_isolated(const Board& board) {
@@ -113,7 +103,8 @@ Replica::Replica(raft::Raft raft, const Options& options, Outlets outlets, Board
                                        .integrity = board.integrity,
                                        .logger = logger,
                                        .on_mtu_handover = outlets_.on_mtu_handover,
-                                       .disk = &board.disk}),
+                                       .disk = &board.disk,
+                                       .tail_load = [&board] { return board.tail_load(); }}),
       barrier_(options.first_question) {
   const raft::RaftStatus status = raft_.status();
   // The archive's writer reads these before the first step.
@@ -128,7 +119,10 @@ Replica::Replica(raft::Raft raft, const Options& options, Outlets outlets, Board
 
 std::int64_t Replica::step(std::int64_t now_ns) {
   now_ns_ = now_ns;
-  if (next_tick_ns_ == 0) next_tick_ns_ = now_ns + options_.tick_ns;
+  if (next_tick_ns_ == 0) {
+    next_tick_ns_ = now_ns + options_.tick_ns;
+    contact_ns_ = now_ns;
+  }
   look_for_standstill();
   outlets_.inboxes.replica.drain(drained_);
   for (ReplicaInput& input : drained_) take_in(input);
@@ -141,6 +135,8 @@ std::int64_t Replica::step(std::int64_t now_ns) {
     if (next_tick_ns_ <= now_ns) next_tick_ns_ = now_ns + options_.tick_ns;
     raft_.feed(raft::Tick{});
     look_for_others();
+    note_contact();
+    sent_.forget_if([&](const Proposed& one) { return is_unwanted(one.deadline_ns, one.id); });
     watch_progress();
     shorten_first_wait();
     if (!catch_ups_.empty()) catch_ups_.settle(raft_.status(), compact_to_, now_ns);
@@ -148,6 +144,7 @@ std::int64_t Replica::step(std::int64_t now_ns) {
   }
   look_for_leader();
   if (is_unsure()) carry_out_all();  // a message that came in may end the doubt
+  send_clients_away();
   feed_proposals();
   const ReadBarrier::Counts before = barrier_.counts();
   barrier_.expire(now_ns);
@@ -159,7 +156,7 @@ std::int64_t Replica::step(std::int64_t now_ns) {
     carry_out_all();
   }
   report_reads(before);
-  hand_over_if_disk_is_slow();
+  time_disk();
   settle_transfer(now_ns);
   publish();
   if (!is_unsure()) board_.replica_ran_ns.store(real_ns());
@@ -199,6 +196,32 @@ std::int64_t Replica::last_contact_ns() {
 void Replica::look_for_others() {
   if (only_voter_ || is_unsure()) return;
   if (real_ns() - last_contact_ns() >= options_.standstill_ns) doubt();
+}
+
+void Replica::note_contact() {
+  if (raft_.leader() != MemberId(0))
+    contact_ns_ = std::max(contact_ns_, now_ns_ - (real_ns() - last_contact_ns()));
+}
+
+// A held proposal has never left this member, or is certainly lost. So its client may send it to
+// another member.
+void Replica::send_clients_away() {
+  const auto lacks_leader = [&] {
+    return !only_voter_ && now_ns_ - contact_ns_ >= options_.leaderless_outage_ns;
+  };
+  if (lacks_leader()) note_contact();  // A leader may have been heard since the last tick.
+  const Outage outage = leadership_.judge_outage(lacks_leader());
+  board_.outage.store(outage);
+  if (outage == Outage::kNone) return;
+  barrier_.send_away(outage);
+  if (PLANTED(sends_away_what_has_left)) hold_again(sent_.take_all());
+  std::vector<std::uint64_t> ids;
+  std::erase_if(held_, [&](const Proposed& held) {
+    if (!is_sent_away(held.requester, outage)) return false;
+    ids.push_back(held.id);
+    return true;
+  });
+  if (!ids.empty()) outlets_.inboxes.apply.push(Rejected{std::move(ids), error_of(outage)});
 }
 
 // A member that was cut off for long may get a snapshot first. It would never learn what became of
@@ -331,9 +354,9 @@ void Replica::receive(raft::Receive received) {
 }
 
 // The leader's address refused the connection, or the old leader has passed the proposals on to
-// this member. They go to the present leader. Those whose callers have been answered are dropped
-// before that.
+// this member. They go to the present leader.
 void Replica::take_back(raft::Proposal& proposal) {
+  std::vector<Proposed> lost;
   for (raft::ProposedEntry& entry : proposal.entries) {
     if (entry.type == raft::EntryType::kConfChange) {
       auto change = raft::decode_conf_change(entry.data);
@@ -341,8 +364,26 @@ void Replica::take_back(raft::Proposal& proposal) {
     }
     if (entry.type != raft::EntryType::kNormal) continue;
     const std::uint64_t id = apply::request_id({{}, {}, entry.type, entry.data});
-    held_.push_back({.entry = std::move(entry.data), .id = id, .deadline_ns = now_ns_});
+    if (proposal.bound_term == Term(0)) {
+      lost.push_back({.entry = std::move(entry.data), .id = id, .deadline_ns = now_ns_});
+    } else if (std::optional<Proposed> sent = sent_.take_back(proposal.bound_term, id)) {
+      lost.push_back(std::move(*sent));
+    }
   }
+  hold_again(std::move(lost));
+}
+
+// Holds those of the lost proposals whose callers still wait. Ids grow, so their order is the one
+// in which each client has sent its writes.
+void Replica::hold_again(std::vector<Proposed> lost) {
+  if (lost.empty()) return;
+  for (Proposed& one : lost) {
+    const std::optional<Requester> requester = outlets_.waiters.requester_of(one.id);
+    if (!requester) continue;
+    one.requester = *requester;
+    held_.push_back(std::move(one));
+  }
+  std::ranges::sort(held_, {}, &Proposed::id);
 }
 
 // If the db's disk is slower than the log's, the applied state that is not in the db yet would fill
@@ -409,16 +450,17 @@ void Replica::admit_as_leader() {
 
 void Replica::hold(ProposedBatch& batch) { std::ranges::move(batch.entries, std::back_inserter(held_)); }
 
+bool Replica::is_unwanted(std::int64_t deadline_ns, std::uint64_t id) const {
+  return deadline_ns <= now_ns_ && !outlets_.waiters.has(id);
+}
+
 // Drops proposals whose callers have got a timeout. Otherwise all proposals of an hour without a
 // leader would gather, and be written after it.
 void Replica::drop_late() {
-  const auto is_late = [&](std::int64_t deadline_ns, std::uint64_t id) {
-    return deadline_ns <= now_ns_ && !outlets_.waiters.has(id);
-  };
   std::erase_if(held_changes_, [&](const ProposedChange& held) {
-    return is_late(held.deadline_ns, held.change.id);
+    return is_unwanted(held.deadline_ns, held.change.id);
   });
-  std::erase_if(held_, [&](const Proposed& held) { return is_late(held.deadline_ns, held.id); });
+  std::erase_if(held_, [&](const Proposed& one) { return is_unwanted(one.deadline_ns, one.id); });
   std::erase_if(held_for_others_,
                 [&](const Forwarded& held) { return held.until_ns <= now_ns_; });
 }
@@ -426,38 +468,77 @@ void Replica::drop_late() {
 void Replica::feed_proposals() {
   drop_late();
   if (takes_proposals()) feed_membership_changes();
+  if (PLANTED(repeats_when_the_term_ends) && sent_.has_earlier_than(raft_.term()))
+    hold_again(sent_.take_all());
   // The proposals that only this leader may make follow these, and must not wait for the next one.
   const std::size_t may_wait = held_.size();
   admit_as_leader();
   if (!takes_proposals()) return;
-  if (takes_forwarded_proposals()) {
-    for (Forwarded& held : std::exchange(held_for_others_, {})) {
-      if (takes_forwarded(std::get<raft::Proposal>(held.received.message.body))) {
-        raft_.feed(std::move(held.received));
-      } else {
-        held_for_others_.push_back(std::move(held));
-      }
-    }
-  }
+  feed_forwarded();
   if (held_.empty()) return;
-  raft::Propose proposal;
-  proposal.data.reserve(held_.size());
-  fed_ids_.clear();
-  std::size_t fed_bytes = 0;
+  const bool clients_wait = sent_.has_earlier_than(raft_.term());
+  std::vector<Proposed> own;
+  std::vector<Proposed> of_clients;
   std::vector<Proposed> waiting;
+  of_clients.reserve(held_.size());
+  std::size_t fed_bytes = 0;
   for (std::size_t i = 0; i < held_.size(); ++i) {
     Proposed& one = held_[i];
-    if (i < may_wait && waits_for_disk_space(one.entry.size(), fed_bytes)) {
+    const bool is_own = one.requester == Requester::kMember;
+    if ((!is_own && clients_wait) ||
+        (i < may_wait && waits_for_disk_space(one.entry.size(), fed_bytes))) {
       waiting.push_back(std::move(one));
       continue;
     }
     fed_bytes += one.entry.size();
-    fed_ids_.push_back(one.id);
-    proposal.data.push_back(std::move(one.entry));
+    (is_own ? own : of_clients).push_back(std::move(one));
   }
   held_.clear();
   std::ranges::move(waiting, std::back_inserter(held_));
-  if (!proposal.data.empty()) raft_.feed(std::move(proposal));
+  const bool has_both = !own.empty() && !of_clients.empty();
+  if (!own.empty()) feed(std::move(own), false);
+  if (has_both) carry_out_all();
+  if (!of_clients.empty()) feed(std::move(of_clients), binds_proposals());
+}
+
+void Replica::feed_forwarded() {
+  if (!takes_forwarded_proposals()) return;
+  for (Forwarded& held : std::exchange(held_for_others_, {})) {
+    if (takes_forwarded(std::get<raft::Proposal>(held.received.message.body))) {
+      raft_.feed(std::move(held.received));
+    } else {
+      held_for_others_.push_back(std::move(held));
+    }
+  }
+}
+
+// A leader's own entries are of its term anyway. A sole voter loses none of them.
+bool Replica::binds_proposals() const {
+  if (raft_.role() == raft::Role::kLeader) return !only_voter_;
+  return outlets_.transport.link(raft_.leader()).takes_bound_proposals;
+}
+
+// The proposals are one input of raft, so it drops all of them or none. Carry out the output before
+// the next call.
+void Replica::feed(std::vector<Proposed> proposals, bool is_bound) {
+  raft::Propose input{.data = {}, .is_bound = is_bound};
+  input.data.reserve(proposals.size());
+  fed_ids_ = ids_of(proposals);
+  for (Proposed& one : proposals) {
+    input.data.push_back(one.entry);
+    if (is_bound || (PLANTED(repeats_an_unbound_proposal) && one.requester != Requester::kMember))
+      sent_.add(raft_.term(), std::move(one));
+  }
+  raft_.feed(std::move(input));
+}
+
+// The callers learn that their proposals were never in the log, and whether another member may take
+// them now.
+void Replica::reject_fed(raft::DropReason reason) {
+  for (const std::uint64_t id : fed_ids_) (void)sent_.take_back(raft_.term(), id);
+  const bool is_too_much = reason == raft::DropReason::kTooMuchUncommitted;
+  const Error error{is_too_much ? Errc::kTooManyRequests : Errc::kNoLeader};
+  outlets_.inboxes.apply.push(Rejected{std::exchange(fed_ids_, {}), error});
 }
 
 // Feeds one change at a time and carries out its output, so that it is certain which change raft
@@ -502,6 +583,11 @@ void Replica::carry_out(raft::Output output) {
   if (raft_.role() == raft::Role::kLeader) FAILPOINT(raftBeforeLeaderSend);
   if (!output.send_now.empty()) send(std::move(output.send_now));
   FAILPOINT(raftBeforeSave);
+  if (!output.dropped.empty()) reject_fed(output.dropped.front());
+  fed_ids_.clear();
+  if (output.persist && output.persist->snapshot)
+    sent_.see_snapshot(output.persist->snapshot->metadata.term);
+  hold_again(sent_.see_committed(output.committed));
   if (output.persist) outlets_.inboxes.disk.push(std::move(*output.persist));
   catch_ups_.committed(output.committed);
   if (!output.committed.empty()) {
@@ -513,14 +599,6 @@ void Replica::carry_out(raft::Output output) {
                                                      : barrier_.answered(read.context, read.index);
   }
   for (const base::SharedBytes& context : output.reads_dropped) barrier_.dropped(context);
-  // All proposals of a step are one input of raft, so it drops all of them or none. Their callers
-  // learn that the proposals were never in the log, and whether another member may take them now.
-  if (!output.dropped.empty()) {
-    const bool is_too_much = output.dropped.front() == raft::DropReason::kTooMuchUncommitted;
-    const Error error{is_too_much ? Errc::kTooManyRequests : Errc::kNoLeader};
-    outlets_.inboxes.apply.push(Rejected{std::exchange(fed_ids_, {}), error});
-  }
-  fed_ids_.clear();
   FAILPOINT(raftBeforeAdvance);
 }
 
@@ -659,7 +737,7 @@ void Replica::take_answers(const Surveyed& surveyed) {
              leadership_.decide(raft_.status(), surveyed.reports));
 }
 
-void Replica::hand_over_if_disk_is_slow() {
+void Replica::time_disk() {
   if (only_voter_) return;
   const SlowLeader::Log log{
       .now = std::chrono::nanoseconds(now_ns_),
@@ -668,9 +746,7 @@ void Replica::hand_over_if_disk_is_slow() {
       .committed = raft_.committed(),
       .unpersisted_committed_bytes = raft_.unpersisted_committed_bytes(),
       .may_hand_over = raft_.role() == raft::Role::kLeader && transfers_.empty()};
-  if (!leadership_.observe_disk(log, id_)) return;
-  transfer_to(fastest_follower(raft_.status()));
-  carry_out_all();
+  leadership_.observe_disk(log);
 }
 
 void Replica::transfer_to(MemberId to) {

@@ -3,8 +3,9 @@
 //
 // Owner: the replica's thread (any single thread that calls step()). Other threads send messages to
 // its inbox.
-// Invariants: a proposal is fed to raft at most once, or again if it came back because no leader
-// had taken it; and never after its deadline has passed and its caller has been answered. While
+// Invariants: a proposal is fed to raft at most once, or again if it is certainly lost (see
+// SentProposals); and never after its deadline has passed and its caller has been answered. During
+// an Outage, clients' reads and those of their proposals that have not left are sent away. While
 // there is no leader, or the leader was removed or hands over to another member, proposals wait,
 // also those that followers have forwarded. The leader feeds one membership change at a time. Of
 // two that change the voters, it refuses the second, which may leave no quorum after the first. A
@@ -28,6 +29,7 @@
 #include "node/inboxes.h"
 #include "node/progress/leadership.h"
 #include "node/read_barrier.h"
+#include "node/sent_proposals.h"
 #include "node/transport.h"
 #include "node/waiters.h"
 #include "raft/raft.h"
@@ -47,6 +49,8 @@ class Replica {
     std::int64_t leaderless_patience_ns = 3'000'000'000;
     // But each read waits at least this long: the network may have been repaired a moment ago.
     std::int64_t least_read_wait_ns = 0;
+    // After so long without a leader, an election should have ended: the member cannot serve.
+    std::int64_t leaderless_outage_ns = 2'000'000'000;
     // Ticks that are left out of the first wait for a leader, once other members answer: etcd's
     // --initial-election-tick-advance.
     std::uint32_t skipped_ticks = 0;
@@ -78,6 +82,11 @@ class Replica {
   raft::RaftStatus raft_status() const { return raft_.status(); }
   // See Leadership::describe().
   MemberState describe(const raft::RaftStatus& raft) const { return leadership_.describe(raft); }
+  // See Leadership::successors().
+  std::vector<MemberId> successors(const raft::RaftStatus& raft,
+                                   const std::vector<MemberReport>& reports) const {
+    return leadership_.successors(raft, reports);
+  }
 
  private:
   // The time of this step, pauses included: other members may have continued during them.
@@ -86,6 +95,8 @@ class Replica {
   std::int64_t heard_at(MemberId id);
   std::int64_t last_contact_ns();
   void look_for_others();
+  void note_contact();
+  void send_clients_away();
   void look_for_leader();
   void doubt();
   bool is_unsure() const { return doubts_ > 0; }
@@ -100,8 +111,14 @@ class Replica {
   void take_back(raft::Proposal& proposal);
   void shorten_first_wait();
   void hold(ProposedBatch& batch);
+  void hold_again(std::vector<Proposed> lost);
   void feed_proposals();
+  void feed_forwarded();
+  bool binds_proposals() const;
+  void feed(std::vector<Proposed> proposals, bool is_bound);
+  void reject_fed(raft::DropReason reason);
   bool waits_for_disk_space(std::size_t entry_bytes, std::size_t fed_bytes) const;
+  bool is_unwanted(std::int64_t deadline_ns, std::uint64_t id) const;
   void drop_late();
   void feed_membership_changes();
   void carry_out_all();
@@ -120,7 +137,7 @@ class Replica {
   void begin_transfer(TransferLeader transfer);
   void watch_progress();
   void take_answers(const Surveyed& surveyed);
-  void hand_over_if_disk_is_slow();
+  void time_disk();
   void transfer_to(MemberId to);
   void settle_transfer(std::int64_t now_ns);
   void ask_for_readers();
@@ -142,13 +159,15 @@ class Replica {
   std::int64_t next_tick_ns_ = 0;
   HeartbeatPace pace_;
   Leadership leadership_;
-  std::uint64_t commit_questions_ = 0;
+  std::uint64_t commit_questions_ = options_.first_question;
   std::int64_t first_wait_ends_ns_ = 0;
   ReadBarrier barrier_;
   MemberId asked_leader_;                 // got the barrier's last question
   std::int64_t leaderless_since_ns_ = 0;  // 0: there is a leader
   std::int64_t reads_reported_ns_ = 0;  // when the log last said that reads wait for a leader
   std::vector<Proposed> held_;  // wait for a leader, or for the end of this step
+  SentProposals sent_;
+  std::int64_t contact_ns_ = 0;  // When it last heard its leader or, as the leader, a quorum.
   // Have a leader_term. They wait until it is certain whether this member leads in that term.
   std::vector<ProposedBatch> held_for_leader_;
   // A proposal that a follower has forwarded.

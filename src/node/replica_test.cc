@@ -549,16 +549,21 @@ TEST(Replica, ProposesByItselfAfterAFailedTransfer) {
 
 TEST(Replica, HandsOverToTheFastestFollowerIfItsDiskIsFarBehind) {
   constexpr std::int64_t kMs = 1'000'000;
-  Member leader({.leadership = {.slow_leader = {.election_timeout = std::chrono::milliseconds(50),
+  Member leader({.leadership = {.election_ticks = 1,
+                                .slow_leader = {.election_timeout = std::chrono::milliseconds(50),
                                                 .max_apply_ahead_bytes = 100}}});
   leader.lead();
+  leader.replica.step(1 + 100 * kMs);
   leader.propose(1, Member::kNever, base::SharedBytes(std::string(60, 'x')));
-  leader.replica.step(1);
+  leader.replica.step(1 + 139 * kMs);
   for (const std::uint64_t other : {2, 3})
     leader.receive(other, 2, raft::AppendAccepted{LogIndex(3)});
-  leader.replica.step(1 + kMs);
+  leader.replica.step(1 + 140 * kMs);
   EXPECT_FALSE(leader.log->has("slow disk"));
-  leader.replica.step(1 + 60 * kMs);
+  leader.replica.step(1 + 199 * kMs);
+  leader.replica.step(1 + 200 * kMs);
+  leader.inboxes.replica.push(Surveyed{});
+  leader.replica.step(1 + 201 * kMs);
   EXPECT_TRUE(leader.log->has(R"("local-write-took":"60ms","quorum-write-took":"1ms")"));
   EXPECT_TRUE(std::holds_alternative<raft::TimeoutNow>(leader.transport.last[3]));
 }

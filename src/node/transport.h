@@ -42,13 +42,18 @@ struct Link {
   std::uint64_t received_bytes = 0;  // The same for entries from the other member.
   // It grows when the other member gives up a connection that is open here.
   std::uint64_t breaks = 0;
+  std::int64_t active_since_ns = 0;  // It has answered since this monotonic time; 0: it does not.
+  // The other member has announced that it obeys raft::Proposal::bound_term.
+  bool takes_bound_proposals = false;
 };
 
 class Transport {
  public:
   virtual ~Transport() = default;
-  // Sends in order to each member, without blocking; may lose messages. Never an InstallSnapshot. Called from the replica's and the disk's thread,
-  // also at one time.
+  // Sends in order to each member, without blocking; may lose messages. Never an InstallSnapshot.
+  // Called from the replica's and the disk's thread, also at one time. A bound proposal reaches
+  // only a program that obeys the binding. A proposal of this member that certainly has not arrived
+  // may come back, once, as a message from this member to itself.
   virtual void send(std::vector<raft::Message> messages) = 0;
   // Begins to send, without blocking. Each one ends with exactly one LocalNode::snapshot_sent(). Called from the apply thread.
   virtual void send_snapshot(OutgoingSnapshot snapshot) = 0;

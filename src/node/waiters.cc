@@ -44,6 +44,15 @@ bool Waiters::has(std::uint64_t id) const {
   return waiting_.contains(id);
 }
 
+std::optional<Requester> Waiters::requester_of(std::uint64_t id) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = waiting_.find(id);
+  if (found == waiting_.end()) return std::nullopt;
+  const Waiter& waiter = found->second;
+  if (waiter.is_canceled != nullptr && waiter.is_canceled->load()) return std::nullopt;
+  return waiter.requester;
+}
+
 std::size_t Waiters::expire(std::int64_t now_ns, const std::function<Error(std::int64_t asked_ns)>& why) {
   std::vector<Waiter> expired;
   {

@@ -5,10 +5,12 @@
 // has been answered, or comes from another member or an earlier run of this one.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <mutex>
+#include <optional>
 #include <unordered_map>
 #include <vector>
 
@@ -24,6 +26,8 @@ class Waiters {
     ProposeCallback done;
     std::int64_t asked_ns = 0;  // when the proposal was made
     base::RequestProgress* progress = nullptr;
+    Requester requester = Requester::kMember;
+    const std::atomic<bool>* is_canceled = nullptr;
   };
 
   // Takes all of `waiters` and leaves the vector empty.
@@ -33,6 +37,8 @@ class Waiters {
   void take(const std::vector<std::uint64_t>& ids, std::vector<ProposeCallback>& out,
             std::vector<base::RequestProgress*>* progress = nullptr);
   bool has(std::uint64_t id) const;
+  // Returns nothing if the waiter has been answered, or its call was canceled.
+  std::optional<Requester> requester_of(std::uint64_t id) const;
   // Fails every waiter whose deadline is not after `now_ns`; returns how many. `why` chooses the
   // error by the time at which the proposal was made.
   std::size_t expire(std::int64_t now_ns, const std::function<Error(std::int64_t asked_ns)>& why);

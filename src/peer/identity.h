@@ -21,6 +21,10 @@ struct Identity {
 
 // The fields by which a request says where it comes from: cluster, member, versions, URLs.
 rpc::HttpFields request_fields(const Identity& identity);
+// A member sends this field when it dials a stream, to say that it obeys Proposal::bound_term.
+inline constexpr std::string_view kBoundProposalsField = "x-etcdpp-bound-proposals";
+// Without a stream, bound proposals are posted here. Other programs answer with 404.
+inline constexpr std::string_view kBoundProposalPath = "/raft/proposal";
 // Why a request is refused with status 412: "incompatible version" or "cluster ID mismatch"; nothing if it may be served.
 std::optional<std::string_view> refusal(const Identity& identity, const rpc::Metadata& fields);
 

@@ -197,7 +197,9 @@ void Peers::serve(rpc::HttpRequest request, rpc::HttpResponder responder) {
   if (request.path == "/raft/probing") return serve_probe(std::move(responder));
   const bool is_stream = request.path.starts_with("/raft/stream/");
   const bool is_snapshot = request.path == "/raft/snapshot";
-  if (!is_stream && !is_snapshot && request.path != "/raft") return std::move(responder).respond(rpc::not_found());
+  const bool is_message = request.path == "/raft" || request.path == kBoundProposalPath;
+  if (!is_stream && !is_snapshot && !is_message)
+    return std::move(responder).respond(rpc::not_found());
   Reply reply(std::move(responder), shared_.identity);
   const char* const method = is_stream ? "GET" : "POST";
   if (request.method != method) return reply.send(rpc::method_not_allowed(method));
@@ -291,7 +293,8 @@ void Peers::serve_stream(const rpc::HttpRequest& request, Reply reply) {
   events.on_cancel = lost;
   events.on_half_close = lost;
   reply.responder().set_events(std::move(events));
-  *number = remote.attach(wanted->kind, reply.begin(), request.peer->socket);
+  *number = remote.attach(wanted->kind, request, reply.begin());
+  note_activity();
 }
 
 std::optional<rpc::HttpResponse> Peers::refuse_stream(const rpc::HttpRequest& request,

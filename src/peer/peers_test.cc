@@ -215,6 +215,40 @@ TEST_F(PeersTest, ReturnsOnlyItsOwnProposalsIfNobodyListens) {
   EXPECT_EQ(a_.received, (std::vector<raft::Message>{{a_.id, a_.id, Term(0), own.body}}));
 }
 
+TEST_F(PeersTest, SendsABoundProposalOnlyToAProgramThatKnowsTheBinding) {
+  const raft::Message bound{
+      a_.id, b_.id, Term(0),
+      raft::Proposal{{{.data = base::SharedBytes(std::string("x"))}}, Term(3)}};
+  introduce({&a_, &b_});
+  turn_until([&] { return a_.peers.link(b_.id).takes_bound_proposals; });
+  a_.peers.send({bound});
+  turn_until([&] { return !b_.received.empty(); });
+  EXPECT_EQ(b_.received.front(), bound);
+
+  // The member is swapped for a program that neither sends the field nor has the path.
+  b_.server.reset();
+  b_.peers.stop();
+  std::vector<std::string> posted;
+  rpc::Server other(
+      {}, b_.services,
+      [&](const rpc::HttpRequest& request, rpc::HttpResponder responder) {
+        if (request.method == "POST") posted.push_back(request.path);
+        std::move(responder).respond(rpc::not_found());
+      },
+      {&loop_}, base::null_logger());
+  ASSERT_TRUE(other.listen(b_.url.substr(std::string_view("http://").size())));
+  rpc::testing::SocketClient stream(a_.url.substr(std::string_view("http://").size()));
+  std::string request = "GET /raft/stream/message/b HTTP/1.1\r\nHost: a\r\nX-Raft-To: a\r\n";
+  for (const auto& [name, value] : request_fields({kCluster, b_.id, {}}))
+    request += name + ": " + value + "\r\n";
+  stream.send(request + "\r\n");
+  turn_until([&] { return !a_.peers.link(b_.id).takes_bound_proposals; });
+  a_.peers.send({bound});
+  turn_until([&] { return !a_.received.empty(); });
+  EXPECT_EQ(a_.received.front(), (raft::Message{a_.id, a_.id, Term(0), bound.body}));
+  EXPECT_EQ(posted, std::vector<std::string>{"/raft/proposal"});
+}
+
 // As behind a network that has lost what it took.
 TEST_F(PeersTest, RequestsThatAreNotAnsweredHoldUpNoOtherMessages) {
   rpc::Listener silent = *rpc::Listener::bind("127.0.0.1:0");

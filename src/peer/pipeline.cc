@@ -73,7 +73,10 @@ void Pipeline::post_next() {
   waiting_.pop_front();
   const auto url = remote_.picker_.pick();
   if (!url) return shared_.outlets.unreachable(remote_.id());
-  rpc::ClientRequest request{.method = "POST", .target = "/raft", .fields = request_fields(shared_.identity)};
+  rpc::ClientRequest request{
+      .method = "POST",
+      .target = std::string(is_bound_proposal(message) ? kBoundProposalPath : "/raft"),
+      .fields = request_fields(shared_.identity)};
   request.fields.emplace_back("Content-Type", "application/protobuf");
   raft::encode(message, request.body);
   if (posts_.size() >= kMostPosts) {
@@ -106,7 +109,11 @@ void Pipeline::ended(std::list<Post>::iterator post, const Status& connection) {
   const std::size_t bytes = post->bytes;
   const std::size_t url = post->url;
   const bool is_refused = !connection && connection.error().code == Errc::kRefused;
-  if (is_refused && post->proposal) keep_refused(std::move(*post->proposal));
+  // The member has been swapped for a program that does not know bound proposals.
+  const bool is_unknown =
+      post->status == 404 && post->proposal && is_bound_proposal(*post->proposal);
+  if (is_unknown) remote_.takes_bound_proposals_ = false;
+  if ((is_refused || is_unknown) && post->proposal) keep_refused(std::move(*post->proposal));
   posts_.erase(post);
   if (outcome) {
     remote_.activity_.active();

@@ -24,6 +24,11 @@ std::string_view name_of(StreamKind kind) { return kind == StreamKind::kAppend ?
 
 std::string path_of(StreamKind kind) { return kind == StreamKind::kAppend ? "/raft/stream/msgapp" : "/raft/stream/message"; }
 
+bool is_bound_proposal(const raft::Message& message) {
+  const auto* const proposal = std::get_if<raft::Proposal>(&message.body);
+  return proposal != nullptr && proposal->bound_term != Term(0);
+}
+
 Remote::Remote(Shared& shared, MemberId id, std::vector<std::string> urls, bool with_streams)
     : shared_(shared),
       id_(id),
@@ -88,7 +93,9 @@ node::Link Remote::link() {
       .has_dialled_in = has_dialled_in(),
       .delivered_bytes = writer(StreamKind::kAppend).delivered_bytes(),
       .received_bytes = readers_[static_cast<std::size_t>(StreamKind::kAppend)]->received_bytes(),
-      .breaks = doubts_};
+      .breaks = doubts_,
+      .active_since_ns = active_since_ns(),
+      .takes_bound_proposals = takes_bound_proposals_};
 }
 
 void Remote::update(const std::vector<std::string>& urls) {
@@ -106,7 +113,8 @@ void Remote::send(raft::Message message) {
   std::optional<StreamKind> stream;
   if (is_append && writer(StreamKind::kAppend).is_open()) {
     stream = StreamKind::kAppend;
-  } else if (writer(StreamKind::kMessage).is_open()) {
+  } else if (writer(StreamKind::kMessage).is_open() &&
+             (takes_bound_proposals_ || !is_bound_proposal(message))) {
     stream = StreamKind::kMessage;
   }
   const bool queued = stream ? writer(*stream).queue(std::move(message)) : pipeline_->send(std::move(message));
@@ -135,7 +143,13 @@ void Remote::snapshot_ended(SnapshotSending* sending, raft::ReportSnapshot repor
   shared_.outlets.snapshot_sent(report);
 }
 
-std::uint64_t Remote::attach(StreamKind kind, rpc::HttpBody body, int socket) { return writer(kind).attach(std::move(body), socket); }
+// The writer drops the messages that wait for the previous connection. So a bound proposal never
+// reaches another program than the one for which it was queued.
+std::uint64_t Remote::attach(StreamKind kind, const rpc::HttpRequest& request, rpc::HttpBody body) {
+  if (kind == StreamKind::kMessage)
+    takes_bound_proposals_ = request.headers.find(kBoundProposalsField) == "true";
+  return writer(kind).attach(std::move(body), request.peer->socket);
+}
 
 void Remote::writable(StreamKind kind) { writer(kind).writable(); }
 

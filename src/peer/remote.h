@@ -25,6 +25,8 @@ enum class StreamKind : std::uint8_t { kAppend, kMessage };
 std::string_view name_of(StreamKind kind);
 std::string path_of(StreamKind kind);
 
+bool is_bound_proposal(const raft::Message& message);
+
 class StreamReader;
 class StreamWriter;
 class Pipeline;
@@ -52,8 +54,9 @@ class Remote {
   void send(raft::Message message);
   void flush();
   void send_snapshot(node::OutgoingSnapshot snapshot);
-  // A stream that the remote has dialled, over this socket; takes the place of the one before. Returns its number, for what the connection reports later.
-  std::uint64_t attach(StreamKind kind, rpc::HttpBody body, int socket);
+  // A stream that the remote has dialled with this request; takes the place of the one before.
+  // Returns its number, for what the connection reports later.
+  std::uint64_t attach(StreamKind kind, const rpc::HttpRequest& request, rpc::HttpBody body);
   void writable(StreamKind kind);
   void lost(StreamKind kind, std::uint64_t number);
   // The remote takes a stream for dead that is open here: it sends by the pipeline, or has dialled
@@ -85,6 +88,8 @@ class Remote {
   std::list<std::unique_ptr<SnapshotSending>> snapshots_;
   rpc::Timer probe_timer_;
   std::uint64_t doubts_ = 0;
+  // If it is true, the stream of messages leads to a program that obeys the binding, or is closed.
+  bool takes_bound_proposals_ = false;
   bool is_probed_ = false;           // at this moment
   std::int64_t round_trip_ns_ = 0;  // as last measured
   std::int64_t warned_of_clock_ns_ = 0;                         // monotonic; 0: not yet

@@ -37,6 +37,7 @@ void StreamReader::dial() {
   if (!url) return lost(fail(url.error()));
   rpc::ClientRequest request{.target = path_of(kind_) + "/" + to_hex(shared_.identity.member), .fields = request_fields(shared_.identity)};
   request.fields.emplace_back("X-Raft-To", to_hex(remote_.id()));
+  request.fields.emplace_back(kBoundProposalsField, "true");
   rpc::ClientEvents events;
   events.on_head = [this](int status, const rpc::Metadata& fields) { on_head(status, fields); };
   events.on_body = [this, from = incoming_.get()](std::string bytes) {

@@ -16,7 +16,8 @@ class FakeProposer : public node::Proposer {
 
   void propose(node::Proposal proposal) override {
     gathered_.push_back({proposal.kind, std::string(proposal.request.view()), proposal.deadline_ns,
-                         std::move(proposal.done), std::move(proposal.who), proposal.progress});
+                         std::move(proposal.done), std::move(proposal.who), proposal.progress,
+                         proposal.requester});
   }
   void submit() override {
     for (FakeNode::Proposed& proposed : gathered_) node_.proposed.push_back(std::move(proposed));
@@ -91,7 +92,13 @@ void FakeNode::run_jobs() {
   }
 }
 
-void FakeNode::read_barrier(base::UniqueFunction<void(Status)> done) {
+node::NodeStatus FakeNode::status() {
+  node::NodeStatus status = now;
+  if (board.integrity.is_fenced()) status.outage = node::Outage::kFenced;
+  return status;
+}
+
+void FakeNode::read_barrier_for(node::Requester, base::UniqueFunction<void(Status)> done) {
   if (answer_barriers_with) return done(*answer_barriers_with);
   barriers.push_back(std::move(done));
 }

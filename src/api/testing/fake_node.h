@@ -42,6 +42,7 @@ class FakeNode : public node::Node {
     node::ProposeCallback done;
     auth::Identity who = {};
     base::RequestProgress* progress = nullptr;
+    node::Requester requester = node::Requester::kMember;
   };
   std::deque<Proposed> proposed;   // submitted, and not answered yet
   std::deque<base::UniqueFunction<void(Status)>> barriers;
@@ -88,8 +89,8 @@ class FakeNode : public node::Node {
   void add_signal(node::ViewSignal& signal) override { signals.add(signal); }
   void remove_signal(node::ViewSignal& signal) override { signals.remove(signal); }
   bool view_is_linearizable() override { return linearizable; }
-  void read_barrier(base::UniqueFunction<void(Status)> done) override;
-  node::NodeStatus status() override { return now; }
+  void read_barrier_for(node::Requester, base::UniqueFunction<void(Status)> done) override;
+  node::NodeStatus status() override;
   node::DbStatus db_status() override { return db; }
   std::shared_ptr<const node::ClusterView> cluster() override { return std::make_shared<const cluster::View>(cluster_state); }
   node::Integrity& integrity() override { return board.integrity; }
@@ -110,6 +111,9 @@ class FakeNode : public node::Node {
                base::UniqueFunction<void(Result<node::HashKvResult>)> done) override;
   void compaction_hashes(base::UniqueFunction<void(std::vector<node::HashKvResult>)> done) override { done(compaction_hashes_answer); }
   void wait_compaction(base::UniqueFunction<void(Status)> done) override { compaction_waits.push_back(std::move(done)); }
+  void rank_successors(base::UniqueFunction<void(std::vector<MemberId>)> done) override {
+    done({});
+  }
   void move_leader(MemberId transferee, std::int64_t deadline_ns, base::UniqueFunction<void(Status)> done) override;
   void change_membership(raft::ConfChange change, std::int64_t deadline_ns, base::UniqueFunction<void(Status)> done) override;
   void check_learner(MemberId learner, base::UniqueFunction<void(Status)> done) override;

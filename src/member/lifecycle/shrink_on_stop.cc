@@ -69,8 +69,7 @@ void ShrinkOnStop::run(const std::optional<WantedList>& own_list) {
     if (has_silent && !std::exchange(has_warned, true))
       dependencies_.logger.warn("a member is connected, but does not answer at its peer URLs");
     const node::NodeStatus status = dependencies_.node.status();
-    ShrinkStep step =
-        plan_shrink({std::move(voters), status.member_id, status.leader, own_list.has_value()});
+    ShrinkStep step = plan_shrink({voters, status.member_id, status.leader, own_list.has_value()});
     if (step.kind == kAwaitList) {
       if (std::exchange(awaited_list, steady_clock::now()) == began)
         dependencies_.logger.info("stopping would cost the quorum; waiting for the wanted list");
@@ -88,7 +87,7 @@ void ShrinkOnStop::run(const std::optional<WantedList>& own_list) {
       dependencies_.announced = node::Stopping::kAfterRemoval;
       std::this_thread::sleep_for(kSignalSpread);
     }
-    if (step.kind == kMoveLeader) move_leader(step.member);
+    if (step.kind == kMoveLeader) move_leader(voters);
     if (step.kind == kRemove) remove(step.member);
     std::this_thread::sleep_for(kShrinkPause);
   }
@@ -160,11 +159,19 @@ bool ShrinkOnStop::has_dialled_in(MemberId id) const {
 }
 
 // The next round shows the outcome of this step and of a removal.
-void ShrinkOnStop::move_leader(MemberId to) const {
+void ShrinkOnStop::move_leader(const std::vector<Voter>& voters) const {
+  const auto ranked = await_callback<std::vector<MemberId>>(
+      [&](auto done) { dependencies_.node.rank_successors(std::move(done)); });
+  if (!ranked) return;
+  const auto to = std::ranges::find_if(*ranked, [&](MemberId id) {
+    const auto voter = std::ranges::find(voters, id, &Voter::id);
+    return voter != voters.end() && voter->presence == Presence::kRunning;
+  });
+  if (to == ranked->end()) return;
   const auto deadline =
       std::chrono::nanoseconds(dependencies_.clock.monotonic_ns()) + kShrinkStepTimeout;
   (void)await_callback<Status>(
-      [&](auto done) { dependencies_.node.move_leader(to, deadline.count(), std::move(done)); });
+      [&](auto done) { dependencies_.node.move_leader(*to, deadline.count(), std::move(done)); });
 }
 
 void ShrinkOnStop::remove(MemberId id) const {

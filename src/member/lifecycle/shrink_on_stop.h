@@ -42,7 +42,7 @@ class ShrinkOnStop {
   void mark_wanted(std::vector<Voter>& voters, const WantedList& own_list) const;
   std::optional<WantedList> ask_for_list(MemberId id) const;
   bool has_dialled_in(MemberId id) const;
-  void move_leader(MemberId to) const;
+  void move_leader(const std::vector<Voter>& voters) const;
   void remove(MemberId id) const;
 
   Dependencies dependencies_;

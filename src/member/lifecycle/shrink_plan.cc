@@ -53,8 +53,7 @@ ShrinkStep plan_shrink(ShrinkFacts facts) {
   }
 
   // A leader that removes itself may exit before the others know that the removal is committed.
-  if (facts.leader == facts.self)
-    return {kMoveLeader, std::ranges::find(voters, Presence::kRunning, &Voter::presence)->id};
+  if (facts.leader == facts.self) return {kMoveLeader};
   for (const Presence gone : {Presence::kAbsent, Presence::kExiting}) {
     const auto found = std::ranges::find(tail, voters.end(), gone, &Voter::presence);
     if (found != voters.end()) return {kRemove, found->id};

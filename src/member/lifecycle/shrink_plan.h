@@ -46,7 +46,7 @@ struct ShrinkStep {
     kRemove,
   };
   Kind kind = Kind::kExit;
-  MemberId member = {};  // This is the new leader, or the member to remove.
+  MemberId member = {};  // This is the member to remove.
 
   friend bool operator==(const ShrinkStep&, const ShrinkStep&) = default;
 };

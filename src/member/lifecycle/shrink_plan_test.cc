@@ -74,7 +74,7 @@ TEST(ShrinkPlan, RemovesThoseThatMayVanishFirstAndItselfLast) {
   EXPECT_EQ(step_among("rewW"), (ShrinkStep{ShrinkKind::kRemove, MemberId(2)}));
   EXPECT_EQ(step_among("rWw").kind, ShrinkKind::kWait);
   EXPECT_EQ(step_among("rwW"), (ShrinkStep{ShrinkKind::kRemove, MemberId(3)}));
-  EXPECT_EQ(step_among("rW", 2), (ShrinkStep{ShrinkKind::kMoveLeader, MemberId(1)}));
+  EXPECT_EQ(step_among("rW", 2), ShrinkStep{ShrinkKind::kMoveLeader});
 }
 
 // The last members get their signals in a random order, and take their steps in a random order.

@@ -1,7 +1,6 @@
 #include "node/disk_space/disk_alarm.h"
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
 #include "cluster/full_disks.h"
@@ -13,8 +12,6 @@ namespace {
 constexpr std::chrono::milliseconds kAlarmLookInterval(50);
 // Under the alarm, a disk needs more space to count as not full. SpaceMeter judges anew by then.
 constexpr std::chrono::milliseconds kTimeToMeasure(500);
-// A transfer that fails holds up all writes for one election timeout.
-constexpr int kTimeoutsBetweenTransfers = 5;
 
 bool reports_full_disk(const MemberReport& report) {
   return report.own_state() != nullptr && report.state->has_full_disk;
@@ -50,7 +47,7 @@ void DiskAlarm::step(Duration now) {
   DiskState& disk = with_.board.disk;
   if (std::vector<std::vector<MemberReport>> answers; is_surveying_ && answers_.drain(answers)) {
     is_surveying_ = false;
-    decide(answers.front(), now);
+    decide(answers.front());
   }
   const bool is_full = disk.is_full.load();
   if (std::exchange(was_full_, is_full) != is_full) next_look_ = next_survey_ = now;
@@ -63,7 +60,10 @@ void DiskAlarm::step(Duration now) {
     // So `alarm disarm` helps a disk that is between the levels at which the alarm begins and ends.
     if (!has_alarm && !disk.is_exhausted.load()) disk.is_full.store(false);
   }
-  if (!is_full) disk.others_have_space.store(false);
+  if (!is_full) {
+    disk.others_have_space.store(false);
+    disk.should_hand_over.store(false);
+  }
   if ((!is_full && !has_alarm) || is_surveying_ || now < next_survey_) return;
   next_survey_ = now + options_.election_timeout / 2;
   begin_survey(*cluster);
@@ -80,7 +80,7 @@ void DiskAlarm::begin_survey(const cluster::View& cluster) {
 }
 
 // `reports` are those of the other voters.
-void DiskAlarm::decide(const std::vector<MemberReport>& reports, Duration now) {
+void DiskAlarm::decide(const std::vector<MemberReport>& reports) {
   const auto cluster = with_.board.cluster.view();
   const cluster::Member* const self = cluster->find(options_.member);
   const bool is_voter = self != nullptr && !self->is_learner;
@@ -89,6 +89,7 @@ void DiskAlarm::decide(const std::vector<MemberReport>& reports, Duration now) {
   const std::ptrdiff_t quorum = voters / 2 + 1;
   const std::ptrdiff_t with_space = std::ranges::count_if(reports, reports_space);
   with_.board.disk.others_have_space.store(is_full && with_space >= quorum);
+  with_.board.disk.should_hand_over.store(false);
   if (!is_voter || with_.board.leader.load() == 0) return;
 
   const std::ptrdiff_t full = std::ranges::count_if(reports, reports_full_disk) + (is_full ? 1 : 0);
@@ -102,8 +103,8 @@ void DiskAlarm::decide(const std::vector<MemberReport>& reports, Duration now) {
     with_.logger.warn("raising the alarm NOSPACE, since no majority has disk space",
                       {{"full-members", full}, {"voting-members", voters}});
     propose(apply::AlarmAction::kActivate);
-  } else if (is_full && with_.board.is_leader.load()) {
-    hand_over(reports, now);
+  } else {
+    with_.board.disk.should_hand_over.store(is_full);
   }
 }
 
@@ -111,20 +112,6 @@ void DiskAlarm::propose(apply::AlarmAction action) const {
   with_.propose({.action = action,
                  .member = cluster::kFullDisksAlarm.member,
                  .alarm = cluster::kFullDisksAlarm.type});
-}
-
-// Go's members do not say how far they are, so they come after those that keep up.
-void DiskAlarm::hand_over(const std::vector<MemberReport>& reports, Duration now) {
-  const auto rank = [](const MemberReport& report) {
-    const MemberState state = report.state.value_or(MemberState());
-    return std::tuple(reports_space(report), state.can_lead, state.last_index);
-  };
-  const auto best = std::ranges::max_element(reports, {}, rank);
-  if (now < next_transfer_ || best == reports.end() || !std::get<0>(rank(*best))) return;
-  next_transfer_ = now + kTimeoutsBetweenTransfers * options_.election_timeout;
-  with_.logger.warn("full disk on the leader; transferring leadership",
-                    {{"local-member-id", cluster::to_hex(options_.member)}});
-  with_.transfer_lead(best->member.id);
 }
 
 }  // namespace etcd::node

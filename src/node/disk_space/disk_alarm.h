@@ -2,7 +2,7 @@
 //
 // The alarm NOSPACE stops all puts. So a member whose disk is full asks the others first. It raises
 // the alarm only if so many voters say that they are full that no quorum can do without them.
-// Otherwise it hands over the lead. Any member ends the alarm once a quorum says that it has space.
+// Otherwise Leadership hands over. Any member ends the alarm once a quorum says that it has space.
 // A member that does not answer proves neither. Go's members count as having space.
 //
 // Owner: the replica's thread.
@@ -37,7 +37,6 @@ class DiskAlarm {
     Wakeup& wakeup;  // It is that of the owner's thread.
     std::function<void(const std::vector<cluster::Member>& members, SurveyDone done)> survey;
     std::function<void(const apply::AlarmRequest& request)> propose;
-    std::function<void(MemberId to)> transfer_lead;
     base::Logger& logger;
   };
 
@@ -48,9 +47,8 @@ class DiskAlarm {
 
  private:
   void begin_survey(const cluster::View& cluster);
-  void decide(const std::vector<MemberReport>& reports, Duration now);
+  void decide(const std::vector<MemberReport>& reports);
   void propose(apply::AlarmAction action) const;
-  void hand_over(const std::vector<MemberReport>& reports, Duration now);
 
   Options options_;
   Dependencies with_;
@@ -59,7 +57,6 @@ class DiskAlarm {
   bool is_surveying_ = false;
   Duration next_look_{};
   Duration next_survey_{};
-  Duration next_transfer_{};
 };
 
 }  // namespace etcd::node

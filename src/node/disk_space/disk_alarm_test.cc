@@ -41,20 +41,20 @@ std::string reaction_to(std::string_view voters, const std::vector<cluster::Alar
   };
   std::string reaction;
   Wakeup wakeup;
-  DiskAlarm alarm(
-      {.member = MemberId(1), .is_manual = is_manual},
-      {.board = board,
-       .wakeup = wakeup,
-       .survey = ask,
-       .propose =
-           [&](const apply::AlarmRequest& request) {
-             EXPECT_EQ(request.member, cluster::kFullDisksAlarm.member);
-             reaction += request.action == apply::AlarmAction::kActivate ? "raises" : "ends";
-           },
-       .transfer_lead = [&](MemberId to) { reaction += "hands to " + std::to_string(to.value); },
-       .logger = base::null_logger()});
+  DiskAlarm alarm({.member = MemberId(1), .is_manual = is_manual},
+                  {.board = board,
+                   .wakeup = wakeup,
+                   .survey = ask,
+                   .propose =
+                       [&](const apply::AlarmRequest& request) {
+                         EXPECT_EQ(request.member, cluster::kFullDisksAlarm.member);
+                         reaction +=
+                             request.action == apply::AlarmAction::kActivate ? "raises" : "ends";
+                       },
+                   .logger = base::null_logger()});
   const int end_ms = alarms.empty() ? 100 : 600;
   for (int ms = 1; ms < end_ms; ++ms) alarm.step(std::chrono::milliseconds(ms));
+  if (board.disk.should_hand_over) reaction += "hands over";
   return reaction + (board.disk.others_have_space ? ", is not needed" : "");
 }
 
@@ -65,11 +65,11 @@ TEST(DiskAlarm, RaisesTheAlarmIfEveryQuorumHasAFullDisk) {
 
 TEST(DiskAlarm, HandsOverIfAMinorityIsFull) {
   EXPECT_EQ(reaction_to("sff"), "") << "The full members see to it.";
-  EXPECT_EQ(reaction_to("fgs"), "hands to 3, is not needed");
-  EXPECT_EQ(reaction_to("ffggg"), "hands to 3, is not needed");
-  EXPECT_EQ(reaction_to("fcs"), "hands to 3");
-  EXPECT_EQ(reaction_to("fdg"), "hands to 3");
-  EXPECT_EQ(reaction_to("fdd"), "");
+  EXPECT_EQ(reaction_to("fgs"), "hands over, is not needed");
+  EXPECT_EQ(reaction_to("ffggg"), "hands over, is not needed");
+  EXPECT_EQ(reaction_to("fcs"), "hands over");
+  EXPECT_EQ(reaction_to("fdg"), "hands over");
+  EXPECT_EQ(reaction_to("fdd"), "hands over") << "Leadership finds no successor.";
 }
 
 TEST(DiskAlarm, EndsTheAlarmOnceAQuorumHasSpace) {

@@ -28,6 +28,7 @@ struct DiskState {
   // DiskAlarm writes these.
   std::atomic<bool> has_alarm{false};
   std::atomic<bool> others_have_space{false};  // They are a quorum without this member.
+  std::atomic<bool> should_hand_over{false};   // It is full, and the cluster needs no alarm.
 
   // DiskStage writes this. The WAL has released the segments with lower sequence numbers.
   std::atomic<std::uint64_t> first_needed_segment{0};

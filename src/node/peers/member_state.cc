@@ -93,6 +93,9 @@ std::string member_state_json(const MemberState& state) {
   json.field_if("priority", state.priority);
   json.field_if("canLead", state.can_lead);
   json.field_if("hasFullDisk", state.has_full_disk);
+  json.field_if("declinesEntries", state.declines_entries);
+  json.field_if("isStrained", state.is_strained);
+  json.field_if("recentLeaders", hex_ids(state.recent_leaders));
   json.field_if("awaitsRestore", state.awaits_restore);
   return json.end_object().take();
 }
@@ -128,6 +131,9 @@ Result<MemberState> parse_member_state(std::string_view json) {
   TRY(object.read("priority", state.priority));
   TRY(object.read("canLead", state.can_lead));
   TRY(object.read("hasFullDisk", state.has_full_disk));
+  TRY(object.read("declinesEntries", state.declines_entries));
+  TRY(object.read("isStrained", state.is_strained));
+  TRY(read_ids(object, "recentLeaders", state.recent_leaders));
   return state;
 }
 

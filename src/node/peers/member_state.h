@@ -50,6 +50,9 @@ struct MemberState {
   std::int64_t priority = 0;             // --leader-priority
   bool can_lead = false;                 // It is a sound voter, and has kept up for a while.
   bool has_full_disk = false;
+  bool declines_entries = false;  // Its disk or its tail is full.
+  bool is_strained = false;       // It falls behind, its tail fills up, or it cannot serve.
+  std::vector<MemberId> recent_leaders = {};  // See RecentLeaders.
 
   friend bool operator==(const MemberState&, const MemberState&) = default;
 };

@@ -29,15 +29,34 @@ std::vector<MemberId> other_voters(const raft::RaftStatus& raft) {
   return others;
 }
 
+const MemberReport* report_of(MemberId id, const std::vector<MemberReport>& reports) {
+  const auto is_its = [&](const MemberReport& one) { return one.member.id == id; };
+  const auto report = std::ranges::find_if(reports, is_its);
+  return report == reports.end() ? nullptr : &*report;
+}
+
 std::string_view reason_of(Trouble trouble) {
   switch (trouble) {
-    case Trouble::kNone: return "";
+    case Trouble::kNone:
+    case Trouble::kFullDisk:
+    case Trouble::kSlowDisk: return "";
     case Trouble::kCannotCommit: return "its entries do not reach a majority; check the MTU";
     case Trouble::kLosesLargePackets: return "its links lose large packets; check the MTU";
     case Trouble::kUnreachable: return "a majority cannot connect to its peer URL";
     case Trouble::kNotApplying: return "it applies no entries";
+    case Trouble::kDbStalled: return "its database is not being written";
   }
   return "";
+}
+
+// Returns how many of the latest terms `member` has led, by the longest memory of the others.
+unsigned count_terms_led(MemberId member, const std::vector<MemberReport>& reports) {
+  std::ptrdiff_t terms = 0;
+  for (const MemberReport& report : reports) {
+    if (const MemberState* const state = report.own_state())
+      terms = std::max(terms, std::ranges::count(state->recent_leaders, member));
+  }
+  return static_cast<unsigned>(std::min<std::ptrdiff_t>(terms, kMaxDoublings));
 }
 
 }  // namespace
@@ -46,13 +65,15 @@ Leadership::Leadership(const Options& options, Dependencies dependencies)
     : options_(options),
       dependencies_(std::move(dependencies)),
       own_(options.election_ticks),
-      slow_disk_(options.slow_leader) {}
+      slow_disk_(options.slow_leader),
+      recent_leaders_(ticks(kForgetChangesTimeouts)) {}
 
 Leadership::Questions Leadership::tick(const raft::RaftStatus& raft) {
   Questions questions;
   if (std::exchange(term_, raft.term) != raft.term) begin_term();
   watch_followers(raft);
   watch_self(raft, questions);
+  recent_leaders_.tick(raft.term, raft.leader);
   since_change_.tick(true);
   if (since_change_.ticks() >= ticks(kForgetChangesTimeouts)) changes_ = 0;
   since_survey_.tick(true);
@@ -72,6 +93,7 @@ Leadership::Questions Leadership::tick(const raft::RaftStatus& raft) {
 
 void Leadership::begin_term() {
   slow_disk_.reset();
+  slow_write_.reset();
   followers_.clear();
   leading_.reset();
   end_mtu_check();
@@ -88,8 +110,10 @@ void Leadership::end_mtu_check() {
 std::vector<MemberId> Leadership::choose_whom_to_ask(const raft::RaftStatus& raft) const {
   if (follows(raft) && (has_break_ || loses_large_packets_)) return {raft.leader};
   const LeaderInTrouble leader = assess(raft);
-  if (trouble_of(leader) == Trouble::kNone && !has_break_)
-    return cares_about_priority(raft) ? other_voters(raft) : std::vector<MemberId>();
+  if (trouble_of(leader) == Trouble::kNone && !has_break_) {
+    const bool asks = cares_about_priority(raft) || own_.is_falling_behind();
+    return asks ? other_voters(raft) : std::vector<MemberId>();
+  }
   std::vector<MemberId> heard;
   heard.reserve(leader.candidates.size());
   for (const Candidate& one : leader.candidates) heard.push_back(one.id);
@@ -103,7 +127,7 @@ void Leadership::watch_followers(const raft::RaftStatus& raft) {
   for (const raft::ProgressStatus& progress : raft.progress) {
     if (!leads || progress.id == raft.id || progress.learner) continue;
     const bool has_broken =
-        followers_[progress.id].tick(progress, raft.last, dependencies_.transport.link(progress.id),
+        followers_[progress.id].tick(progress, raft, dependencies_.transport.link(progress.id),
                                      dependencies_.is_heard(progress.id));
     has_break_ = has_break_ || has_broken;
   }
@@ -111,16 +135,11 @@ void Leadership::watch_followers(const raft::RaftStatus& raft) {
 
 void Leadership::watch_self(const raft::RaftStatus& raft, Questions& questions) {
   const Link link = dependencies_.transport.link(raft.leader);
-  questions.of_commit_index = own_.tick(raft, link);
+  questions.of_commit_index = own_.tick(raft, link, dependencies_.tail_load());
   if (follows(raft) &&
       std::exchange(leader_breaks_, link.breaks).value_or(link.breaks) != link.breaks)
     has_break_ = true;
-  Stall stall = own_.stall();
-  if (stall == Stall::kNone && loses_large_packets_) stall = Stall::kLosesLargePackets;
-  // A member that would take entries again may need a snapshot that does not fit.
-  if (follows(raft) && has_full_disk() &&
-      (is_behind(stall) || dependencies_.disk->declines_entries()))
-    stall = Stall::kDiskFull;
+  const Stall stall = judge_stall(raft);
   if (std::exchange(stall_, stall) == stall) return;
   const base::LogField self("local-member-id", cluster::to_hex(raft.id));
   if (stall_ == Stall::kNone)
@@ -132,26 +151,83 @@ void Leadership::watch_self(const raft::RaftStatus& raft, Questions& questions) 
                              {"reason", reason_of(stall_)}});
 }
 
+Stall Leadership::judge_stall(const raft::RaftStatus& raft) const {
+  const Stall stall = own_.stall();
+  // A member that would take entries again may need a snapshot that does not fit.
+  if (follows(raft) && has_full_disk() && (is_behind(stall) || declines_for_disk()))
+    return Stall::kDiskFull;
+  if (own_.is_db_stalled() && others_work_) return Stall::kDbStalled;
+  return stall == Stall::kNone && loses_large_packets_ ? Stall::kLosesLargePackets : stall;
+}
+
+Outage Leadership::judge_outage(bool lacks_leader) {
+  const DiskState* const disk = dependencies_.disk;
+  outage_ = outage_of({.is_fenced = dependencies_.integrity.is_fenced(),
+                       .lacks_leader = lacks_leader,
+                       .stall = declines_for_disk() ? Stall::kDiskFull : stall_,
+                       .is_far_behind = own_.is_far_behind(),
+                       .is_tail_full = own_.is_tail_full(),
+                       .others_have_space = disk != nullptr && disk->others_have_space.load(),
+                       .others_work = others_work_});
+  return outage_;
+}
+
 // A transfer that fails has held up all writes, so the next one waits longer.
 bool Leadership::may_transfer() const {
   return attempts_ == 0 || since_change_.ticks() >= ticks(kLinkTimeouts << attempts_);
 }
 
-LeaderInTrouble Leadership::assess(const raft::RaftStatus& raft) const {
+Trouble Leadership::own_trouble() const {
+  if (!may_transfer()) return Trouble::kNone;
+  if (dependencies_.disk != nullptr && dependencies_.disk->should_hand_over.load())
+    return Trouble::kFullDisk;
+  if (stall_ == Stall::kDbStalled) return Trouble::kDbStalled;
+  if (stall_ == Stall::kNotApplying) return Trouble::kNotApplying;
+  return slow_write_ ? Trouble::kSlowDisk : Trouble::kNone;
+}
+
+// A member that does not lead has no candidates.
+LeaderInTrouble Leadership::assess(const raft::RaftStatus& raft,
+                                   const std::vector<MemberReport>& reports) const {
   LeaderInTrouble leader{.id = raft.id,
                          .term = raft.term,
                          .applied = raft.applied,
-                         .is_applying = stall_ != Stall::kNotApplying || !may_transfer(),
                          .voters = raft.conf_state.voters.size()};
-  for (const auto& [id, follower] : followers_) {
-    if (!dependencies_.is_heard(id) || PLANTED(heartbeats_count_as_progress)) continue;
-    leader.candidates.push_back(
-        {.id = id,
-         .match = follower.match(),
-         .is_blocked = follower.blocked_ticks() >= ticks(kLinkTimeouts),
-         .is_unconnected = may_transfer() && follower.unconnected_ticks() >= ticks(kLinkTimeouts)});
+  if (raft.role != raft::Role::kLeader) return leader;
+  if (leader.voters > 1) leader.own_trouble = own_trouble();
+  for (const raft::ProgressStatus& progress : raft.progress) {
+    const MemberId id = progress.id;
+    if (id == raft.id || progress.learner || !dependencies_.is_heard(id)) continue;
+    Candidate candidate{.id = id,
+                        .match = progress.match,
+                        .active_since_ns = dependencies_.transport.link(id).active_since_ns};
+    if (followers_.contains(id) && !PLANTED(heartbeats_count_as_progress)) {
+      const FollowerProgress& follower = followers_.at(id);
+      candidate.keeps_up = 2 * follower.lag_ticks() < ticks(1);
+      candidate.is_blocked = follower.blocked_ticks() >= ticks(kLinkTimeouts);
+      candidate.is_unconnected =
+          may_transfer() && follower.unconnected_ticks() >= ticks(kLinkTimeouts);
+    }
+    if (const MemberReport* const report = report_of(id, reports)) {
+      candidate.is_reachable = report->is_reachable;
+      if (report->own_state() != nullptr) candidate.state = report->state;
+    }
+    leader.candidates.push_back(std::move(candidate));
   }
   return leader;
+}
+
+std::vector<MemberId> Leadership::successors(const raft::RaftStatus& raft,
+                                             const std::vector<MemberReport>& reports) const {
+  std::vector<MemberId> ranked;
+  for (const Candidate& candidate : rank_successors(assess(raft, reports).candidates)) {
+    if (report_of(candidate.id, reports) != nullptr) ranked.push_back(candidate.id);
+  }
+  return ranked;
+}
+
+bool Leadership::declines_for_disk() const {
+  return dependencies_.disk != nullptr && dependencies_.disk->declines_entries();
 }
 
 bool Leadership::has_full_disk() const {
@@ -160,7 +236,8 @@ bool Leadership::has_full_disk() const {
 
 bool Leadership::can_lead(const raft::RaftStatus& raft) const {
   if (has_full_disk()) return false;
-  return is_voter(raft, raft.id) && own_.kept_up_ticks() >= ticks(kKeepUpTimeouts << changes_) &&
+  const unsigned doublings = std::max(changes_, terms_led_);
+  return is_voter(raft, raft.id) && own_.kept_up_ticks() >= ticks(kKeepUpTimeouts << doublings) &&
          !slow_disk_.is_slow() && dependencies_.integrity.condition() == Condition::kSound;
 }
 
@@ -187,7 +264,10 @@ MemberState Leadership::describe(const raft::RaftStatus& raft) const {
           .linked = std::move(linked),
           .priority = options_.priority,
           .can_lead = can_lead(raft),
-          .has_full_disk = has_full_disk()};
+          .has_full_disk = has_full_disk(),
+          .declines_entries = own_.is_tail_full() || declines_for_disk(),
+          .is_strained = own_.is_strained() || outage_ != Outage::kNone,
+          .recent_leaders = recent_leaders_.list()};
 }
 
 Leadership::Decision Leadership::decide(const raft::RaftStatus& raft,
@@ -199,6 +279,8 @@ Leadership::Decision Leadership::decide(const raft::RaftStatus& raft,
     return {};
   }
   if (mtu_) return continue_mtu_check(raft, reports);
+  others_work_ = are_a_working_quorum(reports, raft.conf_state.voters.size());
+  if (options_.priority > 0) terms_led_ = count_terms_led(raft.id, reports);
   if (trouble_of(assess(raft)) != Trouble::kNone) return hand_over(raft, reports, {});
   // A leader notices a wrong MTU when its own entries get lost. But if large writes come only
   // through followers, it sees nothing but connections that break.
@@ -224,24 +306,35 @@ Leadership::Decision Leadership::continue_mtu_check(const raft::RaftStatus& raft
 Leadership::Decision Leadership::hand_over(const raft::RaftStatus& raft,
                                            const std::vector<MemberReport>& reports,
                                            const std::vector<MemberId>& behind_wrong_mtu) {
-  LeaderInTrouble leader = assess(raft);
-  for (Candidate& candidate : leader.candidates) {
-    const auto is_its = [&](const MemberReport& one) { return one.member.id == candidate.id; };
-    const auto report = std::ranges::find_if(reports, is_its);
-    if (report != reports.end() && report->own_state() != nullptr) candidate.state = report->state;
+  LeaderInTrouble leader = assess(raft, reports);
+  for (Candidate& candidate : leader.candidates)
     candidate.loses_large_packets = std::ranges::count(behind_wrong_mtu, candidate.id) > 0;
-  }
-  const Candidate* const successor = choose_successor(leader);
-  if (successor == nullptr) return {};
+  const MemberId successor = choose_successor(leader);
+  if (successor == MemberId(0)) return {};
   const Trouble trouble = trouble_of(leader);
-  dependencies_.logger.warn(
-      "leader makes no progress; handing over",
-      {{"local-member-id", cluster::to_hex(raft.id)}, {"reason", reason_of(trouble)}});
+  log_handover(raft.id, trouble);
   if (trouble == Trouble::kCannotCommit || trouble == Trouble::kLosesLargePackets)
     dependencies_.on_mtu_handover();
+  slow_write_.reset();
   back_off();
-  if (trouble != Trouble::kCannotCommit) return raft::TransferLeadership{successor->id};
+  if (trouble != Trouble::kCannotCommit) return raft::TransferLeadership{successor};
   return raft::StepDown{kAbstainTimeouts * options_.election_ticks};
+}
+
+void Leadership::log_handover(MemberId self, Trouble trouble) const {
+  base::Logger& logger = dependencies_.logger;
+  if (trouble == Trouble::kFullDisk) {
+    logger.warn("full disk on the leader; transferring leadership",
+                {{"local-member-id", cluster::to_hex(self)}});
+  } else if (trouble == Trouble::kSlowDisk && slow_write_) {
+    logger.warn("slow disk on the leader; transferring leadership",
+                {{"local-member-id", cluster::to_hex(self)},
+                 {"local-write-took", base::format_duration(slow_write_->local)},
+                 {"quorum-write-took", base::format_duration(slow_write_->quorum)}});
+  } else {
+    logger.warn("leader makes no progress; handing over",
+                {{"local-member-id", cluster::to_hex(self)}, {"reason", reason_of(trouble)}});
+  }
 }
 
 // Only one member acts on a choice, so that each attempt slows down the next. Small packets in an
@@ -284,14 +377,8 @@ Leadership::Decision Leadership::transfer_by_priority(
   return raft::TransferLeadership{chosen};
 }
 
-bool Leadership::observe_disk(const SlowLeader::Log& log, MemberId self) {
-  const auto timing = slow_disk_.observe(log);
-  if (!timing) return false;
-  dependencies_.logger.warn("slow disk on the leader; transferring leadership",
-                            {{"local-member-id", cluster::to_hex(self)},
-                             {"local-write-took", base::format_duration(timing->local)},
-                             {"quorum-write-took", base::format_duration(timing->quorum)}});
-  return true;
+void Leadership::observe_disk(const SlowLeader::Log& log) {
+  if (const auto timing = slow_disk_.observe(log)) slow_write_ = timing;
 }
 
 void Leadership::back_off() {

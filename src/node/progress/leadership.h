@@ -1,7 +1,7 @@
-// Leadership: decides when the lead should move, for a member's health or for its priority.
+// Leadership: decides when the lead should move, for a member's health or for its priority, and
+// whether this member cannot serve.
 //
-// A suspicion leads to a survey, and only the answers lead to a change. A slow disk needs none: the
-// leader has timed the others' disks itself.
+// A suspicion leads to a survey, and only the answers lead to a change.
 //
 // Owner: Replica, which carries out the decisions. It sends nothing, and has no clock.
 #pragma once
@@ -18,7 +18,9 @@
 #include "node/peers/survey.h"
 #include "node/progress/follower_progress.h"
 #include "node/progress/mtu_check.h"
+#include "node/progress/outage.h"
 #include "node/progress/own_progress.h"
+#include "node/progress/recent_leaders.h"
 #include "node/progress/slow_leader.h"
 #include "node/progress/succession.h"
 #include "node/repair/integrity.h"
@@ -44,6 +46,7 @@ class Leadership {
     // It is called when this member gives up the lead, and the MTU is the likely cause.
     std::function<void()> on_mtu_handover = [] {};
     const DiskState* disk = nullptr;  // Without it, the disk always has space.
+    std::function<double()> tail_load = [] { return 0.0; };  // See Board.
   };
   struct Questions {
     bool of_commit_index = false;            // To the leader; the answer is for learn_commit().
@@ -59,10 +62,15 @@ class Leadership {
   void learn_commit(LogIndex index) { own_.learn_commit(index); }
   // Call it once for each survey that tick() has asked for.
   Decision decide(const raft::RaftStatus& raft, const std::vector<MemberReport>& reports);
-  // Call it after each step. Returns true if a leader is to hand over because its disk is slow.
-  bool observe_disk(const SlowLeader::Log& log, MemberId self);
+  // Call it after each step.
+  void observe_disk(const SlowLeader::Log& log);
 
   Stall stall() const { return stall_; }
+  // Call it in each step: a disk fills between two ticks. See OutageFacts for the argument.
+  Outage judge_outage(bool lacks_leader);
+  // Returns the members among `reports` that could take this leader's place, the best first.
+  std::vector<MemberId> successors(const raft::RaftStatus& raft,
+                                   const std::vector<MemberReport>& reports) const;
   // The fields of the state page that this class and raft know.
   MemberState describe(const raft::RaftStatus& raft) const;
 
@@ -73,8 +81,13 @@ class Leadership {
   bool may_transfer() const;
   void watch_followers(const raft::RaftStatus& raft);
   void watch_self(const raft::RaftStatus& raft, Questions& questions);
-  LeaderInTrouble assess(const raft::RaftStatus& raft) const;
+  Stall judge_stall(const raft::RaftStatus& raft) const;
+  Trouble own_trouble() const;
+  LeaderInTrouble assess(const raft::RaftStatus& raft,
+                         const std::vector<MemberReport>& reports = {}) const;
+  void log_handover(MemberId self, Trouble trouble) const;
   bool has_full_disk() const;
+  bool declines_for_disk() const;
   bool can_lead(const raft::RaftStatus& raft) const;
   bool cares_about_priority(const raft::RaftStatus& raft) const;
   Decision continue_mtu_check(const raft::RaftStatus& raft,
@@ -91,7 +104,11 @@ class Leadership {
   Dependencies dependencies_;
   OwnProgress own_;
   SlowLeader slow_disk_;
+  std::optional<SlowLeader::Timing> slow_write_;  // It is set until the leader has handed over.
   Stall stall_ = Stall::kNone;
+  Outage outage_ = Outage::kNone;
+  bool others_work_ = false;  // By the last survey.
+  RecentLeaders recent_leaders_;
   Term term_;
   std::map<MemberId, FollowerProgress> followers_;  // The other voters, while this member leads.
   std::optional<std::uint64_t> leader_breaks_;      // Link::breaks, while it follows.
@@ -106,7 +123,8 @@ class Leadership {
   Streak since_survey_;
   // Each change that this member has tried lately doubles the time before its priority counts.
   unsigned changes_ = 0;
-  unsigned attempts_ = 0;  // Those of them in this term.
+  unsigned attempts_ = 0;   // Those of them in this term.
+  unsigned terms_led_ = 0;  // By the others' lists of recent leaders. It doubles the time, too.
   Streak since_change_;
 };
 

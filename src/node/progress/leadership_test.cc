@@ -29,7 +29,9 @@ struct LeadershipRig : Transport {
                     .is_heard = [this](MemberId id) { return !silent.contains(id); },
                     .integrity = integrity,
                     .logger = logger,
-                    .on_mtu_handover = [this] { ++mtu_handovers; }}) {
+                    .on_mtu_handover = [this] { ++mtu_handovers; },
+                    .disk = &disk,
+                    .tail_load = [this] { return tail_load; }}) {
     raft.id = kOne;
     raft.conf_state.voters = {kOne, kTwo, kThree};
     raft.last = raft.durable = raft.committed = raft.applied = leaders_commit;
@@ -73,6 +75,7 @@ struct LeadershipRig : Transport {
         one.delivered_bytes += bytes_per_tick;
         one.received_bytes += bytes_per_tick;
       }
+      tail_load -= drained_per_tick;
       const Leadership::Questions questions = leadership.tick(raft);
       if (questions.of_disk) on_write();
       if (questions.of_commit_index && is_answered) leadership.learn_commit(leaders_commit);
@@ -106,6 +109,9 @@ struct LeadershipRig : Transport {
   LogIndex leaders_commit{10};
   std::map<MemberId, Link> links = {{kTwo, {}}, {kThree, {}}};
   std::uint64_t bytes_per_tick = 0;
+  DiskState disk;
+  double tail_load = 0;
+  double drained_per_tick = 0;
   int mtu_handovers = 0;
   std::set<MemberId> silent;
   std::set<MemberId> narrow;               // Large questions do not reach them.
@@ -368,10 +374,59 @@ TEST(Leadership, LeavesTheLeadWhileItsDiskIsSlowerThanTheOthers) {
     for (LogIndex* const reached : {&log.last, &log.committed, &log.durable}) {
       *reached = log.last;
       log.now += reached == &log.durable ? 50ms : 1ms;
-      EXPECT_FALSE(rig.leadership.observe_disk(log, kOne));
+      rig.leadership.observe_disk(log);
     }
   }
   EXPECT_TRUE(rig.stays(100));
+}
+
+TEST(Leadership, HandsOverWithAFullDiskToAMemberThatTakesEntries) {
+  LeadershipRig rig(kOne);
+  rig.states[kThree].priority = 1;
+  rig.states[kThree].has_full_disk = true;
+  EXPECT_TRUE(rig.stays(5));
+  rig.disk.should_hand_over = true;
+  EXPECT_EQ(rig.transferee(1), kTwo);
+  EXPECT_TRUE(rig.log->has("full disk on the leader"));
+}
+
+TEST(Leadership, HandsOverWithAFullTailOnlyIfItDoesNotDrainAndTheOthersWork) {
+  LeadershipRig rig(kOne);
+  rig.tail_load = 2;
+  rig.drained_per_tick = 0.001;
+  EXPECT_TRUE(rig.stays(30));
+  rig.drained_per_tick = 0;
+  rig.states[kTwo].declines_entries = true;
+  EXPECT_TRUE(rig.stays(30));
+  EXPECT_EQ(rig.leadership.judge_outage(false), Outage::kNone);
+  rig.states[kTwo].declines_entries = false;
+  EXPECT_NE(rig.transferee(3), MemberId(0));
+  EXPECT_EQ(rig.leadership.judge_outage(false), Outage::kDbStalled);
+}
+
+TEST(Leadership, ReportsAnOutageForLagOnlyIfTheOthersKeepUp) {
+  LeadershipRig rig(kTwo);
+  rig.raft.committed = rig.leaders_commit = LogIndex(1000);
+  const auto outage_after = [&](int timeouts) {
+    for (int i = 0; i < timeouts; ++i) {
+      rig.raft.applied = rig.raft.applied.next();
+      rig.run(1);
+    }
+    return rig.leadership.judge_outage(false);
+  };
+  rig.states[kThree].is_strained = true;
+  EXPECT_EQ(outage_after(20), Outage::kNone);
+  rig.states[kThree].is_strained = false;
+  EXPECT_EQ(outage_after(2), Outage::kBehind);
+  rig.raft.applied = rig.leaders_commit;
+  EXPECT_EQ(outage_after(1), Outage::kNone);
+}
+
+TEST(Leadership, WaitsLongerForItsPriorityIfTheOthersRememberItsTerms) {
+  LeadershipRig rig(kTwo, 5);
+  rig.states[kThree].recent_leaders = {kOne, kTwo, kOne, kTwo};
+  EXPECT_TRUE(rig.stays(39));
+  EXPECT_EQ(rig.transferee(6), kOne);
 }
 
 }  // namespace

@@ -14,12 +14,13 @@ enum class Stall : std::uint8_t {
   kNoEntries,
   kNotApplying,
   kDiskFull,
+  kDbStalled,  // The tail is full and does not drain.
 };
 
 // Whether the member's watches may miss changes.
 constexpr bool is_behind(Stall stall) {
   return stall == Stall::kNoAnswer || stall == Stall::kNoEntries || stall == Stall::kNotApplying ||
-         stall == Stall::kDiskFull;
+         stall == Stall::kDiskFull || stall == Stall::kDbStalled;
 }
 
 constexpr std::string_view reason_of(Stall stall) {
@@ -32,6 +33,8 @@ constexpr std::string_view reason_of(Stall stall) {
     case Stall::kNoEntries: return "this member is behind, and the leader's entries do not arrive";
     case Stall::kNotApplying: return "this member is behind, and applies no entries";
     case Stall::kDiskFull: return "this member takes no entries, since its disk is full";
+    case Stall::kDbStalled:
+      return "this member takes no entries, since its database is not being written";
   }
   return "";
 }

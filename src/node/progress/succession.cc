@@ -1,7 +1,9 @@
 #include "node/progress/succession.h"
 
 #include <algorithm>
+#include <functional>
 #include <tuple>
+#include <utility>
 
 #include "base/plant.h"
 
@@ -18,11 +20,53 @@ bool is_linked(const MemberState& state, MemberId peer) {
   return std::ranges::count(state.linked, peer) > 0;
 }
 
-// If the entries have arrived, the follower only waits for its disk.
+// If the entries have arrived, the follower only waits for its disk. If it declines them, no other
+// leader would do better.
 bool lacks_entries(const Candidate& candidate, Term term) {
   const std::optional<MemberState>& state = candidate.state;
   const bool has_them = state && state->last_term == term && state->last_index > candidate.match;
-  return candidate.is_blocked && !has_them;
+  return candidate.is_blocked && !has_them && !(state && state->declines_entries);
+}
+
+bool takes_entries(const MemberState& state) {
+  return !state.has_full_disk && !state.declines_entries;
+}
+
+bool takes_part_in_raft(const MemberState& state) {
+  return state.condition != Condition::kDiffers && state.condition != Condition::kRepairing &&
+         state.condition != Condition::kEmpty;
+}
+
+// A member without a state counts as healthy, but comes after those that are known to be.
+auto rank_of(const Candidate& one) {
+  static const MemberState kUnknown{.can_lead = true};
+  const MemberState& state = one.state ? *one.state : kUnknown;
+  const bool stays = state.stopping == Stopping::kNo && state.condition != Condition::kLeaving;
+  const auto health =
+      std::tuple(!one.loses_large_packets, one.keeps_up, stays, takes_entries(state),
+                 !state.is_strained, state.condition == Condition::kSound, one.is_reachable);
+  // A member with a negative priority would pass the lead on, even to one that has just started.
+  const auto merit =
+      std::tuple(state.priority >= 0, state.can_lead, state.linked.size(), state.priority);
+  return std::tuple(health, merit, one.match, one.active_since_ns != 0, -one.active_since_ns,
+                    one.id);
+}
+
+// Whether the candidate is free of the trouble that the leader has.
+bool would_do_better(const Candidate& candidate, const LeaderInTrouble& leader, Trouble trouble) {
+  const std::optional<MemberState>& state = candidate.state;
+  switch (trouble) {
+    case Trouble::kNone: return false;
+    case Trouble::kCannotCommit: return true;
+    case Trouble::kLosesLargePackets:
+    case Trouble::kUnreachable: return !candidate.is_blocked;
+    case Trouble::kNotApplying:
+      return !candidate.is_blocked && state && state->applied > leader.applied;
+    case Trouble::kDbStalled:
+    case Trouble::kFullDisk:
+    case Trouble::kSlowDisk: return !candidate.is_blocked && (!state || takes_entries(*state));
+  }
+  return false;
 }
 
 // A member without a state is assumed to reach those that the leader hears.
@@ -35,14 +79,6 @@ bool would_have_quorum(const Candidate& candidate, const LeaderInTrouble& leader
   return are_a_quorum(peers + (has_bad_link ? 0 : 1), leader.voters);
 }
 
-bool may_succeed(const Candidate& candidate, const LeaderInTrouble& leader, Trouble trouble) {
-  const std::optional<MemberState>& state = candidate.state;
-  if (state && state->condition == Condition::kDiffers) return false;
-  if (trouble == Trouble::kNotApplying && !(state && state->applied > leader.applied)) return false;
-  if (trouble != Trouble::kCannotCommit && candidate.is_blocked) return false;
-  return would_have_quorum(candidate, leader) || PLANTED(steps_down_without_a_successor);
-}
-
 // No member may lose its leader by the change. A leader without a state may have all others.
 bool is_as_well_linked(const MemberState& state, const MemberState* leader, std::size_t voters) {
   const auto is_kept = [&](MemberId id) { return id == state.member || is_linked(state, id); };
@@ -52,6 +88,13 @@ bool is_as_well_linked(const MemberState& state, const MemberState* leader, std:
 }
 
 }  // namespace
+
+std::vector<Candidate> rank_successors(std::vector<Candidate> candidates) {
+  std::erase_if(candidates,
+                [](const Candidate& one) { return one.state && !takes_part_in_raft(*one.state); });
+  std::ranges::sort(candidates, std::greater(), rank_of);
+  return candidates;
+}
 
 Trouble trouble_of(const LeaderInTrouble& leader) {
   const auto have_quorum = [&](const auto& condition) {
@@ -66,24 +109,17 @@ Trouble trouble_of(const LeaderInTrouble& leader) {
   if (!have_quorum(gets_entries)) return Trouble::kCannotCommit;
   if (!have_quorum(gets_all)) return Trouble::kLosesLargePackets;
   if (!have_quorum(works)) return Trouble::kUnreachable;
-  return leader.is_applying ? Trouble::kNone : Trouble::kNotApplying;
+  return leader.own_trouble;
 }
 
-const Candidate* choose_successor(const LeaderInTrouble& leader) {
+MemberId choose_successor(const LeaderInTrouble& leader) {
   const Trouble trouble = trouble_of(leader);
-  if (trouble == Trouble::kNone) return nullptr;
-  // A transfer fails unless its target gets all entries.
-  const auto rank = [&](const Candidate& one) {
-    const MemberState state = one.state.value_or(MemberState{.can_lead = true});
-    return std::tuple(!one.loses_large_packets, one.match >= leader.applied, state.can_lead,
-                      state.linked.size(), state.priority, one.match);
-  };
-  const Candidate* best = nullptr;
-  for (const Candidate& candidate : leader.candidates) {
-    if (!may_succeed(candidate, leader, trouble)) continue;
-    if (best == nullptr || rank(candidate) > rank(*best)) best = &candidate;
+  for (const Candidate& candidate : rank_successors(leader.candidates)) {
+    if (would_do_better(candidate, leader, trouble) &&
+        (would_have_quorum(candidate, leader) || PLANTED(steps_down_without_a_successor)))
+      return candidate.id;
   }
-  return best;
+  return MemberId(0);
 }
 
 MemberId highest_priority(MemberId leader, std::size_t voters,
@@ -91,15 +127,26 @@ MemberId highest_priority(MemberId leader, std::size_t voters,
   const auto found = std::ranges::find(states, leader, &MemberState::member);
   const MemberState* const leading = found == states.end() ? nullptr : &*found;
   const std::int64_t present = leading == nullptr ? 0 : leading->priority;
-  std::pair<std::int64_t, MemberId> best(present, MemberId(0));
+  std::vector<Candidate> higher;
   for (const MemberState& state : states) {
     const bool is_fit = state.can_lead && state.leader == leader &&
                         state.stopping == Stopping::kNo && is_linked(state, leader) &&
                         is_as_well_linked(state, leading, voters);
     if (state.priority > present && (is_fit || PLANTED(priority_outranks_health)))
-      best = std::max(best, {state.priority, state.member});
+      higher.push_back({.id = state.member, .state = state});
   }
-  return best.second;
+  higher = rank_successors(std::move(higher));
+  return higher.empty() ? MemberId(0) : higher.front().id;
+}
+
+bool are_a_working_quorum(const std::vector<MemberReport>& reports, std::size_t voters) {
+  const auto works = [](const MemberReport& report) {
+    if (!report.state) return report.is_reachable;
+    const MemberState* const state = report.own_state();
+    return state != nullptr && takes_part_in_raft(*state) && takes_entries(*state) &&
+           !state->is_strained;
+  };
+  return static_cast<std::size_t>(std::ranges::count_if(reports, works)) > voters / 2;
 }
 
 }  // namespace etcd::node

@@ -79,18 +79,18 @@ void Departure::consider_leaving(const Reports& reports) {
 
 // Returns true if it has begun a transfer; the next round follows that.
 bool Departure::hand_over_leadership(const Reports& reports) {
-  std::vector<MemberId> successors;
-  for (const MemberReport& report : reports) {
-    if (is_sound_voter(report)) successors.push_back(report.member.id);
-  }
   const bool leads = member_.board.is_leader.load();
-  if (!leads || successors.empty() || ++transfers_ > kMaxTransfersBeforeLeaving) {
+  if (!leads || std::ranges::none_of(reports, is_sound_voter) ||
+      ++transfers_ > kMaxTransfersBeforeLeaving) {
     transfers_ = 0;
     return false;
   }
-  member_.node.move_leader(successors[rng_.below(successors.size())],
-                           (member_.jobs.now() + member_.election_timeout).count(),
-                           member_.jobs.then([this](const Status&) { begin_round(); }));
+  member_.node.rank_successors(member_.jobs.then([this](const std::vector<MemberId>& ranked) {
+    if (ranked.empty()) return begin_round();
+    member_.node.move_leader(ranked.front(),
+                             (member_.jobs.now() + member_.election_timeout).count(),
+                             member_.jobs.then([this](const Status&) { begin_round(); }));
+  }));
   return true;
 }
 

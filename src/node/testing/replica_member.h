@@ -22,8 +22,10 @@ struct Member {
     void send(std::vector<raft::Message> messages) override {
       sent += messages.size();
       for (const raft::Message& message : messages) {
-        if (const auto* proposal = std::get_if<raft::Proposal>(&message.body))
+        if (const auto* proposal = std::get_if<raft::Proposal>(&message.body)) {
           proposed += proposal->entries.size();
+          proposals.push_back(*proposal);
+        }
         if (const auto* question = std::get_if<raft::ReadIndexRequest>(&message.body))
           questions.push_back({message.to, question->context});
         if (const auto* append = std::get_if<raft::AppendRequest>(&message.body))
@@ -33,6 +35,9 @@ struct Member {
     }
     void send_snapshot(OutgoingSnapshot) override {}
     void members_changed(std::shared_ptr<const cluster::View>) override {}
+    Link link(MemberId) const override { return {.takes_bound_proposals = takes_bound_proposals}; }
+    bool takes_bound_proposals = true;
+    std::vector<raft::Proposal> proposals;
     std::size_t sent = 0;
     std::size_t proposed = 0;  // entries that the leader was asked to take
     std::vector<std::pair<MemberId, base::SharedBytes>> questions;
