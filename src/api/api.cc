@@ -15,7 +15,6 @@
 #include "api/concurrency/lock_service.h"
 #include "api/context.h"
 #include "api/corruption_checks.h"
-#include "api/fence.h"
 #include "api/gate.h"
 #include "api/health_service.h"
 #include "api/http_pages.h"
@@ -29,6 +28,8 @@
 #include "api/peer_pages.h"
 #include "api/quota_gate.h"
 #include "api/range_stream.h"
+#include "api/redirect/outage_watch.h"
+#include "api/redirect/redirector.h"
 #include "api/replies.h"
 #include "api/request_stats.h"
 #include "api/requests/recorder.h"
@@ -58,12 +59,16 @@ struct Api::Parts {
         stats(options.warn_request_ns, clock, logger),
         slow_reads(options.warn_apply_ns, all_metrics, logger),
         recorder(context),
-        replies(context, stats, slow_reads, recorder),
+        redirector(context,
+                   [this](rpc::UnaryCall call, rpc::GrpcStatus status) {
+                     replies.refuse(std::move(call), std::move(status));
+                   }),
+        replies(context, stats, slow_reads, recorder, redirector),
         tokens(options.tokens ? options.tokens : simple_tokens(all_metrics, clock, logger)),
         key_reloader(context, tokens),
         signatures(*tokens, options.verify_elsewhere),
         callers(context, *tokens, signatures),
-        gate(context, callers),
+        gate(context, callers, redirector),
         health(context, gate, replies),
         quota(context, replies),
         kv(context, gate, callers, quota, replies),
@@ -81,9 +86,9 @@ struct Api::Parts {
         page_service(context, callers, recorder, pages),
         peer_pages(node, changes, callers, options, clock, logger),
         corruption_checks(context),
-        fence_watch(context, [this] {
-          health.set_not_serving("the member's state differs from the majority");
-          end_waiting_calls();
+        outage_watch(context, [this](node::Outage outage) {
+          health.set_outage(outage);
+          if (outage == node::Outage::kFenced) end_waiting_calls();
         }) {}
 
   void end_waiting_calls() {
@@ -103,6 +108,7 @@ struct Api::Parts {
   RequestStats stats;
   SlowReads slow_reads;
   Recorder recorder;
+  Redirector redirector;
   Replies replies;
   const std::shared_ptr<Tokens> tokens;
   KeyReloader key_reloader;
@@ -126,7 +132,7 @@ struct Api::Parts {
   PageService page_service;
   PeerPages peer_pages;
   CorruptionChecks corruption_checks;
-  FenceWatch fence_watch;
+  OutageWatch outage_watch;
   std::optional<LeasePages> lease_pages;  // once there is a peer port
 };
 
@@ -139,7 +145,7 @@ Api::Api(node::Node& node, Options options, std::vector<rpc::Loop*> loops, base:
 Api::~Api() = default;
 
 void Api::register_services(rpc::ServiceTable& table) {
-  Methods methods(table, parts_->gate.rules(), parts_->callers);
+  Methods methods(table, parts_->gate.rules(), parts_->callers, parts_->redirector);
   parts_->kv.register_methods(methods);
   parts_->range_streams.register_methods(methods);
   parts_->watches.register_methods(methods);
@@ -181,6 +187,7 @@ void Api::observe(const rpc::Server& server) {
 
 void Api::stop() {
   parts_->health.stop();
+  parts_->redirector.stop();
   parts_->recorder.followers().stop();
   parts_->end_waiting_calls();
 }

@@ -14,20 +14,31 @@ base::Histogram request_histogram(base::Metrics& metrics, std::string_view type,
 }  // namespace
 
 ApiMetrics::ApiMetrics(base::Metrics& metrics)
-    : health_success(metrics.counter("etcd_server_health_success", "The total number of successful health checks")),
-      health_failures(metrics.counter("etcd_server_health_failures", "The total number of failed health checks")),
-      defragment_inflight(metrics.gauge("etcd_disk_defrag_inflight",
-                                        "Whether or not defrag is active on the member. 1 means active, 0 means not.")),
-      snapshot_seconds(metrics.histogram("etcd_disk_backend_snapshot_duration_seconds", "The latency distribution of backend snapshots.",
+    : health_success(metrics.counter("etcd_server_health_success",
+                                     "The total number of successful health checks")),
+      health_failures(metrics.counter("etcd_server_health_failures",
+                                      "The total number of failed health checks")),
+      calls_sent_away(
+          metrics.counter("etcdpp_calls_sent_away_total",
+                          "Calls that this member could not serve, and left to others.")),
+      defragment_inflight(metrics.gauge(
+          "etcd_disk_defrag_inflight",
+          "Whether or not defrag is active on the member. 1 means active, 0 means not.")),
+      snapshot_seconds(metrics.histogram("etcd_disk_backend_snapshot_duration_seconds",
+                                         "The latency distribution of backend snapshots.",
                                          base::exponential_buckets(0.01, 2, 17))),
-      hash_seconds(metrics.histogram("etcd_mvcc_hash_duration_seconds", "The latency distribution of storage hash operation.",
+      hash_seconds(metrics.histogram("etcd_mvcc_hash_duration_seconds",
+                                     "The latency distribution of storage hash operation.",
                                      base::exponential_buckets(0.01, 2, 15))),
-      hash_revision_seconds(metrics.histogram("etcd_mvcc_hash_rev_duration_seconds",
-                                              "The latency distribution of storage hash by revision operation.",
-                                              base::exponential_buckets(0.01, 2, 15))),
+      hash_revision_seconds(
+          metrics.histogram("etcd_mvcc_hash_rev_duration_seconds",
+                            "The latency distribution of storage hash by revision operation.",
+                            base::exponential_buckets(0.01, 2, 15))),
       metrics_(metrics),
-      ranges_(metrics.counter("etcd_mvcc_range_total", "Total number of ranges seen by this member.")),
-      transactions_(metrics.counter("etcd_mvcc_txn_total", "Total number of txns seen by this member.")) {
+      ranges_(
+          metrics.counter("etcd_mvcc_range_total", "Total number of ranges seen by this member.")),
+      transactions_(
+          metrics.counter("etcd_mvcc_txn_total", "Total number of txns seen by this member.")) {
   for (const bool success : {false, true}) {
     for (std::size_t type = 0; type + 1 < kRequestTypes; ++type) {
       request_seconds_[type][success] = request_histogram(metrics, name_of(static_cast<RequestType>(type)), success);

@@ -35,6 +35,7 @@ class ApiMetrics {
 
   base::Counter health_success;
   base::Counter health_failures;
+  base::Counter calls_sent_away;
   base::Gauge defragment_inflight;
   base::Histogram snapshot_seconds;
   base::Histogram hash_seconds;

@@ -47,8 +47,14 @@ void ClusterService::register_methods(Methods& methods) {
   methods.add(kService, "MemberPromote", Rule::kAdmin, [this](rpc::UnaryCall call) { member_promote(std::move(call)); });
 }
 
-bool ClusterService::admit(rpc::UnaryCall& call) {
-  const Status admitted = gate_.admit_unary(call.info(), ForLearner::kRefused);
+// Without a leader, the checks of a change tell the operator more than a retry would.
+bool ClusterService::admit_change(rpc::UnaryCall& call) {
+  const bool leaves = node::will_last(context_.lanes.here().status().outage);
+  return admit(call, leaves ? Needs::kLog : Needs::kNothing);
+}
+
+bool ClusterService::admit(rpc::UnaryCall& call, Needs needs) {
+  const Status admitted = gate_.admit_unary(call.info(), ForLearner::kRefused, needs);
   if (!admitted) replies_.refuse(std::move(call), admitted.error());
   return admitted.has_value();
 }
@@ -56,13 +62,15 @@ bool ClusterService::admit(rpc::UnaryCall& call) {
 void ClusterService::member_list(rpc::UnaryCall call) {
   const auto linearizable = decode_member_list(call.request().view());
   if (!linearizable) return replies_.refuse(std::move(call), malformed_request(linearizable.error()));
-  if (!admit(call)) return;
+  if (!admit(call, Needs::kNothing)) return;
   if (!*linearizable) return list_now(std::move(call));
-  context_.lanes.here().read_barrier([this, call = std::move(call)](const Status& barrier) mutable {
-    const Status may = barrier ? gate_.check_rule(call.info()) : barrier;
-    if (!may) return replies_.answer(std::move(call), RequestType::kOther, fail(may.error()));
-    list_now(std::move(call));
-  });
+  const rpc::CallInfo& info = call.info();
+  context_.lanes.here().read_barrier(
+      info, [this, call = std::move(call)](const Status& barrier) mutable {
+        const Status may = barrier ? gate_.check_rule(call.info()) : barrier;
+        if (!may) return replies_.answer(std::move(call), RequestType::kOther, fail(may.error()));
+        list_now(std::move(call));
+      });
 }
 
 // The header has no revision, because members are not part of the key space. Members are published
@@ -98,7 +106,7 @@ MembershipChanges::Done ClusterService::answer_with_members(rpc::UnaryCall call,
 void ClusterService::member_add(rpc::UnaryCall call) {
   const auto request = decode_member_change(call.request().view());
   if (!request) return replies_.refuse(std::move(call), malformed_request(request.error()));
-  if (!admit(call)) return;
+  if (!admit_change(call)) return;
   const auto urls = checked_urls(request->peer_urls);
   if (!urls) return replies_.refuse(std::move(call), urls.error());
   const cluster::Member member{.id = cluster::member_id(*urls, "", context_.clock.wall_ns() / kNsPerSecond),
@@ -111,7 +119,7 @@ void ClusterService::member_add(rpc::UnaryCall call) {
 void ClusterService::member_remove(rpc::UnaryCall call) {
   const auto request = decode_member_change(call.request().view());
   if (!request) return replies_.refuse(std::move(call), malformed_request(request.error()));
-  if (!admit(call)) return;
+  if (!admit_change(call)) return;
   const std::int64_t deadline_ns = call.info().deadline_ns;
   changes_.remove(request->id, deadline_ns, answer_with_members(std::move(call)));
 }
@@ -119,7 +127,7 @@ void ClusterService::member_remove(rpc::UnaryCall call) {
 void ClusterService::member_update(rpc::UnaryCall call) {
   const auto request = decode_member_change(call.request().view());
   if (!request) return replies_.refuse(std::move(call), malformed_request(request.error()));
-  if (!admit(call)) return;
+  if (!admit_change(call)) return;
   const auto urls = checked_urls(request->peer_urls);
   if (!urls) {
     // etcd, which takes any text for a URL, looks for the member alone.
@@ -142,7 +150,7 @@ void ClusterService::member_update(rpc::UnaryCall call) {
 void ClusterService::member_promote(rpc::UnaryCall call) {
   const auto request = decode_member_change(call.request().view());
   if (!request) return replies_.refuse(std::move(call), malformed_request(request.error()));
-  if (!admit(call)) return;
+  if (!admit_change(call)) return;
   const auto promotion = std::make_shared<Promotion>();
   promotion->id = request->id;
   promotion->token = token_of(call.info().metadata).value_or("");

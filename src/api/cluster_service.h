@@ -40,7 +40,8 @@ class ClusterService {
     std::atomic<bool> is_awaited = true;
   };
 
-  bool admit(rpc::UnaryCall& call);
+  bool admit(rpc::UnaryCall& call, Needs needs);
+  bool admit_change(rpc::UnaryCall& call);
   apply::ResponseHeader header_now();
   void list_now(rpc::UnaryCall call);
   // Answers with the members after a change; `added` is the one that it added.

@@ -102,8 +102,9 @@ const Row* find_row(Errc errc) {
 }  // namespace
 
 rpc::GrpcStatus to_status(const Error& error) {
-  // Another member has sound data, so the client should retry there.
-  if (error.code == Errc::kCorrupt) return {GrpcCode::kUnavailable, describe(error)};
+  // Another member has sound data, or can serve, so the client should retry there.
+  if (error.code == Errc::kCorrupt || error.code == Errc::kCannotServe)
+    return {GrpcCode::kUnavailable, describe(error)};
   const Row* row = find_row(error.code);
   return row == nullptr ? rpc::GrpcStatus{GrpcCode::kUnknown, describe(error)} : rpc::GrpcStatus{row->code, std::string(row->text)};
 }

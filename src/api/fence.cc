@@ -2,15 +2,12 @@
 
 #include <algorithm>
 #include <array>
-#include <chrono>
 #include <string_view>
 #include <utility>
 
 namespace etcd::api {
 
 namespace {
-
-constexpr std::chrono::nanoseconds kFencePollInterval = std::chrono::milliseconds(200);
 
 // Logins and changes of the cluster are not among them: only the member that gets such a request
 // checks the password or the permission, and its users may be wrong.
@@ -25,7 +22,7 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 4> kMethodsO
 
 Status check_not_fenced(node::Node& node) {
   if (!node.integrity().is_fenced()) return {};
-  return fail(Errc::kCorrupt, "etcdserver: this member's state differs from the majority");
+  return fail(node::error_of(node::Outage::kFenced));
 }
 
 bool passes_fence(const rpc::Method& method) {
@@ -40,18 +37,6 @@ std::string describe_condition(const node::Integrity& integrity) {
   std::string text = "condition:" + std::string(node::name_of(condition));
   if (const auto fault = integrity.fault()) text += " (" + fault->detail + ")";
   return text;
-}
-
-FenceWatch::FenceWatch(Context& context, std::function<void()> on_fenced)
-    : context_(context),
-      on_fenced_(std::move(on_fenced)),
-      timer_([this] { context_.node.integrity().is_fenced() ? on_fenced_() : start_timer(); }) {
-  start_timer();
-}
-
-void FenceWatch::start_timer() {
-  rpc::Loop& loop = context_.lanes.first().loop();
-  loop.timers().start(timer_, loop.now_ns() + kFencePollInterval.count());
 }
 
 }  // namespace etcd::api

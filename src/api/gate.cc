@@ -4,6 +4,7 @@
 
 #include "api/errors.h"
 #include "api/fence.h"
+#include "api/redirect/client_kind.h"
 #include "base/wire.h"
 
 namespace etcd::api {
@@ -11,63 +12,53 @@ namespace etcd::api {
 namespace {
 
 constexpr std::string_view kClientVersionField = "client-api-version";
-constexpr std::string_view kRequireLeaderField = "hasleader";
-
-bool insists_on_leader(const rpc::CallInfo& info) { return info.metadata.find(kRequireLeaderField) == "true"; }
-
-// Clients insist on a leader so that they do not wait for events that this member misses.
-bool follows_leader(const node::NodeStatus& status) {
-  return status.leader != MemberId() && !node::is_behind(status.stall);
-}
 
 }  // namespace
 
-LeaderWatch::LeaderWatch(LeaderWatch&& other) noexcept : gate_(std::exchange(other.gate_, nullptr)), number_(other.number_) {}
-
-LeaderWatch& LeaderWatch::operator=(LeaderWatch&& other) noexcept {
-  if (this != &other) {
-    if (gate_ != nullptr) gate_->forget(number_);
-    gate_ = std::exchange(other.gate_, nullptr);
-    number_ = other.number_;
+Status Gate::admit_unary(const rpc::CallInfo& info, ForLearner for_learner, Needs needs) {
+  Lane& lane = context_.lanes.here();
+  TRY(admit(info, lane, lane.unary_counts, "unary", for_learner));
+  if (lacks_required_leader(info, Needs::kLog, lane.status())) return fail(Errc::kNoLeader);
+  if (std::optional<Error> obstacle = obstacle_to(needs, lane.status())) {
+    const bool moves = requester_of(info.metadata) == node::Requester::kMovingClient;
+    if (moves || node::will_last(lane.status().outage)) return fail(std::move(*obstacle));
   }
-  return *this;
+  return check_rule(info);
 }
 
-LeaderWatch::~LeaderWatch() {
-  if (gate_ != nullptr) gate_->forget(number_);
-}
-
-Gate::Gate(Context& context, Callers& callers) : context_(context), callers_(callers), timer_([this] { poll(); }) { start_timer(); }
-
-Gate::~Gate() { timer_.cancel(); }
-
-void Gate::start_timer() {
-  rpc::Loop& loop = context_.lanes.first().loop();
-  loop.timers().start(timer_, loop.now_ns() + context_.options.election_timeout_ns);
-}
-
-Status Gate::admit_unary(const rpc::CallInfo& info, ForLearner for_learner) {
+// Go's client insists on a leader for all renewals, and would pause after kNoLeader.
+std::optional<LeaderWatch> Gate::admit_stream(rpc::StreamCall call, ForLearner for_learner,
+                                              Needs needs) {
   Lane& lane = context_.lanes.here();
-  return admit(info, lane, lane.unary_counts, "unary", for_learner);
+  Status admitted = admit(call.info(), lane, lane.stream_counts, "stream", for_learner);
+  if (!admitted && admitted.error().code == Errc::kCannotServe &&
+      sends_away(call, admitted.error()))
+    return std::nullopt;
+  const bool lacks_leader = lacks_required_leader(call.info(), needs, lane.status());
+  if (admitted && (!lacks_leader || needs == Needs::kLeader) && sends_away(call, needs))
+    return std::nullopt;
+  if (admitted) admitted = lacks_leader ? Status(fail(Errc::kNoLeader)) : check_rule(call.info());
+  if (admitted) return streams_.watch(call, needs);
+  call.finish(to_status(admitted.error()));
+  return std::nullopt;
 }
 
-Result<LeaderWatch> Gate::admit_stream(const rpc::StreamCall& call, ForLearner for_learner) {
-  Lane& lane = context_.lanes.here();
-  TRY(admit(call.info(), lane, lane.stream_counts, "stream", for_learner));
-  if (!insists_on_leader(call.info())) return LeaderWatch();
-  const std::lock_guard lock(mutex_);
-  const std::uint64_t number = ++watches_made_;
-  watched_.emplace(number, call);
-  return LeaderWatch(this, number);
+bool Gate::sends_away(rpc::StreamCall& call, Needs needs) {
+  const std::optional<Error> obstacle = obstacle_to(needs, context_.lanes.here().status());
+  return obstacle && sends_away(call, *obstacle);
+}
+
+bool Gate::sends_away(rpc::StreamCall& call, const Error& reason) {
+  std::optional<rpc::GrpcStatus> status = redirector_.judge_stream(call.info(), reason);
+  if (status) call.finish(std::move(*status));
+  return status.has_value();
 }
 
 Status Gate::admit(const rpc::CallInfo& info, Lane& lane, Lane::RequestCounts& counts, const char* kind, ForLearner for_learner) {
   if (for_learner == ForLearner::kRefused && lane.status().is_learner) return fail(Errc::kNotSupportedForLearner);
   TRY(count(info, counts, kind));
-  if (Status open = check_not_fenced(context_.node); !open && !passes_fence(*info.method))
-    return open;
-  if (insists_on_leader(info) && !follows_leader(lane.status())) return fail(Errc::kNoLeader);
-  return check_rule(info);
+  const Status open = check_not_fenced(context_.node);
+  return open || passes_fence(*info.method) ? Status() : open;
 }
 
 Status Gate::check_rule(const rpc::CallInfo& info) {
@@ -96,29 +87,6 @@ Status Gate::count(const rpc::CallInfo& info, Lane::RequestCounts& counts, const
   }
   counts.last.add();
   return {};
-}
-
-void Gate::poll() {
-  const bool has_leader = follows_leader(context_.node.status());
-  polls_without_leader_ = has_leader ? 0 : polls_without_leader_ + 1;
-  if (polls_without_leader_ >= kPollsWithoutLeader) {
-    std::map<std::uint64_t, rpc::StreamCall> ended;
-    {
-      const std::lock_guard lock(mutex_);
-      ended.swap(watched_);
-    }
-    for (auto& [number, call] : ended) call.finish(to_status(Error{Errc::kNoLeader}));
-  }
-  start_timer();
-}
-
-void Gate::forget(std::uint64_t number) {
-  rpc::StreamCall last;  // let go of outside the lock
-  const std::lock_guard lock(mutex_);
-  const auto found = watched_.find(number);
-  if (found == watched_.end()) return;
-  last = std::move(found->second);
-  watched_.erase(found);
 }
 
 }  // namespace etcd::api

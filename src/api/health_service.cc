@@ -28,14 +28,28 @@ void HealthService::register_methods(Methods& methods) {
 }
 
 void HealthService::set_serving() {
-  if (context_.node.integrity().is_fenced()) return;
-  context_.logger.info("grpc service status changed", {{"service", ""}, {"status", "SERVING"}});
-  change(Health::kServing);
+  const std::lock_guard lock(mutex_);
+  is_paused_ = false;
+  if (outage_ == node::Outage::kNone) change(Health::kServing, {});
 }
 
 void HealthService::set_not_serving(const std::string& reason) {
-  context_.logger.warn("grpc service status changed", {{"service", ""}, {"status", "NOT_SERVING"}, {"reason", reason}});
-  change(Health::kNotServing);
+  const std::lock_guard lock(mutex_);
+  is_paused_ = true;
+  change(Health::kNotServing, reason);
+}
+
+// Scripts know the reason of a fenced member in this wording.
+void HealthService::set_outage(node::Outage outage) {
+  const std::lock_guard lock(mutex_);
+  outage_ = outage;
+  if (outage == node::Outage::kFenced) {
+    change(Health::kNotServing, "the member's state differs from the majority");
+  } else if (outage != node::Outage::kNone) {
+    change(Health::kNotServing, node::reason_of(outage));
+  } else if (!is_paused_) {
+    change(Health::kServing, {});
+  }
 }
 
 void HealthService::stop() {
@@ -73,7 +87,7 @@ void HealthService::list(rpc::UnaryCall call) {
 
 void HealthService::watch(rpc::StreamCall call, base::SharedBytes request) {
   auto admitted = gate_.admit_stream(call, ForLearner::kRefused);
-  if (!admitted) return call.finish(to_status(admitted.error()));
+  if (!admitted) return;
   const auto service = decode_health_check(request.view());
   if (!service) return call.finish(malformed_request(service.error()));
   const std::lock_guard lock(mutex_);
@@ -83,8 +97,14 @@ void HealthService::watch(rpc::StreamCall call, base::SharedBytes request) {
   (void)call.send(encode_health(service->empty() ? health_ : Health::kServiceUnknown));
 }
 
-void HealthService::change(Health health) {
-  const std::lock_guard lock(mutex_);
+// The caller holds the mutex.
+void HealthService::change(Health health, std::string_view reason) {
+  if (health == Health::kServing) {
+    context_.logger.info("grpc service status changed", {{"service", ""}, {"status", "SERVING"}});
+  } else {
+    context_.logger.warn("grpc service status changed",
+                         {{"service", ""}, {"status", "NOT_SERVING"}, {"reason", reason}});
+  }
   if (stopped_ || std::exchange(health_, health) == health) return;
   watches_.send(encode_health(health).flatten());
 }

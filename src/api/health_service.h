@@ -25,6 +25,8 @@ class HealthService {
   // Any thread. Says so in the log, and to those who watch.
   void set_serving();
   void set_not_serving(const std::string& reason);
+  // The service is not serving during an outage, either.
+  void set_outage(node::Outage outage);
   // Sends nothing any more: ends the watches.
   void stop();
 
@@ -32,7 +34,7 @@ class HealthService {
   void check(rpc::UnaryCall call);
   void list(rpc::UnaryCall call);
   void watch(rpc::StreamCall call, base::SharedBytes request);
-  void change(Health health);
+  void change(Health health, std::string_view reason);
 
   Context& context_;
   Gate& gate_;
@@ -42,6 +44,8 @@ class HealthService {
 
   std::mutex mutex_;  // guards what follows, and has all who watch hear of changes in one order
   Health health_ = Health::kServing;
+  bool is_paused_ = false;  // by set_not_serving()
+  node::Outage outage_ = node::Outage::kNone;
   bool stopped_ = false;
 };
 

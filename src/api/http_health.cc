@@ -174,8 +174,10 @@ void HttpHealth::check_serializable_read(Verdict verdict) {
 void HttpHealth::check_linearizable_read(Verdict verdict) {
   if (const node::Stall stall = context_.node.status().stall; stall != node::Stall::kNone)
     return verdict(std::string(node::reason_of(stall)));
-  context_.lanes.here().read_barrier(
-      [verdict = std::move(verdict)](const Status& barrier) mutable { verdict(barrier ? "" : text_of(barrier.error())); });
+  context_.lanes.here().read_barrier(node::Requester::kMember,
+                                     [verdict = std::move(verdict)](const Status& barrier) mutable {
+                                       verdict(barrier ? "" : text_of(barrier.error()));
+                                     });
 }
 
 void HttpHealth::check_non_learner(Verdict verdict) {

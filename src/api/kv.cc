@@ -61,7 +61,9 @@ void Kv::after_barrier(rpc::UnaryCall call, RequestType type, Read read) {
   Lane& lane = context_.lanes.here();
   lane.note_active(call.info());
   call.progress().raft_ns = lane.loop().now_ns();
-  lane.read_barrier([this, call = std::move(call), type, read](const Status& barrier) mutable {
+  const rpc::CallInfo& info = call.info();
+  lane.read_barrier(info, [this, call = std::move(call), type,
+                           read](const Status& barrier) mutable {
     if (!barrier) return replies_.answer(std::move(call), type, fail(barrier.error()));
     // One barrier releases the reads of all clients.
     rpc::TurnQueue& turns = *call.info().origin.turns;
@@ -301,8 +303,7 @@ void Kv::compact(rpc::UnaryCall call) {
   if (!who) return replies_.refuse(std::move(call), who.error());
   Lane& lane = context_.lanes.here();
   const base::SharedBytes bytes = call.request();
-  const std::int64_t deadline_ns = call.info().deadline_ns;
-  const rpc::Origin& origin = call.info().origin;
+  const rpc::CallInfo& info = call.info();
   base::RequestProgress* const progress = &call.progress();
   auto done = [this, &lane, call = std::move(call)](Result<base::Rope> response) mutable {
     // As in etcd, also who comes too late is told once the db is rid of the revisions.
@@ -312,12 +313,12 @@ void Kv::compact(rpc::UnaryCall call) {
       wait_for_compaction(std::move(call), std::move(response));
     });
   };
-  lane.write_maintenance(origin, {.kind = node::RequestKind::kCompaction,
-                                  .request = bytes,
-                                  .deadline_ns = deadline_ns,
-                                  .done = std::move(done),
-                                  .who = std::move(*who),
-                                  .progress = progress});
+  lane.write_maintenance(info, {.kind = node::RequestKind::kCompaction,
+                                .request = bytes,
+                                .deadline_ns = info.deadline_ns,
+                                .done = std::move(done),
+                                .who = std::move(*who),
+                                .progress = progress});
 }
 
 void Kv::wait_for_compaction(rpc::UnaryCall call, Result<base::Rope> response) {
@@ -365,9 +366,9 @@ void Kv::propose(rpc::UnaryCall call, RequestType type, node::RequestKind kind,
                           .who = std::move(*who),
                           .progress = progress};
   Lane& lane = context_.lanes.here();
-  if (!write) return lane.write_maintenance(info.origin, std::move(proposal));
+  if (!write) return lane.write_maintenance(info, std::move(proposal));
   lane.note_keys(info, {write->key, write->cost.keys, request.size()});
-  lane.write(info.origin, write->cost.cost, std::move(proposal));
+  lane.write(info, write->cost.cost, std::move(proposal));
 }
 
 }  // namespace etcd::api

@@ -29,23 +29,35 @@ Lane::Lane(rpc::Loop& loop, node::Node& node, const Options& options, const Watc
   loop_.at_end_of_pass([this] { end_pass(); });
 }
 
+void Lane::write(const rpc::CallInfo& call, std::int64_t cost, node::Proposal proposal,
+                 WritePurpose purpose) {
+  proposal.requester = requester_of(call.metadata);
+  proposal.is_canceled = call.origin.is_canceled;
+  writes_.write(call.origin, cost, std::move(proposal), now(), purpose);
+}
+
 void Lane::end_pass() {
   if (writes_.has_waiting()) loop_.timers().start(writes_timer_, writes_.serve().count());
   proposer_->submit();
   leases_.submit();
-  ask_for_readers();
+  for (std::size_t i = 0; i < readers_.size(); ++i)
+    ask_for_readers(static_cast<node::Requester>(i));
   cold_reads.observe();
   status_is_fresh_ = false;
   db_status_is_fresh_ = false;
 }
 
-void Lane::ask_for_readers() {
-  if (readers_.empty()) return;
-  node_.read_barrier([&loop = loop_, readers = std::exchange(readers_, {})](Status barrier) mutable {
+void Lane::ask_for_readers(node::Requester requester) {
+  std::vector<AfterBarrier>& waiting = readers_[static_cast<std::size_t>(requester)];
+  if (waiting.empty()) return;
+  auto done = [&loop = loop_, readers = std::exchange(waiting, {})](Status barrier) mutable {
     loop.post([readers = std::move(readers), barrier = std::move(barrier)]() mutable {
       for (AfterBarrier& reader : readers) reader(barrier);
     });
-  });
+  };
+  const node::Outage outage = status().outage;
+  if (node::is_sent_away(requester, outage)) return done(fail(node::error_of(outage)));
+  node_.read_barrier_for(requester, std::move(done));
 }
 
 const node::NodeStatus& Lane::status() {
@@ -75,11 +87,16 @@ Lanes::Lanes(const std::vector<rpc::Loop*>& loops, node::Node& node, const Optio
 }
 
 Lane& Lanes::here() {
+  Lane* const lane = find_here();
+  CHECK(lane != nullptr, "not on a loop's thread");
+  return *lane;
+}
+
+Lane* Lanes::find_here() {
   for (const auto& lane : lanes_) {
-    if (lane->loop().runs_here()) return *lane;
+    if (lane->loop().runs_here()) return lane.get();
   }
-  CHECK(false, "not on a loop's thread");
-  return *lanes_.front();
+  return nullptr;
 }
 
 }  // namespace etcd::api

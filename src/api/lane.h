@@ -3,6 +3,7 @@
 // Owner of a Lane: its loop's thread. Lanes is built before the loops run and finds the lane of the thread that asks.
 #pragma once
 
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -18,6 +19,7 @@
 #include "api/leader_leases.h"
 #include "api/loop_hub.h"
 #include "api/read_turns.h"
+#include "api/redirect/client_kind.h"
 #include "api/write_queues.h"
 #include "apply/response.h"
 #include "auth/view_cell.h"
@@ -41,13 +43,17 @@ class Lane {
   // Returns when the hub's current or last step began.
   std::chrono::nanoseconds hub_step_began() const { return hub_.step_began(); }
   // Proposes a client's write once its window has room. See WriteQueues::write().
-  void write(const rpc::Origin& origin, std::int64_t cost, node::Proposal proposal) {
-    writes_.write(origin, cost, std::move(proposal), now());
-  }
+  // The proposal's callback holds the call.
+  void write(const rpc::CallInfo& call, std::int64_t cost, node::Proposal proposal,
+             WritePurpose purpose = WritePurpose::kData);
   // The same for a compaction, an alarm or a login, which the client's other writes do not hold up.
-  void write_maintenance(const rpc::Origin& origin, node::Proposal proposal) {
+  void write_maintenance(const rpc::CallInfo& call, node::Proposal proposal) {
     const auto cost = static_cast<std::int64_t>(proposal.request.size());
-    writes_.write(origin, cost, std::move(proposal), now(), WritePurpose::kMaintenance);
+    write(call, cost, std::move(proposal), WritePurpose::kMaintenance);
+  }
+  // The same for one of the several writes of a call. The proposal names its requester.
+  void write_step(const rpc::Origin& origin, std::int64_t cost, node::Proposal proposal) {
+    writes_.write(origin, cost, std::move(proposal), now());
   }
   // Notes that the call waits for the log or for the apply thread, although it does not write.
   void note_active(const rpc::CallInfo& call) { writes_.note_active(call.client(), now()); }
@@ -61,7 +67,13 @@ class Lane {
   LeaderLeases& leases() { return leases_; }
   // Calls back on this loop, not at once, when the node's newest view is linearizable as of now, or with the error of node.read_barrier(). All who ask in
   // one pass are one reader to the node.
-  void read_barrier(AfterBarrier done) { readers_.push_back(std::move(done)); }
+  void read_barrier(node::Requester requester, AfterBarrier done) {
+    readers_[static_cast<std::size_t>(requester)].push_back(std::move(done));
+  }
+  // The same for a unary call that has had no effect so far.
+  void read_barrier(const rpc::CallInfo& call, AfterBarrier done) {
+    read_barrier(requester_of(call.metadata), std::move(done));
+  }
 
   // As of this pass.
   const node::NodeStatus& status();
@@ -99,7 +111,7 @@ class Lane {
  private:
   std::chrono::nanoseconds now() const { return std::chrono::nanoseconds(loop_.now_ns()); }
   void end_pass();
-  void ask_for_readers();
+  void ask_for_readers(node::Requester requester);
 
   rpc::Loop& loop_;
   node::Node& node_;
@@ -109,7 +121,7 @@ class Lane {
   rpc::Timer writes_timer_{[] {}};  // It only causes a pass, at whose end the queues are served.
   BusyKeys busy_keys_;
   LeaderLeases leases_;
-  std::vector<AfterBarrier> readers_;  // of this pass
+  std::array<std::vector<AfterBarrier>, 3> readers_;  // of this pass, by node::Requester
   auth::ViewReader users_;
   CallerMemory callers_;
   node::NodeStatus status_;
@@ -125,6 +137,8 @@ class Lanes {
 
   // The lane of the loop whose thread this is; CHECKs that there is one.
   Lane& here();
+  // The same, but it returns null on any other thread.
+  Lane* find_here();
   Lane& first() { return *lanes_.front(); }
   const std::vector<std::unique_ptr<Lane>>& all() const { return lanes_; }
   ReadTurns& read_turns() { return read_turns_; }

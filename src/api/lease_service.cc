@@ -68,17 +68,16 @@ void LeaseService::revoke(rpc::UnaryCall call) {
 void LeaseService::propose(rpc::UnaryCall call, RequestType type, node::RequestKind kind, base::SharedBytes request) {
   auto who = callers_.identity(call.info());
   if (!who) return replies_.refuse(std::move(call), who.error());
-  const std::int64_t deadline_ns = call.info().deadline_ns;
-  const rpc::Origin& origin = call.info().origin;
+  const rpc::CallInfo& info = call.info();
   const std::int64_t cost = write_cost(request.size());
   base::RequestProgress* const progress = &call.progress();
   auto done = [this, type, call = std::move(call)](Result<base::Rope> response) mutable {
     replies_.answer(std::move(call), type, std::move(response));
   };
-  context_.lanes.here().write(origin, cost,
+  context_.lanes.here().write(info, cost,
                               {.kind = kind,
                                .request = std::move(request),
-                               .deadline_ns = deadline_ns,
+                               .deadline_ns = info.deadline_ns,
                                .done = std::move(done),
                                .who = std::move(*who),
                                .progress = progress});
@@ -88,9 +87,8 @@ void LeaseService::propose(rpc::UnaryCall call, RequestType type, node::RequestK
 void LeaseService::time_to_live(rpc::UnaryCall call) {
   const auto request = decode_lease_time_to_live(call.request().view());
   if (!request) return replies_.refuse(std::move(call), malformed_request(request.error()));
-  if (const Status admitted = gate_.admit_unary(call.info(), ForLearner::kRefused); !admitted) {
-    return replies_.refuse(std::move(call), admitted.error());
-  }
+  const Status admitted = gate_.admit_unary(call.info(), ForLearner::kRefused, Needs::kLeader);
+  if (!admitted) return replies_.refuse(std::move(call), admitted.error());
   using Keys = node::LeaseQuestions::Keys;
   Lane& lane = context_.lanes.here();
   lane.note_active(call.info());
@@ -164,8 +162,8 @@ void LeaseService::list(rpc::UnaryCall call) {
 }
 
 void LeaseService::keep_alive(rpc::StreamCall call) {
-  auto admitted = gate_.admit_stream(call, ForLearner::kRefused);
-  if (!admitted) return call.finish(to_status(admitted.error()));
+  auto admitted = gate_.admit_stream(call, ForLearner::kRefused, Needs::kLeader);
+  if (!admitted) return;
   auto place = streams_.add(call, std::move(*admitted));
   if (place) std::make_shared<KeepAliveStream>(context_, callers_, std::move(call))->start(std::move(*place));
 }

@@ -67,16 +67,15 @@ void Maintenance::alarm(rpc::UnaryCall call) {
   auto who = callers_.identity(call.info());
   if (!who) return replies_.refuse(std::move(call), who.error());
   const base::SharedBytes bytes = call.request();
-  const std::int64_t deadline_ns = call.info().deadline_ns;
-  const rpc::Origin& origin = call.info().origin;
+  const rpc::CallInfo& info = call.info();
   auto done = [this, call = std::move(call)](Result<base::Rope> response) mutable {
     replies_.answer(std::move(call), RequestType::kAlarm, std::move(response));
   };
-  context_.lanes.here().write_maintenance(origin, {.kind = node::RequestKind::kAlarm,
-                                                   .request = bytes,
-                                                   .deadline_ns = deadline_ns,
-                                                   .done = std::move(done),
-                                                   .who = std::move(*who)});
+  context_.lanes.here().write_maintenance(info, {.kind = node::RequestKind::kAlarm,
+                                                 .request = bytes,
+                                                 .deadline_ns = info.deadline_ns,
+                                                 .done = std::move(done),
+                                                 .who = std::move(*who)});
 }
 
 void Maintenance::status(rpc::UnaryCall call) {
@@ -153,7 +152,7 @@ void Maintenance::hash_kv(rpc::UnaryCall call) {
 
 void Maintenance::snapshot(rpc::StreamCall call, base::SharedBytes request) {
   auto admitted = gate_.admit_stream(call, ForLearner::kAllowed);
-  if (!admitted) return call.finish(to_status(admitted.error()));
+  if (!admitted) return;
   const auto check = decode_snapshot(request.view());
   if (!check) return call.finish(malformed_request(check.error()));
   std::make_shared<SnapshotSender>(context_, std::move(call), std::move(*admitted), *check)
@@ -197,10 +196,13 @@ void Maintenance::downgrade(rpc::UnaryCall call) {
 }
 
 void Maintenance::after_barrier(rpc::UnaryCall call, base::UniqueFunction<void(rpc::UnaryCall)> next) {
-  context_.lanes.here().read_barrier([this, call = std::move(call), next = std::move(next)](const Status& barrier) mutable {
-    if (!barrier) return replies_.answer(std::move(call), RequestType::kOther, fail(barrier.error()));
-    next(std::move(call));
-  });
+  const rpc::CallInfo& info = call.info();
+  context_.lanes.here().read_barrier(
+      info, [this, call = std::move(call), next = std::move(next)](const Status& barrier) mutable {
+        if (!barrier)
+          return replies_.answer(std::move(call), RequestType::kOther, fail(barrier.error()));
+        next(std::move(call));
+      });
 }
 
 void Maintenance::validate_downgrade(rpc::UnaryCall call, const cluster::Version& target) {

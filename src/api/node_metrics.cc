@@ -77,6 +77,12 @@ void NodeMetrics::add_node_series() {
         [](const Sample& s) { return s.node.is_learner ? 1 : 0; });
   gauge("etcdpp_stalled", "1 if this member stays behind without applying entries.",
         [](const Sample& s) { return node::is_behind(s.node.stall) ? 1 : 0; });
+  for (const node::Outage outage : node::kOutages) {
+    metrics_.gauge_function(
+        "etcdpp_outage", "1 if this member cannot serve, and sends its callers to other members.",
+        [sample = sample_, outage] { return sample->node.outage == outage ? 1 : 0; },
+        {{"cause", std::string(node::name_of(outage))}});
+  }
   gauge("etcdpp_large_packets_lost",
         "1 if this member is not ready because the link to its leader loses large packets.",
         [](const Sample& s) { return s.node.stall == node::Stall::kLosesLargePackets ? 1 : 0; });

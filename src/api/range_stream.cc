@@ -66,9 +66,10 @@ class Streamer : public std::enable_shared_from_this<Streamer> {
     if (request_.serializable || context_.node.view_is_linearizable()) return next_chunk();
     context_.lanes.here().note_active(call_.info());
     progress_.raft_ns = context_.clock.monotonic_ns();
-    context_.lanes.here().read_barrier([self = shared_from_this()](const Status& barrier) {
-      barrier ? self->continue_in_turn() : self->end(barrier.error());
-    });
+    context_.lanes.here().read_barrier(
+        node::Requester::kWaitingClient, [self = shared_from_this()](const Status& barrier) {
+          barrier ? self->continue_in_turn() : self->end(barrier.error());
+        });
   }
 
  private:
@@ -187,10 +188,11 @@ void RangeStreams::register_methods(Methods& methods) {
 
 void RangeStreams::start(rpc::StreamCall call, base::SharedBytes bytes) {
   auto admitted = gate_.admit_stream(call, ForLearner::kRefused);
-  if (!admitted) return call.finish(to_status(admitted.error()));
+  if (!admitted) return;
   const auto request = apply::decode_range(bytes.view());
   if (!request) return call.finish(malformed_request(request.error()));
   if (const Status checked = apply::check_range_stream(*request); !checked) return call.finish(to_status(checked.error()));
+  if (!request->serializable && gate_.sends_away(call, Needs::kLog)) return;
   std::make_shared<Streamer>(context_, callers_, recorder_, std::move(call), std::move(*admitted),
                              std::move(bytes), *request)
       ->start();

@@ -8,6 +8,8 @@
 namespace etcd::api {
 
 void Replies::answer(rpc::UnaryCall call, RequestType type, Result<base::Rope> response, std::int64_t count) const {
+  if (!response && response.error().code == Errc::kCannotServe)
+    return refuse(std::move(call), response.error());
   rpc::GrpcStatus status = response ? rpc::GrpcStatus() : to_status(response.error());
   const FinishedRequest finished{
       call.info(),           call.request().view(),           call.progress(), type,
@@ -27,7 +29,10 @@ void Replies::answer(rpc::UnaryCall call, RequestType type, Result<base::Rope> r
   }
 }
 
-void Replies::refuse(rpc::UnaryCall call, const Error& error) const { refuse(std::move(call), to_status(error)); }
+void Replies::refuse(rpc::UnaryCall call, const Error& error) const {
+  if (error.code == Errc::kCannotServe) return redirector_.send_away(std::move(call), error);
+  refuse(std::move(call), to_status(error));
+}
 
 void Replies::refuse(rpc::UnaryCall call, rpc::GrpcStatus status) const {
   const FinishedRequest finished{call.info(),

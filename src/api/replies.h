@@ -1,8 +1,10 @@
 // Replies: the last step of every unary call. Measures and records it, logs it if it was slow, and
-// answers with bytes or with etcd's error.
+// answers with bytes or with etcd's error. A call that ends with kCannotServe goes to the
+// Redirector.
 #pragma once
 
 #include "api/api_metrics.h"
+#include "api/redirect/redirector.h"
 #include "api/request_stats.h"
 #include "api/requests/recorder.h"
 #include "api/slow_reads.h"
@@ -18,8 +20,9 @@ class Replies {
  public:
   // All must outlive it.
   Replies(const Context& context, const RequestStats& stats, const SlowReads& slow_reads,
-          Recorder& recorder)
-      : stats_(stats),
+          Recorder& recorder, Redirector& redirector)
+      : redirector_(redirector),
+        stats_(stats),
         slow_reads_(slow_reads),
         recorder_(recorder),
         metrics_(context.metrics),
@@ -36,6 +39,7 @@ class Replies {
   std::int64_t since_start_ns(const rpc::UnaryCall& call) const { return clock_.monotonic_ns() - call.info().started_ns; }
 
  private:
+  Redirector& redirector_;
   const RequestStats& stats_;
   const SlowReads& slow_reads_;
   Recorder& recorder_;

@@ -4,7 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "api/errors.h"
 #include "api/watches_page.h"
 
 namespace etcd::api {
@@ -38,8 +37,8 @@ void WatchService::report(base::UniqueFunction<void(std::string)> done) {
 }
 
 void WatchService::watch(rpc::StreamCall call) {
-  auto admitted = gate_.admit_stream(call, ForLearner::kRefused);
-  if (!admitted) return call.finish(to_status(admitted.error()));
+  auto admitted = gate_.admit_stream(call, ForLearner::kRefused, Needs::kLog);
+  if (!admitted) return;
   auto place = streams_.add(call, std::move(*admitted));
   if (place) std::make_shared<WatchSession>(lanes_.at(&context_.lanes.here()), std::move(call))->start(std::move(*place));
 }

@@ -17,11 +17,12 @@ bool is_heavy_write(std::int64_t cost) {
   return cost > WriteWindow::kMaxLightCost;
 }
 
-std::optional<Errc> reason_to_drop(const rpc::Origin& origin, const node::Proposal& proposal,
-                                   std::chrono::nanoseconds now) {
-  if (now.count() >= proposal.deadline_ns) return Errc::kTimeout;
-  if (origin.is_canceled != nullptr && *origin.is_canceled) return Errc::kCanceled;
-  if (origin.turns != nullptr && origin.turns->is_closed()) return Errc::kCanceled;
+std::optional<Error> reason_to_drop(const rpc::Origin& origin, const node::Proposal& proposal,
+                                    node::Outage outage, std::chrono::nanoseconds now) {
+  if (now.count() >= proposal.deadline_ns) return Error{Errc::kTimeout};
+  if (origin.is_canceled != nullptr && *origin.is_canceled) return Error{Errc::kCanceled};
+  if (origin.turns != nullptr && origin.turns->is_closed()) return Error{Errc::kCanceled};
+  if (node::is_sent_away(proposal.requester, outage)) return node::error_of(outage);
   return std::nullopt;
 }
 
@@ -29,6 +30,9 @@ std::optional<Errc> reason_to_drop(const rpc::Origin& origin, const node::Propos
 
 void WriteQueues::write(const rpc::Origin& origin, std::int64_t cost, node::Proposal proposal,
                         std::chrono::nanoseconds now, WritePurpose purpose) {
+  const node::Outage outage = deps_.status().outage;
+  if (node::is_sent_away(proposal.requester, outage))
+    return proposal.done(fail(node::error_of(outage)));
   const rpc::Client& client = origin.account->client;
   note_active(client, now);
   Flow& flow = flow_of(client.id, purpose);
@@ -158,14 +162,15 @@ bool WriteQueues::serve(Flow& flow, std::chrono::nanoseconds now) {
 
 void WriteQueues::drop_unwanted(Flow& flow, std::chrono::nanoseconds now) {
   const auto is_unwanted = [&](const Waiting& write) {
-    return reason_to_drop(write.origin, write.proposal, now).has_value();
+    return reason_to_drop(write.origin, write.proposal, deps_.status().outage, now).has_value();
   };
   for (Waiting& write : flow.queue.take_while(is_unwanted)) end_wait(flow, std::move(write), now);
 }
 
 void WriteQueues::end_wait(Flow& flow, Waiting write, std::chrono::nanoseconds now) {
   write.origin.account->add_waited(now - write.since);
-  if (const auto reason = reason_to_drop(write.origin, write.proposal, now)) {
+  if (const auto reason =
+          reason_to_drop(write.origin, write.proposal, deps_.status().outage, now)) {
     return write.proposal.done(fail(*reason));
   }
   deps_.windows.note_active(deps_.lane, flow.client, now);

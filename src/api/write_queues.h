@@ -51,7 +51,8 @@ class WriteQueues {
   explicit WriteQueues(Dependencies dependencies) : deps_(std::move(dependencies)) {}
 
   // `proposal` needs a callback; write_cost.h has its `cost`. If the origin's call is canceled or
-  // its connection closes while the write waits, the write gets kCanceled.
+  // its connection closes while the write waits, the write gets kCanceled. During an outage it may
+  // get kCannotServe: see node::is_sent_away().
   void write(const rpc::Origin& origin, std::int64_t cost, node::Proposal proposal,
              std::chrono::nanoseconds now, WritePurpose purpose = WritePurpose::kData);
   // Notes that the client waits for the log without writing, as a lease renewal does.

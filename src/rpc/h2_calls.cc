@@ -18,6 +18,7 @@ constexpr std::size_t kSliceBytes = 4096;
 constexpr std::size_t kExchangeBytes = H2Budget::kExchangeBytes;
 constexpr std::int64_t kDrainNotice = 5 * kSecond;  // for the client to hear of the drain
 constexpr std::int64_t kLook = kSecond;             // between two looks at the streams
+constexpr std::int64_t kMinConnectionAge = kSecond;  // See GrpcStatus::asks_to_reconnect.
 
 constexpr H2Field kStatus200{":status", "200", true};
 constexpr H2Field kGrpcType{"content-type", "application/grpc", true};
@@ -76,7 +77,8 @@ H2Calls::H2Calls(Shard& shard, std::shared_ptr<const Peer> peer, bool with_http,
       on_output_(std::move(on_output)),
       session_(shard.options(), shard.h2_streams(), ping_rule_of(*peer_, with_http)),
       budget_(shard),
-      read_ns_(shard.now_ns()) {}
+      opened_ns_(shard.now_ns()),
+      read_ns_(opened_ns_) {}
 
 H2Calls::~H2Calls() {
   session_.for_each_stream([this](H2Stream& stream) {
@@ -123,7 +125,7 @@ void H2Calls::ping() {
 // GOAWAY comes in two steps (RFC 9113, section 6.8). The answer to the ping shows that the client
 // has read the first one.
 bool H2Calls::drain() {
-  if (drain_until_ns_ != 0) return true;
+  if (std::exchange(is_draining_, true)) return true;
   drain_until_ns_ = shard_.now_ns() + kDrainNotice;
   pongs_before_drain_ = pongs_;
   session_.notice_shutdown();
@@ -595,6 +597,11 @@ void H2Calls::write_message(H2Stream& stream, base::Rope message) {
 
 void H2Calls::end_grpc(Exchange& exchange, bool begun, const GrpcStatus& status) {
   H2Stream& stream = *exchange.stream;
+  if (status.asks_to_reconnect && shard_.now_ns() - opened_ns_ >= kMinConnectionAge) drain();
+  if (!begun && status.refuses_stream) {
+    session_.reset(stream, H2Error::kRefusedStream);
+    return budget_.charge(stream, AnswerSize::kSmall, kExchangeBytes);
+  }
   if (!begun) return refuse(stream, {200, status}, exchange.content_subtype);
   if (status.ok() && status.message.empty()) return session_.finish_with(stream, kOkTrailers);
   session_.finish_with(stream, HttpFields{{"grpc-status", std::string(text_of(status.code))},

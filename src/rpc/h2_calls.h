@@ -142,6 +142,8 @@ class H2Calls final : public Protocol {
   std::uint64_t pings_ = 0;
   std::uint64_t pongs_ = 0;
   std::uint64_t pongs_before_drain_ = 0;
+  bool is_draining_ = false;
+  const std::int64_t opened_ns_;
   std::int64_t read_ns_;
   std::int64_t ping_sent_ns_ = 0;    // 0: no ping is unanswered
   std::int64_t drain_until_ns_ = 0;  // when new streams are refused; 0: not draining, or refused

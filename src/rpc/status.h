@@ -36,6 +36,11 @@ std::string_view name_of(GrpcCode code);
 struct GrpcStatus {
   GrpcCode code = GrpcCode::kOk;
   std::string message = {};
+  // The call has had no effect. If nothing has been sent, HTTP/2 says so with REFUSED_STREAM in
+  // place of this status, and gRPC's libraries repeat the call by themselves.
+  bool refuses_stream = false;
+  // The client gets a GOAWAY, unless its connection is new. A load balancer may then choose anew.
+  bool asks_to_reconnect = false;
 
   bool ok() const { return code == GrpcCode::kOk; }
   friend bool operator==(const GrpcStatus&, const GrpcStatus&) = default;

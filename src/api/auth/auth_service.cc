@@ -121,27 +121,29 @@ void AuthService::propose_hashed(rpc::UnaryCall call, const Kind& kind, Result<R
 // Who is none here may have become one at another member just now.
 void AuthService::for_admin(rpc::UnaryCall call, base::UniqueFunction<void(rpc::UnaryCall)> next) {
   if (parts_.callers.check_admin(call.info())) return next(std::move(call));
-  parts_.context.lanes.here().read_barrier([this, call = std::move(call), next = std::move(next)](const Status& barrier) mutable {
-    const Status may = barrier ? parts_.callers.check_admin(call.info()) : barrier;
-    may ? next(std::move(call)) : parts_.replies.answer(std::move(call), RequestType::kOther, fail(may.error()));
-  });
+  const rpc::CallInfo& info = call.info();
+  parts_.context.lanes.here().read_barrier(
+      info, [this, call = std::move(call), next = std::move(next)](const Status& barrier) mutable {
+        const Status may = barrier ? parts_.callers.check_admin(call.info()) : barrier;
+        may ? next(std::move(call))
+            : parts_.replies.answer(std::move(call), RequestType::kOther, fail(may.error()));
+      });
 }
 
 void AuthService::propose(rpc::UnaryCall call, const Kind& kind, base::SharedBytes request) {
   auto who = parts_.callers.identity(call.info());
   if (!who) return parts_.replies.refuse(std::move(call), who.error());
-  const std::int64_t deadline_ns = call.info().deadline_ns;
-  const rpc::Origin& origin = call.info().origin;
+  const rpc::CallInfo& info = call.info();
   const std::int64_t cost = write_cost(request.size());
   base::RequestProgress* const progress = &call.progress();
   auto done = [this, name = kind.name, call = std::move(call)](Result<base::Rope> response) mutable {
     parts_.context.metrics.observe_auth(name, response.has_value(), parts_.replies.since_start_ns(call));
     parts_.replies.answer(std::move(call), RequestType::kOther, std::move(response));
   };
-  parts_.context.lanes.here().write(origin, cost,
+  parts_.context.lanes.here().write(info, cost,
                                     {.kind = kind.kind,
                                      .request = std::move(request),
-                                     .deadline_ns = deadline_ns,
+                                     .deadline_ns = info.deadline_ns,
                                      .done = std::move(done),
                                      .who = std::move(*who),
                                      .progress = progress});

@@ -258,16 +258,23 @@ void Callers::on_verified(Lane& lane, const std::string& token, Result<Tokens::V
   } else {
     settled = fail(verified.error());
   }
-  auto waiting = lane.callers().take_waiting(token);
-  auto go_on = [waiting = std::move(waiting), settled = std::move(settled)](const Status&) mutable {
-    for (auto& next : waiting) next(settled);
-  };
-  is_ahead(token) ? lane.read_barrier(std::move(go_on)) : go_on({});
+  for (auto& next : lane.callers().take_waiting(token)) next(settled);
 }
 
 void Callers::settle(const rpc::CallInfo& info, CallerMemory::Next next) {
-  if (!has_verified_signature(info)) return verify(std::string(*token_of(info.metadata)), std::move(next));
-  context_.lanes.here().read_barrier([next = std::move(next)](const Status&) mutable { next({}); });
+  if (has_verified_signature(info)) return catch_up(info, std::move(next));
+  verify(std::string(*token_of(info.metadata)),
+         [this, &info, next = std::move(next)](const Status& verified) mutable {
+           if (!verified || !is_ahead(*token_of(info.metadata))) return next(verified);
+           catch_up(info, std::move(next));
+         });
+}
+
+// If the member does not catch up, the token is judged by what the member knows.
+void Callers::catch_up(const rpc::CallInfo& info, CallerMemory::Next next) {
+  context_.lanes.here().read_barrier(info, [next = std::move(next)](const Status& barrier) mutable {
+    next(!barrier && barrier.error().code == Errc::kCannotServe ? barrier : Status());
+  });
 }
 
 }  // namespace etcd::api

@@ -63,10 +63,12 @@ class Callers {
   // Of these, which somebody says are a lease's.
   Status check_lease_keys(const rpc::CallInfo& info, std::span<const std::string> keys, auth::Access::Kind kind);
 
-  // Whether who calls can be told at once. Not if the signature of their token has to be verified, or if the token may be newer than what this member
-  // has applied. Then settle() calls `next` once the signature was verified (right or wrong), or once this member has applied what was committed
-  // when it was asked, or can't in time. `next` holds the call, and runs on this loop. It gets kTooManyRequests if nobody has time for the signature: the
-  // call has to be refused then.
+  // Whether who calls can be told at once. Not if the signature of their token has to be verified,
+  // or if the token may be newer than what this member has applied. Then settle() calls `next` once
+  // the signature was verified (right or wrong), or once this member has applied what was committed
+  // when it was asked, or can't in time. `next` holds the call, and runs on this loop. It gets
+  // kTooManyRequests if nobody has time for the signature: the call has to be refused then. So it
+  // has with kCannotServe.
   bool is_settled(const rpc::CallInfo& info);
   void settle(const rpc::CallInfo& info, CallerMemory::Next next);
 
@@ -85,6 +87,7 @@ class Callers {
   const Caller* find_quietly(std::string_view token);
   bool is_ahead(std::string_view token);
   void verify(const std::string& token, CallerMemory::Next next);
+  void catch_up(const rpc::CallInfo& info, CallerMemory::Next next);
   void on_verified(Lane& lane, const std::string& token, Result<Tokens::Verified> verified);
   void complain(std::string_view token, const Error& error);
 

@@ -26,7 +26,9 @@ Login::Login(const Parts& parts, std::string user, std::string password, rpc::Un
 void Login::start() {
   if (parts_.context.node.view_is_linearizable()) return check_password();
   parts_.context.lanes.here().read_barrier(
-      [self = shared_from_this()](const Status& barrier) { barrier ? self->check_password() : self->answer(fail(barrier.error())); });
+      call_.info(), [self = shared_from_this()](const Status& barrier) {
+        barrier ? self->check_password() : self->answer(fail(barrier.error()));
+      });
 }
 
 // Who is no user has a hash checked, too: else strangers could find out by the time that it takes who is one.
@@ -55,7 +57,7 @@ void Login::propose() {
   auto done = [self = shared_from_this()](Result<base::Rope> response) {
     self->loop_.post([self, response = std::move(response)]() mutable { self->on_applied(std::move(response)); });
   };
-  parts_.context.lanes.here().write_maintenance(call_.info().origin,
+  parts_.context.lanes.here().write_maintenance(call_.info(),
                                                 {.kind = node::RequestKind::kAuthenticate,
                                                  .request = base::SharedBytes(std::move(request)),
                                                  .deadline_ns = call_.info().deadline_ns,

@@ -9,25 +9,36 @@ namespace etcd::api {
 
 namespace {
 
-void refuse(rpc::UnaryCall call, const Error& error) { std::move(call).fail(to_status(error)); }
-void refuse(rpc::StreamCall call, const Error& error) { call.finish(to_status(error)); }
+void refuse(Redirector& redirector, rpc::UnaryCall call, const Error& error) {
+  if (error.code == Errc::kCannotServe) return redirector.send_away(std::move(call), error);
+  std::move(call).fail(to_status(error));
+}
+
+// A stream cannot stay, since its token is unknown here.
+void refuse(Redirector& redirector, rpc::StreamCall call, const Error& error) {
+  const bool may_move = error.code == Errc::kCannotServe;
+  const auto moved = may_move ? redirector.judge_stream(call.info(), error) : std::nullopt;
+  call.finish(moved.value_or(to_status(error)));
+}
 
 // The table keeps one copy of the handler.
 template <typename Call, typename... Request>
-std::function<void(Call, Request...)> once_settled(Callers& callers, std::function<void(Call, Request...)> handler) {
+std::function<void(Call, Request...)> once_settled(Callers& callers, Redirector& redirector,
+                                                   std::function<void(Call, Request...)> handler) {
   using Handler = const std::function<void(Call, Request...)>;
-  return [&callers, handler = std::make_shared<Handler>(std::move(handler))](Call call,
-                                                                             Request... request) {
+  return [&callers, &redirector, handler = std::make_shared<Handler>(std::move(handler))](
+             Call call, Request... request) {
     if (callers.is_settled(call.info())) {
       call.set_client_name(callers.client_name(call.info()));
       return (*handler)(std::move(call), std::move(request)...);
     }
     const rpc::CallInfo& info = call.info();
-    callers.settle(info, [&callers, handler, call = std::move(call),
+    callers.settle(info, [&callers, &redirector, handler, call = std::move(call),
                           ... request = std::move(request)](const Status& settled) mutable {
       if (call.is_cancelled()) return;
       call.set_client_name(callers.client_name(call.info()));
-      settled ? (*handler)(std::move(call), std::move(request)...) : refuse(std::move(call), settled.error());
+      settled ? (*handler)(std::move(call), std::move(request)...)
+              : refuse(redirector, std::move(call), settled.error());
     });
   };
 }
@@ -42,17 +53,17 @@ void Methods::set_rule(Rule rule) {
 }
 
 void Methods::add(const char* service, const char* name, Rule rule, rpc::UnaryHandler handler, rpc::AnswerSize answers) {
-  table_.add(service, name, once_settled(callers_, std::move(handler)), answers);
+  table_.add(service, name, once_settled(callers_, redirector_, std::move(handler)), answers);
   set_rule(rule);
 }
 
 void Methods::add(const char* service, const char* name, Rule rule, rpc::ServerStreamHandler handler, rpc::AnswerSize answers) {
-  table_.add(service, name, once_settled(callers_, std::move(handler)), answers);
+  table_.add(service, name, once_settled(callers_, redirector_, std::move(handler)), answers);
   set_rule(rule);
 }
 
 void Methods::add(const char* service, const char* name, Rule rule, rpc::BidiHandler handler) {
-  table_.add(service, name, once_settled(callers_, std::move(handler)));
+  table_.add(service, name, once_settled(callers_, redirector_, std::move(handler)));
   set_rule(rule);
 }
 

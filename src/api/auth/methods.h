@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "api/auth/callers.h"
+#include "api/redirect/redirector.h"
 #include "rpc/service.h"
 
 namespace etcd::api {
@@ -30,7 +31,8 @@ class Methods {
   using Rules = std::vector<Rule>;
 
   // All must outlive what is called through the table.
-  Methods(rpc::ServiceTable& table, Rules& rules, Callers& callers) : table_(table), rules_(rules), callers_(callers) {}
+  Methods(rpc::ServiceTable& table, Rules& rules, Callers& callers, Redirector& redirector)
+      : table_(table), rules_(rules), callers_(callers), redirector_(redirector) {}
 
   // Nearly all answers are small as a rule.
   void add(const char* service, const char* name, Rule rule, rpc::UnaryHandler handler, rpc::AnswerSize answers = rpc::AnswerSize::kSmall);
@@ -43,6 +45,7 @@ class Methods {
   rpc::ServiceTable& table_;
   Rules& rules_;
   Callers& callers_;
+  Redirector& redirector_;
 };
 
 }  // namespace etcd::api

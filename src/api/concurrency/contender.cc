@@ -21,6 +21,7 @@ Contender::Contender(const Parts& parts, Request request, rpc::UnaryCall call)
     : parts_(parts), request_(std::move(request)), call_(std::move(call)), deadline_ns_(call_->info().deadline_ns) {}
 
 void Contender::begin() {
+  parts_.client.cancel_with(is_answered_);
   call_->on_cancel([weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->on_caller_gone();
   });
@@ -120,6 +121,7 @@ void Contender::give_up(const Error& error) {
 void Contender::end(rpc::GrpcStatus status) {
   parts_.stops.remove(stop_hook_);
   turn_.reset();
+  is_answered_ = true;
   rpc::UnaryCall call = *std::exchange(call_, std::nullopt);
   parts_.replies.refuse(std::move(call), std::move(status));
 }

@@ -4,6 +4,7 @@
 // the first transaction) or it waits in line, so that nobody waits for one who has left. Owner: itself, on its loop: what it waits for holds it.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -57,9 +58,10 @@ class Contender : public std::enable_shared_from_this<Contender> {
   std::string prefix() const { return request_.name + '/'; }
   bool is_over() const { return !call_.has_value(); }
 
-  const Parts parts_;
+  Parts parts_;
   const Request request_;
   std::optional<rpc::UnaryCall> call_;  // none once answered
+  std::atomic<bool> is_answered_ = false;  // The node reads it on its own thread.
   const std::int64_t deadline_ns_;
   std::uint64_t stop_hook_ = 0;
   std::string key_;

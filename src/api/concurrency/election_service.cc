@@ -37,7 +37,7 @@ void ElectionService::register_methods(Methods& methods) {
 }
 
 bool ElectionService::admit(rpc::UnaryCall& call) {
-  const Status admitted = gate_.admit_unary(call.info(), ForLearner::kRefused);
+  const Status admitted = gate_.admit_unary(call.info(), ForLearner::kRefused, Needs::kLog);
   if (!admitted) replies_.refuse(std::move(call), admitted.error());
   return admitted.has_value();
 }
@@ -85,7 +85,7 @@ void ElectionService::resign(rpc::UnaryCall call) {
 void ElectionService::change_leader(rpc::UnaryCall call, const CreatedTxn& txn, const char* error_if_not) {
   const std::int64_t deadline_ns = call.info().deadline_ns;
   LocalClient client = client_for(call.info());
-  client.report_to(call.progress());
+  client.report_to(call);
   client.txn(txn, deadline_ns, [this, error_if_not, call = std::move(call)](const Result<TxnAnswer>& answer) mutable {
     if (!answer) return replies_.refuse(std::move(call), client_status(answer.error()));
     if (!answer->succeeded && error_if_not != nullptr)
@@ -117,8 +117,8 @@ void ElectionService::answer_leader(rpc::UnaryCall call, const std::string& pref
 }
 
 void ElectionService::observe(rpc::StreamCall call, base::SharedBytes request) {
-  auto admitted = gate_.admit_stream(call, ForLearner::kRefused);
-  if (!admitted) return call.finish(to_status(admitted.error()));
+  auto admitted = gate_.admit_stream(call, ForLearner::kRefused, Needs::kLog);
+  if (!admitted) return;
   const auto name = decode_leader(request.view());
   if (!name) return call.finish(malformed_request(name.error()));
   auto place = observations_.add(call, std::move(*admitted));

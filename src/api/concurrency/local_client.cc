@@ -139,7 +139,7 @@ void LocalClient::find_oldest(const std::string& prefix, FoundCallback done) con
 
 void LocalClient::when_linearizable(Lane::AfterBarrier done) const {
   if (context_.node.view_is_linearizable()) return done({});
-  context_.lanes.here().read_barrier(std::move(done));
+  context_.lanes.here().read_barrier(node::Requester::kWaitingClient, std::move(done));
 }
 
 void LocalClient::propose(node::Proposal proposal, const Costs& costs) const {
@@ -147,6 +147,8 @@ void LocalClient::propose(node::Proposal proposal, const Costs& costs) const {
   if (!who) return proposal.done(fail(who.error()));
   proposal.who = std::move(*who);
   proposal.progress = progress_;
+  // An earlier step may have had an effect, so the call must not move to another member.
+  proposal.requester = node::Requester::kWaitingClient;
   Lane& lane = context_.lanes.here();
   proposal.done = [&loop = lane.loop(), done = std::move(proposal.done)](Result<base::Rope> response) mutable {
     loop.post([done = std::move(done), response = std::move(response)]() mutable { done(std::move(response)); });
@@ -154,7 +156,8 @@ void LocalClient::propose(node::Proposal proposal, const Costs& costs) const {
   if (!fits_quota(lane, costs.quota))
     return refuse_for_quota(lane, proposal.deadline_ns, std::move(proposal.done));
   if (!costs.window) return lane.propose(std::move(proposal));
-  lane.write({.account = account_}, *costs.window, std::move(proposal));
+  proposal.is_canceled = is_canceled_;
+  lane.write_step({.account = account_}, *costs.window, std::move(proposal));
 }
 
 void find_newest(Context& context, std::shared_ptr<rpc::Account> account, const std::string& prefix,

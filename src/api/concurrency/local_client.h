@@ -4,6 +4,7 @@
 // on behalf of whoever has called the service.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -35,8 +36,14 @@ class LocalClient {
 
   const std::shared_ptr<rpc::Account>& account() const { return account_; }
 
-  // Its writes fill in `progress`, so their callbacks must keep that alive.
-  void report_to(base::RequestProgress& progress) { progress_ = &progress; }
+  // Its writes fill in the call's progress, so their callbacks must keep the call alive.
+  void report_to(const rpc::UnaryCall& call) {
+    progress_ = &call.progress();
+    is_canceled_ = call.info().origin.is_canceled;
+  }
+  // Once the flag is set, a lost write is not repeated, except by undo(). Their callbacks must keep
+  // the flag alive.
+  void cancel_with(const std::atomic<bool>& flag) { is_canceled_ = &flag; }
 
   using TxnCallback = base::UniqueFunction<void(Result<TxnAnswer>)>;
   // `deadline_ns` as in node::Proposal.
@@ -72,6 +79,7 @@ class LocalClient {
   Caller caller_;
   base::RequestProgress* progress_ = nullptr;
   std::shared_ptr<rpc::Account> account_;
+  const std::atomic<bool>* is_canceled_ = nullptr;
 };
 
 // Of the keys under `prefix` that were created up to `limit`, the one that was created last.

@@ -1,0 +1,31 @@
+// ClientKind: which answer makes a client repeat its call on another member. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "node/progress/outage.h"
+#include "rpc/metadata.h"
+#include "rpc/status.h"
+
+namespace etcd::api {
+
+enum class ClientKind : std::uint8_t {
+  kOther,      // It is not known to repeat a write.
+  kGo,         // Go's clientv3 repeats any call up to 100 times after one particular text.
+  kOwn,        // Our client and proxy say in a field that they understand our own texts.
+  kOwnUpTo12,  // Up to release 1.2, they repeat any call whose stream is refused.
+  kJava,       // gRPC for Java repeats a refused stream once.
+};
+
+ClientKind kind_of_client(const rpc::Metadata& metadata);
+
+inline node::Requester requester_of(const rpc::Metadata& metadata) {
+  return kind_of_client(metadata) == ClientKind::kOther ? node::Requester::kWaitingClient
+                                                        : node::Requester::kMovingClient;
+}
+
+// Returns the answer to a unary call that has had no effect, and that this member cannot serve.
+rpc::GrpcStatus status_that_moves(ClientKind kind, std::string reason);
+
+}  // namespace etcd::api

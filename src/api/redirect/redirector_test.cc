@@ -1,0 +1,190 @@
+#include "api/redirect/redirector.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "api/testing/api_rig.h"
+#include "base/testing/units.h"
+#include "proto/health.pb.h"
+#include "proto/kv_service.pb.h"
+
+namespace etcd::api {
+namespace {
+
+using node::Outage;
+using rpc::testing::Fields;
+
+constexpr const char* kGoRetries = "there is no connection available";
+constexpr const char* kUnanswered = "not answered";
+constexpr std::uint32_t kRefusedStream = 7;
+
+class RedirectorTest : public ::testing::Test {
+ protected:
+  RedirectorTest() {
+    rig_.node.linearizable = false;
+    rig_.node.now.outage = Outage::kNoLeader;
+  }
+
+  static Fields go(const std::string& timeout = "10S") {
+    return {
+        {"user-agent", "grpc-go/1.70.0"}, {"client-api-version", "3.7"}, {"grpc-timeout", timeout}};
+  }
+  static std::string key(bool is_serializable = false) {
+    etcdserverpb::RangeRequest request;  // Without the flag, it is a valid PutRequest, too.
+    request.set_key("a");
+    request.set_serializable(is_serializable);
+    return request.SerializeAsString();
+  }
+  bool is_refused(std::int32_t stream) { return rig_.answer_of(stream).reset == kRefusedStream; }
+  std::int32_t open(const std::string& method, const Fields& fields) {
+    const std::int32_t stream = rig_.client().open_call("/etcdserverpb." + method, fields);
+    rig_.settle();
+    return stream;
+  }
+  void pass(std::int64_t ms) {
+    for (; ms > 0; ms -= 10) rig_.pass(10 * base::kMs);
+  }
+
+  const Fields streams_of_go_ = {{"user-agent", "grpc-go/1.70.0"}, {"client-api-version", "3.7"}};
+  testing::ApiRig rig_;
+};
+
+TEST_F(RedirectorTest, GivesEachClientTheAnswerAfterWhichItRetries) {
+  for (const char* method : {"KV/Put", "KV/Range", "KV/DeleteRange"})
+    testing::expect_refused(rig_.call(method, key(), go()), "14", kGoRetries);
+  for (const char* method : {"Lease/LeaseGrant", "Lease/LeaseTimeToLive", "Auth/Authenticate",
+                             "Auth/UserList", "Maintenance/Alarm", "v3lockpb.Lock/Lock"})
+    testing::expect_refused(rig_.call(method, "", go()), "14", kGoRetries);
+  testing::expect_refused(
+      rig_.call("KV/Compact", "", {{"user-agent", "etcdpp"}, {"etcdpp-retries", "unsent"}}), "14",
+      "etcdserver: this member has no leader");
+  EXPECT_TRUE(is_refused(rig_.begin("Lease/LeaseRevoke", "",
+                                    {{"user-agent", "etcdpp"}, {"client-api-version", "3.7"}})));
+  EXPECT_TRUE(rig_.node.proposed.empty() && rig_.node.barriers.empty());
+  EXPECT_NE(rig_.http("GET", "/metrics").find("etcdpp_calls_sent_away_total 11"),
+            std::string::npos);
+}
+
+TEST_F(RedirectorTest, LetsOtherClientsWaitUnlessTheOutageWillLast) {
+  const Fields bare_grpc = {{"user-agent", "grpc-go/1.70.0"}};
+  EXPECT_EQ(rig_.call("KV/Put", key(), bare_grpc).code, kUnanswered);
+  EXPECT_EQ(rig_.node.proposed.at(0).requester, node::Requester::kWaitingClient);
+  rig_.node.now.outage = Outage::kDiskFull;
+  rig_.pass(1);
+  testing::expect_refused(rig_.call("KV/Put", key(), bare_grpc), "14",
+                          "etcdserver: this member takes no entries, since its disk is full");
+}
+
+TEST_F(RedirectorTest, AnswersWhatNeedsOnlyItsOwnState) {
+  EXPECT_EQ(rig_.call("KV/Range", key(true), go()).code, "0");
+  for (const char* method : {"Maintenance/Status", "Cluster/MemberList", "Lease/LeaseLeases"})
+    EXPECT_EQ(rig_.call(method, "", go()).code, "0") << method;
+}
+
+TEST_F(RedirectorTest, KeepsNoLeaderForCallsThatRequireOne) {
+  rig_.node.now.leader = MemberId();
+  Fields fields = streams_of_go_;
+  fields.emplace_back("hasleader", "true");
+  EXPECT_EQ(rig_.call("KV/Put", key(), fields).message, "etcdserver: no leader");
+  EXPECT_EQ(rig_.outcome_of(open("Watch/Watch", fields)).message, "etcdserver: no leader");
+}
+
+TEST_F(RedirectorTest, HoldsLaterTriesSoThatAHundredOutlastTheTimeout) {
+  for (const auto& [method, hold_ms] : {std::pair("KV/Put", 70), std::pair("KV/Range", 1000)}) {
+    EXPECT_EQ(rig_.call(method, key(), go("60S")).message, kGoRetries);
+    EXPECT_EQ(rig_.call(method, key(), go("60S")).message, kGoRetries) << "it is a new call";
+    const std::int32_t retry = rig_.begin(method, key(), go("50S"));
+    pass(hold_ms - 10);
+    EXPECT_EQ(rig_.outcome_of(retry).code, kUnanswered);
+    pass(40);
+    EXPECT_EQ(rig_.outcome_of(retry).message, kGoRetries);
+  }
+}
+
+TEST_F(RedirectorTest, ServesAHeldCallIfTheMemberRecovers) {
+  (void)rig_.call("KV/Put", key(), go("10S"));
+  const std::int32_t retry = rig_.begin("KV/Put", key(), go("9S"));
+  rig_.node.now.outage = Outage::kNone;
+  pass(30);
+  ASSERT_EQ(rig_.node.proposed.size(), 1U);
+  rig_.node.answer(base::Rope());
+  rig_.settle();
+  EXPECT_EQ(rig_.outcome_of(retry).code, "0");
+}
+
+TEST_F(RedirectorTest, SendsAwayACallThatTheNodeReleasesButNotALaterStepOfALock) {
+  rig_.node.now.outage = Outage::kNone;
+  const std::int32_t put = rig_.begin("KV/Put", key(), go());
+  const std::int32_t lock = rig_.begin("v3lockpb.Lock/Lock", "", go());
+  for (int i = 0; i < 2; ++i) rig_.node.answer(fail(node::error_of(Outage::kDiskFull)));
+  rig_.settle();
+  EXPECT_EQ(rig_.outcome_of(put).message, kGoRetries);
+  EXPECT_EQ(rig_.outcome_of(lock).code, "2");
+}
+
+TEST_F(RedirectorTest, AsksAClientThatKeepsComingBackToReconnect) {
+  pass(1100);
+  (void)rig_.call("KV/Put", key(), go("10S"));
+  EXPECT_TRUE(rig_.client().goaways().empty());
+  (void)rig_.begin("KV/Put", key(), go("9S"));
+  pass(100);
+  EXPECT_FALSE(rig_.client().goaways().empty());
+}
+
+TEST_F(RedirectorTest, RefusesAStreamOnceAndLetsItsSecondTryStay) {
+  EXPECT_TRUE(is_refused(open("Watch/Watch", streams_of_go_)));
+  const std::int32_t second = open("Watch/Watch", streams_of_go_);
+  EXPECT_FALSE(is_refused(second));
+  EXPECT_EQ(rig_.outcome_of(second).code, kUnanswered);
+}
+
+TEST_F(RedirectorTest, EndsSilentWatchesButNoRenewalsOnAMemberThatIsBehind) {
+  rig_.node.now.outage = Outage::kNone;
+  Fields insisting = streams_of_go_;
+  insisting.emplace_back("hasleader", "true");
+  const std::int32_t watch = open("Watch/Watch", streams_of_go_);
+  const std::int32_t unknown_watch = open("Watch/Watch", {});
+  const std::int32_t renewals = open("Lease/LeaseKeepAlive", insisting);
+  rig_.node.now.outage = Outage::kBehind;
+  rig_.node.now.stall = node::Stall::kNoEntries;
+  const std::int32_t later_renewals = open("Lease/LeaseKeepAlive", insisting);
+  pass(10'000);
+  testing::expect_refused(rig_.outcome_of(watch), "14",
+                          "etcdserver: this member is far behind its leader");
+  for (const std::int32_t stream : {unknown_watch, renewals, later_renewals}) {
+    EXPECT_FALSE(is_refused(stream));
+    EXPECT_EQ(rig_.outcome_of(stream).code, kUnanswered);
+  }
+  rig_.node.now.outage = Outage::kNoLeader;
+  pass(300);
+  EXPECT_EQ(rig_.outcome_of(renewals).code, "14");
+}
+
+TEST_F(RedirectorTest, ReportsTheOutageInTheHealthServiceAndTheMetrics) {
+  using grpc::health::v1::HealthCheckResponse;
+  const auto health = [&] {
+    pass(300);
+    const std::string response = rig_.call("grpc.health.v1.Health/Check", "").response;
+    return testing::parse<HealthCheckResponse>(response).status();
+  };
+  EXPECT_EQ(health(), HealthCheckResponse::NOT_SERVING);
+  EXPECT_NE(rig_.http("GET", "/metrics").find("etcdpp_outage{cause=\"no_leader\"} 1"),
+            std::string::npos);
+  rig_.node.now.outage = Outage::kNone;
+  EXPECT_EQ(health(), HealthCheckResponse::SERVING);
+}
+
+TEST(Retries, ForgetsOldKeysAndKeepsThoseThatComeBack) {
+  using std::chrono::seconds;
+  Retries retries(seconds(5));
+  for (int now = 100; now <= 130; ++now)
+    EXPECT_EQ(retries.age_of(1, std::nullopt, seconds(now)), seconds(now - 100));
+  EXPECT_EQ(retries.age_of(1, std::nullopt, seconds(141)), seconds(0));
+  for (std::uint64_t key = 2; key < 2 * Retries::kMaxKeys + 2; ++key)
+    (void)retries.age_of(key, std::nullopt, seconds(141));
+  EXPECT_EQ(retries.age_of(1, std::nullopt, seconds(142)), seconds(0));
+}
+
+}  // namespace
+}  // namespace etcd::api
