@@ -163,6 +163,19 @@ TEST_F(ClientTest, SwitchesFromALearnerToAnotherEndpoint) {
   EXPECT_TRUE(open({learner.start(), etcd_.start()}, options)->put("a", "b"));
 }
 
+TEST_F(ClientTest, RepeatsAWriteThatAMemberHasSentAway) {
+  FakeEtcd troubled(loop_);
+  troubled.on<PutRequest>([](const PutRequest&, const rpc::Metadata& metadata) {
+    EXPECT_EQ(metadata.find("etcdpp-retries"), "unsent");
+    return refuse(GrpcCode::kUnavailable, "etcdserver: this member has no leader");
+  });
+  etcd_.on<PutRequest>(
+      [](const PutRequest&, const rpc::Metadata&) { return answer_with(PutResponse{}); });
+  Options options;
+  options.uses_all_endpoints = false;
+  EXPECT_TRUE(open({troubled.start(), etcd_.start()}, options)->put("a", "b"));
+}
+
 TEST_F(ClientTest, SaysWhyNoServerCanBeReached) {
   Options options;
   options.patience = {};

@@ -97,7 +97,7 @@ void Exchange::start_on(rpc::GrpcConnection& connection) {
   rpc::GrpcConnection::Request request{.path = std::string(spec_.method.path),
                                        .message = spec_.message};
   request.is_stream = spec_.kind == Kind::kTwoStreams;
-  request.metadata = {{"client-api-version", "3.7"}};
+  request.metadata = {{"client-api-version", "3.7"}, kRetriesUnsent};
   if (spec_.needs_leader) request.metadata.emplace_back("hasleader", "true");
   using Monitored = HealthMonitor::Entry::Kind;
   Attempt& attempt =
@@ -179,7 +179,7 @@ bool Exchange::should_leave(const HealthMonitor::Entry& health) {
 bool Exchange::is_worth_repeating(const rpc::GrpcEnd& end) const {
   const bool is_learner = end.status.message == kNotForLearner;
   if (is_learner) return core_.connections_.count() > 1;
-  if (!end.was_processed) return true;
+  if (!end.was_processed || is_sent_away(end.status)) return true;
   return spec_.method.is_repeatable && end.status.code == rpc::GrpcCode::kUnavailable;
 }
 

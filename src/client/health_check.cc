@@ -12,9 +12,14 @@ constexpr std::string_view kNotServing = "\x08\x02";
 
 }  // namespace
 
+bool is_sent_away(const rpc::GrpcStatus& status) {
+  return status.code == rpc::GrpcCode::kUnavailable &&
+         status.message.starts_with("etcdserver: this member");
+}
+
 bool is_from_unready_member(const rpc::GrpcStatus& status) {
   return status.message == kNoLeader || status.message == kNotForLearner ||
-         status.message == kServerStopped;
+         status.message == kServerStopped || is_sent_away(status);
 }
 
 bool is_connection_failure(const rpc::GrpcStatus& status) {

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <memory>
 #include <string_view>
+#include <utility>
 
 #include "base/unique_function.h"
 #include "rpc/grpc_connection.h"
@@ -19,8 +20,13 @@ inline constexpr std::string_view kNoLeader = "etcdserver: no leader";
 inline constexpr std::string_view kNotForLearner = "etcdserver: rpc not supported for learner";
 inline constexpr std::string_view kServerStopped = "etcdserver: server stopped";
 
+// With this field a client tells the member that it repeats a call that is_sent_away().
+inline constexpr std::pair<const char*, const char*> kRetriesUnsent = {"etcdpp-retries", "unsent"};
+
+// Returns true if the call has had no effect, because the member cannot serve at present.
+bool is_sent_away(const rpc::GrpcStatus& status);
 // Returns true if a member gives this answer because of its own state, so that another member may
-// do better: it has no leader, is a learner, or is shutting down.
+// do better: it has no leader, is a learner, is shutting down, or has sent the call away.
 bool is_from_unready_member(const rpc::GrpcStatus& status);
 // Returns true if the status stands for a broken connection, not for an answer.
 bool is_connection_failure(const rpc::GrpcStatus& status);

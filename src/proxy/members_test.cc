@@ -131,6 +131,12 @@ TEST_F(MembersTest, RetriesAWriteThatALearnerRejectsBeforeTheFirstProbe) {
   EXPECT_EQ(answering_member(*write()), 1);
 }
 
+TEST_F(MembersTest, RetriesAWriteThatAMemberSendsAway) {
+  start_both();
+  behavior_[0].error = {rpc::GrpcCode::kUnavailable, "etcdserver: this member has no leader"};
+  EXPECT_EQ(answering_member(*write()), 1);
+}
+
 TEST_F(MembersTest, PassesOnAnErrorThatAllMembersGive) {
   start_both();
   behavior_[0].error = behavior_[1].error = no_leader_;

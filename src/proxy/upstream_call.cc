@@ -61,6 +61,7 @@ class UpstreamCall::State final : public Members::Observer,
                                          .metadata = {{"client-api-version", "3.7"}},
                                          .message = request_.message,
                                          .is_stream = request_.is_bidirectional};
+    request.metadata.emplace_back(client::kRetriesUnsent);
     const Caller& caller = request_.caller;
     if (caller.requires_leader) request.metadata.emplace_back("hasleader", "true");
     if (!caller.token.empty()) request.metadata.emplace_back("token", caller.token);
@@ -103,9 +104,10 @@ class UpstreamCall::State final : public Members::Observer,
     const bool is_stopping = end.status.message == client::kServerStopped;
     // A learner executes nothing, and the probes will soon find another member.
     const bool is_learner = end.status.message == client::kNotForLearner && members_.size() > 1;
+    const bool had_no_effect = is_learner || client::is_sent_away(end.status);
     const bool is_interruption = client::is_connection_failure(end.status) || is_stopping ||
-                                 is_learner || (is_unready && !is_on_current_member());
-    const bool is_safe = request_.method.is_repeatable || !end.was_processed || is_learner;
+                                 had_no_effect || (is_unready && !is_on_current_member());
+    const bool is_safe = request_.method.is_repeatable || !end.was_processed || had_no_effect;
     if (!is_interruption || !is_safe || !may_retry()) {
       return finish({std::move(end.status), is_interruption});
     }
