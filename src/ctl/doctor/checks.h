@@ -29,6 +29,7 @@ Findings check_quorum(const Facts& facts);
 Findings check_reachable(const Facts& facts);
 Findings check_started(const Facts& facts);
 Findings check_lag(const Facts& facts);
+Findings check_serving(const Facts& facts);
 Findings check_learners(const Facts& facts);
 Findings check_voter_count(const Facts& facts);
 Findings check_versions(const Facts& facts);

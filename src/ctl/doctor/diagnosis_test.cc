@@ -98,7 +98,7 @@ TEST_F(DoctorTest, IgnoresOutliers) {
   b_.read_delay = {1, 900ms};
   c_.clock = {1500ms, 4s};
   EXPECT_EQ(text(),
-            "OK       33 checks passed. Not checked: hashes.\nSKIPPED  hashes (add --deep)\n");
+            "OK       34 checks passed. Not checked: hashes.\nSKIPPED  hashes (add --deep)\n");
 }
 
 TEST_F(DoctorTest, HidesTheSymptomsOfASlowDisk) {
@@ -266,6 +266,14 @@ TEST_F(DoctorTest, NamesTheMtuIfOnlyLargePacketsAreLost) {
   EXPECT_TRUE(says("WARNING  b gave up the lead 40 s ago") && says("MTU")) << text();
   b_.metrics->mtu_handover_s = facts_.time_s - 3600;
   EXPECT_EQ(found(), Checks{});
+}
+
+TEST_F(DoctorTest, NamesAMemberThatSendsCallersAwayUnlessItKnowsTheCause) {
+  c_.metrics->outage = "database_stalled";
+  EXPECT_EQ(found(), Checks{"serving"});
+  EXPECT_TRUE(says("PROBLEM  c cannot serve") && says("database_stalled")) << text();
+  c_.metrics->loses_large_packets = true;
+  EXPECT_EQ(found(), Checks{"mtu"});
 }
 
 TEST_F(DoctorTest, ListsWhatGosEtcdDoesNotReport) {

@@ -102,6 +102,7 @@ struct MemberMetrics {
   std::optional<Duration> wal_write_waiting = {};  // It is from the end of the interval.
   std::optional<bool> compacts_by_itself = {};
   std::vector<Volume> volumes = {};
+  std::string outage = {};           // Why it sends callers away: the label of etcdpp_outage.
   bool loses_large_packets = false;  // It is not ready for that reason.
   std::int64_t mtu_handover_s = 0;   // It last gave up the lead for lost packets then, or never.
   bool reports_cas = false;

@@ -210,6 +210,19 @@ Findings check_lag(const Facts& facts) {
   return findings;
 }
 
+// Clients that know other members notice nothing, so no other check may have found the cause.
+Findings check_serving(const Facts& facts) {
+  Findings findings;
+  for (const MemberFacts& member : facts.members) {
+    if (!member.metrics || member.metrics->outage.empty() || member.is_learner) continue;
+    findings.push_back(
+        {.text = label_of(member) + " cannot serve, and sends its callers to other members: " +
+                 member.metrics->outage + ".",
+         .manual = "docs/emergencies/troubleshooting.md#a-member-sends-callers-away"});
+  }
+  return findings;
+}
+
 Findings check_learners(const Facts& facts) {
   Findings findings;
   for (const MemberFacts& member : facts.members) {

@@ -152,6 +152,9 @@ void read_own_metrics(const MetricsPage& page, MemberMetrics& metrics) {
   }
   metrics.volumes = volumes_in(page);
   metrics.loses_large_packets = count_in(page, "etcdpp_large_packets_lost") > 0;
+  for (const MetricsPage::Series& series : page.all("etcdpp_outage")) {
+    if (series.value > 0) metrics.outage = series.label("cause");
+  }
   metrics.mtu_handover_s = count_in(page, "etcdpp_mtu_handover_time_seconds");
   metrics.certificates = expiries_in(page, "etcdpp_tls_certificate_expiry_time_seconds");
   metrics.issuers = expiries_in(page, "etcdpp_tls_issuer_expiry_time_seconds");

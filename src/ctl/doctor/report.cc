@@ -130,7 +130,7 @@ class FactsWriter {
         .field("archive", m.archive).field("gets_snapshot", m.gets_snapshot)
         .field("wal_write_waiting_us", m.wal_write_waiting)
         .field("compacts_by_itself", m.compacts_by_itself).field("volumes", m.volumes)
-        .field("loses_large_packets", m.loses_large_packets)
+        .field("loses_large_packets", m.loses_large_packets).field("outage", m.outage)
         .field("mtu_handover_s", m.mtu_handover_s)
         .field("issuers", m.issuers).field("trusted_cas", m.trusted_cas).end();
   }
