@@ -15,6 +15,7 @@ namespace {
 bool was_refused(const Error& error) {
   switch (error.code) {
     case Errc::kNoLeader:
+    case Errc::kCannotServe:
     case Errc::kNotLeader:
     case Errc::kTooManyRequests:
     case Errc::kUserEmpty:
@@ -23,6 +24,10 @@ bool was_refused(const Error& error) {
     case Errc::kRequestTooLarge: return true;
     default: return false;
   }
+}
+
+node::Requester requester_of(std::size_t call) {
+  return call % 3 == 0 ? node::Requester::kWaitingClient : node::Requester::kMovingClient;
 }
 
 }  // namespace
@@ -109,11 +114,13 @@ void Client::write(Member& member, Kind kind, int key, base::UniqueFunction<void
   const std::int64_t deadline = member.monotonic_ns() + patience_ns();
   member.run([&](node::LocalNode& node) {
     auto proposer = node.make_proposer();
-    proposer->propose({.kind = request_kind,
-                       .request = base::SharedBytes(std::move(request)),
-                       .deadline_ns = deadline,
-                       .done = [this, call](Result<base::Rope> response) { answered(call, std::move(response)); },
-                       .who = root_at(node)});
+    proposer->propose(
+        {.kind = request_kind,
+         .request = base::SharedBytes(std::move(request)),
+         .deadline_ns = deadline,
+         .done = [this, call](Result<base::Rope> response) { answered(call, std::move(response)); },
+         .who = root_at(node),
+         .requester = requester_of(call->number)});
     proposer->submit();
   });
 }
@@ -147,7 +154,7 @@ void Client::get(Member& member, int key, base::UniqueFunction<void(bool)> done)
   member.run([&](node::LocalNode& node) {
     at_once = node.view_is_linearizable();
     if (at_once) return;
-    node.read_barrier([this, call](Status passed) {
+    node.read_barrier_for(requester_of(call->number), [this, call](Status passed) {
       if (!passed) return failed(call, passed.error());
       // The answer takes its way to the thread that the client's connection is on.
       service_.around.scheduler.after(static_cast<std::int64_t>(rng_.below(200 * kMicrosecond)), [this, call] { read(call); });

@@ -84,7 +84,28 @@ EventLog::Fault EventLog::compare(const mvcc::KeyRange& range, std::int64_t from
   return std::nullopt;
 }
 
+// Each put of a client has a value of its own.
+EventLog::Fault EventLog::check_counts(const History& history) const {
+  std::map<std::pair<std::string, std::uint64_t>, int> puts;
+  for (const auto& [revision, events] : events_) {
+    for (const KeyEvent& event : events) {
+      const auto kv = mvcc::decode_key_value(event.kv);
+      if (!event.is_delete && kv) ++puts[{event.key, value_number(kv->value)}];
+    }
+  }
+  for (std::size_t number = 0; number < history.size(); ++number) {
+    const Operation& operation = history.operations()[number];
+    const auto found = puts.find({key_name(operation.key), operation.on_key.value});
+    if (operation.on_key.value == 0 || found == puts.end()) continue;
+    if (found->second > 1) return "a put of " + found->first.first + " was applied twice";
+    if (history.was_refused(number))
+      return "a refused put of " + found->first.first + " was applied";
+  }
+  return std::nullopt;
+}
+
 EventLog::Fault EventLog::check(const History& history) const {
+  if (Fault fault = check_counts(history)) return fault;
   for (const Operation& operation : history.operations()) {
     const RegisterOperation& op = operation.on_key;
     if (op.returned == RegisterOperation::kNever || !operation.changed || is_unknown(operation.revision)) continue;

@@ -36,10 +36,12 @@ class EventLog {
 
   // Whether `told` is all that happened to the keys of `range` at revisions from..to, in order.
   Fault compare(const mvcc::KeyRange& range, std::int64_t from, std::int64_t to, const std::vector<KeyEvent>& told) const;
-  // Whether everything is here that clients were told that they had done.
+  // Whether everything is here that clients were told that they had done, that no put is here
+  // twice, and that no refused put is here.
   Fault check(const History& history) const;
 
  private:
+  Fault check_counts(const History& history) const;
   bool is_unknown(std::int64_t revision) const;
 
   struct Gap {

@@ -39,6 +39,7 @@ class History {
   Operation& operation(std::size_t number) { return operations_[number]; }
   // It has certainly not taken place, and never will.
   void never_was(std::size_t number) { dropped_[number] = true; }
+  bool was_refused(std::size_t number) const { return dropped_[number]; }
   void returned(std::size_t number) { operations_[number].on_key.returned = ++moment_; }
   void add(const PastRead& read) { past_.push_back(read); }
 

@@ -93,7 +93,8 @@ node::Link Network::link(const Member& from, MemberId to) const {
   const auto breaks = breaks_.find({other.number(), from.number()});
   return {.is_dialled = other.is_up() && can_dial(from, other),
           .has_dialled_in = other.is_up() && can_dial(other, from),
-          .breaks = breaks == breaks_.end() ? 0 : breaks->second};
+          .breaks = breaks == breaks_.end() ? 0 : breaks->second,
+          .takes_bound_proposals = other.is_up() && !other.runs_without_index_files()};
 }
 
 void Network::fill_queue(Member& to, std::int64_t most_ns) {
@@ -158,6 +159,10 @@ void Network::deliver(Member& from, Member& to, raft::Message message) {
   scheduler_.at(at_ns, [this, &from, &to, message = std::move(message)]() mutable {
     if (cuts_.contains({from.number(), to.number()}) || (filter_ && !filter_(from, to, message))) return;
     if (message.to != to.id()) return;  // The member has a new id.
+    // The connection for which a bound proposal was meant has ended with the other program.
+    const auto* const proposal = std::get_if<raft::Proposal>(&message.body);
+    if (proposal != nullptr && proposal->bound_term != Term(0) && to.runs_without_index_files())
+      return;
     trace_.add(scheduler_.now_ns(), to.number(), "gets message of kind", message.body.index(), message.term.value);
     to.deliver(std::move(message));
   });

@@ -67,6 +67,10 @@ Scene scene_that_shows(std::string_view name) {
       name == "reuses_read_contexts_after_a_restart" || name == "two_members_confirm_a_read") {
     return Scene::kStaleReads;
   }
+  if (name.starts_with("repeats_") || name.find("_proposal") != std::string_view::npos ||
+      name == "sends_away_what_has_left") {
+    return Scene::kLostProposals;
+  }
   if (name == "pauses_count_against_others") return Scene::kSuspendedHost;
   if (name == "rewrites_a_damaged_page" || name == "moves_a_page_unchecked" ||
       name == "sends_a_snapshot_unchecked" || name == "scrubs_the_cache") {
@@ -95,6 +99,7 @@ std::vector<std::string_view> planted_bugs() {
           "acknowledges_before_fsync",
           "acknowledges_entries_before_they_are_durable",
           "any_snapshot_replaces_the_db",
+          "appends_a_proposal_of_another_term",
           "archive_continues_any_chain",
           "archive_counts_unfinished_bases",
           "archive_cut_delta_loses_leases",
@@ -123,6 +128,7 @@ std::vector<std::string_view> planted_bugs() {
           "every_leader_reads_alone",
           "fenced_member_sends_a_snapshot",
           "flushes_ahead_of_the_log",
+          "forwards_a_bound_proposal",
           "founds_after_a_timeout",
           "heartbeats_commit_what_may_differ",
           "heartbeats_count_as_progress",
@@ -157,6 +163,9 @@ std::vector<std::string_view> planted_bugs() {
           "renews_what_has_expired",
           "repair_founds_a_cluster",
           "repairs_for_ever",
+          "repeats_after_a_snapshot",
+          "repeats_an_unbound_proposal",
+          "repeats_when_the_term_ends",
           "requests_of_etcd_35_are_refused",
           "reuses_read_contexts_after_a_restart",
           "revokes_without_its_term",
@@ -164,10 +173,12 @@ std::vector<std::string_view> planted_bugs() {
           "saves_a_trimmed_index",
           "scrubs_the_cache",
           "sends_a_snapshot_unchecked",
+          "sends_away_what_has_left",
           "serves_a_record_unchecked",
           "steps_down_without_a_successor",
           "strangers_in_the_db_vote",
           "takes_a_db_older_than_its_log",
+          "takes_back_a_repeated_proposal",
           "the_index_of_a_received_db_is_lost",
           "trusts_the_db_under_its_index",
           "two_members_confirm_a_read",

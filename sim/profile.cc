@@ -306,6 +306,19 @@ Scene scene_in_turn(std::uint64_t seed) {
 
 }  // namespace
 
+// These worlds are short and lightly loaded, so that tens of thousands can be run.
+void draw_lost_proposals(Draw& draw, Profile& profile) {
+  profile.members = draw.one_in(4) ? 5 : 3;
+  profile.duration_ns = 4 * kSecond;
+  profile.clients = 6;
+  profile.think_ns = draw.ns(20 * kMillisecond, 100 * kMillisecond);
+  profile.reads = 10;
+  profile.value_bytes = 100;
+  profile.lease_holders = profile.watchers = 0;
+  profile.archive = false;
+  profile.reorders = draw.one_in(2);
+}
+
 Profile draw_scene(std::uint64_t seed, Scene scene) {
   Draw draw(seed);
   Profile profile;
@@ -328,6 +341,7 @@ Profile draw_scene(std::uint64_t seed, Scene scene) {
     draw_repairs(draw, profile);
   if (scene == Scene::kSecondHistory) draw_second_history(draw, profile);
   if (scene == Scene::kStaleReads) draw_stale_reads(draw, profile);
+  if (scene == Scene::kLostProposals) draw_lost_proposals(draw, profile);
   return profile;
 }
 
@@ -384,7 +398,8 @@ std::string describe(const Profile& profile) {
                                                        ", a StatefulSet",
                                                        ", a second history",
                                                        ", bad links",
-                                                       ", stale reads"};
+                                                       ", stale reads",
+                                                       ", lost proposals"};
   char text[400];
   std::snprintf(text, sizeof text, "seed %llu%s: %d members, %d clients on %d keys for %.0f s, snapshots every %llu entries, trouble every %.1f s",
                 static_cast<unsigned long long>(profile.seed), kSceneNames[static_cast<std::size_t>(profile.scene)], profile.members, profile.clients, profile.keys,

@@ -37,8 +37,9 @@ enum class Scene : std::uint8_t {
   kSecondHistory,
   kBadLinks,
   kStaleReads,
+  kLostProposals,
 };
-inline constexpr int kScenes = 28;
+inline constexpr int kScenes = 29;
 
 // How the second history begins in the scene kSecondHistory.
 enum class Accident : std::uint8_t { kEmptyStart, kRollback, kRestore, kForcedMember };

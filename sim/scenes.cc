@@ -55,6 +55,7 @@ void World::play_scene() {
     case Scene::kOneMemberDiffers: return one_member_differs();
     case Scene::kBadLinks: return play_bad_links();
     case Scene::kStaleReads: return play_stale_reads();
+    case Scene::kLostProposals: return play_lost_proposals();
   }
 }
 

@@ -77,6 +77,9 @@ TEST(Scenes, ServesBesideAMemberWithBadLinks) {
 TEST(Scenes, AnswersNoReadThroughAMemberThatLacksAWrite) {
   play(Scene::kStaleReads);
 }
+TEST(Scenes, AppliesNoRepeatedProposalTwice) {
+  play(Scene::kLostProposals);
+}
 TEST(Scenes, AllLosePowerAtAnyStepOfAnInstallation) { play(Scene::kPowerLossDuringInstallation); }
 
 }  // namespace

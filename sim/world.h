@@ -174,6 +174,14 @@ class World {
   void read_through_a_new_leader(Member& old, Member& asker);
   void read_with_answers_from_before_a_restart(Member& leading, Member& asker);
 
+  // Proposals whose fate is open when the leader changes (proposal_scenes.cc).
+  void play_lost_proposals();
+  void write_through(Member& member);
+  bool hand_over_to(Member& successor);
+  void delay_proposals(Member& old, Member& sender);
+  void hide_entries(Member& old, Member& sender);
+  void lose_proposals(Member& old, Member& sender);
+
   // Members that repair themselves (repair_scenes.cc).
   void play_rotting_disks();
   std::vector<Member*> choose_victims(std::size_t count);
