@@ -20,6 +20,7 @@ ONE_CLUSTER = "a procedure followed to its end leaves exactly one cluster"
 MAJORITY = "with a sound majority the cluster serves, and nothing is lost"
 NO_REFUSAL = "a restore is not refused where only one answer is possible"
 FULL_DISK = "a member whose disk is full keeps running"
+UNNOTICED = "with a sound majority, a client of all members notices no fault for long"
 STAGED = "edited settings take effect only when the service starts the member"
 
 SNAPSHOT_LINE = "applied incoming Raft snapshot"

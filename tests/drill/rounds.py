@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import time
 
 from harness.client import missing
 from harness.host import Host
@@ -16,6 +17,7 @@ from drill.procedures import LOSSLESS, LOSSY, bring_back, continue_alone, keep_o
 from drill.restores import restore_snapshot, save_backup
 from drill.site import Site, Trouble, names
 from drill.troubles import TROUBLES
+from drill.user import User
 
 GRACE_PERIOD_S = 14  # The members are left alone for longer than one comparison of digests.
 
@@ -147,17 +149,20 @@ def clear_up(site: Site, first_key: int) -> None:
         choose_a_history(site)
 
 
-def play_round(site: Site, events: list[Event]) -> None:
+def play_round(site: Site, user: User, events: list[Event]) -> None:
     site.trouble, first_key = Trouble(), next(site.client.serials)
     for event in events:
+        user.before(event.kind)
         site.chance.seed(event.seed)
         if event.kind in MISTAKES:
             MISTAKES[event.kind](site, site.choose(event.scope))
             check_nothing_lost(site, site.members, first_key)
         elif event.kind in TROUBLES:
             TROUBLES[event.kind](site, site.choose(event.scope))
+            happened_s = time.time()
             site.work()
             check_majority_serves(site, first_key)
+            user.judge(happened_s)
         else:
             site.interrupts = site.chance.random() < 0.4
             (LOSSLESS | LOSSY)[event.kind](site)
@@ -187,5 +192,7 @@ def end_round(site: Site) -> None:
 def play(site: Site, plan: Plan) -> None:
     site.note(str(plan.settings))
     bootstrap(site)
+    user = User(site)
     for events in plan.rounds:
-        play_round(site, events)
+        play_round(site, user, events)
+    user.leave()

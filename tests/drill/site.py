@@ -34,6 +34,7 @@ class Trouble:
     """What the events of the current round have done."""
 
     disturbed: set[Host] = field(default_factory=set)  # Down or cut off for a while.
+    frozen: set[Host] = field(default_factory=set)  # Disturbed, with open client connections.
     damaged: set[Host] = field(default_factory=set)  # With rotten bytes.
     misled: set[Host] = field(default_factory=set)  # With other data than they had stored.
     forgetful: set[Host] = field(default_factory=set)  # Misled, and voting under their old ids.

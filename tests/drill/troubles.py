@@ -37,6 +37,7 @@ def kill(site: Site, hosts: list[Host]) -> None:
 def pause(site: Site, hosts: list[Host]) -> None:
     site.note(f"pause {names(hosts)}")
     site.trouble.disturbed.update(hosts)
+    site.trouble.frozen.update(hosts)
     for host in hosts:
         host.service.send(signal.SIGSTOP)
         site.trouble.undo.append(partial(host.service.send, signal.SIGCONT))

@@ -12,6 +12,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from harness.cluster import GO_ETCD, Cluster
+from harness.host import Host
 
 from links import calm, cuts
 
@@ -55,6 +56,11 @@ def print_table(ours: Path) -> None:
             print(f"| {fault} |", *(f"{cell.result()} |" for cell in cells), flush=True)
 
 
+def has_sent_callers_away(host: Host) -> bool:
+    """Each outage has a line in the log. The receiver of a snapshot may have one."""
+    return host.count_lines("NOT_SERVING") > 0 and not host.count_lines("receiving database snap")
+
+
 def stays_calm(scene: Callable[[Cluster, Path, float], int], ours: Path, seconds: float) -> bool:
     with new_cluster() as cluster:
         elections = scene(cluster, ours, seconds)
@@ -63,7 +69,9 @@ def stays_calm(scene: Callable[[Cluster, Path, float], int], ours: Path, seconds
             causes = ("handing over", "transferring", "stepped down", "starting a new election")
             lines = [line for line in host.log_lines() if any(one in line for one in causes)]
             print(*lines[-5:], sep="\n", flush=True)
-    return elections == 0
+        redirecting = [host.name for host in cluster.hosts if has_sent_callers_away(host)]
+        print(f"{scene.__name__}: members that could not serve:", *redirecting or ["none"], flush=True)
+    return elections == 0 and not redirecting
 
 
 def main() -> bool:

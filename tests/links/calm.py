@@ -1,4 +1,4 @@
-"""Clusters that are only slow. None of them may elect a leader."""
+"""Clusters that are only slow. None of them may elect a leader, or send callers away."""
 
 from __future__ import annotations
 

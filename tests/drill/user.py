@@ -1,0 +1,64 @@
+"""The client that users have: Go's, with all endpoints, a watch and a session."""
+
+from __future__ import annotations
+
+import time
+
+from harness.callers import CALL_TIMEOUT_S, GoCaller
+from harness.network import address
+
+from drill.judges import UNNOTICED, Violation
+from drill.site import Site
+
+FAULTS = ("kill", "pause", "partition", "spoil_links", "fill")
+# The longest time in docs/internals/leadership.md until a fault is detected, and an election.
+DETECTION_S = 10 + 2
+JUDGED_S = 2
+
+
+class User:
+    """The client lives through consecutive faults. Other events may end a watch or a session."""
+
+    def __init__(self, site: Site) -> None:
+        self.site = site
+        self.caller: GoCaller | None = None
+
+    def before(self, kind: str) -> None:
+        if kind not in FAULTS or not self.is_owed_service():
+            self.leave()
+        elif not self.caller and not self.site.trouble.is_present():
+            urls, settings = [host.client_url for host in self.site.members], self.site.settings
+            flags = ("-pause=250ms", "-ttl=60")
+            self.caller = GoCaller(self.site.cluster, urls, "-10", *flags, logs_in=settings.users)
+            self.caller.wait_for_calls()
+
+    def is_owed_service(self) -> bool:
+        """Other programs send no caller away, and a member that is short of memory refuses calls."""
+        site = self.site
+        programs = {program for host in site.members for program in (host.program, host.started[-1])}
+        has_majority = len(site.others([*site.trouble.disturbed])) > len(site.members) // 2
+        return programs == {site.ours} and has_majority and not site.settings.short_of_memory
+
+    def judge(self, happened_s: float) -> None:
+        if not self.caller or not self.is_owed_service():
+            self.leave()
+            return
+        since_s, caller = happened_s + DETECTION_S, self.caller
+        frozen = {address(host.number) for host in self.site.trouble.frozen}
+        # A call that begins in the judged time has ended after its timeout.
+        self.site.wait(since_s + JUDGED_S + CALL_TIMEOUT_S - time.time())
+        faults = [str(call) for call in caller.failures(since_s) if call.member not in frozen]
+        if frozen:
+            faults += [f"put {value} was applied twice" for value in caller.applied_twice()]
+        else:  # The other traffic compacts so often that a watch which moves may come too late.
+            faults += [fault for fault in caller.stream_faults() if "compacted" not in fault]
+        if faults or not caller.calls(since_s):
+            raise Violation(UNNOTICED, "; ".join(faults[:3]) or "no call has ended")
+        self.site.note(f"Go's client has made {len(caller.calls(since_s))} calls beside the fault")
+        if frozen or caller.of_kind("watch"):
+            self.leave()
+
+    def leave(self) -> None:
+        if self.caller:
+            self.caller.close()
+        self.caller = None

@@ -1,0 +1,1 @@
+"""What long-lived clients see of one member's trouble."""
