@@ -11,7 +11,8 @@ TEST(Errors, EveryOutcomeOfARequestHasARow) {
   // The codes before the first one are of the disk and of input; after the last one there is nothing.
   for (auto code = static_cast<unsigned>(Errc::kUnknownOutcome); code <= static_cast<unsigned>(Errc::kNoPasswordUser); ++code) {
     const std::string text = text_of(Error{static_cast<Errc>(code), "no row"});
-    EXPECT_NE(text, "no row") << code;
+    const bool names_its_cause = static_cast<Errc>(code) == Errc::kCannotServe;
+    EXPECT_EQ(text == "no row", names_its_cause) << code;
   }
 }
 

@@ -46,6 +46,13 @@ LeaderWatch::~LeaderWatch() {
   if (guard_ != nullptr) guard_->forget(number_);
 }
 
+void LeaderWatch::on_leave(std::function<void(rpc::GrpcStatus)> leave) {
+  if (guard_ == nullptr) return;
+  const std::lock_guard lock(guard_->mutex_);
+  const auto found = guard_->watched_.find(number_);
+  if (found != guard_->watched_.end()) found->second.leave = std::move(leave);
+}
+
 StreamGuard::StreamGuard(Context& context)
     : context_(context), election_timeout_(context.options.election_timeout_ns) {
   start(leader_timer_, election_timeout_);
@@ -97,8 +104,7 @@ void StreamGuard::check_outage() {
   });
 }
 
-// A resumed watch may find its revision compacted. So watches stay during a long election, when no
-// member has events.
+// Watches stay during a long election, when no member has events.
 bool StreamGuard::should_move(const Watched& stream, node::Outage outage, Duration now) const {
   const rpc::CallInfo& call = stream.call.info();
   const Duration started(call.started_ns);
@@ -115,19 +121,23 @@ bool StreamGuard::should_move(const Watched& stream, node::Outage outage, Durati
 }
 
 void StreamGuard::end_if(const std::function<std::optional<Error>(const Watched&)>& reason_to_end) {
-  std::vector<std::pair<rpc::StreamCall, Error>> ended;
+  std::vector<std::pair<Watched, Error>> ended;
   {
     const std::lock_guard lock(mutex_);
     std::erase_if(watched_, [&](const auto& entry) {
       const std::optional<Error> reason = reason_to_end(entry.second);
-      if (reason) ended.emplace_back(entry.second.call, *reason);
+      if (reason) ended.emplace_back(entry.second, *reason);
       return reason.has_value();
     });
   }
-  for (auto& [call, reason] : ended) {
+  for (auto& [stream, reason] : ended) {
     rpc::GrpcStatus status = to_status(reason);
     status.asks_to_reconnect = reason.code == Errc::kCannotServe;
-    call.finish(std::move(status));
+    if (status.asks_to_reconnect && stream.leave) {
+      stream.leave(std::move(status));
+    } else {
+      stream.call.finish(std::move(status));
+    }
   }
 }
 

@@ -34,6 +34,9 @@ class LeaderWatch {
   LeaderWatch& operator=(LeaderWatch&& other) noexcept;
   ~LeaderWatch();
 
+  // `leave` then ends the call if its client is to resume it elsewhere. It runs on the first loop.
+  void on_leave(std::function<void(rpc::GrpcStatus)> leave);
+
  private:
   friend class StreamGuard;
   LeaderWatch(StreamGuard* guard, std::uint64_t number) : guard_(guard), number_(number) {}
@@ -55,6 +58,7 @@ class StreamGuard {
   struct Watched {
     rpc::StreamCall call;
     Needs needs;
+    std::function<void(rpc::GrpcStatus)> leave = {};
   };
 
   void start(rpc::Timer& timer, Duration after) const;

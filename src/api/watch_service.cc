@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/redirect/client_kind.h"
 #include "api/watches_page.h"
 
 namespace etcd::api {
@@ -39,8 +40,17 @@ void WatchService::report(base::UniqueFunction<void(std::string)> done) {
 void WatchService::watch(rpc::StreamCall call) {
   auto admitted = gate_.admit_stream(call, ForLearner::kRefused, Needs::kLog);
   if (!admitted) return;
-  auto place = streams_.add(call, std::move(*admitted));
-  if (place) std::make_shared<WatchSession>(lanes_.at(&context_.lanes.here()), std::move(call))->start(std::move(*place));
+  Lane& lane = context_.lanes.here();
+  const auto session = std::make_shared<WatchSession>(lanes_.at(&lane), call);
+  if (kind_of_client(call.info().metadata) != ClientKind::kOther) {
+    admitted->on_leave(
+        [&loop = lane.loop(), weak = std::weak_ptr(session)](rpc::GrpcStatus status) {
+          loop.post([weak, status = std::move(status)] {
+            if (const auto open = weak.lock()) open->leave(status);
+          });
+        });
+  }
+  if (auto place = streams_.add(call, std::move(*admitted))) session->start(std::move(*place));
 }
 
 }  // namespace etcd::api

@@ -17,6 +17,7 @@ namespace {
 constexpr std::uint32_t kRequestsAtOnce = 16;
 // What etcd allows a response beside what a request may have.
 constexpr std::size_t kResponseOverheadBytes = 512 * 1024;
+constexpr std::chrono::nanoseconds kTimeToNotify = std::chrono::milliseconds(20);
 // Kubernetes' API server asks for progress again after 100 ms at the earliest.
 constexpr std::int64_t kRepeatNs = 120'000'000;
 
@@ -177,6 +178,15 @@ void WatchSession::handle(const WatchProgress&) {
   repeated_ = stream_.revision();
   repeat_until_ns_ = loop.now_ns() + kRepeatNs;
   loop.timers().start(repeat_timer_, loop.now_ns() + ProgressOnRead::kPauseNs);
+}
+
+// A client resumes a watch after its last event, which may have been compacted long ago. A progress
+// notification moves that point forward.
+void WatchSession::leave(rpc::GrpcStatus status) {
+  stream_.ask_progress();
+  leave_timer_.set_callback([this, status = std::move(status)] { finish(status); });
+  rpc::Loop& loop = lane_.lane().loop();
+  loop.timers().start(leave_timer_, loop.now_ns() + kTimeToNotify.count());
 }
 
 void WatchSession::repeat_progress() {

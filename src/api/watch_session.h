@@ -92,6 +92,8 @@ class WatchSession : private watch::Sink, public std::enable_shared_from_this<Wa
   void start(OpenStreams::Place place);
   // Sends what has gathered.
   void flush();
+  // Ends the call in a moment, with a status after which the client resumes its watches.
+  void leave(rpc::GrpcStatus status);
 
   const rpc::CallInfo& info() const { return call_.info(); }
   const watch::Stream& stream() const { return stream_; }
@@ -138,6 +140,7 @@ class WatchSession : private watch::Sink, public std::enable_shared_from_this<Wa
   std::int64_t progress_interval_ns_ = 0;
   // After a request for progress: newer revisions are told until then.
   rpc::Timer repeat_timer_;
+  rpc::Timer leave_timer_;
   std::int64_t repeat_until_ns_ = 0;
   Revision repeated_;  // the newest one that was told so
   std::uint32_t owed_reads_ = 0;  // messages that may be read once output has left

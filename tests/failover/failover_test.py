@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from harness.callers import Caller, GoCaller
-from harness.client import ROOT_USER
+from harness.client import ROOT_USER, encoded
 from harness.cluster import Cluster
 from harness.disk import mount_tmpfs
 from harness.host import Host
@@ -27,9 +27,13 @@ CAUSES: dict[object, str] = {
 }
 
 
+def metrics_of(cluster: Cluster, host: Host) -> str:
+    return cluster.client.monitor_page(host, "/metrics")[1]
+
+
 def wait_for_outage(cluster: Cluster, host: Host, cause: str) -> None:
     series = f'etcdpp_outage{{cause="{cause}"}} 1'
-    eventually(series, lambda: series in cluster.client.monitor_page(host, "/metrics")[1])
+    eventually(series, lambda: series in metrics_of(cluster, host))
 
 
 def set_up(cluster: Cluster, program: Path, trouble: Trouble) -> Stage:
@@ -95,6 +99,24 @@ def test_repeats_the_writes_that_are_lost_with_the_leader(cluster: Cluster, ours
         caller.wait_until_idle()
     assert not caller.failures()
     assert not caller.stream_faults()
+    caller.close()
+
+
+@pytest.mark.usefixtures("theirs")
+def test_moves_a_quiet_watch_whose_start_is_compacted(cluster: Cluster, ours: Path) -> None:
+    stage = set_up(cluster, ours, BY_ACTION[troubles.cut_off])
+    caller = GoCaller(cluster, clients.urls(stage)[:1], "quiet", "-pause=1h", "-ttl=600")
+    watchers = "etcd_debugging_mvcc_watcher_total 1"
+    eventually("a watch", lambda: watchers in metrics_of(cluster, stage.troubled))
+    cluster.client.write_many(stage.troubled, 5)
+    compaction = {"revision": cluster.client.revision(stage.troubled)}
+    cluster.client.call(stage.troubled, "kv/compaction", compaction)
+    with troubles.cut_off(stage):
+        wait_for_outage(cluster, stage.troubled, "no_leader")
+        time.sleep(5)
+    cluster.client.call(stage.troubled, "kv/put", {"key": encoded("quiet")})
+    eventually("the watch has news", lambda: caller.of_kind("event", "watch"))
+    assert not caller.of_kind("watch")
     caller.close()
 
 

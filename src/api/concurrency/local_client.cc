@@ -147,8 +147,6 @@ void LocalClient::propose(node::Proposal proposal, const Costs& costs) const {
   if (!who) return proposal.done(fail(who.error()));
   proposal.who = std::move(*who);
   proposal.progress = progress_;
-  // An earlier step may have had an effect, so the call must not move to another member.
-  proposal.requester = node::Requester::kWaitingClient;
   Lane& lane = context_.lanes.here();
   proposal.done = [&loop = lane.loop(), done = std::move(proposal.done)](Result<base::Rope> response) mutable {
     loop.post([done = std::move(done), response = std::move(response)]() mutable { done(std::move(response)); });
@@ -156,6 +154,8 @@ void LocalClient::propose(node::Proposal proposal, const Costs& costs) const {
   if (!fits_quota(lane, costs.quota))
     return refuse_for_quota(lane, proposal.deadline_ns, std::move(proposal.done));
   if (!costs.window) return lane.propose(std::move(proposal));
+  // An earlier step may have had an effect, so the call must not move to another member.
+  proposal.requester = node::Requester::kWaitingClient;
   proposal.is_canceled = is_canceled_;
   lane.write_step({.account = account_}, *costs.window, std::move(proposal));
 }

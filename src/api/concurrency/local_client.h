@@ -41,15 +41,15 @@ class LocalClient {
     progress_ = &call.progress();
     is_canceled_ = call.info().origin.is_canceled;
   }
-  // Once the flag is set, a lost write is not repeated, except by undo(). Their callbacks must keep
-  // the flag alive.
+  // Once the flag is set, a lost write is not repeated. The writes' callbacks must keep it alive.
   void cancel_with(const std::atomic<bool>& flag) { is_canceled_ = &flag; }
 
   using TxnCallback = base::UniqueFunction<void(Result<TxnAnswer>)>;
   // `deadline_ns` as in node::Proposal.
   void txn(const CreatedTxn& txn, std::int64_t deadline_ns, TxnCallback done) const;
   // As txn(), for one that takes back an earlier write of the call. It passes the client's queue:
-  // applied late, it could delete a key that the caller's next attempt has taken over.
+  // applied late, it could delete a key that the caller's next attempt has taken over. No outage
+  // refuses it, since the key would stay and hold the lock.
   void undo(const CreatedTxn& txn, TxnCallback done) const;
   // Calls back with the encoded header of the response.
   void erase(std::string_view key, std::int64_t deadline_ns, base::UniqueFunction<void(Result<std::string>)> done) const;

@@ -19,13 +19,21 @@ constexpr int kPartsOfDeadline = 20;
 // A client may try each of five members, which hold its call for an election timeout.
 constexpr int kTimeoutsOfMemory = 5;
 constexpr std::chrono::milliseconds kHeldPollInterval(20);
-// A client with several connections gets an answer from another member in less time.
-constexpr std::chrono::milliseconds kAgeToReconnect(100);
+// All tries of a call have one deadline, but for the time on the wire. Calls with equal requests
+// whose deadlines are so close count as one.
+constexpr std::chrono::milliseconds kDeadlineStep(100);
+// gRPC repeats a refused stream without a pause, but may have to connect first.
+constexpr std::chrono::milliseconds kStreamRetryTime(100);
+constexpr std::chrono::seconds kJavaRetryTime(1);
 
 // Go's client repeats these methods after a timeout, too, so they outlast a long outage.
 constexpr std::array<std::string_view, 12> kRepeatableMethods = {
     "Alarm",      "Authenticate", "LeaseGrant", "LeaseLeases", "LeaseRevoke", "LeaseTimeToLive",
     "MemberList", "Range",        "RoleGet",    "RoleList",    "UserGet",     "UserList"};
+
+bool is_repeatable(const rpc::CallInfo& call) {
+  return std::ranges::find(kRepeatableMethods, call.method->name) != kRepeatableMethods.end();
+}
 
 std::uint64_t key_of_try(std::string_view client, const rpc::CallInfo& call,
                          std::string_view request) {
@@ -56,28 +64,29 @@ void Redirector::send_away(rpc::UnaryCall call, const Error& reason) {
   if (kind == ClientKind::kOther) {
     status.asks_to_reconnect = true;
   } else if (kind != ClientKind::kJava) {
-    std::optional<Duration> left;
-    if (info.deadline_ns != rpc::kNoDeadline) left = Duration(info.deadline_ns - info.started_ns);
-    const Duration age = retries_.age_of(key, left, now);
-    status.asks_to_reconnect = age >= kAgeToReconnect;
-    if (outage != node::Outage::kFenced) wait = std::min(age, longest_hold(info, left));
-  } else if (retries_.is_second_try(key, now)) {
+    const auto step = static_cast<std::uint64_t>(Duration(info.deadline_ns) / kDeadlineStep);
+    const Duration age = retries_.age_of(key + step, now) - kDeadlineStep;
+    status.asks_to_reconnect = age > Duration();
+    if (outage != node::Outage::kFenced) wait = std::min(age, longest_hold(info));
+  } else if (retries_.was_refused(key, kJavaRetryTime, now)) {
     status.refuses_stream = false;
     status.asks_to_reconnect = true;
-    if (!node::will_last(outage)) wait = Duration(context_.options.request_timeout_ns);
+    // jetcd itself repeats reads after an error.
+    const Options& options = context_.options;
+    if (!node::will_last(outage))
+      wait =
+          Duration(is_repeatable(info) ? options.election_timeout_ns : options.request_timeout_ns);
   }
   if (lane == nullptr || wait < std::chrono::milliseconds(1) || is_stopped_)
     return finish(std::move(call), std::move(status));
   hold(*lane, {std::move(call), std::move(status), now + wait});
 }
 
-Redirector::Duration Redirector::longest_hold(const rpc::CallInfo& call,
-                                              std::optional<Duration> left) const {
+Redirector::Duration Redirector::longest_hold(const rpc::CallInfo& call) const {
   const Duration for_write = Duration(context_.options.request_timeout_ns) / kTriesOfGoClient;
-  if (std::ranges::find(kRepeatableMethods, call.method->name) == kRepeatableMethods.end())
-    return for_write;
-  const Duration election(context_.options.election_timeout_ns);
-  return std::max(for_write, left ? std::min(*left / kPartsOfDeadline, election) : election);
+  if (!is_repeatable(call)) return for_write;
+  const Duration part = Duration(call.deadline_ns - call.started_ns) / kPartsOfDeadline;
+  return std::max(for_write, std::min(part, Duration(context_.options.election_timeout_ns)));
 }
 
 // gRPC's own retry takes the next connection without a new login. The client's retry would log in
@@ -85,9 +94,10 @@ Redirector::Duration Redirector::longest_hold(const rpc::CallInfo& call,
 std::optional<rpc::GrpcStatus> Redirector::judge_stream(const rpc::CallInfo& call,
                                                         const Error& reason) {
   rpc::GrpcStatus status = to_status(reason);
-  status.refuses_stream = kind_of_client(call.metadata) != ClientKind::kOther &&
-                          !retries_.is_second_try(key_of_try(call.peer->address, call, {}),
-                                                  Duration(context_.clock.monotonic_ns()));
+  status.refuses_stream =
+      kind_of_client(call.metadata) != ClientKind::kOther &&
+      !retries_.was_refused(key_of_try(call.peer->address, call, {}), kStreamRetryTime,
+                            Duration(context_.clock.monotonic_ns()));
   status.asks_to_reconnect = !status.refuses_stream;
   if (!status.refuses_stream && !node::will_last(context_.lanes.here().status().outage))
     return std::nullopt;

@@ -1,6 +1,6 @@
 // Redirector: sends a call to another member if this member cannot serve it (node::Outage).
 //
-// The first try of a call is answered at once. A client that comes back has probably only this
+// The first tries of a call are answered at once. A client that comes back has probably only this
 // member, and must not use up its tries sooner than it would time out. So later tries are held for
 // a while, and are served if the member recovers. docs/internals/clients.md has the figures.
 //
@@ -49,7 +49,7 @@ class Redirector {
     rpc::Timer timer;
   };
 
-  Duration longest_hold(const rpc::CallInfo& call, std::optional<Duration> left) const;
+  Duration longest_hold(const rpc::CallInfo& call) const;
   void hold(Lane& lane, Held held);
   void release(Lane& lane);
   void finish(rpc::UnaryCall call, rpc::GrpcStatus status) const;

@@ -42,6 +42,14 @@ class RedirectorTest : public ::testing::Test {
     rig_.settle();
     return stream;
   }
+  // The two tries before it are sent away at once.
+  std::int32_t begin_third_try(const char* method) {
+    for (const char* timeout : {"60S", "58S"}) {
+      EXPECT_EQ(rig_.call(method, key(), go(timeout)).message, kGoRetries);
+      rig_.pass(2 * base::kSecond);
+    }
+    return rig_.begin(method, key(), go("56S"));
+  }
   void pass(std::int64_t ms) {
     for (; ms > 0; ms -= 10) rig_.pass(10 * base::kMs);
   }
@@ -91,26 +99,51 @@ TEST_F(RedirectorTest, KeepsNoLeaderForCallsThatRequireOne) {
 }
 
 TEST_F(RedirectorTest, HoldsLaterTriesSoThatAHundredOutlastTheTimeout) {
-  for (const auto& [method, hold_ms] : {std::pair("KV/Put", 70), std::pair("KV/Range", 1000)}) {
-    EXPECT_EQ(rig_.call(method, key(), go("60S")).message, kGoRetries);
-    EXPECT_EQ(rig_.call(method, key(), go("60S")).message, kGoRetries) << "it is a new call";
-    const std::int32_t retry = rig_.begin(method, key(), go("50S"));
-    pass(hold_ms - 10);
-    EXPECT_EQ(rig_.outcome_of(retry).code, kUnanswered);
-    pass(40);
-    EXPECT_EQ(rig_.outcome_of(retry).message, kGoRetries);
+  const std::int32_t get = begin_third_try("KV/Range");
+  pass(990);
+  EXPECT_EQ(rig_.outcome_of(get).code, kUnanswered);
+  pass(40);
+  EXPECT_EQ(rig_.outcome_of(get).message, kGoRetries);
+}
+
+TEST_F(RedirectorTest, HoldsNoNewCallsThatOnlyHaveTheSameRequest) {
+  for (int call = 0; call < 60; ++call) {
+    for (const char* timeout : {"1S", "2S"})
+      EXPECT_EQ(rig_.call("KV/Range", key(), go(timeout)).message, kGoRetries);
+    pass(100);
   }
+  EXPECT_TRUE(rig_.client().goaways().empty());
 }
 
 TEST_F(RedirectorTest, ServesAHeldCallIfTheMemberRecovers) {
-  (void)rig_.call("KV/Put", key(), go("10S"));
-  const std::int32_t retry = rig_.begin("KV/Put", key(), go("9S"));
+  const std::int32_t retry = begin_third_try("KV/Put");
   rig_.node.now.outage = Outage::kNone;
   pass(30);
   ASSERT_EQ(rig_.node.proposed.size(), 1U);
   rig_.node.answer(base::Rope());
   rig_.settle();
   EXPECT_EQ(rig_.outcome_of(retry).code, "0");
+}
+
+TEST_F(RedirectorTest, RefusesNoCallOfJavaTwice) {
+  const Fields java = {{"user-agent", "grpc-java-netty/1.70.0"}};
+  EXPECT_TRUE(is_refused(rig_.begin("KV/Put", key(), java)));
+  for (int call = 0; call < 3; ++call) EXPECT_FALSE(is_refused(rig_.begin("KV/Put", key(), java)));
+}
+
+TEST_F(RedirectorTest, DeletesTheKeyOfACanceledLockDespiteAnOutage) {
+  rig_.node.now.outage = Outage::kNone;
+  const std::int32_t lock = rig_.begin("v3lockpb.Lock/Lock", "\x0a\x01L\x10\x07", go());
+  rig_.client().reset(lock, 8);
+  rig_.node.now.outage = Outage::kDiskFull;
+  rig_.settle();
+  etcdserverpb::TxnResponse created;
+  created.mutable_header()->set_revision(5);
+  created.set_succeeded(true);
+  rig_.node.answer(base::Rope(created.SerializeAsString()));
+  rig_.settle();
+  ASSERT_EQ(rig_.node.proposed.size(), 1U);
+  EXPECT_FALSE(node::is_sent_away(rig_.node.proposed.front().requester, Outage::kDiskFull));
 }
 
 TEST_F(RedirectorTest, SendsAwayACallThatTheNodeReleasesButNotALaterStepOfALock) {
@@ -124,11 +157,11 @@ TEST_F(RedirectorTest, SendsAwayACallThatTheNodeReleasesButNotALaterStepOfALock)
 }
 
 TEST_F(RedirectorTest, AsksAClientThatKeepsComingBackToReconnect) {
-  pass(1100);
-  (void)rig_.call("KV/Put", key(), go("10S"));
+  const std::int32_t put = begin_third_try("KV/Put");
+  pass(60);
   EXPECT_TRUE(rig_.client().goaways().empty());
-  (void)rig_.begin("KV/Put", key(), go("9S"));
-  pass(100);
+  pass(40);
+  EXPECT_EQ(rig_.outcome_of(put).message, kGoRetries);
   EXPECT_FALSE(rig_.client().goaways().empty());
 }
 
@@ -178,12 +211,14 @@ TEST_F(RedirectorTest, ReportsTheOutageInTheHealthServiceAndTheMetrics) {
 TEST(Retries, ForgetsOldKeysAndKeepsThoseThatComeBack) {
   using std::chrono::seconds;
   Retries retries(seconds(5));
-  for (int now = 100; now <= 130; ++now)
-    EXPECT_EQ(retries.age_of(1, std::nullopt, seconds(now)), seconds(now - 100));
-  EXPECT_EQ(retries.age_of(1, std::nullopt, seconds(141)), seconds(0));
+  const auto age_at = [&](int now) { return retries.age_of(1, seconds(now)); };
+  (void)age_at(100);
+  EXPECT_EQ(age_at(101), seconds(0));
+  for (int now = 102; now <= 130; ++now) EXPECT_EQ(age_at(now), seconds(now - 100));
+  for (const int now : {141, 141, 141}) EXPECT_EQ(age_at(now), seconds(0));
   for (std::uint64_t key = 2; key < 2 * Retries::kMaxKeys + 2; ++key)
-    (void)retries.age_of(key, std::nullopt, seconds(141));
-  EXPECT_EQ(retries.age_of(1, std::nullopt, seconds(142)), seconds(0));
+    (void)retries.age_of(key, seconds(141));
+  EXPECT_EQ(age_at(142), seconds(0));
 }
 
 }  // namespace

@@ -1,25 +1,22 @@
 #include "api/redirect/retries.h"
 
-#include <algorithm>
 #include <utility>
 
 namespace etcd::api {
 
-Retries::Duration Retries::age_of(std::uint64_t key, std::optional<Duration> left, Duration now) {
+Retries::Duration Retries::age_of(std::uint64_t key, Duration now) {
   const std::lock_guard lock(mutex_);
   Tries& tries = find(key, now);
-  if (!tries.first_at) tries.first_at = now;
-  if (!left) return now - *tries.first_at;
-  tries.longest_timeout = std::max(tries.longest_timeout, *left);
-  return tries.longest_timeout - *left;
+  if (++tries.count == 1) tries.first_at = now;
+  return tries.count <= 2 ? Duration() : now - tries.first_at;
 }
 
-bool Retries::is_second_try(std::uint64_t key, Duration now) {
+bool Retries::was_refused(std::uint64_t key, Duration interval, Duration now) {
   const std::lock_guard lock(mutex_);
-  std::optional<Duration>& first_at = find(key, now).first_at;
-  const bool is_second = first_at && now - *first_at <= kAtOnce;
-  first_at = is_second ? std::nullopt : std::optional(now);
-  return is_second;
+  Tries& tries = find(key, now);
+  if (tries.count > 0 && now - tries.first_at <= interval) return true;
+  tries = {.first_at = now, .count = 1};
+  return false;
 }
 
 Retries::Tries& Retries::find(std::uint64_t key, Duration now) {

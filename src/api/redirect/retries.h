@@ -1,8 +1,8 @@
 // Retries: recognizes calls that come back after they were sent away. Their clients have probably
 // no other member to go to.
 //
-// A call's key is a hash of its client, method and request. Different calls may have one key, so
-// the results may only decide how long a call waits.
+// A call's key is a hash of its client, method, request and deadline. Different calls may have one
+// key, so the results may only decide how long a call waits.
 //
 // Any thread. Pure. It keeps at most 2 * kMaxKeys keys, each for at least `memory` unless so many
 // others follow.
@@ -12,7 +12,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <mutex>
-#include <optional>
 #include <unordered_map>
 
 namespace etcd::api {
@@ -21,22 +20,19 @@ class Retries {
  public:
   using Duration = std::chrono::nanoseconds;
   static constexpr std::size_t kMaxKeys = 32768;
-  // A gRPC library repeats a refused stream without a pause.
-  static constexpr std::chrono::milliseconds kAtOnce{100};
 
   explicit Retries(Duration memory) : memory_(memory) {}
 
-  // Notes a try, and returns for how long its client has been trying. `left` is the time until the
-  // call's deadline. It shrinks from try to try, while a new call of the same key has the full
-  // time.
-  Duration age_of(std::uint64_t key, std::optional<Duration> left, Duration now);
-  // Notes a try, and returns whether it directly follows a try for which this returned false.
-  bool is_second_try(std::uint64_t key, Duration now);
+  // Notes a try, and returns the time since the call's first. It is 0 for the first two tries,
+  // since two calls of one key are common.
+  Duration age_of(std::uint64_t key, Duration now);
+  // Returns false, and notes the time, unless it has done so for this key within `interval`.
+  bool was_refused(std::uint64_t key, Duration interval, Duration now);
 
  private:
   struct Tries {
-    std::optional<Duration> first_at;
-    Duration longest_timeout{};
+    Duration first_at{};
+    std::uint64_t count = 0;
   };
   Tries& find(std::uint64_t key, Duration now);
 

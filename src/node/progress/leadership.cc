@@ -73,6 +73,7 @@ Leadership::Questions Leadership::tick(const raft::RaftStatus& raft) {
   if (std::exchange(term_, raft.term) != raft.term) begin_term();
   watch_followers(raft);
   watch_self(raft, questions);
+  if (!own_.is_falling_behind() || other_voters(raft).empty()) others_work_ = false;
   recent_leaders_.tick(raft.term, raft.leader);
   since_change_.tick(true);
   if (since_change_.ticks() >= ticks(kForgetChangesTimeouts)) changes_ = 0;
@@ -310,12 +311,12 @@ Leadership::Decision Leadership::hand_over(const raft::RaftStatus& raft,
   for (Candidate& candidate : leader.candidates)
     candidate.loses_large_packets = std::ranges::count(behind_wrong_mtu, candidate.id) > 0;
   const MemberId successor = choose_successor(leader);
-  if (successor == MemberId(0)) return {};
   const Trouble trouble = trouble_of(leader);
-  log_handover(raft.id, trouble);
+  if (successor != MemberId(0)) log_handover(raft.id, trouble);
+  slow_write_.reset();
+  if (successor == MemberId(0)) return {};
   if (trouble == Trouble::kCannotCommit || trouble == Trouble::kLosesLargePackets)
     dependencies_.on_mtu_handover();
-  slow_write_.reset();
   back_off();
   if (trouble != Trouble::kCannotCommit) return raft::TransferLeadership{successor};
   return raft::StepDown{kAbstainTimeouts * options_.election_ticks};

@@ -104,7 +104,7 @@ class Leadership {
   Dependencies dependencies_;
   OwnProgress own_;
   SlowLeader slow_disk_;
-  std::optional<SlowLeader::Timing> slow_write_;  // It is set until the leader has handed over.
+  std::optional<SlowLeader::Timing> slow_write_;  // It is set until the next survey has ended.
   Stall stall_ = Stall::kNone;
   Outage outage_ = Outage::kNone;
   bool others_work_ = false;  // By the last survey.

@@ -402,6 +402,10 @@ TEST(Leadership, HandsOverWithAFullTailOnlyIfItDoesNotDrainAndTheOthersWork) {
   rig.states[kTwo].declines_entries = false;
   EXPECT_NE(rig.transferee(3), MemberId(0));
   EXPECT_EQ(rig.leadership.judge_outage(false), Outage::kDbStalled);
+  rig.raft.conf_state.voters = {kOne};
+  rig.raft.progress.resize(1);
+  rig.run(1);
+  EXPECT_EQ(rig.leadership.judge_outage(false), Outage::kNone) << "no other member is left";
 }
 
 TEST(Leadership, ReportsAnOutageForLagOnlyIfTheOthersKeepUp) {
