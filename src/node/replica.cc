@@ -476,7 +476,8 @@ void Replica::feed_proposals() {
   if (!takes_proposals()) return;
   feed_forwarded();
   if (held_.empty()) return;
-  const bool clients_wait = sent_.has_earlier_than(raft_.term());
+  // A member that takes no entries would never learn the outcome.
+  const bool clients_wait = sent_.has_earlier_than(raft_.term()) || board_.disk.declines_entries();
   std::vector<Proposed> own;
   std::vector<Proposed> of_clients;
   std::vector<Proposed> waiting;

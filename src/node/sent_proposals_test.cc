@@ -129,6 +129,15 @@ TEST_F(SentProposalsTest, TakesBackOnlyTheLatestAttempt) {
   EXPECT_EQ(take_sent(), "1@3 ");
 }
 
+TEST_F(SentProposalsTest, ForwardsNoWriteOfAClientWhileItTakesNoEntries) {
+  member_.board.disk.is_exhausted = member_.board.disk.others_have_space = true;
+  propose(1);
+  EXPECT_EQ(take_sent(), "");
+  member_.board.disk.others_have_space = false;
+  member_.step_durably();
+  EXPECT_EQ(take_sent(), "1@2 ");
+}
+
 TEST_F(SentProposalsTest, SendsAwayOnlyMovingClientsWhoseProposalsHaveNotLeft) {
   propose(1);
   hear_nothing_for(std::chrono::milliseconds(1500));

@@ -33,9 +33,9 @@ class User:
             self.caller.wait_for_calls()
 
     def is_owed_service(self) -> bool:
-        """Other programs send no caller away, and a member that is short of memory refuses calls."""
+        """Other programs send no caller away, and a member short of memory refuses calls."""
         site = self.site
-        programs = {program for host in site.members for program in (host.program, host.started[-1])}
+        programs = {one for host in site.members for one in (host.program, host.started[-1])}
         has_majority = len(site.others([*site.trouble.disturbed])) > len(site.members) // 2
         return programs == {site.ours} and has_majority and not site.settings.short_of_memory
 

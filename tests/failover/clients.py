@@ -42,8 +42,9 @@ def start_go_clients(stage: Stage, *, logs_in: bool) -> dict[str, Caller]:
         "one endpoint": [first],
         "the sound endpoints": sound,
     }
+    suffix = ", a password" * logs_in
     return {
-        f"Go, {name}" + ", a password" * logs_in: GoCaller(stage.cluster, chosen, name, logs_in=logs_in)
+        f"Go, {name}{suffix}": GoCaller(stage.cluster, chosen, name, logs_in=logs_in)
         for name, chosen in choices.items()
     }
 
@@ -73,7 +74,8 @@ def start_etcdctl(stage: Stage, program: Path) -> Caller:
 
     def send(kind: str) -> None:
         words = ["put", "etcdctl", "value"] if kind == "put" else ["get", "etcdctl"]
-        done = subprocess.run([program, *flags, *words], check=False, capture_output=True, text=True)
+        command = [str(program), *flags, *words]
+        done = subprocess.run(command, check=False, capture_output=True, text=True)
         if done.returncode != 0:
             raise NoAnswer(done.stderr)
 
@@ -92,7 +94,7 @@ def start_behind_proxy(
 ) -> Caller:
     """A gRPC proxy chooses a member at random, so it is started until it takes the troubled one."""
     flags = [f"--endpoints={','.join(urls(stage))}", f"--listen-addr=127.0.0.1:{port}"]
-    get = [program.with_name("etcdctl"), f"--endpoints=127.0.0.1:{port}", "-w=json", "get", "key"]
+    get = [f"{program}ctl", f"--endpoints=127.0.0.1:{port}", "-w=json", "get", "key"]
     troubled = int(stage.cluster.member_id(stage.troubled))
 
     def takes_the_troubled_member() -> bool:
@@ -155,8 +157,8 @@ def start_all(stack: ExitStack, stage: Stage, programs: Programs) -> dict[str, C
         callers["the API server"] = start_api_server(stack, stage, programs.api_server)
     if programs.class_path:
         source = Path(__file__).with_name("Calls.java")
-        java = ["java", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp", programs.class_path, str(source)]
-        callers["jetcd"] = ProgramCaller([*java, *urls(stage)])
+        java = ["java", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp", programs.class_path]
+        callers["jetcd"] = ProgramCaller([*java, source, *urls(stage)])
     callers |= start_go_clients(stage, logs_in=False)
     callers["JSON"] = start_json_client(stage)
     callers["Go behind our gateway"] = start_behind_proxy(

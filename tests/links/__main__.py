@@ -70,7 +70,7 @@ def stays_calm(scene: Callable[[Cluster, Path, float], int], ours: Path, seconds
             lines = [line for line in host.log_lines() if any(one in line for one in causes)]
             print(*lines[-5:], sep="\n", flush=True)
         redirecting = [host.name for host in cluster.hosts if has_sent_callers_away(host)]
-        print(f"{scene.__name__}: members that could not serve:", *redirecting or ["none"], flush=True)
+        print(f"{scene.__name__}: {len(redirecting)} members could not serve", flush=True)
     return elections == 0 and not redirecting
 
 

@@ -74,6 +74,7 @@ Leadership::Questions Leadership::tick(const raft::RaftStatus& raft) {
   watch_followers(raft);
   watch_self(raft, questions);
   if (!own_.is_falling_behind() || other_voters(raft).empty()) others_work_ = false;
+  full_alone_.tick(is_full_alone());
   recent_leaders_.tick(raft.term, raft.leader);
   since_change_.tick(true);
   if (since_change_.ticks() >= ticks(kForgetChangesTimeouts)) changes_ = 0;
@@ -161,14 +162,19 @@ Stall Leadership::judge_stall(const raft::RaftStatus& raft) const {
   return stall == Stall::kNone && loses_large_packets_ ? Stall::kLosesLargePackets : stall;
 }
 
+bool Leadership::is_full_alone() const {
+  return (declines_for_disk() || stall_ == Stall::kDiskFull) &&
+         dependencies_.disk->others_have_space.load();
+}
+
+// Disks of one size fill at the same moment. So the others must still have space in a later survey.
 Outage Leadership::judge_outage(bool lacks_leader) {
-  const DiskState* const disk = dependencies_.disk;
   outage_ = outage_of({.is_fenced = dependencies_.integrity.is_fenced(),
                        .lacks_leader = lacks_leader,
                        .stall = declines_for_disk() ? Stall::kDiskFull : stall_,
                        .is_far_behind = own_.is_far_behind(),
                        .is_tail_full = own_.is_tail_full(),
-                       .others_have_space = disk != nullptr && disk->others_have_space.load(),
+                       .others_have_space = full_alone_.ticks() >= ticks(1) && is_full_alone(),
                        .others_work = others_work_});
   return outage_;
 }

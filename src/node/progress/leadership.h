@@ -66,7 +66,7 @@ class Leadership {
   void observe_disk(const SlowLeader::Log& log);
 
   Stall stall() const { return stall_; }
-  // Call it in each step: a disk fills between two ticks. See OutageFacts for the argument.
+  // Call it in each step: a leader returns between two ticks. See OutageFacts for the argument.
   Outage judge_outage(bool lacks_leader);
   // Returns the members among `reports` that could take this leader's place, the best first.
   std::vector<MemberId> successors(const raft::RaftStatus& raft,
@@ -88,6 +88,7 @@ class Leadership {
   void log_handover(MemberId self, Trouble trouble) const;
   bool has_full_disk() const;
   bool declines_for_disk() const;
+  bool is_full_alone() const;
   bool can_lead(const raft::RaftStatus& raft) const;
   bool cares_about_priority(const raft::RaftStatus& raft) const;
   Decision continue_mtu_check(const raft::RaftStatus& raft,
@@ -108,6 +109,7 @@ class Leadership {
   Stall stall_ = Stall::kNone;
   Outage outage_ = Outage::kNone;
   bool others_work_ = false;  // By the last survey.
+  Streak full_alone_;
   RecentLeaders recent_leaders_;
   Term term_;
   std::map<MemberId, FollowerProgress> followers_;  // The other voters, while this member leads.

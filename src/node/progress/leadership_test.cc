@@ -390,6 +390,16 @@ TEST(Leadership, HandsOverWithAFullDiskToAMemberThatTakesEntries) {
   EXPECT_TRUE(rig.log->has("full disk on the leader"));
 }
 
+TEST(Leadership, ReportsAnOutageForAFullDiskOnlyIfTheOthersKeepTheirSpace) {
+  LeadershipRig rig(kTwo);
+  rig.disk.is_full = rig.disk.is_exhausted = rig.disk.others_have_space = true;
+  EXPECT_EQ(rig.leadership.judge_outage(false), Outage::kNone);
+  rig.run(1);
+  EXPECT_EQ(rig.leadership.judge_outage(false), Outage::kDiskFull);
+  rig.disk.others_have_space = false;
+  EXPECT_EQ(rig.leadership.judge_outage(false), Outage::kNone);
+}
+
 TEST(Leadership, HandsOverWithAFullTailOnlyIfItDoesNotDrainAndTheOthersWork) {
   LeadershipRig rig(kOne);
   rig.tail_load = 2;

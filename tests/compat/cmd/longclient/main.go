@@ -92,7 +92,8 @@ func connect() (*clientv3.Client, error) {
 
 func call(one line, run func(context.Context) error) {
 	begun, last := time.Now(), &peer.Peer{}
-	ctx, cancel := context.WithTimeout(context.WithValue(context.Background(), peerKey{}, last), *timeout)
+	ctx := context.WithValue(context.Background(), peerKey{}, last)
+	ctx, cancel := context.WithTimeout(ctx, *timeout)
 	defer cancel()
 	err := run(ctx)
 	if last.Addr != nil {
