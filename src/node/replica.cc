@@ -214,8 +214,8 @@ void Replica::send_clients_away() {
   board_.outage.store(outage);
   if (outage == Outage::kNone) return;
   barrier_.send_away(outage);
-  if (PLANTED(sends_away_what_has_left)) hold_again(sent_.take_all());
   std::vector<std::uint64_t> ids;
+  if (PLANTED(sends_away_what_has_left)) ids = ids_of(sent_.take_all());
   std::erase_if(held_, [&](const Proposed& held) {
     if (!is_sent_away(held.requester, outage)) return false;
     ids.push_back(held.id);

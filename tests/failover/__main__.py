@@ -13,6 +13,7 @@ from pathlib import Path
 from harness.callers import Caller, GoCaller
 from harness.client import ROOT_USER
 from harness.cluster import GO_ETCD, Cluster
+from harness.disk import mount_tmpfs
 from harness.network import address
 
 from failover import clients
@@ -32,18 +33,21 @@ def describe(caller: Caller, stage: Stage, since_s: float) -> str:
 
 
 def measure(
-    trouble: Trouble, server: Path, programs: clients.Programs, logs_in: bool
+    trouble: Trouble, server: Path, programs: clients.Programs | None, logs_in: bool
 ) -> dict[str, str]:
+    """Without `programs`, only Go's clients call."""
     with tempfile.TemporaryDirectory() as work, ExitStack() as stack:
+        mount_tmpfs(Path(work))
         cluster = Cluster(Path(work))
         stack.callback(cluster.close)
         stage = trouble.set_up(cluster, server)
         if logs_in:
             cluster.client.enable_users(stage.sound[0])
             stage.sound[0].variables["ETCDCTL_USER"] = "{name}:{password}".format(**ROOT_USER)
-            callers = clients.start_go_clients(stage, logs_in=True)
-        else:
+        if programs:
             callers = clients.start_all(stack, stage, programs)
+        else:
+            callers = clients.start_go_clients(stage, logs_in=logs_in)
         for caller in callers.values():
             stack.callback(caller.close)
             caller.wait_for_calls()
@@ -64,7 +68,8 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--last-release", type=Path, help="directory with its etcd and etcdctl")
     parser.add_argument("--api-server", type=Path, help="a kube-apiserver")
     parser.add_argument("--jetcd", default="", help="a class path with jetcd")
-    parser.add_argument("--passwords", action="store_true", help="only Go's clients, with logins")
+    parser.add_argument("--only-go", action="store_true", help="no other clients than Go's")
+    parser.add_argument("--passwords", action="store_true", help="the same, with logins")
     parser.add_argument("--only", default="", help="the troubles whose names have this text")
     parser.add_argument("--jobs", type=int, default=2, help="clusters at a time")
     return parser.parse_args()
@@ -74,7 +79,9 @@ def main() -> None:
     options = parse_options()
     ours, release = options.bin.resolve(), options.last_release and options.last_release.resolve()
     os.environ["PATH"] = f"{ours}:{os.environ['PATH']}"
-    programs = clients.Programs(ours, release, options.api_server, options.jetcd)
+    programs = None
+    if not options.only_go and not options.passwords:
+        programs = clients.Programs(ours, release, options.api_server, options.jetcd)
     servers = {"etcd++": ours / "etcd", "etcd 3.7.5": GO_ETCD}
     if release:
         servers["the last release"] = release / "etcd"

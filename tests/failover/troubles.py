@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from harness.client import encoded
-from harness.cluster import Cluster
+from harness.cluster import GO_ETCD, Cluster
 from harness.disk import LoopDisk
 from harness.host import Host, initial_cluster
 from harness.network import PEER_PORT
@@ -125,9 +125,12 @@ def fence(stage: Stage) -> Iterator[None]:
     members = initial_cluster("http", (one.number for one in stage.cluster.hosts))
     flags = ["--name", host.name, "--initial-advertise-peer-urls", host.peer_url]
     flags += ["--initial-cluster", members, "--data-dir", str(host.data_dir)]
+    flags += ["--bump-revision=1000000", "--mark-compacted"]
     host.run("etcdutl", "snapshot", "restore", file, *flags)
     stage.cluster.make_leader(stage.sound[1])  # Under the old leader, the member would exit.
     host.start()
+    if host.program != GO_ETCD:
+        host.wait_for_line("member is fenced")
     yield
 
 

@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"math/rand/v2"
 	"os"
 	"strconv"
 	"strings"
@@ -90,7 +91,9 @@ func connect() (*clientv3.Client, error) {
 	return clientv3.New(config)
 }
 
+// Without the random pause, a client with two endpoints would send all its puts to one of them.
 func call(one line, run func(context.Context) error) {
+	time.Sleep(rand.N(10 * time.Millisecond))
 	begun, last := time.Now(), &peer.Peer{}
 	ctx := context.WithValue(context.Background(), peerKey{}, last)
 	ctx, cancel := context.WithTimeout(ctx, *timeout)
