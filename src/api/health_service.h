@@ -25,7 +25,7 @@ class HealthService {
   // Any thread. Says so in the log, and to those who watch.
   void set_serving();
   void set_not_serving(const std::string& reason);
-  // The service is not serving during an outage, either.
+  // The service is not serving during an outage that lasts, either.
   void set_outage(node::Outage outage);
   // Sends nothing any more: ends the watches.
   void stop();

@@ -58,7 +58,8 @@ def print_table(ours: Path) -> None:
 
 def has_sent_callers_away(host: Host) -> bool:
     """Each outage has a line in the log. The receiver of a snapshot may have one."""
-    return host.count_lines("NOT_SERVING") > 0 and not host.count_lines("receiving database snap")
+    gets_snapshots = host.count_lines("receiving database snapshot") > 0
+    return host.count_lines("member cannot serve") > 0 and not gets_snapshots
 
 
 def stays_calm(scene: Callable[[Cluster, Path, float], int], ours: Path, seconds: float) -> bool:

@@ -1,11 +1,14 @@
-// OutageWatch: reports each change of the member's node::Outage within a fifth of a second.
+// OutageWatch: logs each change of the member's node::Outage within a fifth of a second, and
+// reports the outages that last.
+//
+// A short outage is not reported: probes of the health service may restart a member, and etcd's own
+// tests expect it to serve as soon as a partition has ended.
 //
 // Owner: Api. The callback runs on the first loop.
 #pragma once
 
 #include <chrono>
 #include <functional>
-#include <utility>
 
 #include "api/context.h"
 #include "node/progress/outage.h"
@@ -15,28 +18,18 @@ namespace etcd::api {
 
 class OutageWatch {
  public:
-  // `context` must outlive it.
-  OutageWatch(Context& context, std::function<void(node::Outage)> on_change)
-      : context_(context), on_change_(std::move(on_change)) {
-    start_timer();
-  }
+  // `context` must outlive it. `report` gets kNone when a reported outage has ended.
+  OutageWatch(Context& context, std::function<void(node::Outage)> report);
 
  private:
-  static constexpr std::chrono::nanoseconds kInterval = std::chrono::milliseconds(200);
-
-  void start_timer() {
-    rpc::Loop& loop = context_.lanes.first().loop();
-    loop.timers().start(timer_, loop.now_ns() + kInterval.count());
-  }
-  void check() {
-    const node::Outage outage = context_.node.status().outage;
-    if (std::exchange(last_, outage) != outage) on_change_(outage);
-    start_timer();
-  }
+  void start_timer();
+  void check();
 
   Context& context_;
-  std::function<void(node::Outage)> on_change_;
-  node::Outage last_ = node::Outage::kNone;
+  std::function<void(node::Outage)> report_;
+  node::Outage logged_ = node::Outage::kNone;
+  node::Outage reported_ = node::Outage::kNone;
+  std::chrono::nanoseconds began_{};
   rpc::Timer timer_{[this] { check(); }};
 };
 

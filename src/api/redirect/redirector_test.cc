@@ -201,6 +201,9 @@ TEST_F(RedirectorTest, ReportsTheOutageInTheHealthServiceAndTheMetrics) {
     const std::string response = rig_.call("grpc.health.v1.Health/Check", "").response;
     return testing::parse<HealthCheckResponse>(response).status();
   };
+  EXPECT_EQ(health(), HealthCheckResponse::SERVING);
+  EXPECT_TRUE(rig_.lines->has("member cannot serve"));
+  pass(10'000);
   EXPECT_EQ(health(), HealthCheckResponse::NOT_SERVING);
   EXPECT_NE(rig_.http("GET", "/metrics").find("etcdpp_outage{cause=\"no_leader\"} 1"),
             std::string::npos);
