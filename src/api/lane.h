@@ -121,7 +121,8 @@ class Lane {
   rpc::Timer writes_timer_{[] {}};  // It only causes a pass, at whose end the queues are served.
   BusyKeys busy_keys_;
   LeaderLeases leases_;
-  std::array<std::vector<AfterBarrier>, 3> readers_;  // of this pass, by node::Requester
+  // The reads of this pass wait here, in one list for each node::Requester.
+  std::array<std::vector<AfterBarrier>, 3> readers_;
   auth::ViewReader users_;
   CallerMemory callers_;
   node::NodeStatus status_;

@@ -63,12 +63,11 @@ class Callers {
   // Of these, which somebody says are a lease's.
   Status check_lease_keys(const rpc::CallInfo& info, std::span<const std::string> keys, auth::Access::Kind kind);
 
-  // Whether who calls can be told at once. Not if the signature of their token has to be verified,
-  // or if the token may be newer than what this member has applied. Then settle() calls `next` once
-  // the signature was verified (right or wrong), or once this member has applied what was committed
-  // when it was asked, or can't in time. `next` holds the call, and runs on this loop. It gets
-  // kTooManyRequests if nobody has time for the signature: the call has to be refused then. So it
-  // has with kCannotServe.
+  // Returns whether the caller is known at once. It is not if the token's signature has to be
+  // verified, or if the token may be newer than this member's state. settle() then calls `next` on
+  // this loop, after the verification or a read barrier, whatever their result. `next` holds the
+  // call, and must refuse it if it gets an error: kTooManyRequests if too many signatures wait, or
+  // kCannotServe during an outage.
   bool is_settled(const rpc::CallInfo& info);
   void settle(const rpc::CallInfo& info, CallerMemory::Next next);
 
