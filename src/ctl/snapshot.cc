@@ -170,12 +170,13 @@ bool is_stdout(const std::string& path) {
 
 // Reports a bad path before the wait for a server. The part file is removed again, because another
 // process would take it for abandoned during a long wait.
-cli::Outcome check_destination(const std::string& path) {
+cli::Outcome check_destination(Session& session, const std::string& path) {
   if (is_stdout(path)) return {};
   std::error_code unknown;
   if (std::filesystem::is_directory(path, unknown))
     return interrupted("could not open " + path + " (" + base::error_text(EISDIR) + ")");
   if (is_special(path)) return {};
+  const Interrupts deferred(session.loop());  // A signal takes effect after the file is removed.
   if (const auto file = SnapshotFile::create(path); !file) return interrupted(file.error().detail);
   return {};
 }
@@ -227,7 +228,7 @@ cli::Outcome save(Session& session, const cli::Arguments& arguments) {
   if (arguments.count() != 1)
     return cli::bad_arguments("snapshot save expects one argument <filename>");
   TRY(session.begin(kAnyFormat));
-  TRY(check_destination(arguments[0]));
+  TRY(check_destination(session, arguments[0]));
   TRY(session.wait_for_server());
   TRY_ASSIGN(const std::string source, choose_source(session));
   TRY_ASSIGN(const auto client, session.client_for({source}));
