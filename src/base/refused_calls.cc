@@ -32,20 +32,19 @@ bool answer_call(int number, int error) {
   return filter_call(number, SECCOMP_RET_ERRNO | (static_cast<unsigned>(error) & SECCOMP_RET_DATA));
 }
 
-bool survives(void (*call)()) {
+bool passes_filter(bool (*call)()) {
   if (::prctl(PR_GET_SECCOMP) <= 0) return true;
   const pid_t child = ::fork();
   if (child == 0) {
     (void)::prctl(PR_SET_DUMPABLE, 0);  // a core file would look like a crash
-    call();
-    ::_exit(0);
+    ::_exit(call() ? 0 : 1);
   }
   if (child < 0) return false;
   int status = 0;
   while (::waitpid(child, &status, 0) < 0) {
     if (errno != EINTR) return false;  // as where the parent ignores SIGCHLD
   }
-  return WIFEXITED(status);
+  return status == 0;
 }
 
 void allow_threads() {

@@ -23,9 +23,9 @@ bool filter_call(int number, unsigned action);
 // The same, and the call fails with `error`, whatever error an earlier filter answers.
 bool answer_call(int number, int error);
 
-// False if the kernel would end the process at `call`, or if that cannot be found out. If the
-// process has a filter, a child process tries the call, so `call` must be async-signal-safe.
-bool survives(void (*call)());
+// False if a filter ends the process at `call` or makes it return false, or if that cannot be found
+// out. Under a filter, a child process tries the call, so `call` must be async-signal-safe.
+bool passes_filter(bool (*call)());
 
 // Lets glibc start threads as on an older kernel, where they would be refused. Call before the
 // first thread.

@@ -38,12 +38,14 @@ TEST(RefusedCalls, AllowsThreadsUnderRuntimesThatRefuseUnknownCalls) {
 
 TEST(RefusedCalls, TriesACallThatMayEndTheProcess) {
   if (is_emulated()) GTEST_SKIP() << "an emulator lets no process have a filter";
-  const auto call = [] { (void)::getppid(); };
-  EXPECT_TRUE(survives(call));
+  const auto call = [] { return ::syscall(SYS_getppid) >= 0; };
+  EXPECT_TRUE(passes_filter(call));
+  EXPECT_EXIT(answer_call(SYS_getpgid, EPERM);
+              std::_Exit(passes_filter(call) ? 0 : 1), ::testing::ExitedWithCode(0), "");
   EXPECT_EXIT(answer_call(SYS_getppid, EPERM);
-              std::_Exit(survives(call) ? 0 : 1), ::testing::ExitedWithCode(0), "");
+              std::_Exit(passes_filter(call) ? 0 : 1), ::testing::ExitedWithCode(1), "");
   EXPECT_EXIT(filter_call(SYS_getppid, SECCOMP_RET_KILL_PROCESS);
-              std::_Exit(survives(call) ? 0 : 1), ::testing::ExitedWithCode(1), "");
+              std::_Exit(passes_filter(call) ? 0 : 1), ::testing::ExitedWithCode(1), "");
 }
 
 // The exit code of a process that asks for random bytes as OpenSSL does.

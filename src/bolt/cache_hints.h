@@ -10,6 +10,8 @@
 #include <cstdint>
 #include <string_view>
 
+#include "base/optional_calls.h"
+
 namespace etcd::bolt {
 
 enum class CacheHint : int {
@@ -31,7 +33,7 @@ inline void give_hint(CacheHint hint, std::string_view bytes) {
 
 // Returns false if a read of the bytes would wait for the disk, and true if that is unknown.
 inline bool is_cached(std::string_view bytes) {
-  if (bytes.empty()) return true;
+  if (bytes.empty() || !base::may_call(base::OptionalCall::kMincore)) return true;
   const auto page_size = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
   const std::string_view pages = from_page_start(bytes, page_size);
   std::array<unsigned char, 64> states{};

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <limits>
 
-#include "base/refused_calls.h"
+#include "base/optional_calls.h"
 
 namespace etcd::member {
 
@@ -27,9 +27,7 @@ void give_way() {
 // A thread that may not lower its priority only competes as others do.
 void begin_thread(const std::string& name, Share share) {
   ::pthread_setname_np(::pthread_self(), name.substr(0, 15).c_str());
-  if (share == Share::kWhole) return;
-  static const bool may_give_way = base::survives(give_way);
-  if (may_give_way) give_way();
+  if (share == Share::kHalf && base::may_call(base::OptionalCall::kSetpriority)) give_way();
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <optional>
 #include <system_error>
 
+#include "base/optional_calls.h"
 #include "config/etcdpp_variables.h"
 #include "config/secrets.h"
 #include "member/member.h"
@@ -46,6 +47,10 @@ void run(config::Config config, base::Logger& logger, std::unique_ptr<base::File
          const std::function<void()>& flush_log) {
   if (const Status read = read_etcdpp_variables(config); !read)
     logger.fatal("discovery failed", {base::LogField(read.error())});
+  for (const base::RefusedCall& call : base::refused_optional_calls()) {
+    logger.warn("the sandbox refuses an optional system call; allow it in SystemCallFilter=",
+                {{"call", call.name}, {"effect", call.effect}});
+  }
   std::optional<RestartOnUnreadablePage> restart_on_unreadable_page;
   MemoryWatch memory(config.extensions.memory_budget, logger);
   member::Process process{.files = *files, .logger = logger, .memory = memory.budget()};
