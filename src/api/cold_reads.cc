@@ -1,7 +1,5 @@
 #include "api/cold_reads.h"
 
-#include <sys/resource.h>
-
 #include <algorithm>
 #include <utility>
 
@@ -12,17 +10,15 @@ namespace etcd::api {
 
 namespace {
 
-constexpr std::chrono::milliseconds kPageFaultInterval{10};
+bool is_abandoned(const rpc::Origin& origin) {
+  return (origin.is_canceled != nullptr && *origin.is_canceled) || origin.turns->is_closed();
+}
 
 }  // namespace
 
-void ColdReads::look_at_page_faults() {
-  next_look_ = now() + kPageFaultInterval;
-  rusage usage{};
-  if (::getrusage(RUSAGE_SELF, &usage) != 0) return;
-  mvcc::CacheMisses& misses = node_.view()->cache_misses();
-  misses.observe(usage.ru_majflt, now());  // NOLINT(cppcoreguidelines-pro-type-union-access)
-  are_likely_ = misses.are_recent();
+bool ColdReads::are_likely() {
+  if (misses_ == nullptr) misses_ = &node_.view()->cache_misses();
+  return misses_->are_recent();
 }
 
 void ColdReads::wait(const rpc::Origin& origin, mvcc::RecordLoader records,
@@ -32,48 +28,57 @@ void ColdReads::wait(const rpc::Origin& origin, mvcc::RecordLoader records,
               [this, waiter = std::move(waiter)]() mutable { start(std::move(waiter)); });
 }
 
+void ColdReads::load(mvcc::PageLoad pages, rpc::Loop::Task then) {
+  auto job = [this, pages = std::move(pages), then = std::move(then)]() mutable {
+    pages(*node_.view());
+    loop_.post(std::move(then));
+  };
+  page_thread_ ? page_thread_(std::move(job)) : job();
+}
+
+std::size_t ColdReads::reads_of_each() const {
+  return std::max<std::size_t>(kMaxReadsInFlight / waiters_.size(), 1);
+}
+
 void ColdReads::start(Waiter waiter) {
   waiters_.push_back(std::move(waiter));
-  if (waiters_.size() <= kMaxReadsInFlight) step(waiters_.back(), *node_.view());
-  poll_later();
+  if (waiters_.size() <= kMaxReadsInFlight)
+    waiters_.back().records.step(*node_.view(), reads_of_each());
+  load_for_first_waiter();
 }
 
-// Returns whether the wait is over.
-bool ColdReads::step(Waiter& waiter, const mvcc::ReadView& view) const {
-  const rpc::Origin& origin = waiter.origin;
-  if ((origin.is_canceled != nullptr && *origin.is_canceled) || origin.turns->is_closed())
-    return true;
-  const std::size_t before = waiter.records.missing();
-  waiter.records.step(view, std::max<std::size_t>(kMaxReadsInFlight / waiters_.size(), 1));
-  const bool is_first = waiter.gives_up_at == std::chrono::nanoseconds::max();
-  if (is_first || waiter.records.missing() < before) waiter.gives_up_at = now() + kMaxStall;
-  return waiter.records.missing() == 0 || now() >= waiter.gives_up_at;
+// The thread waits for half of the waiter's reads, so that the disk still has work when it returns.
+// These records count as loaded afterwards, even if they have left the memory again.
+void ColdReads::load_for_first_waiter() {
+  if (waiters_.empty() || std::exchange(is_loading_, true)) return;
+  auto records = waiters_.front().records.take((reads_of_each() + 1) / 2);
+  waiters_.splice(waiters_.end(), waiters_, waiters_.begin());
+  load([records = std::move(records)](const auto& view) { mvcc::load_records(view, records); },
+       [this] { release_waiters(); });
 }
 
-void ColdReads::poll() {
+void ColdReads::release_waiters() {
   std::list<Waiter> ended;
   {
     const mvcc::ReadViewRef view = node_.view();
     std::size_t reading = 0;
-    for (auto next = waiters_.begin(); next != waiters_.end() && reading < kMaxReadsInFlight;) {
+    for (auto next = waiters_.begin(); next != waiters_.end();) {
       const auto waiter = next++;
-      if (step(*waiter, *view)) {
-        ended.splice(ended.end(), waiters_, waiter);
-      } else {
+      const bool is_wanted = !is_abandoned(waiter->origin);
+      if (is_wanted && reading < kMaxReadsInFlight) waiter->records.step(*view, reads_of_each());
+      if (is_wanted && waiter->records.missing() > 0) {
         ++reading;
+      } else {
+        ended.splice(ended.end(), waiters_, waiter);
       }
     }
   }
-  poll_later();
+  is_loading_ = false;
+  load_for_first_waiter();
   for (Waiter& waiter : ended) {
     slots_.give_back(waiter.origin.account->client.id);
     waiter.origin.turns->run(std::move(waiter.then));
   }
-}
-
-// The timer fires at the next whole millisecond.
-void ColdReads::poll_later() {
-  if (!waiters_.empty() && !timer_.started()) loop_.timers().start(timer_, loop_.now_ns() + 1);
 }
 
 }  // namespace etcd::api

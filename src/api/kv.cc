@@ -130,7 +130,7 @@ void Kv::range_now(rpc::UnaryCall call, const apply::RangeRequest& request, Atte
   if (is_long(context_, *view, options)) return long_reads_.run(std::move(call), request);
   const std::int64_t begun_ns = context_.clock.monotonic_ns();
   call.progress().work_ns = begun_ns;
-  mvcc::RecordLoader records;
+  mvcc::RecordLoader records(context_.clock);
   if (context_.options.read_elsewhere) options.loader = &records;
   auto result = mvcc::range(*view, options);
   if (records.missing() > 0) {

@@ -9,10 +9,10 @@ namespace etcd::api {
 Lane::Lane(rpc::Loop& loop, node::Node& node, const Options& options, const WatchMetrics& metrics,
            WriteWindows& windows, std::size_t number)
     : answer_memory(loop, rpc::MemoryKind::kAnswers),
-      cold_reads(loop, node),
+      cold_reads(loop, node, options.page_in_elsewhere),
       loop_(loop),
       node_(node),
-      hub_(loop, node, metrics),
+      hub_(loop, node, cold_reads, metrics),
       proposer_(node.make_proposer()),
       writes_({.windows = windows,
                .lane = number,
@@ -42,7 +42,6 @@ void Lane::end_pass() {
   leases_.submit();
   for (std::size_t i = 0; i < readers_.size(); ++i)
     ask_for_readers(static_cast<node::Requester>(i));
-  cold_reads.observe();
   status_is_fresh_ = false;
   db_status_is_fresh_ = false;
 }

@@ -32,9 +32,11 @@ WatchMetrics::WatchMetrics(base::Metrics& metrics)
       progress_seconds(loop_histogram(metrics, "etcd_debugging_server_watch_send_loop_progress_duration_seconds",
                                       "The total duration in seconds of running through the progress loop control stream response.")) {}
 
-LoopHub::LoopHub(rpc::Loop& loop, node::Node& node, const WatchMetrics& metrics)
+LoopHub::LoopHub(rpc::Loop& loop, node::Node& node, ColdReads& cold_reads,
+                 const WatchMetrics& metrics)
     : loop_(loop),
       node_(node),
+      cold_reads_(cold_reads),
       metrics_(metrics),
       hub_(*this, metrics.hub),
       pause_([this] { wake(); }),
@@ -62,33 +64,33 @@ void LoopHub::report_damage(const Error& error) {
   node::report_damage(node_.integrity(), "watch", error);
 }
 
+void LoopHub::load(mvcc::PageLoad pages, base::UniqueFunction<void()> then) {
+  cold_reads_.load(std::move(pages), std::move(then));
+}
+
 // Where there is more to do the next step is another task. Else the node's signal brings the next one, armed before the last look for news.
 void LoopHub::run() {
   if (is_scheduled_) return;
-  if (!step()) return loop_.timers().start(pause_, loop_.now_ns() + 1);
-  if (is_scheduled_ || hub_.is_idle()) return;
+  step();
+  if (is_scheduled_ || hub_.is_idle() || hub_.waits_for_disk()) return;
   signal_.arm();
   if (node_.view()->revision() >= hub_.next()) wake();
 }
 
-// Returns false if the hub waits for the disk.
-bool LoopHub::step() {
+void LoopHub::step() {
   const std::uint64_t told_before = hub_.told();
   const std::uint64_t bytes_before = hub_.told_bytes();
   const std::int64_t began_ns = loop_.clock().monotonic_ns();
   step_began_ = std::chrono::nanoseconds(began_ns);
-  const bool has_more = hub_.step(pace_.next(node_.view()->revision(), began_ns));
-  const bool can_continue = !hub_.take_waits_for_disk();
-  if (has_more && can_continue) wake();
+  if (hub_.step(pace_.next(node_.view()->revision(), began_ns))) wake();
   const std::int64_t ended_ns = loop_.clock().monotonic_ns();
   pace_.ended(ended_ns, hub_.told_bytes() - bytes_before, hub_.has_history());
-  if (hub_.has_history() && can_continue) await_history(ended_ns);
+  if (hub_.has_history()) await_history(ended_ns);
   const auto told = static_cast<double>(hub_.told() - told_before);
-  if (told == 0) return can_continue;
+  if (told == 0) return;
   const double seconds = static_cast<double>(ended_ns - began_ns) * 1e-9;
   metrics_.step_seconds.observe(seconds);
   metrics_.event_seconds.observe(seconds / told);
-  return can_continue;
 }
 
 void LoopHub::await_history(std::int64_t now_ns) {

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstdint>
 
+#include "api/cold_reads.h"
 #include "base/metrics.h"
 #include "node/node.h"
 #include "rpc/loop.h"
@@ -30,7 +31,7 @@ struct WatchMetrics {
 class LoopHub : private watch::Host {
  public:
   // All must outlive it. Before the loop runs.
-  LoopHub(rpc::Loop& loop, node::Node& node, const WatchMetrics& metrics);
+  LoopHub(rpc::Loop& loop, node::Node& node, ColdReads& cold_reads, const WatchMetrics& metrics);
   ~LoopHub() override;
   LoopHub(const LoopHub&) = delete;
   LoopHub& operator=(const LoopHub&) = delete;
@@ -44,19 +45,21 @@ class LoopHub : private watch::Host {
   mvcc::ReadViewRef view() override;
   void wake() override;
   void report_damage(const Error& error) override;
+  void load(mvcc::PageLoad pages, base::UniqueFunction<void()> then) override;
   void run();
-  bool step();
+  void step();
   void await_history(std::int64_t now_ns);
 
   rpc::Loop& loop_;
   node::Node& node_;
+  ColdReads& cold_reads_;
   const WatchMetrics& metrics_;
   Term term_ = {};
   watch::Hub hub_;
   bool is_scheduled_ = false;
   std::chrono::nanoseconds step_began_{0};
   watch::Pace pace_;
-  rpc::Timer pause_;  // until the next slice of history, or the next look at requested pages
+  rpc::Timer pause_;  // until the next slice of history
   node::ViewSignal signal_;
 };
 

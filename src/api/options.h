@@ -72,9 +72,10 @@ struct Options {
   std::shared_ptr<Tokens> tokens = {};
   int bcrypt_cost = 10;           // --bcrypt-cost
   bool client_cert_auth = false;  // --client-cert-auth: a certificate's common name is a user
-  // For long reads, for hashing passwords and for verifying the signatures of tokens. None: such
-  // work runs on the thread that needs its outcome.
+  // For long reads, for waiting for pages of the db, for hashing passwords and for verifying the
+  // signatures of tokens. None: such work runs on the thread that needs its outcome.
   RunElsewhere read_elsewhere = {};
+  RunElsewhere page_in_elsewhere = {};
   RunElsewhere hash_elsewhere = {};
   RunElsewhere verify_elsewhere = {};
   // It gets the records for the request log, on any thread. Without --request-log it is empty.

@@ -24,8 +24,12 @@ void request_bytes(std::string_view bytes) {
     give_hint(CacheHint::kWillRead, bytes.substr(at, kMaxHintBytes));
 }
 
-void wait_for(const char& byte) {
-  (void)*static_cast<const volatile char*>(&byte);
+// Reads a byte of each page, since a hint may have had no effect.
+void wait_for(std::string_view bytes) {
+  constexpr std::size_t kSmallestPageBytes = 4096;
+  const auto read = [](const char& byte) { (void)*static_cast<const volatile char*>(&byte); };
+  for (std::size_t at = 0; at < bytes.size(); at += kSmallestPageBytes) read(bytes[at]);
+  read(bytes.back());
 }
 
 std::optional<std::string_view> if_missing(std::string_view bytes) {
@@ -53,7 +57,7 @@ void PageLoader::request_leaves(std::span<const std::string_view> keys) {
       if (!missing->is_leaf) branches.push_back(last);
       return missing->is_leaf;
     });
-    for (const char* const branch : branches) wait_for(*branch);
+    for (const char* const branch : branches) wait_for({branch, 1});
   }
 }
 
@@ -62,7 +66,7 @@ void PageLoader::load(std::string_view key) {
     const std::optional<Missing> missing = find_missing(key);
     if (!missing) return;
     request_bytes(missing->bytes);
-    wait_for(missing->bytes.back());
+    wait_for(missing->needed);
   }
 }
 
@@ -75,14 +79,16 @@ std::optional<PageLoader::Missing> PageLoader::find_missing(std::string_view key
     if (depth == leaf_depth_) next_leaf_key_ = next_key;
     const bool is_known = id == in_memory_[depth];
     if (!is_known && !is_cached(pages_.raw(id, 1)))
-      return Missing{likely_extent(id, next_sibling, depth), depth == leaf_depth_};
+      return Missing{.bytes = likely_extent(id, next_sibling, depth),
+                     .needed = pages_.raw(id, 1),
+                     .is_leaf = depth == leaf_depth_};
     const std::optional<PageView> page = pages_.find(id);
     if (!page) break;
     if (page->is_leaf()) {
       leaf_depth_ = depth;
       next_leaf_key_ = next_key;
       const auto missing = is_known ? std::nullopt : find_missing_in_leaf(*page, key);
-      if (missing) return Missing{*missing, true};
+      if (missing) return Missing{.bytes = *missing, .needed = *missing, .is_leaf = true};
       if (page->bytes().size() <= kMaxWholeLeafBytes) in_memory_[depth] = id;
       break;
     }

@@ -44,7 +44,8 @@ class PageLoader {
 
  private:
   struct Missing {
-    std::string_view bytes;
+    std::string_view bytes;   // These are worth a request.
+    std::string_view needed;  // The reader needs this part of them for certain.
     bool is_leaf = false;  // It is false for the first leaf, too, since the depth is unknown then.
   };
 

@@ -1,6 +1,8 @@
 #include "mvcc/record_loader.h"
 
 #include <algorithm>
+#include <array>
+#include <chrono>
 
 #include "bolt/page_loader.h"
 #include "bolt/version.h"
@@ -16,6 +18,8 @@ constexpr std::size_t kRecordsAhead = 32;
 constexpr int kLeavesAhead = 16;
 // The remainder of a larger revision is left to the system's read-ahead.
 constexpr int kMaxLeavesOfRevision = 512;
+// A read from memory is faster, and no disk is.
+constexpr std::chrono::nanoseconds kSlowReadTime = std::chrono::microseconds(50);
 
 bolt::PageLoader page_loader_of(const ReadView& view,
                                 bolt::PageLoader::Part part = bolt::PageLoader::Part::kValue) {
@@ -30,6 +34,14 @@ void request_leaves(bolt::PageLoader& pages, std::span<const RevisionPair> revis
 }
 
 }  // namespace
+
+void RecordLoader::test_sample(const ReadView& view, std::span<const KeyState> states) const {
+  if (clock_ == nullptr) return;
+  const std::int64_t begun_ns = clock_->monotonic_ns();
+  (void)view.read_unchecked(states[states.size() / 2].modified);
+  if (clock_->monotonic_ns() - begun_ns < kSlowReadTime.count()) return;
+  RecordLoader().add_missing(view, std::array{states.front().modified, states.back().modified});
+}
 
 bool RecordLoader::add_missing(const ReadView& view, std::span<const RevisionPair> revisions) {
   bolt::PageLoader pages = page_loader_of(view);
@@ -50,6 +62,14 @@ void RecordLoader::step(const ReadView& view, std::size_t max_reads) {
     if (!pages.request(RevisionKey(missing_.back()).view())) in_flight.push_back(missing_.back());
   }
   missing_.insert(missing_.end(), in_flight.rbegin(), in_flight.rend());
+}
+
+std::vector<RevisionPair> RecordLoader::take(std::size_t count) {
+  const std::size_t kept = missing_.size() - std::min(count, missing_.size());
+  const std::span<const RevisionPair> last = std::span(missing_).subspan(kept);
+  std::vector<RevisionPair> taken(last.rbegin(), last.rend());
+  missing_.resize(kept);
+  return taken;
 }
 
 void load_records(const ReadView& view, std::span<const RevisionPair> revisions) {
@@ -84,6 +104,20 @@ Revision request_changes(const ReadView& view, Revision from, Revision to) {
   if (missing == 0) return key.empty() ? to : std::max(last, from);
   view.cache_misses().note_miss();
   return last;
+}
+
+void load_changes(const ReadView& view, Revision revision) {
+  if (revision > view.flushed()) return;
+  bolt::PageLoader pages = page_loader_of(view, bolt::PageLoader::Part::kLeaf);
+  const RevisionKey first(RevisionPair{revision, 0});
+  std::string_view key = first.view();
+  for (int leaves = 0; leaves < kMaxLeavesOfRevision && !key.empty(); ++leaves) {
+    if (leaves % (kLeavesAhead / 2) == 1) request_changes(view, revision, revision);
+    pages.load(key);
+    const auto begins = parse_revision_key(key);
+    if (!begins || begins->revision.main > revision) return;
+    key = pages.next_leaf_key();
+  }
 }
 
 }  // namespace etcd::mvcc

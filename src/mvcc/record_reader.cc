@@ -88,9 +88,9 @@ Status find_records(const ReadView& view, const std::vector<KeyState>& states, F
 // Many page faults in a row would stall a loop for long. So one of many records is always tested.
 bool may_be_cold(const ReadView& view, const std::vector<KeyState>& states,
                  const RangeOptions& options) {
-  if (options.loader != nullptr && states.size() >= kManyPageFaults) {
-    RecordLoader().add_missing(view, {&states[states.size() / 2].modified, 1});
-  }
+  if (options.loader != nullptr && states.size() >= kManyPageFaults &&
+      !view.cache_misses().are_recent())
+    options.loader->test_sample(view, states);
   if (!view.cache_misses().are_recent()) return false;
   // The system's read-ahead is faster for a long read that needs a page in each of its windows.
   return states.size() <= std::max(kMaxShortRead, view.db().size_bytes() / kReadAheadBytes);

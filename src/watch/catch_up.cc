@@ -55,21 +55,28 @@ bool Hub::catch_up(const mvcc::ReadView& view, History history) {
   if (walk->next < next_) advance(*walk, view, is_gentle ? limits_.gentle_slice : limits_.slice);
   if (walk->next == next_) sync_some(*walk);
   drop_empty_walks();
-  if (history == History::kFast) return !walks_.empty() || !waiting_.empty();
-  return std::ranges::any_of(walks_, [&](const auto& left) { return is_near(left->next); });
+  if (history == History::kFast && has_place_for_waiting()) return true;
+  const History next = history == History::kFast ? history : History::kWaits;
+  return std::ranges::any_of(walks_, [&](const auto& left) { return may_advance(*left, next); });
+}
+
+bool Hub::may_advance(const Walk& walk, History history) const {
+  return !walk.pages.is_waiting() && (history != History::kWaits || is_near(walk.next));
 }
 
 // In turn, of those that may go on; null if there is none.
 Walk* Hub::next_walk(History history) {
   for (std::size_t i = walks_.size(); i > 0; --i) {
     Walk& walk = *walks_[turn_++ % walks_.size()];
-    if (history != History::kWaits || is_near(walk.next)) return &walk;
+    if (may_advance(walk, history)) return &walk;
   }
   return nullptr;
 }
 
 bool Hub::has_history() const {
-  return !waiting_.empty() || std::ranges::any_of(walks_, [&](const auto& walk) { return !is_near(walk->next); });
+  return has_place_for_waiting() || std::ranges::any_of(walks_, [&](const auto& walk) {
+           return !walk->pages.is_waiting() && (!waiting_.empty() || !is_near(walk->next));
+         });
 }
 
 void Hub::drop_empty_walks() {
@@ -77,7 +84,7 @@ void Hub::drop_empty_walks() {
 }
 
 void Hub::begin_waiting_walks() {
-  while (!waiting_.empty() && walks_.size() < limits_.walks) {
+  while (has_place_for_waiting()) {
     const std::vector<Watcher*> waiting = waiting_.items();
     const auto first = std::ranges::min_element(waiting, {}, [](const Watcher* watcher) { return watcher->next; });
     waiting_.remove(**first);
@@ -111,8 +118,11 @@ void Hub::end_below(Revision compacted, const WatcherList& watchers) {
 }
 
 void Hub::advance(Walk& walk, const mvcc::ReadView& view, const SliceLimits& limits) {
-  const Revision from =
-      std::exchange(walk.next, slice_.read(view, walk.next, next_.prev(), ranges_, Audience::kBehind, limits));
+  const Revision last = walk.pages.last_readable(
+      {view, walk.next, next_.prev(), ranges_, Audience::kBehind, limits.changes}, host_);
+  if (last < walk.next) return;
+  const Revision from = std::exchange(
+      walk.next, slice_.read(view, walk.next, last, ranges_, Audience::kBehind, limits));
   // Some clients begin anew behind the revision of the last header, so it must not be ahead of
   // events that are still to come.
   const Revision told = walk.next.prev();

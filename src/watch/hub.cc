@@ -127,8 +127,11 @@ bool Hub::tell_synced(const mvcc::ReadView& view) {
   if (synced_ == 0) next_ = view.revision().next();
   if (next_ < view.complete_from()) end_missed(view);
   if (next_ > view.revision()) return false;
-  const Revision from =
-      std::exchange(next_, slice_.read(view, next_, view.revision(), ranges_, Audience::kSynced, limits_.slice));
+  const Revision last = synced_pages_.last_readable(
+      {view, next_, view.revision(), ranges_, Audience::kSynced, limits_.slice.changes}, host_);
+  if (last < next_) return false;
+  const Revision from = std::exchange(
+      next_, slice_.read(view, next_, last, ranges_, Audience::kSynced, limits_.slice));
   for (WatchedRange* range : slice_.matched()) {
     for (Watcher* watcher : range->synced.items()) deliver(*watcher, *range, nullptr);
   }

@@ -26,6 +26,7 @@
 #include "base/result.h"
 #include "base/unique_function.h"
 #include "mvcc/read_view.h"
+#include "watch/page_wait.h"
 #include "watch/payload.h"
 #include "watch/slice.h"
 #include "watch/watch.h"
@@ -47,6 +48,11 @@ class Host {
   virtual void wake() = 0;
   // The log of events cannot be read, since the db is damaged.
   virtual void report_damage(const Error& /*error*/) {}
+  // Runs `pages` where it may wait for the disk, and then `then` on the hub's thread.
+  virtual void load(mvcc::PageLoad pages, base::UniqueFunction<void()> then) {
+    pages(*view());
+    then();
+  }
 };
 
 struct Delivery {
@@ -106,6 +112,7 @@ struct HubMetrics {
 struct Walk {
   Revision next;
   WatcherList members;
+  PageWait pages;
 };
 
 class Hub {
@@ -120,9 +127,8 @@ class Hub {
   // Tells what is new, up to the limits. True if there is more to do right away, `history` allowing. Not from within a
   // Sink.
   bool step(History history = History::kFast);
-  // True if a step since the last call has requested pages of the db. Then the next step should
-  // come after a short pause, whatever step() has returned.
-  bool take_waits_for_disk() { return slice_.take_waits_for_disk(); }
+  // True while the synced watchers wait for Host::load(). No publication needs a step then.
+  bool waits_for_disk() const { return synced_pages_.is_waiting(); }
   // Nobody watches: no need to step, whatever is published.
   bool is_idle() const { return watchers_ == 0; }
   // Synced watchers have been told everything below.
@@ -170,7 +176,9 @@ class Hub {
   Walk& begin_walk(Revision next);
   void join(Walk& walk, Watcher& watcher);
   bool is_near(Revision revision) const { return next_.value - revision.value <= limits_.near; }
+  bool may_advance(const Walk& walk, History history) const;
   Walk* next_walk(History history);
+  bool has_place_for_waiting() const { return !waiting_.empty() && walks_.size() < limits_.walks; }
   void begin_waiting_walks();
   void drop_empty_walks();
   void advance(Walk& walk, const mvcc::ReadView& view, const SliceLimits& limits);
@@ -191,6 +199,7 @@ class Hub {
   const HubLimits limits_;
   WatchedRanges ranges_;
   Slice slice_;
+  PageWait synced_pages_;
   Revision next_{1};
   std::size_t watchers_ = 0;
   std::size_t synced_ = 0;

@@ -2,7 +2,6 @@
 
 #include "base/wire.h"
 #include "mvcc/key_value.h"
-#include "mvcc/record_loader.h"
 
 #include <algorithm>
 
@@ -22,66 +21,14 @@ constexpr std::uint32_t kEvents = 11;
 constexpr std::size_t kKeptBytes = 4 * 1024 * 1024;
 constexpr std::size_t kKeptEvents = 8192;
 
-constexpr std::size_t kMaxReadsInFlight = 16;
-// A page may never arrive, or leave the memory again. So a read takes its page faults now and then.
-// The number is prime, so that this comes to each of the walks that take turns.
-constexpr std::uint32_t kMaxWaitsForDisk = 997;
-
-const RangeMembers& members_of(const WatchedRange& range, Audience audience) {
-  return audience == Audience::kSynced ? range.synced : range.behind;
-}
-
 std::size_t bytes_field_size(std::size_t size) {
   return 1 + base::varint_size(size) + size;
 }
 
 }  // namespace
 
-Revision Slice::read(const mvcc::ReadView& view, Revision from, Revision to, WatchedRanges& ranges, Audience audience,
-                     const SliceLimits& limits) {
-  if (view.cache_misses().are_recent() && from <= to) {
-    const Revision last = request_pages(view, from, to, ranges, audience, limits);
-    if (last >= from) return read_changes(view, from, last, ranges, audience, limits);
-    if (++waits_ < kMaxWaitsForDisk) {
-      clear();
-      waits_for_disk_ = true;
-      return from;
-    }
-    waits_ = 0;
-    to = from;
-  }
-  return read_changes(view, from, to, ranges, audience, limits);
-}
-
-// Returns the last revision whose changes and previous values are in memory.
-Revision Slice::request_pages(const mvcc::ReadView& view, Revision from, Revision to,
-                              WatchedRanges& ranges, Audience audience, const SliceLimits& limits) {
-  Revision last = mvcc::request_changes(view, from, to);
-  if (last < from) return last;
-  mvcc::RecordLoader previous;
-  auto cursor = mvcc::changes(view, from, last);
-  std::size_t changes = 0;
-  while (const auto change = cursor.next()) {
-    const Revision before = change->id.revision.main.prev();
-    if (++changes > limits.changes || previous.missing() == kMaxReadsInFlight) {
-      last = std::min(last, std::max(before, from));
-      break;
-    }
-    const auto kv = mvcc::decode_key_value(change->kv);
-    if (!kv || before < view.compact_revision()) continue;
-    bool wants_prev_kv = false;
-    ranges.match(kv->key, [&](WatchedRange& range) {
-      wants_prev_kv |= members_of(range, audience).want_prev_kv();
-    });
-    const auto state = wants_prev_kv ? view.index().find(kv->key, before) : std::nullopt;
-    if (state && previous.add_missing(view, {&state->modified, 1})) last = std::min(last, before);
-  }
-  previous.step(view, kMaxReadsInFlight);
-  return last;
-}
-
-Revision Slice::read_changes(const mvcc::ReadView& view, Revision from, Revision to,
-                             WatchedRanges& ranges, Audience audience, const SliceLimits& limits) {
+Revision Slice::read(const mvcc::ReadView& view, Revision from, Revision to, WatchedRanges& ranges,
+                     Audience audience, const SliceLimits& limits) {
   clear();
   view_ = &view;
   std::size_t changes = 0;
@@ -89,7 +36,7 @@ Revision Slice::read_changes(const mvcc::ReadView& view, Revision from, Revision
   auto cursor = mvcc::changes(view, from, to);
   // The revisions before the damage are read once more, since the last one may be incomplete.
   const auto end_at_damage = [&](const Error& error) {
-    if (revision > from) return read_changes(view, from, revision.prev(), ranges, audience, limits);
+    if (revision > from) return read(view, from, revision.prev(), ranges, audience, limits);
     clear();
     unreadable_ = error;
     return from.next();

@@ -24,6 +24,10 @@ namespace etcd::watch {
 // Which watchers of a range a slice is for.
 enum class Audience : std::uint8_t { kSynced, kBehind };
 
+inline const RangeMembers& members_of(const WatchedRange& range, Audience audience) {
+  return audience == Audience::kSynced ? range.synced : range.behind;
+}
+
 // A slice ends before the first revision at which one of these is reached: it has at least one revision, and never a
 // part of one.
 struct SliceLimits {
@@ -42,9 +46,6 @@ class Slice {
   Revision read(const mvcc::ReadView& view, Revision from, Revision to, WatchedRanges& ranges, Audience audience,
                 const SliceLimits& limits);
 
-  // While the db is not in memory, read() requests pages and ends before the first revision that
-  // would wait for them. This returns whether that has happened since the last call.
-  bool take_waits_for_disk() { return std::exchange(waits_for_disk_, false); }
   // Returns why the first revision could not be read, if the db is damaged there.
   const std::optional<Error>& unreadable() const { return unreadable_; }
   // Returns the error if such a watcher needs a previous value that is damaged, and else nullptr.
@@ -74,10 +75,6 @@ class Slice {
     std::uint32_t next;
   };
 
-  Revision read_changes(const mvcc::ReadView& view, Revision from, Revision to,
-                        WatchedRanges& ranges, Audience audience, const SliceLimits& limits);
-  Revision request_pages(const mvcc::ReadView& view, Revision from, Revision to,
-                         WatchedRanges& ranges, Audience audience, const SliceLimits& limits);
   Result<std::size_t> add(const mvcc::Change& change, WatchedRanges& ranges, Audience audience);
   void add_match(WatchedRange& range, std::uint32_t event);
   void fill(Payload& payload, const WatchedRange& range, std::uint8_t flavor, Revision next);
@@ -87,8 +84,6 @@ class Slice {
                                                        Revision revision) const;
 
   const mvcc::ReadView* view_ = nullptr;
-  bool waits_for_disk_ = false;
-  std::uint32_t waits_ = 0;  // since a read last took its page faults
   std::optional<Error> unreadable_;
   std::optional<Error> damaged_prev_kv_;
   std::vector<Event> events_;
