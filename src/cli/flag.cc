@@ -34,6 +34,11 @@ Status set(std::uint64_t* at, std::string_view text) {
   return {};
 }
 
+Status set(base::ByteSize size, std::string_view text) {
+  TRY_ASSIGN(*size.at, base::parse_byte_size(text));
+  return {};
+}
+
 Status set(std::string* at, std::string_view text) {
   *at = text;
   return {};
@@ -93,7 +98,7 @@ std::string_view type_name(const FlagValue& value) {
   return std::visit(
       Overloaded{[](bool*) { return ""; }, [](std::int64_t*) { return "int"; },
                  [](std::uint64_t*) { return "uint"; }, [](std::string*) { return "string"; },
-                 [](base::Duration*) { return "duration"; },
+                 [](base::Duration*) { return "duration"; }, [](base::ByteSize) { return "size"; },
                  [](std::vector<std::string>*) { return "strings"; }},
       value);
 }
@@ -135,6 +140,7 @@ std::string print_value(const FlagValue& value) {
                                [](const std::vector<std::string>* at) {
                                  return "[" + base::join(*at, ",") + "]";
                                },
+                               [](base::ByteSize size) { return std::to_string(*size.at); },
                                [](const auto* at) { return std::to_string(*at); }},
                     value);
 }
@@ -147,7 +153,7 @@ Status set_value(Flag& flag, std::string_view text) {
     (*list)->insert((*list)->end(), parts.begin(), parts.end());
   } else {
     TRY(std::visit(Overloaded{[](std::vector<std::string>*) { return Status(); },
-                              [&](auto* at) { return set(at, text); }},
+                              [&](auto at) { return set(at, text); }},
                    flag.value));
   }
   if (!flag.is_set) flag.default_text = before;

@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/byte_size.h"
 #include "base/go_text.h"
 #include "base/result.h"
 
@@ -16,7 +17,7 @@ namespace etcd::cli {
 // The variable must outlive the flag; its initial value is the default. A vector takes
 // comma-separated values, quoted as in CSV; repeated flags append to it.
 using FlagValue = std::variant<bool*, std::int64_t*, std::uint64_t*, std::string*, base::Duration*,
-                               std::vector<std::string>*>;
+                               std::vector<std::string>*, base::ByteSize>;
 
 struct Flag {
   std::string_view name;

@@ -133,6 +133,14 @@ class Reader {
     *at = static_cast<std::uint32_t>(wide);
     return {};
   }
+  Status operator()(base::ByteSize size) const {
+    TRY_ASSIGN(const std::string text, this->text());
+    if (text.empty()) return {};
+    const auto bytes = base::parse_byte_size(whole_number(text));
+    if (!bytes) return refuse(base::go_quote(text) + ": " + bytes.error().detail);
+    *size.at = *bytes;
+    return {};
+  }
   // A number counts nanoseconds, as in etcd.
   Status operator()(Duration* at) const {
     TRY_ASSIGN(const std::string text, this->text());

@@ -386,10 +386,10 @@ std::vector<Flag> extension_flags(Config& config) {
     return Choice{.at = &at, .allowed = std::move(allowed), .is_checked_in_file = true};
   };
   return {
-      {kSection, "background-io-limit", &e.background_io_limit,
-       "Bytes a second that defragmentation, index files and freeing space may use of the disk, at "
-       "least 1048576; 0 for no limit. They also back off by themselves when the WAL's syncs get "
-       "slower. See [Background work](../operate/members.md#background-work)."},
+      {kSection, "background-io-limit", base::ByteSize{&e.background_io_limit},
+       "Bytes a second that defragmentation, index files and freeing space may use of the disk, "
+       "such as `50MB`, at least `1Mi`; 0 for no limit. They also back off by themselves when the "
+       "WAL's syncs get slower. See [Background work](../operate/members.md#background-work)."},
       {kSection, "cluster-version",
        choice(config.cluster.cluster_version, {kAutomatic, "keep", "3.6", "3.7"}),
        "How far this member, as the leader, raises the cluster's version: `keep` (3.5 and 3.6 "
@@ -404,9 +404,9 @@ std::vector<Flag> extension_flags(Config& config) {
       {kSection, "leader-priority", &config.cluster.leader_priority,
        "The lead moves to the healthy member with the highest number, which may be negative. See "
        "[Who leads](../operate/members.md#choose-the-leader)."},
-      {kSection, "memory-budget", &e.memory_budget,
-       "Bytes of private memory that the member keeps within, at least 67108864; 0 for three "
-       "quarters of the container's limit or of the machine's memory. See "
+      {kSection, "memory-budget", base::ByteSize{&e.memory_budget},
+       "Memory that the member keeps within, such as `512Mi` or `1GB`, at least `64Mi`; 0 for "
+       "three quarters of the container's limit or of the machine's memory. See "
        "[Memory](../start/sizing.md#memory)."},
       {kSection, "move-pages", choice(e.move_pages, {kAutomatic, "never"}),
        "Whether pages move to make the database smaller: `auto` or `never`. With `never`, only "

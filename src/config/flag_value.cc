@@ -109,6 +109,10 @@ struct Setter {
     return {};
   }
   Status operator()(Ignored) const { return {}; }
+  Status operator()(base::ByteSize size) const {
+    TRY_ASSIGN(*size.at, base::parse_byte_size(text));
+    return {};
+  }
 };
 
 std::string join(const std::set<std::string>& texts) { return base::join({texts.begin(), texts.end()}, ","); }
@@ -128,6 +132,7 @@ struct Printer {
   std::string operator()(const ChoiceList& choice) const { return base::join(*choice.at, ","); }
   std::string operator()(const OriginSet& origins) const { return join(*origins.at); }
   std::string operator()(Ignored) const { return ""; }
+  std::string operator()(base::ByteSize size) const { return std::to_string(*size.at); }
 };
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/byte_size.h"
 #include "base/result.h"
 #include "config/config.h"
 
@@ -34,8 +35,9 @@ struct Ignored {};
 
 // A vector of URLs keeps its value when it is given an empty text or one of the URLs that it holds already, as etcd's does. A set of strings
 // is what stands between commas, sorted and without repeats; a vector of strings is the same in the order given.
-using FlagValue = std::variant<std::string*, bool*, std::int64_t*, std::uint64_t*, std::uint32_t*, Duration*, Urls*, std::set<std::string>*,
-                               Texts*, FeatureGates*, Choice, ChoiceList, OriginSet, Ignored>;
+using FlagValue = std::variant<std::string*, bool*, std::int64_t*, std::uint64_t*, std::uint32_t*,
+                               Duration*, Urls*, std::set<std::string>*, Texts*, FeatureGates*,
+                               Choice, ChoiceList, OriginSet, Ignored, base::ByteSize>;
 
 // kInvalid with the reason as etcd words it behind `invalid value "x" for flag -name: `.
 Status set_value(const FlagValue& value, std::string_view text);

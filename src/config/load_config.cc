@@ -136,6 +136,7 @@ class Loading {
   // A path on the command line is dropped with all else that was read there: the file says everything.
   Status read_file() {
     const std::string path = config().config_file;
+    const Texts ignored = settings_beside_file();
     config() = Config();
     config().config_file = path;
     if (!invocation_.inherited) {
@@ -152,7 +153,25 @@ class Loading {
     logger_->info(
         "loaded server configuration, other configuration command line flags and environment variables will be ignored if provided",
         {{"path", path}});
+    if (!ignored.empty()) {
+      logger_->warn("ignoring settings that are not in the configuration file",
+                    {{"path", path}, {"settings", ignored}});
+    }
     return {};
+  }
+
+  // Returns the names of the flags and variables that have no effect beside a configuration file.
+  Texts settings_beside_file() {
+    Texts names;
+    for (const Flag& flag : flags_.all()) {
+      if (flag.name == "config-file") continue;
+      const std::string variable = environment_name(flag.name);
+      const auto sets_it = [&](const std::string& one) { return one.starts_with(variable + "="); };
+      if (config().is_set(std::string(flag.name))) names.push_back("--" + std::string(flag.name));
+      if (flag.name != "cluster-version" && std::ranges::any_of(invocation_.environment, sets_it))
+        names.push_back(variable);
+    }
+    return names;
   }
 
   // To ignore it, like all other variables, would close the way back to the old program.

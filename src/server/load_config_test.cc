@@ -491,6 +491,23 @@ TEST_F(LoadConfig, SaysWhatAFileWithoutSettingsShouldHold) {
             quoted(expected("string") + "; variables such as ETCD_NAME belong in the environment"));
 }
 
+TEST_F(LoadConfig, TakesUnitsInOurOwnSizes) {
+  EXPECT_EQ(config({"--memory-budget=512Mi"}).extensions.memory_budget, 512U << 20);
+  EXPECT_EQ(config({}, {"ETCD_BACKGROUND_IO_LIMIT=50MB"}).extensions.background_io_limit,
+            50'000'000U);
+  EXPECT_EQ(file_config("memory-budget: 1GB\n").extensions.memory_budget, 1'000'000'000U);
+  EXPECT_EQ(file_config("memory-budget: 1e+09\n").extensions.memory_budget, 1'000'000'000U);
+  EXPECT_NE(flag_error({"--memory-budget=512m"}).find("such as"), std::string::npos);
+}
+
+TEST_F(LoadConfig, NamesTheSettingsThatItIgnoresBesideAFile) {
+  write_file("/etcd.yaml", "name: a\n");
+  config({"--config-file=/etcd.yaml"}, {"ETCD_CLUSTER_VERSION=keep", "HOME=/"});
+  EXPECT_FALSE(errors_->has("ignoring settings"));
+  config({"--config-file=/etcd.yaml", "--name=b"}, {"ETCD_ARCHIVE_TO=/backup"});
+  EXPECT_TRUE(errors_->has(R"("settings":["--name","ETCD_ARCHIVE_TO"])")) << errors_->text;
+}
+
 TEST_F(LoadConfig, NamesFileLineAndKeyOfAValueWithoutMeaning) {
   const std::pair<const char*, const char*> kCases[] = {
       {"heartbeat-interval: abc\n", "heartbeat-interval: \"abc\" is not a whole number from 0 on"},

@@ -221,8 +221,8 @@ std::vector<cli::Flag> general_flags(GrpcProxyFlags& flags) {
            .value = &flags.listen_address,
            .help = "Address on which the proxy serves clients."},
           {.name = "memory-budget",
-           .value = &flags.memory_budget,
-           .help = "Bytes of private memory that the proxy keeps within. 0: three quarters of the "
+           .value = base::ByteSize{&flags.memory_budget},
+           .help = "Memory that the proxy keeps within, such as 512Mi. 0: three quarters of the "
                    "container's limit or of the machine's memory."},
           {.name = "metrics-addr",
            .value = &flags.metrics_address,
