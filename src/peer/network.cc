@@ -9,6 +9,7 @@ namespace {
 
 constexpr std::int64_t kKnownForNs = 10 * rpc::kSecond;
 constexpr std::int64_t kUnknownForNs = rpc::kSecond;  // members dial ten times a second
+constexpr int kMaxTimeoutFactor = 8;
 
 }  // namespace
 
@@ -64,6 +65,26 @@ void Network::failed(const base::Url& url, const rpc::SocketAddress& address) {
   if (host->second.addresses.empty()) host->second.until_ns = 0;
 }
 
+// The time to connect stays: the other kernel answers that, and TCP's own pauses between attempts
+// would delay the end of a network partition.
+rpc::ClientLimits Network::limits_for(const base::Url& url, rpc::ClientLimits limits) const {
+  const auto factor = timeout_factors_.find(url.host);
+  if (factor == timeout_factors_.end()) return limits;
+  limits.handshake_ns *= factor->second;
+  limits.head_ns *= factor->second;
+  return limits;
+}
+
+void Network::note_slow(const base::Url& url) {
+  int& factor = timeout_factors_.try_emplace(url.host, 1).first->second;
+  factor = std::min(2 * factor, kMaxTimeoutFactor);
+}
+
+void Network::note_answer(const base::Url& url) {
+  const auto factor = timeout_factors_.find(url.host);
+  if (factor != timeout_factors_.end() && --factor->second == 1) timeout_factors_.erase(factor);
+}
+
 Result<std::optional<rpc::ForwardProxy>> proxy_for(const rpc::ProxyChoice& proxies,
                                                    const base::Url& url) {
   using Scheme = rpc::ProxyChoice::Scheme;
@@ -104,14 +125,19 @@ void Call::begin(const Result<Network::Addresses>& servers, rpc::ClientRequest r
   const rpc::SocketAddress first = servers->empty() ? rpc::SocketAddress() : servers->front();
   events.on_head = [this, first, told = std::move(events.on_head)](int status, const rpc::Metadata& fields) mutable {
     is_answered_ = true;
+    network_.note_answer(url_);
     if (call_->server().value_or(first) != first) network_.failed(url_, first);
     if (told) told(status, fields);
   };
   events.on_end = [this, first, told = std::move(events.on_end)](Status outcome) mutable {
     if (!outcome && !is_answered_) network_.failed(url_, call_->server().value_or(first));
+    if (!outcome && outcome.error().code == Errc::kTimeout && !is_answered_ && has_reached_host())
+      network_.note_slow(url_);
     told(std::move(outcome));
   };
-  call_ = std::make_unique<rpc::HttpClientCall>(network_.loop(), *servers, std::move(request), limits, std::move(events));
+  call_ =
+      std::make_unique<rpc::HttpClientCall>(network_.loop(), *servers, std::move(request),
+                                            network_.limits_for(url_, limits), std::move(events));
   if (begun_) begun_(*call_);
 }
 

@@ -57,6 +57,12 @@ class Network {
   const std::optional<rpc::SocketAddress>& from() const { return from_; }
   // For how long a connection may take to come about.
   std::int64_t dial_ns() const { return dial_ns_; }
+  // Returns the limits with more time for the handshake and the response's head if the host has
+  // lately accepted connections and then not answered in time. A peer that is only slow would
+  // otherwise spend its time on handshakes that were given up.
+  rpc::ClientLimits limits_for(const base::Url& url, rpc::ClientLimits limits) const;
+  void note_slow(const base::Url& url);
+  void note_answer(const base::Url& url);
   // The addresses of the URL's host; `found` runs at once unless a look-up has to be waited for.
   void find(const base::Url& url, Found found);
   // Nobody answered at this address of the URL's host: it is not tried any more, and after the last one the host is looked up again.
@@ -86,6 +92,7 @@ class Network {
   std::set<std::shared_ptr<void>> under_way_;
   std::optional<rpc::SocketAddress> from_;
   std::map<std::string, Host> hosts_;
+  std::map<std::string, int> timeout_factors_;                  // By host; only those above 1.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // for look-ups that end late
 };
 

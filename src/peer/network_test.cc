@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "rpc/listener.h"
+
 namespace etcd::peer {
 namespace {
 
@@ -63,6 +65,25 @@ TEST_F(NetworkTest, AHostIsLookedUpOnceForAllWhoAsk) {
   EXPECT_EQ(first->address, kOne);
   EXPECT_EQ(second->address, kOne);
   EXPECT_EQ(other->address, kTwo);
+}
+
+// The kernel accepts the connections, and nobody answers.
+TEST_F(NetworkTest, GivesASlowPeerMoreTimeWithEachAttempt) {
+  auto listener = rpc::Listener::bind("127.0.0.1:0");
+  ASSERT_TRUE(listener && listener->listen());
+  const base::Url url = url_of(listener->address());
+  const rpc::ClientLimits limits{.head_ns = 2 * rpc::kSecond, .silence_ns = 5 * rpc::kSecond};
+  for (const int expected_s : {2, 4, 8, 16, 16}) {
+    bool has_ended = false;
+    const Call call(network_, url, {}, limits, {.on_end = [&](Status) { has_ended = true; }});
+    while (!call.has_reached_host()) loop_.run_once(0);
+    int seconds = 0;
+    for (; !has_ended; ++seconds) pass(rpc::kSecond + 1'000'000);
+    EXPECT_NEAR(seconds, expected_s, 1);
+  }
+  EXPECT_EQ(network_.limits_for(url, limits).connect_ns, limits.connect_ns);
+  for (int i = 0; i < 8; ++i) network_.note_answer(url);
+  EXPECT_EQ(network_.limits_for(url, limits).handshake_ns, limits.handshake_ns);
 }
 
 TEST_F(NetworkTest, WhoIsKnownIsNotWaitedFor) {

@@ -252,7 +252,7 @@ void HttpClientCall::check_time() {
   };
   if (!connected_ && reached_ns_ == 0) until(begun_ns_, limits_.connect_ns);
   if (!connected_ && reached_ns_ != 0) until(reached_ns_, limits_.handshake_ns);
-  if (connected_) until(heard_ns_, limits_.silence_ns);
+  if (connected_ && (head_told_ || limits_.head_ns == 0)) until(heard_ns_, limits_.silence_ns);
   if (connected_ && !head_told_) until(ready_ns_, limits_.head_ns);
   until(begun_ns_, limits_.total_ns);
   if (connected_ && streams_body_) {

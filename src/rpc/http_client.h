@@ -47,7 +47,8 @@ struct ClientLimits {
   std::int64_t connect_ns = 2 * kSecond;
   std::int64_t handshake_ns = 10 * kSecond;  // after that, for TLS
   std::int64_t head_ns = 0;     // until the response begins; 0: no limit
-  std::int64_t silence_ns = 0;  // for which the server may send nothing while the call is under way; 0: for ever
+  std::int64_t silence_ns = 0;  // for which the server may send nothing while the call is under
+                                // way, except within head_ns; 0: for ever
   std::int64_t total_ns = 0;    // for all of it; 0: none
 };
 
