@@ -232,6 +232,16 @@ TEST_F(LongReadsTest, ProposesAWriteWithALargeAnswerOnlyWithMemoryAndInTime) {
   EXPECT_GT(rig_.memory->used(base::MemoryKind::kAnswers), 200'000);
 }
 
+TEST_F(LongReadsTest, ClaimsLittleForAWriteThatReturnsTheFirstOfManyKeys) {
+  etcdserverpb::TxnRequest txn;
+  txn.add_success()->mutable_request_put()->set_key("lock");
+  auto& first = *txn.add_success()->mutable_request_range();
+  ASSERT_TRUE(first.ParseFromString(all_keys(1)));
+  first.set_sort_target(etcdserverpb::RangeRequest::CREATE);
+  for (int i = 0; i < 20; ++i) rig_.begin("KV/Txn", txn.SerializeAsString());
+  EXPECT_EQ(rig_.node.proposed.size(), 20U);
+}
+
 TEST_F(LongReadsTest, PostponesATxnOfFewKeysAndManyBytesWithoutFreeMemory) {
   base::MemoryCharge others(rig_.memory, base::MemoryKind::kAnswers);
   others.set(rig_.memory->limit(base::MemoryKind::kAnswers) + 1);

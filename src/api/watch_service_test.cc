@@ -66,6 +66,9 @@ class Watching {
     EXPECT_EQ(all.size(), 1U);
     return all.empty() ? pb::WatchResponse() : all.front();
   }
+  void open_windows() {
+    for (const std::int32_t window : {0, stream_}) rig_.client().open_window(window, 1 << 30);
+  }
   const rpc::testing::Answer& answer() { return rig_.answer_of(stream_); }
 
  private:
@@ -114,6 +117,27 @@ TEST(WatchService, SendsNoProgressNoticeAfterAWatchHasMetDamage) {
   client.ask_progress();
   EXPECT_TRUE(client.take().empty());
   EXPECT_EQ(client.answer().grpc_status(), "14");
+}
+
+TEST(WatchService, HoldsBackTheNextEventsOfASlowReaderWhileMemoryIsShort) {
+  ApiRig rig;
+  rig.read_by_hand();
+  Watching client(rig);
+  client.create("k");
+  client.take_one();
+  base::MemoryCharge others(rig.memory, base::MemoryKind::kAnswers);
+  rig.memory->observe(rig.memory->total());
+  others.set(rig.memory->limit(base::MemoryKind::kAnswers) + 1);
+  for (int i = 0; i < 2; ++i) {
+    put(rig, "k", std::string(600'000, 'v'));
+    rig.settle();
+  }
+  client.open_windows();
+  rig.pass(kSecond);
+  EXPECT_EQ(client.take().size(), 1U);
+  others.set(0);
+  rig.pass(kSecond);
+  EXPECT_EQ(client.take().size(), 1U);
 }
 
 TEST(WatchService, HistoryComesBehindTheAnswerWithTheNewestRevision) {

@@ -87,6 +87,7 @@ WatchSession::WatchSession(WatchLane& lane, rpc::StreamCall call)
 }
 
 WatchSession::~WatchSession() {
+  if (memory_ticket_) lane_.lane().answer_memory.cancel(*memory_ticket_);
   lane_.sessions().erase(number_);
 }
 
@@ -313,10 +314,34 @@ void WatchSession::flush() {
 
 // Output has left, or did not fill the stream after all.
 void WatchSession::resume() {
-  full_since_.reset();
+  const bool was_full = std::exchange(full_since_, std::nullopt).has_value() || memory_ticket_;
   if (is_finished_) return;
-  if (std::exchange(is_stalled_, false)) stream_.sink_is_ready();
+  if (is_stalled_ && !(was_full && waits_for_memory())) continue_events();
   if (owed_reads_ > 0) call_.read(std::exchange(owed_reads_, 0));
+}
+
+// A stream that has fallen behind reads history of its own, which it may not share with others. So
+// its next events are held back while memory is short.
+bool WatchSession::waits_for_memory() {
+  if (memory_ticket_) return true;
+  const std::shared_ptr<rpc::Account>& account = call_.info().origin.account;
+  if (!account->budget().is_nearly_spent() || has_free_memory(*account, rpc::MemoryKind::kAnswers))
+    return false;
+  memory_ticket_ = lane_.lane().answer_memory.wait(account, [this, account] {
+    memory_ticket_.reset();
+    if (is_finished_) return;
+    continue_events();
+    // This stands for the events until the hub has made them, so that not all streams go at once.
+    auto expected = std::make_unique<rpc::ClientCharge>(rpc::MemoryKind::kAnswers);
+    expected->promise(account, watch::SliceLimits().bytes);
+    lane_.lane().loop().post([expected = std::move(expected)] {});
+  });
+  return true;
+}
+
+void WatchSession::continue_events() {
+  is_stalled_ = false;
+  stream_.sink_is_ready();
 }
 
 void WatchSession::finish(rpc::GrpcStatus status) {

@@ -124,6 +124,8 @@ class WatchSession : private watch::Sink, public std::enable_shared_from_this<Wa
   bool begin_message(std::size_t bytes);
   bool takes_more();
   void resume();
+  bool waits_for_memory();
+  void continue_events();
   void finish(rpc::GrpcStatus status);
 
   WatchLane& lane_;
@@ -145,6 +147,7 @@ class WatchSession : private watch::Sink, public std::enable_shared_from_this<Wa
   Revision repeated_;  // the newest one that was told so
   std::uint32_t owed_reads_ = 0;  // messages that may be read once output has left
   std::optional<std::chrono::nanoseconds> full_since_;
+  std::optional<rpc::MemoryQueue::Ticket> memory_ticket_;
   bool is_to_be_flushed_ = false;
   bool is_stalled_ = false;  // the hub was told to wait
   bool is_finished_ = false;

@@ -20,6 +20,15 @@ std::size_t bytes_returned(const mvcc::ReadView& view, const ReadRanges& ranges)
   return bytes;
 }
 
+// A lock looks at all of its waiters, and returns only the first.
+std::int64_t max_keys_returned(const mvcc::ReadView& view, const ReadRanges& ranges) {
+  constexpr std::int64_t kMany = LongReads::kKeysOnLoop + 1;
+  std::int64_t keys = 0;
+  for (const mvcc::RangeOptions& range : ranges)
+    keys += keys_read(view, range, range.limit > 0 ? std::min(range.limit, kMany) : kMany);
+  return keys;
+}
+
 }  // namespace
 
 WriteAnswers::Claim::Claim(std::shared_ptr<KeyCount> unmeasured_keys, std::int64_t keys)
@@ -31,8 +40,8 @@ WriteAnswers::Claim::~Claim() {
   if (unmeasured_keys_ != nullptr) *unmeasured_keys_ -= keys_;
 }
 
-// A write with more keys than a loop should look up claims half of the memory for answers. So a
-// client has at most two of those in flight.
+// A write with more keys than a loop should look up claims half of the memory for answers, unless
+// its limits promise less. So a client has few of those in flight.
 std::unique_ptr<WriteAnswers::Claim> WriteAnswers::claim(const ReadRanges& ranges,
                                                          const base::MemoryBudget& budget) {
   if (ranges.empty()) return nullptr;
@@ -40,7 +49,12 @@ std::unique_ptr<WriteAnswers::Claim> WriteAnswers::claim(const ReadRanges& range
   const std::int64_t keys = keys_read(*view, ranges);
   const auto limit = static_cast<std::size_t>(budget.limit(rpc::MemoryKind::kAnswers));
   const std::size_t max_value_bytes = std::max<std::size_t>(context_.options.max_request_bytes, 1);
-  if (keys > LongReads::kKeysOnLoop) return std::make_unique<Claim>(limit / 2);
+  if (keys > LongReads::kKeysOnLoop) {
+    const auto returned = static_cast<std::size_t>(max_keys_returned(*view, ranges));
+    const bool has_few = returned <= LongReads::kKeysOnLoop;
+    return std::make_unique<Claim>(has_few ? std::min(returned * max_value_bytes, limit / 2)
+                                           : limit / 2);
+  }
   if (!budget.is_under_pressure(rpc::MemoryKind::kAnswers) &&
       std::cmp_less_equal(*unmeasured_keys_ + keys, limit / 4 / max_value_bytes)) {
     return std::make_unique<Claim>(unmeasured_keys_, keys);

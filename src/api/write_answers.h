@@ -33,7 +33,7 @@ class WriteAnswers {
 
     // Only a large answer waits for memory.
     bool is_large() const { return bytes_ > rpc::kMaxLightBytes; }
-    void charge(const std::shared_ptr<rpc::Account>& account) { charge_.set(account, bytes_); }
+    void charge(const std::shared_ptr<rpc::Account>& account) { charge_.promise(account, bytes_); }
 
    private:
     std::shared_ptr<KeyCount> unmeasured_keys_;

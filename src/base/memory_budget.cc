@@ -47,8 +47,14 @@ void MemoryBudget::set_ceiling(MemoryKind kind, std::int64_t bytes) {
 
 void MemoryBudget::observe(std::int64_t private_bytes) {
   private_ = private_bytes;
+  observed_answers_ = used(MemoryKind::kAnswers) - promised_.load(kRelaxed);
   other_ = std::max<std::int64_t>(private_bytes - used_by_all(), 0);
   divide();
+}
+
+bool MemoryBudget::stays_plentiful() const {
+  const std::int64_t growth = used(MemoryKind::kAnswers) - observed_answers_.load(kRelaxed);
+  return is_plentiful_with(std::max(growth, promised_.load(kRelaxed)));
 }
 
 // A quarter of the budget stays free for what grows between two observations.

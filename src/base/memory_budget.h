@@ -44,7 +44,8 @@ class MemoryBudget {
   void set_total(std::int64_t bytes);
   // No budget gives the kind more than this.
   void set_ceiling(MemoryKind kind, std::int64_t bytes);
-  // Takes note of the private memory of the whole process.
+  // Takes note of the memory of the whole process: its private pages, and what the kernel holds
+  // for it and cannot reclaim.
   void observe(std::int64_t private_bytes);
 
   void add(MemoryKind kind, std::int64_t bytes) { part(kind).used.fetch_add(bytes, kRelaxed); }
@@ -66,7 +67,12 @@ class MemoryBudget {
   // True if the process really has three quarters of its budget. The counts may overstate that,
   // since several clients are each charged for bytes that they share.
   bool is_nearly_spent() const { return private_.load(kRelaxed) > total() / 4 * 3; }
-  bool is_spent() const { return private_.load(kRelaxed) > total() / 8 * 7; }
+  // True if the process is known to have less than half of its budget.
+  bool is_plentiful() const { return is_plentiful_with(0); }
+  // The same with the answers that no observation has shown yet: those that were counted since the
+  // last one, and those that calls in flight are promised.
+  bool stays_plentiful() const;
+  void promise(std::int64_t bytes) { promised_.fetch_add(bytes, kRelaxed); }
 
  private:
   static constexpr auto kRelaxed = std::memory_order_relaxed;
@@ -79,6 +85,10 @@ class MemoryBudget {
 
   Part& part(MemoryKind kind) { return parts_[static_cast<std::size_t>(kind)]; }
   const Part& part(MemoryKind kind) const { return parts_[static_cast<std::size_t>(kind)]; }
+  bool is_plentiful_with(std::int64_t more_bytes) const {
+    const std::int64_t observed = private_.load(kRelaxed);
+    return observed > 0 && observed + more_bytes < total() / 2;
+  }
   std::int64_t used_by_all() const;
   std::int64_t share_of(MemoryKind kind, std::int64_t pool) const;
   void divide();
@@ -88,6 +98,8 @@ class MemoryBudget {
   std::atomic<std::int64_t> pool_ = 0;
   std::atomic<std::int64_t> private_ = 0;
   std::atomic<std::int64_t> other_ = 0;
+  std::atomic<std::int64_t> promised_ = 0;
+  std::atomic<std::int64_t> observed_answers_ = 0;  // Without promises.
 };
 
 class MemoryCharge {

@@ -48,7 +48,7 @@ TEST(MemoryBudget, ShrinksThePoolForMemoryThatItDoesNotCount) {
   EXPECT_FALSE(budget.is_nearly_spent());
   budget.observe(9000 * kBudgetMiB);
   EXPECT_EQ(budget.limit(kRequests), 8 * kBudgetMiB) << "a large index stops no client";
-  EXPECT_TRUE(budget.is_spent());
+  EXPECT_TRUE(budget.is_nearly_spent());
 }
 
 TEST(MemoryBudget, FollowsANewTotalDownToTheMinimum) {

@@ -5,8 +5,11 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <fstream>
+#include <initializer_list>
 #include <limits>
+#include <string_view>
 #include <thread>
 #include <vector>
 
@@ -28,8 +31,22 @@ std::vector<std::int64_t> positive_numbers_in(const std::string& path) {
   return numbers;
 }
 
-// Returns the directories of the process's group and of its parents. An empty `controller` means
-// v2. In a container the upper ones may not exist, and the root may be the container's own group.
+// Adds up some of the lines of a memory.stat, such as "sock 4096".
+std::int64_t sum_of_statistics(const std::string& path,
+                               std::initializer_list<std::string_view> names) {
+  constexpr std::int64_t kMaxValue = std::int64_t{1} << 56;  // v1 writes 2^63 for no limit.
+  std::ifstream file(path);
+  std::int64_t sum = 0;
+  for (std::string name, value; file >> name >> value && sum < kMaxValue;) {
+    if (std::ranges::count(names, name) > 0)
+      sum += std::clamp<std::int64_t>(whole_number<std::int64_t>(value).value_or(0), 0, kMaxValue);
+  }
+  return sum;
+}
+
+// Returns the directories of the process's group and of its parents, in that order. An empty
+// `controller` means v2. In a container, the root may be the container's own group. Then the
+// group's name begins with parts that are not mounted.
 std::vector<std::string> cgroup_directories(const std::string& root,
                                             const std::string& controller) {
   std::string group;
@@ -43,9 +60,12 @@ std::vector<std::string> cgroup_directories(const std::string& root,
       group = line.substr(second + 1);
   }
   const std::string mount = root + "/sys/fs/cgroup/" + controller;
-  std::vector<std::string> directories = {mount};
+  for (std::error_code unknown; !group.empty() && !std::filesystem::exists(mount + group, unknown);)
+    group.erase(0, group.find('/', 1));
+  std::vector<std::string> directories;
   for (; group.size() > 1 && group.starts_with('/'); group.resize(group.rfind('/')))
     directories.push_back(mount + group);
+  directories.push_back(mount);
   return directories;
 }
 
@@ -74,8 +94,12 @@ CgroupLimits read_cgroup_limits(const std::string& root) {
     read_memory_limit(directory + "/memory.high", limits);
     note_cpu_quota(positive_numbers_in(directory + "/cpu.max"), limits);
   }
-  for (const std::string& directory : cgroup_directories(root, "memory"))
+  for (const std::string& directory : cgroup_directories(root, "memory")) {
     read_memory_limit(directory + "/memory.limit_in_bytes", limits);
+    // This one covers the parents outside a container.
+    const auto above = sum_of_statistics(directory + "/memory.stat", {"hierarchical_memory_limit"});
+    if (above > 0) lower_limit(limits.memory_bytes, above);
+  }
   for (const std::string& directory : cgroup_directories(root, "cpu")) {
     std::vector<std::int64_t> numbers = positive_numbers_in(directory + "/cpu.cfs_quota_us");
     for (const std::int64_t period : positive_numbers_in(directory + "/cpu.cfs_period_us"))
@@ -105,12 +129,19 @@ unsigned usable_cores() {
   return std::max(cores.value_or(1), 1U);
 }
 
-std::int64_t private_memory_bytes() {
+std::optional<std::int64_t> private_memory_bytes() {
   std::int64_t size = 0;
   std::int64_t resident = 0;
   std::int64_t shared = 0;
   std::ifstream("/proc/self/statm") >> size >> resident >> shared;
+  if (shared == 0) return std::nullopt;  // On Linux, the program's own file is shared.
   return (resident - shared) * ::sysconf(_SC_PAGESIZE);
+}
+
+std::int64_t cgroup_kernel_bytes(const std::string& root) {
+  const std::string own_group = cgroup_directories(root, "").front();
+  return sum_of_statistics(own_group + "/memory.stat",
+                           {"sock", "shmem", "kernel_stack", "pagetables", "slab_unreclaimable"});
 }
 
 }  // namespace etcd::base

@@ -21,7 +21,11 @@ CgroupLimits read_cgroup_limits(const std::string& root = {});
 std::int64_t usable_memory_bytes();
 // Returns the lower of the container's quota and the cores on which the process may run.
 unsigned usable_cores();
-// Returns the resident memory that no file backs: RssAnon. Returns 0 without /proc.
-std::int64_t private_memory_bytes();
+// Returns the resident memory that no file backs: RssAnon. Returns nothing without /proc, and under
+// gVisor, which does not tell it from mapped files.
+std::optional<std::int64_t> private_memory_bytes();
+// Returns what the process's own group (v2) is charged for beside private pages, and the kernel
+// cannot reclaim: sockets, files in a tmpfs, page tables and the like.
+std::int64_t cgroup_kernel_bytes(const std::string& root = {});
 
 }  // namespace etcd::base

@@ -62,6 +62,14 @@ TEST_F(CgroupLimitsTest, ReadsTheRootIfTheGroupIsNotMounted) {
   EXPECT_EQ(limits().memory_bytes, 7000);
 }
 
+TEST_F(CgroupLimitsTest, FindsTheLimitsAboveAndWithinAContainerInV1) {
+  write("/proc/self/cgroup", "4:memory:/ecs/task/box/system.slice/etcd.service\n");
+  write("/sys/fs/cgroup/memory/memory.stat", "cache 5\nhierarchical_memory_limit 9000\n");
+  EXPECT_EQ(limits().memory_bytes, 9000);
+  write("/sys/fs/cgroup/memory/system.slice/etcd.service/memory.limit_in_bytes", "7000\n");
+  EXPECT_EQ(limits().memory_bytes, 7000);
+}
+
 TEST_F(CgroupLimitsTest, FindsOnlyPositiveLimitsInRandomText) {
   Rng rng(3);
   const auto text = [&] {

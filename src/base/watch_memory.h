@@ -20,7 +20,7 @@ inline bool admits_watch(const MemoryBudget& budget, const NewWatch& watch) {
   constexpr std::size_t kMaxShortKeyBytes = 1024;
   if (watch.watches_of_stream < kGuaranteedWatches && watch.key_bytes <= kMaxShortKeyBytes)
     return true;
-  return !budget.is_spent() && std::cmp_less(watch.bytes_of_all_watches, budget.total() / 4);
+  return std::cmp_less(watch.bytes_of_all_watches, budget.total() / 4);
 }
 
 }  // namespace etcd::base

@@ -183,6 +183,7 @@ Status PeerSide::listen(rpc::HttpHandler pages, std::vector<rpc::Loop*> handshak
   options.max_http_body_bytes = peer::kMaxMessageBytes;
   options.http_idle_timeout_ns = 5 * rpc::kMinute;  // etcd's, on this port
   options.unacknowledged_timeout_ns = rpc::kPeerUnacknowledgedNs;
+  options.limits_unsent = false;  // Members are few, and their streams have limits of their own.
   options.streams_body = peer::Peers::streams_body;
   server_ = std::make_unique<rpc::Server>(
       options, no_services_,

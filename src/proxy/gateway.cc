@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "proxy/timing.h"
+#include "rpc/tcp_options.h"
 
 namespace etcd::proxy {
 
@@ -45,6 +46,7 @@ void Gateway::accept_some() {
   for (int i = 0; i < kMaxAcceptsPerPass; ++i) {
     rpc::Listener::Accepted accepted = listener_.accept(out_of_descriptors);
     if (!accepted.socket.is_open()) break;
+    rpc::limit_unsent(accepted.socket.get());
     connections_.push_front({rpc::socket_channel(std::move(accepted.socket))});
     connect(connections_.begin());
   }

@@ -109,7 +109,7 @@ void KvService::reserve(rpc::UnaryCall call, rpc::MemoryQueue& queue, std::size_
   auto start = [this, call = std::move(call), account, kind = queue.kind(), bytes]() mutable {
     if (call.is_cancelled()) return;
     auto reserved = std::make_unique<rpc::ClientCharge>(kind);
-    reserved->set(account, bytes);
+    reserved->promise(account, bytes);
     range(std::move(call), std::move(reserved));
   };
   queue.must_wait(*account) ? void(queue.wait(account, std::move(start))) : start();

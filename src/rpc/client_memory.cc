@@ -14,22 +14,30 @@ constexpr std::chrono::nanoseconds kMemoryPollInterval = std::chrono::millisecon
 }  // namespace
 
 bool has_free_memory(const Account& account, MemoryKind kind, ConnectionLoad load) {
+  // The count of answers overstates them, since watchers are each charged for events that they
+  // share. So it decides only if the process really has little memory left.
+  if (kind == MemoryKind::kAnswers && account.budget().stays_plentiful()) return true;
   const std::int64_t used = account.budget().used(kind);
   const std::int64_t limit = account.budget().limit(kind);
-  if (account.held(kind) <= limit / 16) {
-    // Watchers are each charged for events that they share.
+  if (account.held(kind) <= limit / 16)
     return used <= limit || (kind == MemoryKind::kAnswers && !account.budget().is_nearly_spent());
-  }
   return used <= (load == ConnectionLoad::kLight ? limit / 4 * 3 : limit / 2);
 }
 
 void ClientCharge::set(const std::shared_ptr<Account>& account, std::size_t bytes) {
   auto before = static_cast<std::int64_t>(std::exchange(bytes_, bytes));
+  if (std::exchange(is_promised_answer_, false)) account_->budget().promise(-before);
   if (account != account_) {
     if (account_ != nullptr) account_->hold(kind_, -std::exchange(before, 0));
     account_ = account;
   }
   if (account_ != nullptr) account_->hold(kind_, static_cast<std::int64_t>(bytes) - before);
+}
+
+void ClientCharge::promise(const std::shared_ptr<Account>& account, std::size_t bytes) {
+  set(account, bytes);
+  is_promised_answer_ = kind_ == MemoryKind::kAnswers;
+  if (is_promised_answer_) account->budget().promise(static_cast<std::int64_t>(bytes));
 }
 
 bool MemoryQueue::must_wait(const Account& account) const {

@@ -50,7 +50,9 @@ class ClientCharge {
   ClientCharge& operator=(const ClientCharge&) = delete;
 
   void set(const std::shared_ptr<Account>& account, std::size_t bytes);
-  // The same for a sum that changes with each call. It is rounded down to 16 KiB, so that most
+  // The same for memory that will be taken later. Call it once, and set() never.
+  void promise(const std::shared_ptr<Account>& account, std::size_t bytes);
+  // Like set(), for a sum that changes with each call. It is rounded down to 16 KiB, so that most
   // calls write to no counter that the threads share.
   void set_roughly(const std::shared_ptr<Account>& account, std::size_t bytes) {
     bytes &= ~((std::size_t{16} << 10) - 1);
@@ -64,6 +66,7 @@ class ClientCharge {
 
  private:
   const MemoryKind kind_;
+  bool is_promised_answer_ = false;
   std::size_t bytes_ = 0;
   std::shared_ptr<Account> account_;
 };

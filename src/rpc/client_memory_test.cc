@@ -24,8 +24,10 @@ constexpr std::size_t kLargeMessage = 500'000;
 class ClientMemoryTest : public ::testing::Test {
  protected:
   struct Remote {
+    explicit Remote(const testing::H2Client::Settings& settings) : h2(settings) {}
+
     Descriptor socket;
-    testing::H2Client h2{{.window_bytes = 1 << 30}};
+    testing::H2Client h2;
     bool speaks_h2 = true;
     bool reads = true;
     bool is_closed = false;
@@ -68,10 +70,11 @@ class ClientMemoryTest : public ::testing::Test {
     }
   }
 
-  Remote& connect(const std::string& host) {
+  Remote& connect(const std::string& host,
+                  const testing::H2Client::Settings& settings = {.window_bytes = 1 << 30}) {
     std::array<int, 2> ends{};
     CHECK(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) == 0);
-    Remote& remote = remotes_.emplace_back();
+    Remote& remote = remotes_.emplace_back(settings);
     remote.socket = Descriptor(ends[0]);
     loop_.post([&] {
       connections_->adopt(socket_channel(Descriptor(ends[1])),
@@ -268,17 +271,72 @@ TEST_F(ClientMemoryTest, ClosesOnlyTheStalledReaderThatHasAnOverdueAnswer) {
   EXPECT_FALSE(other.is_closed);
 }
 
-TEST_F(ClientMemoryTest, ClosesSlowReadersOnlyIfTheProcessReallyLacksMemory) {
-  for (int i = 0; i < 3; ++i) {
-    Remote& slow = connect_h2("10.0.0.1");
-    slow.reads = false;
-    slow.h2.call("/test.T/List", "");
+TEST_F(ClientMemoryTest, ClosesStalledReadersSoonerIfTheProcessReallyLacksMemory) {
+  for (int i = 0; i < 4; ++i) {
+    Remote& stalled = connect_h2("10.0.0.1");
+    stalled.reads = false;
+    stalled.h2.call("/test.T/List", "");
   }
-  run(std::chrono::seconds(1));
+  run(std::chrono::seconds(2));
   EXPECT_EQ(std::ranges::count(remotes_, true, &Remote::is_closed), 0);
   budget_->observe(budget_->total());
   run(std::chrono::milliseconds(200));
   EXPECT_EQ(std::ranges::count(remotes_, true, &Remote::is_closed), 2);
+}
+
+TEST_F(ClientMemoryTest, ClosesNoConnectionThatReads) {
+  std::vector<std::int32_t> lists;
+  for (int i = 0; i < 4; ++i) lists.push_back(connect_h2("10.0.0.1").h2.call("/test.T/List", ""));
+  buffer_.resize(400);  // Each answer takes more than seven seconds.
+  run();
+  budget_->observe(budget_->total());
+  run(std::chrono::seconds(9));
+  for (std::size_t i = 0; i < lists.size(); ++i)
+    EXPECT_EQ(remotes_[i].h2.answer(lists[i]).grpc_status(), "0");
+}
+
+TEST_F(ClientMemoryTest, MakesNoAnswerWaitWhileTheProcessHasMuchMemory) {
+  const auto greedy = std::make_shared<Account>(Client::of("", "10.0.0.3"), 0, budget_);
+  ClientCharge shared_events(MemoryKind::kAnswers);
+  shared_events.set(greedy, 100 * kKindLimit);
+  budget_->observe(budget_->total() / 4);
+  EXPECT_TRUE(has_free_memory(*greedy, MemoryKind::kAnswers));
+  for (const bool is_promise : {false, true}) {
+    ClientCharge more(MemoryKind::kAnswers);
+    const auto bytes = static_cast<std::size_t>(budget_->total() / 4);
+    is_promise ? more.promise(greedy, bytes) : more.set(greedy, bytes);
+    EXPECT_FALSE(has_free_memory(*greedy, MemoryKind::kAnswers));
+    budget_->observe(budget_->total() / 4);
+    EXPECT_EQ(has_free_memory(*greedy, MemoryKind::kAnswers), !is_promise);
+  }
+  EXPECT_TRUE(has_free_memory(*greedy, MemoryKind::kAnswers));
+  budget_->observe(budget_->total() / 2);
+  EXPECT_FALSE(has_free_memory(*greedy, MemoryKind::kAnswers));
+}
+
+TEST_F(ClientMemoryTest, ResetsAStalledStreamOfAWorkingConnectionOnlyIfMemoryIsShort) {
+  Remote& remote = connect("10.0.0.1", {.window_bytes = 65'535, .refill_windows = false});
+  run();
+  remote.h2.open_window(0, 1 << 30);
+  const std::int32_t unread = remote.h2.call("/test.T/List", "");
+  const std::int32_t renewals = remote.h2.open_call("/test.T/Renew");
+  remote.h2.open_window(renewals, 1 << 30);
+  const auto renew_for_a_while = [&] {
+    for (int i = 0; i < 7000; ++i) {
+      remote.h2.send(renewals, testing::framed("lease"), false);
+      run(std::chrono::milliseconds(1));
+    }
+  };
+  budget_->add_waiters(MemoryKind::kAnswers, 1);
+  budget_->observe(budget_->total() / 4);
+  renew_for_a_while();
+  EXPECT_GT(budget_->used(MemoryKind::kAnswers), 2'000'000);
+  budget_->observe(budget_->total() / 2);
+  renew_for_a_while();
+  budget_->add_waiters(MemoryKind::kAnswers, -1);
+  EXPECT_EQ(budget_->used(MemoryKind::kAnswers), 0);
+  EXPECT_EQ(remote.h2.answer(unread).reset, 2U);
+  EXPECT_FALSE(remote.is_closed);
 }
 
 TEST_F(ClientMemoryTest, MakesOneAnswerAtATimeForAConnectionUnderPressure) {

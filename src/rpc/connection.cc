@@ -22,12 +22,17 @@ constexpr int kBatchesAtOnce = 4;  // written to one connection in one pass
 constexpr std::size_t kPiecesAtOnce = 64;
 constexpr std::int64_t kLinger = kSecond;  // for the client to read the last output
 constexpr std::chrono::nanoseconds kReadersInterval = std::chrono::milliseconds(100);
-// A client is slow if it has been behind for kSlowReaderTime with more than a batch unsent, or for
-// kStalledReaderTime with less. It is stalled if it has read nothing for kStalledReaderTime.
-constexpr std::chrono::nanoseconds kSlowReaderTime = std::chrono::milliseconds(500);
+// A client is stalled if it has read nothing for so long, or for the shorter time while the process
+// is about to exceed its budget.
 constexpr std::chrono::nanoseconds kStalledReaderTime = std::chrono::seconds(5);
+constexpr std::chrono::nanoseconds kShortStalledReaderTime = std::chrono::seconds(1);
 constexpr std::int64_t kConnectionBytes = 30'000;  // About what a busy one takes by itself.
 constexpr std::size_t kMinProgressBytes = 4096;  // Answers to pings are not progress.
+
+// Whether other work waits for the memory that unread answers hold.
+bool is_awaited(const base::MemoryBudget& memory) {
+  return memory.has_waiters(MemoryKind::kAnswers) && !memory.is_plentiful();
+}
 
 enum class Opening : std::uint8_t { kTooShort, kHttp1, kHttp2, kNeither };
 
@@ -218,36 +223,45 @@ void Connection::count_answers() {
 
 void Connection::note_backlog() {
   count_answers();
-  if (unsent_bytes() == 0) return behind_since_ns_.reset();
-  if (!behind_since_ns_ || written_bytes_ >= kMinProgressBytes) {
+  const bool was_behind = std::exchange(is_behind_, unsent_bytes() > 0);
+  if (!is_behind_) return;
+  if (!was_behind || written_bytes_ >= kMinProgressBytes) {
     progress_ns_ = shard_.now_ns();
     written_bytes_ = 0;
   }
-  if (!behind_since_ns_) behind_since_ns_ = shard_.now_ns();
   owner_.watch_readers();
 }
 
-bool Connection::is_too_slow() {
+// A connection whose client reads is never closed, however slowly it reads. Neither is one whose
+// answers alone exceed the limit, since its client would only ask for them again.
+bool Connection::must_be_closed() {
   constexpr MemoryKind kAnswers = MemoryKind::kAnswers;
   const base::MemoryBudget& memory = shard_.memory();
   const TurnQueue& turns = protocol_->turns();
   if (turns.account()->held(kAnswers) == 0) return false;
-  const bool has_much = unsent_bytes() > OutputBatch::kFullBytes;
-  const bool is_slow = shard_.now_ns() - behind_since_ns_.value_or(shard_.now_ns()) >=
-                       (has_much ? kSlowReaderTime : kStalledReaderTime).count();
-  if (is_slow && memory.is_nearly_spent() && memory.used(kAnswers) > memory.limit(kAnswers))
-    return true;
-  return is_stalled() && (memory.has_waiters(kAnswers) || turns.has_overdue_answers());
+  const std::chrono::nanoseconds stalled = time_without_progress();
+  const auto of_others = memory.used(kAnswers) - static_cast<std::int64_t>(answers_.bytes());
+  if (memory.is_nearly_spent() && of_others > memory.limit(kAnswers))
+    return stalled >= kShortStalledReaderTime;
+  return stalled >= kStalledReaderTime && (is_awaited(memory) || turns.has_overdue_answers());
 }
 
-// A socket may take nothing for a long time although its client reads, since its buffer is large.
-bool Connection::is_stalled() {
-  if (blocked_ != nullptr && shard_.now_ns() - progress_ns_ >= kSlowReaderTime.count()) {
+// A socket may take nothing for a while although its client reads, since it has a buffer.
+std::chrono::nanoseconds Connection::time_without_progress() {
+  if (blocked_ != nullptr && shard_.now_ns() - progress_ns_ >= kReadersInterval.count()) {
     const std::uint64_t acknowledged = acknowledged_bytes(channel_->fd());
     if (acknowledged != std::exchange(acknowledged_bytes_, acknowledged))
       progress_ns_ = shard_.now_ns();
   }
-  return shard_.now_ns() - progress_ns_ >= kStalledReaderTime.count();
+  return std::chrono::nanoseconds(shard_.now_ns() - progress_ns_);
+}
+
+// If the socket is blocked, every stream waits for that, and the connection is judged as a whole.
+std::size_t Connection::reset_stalled_streams() {
+  if (blocked_ != nullptr || !is_awaited(shard_.memory())) return 0;
+  const std::size_t count = protocol_->reset_stalled_streams(kStalledReaderTime);
+  if (count > 0) note_output();
+  return count;
 }
 
 void Connection::note_output() {
@@ -422,21 +436,26 @@ void Connections::watch_readers() {
   shard_->loop().timers().start(readers_timer_, shard_->now_ns() + kReadersInterval.count());
 }
 
-// A stalled reader goes if other work waits for its memory. If the process is about to exceed its
-// budget, slow readers go too, the one with most output first.
-void Connections::disconnect_slow_readers() {
+// Stalled readers go if their memory is needed, the one with most output first.
+void Connections::disconnect_stalled_readers() {
   std::vector<Connection*> behind;
   for (Connection* one = first_; one != nullptr; one = one->next_) {
-    if (one->behind_since_ns_ && one->protocol_ != nullptr) behind.push_back(one);
+    if (one->is_behind_ && one->protocol_ != nullptr) behind.push_back(one);
   }
   if (!behind.empty()) watch_readers();
   std::ranges::sort(behind, std::greater<>(), &Connection::unsent_bytes);
   std::size_t closed = 0;
   std::string largest;
   for (Connection* one : behind) {
-    if (!one->is_too_slow()) continue;
-    if (closed++ == 0) largest = one->peer_->address;
-    destroy(one);
+    if (one->must_be_closed()) {
+      if (closed++ == 0) largest = one->peer_->address;
+      destroy(one);
+    } else if (const std::size_t streams = one->reset_stalled_streams(); streams > 0) {
+      shard_->logger().warn("reset streams that do not read their answers; memory is short",
+                            {{"streams", streams},
+                             {"remote-addr", one->peer_->address},
+                             {"memory-budget-bytes", shard_->memory().total()}});
+    }
   }
   if (closed == 0) return;
   shard_->logger().warn("closed connections that do not read their answers; memory is short",

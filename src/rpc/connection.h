@@ -6,10 +6,10 @@
 // input, and while the client waits for its turn (turns.h). An idle connection holds no buffers.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -58,8 +58,9 @@ class Connection {
   std::size_t unsent_bytes() const;
   void count_answers();
   void note_backlog();
-  bool is_too_slow();
-  bool is_stalled();
+  bool must_be_closed();
+  std::chrono::nanoseconds time_without_progress();
+  std::size_t reset_stalled_streams();
   bool must_postpone_output() const;
   void write_some();
   bool write_out(OutputBatch& batch);
@@ -93,10 +94,10 @@ class Connection {
   bool is_parked_ = false;                // Until that task runs, epoll reports no input.
 
   ClientCharge answers_{MemoryKind::kAnswers};
-  std::optional<std::int64_t> behind_since_ns_;  // Since then, some output has always waited.
-  std::int64_t progress_ns_ = 0;                 // When the client last took a part of it.
-  std::size_t written_bytes_ = 0;                // Since progress_ns_.
-  std::uint64_t acknowledged_bytes_ = 0;         // By the client's host, at the last look.
+  bool is_behind_ = false;                // Some output waits.
+  std::int64_t progress_ns_ = 0;          // When the client last took a part of it.
+  std::size_t written_bytes_ = 0;         // Since progress_ns_.
+  std::uint64_t acknowledged_bytes_ = 0;  // By the client's host, at the last look.
 
   Timer timer_;
   std::int64_t timer_at_ns_ = kNoDeadline;
@@ -127,7 +128,7 @@ class Connections {
   void flush();
   void read_unread();
   void watch_readers();
-  void disconnect_slow_readers();
+  void disconnect_stalled_readers();
   void destroy(Connection* connection);
 
   std::shared_ptr<Shard> shard_;
@@ -141,7 +142,7 @@ class Connections {
   OutputBatch scratch_;
   std::vector<char> read_buffer_;
   bool draining_ = false;
-  Timer readers_timer_{[this] { disconnect_slow_readers(); }};  // It runs while any is behind.
+  Timer readers_timer_{[this] { disconnect_stalled_readers(); }};  // It runs while any is behind.
 };
 
 }  // namespace etcd::rpc

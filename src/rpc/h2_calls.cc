@@ -172,6 +172,20 @@ void H2Calls::look_at_streams() {
   if (budget_.has_waiting() || has_reservations) look_later();
 }
 
+// Go's client resumes its watches after INTERNAL_ERROR. The stream's H2Closed cancels the call.
+std::size_t H2Calls::reset_stalled_streams(std::chrono::nanoseconds time) {
+  std::size_t count = 0;
+  session_.for_each_stream([&](H2Stream& stream) {
+    if (stream.queued_bytes() <= kShortQueueBytes) return;
+    if (!stream.stalled_since_ns) stream.stalled_since_ns = shard_.now_ns();
+    if (shard_.now_ns() - *stream.stalled_since_ns < time.count()) return;
+    stream.stalled_since_ns.reset();
+    session_.reset(stream, H2Error::kInternalError);
+    ++count;
+  });
+  return count;
+}
+
 void H2Calls::look_later() {
   if (look_ns_ == 0) look_ns_ = later(shard_.now_ns(), kLook);
 }

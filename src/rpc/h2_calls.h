@@ -45,6 +45,7 @@ class H2Calls final : public Protocol {
   std::size_t answer_memory() const override {
     return std::max(session_.held_bytes(), budget_.small_bytes(session_.untold_streams()));
   }
+  std::size_t reset_stalled_streams(std::chrono::nanoseconds time) override;
   // While the socket takes output, window updates must be read: without them answers can't leave.
   bool wants_input(SocketState socket) const override;
   bool is_over() const override { return session_.is_over(); }

@@ -64,6 +64,7 @@ bool blames_the_client(std::uint32_t error) {
 
 void H2Stream::recycle() {
   id_ = 0;
+  stalled_since_ns.reset();
   told_ = refused_ = closed_ = ended_ = answered_ = finished_ = deferred_ = false;
   head_bytes_ = 0;
   head_.clear();
@@ -469,6 +470,7 @@ void H2Session::resume(H2Stream& stream) {
 std::size_t H2Session::read_output(H2Stream& stream, std::size_t most, std::uint32_t& flags) {
   const std::size_t count = std::min(most, stream.output_.size());
   flags |= NGHTTP2_DATA_FLAG_NO_COPY;
+  stream.stalled_since_ns.reset();
   if (count == stream.output_.size() && stream.finished_) {
     flags |= NGHTTP2_DATA_FLAG_EOF;
     if (!stream.lasting_trailers_.empty() || !stream.trailers_.empty()) {

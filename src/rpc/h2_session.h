@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <limits>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -74,6 +75,8 @@ class H2Stream {
   std::uint8_t charged_to = 0;  // which of its accounts
   bool is_slow = false;         // that layer has seen it before
   bool reports_drained = false;
+  // That layer sets it, and the session clears it whenever a part of the answer leaves.
+  std::optional<std::int64_t> stalled_since_ns;
 
  private:
   friend class H2Session;

@@ -64,6 +64,7 @@ struct Options {
   std::int64_t http_idle_timeout_ns = 0;            // HTTP/1.1 keep-alive without a request; 0: none, as on etcd's client ports
   // TCP: output that the other end does not take for so long breaks the connection; 0: clients may pause, as with etcd.
   std::int64_t unacknowledged_timeout_ns = 0;
+  bool limits_unsent = true;                          // See limit_unsent().
   std::chrono::nanoseconds hold_before_serving = {};  // See Server::bind().
   KeepaliveEnforcement keepalive_enforcement = {};
   KeepalivePings keepalive_pings = {};

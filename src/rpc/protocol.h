@@ -6,6 +6,7 @@
 // thread, is announced through the callback given to their constructors.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <string_view>
@@ -39,6 +40,9 @@ class Protocol {
   // Returns the bytes of answers that are not produced yet, and the memory that they take.
   virtual std::size_t unsent_bytes() const = 0;
   virtual std::size_t answer_memory() const = 0;
+  // Resets the streams whose client has let no byte of their answers pass for `time`, although the
+  // connection works. Returns their number. The time counts from an earlier call.
+  virtual std::size_t reset_stalled_streams(std::chrono::nanoseconds /*time*/) { return 0; }
   // False while nothing more should be read, because too much waits already.
   virtual bool wants_input(SocketState socket) const = 0;
   // Nothing more will be sent or received.

@@ -187,6 +187,7 @@ Result<std::string> Server::bind(const std::string& address, Serves serves, std:
   TRY_ASSIGN(Listener listener, Listener::bind(address));
   const std::int64_t unacknowledged_ns = core_->parts->options.unacknowledged_timeout_ns;
   if (unacknowledged_ns != 0) limit_unacknowledged(listener.fd(), unacknowledged_ns);
+  if (core_->parts->options.limits_unsent) limit_unsent(listener.fd());
   TRY(listener.listen());
   std::string bound = listener.address();
   auto socket = std::make_unique<Core::Socket>(std::move(listener), serves, std::move(tls));

@@ -12,6 +12,7 @@ namespace etcd::rpc {
 namespace {
 
 constexpr int kKeepaliveSeconds = 30;
+constexpr int kMaxUnsentBytes = 64 << 10;
 
 }  // namespace
 
@@ -24,6 +25,10 @@ void set_tcp_options(int socket) {
   set_option(socket, SOL_SOCKET, SO_KEEPALIVE, 1);
   set_option(socket, IPPROTO_TCP, TCP_KEEPIDLE, kKeepaliveSeconds);
   set_option(socket, IPPROTO_TCP, TCP_KEEPINTVL, kKeepaliveSeconds);
+}
+
+void limit_unsent(int socket) {
+  set_option(socket, IPPROTO_TCP, TCP_NOTSENT_LOWAT, kMaxUnsentBytes);
 }
 
 void limit_unacknowledged(int socket, std::int64_t time_ns) {

@@ -14,6 +14,10 @@ inline constexpr std::int64_t kPeerUnacknowledgedNs = 20 * kSecond;
 void set_option(int socket, int level, int option, int value);
 // No delays for small packets; an end that has vanished is noticed as soon as Go would notice it.
 void set_tcp_options(int socket);
+// The socket takes no more output while 64 KiB wait that it has not sent. Otherwise a client that
+// does not read would hold up to 4 MiB in the kernel, which the cgroup pays for and the memory
+// budget cannot limit. A listening socket hands it on to its connections.
+void limit_unsent(int socket);
 // Output that is not acknowledged for so long breaks the connection. A listening socket hands it on to its connections (tcp(7)).
 void limit_unacknowledged(int socket, std::int64_t time_ns);
 // Whether the other end's system has answered nothing for so long, though it was tried more than once. Unlike the limit above this spares a process that

@@ -18,4 +18,14 @@ Status set_allocator_control(const char* name, void* value, std::size_t size) {
   return fail(Errc::kIo, std::string(name) + ": " + base::error_text(error));
 }
 
+// The statistics are those of the last change of the epoch.
+std::int64_t allocator_resident_bytes() {
+  std::uint64_t epoch = 1;
+  if (!set_allocator_control("epoch", &epoch, sizeof epoch)) return 0;
+  std::size_t bytes = 0;
+  std::size_t size = sizeof bytes;
+  (void)mallctl("stats.resident", &bytes, &size, nullptr, 0);
+  return static_cast<std::int64_t>(bytes);
+}
+
 }  // namespace etcd::server

@@ -1,6 +1,7 @@
 #include "server/memory_watch.h"
 
 #include <algorithm>
+#include <optional>
 
 #include "base/process_limits.h"
 #include "server/allocator.h"
@@ -22,18 +23,26 @@ std::int64_t MemoryWatch::wanted_total() const {
       std::min<std::uint64_t>(flag_bytes_, base::MemoryBudget::kAmpleBytes));
 }
 
+std::int64_t MemoryWatch::used_bytes() const {
+  const std::optional<std::int64_t> pages = base::private_memory_bytes();
+  return (pages ? *pages : allocator_resident_bytes()) +
+         (counts_kernel_memory_ ? base::cgroup_kernel_bytes() : 0);
+}
+
 // Returns the pause until the next step.
 nanoseconds MemoryWatch::step(nanoseconds now) {
   if (now >= next_limit_check_) {
     next_limit_check_ = now + std::chrono::seconds(10);
     budget_->set_total(wanted_total());
+    const auto limit = base::read_cgroup_limits().memory_bytes;
+    counts_kernel_memory_ = limit && *limit / 2 <= budget_->total();
   }
   // By itself, jemalloc returns free pages only after a delay, and only while the process is busy.
   (void)set_allocator_control("arena.0.decay");
-  budget_->observe(base::private_memory_bytes());
+  budget_->observe(used_bytes());
   if (budget_->is_nearly_spent()) {
     (void)set_allocator_control("arena.0.purge");
-    budget_->observe(base::private_memory_bytes());
+    budget_->observe(used_bytes());
   }
   if (budget_->other() > budget_->total() && now >= next_warning_) {
     next_warning_ = now + std::chrono::minutes(10);

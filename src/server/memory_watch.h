@@ -1,6 +1,6 @@
 // MemoryWatch: the memory budget of the process, and the thread that keeps it up to date.
 //
-// The thread reports the private memory to the budget, has the allocator return free pages, and
+// The thread reports the memory in use to the budget, has the allocator return free pages, and
 // follows a container that is resized. Owner: the server or the gRPC proxy.
 #pragma once
 
@@ -17,7 +17,7 @@ namespace etcd::server {
 class MemoryWatch {
  public:
   // `flag_bytes` is --memory-budget. With 0, the budget is three quarters of the usable memory:
-  // a container also pays for the page cache and for sockets. `logger` must outlive the watch.
+  // a container also pays for the page cache. `logger` must outlive the watch.
   MemoryWatch(std::uint64_t flag_bytes, base::Logger& logger);
 
   const std::shared_ptr<base::MemoryBudget>& budget() const { return budget_; }
@@ -26,11 +26,14 @@ class MemoryWatch {
 
  private:
   std::int64_t wanted_total() const;
+  std::int64_t used_bytes() const;
   std::chrono::nanoseconds step(std::chrono::nanoseconds now);
 
   const std::uint64_t flag_bytes_;
   base::Logger& logger_;
   const std::shared_ptr<base::MemoryBudget> budget_;
+  // Only if the budget stands for the limit of a cgroup. A far larger group holds other programs.
+  bool counts_kernel_memory_ = false;
   std::chrono::nanoseconds next_limit_check_{0};
   std::chrono::nanoseconds next_warning_{0};
   member::StageThread thread_{"memory", base::system_clock()};
