@@ -91,6 +91,7 @@ node::NodeOptions Member::options() {
   options.start.initial_cluster_token = kToken;
   options.start.wal.segment_bytes = profile.segment_bytes;
   options.start.wal.zero_fill_bytes = number() % 2 == 1 ? 16 << 10 : 0;
+  options.start.wal.retries_writes = true;
   options.start.wal.marker_key = 0x5eed + static_cast<std::uint64_t>(number());
   options.start.db.map_bytes = std::uint64_t{256} << 20;
   options.start.db.growth_bytes = 64 << 10;

@@ -114,6 +114,8 @@ class FileSystem {
   virtual Status sync_directory(const std::string& path) = 0;
   // Does not wait: kLocked. Where the file system has no such locks, the lock excludes nothing.
   virtual Result<std::unique_ptr<DirectoryLock>> lock_directory(const std::string& path) = 0;
+  // Counts the writes and allocations that have found no space on the volume of `path`.
+  virtual std::uint64_t space_failures(const std::string& /*path*/) const { return 0; }
 };
 
 // The machine's own file system.

@@ -16,12 +16,16 @@
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
+#include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <system_error>
 
+#include "base/disk_of.h"
 #include "base/file.h"
 #include "base/go_text.h"
+#include "base/optional_calls.h"
 #include "base/system_call.h"
 
 namespace etcd::base {
@@ -47,10 +51,33 @@ class PosixMapping : public Mapping {
   std::size_t reserve_;
 };
 
+// The files of one PosixFileSystem share it. Any thread may call it.
+class SpaceFailures {
+ public:
+  void add(const std::string& path) {
+    const dev_t disk = disk_of(path);
+    const std::lock_guard lock(mutex_);
+    ++by_disk_[disk];
+  }
+  std::uint64_t count(const std::string& path) {
+    const dev_t disk = disk_of(path);
+    const std::lock_guard lock(mutex_);
+    return by_disk_[disk];
+  }
+
+ private:
+  std::mutex mutex_;
+  std::map<dev_t, std::uint64_t> by_disk_;
+};
+
 class PosixFile : public File {
  public:
-  PosixFile(int descriptor, std::string path, bool is_writable)
-      : descriptor_(descriptor), path_(std::move(path)), is_writable_(is_writable) {}
+  PosixFile(int descriptor, std::string path, bool is_writable,
+            std::shared_ptr<SpaceFailures> space_failures)
+      : descriptor_(descriptor),
+        path_(std::move(path)),
+        is_writable_(is_writable),
+        space_failures_(std::move(space_failures)) {}
   ~PosixFile() override { ::close(descriptor_); }
   PosixFile(const PosixFile&) = delete;
   PosixFile& operator=(const PosixFile&) = delete;
@@ -64,7 +91,8 @@ class PosixFile : public File {
   Status keep_writing_back() override { return sync_range(SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE); }
   void forget_cached(std::uint64_t size) override {
     // To the system, a size of 0 means the whole file.
-    if (size > 0) ::posix_fadvise(descriptor_, 0, static_cast<off_t>(size), POSIX_FADV_DONTNEED);
+    if (size > 0 && may_call(OptionalCall::kFadvise))
+      ::posix_fadvise(descriptor_, 0, static_cast<off_t>(size), POSIX_FADV_DONTNEED);
   }
   Status sync() override { return done(retry_interrupted([&] { return ::fsync(descriptor_); }), "fsync"); }
   Status truncate(std::uint64_t size) override;
@@ -85,9 +113,16 @@ class PosixFile : public File {
   // Of the whole file. Where there is no such call, as in sandboxes, it is left to the sync. Any other error may be that of a page that was lost, which no
   // later sync tells of.
   Status sync_range(unsigned flags) {
+    if (!may_call(OptionalCall::kSyncFileRange)) return {};
     const int result = retry_interrupted([&] { return ::sync_file_range(descriptor_, 0, 0, flags); });
     if (result < 0 && (errno == ENOSYS || errno == EPERM || errno == ESPIPE)) return {};
     return done(result, "sync_file_range");
+  }
+
+  Status failed_write(const char* call) const {
+    const Status failed = system_error(call, path_);
+    if (failed.error().code == Errc::kNoSpace) space_failures_->add(path_);
+    return failed;
   }
 
   int try_lease() const;
@@ -96,6 +131,7 @@ class PosixFile : public File {
   int descriptor_;
   std::string path_;
   bool is_writable_;
+  std::shared_ptr<SpaceFailures> space_failures_;
   std::optional<bool> grants_leases_;
 };
 
@@ -154,7 +190,7 @@ Status PosixFile::pwrite(std::uint64_t offset, std::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t n = retry_interrupted(
         [&] { return ::pwrite(descriptor_, bytes.data(), bytes.size(), static_cast<off_t>(offset)); });
-    if (n < 0) return system_error("pwrite", path_);
+    if (n < 0) return failed_write("pwrite");
     offset += static_cast<std::uint64_t>(n);
     bytes.remove_prefix(static_cast<std::size_t>(n));
   }
@@ -179,7 +215,7 @@ Status PosixFile::pwritev(std::uint64_t offset, const std::vector<std::string_vi
     const int count = static_cast<int>(std::min<std::size_t>(rest.size() - next, IOV_MAX));
     const ssize_t n =
         retry_interrupted([&] { return ::pwritev(descriptor_, &rest[next], count, static_cast<off_t>(offset)); });
-    if (n < 0) return system_error("pwritev", path_);
+    if (n < 0) return failed_write("pwritev");
     offset += static_cast<std::uint64_t>(n);
     skip_written(rest, next, static_cast<std::size_t>(n));
   }
@@ -196,7 +232,7 @@ Status PosixFile::allocate(std::uint64_t size) {
   // Only what is new: XFS and ZFS want space for all that is asked for, whether or not it has blocks already.
   const auto begin = static_cast<off_t>(current), length = static_cast<off_t>(size - current);
   if (retry_interrupted([&] { return ::fallocate(descriptor_, 0, begin, length); }) == 0) return {};
-  return lacks_fallocate(errno) ? truncate(size) : system_error("fallocate", path_);
+  return lacks_fallocate(errno) ? truncate(size) : failed_write("fallocate");
 }
 
 Result<std::uint64_t> PosixFile::size() {
@@ -245,7 +281,8 @@ bool PosixFile::grants_leases() {
     return grants_leases_.emplace(false);
   const int unused = ::open(parent_path(path_).c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, kFileMode);
   if (unused < 0) return true;
-  return grants_leases_.emplace(PosixFile(unused, path_, true).try_lease() != EAGAIN);
+  const PosixFile nameless(unused, path_, true, space_failures_);
+  return grants_leases_.emplace(nameless.try_lease() != EAGAIN);
 }
 
 bool PosixFile::is_private() {
@@ -282,6 +319,12 @@ class PosixFileSystem : public FileSystem {
   Status sync_directory(const std::string& path) override;
   Status link(const std::string& from, const std::string& to) override;
   Result<std::unique_ptr<DirectoryLock>> lock_directory(const std::string& path) override;
+  std::uint64_t space_failures(const std::string& path) const override {
+    return space_failures_->count(path);
+  }
+
+ private:
+  const std::shared_ptr<SpaceFailures> space_failures_ = std::make_shared<SpaceFailures>();
 };
 
 int open_flags(OpenMode mode) {
@@ -299,7 +342,7 @@ Result<std::unique_ptr<File>> PosixFileSystem::open(const std::string& path, Ope
   const int descriptor = retry_interrupted([&] { return ::open(path.c_str(), open_flags(mode) | O_CLOEXEC, kFileMode); });
   if (descriptor < 0) return system_error("open", path);
   return std::unique_ptr<File>(
-      std::make_unique<PosixFile>(descriptor, path, mode != OpenMode::kRead));
+      std::make_unique<PosixFile>(descriptor, path, mode != OpenMode::kRead, space_failures_));
 }
 
 Status PosixFileSystem::make_directory(const std::string& path) {

@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -10,6 +9,7 @@
 #include <vector>
 
 #include "base/system_call.h"
+#include "base/volume.h"
 
 namespace etcd::base {
 
@@ -42,9 +42,7 @@ Status allocate_holes_of(int descriptor, const std::string& path) {
   // A failed fallocate keeps what it got, which would be all free space.
   std::uint64_t bytes = 0;
   for (const Hole& hole : holes) bytes += static_cast<std::uint64_t>(hole.length);
-  struct statvfs volume {};
-  if (::fstatvfs(descriptor, &volume) != 0) return system_error("fstatvfs", path);
-  if (bytes > volume.f_bavail * volume.f_frsize) return system_error(ENOSPC, "fallocate", path);
+  if (bytes > free_bytes_in(parent_path(path))) return system_error(ENOSPC, "fallocate", path);
 
   for (const Hole& hole : holes) {
     const int result = retry_interrupted(

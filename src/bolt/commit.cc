@@ -1,6 +1,8 @@
 #include "bolt/commit.h"
 
 #include <algorithm>
+#include <array>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -63,8 +65,21 @@ PageId needed_pages(const WriteTxState& tx, const Meta& newest) {
   return std::max(metas, tx.db.freelist->old_high_water());
 }
 
-Status sync(const Db::State& db) {
-  return db.options.no_sync ? Status() : db.store->file->sync_data();
+// Nothing is known about the file after a failed sync, whatever its error.
+Status sync(Db::State& db) {
+  const Status synced = db.options.no_sync ? Status() : db.store->file->sync_data();
+  if (!synced) db.broken = synced.error();
+  return synced;
+}
+
+// A write that fails may have written a part of the page, and the meta is at its beginning.
+bool may_have_meta(const Db::State& db, const Meta& meta) {
+  std::array<char, kMetaPageBytes> bytes{};
+  const auto got = db.store->file->pread(meta_slot(meta.txid).value * meta.page_size, bytes.data(),
+                                         bytes.size());
+  if (!got) return true;
+  const std::optional<Meta> found = parse_meta({bytes.data(), *got});
+  return found && found->txid == meta.txid;
 }
 
 // Each of our commits has a sum of the root, even if another program has written that page.
@@ -89,7 +104,13 @@ Status settle_found_version(Db::State& db, const Meta& found) {
 Status write_durably(Db::State& db, DirtyPages& pages, const Meta& base, const Meta& meta,
                      const Rest& rest) {
   TRY(settle_found_version(db, base));
-  TRY(pages.write(*db.store->file, rest));
+  const auto between_portions = [&]() -> Status {
+    if (const Status written = db.store->file->write_back(); !written)
+      return fail(db.broken.emplace(written.error()));
+    rest();
+    return {};
+  };
+  TRY(pages.write(*db.store->file, rest ? between_portions : DirtyPages::BetweenPortions()));
   FAILPOINT(beforeSyncDataPages);
   TRY(sync(db));
   FAILPOINT_ERROR(beforeWriteMetaError, Errc::kIo);
@@ -98,7 +119,7 @@ Status write_durably(Db::State& db, DirtyPages& pages, const Meta& base, const M
 
 }  // namespace
 
-Status write_meta(const Db::State& db, const Meta& meta) {
+Status write_meta(Db::State& db, const Meta& meta) {
   const PageId slot = meta_slot(meta.txid);
   TRY(db.store->file->pwrite(slot.value * meta.page_size, meta_page(slot, meta)));
   FAILPOINT(beforeSyncMetaPage);
@@ -129,7 +150,9 @@ Status commit_changes(WriteTxState& tx, CommitTimer* timer, const Rest& rest) {
   TRY(grow_file(db, meta.high_water.value * meta.page_size));
   const CommitTimer::Span writing(timer, &CommitTimer::write_ns);
   if (Status written = write_durably(db, pages, base, meta, rest); !written) {
-    db.broken = written.error();
+    // Without a new meta page, the transaction has only written to free pages.
+    if (written.error().code != Errc::kNoSpace || may_have_meta(db, meta))
+      db.broken = written.error();
     return written;
   }
   auto version = std::make_shared<const Version>(db.store, meta);

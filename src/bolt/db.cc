@@ -121,6 +121,10 @@ Result<std::size_t> Db::read_uncached(std::uint64_t offset, char* out, std::size
   return state_->store->file->pread_uncached(offset, out, size);
 }
 
+bool Db::is_writable() const {
+  return !state_->broken;
+}
+
 // A snapshot has its newest meta in page 0, whatever its transaction id is.
 Result<bool> Db::restore_meta() {
   CHECK(!state_->writing, state_->path);

@@ -10,9 +10,9 @@
 // Invariants: a page visible to the newest version or to a live ReadTx is not written; high_water *
 // page_size <= file size, for both meta pages and every live ReadTx;
 //   free, awaiting and reachable pages are disjoint and together all pages (verify_pages()).
-// Errors: kLocked (another process has the file), kCorrupt, kNoSpace, kIo. After a failed write or
-// sync nothing is known about the file: the
-//   caller must stop the process; the Db refuses further writes.
+// Errors: kLocked (another process has the file), kCorrupt, kNoSpace, kIo. After a failed sync, or
+// a write that has failed for another reason than space, nothing is known about the file: the
+// caller must stop the process; the Db refuses further writes.
 #pragma once
 
 #include <atomic>
@@ -97,6 +97,8 @@ class Db {
   // mapping, begin_write() fails from then on.
   std::uint64_t spare_bytes() const;
   void cut_file(std::uint64_t most);
+  // For the writer. False after an error that has left the file in an unknown state.
+  bool is_writable() const;
   // For the writer, between transactions: replaces Options::growth_bytes.
   void set_growth_bytes(std::uint64_t bytes);
 

@@ -386,6 +386,43 @@ TEST(Db, TakesLessAddressSpaceWhereItIsScarce) {
   expect_sound(*db);
 }
 
+// Each write of a commit fails in turn, after some of its bytes.
+TEST(Db, DropsACommitWhoseWriteFindsNoSpaceUnlessItsMetaMayCount) {
+  for (const std::size_t written_bytes : {0U, 40U, 2000U}) {
+    base::CrashFs disk;
+    const auto db = open(disk);
+    put(*db, "key", "old");
+    for (const bool is_meta : {false, true}) {
+      disk.set_fault_rule([&](const base::FileOperation& call) -> std::optional<base::Fault> {
+        if (call.call != FileCall::kWrite || (call.offset < 2 * 4096) != is_meta) return {};
+        return base::Fault{Errc::kNoSpace, written_bytes};
+      });
+      WriteTx tx = db->begin_write().value();
+      ASSERT_TRUE(tx.bucket("bucket").value()->put("key", "dropped"));
+      EXPECT_EQ(tx.commit().error().code, Errc::kNoSpace);
+      EXPECT_EQ(db->is_writable(), !is_meta || written_bytes < kMetaPageBytes);
+      EXPECT_EQ(get(db->begin_read(), "key"), "old");
+    }
+    if (!db->is_writable()) continue;
+    disk.set_fault_rule({});
+    put(*db, "key", "new");
+    expect_sound(*db);
+  }
+}
+
+TEST(Db, WritesNoMoreAfterASyncHasFoundNoSpace) {
+  base::CrashFs disk;
+  const auto db = open(disk);
+  disk.set_fault_rule([](const base::FileOperation& call) {
+    const bool is_sync = call.call == FileCall::kSyncData;
+    return is_sync ? std::optional(base::Fault{Errc::kNoSpace}) : std::nullopt;
+  });
+  WriteTx tx = db->begin_write().value();
+  ASSERT_TRUE(tx.create_bucket_if_missing("bucket").value()->put("key", "value"));
+  EXPECT_EQ(tx.commit().error().code, Errc::kNoSpace);
+  EXPECT_FALSE(db->is_writable());
+}
+
 TEST(Db, AfterAFailedSyncNothingIsWrittenAnyMore) {
   for (const FileCall call : {FileCall::kSyncData, FileCall::kWrite}) {
     base::CrashFs disk;

@@ -36,14 +36,11 @@ void DirtyPages::copy_moved(std::size_t from, std::size_t to) {
   }
 }
 
-Status DirtyPages::write(base::File& file, const Rest& rest) {
+Status DirtyPages::write(base::File& file, const BetweenPortions& between) {
   std::sort(images_.begin(), images_.end(), [](const Image& a, const Image& b) { return a.id < b.id; });
   for (std::size_t from = 0; from < images_.size();) {
-    if (from > 0) {
-      TRY(file.write_back());
-      rest();
-    }
-    const std::size_t to = rest ? end_of_portion(from) : images_.size();
+    if (from > 0) TRY(between());
+    const std::size_t to = between ? end_of_portion(from) : images_.size();
     copy_moved(from, to);
     while (from < to) {
       TRY_ASSIGN(from, write_neighbours(file, from, to));

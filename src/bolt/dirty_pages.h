@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string_view>
 #include <vector>
@@ -28,9 +29,10 @@ class DirtyPages {
   void add_moved(PageId id, std::string_view pages);
   bool empty() const { return images_.empty(); }
   std::uint64_t bytes() const { return bytes_; }
-  // Writes all images to their places in the file; not durable. With `rest`, the disk gets them in
+  // Writes all images to their places in the file; not durable. With `between`, it writes them in
   // portions.
-  Status write(base::File& file, const Rest& rest = {});
+  using BetweenPortions = std::function<Status()>;
+  Status write(base::File& file, const BetweenPortions& between = {});
   void clear();
 
  private:

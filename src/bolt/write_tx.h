@@ -89,9 +89,9 @@ class WriteTx {
   // Makes the changes durable and visible to begin_read(); blocks for two syncs. The transaction is
   // over either way. `timer`, if there is one, learns how long it took. `rest` is called 31 times
   // at most; a commit with it leaves the end of the file to Db::cut_file().
-  // Errors: kCorrupt, and kNoSpace when the file can't grow, with the Db as before and usable.
-  // After any other error, and after a write that has found the disk full, begin_write() fails, and
-  // the caller must stop the process.
+  // Errors: kCorrupt, and kNoSpace when the file can't grow or a write finds no space, with the Db
+  // as before and usable. After any other error, and after any failed sync, Db::is_writable() is
+  // false, and the caller must stop the process.
   Status commit(CommitTimer* timer = nullptr, const Rest& rest = {});
   void rollback();
 

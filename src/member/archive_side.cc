@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/disk_of.h"
+#include "base/volume.h"
 #include "member/startup.h"
 #include "node/repair/report_damage.h"
 #include "s3/open_archive.h"
@@ -28,10 +29,8 @@ archive::WriterId random_writer_id() {
 }
 
 bool has_free_space_for(const std::string& folder, std::uint64_t bytes) {
-  std::error_code error;
-  const std::filesystem::space_info space = std::filesystem::space(folder, error);
   constexpr std::uint64_t kReserve = std::uint64_t{1} << 30;  // The member itself needs this.
-  return !error && space.available > bytes + kReserve;
+  return base::free_bytes_in(folder) > bytes + kReserve;
 }
 
 }  // namespace

@@ -1,16 +1,12 @@
 #include "member/disk_gauges.h"
 
 #include <algorithm>
-#include <filesystem>
-#include <system_error>
-#include <utility>
-
-#include "base/disk_of.h"
+#include <optional>
 
 namespace etcd::member {
 
-DiskGauges::DiskGauges(datadir::Paths paths, base::Metrics& metrics, base::Clock& clock)
-    : paths_(std::move(paths)), metrics_(metrics), clock_(clock) {
+DiskGauges::DiskGauges(Volumes& volumes, base::Metrics& metrics, base::Clock& clock)
+    : volumes_(volumes), metrics_(metrics), clock_(clock) {
   metrics.gauge_function(
       "etcdpp_wal_write_waiting_seconds",
       "For how long the present write to the WAL has waited for the disk; 0 if there is none.",
@@ -21,17 +17,15 @@ DiskGauges::DiskGauges(datadir::Paths paths, base::Metrics& metrics, base::Clock
 }
 
 void DiskGauges::measure_volumes() {
-  measure(paths_.snap, data_);
-  if (base::disk_of(paths_.wal) != base::disk_of(paths_.snap)) measure(paths_.wal, wal_);
+  measure(volumes_.data(), data_);
+  if (base::Volume* const wal = volumes_.wal()) measure(*wal, wal_);
 }
 
-void DiskGauges::measure(const std::string& path, Volume& volume) {
-  std::error_code error;
-  const std::filesystem::space_info space = std::filesystem::space(path, error);
-  // Some file systems, such as ramfs, have no size.
-  if (error || space.capacity == 0) return;
-  volume.free_bytes = space.available;
-  if (volume.size_bytes.exchange(space.capacity) != 0) return;
+void DiskGauges::measure(base::Volume& measured, Volume& volume) {
+  const std::optional<base::VolumeSpace> space = measured.measure();
+  if (!space) return;
+  volume.free_bytes = space->free_bytes;
+  if (volume.size_bytes.exchange(space->size_bytes) != 0) return;
   // The series appear with their first values, because a 0 would mean that the volume is full.
   const base::Metrics::Labels labels = {{"volume", volume.name}};
   metrics_.gauge_function(

@@ -6,18 +6,17 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
-#include <string>
 
 #include "base/clock.h"
 #include "base/metrics.h"
-#include "datadir/paths.h"
+#include "member/volumes.h"
 
 namespace etcd::member {
 
 class DiskGauges {
  public:
-  // `metrics` and `clock` must outlive it, and `metrics` must not be scraped after it is gone.
-  DiskGauges(datadir::Paths paths, base::Metrics& metrics, base::Clock& clock);
+  // All must outlive it, and `metrics` must not be scraped after it is gone.
+  DiskGauges(Volumes& volumes, base::Metrics& metrics, base::Clock& clock);
 
   // Reads the free space, and may block. The WAL has series of its own only on another volume.
   void measure_volumes();
@@ -29,13 +28,13 @@ class DiskGauges {
 
   struct Volume {
     const char* name;
-    std::atomic<std::uint64_t> free_bytes = 0;
-    std::atomic<std::uint64_t> size_bytes = 0;  // It is 0 until the first measurement.
+    std::atomic<std::int64_t> free_bytes = 0;
+    std::atomic<std::int64_t> size_bytes = 0;  // It is 0 until the first measurement.
   };
 
-  void measure(const std::string& path, Volume& volume);
+  void measure(base::Volume& measured, Volume& volume);
 
-  const datadir::Paths paths_;
+  Volumes& volumes_;
   base::Metrics& metrics_;
   base::Clock& clock_;
   std::atomic<std::int64_t> wal_step_begun_ns_ = kIdle;

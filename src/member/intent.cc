@@ -5,6 +5,7 @@
 #include <functional>
 #include <random>
 
+#include "base/volume.h"
 #include "member/archive_source.h"
 #include "member/lifecycle/wanted_members.h"
 #include "member/room_options.h"
@@ -12,12 +13,6 @@
 namespace etcd::member {
 
 namespace {
-
-// After an error the count is the highest number, and the attempt to write decides.
-std::uint64_t free_bytes_in(const std::string& directory) {
-  std::error_code error;
-  return std::filesystem::space(directory, error).available;
-}
 
 // Only the first member of --initial-cluster restores, as a cluster of one, and the others join it.
 // So no two members can restore different states.
@@ -51,7 +46,7 @@ node::RepairOptions repair_options(const Config& config, base::FileSystem& files
           config.repair.remove_absent_after > Duration(0) || config.lifecycle.shrink_on_stop,
       .is_unwanted = std::bind_front(is_unwanted, std::cref(config), std::ref(files)),
       .process = std::uint64_t{random()} << 32 | random() | 1,
-      .free_bytes = free_bytes_in,
+      .free_bytes = base::free_bytes_in,
       .metrics = &metrics};
   // The leader removes unwanted members even if no other absence is too long.
   const bool has_list = config.lifecycle.shrink_on_stop && !config.lifecycle.flags_dir.empty();

@@ -73,12 +73,12 @@ Status Member::check_data_directory() {
   const datadir::Paths paths = paths_of(config_);
   if (files_.exists(paths.restore_marker()) && !datadir::Staging::can_resume(files_, paths))
     return fail(datadir::broken_restore_error(paths));
-  return inspect_data_dir(config_, files_, logger_);
+  return explain_read_only(inspect_data_dir(config_, files_, logger_), paths);
 }
 
 Status Member::open() {
   try {
-    return open_parts();
+    return explain_read_only(open_parts(), paths_of(config_));
   } catch (const FatalError&) {
     return fail(Errc::kIo, "the member has failed");
   }
@@ -160,6 +160,7 @@ Status Member::open_node(node::NodeOptions options) {
   }
   options.apply.archive = archive_.get();
   node::use_budget(options, process_.memory);
+  volumes_.emplace(paths_of(config_), files_, clock_).configure(options);
   if (config_.repair.checksums == "warn")
     options.start.db.on_mismatch = bolt::log_mismatches(logger_);
   options.transport = &peer_side_.peers();
@@ -194,6 +195,7 @@ base::FileSystem& Member::choose_node_files() {
 Status Member::open_api() {
   api::Options options = api_options(config_);
   options.read_elsewhere = [this](node::Job job) { read_.push(std::move(job)); };
+  options.page_in_elsewhere = [this](node::Job job) { page_in_.push(std::move(job)); };
   options.hash_elsewhere = [this](node::Job job) { hash_.push(std::move(job)); };
   options.verify_elsewhere = [this](node::Job job) { verifier_.inbox().push(std::move(job)); };
   TRY_ASSIGN(const api::Tokens::Options tokens, token_options(config_.security));
@@ -220,9 +222,12 @@ void Member::open_lifecycle(std::string root_password) {
 }
 
 void Member::start() {
-  write_.add([this](std::int64_t now_ns) { return node_->step_replica(now_ns); });
+  write_.add([this](std::int64_t now_ns) {
+    page_faults_.step(*node_, std::chrono::nanoseconds(now_ns));
+    return node_->step_replica(now_ns);
+  });
   write_.add([this](std::int64_t now_ns) { return node_->step_apply(now_ns); });
-  disk_gauges_.emplace(paths_of(config_), metrics_, clock_).measure_volumes();
+  disk_gauges_.emplace(*volumes_, metrics_, clock_).measure_volumes();
   disk_.add([this](std::int64_t) {
     return disk_gauges_->time_wal_step([this] { return node_->step_disk(); });
   });
@@ -238,6 +243,7 @@ void Member::start() {
   for (auto& handshakes : handshakes_) handshakes->start();
   work_.start();
   read_.start();
+  page_in_.start();
   hash_.start();
   verify_.start();
   if (monitors_ && tls_.clients) names_.start();
@@ -311,6 +317,7 @@ void Member::stop_parts() {
   flush_.stop();
   work_.stop();
   read_.stop();
+  page_in_.stop();
   hash_.stop();
   verify_.stop();
   peer_side_.stop();

@@ -26,6 +26,7 @@
 #include "member/lifecycle/peer_scheme.h"
 #include "member/lifecycle/root_user.h"
 #include "member/member_console.h"
+#include "member/page_faults.h"
 #include "member/peer_side.h"
 #include "member/request_log.h"
 #include "member/settings.h"
@@ -34,6 +35,7 @@
 #include "member/tls_side.h"
 #include "member/trace_exporter.h"
 #include "member/unsynced_files.h"
+#include "member/volumes.h"
 #include "member/worker_threads.h"
 #include "member/write_threads.h"
 
@@ -130,7 +132,9 @@ class Member {
   ProcessClock clock_;
   UnsyncedFiles unsynced_files_{files_};  // Only the node uses it: the archive always syncs.
   base::Metrics metrics_;
+  std::optional<Volumes> volumes_;
   std::optional<DiskGauges> disk_gauges_;
+  PageFaults page_faults_;
   std::int64_t next_file_look_ns_ = 0;  // Only the thread `work` uses it.
   TlsSide tls_;
 
@@ -144,6 +148,7 @@ class Member {
   StageThread work_{"work", clock_};
   // A client uses one at a time, so its long reads leave the other to the rest.
   WorkerThreads read_{"read", 2, clock_, Share::kWhole};
+  WorkerThreads page_in_{"page-in", 1, clock_, Share::kWhole};
   WorkerThreads hash_{"hash", base::usable_cores(), clock_};  // For passwords.
   // For signed tokens. They do not wait behind passwords, which take a thousand times as long.
   StageThread verify_{"verify", clock_};

@@ -2,13 +2,11 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <filesystem>
 #include <functional>
 #include <string_view>
 #include <type_traits>
 #include <variant>
 
-#include "base/disk_of.h"
 #include "cluster/learner_limit.h"
 #include "config/build_info.h"
 #include "config/header_trace.h"
@@ -38,32 +36,6 @@ std::uint64_t map_bytes_for(std::int64_t quota_bytes) {
   constexpr std::uint64_t kMost = std::uint64_t{16} * 1024 * kMiB;
   const auto quota = static_cast<std::uint64_t>(quota_bytes);
   return quota_bytes <= 0 || quota >= kMost ? kMost : std::min(quota + quota / 4, kMost);
-}
-
-// A mebibyte of zeros serves a thousand small syncs, and delays one of them about as much as a
-// commit of the db does.
-std::uint64_t zero_fill_bytes_for(const MemberConfig& member) {
-  const std::string& folder = member.wal_dir.empty() ? member.data_dir : member.wal_dir;
-  return !folder.empty() && base::overwrites_in_place(folder) ? kMiB : 0;
-}
-
-// Some file systems, such as ramfs, have no size.
-std::optional<node::VolumeSpace> space_of(const std::string& folder) {
-  std::error_code error;
-  const std::filesystem::space_info space = std::filesystem::space(folder, error);
-  if (error || space.capacity == 0) return std::nullopt;
-  const auto bytes = [](std::uintmax_t count) {
-    return static_cast<std::int64_t>(std::min<std::uintmax_t>(count, INT64_MAX / 8));
-  };
-  return node::VolumeSpace{.free_bytes = bytes(space.available),
-                           .size_bytes = bytes(space.capacity)};
-}
-
-node::SpaceMeter::Options volumes_of(const datadir::Paths& paths) {
-  node::SpaceMeter::Options volumes{.data = std::bind_front(space_of, paths.snap)};
-  if (base::disk_of(paths.wal) != base::disk_of(paths.snap))
-    volumes.wal = std::bind_front(space_of, paths.wal);
-  return volumes;
 }
 
 Result<node::AutoCompactionMode> auto_compaction(const ClusterConfig& config) {
@@ -105,8 +77,6 @@ Result<node::NodeOptions> node_options(const Config& config, base::Metrics& metr
 
   options.start.data_folder = config.member.data_dir;
   options.start.wal_folder = config.member.wal_dir;
-  options.start.wal.zero_fill_bytes = zero_fill_bytes_for(config.member);
-  if (!config.member.data_dir.empty()) options.volumes = volumes_of(options.start.paths());
   options.start.name = config.member.name;
   options.start.initial_cluster_token = config.discovery.endpoints.empty() ? config.cluster.initial_cluster_token : config.discovery.token;
   options.archive_to = config.archive.to;

@@ -58,7 +58,10 @@ void DiskStage::step() {
   const auto is_batch = [](const DiskInput& input) {
     return std::holds_alternative<raft::PersistBatch>(input);
   };
-  if (std::ranges::any_of(drained_, is_batch)) write_batches();
+  if (std::ranges::any_of(drained_, is_batch) && !write_batches()) {
+    waiting_ = std::exchange(drained_, {});
+    return;
+  }
   // Snapshots come last, so that no entry waits for them.
   for (DiskInput& input : drained_) {
     if (auto* flush = std::get_if<WriteFlush>(&input))
@@ -120,17 +123,24 @@ void DiskStage::postpone_from(std::size_t first) {
   }
 }
 
-void DiskStage::write_batches() {
+// Returns false if the WAL has records in memory that it cannot write. Then nothing can be synced,
+// and all inputs have to wait.
+bool DiskStage::write_batches() {
+  if (!write_unwritten()) return false;
   const std::int64_t start_ns = clock_.monotonic_ns();
   slow_disk_.begin(std::chrono::nanoseconds(start_ns));
   for (std::size_t i = 0; i < drained_.size(); ++i) {
     const auto* const batch = std::get_if<raft::PersistBatch>(&drained_[i]);
-    if (batch == nullptr) continue;
+    if (batch == nullptr || batch->number <= appended_batch_) continue;
     if (!prepare(*batch)) {
       postpone_from(i);
       break;
     }
     append(*batch);
+    if (!write_unwritten()) {
+      slow_disk_.end(std::chrono::nanoseconds(clock_.monotonic_ns()), false);
+      return false;
+    }
   }
   metrics_.wal_write_s.observe(seconds_between(start_ns, clock_.monotonic_ns()));
   const bool syncs = std::exchange(must_sync_, false) && !PLANTED(acknowledges_before_fsync);
@@ -139,11 +149,27 @@ void DiskStage::write_batches() {
   FAILPOINT(raftAfterSave);
   wal_bytes_written_.store(wal_->bytes_written(), std::memory_order_relaxed);
   confirm();
+  return true;
+}
+
+// On a file system that copies on write, even a write into allocated blocks may find no space.
+bool DiskStage::write_unwritten() {
+  if (!wal_->has_unwritten()) return true;
+  const auto write = [this] { return wal_->write_unwritten(); };
+  return finds_space(write, "failed to save Raft hard state and entries");
+}
+
+// For the steps around a snapshot, which cannot wait in the middle.
+void DiskStage::must_write(const Status& saved, const char* failure) {
+  if (!wal_->has_unwritten()) return must(saved, failure);
+  must(write_unwritten() ? wal_->sync() : saved, failure);
 }
 
 void DiskStage::append(const raft::PersistBatch& batch) {
   if (batch.snapshot && !PLANTED(leaders_snapshot_is_not_recorded)) begin_log_at(batch);
-  if (!batch.append.empty() || batch.hard_state) must(wal_->save(batch.hard_state, batch.append), "failed to save Raft hard state and entries");
+  const Status saved = wal_->save(batch.hard_state, batch.append);
+  if (!wal_->has_unwritten()) must(saved, "failed to save Raft hard state and entries");
+  appended_batch_ = batch.number;
   must_sync_ = must_sync_ || (batch.must_sync && !(PLANTED(votes_without_fsync) && batch.append.empty()));
 }
 
@@ -161,7 +187,7 @@ void DiskStage::begin_log_at(const raft::PersistBatch& batch) {
   FAILPOINT(raftAfterSaveSnap);
   raft::HardState state = *batch.hard_state;
   state.commit = batch.snapshot->metadata.index;
-  must(wal_->save(state, {}), "failed to save Raft hard state and entries");
+  must_write(wal_->save(state, {}), "failed to save Raft hard state and entries");
   must(wal_->sync(), "failed to sync the WAL");
 }
 
@@ -223,7 +249,7 @@ void DiskStage::record_snapshot(const raft::Snapshot& snapshot, LogIndex db_inde
                                             .conf_state = metadata.conf_state,
                                             .db_index = db_index,
                                             .digest = digest});
-  must(saved, "failed to save Raft snapshot");
+  must_write(saved, "failed to save Raft snapshot");
 }
 
 // The db holds the state of the snapshot, so the log before it is not needed any more. While the db

@@ -73,7 +73,9 @@ class DiskStage {
   bool finds_space(const std::function<Status()>& allocate, const char* failure);
   bool prepare(const raft::PersistBatch& batch);
   void postpone_from(std::size_t first);
-  void write_batches();
+  bool write_batches();
+  bool write_unwritten();
+  void must_write(const Status& saved, const char* failure);
   void append(const raft::PersistBatch& batch);
   void begin_log_at(const raft::PersistBatch& batch);
   void begin_anew(const raft::Snapshot& snapshot);
@@ -99,6 +101,7 @@ class DiskStage {
   bool has_logged_wait_ = false;
   std::atomic<bool> stopping_{false};
   bool must_sync_ = false;
+  std::uint64_t appended_batch_ = 0;  // The WAL has this batch, which may still wait for its sync.
   std::string segment_;      // that the WAL appends to
   LogIndex snapshot_index_;  // of the newest snapshot in the log
   std::atomic<std::uint64_t> wal_bytes_written_{0};

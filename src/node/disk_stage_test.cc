@@ -345,6 +345,48 @@ TEST(DiskStage, WaitsForSpaceUntilItStops) {
   EXPECT_THROW(stage.step(), testing::ProcessEnded);
 }
 
+// As on a file system that copies on write. NFS may have lost earlier writes by then.
+TEST(DiskStage, RepeatsAWriteThatHasFoundNoSpaceOnlyOnALocalDisk) {
+  for (const bool is_local : {true, false}) {
+    base::CrashFs disk;
+    Surroundings around;
+    wal::Options options = kOptions;
+    options.retries_writes = is_local;
+    auto log = wal::Wal::create(disk, kWal, {MemberId(1), ClusterId(1)}, options);
+    std::unique_ptr<DiskStage> stage(new DiskStage(around.stage(disk, std::move(*log), {})));
+    int writes = 0;
+    disk.set_fault_rule([&](const base::FileOperation& operation) {
+      const bool fails = operation.call == base::FileCall::kWrite && ++writes > 1;
+      return fails ? std::optional(base::Fault{Errc::kNoSpace, 100}) : std::nullopt;
+    });
+    for (std::uint64_t index = 1; index <= 3; ++index) {
+      raft::PersistBatch batch;
+      batch.number = index;
+      batch.append = raft::Entries({entry_of(1, index)});
+      batch.must_sync = true;
+      around.inboxes.disk.push(std::move(batch));
+    }
+    if (!is_local) {
+      EXPECT_THROW(stage->step(), testing::ProcessEnded);
+      continue;
+    }
+    stage->step();
+    stage->step();
+    std::vector<ReplicaInput> answers;
+    EXPECT_FALSE(around.inboxes.replica.drain(answers));
+    EXPECT_TRUE(stage->waits_for_space());
+    disk.set_fault_rule({});
+    stage->step();
+    ASSERT_TRUE(around.inboxes.replica.drain(answers));
+    EXPECT_EQ(std::get<raft::Persisted>(answers.back()).batch, 3U);
+    stage.reset();
+    const auto opened = wal::Wal::open(disk, kWal, {}, options);
+    ASSERT_TRUE(opened);
+    EXPECT_EQ(opened->entries.size(), 3U);
+    EXPECT_FALSE(opened->repair);
+  }
+}
+
 TEST(DiskStage, BeginsASegmentOnceAFileFindsSpace) {
   base::CrashFs disk;
   Surroundings around;

@@ -26,11 +26,6 @@ constexpr double kMostPressureOfWaiting = 0.5;
 constexpr std::int64_t kSpaceRetryNs = 500'000'000;
 constexpr std::uint64_t kTightGrowthBytes = std::uint64_t{256} << 10;
 
-// Only this failure leaves the db usable, and may end by itself.
-bool cannot_grow(const Status& committed) {
-  return lacks_space(committed) && committed.error().detail.starts_with("fallocate");
-}
-
 // etcd removes the records of a compaction with several commits. Here each flush removes a part.
 struct CompactionPart {
   explicit CompactionPart(const apply::Flush& flush)
@@ -86,7 +81,8 @@ FlushStage::FlushStage(base::FileSystem& files, std::unique_ptr<bolt::Db> db, Op
                  .clock = clock,
                  .logger = logger,
                  .integrity = outlets_.board.integrity,
-                 .commit = [this](bolt::WriteTx& tx) { return commit_moved_pages(tx); }}),
+                 .commit = [this](bolt::WriteTx& tx) { return commit_moved_pages(tx); },
+                 .reserve = outlets_.reserve}),
       filler_(
           {.budget = outlets_.budget,
            .clock = clock,
@@ -123,12 +119,17 @@ std::int64_t FlushStage::step() {
   return std::min(due.count(), let_go_of_replaced());
 }
 
-// A tight disk has no space for a large step that the db may never use.
+// A tight disk has no space for a large step that the db may never use. And btrfs frees the blocks
+// of a step only when all of them are overwritten or truncated.
 void FlushStage::follow_disk() {
   DiskState& disk = outlets_.board.disk;
   const std::uint64_t usual = options_.db.growth_bytes;
-  db_->set_growth_bytes(disk.is_tight.load() ? std::min(usual, kTightGrowthBytes) : usual);
-  shrinker_.set_disk_is_low(disk.is_low.load());
+  const std::int64_t movable = disk.movable_bytes.load();
+  const bool copies_on_write = movable != DiskState::kUnlimited;
+  const bool grows_little = disk.is_tight.load() || copies_on_write;
+  db_->set_growth_bytes(grows_little ? std::min(usual, kTightGrowthBytes) : usual);
+  shrinker_.set_disk(
+      {.is_low = disk.is_low.load(), .movable_bytes = static_cast<std::uint64_t>(movable)});
   const apply::DbSize size = db_size();
   disk.db_in_use_bytes.store(size.in_use);
   disk.db_free_bytes.store(search_.is_finished()
@@ -166,12 +167,12 @@ bool FlushStage::waits_for_free_pages() const {
 Status FlushStage::commit_with_all_space(const WriteFlush& job) {
   Status done = commit(job);
   // A full disk may have space in the file, in free pages that are not known yet.
-  if (!done && done.error().code == Errc::kNoSpace && !search_.is_finished()) {
+  if (only_lacks_space(done, *db_) && !search_.is_finished()) {
     while (!search_.is_finished()) search_free_pages();
     done = commit(job);
   }
   if (make_room(done, files_, options_.spare_log, logger_)) done = commit(job);
-  if (outlets_.reserve == nullptr || !cannot_grow(done)) return done;
+  if (outlets_.reserve == nullptr || !only_lacks_space(done, *db_)) return done;
   return outlets_.reserve->retry(std::move(done), [&] { return commit(job); });
 }
 
@@ -179,7 +180,7 @@ bool FlushStage::write(WriteFlush& job) {
   if (retry_ns_ != 0 && clock_.monotonic_ns() < retry_ns_ && !stopping_.load()) return false;
   while (waits_for_free_pages()) search_free_pages();
   const Status done = commit_with_all_space(job);
-  if (cannot_grow(done) && !stopping_.load()) {
+  if (only_lacks_space(done, *db_) && !stopping_.load()) {
     if (retry_ns_ == 0)
       logger_.warn("the database waits for disk space", {base::LogField(done.error())});
     retry_ns_ = clock_.monotonic_ns() + kSpaceRetryNs;

@@ -7,7 +7,7 @@
 // stay in apply's tail and go to the new file. Invariant: the file named <snap>/db always holds one
 // whole applied state with its index; FlushDone is sent when the changes of a flush are in it. A
 // write or sync of the db that fails ends the process; a Defragment that fails leaves the old file
-// in place. If the file only cannot grow, the flush waits for space.
+// in place. If a write only finds no space, the flush drops its transaction and waits.
 #pragma once
 
 #include <atomic>

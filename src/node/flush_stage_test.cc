@@ -190,18 +190,29 @@ TEST(FlushStage, CutsTheFileInSlicesWithPausesBetweenThem) {
   EXPECT_GT(cut_ns.size(), 30u);
 }
 
-// As on a file system that copies on write. Nothing can be written to such a db any more.
-TEST(FlushStage, EndsIfAWriteFindsTheDiskFullWhileItGivesSpaceBack) {
+base::CrashFs::FaultRule no_space_for(base::FileCall call) {
+  return [call](const base::FileOperation& operation) {
+    return operation.call == call ? std::optional(base::Fault{Errc::kNoSpace}) : std::nullopt;
+  };
+}
+
+// As on a file system that copies on write.
+TEST(FlushStage, WaitsIfAWriteFindsNoSpaceButEndsIfASyncDoes) {
   SpaceRig rig;
   rig.write(0, 8000, 1, true);
   rig.write(0, 8000, 1, false);
-  rig.write(8000, 9000, 1, true);
   rig.log.logger.on_fatal([] { throw testing::ProcessEnded(); });
-  rig.disk.set_fault_rule([](const base::FileOperation& operation) {
-    const bool writes = operation.call == base::FileCall::kWrite;
-    return writes ? std::optional(base::Fault{Errc::kNoSpace}) : std::nullopt;
-  });
-  EXPECT_THROW(rig.rest(), testing::ProcessEnded);
+  rig.disk.set_fault_rule(no_space_for(base::FileCall::kWrite));
+  rig.write(8000, 9000, 1, true);
+  rig.rest();
+  EXPECT_TRUE(rig.board.disk.flush_waits);
+  rig.disk.set_fault_rule({});
+  rig.rest();
+  EXPECT_FALSE(rig.board.disk.flush_waits);
+  EXPECT_EQ(apply::read_db_meta(*rig.newest)->index, rig.index);
+  EXPECT_TRUE(bolt::check(*rig.newest).clean());
+  rig.disk.set_fault_rule(no_space_for(base::FileCall::kSyncData));
+  EXPECT_THROW(rig.write(0, 10, 1, true), testing::ProcessEnded);
 }
 
 TEST(FlushStage, FlushesBeforeItKnowsTheFreePages) {

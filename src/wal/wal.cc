@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <random>
+#include <utility>
 
 #include "base/check.h"
 #include "base/failpoint.h"
@@ -60,6 +61,11 @@ Status allocate_if_possible(base::File& file, std::uint64_t size) {
   const Status allocated = file.allocate(size);
   if (allocated || allocated.error().code != Errc::kNoSpace) return allocated;
   return file.truncate(before);
+}
+
+// For a step that can be left out. At its quota, btrfs even refuses to truncate a file.
+Status unless_full(const Status& step) {
+  return !step && step.error().code == Errc::kNoSpace ? Status() : step;
 }
 
 Status remove_if_there(FileSystem& files, const std::string& path) {
@@ -171,7 +177,7 @@ template <typename Change>
 Status Wal::guarded(Change change) {
   if (failure_) return fail(*failure_);
   Status status = change();
-  if (!status) failure_ = status.error();
+  if (!status && !std::exchange(may_retry_, false)) failure_ = status.error();
   return status;
 }
 
@@ -180,7 +186,17 @@ Status Wal::append(Fill fill) {
   if (synced_) frames_.append_crc(Marker{marker_key_, offset_}.encode());
   synced_ = false;
   fill();
-  return flush(tail());
+  return flush_tail();
+}
+
+Status Wal::flush_tail() {
+  const Status written = flush(tail());
+  may_retry_ = !written && written.error().code == Errc::kNoSpace && options_.retries_writes;
+  return written;
+}
+
+Status Wal::write_unwritten() {
+  return guarded([&] { return flush_tail(); });
 }
 
 Status Wal::save(const std::optional<raft::HardState>& hard_state, const raft::Entries& entries) {
@@ -209,6 +225,7 @@ Status Wal::save_snapshot(const Snapshot& snapshot) {
 Status Wal::sync() {
   return guarded([&]() -> Status {
     if (synced_) return {};
+    if (has_unwritten()) TRY(flush(tail()));
     fill_ahead();
     FAILPOINT(walBeforeSync);
     TRY(tail().sync_data());
@@ -239,7 +256,7 @@ Status Wal::limit_segments(std::uint64_t bytes) {
     if (segment_bytes_ == options_.segment_bytes)
       return allocate_if_possible(tail(), segment_bytes_);
     TRY_ASSIGN(const std::uint64_t size, tail().size());
-    return tail().truncate(std::min(size, whole_blocks(offset_) + segment_bytes_));
+    return unless_full(tail().truncate(std::min(size, whole_blocks(offset_) + segment_bytes_)));
   });
 }
 
@@ -326,15 +343,20 @@ Status Wal::open_next() {
 
 // Without space for another file, the present segment grows.
 Status Wal::cut_if_possible() {
-  const Status opened = next_ ? Status() : open_next();
-  if (opened) return cut();
-  return opened.error().code == Errc::kNoSpace ? Status() : opened;
+  Status prepared = next_ ? Status() : open_next();
+  if (prepared) prepared = tail().truncate(offset_);
+  return prepared ? continue_in_next() : unless_full(prepared);
 }
 
-// The old segment is durable whole before the new one has a name, and the new one's head before that too. On a full disk there may still be space for
-// what is written next.
 Status Wal::cut() {
   TRY(tail().truncate(offset_));
+  return continue_in_next();
+}
+
+// The old segment is durable whole before the new one has a name, and the new one's head before
+// that too. On a full disk there may still be space for what is written next.
+Status Wal::continue_in_next() {
+  CHECK(!has_unwritten());
   TRY(tail().sync());
   if (!next_) TRY(open_next());
   prepare_failed_ = false;

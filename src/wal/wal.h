@@ -1,13 +1,16 @@
-// Wal: etcd's write-ahead log, the truth about what this member has promised. Opened, appended to, cut into segments, and released from the front.
+// Wal: etcd's write-ahead log, the truth about what this member has promised. Opened, appended to,
+// cut into segments, and released from the front.
 //
 // Owner: one thread at a time (the disk stage). Every call blocks for the disk.
-// Durability: what save() was given is durable once sync() returned success; save_snapshot() syncs by itself. After a failure of one of these three
-// all of them fail: the caller must end the process, since what a failed sync left behind is unknown.
-// Invariants: entries in the file are consecutive, but for a step back that replaces what it overlaps; the segment that is appended to was begun
-// by this implementation and holds zeros behind its last record; a marker stands wherever writing went on after a sync, and only there
-// (docs/decisions/0001-torn-tail-or-damage.md).
-// Format: record.h; Go's etcd 3.6 and 3.7 read what this writes, and the other way round.
-// Errors: those of the file system; kCorrupt for damage.
+// Durability: what save() was given is durable once sync() returned success; save_snapshot() syncs
+// by itself. After a failure of one of these three all of them fail: the caller must end the
+// process, since what a failed sync left behind is unknown. The exception is a write that has only
+// found no space: see has_unwritten(). Invariants: entries in the file are consecutive, but for a
+// step back that replaces what it overlaps; the segment that is appended to was begun by this
+// implementation and holds zeros behind its last record; a marker stands wherever writing went on
+// after a sync, and only there (docs/decisions/0001-torn-tail-or-damage.md). Format: record.h; Go's
+// etcd 3.6 and 3.7 read what this writes, and the other way round. Errors: those of the file
+// system; kCorrupt for damage.
 #pragma once
 
 #include <cstdint>
@@ -35,6 +38,8 @@ struct Options {
   std::uint64_t marker_key = 0;
   // The log writes so many zeros at a time ahead of its records (zero_fill.h). 0: none.
   std::uint64_t zero_fill_bytes = 0;
+  // Whether a write that finds no space may be repeated. See base::is_local().
+  bool retries_writes = false;
 };
 
 // Unsynced writes at the end of the log that a crash had left incomplete, and that were removed when it was opened.
@@ -76,6 +81,12 @@ class Wal {
   Status save_snapshot(const Snapshot& snapshot);
   // Makes everything saved durable; does nothing if it is.
   Status sync();
+
+  // True after save() or save_snapshot() has failed with kNoSpace, but the log keeps the records in
+  // memory. Then call nothing that writes until write_unwritten() has succeeded. It writes the same
+  // bytes to the same place, so the file has a torn tail at worst. It does not sync.
+  bool has_unwritten() const { return !failure_ && !frames_.bytes().empty(); }
+  Status write_unwritten();
 
   // Allocates what a save() or save_snapshot() of so many bytes needs. After kNoSpace the log is as
   // before, and the call may be repeated.
@@ -126,10 +137,12 @@ class Wal {
   void append_hard_state();
   void append_snapshot(const Snapshot& snapshot);
   Status flush(base::File& file);
+  Status flush_tail();
   void fill_ahead();
   Status open_next();
   Status cut_if_possible();
   Status cut();
+  Status continue_in_next();
   Status add_segment(const SegmentName& name);
 
   // Runs `change` unless an earlier one failed, and remembers if it fails.
@@ -153,6 +166,7 @@ class Wal {
   LogIndex last_index_;
   raft::HardState hard_state_;
   std::uint64_t bytes_written_ = 0;
+  bool may_retry_ = false;  // The error of the present call leaves the log usable.
   std::optional<Error> failure_;
 };
 

@@ -19,6 +19,7 @@ struct DiskState {
   std::atomic<bool> is_exhausted{false};
   std::atomic<std::int64_t> usable_bytes{kUnlimited};
   std::atomic<std::int64_t> max_in_flight_bytes{kUnlimited};
+  std::atomic<std::int64_t> movable_bytes{kUnlimited};
 
   // FlushStage writes these.
   std::atomic<std::int64_t> db_in_use_bytes{0};

@@ -44,8 +44,11 @@ bool Reserve::release(std::int64_t bytes) {
   const std::int64_t kept = std::max<std::int64_t>(bytes_ - bytes, 0);
   const auto file = files_.open(path_, base::OpenMode::kReadWrite);
   if (!file && file.error().code == Errc::kNotExist) bytes_ = 0;  // A person has removed it.
-  if (!file || !(*file)->truncate(static_cast<std::uint64_t>(kept))) return false;
-  bytes_ = kept;
+  if (!file) return false;
+  const Status truncated = (*file)->truncate(static_cast<std::uint64_t>(kept));
+  // At its quota, btrfs refuses to truncate a file, but it still removes one.
+  if (!truncated && (!lacks_space(truncated) || !files_.remove(path_))) return false;
+  bytes_ = truncated ? kept : 0;
   return true;
 }
 

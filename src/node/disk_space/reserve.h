@@ -12,11 +12,17 @@
 
 #include "base/file.h"
 #include "base/result.h"
+#include "bolt/db.h"
 
 namespace etcd::node {
 
 inline bool lacks_space(const Status& status) {
   return !status && status.error().code == Errc::kNoSpace;
+}
+
+// True if a commit has failed in a way that leaves the db usable, and that may end by itself.
+inline bool only_lacks_space(const Status& committed, const bolt::Db& db) {
+  return lacks_space(committed) && db.is_writable();
 }
 
 class Reserve {

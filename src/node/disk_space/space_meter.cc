@@ -66,13 +66,13 @@ std::optional<SpaceUse> SpaceMeter::measure(bool wal_waits) const {
   const std::int64_t pages = disk.db_free_bytes.load();
   const auto unapplied = static_cast<std::int64_t>(with_.wal.bytes_written() - applied_bytes_);
   return SpaceUse{
-      .data = {.free_bytes = data->free_bytes + with_.reserve.bytes(),
-               .size_bytes = data->size_bytes},
+      .data = *data,
       .wal = options_.wal ? options_.wal() : std::nullopt,
       .db_in_use_bytes = disk.db_in_use_bytes.load(),
       .db_free_bytes = pages == DiskState::kUnknown ? std::nullopt : std::optional(pages),
       .unflushed_bytes = unapplied + with_.board.tail_bytes.load(),
-      .waits = wal_waits || disk.flush_waits.load()};
+      .waits = wal_waits || disk.flush_waits.load(),
+      .copies_on_write = options_.data_copies_on_write};
 }
 
 // A copy of the data directory may have a reserve without blocks, so each run allocates it anew.
@@ -92,6 +92,7 @@ void SpaceMeter::fit_wal(const SpaceUse& use, bool is_tight) {
   const auto bytes = static_cast<std::uint64_t>(reserve_bytes_of(volume) / 2);
   const Status limited = with_.wal.limit_segments(is_tight ? bytes : UINT64_MAX);
   if (!limited) with_.logger.fatal("failed to sync the WAL", {base::LogField(limited.error())});
+  if (is_tight) options_.on_wal_shortened();
 }
 
 // Only a raft snapshot after the first entry of the newest segment releases all older ones. A purge
@@ -101,7 +102,10 @@ void SpaceMeter::recycle_segments(Duration now) {
   const bool has_released = wal.first_sequence() > purged_below_;
   purged_below_ = wal.first_sequence();
   if (with_.spare_log.empty()) return;
-  if (has_released || level_.is_full) (void)wal::purge_segments(with_.files, with_.spare_log, 1);
+  if (has_released || level_.is_full) {
+    const auto removed = wal::purge_segments(with_.files, with_.spare_log, 1);
+    if (removed && !removed->empty()) options_.on_wal_shortened();
+  }
   const wal::SegmentName newest = wal.newest_segment();
   if (newest.sequence == wal.first_sequence()) return;
   const LogIndex wanted = newest.first_index.next();
@@ -128,6 +132,7 @@ void SpaceMeter::publish(const SpaceUse& use, const SpaceLevel& level) {
   disk.is_exhausted.store(level.is_exhausted);
   disk.usable_bytes.store(level.usable_bytes);
   disk.max_in_flight_bytes.store(level.max_in_flight_bytes);
+  disk.movable_bytes.store(level.movable_bytes.value_or(DiskState::kUnlimited));
 }
 
 }  // namespace etcd::node

@@ -28,8 +28,10 @@ class SpaceMeter {
   // Returns nothing if the volume has no size, or does not answer.
   using Measure = std::function<std::optional<VolumeSpace>()>;
   struct Options {
-    Measure data = {};  // If it is empty, the meter does nothing.
+    Measure data = {};  // It counts the reserve as free. If it is empty, the meter does nothing.
     Measure wal = {};   // It is set if the WAL has a volume of its own.
+    bool data_copies_on_write = false;
+    std::function<void()> on_wal_shortened = [] {};
   };
   // All must outlive the object.
   struct Dependencies {

@@ -28,7 +28,8 @@ SpaceLevel judge_space(const SpaceUse& use, const SpaceLevel& before) {
   const std::int64_t kept = 2 * reserve + use.db_in_use_bytes / 20;
   // Free pages count half, since large records may be unable to use them, and the WAL cannot. While
   // they are unknown, the volume stays as full as it was.
-  const std::int64_t pages = use.db_free_bytes.value_or(before.is_full ? 0 : 2 * kept) / 2;
+  const std::optional<std::int64_t> reusable = use.copies_on_write ? 0 : use.db_free_bytes;
+  const std::int64_t pages = reusable.value_or(before.is_full ? 0 : 2 * kept) / 2;
   // Half of the kept space must be on the volume itself.
   const std::int64_t margin = std::min(free - kept / 2, free + pages - kept);
   const std::int64_t left = free - use.unflushed_bytes;
@@ -39,7 +40,10 @@ SpaceLevel judge_space(const SpaceUse& use, const SpaceLevel& before) {
   level.is_full = before.is_full ? left < kept / 2 + reserve || left + pages < kept + 2 * reserve
                                  : margin < use.unflushed_bytes;
   level.is_exhausted = use.waits || left < (kept - reserve) / 2;
-  level.usable_bytes = std::max<std::int64_t>(left + use.db_free_bytes.value_or(0) / 2, 0);
+  level.usable_bytes = std::max<std::int64_t>(left + reusable.value_or(0) / 2, 0);
+  // Moved pages give their space back only when the file is truncated, and not even then if the
+  // file system has a snapshot. So the shrinker gets a part of what is left, and never the last.
+  if (use.copies_on_write) level.movable_bytes = std::max<std::int64_t>(left - reserve / 4, 0) / 4;
   // Each byte goes to the WAL and to the db, whose pages may be half empty.
   level.max_in_flight_bytes = std::max(margin, reserve) / 4;
   if (use.wal) {

@@ -11,12 +11,11 @@
 #include <cstdint>
 #include <optional>
 
+#include "base/volume.h"
+
 namespace etcd::node {
 
-struct VolumeSpace {
-  std::int64_t free_bytes = 0;
-  std::int64_t size_bytes = 0;
-};
+using base::VolumeSpace;
 
 struct SpaceUse {
   VolumeSpace data;                     // Its free bytes include the reserve file.
@@ -25,6 +24,7 @@ struct SpaceUse {
   std::optional<std::int64_t> db_free_bytes = 0;  // They are unknown for a while after a start.
   std::int64_t unflushed_bytes = 0;               // The db has yet to take them.
   bool waits = false;                             // A write has found no space.
+  bool copies_on_write = false;                   // A write into a free page needs new space.
 };
 
 struct SpaceLevel {
@@ -35,6 +35,7 @@ struct SpaceLevel {
   bool is_exhausted = false;
   std::int64_t usable_bytes = 0;         // A flush can write so much.
   std::int64_t max_in_flight_bytes = 0;  // So many may be on their way to the db without a risk.
+  std::optional<std::int64_t> movable_bytes = {};  // It is set if moving pages takes space.
 };
 
 // Returns the size of the reserve file. The other limits are multiples of it.

@@ -44,6 +44,19 @@ TEST(SpaceRule, CountsFreePagesButOnlyForHalfOfTheKeptSpace) {
   EXPECT_TRUE(judge_space(use, {}).is_full);
 }
 
+TEST(SpaceRule, CountsNoFreePagesIfWritesIntoThemTakeSpace) {
+  SpaceUse use = use_of(100, 3000, 2000);
+  use.db_free_bytes = 500 * kRuleMiB;
+  EXPECT_FALSE(judge_space(use, {}).movable_bytes);
+  use.copies_on_write = true;
+  const SpaceLevel level = judge_space(use, {});
+  EXPECT_TRUE(level.is_full);
+  EXPECT_EQ(level.usable_bytes, 100 * kRuleMiB);
+  EXPECT_EQ(level.movable_bytes, 24 * kRuleMiB);
+  use.data.free_bytes = 4 * kRuleMiB;
+  EXPECT_EQ(judge_space(use, {}).movable_bytes, 0);
+}
+
 TEST(SpaceRule, KeepsTheLevelWhileTheFreePagesAreUnknown) {
   SpaceUse use = use_of(100, 3000, 2000);
   use.db_free_bytes.reset();

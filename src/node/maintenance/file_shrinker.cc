@@ -58,9 +58,12 @@ FileShrinker::Duration FileShrinker::commit_if_due(bolt::Db& db) {
       std::max(committed_ + kShrinkInterval, boundary ? moves_.due() : flushed_ + kShrinkInterval);
   if (now() < due) return due;
   if (!may_shrink(db)) return now() + kShrinkRetry;
-  const Status done = boundary ? move_pages(db, *boundary) : release_end(db);
-  // A file that cannot grow does no harm. A write that finds the disk full does.
-  if (!done && (done.error().code != Errc::kNoSpace || !db.begin_write())) {
+  const auto commit = [&] { return boundary ? move_pages(db, *boundary) : release_end(db); };
+  Status done = commit();
+  // Where even a write into free pages takes space, only this commit gives the space back.
+  if (only_lacks_space(done, db) && space_.moves_take_space() && with_.reserve != nullptr)
+    done = with_.reserve->retry(std::move(done), commit);
+  if (!done && !only_lacks_space(done, db)) {
     report_fatal_damage(with_.integrity, "shrink", done.error());
     with_.logger.fatal("failed to commit to the database", {base::LogField(done.error())});
   }
@@ -72,8 +75,8 @@ FileShrinker::Duration FileShrinker::commit_if_due(bolt::Db& db) {
 Status FileShrinker::move_pages(bolt::Db& db, std::uint64_t boundary) {
   moves_.begin_slice(floor(db));
   const double allowed = moves_.rate() * std::chrono::duration<double>(kShrinkInterval).count();
-  const auto pages =
-      static_cast<std::uint64_t>(std::min(allowed, kMaxMovedBytes)) / kMovedPageBytes;
+  const auto bytes = static_cast<std::uint64_t>(std::min(allowed, kMaxMovedBytes));
+  const std::uint64_t pages = std::min(bytes, space_.movable_bytes()) / kMovedPageBytes;
   TRY_ASSIGN(bolt::WriteTx tx, db.begin_write());
   TRY_ASSIGN(const std::uint64_t found, tx.sink(boundary, pages, place_));
   space_.searched(found, place_.bucket.empty(), now().count());

@@ -3,7 +3,7 @@
 // SpaceKeeper decides which pages move.
 //
 // Owner: FlushStage, which steps it between flushes. A commit that fails ends the process, unless
-// the file only could not grow.
+// it only lacks space.
 #pragma once
 
 #include <chrono>
@@ -15,6 +15,7 @@
 #include "base/log.h"
 #include "base/result.h"
 #include "bolt/db.h"
+#include "node/disk_space/reserve.h"
 #include "node/maintenance/copy_guard.h"
 #include "node/maintenance/io_budget.h"
 #include "node/maintenance/space_keeper.h"
@@ -33,6 +34,7 @@ class FileShrinker {
     Integrity& integrity;
     // Commits a transaction that changes no state, and publishes the new version of the db.
     std::function<Status(bolt::WriteTx& tx)> commit;
+    Reserve* reserve = nullptr;
   };
 
   FileShrinker(const SpaceKeeper::Options& options, Dependencies dependencies);
@@ -45,7 +47,7 @@ class FileShrinker {
   void on_other_commit() { committed_ = now(); }
   // Another file has replaced the db.
   void on_new_db() { place_ = {}; }
-  void set_disk_is_low(bool is_low) { space_.set_disk_is_low(is_low); }
+  void set_disk(const SpaceKeeper::Disk& disk) { space_.set_disk(disk); }
   bool is_near_quota(const bolt::Db& db) const { return space_.is_nearly_full(db.size_bytes()); }
 
  private:

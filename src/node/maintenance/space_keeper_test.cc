@@ -29,6 +29,16 @@ TEST(SpaceKeeper, MovesNothingIfItIsTurnedOff) {
   EXPECT_FALSE(keeper.is_moving());
 }
 
+TEST(SpaceKeeper, ClearsOnlyWhatTheDiskCanSpare) {
+  SpaceKeeper keeper({});
+  keeper.set_disk({.movable_bytes = 8 * kMiB});
+  EXPECT_EQ(keeper.cut(look(400, 100)), 392 * kMiB);
+  keeper.searched(10, true, kSecond);
+  EXPECT_EQ(keeper.cut(look(392, 100)), 384 * kMiB);
+  keeper.set_disk({.movable_bytes = 0});
+  EXPECT_EQ(keeper.cut(look(392, 100)), std::nullopt);
+}
+
 TEST(SpaceKeeper, LeavesSmallDbsAlone) {
   SpaceKeeper keeper({});
   EXPECT_EQ(keeper.cut(look(64, 0)), std::nullopt);

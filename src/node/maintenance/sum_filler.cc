@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "node/disk_space/reserve.h"
 #include "node/repair/report_damage.h"
 
 namespace etcd::node {
@@ -40,7 +41,7 @@ SumFiller::Duration SumFiller::step(bolt::Db& db) {
   if (done.error().code == Errc::kCorrupt) {
     report_damage(with_.integrity, "fill", done.error());
     is_finished_ = true;
-  } else if (done.error().code != Errc::kNoSpace || !db.begin_write()) {
+  } else if (!only_lacks_space(done, db)) {
     with_.logger.fatal("failed to commit to the database", {base::LogField(done.error())});
   }
   return due_;

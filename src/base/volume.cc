@@ -1,0 +1,113 @@
+#include "base/volume.h"
+
+#include <fcntl.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+
+#include "base/disk_of.h"
+#include "base/system_call.h"
+
+namespace etcd::base {
+
+namespace {
+
+constexpr std::int64_t kMebibyte = 1 << 20;
+// ext4 reports so much as unused that even root does not get.
+constexpr std::int64_t kFileSystemsOwnBytes = 16 * kMebibyte;
+// The trial for root's blocks takes all other blocks for a moment, so it waits until few are left.
+constexpr std::int64_t kFewBytes = 512 * kMebibyte;
+// A quota that leaves so much is found again when an allocation fails.
+constexpr std::int64_t kMaxTrialBytes = 1024 * kMebibyte;
+constexpr std::chrono::seconds kMinTrialPause{1};
+
+// Returns how many of the `wanted` bytes a new file gets, and frees them again. Returns nothing if
+// the file system cannot say. The steps grow with the sum, which bounds the error to a quarter.
+std::optional<std::int64_t> try_to_allocate(const std::string& folder, std::int64_t wanted) {
+  const int file = ::open(folder.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+  std::int64_t got = 0;
+  int error = file < 0 ? errno : 0;
+  while (error == 0 && got < wanted) {
+    const std::int64_t step = std::min(std::max(got / 4, kMebibyte / 4), wanted - got);
+    if (retry_interrupted([&] { return ::fallocate(file, 0, got, step); }) != 0) {
+      error = errno;
+    } else {
+      got += step;
+    }
+  }
+  if (file >= 0) ::close(file);
+  if (error != 0 && code_of(error) != Errc::kNoSpace) return std::nullopt;
+  return got;
+}
+
+}  // namespace
+
+std::optional<VolumeSpace> Volume::measure() {
+  const std::lock_guard lock(mutex_);
+  struct statvfs reported {};
+  if (::statvfs(folder_.c_str(), &reported) != 0 || reported.f_blocks == 0) return std::nullopt;
+  const auto bytes = [&](std::uint64_t blocks) {
+    const std::uint64_t block_bytes = std::max<std::uint64_t>(reported.f_frsize, 1);
+    return static_cast<std::int64_t>(std::min(blocks, INT64_MAX / 8 / block_bytes) * block_bytes);
+  };
+  const std::int64_t free = with_blocks_of_root(bytes(reported.f_bavail), bytes(reported.f_bfree));
+  return VolumeSpace{.free_bytes = within_quota(free), .size_bytes = bytes(reported.f_blocks)};
+}
+
+void Volume::note_freed_space() {
+  const std::lock_guard lock(mutex_);
+  if (quota_) tried_at_.reset();
+}
+
+// The file system's options, the user and its namespace decide who gets these blocks.
+std::int64_t Volume::with_blocks_of_root(std::int64_t available_bytes, std::int64_t unused_bytes) {
+  const std::int64_t for_root = unused_bytes - kFileSystemsOwnBytes;
+  const std::int64_t proof = available_bytes + 4 * kMebibyte;
+  if (for_root < proof) return available_bytes;
+  if (!has_blocks_of_root_ && available_bytes < kFewBytes)
+    has_blocks_of_root_ = !copies_on_write(folder_) && try_to_allocate(folder_, proof) == proof;
+  return has_blocks_of_root_.value_or(false) ? for_root : available_bytes;
+}
+
+// A trial asks for half of the reported space at most, and leaves the other half to other programs.
+// In a tmpfs it would take memory.
+std::int64_t Volume::within_quota(std::int64_t reported_bytes) {
+  if (needs_trial(reported_bytes) && !is_in_memory(folder_)) {
+    known_failures_ = files_.space_failures(folder_);
+    const std::int64_t wanted = std::min(reported_bytes / 2, kMaxTrialBytes);
+    const std::int64_t got = try_to_allocate(folder_, wanted).value_or(wanted);
+    quota_ = got < wanted ? std::optional(Quota{got, reported_bytes}) : std::nullopt;
+    tried_at_ = now();
+  }
+  if (!quota_) return reported_bytes;
+  const std::int64_t allocated = quota_->allocated_bytes;
+  return std::clamp(estimate(reported_bytes), allocated / 2, allocated + allocated / 2);
+}
+
+// This holds while nobody writes to the volume outside the quota.
+std::int64_t Volume::estimate(std::int64_t reported_bytes) const {
+  return quota_->allocated_bytes + reported_bytes - quota_->reported_bytes;
+}
+
+// A trial that fails is slow on btrfs. So a change of the quota is looked for more rarely the more
+// space is left.
+bool Volume::needs_trial(std::int64_t reported_bytes) const {
+  if (tried_at_ && now() < *tried_at_ + kMinTrialPause) return false;
+  if (files_.space_failures(folder_) != known_failures_) return true;
+  if (!quota_) return false;
+  if (!tried_at_) return true;
+  const std::int64_t allocated = quota_->allocated_bytes;
+  return std::abs(estimate(reported_bytes) - allocated) > std::max(allocated / 4, kMebibyte) ||
+         now() > *tried_at_ + kMinTrialPause * (2 + allocated / (4 * kMebibyte));
+}
+
+std::uint64_t free_bytes_in(const std::string& folder) {
+  const auto files = posix_file_system();
+  const std::optional<VolumeSpace> space = Volume(folder, *files, system_clock()).measure();
+  return space ? static_cast<std::uint64_t>(space->free_bytes) : UINT64_MAX;
+}
+
+}  // namespace etcd::base
