@@ -17,6 +17,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import disks
+import sandbox
 from page_cache import drop_from_cache, page_out
 from slow_device import device_counts, keep_mounts_private, slow_device
 
@@ -36,6 +37,7 @@ WEAR_SECONDS = 30
 @contextlib.contextmanager
 def on_device(server: Any) -> Iterator[None]:
     keep_mounts_private()
+    server.runner = sandbox.command()
     with slow_device(server.folder, 1, "ext4", has_slow_reads=True):
         server.start()
         try:

@@ -2,8 +2,9 @@
 
 Three members have `--memory-budget` of 256 MiB and the keys of the fairness benchmark. Each load
 begins with a fresh copy of that cluster, and goes to the leader, beside the modest client. A figure
-is the highest RssAnon of any member, sampled every 10 ms. etcd++ also gets each load from ten times
-the connections. Go's etcd has no budget: its load ends early if a member reaches 4 GiB.
+is the highest sum of a member's RssAnon and the buffers of its client sockets, sampled every 10 and
+250 ms. The members run under the system call filter of our unit. etcd++ also gets each load from ten
+times the connections. Go's etcd has no budget: its load ends early if a member reaches 4 GiB.
 """
 
 from __future__ import annotations
@@ -23,6 +24,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import fairness
+import sandbox
 
 MIB = 2**20
 BUDGET_MIB = 256
@@ -159,13 +161,21 @@ class Peak:
     def __init__(self, members: list[Any]) -> None:
         self.members = members
         self.mib = 0.0
+        self.socket_mib = dict.fromkeys(members, 0.0)
+
+    def sample_sockets(self) -> None:
+        """Adds what a cgroup is charged for: received, queued and set aside."""
+        for member in self.members:
+            listing = subprocess.check_output(["ss", "-Htmn", f"sport = :{member.port}"], text=True)
+            sizes = re.findall(r"skmem:\(r(\d+),.*?,f(\d+),w(\d+)", listing)
+            self.socket_mib[member] = sum(int(size) for one in sizes for size in one) / MIB
 
     def sample(self) -> None:
         for member in self.members:
             with contextlib.suppress(OSError):
                 status = pathlib.Path(f"/proc/{member.process.pid}/status").read_text()
                 for kib in re.findall(r"RssAnon:\s*(\d+)", status):
-                    self.mib = max(self.mib, int(kib) / 1024)
+                    self.mib = max(self.mib, int(kib) / 1024 + self.socket_mib[member])
                     if int(kib) / 1024 > GIVE_UP_MIB:
                         member.process.kill()
 
@@ -195,7 +205,11 @@ def run(cluster: Any, names: list[str], factor: int, seconds: float) -> tuple[fl
     start_from_copy(cluster)
     leader, peak = cluster.leader(), Peak(cluster.members)
     failed, predicted = 1, float("nan")
-    with repeating(peak.sample, 0.01), contextlib.suppress(OSError):
+    with (
+        repeating(peak.sample, 0.01),
+        repeating(peak.sample_sockets, 0.25),
+        contextlib.suppress(OSError),
+    ):
         with contextlib.ExitStack() as loads:
             for start in [load(cluster, name, factor) for name in names]:
                 loads.enter_context(start)
@@ -217,6 +231,7 @@ def memory_group(cluster: Any, options: argparse.Namespace) -> dict[str, float]:
     for member in cluster.members:
         member.stop()
         shutil.copytree(member.folder, f"{member.folder}.copy")
+        member.runner = sandbox.command()
         member.flags += [f"--memory-budget={BUDGET_MIB * MIB}"] if has_budget else []
     figures: dict[str, float] = {}
     failed = 0

@@ -7,12 +7,14 @@ import re
 from pathlib import Path
 
 import pytest
+from harness import sandbox
 from harness.client import encoded
 from harness.cluster import Cluster
 from harness.disk import LoopDisk
 from harness.host import Host
 from harness.page_cache import page_out
 from harness.shell import Shell
+from harness.system import run
 
 pytestmark = pytest.mark.cluster(restarts=False)
 
@@ -52,9 +54,15 @@ def read_bytes(pid: int) -> int:
     return int(re.findall(r"^read_bytes: (\d+)", Path(f"/proc/{pid}/io").read_text(), re.MULTILINE)[0])
 
 
-@pytest.fixture
-def host(cluster: Cluster, loop_disk: LoopDisk, ours: Path) -> Host:
+@pytest.fixture(params=["hints work", "hints do nothing"])
+def host(request: pytest.FixtureRequest, cluster: Cluster, loop_disk: LoopDisk, ours: Path) -> Host:
+    """Without hints and read-ahead, only a read brings a page into memory, as on ZFS."""
     host = cluster.new_host(ours, loop_disk)
+    if request.param == "hints do nothing":
+        usual = Shell(host)(f"blockdev --getra {loop_disk.device}")
+        request.addfinalizer(lambda: run("blockdev", "--setra", usual, loop_disk.device))
+        run("blockdev", "--setra", "0", loop_disk.device)
+        host.sandbox = sandbox.command(ignores_read_hints=True)
     cluster.bootstrap_on([host])
     numbers = [number * 1009 % KEYS for number in range(KEYS)]
     for first in range(0, KEYS, 100):
@@ -73,8 +81,8 @@ def test_reads_cold_values_without_a_stall_of_loops_or_apply(host: Host, kind: s
     assert host.service.process
     pid, sh = host.service.process.pid, Shell(host)
     page_out(pid, host.disk.db)
-    # The first miss is a page fault, which each loop notices at the end of a later pass.
-    sh("etcdctl get k0001; sleep 0.1; for _ in 1 2 3 4; do etcdctl get a; done")
+    # The first miss is a page fault, which the member notices at its next tick.
+    sh("etcdctl get k0001; sleep 0.5")
     page_out(pid, host.disk.db)
     faults, before = major_faults(pid), read_bytes(pid)
     printed = re.findall(r"^k(\d+)\n(<.*)", sh(READS[kind]), re.MULTILINE)

@@ -13,13 +13,20 @@ from harness import members
 from harness.client import Json, encoded, request
 from harness.cluster import Cluster
 from harness.host import Host
-from harness.system import NoAnswer, eventually, run
+from harness.system import NoAnswer, eventually
 
 pytestmark = pytest.mark.cluster(restarts=False)
 
 NO_SPACE = "database space exceeded"
 FULL_DISKS = {"memberID": str(0xD15C), "alarm": "NOSPACE"}
 HISTORY = "0"  # The client's own keys begin at 1.
+
+
+@pytest.fixture(autouse=True, params=["tmpfs", pytest.param("btrfs", marks=pytest.mark.slow)])
+def disk_kind(request: pytest.FixtureRequest, cluster: Cluster) -> None:
+    cluster.disk_kind = request.param
+    if request.param == "btrfs":
+        request.getfixturevalue("btrfs")
 
 
 def call(host: Host, path: str, body: Json) -> Json:
@@ -121,7 +128,7 @@ def test_keeps_the_alarm_over_a_restart_and_go_opens_the_short_wal(
     assert alarms(cluster, m1) == [FULL_DISKS]
     m1.crash()
     assert len(m1.disk.segments()) <= 2
-    run("mount", "-o", "remount,size=500m", m1.disk.data)
+    m1.disk.enlarge(m1.disk.data, 500)
     m1.program = theirs
     m1.start()
     cluster.client.expect(m1)
@@ -199,11 +206,11 @@ def test_owns_the_space_of_sparse_files(
 
 def test_keeps_all_segments_if_told_so(cluster: Cluster, ours: Path) -> None:
     disk = cluster.new_disk(has_wal_dir=True, size_mib=100)
-    run("mount", "-o", "remount,size=400m", disk.data)
+    disk.enlarge(disk.data, 400)
     (m1,) = cluster.bootstrap_on([cluster.new_host(ours, disk)], MAX_WALS="0")
     put_until_refused(m1)
     assert disk.segments()[0].name.startswith("0" * 16)
-    run("mount", "-o", "remount,size=400m", disk.volumes[1])
+    disk.enlarge(disk.volumes[1], 400)
     cluster.client.write(m1)
 
 
@@ -252,7 +259,7 @@ def test_lets_a_person_end_the_alarm_after_a_short_spike(cluster: Cluster, ours:
         time.sleep(0.5)
     eventually("the alarm is up", lambda: alarms(cluster, m1) == [FULL_DISKS])
     m1.disk.fill()
-    run("mount", "-o", "remount,size=438m", m1.disk.data)  # Above the kept space, but not by 32 MiB.
+    m1.disk.enlarge(m1.disk.data, 438)  # Above the kept space, but not by 32 MiB.
     time.sleep(2)
     assert alarms(cluster, m1) == [FULL_DISKS]
     m1.run("etcdctl", "alarm", "disarm")

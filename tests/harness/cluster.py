@@ -29,6 +29,7 @@ class Cluster:
         self.certificate, self.key = work / "tls.crt", work / "tls.key"
         self.settings = {"BCRYPT_COST": "4"}
         self.hosts: list[Host] = []
+        self.disk_kind = "tmpfs"  # Or "btrfs", for the disks that have a size.
         self.disk_numbers = itertools.count(1)
         self.network = Network()
         self.client = Client(self.set_up_tls() if tls else None)
@@ -52,7 +53,7 @@ class Cluster:
 
     def new_disk(self, *, has_wal_dir: bool = False, size_mib: int = 0) -> Disk:
         root = self.work / f"disk{next(self.disk_numbers)}"
-        return Disk(root, has_wal_dir=has_wal_dir, size_mib=size_mib)
+        return Disk(root, has_wal_dir=has_wal_dir, size_mib=size_mib, kind=self.disk_kind)
 
     def copy_disk(self, disk: Disk) -> Disk:
         copy = self.new_disk(has_wal_dir=disk.has_wal_dir, size_mib=disk.size_mib)
@@ -145,3 +146,5 @@ class Cluster:
         for mount in reversed(mounts):
             if Path(mount).is_relative_to(self.work):
                 run("umount", "--lazy", mount)
+        refused = [host.name for host in self.hosts if host.has_made_a_refused_call()]
+        assert not refused, f"the unit's system call filter has ended {refused}"

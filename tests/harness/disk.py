@@ -4,13 +4,18 @@ from __future__ import annotations
 
 import os
 import shutil
+import subprocess
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 from typing import BinaryIO
 
 from harness.system import eventually, run
+
+BLOCK_BYTES = 4096
+MIN_USUAL_BTRFS_MIB = 200
+BTRFS_OWN_MIB = 14  # Its first metadata takes so much.
 
 
 def mount_tmpfs(directory: Path) -> None:
@@ -20,25 +25,49 @@ def mount_tmpfs(directory: Path) -> None:
 
 def take_free_space(volume: Path, ballast: BinaryIO) -> bool:
     """Whether the volume is full afterwards. The member may take or free space meanwhile."""
-    with suppress(OSError):
-        end = ballast.seek(0, os.SEEK_END)
-        os.posix_fallocate(ballast.fileno(), end, shutil.disk_usage(volume).free)
-    return shutil.disk_usage(volume).free == 0
+    size = shutil.disk_usage(volume).free
+    while size >= BLOCK_BYTES:  # btrfs gives less than it reports, and all or nothing.
+        try:
+            os.posix_fallocate(ballast.fileno(), ballast.seek(0, os.SEEK_END), size)
+            return shutil.disk_usage(volume).free == 0
+        except OSError:
+            size //= 2
+    return True
+
+
+def mount_btrfs(volume: Path, size_mib: int) -> None:
+    """Its image lies beside it. A usual btrfs needs more than 100 MiB, so a small one is mixed."""
+    image = volume.with_suffix(".image")
+    run("truncate", "--size=2G", image)
+    layout = ["--mixed"] if size_mib < MIN_USUAL_BTRFS_MIB else ["--metadata=single"]
+    run("mkfs.btrfs", "-q", *layout, f"--byte-count={size_mib + BTRFS_OWN_MIB}M", image)
+    run("mount", "-o", "loop", image, volume)
+    volume.chmod(0o700)
 
 
 class Disk:
-    """The volumes `data` and `log` below one root. With a size, each is a tmpfs of that size."""
+    """The volumes `data` and `log` below one root. With a size, each is a file system of its own."""
 
-    def __init__(self, root: Path, *, has_wal_dir: bool = False, size_mib: int = 0) -> None:
-        self.root, self.has_wal_dir, self.size_mib = root, has_wal_dir, size_mib
+    def __init__(
+        self, root: Path, *, has_wal_dir: bool = False, size_mib: int = 0, kind: str = "tmpfs"
+    ) -> None:
+        self.root, self.has_wal_dir, self.size_mib, self.kind = root, has_wal_dir, size_mib, kind
         self.data = root / "data"
         self.db = self.data / "member/snap/db"
         self.wal = root / "log/wal" if has_wal_dir else self.data / "member/wal"
         self.volumes = [self.data, root / "log"] if has_wal_dir else [self.data]
         for volume in self.volumes:
             volume.mkdir(mode=0o700, parents=True)
-            if size_mib:
+            if size_mib and kind == "btrfs":
+                mount_btrfs(volume, size_mib)
+            elif size_mib:
                 run("mount", "-t", "tmpfs", "-o", f"size={size_mib}m,mode=700", "disk", volume)
+
+    def enlarge(self, volume: Path, size_mib: int) -> None:
+        if self.kind == "btrfs":
+            run("btrfs", "filesystem", "resize", f"{size_mib + BTRFS_OWN_MIB}M", volume)
+        else:
+            run("mount", "-o", f"remount,size={size_mib}m", volume)
 
     def segments(self) -> list[Path]:
         try:
@@ -74,15 +103,16 @@ class Disk:
 
 
 class LoopDisk(Disk):
-    """An ext4 file system on a loop device, which can be frozen. Its image lies beside `root`."""
+    """A file system on a loop device, which can be frozen. Its image lies beside `root`."""
 
-    def __init__(self, root: Path) -> None:
+    def __init__(self, root: Path, mkfs: str = "mkfs.ext4", size: str = "1G") -> None:
         image = root.with_suffix(".image")
         root.mkdir()
-        run("truncate", "--size=1G", image)
-        run("mkfs.ext4", "-q", image)
+        run("truncate", f"--size={size}", image)
+        run(mkfs, "-q", image)
         run("mount", "-o", "loop", image, root)
         super().__init__(root)
+        self.device = subprocess.check_output(["findmnt", "-no", "SOURCE", root], text=True).strip()
 
     @contextmanager
     def frozen(self) -> Iterator[None]:

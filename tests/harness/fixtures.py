@@ -60,10 +60,22 @@ def cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
 
 
 @pytest.fixture
-def loop_disk(cluster: Cluster) -> LoopDisk:
+def loop_devices(cluster: Cluster) -> None:
+    """Prepares the cluster's directory for images."""
     if subprocess.run(["losetup", "--find"], check=False, capture_output=True).returncode != 0:
         pytest.skip("needs a loop device")
     mount_tmpfs(cluster.work)
+
+
+@pytest.fixture
+def btrfs(loop_devices: None) -> None:
+    subprocess.run("modprobe btrfs", shell=True, check=False, capture_output=True)
+    if "btrfs" not in Path("/proc/filesystems").read_text():
+        pytest.skip("needs a kernel with btrfs")
+
+
+@pytest.fixture
+def loop_disk(cluster: Cluster, loop_devices: None) -> LoopDisk:
     return LoopDisk(cluster.work / "loop")
 
 

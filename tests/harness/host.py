@@ -8,6 +8,7 @@ import subprocess
 from collections.abc import Iterable
 from pathlib import Path
 
+from harness import sandbox
 from harness.disk import Disk
 from harness.network import CLIENT_PORT, METRICS_PORT, PEER_PORT, address
 from harness.service import Service
@@ -40,6 +41,8 @@ class Host:
         self.variables = {"PATH": os.environ["PATH"], "ETCDCTL_ENDPOINTS": self.client_url}
         self.flags: list[str] = []
         self.wrapper: list[str] = []  # A command that execs the server, such as setpriv.
+        self.sandbox = sandbox.command()  # It follows the wrapper.
+        self.processes: list[subprocess.Popen[bytes]] = []  # Those of all starts.
         self.started: list[Path] = []  # The program of each start.
         self.log_offset = 0  # Where the lines of the latest start begin.
         self.service = Service(self.spawn, restarts=restarts)
@@ -117,14 +120,19 @@ class Host:
         self.started.append(self.program)
         with self.log.open("ab") as log:
             self.log_offset = log.tell()
-            return subprocess.Popen(
-                self.command(*self.wrapper, self.started[-1], *self.flags),
+            process = subprocess.Popen(
+                self.command(*self.wrapper, *self.sandbox, self.started[-1], *self.flags),
                 env={"PATH": os.environ["PATH"], **variables},
                 cwd=self.root,
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
             )
+        self.processes.append(process)
+        return process
+
+    def has_made_a_refused_call(self) -> bool:
+        return any(process.poll() == -signal.SIGSYS for process in self.processes)
 
     def start(self) -> None:
         self.service.start()

@@ -85,7 +85,7 @@ def test_keeps_entries_for_a_follower_as_far_as_they_fit(cluster: Cluster, ours:
 
 
 def test_sends_whole_lists_to_slow_json_readers(cluster: Cluster, ours: Path) -> None:
-    """The lists exceed the budget. More readers would bring the member near it, and be closed."""
+    """The lists exceed the budget."""
     [host] = cluster.bootstrap(ours, MEMORY_BUDGET=str(BUDGET))
     for number in range(10):
         put_large(host, f"a{number}")
@@ -96,6 +96,30 @@ def test_sends_whole_lists_to_slow_json_readers(cluster: Cluster, ours: Path) ->
     sizes = sh("cat sizes").split()
     assert sizes == [sizes[0]] * 12
     assert int(sizes[0]) > 13_000_000
+
+
+def test_leaves_little_in_the_sockets_of_clients_that_do_not_read(
+    cluster: Cluster, ours: Path
+) -> None:
+    [host] = cluster.bootstrap(ours)
+    for number in range(10):
+        put_large(host, f"a{number}")
+    sh = Shell(host)
+    request = json.dumps({"key": encoded(b"a"), "range_end": encoded(b"b")})
+    with sh.background(f"curl -s -d '{request}' {host.client_url}/v3/kv/range | sleep 30"):
+        unsent = sh("sleep 2; ss -Htn state established '( sport = :2379 )'").split()[1::4]
+    assert 0 < max(map(int, unsent)) < 200_000
+
+
+def test_counts_the_sockets_of_its_container(cluster: Cluster, ours: Path) -> None:
+    host = cluster.new_host(ours)
+    files = f"{CONTAINERS['v2']}; printf 'file 999999999\\nsock {100 * MIB}\\n' >memory.stat"
+    limit = f"mount -t tmpfs limits /sys/fs/cgroup && (cd /sys/fs/cgroup; {files})"
+    host.wrapper = ["unshare", "--mount", "sh", "-c", limit + ' && exec "$@"', "sh"]
+    cluster.bootstrap_on([host])
+    _, metrics = cluster.client.monitor_page(host, "/metrics")
+    other = re.findall(r'^etcdpp_memory_used_bytes{kind="other"} (.*)', metrics, re.MULTILINE)
+    assert 100 * MIB < float(other[0]) < 150 * MIB
 
 
 # Each is a Txn with a put, and then a range of one large value or of all ten.
@@ -130,7 +154,7 @@ def test_proxy_keeps_its_budget_beside_slow_readers(cluster: Cluster, ours: Path
         request = b"\n\x01a\x12\x02b" + bytes([number])
         (host.root / f"list{number}").write_bytes(b"\0" + len(request).to_bytes(4) + request)
     sh = Shell(host)
-    flags = f"--endpoints {host.client_url} --listen-addr {PROXY} --memory-budget {BUDGET}"
+    flags = f"--endpoints {host.client_url} --listen-addr {PROXY} --memory-budget 128Mi"
     grpc = "--http2-prior-knowledge -H content-type:application/grpc --data-binary @$file"
     reader = f"curl -s {grpc} {PROXY}/etcdserverpb.KV/Range | (sleep 2; wc -c >>sizes)"
     with sh.background(f"etcd grpc-proxy start {flags}") as proxy:

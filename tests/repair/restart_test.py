@@ -71,7 +71,7 @@ def test_keeps_a_replaced_or_deleted_program(cluster: Cluster, host: Host) -> No
 def test_keeps_a_piped_config(cluster: Cluster, host: Host) -> None:
     write_config(host, host.data_dir)
     host.settings_file.write_text("")
-    host.wrapper = ["bash", "-c", 'exec "$0" --config-file <(cat config)']
+    host.wrapper = ["bash", "-c", 'exec "$0" "$@" --config-file <(cat config)']
     host.start()
     restart_by_damage(cluster, host)
     restart_by_damage(cluster, host)
