@@ -120,7 +120,7 @@ Result<ReceivedDb> open_received_db(base::FileSystem& files, const std::string& 
 
 // The WAL's snapshot record is durable, and the db that it asks for is found under its own name before the rename and as
 // "db" after it: a crash on either side starts with the right one. The old file lives on as long as somebody reads it.
-Result<ReceivedDb> install_received_db(const InstallInput& input, ReceivedDb received) {
+Result<ReceivedDb> install_received_db(const InstallInput& input, ReceivedDb&& received) {
   const std::string path = received_db_path(input.snap_folder, input.metadata.index);
   if (!received.db) {
     TRY_ASSIGN(received,
@@ -131,7 +131,7 @@ Result<ReceivedDb> install_received_db(const InstallInput& input, ReceivedDb rec
     TRY_ASSIGN(received.state, input.load(received.db->begin_read()));
   }
   input.log.info("applySnapshot: opened snapshot backend");
-  return received;
+  return std::move(received);
 }
 
 // Nothing is written on the way, so no transaction can carry the old index into the new db: that comes with the first

@@ -83,7 +83,7 @@ struct InstallInput {
 // keep what they need of it. Up to the rename nothing has been touched; after an error past it the
 // process must stop, and its next start completes the installation. Errors: kNotExist (no received
 // db), and those of open_received_db().
-Result<ReceivedDb> install_received_db(const InstallInput& input, ReceivedDb received = {});
+Result<ReceivedDb> install_received_db(const InstallInput& input, ReceivedDb&& received = {});
 
 // Second: `machine` takes over the state of the new db; the caller publishes it and then tells
 // raft, peers and waiters. raft goes on behind metadata.index, which is above the machine's log

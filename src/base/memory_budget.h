@@ -67,6 +67,7 @@ class MemoryBudget {
   // True if the process really has three quarters of its budget. The counts may overstate that,
   // since several clients are each charged for bytes that they share.
   bool is_nearly_spent() const { return private_.load(kRelaxed) > total() / 4 * 3; }
+  bool is_exceeded() const { return private_.load(kRelaxed) > total(); }
   // True if the process is known to have less than half of its budget.
   bool is_plentiful() const { return is_plentiful_with(0); }
   // The same with the answers that no observation has shown yet: those that were counted since the

@@ -20,7 +20,7 @@ struct CallTrial {
 };
 
 // The index is the OptionalCall.
-constexpr std::array<CallTrial, 5> kCallTrials = {{
+constexpr std::array<CallTrial, 6> kCallTrials = {{
     {{"fadvise64", "snapshots and copies push the database out of the page cache"},
      [] { return ::posix_fadvise(-1, 0, 0, POSIX_FADV_DONTNEED) == EBADF; }},
     {{"getrusage", "a read of data that is not in memory may delay other clients"},
@@ -28,6 +28,8 @@ constexpr std::array<CallTrial, 5> kCallTrials = {{
        rusage usage{};
        return ::getrusage(RUSAGE_SELF, &usage) == 0;
      }},
+    {{"memfd_create", "the member exits instead of restarting itself, and has no heap profile"},
+     [] { return ::memfd_create("trial", MFD_CLOEXEC) >= 0; }},
     {{"mincore", "a read of data that is not in memory delays other clients"},
      [] {
        unsigned char state = 0;

@@ -1,4 +1,4 @@
-// The system calls that only make the programs faster, and that Go's etcd does not make.
+// The system calls that the programs can do without, and that Go's etcd does not make.
 //
 // A unit that was written for Go's etcd may end the process at any of them. So the first question
 // tries them all in a child process (refused_calls.h), and callers leave out those that are
@@ -14,6 +14,7 @@ namespace etcd::base {
 enum class OptionalCall : std::uint8_t {
   kFadvise,
   kGetrusage,
+  kMemfdCreate,
   kMincore,
   kSetpriority,
   kSyncFileRange,

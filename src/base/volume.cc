@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
+#include <fstream>
 
 #include "base/disk_of.h"
 #include "base/system_call.h"
@@ -18,8 +19,6 @@ namespace {
 constexpr std::int64_t kMebibyte = 1 << 20;
 // ext4 reports so much as unused that even root does not get.
 constexpr std::int64_t kFileSystemsOwnBytes = 16 * kMebibyte;
-// The trial for root's blocks takes all other blocks for a moment, so it waits until few are left.
-constexpr std::int64_t kFewBytes = 512 * kMebibyte;
 // A quota that leaves so much is found again when an allocation fails.
 constexpr std::int64_t kMaxTrialBytes = 1024 * kMebibyte;
 constexpr std::chrono::seconds kMinTrialPause{1};
@@ -43,6 +42,14 @@ std::optional<std::int64_t> try_to_allocate(const std::string& folder, std::int6
   return got;
 }
 
+// In a user namespace, root may be any user of the host.
+bool is_root_of_host() {
+  std::int64_t inside = 0;
+  std::int64_t outside = 0;
+  std::ifstream("/proc/self/uid_map") >> inside >> outside;
+  return ::geteuid() == 0 && inside == 0 && outside == 0;
+}
+
 }  // namespace
 
 std::optional<VolumeSpace> Volume::measure() {
@@ -62,13 +69,25 @@ void Volume::note_freed_space() {
   if (quota_) tried_at_.reset();
 }
 
-// The file system's options, the user and its namespace decide who gets these blocks.
+// A trial for these blocks takes all other blocks for a moment, and other programs would fail. So
+// the host's root counts on them until an allocation fails. A file system may also name another
+// user, who finds that out once nothing else is left.
 std::int64_t Volume::with_blocks_of_root(std::int64_t available_bytes, std::int64_t unused_bytes) {
   const std::int64_t for_root = unused_bytes - kFileSystemsOwnBytes;
-  const std::int64_t proof = available_bytes + 4 * kMebibyte;
-  if (for_root < proof) return available_bytes;
-  if (!has_blocks_of_root_ && available_bytes < kFewBytes)
-    has_blocks_of_root_ = !copies_on_write(folder_) && try_to_allocate(folder_, proof) == proof;
+  if (for_root <= available_bytes) return available_bytes;
+  if (!has_blocks_of_root_) {
+    if (!is_local(folder_) || copies_on_write(folder_)) {
+      has_blocks_of_root_ = false;
+    } else if (is_root_of_host()) {
+      has_blocks_of_root_ = true;
+    } else if (available_bytes == 0) {
+      const bool has_got = try_to_allocate(folder_, kMebibyte) == kMebibyte;
+      // Another program may have freed space meanwhile.
+      struct statvfs after {};
+      if (::statvfs(folder_.c_str(), &after) == 0 && after.f_bavail == 0)
+        has_blocks_of_root_ = has_got;
+    }
+  }
   return has_blocks_of_root_.value_or(false) ? for_root : available_bytes;
 }
 

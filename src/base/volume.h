@@ -2,8 +2,8 @@
 //
 // statvfs() is wrong in two ways. It leaves out the blocks that ext4 keeps for root, and it does
 // not show most quotas. Real allocations, in a file without a name, overrule it in both cases. They
-// are made only if there is a doubt: a volume that is nearly full has such blocks, or an allocation
-// has failed.
+// are made only if there is a doubt: no other blocks than root's are left, or an allocation has
+// failed.
 //
 // Any thread may call it, and each call blocks for the disk.
 #pragma once

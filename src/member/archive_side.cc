@@ -30,7 +30,8 @@ archive::WriterId random_writer_id() {
 
 bool has_free_space_for(const std::string& folder, std::uint64_t bytes) {
   constexpr std::uint64_t kReserve = std::uint64_t{1} << 30;  // The member itself needs this.
-  return base::free_bytes_in(folder) > bytes + kReserve;
+  const std::uint64_t free_bytes = base::free_bytes_in(folder);
+  return free_bytes != UINT64_MAX && free_bytes > bytes + kReserve;
 }
 
 }  // namespace

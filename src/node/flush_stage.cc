@@ -141,9 +141,10 @@ void FlushStage::follow_disk() {
 
 // Returns false if the input has to wait for space.
 bool FlushStage::handle(FlushInput& input) {
+  if (retry_ns_ != 0 && clock_.monotonic_ns() < retry_ns_ && !stopping_.load()) return false;
   if (auto* job = std::get_if<WriteFlush>(&input)) return write(*job);
   if (auto* job = std::get_if<Defragment>(&input)) begin_defragment(*job);
-  if (auto* job = std::get_if<InstallDb>(&input)) install(*job);
+  if (auto* job = std::get_if<InstallDb>(&input)) return install(*job);
   if (auto* job = std::get_if<KeepReceivedDb>(&input)) keep(*job);
   return true;
 }
@@ -176,16 +177,17 @@ Status FlushStage::commit_with_all_space(const WriteFlush& job) {
   return outlets_.reserve->retry(std::move(done), [&] { return commit(job); });
 }
 
+// Returns false, so that the input stays in its place.
+bool FlushStage::wait_for_space(const Error& error) {
+  if (retry_ns_ == 0) logger_.warn("the database waits for disk space", {base::LogField(error)});
+  retry_ns_ = clock_.monotonic_ns() + kSpaceRetryNs;
+  return false;
+}
+
 bool FlushStage::write(WriteFlush& job) {
-  if (retry_ns_ != 0 && clock_.monotonic_ns() < retry_ns_ && !stopping_.load()) return false;
   while (waits_for_free_pages()) search_free_pages();
   const Status done = commit_with_all_space(job);
-  if (only_lacks_space(done, *db_) && !stopping_.load()) {
-    if (retry_ns_ == 0)
-      logger_.warn("the database waits for disk space", {base::LogField(done.error())});
-    retry_ns_ = clock_.monotonic_ns() + kSpaceRetryNs;
-    return false;
-  }
+  if (only_lacks_space(done, *db_) && !stopping_.load()) return wait_for_space(done.error());
   retry_ns_ = 0;
   if (!done) {
     if (lacks_space(done) && outlets_.reserve != nullptr) outlets_.reserve->release_all();
@@ -306,10 +308,11 @@ void FlushStage::keep(KeepReceivedDb& job) {
   received_[job.snapshot] = std::move(job.received);
 }
 
-void FlushStage::install(const InstallDb& job) {
+bool FlushStage::install(const InstallDb& job) {
   if (job.present >= job.metadata.index) {
     remove_received_dbs_below(job.metadata.index.next());
-    return outlets_.inboxes.apply.push(DbInstalled{job.metadata, nullptr});
+    outlets_.inboxes.apply.push(DbInstalled{job.metadata, nullptr});
+    return true;
   }
   FAILPOINT(applyBeforeOpenSnapshot);
   auto installed = apply::install_received_db({.files = files_,
@@ -319,6 +322,13 @@ void FlushStage::install(const InstallDb& job) {
                                                .metadata = job.metadata,
                                                .load = outlets_.load},
                                               std::move(received_[job.metadata.index]));
+  // On btrfs a rename needs space. If the file has its old name, no sync has failed.
+  const std::string received = apply::received_db_path(options_.snap_folder, job.metadata.index);
+  if (!installed && installed.error().code == Errc::kNoSpace && files_.exists(received)) {
+    if (outlets_.reserve != nullptr) outlets_.reserve->release_all();
+    if (!stopping_.load()) return wait_for_space(installed.error());
+  }
+  retry_ns_ = 0;
   if (!installed) {
     const bool is_damaged = installed.error().code == Errc::kCorrupt;
     logger_.fatal(is_damaged ? "failed to read the database of the leader's snapshot"
@@ -330,6 +340,7 @@ void FlushStage::install(const InstallDb& job) {
   index_file_ = 0;
   remove_received_dbs_below(job.metadata.index.next());
   outlets_.inboxes.apply.push(DbInstalled{job.metadata, std::move(installed->state)});
+  return true;
 }
 
 void FlushStage::remove_received_dbs_below(LogIndex index) {

@@ -92,6 +92,7 @@ class FlushStage {
   void follow_disk();
   void search_free_pages();
   bool waits_for_free_pages() const;
+  bool wait_for_space(const Error& error);
   bool write(WriteFlush& job);
   Status commit_with_all_space(const WriteFlush& job);
   Status commit(const WriteFlush& job);
@@ -100,7 +101,7 @@ class FlushStage {
   void begin_defragment(Defragment& job);
   void continue_defragment();
   void keep(KeepReceivedDb& job);
-  void install(const InstallDb& job);
+  bool install(const InstallDb& job);
   void remove_received_dbs_below(LogIndex index);
   void use(std::unique_ptr<bolt::Db> db);
   std::int64_t let_go_of_replaced();

@@ -163,8 +163,16 @@ Result<std::unique_ptr<LocalNode>> LocalNode::open(base::FileSystem& files,
                                                    const NodeWakeups& wakeups,
                                                    std::function<void()> ready, base::Clock& clock,
                                                    base::Logger& logger) {
-  auto recovered =
-      recover_and_obey_order(files, options.start, options.repair.peer_urls, clock, logger);
+  // On btrfs even a start needs space, since it writes the end of the WAL again.
+  Result<Recovery> recovered = fail(Errc::kNotExist);
+  const auto recover_once = [&]() -> Status {
+    recovered =
+        recover_and_obey_order(files, options.start, options.repair.peer_urls, clock, logger);
+    return recovered ? Status() : fail(recovered.error());
+  };
+  const std::string reserve = base::join_path(options.start.paths().snap, apply::kReserveName);
+  if (const Status first = recover_once(); lacks_space(first))
+    (void)Reserve(files, reserve).retry(first, recover_once);
   if (!recovered) {
     logger.error("bootstrap failed", {base::LogField(recovered.error())});
     return fail(recovered.error());

@@ -277,9 +277,11 @@ TEST_F(ClientMemoryTest, ClosesStalledReadersSoonerIfTheProcessReallyLacksMemory
     stalled.reads = false;
     stalled.h2.call("/test.T/List", "");
   }
-  run(std::chrono::seconds(2));
-  EXPECT_EQ(std::ranges::count(remotes_, true, &Remote::is_closed), 0);
+  run();
   budget_->observe(budget_->total());
+  run(std::chrono::seconds(3));
+  EXPECT_EQ(std::ranges::count(remotes_, true, &Remote::is_closed), 0);
+  budget_->observe(budget_->total() + 1);
   run(std::chrono::milliseconds(200));
   EXPECT_EQ(std::ranges::count(remotes_, true, &Remote::is_closed), 2);
 }

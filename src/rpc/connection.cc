@@ -23,9 +23,9 @@ constexpr std::size_t kPiecesAtOnce = 64;
 constexpr std::int64_t kLinger = kSecond;  // for the client to read the last output
 constexpr std::chrono::nanoseconds kReadersInterval = std::chrono::milliseconds(100);
 // A client is stalled if it has read nothing for so long, or for the shorter time while the process
-// is about to exceed its budget.
+// exceeds its budget. A client's kernel may show its reading only after each 64 KiB.
 constexpr std::chrono::nanoseconds kStalledReaderTime = std::chrono::seconds(5);
-constexpr std::chrono::nanoseconds kShortStalledReaderTime = std::chrono::seconds(1);
+constexpr std::chrono::nanoseconds kShortStalledReaderTime = std::chrono::seconds(2);
 constexpr std::int64_t kConnectionBytes = 30'000;  // About what a busy one takes by itself.
 constexpr std::size_t kMinProgressBytes = 4096;  // Answers to pings are not progress.
 
@@ -232,8 +232,8 @@ void Connection::note_backlog() {
   owner_.watch_readers();
 }
 
-// A connection whose client reads is never closed, however slowly it reads. Neither is one whose
-// answers alone exceed the limit, since its client would only ask for them again.
+// A connection that makes progress is never closed. Neither is one closed only because its own
+// answers exceed the limit, since its client would ask for them again.
 bool Connection::must_be_closed() {
   constexpr MemoryKind kAnswers = MemoryKind::kAnswers;
   const base::MemoryBudget& memory = shard_.memory();
@@ -242,7 +242,7 @@ bool Connection::must_be_closed() {
   const std::chrono::nanoseconds stalled = time_without_progress();
   const auto of_others = memory.used(kAnswers) - static_cast<std::int64_t>(answers_.bytes());
   if (memory.is_nearly_spent() && of_others > memory.limit(kAnswers))
-    return stalled >= kShortStalledReaderTime;
+    return stalled >= (memory.is_exceeded() ? kShortStalledReaderTime : kStalledReaderTime);
   return stalled >= kStalledReaderTime && (is_awaited(memory) || turns.has_overdue_answers());
 }
 

@@ -21,6 +21,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/optional_calls.h"
 #include "base/whole_number.h"
 
 // The linker defines these around the program's own image.
@@ -74,6 +75,7 @@ int open_own_program() {
 
 // Returns -1 if it fails. The process then exits instead of restarting.
 int write_handover(const config::SettingTexts& texts) {
+  if (!base::may_call(base::OptionalCall::kMemfdCreate)) return -1;
   std::array<char, 16> name = {};
   (void)::prctl(PR_GET_NAME, name.data());
   std::ostringstream out;

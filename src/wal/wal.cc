@@ -345,29 +345,41 @@ Status Wal::open_next() {
 Status Wal::cut_if_possible() {
   Status prepared = next_ ? Status() : open_next();
   if (prepared) prepared = tail().truncate(offset_);
-  return prepared ? continue_in_next() : unless_full(prepared);
+  return prepared ? continue_in_next(IfFull::kStay) : unless_full(prepared);
 }
 
 Status Wal::cut() {
   TRY(tail().truncate(offset_));
-  return continue_in_next();
+  return continue_in_next(IfFull::kFail);
 }
 
 // The old segment is durable whole before the new one has a name, and the new one's head before
 // that too. On a full disk there may still be space for what is written next.
-Status Wal::continue_in_next() {
+Status Wal::continue_in_next(IfFull if_full) {
   CHECK(!has_unwritten());
   TRY(tail().sync());
   if (!next_) TRY(open_next());
   prepare_failed_ = false;
+  const FrameWriter old_frames = frames_;
+  const std::uint64_t old_end = offset_;
   offset_ = allocated_ = 0;
-  zero_fill_.restart();
   append_head();
-  TRY(flush(*next_));
-  TRY(next_->sync());
   const SegmentName name{segments_.back().name.sequence + 1, last_index_.next()};
-  TRY(files_.rename(next_->path(), base::join_path(folder_, name.text())));
+  Status named = flush(*next_);
+  if (named) {
+    TRY(next_->sync());
+    named = files_.rename(next_->path(), base::join_path(folder_, name.text()));
+  }
+  if (!named && named.error().code == Errc::kNoSpace && if_full == IfFull::kStay) {
+    frames_ = old_frames;
+    offset_ = old_end;
+    synced_ = true;
+    next_.reset();
+    return remove_if_there(files_, base::join_path(folder_, kNextName));
+  }
+  TRY(named);
   if (!PLANTED(wal_segment_has_no_durable_name)) TRY(files_.sync_directory(folder_));
+  zero_fill_.restart();
   next_.reset();
   return add_segment(name);
 }

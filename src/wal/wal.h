@@ -142,7 +142,8 @@ class Wal {
   Status open_next();
   Status cut_if_possible();
   Status cut();
-  Status continue_in_next();
+  enum class IfFull : std::uint8_t { kFail, kStay };  // In the present segment.
+  Status continue_in_next(IfFull if_full);
   Status add_segment(const SegmentName& name);
 
   // Runs `change` unless an earlier one failed, and remembers if it fails.

@@ -456,6 +456,28 @@ TEST(Wal, GivesSpaceBackAndBeginsSmallSegmentsOnceTheyAreLimited) {
   EXPECT_EQ(open_log(*disk).entries, entries_of(1, 1, 9, 1000));
 }
 
+// Without fallocate, or with copy-on-write, a file's length does not mean that it has space.
+TEST(Wal, ContinuesInAFullSegmentIfTheNextGetsNoHeadOrName) {
+  for (const base::FileCall call : {base::FileCall::kWrite, base::FileCall::kRename}) {
+    const auto disk = empty_disk();
+    {
+      const auto wal = create_log(*disk);
+      disk->set_fault_rule([call](const base::FileOperation& operation) {
+        const bool is_next = operation.path.ends_with("next.tmp") || call == base::FileCall::kRename;
+        const bool fails = is_next && operation.call == call;
+        return fails ? std::optional(base::Fault{Errc::kNoSpace, 10}) : std::nullopt;
+      });
+      ASSERT_TRUE(save_synced(*wal, state_of(1, 70), entries_of(1, 1, 70, 1000)));
+      ASSERT_TRUE(save_synced(*wal, state_of(1, 71), entries_of(1, 71, 71, 1000)));
+      EXPECT_EQ(wal->newest_segment().sequence, 0U);
+      disk->set_fault_rule({});
+      ASSERT_TRUE(save_synced(*wal, state_of(1, 72), entries_of(1, 72, 72, 1000)));
+      EXPECT_EQ(wal->newest_segment().sequence, 1U);
+    }
+    EXPECT_EQ(open_log(*disk).entries, entries_of(1, 1, 72, 1000));
+  }
+}
+
 TEST(Wal, ContinuesInAFullSegmentWithoutSpaceForAnother) {
   const auto disk = empty_disk();
   {

@@ -70,6 +70,10 @@ void Stream::ask_progress(WatchId id) {
   hub_.ask_progress(*this);
 }
 
+void Stream::ask_progress_of_each() {
+  for (const auto& [id, watcher] : watchers_) ask_progress(watcher.id);
+}
+
 void Stream::tick() {
   for (auto& [id, watcher] : watchers_) {
     if (!watcher.progress_notify) continue;

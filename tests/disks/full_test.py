@@ -90,7 +90,8 @@ def test_raises_the_alarm_until_history_is_compacted(
     cluster.client.write(m1)
     with ThreadPoolExecutor(writers) as pool:
         count = sum(pool.map(lambda n: put_until_refused(hosts[n % len(hosts)]), range(writers)))
-    assert count * 500_000 > 0.6 * min(sizes_mib) * 2**20, "the alarm came too early"
+    usable = 0.45 if cluster.disk_kind == "btrfs" else 0.6  # It keeps pages that were replaced.
+    assert count * 500_000 > usable * min(sizes_mib) * 2**20, "the alarm came too early"
     time.sleep(2)
     assert alarms(cluster, m1) == [FULL_DISKS]
     for _ in range(100):  # Refused puts take no space.
@@ -155,6 +156,8 @@ def test_takes_all_writes_on_a_small_but_sufficient_disk(
 def test_serves_on_a_disk_that_another_program_fills(
     cluster: Cluster, ours: Path, has_wal_dir: bool, restarts: bool
 ) -> None:
+    if has_wal_dir and cluster.disk_kind == "btrfs":
+        pytest.skip("each write needs space there, and a WAL directory has no reserve")
     client = cluster.client
     disk = cluster.new_disk(has_wal_dir=has_wal_dir, size_mib=400)
     (m1,) = cluster.bootstrap_on([cluster.new_host(ours, disk)])
@@ -172,6 +175,21 @@ def test_serves_on_a_disk_that_another_program_fills(
     disk.free()
     client.write(m1)
     expect_no_exit(cluster)
+
+
+def test_loses_no_write_while_the_disk_of_the_wal_is_full(cluster: Cluster, ours: Path) -> None:
+    disk = cluster.new_disk(has_wal_dir=True, size_mib=400)
+    (m1,) = cluster.bootstrap_on([cluster.new_host(ours, disk)])
+    cluster.client.write_many(m1, 10)
+    for _ in range(3):
+        disk.fill()
+        m1.attempt("etcdctl", "put", HISTORY, "v", "--command-timeout=1s")
+    disk.free()
+    cluster.client.write_many(m1, 10)
+    expect_no_exit(cluster)
+    m1.crash()
+    m1.start()
+    cluster.client.expect(m1)
 
 
 @pytest.mark.parametrize("is_of_go", [False, True])

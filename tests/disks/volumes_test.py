@@ -87,10 +87,11 @@ def test_follows_a_quota_over_a_restart_and_when_it_is_raised(cluster: Cluster, 
 
 
 @pytest.mark.parametrize("user", [0, NOBODY])
+@pytest.mark.usefixtures("loop_devices")
 def test_uses_the_blocks_of_root_only_if_it_gets_them(
-    cluster: Cluster, ours: Path, loop_disk: LoopDisk, user: int
+    cluster: Cluster, ours: Path, user: int
 ) -> None:
-    run("tune2fs", "-m", "30", loop_disk.device)
+    loop_disk = LoopDisk(cluster.work / "loop", "mkfs.ext4 -m 30")
     host = cluster.new_host(Path(shutil.copy(ours, cluster.work)), loop_disk)
     shutil.chown(loop_disk.data, user, user)
     host.wrapper = ["setpriv", f"--reuid={user}", f"--regid={user}", "--clear-groups"]

@@ -109,7 +109,7 @@ class LoopDisk(Disk):
         image = root.with_suffix(".image")
         root.mkdir()
         run("truncate", f"--size={size}", image)
-        run(mkfs, "-q", image)
+        run(*mkfs.split(), "-q", image)
         run("mount", "-o", "loop", image, root)
         super().__init__(root)
         self.device = subprocess.check_output(["findmnt", "-no", "SOURCE", root], text=True).strip()

@@ -15,7 +15,7 @@ from harness.shell import Shell
 
 pytestmark = pytest.mark.cluster(restarts=False)
 
-OPTIONAL = ["fadvise64", "getrusage", "mincore", "setpriority", "sync_file_range"]
+OPTIONAL = ["fadvise64", "getrusage", "memfd_create", "mincore", "setpriority", "sync_file_range"]
 REFUSED = "the sandbox refuses an optional system call"
 IMPORT = """seq -f '{"key":"k%g","value":"'$(printf %04000d 0)'"}' 1000 | etcdctl import"""
 

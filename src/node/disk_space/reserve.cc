@@ -6,7 +6,7 @@ namespace etcd::node {
 
 namespace {
 
-constexpr std::int64_t kFirstReleaseBytes = std::int64_t{256} << 10;
+constexpr std::int64_t kPieceBytes = std::int64_t{256} << 10;
 
 }  // namespace
 
@@ -21,16 +21,20 @@ std::int64_t Reserve::bytes() const {
   return bytes_;
 }
 
-// A call that fails may have taken a part of the space.
+// Each piece becomes an extent of its own, since btrfs frees only whole extents. A call that fails
+// may have taken a part of the space.
 void Reserve::grow_to(std::int64_t bytes) {
   const std::lock_guard lock(mutex_);
   if (bytes <= bytes_) return;
   const auto file = files_.open(path_, base::OpenMode::kCreate);
   if (!file) return;
-  if ((*file)->allocate(static_cast<std::uint64_t>(bytes))) {
-    bytes_ = bytes;
-  } else {
-    (void)(*file)->truncate(static_cast<std::uint64_t>(bytes_));
+  while (bytes_ < bytes) {
+    const std::int64_t next = std::min(bytes_ + kPieceBytes, bytes);
+    if (!(*file)->allocate(static_cast<std::uint64_t>(next))) {
+      (void)(*file)->truncate(static_cast<std::uint64_t>(bytes_));
+      return;
+    }
+    bytes_ = next;
   }
 }
 
@@ -53,7 +57,7 @@ bool Reserve::release(std::int64_t bytes) {
 }
 
 Status Reserve::retry(Status outcome, const std::function<Status()>& attempt) {
-  for (std::int64_t bytes = kFirstReleaseBytes; lacks_space(outcome) && release(bytes); bytes *= 2)
+  for (std::int64_t bytes = kPieceBytes; lacks_space(outcome) && release(bytes); bytes *= 2)
     outcome = attempt();
   return outcome;
 }

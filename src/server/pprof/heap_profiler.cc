@@ -11,6 +11,7 @@
 #include <string>
 
 #include "base/go_text.h"
+#include "base/optional_calls.h"
 #include "base/url.h"
 #include "base/whole_file.h"
 #include "rpc/channel.h"
@@ -60,6 +61,8 @@ Status start_heap_sampling() {
 }
 
 Result<Profile> heap_profile() {
+  if (!base::may_call(base::OptionalCall::kMemfdCreate))
+    return fail(Errc::kIo, "memfd_create: the sandbox refuses it");
   const rpc::Descriptor file(::memfd_create("heap-profile", MFD_CLOEXEC));
   if (!file.is_open()) return fail(Errc::kIo, "memfd_create: " + base::error_text(errno));
   const std::string path = "/proc/self/fd/" + std::to_string(file.get());
