@@ -22,6 +22,10 @@ using client::testing::answer_with;
 using client::testing::UnaryAnswer;
 using testing::CommandsTest;
 
+UnaryAnswer list_no_leases(const client::LeaseLeasesRequest&, const rpc::Metadata&) {
+  return answer_with(client::LeaseLeasesResponse());
+}
+
 TEST_F(CommandsTest, ReportsThatTheInputOfImportIsUnreadable) {
   EXPECT_EQ(run(import_command(session_), {"/"}), cli::kExitError);
   EXPECT_EQ(output_, "read input: is a directory");
@@ -213,6 +217,7 @@ class PipedInput {
 };
 
 TEST_F(CommandsTest, ImportsTheLinesBeforeAnInvalidOne) {
+  etcd_.on<client::LeaseLeasesRequest>(list_no_leases);
   std::vector<std::string> keys;
   etcd_.on<client::PutRequest>([&](const client::PutRequest& put, const rpc::Metadata&) {
     keys.push_back(put.key);
@@ -230,6 +235,7 @@ TEST_F(CommandsTest, ImportsTheLinesBeforeAnInvalidOne) {
 }
 
 TEST_F(CommandsTest, ImportsEachKeyByItselfAndOwnersFirst) {
+  etcd_.on<client::LeaseLeasesRequest>(list_no_leases);
   std::string keys;
   etcd_.on<client::PutRequest>([&](const client::PutRequest& put, const rpc::Metadata&) {
     keys += put.key + (put.value.size() == 1 ? "=" + put.value : "") + " ";
@@ -249,6 +255,7 @@ TEST_F(CommandsTest, ImportsEachKeyByItselfAndOwnersFirst) {
 }
 
 TEST_F(CommandsTest, ImportsNoDependentsAfterAWriteHasFailed) {
+  etcd_.on<client::LeaseLeasesRequest>(list_no_leases);
   std::string keys;
   etcd_.on<client::PutRequest>([&](const client::PutRequest& put, const rpc::Metadata&) {
     keys += put.key + " ";
@@ -297,6 +304,7 @@ TEST_F(CommandsTest, TakesTheWholeLineAsANewPassword) {
 }
 
 TEST_F(CommandsTest, ImportsAnArray) {
+  etcd_.on<client::LeaseLeasesRequest>(list_no_leases);
   std::string keys;
   etcd_.on<client::PutRequest>([&](const client::PutRequest& put, const rpc::Metadata&) {
     keys += put.key;

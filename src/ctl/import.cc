@@ -91,18 +91,16 @@ class Importer {
     return writer_.put(std::move(request));
   }
 
-  // Returns a new lease for each exported one, so that keys which shared a lease do so again.
+  // Returns the exported lease if it still lives in this cluster, and otherwise a new one. Keys
+  // that shared a lease do so again.
   Answer<std::int64_t> lease_like(const ExportedKey& key) {
     const auto known = leases_.find(key.lease);
     if (known != leases_.end()) return known->second;
-    std::int64_t id = 0;
-    if (!is_dry_) {
-      TRY_ASSIGN(const client::LeaseGrantResponse granted,
-                 session_.call(client::LeaseGrantRequest{.TTL = key.ttl}));
-      id = granted.ID;
-    }
-    leases_[key.lease] = id;
-    return id;
+    if (is_dry_) return leases_[key.lease] = 0;
+    const auto old = session_.call(client::LeaseTimeToLiveRequest{.ID = key.lease});
+    if (old && old->TTL > 0 && old->grantedTTL == key.ttl) return leases_[key.lease] = key.lease;
+    TRY_ASSIGN(const std::int64_t id, writer_.grant(key.ttl));
+    return leases_[key.lease] = id;
   }
 
   static constexpr std::size_t kReadBytes = std::size_t{64} * 1024;
@@ -143,7 +141,9 @@ cli::Command import_command(Session& session) {
           "Each key gets a revision of its own. Kubernetes' objects are written after their "
           "owners, "
           "namespaces last.\n"
-          "Keys with a lease get a new lease with the same TTL. All other keys of the cluster stay "
+          "A key that has a lease in the cluster keeps it. Other keys get their exported lease if "
+          "it "
+          "still lives, or else a new lease with the same TTL. All other keys of the cluster stay "
           "unchanged.",
       .group = kKeyCommands,
       .flags = {{.name = "dry-run",

@@ -1,7 +1,9 @@
 #include "ctl/import_writer.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "cli/terminal.h"
 #include "client/call_all.h"
 #include "kube/write_order.h"
 
@@ -24,6 +26,13 @@ void ImportWriter::Puts::add(client::PutRequest request) {
   const auto [at, is_new] = index_of.emplace(request.key, requests.size());
   if (is_new) requests.emplace_back();
   requests[at->second] = std::move(request);
+}
+
+Answer<std::int64_t> ImportWriter::grant(std::int64_t ttl) {
+  const auto granted = client_.call(client::LeaseGrantRequest{.TTL = ttl});
+  if (!granted) return fail(failure_of(granted.error()));
+  granted_.insert(granted->ID);
+  return granted->ID;
 }
 
 cli::Outcome ImportWriter::put(client::PutRequest request) {
@@ -58,14 +67,47 @@ cli::Outcome ImportWriter::write_ready() {
 }
 
 cli::Outcome ImportWriter::write(std::vector<client::PutRequest> requests) {
-  if (!outcome_) return outcome_;
+  if (!outcome_ || requests.empty()) return outcome_;
   const auto request_of = [&](std::size_t i) -> client::SizedRequest<client::PutRequest> {
     const std::size_t bytes = requests[i].key.size() + requests[i].value.size();
     return {std::move(requests[i]), bytes};
   };
-  const auto written = client::call_all<client::PutRequest>(client_, requests.size(), request_of);
+  client::Result<void> written = keep_leases(requests);
+  if (written) written = client::call_all<client::PutRequest>(client_, requests.size(), request_of);
   if (!written) outcome_ = fail(failure_of(written.error()));
   return outcome_;
+}
+
+// A read of keys alone may leave out their leases.
+client::Result<void> ImportWriter::keep_leases(std::vector<client::PutRequest>& requests) {
+  const auto is_foreign = [this](std::int64_t id) { return id != 0 && !granted_.contains(id); };
+  if (!may_find_leases_) {
+    const auto listed = client_.call(client::LeaseLeasesRequest{});
+    may_find_leases_ =
+        !listed || std::ranges::any_of(listed->leases, is_foreign, &client::LeaseStatus::ID);
+  }
+  if (!*may_find_leases_) return {};
+  std::unordered_map<std::string, std::int64_t> leases;
+  const auto read = client::call_all<client::RangeRequest>(
+      client_, requests.size(),
+      [&](std::size_t i) -> client::SizedRequest<client::RangeRequest> {
+        client::RangeRequest request;
+        request.key = requests[i].key;
+        return {std::move(request), requests[i].value.size()};
+      },
+      [&](const client::RangeResponse& response) {
+        for (const client::KeyValue& kv : response.kvs) {
+          if (is_foreign(kv.lease)) leases[kv.key] = kv.lease;
+        }
+      });
+  for (client::PutRequest& request : requests) {
+    if (const auto found = leases.find(request.key); found != leases.end())
+      request.lease = found->second;
+  }
+  if (read || read.error().kind() != client::ErrorKind::kPermissionDenied) return read;
+  cli::note("Warning: this user may not read the keys, so existing ones may lose their leases.");
+  may_find_leases_ = false;
+  return {};
 }
 
 }  // namespace etcd::ctl
