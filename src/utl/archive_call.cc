@@ -82,7 +82,7 @@ cli::Flag archive_from_flag(Settings& settings) {
           .help =
               "Take the archive, its key and its credentials from the server's settings. `SOURCE` "
               "is etcd.service, a file of variables, the configuration file, a static pod's "
-              "manifest, or the word environment"};
+              "manifest, or one of the words process and environment"};
 }
 
 }  // namespace etcd::utl

@@ -17,14 +17,6 @@ std::string value_or_variable(const std::string& value, const char* name) {
   return text == nullptr ? value : text;
 }
 
-std::vector<std::string> endpoints_or_variable(const std::vector<std::string>& endpoints) {
-  if (!endpoints.empty()) return endpoints;
-  const std::string text = value_or_variable("", "ETCDCTL_ENDPOINTS");
-  if (text.empty()) return {"127.0.0.1:2379"};
-  const auto parts = base::split(text, ',');
-  return {parts.begin(), parts.end()};
-}
-
 }  // namespace
 
 std::vector<cli::Flag> ClusterAccess::flags() {
@@ -36,12 +28,32 @@ std::vector<cli::Flag> ClusterAccess::flags() {
       {.name = "cert", .value = &cert_, .help = "The certificate to show"},
       {.name = "key", .value = &key_, .help = "The private key of that certificate"},
       {.name = "user", .value = &user_, .help = "The user, as name[:password]"},
+      {.name = "password", .value = &password_, .help = "The password of that user"},
+      {.name = "insecure-skip-tls-verify",
+       .value = &skips_verification_,
+       .help = "Accept any certificate of a server"},
+      {.name = "command-timeout",
+       .value = &command_timeout_,
+       .help = "How long a request may take"},
       {.name = "dial-timeout", .value = &dial_timeout_, .help = "How long to wait for a server"}};
+}
+
+void ClusterAccess::use_defaults(std::vector<std::string> endpoints, client::TlsFiles tls) {
+  default_endpoints_ = std::move(endpoints);
+  default_tls_ = std::move(tls);
+}
+
+std::vector<std::string> ClusterAccess::endpoints() const {
+  if (!endpoints_.empty()) return endpoints_;
+  const std::string text = value_or_variable("", "ETCDCTL_ENDPOINTS");
+  if (text.empty()) return default_endpoints_;
+  const auto parts = base::split(text, ',');
+  return {parts.begin(), parts.end()};
 }
 
 tl::expected<std::unique_ptr<client::Client>, cli::Failure> ClusterAccess::connect(
     client::EventLoop& loop) {
-  return connect_to(loop, endpoints_or_variable(endpoints_), true);
+  return connect_to(loop, endpoints(), true);
 }
 
 tl::expected<std::unique_ptr<client::Client>, cli::Failure> ClusterAccess::connect_to(
@@ -50,16 +62,26 @@ tl::expected<std::unique_ptr<client::Client>, cli::Failure> ClusterAccess::conne
                           .tls = {.cert = value_or_variable(cert_, "ETCDCTL_CERT"),
                                   .key = value_or_variable(key_, "ETCDCTL_KEY"),
                                   .ca = value_or_variable(ca_, "ETCDCTL_CACERT")},
-                          .request_timeout = std::chrono::seconds(30),
+                          .request_timeout = command_timeout_,
                           .patience = dial_timeout_,
                           .uses_all_endpoints = false};  // one connection keeps the order
   options.connect_timeout = dial_timeout_;
+  client::TlsFiles& tls = options.tls;
+  tls.skips_verification =
+      skips_verification_ || value_or_variable("", "ETCDCTL_INSECURE_SKIP_TLS_VERIFY") == "true";
+  if (tls.ca.empty()) tls.ca = default_tls_.ca;
+  if (tls.cert.empty() && tls.key.empty()) {
+    tls.cert = default_tls_.cert;
+    tls.key = default_tls_.key;
+  }
   const std::string user = logs_in ? value_or_variable(user_, "ETCDCTL_USER") : "";
-  const std::size_t colon = std::min(user.find(':'), user.size());
+  // With --password, the whole of --user is the name.
+  const std::size_t colon = password_.empty() ? std::min(user.find(':'), user.size()) : user.size();
   options.user = user.substr(0, colon);
   options.password = colon < user.size()
                          ? user.substr(colon + 1)
                          : cli::password_in_variable(value_or_variable("", "ETCDCTL_PASSWORD"));
+  if (!user.empty() && !password_.empty()) options.password = password_;
   if (!user.empty() && options.password.empty()) {
     const auto password = cli::ask_password("Password: ");
     if (!password) return cli::failed(cli::kExitError, "the user's password is missing");

@@ -14,8 +14,11 @@ namespace etcd::utl {
 
 class ClusterAccess {
  public:
-  // --endpoints, --cacert, --cert, --key, --user and --dial-timeout, bound to this object.
+  // The flags for endpoints, TLS, the user and timeouts, bound to this object.
   std::vector<cli::Flag> flags();
+  // These stand in for what neither a flag nor a variable has set.
+  void use_defaults(std::vector<std::string> endpoints, client::TlsFiles tls);
+  std::vector<std::string> endpoints() const;
   // What no flag has set comes from ETCDCTL_ENDPOINTS and so on. Asks for the password if there is
   // a user without one.
   tl::expected<std::unique_ptr<client::Client>, cli::Failure> connect(client::EventLoop& loop);
@@ -25,7 +28,11 @@ class ClusterAccess {
 
  private:
   std::vector<std::string> endpoints_;
-  std::string ca_, cert_, key_, user_;
+  std::string ca_, cert_, key_, user_, password_;
+  bool skips_verification_ = false;
+  std::vector<std::string> default_endpoints_ = {"127.0.0.1:2379"};
+  client::TlsFiles default_tls_;
+  base::Duration command_timeout_ = std::chrono::seconds(30);
   base::Duration dial_timeout_ = std::chrono::seconds(5);
 };
 

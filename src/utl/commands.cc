@@ -22,6 +22,7 @@
 #include "utl/migration.h"
 #include "utl/preflight_command.h"
 #include "utl/printing.h"
+#include "utl/put_back_command.h"
 #include "utl/recover_command.h"
 #include "utl/rejoin_command.h"
 #include "utl/restore_host.h"
@@ -315,6 +316,7 @@ cli::Program program(Settings& settings, const World& world) {
                    archive_command(settings, world),
                    check_command(settings, world),
                    preflight_command(settings, world),
+                   put_back_command(settings, world),
                    recover_command(settings, world),
                    rejoin_command(settings, world),
                    space_command(settings, world)};

@@ -35,8 +35,12 @@ MigrationPlan plan_migration(const RunningCluster& cluster) {
   MigrationPlan plan;
   std::vector<cluster::PeerVersion> old;
   for (const RunningMember& member : cluster.members) {
+    const std::string advice =
+        member.version ? "end the alarm or error of member " + member.name
+                       : "name member " + member.name +
+                             " in --endpoints if it runs, and otherwise repair or remove it";
     for (const std::string& trouble : member.troubles)
-      plan.first.push_back("repair or remove member " + member.name + ": " + trouble);
+      plan.first.push_back(advice + ": " + trouble);
     if (member.version && !member.is_replaced) old.push_back({member.name, *member.version});
   }
   if (old.empty()) {
@@ -63,6 +67,11 @@ MigrationPlan plan_migration(const RunningCluster& cluster) {
   plan.way_back = way_back_to(oldest.version, cluster.version_limit, plan.way);
   if (may_mix && oldest.version < kOldestTested)
     plan.notes.emplace_back("members older than 3.5.16 have not been tested beside etcd++");
+  if (may_mix && cluster.members.size() > 1 && cluster::runs_below(oldest.version, 6)) {
+    plan.notes.emplace_back(
+        "keep the alarm NOSPACE away while members of 3.5 remain: under it they apply a put in a "
+        "nested transaction, which later versions refuse");
+  }
   return plan;
 }
 

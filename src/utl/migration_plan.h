@@ -16,6 +16,7 @@ struct RunningMember {
   std::optional<cluster::Version> version = {};  // It is missing if the member has not answered.
   bool is_replaced = false;                      // It runs etcd++.
   std::vector<std::string> troubles = {};        // Its alarms, or why it has not answered.
+  std::vector<std::string> urls = {};            // For clients and for peers.
 };
 
 struct RunningCluster {

@@ -30,7 +30,10 @@ TEST(MigrationPlan, SaysWhatMustBeDoneFirst) {
   EXPECT_TRUE(plan_migration(cluster).first.empty());
   cluster.members[0] = {.name = "lost", .troubles = {"no answer"}};
   EXPECT_EQ(plan_migration(cluster).first,
-            std::vector<std::string>{"repair or remove member lost: no answer"});
+            std::vector<std::string>{"name member lost in --endpoints if it runs, and otherwise "
+                                     "repair or remove it: no answer"});
+  cluster.members[0].version = cluster.members[1].version;
+  EXPECT_TRUE(plan_migration(cluster).first.at(0).starts_with("end the alarm"));
 }
 
 TEST(MigrationPlan, SaysHowToKeepTheWayBackTo36) {

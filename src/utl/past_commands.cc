@@ -86,7 +86,7 @@ cli::Outcome outcome_of(const Status& status) {
 
 std::vector<Command> past_commands(const Settings& settings, const World& world) {
   return {get_command(settings, world), log_command(settings, world),
-          put_back_command(settings, world)};
+          archive_put_back_command(settings, world)};
 }
 
 }  // namespace etcd::utl

@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/url.h"
 #include "cli/terminal.h"
 #include "cluster/member.h"
 #include "cluster/older_members.h"
@@ -45,11 +46,26 @@ bool needs_login(const client::Error& error) {
          error.code == client::Code::kPermissionDenied;
 }
 
+// The advertised URLs may not work from here, as outside of containers.
+client::Result<client::StatusResponse> status_of(const client::Member& member,
+                                                 ClusterAccess& access, client::EventLoop& loop) {
+  auto advertised = status_at(member.clientURLs, access, loop);
+  const auto is_its = [&](const auto& one) { return one && one->header.member_id == member.ID; };
+  if (is_its(advertised)) return advertised;
+  for (const std::string& endpoint : access.endpoints()) {
+    if (std::ranges::count(member.clientURLs, endpoint) > 0) continue;
+    if (auto status = status_at({endpoint}, access, loop); is_its(status)) return status;
+  }
+  return advertised;
+}
+
 tl::expected<RunningMember, cli::Failure> examine_member(const client::Member& member,
                                                          ClusterAccess& access,
                                                          client::EventLoop& loop) {
   RunningMember running{.name = member.name.empty() ? cluster::to_hex(member.ID) : member.name};
-  const auto status = status_at(member.clientURLs, access, loop);
+  running.urls = member.clientURLs;
+  running.urls.insert(running.urls.end(), member.peerURLs.begin(), member.peerURLs.end());
+  const auto status = status_of(member, access, loop);
   if (!status && needs_login(status.error()))
     return cli::failed(cli::kExitError, status.error().text() + "; give --user root");
   if (!status) {
@@ -99,9 +115,25 @@ Status check_v2_store_of(const ServerSettings& server, base::FileSystem& files) 
   return node::check_no_v2_keys(node::read_v2_store(files, paths.snap, snapshot), entries);
 }
 
+// A host may have members of several clusters, also with equal names.
+bool has_member(const RunningCluster& cluster, const ServerSettings& server) {
+  std::vector<std::string> urls = server.advertised_client_urls;
+  for (const std::string_view url : base::split(server.peer_urls, ',')) urls.emplace_back(url);
+  return std::ranges::any_of(cluster.members, [&](const RunningMember& member) {
+    return member.name == server.name &&
+           std::ranges::find_first_of(member.urls, urls) != member.urls.end();
+  });
+}
+
 void examine_host(const Result<ServerSettings>& server, const RunningCluster& cluster,
                   base::FileSystem& files, MigrationPlan& plan) {
   if (!server) return plan.first.push_back("correct the settings: " + server.error().detail);
+  if (!has_member(cluster, *server)) {
+    return plan.first.push_back(
+        "give the --endpoints of this host's cluster: the one that has "
+        "answered has no member " +
+        server->name + " with its URLs");
+  }
   plan.notes.insert(plan.notes.end(), server->old_flags.begin(), server->old_flags.end());
   const auto has_v2 = [](const RunningMember& one) { return cluster::runs_below(one.version, 6); };
   if (std::ranges::none_of(cluster.members, has_v2)) return;
@@ -147,10 +179,16 @@ void print_plan(const RunningCluster& cluster, const MigrationPlan& plan, Report
 }
 
 cli::Outcome run_preflight(ClusterAccess& access, const Settings& settings, const World& world) {
-  TRY_ASSIGN(RunningCluster cluster, examine_cluster(access));
   const std::string& source = settings.host.settings_from;
   std::optional<Result<ServerSettings>> server;
   if (!source.empty()) server = read_own_server_settings(source, world.files);
+  if (server && *server) {
+    const ServerSettings& found = **server;
+    note_found_member(found);
+    access.use_defaults(found.endpoints,
+                        {.cert = found.cert_file, .key = found.cert_key_file, .ca = found.ca_file});
+  }
+  TRY_ASSIGN(RunningCluster cluster, examine_cluster(access));
   if (server && *server) cluster.version_limit = (*server)->version_limit;
   MigrationPlan plan = plan_migration(cluster);
   if (server) {
@@ -169,10 +207,8 @@ cli::Outcome run_preflight(ClusterAccess& access, const Settings& settings, cons
 cli::Command preflight_command(Settings& settings, const World& world) {
   const auto access = std::make_shared<ClusterAccess>();
   std::vector<cli::Flag> flags = access->flags();
-  flags.push_back({.name = "settings-from",
-                   .value = &settings.host.settings_from,
-                   .help = "`SOURCE` has the settings of this host's member: etcd.service, a file "
-                           "of variables, the configuration file, or a static pod's manifest"});
+  flags.push_back(
+      {.name = "settings-from", .value = &settings.host.settings_from, .help = kSettingsSources});
   return {.use = "preflight [options]",
           .summary = "Says how a running cluster of etcd can move to etcd++, and back",
           .flags = std::move(flags),

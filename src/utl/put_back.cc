@@ -18,7 +18,8 @@ constexpr std::size_t kKeysPerRead = 100;  // servers allow 128 operations by de
 
 struct PlannedWrite {
   const KeyValue* kv;
-  std::int64_t seen;  // the key's present revision; 0: it does not exist
+  std::int64_t seen;   // the key's present revision; 0: it does not exist
+  std::int64_t lease;  // Its present lease, which it keeps.
 };
 
 // Writes the key unless another client has written it since it was seen.
@@ -29,7 +30,8 @@ client::SizedRequest<client::TxnRequest> put_if_unchanged(const PlannedWrite& wr
   compare.target = client::CompareTarget::kMod;
   compare.key = kv.key;
   compare.number = write.seen;
-  request.success.emplace_back().request_put = client::PutRequest{.key = kv.key, .value = kv.value};
+  request.success.emplace_back().request_put =
+      client::PutRequest{.key = kv.key, .value = kv.value, .lease = write.lease};
   return {std::move(request), 2 * kv.key.size() + kv.value.size()};
 }
 
@@ -103,8 +105,9 @@ class PutBack {
       if (found != nullptr && found->value == kv.value) continue;
       ++(found == nullptr ? counts_.missing : counts_.changed);
       on_difference_(found == nullptr ? KeyState::kMissing : KeyState::kChanged, kv);
-      if (options_.writes && (found == nullptr || options_.overwrites))
-        writes.push_back({&kv, found == nullptr ? 0 : found->mod_revision});
+      if (options_.writes && found == nullptr) writes.push_back({&kv, 0, 0});
+      if (options_.writes && found != nullptr && options_.overwrites)
+        writes.push_back({&kv, found->mod_revision, found->lease});
     }
     return {};
   }

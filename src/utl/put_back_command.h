@@ -1,4 +1,4 @@
-// `etcdutl archive put-back`.
+// `etcdutl archive put-back` and `etcdutl put-back`.
 #pragma once
 
 #include "cli/command.h"
@@ -6,6 +6,7 @@
 
 namespace etcd::utl {
 
+cli::Command archive_put_back_command(const Settings& settings, const World& world);
 cli::Command put_back_command(const Settings& settings, const World& world);
 
 }  // namespace etcd::utl

@@ -27,6 +27,7 @@
 #include "utl/past_commands.h"
 #include "utl/peer_probe.h"
 #include "utl/recover_archive.h"
+#include "utl/server_settings.h"
 
 namespace etcd::utl {
 
@@ -268,10 +269,11 @@ class Recover {
     }
     auto later = look_for_later_writes({survivors_, log_, folder_, world_});
     if (!later) {
-      return fail(Errc::kInvalid, "refused: the archive may hold later writes, but " +
-                                      survivors_.paths.archive +
-                                      " cannot be read: " + describe(later.error()) +
-                                      "; give --archive-to and --key-file, or --ignore-archive");
+      return fail(Errc::kInvalid,
+                  "refused: the archive may hold later writes, but " + survivors_.paths.archive +
+                      " cannot be read: " + describe(later.error()) +
+                      "; give --settings-from, which has the server's credentials, or --archive-to "
+                      "and --key-file. --ignore-archive gives those writes up");
     }
     later_ = std::move(*later);
     if (!later_) return {};
@@ -381,6 +383,20 @@ class Recover {
   std::optional<LaterWrites> later_;
 };
 
+// Arguments and flags win over the settings.
+Status take_settings(const std::string& source, base::FileSystem& files, std::string& folder,
+                     RecoverFlags& flags) {
+  TRY_ASSIGN(const ServerSettings server, read_own_server_settings(source, files));
+  note_found_member(server);
+  TRY(complete_path(folder, server.data_folder, "the data directory as an argument"));
+  TRY(complete_path(flags.paths.wal_folder, server.wal_folder, "--wal-dir"));
+  if (flags.ignores_archive) return {};
+  TRY(complete_path(flags.paths.archive, server.archive, "--archive-to"));
+  TRY(complete_path(flags.paths.archive_key_file, server.key_file, "--key-file"));
+  adopt_storage_variables(server);
+  return {};
+}
+
 }  // namespace
 
 cli::Command recover_command(Settings& settings, const World& world) {
@@ -390,6 +406,9 @@ cli::Command recover_command(Settings& settings, const World& world) {
           .flags = {{.name = "yes",
                      .value = &flags->yes,
                      .help = "remove the other members; without it, nothing is changed"},
+                    {.name = "settings-from",
+                     .value = &settings.host.settings_from,
+                     .help = kSettingsSources},
                     {.name = "wal-dir",
                      .value = &flags->paths.wal_folder,
                      .help = "the server's --wal-dir, if it is stopped or has other paths"},
@@ -403,10 +422,15 @@ cli::Command recover_command(Settings& settings, const World& world) {
                      .value = &flags->ignores_archive,
                      .help = "do not look for later writes in the archive"}},
           .run = [flags, &settings, &world](const cli::Arguments& words) -> cli::Outcome {
-            if (words.count() != 1) return cli::bad_arguments("recover requires one data folder");
+            const std::string& source = settings.host.settings_from;
+            if (words.count() > 1 || (words.count() == 0 && source.empty()))
+              return cli::bad_arguments("recover requires one data folder");
             if (settings.format != "simple" && settings.format != "table")
               return cli::bad_arguments("recover has no output format " + settings.format);
-            return outcome_of(Recover(words[0], *flags, settings, world).run());
+            std::string folder = words.count() == 1 ? words[0] : "";
+            if (!source.empty())
+              TRY(outcome_of(take_settings(source, world.files, folder, *flags)));
+            return outcome_of(Recover(folder, *flags, settings, world).run());
           }};
 }
 

@@ -12,6 +12,7 @@
 #include "node/repair/fence.h"
 #include "utl/file_owner.h"
 #include "utl/past_commands.h"
+#include "utl/server_settings.h"
 
 namespace etcd::utl {
 
@@ -51,6 +52,14 @@ Status rejoin(const std::string& data_folder, bool has_consent, const World& wor
   return {};
 }
 
+Result<std::string> folder_of_settings(const std::string& source, base::FileSystem& files) {
+  TRY_ASSIGN(const ServerSettings server, read_own_server_settings(source, files));
+  note_found_member(server);
+  std::string folder;
+  TRY(complete_path(folder, server.data_folder, "the data directory as an argument"));
+  return folder;
+}
+
 }  // namespace
 
 cli::Command rejoin_command(Settings& settings, const World& world) {
@@ -59,12 +68,19 @@ cli::Command rejoin_command(Settings& settings, const World& world) {
           .summary = "Lets a member give up its data and join its cluster under a new id",
           .flags = {{.name = "yes",
                      .value = yes.get(),
-                     .help = "give the consent; without it, nothing is changed"}},
+                     .help = "give the consent; without it, nothing is changed"},
+                    {.name = "settings-from",
+                     .value = &settings.host.settings_from,
+                     .help = kSettingsSources}},
           .run = [yes, &settings, &world](const cli::Arguments& words) -> cli::Outcome {
-            if (words.count() != 1) return cli::bad_arguments("rejoin requires one data directory");
+            const std::string& source = settings.host.settings_from;
+            if (words.count() > 1 || (words.count() == 0 && source.empty()))
+              return cli::bad_arguments("rejoin requires one data directory");
             if (settings.format != "simple")
               return cli::bad_arguments("rejoin has no output format " + settings.format);
-            return outcome_of(rejoin(words[0], *yes, world));
+            const Result<std::string> folder =
+                words.count() == 1 ? words[0] : folder_of_settings(source, world.files);
+            return outcome_of(folder ? rejoin(*folder, *yes, world) : fail(folder.error()));
           }};
 }
 

@@ -137,6 +137,7 @@ Status RestoreHost::read_own_archive() {
 Status RestoreHost::prepare(std::string& name, const std::string& initial_cluster) {
   TRY_ASSIGN(const ServerSettings server,
              read_own_server_settings(settings_.host.settings_from, world_.files));
+  note_found_member(server);
   TRY(take_folders(server));
   TRY(take_members(server, name, initial_cluster));
   read_replaced();

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/testing/crash_fs.h"
 #include "config/static_pod.h"
+#include "utl/server_command.h"
 #include "utl/service_unit.h"
 #include "utl/variables_file.h"
 
@@ -20,6 +21,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   base::CrashFs disk;
   const auto unit = disk.open("/etcd.service", base::OpenMode::kCreate);
   CHECK(unit && (*unit)->pwrite(0, "[Service]\nExecStart=" + text));
-  (void)utl::read_service_unit(disk, "/etcd.service", "host");
+  if (auto service = utl::read_service_unit(disk, "/etcd.service", "host"))
+    (void)utl::unwrap_server_command(disk, *service);
   return 0;
 }

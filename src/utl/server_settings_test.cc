@@ -45,8 +45,8 @@ TEST_F(ServerSettingsTest, ReadsVariablesAndConfigurationFilesAlike) {
 }
 
 TEST_F(ServerSettingsTest, DoesNotGuessTheDataFolder) {
-  for (const char* text : {"", "# nothing\n", "ETCD_DATA_DIR=", "ETCD_DATA_DIR=data",
-                           "ETCD_DATA_DIR=/d/$HOSTNAME", "data_dir: /d"}) {
+  for (const char* text : {"ETCD_NAME=default\nETCD_DATA_DIR=", "ETCD_DATA_DIR=data",
+                           "ETCD_DATA_DIR=/d/$HOSTNAME", "name: default\ndata_dir: /d"}) {
     save("/settings", text);
     EXPECT_EQ(read("/settings"), "default|default=http://localhost:2380|?||||") << text;
   }
@@ -64,13 +64,48 @@ TEST_F(ServerSettingsTest, ReadsAServiceWithItsVariablesAndDropIns) {
   save("/etc/systemd/system/etcd.service.d/b.conf",
        "[Service]\nEnvironment=\nWorkingDirectory=/srv\nExecStart=\n"
        "ExecStart=/usr/bin/etcd \\\n# why\n  --archive-to=\"/b/${ETCD_NAME} 1\"\n");
+  EXPECT_EQ(read("etcd.service"), "a|a=http://localhost:2380|?||/b/a 1||etcd");
+  ASSERT_TRUE(disk_.make_directories("/srv/a.etcd/member"));
   EXPECT_EQ(read("etcd.service"), "a|a=http://localhost:2380|/srv/a.etcd||/b/a 1||etcd");
+}
+
+TEST_F(ServerSettingsTest, RejectsFilesThatAreNotOfEtcd) {
+  for (const char* text :
+       {"", "# nothing\n", "data_dir: /d", "PGDATA=/d", "---\n---\nkind: Pod\n",
+        "name: stack\nservices: {etcd: {}}", "apiVersion: apps/v1\nkind: StatefulSet",
+        "[Service]\nExecStart=etcd\n", "ETCD_NAME=a\nDAEMON_ARGS='--data-dir /d'"}) {
+    save("/settings", text);
+    EXPECT_FALSE(read_server_settings("/settings", {disk_})) << text;
+  }
+}
+
+TEST_F(ServerSettingsTest, FollowsTheUsualFormsOfUnits) {
+  save("/etc/machine-id", "a\n");
+  save("/srv/etcd.yml", "name: a\ndata-dir: /var/lib/d\n");
+  save("/opt/etcd-3.5", "\177ELF");
+  for (const char* lines :
+       {"ExecStart=-/opt/etcd-3.5 --name %m --data-dir %S/d",
+        "StateDirectory=d\nExecStart=etcd --name %i --data-dir ${STATE_DIRECTORY}",
+        "ExecStart=/bin/ionice -c2 -n0 /bin/env ETCD_NAME=a etcd --data-dir /var/lib/d",
+        R"(ExecStart=/bin/bash -c "GOMAXPROCS=$(nproc) etcd --name=\"%i\" --data-dir=%S/d")",
+        "WorkingDirectory=/srv\nExecStart=etcd --config-file etcd.yml"}) {
+    save("/lib/systemd/system/etcd@.service", std::string("[Service]\n") + lines);
+    EXPECT_EQ(read("etcd@a.service"), "a|a=http://localhost:2380|/var/lib/d||||") << lines;
+  }
+  save("/etc/systemd/system/etcd@a.service", "");  // masked
+  save("/etc/systemd/system/service.d/all.conf", "[Service]\nUser=u");
+  EXPECT_EQ(read("etcd@a.service"), "a|a=http://localhost:2380|/var/lib/d||||u");
 }
 
 TEST_F(ServerSettingsTest, RejectsServicesThatItCannotFollow) {
   EXPECT_EQ(read("etcd.service"), "systemd's folders have no such unit");
+  save("/u/etcd", "#!/bin/sh\n");
   for (const auto& [lines, error] :
-       {std::pair{"ExecStart=/bin/sh -c etcd", "it starts /bin/sh, not etcd"},
+       {std::pair{"ExecStart=/bin/sh -c 'cd /d; etcd'", "only a shell can resolve"},
+        {"ExecStart=/u/etcd", "it starts /u/etcd, not etcd"},
+        {"ExecStart=/u/etcd-start.sh", "it starts /u/etcd-start.sh, not etcd"},
+        {"ExecStart=/bin/docker run etcd", "it starts /bin/docker, not etcd"},
+        {"ExecStart=etcd --data-dir ${RUNTIME_DIRECTORY}", "does not set ${RUNTIME_DIRECTORY}"},
         {"ExecStart=etcd --name %m", "only systemd can resolve %m"},
         {"ExecStart=etcd --nmae a", "flag provided but not defined"},
         {"ExecStart=etcd\nEnvironmentFile=/missing", "/missing"},

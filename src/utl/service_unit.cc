@@ -22,25 +22,38 @@ UnitWords unit_folders() {
           "/usr/lib/systemd/system", "/lib/systemd/system"};
 }
 
+// "etcd@main.service" is made from the file "etcd@.service".
+std::string template_of(const std::string& name) {
+  const std::size_t at = name.find('@');
+  return at == std::string::npos ? name : name.substr(0, at) + "@.service";
+}
+
+Result<std::string> find_unit(base::FileSystem& files, const std::string& name) {
+  for (const std::string& file : {name, template_of(name)}) {
+    for (const std::string& folder : unit_folders()) {
+      const std::string path = base::join_path(folder, file);
+      // A masked unit is a link to /dev/null, and starts as the next file says once it is unmasked.
+      if (files.file_size(path).value_or(0) > 0) return path;
+    }
+  }
+  return fail(Errc::kNotExist, "systemd's folders have no such unit");
+}
+
 // The unit's file and then its drop-ins, in the order in which they apply.
 Result<UnitWords> unit_files(base::FileSystem& files, const std::string& unit,
                              const std::string& name) {
+  TRY_ASSIGN(const std::string path, unit == name ? find_unit(files, name) : unit);
   UnitWords folders = unit_folders();
-  std::string path = unit;
-  if (unit == name) {
-    const auto found = std::ranges::find_if(
-        folders, [&](const std::string& one) { return files.exists(base::join_path(one, name)); });
-    if (found == folders.end()) return fail(Errc::kNotExist, "systemd's folders have no such unit");
-    path = base::join_path(*found, name);
-  }
   folders.push_back(base::parent_path(path));
   std::map<std::string, std::string> drop_ins;
-  for (const std::string& folder : folders) {
-    const std::string below = base::join_path(folder, name + ".d");
-    if (!files.exists(below)) continue;
-    TRY_ASSIGN(const UnitWords names, files.list(below));
-    for (const std::string& one : names) {
-      if (one.ends_with(".conf")) drop_ins.emplace(one, base::join_path(below, one));
+  for (const std::string& owner : {name, template_of(name), std::string("service")}) {
+    for (const std::string& folder : folders) {
+      const std::string below = base::join_path(folder, owner + ".d");
+      if (!files.exists(below)) continue;
+      TRY_ASSIGN(const UnitWords names, files.list(below));
+      for (const std::string& one : names) {
+        if (one.ends_with(".conf")) drop_ins.emplace(one, base::join_path(below, one));
+      }
     }
   }
   UnitWords paths = {path};
@@ -64,32 +77,8 @@ UnitWords logical_lines(std::string_view text) {
   return lines;
 }
 
-// Splits at blanks outside of quotes.
-Result<UnitWords> unit_words(std::string_view text) {
-  UnitWords words;
-  char quote = 0;
-  bool is_in_word = false;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const char c = text[i];
-    if (quote == 0 && (c == ' ' || c == '\t')) {
-      is_in_word = false;
-      continue;
-    }
-    if (!std::exchange(is_in_word, true)) words.emplace_back();
-    if (c == '\\' && text.find_first_of("\\\"' ", i + 1) == i + 1) {
-      words.back() += text[++i];
-    } else if (quote == 0 ? c == '"' || c == '\'' : c == quote) {
-      quote = quote == 0 ? c : '\0';
-    } else {
-      words.back() += c;
-    }
-  }
-  if (quote != 0) return fail(Errc::kInvalid, "a quote is not closed");
-  return words;
-}
-
-// Replaces ${NAME} and $$.
-std::string with_variables(std::string_view word, const Variables& variables) {
+// Replaces ${NAME} and $$. systemd has variables of its own, so an unknown one may not be empty.
+Result<std::string> with_variables(std::string_view word, const Variables& variables) {
   std::string replaced;
   while (!word.empty()) {
     const std::size_t end = word.starts_with("${") ? word.find('}') : std::string_view::npos;
@@ -99,7 +88,9 @@ std::string with_variables(std::string_view word, const Variables& variables) {
       continue;
     }
     const auto found = variables.find(word.substr(2, end - 2));
-    if (found != variables.end()) replaced += found->second;
+    if (found == variables.end())
+      return fail(Errc::kInvalid, "the unit does not set " + std::string(word.substr(0, end + 1)));
+    replaced += found->second;
     word.remove_prefix(end + 1);
   }
   return replaced;
@@ -110,15 +101,30 @@ class UnitReader {
   UnitReader(base::FileSystem& files, const std::string& unit, const std::string& host_name)
       : files_(files), unit_(unit), name_(unit.substr(unit.rfind('/') + 1)) {
     const std::string prefix = name_.substr(0, name_.rfind('.'));
-    specifiers_ = {{'H', host_name},  {'l', host_name.substr(0, host_name.find('.'))},
-                   {'n', name_},      {'N', prefix},
-                   {'p', prefix},     {'E', "/etc"},
-                   {'S', "/var/lib"}, {'%', "%"}};
+    const std::size_t at = std::min(prefix.find('@'), prefix.size());
+    specifiers_ = {{'H', host_name},
+                   {'l', host_name.substr(0, host_name.find('.'))},
+                   {'n', name_},
+                   {'N', prefix},
+                   {'p', prefix.substr(0, at)},
+                   {'d', "/run/credentials/" + name_},
+                   {'C', "/var/cache"},
+                   {'E', "/etc"},
+                   {'L', "/var/log"},
+                   {'S', "/var/lib"},
+                   {'t', "/run"},
+                   {'%', "%"}};
+    if (at + 1 < prefix.size()) specifiers_['i'] = prefix.substr(at + 1);
+    if (const auto id = read_settings_text(files_, "/etc/machine-id"); id && id->size() > 1)
+      specifiers_['m'] = base::trimmed(id->substr(0, id->find('\n')));
   }
 
-  Result<ServiceUnit> run() {
-    TRY_ASSIGN(const UnitWords paths, unit_files(files_, unit_, name_));
+  Result<ServiceUnit> run(UnitWords paths) {
+    if (paths.empty()) {
+      TRY_ASSIGN(paths, unit_files(files_, unit_, name_));
+    }
     for (const std::string& path : paths) TRY(read_unit_file(path));
+    TRY(read_state_directory());
     TRY(read_environment());
     TRY(read_environment_files());
     TRY(read_command());
@@ -165,6 +171,14 @@ class UnitReader {
     return values;
   }
 
+  // With several directories, the variable is a list, which no flag takes.
+  Status read_state_directory() {
+    TRY_ASSIGN(const UnitWords values, values_of("StateDirectory"));
+    if (values.size() == 1 && values.front().find_first_of(" :\"'") == std::string::npos)
+      service_.variables["STATE_DIRECTORY"] = "/var/lib/" + values.front();
+    return {};
+  }
+
   Status read_environment() {
     TRY_ASSIGN(const UnitWords lines, values_of("Environment"));
     for (const std::string& line : lines) {
@@ -199,11 +213,13 @@ class UnitReader {
     TRY_ASSIGN(const UnitWords words, unit_words(commands.front()));
     for (const std::string& word : words) {
       if (word.size() < 2 || word[0] != '$' || word[1] == '{' || word[1] == '$') {
-        service_.args.push_back(with_variables(word, service_.variables));
+        TRY_ASSIGN(service_.args.emplace_back(), with_variables(word, service_.variables));
       } else if (const auto found = service_.variables.find(word.substr(1));
                  found != service_.variables.end()) {
         TRY_ASSIGN(const UnitWords more, unit_words(found->second));
         service_.args.insert(service_.args.end(), more.begin(), more.end());
+      } else if (word.ends_with("_DIRECTORY")) {
+        return fail(Errc::kInvalid, "only systemd can resolve " + word);
       }
     }
     if (service_.args.empty()) return fail(Errc::kInvalid, "ExecStart= names no program");
@@ -220,9 +236,32 @@ class UnitReader {
 
 }  // namespace
 
+Result<UnitWords> unit_words(std::string_view text) {
+  UnitWords words;
+  char quote = 0;
+  bool is_in_word = false;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const char c = text[i];
+    if (quote == 0 && (c == ' ' || c == '\t')) {
+      is_in_word = false;
+      continue;
+    }
+    if (!std::exchange(is_in_word, true)) words.emplace_back();
+    if (c == '\\' && text.find_first_of("\\\"' ", i + 1) == i + 1) {
+      words.back() += text[++i];
+    } else if (quote == 0 ? c == '"' || c == '\'' : c == quote) {
+      quote = quote == 0 ? c : '\0';
+    } else {
+      words.back() += c;
+    }
+  }
+  if (quote != 0) return fail(Errc::kInvalid, "a quote is not closed");
+  return words;
+}
+
 Result<ServiceUnit> read_service_unit(base::FileSystem& files, const std::string& unit,
-                                      const std::string& host_name) {
-  return UnitReader(files, unit, host_name).run();
+                                      const std::string& host_name, const UnitWords& paths) {
+  return UnitReader(files, unit, host_name).run(paths);
 }
 
 }  // namespace etcd::utl

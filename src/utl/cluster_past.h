@@ -1,0 +1,22 @@
+// Reads the past from a running cluster's own history, which reaches back to its last compaction.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "client/client.h"
+#include "utl/namespace_past.h"
+
+namespace etcd::utl {
+
+// Calls `take` with each key below `prefix`, as of the revision. Errors: kCompacted; kIo with the
+// cluster's text.
+Status read_past_prefix(client::Client& cluster, const std::string& prefix, Revision revision,
+                        const std::function<void(client::KeyValue)>& take);
+
+// The history of one key up to `end`. It cannot search for a deletion. `cluster` must outlive it.
+NamespaceHistory history_in_cluster(client::Client& cluster, const std::string& key, Revision end);
+
+}  // namespace etcd::utl
