@@ -182,8 +182,8 @@ void WatchSession::handle(const WatchProgress&) {
 }
 
 // A client resumes a watch after its last event, which may have been compacted long ago. A progress
-// notification moves that point forward. A watch that has just had an event gets none: older clients
-// resume at the revision of a notification, and would get that event again.
+// notification moves that point forward. A watch that has just had an event gets none: older
+// clients resume at the revision of a notification, and would get that event again.
 void WatchSession::leave(rpc::GrpcStatus status) {
   stream_.ask_progress_of_each();
   leave_timer_.set_callback([this, status = std::move(status)] { finish(status); });

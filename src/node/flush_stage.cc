@@ -325,6 +325,7 @@ bool FlushStage::install(const InstallDb& job) {
   // On btrfs a rename needs space. If the file has its old name, no sync has failed.
   const std::string received = apply::received_db_path(options_.snap_folder, job.metadata.index);
   if (!installed && installed.error().code == Errc::kNoSpace && files_.exists(received)) {
+    (void)make_room(fail(installed.error()), files_, options_.spare_log, logger_);
     if (outlets_.reserve != nullptr) outlets_.reserve->release_all();
     if (!stopping_.load()) return wait_for_space(installed.error());
   }

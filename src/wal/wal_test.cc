@@ -463,7 +463,8 @@ TEST(Wal, ContinuesInAFullSegmentIfTheNextGetsNoHeadOrName) {
     {
       const auto wal = create_log(*disk);
       disk->set_fault_rule([call](const base::FileOperation& operation) {
-        const bool is_next = operation.path.ends_with("next.tmp") || call == base::FileCall::kRename;
+        const bool is_next =
+            operation.path.ends_with("next.tmp") || call == base::FileCall::kRename;
         const bool fails = is_next && operation.call == call;
         return fails ? std::optional(base::Fault{Errc::kNoSpace, 10}) : std::nullopt;
       });

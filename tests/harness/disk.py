@@ -14,7 +14,7 @@ from typing import BinaryIO
 from harness.system import eventually, run
 
 BLOCK_BYTES = 4096
-MIN_USUAL_BTRFS_MIB = 200
+MIN_USUAL_BTRFS_MIB = 160
 BTRFS_OWN_MIB = 14  # Its first metadata takes so much.
 
 
@@ -100,6 +100,8 @@ class Disk:
     def free(self) -> None:
         for volume in self.volumes:
             (volume / "ballast").unlink(missing_ok=True)
+            if self.kind == "btrfs":  # It would show the space only at its next commit.
+                run("sync", "--file-system", volume)
 
 
 class LoopDisk(Disk):
