@@ -1,6 +1,8 @@
 #include "base/volume.h"
 
 #include <fcntl.h>
+#include <linux/btrfs.h>
+#include <sys/ioctl.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -42,6 +44,17 @@ std::optional<std::int64_t> try_to_allocate(const std::string& folder, std::int6
   return got;
 }
 
+// btrfs shows freed space only after a commit, which it makes each 30 seconds. Unlike syncfs(),
+// this does not wait for the data of other programs. Other file systems reject the request.
+void commit_btrfs(const std::string& folder) {
+  const int directory = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (directory < 0) return;
+  std::uint64_t transaction = 0;
+  if (::ioctl(directory, BTRFS_IOC_START_SYNC, &transaction) == 0)
+    (void)::ioctl(directory, BTRFS_IOC_WAIT_SYNC, &transaction);
+  ::close(directory);
+}
+
 // In a user namespace, root may be any user of the host.
 bool is_root_of_host() {
   std::int64_t inside = 0;
@@ -66,6 +79,7 @@ std::optional<VolumeSpace> Volume::measure() {
 
 void Volume::note_freed_space() {
   const std::lock_guard lock(mutex_);
+  if (copies_on_write(folder_)) commit_btrfs(folder_);
   if (quota_) tried_at_.reset();
 }
 
