@@ -292,7 +292,7 @@ def test_writes_beside_one_full_disk(
     cluster: Cluster, ours: Path, leader: int, is_foreign: bool
 ) -> None:
     m1, _, m3 = hosts = start(
-        cluster, ours, 400, 400, 400 if is_foreign else 160, SNAPSHOT_CATCHUP_ENTRIES="10",
+        cluster, ours, 600, 600, 400 if is_foreign else 160, SNAPSHOT_CATCHUP_ENTRIES="10",
         SNAPSHOT_COUNT="100",
     )  # fmt: skip
     cluster.make_leader(hosts[leader - 1])
