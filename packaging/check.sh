@@ -236,6 +236,37 @@ check_over_debian() {
   wait "$process" || true
 }
 
+# After ours has replaced Debian's package, a purge of that package deletes nothing that is in use.
+check_purge() {
+  local way=$1 root=purge-$1 old=$here/../build/reference/etcd-server.deb
+  local -A commands=(
+    [apt]="apt-get install -y /etcdpp_*.deb && apt-get purge -y '~c'"
+    [dpkg]="dpkg -i /etcdpp_*.deb && dpkg --purge etcd-server"
+    [at_once]="apt-get install -y --purge /etcdpp_*.deb"
+    [both]="dpkg -i /etcdpp_*.deb && dpkg --purge etcdpp etcd-server"
+  )
+  if [[ ! -e $old ]]; then
+    echo "skipped: Debian's package is missing; tests/compat/build-older.sh fetches it"
+    return
+  fi
+  mkdir "$root"
+  tar -xf "$debians/bookworm.tar" -C "$root"
+  cp "$old" "$dist"/etcdpp_*_"$arch".deb "$root/"
+  mount -t proc proc "$root/proc"  # Debian's script looks for the server there.
+  chroot "$root" sh -ec "dpkg -i /etcd-server.deb
+    mkdir -p /var/lib/etcd/default/member
+    echo ETCD_NAME=mine >/etc/default/etcd
+    ${commands[$way]}" >"$root.log" 2>&1 </dev/null || fail "$(cat "$root.log")"
+  [[ ! -e $root/etc/init.d/etcd ]] || fail "Debian's package was not purged"
+  [[ -d $root/var/lib/etcd/default/member ]] || fail "the data is gone"
+  chroot "$root" test -L /etc/systemd/system/multi-user.target.wants/etcd.service ||
+    fail "the service is disabled"
+  grep -qx ETCD_NAME=mine "$root/etc/default/etcd" || fail "the settings are gone"
+  grep -q ^etcd: "$root/etc/passwd" || fail "the user is gone"
+  umount "$root/proc"
+  rm -r "$root"
+}
+
 # Only static linking and the missing signature may be errors; lintian-overrides names the former.
 check_linters() {
   lintian --allow-root --fail-on error "$dist"/*etcdpp*_"$arch".deb
@@ -331,7 +362,8 @@ check_chart() {
 (cd "$dist" && sha256sum --quiet --check SHA256SUMS)
 passed=0
 checks=(empty_root hardening unit busybox "names hosts" "names dns" "debian bullseye" "debian bookworm"
-  rpm fedora_settings etcd_names library service over_debian image linters contents signature chart)
+  rpm fedora_settings etcd_names library service over_debian image linters contents signature chart
+  "purge apt" "purge dpkg" "purge at_once" "purge both")
 [[ $arch == arm64 || ! -e $(echo "$dist"/etcdpp-v*-linux-arm64.tar.gz) ]] || checks+=(arm64)
 (($# == 1)) || checks=("${@:2}")
 for check in "${checks[@]}"; do

@@ -211,8 +211,12 @@ def _deb_scripts() -> dict[str, str]:
     on = 'if [ "$1" = {} ]; then\n{}fi\n'
     scripts = ("create-user", "keep-debian-defaults", "create-settings", "reload-units")
     configure = "".join(map(_script, scripts))
+    # apt removes etcd-server before our preinst, and with --purge purges it before our postinst.
+    # `dpkg -i` removes it between the two.
+    disarm = _script("disarm-debian-purge")
     return {
-        "postinst": on.format("configure", configure),
+        "preinst": on.format("install", disarm),
+        "postinst": on.format("configure", disarm + configure),
         "prerm": on.format("remove", _script("stop-service")),
         "postrm": on.format("remove", _script("reload-units")),
     }
