@@ -187,6 +187,7 @@ STEPS = [
     Step("console/all", "./dev console", ALONE, WITH_KUBE, (), 60),
     Step("scenes/slow", f"tests/harness/pytest {BIN} tests -m slow", ALONE, WITH_ALL_OLDER, (), 60),
     Step("drill/more", "./dev drill --seeds 1..40,132,134", ALONE, WITH_ALL_OLDER, (), 120),
+    Step("guest", "./dev guest", ALONE, PROGRAMS, (), 90),
     Step("links/calm", "./dev links calm 30", ALONE, WITH_GO, (), 60),
     soak("dev", "build/dev-tests"),
     soak("tsan", "build/tsan-tests"),
