@@ -482,7 +482,9 @@ std::optional<base::Fault> Member::fault(const base::FileOperation& operation) {
   std::optional<base::Fault> fault;
   const std::size_t part = operation.size == 0 ? 0 : static_cast<std::size_t>(rng_.below(operation.size));
   if (trouble_ == DiskTrouble::kErrors && operation.number != 0 && rng_.one_in(20)) fault = base::Fault{Errc::kIo, part};
-  if (trouble_ == DiskTrouble::kFull && takes_space && rng_.one_in(2)) fault = base::Fault{Errc::kNoSpace, part};
+  // Half of the writes that find no space write nothing, so that the WAL may repeat them.
+  if (trouble_ == DiskTrouble::kFull && takes_space && rng_.one_in(2))
+    fault = base::Fault{Errc::kNoSpace, part % 2 == 0 ? 0 : part};
   if (trouble_ == DiskTrouble::kFailingSync && is_sync && rng_.one_in(4)) fault = base::Fault{Errc::kIo};
   if (fault) faulted_ = has_had_disk_error_ = true;
   return fault;

@@ -345,9 +345,10 @@ TEST(DiskStage, WaitsForSpaceUntilItStops) {
   EXPECT_THROW(stage.step(), testing::ProcessEnded);
 }
 
-// As on a file system that copies on write. NFS may have lost earlier writes by then.
-TEST(DiskStage, RepeatsAWriteThatHasFoundNoSpaceOnlyOnALocalDisk) {
-  for (const bool is_local : {true, false}) {
+// As on a file system that copies on write. NFS may have lost earlier writes by then, and a sector
+// that is half written may look like damage after a power loss.
+TEST(DiskStage, RepeatsAWriteThatHasFoundNoSpaceOnlyOnALocalDiskAndBetweenSectors) {
+  for (const auto& [is_local, written] : {std::pair(true, 0UL), {false, 0UL}, {true, 3UL}}) {
     base::CrashFs disk;
     Surroundings around;
     wal::Options options = kOptions;
@@ -357,7 +358,7 @@ TEST(DiskStage, RepeatsAWriteThatHasFoundNoSpaceOnlyOnALocalDisk) {
     int writes = 0;
     disk.set_fault_rule([&](const base::FileOperation& operation) {
       const bool fails = operation.call == base::FileCall::kWrite && ++writes > 1;
-      return fails ? std::optional(base::Fault{Errc::kNoSpace, 100}) : std::nullopt;
+      return fails ? std::optional(base::Fault{Errc::kNoSpace, written}) : std::nullopt;
     });
     for (std::uint64_t index = 1; index <= 3; ++index) {
       raft::PersistBatch batch;
@@ -366,7 +367,7 @@ TEST(DiskStage, RepeatsAWriteThatHasFoundNoSpaceOnlyOnALocalDisk) {
       batch.must_sync = true;
       around.inboxes.disk.push(std::move(batch));
     }
-    if (!is_local) {
+    if (!is_local || written > 0) {
       EXPECT_THROW(stage->step(), testing::ProcessEnded);
       continue;
     }

@@ -203,6 +203,16 @@ Result<bool> ends_within_head(base::File& file) {
   return can_be_torn(file, reader, behind.used);
 }
 
+Result<bool> has_stopped_within_sector(base::File& file, std::uint64_t offset,
+                                       std::string_view bytes) {
+  ReadWindow window(file);
+  TRY_ASSIGN(const std::string_view found, window.read(offset, bytes.size()));
+  const auto written =
+      static_cast<std::size_t>(std::ranges::mismatch(found, bytes).in1 - found.begin());
+  const std::size_t in_last_sector = std::min(written, (offset + written) % kSectorBytes);
+  return !is_zero(found.substr(written - in_last_sector, in_last_sector));
+}
+
 Status remove_torn_tail(base::FileSystem& files, base::File& file, const Tail& tail) {
   // On a full disk the member has to start without the copy: only then does it remove old files.
   const Status copied = copy_file(files, file, tail.used, file.path() + ".broken");

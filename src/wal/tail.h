@@ -26,6 +26,12 @@ Result<Tail> judge_tail(base::File& file, const SegmentReader& reader);
 // begins with. Changes nothing.
 Result<bool> ends_within_head(base::File& file);
 
+// True if a failed write of `bytes` at `offset` has left a sector half written. If that write were
+// repeated, a power loss could leave this sector as it is and later ones whole, which reads as
+// damage. Changes nothing.
+Result<bool> has_stopped_within_sector(base::File& file, std::uint64_t offset,
+                                       std::string_view bytes);
+
 // Keeps a copy of the file as <path>.broken, if the disk has room for one, and cuts the file at
 // tail.end, durably. May be cut short by a crash and repeated.
 Status remove_torn_tail(base::FileSystem& files, base::File& file, const Tail& tail);

@@ -14,6 +14,7 @@
 #include "wal/blank_segments.h"
 #include "wal/replay.h"
 #include "wal/segment_reader.h"
+#include "wal/tail.h"
 
 namespace etcd::wal {
 
@@ -191,7 +192,8 @@ Status Wal::append(Fill fill) {
 
 Status Wal::flush_tail() {
   const Status written = flush(tail());
-  may_retry_ = !written && written.error().code == Errc::kNoSpace && options_.retries_writes;
+  may_retry_ = !written && written.error().code == Errc::kNoSpace && options_.retries_writes &&
+               !has_stopped_within_sector(tail(), offset_, frames_.bytes()).value_or(true);
   return written;
 }
 

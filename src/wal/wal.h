@@ -85,6 +85,7 @@ class Wal {
   // True after save() or save_snapshot() has failed with kNoSpace, but the log keeps the records in
   // memory. Then call nothing that writes until write_unwritten() has succeeded. It writes the same
   // bytes to the same place, so the file has a torn tail at worst. It does not sync.
+  // A write that has stopped within a sector is never repeated: see has_stopped_within_sector().
   bool has_unwritten() const { return !failure_ && !frames_.bytes().empty(); }
   Status write_unwritten();
 
