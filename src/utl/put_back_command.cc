@@ -321,8 +321,8 @@ cli::Command put_back_command(const Settings& settings, const World& world) {
       }};
   command.flags.push_back({.name = "archive",
                            .value = &flags->archive,
-                           .help = "Read the past from this archive. `etcdutl archive put-back` "
-                                   "has further flags for it"});
+                           .help = "Read the past from this archive. The command 'archive "
+                                   "put-back' has further flags for it"});
   return command;
 }
 
