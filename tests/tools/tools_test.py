@@ -230,7 +230,8 @@ def test_syncs_only_at_a_stop_with_no_fsync(host: Host, sh: Shell) -> None:
     members.start(host)
     sh("""seq -f '{"key":"k%g","value":""}' 1000 | etcdctl import --command-timeout 1m""")
     sh("etcdctl defrag --command-timeout 1m")
-    assert sh("cat until-kill") == ""
+    # At its start the server asks the sandbox, with descriptor -1, whether a call is allowed.
+    assert sh("sed '/ sync_file_range(-1,/d' until-kill") == ""
     assert "etcdpp_unsafe_no_fsync 1" in sh(f"curl -fsS {host.client_url}/metrics").splitlines()
     assert re.search('"warn".*--unsafe-no-fsync is set', host.log.read_text())
     host.crash()
