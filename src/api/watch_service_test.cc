@@ -417,19 +417,26 @@ TEST(WatchService, StoppingEndsTheStreams) {
   EXPECT_EQ(late.answer().grpc_status(), "14");
 }
 
-TEST(WatchBudget, RefusesMoreWatchesOfACrowdedStreamWhileTheBudgetIsSpent) {
+TEST(WatchBudget, RefusesMoreWatchesOfACrowdedStreamOnlyIfWatchesTakeAQuarter) {
   ApiRig rig;
+  rig.memory->set_total(base::MemoryBudget::kMinBytes);
   Watching crowded(rig);
   rig.memory->observe(rig.memory->total());
+  for (int i = 0; i < 101; ++i) crowded.create("k");
   crowded.create(std::string(2000, 'k'));
-  EXPECT_TRUE(crowded.take_one().canceled());
-  for (int i = 0; i < 100; ++i) crowded.create("k");
-  EXPECT_FALSE(crowded.take().back().canceled());
-  crowded.create("k");
-  EXPECT_EQ(crowded.take_one().cancel_reason(), "etcdserver: too many requests");
+  EXPECT_TRUE(std::ranges::none_of(crowded.take(), &pb::WatchResponse::canceled));
+
   rig.memory->observe(0);
-  crowded.create("k");
-  EXPECT_FALSE(crowded.take_one().canceled());
+  crowded.open_windows();
+  for (int i = 0; i < 85'000; ++i) crowded.create("k");
+  EXPECT_EQ(crowded.take().back().cancel_reason(), "etcdserver: too many requests");
+  Watching modest(rig);
+  modest.create(std::string(2000, 'k'));
+  EXPECT_TRUE(modest.take_one().canceled());
+  for (int i = 0; i < 100; ++i) modest.create("k");
+  EXPECT_FALSE(modest.take().back().canceled());
+  modest.create("k");
+  EXPECT_TRUE(modest.take_one().canceled());
 }
 
 }  // namespace

@@ -200,27 +200,25 @@ TEST_F(WatchStreamTest, KeepsTheSourceOfASlowClientWhoseTokenHasExpired) {
   EXPECT_FALSE(stream_->end);
 }
 
-TEST_F(WatchStreamTest, RefusesMoreWatchesWhileTheBudgetIsSpent) {
-  const auto memory = std::make_shared<base::MemoryBudget>();
+TEST_F(WatchStreamTest, RefusesMoreWatchesOnlyIfWatchesTakeAQuarterOfTheBudget) {
+  const auto memory = std::make_shared<base::MemoryBudget>(base::MemoryBudget::kMinBytes);
   rpc::Options serving;
   serving.use_budget(memory);
   start_watching(serving);
-  for (int i = 0; i < 100; ++i) create("a");
-  EXPECT_EQ(receive(100).back(), "99 created@7");
   memory->observe(memory->total());
-  create("a");
-  EXPECT_EQ(receive(1), Texts{"-1 canceled@7"});
-  memory->observe(0);
-  create("a");
-  EXPECT_EQ(receive(1), Texts{"100 created@7"});
-}
+  for (int i = 0; i < 101; ++i) create("a");
+  EXPECT_EQ(receive(101).back(), "100 created@7");
 
-TEST_F(WatchStreamTest, RefusesTheFirstWatchOfAStreamWithAHeader) {
-  const auto memory = std::make_shared<base::MemoryBudget>();
-  rpc::Options serving;
-  serving.use_budget(memory);
-  start_watching(serving);
-  memory->observe(memory->total());
+  memory->observe(0);
+  std::string last;
+  for (int batch = 0; batch < 57; ++batch) {
+    for (int i = 0; i < 1000; ++i) create("a");
+    last = receive(1000).back();
+  }
+  EXPECT_EQ(last, "-1 canceled@7");
+
+  // Even the first response of a stream has a header.
+  const auto crowded = std::exchange(stream_, open_stream(kWatchMethod));
   create(std::string(2000, 'k'));
   ASSERT_TRUE(run_until([&] { return !stream_->responses.empty(); }));
   EXPECT_EQ(stream_->responses.front().front(), '\n');

@@ -322,6 +322,7 @@ TEST_F(ClientMemoryTest, ResetsAStalledStreamOfAWorkingConnectionOnlyIfMemoryIsS
   remote.h2.open_window(0, 1 << 30);
   const std::int32_t unread = remote.h2.call("/test.T/List", "");
   const std::int32_t renewals = remote.h2.open_call("/test.T/Renew");
+  run();  // A stream has no window until its headers are sent.
   remote.h2.open_window(renewals, 1 << 30);
   const auto renew_for_a_while = [&] {
     for (int i = 0; i < 7000; ++i) {
