@@ -211,8 +211,8 @@ TEST_F(WatchStreamTest, RefusesMoreWatchesOnlyIfWatchesTakeAQuarterOfTheBudget) 
 
   memory->observe(0);
   std::string last;
-  for (int batch = 0; batch < 57; ++batch) {
-    for (int i = 0; i < 1000; ++i) create("a");
+  for (int batch = 0; batch < 8; ++batch) {
+    for (int i = 0; i < 1000; ++i) create(std::to_string(batch * 1000 + i));
     last = receive(1000).back();
   }
   EXPECT_EQ(last, "-1 canceled@7");
