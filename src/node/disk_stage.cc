@@ -155,8 +155,13 @@ bool DiskStage::write_batches() {
 // On a file system that copies on write, even a write into allocated blocks may find no space.
 bool DiskStage::write_unwritten() {
   if (!wal_->has_unwritten()) return true;
-  const auto write = [this] { return wal_->write_unwritten(); };
-  return finds_space(write, "failed to save Raft hard state and entries");
+  const char* const failure = "failed to save Raft hard state and entries";
+  const auto write = [&] {
+    const Status written = wal_->write_unwritten();
+    if (!wal_->has_unwritten()) must(written, failure);  // The WAL cannot repeat this write.
+    return written;
+  };
+  return finds_space(write, failure);
 }
 
 // For the steps around a snapshot, which cannot wait in the middle.
