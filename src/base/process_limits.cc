@@ -1,10 +1,13 @@
 #include "base/process_limits.h"
 
+#include <linux/sock_diag.h>
 #include <sched.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <fstream>
 #include <initializer_list>
@@ -142,6 +145,26 @@ std::int64_t cgroup_kernel_bytes(const std::string& root) {
   const std::string own_group = cgroup_directories(root, "").front();
   return sum_of_statistics(own_group + "/memory.stat",
                            {"sock", "shmem", "kernel_stack", "pagetables", "slab_unreclaimable"});
+}
+
+// Another thread may close a descriptor meanwhile, or open another with its number. Both are
+// harmless for a question.
+std::int64_t socket_buffer_bytes() {
+  int descriptors = 0;
+  std::ifstream status("/proc/self/status");
+  for (std::string word; status >> word;) {
+    if (word == "FDSize:") status >> descriptors;
+  }
+  std::int64_t sum = 0;
+  for (int fd = 0; fd < descriptors; ++fd) {
+    std::array<std::uint32_t, SK_MEMINFO_VARS> info{};
+    socklen_t length = sizeof info;
+    if (::getsockopt(fd, SOL_SOCKET, SO_MEMINFO, info.data(), &length) != 0) continue;
+    for (const std::size_t part :
+         {SK_MEMINFO_RMEM_ALLOC, SK_MEMINFO_FWD_ALLOC, SK_MEMINFO_WMEM_QUEUED})
+      sum += static_cast<std::int32_t>(info[part]);  // What is set aside may be negative.
+  }
+  return std::max<std::int64_t>(sum, 0);
 }
 
 }  // namespace etcd::base

@@ -27,5 +27,8 @@ std::optional<std::int64_t> private_memory_bytes();
 // Returns what the process's own group (v2) is charged for beside private pages, and the kernel
 // cannot reclaim: sockets, files in a tmpfs, page tables and the like.
 std::int64_t cgroup_kernel_bytes(const std::string& root = {});
+// Returns the bytes in the kernel's buffers of the process's sockets, or 0 without /proc. It takes
+// a system call for each descriptor.
+std::int64_t socket_buffer_bytes();
 
 }  // namespace etcd::base

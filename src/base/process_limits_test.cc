@@ -1,8 +1,11 @@
 #include "base/process_limits.h"
 
 #include <gtest/gtest.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
+#include <array>
 #include <filesystem>
 #include <fstream>
 
@@ -86,6 +89,28 @@ TEST_F(CgroupLimitsTest, FindsOnlyPositiveLimitsInRandomText) {
     EXPECT_GT(limits().memory_bytes.value_or(1), 0);
     EXPECT_GT(limits().cores.value_or(1), 0U);
   }
+}
+
+TEST(SocketBuffers, CountWhatIsNotReadYet) {
+  std::array<int, 2> ends{};
+  const std::int64_t before = socket_buffer_bytes();
+  const int listener = ::socket(AF_INET, SOCK_STREAM, 0);
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  auto* const name = reinterpret_cast<sockaddr*>(&address);
+  socklen_t length = sizeof address;
+  ASSERT_EQ(::bind(listener, name, length), 0);
+  ASSERT_EQ(::listen(listener, 1), 0);
+  ASSERT_EQ(::getsockname(listener, name, &length), 0);
+  ends[0] = ::socket(AF_INET, SOCK_STREAM, 0);
+  ASSERT_EQ(::connect(ends[0], name, length), 0);
+  ends[1] = ::accept(listener, nullptr, nullptr);
+  const std::string bytes(10'000, 'x');
+  ASSERT_EQ(::write(ends[0], bytes.data(), bytes.size()), 10'000);
+  EXPECT_GE(socket_buffer_bytes() - before, 10'000);
+  for (const int fd : {listener, ends[0], ends[1]}) ::close(fd);
+  EXPECT_EQ(socket_buffer_bytes(), before);
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "server/memory_watch.h"
 
 #include <algorithm>
+#include <ctime>
 #include <optional>
 
 #include "base/process_limits.h"
@@ -9,6 +10,21 @@
 namespace etcd::server {
 
 using std::chrono::nanoseconds;
+
+namespace {
+
+std::int64_t own_bytes() {
+  const std::optional<std::int64_t> pages = base::private_memory_bytes();
+  return pages ? *pages : allocator_resident_bytes();
+}
+
+nanoseconds thread_cpu_time() {
+  timespec time{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+  return std::chrono::seconds(time.tv_sec) + nanoseconds(time.tv_nsec);
+}
+
+}  // namespace
 
 MemoryWatch::MemoryWatch(std::uint64_t flag_bytes, base::Logger& logger)
     : flag_bytes_(flag_bytes),
@@ -23,10 +39,16 @@ std::int64_t MemoryWatch::wanted_total() const {
       std::min<std::uint64_t>(flag_bytes_, base::MemoryBudget::kAmpleBytes));
 }
 
-std::int64_t MemoryWatch::used_bytes() const {
-  const std::optional<std::int64_t> pages = base::private_memory_bytes();
-  return (pages ? *pages : allocator_resident_bytes()) +
-         (counts_kernel_memory_ ? base::cgroup_kernel_bytes() : 0);
+// Without a cgroup's figure, it asks the sockets themselves, in at most a hundredth of the time.
+std::int64_t MemoryWatch::kernel_bytes(nanoseconds now) {
+  const std::int64_t of_cgroup = counts_kernel_memory_ ? base::cgroup_kernel_bytes() : 0;
+  if (of_cgroup > 0) return of_cgroup;
+  if (now >= next_socket_count_) {
+    const nanoseconds before = thread_cpu_time();
+    socket_bytes_ = base::socket_buffer_bytes();
+    next_socket_count_ = now + 100 * (thread_cpu_time() - before);
+  }
+  return socket_bytes_;
 }
 
 // Returns the pause until the next step.
@@ -39,10 +61,11 @@ nanoseconds MemoryWatch::step(nanoseconds now) {
   }
   // By itself, jemalloc returns free pages only after a delay, and only while the process is busy.
   (void)set_allocator_control("arena.0.decay");
-  budget_->observe(used_bytes());
+  const std::int64_t of_kernel = kernel_bytes(now);
+  budget_->observe(own_bytes() + of_kernel);
   if (budget_->is_nearly_spent()) {
     (void)set_allocator_control("arena.0.purge");
-    budget_->observe(used_bytes());
+    budget_->observe(own_bytes() + of_kernel);
   }
   if (budget_->other() > budget_->total() && now >= next_warning_) {
     next_warning_ = now + std::chrono::minutes(10);

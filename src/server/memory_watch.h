@@ -26,7 +26,7 @@ class MemoryWatch {
 
  private:
   std::int64_t wanted_total() const;
-  std::int64_t used_bytes() const;
+  std::int64_t kernel_bytes(std::chrono::nanoseconds now);
   std::chrono::nanoseconds step(std::chrono::nanoseconds now);
 
   const std::uint64_t flag_bytes_;
@@ -34,6 +34,8 @@ class MemoryWatch {
   const std::shared_ptr<base::MemoryBudget> budget_;
   // Only if the budget stands for the limit of a cgroup. A far larger group holds other programs.
   bool counts_kernel_memory_ = false;
+  std::int64_t socket_bytes_ = 0;
+  std::chrono::nanoseconds next_socket_count_{0};
   std::chrono::nanoseconds next_limit_check_{0};
   std::chrono::nanoseconds next_warning_{0};
   member::StageThread thread_{"memory", base::system_clock()};
