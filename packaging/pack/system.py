@@ -40,6 +40,8 @@ def write_deb(release: Release, files: Tree, libraries: list[Library], folder: P
     version = f"{release.version}-{REVISION}"
     others = "etcd, etcd-server, etcd-client"
     sources = sorted({f"{library.source} (= {library.version})" for library in libraries})
+    # With an empty field, dpkg-query fails in the package's own scripts.
+    built_using = f"Built-Using: {', '.join(sources)}\n" if sources else ""
     tree = _debian_files(release, files, libraries)
     control = f"""\
 Package: etcdpp
@@ -51,8 +53,7 @@ Depends: passwd
 Provides: {others}
 Conflicts: {others}
 Replaces: {others}
-Built-Using: {", ".join(sources)}
-Section: database
+{built_using}Section: database
 Priority: optional
 Description: {SUMMARY}
 {textwrap.fill(DESCRIPTION, 78, initial_indent=" ", subsequent_indent=" ")}
