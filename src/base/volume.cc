@@ -120,7 +120,8 @@ std::int64_t Volume::within_quota(std::int64_t reported_bytes) {
   return std::clamp(estimate(reported_bytes), allocated / 2, allocated + allocated / 2);
 }
 
-// This holds while nobody writes to the volume outside the quota.
+// Assumes that the quota has changed by as much as the reported space since the last trial. Writes
+// outside the quota make the estimate too low.
 std::int64_t Volume::estimate(std::int64_t reported_bytes) const {
   return quota_->allocated_bytes + reported_bytes - quota_->reported_bytes;
 }

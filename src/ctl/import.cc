@@ -142,9 +142,8 @@ cli::Command import_command(Session& session) {
           "owners, "
           "namespaces last.\n"
           "A key that has a lease in the cluster keeps it. Other keys get their exported lease if "
-          "it "
-          "still lives, or else a new lease with the same TTL. All other keys of the cluster stay "
-          "unchanged.",
+          "it still lives, or else a new lease with the same TTL. All other keys of the cluster "
+          "stay unchanged.",
       .group = kKeyCommands,
       .flags = {{.name = "dry-run",
                  .value = is_dry.get(),

@@ -119,8 +119,8 @@ std::int64_t FlushStage::step() {
   return std::min(due.count(), let_go_of_replaced());
 }
 
-// A tight disk has no space for a large step that the db may never use. And btrfs frees the blocks
-// of a step only when all of them are overwritten or truncated.
+// The db file grows in small allocations on a nearly full disk, which cannot spare space that may
+// stay unused. It also does on btrfs, which frees an extent only when no part of it is in use.
 void FlushStage::follow_disk() {
   DiskState& disk = outlets_.board.disk;
   const std::uint64_t usual = options_.db.growth_bytes;

@@ -67,7 +67,7 @@ TEST_F(NetworkTest, AHostIsLookedUpOnceForAllWhoAsk) {
   EXPECT_EQ(other->address, kTwo);
 }
 
-// The kernel accepts the connections, and nobody answers.
+// The peer listens but never reads, so each attempt connects and then times out.
 TEST_F(NetworkTest, GivesASlowPeerMoreTimeWithEachAttempt) {
   auto listener = rpc::Listener::bind("127.0.0.1:0");
   ASSERT_TRUE(listener && listener->listen());

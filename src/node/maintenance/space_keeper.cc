@@ -24,8 +24,8 @@ std::optional<std::uint64_t> SpaceKeeper::cut(const Look& look) {
     advance_front(look.size);
   }
   if (look.size <= look.in_use + look.in_use / 10) is_moving_ = false;
-  const bool rests = look.now_ns < rests_until_ns_ || look.awaiting > options_.spare_bytes;
-  if (!is_moving_ || rests || disk_.movable_bytes < kMinMovableBytes) return std::nullopt;
+  const bool is_paused = look.now_ns < rests_until_ns_ || look.awaiting > options_.spare_bytes;
+  if (!is_moving_ || is_paused || disk_.movable_bytes < kMinMovableBytes) return std::nullopt;
   // Some free pages stay before the cut, for what is written meanwhile. After a search in vain half
   // of them do: a large record needs a place with many free pages in a row.
   const bool was_in_vain = rests_until_ns_ != 0;
