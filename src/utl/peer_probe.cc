@@ -33,10 +33,11 @@ Result<node::PeerResponse> probe_url(const std::string& text, const node::PeerRe
       {.connect_ns = request.timeout.count(), .total_ns = 2 * request.timeout.count()},
       rpc::fetch(page, kMaxStatePageBytes, [&](Status ended) { outcome = std::move(ended); }));
   while (!outcome) loop.run_once(kProbeWaitMs);
-  if (!call.server()) return fail(Errc::kRefused);
-  if (*outcome && page.status == 200 && !url.is_secure())
-    return node::PeerResponse{page.status, std::move(page.body)};
-  return node::PeerResponse{.status = kNoStatePage};
+  if (!call.server()) return fail(outcome->has_value() ? Error{Errc::kRefused} : outcome->error());
+  if (!*outcome || page.status != 200 || url.is_secure())
+    return node::PeerResponse{.status = kNoStatePage};
+  const auto cluster = cluster::parse_hex_id(page.fields.find("x-etcd-cluster-id").value_or(""));
+  return node::PeerResponse{page.status, std::move(page.body), ClusterId(cluster.value_or(0))};
 }
 
 }  // namespace
@@ -51,7 +52,8 @@ std::vector<node::MemberReport> probe_members(ClusterId cluster,
     done(std::move(response));
   };
   std::vector<node::MemberReport> reports;
-  node::survey(ask, cluster, members, [&](auto all) { reports = std::move(all); });
+  node::survey(node::with_cluster_ids(ask), cluster, members,
+               [&](auto all) { reports = std::move(all); });
   return reports;
 }
 

@@ -53,6 +53,7 @@ std::string describe_answer(const node::Survivor& one) {
     case Answer::kNone: return "no answer";
     case Answer::kUnknownLog: return "runs, state unknown";
     case Answer::kOtherMember: return "replaced by another member";
+    case Answer::kOtherCluster: return "runs in another cluster";
     case Answer::kNoLog: return std::string(node::name_of(one.condition)) + ", no log";
     case Answer::kLog:
       return one.has_data() ? std::string(node::name_of(one.condition)) : "no data";
@@ -75,7 +76,14 @@ std::string survivors_table(const node::Survivors& survivors) {
          role_of(one), describe_answer(one), has_log ? std::to_string(one.last.term.value) : "",
          has_log ? std::to_string(one.last.index.value) : ""});
   }
-  return cli::table({"id", "name", "role", "condition", "last term", "last index"}, rows);
+  std::string text =
+      cli::table({"id", "name", "role", "condition", "last term", "last index"}, rows);
+  for (const node::Survivor& one : survivors.members) {
+    if (one.cause.empty()) continue;
+    text +=
+        cli::printable("At the URL of " + node::name_and_id(one.member) + ": " + one.cause) + "\n";
+  }
+  return text;
 }
 
 class Recover {
@@ -112,6 +120,12 @@ class Recover {
     is_removed_ = note.pending && note.pending->fault.finder == node::kFoundRemoved;
     is_fenced_ = note.has_fence();
     if (!note.pending || is_removed_ || is_fenced_) return {};
+    if (note.has_consent()) {
+      return fail(Errc::kInvalid,
+                  "refused: 'etcdutl rejoin' has told this member to give up its data. To withdraw "
+                  "that, stop the server and remove " +
+                      datadir::Paths(folder_).repair_note() + "; then run this command again");
+    }
     return fail(Errc::kInvalid, "refused: this member waits for a repair (" +
                                     cli::printable(note.pending->fault.detail) +
                                     "); use another survivor, or restore a backup");

@@ -181,6 +181,38 @@ def test_leaves_a_living_quorum_alone(
     assert len(cluster.members(m1)) == 3
 
 
+@pytest.mark.parametrize("others", ["ours", "theirs"])
+def test_refuses_beside_another_cluster_on_the_urls_of_its_peers(
+    cluster: Cluster, ours: Path, others: str, request: pytest.FixtureRequest
+) -> None:
+    m1, m2, m3 = bootstrap(cluster, ours, 3)
+    lose_data(m2, m3)
+    m2.program = request.getfixturevalue(others)
+    cluster.bootstrap_on([m2])
+    wait_for_survey(m1)
+    recover_refuses(m1, "belongs to another cluster", "--yes")
+    m1.crash()
+    recover_refuses(m1, "belongs to another cluster", "--yes")
+    m2.crash()
+    recover(m1, "connection refused", "--yes")
+    m2.start()
+    cluster.client.revision(m2)
+    m1.start()
+    m1.wait_for_line("dropped the recovery order")
+
+
+def test_says_how_to_withdraw_a_consent(cluster: Cluster, ours: Path) -> None:
+    m1, m2 = bootstrap(cluster, ours, 2)
+    crash(m1, m2)
+    consent(m1)
+    note = m1.data_dir / "member/repair"
+    recover_refuses(m1, f"remove {note}", "--yes")
+    note.unlink()
+    recover(m1, "Start the server", "--yes")
+    m1.start()
+    expect_no_loss(cluster, m1)
+
+
 def test_recovers_beside_a_damaged_survivor(cluster: Cluster, ours: Path) -> None:
     m1, m2, *lost = bootstrap(cluster, ours, 5)
     key = cluster.client.write(m1)

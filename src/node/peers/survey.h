@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "cluster/member.h"
@@ -19,6 +20,8 @@ struct MemberReport {
   // `member`, or none: the process at those URLs may have lost its data.
   std::optional<MemberState> state = {};
   bool has_answered = false;  // Any response counts, also an error.
+  bool is_of_other_cluster = false;  // The process runs with the data of another cluster.
+  std::string failure = {};          // Why the member is not reachable.
 
   // Returns the state only if it is that of this very member.
   const MemberState* own_state() const {
@@ -33,5 +36,9 @@ using SurveyDone = std::function<void(std::vector<MemberReport>)>;
 void survey(const AskPeer& ask, ClusterId cluster, const std::vector<cluster::Member>& members,
             SurveyDone done,
             const PeerRequest& request = {.urls = {}, .target = std::string(kStatePath)});
+
+// Go's members have no state page. The result asks them a second question, so that a survey can
+// tell which cluster they belong to.
+AskPeer with_cluster_ids(const AskPeer& ask);
 
 }  // namespace etcd::node

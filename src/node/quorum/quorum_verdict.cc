@@ -107,7 +107,12 @@ bool knows_a_leader(const Survivor& one) {
 }  // namespace
 
 Survivor survivor_of(const MemberReport& report) {
-  if (!report.is_reachable) return {.member = report.member};
+  if (!report.is_reachable) {
+    return {.member = report.member,
+            .answer =
+                report.is_of_other_cluster ? SurvivorAnswer::kOtherCluster : SurvivorAnswer::kNone,
+            .cause = report.failure};
+  }
   if (!report.state) return {.member = report.member, .answer = SurvivorAnswer::kUnknownLog};
   const MemberState& state = *report.state;
   Survivor survivor{
@@ -127,6 +132,8 @@ QuorumVerdict judge_survivor(MemberId self, const std::vector<Survivor>& members
   if (own == members.end()) return {.kind = VerdictKind::kNotListed};
   if (const auto obstacle = own_obstacle(*own, members)) return {.kind = *obstacle};
   if (is_quorum_alive(members)) return {.kind = VerdictKind::kQuorumAlive};
+  const auto foreign = std::ranges::find(members, SurvivorAnswer::kOtherCluster, &Survivor::answer);
+  if (foreign != members.end()) return {VerdictKind::kOtherCluster, foreign->member.id};
   for (const Survivor& one : members) {
     if (&one != &*own && knows_a_leader(one)) return {VerdictKind::kHasLeader, one.member.id};
   }
@@ -189,6 +196,11 @@ std::string describe_refusal(const QuorumVerdict& verdict, const std::vector<Sur
              "here, or stop that member";
     case VerdictKind::kLeaving:
       return other + " is restarting, perhaps to continue alone; recover one member only";
+    case VerdictKind::kOtherCluster:
+      return "the server at the URL of " + other +
+             " belongs to another cluster, as after a restore, and both clusters would take "
+             "writes. To keep that cluster, run 'etcdutl rejoin' here. To keep this member's data, "
+             "stop all members of that cluster and run this command again";
   }
   return {};
 }

@@ -35,7 +35,8 @@ struct Survivor {
     kNoLog,       // Its log is lost or damaged.
     kUnknownLog,  // It runs, but has no state page.
     kLog,
-    kOtherMember,  // A member with another id has taken its place; the fields are that member's.
+    kOtherMember,   // A member with another id has taken its place; the fields are that member's.
+    kOtherCluster,  // A member of another cluster runs at its URLs, as after a restore.
   };
 
   cluster::Member member = {};
@@ -45,6 +46,7 @@ struct Survivor {
   Term term = {};
   MemberId leader = {};
   bool is_removed = false;  // Only a stopped member's own description has this set.
+  std::string cause = {};   // For kNone and kOtherCluster: the error, or what has answered.
 
   // The first entries of a cluster have term 1, and no leader has written them. A founder that has
   // started again with an empty disk has just those.
@@ -75,14 +77,15 @@ struct QuorumVerdict {
     kNothingLost,  // This holds unless a member without data has continued alone.
     kMayLoseWrites,
     // All others are refusals.
-    kNotListed,    // The survivor is not in its own list of members.
-    kNoData,       // The survivor has no log that a leader has written to.
-    kDiffers,      // The survivor is fenced, and members of the other history run.
-    kQuorumAlive,  // Enough voters run to elect a leader.
-    kHasLeader,    // `member` leads, or follows a leader.
-    kNewerLog,     // `member` has the newest log.
-    kUnknownLog,   // `member` runs, and may have a newer log.
-    kLeaving,      // `member` is about to restart, perhaps to continue alone.
+    kNotListed,     // The survivor is not in its own list of members.
+    kNoData,        // The survivor has no log that a leader has written to.
+    kDiffers,       // The survivor is fenced, and members of the other history run.
+    kQuorumAlive,   // Enough voters run to elect a leader.
+    kHasLeader,     // `member` leads, or follows a leader.
+    kNewerLog,      // `member` has the newest log.
+    kUnknownLog,    // `member` runs, and may have a newer log.
+    kLeaving,       // `member` is about to restart, perhaps to continue alone.
+    kOtherCluster,  // Another cluster runs at the URLs of `member`.
   };
 
   Kind kind = Kind::kNothingLost;

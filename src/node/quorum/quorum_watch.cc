@@ -90,7 +90,7 @@ void QuorumWatch::begin_round() {
   is_asking_ = true;
   std::vector<cluster::Member> others = dependencies_.board.cluster.view()->members;
   std::erase_if(others, [&](const cluster::Member& one) { return one.id == options_.member; });
-  survey(dependencies_.ask_peer, options_.cluster, others, [this](auto reports) {
+  survey(with_cluster_ids(dependencies_.ask_peer), options_.cluster, others, [this](auto reports) {
     auto look = [this, reports = std::move(reports)](const raft::RaftStatus& raft) {
       dependencies_.worker.inbox().push([this, survivors = combine(reports, raft)]() mutable {
         finish_round(std::move(survivors));

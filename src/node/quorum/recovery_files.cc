@@ -19,8 +19,8 @@ constexpr std::uint64_t kMaxRecoveryFileBytes = 1 << 20;
 // This leaves space for sums of times, terms and revisions.
 constexpr std::uint64_t kMaxRecoveryNumber = std::uint64_t{1} << 62;
 
-constexpr std::array<std::string_view, 5> kAnswerNames = {"none", "no-log", "unknown-log", "log",
-                                                          "other-member"};
+constexpr std::array<std::string_view, 6> kAnswerNames = {"none", "no-log",       "unknown-log",
+                                                          "log",  "other-member", "other-cluster"};
 constexpr std::array<std::string_view, 5> kOrderStepNames = {"given", "confirmed", "begun", "done",
                                                              "dropped"};
 
@@ -79,6 +79,7 @@ void append_survivor(const Survivor& one, base::JsonWriter& json) {
   json.field("lastIndex", one.last.index.value);
   json.field("term", one.term.value);
   json.field("leader", cluster::to_hex(one.leader));
+  json.field_if("cause", one.cause);
   json.end_object();
 }
 
@@ -94,7 +95,8 @@ Result<Survivor> read_survivor(const base::JsonReader& object) {
                .condition = condition.value_or(Condition::kSound),
                .last = {Term(fields.number("lastTerm")), LogIndex(fields.number("lastIndex"))},
                .term = Term(fields.number("term")),
-               .leader = MemberId(fields.id("leader"))};
+               .leader = MemberId(fields.id("leader")),
+               .cause = fields.get<std::string>("cause")};
   TRY(fields.status());
   return one;
 }
