@@ -96,4 +96,21 @@ std::vector<std::string> KeptFiles::kept_for_good() const {
   return paths;
 }
 
+std::vector<std::string> KeptFiles::all_old_dbs() const {
+  std::vector<std::string> directories;
+  for (const Set& set : sets()) directories.push_back(set.path);
+  for (const std::string& parent : {paths_.data, paths_.member, paths_.snap}) {
+    for (const std::string& name : list_or_none(files_, parent))
+      directories.push_back(base::join_path(parent, name));
+  }
+  std::vector<std::string> dbs;
+  for (const std::string& directory : directories) {
+    for (const std::string& db : {base::join_path(directory, "db"),
+                                  base::join_path(directory, "snap/db"), Paths(directory).db}) {
+      if (db != paths_.db && files_.exists(db)) dbs.push_back(db);
+    }
+  }
+  return dbs;
+}
+
 }  // namespace etcd::datadir

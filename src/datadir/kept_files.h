@@ -36,6 +36,8 @@ class KeptFiles {
   Result<bool> remove_damaged_dbs(std::int64_t before_s = std::numeric_limits<std::int64_t>::max());
   // The directories with replaced files that only a person removes.
   std::vector<std::string> kept_for_good() const;
+  // The paths of the dbs in these sets, and of those that a restore or a person has moved aside.
+  std::vector<std::string> all_old_dbs() const;
 
  private:
   struct Set {

@@ -11,6 +11,7 @@
 #include "base/disk_of.h"
 #include "base/volume.h"
 #include "member/startup.h"
+#include "node/quorum/recovery_files.h"
 #include "node/repair/report_damage.h"
 #include "s3/open_archive.h"
 #include "wal/wal.h"
@@ -106,6 +107,16 @@ void ArchiveSide::load_writers() {
   saved_writers_ = saved.value_or(archive::WriterList());
 }
 
+// A recovery raises the term, after which the saved list vouches for nothing.
+void ArchiveSide::add_writers_of_recovery() {
+  const auto order = node::RecoveryFiles(files_, config_.member.data_dir).read_order();
+  if (!order || order->step != node::RecoveryOrder::Step::kDone ||
+      order->member != node_->status().member_id)
+    return;
+  for (const archive::WriterId id : order->archive_writers)
+    writers_->add({{.id = id, .index = order->archived_index}});
+}
+
 Status ArchiveSide::save_writers(const archive::WriterList& list) {
   Status saved =
       member_folder_.put(std::string(archive::kKnownWritersFile), archive::to_json(list) + "\n");
@@ -134,6 +145,7 @@ void ArchiveSide::start(node::LocalNode& node, api::PeerAccess peers) {
   const LogIndex committed = std::max(node.status().committed, node.status().applied);
   writers_ = std::make_shared<archive::KnownWriters>(random_writer_id(), std::move(saved_writers_),
                                                      committed, node.status().term);
+  add_writers_of_recovery();
   writer_ = make_writer();
   keeper_ = make_keeper();
   sharing_ =

@@ -54,6 +54,7 @@ class ArchiveSide : public apply::DeltaSink {
               base::Clock& clock, base::Logger& log);
   Status open_stores();
   void load_writers();
+  void add_writers_of_recovery();
   Status save_writers(const archive::WriterList& list);
   void warn_of_same_disk();
   void check_sharing(std::int64_t now_ns);

@@ -41,6 +41,7 @@ node::RepairOptions repair_options(const Config& config, base::FileSystem& files
       .is_enabled = config.repair.mode != "never" && !is_forced,
       .join = is_forced ? Texts() : base::to_strings(config.repair.join),
       .peer_urls = base::to_strings(config.cluster.initial_advertise_peer_urls),
+      .has_default_peer_urls = !config.is_set("initial-advertise-peer-urls"),
       .remove_absent_after = config.repair.remove_absent_after,
       .expects_removals =
           config.repair.remove_absent_after > Duration(0) || config.lifecycle.shrink_on_stop,

@@ -166,8 +166,7 @@ Result<std::unique_ptr<LocalNode>> LocalNode::open(base::FileSystem& files,
   // On btrfs even a start needs space, since it writes the end of the WAL again.
   Result<Recovery> recovered = fail(Errc::kNotExist);
   const auto recover_once = [&]() -> Status {
-    recovered =
-        recover_and_obey_order(files, options.start, options.repair.peer_urls, clock, logger);
+    recovered = recover_and_obey_order(files, options.start, options.repair, clock, logger);
     return recovered ? Status() : fail(recovered.error());
   };
   const std::string reserve = base::join_path(options.start.paths().snap, apply::kReserveName);

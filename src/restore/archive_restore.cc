@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "archive/succession.h"
+#include "base/clock.h"
 #include "cluster/member.h"
 #include "mvcc/newest_revision.h"
+#include "restore/known_revisions.h"
 #include "restore/snapshot_copy.h"
 
 namespace etcd::restore {
@@ -135,12 +137,7 @@ class ArchiveRestore {
 }  // namespace
 
 Revision revision_above(const std::vector<archive::Chain>& catalog) {
-  std::int64_t newest = 0;
-  for (const archive::Chain& chain : catalog) {
-    for (const archive::LogFile& file : chain.logs) newest = std::max(newest, file.revision.value);
-    for (const archive::Base& base : chain.bases) newest = std::max(newest, base.revision.value);
-  }
-  return mvcc::revision_far_above(Revision(newest));
+  return mvcc::revision_far_above(highest_archived_revision(catalog));
 }
 
 Result<ArchiveRestored> restore_archive(archive::Store& store, base::FileSystem& files,

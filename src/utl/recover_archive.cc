@@ -14,6 +14,7 @@
 #include "cli/terminal.h"
 #include "datadir/paths.h"
 #include "mvcc/key_value.h"
+#include "restore/known_revisions.h"
 #include "utl/opened_archive.h"
 #include "utl/printing.h"
 
@@ -132,6 +133,23 @@ Result<std::optional<LaterWrites>> look_for_later_writes(const ArchivedSurvivor&
     TRY_ASSIGN(later->is_growing, is_growing(archive, survivors));
   }
   return later;
+}
+
+Result<Revision> read_highest_revision(const ArchivedSurvivor& member) {
+  const ArchiveCall call = call_for(member);
+  TRY_ASSIGN(const OpenedArchive archive, OpenedArchive::open(call, {}));
+  return restore::highest_archived_revision(archive.catalog());
+}
+
+std::vector<archive::WriterId> trusted_writers(const ArchivedSurvivor& member) {
+  const archive::WriterList list = writers_known_to(member);
+  const bool is_current = list.term == member.survivors.own()->term;
+  std::vector<archive::WriterId> ids;
+  for (const archive::KnownWriter& writer : list.writers) {
+    if (writer.is_live ? is_current : writer.index >= member.survivors.applied)
+      ids.push_back(writer.id);
+  }
+  return ids;
 }
 
 Status fetch_archived_db(const ArchivedSurvivor& member, const LaterWrites& later,

@@ -3,7 +3,9 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "archive/catalog.h"
 #include "base/result.h"
 #include "node/quorum/recovery_files.h"
 #include "utl/commands.h"
@@ -30,6 +32,13 @@ struct LaterWrites {
 // If the archive reaches further than the log, prints the keys in between.
 // Errors: those of opening and reading the archive.
 Result<std::optional<LaterWrites>> look_for_later_writes(const ArchivedSurvivor& member);
+
+// Returns the highest revision of any cluster in the archive. Errors: as above.
+Result<Revision> read_highest_revision(const ArchivedSurvivor& member);
+
+// Returns the writers whose chains the survivor knows to be its cluster's own, up to its last
+// applied entry. It does not read the archive.
+std::vector<archive::WriterId> trusted_writers(const ArchivedSurvivor& member);
 
 // Writes the archive's db at `later.index` to `path`, checked and durable. Errors: as above.
 Status fetch_archived_db(const ArchivedSurvivor& member, const LaterWrites& later,

@@ -20,9 +20,12 @@
 #include "cli/output.h"
 #include "cli/terminal.h"
 #include "datadir/paths.h"
+#include "mvcc/revision_bump.h"
 #include "node/quorum/quorum_assessment.h"
 #include "node/repair/note.h"
 #include "node/v2_data.h"
+#include "restore/founding.h"
+#include "restore/known_revisions.h"
 #include "utl/file_owner.h"
 #include "utl/past_commands.h"
 #include "utl/peer_probe.h"
@@ -40,10 +43,12 @@ constexpr std::chrono::milliseconds kRecoverPollInterval{50};
 // A server needs three surveys at most to confirm an order, and then opens its db twice.
 constexpr std::chrono::seconds kRestartTimeout{90};
 constexpr std::uint64_t kMaxWriterListBytes = 1 << 20;
+constexpr std::uint64_t kMaxRecoveryBump = std::uint64_t{1} << 60;
 
 struct RecoverFlags {
   bool yes = false;
   bool ignores_archive = false;
+  std::uint64_t revision_bump = 0;
   node::ServerPaths paths;
 };
 
@@ -107,6 +112,7 @@ class Recover {
       print_loss(verdict);
     }
     cli::print_line("The revision will be bumped and marked compacted, so that clients notice.");
+    find_highest_revision();
     print_warning();
     if (flags_.yes) return give_order(verdict);
     cli::print_line("Nothing was changed. With --yes, this member continues alone.");
@@ -281,7 +287,7 @@ class Recover {
                   "refused: this member has had an archive, which may hold later writes; give "
                   "--archive-to, or --ignore-archive");
     }
-    auto later = look_for_later_writes({survivors_, log_, folder_, world_});
+    auto later = look_for_later_writes(archived_survivor());
     if (!later) {
       return fail(Errc::kInvalid,
                   "refused: the archive may hold later writes, but " + survivors_.paths.archive +
@@ -296,6 +302,35 @@ class Recover {
     if (!later_->is_own) return refuse_archive("they may be those of a clone");
     cli::print_line("This member will continue with the archive's database.");
     return {};
+  }
+
+  // Clients may have seen the revisions of an archive whose writes are given up.
+  void find_highest_revision() {
+    Revision archived;
+    const bool has_own_bump = flags_.revision_bump > 0;
+    if (!survivors_.paths.archive.empty() && !(flags_.ignores_archive && has_own_bump)) {
+      if (flags_.ignores_archive)
+        cli::note("Reading the archive's highest revision; if that hangs, add --bump-revision.");
+      archived = read_highest_revision(archived_survivor()).value_or(Revision());
+    }
+    highest_revision_ =
+        std::max({archived, restore::bumped(survivors_.revision, flags_.revision_bump),
+                  restore::highest_kept_revision(world_.files, datadir::Paths(folder_))});
+    if (archived > Revision(0) || has_own_bump || highest_revision_ >= mvcc::kFirstLongRevision)
+      return;
+    cli::print_line(
+        "If release 1.2.0 or an earlier release has recovered or restored another member, "
+        "clients have seen higher revisions. In that case, add --bump-revision " +
+        std::to_string(mvcc::kFirstLongRevision.value) + ".");
+  }
+
+  ArchivedSurvivor archived_survivor() const { return {survivors_, log_, folder_, world_}; }
+
+  // Entries that are not applied count only if check_archive() has compared them with the archive.
+  LogIndex index_shared_with_archive() const {
+    if (later_) return later_->index;
+    const bool is_checked = !flags_.ignores_archive && !survivors_.paths.archive.empty();
+    return is_checked ? log_.last_index() : survivors_.applied;
   }
 
   Status refuse_archive(const std::string& reason) const {
@@ -338,13 +373,16 @@ class Recover {
     const auto set_owner = owner_keeper(base::parent_path(files_.order_path()));
     if (later_) {
       const std::string path = files_.archived_db_path();
-      const Status fetched = fetch_archived_db({survivors_, log_, folder_, world_}, *later_, path);
+      const Status fetched = fetch_archived_db(archived_survivor(), *later_, path);
       if (!fetched) return refuse_archive("no database was made: " + describe(fetched.error()));
       if (set_owner) TRY(set_owner(path));
       TRY(world_.files.sync_directory(base::parent_path(path)));
     }
     node::RecoveryOrder order = node::order_for(survivors_, verdict, wall_time());
     order.uses_archived_db = later_.has_value();
+    order.highest_revision = highest_revision_;
+    if (!is_fenced_) order.archive_writers = trusted_writers(archived_survivor());
+    order.archived_index = index_shared_with_archive();
     TRY(files_.write_order(order, set_owner));
     if (is_running_) return wait_for_outcome(order);
     if (order.step == OrderStep::kConfirmed) {
@@ -395,6 +433,7 @@ class Recover {
   node::Survivors survivors_;
   wal::LogContents log_;
   std::optional<LaterWrites> later_;
+  Revision highest_revision_;
 };
 
 // Arguments and flags win over the settings.
@@ -404,11 +443,10 @@ Status take_settings(const std::string& source, base::FileSystem& files, std::st
   note_found_member(server);
   TRY(complete_path(folder, server.data_folder, "the data directory as an argument"));
   TRY(complete_path(flags.paths.wal_folder, server.wal_folder, "--wal-dir"));
-  if (flags.ignores_archive) return {};
-  TRY(complete_path(flags.paths.archive, server.archive, "--archive-to"));
-  TRY(complete_path(flags.paths.archive_key_file, server.key_file, "--key-file"));
   adopt_storage_variables(server);
-  return {};
+  Status found = complete_path(flags.paths.archive, server.archive, "--archive-to");
+  if (found) found = complete_path(flags.paths.archive_key_file, server.key_file, "--key-file");
+  return flags.ignores_archive ? Status() : found;
 }
 
 }  // namespace
@@ -432,6 +470,9 @@ cli::Command recover_command(Settings& settings, const World& world) {
                     {.name = "key-file",
                      .value = &flags->paths.archive_key_file,
                      .help = "the server's --archive-key-file, likewise"},
+                    {.name = "bump-revision",
+                     .value = &flags->revision_bump,
+                     .help = "raise the revision by at least this number"},
                     {.name = "ignore-archive",
                      .value = &flags->ignores_archive,
                      .help = "do not look for later writes in the archive"}},
@@ -441,6 +482,8 @@ cli::Command recover_command(Settings& settings, const World& world) {
               return cli::bad_arguments("recover requires one data folder");
             if (settings.format != "simple" && settings.format != "table")
               return cli::bad_arguments("recover has no output format " + settings.format);
+            if (flags->revision_bump > kMaxRecoveryBump)
+              return cli::bad_arguments("--bump-revision is too large");
             std::string folder = words.count() == 1 ? words[0] : "";
             if (!source.empty())
               TRY(outcome_of(take_settings(source, world.files, folder, *flags)));

@@ -103,13 +103,13 @@ def test_bumps_the_revision_of_a_stopped_survivor_and_grows(
     note = Path(shutil.copy(REPAIR_NOTE, m1.disk.data / "member/repair"))
     recover_refuses(m1, "waits for a repair", "--yes", *m1.wal_flag())
     note.unlink()
-    recover(m1, "may be lost", *m1.wal_flag())
+    assert "add --bump-revision" in recover(m1, "may be lost", *m1.wal_flag())
     assert not (m1.disk.data / "member/recovery-order").exists(), "an order without --yes"
     recover(m1, "Start the server", "--yes", *m1.wal_flag())
     m1.start()
     expect_no_loss(cluster, m1)
     bumped = client.revision(m1)
-    assert bumped > 10**15
+    assert 10**12 < bumped < 10**14
     assert is_compacted(cluster, m1, 2)
 
     m4 = cluster.new_host(ours)
@@ -138,6 +138,31 @@ def test_raises_the_revision_in_a_second_recovery(cluster: Cluster, ours: Path) 
     recover(m2, "unless m1 has continued alone", "--yes")
     m2.start()
     assert cluster.client.revision(m2) > before
+
+
+def test_registers_the_url_of_a_survivor_on_a_new_host(cluster: Cluster, ours: Path) -> None:
+    m1, m2 = bootstrap(cluster, ours, 2)
+    crash(m1, m2)
+    moved = cluster.new_host(ours, cluster.copy_disk(m1.disk))
+    recover(moved, "Start the server", "--yes")
+    moved.start()
+    lose_data(m2)
+    m2.start_with(f"--join={moved.peer_url}")
+    cluster.client.expect(m2)
+
+
+@pytest.mark.parametrize("is_running", [False, True])
+def test_recovers_on_a_full_disk(cluster: Cluster, ours: Path, is_running: bool) -> None:
+    hosts = [cluster.new_host(ours, cluster.new_disk(size_mib=300)) for _ in range(2)]
+    m1, m2 = bootstrap_on(cluster, hosts)
+    if not is_running:
+        m1.stop()
+    m1.disk.fill()
+    m2.crash()
+    recover(m1, "continues alone", "--yes")
+    if not is_running:
+        m1.start()
+    cluster.client.expect(m1)
 
 
 def test_recovers_a_removed_member(cluster: Cluster, ours: Path) -> None:
@@ -272,12 +297,16 @@ def archive_flag(cluster: Cluster) -> str:
     return f"--archive-to={cluster.work}/archive"
 
 
+def wait_for_all_writers(host: Host) -> None:
+    writers = host.disk.data / "member/archive.json"
+    wait_for_file(host, writers.name)
+    eventually("all three writers are known", lambda: writers.read_text().count('"live"') == 3)
+
+
 def fall_behind_the_archive(cluster: Cluster, program: Path) -> list[Host]:
     """m1 stops, and the others archive key 2."""
     m1, m2, _ = hosts = bootstrap(cluster, program, 3)
-    writers = m1.disk.data / "member/archive.json"
-    wait_for_file(m1, writers.name)
-    eventually("m1 knows all writers", lambda: writers.read_text().count('"live"') == 3)
+    wait_for_all_writers(m1)
     wait_for_archive(cluster, 1)
     m1.crash()
     wait_for_archive(cluster, cluster.client.write(m2))
@@ -344,6 +373,39 @@ def test_sees_an_earlier_recovery_in_the_archive(
     m2.crash()
     text = try_to_recover(m1, archive_flag).text
     assert "reaches further" in text and "Nothing acknowledged is lost" not in text
+
+
+@pytest.mark.parametrize("is_running", [False, True])
+def test_continues_an_archive_that_ends_with_a_deletion(
+    cluster: Cluster, ours: Path, archive_flag: str, is_running: bool
+) -> None:
+    m1, m2, m3 = bootstrap(cluster, ours, 3)
+    wait_for_all_writers(m1)
+    wait_for_archive(cluster, 1)
+    ctl(m1, "del", "1")
+    log = "etcdutl", "archive", "log", str(cluster.work / "archive"), "1"
+    eventually("the deletion is archived", lambda: "delete" in m1.attempt(*log).stdout)
+    crash(m2, m3, *([] if is_running else [m1]))
+    recover(m1, "continues alone", "--yes", archive_flag)
+    if not is_running:
+        m1.start()
+    wait_for_archive(cluster, cluster.client.write(m1))
+    assert not m1.count_lines("the archive has another history")
+
+
+def test_exceeds_the_revisions_of_an_archive_that_it_ignores(
+    cluster: Cluster, ours: Path, archive_flag: str
+) -> None:
+    m1, m2 = bootstrap(cluster, ours, 2)
+    wait_for_archive(cluster, 1)
+    m1.crash()
+    recover(m2, "continues alone", "--yes", f"--bump-revision={3 * 10**15}")
+    wait_for_archive(cluster, cluster.client.write(m2))
+    before = cluster.client.revision(m2)
+    m2.crash()
+    recover(m1, "Start the server", "--yes", "--ignore-archive", archive_flag)
+    m1.start()
+    assert cluster.client.revision(m1) > before > 3 * 10**15
 
 
 def test_sees_a_partition_in_a_growing_archive(

@@ -10,13 +10,17 @@
 #include "archive/succession.h"
 #include "base/url.h"
 #include "member/archive_source.h"
+#include "member/startup.h"
+#include "mvcc/newest_revision.h"
+#include "mvcc/revision_bump.h"
 #include "restore/archive_restore.h"
+#include "restore/known_revisions.h"
 
 namespace etcd::member {
 
 namespace {
 
-// This applies if the snapshot's own revision is ahead of the clock.
+// This applies if the snapshot cannot be read in advance, and its revision is ahead of the clock.
 constexpr std::uint64_t kMinRevisionBump = 1'000'000'000;
 
 cluster::InitialMember advertised_member(const Config& config) {
@@ -42,6 +46,12 @@ Result<OwnArchive> list_own_archive(const Config& config, base::FileSystem& file
   const std::vector<archive::HistoryPtr> current = archive::current_histories(all);
   if (current.size() == 1) own.lineage = archive::lineage_of(*current.front(), all);
   return own;
+}
+
+Revision highest_known_revision(const Config& config, base::FileSystem& files,
+                                const std::vector<archive::Chain>& catalog) {
+  return std::max(restore::highest_archived_revision(catalog),
+                  restore::highest_kept_revision(files, paths_of(config)));
 }
 
 Result<archive::Target> restore_target(const LifecycleConfig& flags) {
@@ -71,12 +81,15 @@ Status begin_from_archive(const Config& config, base::FileSystem& files,
   TRY_ASSIGN(auto catalog, list_quiet_archive(*store, config.archive.interval));
   TRY_ASSIGN(const archive::Source source,
              archive::find_target(*store, catalog, target).map_error(with_flags_of_server));
+  const Revision revision =
+      mvcc::revision_far_above(highest_known_revision(config, files, catalog));
   // With a replacement, the new history succeeds the old one, so the next restore needs no choice.
   const restore::Replacement replacement{.label = "restore", .lock = &lock};
   TRY_ASSIGN(const restore::ArchiveRestored restored,
              restore::restore_archive(*store, files,
                                       {.catalog = std::move(catalog),
                                        .source = source,
+                                       .new_revision = revision,
                                        .members = {advertised_member(config)},
                                        .name = config.member.name,
                                        .data_folder = config.member.data_dir,
@@ -88,14 +101,14 @@ Status begin_from_archive(const Config& config, base::FileSystem& files,
   return {};
 }
 
-// A snapshot does not say how far its cluster got, or whether it was restored before. No cluster
-// makes a million revisions a second, so the microseconds since 1970 are above all of them.
+// A snapshot does not say how far its cluster got, or whether it was restored before.
 Status begin_from_snapshot(const Config& config, base::FileSystem& files,
                            const base::DirectoryLock& lock, base::Clock& clock, base::Logger& log) {
   TRY_ASSIGN(const OwnArchive own, list_own_archive(config, files, log));
-  const auto now =
-      std::chrono::floor<std::chrono::microseconds>(std::chrono::nanoseconds(clock.wall_ns()));
-  const Revision revision = std::max(Revision(now.count()), restore::revision_above(own.catalog));
+  const Revision known = highest_known_revision(config, files, own.catalog);
+  const Revision of_snapshot = restore::revision_of_file(files, config.lifecycle.restore_from);
+  const Revision revision = mvcc::revision_by_clock(std::max(known, of_snapshot),
+                                                    std::chrono::nanoseconds(clock.wall_ns()));
   const std::string token =
       config.cluster.initial_cluster_token + "/" + std::to_string(revision.value);
   TRY_ASSIGN(const cluster::Bootstrap cluster,
@@ -111,6 +124,13 @@ Status begin_from_snapshot(const Config& config, base::FileSystem& files,
                         .replacement = &replacement},
                        log, ignore_progress));
   log.warn("restored the cluster from a snapshot", {{"path", config.lifecycle.restore_from}});
+  if (known == Revision(0) && revision < mvcc::kFirstLongRevision) {
+    log.warn("an earlier release may have bumped the revision higher since this snapshot",
+             {{"new-revision", revision},
+              {"what-to-do",
+               "if clients have seen revisions of 16 digits, restart them, or use "
+               "'etcdutl snapshot restore --bump-revision' with a number above theirs"}});
+  }
   return {};
 }
 

@@ -45,10 +45,12 @@ void Reserve::release_all() {
 bool Reserve::release(std::int64_t bytes) {
   const std::lock_guard lock(mutex_);
   if (bytes_ == 0) return false;
-  const std::int64_t kept = std::max<std::int64_t>(bytes_ - bytes, 0);
   const auto file = files_.open(path_, base::OpenMode::kReadWrite);
   if (!file && file.error().code == Errc::kNotExist) bytes_ = 0;  // A person has removed it.
   if (!file) return false;
+  // A recovery may have taken a part of the file.
+  bytes_ = static_cast<std::int64_t>((*file)->size().value_or(static_cast<std::uint64_t>(bytes_)));
+  const std::int64_t kept = std::max<std::int64_t>(bytes_ - bytes, 0);
   const Status truncated = (*file)->truncate(static_cast<std::uint64_t>(kept));
   // At its quota, btrfs refuses to truncate a file, but it still removes one.
   if (!truncated && (!lacks_space(truncated) || !files_.remove(path_))) return false;

@@ -11,8 +11,16 @@ namespace etcd::node {
 
 namespace {
 
-// Restores bump by a billion at least, counted from a backup that may be older than the member.
-constexpr std::int64_t kMinRevisionBump = 500'000'000;
+// A member reads its revision and its applied index at slightly different moments.
+constexpr std::int64_t kMaxRevisionsInFlight = 100'000;
+
+// An entry adds one revision at most, so only a bump lets the revision outrun the index.
+bool has_bumped_since(const MemberState& later, Revision revision, LogIndex applied) {
+  const std::uint64_t entries = std::max(later.applied, applied).value - applied.value;
+  const std::int64_t lowest = revision.value + kMaxRevisionsInFlight;
+  return later.revision.value > lowest &&
+         static_cast<std::uint64_t>(later.revision.value - lowest) > entries;
+}
 
 // A member that holds the URLs of `old` shows that `old` does not run any more.
 bool has_followed(const cluster::Member& old, const PeerProbe& list) {
@@ -92,8 +100,9 @@ Status Removal::judge(Containment containment, const PeerProbe& witness) const {
   const std::string& url = witness.url;
   if (containment == Containment::kRefuted)
     return fail(Errc::kInvalid, "the history of " + url + " lacks writes that this member has");
-  const Revision bumped(member_.node.view()->revision().value + kMinRevisionBump);
-  const bool was_bumped = witness.state && witness.state->revision > bumped;
+  const bool was_bumped =
+      witness.state && has_bumped_since(*witness.state, member_.node.view()->revision(),
+                                        member_.node.status().applied);
   const bool is_expected =
       has_applied_removal() || (member_.site.options.expects_removals && !was_bumped);
   if (containment == Containment::kProven || is_expected) return {};

@@ -8,9 +8,11 @@
 #include "base/plant.h"
 #include "bolt/schema.h"
 #include "mvcc/newest_revision.h"
+#include "mvcc/revision_bump.h"
 #include "node/checkpoints.h"
 #include "node/lone_restart.h"
 #include "node/quorum/recovery_files.h"
+#include "raft/codec.h"
 
 namespace etcd::node {
 
@@ -25,14 +27,6 @@ microseconds wall_time_of(base::Clock& clock) {
 bool is_confirmed(const RecoveryOrder& order, WallTime now) {
   return order.step != RecoveryOrder::Step::kGiven && now >= order.confirmed &&
          now - order.confirmed <= RecoveryOrder::kConfirmationLifetime;
-}
-
-// No cluster makes a million revisions a second, so the microseconds since 1970 are above the
-// revisions of an earlier recovery, too. If the clock is behind, it still sets two recoveries
-// apart.
-Revision bumped_revision(Revision newest, microseconds now) {
-  if (now.count() > newest.value) return Revision(now.count());
-  return Revision(mvcc::revision_far_above(newest).value + now.count() % 1'000'000'000);
 }
 
 // No entry can undo a removal, so this changes the buckets themselves.
@@ -65,7 +59,7 @@ class LoneStart {
         logger_(logger) {}
 
   // Returns whether the recovery is used up, so that the files have to be opened again.
-  Result<bool> run(const StartOptions& options, const std::vector<std::string>& peer_urls,
+  Result<bool> run(const StartOptions& options, const RepairOptions& repair,
                    microseconds exact_now) {
     const auto now = std::chrono::floor<WallTime>(exact_now);
     if (!has_written_db()) {
@@ -75,11 +69,12 @@ class LoneStart {
       if (!holds || !is_confirmed(order_, now)) return false;
       Status applied = order_.uses_archived_db ? open_archived_db(options) : Status();
       if (applied) applied = apply_log_and_removals();
+      if (applied && !repair.has_default_peer_urls) applied = register_urls(repair.peer_urls);
       if (!applied) {
         TRY(order_files_.drop_order(order_, describe(applied.error()), logger_));
         return true;
       }
-      TRY(write_db({.id = recovery_.member_id, .peer_urls = peer_urls}, exact_now));
+      TRY(write_db({.id = recovery_.member_id, .peer_urls = repair.peer_urls}, exact_now));
       if (is_removed()) {
         TRY_ASSIGN(recovery_.machine, open_machine(options));
         machine_ = recovery_.machine.get();
@@ -154,11 +149,31 @@ class LoneStart {
     return {};
   }
 
+  // This changes only the memory, too.
+  Status register_urls(const std::vector<std::string>& urls) {
+    const cluster::Member* const self = machine_->cluster().membership().find(recovery_.member_id);
+    if (self == nullptr || urls.empty() || std::ranges::is_permutation(self->peer_urls, urls))
+      return {};
+    const cluster::Member moved{.id = self->id, .peer_urls = urls};
+    std::string data;
+    raft::encode({.type = raft::ConfChangeType::kUpdateNode,
+                  .node_id = moved.id,
+                  .context = base::SharedBytes(cluster::member_json(moved))},
+                 data);
+    TRY(machine_->apply({.term = machine_->applied_term(),
+                         .index = machine_->applied().next(),
+                         .type = raft::EntryType::kConfChange,
+                         .data = base::SharedBytes(std::move(data))},
+                        {}));
+    return {};
+  }
+
   Status write_db(const cluster::Member& self, microseconds now) {
     const Revision revision = machine_->store().revision();
     order_.step = RecoveryOrder::Step::kBegun;
     order_.new_last = {machine_->applied_term(), machine_->applied()};
-    order_.revision = order_.may_lose_writes ? bumped_revision(revision, now) : revision;
+    const Revision highest = std::max(revision, order_.highest_revision);
+    order_.revision = order_.may_lose_writes ? mvcc::revision_by_clock(highest, now) : revision;
     TRY(order_files_.write_order(order_));
     const raft::SnapshotMetadata& snapshot = recovery_.raft.snapshot.metadata;
     TRY(recovery_.wal->save_snapshot({.index = snapshot.index,
@@ -217,8 +232,8 @@ bool has_confirmed_order(base::FileSystem& files, const std::string& data_folder
 }
 
 Result<Recovery> recover_and_obey_order(base::FileSystem& files, const StartOptions& options,
-                                        const std::vector<std::string>& peer_urls,
-                                        base::Clock& clock, base::Logger& logger) {
+                                        const RepairOptions& repair, base::Clock& clock,
+                                        base::Logger& logger) {
   const RecoveryFiles order_files(files, options.data_folder);
   if (files.exists(order_files.order_path())) {
     // Opening a large db takes long, and must not use up the order's time.
@@ -229,7 +244,7 @@ Result<Recovery> recover_and_obey_order(base::FileSystem& files, const StartOpti
     if (order && !order->is_finished()) {
       TRY_ASSIGN(Recovery recovery, recover(files, options, logger));
       LoneStart start(files, order_files, std::move(*order), recovery, logger);
-      TRY_ASSIGN(const bool is_used_up, start.run(options, peer_urls, now));
+      TRY_ASSIGN(const bool is_used_up, start.run(options, repair, now));
       if (!is_used_up) return recovery;
     }
   }

@@ -11,13 +11,13 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "base/result.h"
 #include "node/recovery.h"
+#include "node/repair/options.h"
 
 namespace etcd::node {
 
@@ -25,9 +25,11 @@ namespace etcd::node {
 bool has_confirmed_order(base::FileSystem& files, const std::string& data_folder,
                          base::Clock& clock);
 
-// As recover(), which is all that it does without an order. A removed member registers `peer_urls`.
+// As recover(), which is all that it does without an order. With an order, the member registers the
+// peer URLs of `repair`: its disk may have moved to another host, where new members have to find
+// it.
 Result<Recovery> recover_and_obey_order(base::FileSystem& files, const StartOptions& options,
-                                        const std::vector<std::string>& peer_urls,
-                                        base::Clock& clock, base::Logger& logger);
+                                        const RepairOptions& repair, base::Clock& clock,
+                                        base::Logger& logger);
 
 }  // namespace etcd::node

@@ -15,7 +15,7 @@ using std::chrono::minutes;
 using Step = RecoveryOrder::Step;
 
 // A recovery takes this revision from the ManualClock.
-constexpr Revision kClockRevision(1'700'000'000'000'000);
+constexpr Revision kClockRevision(6'108'160'000'000);
 
 // A follower of three members. It has four puts, and knows that the first is committed.
 class Follower {
@@ -102,7 +102,7 @@ class Follower {
   }
 
   Result<Recovery> start() {
-    return recover_and_obey_order(disk, options, {"http://a:1"}, clock, base::null_logger());
+    return recover_and_obey_order(disk, options, repair, clock, base::null_logger());
   }
   Step step() const { return files.read_order().value().step; }
 
@@ -110,6 +110,7 @@ class Follower {
   const RecoveryFiles files{disk, "/m"};
   testing::ManualClock clock;
   StartOptions options;
+  RepairOptions repair{.peer_urls = {"http://a:1"}};
 };
 
 bool is_alone(const Recovery& recovery) {
@@ -153,13 +154,23 @@ TEST(LoneStart, GivesALaterRecoveryAHigherRevision) {
   // The second clock has been reset to 1970.
   for (const std::int64_t wall_offset_ns : {0L, -1'700'000'000'000'000'000L}) {
     Revision earlier(5);
-    for (const int later_us : {1, 2}) {
+    for (const int later_us : {20, 40}) {
       Follower member;
       member.clock.now_ns = wall_offset_ns + later_us * 1000L;
       ASSERT_TRUE(member.files.write_order(member.confirmed_order()));
       const Revision revision = member.start().value().machine->store().revision();
       EXPECT_GT(revision, std::exchange(earlier, revision));
     }
+  }
+}
+
+TEST(LoneStart, RegistersItsPeerUrlsUnlessTheyAreTheDefault) {
+  for (const bool is_default : {false, true}) {
+    Follower member;
+    member.repair = {.peer_urls = {"http://b:1"}, .has_default_peer_urls = is_default};
+    ASSERT_TRUE(member.files.write_order(member.confirmed_order()));
+    EXPECT_EQ(member.start().value().machine->cluster_view()->members.at(0).peer_urls.at(0),
+              is_default ? "http://a:1" : "http://b:1");
   }
 }
 
@@ -298,6 +309,21 @@ TEST(RecoveryFiles, KeepTheirFormat) {
     EXPECT_FALSE(parse_survivors(other)) << other;
     EXPECT_FALSE(parse_recovery_order(other)) << other;
   }
+}
+
+TEST(RecoveryFiles, KeepTheFormatOfTheirOptionalFields) {
+  constexpr std::string_view kSurvivors =
+      R"({"version":1,"cluster":"c1","member":"a","round":7,"lastContactMs":0,"applied":40,)"
+      R"("revision":31,"members":[{"id":"b","name":"etcd-2","peerURLs":["https://etcd-2:2380"],)"
+      R"("isLearner":false,"answer":"other-cluster","condition":"sound","lastTerm":0,)"
+      R"("lastIndex":0,"term":0,"leader":"0","cause":"a member of cluster c2"}]})";
+  constexpr std::string_view kOrder =
+      R"({"version":1,"cluster":"c1","member":"a","lastTerm":2,"lastIndex":41,)"
+      R"("givenMs":1700000000000,"mayLoseWrites":true,"highestRevision":35,)"
+      R"("archiveWriters":["26ee0188"],"archivedIndex":41,"step":"given","confirmedMs":0,)"
+      R"("highestTerm":0,"newTerm":0,"newIndex":0,"revision":0})";
+  EXPECT_EQ(survivors_json(parse_survivors(kSurvivors).value()), kSurvivors);
+  EXPECT_EQ(recovery_order_json(parse_recovery_order(kOrder).value()), kOrder);
 }
 
 }  // namespace lone_start_test

@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "node/disk_space/reserve.h"
 #include "node/peers/survey.h"
 
 namespace etcd::node {
@@ -132,8 +133,12 @@ void QuorumWatch::finish_round(std::optional<Survivors> survivors) {
   survivors->last_contact = last_contact_;
   remember_leavers(survivors->members);
   may_have_file_ = true;
-  if (const Status written = files_.write_survivors(*survivors); !written)
-    warn_once("failed to write the list of survivors", written.error());
+  const auto write = [&] { return files_.write_survivors(*survivors); };
+  Status written = write();
+  // The reserve is used only once, because another program may take all space that is released.
+  if (lacks_space(written) && !std::exchange(has_used_reserve_, true))
+    written = files_.use_reserve_for(write);
+  if (!written) warn_once("failed to write the list of survivors", written.error());
   if (order_) judge_order(*survivors);
 }
 

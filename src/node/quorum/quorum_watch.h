@@ -85,6 +85,7 @@ class QuorumWatch {
   int ticks_without_leader_ = 0;
   bool is_asking_ = false;
   bool may_have_file_ = true;
+  bool has_used_reserve_ = false;
   std::uint64_t round_ = 0;
   WallTime last_contact_ = {};
   std::map<MemberId, std::chrono::nanoseconds> seen_leaving_;

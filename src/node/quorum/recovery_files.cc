@@ -4,11 +4,13 @@
 #include <array>
 #include <utility>
 
+#include "apply/snapshot.h"
 #include "base/json_reader.h"
 #include "base/json_writer.h"
 #include "base/plant.h"
 #include "base/whole_file.h"
 #include "datadir/moves.h"
+#include "node/disk_space/reserve.h"
 
 namespace etcd::node {
 
@@ -169,6 +171,8 @@ Result<Survivors> parse_survivors(std::string_view json) {
 std::string recovery_order_json(const RecoveryOrder& order) {
   std::vector<std::string> witnesses;
   for (const MemberId id : order.witnesses) witnesses.push_back(cluster::to_hex(id));
+  std::vector<std::string> writers;
+  for (const std::uint64_t id : order.archive_writers) writers.push_back(cluster::to_hex(id));
   base::JsonWriter json;
   json.begin_object();
   json.field("version", kRecoveryFileVersion);
@@ -180,6 +184,9 @@ std::string recovery_order_json(const RecoveryOrder& order) {
   json.field("mayLoseWrites", order.may_lose_writes);
   json.field_if("usesArchivedDb", order.uses_archived_db);
   json.field_if("witnesses", witnesses);
+  json.field_if("highestRevision", not_negative(order.highest_revision.value));
+  json.field_if("archiveWriters", writers);
+  json.field_if("archivedIndex", order.archived_index.value);
   json.field("step", kOrderStepNames.at(static_cast<std::size_t>(order.step)));
   json.field("confirmedMs", not_negative(order.confirmed.count()));
   json.field("highestTerm", order.highest_term.value);
@@ -201,6 +208,8 @@ Result<RecoveryOrder> parse_recovery_order(std::string_view json) {
       .given = WallTime(fields.signed_number("givenMs")),
       .may_lose_writes = fields.get<bool>("mayLoseWrites"),
       .uses_archived_db = fields.get<bool>("usesArchivedDb"),
+      .highest_revision = Revision(fields.signed_number("highestRevision")),
+      .archived_index = LogIndex(fields.number("archivedIndex")),
       .step = fields.choice<RecoveryOrder::Step>("step", kOrderStepNames),
       .confirmed = WallTime(fields.signed_number("confirmedMs")),
       .highest_term = Term(fields.number("highestTerm")),
@@ -209,6 +218,9 @@ Result<RecoveryOrder> parse_recovery_order(std::string_view json) {
       .reason = fields.get<std::string>("reason")};
   for (const std::string& id : fields.get<std::vector<std::string>>("witnesses"))
     order.witnesses.emplace_back(fields.parse_id(id, "witnesses"));
+  for (const std::string& id : fields.get<std::vector<std::string>>("archiveWriters"))
+    order.archive_writers.push_back(
+        static_cast<std::uint32_t>(fields.parse_id(id, "archiveWriters")));
   TRY(fields.status());
   return order;
 }
@@ -224,6 +236,12 @@ Status RecoveryFiles::write_survivors(const Survivors& survivors) const {
                                    {.is_durable = false});
 }
 
+Status RecoveryFiles::use_reserve_for(const std::function<Status()>& write) const {
+  Status written = write();
+  if (!lacks_space(written)) return written;
+  return Reserve(files_, base::join_path(paths_.snap, apply::kReserveName)).retry(written, write);
+}
+
 Result<RecoveryOrder> RecoveryFiles::read_order() const {
   TRY_ASSIGN(const std::string json,
              base::read_whole_file(files_, order_path(), kMaxRecoveryFileBytes));
@@ -234,8 +252,10 @@ Result<RecoveryOrder> RecoveryFiles::read_order() const {
 Status RecoveryFiles::write_order(
     const RecoveryOrder& order, const std::function<Status(const std::string&)>& set_owner) const {
   const bool is_new = order.step == RecoveryOrder::Step::kGiven;
-  return datadir::write_atomically(files_, order_path(), recovery_order_json(order) + "\n",
-                                   {set_owner, is_new ? ".new" : ".tmp"});
+  return use_reserve_for([&] {
+    return datadir::write_atomically(files_, order_path(), recovery_order_json(order) + "\n",
+                                     {set_owner, is_new ? ".new" : ".tmp"});
+  });
 }
 
 Status RecoveryFiles::drop_order(RecoveryOrder order, const std::string& reason,

@@ -68,6 +68,11 @@ struct RecoveryOrder {
   bool may_lose_writes = false;
   bool uses_archived_db = false;         // The command has put a newer db beside the member's own.
   std::vector<MemberId> witnesses = {};  // The verdict has relied on the logs of these others.
+  Revision highest_revision = {};        // The bump exceeds it, and the member's own revision.
+  // Up to `archived_index`, these writers of the archive have stored the member's own history. The
+  // bump compacts the changes by which the member could prove that later.
+  std::vector<std::uint32_t> archive_writers = {};
+  LogIndex archived_index = {};
 
   // The server fills in the fields below.
   Step step = Step::kGiven;
@@ -115,9 +120,12 @@ class RecoveryFiles {
   Result<Survivors> read_survivors() const;
   // Does not sync: a power loss makes the answers stale anyway.
   Status write_survivors(const Survivors& survivors) const;
+  // Calls `write`, and again with a part of the member's reserve while the disk is full.
+  Status use_reserve_for(const std::function<Status()>& write) const;
 
   Result<RecoveryOrder> read_order() const;
   // The order is durable afterwards. `set_owner`, if any, gets the file before it has its name.
+  // On a full disk, the space comes from the member's reserve.
   Status write_order(const RecoveryOrder& order,
                      const std::function<Status(const std::string&)>& set_owner = {}) const;
   // Logs that the order is void, notes that in its file, and removes its db.

@@ -20,6 +20,7 @@ struct RepairOptions {
   bool is_enabled = true;                   // It is false with --repair=never.
   std::vector<std::string> join = {};       // Without --join, a member never changes its id.
   std::vector<std::string> peer_urls = {};  // This member advertises them.
+  bool has_default_peer_urls = false;       // --initial-advertise-peer-urls is not set.
   std::chrono::nanoseconds remove_absent_after = {};  // With 0, absent members stay.
   // With --remove-absent-after or --shrink-on-stop, the cluster removes members by itself.
   bool expects_removals = false;
