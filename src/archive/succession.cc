@@ -15,7 +15,7 @@ std::uint32_t mark_in(const History& history) {
   return began_in_version_1 ? 0 : static_cast<std::uint32_t>(history.history >> 32);
 }
 
-// Release 1.1.0 marks the very end of the history from which it restores.
+// Release 1.1.0 always marks the very end of the history from which it restores.
 std::uint32_t mark_of_end(const History& history) {
   base::Rng mixed(base::Rng(history.id).next() ^ end_of(history).index.value);
   return static_cast<std::uint32_t>(mixed.next()) | 1;
@@ -51,6 +51,13 @@ std::uint32_t lineage_of(const History& history, const std::vector<HistoryPtr>& 
     mark = own_or_inherited_mark(**named);
   }
   return mark;
+}
+
+std::uint32_t mark_for_successor(const HistoryPtr& history, const std::vector<HistoryPtr>& all,
+                                 std::int64_t now_ms) {
+  const HistoryPtr last = last_successor(history, all);
+  const bool was_ahead = latest_time_ms(*last) > now_ms + kMaxSilence.count();
+  return was_ahead ? mark_of_end(*last) : lineage_of(*history, all);
 }
 
 bool succeeds(const History& later, const History& earlier, const std::vector<HistoryPtr>& all) {

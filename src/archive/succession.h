@@ -21,6 +21,12 @@ std::uint32_t mark_of_cluster(ClusterId cluster);
 // The mark of the first cluster in the lineage of `history`, as far as `all` reach back.
 std::uint32_t lineage_of(const History& history, const std::vector<HistoryPtr>& all);
 
+// The mark for a cluster that takes the place of `history` at the time `now_ms`. If a clock was
+// ahead, times cannot show that the new cluster began later. The mark then names the exact end of
+// the history, and holds until the old cluster writes again.
+std::uint32_t mark_for_successor(const HistoryPtr& history, const std::vector<HistoryPtr>& all,
+                                 std::int64_t now_ms);
+
 bool succeeds(const History& later, const History& earlier, const std::vector<HistoryPtr>& all);
 // The histories that no other one succeeds.
 std::vector<HistoryPtr> current_histories(const std::vector<HistoryPtr>& all);

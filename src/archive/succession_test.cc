@@ -124,5 +124,21 @@ TEST_F(SuccessionTest, ReadsTheMarksOfTheLastRelease) {
   EXPECT_EQ(answer({}), "a");
 }
 
+TEST_F(SuccessionTest, NeedsNoChoiceAfterAClockThatWasAhead) {
+  add(0xc, 0, {50, 100, 7400});
+  const Chain old = catalog().front();
+  const std::vector<HistoryPtr> all = find_histories(store_, catalog()).value();
+  EXPECT_EQ(mark_for_successor(all.front(), all, 7'401'000), after(0xc));
+  add(0xb, mark_for_successor(all.front(), all, 205'000), {2 * kBillion, 210, 300});
+  EXPECT_EQ(answer({}), "b");
+  const LogFile later{.from = LogIndex(5),
+                      .to = LogIndex(6),
+                      .revision = Revision(51),
+                      .time_ms = 220'000,
+                      .writer = 1};
+  store_.objects[log_name(old, later)] = {};
+  EXPECT_TRUE(asks_for_choice());
+}
+
 }  // namespace
 }  // namespace etcd::archive

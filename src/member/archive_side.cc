@@ -120,6 +120,13 @@ void ArchiveSide::add_writers_of_recovery() {
 Status ArchiveSide::save_writers(const archive::WriterList& list) {
   Status saved =
       member_folder_.put(std::string(archive::kKnownWritersFile), archive::to_json(list) + "\n");
+  // Everybody may read the list, so that the service's user still can after a start as root. The
+  // list has no secrets.
+  using std::filesystem::perms;
+  std::error_code ignored;
+  std::filesystem::permissions(paths_of(config_).archive_writers(),
+                               perms::group_read | perms::others_read,
+                               std::filesystem::perm_options::add, ignored);
   if (!std::exchange(has_save_failed_, !saved) && !saved)
     log_.warn("failed to save the list of the archive's writers", {base::LogField(saved.error())});
   return saved;

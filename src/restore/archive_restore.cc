@@ -34,10 +34,11 @@ class ArchiveRestore {
       TRY_ASSIGN(const auto all, archive::find_histories(store_, options_.catalog));
       replacement_ = *options_.replacement;
       const archive::Source& source = options_.source;
-      replacement_.successor_mark = archive::lineage_of(*source.history, all);
+      replacement_.successor_mark = archive::mark_for_successor(
+          source.history, all, base::system_clock().wall_ns() / 1'000'000);
       // Nothing is lost by choosing a cluster that begins with the very end of the last history.
       replacement_.is_proven_successor =
-          replacement_.successor_mark == options_.replacement->successor_mark ||
+          archive::lineage_of(*source.history, all) == options_.replacement->successor_mark ||
           (source.goal.index == archive::end_of(*source.history).index &&
            archive::last_successor(source.history, all) == source.history);
     }

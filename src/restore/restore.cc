@@ -16,6 +16,7 @@
 #include "restore/db_state.h"
 #include "restore/founding.h"
 #include "restore/snapshot_copy.h"
+#include "wal/wal.h"
 
 namespace etcd::restore {
 
@@ -67,6 +68,8 @@ class Restore {
                 {{"path", staging_.built().member}, base::LogField(removed.error())});
     }
     remove_made_folders();
+    if (built.error().code == Errc::kNoSpace)
+      built.error().detail += "; " + describe_needed_space();
     return built;
   }
 
@@ -87,6 +90,7 @@ class Restore {
   void undo_install() const;
   Status set_owner(const std::string& path);
   void remove_made_folders() const;
+  std::string describe_needed_space() const;
   base::Logger::Fields description() const;
 
   base::FileSystem& files_;
@@ -243,6 +247,15 @@ void Restore::remove_made_folders() const {
   for (const std::string& folder : made_folders_) {
     if (files_.exists(folder)) (void)files_.remove(folder);
   }
+}
+
+// The db grows by one step when the restore writes to it.
+std::string Restore::describe_needed_space() const {
+  const std::uint64_t extra = bolt::Options().growth_bytes + wal::Options().segment_bytes;
+  const std::uint64_t db = options_.make_db ? 0 : files_.file_size(options_.snapshot).value_or(0);
+  return "beside the old data, the restore needs " +
+         (db > 0 ? "about " + base::human_bytes(db + extra) + " for the database and the WAL"
+                 : "the size of the database plus " + base::human_bytes(extra));
 }
 
 base::Logger::Fields Restore::description() const {

@@ -130,7 +130,8 @@ Status RestoreHost::read_own_archive() {
   const std::vector<archive::HistoryPtr> current = archive::current_histories(all);
   if (current.size() != 1) return {};
   highest_revision_ = archive::end_of(*current.front()).revision;
-  replacement_.successor_mark = archive::lineage_of(*current.front(), all);
+  replacement_.successor_mark =
+      archive::mark_for_successor(current.front(), all, base::system_clock().wall_ns() / 1'000'000);
   return {};
 }
 

@@ -408,6 +408,20 @@ def test_exceeds_the_revisions_of_an_archive_that_it_ignores(
     assert cluster.client.revision(m1) > before > 3 * 10**15
 
 
+def test_continues_the_archive_after_a_start_as_root(
+    cluster: Cluster, ours: Path, archive_flag: str
+) -> None:
+    cluster.work.chmod(0o755)
+    [host] = bootstrap(cluster, Path(shutil.copy(ours, cluster.work)), 1)
+    wait_for_archive(cluster, 1)
+    host.stop()
+    host.run("chown", "-R", str(NOBODY), host.data_dir, cluster.work / "archive")
+    os.chown(host.data_dir / "member/archive.json", 0, 0)  # Each start replaces this file.
+    host.wrapper = ["setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups"]
+    host.start()
+    wait_for_archive(cluster, cluster.client.write(host))
+
+
 def test_sees_a_partition_in_a_growing_archive(
     cluster: Cluster, ours: Path, archive_flag: str
 ) -> None:

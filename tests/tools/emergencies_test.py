@@ -109,3 +109,10 @@ def test_bumps_a_restored_snapshot_above_the_old_directory(cluster: Cluster, our
     host.start()
     assert cluster.client.revision(host) > 3 * 10**15 + 2
     assert host.count_lines(warning) == 1
+
+
+def test_says_how_much_space_a_restore_needs(cluster: Cluster, ours: Path) -> None:
+    [host] = cluster.bootstrap(ours)
+    sh, small = Shell(host), cluster.new_disk(size_mib=30)
+    sh("etcdctl snapshot save backup.db")
+    sh.exits(1, f"etcdutl snapshot restore backup.db --data-dir {small.data}", "needs about 81 MB")

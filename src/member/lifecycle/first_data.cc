@@ -33,7 +33,7 @@ Status ignore_progress(std::uint64_t /*done*/, std::uint64_t /*total*/) {
 
 struct OwnArchive {
   std::vector<archive::Chain> catalog = {};
-  std::uint32_t lineage = 0;  // It is set if one history is current.
+  std::uint32_t successor_mark = 0;  // It is set if one history is current.
 };
 
 Result<OwnArchive> list_own_archive(const Config& config, base::FileSystem& files,
@@ -44,7 +44,9 @@ Result<OwnArchive> list_own_archive(const Config& config, base::FileSystem& file
   TRY_ASSIGN(own.catalog, archive::list_chains(*store, {}));
   TRY_ASSIGN(const auto all, archive::find_histories(*store, own.catalog));
   const std::vector<archive::HistoryPtr> current = archive::current_histories(all);
-  if (current.size() == 1) own.lineage = archive::lineage_of(*current.front(), all);
+  const std::int64_t now_ms = base::system_clock().wall_ns() / 1'000'000;
+  if (current.size() == 1)
+    own.successor_mark = archive::mark_for_successor(current.front(), all, now_ms);
   return own;
 }
 
@@ -114,7 +116,7 @@ Status begin_from_snapshot(const Config& config, base::FileSystem& files,
   TRY_ASSIGN(const cluster::Bootstrap cluster,
              cluster::bootstrap({advertised_member(config)}, token, config.member.name));
   const restore::Replacement replacement{
-      .label = "restore", .successor_mark = own.lineage, .lock = &lock};
+      .label = "restore", .successor_mark = own.successor_mark, .lock = &lock};
   TRY(restore::restore(files, cluster,
                        {.snapshot = config.lifecycle.restore_from,
                         .data_folder = config.member.data_dir,
