@@ -43,6 +43,12 @@ Result<std::unique_ptr<base::DirectoryLock>> lock(base::FileSystem& files, const
   return files.lock_directory(paths.data);
 }
 
+bool is_db_locked(base::FileSystem& files, const Paths& paths) {
+  const auto db = files.open(paths.db, base::OpenMode::kReadWrite);
+  const Status locked = db ? (*db)->try_lock() : Status();
+  return !locked && locked.error().code == Errc::kLocked;
+}
+
 Error broken_restore_error(const Paths& paths) {
   return {Errc::kInvalid, "a restore is running or was interrupted, since " +
                               paths.restore_marker() + " exists; run the restore again"};

@@ -18,6 +18,9 @@ namespace etcd::datadir {
 // their own. Errors: kLocked, and those of `files`.
 Result<std::unique_ptr<base::DirectoryLock>> lock(base::FileSystem& files, const Paths& paths);
 
+// Whether another process has the db open: a tool, or Go's etcd.
+bool is_db_locked(base::FileSystem& files, const Paths& paths);
+
 enum class UnfinishedRestore : std::uint8_t {
   kNone,
   kResumable,  // Staging::resume() finishes it.

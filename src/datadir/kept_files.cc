@@ -1,8 +1,14 @@
 #include "datadir/kept_files.h"
 
+#include <algorithm>
+
+#include "base/disk_of.h"
+#include "base/go_text.h"
 #include "base/new_folders.h"
+#include "base/url.h"
 #include "base/whole_number.h"
 #include "datadir/moves.h"
+#include "wal/wal.h"
 
 namespace etcd::datadir {
 
@@ -11,6 +17,23 @@ namespace {
 constexpr std::string_view kKeptDirectory = "damaged";
 constexpr std::string_view kDamageReport = "damage.txt";
 constexpr std::string_view kKeptByLossyRepair = "before-repair";
+
+// Turns the zeros at the end of the file into a hole. Most of the last WAL segment is such zeros.
+Status free_trailing_zeros(base::FileSystem& files, const std::string& path) {
+  constexpr std::uint64_t kPieceBytes = 1 << 20;
+  TRY_ASSIGN(const auto file, files.open(path, base::OpenMode::kReadWrite));
+  TRY_ASSIGN(const std::uint64_t size, file->size());
+  const std::string zeros(kPieceBytes, '\0');
+  std::string piece = zeros;
+  std::uint64_t end = size;
+  for (; end >= kPieceBytes; end -= kPieceBytes) {
+    TRY_ASSIGN(const std::size_t read, file->pread(end - kPieceBytes, piece.data(), kPieceBytes));
+    if (read != kPieceBytes || piece != zeros) break;
+  }
+  if (end == size) return {};
+  TRY(file->truncate(end));
+  return file->truncate(size);
+}
 
 }  // namespace
 
@@ -48,7 +71,39 @@ Status KeptFiles::set_aside(std::int64_t set) {
     TRY(put_in_place(files_, paths_.new_db(), paths_.db, kept));
   }
   TRY(set_aside_files(files_, paths_.snap, kept));
-  return set_aside_files(files_, paths_.wal, base::join_path(set_for(paths_.wal, set), "wal"));
+  const std::string kept_wal = base::join_path(set_for(paths_.wal, set), "wal");
+  TRY(set_aside_files(files_, paths_.wal, kept_wal));
+  for (const std::string& name : list_or_none(files_, kept_wal))
+    (void)free_trailing_zeros(files_, base::join_path(kept_wal, name));
+  return {};
+}
+
+// A new member needs a whole segment at once. If it catches up by entries, its WAL grows with its
+// db until a lack of space makes it remove old segments.
+Status KeptFiles::check_space_for_new_member(const FreeBytes& free_bytes) const {
+  const auto size_of = [&](const std::string& path) { return files_.file_size(path).value_or(0); };
+  const std::uint64_t db = size_of(paths_.db);
+  const std::uint64_t segment = wal::Options().segment_bytes;
+  const std::uint64_t prepared =
+      std::min(segment, size_of(base::join_path(paths_.wal, "next.tmp")));
+  const std::uint64_t for_wal = segment - prepared + std::min(db, segment);
+  std::uint64_t for_db = db / 8 * 9;
+  for (const Set& set : sets()) {
+    if (set.is_damaged) for_db -= std::min(for_db, size_of(base::join_path(set.path, "db")));
+  }
+  const auto check = [&](const std::string& directory, std::uint64_t needed) -> Status {
+    if (free_bytes(directory) >= needed) return {};
+    const std::string kept = base::join(kept_for_good(), ", ");
+    return fail(Errc::kNoSpace,
+                "a new member needs " + base::human_bytes(needed) + " of free space in " +
+                    directory +
+                    ", beside the files that are kept; enlarge the disk, or free some space" +
+                    (kept.empty() ? "" : ", for example by moving away " + kept));
+  };
+  if (base::disk_of(paths_.wal) == base::disk_of(paths_.snap))
+    return check(paths_.snap, for_db + for_wal);
+  TRY(check(paths_.wal, for_wal));
+  return check(paths_.snap, for_db);
 }
 
 std::vector<KeptFiles::Set> KeptFiles::sets() const {

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <optional>
 #include <string>
@@ -29,6 +30,11 @@ class KeptFiles {
   // Moves the db, the snapshots and the WAL to the set `set`, and leaves an empty db. A crash may
   // leave a part of them; the same call then completes the move.
   Status set_aside(std::int64_t set);
+
+  // Estimates whether a new member can catch up beside all that set_aside() would keep. It takes
+  // the cluster's db to be as large as this member's. Errors: kNoSpace, with what is needed.
+  using FreeBytes = std::function<std::uint64_t(const std::string& directory)>;
+  Status check_space_for_new_member(const FreeBytes& free_bytes) const;
 
   // The directory of the set that has its db, if it exists.
   std::optional<std::string> find(std::int64_t set) const;

@@ -5,9 +5,11 @@
 
 #include "apply/snapshot.h"
 #include "base/clock.h"
+#include "base/volume.h"
 #include "bolt/read_file.h"
 #include "cli/output.h"
 #include "cli/terminal.h"
+#include "datadir/kept_files.h"
 #include "datadir/paths.h"
 #include "node/repair/fence.h"
 #include "utl/file_owner.h"
@@ -36,6 +38,8 @@ Status check_may_consent(const std::string& data_folder, const World& world) {
 
 Status rejoin(const std::string& data_folder, bool has_consent, const World& world) {
   TRY(check_may_consent(data_folder, world));
+  TRY(datadir::KeptFiles(world.files, datadir::Paths(data_folder))
+          .check_space_for_new_member(base::free_bytes_in));
   const std::string member_folder = datadir::Paths(data_folder).member;
   cli::print_line(
       "The member will join the others under a new id, and get their data. Writes that only it "

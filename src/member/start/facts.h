@@ -47,6 +47,8 @@ struct Disk {
   std::optional<Repair> repair = {};
   bool has_order = false;  // A confirmed order of `etcdutl recover`.
   std::int64_t now_s = 0;
+  bool is_db_locked = false;  // Another process has the db open.
+  Status has_space = {};      // In a repair: whether a new member fits beside the present files.
 };
 
 struct Peers {

@@ -15,6 +15,11 @@ using node::PeerProbe;
 using node::RepairNote;
 
 constexpr std::string_view kDefaultClusterToken = "etcd-cluster";
+// A name that has just been registered, or a forwarded port, may need a few seconds.
+constexpr std::chrono::seconds kOwnUrlTimeout{15};
+constexpr const char* kStartOthers =
+    "start the other members, and check the URLs in --join, the firewall and the peer certificates";
+constexpr const char* kNameOneCluster = "name only members of the wanted cluster in --join";
 
 bool has_url(const std::vector<std::string>& urls, const std::string& url) {
   return std::ranges::count(urls, url) > 0;
@@ -43,21 +48,25 @@ bool has_no_entries(const JoinFacts& facts, const PeerProbe& probe) {
 // the connection instead: their members do not exist yet.
 Step plan_without_cluster(const JoinFacts& facts, const Probes& probes) {
   if (facts.note.pending && PLANTED(repair_founds_a_cluster)) return step::Bootstrap{};
-  if (facts.note.pending || !facts.founding) return step::Wait{"no member of the cluster answers"};
+  if (facts.note.pending || !facts.founding)
+    return step::Wait{"no member of the cluster answers", kStartOthers};
   const std::vector<cluster::Member>& founders = facts.founding->members;
   for (const PeerProbe& probe : probes) {
     if (has_url(facts.peer_urls, probe.url)) continue;
     if (founders.size() == 1 && is_this_process(facts, probe))
-      return step::Wait{probe.url + " leads to this member, and may also lead to a cluster"};
+      return step::Wait{probe.url + " leads to this member, and may also lead to a cluster",
+                        "name each member in --join, not a load balancer"};
     if (probe.state && probe.state->awaits_restore && !facts.restores)
       return step::Wait{probe.url + " has --restore-from; give that to all members, or to none"};
     if (has_no_entries(facts, probe)) continue;
-    if (probe.has_answered) return step::Wait{probe.url + " has data, but does not list members"};
+    if (probe.has_answered)
+      return step::Wait{probe.url + " has data, but does not list members",
+                        "read the log of that member"};
     const bool is_founder = std::ranges::any_of(founders, [&](const cluster::Member& founder) {
       return has_url(founder.peer_urls, probe.url);
     });
     if ((is_founder || !probe.is_refused) && !PLANTED(founds_after_a_timeout))
-      return step::Wait{probe.url + " does not answer, and may hold a cluster"};
+      return step::Wait{probe.url + " does not answer, and may hold a cluster", kStartOthers};
   }
   return step::Bootstrap{};
 }
@@ -70,10 +79,21 @@ cluster::Bootstrap bootstrap_as(const cluster::Member& self, const PeerProbe& li
   return joined;
 }
 
+// The list of a member counts only if that member answers at a URL in it.
+step::Wait wait_for_quorum(const Probes& probes, const PeerProbe& list) {
+  if (std::ranges::none_of(probes,
+                           [](const PeerProbe& probe) { return probe.self() != nullptr; })) {
+    return {list.url + " answers, but no member does at a URL that the cluster has registered",
+            "compare 'etcdctl member list' with the members' addresses, and correct it with "
+            "'etcdctl member update'"};
+  }
+  return {"the cluster has no quorum; if it is lost for good, see 'etcdutl recover'", kStartOthers};
+}
+
 // A founder, or the second voter of a cluster, is needed for a quorum. Any list may be stale then,
 // so every other voter has to confirm that the id has never been used.
 Step plan_without_quorum(const JoinFacts& facts, const Probes& probes, const PeerProbe& list) {
-  const step::Wait wait{"the cluster has no quorum; if it is lost for good, see 'etcdutl recover'"};
+  const step::Wait wait = wait_for_quorum(probes, list);
   const cluster::Member* const holder = find_holder(facts.peer_urls, list);
   if (facts.note.pending || holder == nullptr) return wait;
   const auto confirms = [&](const PeerProbe& probe) {
@@ -100,7 +120,8 @@ Step plan_removal(const cluster::Member& holder, const Probes& probes, const Pee
     if (probe.cluster != list.cluster) continue;
     if (probe.state && std::ranges::count(probe.state->connected, holder.id) > 0) {
       return step::Wait{probe.url + " is connected to member " + cluster::to_hex(holder.id) +
-                        ", which has this member's peer URLs"};
+                            ", which has this member's peer URLs",
+                        "stop that member, or correct --initial-advertise-peer-urls"};
     }
     const bool is_fenced = probe.state && probe.state->condition == Condition::kDiffers;
     if (probe.self() != nullptr && !is_fenced) running.insert(probe.self()->id);
@@ -113,8 +134,9 @@ Step plan_removal(const cluster::Member& holder, const Probes& probes, const Pee
     if (member.id != holder.id && running.contains(member.id)) ++others;
   }
   if (others > voters / 2) return step::Remove{holder.id, &list};
-  return step::Wait{"the members that answer are not a quorum without member " +
-                    cluster::to_hex(holder.id)};
+  return step::Wait{
+      "the members that answer are not a quorum without member " + cluster::to_hex(holder.id),
+      kStartOthers};
 }
 
 // A member that names only itself in --initial-cluster may be meant to join. Then its token is the
@@ -145,26 +167,43 @@ Step plan_with_quorum(const JoinFacts& facts, const Probes& probes, const PeerPr
   if (holder == nullptr) {
     const auto learners = std::ranges::count(list.members, true, &cluster::Member::is_learner);
     if (static_cast<std::size_t>(learners) < facts.max_learners) return step::AddLearner{&list};
-    return step::Wait{"the cluster has as many learners as --max-learners allows"};
+    return step::Wait{"the cluster has as many learners as --max-learners allows",
+                      "promote or remove a learner of 'etcdctl member list'"};
   }
   const bool is_used = !holder->client_urls.empty() || note.is_retired(holder->id) ||
                        (note.pending && note.pending->is_id_unknown);
   if (!is_used || PLANTED(rejoins_under_its_old_id)) return step::Join{bootstrap_as(*holder, list)};
-  if (facts.may_replace) return plan_removal(*holder, probes, list);
-  return refuse("member " + cluster::to_hex(holder->id) + " has already been bootstrapped");
+  if (!facts.may_replace) {
+    const std::string id = cluster::to_hex(holder->id);
+    return refuse("member " + id +
+                  " has already been bootstrapped, and --repair=never (ETCD_REPAIR) "
+                  "forbids replacing it; remove that setting, or run 'etcdctl member remove " +
+                  id + "'");
+  }
+  if (!facts.has_space) return step::Wait{facts.has_space.error().detail};
+  return plan_removal(*holder, probes, list);
 }
 
 // Otherwise a copy of another member's settings would remove that member when it is silent.
-std::optional<step::Wait> check_own_urls(const JoinFacts& facts, const Probes& probes) {
+std::optional<Step> check_own_urls(const JoinFacts& facts, const Probes& probes) {
+  const std::string remedy =
+      "make that URL lead to --listen-peer-urls from this host, too: /etc/hosts often maps a "
+      "host's own name to 127.0.1.1. Otherwise remove --join, and use 'etcdctl member remove' and "
+      "'etcdctl member add'";
   bool is_reached = false;
+  bool is_refused = true;
   for (const PeerProbe& probe : probes) {
-    if (!has_url(facts.peer_urls, probe.url) || !probe.has_answered) continue;
-    if (!is_this_process(facts, probe))
-      return step::Wait{"another process answers at " + probe.url};
-    is_reached = true;
+    if (!has_url(facts.peer_urls, probe.url)) continue;
+    if (probe.has_answered && !is_this_process(facts, probe))
+      return step::Wait{"another process answers at " + probe.url,
+                        "stop that process, or correct --initial-advertise-peer-urls"};
+    is_reached = is_reached || probe.has_answered;
+    is_refused = is_refused && probe.is_refused;
   }
   if (is_reached) return std::nullopt;
-  return step::Wait{"this process cannot reach itself at --initial-advertise-peer-urls"};
+  const std::string reason = "this process cannot reach itself at --initial-advertise-peer-urls";
+  if (is_refused && facts.waited >= kOwnUrlTimeout) return refuse(reason + "; " + remedy);
+  return step::Wait{reason, remedy};
 }
 
 // A member that was forced to continue alone rejects the others, though they may still have a
@@ -192,7 +231,7 @@ bool is_of_wanted_cluster(const PeerProbe& probe, const RepairNote& note,
 }
 
 Step plan_join(const JoinFacts& facts, const Probes& probes) {
-  if (auto wait = check_own_urls(facts, probes)) return std::move(*wait);
+  if (auto obstacle = check_own_urls(facts, probes)) return std::move(*obstacle);
   const ClusterId own = facts.note.pending ? facts.note.cluster : ClusterId(0);
   const PeerProbe* best = nullptr;
   const PeerProbe* foreign = nullptr;
@@ -209,13 +248,16 @@ Step plan_join(const JoinFacts& facts, const Probes& probes) {
                     "started with --force-new-cluster? Then stop that one");
     }
     if (best != nullptr && best->cluster != probe.cluster)
-      return step::Wait{best->url + " and " + probe.url + " belong to different clusters"};
+      return step::Wait{best->url + " and " + probe.url + " belong to different clusters",
+                        kNameOneCluster};
     if (best == nullptr || (probe.is_current && !best->is_current)) best = &probe;
   }
   if (best == nullptr && facts.note.has_consent()) best = of_own_peers;
   if (best == nullptr && foreign != nullptr) {
-    return step::Wait{foreign->url + " belongs to cluster " + cluster::to_hex(foreign->cluster) +
-                      ", but this member's data to " + cluster::to_hex(own)};
+    return step::Wait{
+        foreign->url + " belongs to cluster " + cluster::to_hex(foreign->cluster) +
+            ", but this member's data to " + cluster::to_hex(own),
+        std::string(kNameOneCluster) + ", or stop this member and move its files away"};
   }
   if (best == nullptr) return plan_without_cluster(facts, probes);
   if (own == ClusterId(0) && describes_another_cluster(facts, *best)) {

@@ -6,6 +6,7 @@
 // It does not join a cluster if its flags describe another one.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -27,6 +28,8 @@ struct JoinFacts {
   bool may_replace = true;
   std::vector<std::string> peers_in_files = {};  // The other members' URLs, by this member's data.
   bool restores = false;                         // --restore-from
+  std::chrono::nanoseconds waited = {};
+  Status has_space = {};  // Whether a new member fits beside the files that would be kept.
 };
 
 // Whether the peer is of the member's own cluster, or of one that lists its `peer_urls` while it

@@ -217,5 +217,24 @@ TEST_F(JoinPlan, RespectsTheLimitOfLearnersTheVersionAndRepairNever) {
   EXPECT_TRUE(plans<step::Refuse>({list}));
 }
 
+TEST_F(JoinPlan, ExitsOnlyIfItsOwnUrlKeepsRefusingConnections) {
+  own_ = {.url = "http://a", .is_refused = true};
+  EXPECT_TRUE(plans<step::Wait>(both()));
+  facts_.waited = std::chrono::minutes(1);
+  EXPECT_NE(std::get<step::Refuse>(plan(both())).error.detail.find("/etc/hosts"),
+            std::string::npos);
+  own_.is_refused = false;  // The DNS may not know a new pod yet.
+  EXPECT_TRUE(plans<step::Wait>(both()));
+}
+
+TEST_F(JoinPlan, NamesTheRemedyForAMovedMemberAndForRepairNever) {
+  facts_.may_replace = false;
+  EXPECT_NE(std::get<step::Refuse>(plan(both())).error.detail.find("ETCD_REPAIR"),
+            std::string::npos);
+  has_quorum_ = false;
+  EXPECT_NE(std::get<step::Wait>(plan({listing("moved")})).remedy.find("member update"),
+            std::string::npos);
+}
+
 }  // namespace
 }  // namespace etcd::member

@@ -210,7 +210,8 @@ TEST_F(LoneRepair, LeavesTheDbOfAnotherProcessAlone) {
   const auto single = SingleNode::open(disk_, {}).value();
   start_.wal_folder = "/other-wal";
   options_.join = {"http://other"};
-  EXPECT_EQ(repair(disk_).error().code, Errc::kLocked);
+  EXPECT_EQ(repair(disk_).error().code, Errc::kTimeout);  // It waits for the lock.
+  EXPECT_EQ(host_.standbys, 0);
 }
 
 TEST_F(LoneRepair, ChangesNothingIfRepairsAreOffOrTheLogIsLost) {

@@ -89,7 +89,8 @@ JoinFacts join_facts(const Intent& intent, const RepairNote& note, const Peers& 
                   .max_learners = start.machine.max_learners,
                   .may_replace = options.is_enabled || note.has_consent(),
                   .peers_in_files = peers.urls_in_files,
-                  .restores = intent.restores};
+                  .restores = intent.restores,
+                  .waited = peers.waited};
   if (!intent.may_bootstrap || intent.is_self_restart) return facts;
   auto founding = cluster::bootstrap(peers.first_members.value_or(start.initial_cluster),
                                      start.initial_cluster_token, start.name);
@@ -133,7 +134,9 @@ Step continue_repair(const Intent& intent, const Disk& disk, const Peers& peers)
   });
   if (disk.repair->has_unproven_db && list != peers.probes->end())
     return step::CompareHistories{&*list};
-  Step next = plan_join(join_facts(intent, note, peers), *peers.probes);
+  JoinFacts facts = join_facts(intent, note, peers);
+  facts.has_space = disk.has_space;
+  Step next = plan_join(facts, *peers.probes);
   if (auto* const refusal = std::get_if<step::Refuse>(&next)) {
     refusal->error.detail.insert(0, fault.detail + "; ");
     refusal->keeps_id = was_removed && disk.contents.has_wal;
@@ -192,6 +195,10 @@ Step plan_unfinished_restore(const Intent& intent, datadir::UnfinishedRestore re
 
 Step plan_start(const Intent& intent, const Disk& disk, const Peers& peers) {
   const datadir::Contents& contents = disk.contents;
+  if (disk.is_db_locked) {
+    return step::Wait{"another process has locked " + intent.node.start.paths().db,
+                      "wait for that process, or stop it; 'lslocks' names it"};
+  }
   if (contents.restore != datadir::UnfinishedRestore::kNone)
     return plan_unfinished_restore(intent, contents.restore);
   if (intent.restores && contents.has_only_wal) {

@@ -17,6 +17,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kRoundPause{300};
 constexpr std::chrono::seconds kWaitLineInterval{30};
+constexpr std::chrono::seconds kLongWait{15};
 constexpr std::size_t kMaxProbedUrls = 64;
 
 // A restart needs them only to complete an interrupted first start.
@@ -65,10 +66,12 @@ Status Starter::inspect() {
     if (lock_) start_over();
     TRY_ASSIGN(lock_, datadir::lock(files_, paths_));
   }
+  disk_.is_db_locked = !disk_.repair && datadir::is_db_locked(files_, paths_);
   disk_.contents = datadir::inspect(files_, paths_, intent_.node.start.db);
   if (disk_.repair && !had_wal_ && disk_.contents.has_wal) start_over();
   TRY_ASSIGN(disk_.note, node::read_note(files_, paths_.data));
   disk_.has_order = disk_.repair && node::has_confirmed_order(files_, paths_.data, clock_);
+  disk_.has_space = disk_.repair ? node::check_space_for_new_member(site_) : Status();
   disk_.now_s = node::unix_seconds(clock_);
   return {};
 }
@@ -117,11 +120,21 @@ void Starter::pause() {
   paused_until_ = jobs_.now() + kRoundPause;
 }
 
-void Starter::log_wait(const std::string& reason) {
-  if (reason.empty() || (reason == wait_reason_ && jobs_.now() < wait_logged_ + kWaitLineInterval))
-    return;
+void Starter::log_wait(const step::Wait& wait) {
+  const std::string& reason = wait.reason;
+  if (reason.empty()) return;
+  if (!long_wait_due_) long_wait_due_ = jobs_.now() + kLongWait;
+  if (jobs_.now() >= *long_wait_due_) {
+    long_wait_due_ = jobs_.now() + kWaitLineInterval;
+    base::Logger::Fields fields = {{"reason", reason}};
+    if (!wait.remedy.empty()) fields.emplace_back("what-to-do", wait.remedy);
+    logger_.error("this member still cannot start", fields);
+  }
+  if (reason == wait_reason_ && jobs_.now() < wait_logged_ + kWaitLineInterval) return;
   wait_reason_ = reason;
   wait_logged_ = jobs_.now();
+  if (disk_.is_db_locked)
+    return logger_.warn("waiting for the database's lock", {{"path", paths_.db}});
   if (!disk_.repair) return logger_.info("waiting to join a cluster", {{"reason", reason}});
   logger_.warn("repair is waiting",
                {{"kind", name_of(disk_.repair->note.pending->kind)}, {"reason", reason}});
@@ -135,7 +148,10 @@ Status Starter::open(node::NodeOptions options) {
   end_repair();
   Status opened = host_.open_node(std::move(options));
   if (opened) outcome_ = opened;
-  return disk_.fault ? Status() : opened;
+  // A tool that has waited for the db may have taken it after inspect().
+  const bool has_lost_race =
+      !opened && opened.error().code == Errc::kLocked && datadir::is_db_locked(files_, paths_);
+  return disk_.fault || has_lost_race ? Status() : opened;
 }
 
 // --initial-cluster may be long outdated, so it counts only if the files do not name the members,
@@ -254,7 +270,7 @@ Status Starter::take(const step::Refuse& step) {
 }
 
 Status Starter::take(const step::Wait& step) {
-  log_wait(step.reason);
+  log_wait(step);
   pause();
   return {};
 }

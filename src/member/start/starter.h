@@ -88,7 +88,7 @@ class Starter {
   void end_standby();
   void publish_state();
   void pause();
-  void log_wait(const std::string& reason);
+  void log_wait(const step::Wait& wait);
   Status open(node::NodeOptions options);
 
   void find_peers(const std::optional<std::vector<std::string>>& in_files);
@@ -152,6 +152,7 @@ class Starter {
   std::chrono::nanoseconds paused_until_ = {};
   std::string wait_reason_;
   std::chrono::nanoseconds wait_logged_ = {};
+  std::optional<std::chrono::nanoseconds> long_wait_due_;
 
   bool had_wal_ = false;  // When the repair began.
   std::optional<node::DbRepair> db_repair_;

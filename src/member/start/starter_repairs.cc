@@ -16,6 +16,7 @@ namespace {
 
 // One lost answer must not pass for a history that cannot be compared.
 constexpr int kMaxComparisons = 3;
+constexpr const char* kAskTheLeader = "run 'etcdctl doctor', and read the log of the leader";
 
 }  // namespace
 
@@ -32,7 +33,7 @@ Status Starter::take(const step::BeginRepair& step) {
                                       {"reason", pending.fault.detail}});
   if (pending.kind == node::RepairKind::kNewDb)
     db_repair_.emplace(site_, disk_.repair->note, intake_, ask_,
-                       std::bind_front(&Starter::log_wait, this));
+                       [this](const std::string& reason) { log_wait({reason}); });
   TRY(stand_by());
   // read_files() would remove the db that the running member has made ready.
   if (db_repair_) TRY(db_repair_->take_prepared_db());
@@ -182,7 +183,7 @@ Status Starter::take(const step::Remove& step) {
   if (PLANTED(drops_its_files_before_the_removal)) TRY(set_files_aside());
   propose({.type = raft::ConfChangeType::kRemoveNode, .node_id = step.id, .context = {}},
           *step.via);
-  log_wait("the removal of member " + cluster::to_hex(step.id));
+  log_wait({"the removal of member " + cluster::to_hex(step.id), kAskTheLeader});
   pause();
   return {};
 }
@@ -200,7 +201,7 @@ Status Starter::take(const step::AddLearner& step) {
            .node_id = learner.id,
            .context = base::SharedBytes(cluster::member_json(learner))},
           *step.via);
-  log_wait("the addition of this member as a learner");
+  log_wait({"the addition of this member as a learner", kAskTheLeader});
   pause();
   return {};
 }

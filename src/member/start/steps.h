@@ -26,6 +26,7 @@ struct Refuse {
 // An empty reason is not logged.
 struct Wait {
   std::string reason;
+  std::string remedy = {};  // What an operator can do if the wait lasts.
 };
 // Probes the peers. With --join or in a repair, the member answers them meanwhile.
 struct Ask {

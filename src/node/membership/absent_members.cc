@@ -13,6 +13,15 @@ namespace {
 constexpr std::size_t kMinVotersKept = 3;
 constexpr std::chrono::nanoseconds kMaxAbsenceCheckInterval = std::chrono::seconds(10);
 
+// After its removal, such a member would return through that voter, and keep another set of files.
+bool is_reached_by_a_voter(MemberId id, const std::vector<MemberReport>& reports) {
+  return std::ranges::any_of(reports, [&](const MemberReport& report) {
+    const MemberState* const state = report.own_state();
+    return state != nullptr && !report.member.is_learner &&
+           std::ranges::count(state->connected, id) > 0;
+  });
+}
+
 }  // namespace
 
 void AbsentMembers::begin_round() {
@@ -42,7 +51,7 @@ void AbsentMembers::take_reports(const std::vector<MemberReport>& reports) {
   const auto before = std::exchange(absent_since_, {});
   MemberId overdue;
   for (const MemberReport& report : reports) {
-    if (is_present(report)) continue;
+    if (is_present(report) || is_reached_by_a_voter(report.member.id, reports)) continue;
     const auto known = before.find(report.member.id);
     const auto since = absent_since_[report.member.id] =
         known == before.end() ? now : known->second;

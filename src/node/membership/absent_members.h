@@ -1,6 +1,6 @@
-// AbsentMembers: with --remove-absent-after, the leader removes members that have not answered for
-// that long, one at a time, down to three voters. A member that is unwanted is removed as soon as
-// it has missed two rounds, whatever the number of voters.
+// AbsentMembers: with --remove-absent-after, the leader removes members that no voter has reached
+// for that long, one at a time, down to three voters. A member that is unwanted is removed as soon
+// as it has missed two rounds, whatever the number of voters.
 //
 // Owner: Caretaker, on the worker's thread. Each leader counts from its own election.
 #pragma once

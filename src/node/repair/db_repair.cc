@@ -203,6 +203,8 @@ Status DbRepair::replace_member_instead(const std::string& reason) {
     const std::string hint = "; with --join, this member would return under a new id";
     return give_up(is_alone_ ? reason : reason + hint);
   }
+  if (const Status fits = check_space_for_new_member(site_); !fits)
+    return give_up(reason + "; " + fits.error().detail);
   site_.logger.warn("repair needs a new member id", {{"reason", reason}});
   note_.pending->kind = RepairKind::kNewMember;
   note_.retire(note_.member);

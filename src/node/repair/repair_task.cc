@@ -21,6 +21,12 @@ Status check_repair_count(const RepairNote& note, const datadir::Paths& paths, s
                   paths.repair_note());
 }
 
+Status check_space_for_new_member(const RepairSite& site) {
+  if (!site.options.free_bytes) return {};
+  return datadir::KeptFiles(site.files, site.start.paths())
+      .check_space_for_new_member(site.options.free_bytes);
+}
+
 void choose_kept_set(const RepairSite& site, RepairNote& note) {
   if (!datadir::KeptFiles(site.files, site.start.paths()).find(note.pending->since_s))
     note.pending->since_s = unix_seconds(site.clock);

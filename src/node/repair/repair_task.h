@@ -32,6 +32,9 @@ void restart_for_repair(const RepairSite& site, const RepairNote::Pending& pendi
 Status check_may_repair(const RepairOptions& options, RepairKind kind);
 Status check_repair_count(const RepairNote& note, const datadir::Paths& paths, std::int64_t now_s);
 
+// See KeptFiles::check_space_for_new_member().
+Status check_space_for_new_member(const RepairSite& site);
+
 // Dates the pending repair anew unless it has kept files already: their week begins when they are
 // moved, however long the repair has waited.
 void choose_kept_set(const RepairSite& site, RepairNote& note);
