@@ -105,9 +105,15 @@ Status make_file_if_missing(base::FileSystem& fs, const std::string& path, std::
 
 Result<OpenedFile> open_file(base::FileSystem& fs, const std::string& path, const Options& options,
                              base::OpenMode mode) {
+  TRY_ASSIGN(auto file, fs.open(path, mode));
+  TRY(file->try_lock());
+  return map_file(std::move(file), options);
+}
+
+Result<OpenedFile> map_file(std::unique_ptr<base::File> file, const Options& options) {
+  const std::string path = file->path();
   OpenedFile opened;
-  TRY_ASSIGN(opened.file, fs.open(path, mode));
-  TRY(opened.file->try_lock());
+  opened.file = std::move(file);
   TRY_ASSIGN(opened.file_size, opened.file->size());
   TRY_ASSIGN(opened.meta, newest_meta(*opened.file, path));
   TRY(check_meta(opened.meta, opened.file_size, path));

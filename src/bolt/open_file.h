@@ -28,6 +28,9 @@ Status make_file_if_missing(base::FileSystem& fs, const std::string& path, std::
 Result<OpenedFile> open_file(base::FileSystem& fs, const std::string& path, const Options& options,
                              base::OpenMode mode = base::OpenMode::kReadWrite);
 
+// The part of open_file() after the lock.
+Result<OpenedFile> map_file(std::unique_ptr<base::File> file, const Options& options);
+
 // Maps the file with room for `wanted` bytes, and for a quarter more than `needed`. The mapping is
 // smaller, but never below `needed`, where address space is limited (`ulimit -v`, emulators,
 // sandboxes): the process also needs some for its heap, its threads' stacks and a defragmented

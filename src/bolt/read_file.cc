@@ -8,12 +8,26 @@
 
 namespace etcd::bolt {
 
-Result<ReadTx> read_file(base::FileSystem& fs, const std::string& path, OnMismatch on_mismatch) {
-  const Options options{.map_bytes = 0};  // the file does not grow
-  TRY_ASSIGN(OpenedFile opened, open_file(fs, path, options, base::OpenMode::kRead));
+namespace {
+
+ReadTx newest_version_of(OpenedFile opened, OnMismatch on_mismatch) {
   auto store = std::make_shared<const Store>(
       Store{std::move(opened.file), std::move(opened.mapping), std::move(on_mismatch)});
   return ReadTx(std::make_shared<const Version>(std::move(store), opened.meta));
+}
+
+}  // namespace
+
+Result<ReadTx> read_file(base::FileSystem& fs, const std::string& path, OnMismatch on_mismatch) {
+  const Options options{.map_bytes = 0};  // the file does not grow
+  TRY_ASSIGN(OpenedFile opened, open_file(fs, path, options, base::OpenMode::kRead));
+  return newest_version_of(std::move(opened), std::move(on_mismatch));
+}
+
+Result<ReadTx> read_file_in_use(base::FileSystem& fs, const std::string& path) {
+  TRY_ASSIGN(auto file, fs.open(path, base::OpenMode::kRead));
+  TRY_ASSIGN(OpenedFile opened, map_file(std::move(file), {.map_bytes = 0}));
+  return newest_version_of(std::move(opened), {});
 }
 
 }  // namespace etcd::bolt

@@ -15,4 +15,8 @@ namespace etcd::bolt {
 Result<ReadTx> read_file(base::FileSystem& fs, const std::string& path,
                          OnMismatch on_mismatch = {});
 
+// The same without the lock, for the db of a server that hardly writes. What the caller has read
+// counts only if a second call afterwards finds the same txid().
+Result<ReadTx> read_file_in_use(base::FileSystem& fs, const std::string& path);
+
 }  // namespace etcd::bolt

@@ -1,5 +1,6 @@
 #include "utl/rejoin_command.h"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 
@@ -11,14 +12,22 @@
 #include "cli/terminal.h"
 #include "datadir/kept_files.h"
 #include "datadir/paths.h"
+#include "node/quorum/recovery_files.h"
 #include "node/repair/fence.h"
 #include "utl/file_owner.h"
+#include "utl/own_writes.h"
 #include "utl/past_commands.h"
+#include "utl/printing.h"
 #include "utl/server_settings.h"
 
 namespace etcd::utl {
 
 namespace {
+
+struct RejoinFlags {
+  bool yes = false;
+  ClusterAccess access;
+};
 
 // A member that serves would acknowledge more writes, and lose them at some later restart.
 Status check_may_consent(const std::string& data_folder, const World& world) {
@@ -36,55 +45,103 @@ Status check_may_consent(const std::string& data_folder, const World& world) {
   return fail(Errc::kInvalid, "refused: the server runs and is not fenced; stop it first");
 }
 
-Status rejoin(const std::string& data_folder, bool has_consent, const World& world) {
-  TRY(check_may_consent(data_folder, world));
-  TRY(datadir::KeptFiles(world.files, datadir::Paths(data_folder))
-          .check_space_for_new_member(base::free_bytes_in));
-  const std::string member_folder = datadir::Paths(data_folder).member;
+void print_own_writes(const Result<OwnWrites>& found) {
+  if (!found) {
+    return cli::print_line("Warning: the keys were NOT compared with the cluster's: " +
+                           cli::printable(describe(found.error())));
+  }
+  for (const OwnWrites::Key& key : found->keys) {
+    cli::print_line((key.exists_in_cluster ? "differs    " : "only here  ") +
+                    std::to_string(key.revision.value) + "  " + cli::listed_name(key.name));
+  }
+  const auto count = [&](bool exists) {
+    return std::to_string(
+        std::ranges::count(found->keys, exists, &OwnWrites::Key::exists_in_cluster));
+  };
+  cli::print_line("This member is at revision " + std::to_string(found->own_revision.value) +
+                  ", and the cluster of " + cli::printable(found->endpoint) + " at revision " +
+                  std::to_string(found->cluster_revision.value) + ".");
+  cli::print_line("Keys only on this member: " + count(false) +
+                  ", with another value: " + count(true) +
+                  ", only in the cluster: " + std::to_string(found->only_in_cluster) + ".");
+  if (found->compacted > 0) {
+    cli::print_line(
+        "The cluster has compacted the revisions of " + std::to_string(found->compacted) +
+        " listed keys. It may have had these writes, and changed or deleted the keys since.");
+  }
+  if (!found->wal_failure.empty()) {
+    cli::print_line("Warning: the last writes were NOT compared, because the WAL cannot be read (" +
+                    cli::printable(found->wal_failure) +
+                    "). If it is elsewhere, give --settings-from.");
+  }
+}
+
+// A WAL that is not found may be on another disk. The server checks the space again.
+Status check_space(const datadir::Paths& paths, base::FileSystem& files) {
+  if (!files.exists(paths.wal)) return {};
+  const Status fits =
+      datadir::KeptFiles(files, paths).check_space_for_new_member(base::free_bytes_in);
+  return fits ? fits : fail(Errc::kInvalid, "refused: " + fits.error().detail);
+}
+
+Status rejoin(const datadir::Paths& paths, RejoinFlags& flags, const World& world) {
+  TRY(check_may_consent(paths.data, world));
+  if (!flags.yes) print_own_writes(find_own_writes(world.files, paths, flags.access));
+  TRY(check_space(paths, world.files));
   cli::print_line(
       "The member will join the others under a new id, and get their data. Writes that only it "
       "has will be missing from the cluster. Its files will be kept in " +
-      cli::printable(base::join_path(member_folder, "damaged")) + ".");
-  if (!has_consent) {
+      cli::printable(base::join_path(paths.member, "damaged")) + ".");
+  if (!flags.yes) {
     cli::print_line("Nothing was changed. With --yes, this member gives up its data.");
     return {};
   }
-  TRY(node::give_consent(world.files, data_folder, node::unix_seconds(base::system_clock()),
-                         owner_keeper(member_folder)));
+  TRY(node::give_consent(world.files, paths.data, node::unix_seconds(base::system_clock()),
+                         owner_keeper(paths.member)));
   cli::print_line(
       "The consent is written. A fenced server acts within seconds, any other at its next start.");
   return {};
 }
 
-Result<std::string> folder_of_settings(const std::string& source, base::FileSystem& files) {
+// The default endpoint of etcdctl would lead to this member, or to another cluster on its host.
+Result<datadir::Paths> locate_member(std::string folder, const std::string& source,
+                                     base::FileSystem& files, ClusterAccess& access) {
+  access.use_defaults({}, {});
+  if (source.empty()) {
+    const auto survey = node::RecoveryFiles(files, folder).read_survivors();
+    return datadir::Paths(folder, survey ? survey->paths.wal_folder : "");
+  }
   TRY_ASSIGN(const ServerSettings server, read_own_server_settings(source, files));
   note_found_member(server);
-  std::string folder;
   TRY(complete_path(folder, server.data_folder, "the data directory as an argument"));
-  return folder;
+  access.use_defaults(
+      {}, {.cert = server.cert_file, .key = server.cert_key_file, .ca = server.ca_file});
+  return datadir::Paths(folder, server.wal_folder.value_or(""));
 }
 
 }  // namespace
 
 cli::Command rejoin_command(Settings& settings, const World& world) {
-  const auto yes = std::make_shared<bool>();
+  const auto flags = std::make_shared<RejoinFlags>();
+  std::vector<cli::Flag> table = flags->access.flags();
+  table.push_back(
+      {.name = "yes",
+       .value = &flags->yes,
+       .help = "give the consent; without it, list the keys that only this member has"});
+  table.push_back(
+      {.name = "settings-from", .value = &settings.host.settings_from, .help = kSettingsSources});
   return {.use = "rejoin <data directory> [options]",
           .summary = "Lets a member give up its data and join its cluster under a new id",
-          .flags = {{.name = "yes",
-                     .value = yes.get(),
-                     .help = "give the consent; without it, nothing is changed"},
-                    {.name = "settings-from",
-                     .value = &settings.host.settings_from,
-                     .help = kSettingsSources}},
-          .run = [yes, &settings, &world](const cli::Arguments& words) -> cli::Outcome {
+          .flags = std::move(table),
+          .run = [flags, &settings, &world](const cli::Arguments& words) -> cli::Outcome {
             const std::string& source = settings.host.settings_from;
             if (words.count() > 1 || (words.count() == 0 && source.empty()))
               return cli::bad_arguments("rejoin requires one data directory");
             if (settings.format != "simple")
               return cli::bad_arguments("rejoin has no output format " + settings.format);
-            const Result<std::string> folder =
-                words.count() == 1 ? words[0] : folder_of_settings(source, world.files);
-            return outcome_of(folder ? rejoin(*folder, *yes, world) : fail(folder.error()));
+            const auto paths = locate_member(words.count() == 1 ? words[0] : "", source,
+                                             world.files, flags->access);
+            return outcome_of(paths ? rejoin(*paths, *flags, world) : fail(paths.error()));
           }};
 }
 

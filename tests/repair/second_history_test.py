@@ -101,7 +101,9 @@ def outvote_the_last_copy(cluster: Cluster) -> tuple[list[int], list[int]]:
 def test_lets_the_operator_choose_the_majority(cluster: Cluster, hosts: list[Host]) -> None:
     m1, _, m3 = hosts
     old, new = outvote_the_last_copy(cluster)
-    assert "Nothing was changed" in m3.run("etcdutl", "rejoin", m3.data_dir)
+    text = m3.run("etcdutl", "rejoin", m3.data_dir)
+    assert "Nothing was changed" in text
+    assert sorted(map(int, re.findall(r"^only here +\d+ +(\d+)$", text, re.MULTILINE))) == old
     assert m1.attempt("etcdutl", "rejoin", m1.data_dir, "--yes").status != 0, "m1 serves"
     consent(m3)
     wait_for_voter_count(cluster, m1, 3)
@@ -359,3 +361,27 @@ def test_keeps_a_running_member_beside_its_copy(
     copy.start()
     copy.wait_for_line("is connected to member")
     ctl(m3, "put", "again", "value")
+
+
+def test_lists_the_writes_that_only_this_member_has(cluster: Cluster, hosts: list[Host]) -> None:
+    """m1 and m2 are set back to old copies of their disks."""
+    m1, m2, m3 = cluster.bootstrap_on(hosts)
+    for key in ("common", "deleted later", "disputed"):
+        ctl(m1, "put", key, "old")
+    crash(m1, m2)
+    copies = [cluster.copy_disk(host.disk) for host in (m1, m2)]
+    start(m1, m2)
+    cluster.client.revision(m3)
+    for key in ("disputed", "only\nhere"):
+        ctl(m3, "put", key, "of m3")
+    crash(*hosts)
+    assert "NOT compared" in m3.run("etcdutl", "rejoin", m3.data_dir)
+    for host, copy in zip((m1, m2), copies, strict=True):
+        host.disk.copy_from(copy)
+        host.start()
+    cluster.client.revision(m1)
+    ctl(m1, "del", "deleted later")
+    ctl(m1, "put", "theirs", "new")
+    lines = m3.run("etcdutl", "rejoin", m3.data_dir).splitlines()
+    assert lines[:2] == ["differs    5  disputed", "only here  6  only\\nhere"]
+    assert lines[3] == "Keys only on this member: 1, with another value: 1, only in the cluster: 1."

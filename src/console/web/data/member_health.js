@@ -20,6 +20,10 @@ export const gravest = (verdicts) =>
 /** @type {MemberCheck} */
 export function checkCondition(name, { tables, totals }) {
   const [condition] = [...(tables.conditions ?? [])].find(([, isSet]) => isSet) ?? [];
+  if (condition === 'differs') {
+    const text = `${name} holds other data than the majority, and may have the only copy of it.`;
+    return { tone: 'problem', title: 'Data differs', text, manual: 'a-member-is-fenced' };
+  }
   if (condition && condition !== 'sound') {
     const text = `${name} reports the condition "${condition}".`;
     return { tone: 'problem', title: 'Damaged member', text, manual: 'ask-the-doctor' };
