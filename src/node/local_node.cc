@@ -198,7 +198,7 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
       logger_(logger),
       cluster_id_(recovery.cluster_id),
       member_id_(recovery.member_id),
-      takes_over_from_go_(recovery.is_of_go),
+      takes_over_from_go_(recovery.takes_over_from_go()),
       machine_(std::move(recovery.machine)),
       inboxes_(wakeups),
       ids_(member_id_, clock.wall_ns()),

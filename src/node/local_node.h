@@ -109,7 +109,7 @@ class LocalNode : public Node {
                                                  base::Logger& logger);
   ~LocalNode() override;
 
-  // Whether Go's etcd was the last to write entries to the WAL.
+  // Whether Go's etcd was the last to run with these files.
   bool takes_over_from_go() const { return takes_over_from_go_; }
 
   // Each steps one stage. They return when to call again if nothing arrives.

@@ -8,6 +8,8 @@
 #include "apply/snapshot.h"
 #include "base/new_folders.h"
 #include "bolt/compacted_copy.h"
+#include "bolt/read_file.h"
+#include "bolt/version.h"
 #include "cluster/learner_limit.h"
 #include "node/db_exchange.h"
 #include "node/db_lines.h"
@@ -246,6 +248,15 @@ bool is_just_restored(const DataFolder& folder) {
   return machine && (*machine)->store().revision() > Revision(1);
 }
 
+// Each commit of this program has a checksum of the root page. A db that is not newer than the
+// log's snapshot proves nothing, since a Go leader may have sent it.
+bool has_go_committed_last(const DataFolder& folder, const wal::Snapshot& snapshot) {
+  const auto db = bolt::read_file(folder.files, apply::db_path(folder.snap));
+  if (!db || db->version().meta().root_sum != bolt::kNoSum) return false;
+  const auto meta = apply::read_db_meta(*db);
+  return meta && meta->index > std::max(snapshot.index, snapshot.db_index);
+}
+
 // No other member is left that could send the entries that only the db has.
 Status check_lone_log_reaches(LogIndex committed, LogIndex last, base::Logger& logger) {
   if (committed <= last) return {};
@@ -294,7 +305,8 @@ Result<std::optional<cluster::V2Store>> open_v2_store(const DataFolder& folder,
   auto store = read_v2_store(folder.files, folder.snap, snapshot);
   if (const Status has_none = check_no_v2_keys(store, entries); !has_none) {
     const bool is_alone = recovery.machine->cluster().membership().list().size() <= 1;
-    if ((recovery.is_of_go || is_alone) && !options.may_drop_v2_keys) return fail(has_none.error());
+    if ((recovery.takes_over_from_go() || is_alone) && !options.may_drop_v2_keys)
+      return fail(has_none.error());
     folder.logger.warn("this member drops keys of the v2 API", {base::LogField(has_none.error())});
   }
   if (!store || (store->members.empty() && snapshot.index > LogIndex(0))) return std::nullopt;
@@ -379,6 +391,7 @@ Result<Recovery> restart(base::FileSystem& files, const StartOptions& options, c
   recovery.cluster_id = opened.metadata.cluster;
   recovery.member_id = opened.metadata.member;
   recovery.snapshot_index = snapshot.index;
+  recovery.is_db_of_go = has_go_committed_last(folder, snapshot);
   recovery.wal = std::move(opened.wal);
   recovery.snap_folder = folders.snap;
   TRY(blame(Fault::Kind::kDamagedDb, options,

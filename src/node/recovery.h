@@ -61,11 +61,16 @@ struct Recovery {
   LogIndex snapshot_index;  // of the newest raft snapshot on disk
   LogIndex db_index;        // up to which the db may be ahead of the log, see log_and_state.h
   bool is_of_go = false;    // see wal::Opened
+  bool is_db_of_go = false;  // Go's etcd has made the last commit of the db, on this member.
   std::unique_ptr<wal::Wal> wal;
   std::unique_ptr<bolt::Db> db;
   std::unique_ptr<apply::StateMachine> machine;
   std::optional<IndexFile> index_file;  // that the index was loaded from
   raft::Recovered raft;
+
+  // Whether Go's etcd has run here last. It may have continued in one of this program's segments,
+  // and then only the db shows it.
+  bool takes_over_from_go() const { return is_of_go || is_db_of_go; }
 };
 
 // Removes unfinished files of an earlier run. kLocked if another process has the db open.

@@ -27,13 +27,14 @@ class MetadataCheck {
 };
 
 // Returns the reader where it stopped. Sets `is_of_go` (see LogEnd) to what holds behind the
-// segment; one of this implementation begins with a marker.
+// segment; one of this implementation begins with a marker. Its entries follow a second
+// marker, which Go's etcd does not write if it continues in that segment.
 Result<SegmentReader> read_segment(const OpenSegment& segment, std::uint32_t crc,
                                    MetadataCheck& metadata, bool& is_of_go,
                                    const std::function<Status(const Record&)>& visit) {
   TRY_ASSIGN(const std::uint64_t size, segment.file->size());
   SegmentReader reader(*segment.file, size, crc);
-  for (;;) {
+  for (std::size_t markers = 0;;) {
     TRY_ASSIGN(std::optional<Record> record, reader.next());
     const bool go_began_it = !reader.marker();
     if (!record) {
@@ -42,7 +43,8 @@ Result<SegmentReader> read_segment(const OpenSegment& segment, std::uint32_t crc
     }
     TRY(metadata.take(*record));
     record->is_of_go = go_began_it;
-    if (record->is(RecordType::kEntry) && !go_began_it) is_of_go = false;
+    if (Marker::decode(*record)) ++markers;
+    if (record->is(RecordType::kEntry) && markers > 1) is_of_go = false;
     TRY(visit(*record));
   }
 }

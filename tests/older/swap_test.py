@@ -393,3 +393,28 @@ def test_starts_no_empty_member_beside_the_data_of_a_package(cluster: Cluster, o
     swap(host, ours)
     host.exits_with("refusing to start an empty member")
     assert not (host.data_dir / "member").exists()
+
+
+@pytest.mark.cluster(restarts=False)
+@pytest.mark.parametrize("obstacle", ["v2", "permission"])
+@pytest.mark.parametrize("has_had_trial", [False, True])
+def test_refuses_a_second_swap_like_the_first(
+    cluster: Cluster, ours: Path, older: Older, obstacle: str, has_had_trial: bool
+) -> None:
+    old = older("3.5.16")
+    first, _, host = found(cluster, old, **OLD_VARIABLES)
+    for program in (ours, old) if has_had_trial else ():
+        swap(host, program, crashes=True)
+        cluster.client.write(host)
+    if obstacle == "v2":
+        Shell(first)(f"curl -sf -XPUT {first.client_url}/v2/keys/config -d value=1")
+    else:
+        cluster.client.enable_users(first)
+    for _ in range(2):
+        cluster.client.write(host)
+        swap(host, ours)
+        host.exits_with(obstacle)
+        swap(host, ours)  # The service restarts it.
+        host.exits_with(obstacle)
+        swap(host, old)
+    cluster.wait_for_voters(3)
