@@ -95,6 +95,7 @@ void ApplyStage::take_in(ApplyInput& input, std::int64_t now_ns) {
                    checkpoints_.on(std::move(done));
                    note_digest();
                    looks_for_strangers_ = true;
+                   ++board_.membership_entries;
                    duties_.on_snapshot();
                    duties_at_ns_ = 0;
                    compactions_.restored(machine_.store().compaction(), now_ns);
@@ -233,6 +234,7 @@ void ApplyStage::on_conf_change(apply::ConfChangeOutcome& outcome, ProposeCallba
     outcome.change.node_id = MemberId(0);
   }
   parts_.inboxes.replica.push(raft::ApplyConfChange{raft::as_v2(outcome.change)});
+  ++board_.membership_entries;
   if (outcome.removed_self) {
     logger_.warn("the member has been permanently removed from the cluster");
   }

@@ -76,6 +76,8 @@ struct Board {
   std::atomic<std::uint64_t> leader_changes{0};
   std::atomic<std::uint64_t> late_heartbeats{0};  // etcd's counter heartbeat_send_failures
   std::atomic<std::uint64_t> proposals_failed{0};
+  // Counts the applied entries and snapshots that may have changed the members, here or elsewhere.
+  std::atomic<std::uint64_t> membership_entries{0};
   // The newest index of a db that came with a leader's snapshot; may be above the snapshot's.
   std::atomic<std::uint64_t> received_db{0};
   std::atomic<std::uint64_t> snapshots_refused{0};     // from a leader; could not be received

@@ -257,3 +257,27 @@ def test_scales_without_etcdctl(cluster: Cluster, ours: Path) -> None:
     lose_data(first)
     first.start_with(*first.flags, JOIN_THREE)
     cluster.wait_for_voters(4)
+
+
+@pytest.mark.parametrize("others", ["ours", "theirs"])
+def test_fences_a_member_that_has_missed_a_voter(
+    cluster: Cluster, ours: Path, others: str, request: pytest.FixtureRequest
+) -> None:
+    """m3 allows one learner, so it refuses the addition of m4 as the second."""
+    program = request.getfixturevalue(others)
+    cluster.settings["MAX_LEARNERS"] = "3"
+    m1, m2, m3, m4, m5 = (cluster.new_host(one) for one in (program, program, ours, ours, ours))
+    m3.configure(MAX_LEARNERS=None)
+    cluster.bootstrap_on([m1, m2, m3])
+    cluster.make_leader(m1)
+    first_learner = cluster.add_member(m1, m5, is_learner=True)
+    cluster.add_member(m1, m4, is_learner=True)
+    cluster.remove_member(m1, first_learner)
+    m3.wait_for_line("list of members differs")
+    cluster.client.write(m3)
+    m4.start_with(f"--join={m1.peer_url}")
+    m3.wait_for_line("has missed the addition of the voter")
+    m3.stop()
+    m3.run("etcdutl", "rejoin", m3.data_dir, "--yes")
+    m3.start_with("--max-learners=3")
+    cluster.wait_for_voters(4)

@@ -63,6 +63,7 @@ void Caretaker::begin() {
     if (promotes || PLANTED(promotes_a_foreign_learner)) tick();
     if (options.may_change_id()) member_.jobs.after(kPresence, [this] { look_for_removal(); });
     if (options.remove_absent_after > std::chrono::nanoseconds(0)) absent_.begin_round();
+    if (member_.ask) lists_.schedule_round();
   });
 }
 

@@ -1,7 +1,6 @@
 // Caretaker: what a running member does about its own faults and its place in the cluster.
 //
-// Owner: LocalNode. Its parts run on the worker's thread. A sound member without --join and
-// --remove-absent-after wakes it once an hour, to remove old damaged dbs.
+// Owner: LocalNode. Its parts run on the worker's thread.
 #pragma once
 
 #include <atomic>
@@ -13,6 +12,7 @@
 #include <vector>
 
 #include "node/membership/absent_members.h"
+#include "node/membership/list_comparison.h"
 #include "node/membership/removal.h"
 #include "node/membership/self_promotion.h"
 #include "node/repair/departure.h"
@@ -50,6 +50,7 @@ class Caretaker {
   Removal removal_{member_};
   SelfPromotion promotion_{member_};
   AbsentMembers absent_{member_};
+  ListComparison lists_{member_};
   std::mutex logged_mutex_;
   std::set<std::string> logged_finders_;
   std::vector<std::string> kept_paths_;  // Each has a gauge.

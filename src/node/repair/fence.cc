@@ -41,7 +41,7 @@ void Fence::on_fenced(const Fault& fault) {
     (void)update_note(fault);  // watch_note() reports an error.
     member_.jobs.after(kMinTimeFenced, [this, fault] {
       watch_note(fault);
-      look_for_majority();
+      if (fault.finder != kFoundByMemberLists) look_for_majority();
     });
   });
 }

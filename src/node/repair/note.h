@@ -32,6 +32,9 @@ inline constexpr std::string_view kFoundEmpty = "empty";
 inline constexpr std::string_view kFoundRemoved = "removed";
 inline constexpr std::string_view kFoundByConsent = "consent";
 
+// This finder of a kDifferentState has compared lists of members, which no digest covers.
+inline constexpr std::string_view kFoundByMemberLists = "members";
+
 struct RepairNote {
   struct Pending {
     RepairKind kind = RepairKind::kNewDb;
