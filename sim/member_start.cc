@@ -261,7 +261,7 @@ Result<std::unique_ptr<node::SnapshotReceiver>> Member::begin_receiving(
     const raft::Message& message) {
   const auto& metadata = std::get<raft::InstallSnapshot>(message.body).snapshot.metadata;
   return is_repairing() ? starting_->starter.begin_receiving(metadata)
-                        : node_->begin_receiving(metadata, message.term);
+                        : node_->begin_receiving(metadata, node::purpose_of(message));
 }
 
 void Member::lose_files(const std::string& path) {

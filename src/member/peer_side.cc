@@ -216,8 +216,7 @@ void PeerSide::start(node::LocalNode& node) {
        .unreachable = [&node](MemberId id) { node.unreachable(id); },
        .gone = [&node](MemberId id) { node.gone(id); },
        .snapshot_sent = [&node](const raft::ReportSnapshot& report) { node.snapshot_sent(report); },
-       .begin_receiving = [&node](const raft::SnapshotMetadata& metadata,
-                                  Term term) { return node.begin_receiving(metadata, term); },
+       .begin_receiving = std::bind_front(&node::LocalNode::begin_receiving, &node),
        .on_damage =
            [&node](const Error& error) {
              node::report_damage(node.integrity(), "snapshot", error);
@@ -233,8 +232,10 @@ void PeerSide::start(Starter& starter) {
                 .unreachable = [](MemberId) {},
                 .gone = [](MemberId) {},
                 .snapshot_sent = [](const raft::ReportSnapshot&) {},
-                .begin_receiving = [&starter](const raft::SnapshotMetadata& metadata,
-                                              Term) { return starter.begin_receiving(metadata); }},
+                .begin_receiving =
+                    [&starter](const raft::SnapshotMetadata& metadata, node::DbPurpose) {
+                      return starter.begin_receiving(metadata);
+                    }},
                state.cluster, state.member);
   start_threads();
 }

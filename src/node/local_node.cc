@@ -15,7 +15,6 @@
 #include "node/first_wait_lines.h"
 #include "node/quorum/lone_start.h"
 #include "node/quorum/quorum_watch.h"
-#include "node/repair/containment.h"
 #include "node/repair/report_damage.h"
 #include "raft/membership.h"
 
@@ -89,11 +88,6 @@ bool has_one_member(apply::StateMachine& machine, const StartOptions& start) {
   const std::size_t known = machine.cluster_view()->members.size();
   if (known > 0) return known == 1;
   return !start.join && start.initial_cluster.size() == 1;
-}
-
-Status check_unfenced(const Integrity& integrity) {
-  if (!integrity.is_fenced()) return {};
-  return fail(Errc::kUnhealthy, "this member is fenced, and keeps its database");
 }
 
 // At least 5: the configuration is checked.
@@ -711,65 +705,12 @@ void LocalNode::move_leader(MemberId transferee, std::int64_t deadline_ns,
   inboxes_.replica.push(TransferLeader{transferee, deadline_ns, std::move(done)});
 }
 
-// Raft replaces the db on a leader's word, also on that of a leader with another history. A db
-// that is behind the member's state is never installed.
-Status LocalNode::check_history(const apply::StateMachine::State& received) {
-  const mvcc::ReadViewRef own = view();
-  const LogIndex applied = board_.digests.newest_index();  // It is not below the view's.
-  const bool replaces_state = applied != LogIndex(0) && received.applied >= applied;
-  if (options_.repair.is_enabled && replaces_state && !PLANTED(any_snapshot_replaces_the_db) &&
-      contradicts(*own, received.store->state())) {
-    board_.integrity.report({.kind = Fault::Kind::kDifferentState,
-                             .finder = "snapshot",
-                             .detail = "the leader's snapshot contradicts this member's data up to "
-                                       "revision " +
-                                       std::to_string(own->revision().value)});
-  }
-  return check_unfenced(board_.integrity);
-}
-
 Result<std::unique_ptr<SnapshotReceiver>> LocalNode::begin_receiving(
-    const raft::SnapshotMetadata& metadata, Term term) {
-  TRY(check_unfenced(board_.integrity));
-  if (term == Term(0)) return caretaker_.intake().begin_receiving(metadata);
-  const auto load = [this](const bolt::ReadTx& db) -> Result<apply::StateMachine::StatePtr> {
-    TRY_ASSIGN(apply::StateMachine::StatePtr state, machine_->load(db));
-    TRY(check_history(*state));
-    return state;
-  };
-  // The log's record of the snapshot says how far the db may be ahead of the log. Another copy of
-  // the snapshot may be further ahead: it must not replace the one that is being installed.
-  const auto wanted = [this, snapshot = metadata.index](LogIndex db) {
-    if (received_snapshots_.contains(snapshot)) return false;
-    std::uint64_t newest = board_.received_db.load();
-    while (newest < db.value && !board_.received_db.compare_exchange_weak(newest, db.value)) {
-    }
-    return true;
-  };
-  const auto keep = [this, snapshot = metadata.index](apply::ReceivedDb received) {
-    inboxes_.flush.push(KeepReceivedDb{snapshot, std::move(received)});
-  };
-  const auto finished = [this, snapshot = metadata.index](const Status& outcome) {
-    if (!outcome) return refusals_.refused(outcome.error());
-    received_snapshots_.insert(snapshot);
-    refusals_.received();
-  };
-  const SnapshotReceiver::Options options{
-      .snap_folder = options_.disk.snap_folder,
-      .db = options_.start.db,
-      .load = load,
-      .number = receptions_.fetch_add(1),
-      .metrics = options_.metrics.received_db,
-      .is_outdated = [this, term] { return board_.term.load() > term.value; },
-      .wanted = wanted,
-      .keep = keep,
-      // The leader's next attempt gets the reserve: its db may be much smaller than the own.
-      .write_failed =
-          [this](const Error& error) {
-            if (error.code == Errc::kNoSpace && board_.disk.is_exhausted) reserve_.release_all();
-          },
-      .finished = finished};
-  return SnapshotReceiver::begin(files_, options, metadata, clock_);
+    const raft::SnapshotMetadata& metadata, DbPurpose purpose) {
+  if (const auto* const sent = std::get_if<ForSnapshot>(&purpose))
+    return snapshots_.begin(metadata, *sent);
+  TRY(board_.integrity.check_may_replace_db());
+  return caretaker_.intake().begin_receiving(metadata);
 }
 
 // The change is a proposal like others: a waiter under its id gets the outcome.

@@ -9,7 +9,6 @@
 #include <functional>
 #include <memory>
 #include <mutex>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -35,12 +34,11 @@
 #include "node/peers/ask_peer.h"
 #include "node/peers/member_state.h"
 #include "node/proposer.h"
+#include "node/received_snapshots.h"
 #include "node/recovery.h"
 #include "node/repair/caretaker.h"
 #include "node/repair/comparison.h"
 #include "node/replica.h"
-#include "node/snapshot_receiver.h"
-#include "node/snapshot_refusals.h"
 #include "node/waiters.h"
 #include "node/worker.h"
 
@@ -121,10 +119,9 @@ class LocalNode : public Node {
 
   // From the other members, any thread. A leader's snapshot comes here once its db was received.
   void receive(raft::Message message);
-  // Receives the db of a leader's snapshot, on the caller's thread. `term` is the message's, and 0
-  // for the db of a repair.
+  // Receives a db, on the caller's thread.
   Result<std::unique_ptr<SnapshotReceiver>> begin_receiving(const raft::SnapshotMetadata& metadata,
-                                                            Term term);
+                                                            DbPurpose purpose);
   // The transport has finished with a snapshot, or failed to send it; once for each.
   void snapshot_sent(const ReportSnapshot& report) { inboxes_.replica.push(report); }
   // The last message to the member has probably not arrived.
@@ -226,7 +223,6 @@ class LocalNode : public Node {
   void propose_nothing();
   Scrub::Dependencies scrub_dependencies();
   apply::LoadState state_loader();
-  Status check_history(const apply::StateMachine::State& received);
   void serve_clients();
   std::unique_ptr<QuorumWatch> make_quorum_watch();
   void log_membership_changed(raft::ConfChangeType type, MemberId id);
@@ -248,16 +244,15 @@ class LocalNode : public Node {
   Contact contact_;
   std::unique_ptr<Transport> no_transport_;
   Transport& transport_;
-  std::atomic<std::uint64_t> receptions_ = 0;
-  // Their dbs are complete. Used by the thread that receives.
-  std::set<LogIndex> received_snapshots_;
-  SnapshotRefusals refusals_{board_, logger_};
   std::atomic<bool> stopping_ = false;
   std::function<void()> ready_;
   std::atomic<bool> is_serving_ = false;
   std::mutex wal_mutex_;  // A repair holds it while it reads the WAL.
   IoBudget budget_{options_.background_io, clock_};
   Reserve reserve_;
+  ReceivedSnapshots snapshots_{
+      {options_.disk.snap_folder, options_.start.db, options_.metrics.received_db},
+      {files_, *machine_, board_, inboxes_.flush, reserve_, clock_, logger_}};
   Replica replica_;
   DiskAlarm disk_alarm_;
   DiskStage disk_;

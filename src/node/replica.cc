@@ -288,7 +288,7 @@ void Replica::take_in(ReplicaInput& input) {
                  [&](SendDb& request) { send_db(request.to); },
                  [&](Surveyed& surveyed) { take_answers(surveyed); },
                  [&](ReportSnapshot& report) {
-                   if (report.term == Term(0)) sending_db_.erase(report.member);
+                   if (is_for_repair(report)) sending_db_.erase(report.member);
                    raft_.feed(report);
                    catch_ups_.sent(report, now_ns_);
                    compact();
@@ -621,7 +621,7 @@ void Replica::send(std::vector<raft::Message> messages) {
 // It takes the way of a snapshot, so a leader keeps the entries that follow the db.
 void Replica::send_db(MemberId to) {
   if (!sending_db_.insert(to).second) return;
-  send({{.from = id_, .to = to, .term = Term(0), .body = raft::InstallSnapshot()}});
+  send({{.from = id_, .to = to, .term = ForRepair::kTermOnWire, .body = raft::InstallSnapshot()}});
 }
 
 void Replica::note_heartbeat(MemberId to) {

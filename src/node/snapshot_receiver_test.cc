@@ -141,7 +141,8 @@ TEST(SnapshotReceiver, RefusesADbWhoseRecordsCannotBeRead) {
   base::CrashFs disk;
   const auto member = *testing::SingleNode::open(disk, {});
   const auto send = [&](LogIndex index) -> Status {
-    TRY_ASSIGN(const auto receiver, member->node().begin_receiving({{}, index, Term(1)}, Term(1)));
+    TRY_ASSIGN(const auto receiver,
+               member->node().begin_receiving({{}, index, Term(1)}, ForSnapshot{Term(1)}));
     TRY(receiver->write(bytes));
     return receiver->finish();
   };
@@ -160,7 +161,7 @@ TEST(SnapshotReceiver, GivesUpOnceTheLeaderIsReplaced) {
   base::CrashFs disk;
   auto member = testing::SingleNode::open(disk, {});
   ASSERT_TRUE(member);
-  auto receiver = (*member)->node().begin_receiving(sent.metadata, Term(1));
+  auto receiver = (*member)->node().begin_receiving(sent.metadata, ForSnapshot{Term(1)});
   ASSERT_TRUE(receiver && (*receiver)->write(bytes.substr(0, 3000)));
   ASSERT_TRUE((*member)->wait_ready()) << "it leads in a later term";
   const Status written = (*receiver)->write(bytes.substr(3000));
@@ -201,7 +202,7 @@ TEST(SnapshotReceiver, KeepsTheFirstOfTwoCopiesOfASnapshot) {
   auto member = testing::SingleNode::open(disk, {});
   ASSERT_TRUE(member);
   for (const Sent* copy : {&first, &ahead}) {
-    auto receiver = (*member)->node().begin_receiving(first.metadata, Term(1));
+    auto receiver = (*member)->node().begin_receiving(first.metadata, ForSnapshot{Term(1)});
     ASSERT_TRUE(receiver && (*receiver)->write(copy->bytes));
     const Status received = (*receiver)->finish();
     EXPECT_TRUE(received) << describe(received.error());

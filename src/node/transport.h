@@ -9,6 +9,7 @@
 
 #include "bolt/read_tx.h"
 #include "cluster/cluster.h"
+#include "node/db_purpose.h"
 #include "raft/message.h"
 
 namespace etcd::node {
@@ -23,11 +24,6 @@ struct OutgoingSnapshot {
 // to the second path, at the asker's registered peer URL, so that no stranger can fetch the db.
 inline constexpr std::string_view kDbRequestPath = "/etcdpp/db-request";
 inline constexpr std::string_view kDbPath = "/etcdpp/db";
-
-// Such a snapshot has no term, since it is not raft's.
-inline bool is_for_repair(const raft::Message& snapshot) {
-  return snapshot.term == Term(0);
-}
 
 // Bytes of entries that a Transport takes for one member before it drops anything. A leader sends half of that ahead of the member's answers: of what is
 // dropped it hears only that the member is out of reach, and would send all of it again and again.

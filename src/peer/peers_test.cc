@@ -60,7 +60,8 @@ struct Rig {
          .gone = [this](MemberId one) { gone.push_back(one); },
          .snapshot_sent =
              [this](const raft::ReportSnapshot& report) { snapshots_sent.push_back(report.sent); },
-         .begin_receiving = [this](const raft::SnapshotMetadata&, Term) { return receiver(); }},
+         .begin_receiving = [this](const raft::SnapshotMetadata&,
+                                   node::DbPurpose) { return receiver(); }},
         kCluster, member);
   }
   ~Rig() { peers.stop(); }

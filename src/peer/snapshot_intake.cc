@@ -47,14 +47,15 @@ bool SnapshotIntake::begin_file() {
   shared_.logger.info("receiving database snapshot", fields);
   shared_.metrics.receiving_snapshot(message.from);
   begun_ns_ = shared_.network.loop().clock().monotonic_ns();
-  shared_.outlets.read_files_apart([self = shared_from_this(), metadata, term = message.term] {
-    auto begun = self->parts_.begin_receiving(metadata, term);
-    if (begun) {
-      self->file_ = std::move(*begun);
-    } else {
-      self->written_ = fail(begun.error());
-    }
-  });
+  shared_.outlets.read_files_apart(
+      [self = shared_from_this(), metadata, purpose = node::purpose_of(message)] {
+        auto begun = self->parts_.begin_receiving(metadata, purpose);
+        if (begun) {
+          self->file_ = std::move(*begun);
+        } else {
+          self->written_ = fail(begun.error());
+        }
+      });
   return true;
 }
 

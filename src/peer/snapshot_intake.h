@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include "node/db_purpose.h"
 #include "node/snapshot_receiver.h"
 #include "peer/reply.h"
 #include "peer/shared.h"
@@ -19,7 +20,7 @@ namespace etcd::peer {
 
 // LocalNode::begin_receiving.
 using BeginReceiving = std::function<Result<std::unique_ptr<node::SnapshotReceiver>>(
-    const raft::SnapshotMetadata&, Term)>;
+    const raft::SnapshotMetadata&, node::DbPurpose)>;
 
 class SnapshotIntake : public std::enable_shared_from_this<SnapshotIntake> {
  public:

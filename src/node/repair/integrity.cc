@@ -43,4 +43,9 @@ Condition Integrity::condition() const {
   return fault_->kind == Fault::Kind::kDifferentState ? Condition::kDiffers : Condition::kDamaged;
 }
 
+Status Integrity::check_may_replace_db() const {
+  if (!is_fenced()) return {};
+  return fail(Errc::kUnhealthy, "this member is fenced, and keeps its database");
+}
+
 }  // namespace etcd::node

@@ -12,6 +12,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/result.h"
+
 namespace etcd::node {
 
 enum class Condition : std::uint8_t {
@@ -59,6 +61,7 @@ class Integrity {
   void on_fault(std::function<void(const Fault&)> listener) { listener_ = std::move(listener); }
   // With --repair=never a member reports that it differs, but keeps serving.
   void never_fence() { may_fence_ = false; }
+  bool may_fence() const { return may_fence_; }
 
   void report(const Fault& fault);
   // Returns the first fault of the worst kind.
@@ -74,6 +77,8 @@ class Integrity {
   Condition condition() const;
   // A fenced member serves no clients and takes no part in raft. It costs one atomic load.
   bool is_fenced() const { return is_fenced_.load(std::memory_order_relaxed); }
+  // Errors: kUnhealthy if the member is fenced.
+  Status check_may_replace_db() const;
 
  private:
   std::function<void(const Fault&)> listener_;
