@@ -23,7 +23,7 @@ include(EtcdProgram)
 include(EtcdLibraries)
 
 # Lower layers first; tools/layers.txt says who may include whom.
-foreach(room base raft wal bolt mvcc watch lease auth cluster config apply datadir archive restore node tls rpc s3 dns peer proto gateway console trace api cli client kube proxy member server ctl utl)
+foreach(room base raft wal bolt mvcc watch lease auth cluster config apply datadir archive restore node policy tls rpc s3 dns peer proto gateway console trace api cli client kube proxy member server ctl utl)
   add_subdirectory(src/${room})
 endforeach()
 add_subdirectory(sim)

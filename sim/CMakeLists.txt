@@ -16,7 +16,7 @@ etcd_join(sources)
 
 add_library(etcd_world STATIC ${sources} ${start})
 target_link_libraries(etcd_world PUBLIC
-  etcd_node etcd_archive etcd_restore etcd_watch etcd_base_testing)
+  etcd_node etcd_policy etcd_archive etcd_restore etcd_watch etcd_base_testing)
 etcd_precompile(etcd_world code)
 
 set(ETCD_SIM_SEEDS 60 CACHE STRING "How many worlds the test sim_seeds runs")

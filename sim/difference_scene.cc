@@ -8,6 +8,7 @@
 
 #include "apply/request.h"
 #include "apply/snapshot.h"
+#include "policy/repair/comparison.h"
 #include "sim/difference.h"
 #include "sim/proposal.h"
 #include "sim/world.h"
@@ -17,7 +18,7 @@ namespace etcd::sim {
 namespace {
 
 constexpr std::int64_t kThreeRoundsNs =
-    3 * std::chrono::nanoseconds(node::Comparison::kInterval).count();
+    3 * std::chrono::nanoseconds(policy::Comparison::kInterval).count();
 constexpr std::int64_t kDifferenceLimitNs = 20 * kSecond;
 
 bool is_fenced(Member& member) {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "node/repair/report_damage.h"
+#include "node/report_damage.h"
 #include "sim/member.h"
 
 namespace etcd::sim {

@@ -1,14 +1,14 @@
 // Random members are lost under load, and the operator runs `etcdutl recover` on the others.
 #include <algorithm>
 
-#include "node/quorum/quorum_assessment.h"
+#include "policy/quorum/quorum_assessment.h"
 #include "sim/world.h"
 
 namespace etcd::sim {
 
 namespace {
 
-using OrderStep = node::RecoveryOrder::Step;
+using OrderStep = policy::RecoveryOrder::Step;
 
 constexpr const char* kSurvivorFolder = "/data";
 // The members' logs are short, and their apply stages take microseconds.
@@ -17,12 +17,12 @@ constexpr std::uint64_t kSimulatedApplyLag = 40;
 constexpr std::int64_t kSurveysNs = 12 * kSecond;
 constexpr std::int64_t kOrderLimitNs = 60 * kSecond;
 
-node::RecoveryFiles recovery_files_of(Member& member) {
+policy::RecoveryFiles recovery_files_of(Member& member) {
   return {member.disk(), kSurvivorFolder};
 }
 
-node::WallTime wall_time_of(Member& member) {
-  return std::chrono::floor<node::WallTime>(std::chrono::nanoseconds(member.clock().wall_ns()));
+policy::WallTime wall_time_of(Member& member) {
+  return std::chrono::floor<policy::WallTime>(std::chrono::nanoseconds(member.clock().wall_ns()));
 }
 
 bool has_step(Member& member, OrderStep step) {
@@ -56,24 +56,25 @@ std::vector<Member*> World::lose_random_members() {
 }
 
 // Does what the command does, and checks its verdict. Returns nothing for a refusal.
-std::optional<node::RecoveryOrder> World::assess_survivor(Member& member,
-                                                          std::uint64_t stale_round) {
+std::optional<policy::RecoveryOrder> World::assess_survivor(Member& member,
+                                                            std::uint64_t stale_round) {
   const auto survivors = recovery_files_of(member).read_survivors();
   if (!survivors || survivors->round < stale_round + 2) return std::nullopt;
   const auto log = wal::read_contents(member.disk(), "/data/member/wal", kSimulatedApplyLag);
-  const auto verdict = log ? node::assess(*survivors, *log, kSimulatedApplyLag) : fail(log.error());
+  const auto verdict =
+      log ? policy::assess(*survivors, *log, kSimulatedApplyLag) : fail(log.error());
   if (!log) violate(&member, "has a log that cannot be read: " + describe(log.error()));
   if (!verdict || verdict->is_refusal()) return std::nullopt;
   if (leader() != nullptr) violate(&member, "may continue alone beside a living quorum");
   const raft::SnapshotMetadata newest = agreement_.newest_position();
   const bool has_all = newest.index < log->begin.index || log->term_at(newest.index) == newest.term;
-  if (verdict->kind == node::QuorumVerdict::Kind::kNothingLost && !has_all) {
+  if (verdict->kind == policy::QuorumVerdict::Kind::kNothingLost && !has_all) {
     violate(&member, "is said to have lost nothing, but lacks the applied entry " +
                          std::to_string(newest.index.value));
   }
-  node::RecoveryOrder order = node::order_for(*survivors, *verdict, wall_time_of(member));
+  policy::RecoveryOrder order = policy::order_for(*survivors, *verdict, wall_time_of(member));
   // No other member has continued alone here, and the checks of the history allow no bump.
-  order.may_lose_writes = verdict->kind != node::QuorumVerdict::Kind::kNothingLost;
+  order.may_lose_writes = verdict->kind != policy::QuorumVerdict::Kind::kNothingLost;
   return order;
 }
 
@@ -88,7 +89,7 @@ Member* World::recover_lost_quorum() {
   }
   pass(kSurveysNs);
   std::vector<Member*> ordered;
-  std::vector<std::pair<Member*, node::RecoveryOrder>> unused;
+  std::vector<std::pair<Member*, policy::RecoveryOrder>> unused;
   for (Member* survivor : survivors) {
     const auto order = assess_survivor(*survivor, stale_rounds[survivor]);
     if (order && order->may_lose_writes) unused.emplace_back(survivor, *order);
@@ -134,7 +135,7 @@ Member* World::wait_for_orders(const std::vector<Member*>& ordered) {
 }
 
 // The others were only cut off, and the order is found after the cluster has continued.
-void World::try_old_order(Member& member, node::RecoveryOrder order) {
+void World::try_old_order(Member& member, policy::RecoveryOrder order) {
   start_all();
   const auto has_continued = [&] {
     return member.is_up() && status_of(member).committed > order.last.index &&

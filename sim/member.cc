@@ -124,16 +124,6 @@ node::NodeOptions Member::options() {
   options.start.uses_index_files = !runs_without_index_files();
   options.start.force_new_cluster = is_forced_;
   options.transport = this;
-  options.restart_process = [this] {
-    around_.scheduler.after(kMillisecond, [this, life = life_] {
-      if (life != life_) return;
-      const std::uint64_t power_loss_at = power_loss_at_;
-      end(false);
-      disk_.lose_power_at(power_loss_at_ = power_loss_at);
-      start();
-    });
-  };
-  options.repair = repair_options();
   if (has_repair_pages())
     options.ask_peer = std::bind_front(&Network::ask, &around_.network, std::ref(*this));
   return options;
@@ -306,7 +296,8 @@ void Member::end(bool power_lost) {
   remember_promise();
   if (node_) node_->stop_waiting();
   archivist_.reset();  // it holds views of the node
-  node_.reset();
+  node_ = nullptr;
+  managed_.reset();
   starting_.reset();
   lock_.reset();
   ending_ = false;

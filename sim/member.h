@@ -19,6 +19,7 @@
 #include "base/testing/crash_fs.h"
 #include "member/start/starter.h"
 #include "node/local_node.h"
+#include "policy/managed_node.h"
 #include "sim/archivist.h"
 #include "sim/event_loop.h"
 #include "sim/profile.h"
@@ -84,6 +85,7 @@ class Member : public node::Transport {
   std::uint64_t life() const { return life_; }
   // Only while it is up, and only inside run().
   node::LocalNode& node() { return *node_; }
+  policy::ManagedNode& managed_node() { return *managed_; }
   raft::RaftStatus raft_status() const { return node_->raft_status(); }
   EventLoop& loop() { return *loop_; }
   // Null if the world has no archive.
@@ -209,10 +211,10 @@ class Member : public node::Transport {
   void begin_running();
   // These are in member_start.cc.
   member::Intent intent();
-  node::RepairOptions repair_options();
+  policy::RepairOptions repair_options();
   void restart_itself();
   Status begin_standby();
-  Status open_node(node::NodeOptions options);
+  Status open_node(node::NodeOptions options, policy::RepairOptions repair);
   Result<node::PeerResponse> answer_at_once(const node::PeerRequest& request) const;
   void interrupt_repair();
   void step_start();
@@ -254,7 +256,8 @@ class Member : public node::Transport {
 
   std::array<node::Wakeup, kStages> wakeups_;
   std::array<std::int64_t, kStages> step_at_{};  // 0: not asked for
-  std::unique_ptr<node::LocalNode> node_;
+  std::unique_ptr<policy::ManagedNode> managed_;
+  node::LocalNode* node_ = nullptr;  // It belongs to `managed_`.
   std::unique_ptr<base::DirectoryLock> lock_;
   std::unique_ptr<Starting> starting_;
   std::vector<MemberId> lost_ids_;  // It has lost its log under these.

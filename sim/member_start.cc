@@ -3,8 +3,8 @@
 #include <limits>
 #include <utility>
 
-#include "node/repair/fence.h"
-#include "node/repair/note.h"
+#include "policy/repair/fence.h"
+#include "policy/repair/note.h"
 #include "sim/member.h"
 #include "sim/network.h"
 
@@ -44,8 +44,8 @@ class Member::Host : public member::StartHost {
   Status restore_newest(const base::DirectoryLock& /*lock*/) override {
     return fail(Errc::kUnsupported);
   }
-  Status open_node(node::NodeOptions options) override {
-    if (!is_trial_) return member_.open_node(std::move(options));
+  Status open_node(node::NodeOptions options, policy::RepairOptions repair) override {
+    if (!is_trial_) return member_.open_node(std::move(options), std::move(repair));
     base::CrashFs empty;
     TRY(node::recover(empty, options.start, base::null_logger()));
     return {};
@@ -67,10 +67,19 @@ bool Member::has_repair_pages() const {
   return !runs_without_index_files() && number() <= around_.profile.members_with_pages;
 }
 
-node::RepairOptions Member::repair_options() {
+policy::RepairOptions Member::repair_options() {
   const Profile& profile = around_.profile;
-  node::RepairOptions options{.peer_urls = {peer_url()},
-                              .process = static_cast<std::uint64_t>(number()) << 32 | life_};
+  policy::RepairOptions options{.peer_urls = {peer_url()},
+                                .process = static_cast<std::uint64_t>(number()) << 32 | life_};
+  options.restart_for_recovery = [this] {
+    around_.scheduler.after(kMillisecond, [this, life = life_] {
+      if (life != life_) return;
+      const std::uint64_t power_loss_at = power_loss_at_;
+      end(false);
+      disk_.lose_power_at(power_loss_at_ = power_loss_at);
+      start();
+    });
+  };
   if (!profile.repairs || !has_repair_pages()) return options;
   options.restart = [] { throw ProcessRestarts(); };
   options.remove_absent_after = std::chrono::nanoseconds(profile.remove_absent_after_ns);
@@ -83,7 +92,10 @@ node::RepairOptions Member::repair_options() {
 
 // An operator who has added the member gives it the list of that moment.
 member::Intent Member::intent() {
-  member::Intent intent{.node = options(), .is_new = !origin_.join, .may_bootstrap = !origin_.join};
+  member::Intent intent{.node = options(),
+                        .repair = repair_options(),
+                        .is_new = !origin_.join,
+                        .may_bootstrap = !origin_.join};
   if (!origin_.join) return intent;
   for (const cluster::Member& one : origin_.join->members) {
     const bool is_self = one.id == origin_.join->local_id;
@@ -111,7 +123,7 @@ Status Member::try_empty_disk() {
   base::CrashFs empty;
   std::unique_ptr<base::DirectoryLock> lock;
   member::Intent plain = intent();
-  plain.node.repair.join.clear();
+  plain.repair.join.clear();
   Starting trial(*this, plain, empty, lock);
   do trial.starter.step();
   while (trial.wakeup.consume());
@@ -121,9 +133,9 @@ Status Member::try_empty_disk() {
 // With a new db at hand the start takes no time here, so the restart stands for the whole absence.
 void Member::restart_itself() {
   end(has_lost_power());
-  const Result<node::RepairNote> repair = node::read_note(disk_, "/data");
+  const Result<policy::RepairNote> repair = policy::read_note(disk_, "/data");
   is_away_by_choice_ = repair && repair->pending && !repair->pending->fault.is_fatal &&
-                       repair->pending->kind == node::RepairKind::kNewDb;
+                       repair->pending->kind == policy::RepairKind::kNewDb;
   if (is_away_by_choice_) around_.left(*this);
   restart_after(200 * kMillisecond);
 }
@@ -131,7 +143,7 @@ void Member::restart_itself() {
 Status Member::begin_standby() {
   if (has_lost_power()) return fail(Errc::kIo);
   const std::optional<member::Repair>& repair = starting_->starter.repair();
-  const node::RepairNote::Pending* const pending = repair ? &*repair->note.pending : nullptr;
+  const policy::RepairNote::Pending* const pending = repair ? &*repair->note.pending : nullptr;
   note("begins to repair or join", repair ? static_cast<std::uint64_t>(pending->kind) : 9);
   if (starting_->has_repaired && !damaged_)
     around_.violation(*this, "cannot start after its repair");
@@ -142,7 +154,7 @@ Status Member::begin_standby() {
   return {};
 }
 
-Status Member::open_node(node::NodeOptions options) {
+Status Member::open_node(node::NodeOptions options, policy::RepairOptions repair) {
   if (has_lost_power()) return fail(Errc::kIo);
   const std::optional<cluster::Bootstrap>& join = options.start.join;
   const bool had_log = std::exchange(starting_->had_log, false);
@@ -158,8 +170,8 @@ Status Member::open_node(node::NodeOptions options) {
       around_.network.add(*this);
       promise_.reset();
     }
-    starting_->has_repaired = starting_->is_repair && !options.repair.known_fault;
-    if (!options.repair.known_fault) {
+    starting_->has_repaired = starting_->is_repair && !repair.known_fault;
+    if (!repair.known_fault) {
       has_damaged_db_ = false;
       may_differ_ = may_exit();
       has_damaged_log_ = damaged_ = damaged_ && !join && has_damaged_log_;
@@ -176,8 +188,9 @@ Status Member::open_node(node::NodeOptions options) {
   const node::NodeWakeups wakeups{wakeups_[kReplica], wakeups_[kApply], wakeups_[kDisk],
                                   wakeups_[kFlush], wakeups_[kWorker]};
   try {
-    TRY_ASSIGN(node_, node::LocalNode::open(
-                          disk_, options, wakeups, [] {}, clock_, logger_));
+    TRY_ASSIGN(managed_, policy::ManagedNode::open(options, std::move(repair),
+                                                   {disk_, wakeups, [] {}, clock_, logger_}));
+    node_ = &managed_->node();
   } catch (const ProcessEnded&) {
     return fail(Errc::kIo, last_words_->last());
   }
@@ -261,7 +274,7 @@ Result<std::unique_ptr<node::SnapshotReceiver>> Member::begin_receiving(
     const raft::Message& message) {
   const auto& metadata = std::get<raft::InstallSnapshot>(message.body).snapshot.metadata;
   return is_repairing() ? starting_->starter.begin_receiving(metadata)
-                        : node_->begin_receiving(metadata, node::purpose_of(message));
+                        : managed_->begin_receiving(metadata, node::purpose_of(message));
 }
 
 void Member::lose_files(const std::string& path) {
@@ -296,7 +309,8 @@ void Member::replace_disk(const DiskImage& image) {
 
 void Member::give_consent() {
   note("gets the operator's consent");
-  if (const Status given = node::give_consent(disk_, "/data", node::unix_seconds(clock_)); !given)
+  if (const Status given = policy::give_consent(disk_, "/data", policy::unix_seconds(clock_));
+      !given)
     return around_.violation(*this, "gets no consent: " + describe(given.error()));
   if (is_up() && node_->integrity().is_fenced()) return;
   if (is_up() || is_repairing()) end(false);

@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "mvcc/testing/damaged_records.h"
-#include "node/repair/report_damage.h"
+#include "node/report_damage.h"
 #include "raft/message_codec.h"
 #include "sim/member.h"
 

@@ -234,7 +234,7 @@ void World::tell_the_removed() {
         if (told->life() == life) end_for_a_while(*told, false);
       });
     };
-    member->run([&](node::LocalNode& node) { node.on_removed(exit); });
+    member->run([&](node::LocalNode&) { member->managed_node().on_removed(exit); });
   }
 }
 

@@ -9,7 +9,7 @@
 
 #include "base/wire.h"
 #include "datadir/kept_files.h"
-#include "node/repair/containment.h"
+#include "node/containment.h"
 #include "restore/restore.h"
 #include "sim/proposal.h"
 #include "sim/world.h"

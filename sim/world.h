@@ -15,7 +15,7 @@
 
 #include "archive/target.h"
 #include "base/rng.h"
-#include "node/quorum/recovery_files.h"
+#include "policy/quorum/recovery_files.h"
 #include "sim/agreement.h"
 #include "sim/alarm_check.h"
 #include "sim/client.h"
@@ -139,10 +139,10 @@ class World {
   bool wait_for_a_quiet_second();
   Member* go_on_alone();
   std::vector<Member*> lose_random_members();  // These five are in lost_quorum.cc.
-  std::optional<node::RecoveryOrder> assess_survivor(Member& member, std::uint64_t stale_round);
+  std::optional<policy::RecoveryOrder> assess_survivor(Member& member, std::uint64_t stale_round);
   Member* recover_lost_quorum();
   Member* wait_for_orders(const std::vector<Member*>& ordered);
-  void try_old_order(Member& member, node::RecoveryOrder order);
+  void try_old_order(Member& member, policy::RecoveryOrder order);
   void grow();
   void play_figure_eight();
   void one_db_stays_full();

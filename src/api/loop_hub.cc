@@ -1,6 +1,6 @@
 #include "api/loop_hub.h"
 
-#include "node/repair/report_damage.h"
+#include "node/report_damage.h"
 
 namespace etcd::api {
 

@@ -11,8 +11,8 @@
 #include "base/disk_of.h"
 #include "base/volume.h"
 #include "member/startup.h"
-#include "node/quorum/recovery_files.h"
-#include "node/repair/report_damage.h"
+#include "node/report_damage.h"
+#include "policy/quorum/recovery_files.h"
 #include "s3/open_archive.h"
 #include "wal/wal.h"
 
@@ -109,8 +109,8 @@ void ArchiveSide::load_writers() {
 
 // A recovery raises the term, after which the saved list vouches for nothing.
 void ArchiveSide::add_writers_of_recovery() {
-  const auto order = node::RecoveryFiles(files_, config_.member.data_dir).read_order();
-  if (!order || order->step != node::RecoveryOrder::Step::kDone ||
+  const auto order = policy::RecoveryFiles(files_, config_.member.data_dir).read_order();
+  if (!order || order->step != policy::RecoveryOrder::Step::kDone ||
       order->member != node_->status().member_id)
     return;
   for (const archive::WriterId id : order->archive_writers)

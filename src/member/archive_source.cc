@@ -17,8 +17,8 @@
 #include "datadir/contents.h"
 #include "member/room_options.h"
 #include "member/startup.h"
-#include "node/repair/containment.h"
-#include "node/repair/roll_forward.h"
+#include "node/containment.h"
+#include "policy/repair/roll_forward.h"
 #include "restore/archive_restore.h"
 #include "s3/open_archive.h"
 #include "wal/log_contents.h"
@@ -156,7 +156,7 @@ Result<LogIndex> write_db_from_archive(const Config& config, base::FileSystem& f
                   .last = wal.last_index(),
                   .check_continues = check_continues},
                  path));
-  const Result<LogIndex> index = node::roll_forward(files, path, wal, options.start);
+  const Result<LogIndex> index = policy::roll_forward(files, path, wal, options.start);
   if (!index) {
     (void)files.remove(path);
     return index;

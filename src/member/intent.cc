@@ -33,11 +33,11 @@ std::string source_of_data(const Config& config) {
 
 // With --force-new-cluster nothing is repaired: a restart would force a new cluster once more, and
 // split the one that has grown from it.
-node::RepairOptions repair_options(const Config& config, base::FileSystem& files,
-                                   base::Metrics& metrics, base::Logger& logger) {
+policy::RepairOptions repair_options(const Config& config, base::FileSystem& files,
+                                     base::Metrics& metrics, base::Logger& logger) {
   std::random_device random;
   const bool is_forced = config.maintenance.force_new_cluster;
-  node::RepairOptions options{
+  policy::RepairOptions options{
       .is_enabled = config.repair.mode != "never" && !is_forced,
       .join = is_forced ? Texts() : base::to_strings(config.repair.join),
       .peer_urls = base::to_strings(config.cluster.initial_advertise_peer_urls),
@@ -48,7 +48,9 @@ node::RepairOptions repair_options(const Config& config, base::FileSystem& files
       .is_unwanted = std::bind_front(is_unwanted, std::cref(config), std::ref(files)),
       .process = std::uint64_t{random()} << 32 | random() | 1,
       .free_bytes = base::free_bytes_in,
-      .metrics = &metrics};
+      .metrics = &metrics,
+      .archive_to = config.archive.to,
+      .archive_key_file = config.archive.key_file};
   // The leader removes unwanted members even if no other absence is too long.
   const bool has_list = config.lifecycle.shrink_on_stop && !config.lifecycle.flags_dir.empty();
   if (has_list && options.remove_absent_after == Duration(0))
@@ -77,7 +79,7 @@ Result<Intent> intent_of(const Config& config, base::FileSystem& files, base::Me
                 .is_self_restart = config.is_self_restart,
                 .source_of_data = source_of_data(config)};
   TRY_ASSIGN(intent.node, node_options(config, metrics));
-  intent.node.repair = repair_options(config, files, metrics, logger);
+  intent.repair = repair_options(config, files, metrics, logger);
   if (auto members = cluster::parse_initial_cluster(config.cluster.initial_cluster))
     intent.node.start.initial_cluster = std::move(*members);
   intent.may_bootstrap = may_bootstrap(config, intent);

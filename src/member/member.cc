@@ -23,6 +23,7 @@
 #include "member/serving_lines.h"
 #include "member/sparse_files.h"
 #include "member/startup.h"
+#include "policy/caretaker.h"
 
 namespace etcd::member {
 
@@ -122,16 +123,16 @@ Status Member::run_starter() {
   TRY_ASSIGN(Intent intent, intent_of(config_, files_, metrics_, logger_));
   const std::int64_t timeout_ns = intent.node.limits.timeout_ns;
   bool had_wal = false;
-  const auto open = [&](node::NodeOptions options) {
+  const auto open = [&](node::NodeOptions options, policy::RepairOptions repair) {
     had_wal = wal::exists(files_, options.start.paths().wal);
-    return open_node(std::move(options));
+    return open_node(std::move(options), std::move(repair));
   };
   RealHost host({config_, tls_, files_, metrics_, logger_, open});
   base::RunningClock clock(base::system_clock());
   Starter starter(std::move(intent), process_.fault,
                   {files_, lock_, host, start_wakeup_, clock, logger_});
   host.serve(starter);
-  node::export_condition(metrics_, [this, condition = starter.condition()] {
+  policy::export_condition(metrics_, [this, condition = starter.condition()] {
     return node_ ? node_->integrity().condition() : condition->load();
   });
   for (std::int64_t due_ns = 0; !starter.outcome() && !is_canceled_; due_ns = starter.step()) {
@@ -154,7 +155,7 @@ Status Member::run_starter() {
   return opened;
 }
 
-Status Member::open_node(node::NodeOptions options) {
+Status Member::open_node(node::NodeOptions options, policy::RepairOptions repair) {
   if (!archive_) {
     TRY_ASSIGN(archive_, ArchiveSide::open(config_, files_, metrics_, clock_, logger_));
   }
@@ -167,15 +168,17 @@ Status Member::open_node(node::NodeOptions options) {
   options.active_since_ns = [this](MemberId id) { return peer_side_.peers().active_since_ns(id); };
   options.ask_versions = std::bind_front(&PeerSide::ask_versions, &peer_side_);
   options.ask_peer = std::bind_front(&PeerSide::ask, &peer_side_);
-  options.restart_process = [this] { end(End::kNeedsRestart); };
-  if (options.repair.is_enabled) options.repair.restart = options.restart_process;
+  repair.restart_for_recovery = [this] { end(End::kNeedsRestart); };
+  if (repair.is_enabled) repair.restart = repair.restart_for_recovery;
   const node::NodeWakeups wakeups{write_.wakeup(), write_.wakeup(), disk_.wakeup(), flush_.wakeup(),
                                   work_.wakeup()};
-  process_.watch_mapped_files(options.repair.is_enabled);
-  auto opened = node::LocalNode::open(
-      choose_node_files(), options, wakeups, [this] { on_published(); }, clock_, logger_);
+  process_.watch_mapped_files(repair.is_enabled);
+  auto opened = policy::ManagedNode::open(
+      options, std::move(repair),
+      {choose_node_files(), wakeups, [this] { on_published(); }, clock_, logger_});
   if (!opened) process_.watch_mapped_files(false);
-  TRY_ASSIGN(node_, std::move(opened));
+  TRY_ASSIGN(managed_, std::move(opened));
+  node_ = &managed_->node();
   allocate_sparse_files(files_, paths_of(config_), logger_);
   return {};
 }
@@ -237,7 +240,7 @@ void Member::start() {
   work_.add([this](std::int64_t now_ns) { return look_at_files(now_ns); });
   verify_.add([this](std::int64_t) { return verifier_.step(); });
   clock_.start();
-  peer_side_.start(*node_);
+  peer_side_.start(*managed_);
   if (archive_) archive_->start(*node_, peer_side_.access());
   for (auto& io : io_) io->start();
   for (auto& handshakes : handshakes_) handshakes->start();
@@ -277,7 +280,7 @@ void Member::on_published() {
 }
 
 void Member::on_removed() {
-  node_->on_removed([this](bool is_confirmed) {
+  managed_->on_removed([this](bool is_confirmed) {
     logger_.warn("server error",
                  {{"error", "the member has been permanently removed from the cluster"}});
     logger_.warn("data-dir used by this member must be removed");
@@ -337,7 +340,8 @@ void Member::stop_parts() {
   peer_side_.close();
   api_.reset();
   root_user_.reset();
-  node_.reset();  // it clears away what it has prepared in the WAL's folder
+  node_ = nullptr;
+  managed_.reset();  // it clears away what it has prepared in the WAL's folder
   if (request_log_) request_log_->stop(std::chrono::seconds(2));
   if (traces_) traces_->stop();
   if (config_.maintenance.unsafe_no_fsync) sync_node_files();
@@ -398,7 +402,7 @@ bool Member::idle_if_removed() {
   if (!is_removal_confirmed_ || config_.repair.join.empty() || config_.lifecycle.shrink_on_stop)
     return false;
   logger_.warn("this member was removed and idles; restart it to join the cluster again");
-  node::export_condition(idle_metrics_, [] { return node::Condition::kEmpty; });
+  policy::export_condition(idle_metrics_, [] { return node::Condition::kEmpty; });
   if (const Status served = idle_.emplace(config_, tls_, idle_metrics_, logger_).serve_monitors();
       !served)
     logger_.warn("failed to serve metrics", {base::LogField(served.error())});

@@ -38,6 +38,7 @@
 #include "member/volumes.h"
 #include "member/worker_threads.h"
 #include "member/write_threads.h"
+#include "policy/managed_node.h"
 
 namespace etcd::member {
 
@@ -98,7 +99,7 @@ class Member {
   void end(End why);
   Status open_parts();
   Status run_starter();
-  Status open_node(node::NodeOptions options);
+  Status open_node(node::NodeOptions options, policy::RepairOptions repair);
   base::FileSystem& choose_node_files();
   Status open_api();
   void open_lifecycle(std::string root_password);
@@ -166,7 +167,8 @@ class Member {
   std::unique_ptr<TraceExporter> traces_;
   PeerSide peer_side_{config_, [this] { on_removed(); }, metrics_, clock_, logger_};
   std::unique_ptr<ArchiveSide> archive_;  // It is null without --archive-to.
-  std::unique_ptr<node::LocalNode> node_;
+  std::unique_ptr<policy::ManagedNode> managed_;
+  node::LocalNode* node_ = nullptr;  // It belongs to `managed_`.
   std::unique_ptr<api::Api> api_;
   std::optional<MemberConsole> console_;
   std::optional<RootUser> root_user_;  // Both of these run on the verifier's thread.

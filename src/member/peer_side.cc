@@ -10,7 +10,7 @@
 #include "cluster/version_policy.h"
 #include "member/older_peers.h"
 #include "member/repair_pages.h"
-#include "node/repair/report_damage.h"
+#include "node/report_damage.h"
 #include "peer/message_stream.h"
 #include "rpc/tcp_options.h"
 
@@ -209,14 +209,15 @@ std::shared_ptr<const rpc::TlsListen> PeerSide::secured(const ListenPlace& place
   return std::make_shared<const rpc::TlsListen>(std::move(listen));
 }
 
-void PeerSide::start(node::LocalNode& node) {
+void PeerSide::start(policy::ManagedNode& managed) {
+  node::LocalNode& node = managed.node();
   const node::NodeStatus status = node.status();
   peers_.start(
       {.receive = [&node](raft::Message message) { node.receive(std::move(message)); },
        .unreachable = [&node](MemberId id) { node.unreachable(id); },
        .gone = [&node](MemberId id) { node.gone(id); },
        .snapshot_sent = [&node](const raft::ReportSnapshot& report) { node.snapshot_sent(report); },
-       .begin_receiving = std::bind_front(&node::LocalNode::begin_receiving, &node),
+       .begin_receiving = std::bind_front(&policy::ManagedNode::begin_receiving, &managed),
        .on_damage =
            [&node](const Error& error) {
              node::report_damage(node.integrity(), "snapshot", error);

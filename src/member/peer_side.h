@@ -16,6 +16,7 @@
 #include "node/local_node.h"
 #include "node/worker.h"
 #include "peer/peers.h"
+#include "policy/managed_node.h"
 #include "rpc/server.h"
 
 namespace etcd::member {
@@ -41,8 +42,8 @@ class PeerSide {
   void use_tls(const TlsSide& tls);
   // Binds --listen-peer-urls. `pages` serves what is not raft's. TLS handshakes happen on `handshake_loops`, which outlive this.
   Status listen(rpc::HttpHandler pages, std::vector<rpc::Loop*> handshake_loops, std::size_t max_connections);
-  // `node` must outlive stop().
-  void start(node::LocalNode& node);
+  // `managed` must outlive stop().
+  void start(policy::ManagedNode& managed);
   // For a member without a node, which takes no part in raft. `starter` must outlive stop().
   void start(Starter& starter);
   // Look-ups of names may go on until the end of this object, which waits for them.

@@ -25,7 +25,7 @@ class RealHost : public StartHost {
     base::FileSystem& files;
     base::Metrics& metrics;
     base::Logger& logger;
-    std::function<Status(node::NodeOptions)> open_node;
+    std::function<Status(node::NodeOptions, policy::RepairOptions)> open_node;
   };
 
   explicit RealHost(Dependencies with) : with_(std::move(with)) {}
@@ -42,8 +42,8 @@ class RealHost : public StartHost {
   Status check_archive_is_empty() override;
   Status restore_as_requested(const base::DirectoryLock& lock) override;
   Status restore_newest(const base::DirectoryLock& lock) override;
-  Status open_node(node::NodeOptions options) override {
-    return with_.open_node(std::move(options));
+  Status open_node(node::NodeOptions options, policy::RepairOptions repair) override {
+    return with_.open_node(std::move(options), std::move(repair));
   }
 
  private:

@@ -78,9 +78,9 @@ Result<node::NodeOptions> node_options(const Config& config, base::Metrics& metr
   options.start.data_folder = config.member.data_dir;
   options.start.wal_folder = config.member.wal_dir;
   options.start.name = config.member.name;
-  options.start.initial_cluster_token = config.discovery.endpoints.empty() ? config.cluster.initial_cluster_token : config.discovery.token;
-  options.archive_to = config.archive.to;
-  options.archive_key_file = config.archive.key_file;
+  options.start.initial_cluster_token = config.discovery.endpoints.empty()
+                                            ? config.cluster.initial_cluster_token
+                                            : config.discovery.token;
   options.start.force_new_cluster = config.maintenance.force_new_cluster && !config.is_self_restart;
   options.start.bootstrap_defragment_bytes = config.maintenance.bootstrap_defrag_threshold_megabytes * static_cast<std::uint64_t>(kMiB);
   options.start.machine.quota_bytes =

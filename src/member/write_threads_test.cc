@@ -60,8 +60,8 @@ class Running {
     const node::NodeWakeups wakeups{write_.wakeup(), write_.wakeup(), disk_.wakeup(),
                                     flush_.wakeup(), work_.wakeup()};
     auto opened = node::LocalNode::open(
-        disk, options, wakeups, [this] { ready_.set_value(); }, base::system_clock(),
-        base::null_logger());
+        disk, options, node::recover(disk, options.start, base::null_logger()).value(), wakeups,
+        [this] { ready_.set_value(); }, base::system_clock(), base::null_logger());
     EXPECT_TRUE(opened) << describe(opened.error());
     options.start.on_fault = {};
     EXPECT_EQ(local.use_count(), 1) << "the node keeps a callback that was only for its start";

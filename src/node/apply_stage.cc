@@ -11,7 +11,7 @@
 #include "base/go_text.h"
 #include "base/plant.h"
 #include "base/running_clock.h"
-#include "node/repair/report_damage.h"
+#include "node/report_damage.h"
 #include "node/slow_entry.h"
 #include "raft/membership.h"
 

@@ -13,11 +13,11 @@
 #include "base/ids.h"
 #include "base/memory_budget.h"
 #include "cluster/cluster.h"
+#include "node/digest_history.h"
 #include "node/disk_space/disk_state.h"
+#include "node/integrity.h"
 #include "node/progress/outage.h"
 #include "node/progress/stall.h"
-#include "node/repair/digest_history.h"
-#include "node/repair/integrity.h"
 
 namespace etcd::node {
 

@@ -9,7 +9,7 @@
 #include "base/go_text.h"
 #include "base/plant.h"
 #include "cluster/v2_store.h"
-#include "node/repair/report_damage.h"
+#include "node/report_damage.h"
 #include "node/v2_data.h"
 
 namespace etcd::node {

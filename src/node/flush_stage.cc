@@ -10,7 +10,7 @@
 #include "base/plant.h"
 #include "node/db_lines.h"
 #include "node/maintenance/spare_log.h"
-#include "node/repair/report_damage.h"
+#include "node/report_damage.h"
 
 namespace etcd::node {
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "mvcc/hash.h"
-#include "node/repair/report_damage.h"
+#include "node/report_damage.h"
 
 namespace etcd::node {
 

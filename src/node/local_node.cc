@@ -13,9 +13,7 @@
 #include "base/whole_file.h"
 #include "bolt/snapshot_reader.h"
 #include "node/first_wait_lines.h"
-#include "node/quorum/lone_start.h"
-#include "node/quorum/quorum_watch.h"
-#include "node/repair/report_damage.h"
+#include "node/report_damage.h"
 #include "raft/membership.h"
 
 namespace etcd::node {
@@ -153,28 +151,11 @@ raft::Config raft_config(const NodeOptions& options, MemberId member) {
 }
 
 Result<std::unique_ptr<LocalNode>> LocalNode::open(base::FileSystem& files,
-                                                   const NodeOptions& options,
+                                                   const NodeOptions& options, Recovery recovery,
                                                    const NodeWakeups& wakeups,
                                                    std::function<void()> ready, base::Clock& clock,
                                                    base::Logger& logger) {
-  // On btrfs even a start needs space, since it writes the end of the WAL again.
-  Result<Recovery> recovered = fail(Errc::kNotExist);
-  const auto recover_once = [&]() -> Status {
-    recovered = recover_and_obey_order(files, options.start, options.repair, clock, logger);
-    return recovered ? Status() : fail(recovered.error());
-  };
-  const std::string reserve = base::join_path(options.start.paths().snap, apply::kReserveName);
-  if (const Status first = recover_once(); lacks_space(first))
-    (void)Reserve(files, reserve).retry(first, recover_once);
-  if (!recovered) {
-    logger.error("bootstrap failed", {base::LogField(recovered.error())});
-    return fail(recovered.error());
-  }
-  logger.info("bootstrap successfully");
-  Recovery recovery = std::move(*recovered);
   NodeOptions completed = complete(options, recovery);
-  TRY_ASSIGN(completed.repair.known_fault,
-             close_repair({files, options.start, options.repair, clock, logger}, recovery));
   const base::Rng rng(recovery.member_id.value ^ static_cast<std::uint64_t>(clock.wall_ns()));
   const raft::Config config = raft_config(options, recovery.member_id);
   TRY_ASSIGN(raft::Raft raft, raft::Raft::create(config, std::move(recovery.raft), rng));
@@ -199,7 +180,6 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
       contact_(member_id_, options_.active_since_ns),
       no_transport_(options_.transport == nullptr ? std::make_unique<NoTransport>() : nullptr),
       transport_(options_.transport == nullptr ? *no_transport_ : *options_.transport),
-      ready_(std::move(ready)),
       reserve_(files, base::join_path(recovery.snap_folder, apply::kReserveName)),
       replica_(std::move(raft), replica_options(), replica_outlets(), board_, logger),
       disk_alarm_({.member = member_id_,
@@ -253,16 +233,7 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
                             .clock = clock,
                             .logger = logger,
                             .integrity = board_.integrity}),
-      comparison_({.cluster = cluster_id_,
-                   .member = member_id_,
-                   .ask = options_.ask_peer,
-                   .worker = worker_,
-                   .board = board_,
-                   .metrics = options_.metrics.comparison,
-                   .clock = clock,
-                   .logger = logger}),
-      apply_(apply_options(), make_proposer(),
-             [this] { comparison_.begin_serving([this] { serve_clients(); }); },
+      apply_(apply_options(), make_proposer(), std::move(ready),
              {.machine = *machine_,
               .inboxes = inboxes_,
               .transport = transport_,
@@ -274,20 +245,7 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
               .contact = contact_,
               .board = board_,
               .clock = clock,
-              .logger = logger}),
-      caretaker_({.node = *this,
-                  .board = board_,
-                  .contact = contact_,
-                  .jobs = repair_jobs_,
-                  .ask = options_.ask_peer,
-                  .site = {files, options_.start, options_.repair, clock, logger},
-                  .cluster_id = cluster_id_,
-                  .id = member_id_,
-                  .election_timeout = std::chrono::nanoseconds(options_.election_ns),
-                  .wal_mutex = wal_mutex_,
-                  .serve_clients = [this] { serve_clients(); },
-                  .read_state = [this](auto done) { state(std::move(done)); }}),
-      quorum_watch_(make_quorum_watch()) {
+              .logger = logger}) {
   // Until the log names the members, a member that joins uses the list that the others gave it.
   if (options_.start.join && machine_->cluster_view()->members.empty()) {
     auto known = std::make_shared<ClusterView>();
@@ -295,7 +253,6 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
     transport_.members_changed(std::move(known));
   }
   meter_.step(std::chrono::nanoseconds(clock.monotonic_ns()), false);
-  caretaker_.begin();
   machine_->views().on_damage(
       [this](const Error& error) { report_damage(board_.integrity, "range", error); });
   machine_->views().free_elsewhere(
@@ -310,8 +267,10 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
 
 LocalNode::~LocalNode() = default;
 
-void LocalNode::serve_clients() {
-  if (!is_serving_.exchange(true)) ready_();
+NodeAccess LocalNode::access() {
+  return {*this,      board_,
+          contact_,   jobs_,
+          wal_mutex_, [this](auto look) { inboxes_.replica.push(LookAtRaft{std::move(look)}); }};
 }
 
 void LocalNode::receive(raft::Message message) {
@@ -489,29 +448,6 @@ apply::LoadState LocalNode::state_loader() {
   return [this](const bolt::ReadTx& db) { return machine_->load(db); };
 }
 
-std::unique_ptr<QuorumWatch> LocalNode::make_quorum_watch() {
-  const ServerPaths paths{.wal_folder = options_.start.wal_folder,
-                          .archive = options_.archive_to,
-                          .archive_key_file = options_.archive_key_file};
-  return std::make_unique<QuorumWatch>(
-      QuorumWatch::Options{cluster_id_, member_id_, options_.start.data_folder, paths},
-      QuorumWatch::Dependencies{.files = files_,
-                                .board = board_,
-                                .inboxes = inboxes_,
-                                .worker = worker_,
-                                .views = machine_->views(),
-                                .ask_peer = options_.ask_peer,
-                                .active_since_ns = options_.active_since_ns,
-                                .restart = options_.restart_process,
-                                .clock = clock_,
-                                .logger = logger_});
-}
-
-std::int64_t LocalNode::step_worker() {
-  const std::int64_t again_ns = worker_.step();
-  return std::min(again_ns, quorum_watch_->step());
-}
-
 std::int64_t LocalNode::step_replica(std::int64_t now_ns) {
   disk_.report_stall(std::chrono::nanoseconds(now_ns));
   disk_alarm_.step(std::chrono::nanoseconds(now_ns));
@@ -538,12 +474,10 @@ void LocalNode::stop_waiting() {
   flush_.stop();
   disk_.stop();
   stopping_.store(true);
-  repair_jobs_.stop();
+  jobs_.stop();
   hashes_.stop();
-  quorum_watch_->stop();
   index_.stop();
   verifier_.stop();
-  comparison_.stop();
   replica_.stop();
   waiters_.stop();
   inboxes_.apply.push(Stop{});
@@ -648,7 +582,7 @@ void LocalNode::state(base::UniqueFunction<void(MemberState)> done) {
   auto look = [this, done = std::move(done)](const raft::RaftStatus& raft) mutable {
     MemberState state = replica_.describe(raft);
     state.cluster = cluster_id_;
-    state.can_repair = options_.repair.is_enabled;
+    state.can_repair = board_.integrity.may_fence();
     state.has_sound_log = true;
     state.revision = view()->revision();
     state.digest_version = apply::kDigestVersion;
@@ -703,14 +637,6 @@ void LocalNode::rank_successors(base::UniqueFunction<void(std::vector<MemberId>)
 void LocalNode::move_leader(MemberId transferee, std::int64_t deadline_ns,
                             base::UniqueFunction<void(Status)> done) {
   inboxes_.replica.push(TransferLeader{transferee, deadline_ns, std::move(done)});
-}
-
-Result<std::unique_ptr<SnapshotReceiver>> LocalNode::begin_receiving(
-    const raft::SnapshotMetadata& metadata, DbPurpose purpose) {
-  if (const auto* const sent = std::get_if<ForSnapshot>(&purpose))
-    return snapshots_.begin(metadata, *sent);
-  TRY(board_.integrity.check_may_replace_db());
-  return caretaker_.intake().begin_receiving(metadata);
 }
 
 // The change is a proposal like others: a waiter under its id gets the outcome.

@@ -31,13 +31,12 @@
 #include "node/maintenance/scrub.h"
 #include "node/metrics.h"
 #include "node/node.h"
+#include "node/node_access.h"
 #include "node/peers/ask_peer.h"
 #include "node/peers/member_state.h"
 #include "node/proposer.h"
 #include "node/received_snapshots.h"
 #include "node/recovery.h"
-#include "node/repair/caretaker.h"
-#include "node/repair/comparison.h"
 #include "node/replica.h"
 #include "node/waiters.h"
 #include "node/worker.h"
@@ -77,19 +76,11 @@ struct NodeOptions {
   Contact::ActiveSince active_since_ns = {};
   // Reaches the other members' pages. If it is empty, no member is asked.
   AskPeer ask_peer = {};
-  RepairOptions repair = {};
   bool shorten_first_wait = false;                  // --initial-election-tick-advance
   std::int64_t downgrade_check_ns = 5'000'000'000;  // --downgrade-check-time
   cluster::VersionLimit version_limit = cluster::VersionLimit::kAuto;
   Metrics metrics = {};
-  // Restarts the process, for a recovery order. It is called on the worker's thread.
-  std::function<void()> restart_process = {};
-  // `etcdutl recover` learns these two from the node.
-  std::string archive_to = {};
-  std::string archive_key_file = {};
 };
-
-class QuorumWatch;
 
 // Sets `options.memory`, and lowers the fixed limits that a small budget cannot afford.
 void use_budget(NodeOptions& options, std::shared_ptr<base::MemoryBudget> budget);
@@ -98,15 +89,17 @@ raft::Config raft_config(const NodeOptions& options, MemberId member);
 
 class LocalNode : public Node {
  public:
-  // Recovers or bootstraps. `ready` is called once, on the thread of a stage, when the member has
-  // published itself and may serve clients, or when it is fenced.
+  // `recovery` has the files of `options.start`. `ready` is called once, on the thread of a stage,
+  // when the member has published itself.
   static Result<std::unique_ptr<LocalNode>> open(base::FileSystem& files,
-                                                 const NodeOptions& options,
+                                                 const NodeOptions& options, Recovery recovery,
                                                  const NodeWakeups& wakeups,
                                                  std::function<void()> ready, base::Clock& clock,
                                                  base::Logger& logger);
   ~LocalNode() override;
 
+  const NodeOptions& options() const { return options_; }
+  NodeAccess access();
   // Whether Go's etcd was the last to run with these files.
   bool takes_over_from_go() const { return takes_over_from_go_; }
 
@@ -115,13 +108,15 @@ class LocalNode : public Node {
   std::int64_t step_apply(std::int64_t now_ns) { return apply_.step(now_ns); }
   std::int64_t step_disk();
   std::int64_t step_flush();
-  std::int64_t step_worker();
+  std::int64_t step_worker() { return worker_.step(); }
 
   // From the other members, any thread. A leader's snapshot comes here once its db was received.
   void receive(raft::Message message);
-  // Receives a db, on the caller's thread.
+  // Receives the db of a leader's snapshot, on the caller's thread.
   Result<std::unique_ptr<SnapshotReceiver>> begin_receiving(const raft::SnapshotMetadata& metadata,
-                                                            DbPurpose purpose);
+                                                            ForSnapshot sent) {
+    return snapshots_.begin(metadata, sent);
+  }
   // The transport has finished with a snapshot, or failed to send it; once for each.
   void snapshot_sent(const ReportSnapshot& report) { inboxes_.replica.push(report); }
   // The last message to the member has probably not arrived.
@@ -195,10 +190,6 @@ class LocalNode : public Node {
   // Sends the db to a member that repairs itself. Errors: kMemberNotFound; kUnhealthy unless this
   // member is sound.
   Status send_db(MemberId to);
-  // See Caretaker::on_removed().
-  void on_removed(std::function<void(bool is_confirmed)> done) {
-    caretaker_.on_removed(std::move(done));
-  }
 
   // A copy of raft's state. On the replica's thread.
   raft::RaftStatus raft_status() const { return replica_.raft_status(); }
@@ -223,8 +214,6 @@ class LocalNode : public Node {
   void propose_nothing();
   Scrub::Dependencies scrub_dependencies();
   apply::LoadState state_loader();
-  void serve_clients();
-  std::unique_ptr<QuorumWatch> make_quorum_watch();
   void log_membership_changed(raft::ConfChangeType type, MemberId id);
 
   NodeOptions options_;
@@ -245,8 +234,6 @@ class LocalNode : public Node {
   std::unique_ptr<Transport> no_transport_;
   Transport& transport_;
   std::atomic<bool> stopping_ = false;
-  std::function<void()> ready_;
-  std::atomic<bool> is_serving_ = false;
   std::mutex wal_mutex_;  // A repair holds it while it reads the WAL.
   IoBudget budget_{options_.background_io, clock_};
   Reserve reserve_;
@@ -264,11 +251,8 @@ class LocalNode : public Node {
   Hashes hashes_;
   IndexKeeper index_;
   IndexVerifier verifier_;
-  Comparison comparison_;
   ApplyStage apply_;
-  RepairJobs repair_jobs_{worker_};
-  Caretaker caretaker_;
-  std::unique_ptr<QuorumWatch> quorum_watch_;
+  StoppableJobs jobs_{worker_};
 };
 
 }  // namespace etcd::node

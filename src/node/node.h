@@ -26,9 +26,9 @@
 #include "base/unique_function.h"
 #include "cluster/cluster.h"
 #include "mvcc/read_view.h"
+#include "node/integrity.h"
 #include "node/progress/outage.h"
 #include "node/progress/stall.h"
-#include "node/repair/integrity.h"
 #include "node/view_signals.h"
 #include "raft/types.h"
 

@@ -3,7 +3,7 @@
 #include <functional>
 
 #include "base/plant.h"
-#include "node/repair/containment.h"
+#include "node/containment.h"
 
 namespace etcd::node {
 

@@ -13,6 +13,7 @@
 #include "cluster/learner_limit.h"
 #include "node/db_exchange.h"
 #include "node/db_lines.h"
+#include "node/disk_space/reserve.h"
 #include "node/folder_repairs.h"
 #include "node/log_and_state.h"
 #include "node/lone_restart.h"
@@ -487,6 +488,25 @@ Result<Recovery> recover(base::FileSystem& files, const StartOptions& options, b
   recovery.wal_folder = folders.wal;
   log_member(recovery, have_wal, logger);
   return recovery;
+}
+
+Result<Recovery> recover_with_reserve(base::FileSystem& files, const StartOptions& options,
+                                      const std::function<Result<Recovery>()>& attempt,
+                                      base::Logger& logger) {
+  Result<Recovery> recovered = fail(Errc::kNotExist);
+  const auto recover_once = [&]() -> Status {
+    recovered = attempt();
+    return recovered ? Status() : fail(recovered.error());
+  };
+  const std::string reserve = base::join_path(options.paths().snap, apply::kReserveName);
+  if (const Status first = recover_once(); lacks_space(first))
+    (void)Reserve(files, reserve).retry(first, recover_once);
+  if (recovered) {
+    logger.info("bootstrap successfully");
+  } else {
+    logger.error("bootstrap failed", {base::LogField(recovered.error())});
+  }
+  return recovered;
 }
 
 }  // namespace etcd::node

@@ -23,8 +23,8 @@
 #include "bolt/db.h"
 #include "cluster/bootstrap.h"
 #include "datadir/contents.h"
+#include "node/integrity.h"
 #include "node/maintenance/index_files.h"
-#include "node/repair/integrity.h"
 #include "raft/config.h"
 #include "wal/wal.h"
 
@@ -82,6 +82,12 @@ Error missing_wal_error(const datadir::Paths& paths, const datadir::Contents& co
 
 // Errors carry etcd's text where it has one. Blocks for the disk.
 Result<Recovery> recover(base::FileSystem& files, const StartOptions& options, base::Logger& logger);
+
+// Calls `attempt`, and again with parts of the reserve while the disk is full: on btrfs even a
+// start needs space, since it writes the end of the WAL again. Logs the outcome as etcd does.
+Result<Recovery> recover_with_reserve(base::FileSystem& files, const StartOptions& options,
+                                      const std::function<Result<Recovery>()>& attempt,
+                                      base::Logger& logger);
 
 // Begins the log anew at the state of the db, durably. As after a leader's snapshot, it writes the
 // snapshot's file, its record, and the commit index by which that counts.

@@ -3,41 +3,19 @@
 // here, named after the commit that brought it. The zeros at the ends of the logs are cut off.
 #include <gtest/gtest.h>
 
-#include <filesystem>
-#include <fstream>
-#include <iterator>
-#include <mutex>
 #include <string>
 
 #include "base/testing/crash_fs.h"
 #include "base/testing/flipped_bit.h"
 #include "bolt/check.h"
 #include "mvcc/newest_revision.h"
-#include "node/repair/log_replay.h"
+#include "node/testing/released_folders.h"
 #include "node/testing/single_node.h"
 
 namespace etcd::node {
 namespace {
 
-std::string read_file(const std::filesystem::path& path) {
-  std::ifstream file(path, std::ios::binary);
-  return {std::istreambuf_iterator<char>(file), {}};
-}
-
-std::unique_ptr<base::CrashFs> disk_with(const std::string& commit) {
-  namespace fs = std::filesystem;
-  auto disk = std::make_unique<base::CrashFs>();
-  const fs::path folder = "testdata/" + commit;
-  for (const auto& entry : fs::recursive_directory_iterator(folder)) {
-    if (!entry.is_regular_file()) continue;
-    const fs::path path = "/one.etcd" / fs::relative(entry.path(), folder);
-    EXPECT_TRUE(disk->make_directories(path.parent_path()));
-    const auto file = disk->open(path, base::OpenMode::kCreateNew);
-    EXPECT_TRUE(file && (*file)->pwrite(0, read_file(entry.path())));
-  }
-  disk->sync_all();
-  return disk;
-}
+using testing::disk_with;
 
 void expect_data_of_sample(testing::SingleNode& member) {
   for (int i = 1; i <= 8; ++i) {
@@ -67,14 +45,8 @@ TEST(ReleasedFolders, OpensALogWhoseSnapshotRecordSaysThatTheDbIsAhead) {
   expect_data_of_sample(**member);
 }
 
-TEST(ReleasedFolders, ReplaysALogToTheDigestInItsSnapshotRecord) {
+TEST(ReleasedFolders, OpensALogWithADigestInItsSnapshotRecord) {
   const auto disk = disk_with("1670c53b");
-  StartOptions start;
-  start.db.map_bytes = 64 << 20;
-  std::mutex wal_mutex;
-  const auto replayed = replay_log(*disk, start, {"/one.etcd/member/wal", "", "/db", wal_mutex});
-  ASSERT_TRUE(replayed) << describe(replayed.error());
-  EXPECT_EQ(replayed->digest, replayed->recorded_digest);
   const auto member = testing::SingleNode::open(*disk, {});
   ASSERT_TRUE(member) << describe(member.error());
   expect_data_of_sample(**member);

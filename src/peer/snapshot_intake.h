@@ -18,7 +18,7 @@
 
 namespace etcd::peer {
 
-// LocalNode::begin_receiving.
+// ManagedNode::begin_receiving.
 using BeginReceiving = std::function<Result<std::unique_ptr<node::SnapshotReceiver>>(
     const raft::SnapshotMetadata&, node::DbPurpose)>;
 

@@ -28,7 +28,7 @@ constexpr std::chrono::milliseconds kArchiveGrowthWait{1500};
 
 // The survivor may hold the archive's last entry without knowing that it is committed.
 Result<bool> has_later_writes(archive::Store& store, const archive::History& history,
-                              const node::Survivors& survivors, const wal::LogContents& log) {
+                              const policy::Survivors& survivors, const wal::LogContents& log) {
   const LogIndex end = archive::end_of(history).index;
   if (end <= survivors.applied) return false;
   const auto files = archive::last_files_with_changes(history, 0);
@@ -63,9 +63,9 @@ Status print_later_changes(archive::Store& store, const archive::History& histor
 }
 
 // With --settings-from, a restore keeps the old member aside and the owner of its files.
-std::string restore_command_line(const node::Survivors& survivors, const std::string& data_folder,
+std::string restore_command_line(const policy::Survivors& survivors, const std::string& data_folder,
                                  const std::string& history) {
-  const node::ServerPaths& paths = survivors.paths;
+  const policy::ServerPaths& paths = survivors.paths;
   const cluster::Member& self = survivors.own()->member;
   std::string line =
       "ETCD_INITIAL_ADVERTISE_PEER_URLS=" + shell_word(base::join(self.peer_urls, ","));
@@ -79,7 +79,7 @@ std::string restore_command_line(const node::Survivors& survivors, const std::st
   return line;
 }
 
-archive::Listing listing_after(const node::Survivors& survivors) {
+archive::Listing listing_after(const policy::Survivors& survivors) {
   return {.prefix = archive::cluster_folder(survivors.cluster),
           .first = {.revision = survivors.revision}};
 }
@@ -94,7 +94,7 @@ archive::WriterList writers_known_to(const ArchivedSurvivor& member) {
   return archive::load_writer_list(member.world.files, datadir::Paths(member.data_folder).member);
 }
 
-Result<bool> is_growing(const OpenedArchive& archive, const node::Survivors& survivors) {
+Result<bool> is_growing(const OpenedArchive& archive, const policy::Survivors& survivors) {
   std::this_thread::sleep_for(kArchiveGrowthWait);
   TRY_ASSIGN(const auto later, archive::list_chains(archive.store(), listing_after(survivors)));
   return archive::chain_ends(later) != archive::chain_ends(archive.catalog());
@@ -103,7 +103,7 @@ Result<bool> is_growing(const OpenedArchive& archive, const node::Survivors& sur
 }  // namespace
 
 Result<std::optional<LaterWrites>> look_for_later_writes(const ArchivedSurvivor& member) {
-  const node::Survivors& survivors = member.survivors;
+  const policy::Survivors& survivors = member.survivors;
   const ArchiveCall call = call_for(member);
   TRY_ASSIGN(const OpenedArchive archive,
              OpenedArchive::open(call, listing_after(member.survivors)));

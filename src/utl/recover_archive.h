@@ -7,14 +7,14 @@
 
 #include "archive/catalog.h"
 #include "base/result.h"
-#include "node/quorum/recovery_files.h"
+#include "policy/quorum/recovery_files.h"
 #include "utl/commands.h"
 #include "wal/log_contents.h"
 
 namespace etcd::utl {
 
 struct ArchivedSurvivor {
-  const node::Survivors& survivors;  // Its paths name the archive.
+  const policy::Survivors& survivors;  // Its paths name the archive.
   const wal::LogContents& log;
   std::string data_folder;
   const World& world;

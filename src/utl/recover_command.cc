@@ -21,9 +21,9 @@
 #include "cli/terminal.h"
 #include "datadir/paths.h"
 #include "mvcc/revision_bump.h"
-#include "node/quorum/quorum_assessment.h"
-#include "node/repair/note.h"
 #include "node/v2_data.h"
+#include "policy/quorum/quorum_assessment.h"
+#include "policy/repair/note.h"
 #include "restore/founding.h"
 #include "restore/known_revisions.h"
 #include "utl/file_owner.h"
@@ -36,7 +36,7 @@ namespace etcd::utl {
 
 namespace {
 
-using OrderStep = node::RecoveryOrder::Step;
+using OrderStep = policy::RecoveryOrder::Step;
 using SteadyClock = std::chrono::steady_clock;
 
 constexpr std::chrono::milliseconds kRecoverPollInterval{50};
@@ -49,11 +49,11 @@ struct RecoverFlags {
   bool yes = false;
   bool ignores_archive = false;
   std::uint64_t revision_bump = 0;
-  node::ServerPaths paths;
+  policy::ServerPaths paths;
 };
 
-std::string describe_answer(const node::Survivor& one) {
-  using Answer = node::Survivor::Answer;
+std::string describe_answer(const policy::Survivor& one) {
+  using Answer = policy::Survivor::Answer;
   switch (one.answer) {
     case Answer::kNone: return "no answer";
     case Answer::kUnknownLog: return "runs, state unknown";
@@ -66,14 +66,14 @@ std::string describe_answer(const node::Survivor& one) {
   return {};
 }
 
-std::string role_of(const node::Survivor& one) {
+std::string role_of(const policy::Survivor& one) {
   if (one.is_removed) return "removed";
   return one.member.is_learner ? "learner" : "voter";
 }
 
-std::string survivors_table(const node::Survivors& survivors) {
+std::string survivors_table(const policy::Survivors& survivors) {
   std::vector<std::vector<std::string>> rows;
-  for (const node::Survivor& one : survivors.members) {
+  for (const policy::Survivor& one : survivors.members) {
     const bool has_log = one.last.index != LogIndex(0);
     rows.push_back(
         {cluster::to_hex(one.member.id),
@@ -83,10 +83,10 @@ std::string survivors_table(const node::Survivors& survivors) {
   }
   std::string text =
       cli::table({"id", "name", "role", "condition", "last term", "last index"}, rows);
-  for (const node::Survivor& one : survivors.members) {
+  for (const policy::Survivor& one : survivors.members) {
     if (one.cause.empty()) continue;
-    text +=
-        cli::printable("At the URL of " + node::name_and_id(one.member) + ": " + one.cause) + "\n";
+    text += cli::printable("At the URL of " + policy::name_and_id(one.member) + ": " + one.cause) +
+            "\n";
   }
   return text;
 }
@@ -100,13 +100,13 @@ class Recover {
   Status run() {
     TRY(check_no_repair());
     TRY(read_member());
-    TRY_ASSIGN(node::QuorumVerdict verdict, node::assess(survivors_, log_));
+    TRY_ASSIGN(policy::QuorumVerdict verdict, policy::assess(survivors_, log_));
     cli::print(survivors_table(survivors_));
     if (verdict.is_refusal()) return refuse(verdict);
     // The archive may show that another survivor has continued alone before.
     TRY(check_archive());
-    if (later_) verdict.kind = node::QuorumVerdict::Kind::kMayLoseWrites;
-    if (verdict.kind == node::QuorumVerdict::Kind::kNothingLost) {
+    if (later_) verdict.kind = policy::QuorumVerdict::Kind::kMayLoseWrites;
+    if (verdict.kind == policy::QuorumVerdict::Kind::kNothingLost) {
       print_proof();
     } else {
       print_loss(verdict);
@@ -122,8 +122,8 @@ class Recover {
  private:
   // Only the note may know that the member was removed, is fenced, or has given up its id.
   Status check_no_repair() {
-    TRY_ASSIGN(const node::RepairNote note, node::read_note(world_.files, folder_));
-    is_removed_ = note.pending && note.pending->fault.finder == node::kFoundRemoved;
+    TRY_ASSIGN(const policy::RepairNote note, policy::read_note(world_.files, folder_));
+    is_removed_ = note.pending && note.pending->fault.finder == policy::kFoundRemoved;
     is_fenced_ = note.has_fence();
     if (!note.pending || is_removed_ || is_fenced_) return {};
     if (note.has_consent()) {
@@ -150,9 +150,9 @@ class Recover {
       TRY_ASSIGN(survivors_, wait_for_fresh_answers());
       return read_log(survivors_.paths);
     }
-    const auto stale = files_.read_survivors().value_or(node::Survivors());
+    const auto stale = files_.read_survivors().value_or(policy::Survivors());
     TRY(read_log(stale.paths));
-    auto described = node::describe_stopped_member(
+    auto described = policy::describe_stopped_member(
         *db, log_, node::read_v2_store(world_.files, datadir::Paths(folder_).snap, log_.snapshot));
     if (!described) {
       return fail(described.error().code,
@@ -161,7 +161,7 @@ class Recover {
     described->paths = survivors_.paths;
     described->last_contact = stale.last_contact;
     survivors_ = std::move(*described);
-    for (node::Survivor& one : survivors_.members) {
+    for (policy::Survivor& one : survivors_.members) {
       if (one.member.id != survivors_.self) continue;
       one.is_removed = one.is_removed || is_removed_;
       if (is_fenced_) one.condition = node::Condition::kDiffers;
@@ -171,15 +171,15 @@ class Recover {
   }
 
   // Flags win over the server's paths, which may be those of a container.
-  Status read_log(node::ServerPaths paths) {
-    const node::ServerPaths& given = flags_.paths;
+  Status read_log(policy::ServerPaths paths) {
+    const policy::ServerPaths& given = flags_.paths;
     if (!given.wal_folder.empty()) paths.wal_folder = given.wal_folder;
     if (!given.archive.empty()) paths.archive = given.archive;
     if (!given.archive_key_file.empty()) paths.archive_key_file = given.archive_key_file;
     const std::string folder =
         paths.wal_folder.empty() ? datadir::Paths(folder_).wal : paths.wal_folder;
     survivors_.paths = std::move(paths);
-    auto log = wal::read_contents(world_.files, folder, node::kMaxApplyLag);
+    auto log = wal::read_contents(world_.files, folder, policy::kMaxApplyLag);
     if (!log) {
       const bool is_missing = log.error().code == Errc::kNotExist;
       return fail(log.error().code, "cannot read the WAL in " + folder + ": " +
@@ -192,17 +192,17 @@ class Recover {
 
   void ask_others() {
     std::vector<cluster::Member> others;
-    for (const node::Survivor& one : survivors_.members) {
+    for (const policy::Survivor& one : survivors_.members) {
       if (one.member.id != survivors_.self) others.push_back(one.member);
     }
     for (const node::MemberReport& report : probe_members(survivors_.cluster, others)) {
-      *std::ranges::find(survivors_.members, report.member, &node::Survivor::member) =
-          node::survivor_of(report);
+      *std::ranges::find(survivors_.members, report.member, &policy::Survivor::member) =
+          policy::survivor_of(report);
     }
   }
 
   // The survey that causes the second change has begun after the first, and so after this call.
-  Result<node::Survivors> wait_for_fresh_answers() const {
+  Result<policy::Survivors> wait_for_fresh_answers() const {
     const base::Duration timeout = settings_.lock_timeout;
     std::optional<std::uint64_t> round;
     if (const auto first = files_.read_survivors()) round = first->round;
@@ -225,10 +225,10 @@ class Recover {
     return world_.progress(0, 0);
   }
 
-  Status refuse(const node::QuorumVerdict& verdict) const {
-    std::string text = "refused: " + node::describe_refusal(verdict, survivors_.members);
+  Status refuse(const policy::QuorumVerdict& verdict) const {
+    std::string text = "refused: " + policy::describe_refusal(verdict, survivors_.members);
     const auto is_unknown = [](auto& one) {
-      return one.answer == node::Survivor::Answer::kUnknownLog;
+      return one.answer == policy::Survivor::Answer::kUnknownLog;
     };
     if (!is_running_ && std::ranges::any_of(survivors_.members, is_unknown))
       text += ". Members with TLS show their logs only to a running server";
@@ -238,7 +238,7 @@ class Recover {
   // A member that has lost its disk may have continued alone before that.
   void print_proof() const {
     std::vector<std::string> missing;
-    for (const node::Survivor& one : survivors_.members) {
+    for (const policy::Survivor& one : survivors_.members) {
       if (one.has_data()) continue;
       missing.push_back(one.member.name.empty() ? cluster::to_hex(one.member.id) : one.member.name);
     }
@@ -247,7 +247,7 @@ class Recover {
                     " has continued alone: every quorum includes a survivor.");
   }
 
-  void print_loss(const node::QuorumVerdict& verdict) const {
+  void print_loss(const policy::QuorumVerdict& verdict) const {
     if (is_fenced_) {
       return cli::print_line(
           "This member is fenced. Its data becomes the cluster's, and writes that only the other "
@@ -342,8 +342,8 @@ class Recover {
 
   void print_warning() const {
     std::vector<std::string> others;
-    for (const node::Survivor& one : survivors_.members) {
-      if (one.member.id != survivors_.self) others.push_back(node::name_and_id(one.member));
+    for (const policy::Survivor& one : survivors_.members) {
+      if (one.member.id != survivors_.self) others.push_back(policy::name_and_id(one.member));
     }
     cli::print_line("These members will be removed: " + cli::printable(base::join(others, ", ")) +
                     ".");
@@ -352,8 +352,8 @@ class Recover {
         "and cannot reach this one may form a second cluster.");
   }
 
-  static node::WallTime wall_time() {
-    return std::chrono::floor<node::WallTime>(
+  static policy::WallTime wall_time() {
+    return std::chrono::floor<policy::WallTime>(
         std::chrono::nanoseconds(base::system_clock().wall_ns()));
   }
 
@@ -368,7 +368,7 @@ class Recover {
     return {};
   }
 
-  Status give_order(const node::QuorumVerdict& verdict) const {
+  Status give_order(const policy::QuorumVerdict& verdict) const {
     TRY(withdraw_earlier_order());
     const auto set_owner = owner_keeper(base::parent_path(files_.order_path()));
     if (later_) {
@@ -378,7 +378,7 @@ class Recover {
       if (set_owner) TRY(set_owner(path));
       TRY(world_.files.sync_directory(base::parent_path(path)));
     }
-    node::RecoveryOrder order = node::order_for(survivors_, verdict, wall_time());
+    policy::RecoveryOrder order = policy::order_for(survivors_, verdict, wall_time());
     order.uses_archived_db = later_.has_value();
     order.highest_revision = highest_revision_;
     if (!is_fenced_) order.archive_writers = trusted_writers(archived_survivor());
@@ -398,11 +398,11 @@ class Recover {
   }
 
   // This must not touch the db's lock, which the restarting server needs.
-  Status wait_for_outcome(const node::RecoveryOrder& given) const {
+  Status wait_for_outcome(const policy::RecoveryOrder& given) const {
     cli::note("The order is written; waiting for the server to restart.");
     for (const auto begun = SteadyClock::now();;) {
       TRY(pause());
-      TRY_ASSIGN(const node::RecoveryOrder order, files_.read_order());
+      TRY_ASSIGN(const policy::RecoveryOrder order, files_.read_order());
       if (order.last != given.last || order.may_lose_writes != given.may_lose_writes)
         return fail(Errc::kInvalid, "another order has replaced this one");
       if (order.step == OrderStep::kDropped)
@@ -426,11 +426,11 @@ class Recover {
   const Settings& settings_;
   const World& world_;
   const std::string db_path_ = datadir::Paths(folder_).db;
-  const node::RecoveryFiles files_{world_.files, folder_};
+  const policy::RecoveryFiles files_{world_.files, folder_};
   bool is_running_ = false;
   bool is_removed_ = false;  // The note says so. The member's log may end before the removal.
   bool is_fenced_ = false;
-  node::Survivors survivors_;
+  policy::Survivors survivors_;
   wal::LogContents log_;
   std::optional<LaterWrites> later_;
   Revision highest_revision_;

@@ -1,5 +1,5 @@
 // `etcdutl recover`: lets a survivor continue alone after its cluster has lost the quorum, and says
-// first what that costs. node/quorum/quorum_watch.h has the server's part.
+// first what that costs. policy/quorum/quorum_watch.h has the server's part.
 #pragma once
 
 #include "cli/command.h"

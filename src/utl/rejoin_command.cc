@@ -12,8 +12,8 @@
 #include "cli/terminal.h"
 #include "datadir/kept_files.h"
 #include "datadir/paths.h"
-#include "node/quorum/recovery_files.h"
-#include "node/repair/fence.h"
+#include "policy/quorum/recovery_files.h"
+#include "policy/repair/fence.h"
 #include "utl/file_owner.h"
 #include "utl/own_writes.h"
 #include "utl/past_commands.h"
@@ -36,7 +36,7 @@ Status check_may_consent(const std::string& data_folder, const World& world) {
     return fail(Errc::kInvalid,
                 "cannot read a member's data in " + data_folder + ": " + describe(names.error()));
   }
-  TRY_ASSIGN(const node::RepairNote note, node::read_note(world.files, data_folder));
+  TRY_ASSIGN(const policy::RepairNote note, policy::read_note(world.files, data_folder));
   if (note.has_fence())
     cli::print_line("This member is fenced: " + cli::printable(note.pending->fault.detail) + ".");
   if (note.has_fence() || note.has_consent()) return {};
@@ -96,8 +96,8 @@ Status rejoin(const datadir::Paths& paths, RejoinFlags& flags, const World& worl
     cli::print_line("Nothing was changed. With --yes, this member gives up its data.");
     return {};
   }
-  TRY(node::give_consent(world.files, paths.data, node::unix_seconds(base::system_clock()),
-                         owner_keeper(paths.member)));
+  TRY(policy::give_consent(world.files, paths.data, policy::unix_seconds(base::system_clock()),
+                           owner_keeper(paths.member)));
   cli::print_line(
       "The consent is written. A fenced server acts within seconds, any other at its next start.");
   return {};
@@ -108,7 +108,7 @@ Result<datadir::Paths> locate_member(std::string folder, const std::string& sour
                                      base::FileSystem& files, ClusterAccess& access) {
   access.use_defaults({}, {});
   if (source.empty()) {
-    const auto survey = node::RecoveryFiles(files, folder).read_survivors();
+    const auto survey = policy::RecoveryFiles(files, folder).read_survivors();
     return datadir::Paths(folder, survey ? survey->paths.wal_folder : "");
   }
   TRY_ASSIGN(const ServerSettings server, read_own_server_settings(source, files));

@@ -1,5 +1,5 @@
 // `etcdutl rejoin`: the operator's consent that a member give up its data and join its cluster
-// under a new id. node/repair/fence.h has the server's part.
+// under a new id. policy/repair/fence.h has the server's part.
 #pragma once
 
 #include "cli/command.h"

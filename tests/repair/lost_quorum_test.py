@@ -39,7 +39,7 @@ pytestmark = pytest.mark.cluster(restarts=False)
 
 NOBODY = 65534
 REMOVED = "permanently removed from the cluster"
-REPAIR_NOTE = Path(__file__).parents[2] / "src/node/repair/testdata/note-1"
+REPAIR_NOTE = Path(__file__).parents[2] / "src/policy/repair/testdata/note-1"
 
 
 def bootstrap_on(cluster: Cluster, hosts: list[Host], **settings: str) -> list[Host]:

@@ -11,7 +11,7 @@
 #include "member/lifecycle/peer_scheme.h"
 #include "member/lifecycle/root_user.h"
 #include "member/lifecycle/wanted_members.h"
-#include "node/membership/self_promotion.h"
+#include "policy/membership/self_promotion.h"
 
 namespace etcd::member {
 namespace {
@@ -174,13 +174,13 @@ TEST_F(Lifecycle, ProposesOnlyWhatRootLacks) {
 TEST_F(Lifecycle, PromotesALearnerAtOnceOnlyIfThatKeepsTheQuorum) {
   const MemberId self = node_.now.member_id;
   const node::Contact contact(self, {});
-  node::RepairJobs jobs(worker_);
+  node::StoppableJobs jobs(worker_);
   const node::AskPeer ask;
   const node::StartOptions start;
-  node::RepairOptions options;
+  policy::RepairOptions options;
   options.join = {"http://q:1"};
   std::mutex wal_mutex;
-  const node::RunningMember member{
+  const policy::RunningMember member{
       .node = node_,
       .board = node_.board,
       .contact = contact,
@@ -196,7 +196,7 @@ TEST_F(Lifecycle, PromotesALearnerAtOnceOnlyIfThatKeepsTheQuorum) {
   for (std::uint64_t voters = 1; voters <= 4; ++voters) {
     members.push_back({.id = MemberId(self.value + voters), .name = "voter"});
     node_.membership_changes.clear();
-    node::SelfPromotion promotion(member);
+    policy::SelfPromotion promotion(member);
     promotion.step();
     worker_.finish();
     EXPECT_EQ(node_.membership_changes.size(), voters % 2 == 0 ? 1U : 0U) << voters;

@@ -10,7 +10,7 @@
 
 #include "base/log.h"
 #include "node/node.h"
-#include "node/repair/jobs.h"
+#include "node/stoppable_jobs.h"
 
 namespace etcd::member {
 
@@ -28,7 +28,7 @@ class PeerScheme {
   void retry();
 
   node::Node& node_;
-  node::RepairJobs jobs_;
+  node::StoppableJobs jobs_;
   std::vector<std::string> advertised_;
   base::Logger& logger_;
 };

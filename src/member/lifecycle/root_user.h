@@ -11,7 +11,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "node/node.h"
-#include "node/repair/jobs.h"
+#include "node/stoppable_jobs.h"
 
 namespace etcd::member {
 
@@ -40,7 +40,7 @@ class RootUser {
   std::string hashed_password() const;
 
   node::Node& node_;
-  node::RepairJobs jobs_;
+  node::StoppableJobs jobs_;
   Options options_;
   base::Logger& logger_;
   std::unique_ptr<node::Proposer> proposer_ = node_.make_proposer();

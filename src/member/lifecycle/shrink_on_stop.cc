@@ -10,7 +10,7 @@
 
 #include "base/url.h"
 #include "node/peers/survey.h"
-#include "node/repair/running_member.h"
+#include "policy/running_member.h"
 
 namespace etcd::member {
 
@@ -41,7 +41,7 @@ Presence presence_in(const node::MemberReport& report, bool has_dialled_in) {
   // An old address may lead nowhere, or to another process.
   const bool has_answered = report.state ? report.own_state() != nullptr : report.is_reachable;
   if (!has_answered && has_dialled_in) return Presence::kSilent;
-  if (!node::is_taking_part(report)) return Presence::kAbsent;
+  if (!policy::is_taking_part(report)) return Presence::kAbsent;
   switch (report.state ? report.state->stopping : node::Stopping::kNo) {
     case node::Stopping::kNo: return Presence::kRunning;
     case node::Stopping::kSoon: return Presence::kExiting;

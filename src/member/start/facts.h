@@ -11,15 +11,16 @@
 #include "datadir/contents.h"
 #include "node/local_node.h"
 #include "node/peers/probe.h"
-#include "node/repair/note.h"
+#include "policy/options.h"
+#include "policy/repair/note.h"
 
 namespace etcd::member {
 
 using Probes = std::vector<node::PeerProbe>;
 
 struct Intent {
-  // `start.initial_cluster` is --initial-cluster; `repair` has --join and --repair.
-  node::NodeOptions node = {};
+  node::NodeOptions node = {};  // `start.initial_cluster` is --initial-cluster.
+  policy::RepairOptions repair = {};
   bool is_new = true;  // --initial-cluster-state
   // With --join: whether this member may begin a cluster if all members are empty.
   bool may_bootstrap = true;
@@ -34,7 +35,7 @@ struct Intent {
 
 // A repair that this start has begun.
 struct Repair {
-  node::RepairNote note;  // It has `pending`, and may be ahead of the file.
+  policy::RepairNote note;  // It has `pending`, and may be ahead of the file.
   // The db is sound, and the cluster has not been asked yet whether its history contains that db.
   bool has_unproven_db = false;
   std::string objection = {};  // Why the db must not be given up.
@@ -42,7 +43,7 @@ struct Repair {
 
 struct Disk {
   datadir::Contents contents = {};
-  node::RepairNote note = {};             // As stored.
+  policy::RepairNote note = {};           // As stored.
   std::optional<node::Fault> fault = {};  // It has kept the node from opening.
   std::optional<Repair> repair = {};
   bool has_order = false;  // A confirmed order of `etcdutl recover`.

@@ -20,7 +20,7 @@ struct JoinFacts {
   std::vector<std::string> peer_urls;
   std::uint64_t process = 0;
   // The note has a pending repair unless the member has never had data.
-  node::RepairNote note = {};
+  policy::RepairNote note = {};
   // --initial-cluster would found this cluster. Nothing: the flags rule a founding out.
   std::optional<cluster::Bootstrap> founding = {};
   std::string token = {};  // The --initial-cluster-token of `founding`.
@@ -34,7 +34,7 @@ struct JoinFacts {
 
 // Whether the peer is of the member's own cluster, or of one that lists its `peer_urls` while it
 // has consent: a restore or a bootstrap may have given either of them another cluster id.
-bool is_of_wanted_cluster(const node::PeerProbe& probe, const node::RepairNote& note,
+bool is_of_wanted_cluster(const node::PeerProbe& probe, const policy::RepairNote& note,
                           const std::vector<std::string>& peer_urls);
 
 // Returns Wait, Refuse, Bootstrap, Remove, AddLearner or Join.

@@ -8,7 +8,7 @@ namespace {
 using node::Condition;
 using node::MemberState;
 using node::PeerProbe;
-using node::RepairKind;
+using policy::RepairKind;
 
 // The member under test is "a", with the id 1. All three have started.
 class JoinPlan : public ::testing::Test {
@@ -151,7 +151,7 @@ TEST_F(JoinPlan, WaitsUnlessItsUrlLeadsToThisProcess) {
 
 TEST_F(JoinPlan, RefusesToLeaveAQuorumThatStillListsIt) {
   lose_log(MemberId(1));
-  facts_.note.pending->fault.finder = node::kFoundRemoved;
+  facts_.note.pending->fault.finder = policy::kFoundRemoved;
   PeerProbe forced = listing("c");
   forced.members = {members_[2]};
   EXPECT_TRUE(plans<step::Refuse>({forced, listing("b")}));
@@ -173,7 +173,7 @@ TEST_F(JoinPlan, EntersAnotherClusterWithConsentIfThatListsItsUrls) {
   lose_log(MemberId(1));
   facts_.note.cluster = ClusterId(8);
   EXPECT_TRUE(plans<step::Wait>(both()));
-  facts_.note.pending->fault.finder = node::kFoundByConsent;
+  facts_.note.pending->fault.finder = policy::kFoundByConsent;
   EXPECT_TRUE(plans<step::Remove>(both()));
   members_.erase(members_.begin());
   EXPECT_TRUE(plans<step::Wait>(both()));
@@ -186,7 +186,7 @@ TEST_F(JoinPlan, EntersAnotherClusterWithConsentIfThatConsistsOfItsPeers) {
   facts_.peers_in_files = {"http://b", "http://c"};
   members_ = {started(2, "b")};
   EXPECT_TRUE(plans<step::Wait>({listing("b")}));
-  facts_.note.pending->fault.finder = node::kFoundByConsent;
+  facts_.note.pending->fault.finder = policy::kFoundByConsent;
   EXPECT_TRUE(plans<step::AddLearner>({listing("b")}));
   members_.push_back(started(4, "stranger"));
   EXPECT_TRUE(plans<step::Wait>({listing("b")}));
@@ -194,7 +194,7 @@ TEST_F(JoinPlan, EntersAnotherClusterWithConsentIfThatConsistsOfItsPeers) {
 
 TEST_F(JoinPlan, PrefersItsOwnClusterToAnotherOneOfItsPeers) {
   lose_log(MemberId(1));
-  facts_.note.pending->fault.finder = node::kFoundByConsent;
+  facts_.note.pending->fault.finder = policy::kFoundByConsent;
   facts_.peers_in_files = {"http://b", "http://c"};
   members_ = {started(2, "b")};
   PeerProbe foreign = listing("b");

@@ -4,15 +4,15 @@
 #include "bolt/schema.h"
 #include "datadir/kept_files.h"
 #include "member/testing/scripted_host.h"
-#include "node/repair/fence.h"
+#include "policy/repair/fence.h"
 
 namespace etcd::member {
 namespace {
 
 using node::Fault;
-using node::RepairKind;
-using node::RepairNote;
 using node::testing::SingleNode;
+using policy::RepairKind;
+using policy::RepairNote;
 
 class LoneRepair : public ::testing::Test {
  protected:
@@ -52,7 +52,7 @@ class LoneRepair : public ::testing::Test {
   testing::ScriptedHost host_;
   node::testing::ManualClock& clock_ = host_.clock;
   node::StartOptions& start_ = host_.intent.node.start;
-  node::RepairOptions& options_ = host_.intent.node.repair;
+  policy::RepairOptions& options_ = host_.intent.repair;
   const datadir::Paths paths_ = start_.paths();
   const std::string db_ = paths_.db;
   std::string outdated_;
@@ -78,11 +78,11 @@ TEST_F(LoneRepair, RebuildsTheDbFromTheLogDespiteAPowerLossAtAnyStep) {
 
 TEST_F(LoneRepair, RemovesADamagedDbAfterAWeekButNeverAnOutdatedOne) {
   datadir::KeptFiles folder(disk_, paths_);
-  const std::int64_t first_s = node::unix_seconds(clock_);
+  const std::int64_t first_s = policy::unix_seconds(clock_);
   set_db(outdated_);
   ASSERT_TRUE(repair(disk_));
   clock_.now_ns += 5'000'000'000;
-  const std::int64_t second_s = node::unix_seconds(clock_);
+  const std::int64_t second_s = policy::unix_seconds(clock_);
   set_db(std::string(20'000, 'x'));
   ASSERT_TRUE(repair(disk_));
   EXPECT_FALSE(folder.remove_damaged_dbs(second_s).value());
@@ -153,7 +153,7 @@ TEST_F(LoneRepair, RepairsNothingWhileItIsFenced) {
 }
 
 TEST_F(LoneRepair, NeitherObeysNorDropsAConsentWithoutOtherMembers) {
-  ASSERT_TRUE(node::give_consent(disk_, start_.data_folder, 1));
+  ASSERT_TRUE(policy::give_consent(disk_, start_.data_folder, 1));
   EXPECT_FALSE(repair(disk_));
   EXPECT_FALSE(repair(disk_));
   ASSERT_TRUE(disk_.remove(paths_.repair_note()));
@@ -198,7 +198,7 @@ TEST_F(LoneRepair, IgnoresAnOldNoteOfDamage) {
   const wal::Metadata ids = datadir::inspect(disk_, paths_, start_.db).ids;
   RepairNote note;
   note.member = ids.member;
-  note.begin(RepairKind::kNewDb, {}, node::unix_seconds(clock_));
+  note.begin(RepairKind::kNewDb, {}, policy::unix_seconds(clock_));
   for (int hour = 0; hour < 2; ++hour, clock_.now_ns += 3'600'000'000'000) {
     ASSERT_TRUE(write_note(disk_, start_.data_folder, note));
     ASSERT_TRUE(repair(disk_));

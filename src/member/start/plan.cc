@@ -5,15 +5,15 @@
 
 #include "member/start/first_join.h"
 #include "member/start/join_plan.h"
-#include "node/repair/repair_task.h"
+#include "policy/repair/repair_task.h"
 
 namespace etcd::member {
 
 namespace {
 
 using node::Fault;
-using node::RepairKind;
-using node::RepairNote;
+using policy::RepairKind;
+using policy::RepairNote;
 
 constexpr std::chrono::seconds kDamageNoteLifetime{60};
 
@@ -45,7 +45,7 @@ std::optional<Step> resume_repair(const Intent& intent, const Disk& disk) {
   const RepairNote note = lacks_ids ? note_for(disk.note.pending->fault, disk) : disk.note;
   // A person's consent holds with --repair=never, too.
   if (note.has_consent() && !start.force_new_cluster) return step::BeginRepair{note};
-  const Status allowed = node::check_may_repair(intent.node.repair, note.pending->kind);
+  const Status allowed = policy::check_may_repair(intent.repair, note.pending->kind);
   if (allowed) return step::BeginRepair{note};
   if (note.pending->kind != RepairKind::kNewMember) return std::nullopt;
   return refuse("this member has given up its id (" + note.pending->fault.detail + "); " +
@@ -55,7 +55,7 @@ std::optional<Step> resume_repair(const Intent& intent, const Disk& disk) {
 }
 
 std::optional<Fault> fault_of(const Intent& intent, const Disk& disk) {
-  const node::RepairOptions& options = intent.node.repair;
+  const policy::RepairOptions& options = intent.repair;
   const datadir::Contents& contents = disk.contents;
   const bool can_replace_wal = !options.join.empty() || options.is_lossy;
   const bool has_lost_wal = !contents.has_wal && (contents.has_data || contents.has_note);
@@ -65,7 +65,7 @@ std::optional<Fault> fault_of(const Intent& intent, const Disk& disk) {
 }
 
 Step begin_repair(const Intent& intent, const Disk& disk, const Fault& fault) {
-  const node::RepairOptions& options = intent.node.repair;
+  const policy::RepairOptions& options = intent.repair;
   if (!options.is_enabled) return refuse(fault.detail, Errc::kCorrupt);
   if (disk.note.fences(disk.contents.ids.member) && disk.contents.has_data) {
     return refuse(fault.detail + "; it is not repaired, since " + disk.note.pending->fault.detail +
@@ -73,15 +73,15 @@ Step begin_repair(const Intent& intent, const Disk& disk, const Fault& fault) {
                   Errc::kCorrupt);
   }
   RepairNote note = note_for(fault, disk);
-  Status allowed = node::check_repair_count(note, intent.node.start.paths(), disk.now_s);
-  if (allowed) allowed = node::check_may_repair(options, note.pending->kind);
+  Status allowed = policy::check_repair_count(note, intent.node.start.paths(), disk.now_s);
+  if (allowed) allowed = policy::check_may_repair(options, note.pending->kind);
   if (allowed) return step::BeginRepair{std::move(note)};
   return refuse(fault.detail + "; " + allowed.error().detail, allowed.error().code);
 }
 
 JoinFacts join_facts(const Intent& intent, const RepairNote& note, const Peers& peers) {
   const node::StartOptions& start = intent.node.start;
-  const node::RepairOptions& options = intent.node.repair;
+  const policy::RepairOptions& options = intent.repair;
   JoinFacts facts{.peer_urls = options.peer_urls,
                   .process = options.process,
                   .note = note,
@@ -105,7 +105,7 @@ Step plan_lone_repair(const Intent& intent, const RepairNote& note) {
     return refuse(fault + ", but it knows of no other member; set --join, or remove " +
                   intent.node.start.paths().repair_note() + " to keep the data");
   }
-  if (!intent.node.repair.is_lossy)
+  if (!intent.repair.is_lossy)
     return refuse(fault + " (cannot repair it: there is no other member)", Errc::kCorrupt);
   if (!intent.restores || intent.restores_newest) return step::RestoreNewest{};
   return refuse(fault +
@@ -117,7 +117,7 @@ Step plan_lone_repair(const Intent& intent, const RepairNote& note) {
 Step continue_repair(const Intent& intent, const Disk& disk, const Peers& peers) {
   const RepairNote& note = disk.repair->note;
   const Fault& fault = note.pending->fault;
-  const bool was_removed = fault.finder == node::kFoundRemoved;
+  const bool was_removed = fault.finder == policy::kFoundRemoved;
   if (was_removed && disk.has_order) return step::ContinueAlone{};
   if (note.pending->kind == RepairKind::kNewDb) return step::FetchDb{};
   if (!disk.repair->objection.empty()) {
@@ -126,7 +126,7 @@ Step continue_repair(const Intent& intent, const Disk& disk, const Peers& peers)
                   Errc::kCorrupt);
   }
   if (peers.is_alone) return plan_lone_repair(intent, note);
-  if (intent.node.repair.join.empty() && !note.has_consent())
+  if (intent.repair.join.empty() && !note.has_consent())
     return refuse(fault.detail, Errc::kCorrupt);
   if (!peers.probes) return step::Ask{node::ProbeDepth::kQuorum};
   const auto list = std::ranges::find_if(*peers.probes, [&](const node::PeerProbe& probe) {
@@ -146,7 +146,7 @@ Step continue_repair(const Intent& intent, const Disk& disk, const Peers& peers)
 
 // Returns step::Bootstrap if no cluster exists.
 Step look_for_cluster(const Intent& intent, const Peers& peers) {
-  if (intent.node.repair.join.empty() || peers.is_alone) return step::Bootstrap{};
+  if (intent.repair.join.empty() || peers.is_alone) return step::Bootstrap{};
   if (!peers.probes) return step::Ask{node::ProbeDepth::kQuorum};
   const bool may_discover = intent.discovers && intent.may_bootstrap && !intent.is_self_restart;
   if (may_discover && !peers.first_members && first_list(*peers.probes) == nullptr)
@@ -171,7 +171,7 @@ Step plan_first_start(const Intent& intent, const Disk& disk, const Peers& peers
     return step::Refuse{node::missing_wal_error(intent.node.start.paths(), disk.contents)};
   if (intent.restores) return step::RestoreAsRequested{};
   if (!peers.is_archive_empty) {
-    if (intent.node.repair.is_lossy && peers.is_alone) return step::RestoreNewest{};
+    if (intent.repair.is_lossy && peers.is_alone) return step::RestoreNewest{};
     if (intent.requires_empty_archive) return step::CheckArchiveIsEmpty{};
   }
   if (!peers.first_members) return step::FindMembers{};

@@ -12,7 +12,7 @@ namespace etcd::member {
 namespace {
 
 using node::Fault;
-using node::RepairKind;
+using policy::RepairKind;
 
 constexpr MemberId kOwnId{1};
 constexpr ClusterId kOwnCluster{7};
@@ -49,7 +49,7 @@ auto all_of_kind(Make make) {
 // Returns nothing for flags that config::validate() or intent_of() rule out.
 std::optional<Intent> make_intent(Choices& choose) {
   Intent intent;
-  node::RepairOptions& repair = intent.node.repair;
+  policy::RepairOptions& repair = intent.repair;
   const unsigned mode = choose.of(3);
   const unsigned restore = choose.of(3);
   const bool joins = choose.yes();
@@ -74,14 +74,15 @@ std::optional<Intent> make_intent(Choices& choose) {
   return intent;
 }
 
-node::RepairNote make_note(unsigned kind) {
+policy::RepairNote make_note(unsigned kind) {
   const std::vector<std::pair<RepairKind, Fault>> pending = {
       {RepairKind::kNewDb, {Fault::Kind::kDamagedDb, "scrub", "a bad page"}},
       {RepairKind::kNewDb, {Fault::Kind::kDifferentState, "digest", "a fence"}},
       {RepairKind::kNewMember, {Fault::Kind::kDamagedLog, "start", "a bad record"}},
-      {RepairKind::kNewMember, {Fault::Kind::kDamagedLog, std::string(node::kFoundRemoved), ""}},
-      {RepairKind::kNewMember, {Fault::Kind::kDamagedLog, std::string(node::kFoundByConsent), ""}}};
-  node::RepairNote note;
+      {RepairKind::kNewMember, {Fault::Kind::kDamagedLog, std::string(policy::kFoundRemoved), ""}},
+      {RepairKind::kNewMember,
+       {Fault::Kind::kDamagedLog, std::string(policy::kFoundByConsent), ""}}};
+  policy::RepairNote note;
   note.take_ids({kOwnId, kOwnCluster});
   if (kind < pending.size()) note.begin(pending[kind].first, pending[kind].second, kNow);
   return note;
@@ -155,7 +156,7 @@ const char* check_restores(const Intent& intent, const Disk& disk, const Step& s
     return "restores another state than the requested one";
   if (is<step::RestoreAsRequested>(step) && (!intent.restores || disk.contents.has_data))
     return "restores unasked, or over data";
-  if (is<step::RestoreNewest>(step) && !intent.node.repair.is_lossy)
+  if (is<step::RestoreNewest>(step) && !intent.repair.is_lossy)
     return "restores without --repair=lossy";
   const bool is_marked = disk.contents.restore != datadir::UnfinishedRestore::kNone;
   if (is_marked && !is<step::FinishRestore, step::Refuse>(step)) return "ignores the marker";
@@ -181,7 +182,7 @@ const char* check_bootstraps(const Intent& intent, const Disk& disk, const Peers
     return "bootstraps beside an archive";
   if (intent.node.start.force_new_cluster && !intent.source_of_data.empty())
     return "is forced to begin an empty cluster";
-  if (intent.node.repair.join.empty()) return nullptr;
+  if (intent.repair.join.empty()) return nullptr;
   const auto awaits = [](const auto& probe) { return probe.state && probe.state->awaits_restore; };
   if (!intent.restores && peers.probes && std::ranges::any_of(*peers.probes, awaits))
     return "bootstraps beside a member with --restore-from";
@@ -194,7 +195,7 @@ const char* check_bootstraps(const Intent& intent, const Disk& disk, const Peers
 
 const char* check_files(const Intent& intent, const Disk& disk, const Peers& peers,
                         const Step& step) {
-  const node::RepairOptions& options = intent.node.repair;
+  const policy::RepairOptions& options = intent.repair;
   if (const auto* const begin = std::get_if<step::BeginRepair>(&step)) {
     if (begin->note.has_consent()) return disk.note.has_consent() ? nullptr : "makes up a consent";
     if (!options.is_enabled) return "repairs though repairs are off";

@@ -9,7 +9,7 @@
 #include "member/start/first_join.h"
 #include "member/start/join_plan.h"
 #include "member/start/plan.h"
-#include "node/quorum/lone_start.h"
+#include "policy/quorum/lone_start.h"
 
 namespace etcd::member {
 
@@ -69,10 +69,10 @@ Status Starter::inspect() {
   disk_.is_db_locked = !disk_.repair && datadir::is_db_locked(files_, paths_);
   disk_.contents = datadir::inspect(files_, paths_, intent_.node.start.db);
   if (disk_.repair && !had_wal_ && disk_.contents.has_wal) start_over();
-  TRY_ASSIGN(disk_.note, node::read_note(files_, paths_.data));
-  disk_.has_order = disk_.repair && node::has_confirmed_order(files_, paths_.data, clock_);
-  disk_.has_space = disk_.repair ? node::check_space_for_new_member(site_) : Status();
-  disk_.now_s = node::unix_seconds(clock_);
+  TRY_ASSIGN(disk_.note, policy::read_note(files_, paths_.data));
+  disk_.has_order = disk_.repair && policy::has_confirmed_order(files_, paths_.data, clock_);
+  disk_.has_space = disk_.repair ? policy::check_space_for_new_member(site_) : Status();
+  disk_.now_s = policy::unix_seconds(clock_);
   return {};
 }
 
@@ -104,8 +104,8 @@ void Starter::publish_state() {
   state.condition = is_empty ? node::Condition::kEmpty : node::Condition::kRepairing;
   state.awaits_restore = is_empty && intent_.restores;
   *condition_ = state.condition;
-  state.process = intent_.node.repair.process;
-  state.can_repair = intent_.node.repair.is_enabled;
+  state.process = intent_.repair.process;
+  state.can_repair = intent_.repair.is_enabled;
   const std::lock_guard lock(state_mutex_);
   state_ = std::move(state);
 }
@@ -142,11 +142,12 @@ void Starter::log_wait(const step::Wait& wait) {
 
 // A fault that keeps the node from opening is a fact for the next plan.
 Status Starter::open(node::NodeOptions options) {
-  options.repair.known_fault = std::exchange(known_fault_, std::nullopt);
+  policy::RepairOptions repair = intent_.repair;
+  repair.known_fault = std::exchange(known_fault_, std::nullopt);
   options.start.on_fault = [this](const node::Fault& fault) { disk_.fault = fault; };
   end_standby();
   end_repair();
-  Status opened = host_.open_node(std::move(options));
+  Status opened = host_.open_node(std::move(options), std::move(repair));
   if (opened) outcome_ = opened;
   // A tool that has waited for the db may have taken it after inspect().
   const bool has_lost_race =
@@ -157,7 +158,7 @@ Status Starter::open(node::NodeOptions options) {
 // --initial-cluster may be long outdated, so it counts only if the files do not name the members,
 // or if a person has rejected those files.
 void Starter::find_peers(const std::optional<std::vector<std::string>>& in_files) {
-  const node::RepairOptions& options = intent_.node.repair;
+  const policy::RepairOptions& options = intent_.repair;
   const node::StartOptions& start = intent_.node.start;
   urls_ = {options.join.begin(), options.join.end()};
   if (in_files) peers_.urls_in_files = *in_files;
@@ -180,7 +181,7 @@ Status Starter::take(const step::Ask& step) {
   std::vector<std::string> urls(urls_.begin(), urls_.end());
   if (step.depth == node::ProbeDepth::kQuorum) {
     TRY(stand_by());
-    const std::vector<std::string>& own = intent_.node.repair.peer_urls;
+    const std::vector<std::string>& own = intent_.repair.peer_urls;
     urls.insert(urls.end(), own.begin(), own.end());
   }
   if (!waits_since_) waits_since_ = jobs_.now();
@@ -210,7 +211,7 @@ void Starter::take_probes(Probes probes, node::ProbeDepth depth) {
 // Returns true if a list names URLs that have not been probed yet.
 bool Starter::learn_urls(const Probes& probes) {
   const std::size_t known = urls_.size();
-  const std::vector<std::string>& own_urls = intent_.node.repair.peer_urls;
+  const std::vector<std::string>& own_urls = intent_.repair.peer_urls;
   for (const node::PeerProbe& probe : probes) {
     if (disk_.repair && !is_of_wanted_cluster(probe, disk_.repair->note, own_urls)) continue;
     for (const cluster::Member& member : probe.members) {

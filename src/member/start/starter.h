@@ -19,9 +19,9 @@
 #include "base/rng.h"
 #include "member/start/facts.h"
 #include "member/start/steps.h"
-#include "node/repair/db_intake.h"
-#include "node/repair/db_repair.h"
-#include "node/repair/jobs.h"
+#include "node/stoppable_jobs.h"
+#include "policy/repair/db_intake.h"
+#include "policy/repair/db_repair.h"
 
 namespace etcd::member {
 
@@ -44,7 +44,7 @@ class StartHost {
   // Errors: kNotExist only if the archive is empty.
   virtual Status restore_newest(const base::DirectoryLock& lock) = 0;
   // `options.start.on_fault` is valid only during the call.
-  virtual Status open_node(node::NodeOptions options) = 0;
+  virtual Status open_node(node::NodeOptions options, policy::RepairOptions repair) = 0;
 };
 
 class Starter {
@@ -132,13 +132,13 @@ class Starter {
   StartHost& host_;
   base::Clock& clock_;
   base::Logger& logger_;
-  const node::RepairSite site_{files_, intent_.node.start, intent_.node.repair, clock_, logger_};
+  const policy::RepairSite site_{files_, intent_.node.start, intent_.repair, clock_, logger_};
   const node::AskPeer ask_ = std::bind_front(&StartHost::ask, &host_);
   std::unique_ptr<base::DirectoryLock>& lock_;
-  node::DbIntake intake_{files_, intent_.node.start, clock_};
+  policy::DbIntake intake_{files_, intent_.node.start, clock_};
   node::Worker worker_;
-  node::RepairJobs jobs_{worker_};
-  base::Rng rng_{intent_.node.repair.process};
+  node::StoppableJobs jobs_{worker_};
+  base::Rng rng_{intent_.repair.process};
 
   Disk disk_;
   Peers peers_;
@@ -155,7 +155,7 @@ class Starter {
   std::optional<std::chrono::nanoseconds> long_wait_due_;
 
   bool had_wal_ = false;  // When the repair began.
-  std::optional<node::DbRepair> db_repair_;
+  std::optional<policy::DbRepair> db_repair_;
   std::optional<node::Fault> known_fault_;
   std::optional<node::HashKvResult> own_hash_;
   int comparisons_ = 0;

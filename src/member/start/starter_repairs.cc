@@ -6,7 +6,7 @@
 #include "base/plant.h"
 #include "datadir/kept_files.h"
 #include "member/start/starter.h"
-#include "node/repair/containment.h"
+#include "node/containment.h"
 #include "raft/codec.h"
 #include "raft/message_codec.h"
 
@@ -27,11 +27,11 @@ Status Starter::take(const step::BeginRepair& step) {
   disk_.repair = Repair{step.note};
   disk_.fault.reset();
   had_wal_ = disk_.contents.has_wal;
-  const node::RepairNote::Pending pending = *step.note.pending;
+  const policy::RepairNote::Pending pending = *step.note.pending;
   logger_.warn("repair is starting", {{"kind", name_of(pending.kind)},
                                       {"finder", pending.fault.finder},
                                       {"reason", pending.fault.detail}});
-  if (pending.kind == node::RepairKind::kNewDb)
+  if (pending.kind == policy::RepairKind::kNewDb)
     db_repair_.emplace(site_, disk_.repair->note, intake_, ask_,
                        [this](const std::string& reason) { log_wait({reason}); });
   TRY(stand_by());
@@ -42,11 +42,11 @@ Status Starter::take(const step::BeginRepair& step) {
 }
 
 Status Starter::read_files() {
-  node::RepairNote& note = disk_.repair->note;
+  policy::RepairNote& note = disk_.repair->note;
   if (needs_db()) TRY(base::make_durable_folder(files_, paths_.snap));
   // This fails if another process has the db open.
   if (files_.exists(paths_.snap)) TRY(node::remove_unfinished_files(files_, paths_.snap, logger_));
-  const auto log = node::MemberLog::read(files_, intent_.node.start);
+  const auto log = policy::MemberLog::read(files_, intent_.node.start);
   if (!log && log.error().code != Errc::kCorrupt) return fail(log.error());
   if (log && needs_db()) db_repair_->use_log(*log);
   if (log && log->is_learner(note.member)) note.promotes = false;
@@ -55,7 +55,7 @@ Status Starter::read_files() {
     const std::vector<std::string> former = log->announced_urls();
     note.pending->peers.insert(note.pending->peers.end(), former.begin(), former.end());
   }
-  find_peers(node::other_members(files_, paths_, note.member, log ? &*log : nullptr));
+  find_peers(policy::other_members(files_, paths_, note.member, log ? &*log : nullptr));
   if (!needs_db()) examine_db();
   return {};
 }
@@ -63,7 +63,7 @@ Status Starter::read_files() {
 // The db may be sound though the WAL is not. A removal has been examined before the restart.
 void Starter::examine_db() {
   Repair& repair = *disk_.repair;
-  if (repair.note.has_consent() || repair.note.pending->fault.finder == node::kFoundRemoved ||
+  if (repair.note.has_consent() || repair.note.pending->fault.finder == policy::kFoundRemoved ||
       peers_.is_alone || PLANTED(a_short_log_counts_as_damaged))
     return;
   auto own = node::SoundDb::open(files_, paths_.db, intent_.node.start.db);
@@ -75,7 +75,7 @@ void Starter::examine_db() {
 
 bool Starter::needs_db() const {
   return db_repair_ && disk_.repair->note.pending &&
-         disk_.repair->note.pending->kind == node::RepairKind::kNewDb;
+         disk_.repair->note.pending->kind == policy::RepairKind::kNewDb;
 }
 
 Status Starter::take(const step::FetchDb& /*step*/) {
@@ -107,14 +107,14 @@ void Starter::end_repair() {
 }
 
 Status Starter::save_note() {
-  node::RepairNote& note = disk_.repair->note;
+  policy::RepairNote& note = disk_.repair->note;
   if (note.pending) note.pending->peers.assign(urls_.begin(), urls_.end());
-  return node::write_note(files_, paths_.data, note);
+  return policy::write_note(files_, paths_.data, note);
 }
 
 // The log is sound and no removal has been proposed, so the member may keep its id.
 Status Starter::withdraw() {
-  node::RepairNote& note = disk_.repair->note;
+  policy::RepairNote& note = disk_.repair->note;
   std::erase(note.retired, note.member);
   note.pending.reset();
   TRY(save_note());
@@ -139,13 +139,13 @@ Status Starter::take(const step::RestoreNewest& /*step*/) {
   }
   peers_.is_archive_empty = !restored && restored.error().code == Errc::kNotExist;
   if (!restored) return peers_.is_archive_empty ? Status() : restored;
-  node::repair_counter(intent_.node.repair, node::RepairKind::kNewMember, "restored").add();
-  node::RepairNote fresh;
+  policy::repair_counter(intent_.repair, policy::RepairKind::kNewMember, "restored").add();
+  policy::RepairNote fresh;
   fresh.repaired_s = disk_.note.repaired_s;
-  fresh.begin(node::RepairKind::kNewMember, {}, 0);
-  fresh.finish(node::unix_seconds(clock_));
+  fresh.begin(policy::RepairKind::kNewMember, {}, 0);
+  fresh.finish(policy::unix_seconds(clock_));
   end_repair();
-  return node::write_note(files_, paths_.data, fresh);
+  return policy::write_note(files_, paths_.data, fresh);
 }
 
 Status Starter::take(const step::CompareHistories& step) {
@@ -167,13 +167,13 @@ Status Starter::take(const step::Remove& step) {
   if (!disk_.repair) {
     disk_.repair = Repair{};
     disk_.repair->note.member = step.id;
-    disk_.repair->note.begin(node::RepairKind::kNewMember,
-                             {node::Fault::Kind::kDamagedLog, std::string(node::kFoundEmpty),
+    disk_.repair->note.begin(policy::RepairKind::kNewMember,
+                             {node::Fault::Kind::kDamagedLog, std::string(policy::kFoundEmpty),
                               "the data directory is empty"},
                              disk_.now_s);
     had_wal_ = false;
   }
-  node::RepairNote& note = disk_.repair->note;
+  policy::RepairNote& note = disk_.repair->note;
   note.cluster = step.via->cluster;
   note.retire(step.id);
   const auto removed = std::ranges::find(step.via->members, step.id, &cluster::Member::id);
@@ -196,7 +196,7 @@ Status Starter::take(const step::AddLearner& step) {
   }
   candidate_id_ = MemberId(rng_.next() | 1);
   const cluster::Member learner{
-      .id = candidate_id_, .peer_urls = intent_.node.repair.peer_urls, .is_learner = true};
+      .id = candidate_id_, .peer_urls = intent_.repair.peer_urls, .is_learner = true};
   propose({.type = raft::ConfChangeType::kAddLearnerNode,
            .node_id = learner.id,
            .context = base::SharedBytes(cluster::member_json(learner))},
@@ -207,8 +207,8 @@ Status Starter::take(const step::AddLearner& step) {
 }
 
 Status Starter::set_files_aside() {
-  node::RepairNote& note = disk_.repair->note;
-  node::choose_kept_set(site_, note);
+  policy::RepairNote& note = disk_.repair->note;
+  policy::choose_kept_set(site_, note);
   TRY(save_note());
   return datadir::KeptFiles(files_, paths_).set_aside(note.pending->since_s);
 }

@@ -45,7 +45,7 @@ class StarterTest : public ::testing::Test {
   StarterTest() {
     start_.name = "one";
     start_.initial_cluster = {{"one", {kOwnUrl}}};
-    host_.intent.node.repair.peer_urls = {kOwnUrl};
+    host_.intent.repair.peer_urls = {kOwnUrl};
   }
 
   void make_member_with_keys() {
@@ -114,7 +114,7 @@ TEST_F(StarterTest, JoinsAsAnAddedMemberDespiteAnInterruptionAnywhere) {
 
 TEST_F(StarterTest, AddsItselfDespiteAnInterruptionAnywhere) {
   host_.intent.may_bootstrap = false;
-  host_.intent.node.repair.join = {"http://b"};
+  host_.intent.repair.join = {"http://b"};
   interrupt_everywhere([&](base::CrashFs&) { EXPECT_EQ(host_.ids.cluster, others_.cluster); });
 }
 
@@ -123,7 +123,7 @@ TEST_F(StarterTest, BecomesANewMemberDespiteAnInterruptionAnywhere) {
   const wal::Metadata old = datadir::inspect(disk_, paths_, start_.db).ids;
   others_.cluster = old.cluster;
   others_.members.push_back({old.member, "one", {kOwnUrl}, {"http://one:1"}});
-  host_.intent.node.repair.join = {"http://b"};
+  host_.intent.repair.join = {"http://b"};
   disk_.sync_all();
   disk_.corrupt(paths_.wal + "/" + wal::SegmentName{}.text(), 200, "damage");
   const std::string db = disk_.contents(paths_.db);
@@ -140,7 +140,7 @@ TEST_F(StarterTest, RestoresAsRequestedDespiteAnInterruptionAnywhere) {
   restore_from_own_db();
   ASSERT_TRUE(disk_.remove_all(paths_.member));
   host_.intent.restores = true;
-  host_.intent.node.repair.join = {kOwnUrl};
+  host_.intent.repair.join = {kOwnUrl};
   for (const char* wal_dir : {"", "/log/wal"}) {
     start_.wal_folder = wal_dir;
     interrupt_everywhere([&](base::CrashFs&) { EXPECT_EQ(host_.revision, kRevisionOfKeys); });
@@ -150,7 +150,7 @@ TEST_F(StarterTest, RestoresAsRequestedDespiteAnInterruptionAnywhere) {
 TEST_F(StarterTest, RestoresTheNewestStateDespiteAnInterruptionAnywhere) {
   restore_from_own_db();
   ASSERT_TRUE(disk_.remove_all(paths_.wal));
-  host_.intent.node.repair.is_lossy = true;
+  host_.intent.repair.is_lossy = true;
   interrupt_everywhere([&](base::CrashFs& disk) {
     EXPECT_EQ(host_.revision, kRevisionOfKeys);
     EXPECT_TRUE(disk.exists("/one.etcd/before-restore/snap/db"));
@@ -196,7 +196,7 @@ TEST_F(StarterTest, OpensADiskThatIsMountedWhileItRestores) {
   const ClusterId own = datadir::inspect(disk_, paths_, start_.db).ids.cluster;
   ASSERT_TRUE(disk_.rename(paths_.data, "/disk"));
   host_.intent.restores = true;
-  host_.intent.node.repair.join = {kOwnUrl};
+  host_.intent.repair.join = {kOwnUrl};
   host_.restore = [&, restore = host_.restore](base::CrashFs& disk, const auto& lock) {
     EXPECT_TRUE(disk.rename(paths_.data, "/covered") && disk.rename("/disk", paths_.data));
     return restore(disk, lock);
@@ -207,7 +207,7 @@ TEST_F(StarterTest, OpensADiskThatIsMountedWhileItRestores) {
 
 TEST_F(StarterTest, BootstrapsWithTheMembersThatItDiscoversBesideJoin) {
   host_.intent.discovers = true;
-  host_.intent.node.repair.join = {"http://b"};
+  host_.intent.repair.join = {"http://b"};
   start_.initial_cluster = {};
   host_.discovered = {{{"b", {"http://b"}}, {"one", {kOwnUrl}}}};
   host_.answer = [](const auto&) {
@@ -220,7 +220,7 @@ TEST_F(StarterTest, BootstrapsWithTheMembersThatItDiscoversBesideJoin) {
 TEST_F(StarterTest, LocksAndOpensADiskThatIsMountedWhileItWaits) {
   make_member_with_keys();
   ASSERT_TRUE(disk_.rename(paths_.data, "/disk"));
-  host_.intent.node.repair.join = {"http://b"};
+  host_.intent.repair.join = {"http://b"};
   host_.answer = [&](const auto&) {
     if (host_.clock.now_ns > 5'000'000'000 && disk_.exists("/disk")) {
       EXPECT_EQ(datadir::lock(disk_, paths_).error().code, Errc::kLocked);

@@ -47,7 +47,7 @@ struct RestoreAsRequested {};
 struct RestoreNewest {};
 
 struct BeginRepair {
-  node::RepairNote note;
+  policy::RepairNote note;
 };
 struct FetchDb {};
 // Withdraws the repair, so that the node obeys the order of `etcdutl recover`.

@@ -8,8 +8,8 @@
 
 #include "base/testing/crash_fs.h"
 #include "member/start/starter.h"
-#include "node/quorum/lone_start.h"
 #include "node/testing/single_node.h"
+#include "policy/quorum/lone_start.h"
 
 namespace etcd::member::testing {
 
@@ -44,7 +44,7 @@ class ScriptedHost : public StartHost {
   void end_standby() override {}
   void ask(node::PeerRequest request,
            std::function<void(Result<node::PeerResponse>)> done) override {
-    if (request.urls != intent.node.repair.peer_urls) return done(answer(request));
+    if (request.urls != intent.repair.peer_urls) return done(answer(request));
     done(node::PeerResponse{200, node::member_state_json(starter_->state())});
   }
   Result<std::vector<cluster::InitialMember>> find_first_members() override {
@@ -58,10 +58,10 @@ class ScriptedHost : public StartHost {
     return restore(*disk_, lock);
   }
   Status restore_newest(const base::DirectoryLock& lock) override { return restore(*disk_, lock); }
-  Status open_node(node::NodeOptions options) override {
+  Status open_node(node::NodeOptions options, policy::RepairOptions repair) override {
     base::Logger& logger = base::null_logger();
     TRY_ASSIGN(const node::Recovery recovery, node::recover(*disk_, options.start, logger));
-    TRY(node::close_repair({*disk_, options.start, options.repair, clock, logger}, recovery));
+    TRY(policy::close_repair({*disk_, options.start, repair, clock, logger}, recovery));
     ids = {recovery.member_id, recovery.cluster_id};
     revision = recovery.machine->store().revision();
     joined = options.start.join;

@@ -4,7 +4,7 @@
 
 #include "apply/snapshot.h"
 #include "base/failpoint.h"
-#include "node/repair/report_damage.h"
+#include "node/report_damage.h"
 
 namespace etcd::node {
 

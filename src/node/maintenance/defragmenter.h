@@ -13,9 +13,9 @@
 #include "bolt/compacted_copy.h"
 #include "bolt/db.h"
 #include "node/db_exchange.h"
+#include "node/integrity.h"
 #include "node/maintenance/copy_deadline.h"
 #include "node/maintenance/io_budget.h"
-#include "node/repair/integrity.h"
 
 namespace etcd::node {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/repair/report_damage.h"
+#include "node/report_damage.h"
 
 namespace etcd::node {
 

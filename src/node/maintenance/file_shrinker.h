@@ -16,10 +16,10 @@
 #include "base/result.h"
 #include "bolt/db.h"
 #include "node/disk_space/reserve.h"
+#include "node/integrity.h"
 #include "node/maintenance/copy_guard.h"
 #include "node/maintenance/io_budget.h"
 #include "node/maintenance/space_keeper.h"
-#include "node/repair/integrity.h"
 
 namespace etcd::node {
 

@@ -1,6 +1,6 @@
 #include "node/maintenance/free_page_search.h"
 
-#include "node/repair/report_damage.h"
+#include "node/report_damage.h"
 
 namespace etcd::node {
 

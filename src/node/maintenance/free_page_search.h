@@ -11,7 +11,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "bolt/db.h"
-#include "node/repair/integrity.h"
+#include "node/integrity.h"
 
 namespace etcd::node {
 

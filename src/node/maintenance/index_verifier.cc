@@ -7,7 +7,7 @@
 #include "base/plant.h"
 #include "mvcc/index_comparison.h"
 #include "node/maintenance/index_files.h"
-#include "node/repair/report_damage.h"
+#include "node/report_damage.h"
 
 namespace etcd::node {
 

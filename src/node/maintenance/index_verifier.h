@@ -18,7 +18,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "node/inboxes.h"
-#include "node/repair/integrity.h"
+#include "node/integrity.h"
 #include "node/worker.h"
 
 namespace etcd::node {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/go_text.h"
-#include "node/repair/report_damage.h"
+#include "node/report_damage.h"
 
 namespace etcd::node {
 

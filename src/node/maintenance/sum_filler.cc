@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "node/disk_space/reserve.h"
-#include "node/repair/report_damage.h"
+#include "node/report_damage.h"
 
 namespace etcd::node {
 

@@ -12,8 +12,8 @@
 #include "base/log.h"
 #include "base/result.h"
 #include "bolt/db.h"
+#include "node/integrity.h"
 #include "node/maintenance/io_budget.h"
-#include "node/repair/integrity.h"
 
 namespace etcd::node {
 

@@ -10,7 +10,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "node/repair/integrity.h"
+#include "node/integrity.h"
 
 namespace etcd::node {
 

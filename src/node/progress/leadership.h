@@ -15,6 +15,7 @@
 
 #include "base/log.h"
 #include "node/disk_space/disk_state.h"
+#include "node/integrity.h"
 #include "node/peers/survey.h"
 #include "node/progress/follower_progress.h"
 #include "node/progress/mtu_check.h"
@@ -23,7 +24,6 @@
 #include "node/progress/recent_leaders.h"
 #include "node/progress/slow_leader.h"
 #include "node/progress/succession.h"
-#include "node/repair/integrity.h"
 #include "node/transport.h"
 #include "raft/input.h"
 #include "raft/status.h"

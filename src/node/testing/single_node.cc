@@ -60,9 +60,10 @@ Result<std::unique_ptr<SingleNode>> SingleNode::open(base::CrashFs& disk, const 
   node.limits.max_request_bytes = options.max_request_bytes;
   node.memory->set_ceiling(base::MemoryKind::kTail, options.max_tail_bytes);
   node.background_io = options.background_io;
+  TRY_ASSIGN(Recovery recovery, recover(disk, node.start, single->logger_));
   TRY_ASSIGN(single->node_,
              LocalNode::open(
-                 disk, node, shared_by_all(single->wakeup_),
+                 disk, node, std::move(recovery), shared_by_all(single->wakeup_),
                  [raw = single.get()] { raw->ready_ = true; }, single->clock_, single->logger_));
   single->proposer_ = single->node_->make_proposer();
   return single;

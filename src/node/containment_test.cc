@@ -1,0 +1,102 @@
+#include "node/containment.h"
+
+#include <gtest/gtest.h>
+
+#include "base/rng.h"
+#include "mvcc/testing/store_rig.h"
+
+namespace etcd::node {
+namespace {
+
+using mvcc::testing::StoreRig;
+
+bool rig_contradicts(StoreRig& earlier, StoreRig& later) {
+  return contradicts(earlier.store().state(), later.store().state());
+}
+
+// Equal generators make equal writes. Each rig compacts at times of its own.
+void write_at_random(StoreRig& rig, base::Rng& writes, base::Rng& compactions, int count) {
+  for (int i = 0; i < count; ++i) {
+    const std::string key = "key" + std::to_string(writes.below(8));
+    writes.one_in(4) ? rig.erase(key) : rig.put(key, std::to_string(writes.next()));
+    if (!compactions.one_in(10)) continue;
+    (void)rig.store().compact(rig.store().revision());
+    rig.store().step_compaction(compactions.below(20));
+  }
+}
+
+TEST(Containment, FindsNoContradictionWithinOneHistory) {
+  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+    base::Rng chance(seed << 32);
+    const int shared = static_cast<int>(chance.below(30));
+    StoreRig earlier;
+    StoreRig later;
+    base::Rng writes(seed);
+    base::Rng same_writes(seed);
+    write_at_random(earlier, writes, chance, shared);
+    write_at_random(later, same_writes, chance, shared + static_cast<int>(chance.below(30)));
+    later.flush();
+    if (chance.one_in(2)) later.restart();
+    EXPECT_FALSE(rig_contradicts(earlier, later)) << seed;
+  }
+}
+
+class TwoHistories : public ::testing::Test {
+ protected:
+  TwoHistories() {
+    for (StoreRig* const rig : {&own_, &other_}) rig->put("shared", "value");
+    own_.put("key", "own");
+  }
+
+  StoreRig own_;
+  StoreRig other_;
+};
+
+TEST_F(TwoHistories, ContradictByALowerRevision) {
+  EXPECT_TRUE(rig_contradicts(own_, other_));
+}
+
+TEST_F(TwoHistories, ContradictByAValueThatWasOverwrittenSince) {
+  other_.put("key", "other");
+  other_.put("key", "own");
+  EXPECT_TRUE(rig_contradicts(own_, other_));
+}
+
+TEST_F(TwoHistories, ContradictByAMissingKey) {
+  other_.erase("shared");
+  EXPECT_TRUE(rig_contradicts(own_, other_));
+}
+
+TEST_F(TwoHistories, ContradictByAKeyThatHasOutlivedACompaction) {
+  other_.put("another", "value");
+  ASSERT_TRUE(other_.store().compact(other_.put("later", "value")));
+  EXPECT_TRUE(rig_contradicts(own_, other_));
+}
+
+Containment containment_with(const Result<PeerResponse>& response) {
+  Containment found = Containment::kUnknown;
+  ask_containment([&](const PeerRequest&, const auto& done) { done(response); }, "http://a",
+                  {.hash = 5,
+                   .compact_revision = Revision(2),
+                   .hash_revision = Revision(9),
+                   .current_revision = Revision(9)},
+                  [&](Containment answer) { found = answer; });
+  return found;
+}
+
+TEST(Containment, TrustsOnlyAHashWithTheSameCompactRevision) {
+  const auto answer = [](int status, const char* body) {
+    return containment_with(PeerResponse{.status = status, .body = body});
+  };
+  EXPECT_EQ(answer(200, R"({"hash":5,"compact_revision":2})"), Containment::kProven);
+  EXPECT_EQ(answer(200, R"({"hash":6,"compact_revision":2})"), Containment::kRefuted);
+  EXPECT_EQ(answer(200, R"({"hash":5,"compact_revision":3})"), Containment::kUnknown);
+  EXPECT_EQ(answer(200, R"({"hash":5,"compact_revision":-1})"), Containment::kRefuted);
+  EXPECT_EQ(answer(200, R"({"hash":5,"compact_revision":1})"), Containment::kUnknown);
+  EXPECT_EQ(answer(400, "mvcc: required revision is a future revision"), Containment::kRefuted);
+  EXPECT_EQ(answer(400, "mvcc: required revision has been compacted"), Containment::kUnknown);
+  EXPECT_EQ(containment_with(fail(Errc::kTimeout)), Containment::kUnknown);
+}
+
+}  // namespace
+}  // namespace etcd::node

@@ -1,0 +1,51 @@
+#include "node/integrity.h"
+
+#include <algorithm>
+#include <array>
+
+namespace etcd::node {
+
+namespace {
+
+constexpr std::array<std::string_view, 6> kConditionNames = {"sound",   "damaged",   "differs",
+                                                             "leaving", "repairing", "empty"};
+
+}  // namespace
+
+std::string_view name_of(Condition condition) {
+  return kConditionNames.at(static_cast<std::size_t>(condition));
+}
+
+std::optional<Condition> parse_condition(std::string_view name) {
+  const auto* const found = std::ranges::find(kConditionNames, name);
+  if (found == kConditionNames.end()) return std::nullopt;
+  return static_cast<Condition>(found - kConditionNames.begin());
+}
+
+void Integrity::report(const Fault& fault) {
+  {
+    const std::lock_guard lock(mutex_);
+    if (!fault_ || fault.kind > fault_->kind) fault_ = fault;
+  }
+  if (fault.kind == Fault::Kind::kDifferentState && may_fence_) is_fenced_ = true;
+  if (listener_) listener_(fault);
+}
+
+std::optional<Fault> Integrity::fault() const {
+  const std::lock_guard lock(mutex_);
+  return fault_;
+}
+
+Condition Integrity::condition() const {
+  if (leaves_for_repair_ || leaves_to_continue_alone_) return Condition::kLeaving;
+  const std::lock_guard lock(mutex_);
+  if (!fault_) return Condition::kSound;
+  return fault_->kind == Fault::Kind::kDifferentState ? Condition::kDiffers : Condition::kDamaged;
+}
+
+Status Integrity::check_may_replace_db() const {
+  if (!is_fenced()) return {};
+  return fail(Errc::kUnhealthy, "this member is fenced, and keeps its database");
+}
+
+}  // namespace etcd::node

@@ -1,0 +1,27 @@
+// NodeAccess: all that code above the node may use to watch the replica and to act on it. Any
+// thread may use it for as long as the node lives.
+#pragma once
+
+#include <functional>
+#include <mutex>
+
+#include "base/unique_function.h"
+#include "node/board.h"
+#include "node/contact.h"
+#include "node/node.h"
+#include "node/stoppable_jobs.h"
+#include "raft/status.h"
+
+namespace etcd::node {
+
+struct NodeAccess {
+  Node& node;
+  const Board& board;
+  const Contact& contact;
+  StoppableJobs& jobs;    // They run on the node's worker, and end when the node stops.
+  std::mutex& wal_mutex;  // The disk stage holds it while it writes.
+  // Calls back, on the replica's thread, with a copy of raft's state.
+  std::function<void(base::UniqueFunction<void(const raft::RaftStatus&)>)> look_at_raft;
+};
+
+}  // namespace etcd::node

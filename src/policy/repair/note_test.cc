@@ -1,0 +1,83 @@
+#include "policy/repair/note.h"
+
+#include <gtest/gtest.h>
+
+#include "base/testing/crash_fs.h"
+#include "base/whole_file.h"
+
+namespace etcd::policy {
+namespace {
+
+constexpr std::int64_t kNoonS = 1'800'000'000;
+
+RepairNote note_of_lost_log() {
+  RepairNote note;
+  note.cluster = ClusterId(0xc1);
+  note.member = MemberId(0xa1);
+  note.begin(RepairKind::kNewMember, {node::Fault::Kind::kDamagedLog, "start", "a\n\"b\"", true},
+             kNoonS);
+  return note;
+}
+
+TEST(RepairNote, ReadsTheSampleOfVersion1) {
+  const auto bytes = base::read_whole_file(*base::posix_file_system(), "repair/testdata/note-1");
+  const auto note = decode_note(bytes.value());
+  ASSERT_TRUE(note);
+  EXPECT_TRUE(note->is_retired(MemberId(0xa1)));
+  EXPECT_EQ(note->pending->fault.detail, "a\n\"b\"");
+  EXPECT_EQ(encode_note(*note), encode_note(note_of_lost_log()));
+}
+
+TEST(RepairNote, KeepsTheSourceThePeersAndThePromotion) {
+  RepairNote note = note_of_lost_log();
+  note.pending->source = "WAL";
+  note.pending->peers = {"http://a", "http://b"};
+  note.promotes = true;
+  const auto read = decode_note(encode_note(note));
+  ASSERT_TRUE(read);
+  EXPECT_EQ(read->pending->source, "WAL");
+  EXPECT_EQ(read->pending->peers, note.pending->peers);
+  EXPECT_TRUE(read->promotes);
+}
+
+TEST(RepairNote, RejectsEveryFlippedBitAndEveryPrefix) {
+  const std::string bytes = encode_note(note_of_lost_log());
+  for (std::size_t bit = 0; bit < 8 * bytes.size(); ++bit) {
+    std::string damaged = bytes;
+    damaged[bit / 8] = static_cast<char>(damaged[bit / 8] ^ (1 << bit % 8));
+    EXPECT_FALSE(decode_note(damaged)) << bit;
+    EXPECT_FALSE(decode_note(bytes.substr(0, bit / 8))) << bit;
+  }
+}
+
+TEST(RepairNote, AllowsThreeRepairsInADayAndAnyNumberOfJoins) {
+  RepairNote note;
+  for (const std::string_view finder : {kFoundEmpty, kFoundRemoved, node::kFoundOutdated,
+                                        node::kFoundOutdated, node::kFoundOutdated}) {
+    EXPECT_FALSE(note.has_too_many_repairs(kNoonS));
+    note.begin(RepairKind::kNewDb, {.finder = std::string(finder), .detail = ""}, kNoonS);
+    note.finish(kNoonS);
+  }
+  EXPECT_TRUE(note.has_too_many_repairs(kNoonS - 3600));
+  EXPECT_TRUE(note.has_too_many_repairs(kNoonS + 86'399));
+  EXPECT_FALSE(note.has_too_many_repairs(kNoonS + 86'400));
+}
+
+TEST(RepairNote, SurvivesAPowerLossAsTheOldOrTheNewOne) {
+  for (std::uint64_t operations = 1;; ++operations) {
+    base::CrashFs disk;
+    ASSERT_TRUE(write_note(disk, "/data", note_of_lost_log()));
+    RepairNote next = note_of_lost_log();
+    next.finish(kNoonS);
+    disk.lose_power_at(disk.operations() + operations);
+    const bool is_written = write_note(disk, "/data", next).has_value();
+    disk.crash(base::lose_all());
+    const RepairNote found = read_note(disk, "/data").value();
+    EXPECT_TRUE(found.is_retired(MemberId(0xa1)));
+    EXPECT_EQ(found.pending.has_value(), !is_written);
+    if (is_written) break;
+  }
+}
+
+}  // namespace
+}  // namespace etcd::policy
