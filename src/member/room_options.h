@@ -10,7 +10,7 @@
 #include "base/metrics.h"
 #include "base/result.h"
 #include "member/settings.h"
-#include "node/local_node.h"
+#include "node/node_options.h"
 #include "rpc/options.h"
 
 namespace etcd::member {

@@ -10,7 +10,7 @@
 #include "base/file.h"
 #include "base/volume.h"
 #include "datadir/paths.h"
-#include "node/local_node.h"
+#include "node/node_options.h"
 
 namespace etcd::member {
 

@@ -1,31 +1,22 @@
 #include "node/local_node.h"
 
 #include <algorithm>
-#include <limits>
 #include <numeric>
 #include <utility>
 
-#include "apply/digest.h"
 #include "apply/request.h"
 #include "base/plant.h"
 #include "base/rng.h"
 #include "base/running_clock.h"
-#include "base/whole_file.h"
-#include "bolt/snapshot_reader.h"
+#include "node/db_snapshot_stream.h"
 #include "node/first_wait_lines.h"
 #include "node/report_damage.h"
-#include "raft/membership.h"
+#include "node/retention_storage.h"
 
 namespace etcd::node {
 
 namespace {
 
-// A leader steps down when one write takes so many election timeouts.
-constexpr std::uint32_t kStalledElections = 5;
-// A follower whose disk stalls keeps getting entries, and serving, for so many messages. With the
-// empty messages between them they fit into the 4,096 that a transport queues for one member.
-constexpr std::uint32_t kMaxInflightMessages = 2048;
-constexpr std::uint64_t kMaxUncommittedBytes = std::uint64_t{512} << 20;
 // Reads wait for a leader until there has been none for so many election timeouts, and for one
 // more.
 constexpr std::int64_t kElectionsWithoutLeader = 3;
@@ -34,7 +25,6 @@ constexpr std::int64_t kTimeoutsOfAnElection = 2;
 // A leader that has not run for so many ticks may have been replaced. As in etcd.
 constexpr std::int64_t kTicksOfPause = 3;
 constexpr std::chrono::milliseconds kWalSpaceRetry(200);
-constexpr std::uint64_t kMaxNotesBytes = std::uint64_t{64} << 10;
 
 // For a cluster of one, which has no other members.
 class NoTransport : public Transport {
@@ -44,43 +34,6 @@ class NoTransport : public Transport {
   void members_changed(std::shared_ptr<const cluster::View>) override {}
 };
 
-class DbSnapshotStream : public SnapshotStream {
- public:
-  DbSnapshotStream(bolt::ReadTx db, std::string version, Integrity& integrity)
-      : reader_(std::move(db)), version_(std::move(version)), integrity_(integrity) {}
-
-  std::uint64_t total_bytes() const override { return reader_.total_bytes(); }
-  Result<std::string> read(std::size_t limit) override {
-    const auto bytes = reader_.next(limit);
-    if (bytes) return std::string(*bytes);
-    report_damage(integrity_, "snapshot", bytes.error());
-    return fail(bytes.error());
-  }
-  const std::string& storage_version() const override { return version_; }
-
- private:
-  bolt::SnapshotReader reader_;
-  std::string version_;
-  Integrity& integrity_;
-};
-
-// etcd's rule: nine tenths of the leader's entries.
-Status learner_readiness(const raft::RaftStatus& status, MemberId learner, base::Logger& logger) {
-  constexpr double kReady = 0.9;
-  if (status.role != raft::Role::kLeader) return fail(Errc::kNotLeader);
-  const auto found = std::ranges::find(status.progress, learner, &raft::ProgressStatus::id);
-  const auto leader = std::ranges::find(status.progress, status.id, &raft::ProgressStatus::id);
-  if (found == status.progress.end() || leader == status.progress.end()) {
-    return fail(Errc::kMemberNotFound);
-  }
-  const double has =
-      static_cast<double>(found->match.value) / static_cast<double>(leader->match.value);
-  if (has >= kReady) return {};
-  logger.error("rejecting promote learner: learner is not ready",
-               {{"learner-ready-percent", has}, {"ready-percent-threshold", kReady}});
-  return fail(Errc::kLearnerNotReady);
-}
-
 // According to the log, or else to the configuration that the cluster begins with.
 bool has_one_member(apply::StateMachine& machine, const StartOptions& start) {
   const std::size_t known = machine.cluster_view()->members.size();
@@ -88,67 +41,7 @@ bool has_one_member(apply::StateMachine& machine, const StartOptions& start) {
   return !start.join && start.initial_cluster.size() == 1;
 }
 
-// At least 5: the configuration is checked.
-std::uint32_t election_ticks(const NodeOptions& options) {
-  return static_cast<std::uint32_t>(options.election_ns / options.heartbeat_ns);
-}
-
-// Fills in the options that come from the member's files.
-NodeOptions complete(NodeOptions options, const Recovery& recovery) {
-  constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
-  if (!options.start.uses_index_files) options.index.least_db_bytes = kNever;
-  options.start.on_fault = [](const Fault&) {};  // The caller's is valid only during open().
-  options.purge.wal_folder = recovery.wal_folder;
-  options.purge.snap_folder = options.disk.snap_folder = recovery.snap_folder;
-  options.disk.spare_log = options.purge.spare_log();
-  options.disk.snapshot_index = recovery.snapshot_index;
-  options.disk.db_index = recovery.db_index;
-  options.disk.member = options.apply.member = recovery.member_id;
-  options.apply.snapshot_index = recovery.snapshot_index;
-  const std::vector<raft::Entry>& log = recovery.raft.entries;
-  options.apply.found_in_log = log.empty() ? LogIndex(0) : log.back().index;
-  for (const raft::Entry& entry : log) {
-    if (entry.index > recovery.raft.applied) break;
-    options.apply.checkpoints.found_bytes += entry.data.size();
-  }
-  return options;
-}
-
 }  // namespace
-
-// A start reads all entries since the last snapshot into memory.
-void use_budget(NodeOptions& options, std::shared_ptr<base::MemoryBudget> budget) {
-  const auto log_bytes =
-      static_cast<std::uint64_t>(budget->nominal_limit(base::MemoryKind::kRaftLog));
-  options.max_apply_ahead_bytes = std::min(options.max_apply_ahead_bytes, log_bytes / 2);
-  std::uint64_t& snapshot_bytes = options.apply.checkpoints.snapshot_bytes;
-  snapshot_bytes = std::min(snapshot_bytes, 2 * log_bytes);
-  options.memory = std::move(budget);
-}
-
-raft::Config raft_config(const NodeOptions& options, MemberId member) {
-  raft::Config config;
-  config.id = member;
-  config.election_tick = election_ticks(options);
-  config.pre_vote = options.pre_vote;
-  config.max_message_bytes = options.max_message_bytes;
-  const auto log_bytes =
-      static_cast<std::uint64_t>(options.memory->nominal_limit(base::MemoryKind::kRaftLog));
-  config.max_inflight_bytes =
-      std::max(std::min(kHeldForOneMember / 2, log_bytes / 4), options.max_message_bytes);
-  config.max_inflight_messages = kMaxInflightMessages;
-  config.max_apply_ahead_bytes = options.max_apply_ahead_bytes;
-  // A leader that can't write steps down, so that another member is elected: its heartbeats would
-  // prevent that.
-  config.disk_stall_ticks = kStalledElections * config.election_tick;
-  config.names_successor = true;
-  config.counts_the_asker = true;
-  config.paces_probes = true;
-  // A proposal that has timed out does not count as a request, though it is in the log. It counts
-  // here: a lone member must not fill its memory while its disk hangs.
-  config.max_uncommitted_bytes = std::min(2 * log_bytes, kMaxUncommittedBytes);
-  return config;
-}
 
 Result<std::unique_ptr<LocalNode>> LocalNode::open(base::FileSystem& files,
                                                    const NodeOptions& options, Recovery recovery,
@@ -301,31 +194,12 @@ Replica::Outlets LocalNode::replica_outlets() {
           .waiters = waiters_,
           .others_answering = [this] { return contact_.others(*cluster()); },
           .paused_ns = [this] { return base::paused_ns(clock_); },
-          .survey = std::bind_front(&LocalNode::survey_progress, this),
+          .survey = std::bind_front(&MemberReports::survey_progress, &reports_),
           .propose_nothing = [this] { propose_nothing(); },
           .on_mtu_handover =
               [this] {
                 options_.metrics.mtu_handover_time_s.set(seconds_between(0, clock_.wall_ns()));
               }};
-}
-
-// Go's members refuse the large request, but only once they have it.
-void LocalNode::survey_progress(const Leadership::Questions& questions) {
-  std::vector<cluster::Member> members = cluster()->members;
-  std::erase_if(members, [&](const cluster::Member& member) {
-    return !options_.ask_peer || std::ranges::count(questions.of_progress, member.id) == 0;
-  });
-  const PeerRequest request{
-      .urls = {},
-      .method = questions.are_large ? "POST" : "GET",
-      .target = std::string(kProgressPath),
-      .body = std::string(questions.are_large ? MtuCheck::kLargeBytes : 0, ' '),
-      .timeout =
-          std::chrono::nanoseconds(options_.election_ns) * (questions.are_large ? 3 : 2) / 2};
-  const auto done = [this](std::vector<MemberReport> reports) {
-    inboxes_.replica.push(Surveyed{std::move(reports)});
-  };
-  survey(options_.ask_peer, cluster_id_, members, done, request);
 }
 
 FlushStage::Options LocalNode::flush_options(const Recovery& recovery) const {
@@ -352,7 +226,8 @@ ApplyStage::Options LocalNode::apply_options() {
       .election_ns = options_.election_ns,
       .retry_ns = options_.limits.timeout_ns,
       .auto_compaction = options_.auto_compaction,
-      .retention_notes = retention_storage(),
+      .retention_notes = open_retention_storage(files_, options_, {cluster_id_, member_id_},
+                                                machine_->store().revision(), worker_),
       .quota = {options_.start.machine.quota_bytes, options_.start.machine.manual_space_alarm},
       .downgrade_check_ns = options_.downgrade_check_ns,
       .version_limit = options_.version_limit};
@@ -366,24 +241,6 @@ ApplyStage::Options LocalNode::apply_options() {
   return options;
 }
 
-// Notes that are lost only delay a compaction, so errors are ignored. A run without a retention
-// removes them, since it does not keep them up to date.
-AutoCompaction::Storage LocalNode::retention_storage() {
-  const std::string path = base::join_path(options_.disk.snap_folder, apply::kRetentionNotesName);
-  if (std::holds_alternative<std::monostate>(options_.auto_compaction)) {
-    if (files_.exists(path)) (void)files_.remove(path);
-    return {};
-  }
-  const RetentionOwner owner{.cluster = cluster_id_, .member = member_id_};
-  const std::string found = base::read_whole_file(files_, path, kMaxNotesBytes).value_or("");
-  return {.found = decode_retention_notes(found, owner, machine_->store().revision()),
-          .save = [this, path, owner](const RetentionNotes& notes) {
-            run_in_background([this, path, text = encode_retention_notes(owner, notes)] {
-              (void)write_retention_notes(files_, path, text);
-            });
-          }};
-}
-
 SpaceMeter::Dependencies LocalNode::meter_dependencies() {
   return {.files = files_,
           .wal = disk_.wal(),
@@ -395,21 +252,10 @@ SpaceMeter::Dependencies LocalNode::meter_dependencies() {
           .logger = logger_};
 }
 
-void LocalNode::ask_for_progress(const std::vector<cluster::Member>& members,
-                                 std::chrono::nanoseconds timeout, SurveyDone done) {
-  if (options_.ask_peer) {
-    return survey(options_.ask_peer, cluster_id_, members, std::move(done),
-                  {.urls = {}, .target = std::string(kProgressPath), .timeout = timeout});
-  }
-  std::vector<MemberReport> unanswered;
-  unanswered.reserve(members.size());
-  for (const cluster::Member& member : members) unanswered.push_back({.member = member});
-  done(std::move(unanswered));
-}
-
 DiskAlarm::Dependencies LocalNode::disk_alarm_dependencies(Wakeup& wakeup) {
   const auto ask = [this](const std::vector<cluster::Member>& members, SurveyDone done) {
-    ask_for_progress(members, std::chrono::nanoseconds(options_.election_ns), std::move(done));
+    reports_.ask_for_progress(members, std::chrono::nanoseconds(options_.election_ns),
+                              std::move(done));
   };
   return {.board = board_,
           .wakeup = wakeup,
@@ -578,26 +424,6 @@ void LocalNode::read_db(base::UniqueFunction<void(const bolt::ReadTx& db)> done)
   inboxes_.apply.push(WantDb{std::move(done)});
 }
 
-void LocalNode::state(base::UniqueFunction<void(MemberState)> done) {
-  auto look = [this, done = std::move(done)](const raft::RaftStatus& raft) mutable {
-    MemberState state = replica_.describe(raft);
-    state.cluster = cluster_id_;
-    state.can_repair = board_.integrity.may_fence();
-    state.has_sound_log = true;
-    state.revision = view()->revision();
-    state.digest_version = apply::kDigestVersion;
-    state.digests = board_.digests.list();
-    const auto members = cluster();
-    for (const cluster::Member& other : members->members) {
-      if (other.id != member_id_ && contact_.is_known() &&
-          contact_.with(other.id, clock_.monotonic_ns()))
-        state.connected.push_back(other.id);
-    }
-    done(std::move(state));
-  };
-  inboxes_.replica.push(LookAtRaft{std::move(look)});
-}
-
 Status LocalNode::send_db(MemberId to) {
   if (to == member_id_ || cluster()->find(to) == nullptr) return fail(Errc::kMemberNotFound);
   if (board_.integrity.condition() != Condition::kSound) return fail(Errc::kUnhealthy);
@@ -617,60 +443,9 @@ void LocalNode::wait_compaction(base::UniqueFunction<void(Status)> done) {
   inboxes_.apply.push(WantCompacted{std::move(done)});
 }
 
-// The timeout is short, because a member that stops waits for this.
-void LocalNode::rank_successors(base::UniqueFunction<void(std::vector<MemberId>)> done) {
-  std::vector<cluster::Member> voters = cluster()->members;
-  std::erase_if(voters, [&](const cluster::Member& one) {
-    return one.is_learner || one.id == member_id_ ||
-           (contact_.is_known() && !contact_.with(one.id, clock_.monotonic_ns()));
-  });
-  const auto shared = std::make_shared<decltype(done)>(std::move(done));
-  const auto rank = [this, shared](std::vector<MemberReport> reports) {
-    inboxes_.replica.push(
-        LookAtRaft{[this, shared, reports = std::move(reports)](const raft::RaftStatus& raft) {
-          (*shared)(replica_.successors(raft, reports));
-        }});
-  };
-  ask_for_progress(voters, std::chrono::nanoseconds(options_.election_ns) / 2, rank);
-}
-
 void LocalNode::move_leader(MemberId transferee, std::int64_t deadline_ns,
                             base::UniqueFunction<void(Status)> done) {
   inboxes_.replica.push(TransferLeader{transferee, deadline_ns, std::move(done)});
-}
-
-// The change is a proposal like others: a waiter under its id gets the outcome.
-void LocalNode::change_membership(raft::ConfChange change, std::int64_t deadline_ns,
-                                  base::UniqueFunction<void(Status)> done) {
-  const std::int64_t asked_ns = clock_.monotonic_ns();
-  const std::int64_t own_limit_ns = asked_ns + options_.limits.timeout_ns;
-  const std::int64_t limit_ns =
-      deadline_ns == 0 ? own_limit_ns : std::min(deadline_ns, own_limit_ns);
-  change.id = ids_.next();
-  auto answer = [this, type = change.type, id = change.node_id,
-                 done = std::move(done)](Result<base::Rope> applied) mutable {
-    if (applied) log_membership_changed(type, id);
-    done(applied ? Status() : Status(fail(applied.error())));
-  };
-  std::vector<Waiters::Waiter> waiter;
-  waiter.push_back(
-      {.id = change.id, .deadline_ns = limit_ns, .done = std::move(answer), .asked_ns = asked_ns});
-  waiters_.add(waiter);
-  inboxes_.replica.push(ProposedChange{std::move(change), limit_ns});
-}
-
-void LocalNode::log_membership_changed(raft::ConfChangeType type, MemberId id) {
-  logger_.info("applied a configuration change through raft",
-               {{"local-member-id", cluster::to_hex(member_id_)},
-                {"raft-conf-change", raft::conf_change_type_name(type)},
-                {"raft-conf-change-node-id", cluster::to_hex(id)}});
-}
-
-void LocalNode::check_learner(MemberId learner, base::UniqueFunction<void(Status)> done) {
-  inboxes_.replica.push(
-      LookAtRaft{[this, learner, done = std::move(done)](const raft::RaftStatus& status) mutable {
-        done(learner_readiness(status, learner, logger_));
-      }});
 }
 
 }  // namespace etcd::node

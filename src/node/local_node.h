@@ -29,9 +29,12 @@
 #include "node/maintenance/index_verifier.h"
 #include "node/maintenance/purger.h"
 #include "node/maintenance/scrub.h"
+#include "node/member_reports.h"
+#include "node/membership_changes.h"
 #include "node/metrics.h"
 #include "node/node.h"
 #include "node/node_access.h"
+#include "node/node_options.h"
 #include "node/peers/ask_peer.h"
 #include "node/peers/member_state.h"
 #include "node/proposer.h"
@@ -42,50 +45,6 @@
 #include "node/worker.h"
 
 namespace etcd::node {
-
-struct NodeOptions {
-  StartOptions start;
-  std::string name;
-  std::vector<std::string> advertise_client_urls;
-  std::int64_t heartbeat_ns = 100'000'000;
-  std::int64_t election_ns = 1'000'000'000;
-  bool pre_vote = true;
-  std::int64_t leader_priority = 0;
-  // Entries in one message to another member; a single larger entry is sent all the same.
-  std::uint64_t max_message_bytes = 1 << 20;
-  // The member applies so many bytes of committed entries before its own WAL has them.
-  std::uint64_t max_apply_ahead_bytes = std::uint64_t{64} << 20;
-  AutoCompactionMode auto_compaction;
-  ProposalLimits limits;
-  std::shared_ptr<base::MemoryBudget> memory = std::make_shared<base::MemoryBudget>();
-  ApplyStage::Options apply;
-  DiskStage::Options disk;
-  IoController::Options background_io;
-  Purger::Options purge;
-  Scrub::Options scrub;
-  SpaceKeeper::Options space;
-  SpaceMeter::Options volumes;
-  Hashes::Options hashes;
-  IndexKeeper::Options index;
-  // To the other members; must outlive the node. None: there are no others.
-  Transport* transport = nullptr;
-  // Asks every member in `view` but this one for its version; `done` may be called on any thread.
-  // None: no member is asked.
-  std::function<void(std::shared_ptr<const ClusterView> view, VersionsTold done)> ask_versions = {};
-  // Says since when another member has answered, see Contact; any thread. None: that is not known.
-  Contact::ActiveSince active_since_ns = {};
-  // Reaches the other members' pages. If it is empty, no member is asked.
-  AskPeer ask_peer = {};
-  bool shorten_first_wait = false;                  // --initial-election-tick-advance
-  std::int64_t downgrade_check_ns = 5'000'000'000;  // --downgrade-check-time
-  cluster::VersionLimit version_limit = cluster::VersionLimit::kAuto;
-  Metrics metrics = {};
-};
-
-// Sets `options.memory`, and lowers the fixed limits that a small budget cannot afford.
-void use_budget(NodeOptions& options, std::shared_ptr<base::MemoryBudget> budget);
-// How the node's raft behaves.
-raft::Config raft_config(const NodeOptions& options, MemberId member);
 
 class LocalNode : public Node {
  public:
@@ -171,12 +130,18 @@ class LocalNode : public Node {
     hashes_.list_compactions(std::move(done));
   }
   void wait_compaction(base::UniqueFunction<void(Status)> done) override;
-  void rank_successors(base::UniqueFunction<void(std::vector<MemberId>)> done) override;
+  void rank_successors(base::UniqueFunction<void(std::vector<MemberId>)> done) override {
+    reports_.rank_successors(std::move(done));
+  }
   void move_leader(MemberId transferee, std::int64_t deadline_ns,
                    base::UniqueFunction<void(Status)> done) override;
   void change_membership(raft::ConfChange change, std::int64_t deadline_ns,
-                         base::UniqueFunction<void(Status)> done) override;
-  void check_learner(MemberId learner, base::UniqueFunction<void(Status)> done) override;
+                         base::UniqueFunction<void(Status)> done) override {
+    membership_.propose(std::move(change), deadline_ns, std::move(done));
+  }
+  void check_learner(MemberId learner, base::UniqueFunction<void(Status)> done) override {
+    membership_.check_learner(learner, std::move(done));
+  }
   void run_in_background(base::UniqueFunction<void()> job) override {
     worker_.inbox().push(std::move(job));
   }
@@ -185,7 +150,9 @@ class LocalNode : public Node {
   void read_db(base::UniqueFunction<void(const bolt::ReadTx& db)> done);
 
   // Calls back, on the replica's thread, with what the state page shows.
-  void state(base::UniqueFunction<void(MemberState)> done);
+  void state(base::UniqueFunction<void(MemberState)> done) {
+    reports_.describe_self(std::move(done));
+  }
 
   // Sends the db to a member that repairs itself. Errors: kMemberNotFound; kUnhealthy unless this
   // member is sound.
@@ -202,19 +169,14 @@ class LocalNode : public Node {
             base::Logger& logger);
   Replica::Options replica_options();
   Replica::Outlets replica_outlets();
-  void survey_progress(const Leadership::Questions& questions);
-  void ask_for_progress(const std::vector<cluster::Member>& members,
-                        std::chrono::nanoseconds timeout, SurveyDone done);
   FlushStage::Options flush_options(const Recovery& recovery) const;
   ApplyStage::Options apply_options();
-  AutoCompaction::Storage retention_storage();
   SpaceMeter::Dependencies meter_dependencies();
   DiskAlarm::Dependencies disk_alarm_dependencies(Wakeup& wakeup);
   void propose_alarm(const apply::AlarmRequest& request);
   void propose_nothing();
   Scrub::Dependencies scrub_dependencies();
   apply::LoadState state_loader();
-  void log_membership_changed(raft::ConfChangeType type, MemberId id);
 
   NodeOptions options_;
   base::FileSystem& files_;
@@ -240,7 +202,12 @@ class LocalNode : public Node {
   ReceivedSnapshots snapshots_{
       {options_.disk.snap_folder, options_.start.db, options_.metrics.received_db},
       {files_, *machine_, board_, inboxes_.flush, reserve_, clock_, logger_}};
+  MembershipChanges membership_{
+      {member_id_, options_.limits.timeout_ns, ids_, waiters_, inboxes_.replica, clock_, logger_}};
   Replica replica_;
+  MemberReports reports_{{cluster_id_, member_id_, std::chrono::nanoseconds(options_.election_ns),
+                          options_.ask_peer, contact_, board_, machine_->views(), replica_,
+                          inboxes_.replica, clock_}};
   DiskAlarm disk_alarm_;
   DiskStage disk_;
   SpaceMeter meter_;

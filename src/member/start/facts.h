@@ -9,7 +9,7 @@
 
 #include "cluster/bootstrap.h"
 #include "datadir/contents.h"
-#include "node/local_node.h"
+#include "node/node_options.h"
 #include "node/peers/probe.h"
 #include "policy/options.h"
 #include "policy/repair/note.h"
