@@ -8,6 +8,7 @@
 
 #include "apply/db_meta.h"
 #include "base/check.h"
+#include "base/data_files.h"
 #include "base/file_number.h"
 #include "base/plant.h"
 
@@ -15,8 +16,8 @@ namespace etcd::apply {
 
 namespace {
 
-constexpr std::string_view kReceivedSuffix = ".snap.db";
-constexpr std::string_view kIndexPrefix = "tmp.index.";
+constexpr std::string_view kReceivedSuffix = data_files::kReceivedDbSuffix;
+constexpr std::string_view kIndexPrefix = data_files::kIndexPrefix;
 constexpr const char* kNoReceivedDb = "failed to find database snapshot file (snap: snapshot file doesn't exist)";
 
 // The index that a db is at; 0 if there is no db. The file must not be open elsewhere.
@@ -68,7 +69,7 @@ std::string list_ids(const std::vector<MemberId>& ids) {
 }  // namespace
 
 std::string db_path(const std::string& snap_folder) {
-  return base::join_path(snap_folder, "db");
+  return base::join_path(snap_folder, data_files::kDb);
 }
 
 std::string received_db_path(const std::string& snap_folder, LogIndex index) {
@@ -76,16 +77,18 @@ std::string received_db_path(const std::string& snap_folder, LogIndex index) {
 }
 
 std::string unfinished_reception_path(const std::string& snap_folder, std::uint64_t number) {
-  return base::join_path(snap_folder, "tmp.snapshot." + std::to_string(number));
+  return base::join_path(snap_folder, data_files::kReceptionPrefix + std::to_string(number));
 }
 
 std::string unfinished_copy_path(const std::string& snap_folder) {
-  return db_path(snap_folder) + ".tmp.defragment";
+  return db_path(snap_folder) + data_files::kDefragmentSuffix;
 }
 
 bool is_unfinished(std::string_view name) {
-  if (name == kReserveName || name == kRetentionNotesName) return false;
-  return (name.starts_with("tmp") || name.starts_with("db.tmp")) && !index_file_id(name);
+  if (name == data_files::kReserve || name == data_files::kRetentionNotes) return false;
+  return (name.starts_with(data_files::kTemporaryPrefix) ||
+          name.starts_with(data_files::kTemporaryDbPrefix)) &&
+         !index_file_id(name);
 }
 
 std::string index_file_path(const std::string& snap_folder, mvcc::IndexFileId id) {

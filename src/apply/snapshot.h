@@ -40,10 +40,6 @@ std::string unfinished_reception_path(const std::string& snap_folder, std::uint6
 std::string unfinished_copy_path(const std::string& snap_folder);
 // Whether the file of this name is one of them, or one that a Go member did not finish.
 bool is_unfinished(std::string_view name);
-// These files stay at a start. Go's etcd and earlier releases take them for unfinished files, and
-// remove them: so they waste no space there, and no notes outlive a run that has not kept them.
-inline constexpr std::string_view kReserveName = "tmp.reserve";
-inline constexpr std::string_view kRetentionNotesName = "tmp.retention";
 // "<folder>/tmp.index.<id as 16 hex digits>": an index file, see mvcc/index_file.h. Go's etcd
 // and earlier releases take it for an unfinished file and remove it: they can't use it.
 std::string index_file_path(const std::string& snap_folder, mvcc::IndexFileId id);

@@ -25,9 +25,6 @@
 
 namespace etcd::archive {
 
-// The file lies in the folder `member`.
-inline constexpr std::string_view kKnownWritersFile = "archive.json";
-
 struct KnownWriter {
   WriterId id = 0;
   LogIndex index = {};  // Its chains are the cluster's own at least up to this index.

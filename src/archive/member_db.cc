@@ -12,6 +12,7 @@
 #include "archive/rebuild.h"
 #include "archive/state_search.h"
 #include "archive/target.h"
+#include "base/data_files.h"
 #include "base/whole_file.h"
 
 namespace etcd::archive {
@@ -106,7 +107,8 @@ class MemberRebuild {
 }  // namespace
 
 WriterList load_writer_list(base::FileSystem& files, const std::string& member_folder) {
-  const auto json = base::read_whole_file(files, base::join_path(member_folder, kKnownWritersFile));
+  const auto json =
+      base::read_whole_file(files, base::join_path(member_folder, data_files::kArchiveWriters));
   return read_writer_list(json.value_or("")).value_or(WriterList());
 }
 

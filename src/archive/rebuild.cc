@@ -12,6 +12,7 @@
 #include "archive/time_stamp.h"
 #include "archive/zstd.h"
 #include "base/big_endian.h"
+#include "base/data_files.h"
 #include "base/sha256.h"
 #include "bolt/all_sums.h"
 #include "bolt/check.h"
@@ -182,7 +183,7 @@ Status Rebuild::shrink(bolt::Db& db) {
   if (db.size_bytes() < base_bytes_ + std::max(base_bytes_ / 10, kMinPrunedBytes)) return {};
   TRY(prune_history(db));
   if (db.size_bytes() < db.in_use_bytes() + db.in_use_bytes() / 4) return {};
-  const std::string copy = db_path_ + ".tmp.pruned";
+  const std::string copy = db_path_ + data_files::kPrunedSuffix;
   Status done = bolt::copy_compacted(wanted_.files, copy, db.begin_read());
   if (done) done = wanted_.files.rename(copy, db_path_);
   if (!done) (void)wanted_.files.remove(copy);

@@ -4,6 +4,7 @@
 #include <bit>
 #include <optional>
 
+#include "base/data_files.h"
 #include "base/failpoint.h"
 #include "bolt/page.h"
 
@@ -23,7 +24,7 @@ Status create_file(base::FileSystem& fs, const std::string& path, std::uint32_t 
     TRY_ASSIGN(empty, fs.open(path, base::OpenMode::kReadWrite));
     TRY(empty->try_lock());
   }
-  const std::string temporary = path + ".tmp.new";
+  const std::string temporary = path + data_files::kNewFileSuffix;
   TRY_ASSIGN(const auto file, fs.open(temporary, base::OpenMode::kCreate));
   TRY(file->try_lock());
   if (!empty && fs.exists(path)) return fail(Errc::kLocked, "db " + path + ": another process is making it");

@@ -2,21 +2,19 @@
 
 #include <algorithm>
 
+#include "base/data_files.h"
 #include "base/disk_of.h"
 #include "base/go_text.h"
 #include "base/new_folders.h"
 #include "base/url.h"
 #include "base/whole_number.h"
+#include "datadir/contents.h"
 #include "datadir/moves.h"
 #include "wal/wal.h"
 
 namespace etcd::datadir {
 
 namespace {
-
-constexpr std::string_view kKeptDirectory = "damaged";
-constexpr std::string_view kDamageReport = "damage.txt";
-constexpr std::string_view kKeptByLossyRepair = "before-repair";
 
 // Turns the zeros at the end of the file into a hole. Most of the last WAL segment is such zeros.
 Status free_trailing_zeros(base::FileSystem& files, const std::string& path) {
@@ -40,22 +38,23 @@ Status free_trailing_zeros(base::FileSystem& files, const std::string& path) {
 std::string KeptFiles::set_for(const std::string& directory, std::int64_t set) const {
   const bool is_apart = (directory == paths_.wal && paths_.has_wal_dir) ||
                         !shares_disk(files_, directory, paths_.member);
-  return base::join_path(base::join_path(is_apart ? directory : paths_.member, kKeptDirectory),
-                         std::to_string(set));
+  return base::join_path(
+      base::join_path(is_apart ? directory : paths_.member, data_files::kKeptSets),
+      std::to_string(set));
 }
 
 // If the set has a db already, the present one is from an earlier attempt of this very repair.
 Status KeptFiles::replace_db(std::int64_t set, const std::optional<std::string>& damage) {
   TRY(remove_damaged_dbs(set));
   const std::string kept = set_for(paths_.snap, set);
-  if (!files_.exists(paths_.db) || files_.exists(base::join_path(kept, "db"))) {
+  if (!files_.exists(paths_.db) || files_.exists(base::join_path(kept, data_files::kDb))) {
     TRY(files_.rename(paths_.new_db(), paths_.db));
     return files_.sync_directory(paths_.snap);
   }
   if (damage) {
     TRY(base::make_durable_folder(files_, kept));
-    TRY_ASSIGN(const auto report,
-               files_.open(base::join_path(kept, kDamageReport), base::OpenMode::kCreateTruncate));
+    TRY_ASSIGN(const auto report, files_.open(base::join_path(kept, data_files::kDamageReport),
+                                              base::OpenMode::kCreateTruncate));
     TRY(report->pwrite(0, *damage + "\n"));
   }
   return put_in_place(files_, paths_.new_db(), paths_.db, kept);
@@ -64,14 +63,14 @@ Status KeptFiles::replace_db(std::int64_t set, const std::optional<std::string>&
 // The WAL goes last: as long as a part of it is there, the directory says which id it had.
 Status KeptFiles::set_aside(std::int64_t set) {
   TRY(remove_damaged_dbs(set));
-  const std::string kept = base::join_path(set_for(paths_.snap, set), "snap");
+  const std::string kept = base::join_path(set_for(paths_.snap, set), data_files::kSnap);
   if (files_.exists(paths_.db) && files_.file_size(paths_.db).value_or(1) > 0) {
     TRY_ASSIGN(const auto empty, files_.open(paths_.new_db(), base::OpenMode::kCreateTruncate));
     TRY(empty->sync());
     TRY(put_in_place(files_, paths_.new_db(), paths_.db, kept));
   }
   TRY(set_aside_files(files_, paths_.snap, kept));
-  const std::string kept_wal = base::join_path(set_for(paths_.wal, set), "wal");
+  const std::string kept_wal = base::join_path(set_for(paths_.wal, set), data_files::kWal);
   TRY(set_aside_files(files_, paths_.wal, kept_wal));
   for (const std::string& name : list_or_none(files_, kept_wal))
     (void)free_trailing_zeros(files_, base::join_path(kept_wal, name));
@@ -85,11 +84,12 @@ Status KeptFiles::check_space_for_new_member(const FreeBytes& free_bytes) const 
   const std::uint64_t db = size_of(paths_.db);
   const std::uint64_t segment = wal::Options().segment_bytes;
   const std::uint64_t prepared =
-      std::min(segment, size_of(base::join_path(paths_.wal, "next.tmp")));
+      std::min(segment, size_of(base::join_path(paths_.wal, data_files::kNextSegment)));
   const std::uint64_t for_wal = segment - prepared + std::min(db, segment);
   std::uint64_t for_db = db / 8 * 9;
   for (const Set& set : sets()) {
-    if (set.is_damaged) for_db -= std::min(for_db, size_of(base::join_path(set.path, "db")));
+    if (set.is_damaged)
+      for_db -= std::min(for_db, size_of(base::join_path(set.path, data_files::kDb)));
   }
   const auto check = [&](const std::string& directory, std::uint64_t needed) -> Status {
     if (free_bytes(directory) >= needed) return {};
@@ -109,11 +109,12 @@ Status KeptFiles::check_space_for_new_member(const FreeBytes& free_bytes) const 
 std::vector<KeptFiles::Set> KeptFiles::sets() const {
   std::vector<Set> found;
   for (const std::string& directory : {paths_.snap, paths_.member, paths_.wal}) {
-    const std::string parent = base::join_path(directory, kKeptDirectory);
+    const std::string parent = base::join_path(directory, data_files::kKeptSets);
     for (const std::string& name : list_or_none(files_, parent)) {
       const std::string path = base::join_path(parent, name);
       if (const auto time_s = base::whole_number<std::int64_t>(name))
-        found.push_back({*time_s, path, files_.exists(base::join_path(path, kDamageReport))});
+        found.push_back(
+            {*time_s, path, files_.exists(base::join_path(path, data_files::kDamageReport))});
     }
   }
   return found;
@@ -130,9 +131,9 @@ Result<bool> KeptFiles::remove_damaged_dbs(std::int64_t before_s) {
   bool has_removed = false;
   for (const Set& set : sets()) {
     if (!set.is_damaged || set.time_s >= before_s) continue;
-    if (const std::string db = base::join_path(set.path, "db"); files_.exists(db))
+    if (const std::string db = base::join_path(set.path, data_files::kDb); files_.exists(db))
       TRY(files_.remove(db));
-    TRY(files_.remove(base::join_path(set.path, kDamageReport)));
+    TRY(files_.remove(base::join_path(set.path, data_files::kDamageReport)));
     TRY_ASSIGN(const std::vector<std::string> others, files_.list(set.path));
     if (others.empty()) TRY(files_.remove_all(set.path));
     has_removed = true;
@@ -146,7 +147,8 @@ std::vector<std::string> KeptFiles::kept_for_good() const {
     if (!set.is_damaged) paths.push_back(set.path);
   }
   for (const std::string& name : list_or_none(files_, paths_.data)) {
-    if (name.starts_with(kKeptByLossyRepair)) paths.push_back(base::join_path(paths_.data, name));
+    if (name.starts_with(data_files::kReplacedPrefix + std::string(kRepairLabel)))
+      paths.push_back(base::join_path(paths_.data, name));
   }
   return paths;
 }
@@ -160,8 +162,8 @@ std::vector<std::string> KeptFiles::all_old_dbs() const {
   }
   std::vector<std::string> dbs;
   for (const std::string& directory : directories) {
-    for (const std::string& db : {base::join_path(directory, "db"),
-                                  base::join_path(directory, "snap/db"), Paths(directory).db}) {
+    for (const std::string& db : {base::join_path(directory, data_files::kDb),
+                                  db_of_member(directory), Paths(directory).db}) {
       if (db != paths_.db && files_.exists(db)) dbs.push_back(db);
     }
   }

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "apply/snapshot.h"
+#include "base/data_files.h"
 #include "base/file_number.h"
 #include "base/new_folders.h"
 #include "base/url.h"
@@ -16,16 +17,21 @@ namespace {
 // Segments, snapshots and received dbs begin with a number of 16 hex digits.
 bool is_own_name(std::string_view name) {
   constexpr std::size_t kDigits = 16;
+  using namespace data_files;
   constexpr std::array<std::string_view, 7> kNames = {
-      kRepairNote, kSurvivors, kRecoveryOrder, kArchiveWriters, "recovery.db", "0.tmp", "1.tmp"};
-  constexpr std::array<std::string_view, 6> kEndings = {".wal",  ".wal.broken",  ".snap.db",
-                                                        ".snap", ".snap.broken", ".snap.tmp"};
+      kRepairNote, kSurvivors,           kRecoveryOrder,      kArchiveWriters,
+      kRecoveryDb, kNextSegmentsOfGo[0], kNextSegmentsOfGo[1]};
+  const std::string segment = kSegmentSuffix;
+  const std::string snapshot = kSnapshotSuffix;
+  const std::array<std::string, 6> endings = {
+      segment,  segment + kBrokenSuffix,  kReceivedDbSuffix,
+      snapshot, snapshot + kBrokenSuffix, snapshot + kUnfinishedSuffix};
   if (std::ranges::count(kNames, name) > 0 || apply::index_file_id(name)) return true;
   const std::string_view numbers = name.substr(0, name.find('.'));
   const auto is_number = [](std::string_view text) {
     return text.size() == kDigits && base::parse_file_number(text);
   };
-  return std::ranges::count(kEndings, name.substr(numbers.size())) > 0 &&
+  return std::ranges::count(endings, name.substr(numbers.size())) > 0 &&
          std::ranges::all_of(base::split(numbers, '-'), is_number);
 }
 
@@ -72,8 +78,8 @@ std::vector<std::string> list_or_none(base::FileSystem& files, const std::string
 // Device numbers would not show a bind mount. Linux compares the mounts before it looks for the
 // file, so the answer is right on a full disk, too.
 bool shares_disk(base::FileSystem& files, const std::string& directory, const std::string& other) {
-  const std::string here = base::join_path(directory, ".touch");
-  const std::string there = base::join_path(other, ".touch");
+  const std::string here = base::join_path(directory, data_files::kProbe);
+  const std::string there = base::join_path(other, data_files::kProbe);
   (void)files.open(here, base::OpenMode::kCreateNew);
   const Status moved = files.rename(here, there);
   (void)remove_if_present(files, moved ? there : here);
@@ -105,7 +111,7 @@ Status put_in_place(base::FileSystem& files, const std::string& built, const std
   if (!linked) {
     TRY(keep(files, place, kept));
     TRY(files.sync_directory(kept));
-    const std::string beside = place + ".tmp.new";
+    const std::string beside = place + data_files::kNewFileSuffix;
     const bool is_beside = base::parent_path(built) == base::parent_path(place);
     TRY(remove_if_present(files, beside));
     if (!is_beside) TRY(link_or_move(files, built, beside));

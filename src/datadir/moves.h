@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/data_files.h"
 #include "base/file.h"
 #include "base/result.h"
 
@@ -20,7 +21,8 @@ using SetOwner = std::function<Status(const std::string& path)>;
 
 struct WriteOptions {
   SetOwner set_owner = {};
-  std::string_view temporary_suffix = ".tmp";  // Two processes that write a file need one each.
+  std::string_view temporary_suffix =
+      data_files::kUnfinishedSuffix;  // Two processes that write a file need one each.
   bool is_durable = true;
 };
 

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "apply/db_meta.h"
+#include "base/data_files.h"
 #include "bolt/read_file.h"
 #include "datadir/staging.h"
 #include "wal/log_contents.h"
@@ -16,13 +17,13 @@ std::string built_member(const Paths& paths) {
 }
 
 std::string built_wal(const Paths& paths) {
-  if (!paths.has_wal_dir) return built_member(paths) + "/wal";
-  return paths.wal.substr(0, paths.wal.find_last_not_of('/') + 1) + ".restoring";
+  if (!paths.has_wal_dir) return base::join_path(built_member(paths), data_files::kWal);
+  return paths.wal.substr(0, paths.wal.find_last_not_of('/') + 1) + data_files::kRestoredWalSuffix;
 }
 
 // A restore ends its db and its WAL in term 1.
 bool has_new_db(base::FileSystem& files, const std::string& member) {
-  const auto db = bolt::read_file(files, member + "/snap/db");
+  const auto db = bolt::read_file(files, db_of_member(member));
   const auto meta = db ? apply::read_db_meta(*db) : fail(db.error());
   return meta && meta->term == Term(1);
 }

@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "base/data_files.h"
 #include "base/new_folders.h"
 #include "base/url.h"
 #include "base/whole_file.h"
@@ -17,7 +18,7 @@ namespace etcd::datadir {
 
 namespace {
 
-constexpr std::string_view kAside = "before-";
+constexpr std::string_view kAside = data_files::kReplacedPrefix;
 constexpr std::string_view kKeeping = "keeping";
 constexpr std::string_view kInstalling = "installing";
 
@@ -66,10 +67,12 @@ void Staging::lay_out(IsApart is_apart) {
   };
   auto& [member, snap, wal] = areas_;
   place(member, base::join_path(paths_.data, kBuilt), base::join_path(paths_.data, aside), false);
-  place(snap, member.built + "/snap", member.aside + "/snap", true);
+  place(snap, base::join_path(member.built, data_files::kSnap),
+        base::join_path(member.aside, data_files::kSnap), true);
   if (normal_form(wal.place) == normal_form(Paths(paths_.data).wal))
-    return place(wal, member.built + "/wal", member.aside + "/wal", true);
-  place(wal, wal.place + ".restoring", wal.place + "." + aside, false);
+    return place(wal, base::join_path(member.built, data_files::kWal),
+                 base::join_path(member.aside, data_files::kWal), true);
+  place(wal, wal.place + data_files::kRestoredWalSuffix, wal.place + "." + aside, false);
 }
 
 void Staging::find_layout() {
@@ -98,7 +101,7 @@ Paths Staging::paths_in(std::string Area::*directory) const {
   Paths paths(paths_.data, areas_[2].*directory);
   paths.member = areas_[0].*directory;
   paths.snap = areas_[1].*directory;
-  paths.db = base::join_path(paths.snap, "db");
+  paths.db = base::join_path(paths.snap, data_files::kDb);
   return paths;
 }
 

@@ -15,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/data_files.h"
 #include "base/file.h"
 #include "base/result.h"
 #include "datadir/moves.h"
@@ -30,7 +31,7 @@ struct Kept {
 
 class Staging {
  public:
-  static constexpr std::string_view kBuilt = "member.tmp";
+  static constexpr std::string_view kBuilt = data_files::kRestoredMember;
 
   // `files` must outlive it. The label gets a number if it is taken.
   Staging(base::FileSystem& files, const Paths& paths, std::string label, SetOwner set_owner = {});

@@ -8,6 +8,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/data_files.h"
 #include "base/disk_of.h"
 #include "base/volume.h"
 #include "member/startup.h"
@@ -97,7 +98,7 @@ void ArchiveSide::check_sharing(std::int64_t now_ns) {
 
 // A list that has outlived the member's WAL describes other data.
 void ArchiveSide::load_writers() {
-  const std::string name(archive::kKnownWritersFile);
+  const std::string name(data_files::kArchiveWriters);
   if (!wal::exists(files_, paths_of(config_).wal))
     (void)files_.remove(paths_of(config_).archive_writers());
   const auto json = member_folder_.get(name);
@@ -119,7 +120,7 @@ void ArchiveSide::add_writers_of_recovery() {
 
 Status ArchiveSide::save_writers(const archive::WriterList& list) {
   Status saved =
-      member_folder_.put(std::string(archive::kKnownWritersFile), archive::to_json(list) + "\n");
+      member_folder_.put(std::string(data_files::kArchiveWriters), archive::to_json(list) + "\n");
   // Everybody may read the list, so that the service's user still can after a start as root. The
   // list has no secrets.
   using std::filesystem::perms;
@@ -202,7 +203,8 @@ std::unique_ptr<archive::Keeper> ArchiveSide::make_keeper() {
                                             .bases = config_.archive.keep_bases,
                                             .needs_check = config_.archive.check}};
   // The next start removes what a check leaves there.
-  if (config_.archive.check) options.check_path = base::join_path(snap_folder, "db.tmp.archive");
+  if (config_.archive.check)
+    options.check_path = paths_of(config_).db + data_files::kArchiveCheckSuffix;
   return std::make_unique<archive::Keeper>(
       *work_store_, files_, *writer_, std::move(options),
       archive::Keeper::Dependencies{

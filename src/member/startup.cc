@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "base/check.h"
+#include "base/data_files.h"
 #include "base/go_text.h"
 #include "cluster/version.h"
 #include "config/build_info.h"
@@ -158,7 +159,7 @@ void warn_of_open_folder(const std::string& folder, base::Logger& logger) {
 // A folder that takes no new files would end the member hours later: with its next snapshot, or
 // with the next segment of its log. A full disk is no reason to refuse the start.
 Status check_takes_files(const std::string& folder, base::FileSystem& files) {
-  const std::string probe = base::join_path(folder, ".touch");  // as etcd calls it
+  const std::string probe = base::join_path(folder, data_files::kProbe);
   const auto made = files.open(probe, base::OpenMode::kCreate);
   if (made.has_value()) (void)files.remove(probe);
   if (made.has_value() || made.error().code != Errc::kIo) return {};
@@ -189,9 +190,9 @@ Status inspect_data_dir(const Config& config, base::FileSystem& files, base::Log
   bool member = false;
   bool proxy = false;
   for (const std::string& name : names.has_value() ? *names : Texts()) {
-    member = member || name == "member";
-    proxy = proxy || name == "proxy";
-    if (name != "member" && name != "proxy") {
+    member = member || name == data_files::kMember;
+    proxy = proxy || name == data_files::kV2Proxy;
+    if (name != data_files::kMember && name != data_files::kV2Proxy) {
       logger.warn("found invalid file under data directory", {{"filename", name}, {"data-dir", folder}});
     }
   }

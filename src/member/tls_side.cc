@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "base/data_files.h"
 #include "rpc/socket_address.h"
 #include "tls/ca_expiry.h"
 #include "tls/cipher_suites.h"
@@ -75,7 +76,8 @@ class Opener {
       logger_.warn("ignoring " + whose + " auto TLS since certs given");
       return settings;
     }
-    const std::string folder = base::join_path(base::join_path(config_.member.data_dir, "fixtures"), whose);
+    const std::string folder = base::join_path(
+        base::join_path(config_.member.data_dir, data_files::kAutoCertificates), whose);
     TRY_ASSIGN(const tls::SelfSigned pair, tls::self_signed(folder, hosts, config_.security.self_signed_cert_validity_years,
                                                             files_, clock_, logger_));
     settings.cert_file = settings.client_cert_file = pair.cert_file;

@@ -6,7 +6,6 @@
 #include <string>
 #include <utility>
 
-#include "apply/snapshot.h"
 #include "base/disk_of.h"
 
 namespace etcd::member {
@@ -37,7 +36,7 @@ void Volumes::configure(node::NodeOptions& options) {
 // The reserve's length says nothing where fallocate() is missing, or reserves nothing as on ZFS.
 std::optional<base::VolumeSpace> Volumes::measure_with_reserve() {
   std::optional<base::VolumeSpace> space = data_.measure();
-  const std::string path = base::join_path(paths_.snap, std::string(apply::kReserveName));
+  const std::string path = paths_.reserve();
   if (struct stat reserve{}; space && ::stat(path.c_str(), &reserve) == 0)
     space->free_bytes += reserve.st_blocks * S_BLKSIZE;
   return space;

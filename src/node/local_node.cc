@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "apply/request.h"
+#include "base/data_files.h"
 #include "base/plant.h"
 #include "base/rng.h"
 #include "base/running_clock.h"
@@ -73,7 +74,7 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
       contact_(member_id_, options_.active_since_ns),
       no_transport_(options_.transport == nullptr ? std::make_unique<NoTransport>() : nullptr),
       transport_(options_.transport == nullptr ? *no_transport_ : *options_.transport),
-      reserve_(files, base::join_path(recovery.snap_folder, apply::kReserveName)),
+      reserve_(files, base::join_path(recovery.snap_folder, data_files::kReserve)),
       replica_(std::move(raft), replica_options(), replica_outlets(), board_, logger),
       disk_alarm_({.member = member_id_,
                    .election_timeout = std::chrono::nanoseconds(options_.election_ns),

@@ -498,7 +498,7 @@ Result<Recovery> recover_with_reserve(base::FileSystem& files, const StartOption
     recovered = attempt();
     return recovered ? Status() : fail(recovered.error());
   };
-  const std::string reserve = base::join_path(options.paths().snap, apply::kReserveName);
+  const std::string reserve = options.paths().reserve();
   if (const Status first = recover_once(); lacks_space(first))
     (void)Reserve(files, reserve).retry(first, recover_once);
   if (recovered) {

@@ -3,6 +3,7 @@
 #include <string>
 #include <variant>
 
+#include "base/data_files.h"
 #include "base/whole_file.h"
 
 namespace etcd::node {
@@ -13,7 +14,7 @@ AutoCompaction::Storage open_retention_storage(base::FileSystem& files, const No
                                                const RetentionOwner& owner, Revision present,
                                                Worker& worker) {
   constexpr std::uint64_t kMaxNotesBytes = std::uint64_t{64} << 10;
-  const std::string path = base::join_path(options.disk.snap_folder, apply::kRetentionNotesName);
+  const std::string path = base::join_path(options.disk.snap_folder, data_files::kRetentionNotes);
   if (std::holds_alternative<std::monostate>(options.auto_compaction)) {
     if (files.exists(path)) (void)files.remove(path);
     return {};

@@ -7,6 +7,7 @@
 
 #include "archive/known_writers.h"
 #include "archive/succession.h"
+#include "base/data_files.h"
 #include "base/go_text.h"
 #include "base/new_folders.h"
 #include "bolt/compacted_copy.h"
@@ -148,7 +149,9 @@ Status Restore::lock_old_files() {
   file_locks_.clear();
   std::vector<std::string> paths = {paths_.db};
   std::vector<std::string> segments = datadir::list_or_none(files_, paths_.wal);
-  std::erase_if(segments, [](const std::string& name) { return !name.ends_with(".wal"); });
+  std::erase_if(segments, [](const std::string& name) {
+    return !name.ends_with(data_files::kSegmentSuffix);
+  });
   if (!segments.empty()) paths.push_back(base::join_path(paths_.wal, segments.back()));
   for (const std::string& path : paths) {
     auto file = files_.open(path, base::OpenMode::kReadWrite);
@@ -197,7 +200,7 @@ Status Restore::mark_as_successor(const datadir::Paths& built,
 }
 
 Status Restore::renew_sums(const std::string& db) const {
-  const std::string copy = db + ".tmp.rescue";
+  const std::string copy = db + data_files::kRescueSuffix;
   TRY_ASSIGN(const bolt::ReadTx damaged, bolt::read_file(files_, db, options_.on_mismatch));
   TRY(bolt::copy_compacted(files_, copy, damaged));
   TRY(files_.rename(copy, db));
@@ -225,7 +228,8 @@ Status Restore::install() {
 // Neither directory has had data before, so the same command can be run again.
 void Restore::undo_install() const {
   for (const std::string& path :
-       {paths_.wal, paths_.member, paths_.restore_marker() + ".tmp", paths_.restore_marker()}) {
+       {paths_.wal, paths_.member, paths_.restore_marker() + data_files::kUnfinishedSuffix,
+        paths_.restore_marker()}) {
     if (files_.exists(path) && !files_.remove_all(path)) return;
   }
 }

@@ -10,6 +10,7 @@
 #include "archive/follower.h"
 #include "archive/succession.h"
 #include "archive/time_stamp.h"
+#include "base/data_files.h"
 #include "base/typed_time.h"
 #include "base/url.h"
 #include "restore/archive_restore.h"
@@ -168,7 +169,7 @@ class ArchiveRestoreRun {
     }
     TRY(check_is_not_of_a_drill(restored));
     if (host_.has_given_members()) return host_.choose_members(restored, false);
-    const auto last = last_state(restored, db + ".tmp.members");
+    const auto last = last_state(restored, db + data_files::kLastMembersSuffix);
     if (last) return host_.choose_members(*last, true);
     const bool is_damaged = archive::is_unreadable(last.error());
     return is_damaged ? host_.choose_members(restored, false) : fail(last.error());

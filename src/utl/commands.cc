@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "apply/snapshot.h"
+#include "base/data_files.h"
 #include "bolt/read_file.h"
 #include "cli/completion.h"
 #include "cli/output.h"
@@ -101,9 +102,9 @@ Result<cluster::Bootstrap> new_cluster(const Settings::Restore& flags, const Wor
 
 // A member commits its database up to ten seconds after its WAL.
 void warn_of_a_members_database(const std::string& file, const World& world) {
-  constexpr std::string_view kEnd = "snap/db";
-  if (!file.ends_with(kEnd)) return;
-  const std::string wal = file.substr(0, file.size() - kEnd.size()) + "wal";
+  const std::string end = base::join_path(data_files::kSnap, data_files::kDb);
+  if (!file.ends_with(end)) return;
+  const std::string wal = file.substr(0, file.size() - end.size()) + data_files::kWal;
   if (!world.files.exists(wal)) return;
   world.log.warn(
       "this database may lack the last ten seconds of writes before a crash; `etcdutl recover` "

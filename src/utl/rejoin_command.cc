@@ -6,6 +6,7 @@
 
 #include "apply/snapshot.h"
 #include "base/clock.h"
+#include "base/data_files.h"
 #include "base/volume.h"
 #include "bolt/read_file.h"
 #include "cli/output.h"
@@ -91,7 +92,7 @@ Status rejoin(const datadir::Paths& paths, RejoinFlags& flags, const World& worl
   cli::print_line(
       "The member will join the others under a new id, and get their data. Writes that only it "
       "has will be missing from the cluster. Its files will be kept in " +
-      cli::printable(base::join_path(paths.member, "damaged")) + ".");
+      cli::printable(base::join_path(paths.member, data_files::kKeptSets)) + ".");
   if (!flags.yes) {
     cli::print_line("Nothing was changed. With --yes, this member gives up its data.");
     return {};

@@ -3,13 +3,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/data_files.h"
 #include "base/file_number.h"
 
 namespace etcd::wal {
 
 namespace {
 
-constexpr std::string_view kSuffix = ".wal";
+constexpr std::string_view kSuffix = data_files::kSegmentSuffix;
 constexpr std::size_t kDigits = 16;
 
 }  // namespace

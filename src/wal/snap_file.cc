@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/crc32c.h"
+#include "base/data_files.h"
 #include "base/file_number.h"
 #include "base/whole_file.h"
 #include "base/wire.h"
@@ -13,7 +14,7 @@ namespace etcd::wal {
 
 namespace {
 
-constexpr std::string_view kSnapSuffix = ".snap";
+constexpr std::string_view kSnapSuffix = data_files::kSnapshotSuffix;
 
 std::string name_of(const raft::SnapshotMetadata& metadata) {
   return base::file_number(metadata.term.value) + "-" + base::file_number(metadata.index.value) +
@@ -39,7 +40,7 @@ std::string encode_snap_file(const raft::Snapshot& snapshot) {
 
 Status write_snap_file(base::FileSystem& files, const std::string& folder, const raft::SnapshotMetadata& metadata, std::string_view content) {
   const std::string path = base::join_path(folder, name_of(metadata));
-  const std::string temporary = path + ".tmp";
+  const std::string temporary = path + data_files::kUnfinishedSuffix;
   {
     TRY_ASSIGN(const auto file, files.open(temporary, base::OpenMode::kCreateTruncate));
     TRY(file->pwrite(0, content));

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "base/crc32c.h"
+#include "base/data_files.h"
 #include "base/plant.h"
 
 namespace etcd::wal {
@@ -215,7 +216,7 @@ Result<bool> has_stopped_within_sector(base::File& file, std::uint64_t offset,
 
 Status remove_torn_tail(base::FileSystem& files, base::File& file, const Tail& tail) {
   // On a full disk the member has to start without the copy: only then does it remove old files.
-  const Status copied = copy_file(files, file, tail.used, file.path() + ".broken");
+  const Status copied = copy_file(files, file, tail.used, file.path() + data_files::kBrokenSuffix);
   if (!copied && copied.error().code != Errc::kNoSpace) return copied;
   TRY(file.truncate(tail.end));
   return file.sync();

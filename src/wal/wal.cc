@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/data_files.h"
 #include "base/failpoint.h"
 #include "base/new_folders.h"
 #include "base/plant.h"
@@ -23,9 +24,6 @@ namespace {
 using base::FileSystem;
 using base::OpenMode;
 
-constexpr const char* kNextNamesOfGo[] = {"0.tmp", "1.tmp"};
-// Not one of those: Go's etcd would take the file as it is.
-constexpr const char* kNextName = "next.tmp";
 constexpr std::size_t kRewriteBytes = 256 * 1024;
 // The page cache may keep one write as one folio, and each later sync looks through all of that.
 constexpr std::size_t kZerosInOneWrite = 32 * 1024;
@@ -96,7 +94,7 @@ Result<std::unique_ptr<Wal>> Wal::create(FileSystem& files, const std::string& f
   const std::string path = without_slash(folder);
   if (exists(files, path)) return fail(Errc::kExists, "wal: there is a log in " + path);
   // etcd prepares a whole folder under this name, and may have been stopped meanwhile.
-  const std::string left_by_etcd = path + ".tmp";
+  const std::string left_by_etcd = path + data_files::kUnfinishedSuffix;
   if (files.exists(left_by_etcd)) TRY(files.remove_all(left_by_etcd));
   TRY(base::make_durable_folder(files, path));
   // The folder may be there since an earlier attempt that ended before its name was synced.
@@ -110,7 +108,7 @@ Result<std::unique_ptr<Wal>> Wal::create(FileSystem& files, const std::string& f
 
 // The folder itself stays: it may be a disk of its own, which can be neither removed nor renamed.
 Status Wal::write_first_segment(const std::string& folder, const Beginning& beginning) {
-  const std::string temporary = base::join_path(folder, kNextName);
+  const std::string temporary = base::join_path(folder, data_files::kNextSegment);
   TRY_ASSIGN(const auto file, files_.open(temporary, OpenMode::kCreateTruncate));
   TRY(file->allocate(options_.segment_bytes));
   append_head();
@@ -153,7 +151,7 @@ Status Wal::resume(const LogEnd& end) {
   TRY(settle_tail(end));
   offset_ = end.tail.end;
   frames_ = FrameWriter(end.crc);
-  TRY(remove_if_there(files_, base::join_path(folder_, kNextName)));
+  TRY(remove_if_there(files_, base::join_path(folder_, data_files::kNextSegment)));
   if (end.marker) {
     marker_key_ = end.marker->key;
     return {};
@@ -254,7 +252,7 @@ Status Wal::limit_segments(std::uint64_t bytes) {
     prepare_failed_ = false;
     allocated_ = 0;
     next_.reset();
-    TRY(remove_if_there(files_, base::join_path(folder_, kNextName)));
+    TRY(remove_if_there(files_, base::join_path(folder_, data_files::kNextSegment)));
     if (segment_bytes_ == options_.segment_bytes)
       return allocate_if_possible(tail(), segment_bytes_);
     TRY_ASSIGN(const std::uint64_t size, tail().size());
@@ -320,7 +318,7 @@ void Wal::fill_ahead() {
 Status Wal::prepare_next_segment() {
   if (next_) return {};
   prepare_failed_ = true;  // unless it comes to the end
-  const std::string path = base::join_path(folder_, kNextName);
+  const std::string path = base::join_path(folder_, data_files::kNextSegment);
   TRY_ASSIGN(auto file, files_.open(path, OpenMode::kCreateTruncate));
   if (Status allocated = file->allocate(segment_bytes_); !allocated) {
     file.reset();
@@ -334,8 +332,8 @@ Status Wal::prepare_next_segment() {
 
 // The first block is written, so that the head finds space in any case.
 Status Wal::open_next() {
-  TRY_ASSIGN(auto file,
-             files_.open(base::join_path(folder_, kNextName), OpenMode::kCreateTruncate));
+  TRY_ASSIGN(auto file, files_.open(base::join_path(folder_, data_files::kNextSegment),
+                                    OpenMode::kCreateTruncate));
   TRY(allocate_if_possible(*file, segment_bytes_));
   TRY_ASSIGN(const std::uint64_t size, file->size());
   if (size == 0) TRY(file->pwrite(0, std::string(kFileBlockBytes, '\0')));
@@ -377,7 +375,7 @@ Status Wal::continue_in_next(IfFull if_full) {
     offset_ = old_end;
     synced_ = true;
     next_.reset();
-    return remove_if_there(files_, base::join_path(folder_, kNextName));
+    return remove_if_there(files_, base::join_path(folder_, data_files::kNextSegment));
   }
   TRY(named);
   if (!PLANTED(wal_segment_has_no_durable_name)) TRY(files_.sync_directory(folder_));
@@ -404,14 +402,14 @@ void Wal::release_to(LogIndex index) {
 }
 
 bool has_segments_prepared_by_go(FileSystem& files, const std::string& folder) {
-  return std::ranges::any_of(kNextNamesOfGo, [&](const char* name) {
+  return std::ranges::any_of(data_files::kNextSegmentsOfGo, [&](const char* name) {
     return files.exists(base::join_path(folder, name));
   });
 }
 
 Status remove_segments_prepared_by_go(FileSystem& files, const std::string& folder) {
   if (!has_segments_prepared_by_go(files, folder)) return {};
-  for (const char* name : kNextNamesOfGo) {
+  for (const char* name : data_files::kNextSegmentsOfGo) {
     TRY(remove_if_there(files, base::join_path(folder, name)));
   }
   return files.sync_directory(folder);

@@ -4,7 +4,7 @@
 #include <array>
 #include <utility>
 
-#include "apply/snapshot.h"
+#include "base/data_files.h"
 #include "base/json_reader.h"
 #include "base/json_writer.h"
 #include "base/plant.h"
@@ -239,8 +239,7 @@ Status RecoveryFiles::write_survivors(const Survivors& survivors) const {
 Status RecoveryFiles::use_reserve_for(const std::function<Status()>& write) const {
   Status written = write();
   if (!node::lacks_space(written)) return written;
-  return node::Reserve(files_, base::join_path(paths_.snap, apply::kReserveName))
-      .retry(written, write);
+  return node::Reserve(files_, paths_.reserve()).retry(written, write);
 }
 
 Result<RecoveryOrder> RecoveryFiles::read_order() const {
@@ -254,8 +253,9 @@ Status RecoveryFiles::write_order(
     const RecoveryOrder& order, const std::function<Status(const std::string&)>& set_owner) const {
   const bool is_new = order.step == RecoveryOrder::Step::kGiven;
   return use_reserve_for([&] {
-    return datadir::write_atomically(files_, order_path(), recovery_order_json(order) + "\n",
-                                     {set_owner, is_new ? ".new" : ".tmp"});
+    return datadir::write_atomically(
+        files_, order_path(), recovery_order_json(order) + "\n",
+        {set_owner, is_new ? data_files::kSecondWriterSuffix : data_files::kUnfinishedSuffix});
   });
 }
 
