@@ -1,7 +1,7 @@
 // Scenes with damaged records: in a db that a leader sends, and in one under its index file.
 #include "apply/snapshot.h"
 #include "mvcc/testing/damaged_records.h"
-#include "node/maintenance/index_files.h"
+#include "node/index_files.h"
 #include "sim/world.h"
 
 namespace etcd::sim {

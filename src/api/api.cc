@@ -3,13 +3,13 @@
 #include <optional>
 #include <utility>
 
-#include "api/auth/auth_service.h"
 #include "api/auth/callers.h"
 #include "api/auth/key_reloader.h"
 #include "api/auth/methods.h"
 #include "api/auth/passwords.h"
 #include "api/auth/signature_checks.h"
 #include "api/auth/tokens.h"
+#include "api/auth_service.h"
 #include "api/cluster_service.h"
 #include "api/concurrency/election_service.h"
 #include "api/concurrency/lock_service.h"

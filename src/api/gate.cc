@@ -2,9 +2,9 @@
 
 #include <utility>
 
+#include "api/client_kind.h"
 #include "api/errors.h"
 #include "api/fence.h"
-#include "api/redirect/client_kind.h"
 #include "base/wire.h"
 
 namespace etcd::api {

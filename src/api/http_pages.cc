@@ -9,7 +9,7 @@
 #include "api/http_encoding.h"
 #include "api/http_path.h"
 #include "api/messages.h"
-#include "api/requests/page.h"
+#include "api/requests_page.h"
 #include "api/space_page.h"
 #include "base/go_text.h"
 #include "cluster/version.h"

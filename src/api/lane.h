@@ -12,14 +12,14 @@
 #include <unordered_map>
 #include <vector>
 
-#include "api/auth/caller.h"
 #include "api/busy_keys.h"
+#include "api/caller.h"
+#include "api/client_kind.h"
 #include "api/client_slots.h"
 #include "api/cold_reads.h"
 #include "api/leader_leases.h"
 #include "api/loop_hub.h"
 #include "api/read_turns.h"
-#include "api/redirect/client_kind.h"
 #include "api/write_queues.h"
 #include "apply/response.h"
 #include "auth/view_cell.h"

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "api/debug_page.h"
-#include "api/requests/page.h"
+#include "api/requests_page.h"
 #include "base/wire.h"
 #include "rpc/pages.h"
 

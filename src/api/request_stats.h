@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "api/requests/phases.h"
+#include "api/phases.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/log.h"

@@ -3,8 +3,8 @@
 #include <utility>
 #include <vector>
 
+#include "api/client_kind.h"
 #include "api/errors.h"
-#include "api/redirect/client_kind.h"
 #include "rpc/service.h"
 
 namespace etcd::api {

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/redirect/client_kind.h"
+#include "api/client_kind.h"
 #include "api/watches_page.h"
 
 namespace etcd::api {

@@ -2,7 +2,7 @@
 file(GLOB threaded RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS threaded/*.cc)
 list(FILTER threaded EXCLUDE REGEX "_test\\.cc$")
 etcd_module(client DEPS base tls rpc TEST_DEPS etcd_rpc_testing protobuf
-            JOIN_APART call_state.cc election.cc mutex.cc prefix_cache.cc session.cc shared_client.cc stream.cc txn.cc ${threaded})
+            JOIN_APART stream.cc txn.cc ${threaded})
 
 # fields_test.cc compares the client's messages with this description of the protocol.
 find_package(Protobuf REQUIRED)

@@ -14,10 +14,10 @@
 #include "base/memory_budget.h"
 #include "cluster/cluster.h"
 #include "node/digest_history.h"
-#include "node/disk_space/disk_state.h"
+#include "node/disk_state.h"
 #include "node/integrity.h"
-#include "node/progress/outage.h"
-#include "node/progress/stall.h"
+#include "node/outage.h"
+#include "node/stall.h"
 
 namespace etcd::node {
 

@@ -27,8 +27,8 @@
 #include "cluster/cluster.h"
 #include "mvcc/read_view.h"
 #include "node/integrity.h"
-#include "node/progress/outage.h"
-#include "node/progress/stall.h"
+#include "node/outage.h"
+#include "node/stall.h"
 #include "node/view_signals.h"
 #include "raft/types.h"
 

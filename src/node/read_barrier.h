@@ -20,7 +20,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "base/unique_function.h"
-#include "node/progress/outage.h"
+#include "node/outage.h"
 
 namespace etcd::node {
 

@@ -23,8 +23,8 @@
 #include "bolt/db.h"
 #include "cluster/bootstrap.h"
 #include "datadir/contents.h"
+#include "node/index_files.h"
 #include "node/integrity.h"
-#include "node/maintenance/index_files.h"
 #include "raft/config.h"
 #include "wal/wal.h"
 

@@ -10,7 +10,7 @@
 #include "cli/keep_owner.h"
 #include "datadir/paths.h"
 #include "node/db_exchange.h"
-#include "node/maintenance/index_files.h"
+#include "node/index_files.h"
 #include "utl/db_lock.h"
 
 namespace etcd::utl {

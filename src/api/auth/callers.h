@@ -11,9 +11,9 @@
 #include <span>
 #include <string_view>
 
-#include "api/auth/caller.h"
 #include "api/auth/signature_checks.h"
 #include "api/auth/tokens.h"
+#include "api/caller.h"
 #include "api/context.h"
 #include "auth/identity.h"
 #include "base/result.h"

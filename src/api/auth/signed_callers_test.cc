@@ -5,8 +5,8 @@
 #include <deque>
 #include <filesystem>
 
-#include "api/auth/caller.h"
 #include "api/auth/signature_checks.h"
+#include "api/caller.h"
 #include "api/testing/auth_world.h"
 #include "proto/kv_service.pb.h"
 #include "proto/lease.pb.h"

@@ -11,7 +11,7 @@
 #include <functional>
 
 #include "api/context.h"
-#include "node/progress/outage.h"
+#include "node/outage.h"
 #include "rpc/timer_wheel.h"
 
 namespace etcd::api {

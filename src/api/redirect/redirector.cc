@@ -5,8 +5,8 @@
 #include <string_view>
 #include <utility>
 
+#include "api/client_kind.h"
 #include "api/errors.h"
-#include "api/redirect/client_kind.h"
 #include "api/redirect/needs.h"
 #include "rpc/service.h"
 

@@ -13,8 +13,8 @@
 #include <string_view>
 #include <vector>
 
+#include "api/phases.h"
 #include "api/requests/deleted_keys.h"
-#include "api/requests/phases.h"
 #include "base/ids.h"
 #include "rpc/status.h"
 

@@ -25,7 +25,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "node/inboxes.h"
-#include "node/maintenance/index_files.h"
+#include "node/index_files.h"
 #include "node/maintenance/io_budget.h"
 #include "node/maintenance/removed_files.h"
 #include "node/worker.h"

@@ -6,7 +6,7 @@
 #include "base/go_text.h"
 #include "base/plant.h"
 #include "mvcc/index_comparison.h"
-#include "node/maintenance/index_files.h"
+#include "node/index_files.h"
 #include "node/report_damage.h"
 
 namespace etcd::node {

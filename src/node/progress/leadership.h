@@ -14,12 +14,12 @@
 #include <vector>
 
 #include "base/log.h"
-#include "node/disk_space/disk_state.h"
+#include "node/disk_state.h"
 #include "node/integrity.h"
+#include "node/outage.h"
 #include "node/peers/survey.h"
 #include "node/progress/follower_progress.h"
 #include "node/progress/mtu_check.h"
-#include "node/progress/outage.h"
 #include "node/progress/own_progress.h"
 #include "node/progress/recent_leaders.h"
 #include "node/progress/slow_leader.h"

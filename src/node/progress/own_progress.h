@@ -11,8 +11,8 @@
 #include <deque>
 
 #include "base/ids.h"
-#include "node/progress/stall.h"
 #include "node/progress/streak.h"
+#include "node/stall.h"
 #include "node/transport.h"
 #include "raft/status.h"
 

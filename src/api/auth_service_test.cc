@@ -1,4 +1,4 @@
-#include "api/auth/auth_service.h"
+#include "api/auth_service.h"
 
 #include <gtest/gtest.h>
 

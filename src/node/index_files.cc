@@ -1,4 +1,4 @@
-#include "node/maintenance/index_files.h"
+#include "node/index_files.h"
 
 #include <utility>
 

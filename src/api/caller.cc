@@ -1,4 +1,4 @@
-#include "api/auth/caller.h"
+#include "api/caller.h"
 
 #include <algorithm>
 #include <utility>

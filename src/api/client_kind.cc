@@ -1,4 +1,4 @@
-#include "api/redirect/client_kind.h"
+#include "api/client_kind.h"
 
 #include <string_view>
 #include <utility>

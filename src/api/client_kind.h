@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "node/progress/outage.h"
+#include "node/outage.h"
 #include "rpc/metadata.h"
 #include "rpc/status.h"
 

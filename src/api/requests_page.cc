@@ -1,4 +1,4 @@
-#include "api/requests/page.h"
+#include "api/requests_page.h"
 
 #include <memory>
 #include <string>

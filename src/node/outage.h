@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "base/error.h"
-#include "node/progress/stall.h"
+#include "node/stall.h"
 
 namespace etcd::node {
 

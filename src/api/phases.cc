@@ -1,4 +1,4 @@
-#include "api/requests/phases.h"
+#include "api/phases.h"
 
 #include <algorithm>
 #include <utility>
