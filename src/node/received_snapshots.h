@@ -1,6 +1,6 @@
 // ReceivedSnapshots: decides whether the database of a leader's snapshot may replace this member's.
-// That is step 1 in README.md. SnapshotReceiver writes and reads the file, and calls the guards of
-// this class in the order in which they are declared.
+// That is step 1 in snapshots.md. SnapshotReceiver writes and reads the file, and calls the guards
+// of this class in the order in which they are declared.
 //
 // Owner: LocalNode. One thread at a time receives snapshots, and it blocks for the disk.
 #pragma once
