@@ -16,6 +16,7 @@ namespace {
 
 constexpr int kAcceptsAtOnce = 64;
 constexpr std::int64_t kAcceptPause = 100'000'000;  // when descriptors or allowed connections have run out
+constexpr int kSmallReceiveBufferBytes = 8 << 10;
 
 }  // namespace
 
@@ -29,6 +30,7 @@ struct Server::Core : std::enable_shared_from_this<Core> {
     std::shared_ptr<const TlsListen> tls;  // none: plain
     Timer pause;
     std::int64_t held_until_ns = 0;
+    int usual_receive_bytes = 0;
   };
 
   Core(Options options, const ServiceTable& services, HttpHandler http, std::vector<Loop*> on_loops,
@@ -52,6 +54,7 @@ struct Server::Core : std::enable_shared_from_this<Core> {
   void accept_some(Socket& socket);
   void pause(Socket& socket);
   void deal_out(Listener::Accepted accepted, const Socket& socket, Serves serves);
+  void size_receive_buffers();
   void stop_accepting();
   // Any thread.
   void adopt(std::size_t to, std::unique_ptr<Channel> channel, std::shared_ptr<const Peer> peer, Serves serves);
@@ -78,6 +81,8 @@ struct Server::Core : std::enable_shared_from_this<Core> {
   std::vector<std::unique_ptr<Socket>> sockets;
   std::size_t next_loop = 0;
   std::size_t next_handshake = 0;
+  std::uint64_t flush_hook = 0;  // Runs while there are sockets.
+  bool is_saving_memory = false;
   bool draining = false;
   base::UniqueFunction<void()> drained;
   Timer drain_check;
@@ -86,6 +91,7 @@ struct Server::Core : std::enable_shared_from_this<Core> {
 
 void Server::Core::start(std::unique_ptr<Socket> socket) {
   if (draining) return;
+  if (sockets.empty()) flush_hook = loops[0]->at_flush([this] { size_receive_buffers(); });
   Socket& added = *sockets.emplace_back(std::move(socket));
   added.held_until_ns = loops[0]->now_ns() + parts->options.hold_before_serving.count();
   added.pause.set_callback([this, &added] { loops[0]->change(added.listener.fd(), EPOLLIN); });
@@ -136,7 +142,25 @@ void Server::Core::adopt(std::size_t to, std::unique_ptr<Channel> channel, std::
   });
 }
 
+// The kernel takes up to 128 KiB of input from a connection before it is accepted or can be
+// refused, and the cgroup pays for that. When memory is short, connections start with less.
+void Server::Core::size_receive_buffers() {
+  const base::MemoryBudget& memory = *parts->options.memory;
+  const bool is_short = memory.is_nearly_spent() || memory.has_waiters(MemoryKind::kLargeRequests);
+  if (std::exchange(is_saving_memory, is_short) == is_short) return;
+  for (const auto& socket : sockets) {
+    const int listener = socket->listener.fd();
+    int& usual = socket->usual_receive_bytes;
+    if (is_short) {
+      usual = exchange_first_receive_buffer(listener, kSmallReceiveBufferBytes);
+    } else if (usual != 0) {
+      exchange_first_receive_buffer(listener, usual);
+    }
+  }
+}
+
 void Server::Core::stop_accepting() {
+  if (!sockets.empty()) loops[0]->remove_flush_hook(flush_hook);
   for (const auto& socket : sockets) {
     socket->pause.cancel();
     loops[0]->unwatch(socket->listener.fd());

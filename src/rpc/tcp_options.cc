@@ -31,6 +31,17 @@ void limit_unsent(int socket) {
   set_option(socket, IPPROTO_TCP, TCP_NOTSENT_LOWAT, kMaxUnsentBytes);
 }
 
+int exchange_first_receive_buffer(int listener, int bytes) {
+  int locks = 0;
+  int before = 0;
+  socklen_t length = sizeof(int);
+  if (getsockopt(listener, SOL_SOCKET, SO_BUF_LOCK, &locks, &length) != 0) return 0;
+  if (getsockopt(listener, SOL_SOCKET, SO_RCVBUF, &before, &length) != 0) return 0;
+  set_option(listener, SOL_SOCKET, SO_RCVBUF, bytes / 2);  // The kernel doubles it (socket(7)).
+  set_option(listener, SOL_SOCKET, SO_BUF_LOCK, locks);
+  return before;
+}
+
 void limit_unacknowledged(int socket, std::int64_t time_ns) {
   set_option(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, static_cast<int>(time_ns / 1'000'000));
 }

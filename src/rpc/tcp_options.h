@@ -18,6 +18,10 @@ void set_tcp_options(int socket);
 // does not read would hold up to 4 MiB in the kernel, which the cgroup pays for and the memory
 // budget cannot limit. A listening socket hands it on to its connections.
 void limit_unsent(int socket);
+// Sets the receive buffer that the next connections of a listening socket start with. The kernel
+// still grows the buffer of a connection as fast as its input is read. Returns the size before, or
+// 0 if nothing has changed: before Linux 5.14, a size that is set stays fixed.
+int exchange_first_receive_buffer(int listener, int bytes);
 // Output that is not acknowledged for so long breaks the connection. A listening socket hands it on to its connections (tcp(7)).
 void limit_unacknowledged(int socket, std::int64_t time_ns);
 // Whether the other end's system has answered nothing for so long, though it was tried more than once. Unlike the limit above this spares a process that

@@ -43,6 +43,29 @@ TEST(TcpOptions, AHostThatIsGoneIsToldFromOneWhoseProcessReadsNothing) {
   EXPECT_FALSE(is_unanswered(socket, kMinute));
 }
 
+TEST(TcpOptions, AConnectionStartsWithTheListenersReceiveBufferAndGrowsIt) {
+  constexpr int kSmall = 8 << 10;
+  Listener listener = *Listener::bind("127.0.0.1:0");
+  ASSERT_TRUE(listener.listen());
+  const int usual = exchange_first_receive_buffer(listener.fd(), kSmall);
+  if (usual == 0) GTEST_SKIP() << "the kernel has no SO_BUF_LOCK";
+  const SocketAddress address = *numeric_address(listener.address());
+  const Descriptor client(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  ASSERT_EQ(::connect(client.get(), address.get(), address.length), 0);
+  bool out_of_descriptors = false;
+  Listener::Accepted accepted;
+  while (!accepted.socket.is_open()) accepted = listener.accept(out_of_descriptors);
+  std::string much(1 << 20, 'x');
+  const auto send_and_read = [&](int flags) {
+    (void)::send(client.get(), much.data(), much.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    return ::recv(accepted.socket.get(), much.data(), much.size(), flags);
+  };
+  EXPECT_LE(send_and_read(MSG_PEEK), kSmall);
+  for (int i = 0; send_and_read(0) <= usual; ++i) ASSERT_LT(i, 1000);
+  EXPECT_EQ(exchange_first_receive_buffer(listener.fd(), usual), kSmall);
+}
+
 TEST(AnswerWatch, NoticesAHostThatIsGone) {
   if (base::is_emulated()) GTEST_SKIP() << "an emulator cuts TCP_INFO to four bytes";
   constexpr std::int64_t kLimitNs = 100'000'000;
