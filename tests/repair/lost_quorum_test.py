@@ -151,6 +151,18 @@ def test_registers_the_url_of_a_survivor_on_a_new_host(cluster: Cluster, ours: P
     cluster.client.expect(m2)
 
 
+def test_keeps_its_registered_url_if_the_advertised_one_is_outdated(
+    cluster: Cluster, ours: Path
+) -> None:
+    m1, m2 = bootstrap(cluster, ours, 2)
+    crash(m1, m2)
+    m1.configure(INITIAL_ADVERTISE_PEER_URLS="http://127.0.0.1:1")
+    recover(m1, "Start the server", "--yes")
+    m1.start()
+    expect_no_loss(cluster, m1)
+    assert m1.peer_url in ctl(m1, "member", "list")
+
+
 @pytest.mark.parametrize("is_running", [False, True])
 def test_recovers_on_a_full_disk(cluster: Cluster, ours: Path, is_running: bool) -> None:
     hosts = [cluster.new_host(ours, cluster.new_disk(size_mib=300)) for _ in range(2)]

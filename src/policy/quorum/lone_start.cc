@@ -69,7 +69,8 @@ class LoneStart {
       if (!holds || !is_confirmed(order_, now)) return false;
       Status applied = order_.uses_archived_db ? open_archived_db(options) : Status();
       if (applied) applied = apply_log_and_removals();
-      if (applied && !repair.has_default_peer_urls) applied = register_urls(repair.peer_urls);
+      if (applied && !repair.has_default_peer_urls && !order_.keeps_peer_urls)
+        applied = register_urls(repair.peer_urls);
       if (!applied) {
         TRY(order_files_.drop_order(order_, describe(applied.error()), logger_));
         return true;
@@ -156,6 +157,8 @@ class LoneStart {
     const cluster::Member* const self = machine_->cluster().membership().find(recovery_.member_id);
     if (self == nullptr || urls.empty() || std::ranges::is_permutation(self->peer_urls, urls))
       return {};
+    logger_.warn("registering the advertised peer URLs",
+                 {{"old-peer-urls", self->peer_urls}, {"new-peer-urls", urls}});
     const cluster::Member moved{.id = self->id, .peer_urls = urls};
     std::string data;
     raft::encode({.type = raft::ConfChangeType::kUpdateNode,

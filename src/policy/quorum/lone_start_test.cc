@@ -32,7 +32,7 @@ class Follower {
       apply::PutRequest put;
       put.key = "key";
       const auto request =
-          apply::encode_internal(index, RequestKind::kPut, apply::testing::encode(put));
+          apply::encode_internal(index, apply::RequestKind::kPut, apply::testing::encode(put));
       puts.push_back(
           {.term = Term(2), .index = LogIndex(index), .data = base::SharedBytes(request)});
     }
@@ -87,7 +87,8 @@ class Follower {
     entries.back().term = Term(3);
     apply::PutRequest put;
     put.key = "archived";
-    const auto request = apply::encode_internal(9, RequestKind::kPut, apply::testing::encode(put));
+    const auto request =
+        apply::encode_internal(9, apply::RequestKind::kPut, apply::testing::encode(put));
     entries.back().data = base::SharedBytes(request);
     return entries;
   }
@@ -320,7 +321,8 @@ TEST(RecoveryFiles, KeepTheFormatOfTheirOptionalFields) {
   constexpr std::string_view kOrder =
       R"({"version":1,"cluster":"c1","member":"a","lastTerm":2,"lastIndex":41,)"
       R"("givenMs":1700000000000,"mayLoseWrites":true,"highestRevision":35,)"
-      R"("archiveWriters":["26ee0188"],"archivedIndex":41,"step":"given","confirmedMs":0,)"
+      R"("archiveWriters":["26ee0188"],"archivedIndex":41,"step":"given",)"
+      R"("keepsPeerUrls":true,"confirmedMs":0,)"
       R"("highestTerm":0,"newTerm":0,"newIndex":0,"revision":0})";
   EXPECT_EQ(survivors_json(parse_survivors(kSurvivors).value()), kSurvivors);
   EXPECT_EQ(recovery_order_json(parse_recovery_order(kOrder).value()), kOrder);

@@ -104,15 +104,20 @@ bool knows_a_leader(const Survivor& one) {
   return one.leader == one.member.id || (one.leader != MemberId(0) && is_voter);
 }
 
+// A failed handshake shows that a server runs there. Restored hosts often have new certificates.
+SurvivorAnswer answer_of_unreachable(const node::MemberReport& report) {
+  if (report.is_of_other_cluster) return SurvivorAnswer::kOtherCluster;
+  const bool has_failed_handshake =
+      report.failure.find(": tls: ") != std::string::npos || report.failure.starts_with("tls: ");
+  return has_failed_handshake ? SurvivorAnswer::kUnknownLog : SurvivorAnswer::kNone;
+}
+
 }  // namespace
 
 Survivor survivor_of(const node::MemberReport& report) {
-  if (!report.is_reachable) {
-    return {.member = report.member,
-            .answer =
-                report.is_of_other_cluster ? SurvivorAnswer::kOtherCluster : SurvivorAnswer::kNone,
-            .cause = report.failure};
-  }
+  if (!report.is_reachable)
+    return {
+        .member = report.member, .answer = answer_of_unreachable(report), .cause = report.failure};
   if (!report.state) return {.member = report.member, .answer = SurvivorAnswer::kUnknownLog};
   const node::MemberState& state = *report.state;
   Survivor survivor{
@@ -179,8 +184,13 @@ std::string describe_refusal(const QuorumVerdict& verdict, const std::vector<Sur
       if (members.size() == 1) return "this member is the only one, so its quorum is alive";
       if (std::ranges::any_of(members, &Survivor::is_removed))
         return "this member was removed, and a quorum is alive without it";
-      return "a quorum is alive, counting this member; the cluster continues when these members "
-             "run and reach each other";
+      return std::string(
+                 "a quorum is alive, counting this member; the cluster continues when these "
+                 "members run and reach each other") +
+             (std::ranges::count(members, SurvivorAnswer::kUnknownLog, &Survivor::answer) > 0
+                  ? ". If it does not, a server that shows no log has other certificates or was "
+                    "restored; correct or stop that server"
+                  : "");
     case VerdictKind::kHasLeader:
       return other + " has a leader, so a quorum is alive; check the network";
     case VerdictKind::kNewerLog:
@@ -199,7 +209,8 @@ std::string describe_refusal(const QuorumVerdict& verdict, const std::vector<Sur
     case VerdictKind::kOtherCluster:
       return "the server at the URL of " + other +
              " belongs to another cluster, as after a restore, and both clusters would take "
-             "writes. To keep that cluster, run 'etcdutl rejoin' here. To keep this member's data, "
+             "writes. To keep that cluster, stop this server and run 'etcdutl rejoin'. To keep "
+             "this member's data, "
              "stop all members of that cluster and run this command again";
   }
   return {};

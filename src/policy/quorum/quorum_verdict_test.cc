@@ -63,6 +63,17 @@ TEST(QuorumVerdict, DoesNotCountMembersThatHaveLostTheirDisk) {
   EXPECT_EQ(kind_of(members), Kind::kNoData);
 }
 
+TEST(QuorumVerdict, TakesAFailedHandshakeForARunningMember) {
+  auto members = voters(3, 1);
+  const auto kind_after = [&](const char* failure) {
+    members[1] = survivor_of({.member = members[1].member, .failure = failure});
+    return kind_of(members);
+  };
+  EXPECT_EQ(kind_after("remote error: tls: bad certificate"), Kind::kQuorumAlive);
+  EXPECT_EQ(kind_after("tls: failed to verify certificate"), Kind::kQuorumAlive);
+  EXPECT_EQ(kind_after("lookup etcd-tls: no such host"), Kind::kMayLoseWrites);
+}
+
 TEST(QuorumVerdict, HearsAMemberThatHasTakenThePlaceOfAnother) {
   auto members = voters(3, 1);
   node::MemberState state{.member = MemberId(9), .has_sound_log = true, .leader = MemberId(8)};
@@ -139,7 +150,7 @@ class RaftModel {
     unsigned voters = 0;  // This and the learners are in force after the entry.
     unsigned learners = 0;
   };
-  struct node::Node {
+  struct Node {
     std::vector<Entry> log;
     std::uint64_t term = 1;
     std::size_t commit = 0;
@@ -152,7 +163,7 @@ class RaftModel {
   };
 
   explicit RaftModel(base::Rng& rng) : rng_(rng) {
-    node::Node first;
+    Node first;
     for (unsigned i = 0, count = 1 + any(5); i < count; ++i)
       first.log.push_back({1, true, ConfChangeType::kAddNode, i, (2U << i) - 1, 0});
     first.commit = first.applied = first.log.size();
@@ -173,7 +184,7 @@ class RaftModel {
   }
 
   // A log that has an entry has all before it.
-  bool has_all_committed(const node::Node& node) const {
+  bool has_all_committed(const Node& node) const {
     return node.log.size() >= committed.size() &&
            node.log[committed.size() - 1].term == committed.back().term;
   }
@@ -181,13 +192,13 @@ class RaftModel {
     return 2 * std::popcount(set & voters) > std::popcount(voters);
   }
 
-  std::array<node::Node, kNodes> nodes;
+  std::array<Node, kNodes> nodes;
   std::vector<Entry> committed;
 
  private:
   unsigned any(unsigned count) { return static_cast<unsigned>(rng_.below(count)); }
-  void apply(node::Node& node) { node.applied += rng_.below(node.commit - node.applied + 1); }
-  static void append(node::Node& node, Entry entry) {
+  void apply(Node& node) { node.applied += rng_.below(node.commit - node.applied + 1); }
+  static void append(Node& node, Entry entry) {
     entry.term = node.term;
     if (entry.voters == 0) {
       entry.voters = node.log.back().voters;
@@ -197,7 +208,7 @@ class RaftModel {
   }
 
   void campaign(unsigned id) {
-    node::Node& node = nodes[id];
+    Node& node = nodes[id];
     node.applied = node.commit;
     if ((node.membership().voters >> id & 1U) == 0) return;
     node.leads = false;
@@ -217,7 +228,7 @@ class RaftModel {
   }
 
   // One change in five is refused when it is applied. An id is added only once.
-  void propose(node::Node& node) {
+  void propose(Node& node) {
     const auto is_pending = [&](const Entry& entry) { return entry.is_change; };
     const bool is_busy = node.membership().term != node.term ||
                          std::any_of(node.log.begin() + static_cast<std::ptrdiff_t>(node.applied),
@@ -242,8 +253,8 @@ class RaftModel {
   }
 
   void replicate(unsigned from, unsigned to) {
-    node::Node& leader = nodes[from];
-    node::Node& node = nodes[to];
+    Node& leader = nodes[from];
+    Node& node = nodes[to];
     const Entry& membership = leader.membership();
     const bool is_member = ((membership.voters | membership.learners) >> to & 1U) != 0;
     if (from == to || !is_member || node.term > leader.term) return;
@@ -260,7 +271,7 @@ class RaftModel {
   }
 
   void commit(unsigned id) {
-    node::Node& leader = nodes[id];
+    Node& leader = nodes[id];
     leader.match[id] = leader.log.size();
     for (std::size_t end = leader.log.size(); end > leader.commit; --end) {
       unsigned holders = 0;

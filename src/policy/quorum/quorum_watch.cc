@@ -167,7 +167,26 @@ void QuorumWatch::judge_order(const Survivors& survivors) {
     return;
   }
   if (verdict.is_refusal()) return drop_order(describe_refusal(verdict, survivors.members));
-  if (++agreeing_rounds_ >= kRoundsBeforeRestart) confirm_order(survivors);
+  if (++agreeing_rounds_ == 1) check_own_urls();
+  if (agreeing_rounds_ >= kRoundsBeforeRestart && keeps_peer_urls_) confirm_order(survivors);
+}
+
+// A restart ignores --initial-advertise-peer-urls, so that flag may be older than the registered
+// URLs. They stay if only they lead to this member.
+void QuorumWatch::check_own_urls() {
+  const auto view = member_.node.cluster();
+  const cluster::Member* const self = view->find(member_.id);
+  const RepairOptions& options = member_.site.options;
+  keeps_peer_urls_ = false;
+  if (self == nullptr || options.has_default_peer_urls || self->peer_urls == options.peer_urls)
+    return;
+  keeps_peer_urls_.reset();
+  node::survey(member_.ask, member_.cluster_id,
+               {*self, {.id = member_.id, .peer_urls = options.peer_urls}},
+               member_.jobs.then([this](const std::vector<node::MemberReport>& reports) {
+                 keeps_peer_urls_ = reports.front().own_state() != nullptr &&
+                                    reports.back().own_state() == nullptr;
+               }));
 }
 
 void QuorumWatch::confirm_order(const Survivors& survivors) {
@@ -177,6 +196,7 @@ void QuorumWatch::confirm_order(const Survivors& survivors) {
   RecoveryOrder order = *order_;
   order.step = RecoveryOrder::Step::kConfirmed;
   order.confirmed = wall_time();
+  order.keeps_peer_urls = keeps_peer_urls_.value_or(false);
   order.highest_term = std::ranges::max(survivors.members, {}, &Survivor::term).term;
   if (const Status written = files_.write_order(order); !written)
     return warn_once("failed to write the recovery order", written.error());

@@ -39,6 +39,7 @@ class QuorumWatch {
   void finish_round(std::optional<Survivors> survivors);
   void remember_leavers(std::vector<Survivor>& members);
   void judge_order(const Survivors& survivors);
+  void check_own_urls();
   void confirm_order(const Survivors& survivors);
   void drop_order(const std::string& reason);
   void forget_order();
@@ -57,6 +58,7 @@ class QuorumWatch {
   std::map<MemberId, std::chrono::nanoseconds> seen_leaving_;
   std::optional<RecoveryOrder> order_;  // The member shows `leaving` while it has one.
   int agreeing_rounds_ = 0;
+  std::optional<bool> keeps_peer_urls_;  // The result of check_own_urls() for this order.
   std::string last_warning_;
 };
 

@@ -188,6 +188,7 @@ std::string recovery_order_json(const RecoveryOrder& order) {
   json.field_if("archiveWriters", writers);
   json.field_if("archivedIndex", order.archived_index.value);
   json.field("step", kOrderStepNames.at(static_cast<std::size_t>(order.step)));
+  json.field_if("keepsPeerUrls", order.keeps_peer_urls);
   json.field("confirmedMs", not_negative(order.confirmed.count()));
   json.field("highestTerm", order.highest_term.value);
   json.field("newTerm", order.new_last.term.value);
@@ -211,6 +212,7 @@ Result<RecoveryOrder> parse_recovery_order(std::string_view json) {
       .highest_revision = Revision(fields.signed_number("highestRevision")),
       .archived_index = LogIndex(fields.number("archivedIndex")),
       .step = fields.choice<RecoveryOrder::Step>("step", kOrderStepNames),
+      .keeps_peer_urls = fields.get<bool>("keepsPeerUrls"),
       .confirmed = WallTime(fields.signed_number("confirmedMs")),
       .highest_term = Term(fields.number("highestTerm")),
       .new_last = {Term(fields.number("newTerm")), LogIndex(fields.number("newIndex"))},

@@ -76,6 +76,7 @@ struct RecoveryOrder {
 
   // The server fills in the fields below.
   Step step = Step::kGiven;
+  bool keeps_peer_urls = false;  // The registered URLs work, and the advertised ones do not.
   WallTime confirmed = {};
   Term highest_term = {};   // No survivor has a higher one.
   LastEntry new_last = {};  // From kBegun on, the member's new log begins after this entry.
