@@ -44,7 +44,8 @@ ListDifference compare_lists(const cluster::View& own, const std::vector<node::P
   const auto voters = static_cast<std::size_t>(
       std::ranges::count(own.members, false, &cluster::Member::is_learner));
   for (const auto& [id, count] : witnesses) {
-    if (count > voters / 2 && running.contains(id)) difference.missed_voter = id;
+    // The missed voter counts, as a witness and as a voter.
+    if (running.contains(id) && count + 1 > (voters + 1) / 2) difference.missed_voter = id;
   }
   return difference;
 }
@@ -110,18 +111,20 @@ void ListComparison::act_on(const ListDifference& difference) {
     std::vector<std::string> ids;
     ids.reserve(difference.ids.size());
     for (const MemberId id : difference.ids) ids.push_back(cluster::to_hex(id));
-    member_.site.logger.error(
-        "this member's list of members differs from another voter's",
-        {{"differing-member-ids", ids},
-         {"what-to-do", "remove these members, and give all members the same --max-learners"}});
+    member_.site.logger.error("this member's list of members differs from another voter's",
+                              {{"differing-member-ids", ids},
+                               {"what-to-do",
+                                "give all members the highest --max-learners that the cluster has "
+                                "had; then remove these members if they are learners, or else stop "
+                                "the member that lacks them and run 'etcdutl rejoin' there"}});
   }
   if (difference.missed_voter == MemberId(0)) return;
-  member_.node.integrity().report(
-      {.kind = node::Fault::Kind::kDifferentState,
-       .finder = std::string(kFoundByMemberLists),
-       .detail = "this member has missed the addition of the voter " +
-                 cluster::to_hex(difference.missed_voter) +
-                 "; give it the --max-learners of the others before it rejoins"});
+  member_.node.integrity().report({.kind = node::Fault::Kind::kDifferentState,
+                                   .finder = std::string(kFoundByMemberLists),
+                                   .detail = "this member has missed the addition of the voter " +
+                                             cluster::to_hex(difference.missed_voter) +
+                                             "; stop it, and give it the highest --max-learners "
+                                             "that the cluster has had before it rejoins"});
 }
 
 }  // namespace etcd::policy

@@ -35,6 +35,13 @@ TEST_F(MemberLists, FencesOnlyForARunningVoterThatAMajorityLists) {
   EXPECT_EQ(compare({"2", "3", "4"}).missed_voter, MemberId(0));
 }
 
+TEST_F(MemberLists, FencesAMemberThatHasMissedTheThirdVoter) {
+  own_.members.pop_back();
+  theirs_.pop_back();
+  EXPECT_EQ(compare({"2", "3"}).missed_voter, MemberId(3));
+  EXPECT_EQ(compare({"3"}).missed_voter, MemberId(0));
+}
+
 TEST_F(MemberLists, ReportsADifferenceInEitherDirection) {
   EXPECT_EQ(compare({"2"}).ids, std::set{MemberId(4)});
   std::swap(own_.members, theirs_);
