@@ -181,16 +181,12 @@ TEST_F(Lifecycle, PromotesALearnerAtOnceOnlyIfThatKeepsTheQuorum) {
   options.join = {"http://q:1"};
   std::mutex wal_mutex;
   const policy::RunningMember member{
-      .node = node_,
-      .board = node_.board,
-      .contact = contact,
-      .jobs = jobs,
-      .ask = ask,
-      .site = {files_, start, options, base::system_clock(), base::null_logger()},
-      .cluster_id = node_.now.cluster_id,
-      .id = self,
-      .election_timeout = std::chrono::hours(1),
-      .wal_mutex = wal_mutex};
+      {node_, node_.board, contact, jobs, wal_mutex, {}},
+      ask,
+      {files_, start, options, base::system_clock(), base::null_logger()},
+      node_.now.cluster_id,
+      self,
+      std::chrono::hours(1)};
   auto& members = node_.cluster_state.members;
   members = {{.id = self, .name = "self", .client_urls = {"http://c:1"}, .is_learner = true}};
   for (std::uint64_t voters = 1; voters <= 4; ++voters) {

@@ -191,7 +191,7 @@ std::optional<Step> check_own_urls(const JoinFacts& facts, const Probes& probes)
       "host's own name to 127.0.1.1. Otherwise remove --join, and use 'etcdctl member remove' and "
       "'etcdctl member add'";
   bool is_reached = false;
-  bool is_refused = true;
+  bool is_refused = !facts.has_reached_itself;
   for (const PeerProbe& probe : probes) {
     if (!has_url(facts.peer_urls, probe.url)) continue;
     if (probe.has_answered && !is_this_process(facts, probe))

@@ -29,6 +29,7 @@ struct JoinFacts {
   std::vector<std::string> peers_in_files = {};  // The other members' URLs, by this member's data.
   bool restores = false;                         // --restore-from
   std::chrono::nanoseconds waited = {};
+  bool has_reached_itself = false;
   Status has_space = {};  // Whether a new member fits beside the files that would be kept.
 };
 

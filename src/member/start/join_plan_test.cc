@@ -223,6 +223,9 @@ TEST_F(JoinPlan, ExitsOnlyIfItsOwnUrlKeepsRefusingConnections) {
   facts_.waited = std::chrono::minutes(1);
   EXPECT_NE(std::get<step::Refuse>(plan(both())).error.detail.find("/etc/hosts"),
             std::string::npos);
+  facts_.has_reached_itself = true;  // A forwarder in front of the member is restarting.
+  EXPECT_TRUE(plans<step::Wait>(both()));
+  facts_.has_reached_itself = false;
   own_.is_refused = false;  // The DNS may not know a new pod yet.
   EXPECT_TRUE(plans<step::Wait>(both()));
 }

@@ -90,7 +90,8 @@ JoinFacts join_facts(const Intent& intent, const RepairNote& note, const Peers& 
                   .may_replace = options.is_enabled || note.has_consent(),
                   .peers_in_files = peers.urls_in_files,
                   .restores = intent.restores,
-                  .waited = peers.waited};
+                  .waited = peers.waited,
+                  .has_reached_itself = peers.has_reached_itself};
   if (!intent.may_bootstrap || intent.is_self_restart) return facts;
   auto founding = cluster::bootstrap(peers.first_members.value_or(start.initial_cluster),
                                      start.initial_cluster_token, start.name);

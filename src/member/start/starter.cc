@@ -150,8 +150,8 @@ Status Starter::open(node::NodeOptions options) {
   Status opened = host_.open_node(std::move(options), std::move(repair));
   if (opened) outcome_ = opened;
   // A tool that has waited for the db may have taken it after inspect().
-  const bool has_lost_race =
-      !opened && opened.error().code == Errc::kLocked && datadir::is_db_locked(files_, paths_);
+  const bool has_lost_race = !opened && opened.error().code == Errc::kLocked &&
+                             opened.error().detail.find(paths_.db) != std::string::npos;
   return disk_.fault || has_lost_race ? Status() : opened;
 }
 
@@ -202,6 +202,10 @@ void Starter::take_probes(Probes probes, node::ProbeDepth depth) {
     log_failed_probes(probes);
     if (first_list(probes) != nullptr && !std::exchange(has_seen_list_, true))
       waits_since_ = jobs_.now();
+  }
+  for (const node::PeerProbe& probe : probes) {
+    if (probe.has_answered && std::ranges::count(intent_.repair.peer_urls, probe.url) > 0)
+      peers_.has_reached_itself = true;
   }
   peers_.probes = std::move(probes);
   peers_.resolved.reset();
