@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import argparse
-import os
+import json
 import shlex
 import shutil
 import subprocess
@@ -12,19 +12,30 @@ import tempfile
 import time
 import traceback
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import asdict, dataclass
 from pathlib import Path
 
 from harness.cluster import GO_ETCD
+from harness.system import NoAnswer
 
 from drill.judges import Violation
 from drill.plan import draw
 from drill.rounds import play
 from drill.site import Site
+from drill.tally import Tally, print_tallies
 
 ISOLATE = Path(__file__).resolve().parents[1] / "harness/isolate"
 BUILD_LAST_RELEASE = Path(__file__).resolve().with_name("build-last-release")
 BUILD_OLDER = Path(__file__).resolve().parents[1] / "compat/build-older.sh"
 SEED_TIMEOUT_S = 900
+TALLY_PREFIX = "tally: "  # A child's first line has its counts.
+
+
+@dataclass(frozen=True)
+class Result:
+    is_ok: bool
+    report: str
+    tally: Tally
 
 
 def parse_seeds(text: str) -> list[int]:
@@ -72,11 +83,12 @@ def run_seed(options: argparse.Namespace, seed: int) -> bool:
         play(site, plan)
     except Violation as violation:
         failure = str(violation)
-    except (OSError, RuntimeError, AssertionError):
+    except (NoAnswer, OSError, RuntimeError, AssertionError):
         failure = "the drill cannot continue: " + traceback.format_exc()
     finally:
         took = f"{time.monotonic() - site.begun:.0f} s"
         site.cluster.close()
+    print(TALLY_PREFIX + json.dumps(asdict(site.tally)))
     if failure:
         report_failure(site, f"FAILED: seed {seed} ({took}): {failure}", arguments(options, seed))
         return False
@@ -88,16 +100,32 @@ def run_seed(options: argparse.Namespace, seed: int) -> bool:
     return True
 
 
-def run_isolated(options: argparse.Namespace, seed: int) -> bool:
+def run_isolated(options: argparse.Namespace, seed: int) -> Result:
     command = [str(ISOLATE), "-m", "drill", "--child", *arguments(options, seed)]
     command += ["--verbose"] * options.verbose
     try:
         done = subprocess.run(command, timeout=SEED_TIMEOUT_S, check=False, stdout=subprocess.PIPE)
     except subprocess.TimeoutExpired:
-        print(f"FAILED: seed {seed} has not ended in {SEED_TIMEOUT_S} s", flush=True)
-        return False
-    os.write(sys.stdout.fileno(), done.stdout)
-    return done.returncode == 0
+        return Result(False, f"FAILED: seed {seed} has not ended in {SEED_TIMEOUT_S} s\n", Tally())
+    counts, _, report = done.stdout.decode().partition("\n")
+    if not counts.startswith(TALLY_PREFIX):
+        return Result(False, f"FAILED: seed {seed} has ended without a verdict\n", Tally())
+    tally = Tally(**json.loads(counts.removeprefix(TALLY_PREFIX)))
+    return Result(done.returncode == 0, report, tally)
+
+
+def run_seeds(options: argparse.Namespace) -> bool:
+    def run_and_print(seed: int) -> Result:
+        result = run_isolated(options, seed)
+        print(result.report, end="", flush=True)
+        return result
+
+    with ThreadPoolExecutor(options.jobs) as pool:
+        results = list(pool.map(run_and_print, options.seeds))
+    print_tallies([result.tally for result in results])
+    failed = [seed for seed, result in zip(options.seeds, results, strict=True) if not result.is_ok]
+    print(f"{len(failed)} of {len(results)} seeds have failed", *failed)
+    return not failed
 
 
 def main() -> bool:
@@ -117,11 +145,7 @@ def main() -> bool:
     if older := {draw(seed).settings.older for seed in options.seeds} - {""}:
         subprocess.run([BUILD_OLDER, *older], check=True)
     options.bin = options.bin or Path("build/release/bin")
-    with ThreadPoolExecutor(options.jobs) as pool:
-        passed = list(pool.map(lambda seed: run_isolated(options, seed), options.seeds))
-    failed = [str(seed) for seed, is_ok in zip(options.seeds, passed, strict=True) if not is_ok]
-    print(f"{len(failed)} of {len(passed)} seeds have failed", *failed)
-    return not failed
+    return run_seeds(options)
 
 
 if __name__ == "__main__":

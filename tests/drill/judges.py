@@ -75,6 +75,7 @@ class LastCopyJudge:
         self.consented: set[Disk] = set()
         self.earlier_snapshots: dict[Host, int] = {}  # Those of the rounds before this one.
         self.starts_seen: dict[Host, int] = {}
+        self.has_excused_a_snapshot = False  # In this round.
 
     def refresh(self) -> set[int]:
         for host in self.hosts:
@@ -113,6 +114,7 @@ class LastCopyJudge:
                 raise Violation(LAST_COPY, f"{names} gave up the last copy of {describe(lost)}")
             time.sleep(0.5)
             remaining = self.refresh()
+        self.has_excused_a_snapshot |= any(writes - remaining for writes in guarded.values())
 
     @contextmanager
     def tampering(self, *disks: Disk) -> Iterator[None]:
@@ -130,6 +132,7 @@ class LastCopyJudge:
 
     def end_consent(self) -> None:
         self.consented.clear()
+        self.has_excused_a_snapshot = False
         self.earlier_snapshots = {host: host.count_lines(SNAPSHOT_LINE) for host in self.hosts}
 
     def watch(self, timeout_s: float, condition: Callable[[], object]) -> str | None:

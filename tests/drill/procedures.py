@@ -20,6 +20,7 @@ from drill.restores import (
     save_backup,
 )
 from drill.site import Site, Trouble, member_list, names
+from drill.tally import Allowance
 
 
 def listed(site: Site, host: Host) -> list[Json]:
@@ -84,7 +85,7 @@ def replace_member(site: Site, host: Host, serving: list[Host]) -> None:
         refusals = host.count_lines(advice)
         host.start()
         if within(2, lambda: host.count_lines(advice) > refusals):
-            site.note(f"{host.name} refuses to join with the state new; the operator corrects it")
+            site.allow(Allowance.JOIN_SETTINGS, f"{host.name} has the state new")
             host.configure(INITIAL_CLUSTER_STATE="existing")
     else:
         host.configure(JOIN=None)

@@ -14,6 +14,7 @@ from harness.host import Host
 from drill.copies import search
 from drill.judges import COMMAND, NO_REFUSAL, ONE_CLUSTER, Violation, describe
 from drill.site import Backup, Site
+from drill.tally import Allowance
 
 ARCHIVE_DELAY_S = 4  # The manual promises about a second.
 MANUAL_BUMP = ("--bump-revision", "3000000000", "--mark-compacted")
@@ -87,6 +88,7 @@ class Restore:
         may_differ = has_changed or (not self.is_sound and self.words[0] == "snapshot")
         if not (may_differ or self.site.has_forked) or "--initial-cluster" in self.words:
             raise Violation(NO_REFUSAL, f"the members are known, but: {output[-400:]}")
+        self.site.allow(Allowance.ASKED_MEMBERS)
         self.words += ["--initial-cluster", members]
 
     def choose_the_last_history(self, output: str) -> None:
@@ -136,6 +138,9 @@ def stop_for_restore(site: Site) -> bool:
 
 def finish_restore(site: Site, restore: Restore) -> None:
     first_new_key, highest_revision = next(site.client.serials), site.client.highest_revision
+    site.count(f"restores of the {restore.words[0]}")
+    if "--accept-less" in restore.words:
+        site.allow(Allowance.ASKED_LESS)
     have_moved = not any(host.peer_url in restore.backup.members for host in site.members)
     if have_moved and not restore.is_sound:
         site.has_forked = True  # Without the old data, this looks like a trial on spare hosts.

@@ -16,6 +16,7 @@ from drill.plan import Event, Plan
 from drill.procedures import LOSSLESS, LOSSY, bring_back, continue_alone, keep_only
 from drill.restores import restore_snapshot, save_backup
 from drill.site import Site, Trouble, names
+from drill.tally import Allowance
 from drill.troubles import TROUBLES
 from drill.user import User
 
@@ -143,6 +144,8 @@ def clear_up(site: Site, first_key: int) -> None:
             host.crash()
     if sound:
         check_nothing_lost(site, sound, first_key)
+    else:
+        site.allow(Allowance.NO_MAJORITY)
     if reason is not None and sound:
         bring_back(site, sound)
     elif reason is not None:
@@ -162,7 +165,7 @@ def play_round(site: Site, user: User, events: list[Event]) -> None:
             happened_s = time.time()
             site.work()
             check_majority_serves(site, first_key)
-            user.judge(happened_s)
+            user.judge(event.kind, happened_s)
         else:
             site.interrupts = site.chance.random() < 0.4
             (LOSSLESS | LOSSY)[event.kind](site)
@@ -184,7 +187,10 @@ def end_round(site: Site) -> None:
     site.copies.look()
     for key in lost:
         del site.client.acknowledged[key]
+    if site.copies.has_excused_a_snapshot:
+        site.allow(Allowance.TRUSTED_SNAPSHOT)
     site.copies.end_consent()
+    site.count("rounds")
     site.client.highest_revision = site.client.revision(site.members[0])
     site.note(f"the cluster is whole, with {len(acknowledged) - len(lost)} of {len(acknowledged)}")
 

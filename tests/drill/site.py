@@ -22,6 +22,7 @@ from drill.copies import search
 from drill.greed import BUDGET_BYTES, keep_uploading
 from drill.judges import MAJORITY, ONE_CLUSTER, LastCopyJudge, Violation, agreed_keys, check_voters
 from drill.plan import Settings
+from drill.tally import Allowance, Tally
 
 DISK_MIB = 400  # A WAL preallocates two segments of 64 MB, and a repair keeps them.
 WRITE_PAUSE_S = 0.6
@@ -75,6 +76,7 @@ class Site:
         self.members: list[Host] = []  # The hosts that the operator wants in the cluster.
         self.backups: list[Backup] = []
         self.trouble = Trouble()
+        self.tally = Tally()
         self.has_forked = False  # Whether the archive may have histories that compete.
         self.chance = random.Random(0)  # Each event seeds it.
         self.interrupts = False  # Whether the current procedure is interrupted.
@@ -93,6 +95,13 @@ class Site:
         text = text.replace(f"{self.cluster.work}/", "")
         with self.journal.open("a") as journal:
             print(f"{clock} {time.monotonic() - self.begun:5.1f} s  {text}", file=journal)
+
+    def allow(self, allowance: Allowance, detail: str = "") -> None:
+        self.tally.allowed.append(allowance)
+        self.note(f"allowed: {allowance}" + f" ({detail})" * bool(detail))
+
+    def count(self, judged: str) -> None:
+        self.tally.judged.append(judged)
 
     def new_disk(self) -> Disk:
         return self.cluster.new_disk(has_wal_dir=self.settings.wal_dir, size_mib=DISK_MIB)

@@ -19,6 +19,7 @@ from drill.copies import ROTTEN, content
 from drill.judges import COMMAND, FULL_DISK, Violation
 from drill.restores import check_restored, save_backup
 from drill.site import Site, names
+from drill.tally import Allowance
 
 HEALTH_TIMEOUT_S = 15  # How long an operator waits for a host before turning to the next.
 
@@ -285,7 +286,7 @@ def restore_in_turn(site: Site, _: list[Host]) -> None:
         check_restored(site, backup, first_new_key, site.members[-1:])
     except Violation as violation:
         if not expects_fence:
-            site.note("the restore is undone, as in etcd")
+            site.allow(Allowance.UNDONE_PLAYBOOK)
             return
         detail = f"each host was restored and became healthy, but {violation.detail}"
         raise Violation(COMMAND, detail) from violation

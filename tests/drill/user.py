@@ -9,6 +9,7 @@ from harness.network import address
 
 from drill.judges import UNNOTICED, Violation
 from drill.site import Site
+from drill.tally import Allowance
 
 FAULTS = ("kill", "pause", "partition", "spoil_links", "fill")
 # The longest time in docs/internals/leadership.md until a fault is detected, and an election.
@@ -39,19 +40,25 @@ class User:
         has_majority = len(site.others([*site.trouble.disturbed])) > len(site.members) // 2
         return programs == {site.ours} and has_majority and not site.settings.short_of_memory
 
-    def judge(self, happened_s: float) -> None:
+    def judge(self, kind: str, happened_s: float) -> None:
         if not self.caller or not self.is_owed_service():
+            if kind in FAULTS:
+                self.site.allow(Allowance.USER_UNJUDGED)
             self.leave()
             return
+        self.site.count("faults beside Go's client")
         since_s, caller = happened_s + DETECTION_S, self.caller
         frozen = {address(host.number) for host in self.site.trouble.frozen}
         # A call that begins in the judged time has ended after its timeout.
         self.site.wait(since_s + JUDGED_S + CALL_TIMEOUT_S - time.time())
         faults = [str(call) for call in caller.failures(since_s) if call.member not in frozen]
         if frozen:
+            self.site.allow(Allowance.USER_PAUSED)
             faults += [f"put {value} was applied twice" for value in caller.applied_twice()]
         else:  # The other traffic compacts so often that a watch which moves may come too late.
             faults += [fault for fault in caller.stream_faults() if "compacted" not in fault]
+            if any("compacted" in end.error for end in caller.of_kind("watch")):
+                self.site.allow(Allowance.USER_COMPACTED)
         if faults or not caller.calls(since_s):
             raise Violation(UNNOTICED, "; ".join(faults[:3]) or "no call has ended")
         self.site.note(f"Go's client has made {len(caller.calls(since_s))} calls beside the fault")
