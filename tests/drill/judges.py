@@ -22,6 +22,7 @@ NO_REFUSAL = "a restore is not refused where only one answer is possible"
 FULL_DISK = "a member whose disk is full keeps running"
 UNNOTICED = "with a sound majority, a client of all members notices no fault for long"
 STAGED = "edited settings take effect only when the service starts the member"
+NO_CRASH = "a member never crashes, and exits only for a cause"
 
 SNAPSHOT_LINE = "applied incoming Raft snapshot"
 EXCHANGE_TIMEOUT_S = 10  # A member that exchanges its database has none for a moment.

@@ -10,6 +10,7 @@ from harness.host import Host
 from harness.system import within
 
 from drill.copies import search
+from drill.exits import check_exits
 from drill.judges import COMMAND, ONE_CLUSTER, Violation, check_voters, describe
 from drill.restores import (
     is_archiving,
@@ -49,6 +50,7 @@ def wait_for_voter(site: Site, judge: str, host: Host, serving: list[Host]) -> N
         own = site.client.call_once(host, "kv/range", {"key": "AA=="})["header"]["member_id"]
         return any(one["ID"] == own and not one.get("isLearner") for one in answer["members"])
 
+    site.trouble.joining.add(host)
     site.interrupt(host)
     site.expect(judge, f"{host.name} becomes a voter", is_voter)
     site.read(judge, [serving[0], host])
@@ -253,6 +255,7 @@ def restore_repeatedly(site: Site) -> None:
             restore_time(site, time)
         else:
             (restore_snapshot if kind == "snapshot" else restore_archive)(site)
+        check_exits(site)
         site.trouble = Trouble()
 
 

@@ -10,6 +10,7 @@ from harness.host import Host
 from harness.system import NoAnswer
 
 from drill.copies import search
+from drill.exits import check_exits
 from drill.judges import MAJORITY, ONE_CLUSTER, Violation, agreed_keys, describe
 from drill.mistakes import MISTAKES, check_staged
 from drill.plan import Event, Plan
@@ -72,7 +73,14 @@ def check_nothing_lost(site: Site, hosts: list[Host], first_key: int) -> None:
         for key, write in site.client.acknowledged.copy().items()
         if key < first_key or write.host not in site.trouble.misled
     }
-    if lost := missing(writes, site.read(MAJORITY, hosts)):
+    keys: dict[int, str] = {}
+
+    def serve() -> bool:
+        keys.update(agreed_keys(site.client, hosts))
+        return True
+
+    site.expect_end("outage", MAJORITY, f"{names(hosts)} serve the same keys", serve)
+    if lost := missing(writes, keys):
         raise Violation(MAJORITY, f"{names(hosts)} lack {describe(lost)}")
 
 
@@ -177,6 +185,7 @@ def play_round(site: Site, user: User, events: list[Event]) -> None:
     if events[0].kind in LOSSLESS:
         check_nothing_lost(site, site.members, first_key)
     check_staged(site)
+    check_exits(site)
     end_round(site)
 
 

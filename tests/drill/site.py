@@ -28,6 +28,7 @@ DISK_MIB = 400  # A WAL preallocates two segments of 64 MB, and a repair keeps t
 WRITE_PAUSE_S = 0.6
 BATCH_TIMEOUT_S = 4
 EXPECT_TIMEOUT_S = 150  # On a busy machine, members with TLS may need over a minute to reconnect.
+TIME_LIMITS_S = {"outage": 30}
 
 
 @dataclass
@@ -39,6 +40,8 @@ class Trouble:
     damaged: set[Host] = field(default_factory=set)  # With rotten bytes.
     misled: set[Host] = field(default_factory=set)  # With other data than they had stored.
     forgetful: set[Host] = field(default_factory=set)  # Misled, and voting under their old ids.
+    filled: set[Host] = field(default_factory=set)  # Disturbed by a full disk.
+    joining: set[Host] = field(default_factory=set)  # The operator makes them new members.
     staged: dict[Host, int] = field(default_factory=dict)  # The number of starts before the edit.
     undo: list[Callable[[], None]] = field(default_factory=list)
 
@@ -77,6 +80,7 @@ class Site:
         self.backups: list[Backup] = []
         self.trouble = Trouble()
         self.tally = Tally()
+        self.judged_processes: set[subprocess.Popen[bytes]] = set()
         self.has_forked = False  # Whether the archive may have histories that compete.
         self.chance = random.Random(0)  # Each event seeds it.
         self.interrupts = False  # Whether the current procedure is interrupted.
@@ -173,7 +177,7 @@ class Site:
         host.stop()
         host.start()
         self.interrupt(host)
-        self.expect(MAJORITY, f"all are healthy after the restart of {host.name}", self.is_whole)
+        self.expect_end("outage", MAJORITY, f"all serve after {host.name} restarts", self.is_whole)
 
     def serves(self, host: Host) -> bool:
         return self.client.try_write(host)
@@ -191,6 +195,22 @@ class Site:
         reason = self.copies.watch(EXPECT_TIMEOUT_S, condition)
         if reason is not None:
             raise Violation(judge, f"timed out: {what} ({reason})")
+
+    def runs_ours(self, *hosts: Host) -> bool:
+        """Whether the hosts run the program under test, also after their next start."""
+        return all({host.program, *host.started[-1:]} == {self.ours} for host in hosts)
+
+    def expect_end(self, wait: str, judge: str, what: str, condition: Callable[[], object]) -> None:
+        """Like expect(), but within the time limit of this kind of wait."""
+        limit_s, begun = TIME_LIMITS_S[wait], time.monotonic()
+        if (reason := self.copies.watch(limit_s, condition)) is not None:
+            may_be_slow = self.settings.tls or self.settings.short_of_memory
+            if self.runs_ours(*self.members) and not may_be_slow:
+                raise Violation(judge, f"not within {limit_s} s: {what} ({reason})")
+            self.allow(Allowance.SLOW, what)
+            self.expect(judge, what, condition)
+        longest_s = self.tally.longest_s
+        longest_s[wait] = max(longest_s.get(wait, 0), time.monotonic() - begun)
 
     def read(self, judge: str, hosts: list[Host]) -> dict[int, str]:
         """The keys of hosts that must serve one history."""

@@ -60,7 +60,7 @@ def partition(site: Site, hosts: list[Host]) -> None:
 def spoil_links(site: Site, hosts: list[Host]) -> None:
     """Heartbeats pass, but no entries. A leader of Go's etcd would stop the cluster for good."""
     for host in hosts:
-        if {host.program, *host.started[-1:]} != {site.ours}:
+        if not site.runs_ours(host):
             continue
         site.note(f"let {host.name} lead, and drop large packets from and to it")
         site.cluster.make_leader(host)
@@ -81,7 +81,7 @@ def rot(site: Site, hosts: list[Host]) -> None:
         path = max(host.disk.segments(), default=host.disk.db) if in_wal else host.disk.db
         data = content(path)
         values = [found.group() for found in VALUE.finditer(data)]
-        if not values or {host.program, *host.started[-1:]} != {site.ours}:
+        if not values or not site.runs_ours(host):
             continue
         site.note(f"rot a value in {path.name} of {host.name}")
         site.trouble.damaged.add(host)
@@ -98,6 +98,7 @@ def fill(site: Site, hosts: list[Host]) -> None:
     is_calm = not (trouble.disturbed or trouble.damaged or trouble.misled)
     ours = {host: host.service.process for host in hosts if host.started[-1:] == [site.ours]}
     trouble.disturbed.update(hosts)
+    trouble.filled.update(hosts)
     trouble.undo.extend(host.disk.free for host in hosts)
     for _ in range(3):
         for host in hosts:
