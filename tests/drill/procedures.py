@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import shutil
+import time
 from collections.abc import Callable
 from pathlib import Path
+from typing import Literal
 
 from harness.client import Json, missing
 from harness.host import Host
@@ -11,7 +14,8 @@ from harness.system import within
 
 from drill.copies import search
 from drill.exits import check_exits
-from drill.judges import COMMAND, ONE_CLUSTER, Violation, check_voters, describe
+from drill.judges import COMMAND, ONE_CLUSTER, REJOIN, Violation, check_voters, describe
+from drill.repairs import GRACE_PERIOD_S
 from drill.restores import (
     is_archiving,
     note_time,
@@ -20,8 +24,10 @@ from drill.restores import (
     restore_time,
     save_backup,
 )
-from drill.site import Site, Trouble, member_list, names
+from drill.site import Site, Trouble, lacks_space, member_list, names
 from drill.tally import Allowance
+
+Obstacle = Literal["unrelated data", "former URLs", "the state new"]
 
 
 def listed(site: Site, host: Host) -> list[Json]:
@@ -44,16 +50,17 @@ def keep_only(site: Site, guide: Host, hosts: list[Host]) -> None:
             remove(site, guide, member)
 
 
-def wait_for_voter(site: Site, judge: str, host: Host, serving: list[Host]) -> None:
-    def is_voter() -> bool:
-        answer = site.client.call_once(serving[0], "cluster/member/list", {"linearizable": True})
-        own = site.client.call_once(host, "kv/range", {"key": "AA=="})["header"]["member_id"]
-        return any(one["ID"] == own and not one.get("isLearner") for one in answer["members"])
+def is_voter(site: Site, host: Host, guide: Host) -> bool:
+    answer = site.client.call_once(guide, "cluster/member/list", {"linearizable": True})
+    own = site.client.call_once(host, "kv/range", {"key": "AA=="})["header"]["member_id"]
+    return any(one["ID"] == own and not one.get("isLearner") for one in answer["members"])
 
+
+def wait_for_voter(site: Site, host: Host, serving: list[Host]) -> None:
     site.trouble.joining.add(host)
     site.interrupt(host)
-    site.expect(judge, f"{host.name} becomes a voter", is_voter)
-    site.read(judge, [serving[0], host])
+    site.expect(ONE_CLUSTER, f"{host.name} votes", lambda: is_voter(site, host, serving[0]))
+    site.read(ONE_CLUSTER, [serving[0], host])
 
 
 def add_by_hand(site: Site, host: Host, serving: list[Host]) -> None:
@@ -92,40 +99,68 @@ def replace_member(site: Site, host: Host, serving: list[Host]) -> None:
     else:
         host.configure(JOIN=None)
         add_by_hand(site, host, serving)
-    wait_for_voter(site, ONE_CLUSTER, host, serving)
+    wait_for_voter(site, host, serving)
 
 
 def rejoin(site: Site, host: Host, serving: list[Host]) -> bool:
     """Returns False where the manual says to replace the member instead."""
-    if not site.execute(host, "etcdutl", "rejoin", str(host.data_dir), "--yes")[0]:
+    command = ("etcdutl", "rejoin", str(host.data_dir), "--yes")
+    is_done, output = site.execute(host, *command)
+    if not is_done and not host.disk.db.parent.exists():
+        site.allow(Allowance.REJOIN_NO_DATA, host.name)
         return False
+    if not is_done and lacks_space(host):
+        site.allow(Allowance.REJOIN_NO_SPACE, host.name)
+        for volume in host.disk.volumes:
+            for kept in list(volume.rglob("damaged")):
+                shutil.rmtree(kept)
+        is_done, output = site.execute(host, *command)
+    if not is_done:
+        raise Violation(REJOIN, f"{host.name}: {output[-400:]}")
+    site.count("rejoins")
     return follow_rejoin(site, host, serving)
+
+
+def find_obstacle(site: Site, host: Host, serving: list[Host]) -> Obstacle | None:
+    """A complaint in the host's log counts only if the events or the settings bear it out."""
+    said, settings = "".join(host.last_warnings()[-2:]), str(host.settings())
+    is_lonely = "no member of the cluster answers" in said or "knows of no other" in said
+    if "but this member's data to" in said and site.trouble.misled:
+        return "unrelated data"
+    if is_lonely and not any(other.peer_url in settings for other in serving):
+        return "former URLs"
+    if "describes a new cluster" in said and "existing" not in settings:
+        return "the state new"
+    return None
 
 
 def follow_rejoin(site: Site, host: Host, serving: list[Host]) -> bool:
     """Starts a host that has consent, and does what the manual says if it waits or exits."""
+    site.trouble.joining.add(host)
     host.start()
-    try:
-        wait_for_voter(site, COMMAND, host, serving)
-    except Violation as violation:
-        if violation.judge != COMMAND:
-            raise
-        reason, settings = "".join(host.last_warnings()[-1:]), str(host.settings())
-        if "but this member's data to" in reason:
-            site.note(f"{host.name} has the data of an unrelated cluster, and keeps waiting")
-            return False
-        is_lonely = "no member of the cluster answers" in reason or "knows of no other" in reason
-        if is_lonely and not any(other.peer_url in settings for other in serving):
-            site.note(f"{host.name} knows only former URLs; the operator sets ETCD_JOIN")
-            site.set_join(host)
-        elif "describes a new cluster" in reason and "existing" not in settings:
-            site.note(f"{host.name} refuses to join with the state new; the operator corrects it")
-            host.configure(INITIAL_CLUSTER_STATE="existing")
-        else:
-            raise
-        host.stop()
-        return follow_rejoin(site, host, serving)
-    return True
+    site.interrupt(host)
+    obstacle, begun = None, time.monotonic()
+
+    def votes_or_is_stuck() -> bool:
+        nonlocal obstacle
+        if time.monotonic() > begun + GRACE_PERIOD_S:
+            obstacle = find_obstacle(site, host, serving)
+        return bool(obstacle) or is_voter(site, host, serving[0])
+
+    site.expect(COMMAND, f"{host.name} becomes a voter", votes_or_is_stuck)
+    if not obstacle:
+        site.read(COMMAND, [serving[0], host])
+        return True
+    if obstacle == "unrelated data":
+        site.allow(Allowance.REJOIN_UNRELATED, host.name)
+        return False
+    site.allow(Allowance.JOIN_SETTINGS, f"{host.name} has {obstacle}")
+    if obstacle == "former URLs":
+        site.set_join(host)
+    else:
+        host.configure(INITIAL_CLUSTER_STATE="existing")
+    host.stop()
+    return follow_rejoin(site, host, serving)
 
 
 def bring_back(site: Site, serving: list[Host]) -> None:
@@ -204,7 +239,7 @@ def grow(site: Site) -> None:
         host.start()
     else:
         add_by_hand(site, host, serving)
-    wait_for_voter(site, ONE_CLUSTER, host, serving)
+    wait_for_voter(site, host, serving)
 
 
 def shrink(site: Site) -> None:
@@ -245,14 +280,14 @@ def move(site: Site) -> None:
 def restore_repeatedly(site: Site) -> None:
     """Members change before each restore. A time may lie before the previous restore."""
     save_backup(site)
-    time = note_time(site) if is_archiving(site) else None
+    noted = note_time(site) if is_archiving(site) else None
     for _ in range(site.chance.randint(2, 3)):
         for change in site.chance.sample((grow, replace, move, shrink), site.chance.randint(0, 2)):
             change(site)
         site.expect(ONE_CLUSTER, "the changed cluster is whole", site.is_whole)
         kind = site.chance.choice(("snapshot", "newest", "time", "time"))
-        if kind == "time" and time and is_archiving(site):
-            restore_time(site, time)
+        if kind == "time" and noted and is_archiving(site):
+            restore_time(site, noted)
         else:
             (restore_snapshot if kind == "snapshot" else restore_archive)(site)
         check_exits(site)

@@ -15,13 +15,12 @@ from drill.judges import MAJORITY, ONE_CLUSTER, Violation, agreed_keys, describe
 from drill.mistakes import MISTAKES, check_staged
 from drill.plan import Event, Plan
 from drill.procedures import LOSSLESS, LOSSY, bring_back, continue_alone, keep_only
+from drill.repairs import heals
 from drill.restores import restore_snapshot, save_backup
 from drill.site import Site, Trouble, names
 from drill.tally import Allowance
 from drill.troubles import TROUBLES
-from drill.user import User
-
-GRACE_PERIOD_S = 14  # The members are left alone for longer than one comparison of digests.
+from drill.user import User, check_fenced_are_avoided
 
 
 def runs_at_35(site: Site) -> bool:
@@ -144,26 +143,28 @@ def clear_up(site: Site, first_key: int) -> None:
         undo()
     for host in site.members:
         host.start()
-    reason = site.copies.watch(GRACE_PERIOD_S, site.is_whole)
+    site.trouble.frozen.clear()
     sound = sound_majority(site)
-    if reason is not None:
-        site.note(f"the cluster is not whole: {reason[:200]}")
-        for host in site.others(sound) if sound else []:
-            host.crash()
-    if sound:
-        check_nothing_lost(site, sound, first_key)
-    else:
+    is_whole = heals(site, sound)
+    if not sound:
         site.allow(Allowance.NO_MAJORITY)
-    if reason is not None and sound:
+        if not is_whole:
+            choose_a_history(site)
+        return
+    if not is_whole:
+        check_fenced_are_avoided(site, sound)
+        for host in site.others(sound):
+            host.crash()
+    check_nothing_lost(site, sound, first_key)
+    if not is_whole:
         bring_back(site, sound)
-    elif reason is not None:
-        choose_a_history(site)
 
 
 def play_round(site: Site, user: User, events: list[Event]) -> None:
     site.trouble, first_key = Trouble(), next(site.client.serials)
     for event in events:
         user.before(event.kind)
+        site.trouble.kinds.append(event.kind)
         site.chance.seed(event.seed)
         if event.kind in MISTAKES:
             MISTAKES[event.kind](site, site.choose(event.scope))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import random
+import shutil
 import subprocess
 import time
 from collections.abc import Callable
@@ -25,10 +26,11 @@ from drill.plan import Settings
 from drill.tally import Allowance, Tally
 
 DISK_MIB = 400  # A WAL preallocates two segments of 64 MB, and a repair keeps them.
+REPAIR_SPACE_MIB = 160  # Two more segments, the reserve and a database.
 WRITE_PAUSE_S = 0.6
 BATCH_TIMEOUT_S = 4
 EXPECT_TIMEOUT_S = 150  # On a busy machine, members with TLS may need over a minute to reconnect.
-TIME_LIMITS_S = {"outage": 30}
+TIME_LIMITS_S = {"outage": 30, "repair": 45}
 
 
 @dataclass
@@ -42,6 +44,9 @@ class Trouble:
     forgetful: set[Host] = field(default_factory=set)  # Misled, and voting under their old ids.
     filled: set[Host] = field(default_factory=set)  # Disturbed by a full disk.
     joining: set[Host] = field(default_factory=set)  # The operator makes them new members.
+    kinds: list[str] = field(default_factory=list)  # The events so far.
+    broken: set[tuple[Host, str]] = field(default_factory=set)  # The "db", "WAL" or "disk".
+    unchecked: set[Host] = field(default_factory=set)  # Damaged while pages lacked checksums.
     staged: dict[Host, int] = field(default_factory=dict)  # The number of starts before the edit.
     undo: list[Callable[[], None]] = field(default_factory=list)
 
@@ -68,6 +73,10 @@ def names(hosts: list[Host]) -> str:
 
 def member_list(hosts: list[Host]) -> str:
     return ",".join(sorted(f"{host.name}={host.peer_url}" for host in hosts))
+
+
+def lacks_space(host: Host) -> bool:
+    return any(shutil.disk_usage(one).free < REPAIR_SPACE_MIB * 2**20 for one in host.disk.volumes)
 
 
 class Site:
@@ -181,6 +190,15 @@ class Site:
 
     def serves(self, host: Host) -> bool:
         return self.client.try_write(host)
+
+    def has_metric(self, host: Host, line: str) -> bool:
+        """False if the member does not answer."""
+        if host in self.trouble.frozen:
+            return False
+        try:
+            return line in self.client.monitor_page(host, "/metrics")[1].splitlines()
+        except NoAnswer:
+            return False
 
     def is_whole(self) -> bool:
         """Whether the members are one cluster with equal keys. NoAnswer says why not."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import random
 import shutil
 import signal
 from collections.abc import Callable, Iterator
@@ -74,17 +75,30 @@ def spoil_links(site: Site, hosts: list[Host]) -> None:
         site.trouble.undo.append(site.cluster.network.heal)
 
 
+def has_all_checksums(site: Site, host: Host) -> bool:
+    """Pages that another program has written get their checksums in the background."""
+    programs = {program for one in site.cluster.hosts for program in one.started}
+    return programs == {site.ours} or site.has_metric(host, "etcdpp_unsummed_bytes 0")
+
+
+def draw_rotten_part(chance: random.Random) -> str:
+    return "WAL" if chance.random() < 0.5 else "db"
+
+
 def rot(site: Site, hosts: list[Host]) -> None:
     """Flips a bit in an older value. Go's etcd is spared, since it would serve that value."""
     for host in hosts:
-        in_wal, position = site.chance.random() < 0.5, site.chance.random() / 2
-        path = max(host.disk.segments(), default=host.disk.db) if in_wal else host.disk.db
+        part, position = draw_rotten_part(site.chance), site.chance.random() / 2
+        path = max(host.disk.segments(), default=host.disk.db) if part == "WAL" else host.disk.db
         data = content(path)
         values = [found.group() for found in VALUE.finditer(data)]
         if not values or not site.runs_ours(host):
             continue
         site.note(f"rot a value in {path.name} of {host.name}")
         site.trouble.damaged.add(host)
+        site.trouble.broken.add((host, part))
+        if part == "db" and not has_all_checksums(site, host):
+            site.trouble.unchecked.add(host)
         value, offset = values[int(position * len(values))], -1
         with site.copies.tampering(host.disk), path.open("r+b") as file:
             while (offset := data.find(value, offset + 1)) >= 0:  # Free pages hold copies.
@@ -144,6 +158,7 @@ def reboot(site: Site, hosts: list[Host], *, forgets: bool = True) -> Iterator[N
 def wipe(site: Site, hosts: list[Host]) -> None:
     part = site.chance.choice(("disk", "disk", "disk", "WAL", "db"))
     site.note(f"{names(hosts)} go down, and lose their {part}")
+    site.trouble.broken.update((host, part) for host in hosts)
     with reboot(site, hosts):
         for host in hosts:
             with site.copies.tampering(host.disk):

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import time
+from contextlib import closing
 
 from harness.callers import CALL_TIMEOUT_S, GoCaller
+from harness.host import Host
 from harness.network import address
 
-from drill.judges import UNNOTICED, Violation
+from drill.judges import MAJORITY, UNNOTICED, Violation
 from drill.site import Site
 from drill.tally import Allowance
 
@@ -15,6 +17,30 @@ FAULTS = ("kill", "pause", "partition", "spoil_links", "fill")
 # The longest time in docs/internals/leadership.md until a fault is detected, and an election.
 DETECTION_S = 10 + 2
 JUDGED_S = 2
+FENCED = 'etcdpp_condition{condition="differs"} 1'
+
+
+def start_caller(site: Site) -> GoCaller:
+    urls, flags = [host.client_url for host in site.members], ("-pause=250ms", "-ttl=60")
+    caller = GoCaller(site.cluster, urls, "-10", *flags, logs_in=site.settings.users)
+    caller.wait_for_calls()
+    return caller
+
+
+def check_fenced_are_avoided(site: Site, sound: list[Host]) -> None:
+    """If all members outside of the sound majority are fenced, no call may fail."""
+    if not site.runs_ours(*site.members) or site.settings.short_of_memory:
+        return
+    if not all(site.has_metric(host, FENCED) for host in site.others(sound)):
+        return
+    site.read(MAJORITY, sound)
+    site.count("fences beside Go's client")
+    with closing(start_caller(site)) as caller:
+        site.wait(JUDGED_S)
+        caller.stop_calling()
+        caller.wait_until_idle()
+    if failures := caller.failures():
+        raise Violation(UNNOTICED, f"beside a fenced member: {failures[0]}")
 
 
 class User:
@@ -28,10 +54,7 @@ class User:
         if kind not in FAULTS or not self.is_owed_service():
             self.leave()
         elif not self.caller and not self.site.trouble.is_present():
-            urls, settings = [host.client_url for host in self.site.members], self.site.settings
-            flags = ("-pause=250ms", "-ttl=60")
-            self.caller = GoCaller(self.site.cluster, urls, "-10", *flags, logs_in=settings.users)
-            self.caller.wait_for_calls()
+            self.caller = start_caller(self.site)
 
     def is_owed_service(self) -> bool:
         """Other programs send no caller away, and a member short of memory refuses calls."""
