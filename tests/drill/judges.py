@@ -25,6 +25,7 @@ STAGED = "edited settings take effect only when the service starts the member"
 NO_CRASH = "a member never crashes, and exits only for a cause"
 SELF_REPAIR = "a member repairs itself where the manual says so"
 REJOIN = "rejoin accepts a stopped member that has data and space"
+ARCHIVED = "the archive gets the writes of a whole cluster"
 
 SNAPSHOT_LINE = "applied incoming Raft snapshot"
 EXCHANGE_TIMEOUT_S = 10  # A member that exchanges its database has none for a moment.

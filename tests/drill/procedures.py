@@ -14,10 +14,10 @@ from harness.system import within
 
 from drill.copies import search
 from drill.exits import check_exits
+from drill.histories import is_archiving
 from drill.judges import COMMAND, ONE_CLUSTER, REJOIN, Violation, check_voters, describe
 from drill.repairs import GRACE_PERIOD_S
 from drill.restores import (
-    is_archiving,
     note_time,
     restore_archive,
     restore_snapshot,
@@ -81,7 +81,7 @@ def add_by_hand(site: Site, host: Host, serving: list[Host]) -> None:
 def expect_new_history(site: Site, host: Host, serving: list[Host]) -> None:
     """Go's members cannot tell a new member which history of the archive is the cluster's own."""
     if [one for one in (host, *serving) if one.program == site.ours] == [host]:
-        site.has_forked = True
+        site.expect_fork()
 
 
 def replace_member(site: Site, host: Host, serving: list[Host]) -> None:
@@ -181,11 +181,15 @@ def continue_alone(site: Site, host: Host) -> str | None:
     command = ["recover", str(host.data_dir), "--yes", *host.wal_flag()]
     archive = ["--archive-to", host.settings()["ARCHIVE_TO"]] if site.settings.archive else []
     is_done, output = site.execute(host, "etcdutl", *command, *archive)
-    if not is_done and archive:
+    # A survivor may not have heard of the archive's latest writer.
+    may_doubt_archive = site.may_have_forked or "may be those of a clone" in output
+    if not is_done and may_doubt_archive and "--ignore-archive" in output:
+        site.allow(Allowance.RECOVER_NO_ARCHIVE)
         is_done, output = site.execute(host, "etcdutl", *command, "--ignore-archive")
-        site.has_forked = True
+        site.expect_fork()
     if not is_done:
         return None
+    site.count("recoveries")
     host.start()
     site.interrupt(host)
 
@@ -311,7 +315,7 @@ def go_back(site: Site) -> None:
         kind = "go"
     site.note(f"go back to the program '{kind}' on all hosts in turn")
     roll_out(site, site.programs[kind])
-    site.has_forked = True  # What is written meanwhile may not be provable as the archive's own.
+    site.expect_fork()  # What is written meanwhile may not be provable as the archive's own.
     if site.chance.random() < 0.7:
         upgrade(site)
 

@@ -12,7 +12,8 @@ from harness.client import missing
 from harness.host import Host
 
 from drill.copies import search
-from drill.judges import COMMAND, NO_REFUSAL, ONE_CLUSTER, Violation, describe
+from drill.histories import CHOICE, choose_history, is_archiving, wait_for_archive
+from drill.judges import ARCHIVED, COMMAND, NO_REFUSAL, ONE_CLUSTER, Violation, describe
 from drill.site import Backup, Site
 from drill.tally import Allowance
 
@@ -36,9 +37,16 @@ def save_backup(site: Site) -> Backup:
     return site.backups[-1]
 
 
+def state_to_archive(site: Site, source: str) -> Backup:
+    if site.may_have_forked:  # A new history begins with a copy of the database.
+        wait_for_archive(site)
+    site.client.write(site.members[0])  # Only the cluster's own history gets this write.
+    return present_state(site, source)
+
+
 def note_time(site: Site) -> Backup:
     """A time that the archive can restore. Its times are exact to 2.5 seconds."""
-    backup = present_state(site, "")
+    backup = state_to_archive(site, "")
     site.wait(ARCHIVE_DELAY_S)
     time = datetime.now(UTC).isoformat()
     site.wait(3)
@@ -86,38 +94,38 @@ class Restore:
         members = self.site.initial_cluster()
         has_changed = self.words[0] == "snapshot" and self.backup.members != members
         may_differ = has_changed or (not self.is_sound and self.words[0] == "snapshot")
-        if not (may_differ or self.site.has_forked) or "--initial-cluster" in self.words:
+        if not (may_differ or self.site.may_have_forked) or "--initial-cluster" in self.words:
             raise Violation(NO_REFUSAL, f"the members are known, but: {output[-400:]}")
         self.site.allow(Allowance.ASKED_MEMBERS)
         self.words += ["--initial-cluster", members]
 
-    def choose_the_last_history(self, output: str) -> None:
-        if not self.site.has_forked or "--history" in self.words:
+    def name_the_history(self, output: str) -> None:
+        if not self.site.may_have_forked or "--history" in self.words:
             raise Violation(NO_REFUSAL, f"one history is current, but: {output[-600:]}")
-        choices = re.findall(r"--history (\w+)  revisions .* to (\S+Z)", output)
-        self.words += ["--history", max(choices, key=lambda choice: choice[1])[0]]
+        flags = choose_history(self.site, output, max(self.backup.writes), self.backup.source)
+        if not flags:
+            raise Violation(ARCHIVED, f"no history has the last write: {output[-600:]}")
+        self.site.allow(Allowance.ASKED_HISTORY)
+        self.words += flags
 
     def take_printed_command(self, line: str) -> None:
         words = shlex.split(line)[1:]
         at = words.index("--settings-from")
         self.words = words[:at] + words[at + 2 :]
 
-    def run(self) -> bool:
-        """Returns False if the archive lacks the state."""
+    def run(self) -> None:
         for _ in range(MAX_ATTEMPTS):
             outcomes = self.attempt()
             is_done, output = outcomes[-1]
             lines = {line for _, said in outcomes for line in re.findall("New cluster .*", said)}
             if is_done and [line.split()[-1] for line in lines] == [self.site.initial_cluster()]:
-                return True
+                return
             if is_done or "the same --initial-cluster" in output:
                 self.name_the_members(" | ".join(lines) if is_done else output)
             elif printed := re.search(r"on every host.*:\n  (\S*etcdutl .*)", output):
                 self.take_printed_command(printed[1])
-            elif "choose one:\n  --cluster" in output:
-                self.choose_the_last_history(output)
-            elif self.words[0] == "archive" and self.site.has_forked:
-                return False
+            elif CHOICE in output:
+                self.name_the_history(output)
             else:
                 raise Violation(NO_REFUSAL, f"the restore is refused: {output[-600:]}")
         raise Violation(ONE_CLUSTER, f"the restore is refused {MAX_ATTEMPTS} times")
@@ -143,7 +151,7 @@ def finish_restore(site: Site, restore: Restore) -> None:
         site.allow(Allowance.ASKED_LESS)
     have_moved = not any(host.peer_url in restore.backup.members for host in site.members)
     if have_moved and not restore.is_sound:
-        site.has_forked = True  # Without the old data, this looks like a trial on spare hosts.
+        site.expect_fork()  # Without the old data, this looks like a trial on spare hosts.
     for host in site.members:
         host.start()
     site.expect(ONE_CLUSTER, "the restored hosts are one cluster", site.is_whole)
@@ -165,21 +173,13 @@ def restore_snapshot(site: Site) -> None:
     finish_restore(site, restore)
 
 
-def is_archiving(site: Site) -> bool:
-    return site.settings.archive and any(host.started[-1] == site.ours for host in site.members)
-
-
 def restore_time(site: Site, backup: Backup) -> None:
     site.note(f"restore the time {backup.source} on all hosts")
     site.wait(ARCHIVE_DELAY_S)
     words = ["archive", "restore", "--to", backup.source]
     restore = Restore(site, backup, words, stop_for_restore(site))
-    # The operator cannot tell which of several histories has had that time.
-    if restore.run() and "--history" not in restore.words:
-        finish_restore(site, restore)
-    else:
-        site.trouble.misled.update(site.members)
-        restore_snapshot(site)
+    restore.run()
+    finish_restore(site, restore)
 
 
 def restore_archive(site: Site) -> None:
@@ -188,22 +188,17 @@ def restore_archive(site: Site) -> None:
         restore_snapshot(site)
         return
     site.note("restore the archive on all hosts")
-    backup, first_recent_key = present_state(site, "newest"), next(site.client.serials)
+    backup, first_recent_key = state_to_archive(site, "newest"), next(site.client.serials)
     site.wait(ARCHIVE_DELAY_S)
     is_sound = stop_for_restore(site)
     recent = {k: w for k, w in site.client.acknowledged.copy().items() if k > first_recent_key}
     stored = search([host.disk.db for host in site.members]).sound_writes()
     backup = replace(backup, first_later_key=next(site.client.serials))
     restore = Restore(site, backup, ["archive", "restore"], is_sound)
-    if not restore.run():
-        site.trouble.misled.update(site.members)
-        restore_snapshot(site)
-        return
+    restore.run()
     has_warned = "--accept-less" in restore.words
     if is_sound and not has_warned:
         restore.backup = replace(backup, writes=backup.writes | recent)
-    if has_warned and site.has_forked:  # The hosts' history may be missing as a whole.
-        restore.backup = replace(backup, writes={})
     finish_restore(site, restore)
     keys = site.read(COMMAND, site.members)
     if is_sound and has_warned and not site.settings.churn and stored <= set(keys):

@@ -11,6 +11,7 @@ from harness.system import NoAnswer
 
 from drill.copies import search
 from drill.exits import check_exits
+from drill.histories import review_histories
 from drill.judges import MAJORITY, ONE_CLUSTER, Violation, agreed_keys, describe
 from drill.mistakes import MISTAKES, check_staged
 from drill.plan import Event, Plan
@@ -121,7 +122,7 @@ def choose_a_history(site: Site) -> None:
     if any(has_cut_its_log(site, host) for host in side):
         side = []
     site.note(f"the operator chooses the history of {best.name}")
-    site.has_forked = True
+    site.expect_fork()
     for host in site.others(side or [best]):
         host.crash()
     if side and site.copies.watch(5, lambda: agrees(site, side)) is None:
@@ -131,10 +132,12 @@ def choose_a_history(site: Site) -> None:
     for host in site.members:
         host.crash()
     is_rotten = search([best.disk.db, *best.disk.segments()]).is_rotten
-    if best.program == site.ours and not is_rotten and continue_alone(site, best) is not None:
-        bring_back(site, [best])
-    else:
-        restore_snapshot(site)
+    if best.program == site.ours and not is_rotten:
+        if continue_alone(site, best) is not None:
+            bring_back(site, [best])
+            return
+        site.allow(Allowance.RECOVER_REFUSED, best.name)
+    restore_snapshot(site)
 
 
 def clear_up(site: Site, first_key: int) -> None:
@@ -176,10 +179,13 @@ def play_round(site: Site, user: User, events: list[Event]) -> None:
             check_majority_serves(site, first_key)
             user.judge(event.kind, happened_s)
         else:
+            if event.kind in LOSSY:
+                review_histories(site)
             site.interrupts = site.chance.random() < 0.4
             (LOSSLESS | LOSSY)[event.kind](site)
             site.interrupts = False
-    site.has_forked |= bool(site.trouble.misled)
+    if site.trouble.misled:
+        site.expect_fork()
     if events[-1].kind in TROUBLES:
         clear_up(site, first_key)
     site.expect(ONE_CLUSTER, f"{names(site.members)} are one cluster", site.is_whole)

@@ -90,7 +90,7 @@ class Site:
         self.trouble = Trouble()
         self.tally = Tally()
         self.judged_processes: set[subprocess.Popen[bytes]] = set()
-        self.has_forked = False  # Whether the archive may have histories that compete.
+        self.may_have_forked = False  # Whether the archive may have histories that compete.
         self.chance = random.Random(0)  # Each event seeds it.
         self.interrupts = False  # Whether the current procedure is interrupted.
         self.begun = time.monotonic()
@@ -115,6 +115,10 @@ class Site:
 
     def count(self, judged: str) -> None:
         self.tally.judged.append(judged)
+
+    def expect_fork(self) -> None:
+        """The current event can begin a second history in the archive."""
+        self.may_have_forked = self.settings.archive
 
     def new_disk(self) -> Disk:
         return self.cluster.new_disk(has_wal_dir=self.settings.wal_dir, size_mib=DISK_MIB)

@@ -253,6 +253,7 @@ def clone(site: Site, hosts: list[Host]) -> None:
     if has_data:  # Two processes vote under one id.
         site.trouble.misled.add(original)
         site.trouble.forgetful.add(original)
+    site.expect_fork()  # An empty clone may bootstrap a cluster that writes to the same archive.
     copy.start()
     site.trouble.undo.append(partial(site.wipe, copy))
 
