@@ -26,6 +26,8 @@ NO_CRASH = "a member never crashes, and exits only for a cause"
 SELF_REPAIR = "a member repairs itself where the manual says so"
 REJOIN = "rejoin accepts a stopped member that has data and space"
 ARCHIVED = "the archive gets the writes of a whole cluster"
+OWED = "a write is lost only where an event or the operator has given it up"
+LEDGER = "deletions and leases last as long as the writes after them"
 
 SNAPSHOT_LINE = "applied incoming Raft snapshot"
 EXCHANGE_TIMEOUT_S = 10  # A member that exchanges its database has none for a moment.

@@ -178,6 +178,8 @@ def continue_alone(site: Site, host: Host) -> str | None:
     """Returns the output of `etcdutl recover`, or None if it refuses. All others must be down."""
     site.copies.consent(host.disk)
     acknowledged, stored = site.client.acknowledged.copy(), search([host.disk.db]).sound_writes()
+    if not site.trouble.is_present():  # A recovery commits the whole log.
+        stored |= search(host.disk.segments()).sound_writes()
     command = ["recover", str(host.data_dir), "--yes", *host.wal_flag()]
     archive = ["--archive-to", host.settings()["ARCHIVE_TO"]] if site.settings.archive else []
     is_done, output = site.execute(host, "etcdutl", *command, *archive)
@@ -190,6 +192,7 @@ def continue_alone(site: Site, host: Host) -> str | None:
     if not is_done:
         return None
     site.count("recoveries")
+    site.give_up(Allowance.LOST_BY_RECOVERY, kept=stored)
     host.start()
     site.interrupt(host)
 

@@ -13,7 +13,7 @@ from harness.host import Host
 
 from drill.copies import search
 from drill.histories import CHOICE, choose_history, is_archiving, wait_for_archive
-from drill.judges import ARCHIVED, COMMAND, NO_REFUSAL, ONE_CLUSTER, Violation, describe
+from drill.judges import ARCHIVED, COMMAND, NO_REFUSAL, ONE_CLUSTER, OWED, Violation, describe
 from drill.site import Backup, Site
 from drill.tally import Allowance
 
@@ -26,6 +26,8 @@ def present_state(site: Site, source: str) -> Backup:
     """Whoever stores this state has to replace `first_later_key` afterwards."""
     writes = site.client.acknowledged.copy()
     for key in missing(writes, site.read(ONE_CLUSTER, site.members[:1])):
+        if key not in site.given_up:
+            raise Violation(OWED, f"the cluster lacks the key {key}")
         del writes[key]  # An earlier restore of this round has undone it.
     return Backup(source, writes, site.initial_cluster())
 
@@ -149,6 +151,7 @@ def finish_restore(site: Site, restore: Restore) -> None:
     site.count(f"restores of the {restore.words[0]}")
     if "--accept-less" in restore.words:
         site.allow(Allowance.ASKED_LESS)
+    site.give_up(Allowance.LOST_BY_RESTORE, kept=restore.backup.writes)
     have_moved = not any(host.peer_url in restore.backup.members for host in site.members)
     if have_moved and not restore.is_sound:
         site.expect_fork()  # Without the old data, this looks like a trial on spare hosts.
@@ -156,6 +159,7 @@ def finish_restore(site: Site, restore: Restore) -> None:
         host.start()
     site.expect(ONE_CLUSTER, "the restored hosts are one cluster", site.is_whole)
     check_restored(site, restore.backup, first_new_key, site.members)
+    site.ledger.check(site.members[0])
     revision = site.client.revision(site.members[0])
     if restore.is_sound and revision < highest_revision:
         raise Violation(COMMAND, f"the revision has gone from {highest_revision} to {revision}")

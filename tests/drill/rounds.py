@@ -13,6 +13,13 @@ from drill.copies import search
 from drill.exits import check_exits
 from drill.histories import review_histories
 from drill.judges import MAJORITY, ONE_CLUSTER, Violation, agreed_keys, describe
+from drill.losses import (
+    check_losses,
+    excuse_lost_majority,
+    excuse_misled_hosts,
+    in_every_history,
+    settled_keys,
+)
 from drill.mistakes import MISTAKES, check_staged
 from drill.plan import Event, Plan
 from drill.procedures import LOSSLESS, LOSSY, bring_back, continue_alone, keep_only
@@ -51,6 +58,7 @@ def bootstrap(site: Site) -> None:
         site.client.enable_users(site.members[0])
     for _ in range(10):
         site.client.write(site.members[0])
+    site.delete_and_lease(site.members[0])
     save_backup(site)
 
 
@@ -89,6 +97,7 @@ def check_majority_serves(site: Site, first_key: int) -> None:
     spared = site.others([*site.trouble.disturbed, *site.trouble.damaged])
     if not site.trouble.misled and len(spared) > len(site.members) // 2:
         check_nothing_lost(site, spared, first_key)
+        site.delete_and_lease(spared[0])  # The other members have to catch up on this.
 
 
 def agrees(site: Site, hosts: list[Host]) -> bool:
@@ -126,6 +135,8 @@ def choose_a_history(site: Site) -> None:
     for host in site.others(side or [best]):
         host.crash()
     if side and site.copies.watch(5, lambda: agrees(site, side)) is None:
+        kept = site.read(ONE_CLUSTER, side).keys() | in_every_history(site)
+        site.give_up(Allowance.LOST_BY_CHOICE, kept=kept)
         keep_only(site, best, site.members)  # That history may list a host that has left since.
         bring_back(site, side)
         return
@@ -151,7 +162,9 @@ def clear_up(site: Site, first_key: int) -> None:
     is_whole = heals(site, sound)
     if not sound:
         site.allow(Allowance.NO_MAJORITY)
-        if not is_whole:
+        if is_whole:
+            excuse_lost_majority(site)
+        else:
             choose_a_history(site)
         return
     if not is_whole:
@@ -159,12 +172,14 @@ def clear_up(site: Site, first_key: int) -> None:
         for host in site.others(sound):
             host.crash()
     check_nothing_lost(site, sound, first_key)
+    excuse_misled_hosts(site, first_key)
     if not is_whole:
         bring_back(site, sound)
 
 
 def play_round(site: Site, user: User, events: list[Event]) -> None:
-    site.trouble, first_key = Trouble(), next(site.client.serials)
+    site.delete_and_lease(site.members[0])
+    site.trouble, first_key = Trouble(settled=settled_keys(site)), next(site.client.serials)
     for event in events:
         user.before(event.kind)
         site.trouble.kinds.append(event.kind)
@@ -189,26 +204,20 @@ def play_round(site: Site, user: User, events: list[Event]) -> None:
     if events[-1].kind in TROUBLES:
         clear_up(site, first_key)
     site.expect(ONE_CLUSTER, f"{names(site.members)} are one cluster", site.is_whole)
-    if events[0].kind in LOSSLESS:
-        check_nothing_lost(site, site.members, first_key)
     check_staged(site)
     check_exits(site)
     end_round(site)
 
 
 def end_round(site: Site) -> None:
-    """The operator accepts the cluster as it is, so later rounds owe only the writes in it."""
-    acknowledged = site.client.acknowledged.copy()
-    lost = missing(acknowledged, site.read(ONE_CLUSTER, site.members))
-    site.copies.look()
-    for key in lost:
-        del site.client.acknowledged[key]
+    check_losses(site)
+    for host in site.members:
+        site.ledger.check(host)
     if site.copies.has_excused_a_snapshot:
         site.allow(Allowance.TRUSTED_SNAPSHOT)
     site.copies.end_consent()
     site.count("rounds")
     site.client.highest_revision = site.client.revision(site.members[0])
-    site.note(f"the cluster is whole, with {len(acknowledged) - len(lost)} of {len(acknowledged)}")
 
 
 def play(site: Site, plan: Plan) -> None:

@@ -7,7 +7,7 @@ import random
 import shutil
 import subprocess
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Container
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -22,6 +22,7 @@ from drill.config_file import use_config_file
 from drill.copies import search
 from drill.greed import BUDGET_BYTES, keep_uploading
 from drill.judges import MAJORITY, ONE_CLUSTER, LastCopyJudge, Violation, agreed_keys, check_voters
+from drill.ledger import Ledger
 from drill.plan import Settings
 from drill.tally import Allowance, Tally
 
@@ -47,6 +48,7 @@ class Trouble:
     kinds: list[str] = field(default_factory=list)  # The events so far.
     broken: set[tuple[Host, str]] = field(default_factory=set)  # The "db", "WAL" or "disk".
     unchecked: set[Host] = field(default_factory=set)  # Damaged while pages lacked checksums.
+    settled: set[int] = field(default_factory=set)  # The keys in all databases before the round.
     staged: dict[Host, int] = field(default_factory=dict)  # The number of starts before the edit.
     undo: list[Callable[[], None]] = field(default_factory=list)
 
@@ -89,6 +91,8 @@ class Site:
         self.backups: list[Backup] = []
         self.trouble = Trouble()
         self.tally = Tally()
+        self.ledger = Ledger(self.client)
+        self.given_up: dict[int, Allowance] = {}  # The keys that may be lost, and why.
         self.judged_processes: set[subprocess.Popen[bytes]] = set()
         self.may_have_forked = False  # Whether the archive may have histories that compete.
         self.chance = random.Random(0)  # Each event seeds it.
@@ -115,6 +119,12 @@ class Site:
 
     def count(self, judged: str) -> None:
         self.tally.judged.append(judged)
+
+    def give_up(self, allowance: Allowance, *, kept: Container[int]) -> None:
+        """All other writes that have begun so far may be lost."""
+        for key in range(next(self.client.serials)):
+            if key not in kept:
+                self.given_up.setdefault(key, allowance)
 
     def expect_fork(self) -> None:
         """The current event can begin a second history in the archive."""
@@ -173,6 +183,9 @@ class Site:
             while batch and time.monotonic() < end and self.client.try_write(host):
                 batch -= 1
         self.copies.look()
+
+    def delete_and_lease(self, host: Host) -> None:
+        self.expect(MAJORITY, f"{host.name} grants leases", lambda: self.ledger.add_entry(host))
 
     def is_interrupted(self) -> bool:
         return self.interrupts and self.chance.random() < 0.7
