@@ -77,7 +77,8 @@ def run_seed(options: argparse.Namespace, seed: int) -> bool:
         programs["release"] = options.last_release.resolve() / "etcd"
     plan, work = draw(seed), Path(tempfile.mkdtemp(prefix=f"drill-{seed}-"))
     if older := plan.settings.older:
-        programs = {"ours": programs["ours"], "go": GO_ETCD.with_name(f"etcd-{older}")}
+        name = "etcd-last-release" if older == "3.6" else f"etcd-{older}"
+        programs = {"ours": programs["ours"], "go": GO_ETCD.with_name(name)}
     site, failure = Site(work, plan.settings, programs), None
     try:
         play(site, plan)
@@ -142,7 +143,7 @@ def main() -> bool:
         if subprocess.run([BUILD_LAST_RELEASE], check=False).returncode != 0:
             return False
         options.last_release = Path("build/last-release")
-    if older := {draw(seed).settings.older for seed in options.seeds} - {""}:
+    if older := {draw(seed).settings.older for seed in options.seeds} - {"", "3.6"}:
         subprocess.run([BUILD_OLDER, *older], check=True)
     options.bin = options.bin or Path("build/release/bin")
     return run_seeds(options)

@@ -32,9 +32,10 @@ class Settings:
     snapshot_count: int
     config_file: bool = False
     churn: bool = False
-    older: str = ""  # If set, all programs but ours are this release of etcd 3.5.
+    older: str = ""  # If set, all programs but ours are this release of etcd.
     priorities: tuple[int, ...] = (0,)  # The hosts take these in turn.
     short_of_memory: bool = False
+    service_user: bool = False  # If not, the servers run as root, like the commands.
 
 
 @dataclass(frozen=True)
@@ -110,6 +111,9 @@ def draw(seed: int) -> Plan:
         rounds.append([Event("spoil_links", "one", chance.getrandbits(32))])
     if chance.random() < 0.2:
         settings = replace(settings, short_of_memory=True)
+    settings = replace(settings, service_user=chance.random() < 0.4)
+    if chance.random() < (0.5 if "go" in settings.programs else 0.1) and not settings.older:
+        settings = replace(settings, older="3.6")
     return Plan(settings, rounds)
 
 

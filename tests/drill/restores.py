@@ -7,6 +7,7 @@ import shlex
 import shutil
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
+from pathlib import Path
 
 from harness.client import missing
 from harness.host import Host
@@ -35,6 +36,7 @@ def present_state(site: Site, source: str) -> Backup:
 def save_backup(site: Site) -> Backup:
     backup = present_state(site, str(site.cluster.work / f"backup{len(site.backups)}.db"))
     site.insist(site.members[0], "snapshot", "save", backup.source)
+    site.give_to_service(Path(backup.source))  # For --restore-from.
     site.backups.append(replace(backup, first_later_key=next(site.client.serials)))
     return site.backups[-1]
 

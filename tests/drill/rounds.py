@@ -31,9 +31,10 @@ from drill.troubles import TROUBLES
 from drill.user import User, check_fenced_are_avoided
 
 
-def runs_at_35(site: Site) -> bool:
-    page = site.client.monitor_page(site.members[0], "/metrics")[1]
-    return 'etcd_cluster_version{cluster_version="3.5"} 1' in page
+def has_older_version(site: Site) -> bool:
+    version = site.settings.older[:3]
+    gauge = f'etcd_cluster_version{{cluster_version="{version}"}} 1'
+    return site.has_metric(site.members[0], gauge)
 
 
 def bootstrap(site: Site) -> None:
@@ -53,7 +54,7 @@ def bootstrap(site: Site) -> None:
         if host in joiners:
             site.set_join(host)
     if settings.older:  # Until then, replacing that founder would make it a cluster of 3.7.
-        site.expect(MAJORITY, "the cluster has the version 3.5", lambda: runs_at_35(site))
+        site.expect(MAJORITY, "the cluster has the older version", lambda: has_older_version(site))
     if settings.users:
         site.client.enable_users(site.members[0])
     for _ in range(10):
@@ -117,7 +118,8 @@ def has_cut_its_log(site: Site, host: Host) -> bool:
         return False
     log = "\n".join(host.log_lines())
     revisions = re.findall(r'"starting local member".*?"current-rev":(\d+)', log, re.DOTALL)
-    has_discarded = bool(site.settings.older) and "discarding uncommitted WAL entries" in log
+    is_35 = site.settings.older.startswith("3.5")
+    has_discarded = is_35 and "discarding uncommitted WAL entries" in log
     return has_discarded or any(int(revision) > 1 for revision in revisions)
 
 

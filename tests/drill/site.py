@@ -28,6 +28,7 @@ from drill.tally import Allowance, Tally
 
 DISK_MIB = 400  # A WAL preallocates two segments of 64 MB, and a repair keeps them.
 REPAIR_SPACE_MIB = 160  # Two more segments, the reserve and a database.
+NOBODY = 65534
 WRITE_PAUSE_S = 0.6
 BATCH_TIMEOUT_S = 4
 EXPECT_TIMEOUT_S = 150  # On a busy machine, members with TLS may need over a minute to reconnect.
@@ -106,6 +107,13 @@ class Site:
         }
         if settings.archive:
             self.cluster.settings["ARCHIVE_TO"] = str(work / "archive")
+        if settings.older == "3.6":  # This keeps the way back open, also after a new bootstrap.
+            self.cluster.settings["CLUSTER_VERSION"] = "3.6"
+        self.give_to_service(work, *work.iterdir())
+
+    def give_to_service(self, *paths: Path) -> None:
+        for path in paths if self.settings.service_user else ():
+            os.chown(path, NOBODY, NOBODY)
 
     def note(self, text: str) -> None:
         clock = time.strftime("%H:%M:%S", time.gmtime())
@@ -131,10 +139,19 @@ class Site:
         self.may_have_forked = self.settings.archive
 
     def new_disk(self) -> Disk:
-        return self.cluster.new_disk(has_wal_dir=self.settings.wal_dir, size_mib=DISK_MIB)
+        disk = self.cluster.new_disk(has_wal_dir=self.settings.wal_dir, size_mib=DISK_MIB)
+        self.give_to_service(*disk.volumes)
+        return disk
+
+    def new_host(self, program: Path, disk: Disk) -> Host:
+        host = self.cluster.new_host(program, disk)
+        self.give_to_service(host.root)
+        if self.settings.service_user:
+            host.wrapper = ["setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups"]
+        return host
 
     def new_member(self, program: Path) -> Host:
-        host = self.cluster.new_host(program, self.new_disk())
+        host = self.new_host(program, self.new_disk())
         self.install(host, program)
         self.members.append(host)
         self.client.keep_writing(host, WRITE_PAUSE_S)

@@ -219,6 +219,7 @@ def mount_late(site: Site, hosts: list[Host]) -> None:
             site.trouble.undo.append(partial(mount, host, host.disk))
             if is_wal_only:
                 run("mount", "-t", "tmpfs", "-o", "mode=700", "disk", host.mount_point / "log")
+                site.give_to_service(host.mount_point / "log")
             else:
                 host.mount(site.new_disk())
 
@@ -246,7 +247,7 @@ def clone(site: Site, hosts: list[Host]) -> None:
     """Starts a copy of one host at another address. Clients do not know it."""
     original, has_data = hosts[0], site.chance.random() < 0.7
     disk = take_image(site, original) if has_data else site.new_disk()
-    copy = site.cluster.new_host(original.program, disk)
+    copy = site.new_host(original.program, disk)
     site.note(f"clone {original.name} as {copy.name}, {'with' if has_data else 'without'} data")
     own = ("DATA_DIR", "WAL_DIR", "LISTEN_CLIENT_URLS")
     copy.configure(**{k: v for k, v in original.settings().items() if k not in own})
