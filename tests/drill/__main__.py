@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import json
+import re
 import shlex
 import shutil
 import subprocess
@@ -18,6 +19,7 @@ from pathlib import Path
 from harness.cluster import GO_ETCD
 from harness.system import NoAnswer
 
+from drill.canaries import CANARIES, Canary
 from drill.judges import Violation
 from drill.plan import draw
 from drill.rounds import play
@@ -45,7 +47,9 @@ def parse_seeds(text: str) -> list[int]:
 
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="./dev drill", description=__doc__)
-    parser.add_argument("--seeds", type=parse_seeds, required=True, help="A..B, or A,B,C")
+    task = parser.add_mutually_exclusive_group(required=True)
+    task.add_argument("--seeds", type=parse_seeds, default=[], help="A..B, or A,B,C")
+    task.add_argument("--canaries", action="store_true", help="check that planted faults fail")
     parser.add_argument("--bin", type=Path, help="programs to test; by default build/release/bin")
     parser.add_argument(
         "--last-release",
@@ -129,6 +133,25 @@ def run_seeds(options: argparse.Namespace) -> bool:
     return not failed
 
 
+def run_canary(options: argparse.Namespace, canary: Canary) -> bool:
+    seed, wrappers = canary.find_seed(), Path(tempfile.mkdtemp(prefix="drill-canary-"))
+    canary.plant(options.bin, wrappers)
+    report = run_isolated(argparse.Namespace(**vars(options) | {"bin": wrappers}), seed).report
+    if not canary.is_caught(report.partition("\n")[0]):
+        print(f"FAILED: the drill has missed that {canary.name}\n{report}", end="", flush=True)
+        return False
+    print(f"ok: seed {seed} fails if {canary.name}: {canary.judge}", flush=True)
+    for directory in (wrappers, *re.findall(r"(?m)^The logs are in (.+)\. To repeat", report)):
+        shutil.rmtree(directory)
+    return True
+
+
+def run_canaries(options: argparse.Namespace) -> bool:
+    with ThreadPoolExecutor(options.jobs) as pool:
+        caught = list(pool.map(lambda canary: run_canary(options, canary), CANARIES))
+    return all(caught)
+
+
 def main() -> bool:
     options = parse_options()
     if options.child:
@@ -139,14 +162,14 @@ def main() -> bool:
     if skipped := subprocess.check_output([ISOLATE, "-c", ""], text=True):
         print(skipped, end="")
         return True
-    if not options.bin and not options.last_release:
+    if options.seeds and not options.bin and not options.last_release:
         if subprocess.run([BUILD_LAST_RELEASE], check=False).returncode != 0:
             return False
         options.last_release = Path("build/last-release")
     if older := {draw(seed).settings.older for seed in options.seeds} - {"", "3.6"}:
         subprocess.run([BUILD_OLDER, *older], check=True)
     options.bin = options.bin or Path("build/release/bin")
-    return run_seeds(options)
+    return run_canaries(options) if options.canaries else run_seeds(options)
 
 
 if __name__ == "__main__":
