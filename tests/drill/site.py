@@ -22,6 +22,7 @@ from drill.config_file import use_config_file
 from drill.copies import search
 from drill.greed import BUDGET_BYTES, keep_uploading
 from drill.judges import MAJORITY, ONE_CLUSTER, LastCopyJudge, Violation, agreed_keys, check_voters
+from drill.keep_alive import KeepAliveClient
 from drill.ledger import Ledger
 from drill.plan import Settings
 from drill.tally import Allowance, Tally
@@ -86,6 +87,8 @@ class Site:
     def __init__(self, work: Path, settings: Settings, programs: dict[str, Path]) -> None:
         self.settings, self.programs, self.ours = settings, programs, programs["ours"]
         self.cluster = Cluster(work, tls=settings.tls)
+        if settings.tls:  # The other seeds show that members accept new connections throughout.
+            self.cluster.client = KeepAliveClient(self.cluster.client.tls)
         self.client = self.cluster.client
         self.copies = LastCopyJudge(self.client, self.cluster.hosts, self.ours, settings.repair)
         self.members: list[Host] = []  # The hosts that the operator wants in the cluster.

@@ -42,16 +42,25 @@ def decoded(text: str) -> str:
     return base64.b64decode(text).decode(errors="replace")
 
 
-def request(
+def exchange(
     connection: http.client.HTTPConnection, path: str, body: Json | None = None, token: str = ""
 ) -> tuple[int, str]:
+    """Leaves the connection open, unless it fails."""
     method, content = ("GET", None) if body is None else ("POST", json.dumps(body))
     try:
         connection.request(method, path, content, {"Authorization": token} if token else {})
         response = connection.getresponse()
         return response.status, response.read().decode()
     except (OSError, http.client.HTTPException) as error:
+        connection.close()
         raise NoAnswer(f"{connection.host}: {error!r}") from error
+
+
+def request(
+    connection: http.client.HTTPConnection, path: str, body: Json | None = None, token: str = ""
+) -> tuple[int, str]:
+    try:
+        return exchange(connection, path, body, token)
     finally:
         connection.close()
 
@@ -68,14 +77,17 @@ class Client:
         self.writers: list[threading.Thread] = []
         self.is_closed = threading.Event()
 
-    def post(self, host: Host, path: str, body: Json, token: str = "") -> Json:
+    def connection_to(self, host: Host) -> http.client.HTTPConnection:
         target = address(host.number)
-        connection = (
-            http.client.HTTPSConnection(target, CLIENT_PORT, timeout=2, context=self.tls)
-            if self.tls
-            else http.client.HTTPConnection(target, CLIENT_PORT, timeout=2)
-        )
-        status, text = request(connection, "/v3/" + path, body, token)
+        if self.tls:
+            return http.client.HTTPSConnection(target, CLIENT_PORT, timeout=2, context=self.tls)
+        return http.client.HTTPConnection(target, CLIENT_PORT, timeout=2)
+
+    def send(self, host: Host, path: str, body: Json, token: str) -> tuple[int, str]:
+        return request(self.connection_to(host), path, body, token)
+
+    def post(self, host: Host, path: str, body: Json, token: str = "") -> Json:
+        status, text = self.send(host, "/v3/" + path, body, token)
         if status != 200:
             raise NoAnswer(f"{host.name}: {text.strip()}")
         answer: Json = json.loads(text)
