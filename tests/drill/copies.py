@@ -4,13 +4,17 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterable
+from contextlib import suppress
 from dataclasses import dataclass, field
+from functools import lru_cache
 from pathlib import Path
 
 from harness.client import VALUE
 from harness.disk import Disk
 
 ROTTEN = b"valuE-"  # The drill flips this bit, so rot stays visible in every copy of a file.
+CHUNK_BYTES = 16384
+MAX_VALUE_BYTES = 256  # Chunks overlap by this length.
 
 
 def content(path: Path) -> bytes:
@@ -18,11 +22,11 @@ def content(path: Path) -> bytes:
     try:
         with path.open("rb", buffering=0) as file:
             end = 0
-            try:
-                while True:
+            with suppress(OSError):  # No data follows.
+                end = file.seek(0, os.SEEK_HOLE)
+                while path.suffix != ".wal":  # Records have no holes between them.
                     end = file.seek(file.seek(end, os.SEEK_DATA), os.SEEK_HOLE)
-            except OSError:
-                return os.pread(file.fileno(), end, 0)
+            return os.pread(file.fileno(), end, 0)
     except FileNotFoundError:
         return b""
 
@@ -36,9 +40,20 @@ class Found:
         return set() if self.is_rotten else self.writes
 
 
-def search(paths: Iterable[Path]) -> Found:
-    data = b"\n".join(content(path) for path in paths)
+@lru_cache(maxsize=1024)
+def search_chunk(data: bytes) -> Found:
+    """Most chunks stay the same from one look to the next."""
     return Found({int(serial) for serial in VALUE.findall(data)}, ROTTEN in data)
+
+
+def search(paths: Iterable[Path]) -> Found:
+    chunks = [
+        search_chunk(data[start : start + CHUNK_BYTES + MAX_VALUE_BYTES])
+        for data in map(content, paths)
+        for start in range(0, len(data), CHUNK_BYTES)
+    ]
+    writes = set[int]().union(*(chunk.writes for chunk in chunks))
+    return Found(writes, any(chunk.is_rotten for chunk in chunks))
 
 
 @dataclass
