@@ -9,7 +9,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
-from drill.judges import NO_CRASH, NO_REFUSAL, REJOIN, SELF_REPAIR
+from drill.judges import NO_CRASH, NO_REFUSAL, PREVIEW, REJOIN, SELF_REPAIR
 from drill.plan import Plan, draw
 from drill.troubles import draw_rotten_part
 
@@ -74,7 +74,8 @@ def restores_a_forked_archive(plan: Plan) -> bool:
 
 
 def refusing(command: str, fits: Callable[[Plan], bool], judge: str) -> Canary:
-    script = f'case "$*" in "{command} "*) echo "Error: {REFUSAL}" >&2; exit 1;; esac'
+    pattern = "*".join(command.split())
+    script = f'case "$*" in {pattern}*) echo "Error: {REFUSAL}" >&2; exit 1;; esac'
     return Canary(f"{command} always refuses", "etcdutl", script, fits, judge, REFUSAL)
 
 
@@ -83,7 +84,8 @@ ABORT_ONCE = "[ -e aborted ] || { touch aborted; ulimit -c 0; kill -ABRT $$; }"
 CANARIES = (
     Canary("repairs are off", "etcd", NO_REPAIRS, rots_one_database, SELF_REPAIR, "by itself"),
     refusing("archive restore", restores_a_forked_archive, NO_REFUSAL),
-    refusing("rejoin", forces_every_member, REJOIN),
+    refusing("rejoin", forces_every_member, PREVIEW),
+    refusing("rejoin --yes", forces_every_member, REJOIN),
     refusing("snapshot restore", restores_a_snapshot, NO_REFUSAL),
     Canary("the first start aborts", "etcd", ABORT_ONCE, restores_a_snapshot, NO_CRASH, "SIGABRT"),
 )

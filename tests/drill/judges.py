@@ -28,6 +28,8 @@ REJOIN = "rejoin accepts a stopped member that has data and space"
 ARCHIVED = "the archive gets the writes of a whole cluster"
 OWED = "a write is lost only where an event or the operator has given it up"
 LEDGER = "deletions and leases last as long as the writes after them"
+BUMP = "revisions rise with each recovery, and stay below 10^14"
+PREVIEW = "rejoin without --yes lists the keys that only this member has"
 
 SNAPSHOT_LINE = "applied incoming Raft snapshot"
 EXCHANGE_TIMEOUT_S = 10  # A member that exchanges its database has none for a moment.

@@ -8,11 +8,17 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Literal
 
-from harness.client import Json, missing
+from harness.client import Json, encoded, missing
 from harness.host import Host
 from harness.system import within
 
 from drill.copies import search
+from drill.emergencies import (
+    check_archive_continues,
+    check_bump,
+    check_preview,
+    check_refusal_beside_rival,
+)
 from drill.exits import check_exits
 from drill.histories import is_archiving
 from drill.judges import COMMAND, ONE_CLUSTER, REJOIN, Violation, check_voters, describe
@@ -104,6 +110,8 @@ def replace_member(site: Site, host: Host, serving: list[Host]) -> None:
 
 def rejoin(site: Site, host: Host, serving: list[Host]) -> bool:
     """Returns False where the manual says to replace the member instead."""
+    if host.disk.db.parent.exists():
+        check_preview(site, host, serving[0])
     command = ("etcdutl", "rejoin", str(host.data_dir), "--yes")
     is_done, output = site.execute(host, *command)
     if not is_done and not host.disk.db.parent.exists():
@@ -180,6 +188,7 @@ def continue_alone(site: Site, host: Host) -> str | None:
     acknowledged, stored = site.client.acknowledged.copy(), search([host.disk.db]).sound_writes()
     if not site.trouble.is_present():  # A recovery commits the whole log.
         stored |= search(host.disk.segments()).sound_writes()
+    highest_revision = site.client.highest_revision
     command = ["recover", str(host.data_dir), "--yes", *host.wal_flag()]
     archive = ["--archive-to", host.settings()["ARCHIVE_TO"]] if site.settings.archive else []
     is_done, output = site.execute(host, "etcdutl", *command, *archive)
@@ -201,10 +210,24 @@ def continue_alone(site: Site, host: Host) -> str | None:
         return True
 
     site.expect(COMMAND, f"{host.name} continues alone", is_alone)
+    check_bump(site, host, highest_revision)
     own = {key: write for key, write in acknowledged.items() if key in stored}
     if lost := missing(own, site.read(COMMAND, [host])):
         raise Violation(COMMAND, f"the recovered {host.name} has lost {describe(lost)} of its own")
     return output
+
+
+def hand_over(site: Site, *, old: Host, new: Host) -> None:
+    """The new host gets the name and the disk of the old one, and is not started yet."""
+    old.stop()
+    site.members.remove(old)
+    kept, empty = old.disk, new.disk
+    with site.copies.tampering(kept, empty):
+        old.mount(empty)
+        new.mount(kept)
+    new.name = old.name
+    new.configure(NAME=new.name, INITIAL_CLUSTER_STATE="existing")
+    new.configure(INITIAL_CLUSTER=site.initial_cluster())
 
 
 def recover(site: Site) -> None:
@@ -214,6 +237,9 @@ def recover(site: Site) -> None:
     survivor = site.chance.choice(survivors)
     lost = site.others([survivor])
     site.note(f"{names(lost)} are lost; recover {survivor.name}")
+    last = {"key": encoded("-20")}  # The recovery compacts all traces of a last deletion.
+    site.client.call(survivor, "kv/put", {**last, "value": encoded("last")})
+    site.client.call(survivor, "kv/deleterange", last)
     for host in lost:
         host.crash()
         if site.chance.random() < 0.5:
@@ -221,6 +247,15 @@ def recover(site: Site) -> None:
     if site.chance.random() < 0.5:
         survivor.stop()
     acknowledged = site.client.acknowledged.copy()
+    twist = site.chance.choice(("none", "rival", "new address"))
+    if twist == "rival":
+        check_refusal_beside_rival(site, survivor, lost[0])
+    elif twist == "new address":
+        old, survivor = survivor, site.new_member(site.ours)
+        site.note(f"move {old.name} to the address of {survivor.name}")
+        hand_over(site, old=old, new=survivor)
+        for host in lost:
+            site.set_join(host)
     output = continue_alone(site, survivor)
     if output is None:
         raise Violation(ONE_CLUSTER, "the recovery of the only survivor is refused")
@@ -228,6 +263,7 @@ def recover(site: Site) -> None:
     if gone and "Nothing acknowledged is lost" in output:
         raise Violation(COMMAND, f"recover says that nothing is lost, but {describe(gone)} are")
     bring_back(site, [survivor])
+    check_archive_continues(site)
 
 
 def replace(site: Site) -> None:
@@ -271,15 +307,7 @@ def move(site: Site) -> None:
     new = site.new_member(old.program)
     site.note(f"move {old.name} to the address of {new.name}")
     site.insist(guide, "member", "update", f"{int(member['ID']):x}", "--peer-urls", new.peer_url)
-    old.stop()
-    site.members.remove(old)
-    kept, empty = old.disk, new.disk
-    with site.copies.tampering(kept, empty):
-        old.mount(empty)
-        new.mount(kept)
-    new.name = old.name
-    new.configure(NAME=new.name, INITIAL_CLUSTER_STATE="existing")
-    new.configure(INITIAL_CLUSTER=site.initial_cluster())
+    hand_over(site, old=old, new=new)
     new.start()
     site.expect(ONE_CLUSTER, f"{new.name} serves at its new address", site.is_whole)
 

@@ -13,6 +13,7 @@ from harness.client import missing
 from harness.host import Host
 
 from drill.copies import search
+from drill.emergencies import note_restored_revision
 from drill.histories import CHOICE, choose_history, is_archiving, wait_for_archive
 from drill.judges import ARCHIVED, COMMAND, NO_REFUSAL, ONE_CLUSTER, OWED, Violation, describe
 from drill.site import Backup, Site
@@ -166,6 +167,7 @@ def finish_restore(site: Site, restore: Restore) -> None:
     if restore.is_sound and revision < highest_revision:
         raise Violation(COMMAND, f"the revision has gone from {highest_revision} to {revision}")
     site.client.highest_revision = revision
+    note_restored_revision(site, revision)
     for host in site.members:
         remove_kept_files(host)
 

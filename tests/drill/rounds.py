@@ -10,9 +10,10 @@ from harness.host import Host
 from harness.system import NoAnswer
 
 from drill.copies import search
+from drill.emergencies import REVISION_LIMIT
 from drill.exits import check_exits
 from drill.histories import review_histories
-from drill.judges import MAJORITY, ONE_CLUSTER, Violation, agreed_keys, describe
+from drill.judges import BUMP, MAJORITY, ONE_CLUSTER, Violation, agreed_keys, describe
 from drill.losses import (
     check_losses,
     excuse_lost_majority,
@@ -220,6 +221,8 @@ def end_round(site: Site) -> None:
     site.copies.end_consent()
     site.count("rounds")
     site.client.highest_revision = site.client.revision(site.members[0])
+    if site.client.highest_revision >= REVISION_LIMIT:
+        raise Violation(BUMP, f"the cluster is at revision {site.client.highest_revision}")
 
 
 def play(site: Site, plan: Plan) -> None:

@@ -99,6 +99,8 @@ class Site:
         self.given_up: dict[int, Allowance] = {}  # The keys that may be lost, and why.
         self.judged_processes: set[subprocess.Popen[bytes]] = set()
         self.may_have_forked = False  # Whether the archive may have histories that compete.
+        self.recovered_revision = 0  # The latest one that a recovery has taken from the clock.
+        self.is_ahead_of_clock = False
         self.chance = random.Random(0)  # Each event seeds it.
         self.interrupts = False  # Whether the current procedure is interrupted.
         self.begun = time.monotonic()

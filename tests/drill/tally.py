@@ -24,6 +24,7 @@ class Allowance(StrEnum):
     REPAIR_LIMIT = "no self-repair: earlier repairs have used up the limit or the disk"
     REJOIN_NO_DATA = "rejoin refused a host without data"
     REJOIN_NO_SPACE = "rejoin refused until kept files were removed"
+    REJOIN_NO_PREVIEW = "rejoin listed no keys of a host with lost or rotten files"
     REJOIN_UNRELATED = "a host with an unrelated cluster's data was replaced"
     JOIN_SETTINGS = "the operator corrected ETCD_JOIN or the initial cluster state"
     RECOVER_NO_ARCHIVE = "recover needed --ignore-archive"

@@ -17,6 +17,7 @@ from harness.network import LARGE
 from harness.system import NoAnswer, run
 
 from drill.copies import ROTTEN, content
+from drill.emergencies import note_restored_revision
 from drill.judges import COMMAND, FULL_DISK, Violation
 from drill.restores import check_restored, save_backup
 from drill.site import Site, names
@@ -285,6 +286,7 @@ def restore_in_turn(site: Site, _: list[Host]) -> None:
     site.work()
     expects_fence = can_fence_the_first(site)
     first_new_key = next(site.client.serials)
+    note_restored_revision(site, site.client.highest_revision)
     bump = ["--bump-revision", str(site.client.highest_revision + 10**9), "--mark-compacted"]
     for host in site.members:
         site.trouble.misled.add(host)
