@@ -186,6 +186,7 @@ STEPS = [
     Step("kube/put-back", f"tests/compat/kube/put-back {KUBERNETES}", WAITS, ("chart/scenes",)),
     Step("console/all", "./dev console", ALONE, WITH_KUBE, (), 60),
     Step("scenes/slow", f"tests/harness/pytest {BIN} tests -m slow", ALONE, WITH_ALL_OLDER, (), 60),
+    Step("drill/canaries", f"./dev drill --canaries --bin {BIN}", ALONE, WITH_ALL_OLDER),
     Step("drill/more", "./dev drill --seeds 1..40,132,134", ALONE, WITH_ALL_OLDER, (), 120),
     Step("guest", "./dev guest", ALONE, PROGRAMS, (), 90),
     Step("links/calm", "./dev links calm 30", ALONE, WITH_GO, (), 60),
