@@ -13,7 +13,7 @@ from harness.cluster import Cluster
 from harness.disk import LoopDisk
 from harness.host import Host
 from harness.shell import Shell
-from harness.system import NoAnswer, eventually, run
+from harness.system import NoAnswer, eventually, run, as_user
 
 pytestmark = pytest.mark.cluster(restarts=False)
 
@@ -94,7 +94,7 @@ def test_uses_the_blocks_of_root_only_if_it_gets_them(
     loop_disk = LoopDisk(cluster.work / "loop", "mkfs.ext4 -m 30")
     host = cluster.new_host(Path(shutil.copy(ours, cluster.work)), loop_disk)
     shutil.chown(loop_disk.data, user, user)
-    host.wrapper = ["setpriv", f"--reuid={user}", f"--regid={user}", "--clear-groups"]
+    host.wrapper = as_user(user)
     cluster.bootstrap_on([host])
     for number in range(3):  # The member frees space meanwhile.
         size = shutil.disk_usage(loop_disk.root).free + 4096

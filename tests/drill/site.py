@@ -15,7 +15,7 @@ from harness.client import ROOT_USER, Write
 from harness.cluster import Cluster
 from harness.disk import Disk
 from harness.host import Host
-from harness.system import NoAnswer
+from harness.system import NoAnswer, as_user
 
 from drill.churn import keep_churning
 from drill.config_file import use_config_file
@@ -152,7 +152,7 @@ class Site:
         host = self.cluster.new_host(program, disk)
         self.give_to_service(host.root)
         if self.settings.service_user:
-            host.wrapper = ["setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups"]
+            host.wrapper = as_user(NOBODY)
         return host
 
     def new_member(self, program: Path) -> Host:

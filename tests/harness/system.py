@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import stat
 import subprocess
 import time
 from collections.abc import Callable
@@ -54,3 +55,14 @@ def within(timeout_s: float, condition: Callable[[], object]) -> bool:
     except TimeoutError:
         return False
     return True
+
+
+def as_user(user: int) -> list[str]:
+    """Returns the words to put before a program.
+
+    If the checkout is in a private directory, such as /root, that user may read all files.
+    """
+    words = ["setpriv", f"--reuid={user}", f"--regid={user}", "--clear-groups"]
+    if not all(parent.stat().st_mode & stat.S_IXOTH for parent in Path(__file__).resolve().parents):
+        words += ["--inh-caps=+dac_read_search", "--ambient-caps=+dac_read_search"]
+    return words

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from harness.cluster import Cluster
 from harness.host import Host, initial_cluster
-from harness.system import Outcome, eventually
+from harness.system import Outcome, eventually, as_user
 
 from repair.steps import (
     RESTARTING,
@@ -72,7 +72,7 @@ def test_loses_nothing_with_one_of_two_tls_and_users(cluster: Cluster, ours: Pat
     program = Path(shutil.copy(ours, cluster.work))  # That user may not reach the original.
     leader, follower = hosts = [cluster.new_host(program) for _ in range(2)]
     for host in hosts:
-        host.wrapper = ["setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups"]
+        host.wrapper = as_user(NOBODY)
         os.chown(host.disk.data, NOBODY, NOBODY)
     bootstrap_on(cluster, hosts)
     cluster.client.enable_users(leader)
@@ -429,7 +429,7 @@ def test_continues_the_archive_after_a_start_as_root(
     host.stop()
     host.run("chown", "-R", str(NOBODY), host.data_dir, cluster.work / "archive")
     os.chown(host.data_dir / "member/archive.json", 0, 0)  # Each start replaces this file.
-    host.wrapper = ["setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups"]
+    host.wrapper = as_user(NOBODY)
     host.start()
     wait_for_archive(cluster, cluster.client.write(host))
 

@@ -16,6 +16,7 @@ from harness.cluster import Cluster
 from harness.disk import mount_tmpfs
 from harness.host import Host
 from harness.shell import Job, Shell
+from harness.system import as_user
 
 pytestmark = pytest.mark.cluster(restarts=False)
 
@@ -40,7 +41,7 @@ def test_backs_up_as_root(host: Host, sh: Shell) -> None:
     """A script for etcd 3.5 saves, restores and defragments for a server of another user."""
     sh(f"mkdir lone share && cp {host.program} . && chown {NOBODY}:{NOBODY} disk/data")
     host.program = host.root / "etcd"
-    host.wrapper = ["setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups"]
+    host.wrapper = as_user(NOBODY)
     members.start(host)
     sh("etcdctl put a saved")
     sh(f"install -o {NOBODY} -m 640 /dev/null s.db && etcdctl snapshot save s.db")
