@@ -13,7 +13,7 @@ from harness.cluster import Cluster
 from harness.disk import LoopDisk
 from harness.host import Host
 from harness.shell import Shell
-from harness.system import NoAnswer, eventually, run, as_user
+from harness.system import NoAnswer, as_user, eventually, run
 
 pytestmark = pytest.mark.cluster(restarts=False)
 

@@ -402,7 +402,7 @@ def test_refuses_a_second_swap_like_the_first(
     cluster: Cluster, ours: Path, older: Older, obstacle: str, has_had_trial: bool
 ) -> None:
     old = older("3.5.16")
-    first, _, host = found(cluster, old, **OLD_VARIABLES)
+    first, _, host = found(cluster, old, 3, **OLD_VARIABLES)
     for program in (ours, old) if has_had_trial else ():
         swap(host, program, crashes=True)
         cluster.client.write(host)

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from harness.cluster import Cluster
 from harness.host import Host, initial_cluster
-from harness.system import Outcome, eventually, as_user
+from harness.system import Outcome, as_user, eventually
 
 from repair.steps import (
     RESTARTING,

@@ -61,7 +61,7 @@ struct Peers {
   // The result of step::ResolveHosts for these probes.
   std::optional<Result<cluster::Bootstrap>> resolved = {};
   bool has_reached_itself = false;  // A probe of the member's own peer URLs has had an answer.
-  bool is_archive_empty = false;  // It is false until a step has looked.
+  bool is_archive_empty = false;    // It is false until a step has looked.
   // Since the first list of members; before that, since the first probe.
   std::chrono::nanoseconds waited = {};
 };

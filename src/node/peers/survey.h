@@ -19,7 +19,7 @@ struct MemberReport {
   // Go's members and older releases have no state page. The state may name another id than
   // `member`, or none: the process at those URLs may have lost its data.
   std::optional<MemberState> state = {};
-  bool has_answered = false;  // Any response counts, also an error.
+  bool has_answered = false;         // Any response counts, also an error.
   bool is_of_other_cluster = false;  // The process runs with the data of another cluster.
   std::string failure = {};          // Why the member is not reachable.
 
