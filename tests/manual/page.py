@@ -9,7 +9,7 @@ from textwrap import dedent
 
 # Blocks and comments are indented in the steps of a numbered list.
 NOT_RUN = r" *<!-- not run: \S[^>]* -->\n"
-PROGRAMS = r"^ *(?:\$ |sudo )*(?:\./|etcd\w* |curl |systemctl |apt|docker |kubectl |helm )"
+PROGRAMS = r"^(?:\$ |sudo )*(?:\./|etcd\w* |curl |systemctl |apt|docker |kubectl |helm )"
 BLOCK = rf"^(?P<why>{NOT_RUN})? *```(?P<kind>\S*)(?: (?P<host>\S+))?\n(?P<block>.*?)^ *```$"
 NAMES_ALL = r"^<!-- names all: (.*) -->$"
 RUN_FIRST = r"^<!-- run first: (\S+) up to (.*) -->$"
@@ -39,7 +39,7 @@ def read_steps(page: Path) -> list[Step]:
             steps.append(Step(page.name, line, match["on"], match["comment"]))
         elif match["host"]:
             steps.append(Step(page.name, line, *_commands(match["host"], dedent(match["block"]))))
-        elif not match["why"] and re.search(PROGRAMS, match["block"], re.MULTILINE):
+        elif not match["why"] and re.search(PROGRAMS, dedent(match["block"]), re.MULTILINE):
             raise SystemExit(f"{page}:{line}: name the host, or say why the block is not run")
     return steps
 
