@@ -6,7 +6,7 @@
 #include "policy/quorum/recovery_files.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  namespace node = etcd::node;
+  namespace policy = etcd::policy;
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   if (const auto order = policy::parse_recovery_order(bytes)) {
     const auto again = policy::parse_recovery_order(policy::recovery_order_json(*order));

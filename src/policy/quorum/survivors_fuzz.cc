@@ -6,7 +6,7 @@
 #include "policy/quorum/recovery_files.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  namespace node = etcd::node;
+  namespace policy = etcd::policy;
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   if (const auto survivors = policy::parse_survivors(bytes)) {
     CHECK(policy::parse_survivors(policy::survivors_json(*survivors)).has_value());
