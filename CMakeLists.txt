@@ -7,6 +7,16 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test-bin)
 
+# The defaults suit a build with the system's libraries. CMakePresets.json turns all three on.
+option(ETCD_STATIC "Link the programs statically, libc included" OFF)
+option(ETCD_WERROR "Treat warnings as errors" OFF)
+option(BUILD_TESTING "Build the tests, the simulator and the benchmarks" OFF)
+set(ETCD_CONSOLE_SCRIPTS /usr/share/javascript /usr/share/nodejs CACHE STRING
+    "Directories with the console's JavaScript libraries, such as a node_modules")
+if(NOT CMAKE_BUILD_TYPE)
+  set(CMAKE_BUILD_TYPE Release CACHE STRING "" FORCE)
+endif()
+
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 find_program(CCACHE ccache)
 if(CCACHE)  # with paths as seen from here, so that clones and work trees share what they have compiled
@@ -15,17 +25,21 @@ if(CCACHE)  # with paths as seen from here, so that clones and work trees share 
 endif()
 
 include(EtcdFlags)
+include(EtcdLibraries)
 include(EtcdJoin)
 include(EtcdTest)
 include(EtcdPrecompile)
 include(EtcdModule)
 include(EtcdProgram)
-include(EtcdLibraries)
 
 # Lower layers first; tools/layers.txt says who may include whom.
 foreach(room base raft wal bolt mvcc watch lease auth cluster config apply datadir archive restore node policy tls rpc s3 dns peer proto gateway console trace api cli client kube proxy member server ctl utl)
   add_subdirectory(src/${room})
 endforeach()
+
+if(NOT BUILD_TESTING)
+  return()
+endif()
 add_subdirectory(sim)
 add_subdirectory(bench)
 add_subdirectory(tests/client)

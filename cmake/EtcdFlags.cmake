@@ -1,7 +1,8 @@
-# Warnings are errors in our own code; library headers are SYSTEM includes and stay out of it.
+# The warnings are for our own code; library headers are SYSTEM includes and stay out of it.
 add_library(etcd_flags INTERFACE)
 target_include_directories(etcd_flags INTERFACE ${CMAKE_SOURCE_DIR}/src ${CMAKE_SOURCE_DIR})
-target_compile_options(etcd_flags INTERFACE -Wall -Wextra -Wshadow -Wconversion -Werror -fno-omit-frame-pointer)
+target_compile_options(etcd_flags INTERFACE -Wall -Wextra -Wshadow -Wconversion $<$<BOOL:${ETCD_WERROR}>:-Werror>
+                       -fno-omit-frame-pointer)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)  # whose warning depends on what it inlines, and is often wrong
   target_compile_options(etcd_flags INTERFACE -Wno-error=maybe-uninitialized)
   # The compiler collects its garbage at 1 GiB instead of 256 MiB, which saves time in large units.
@@ -25,7 +26,7 @@ if(CMAKE_BUILD_TYPE STREQUAL Release)
       -ffile-prefix-map=${CMAKE_SOURCE_DIR}/= -ffile-prefix-map=../../=)
   if(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
     list(APPEND etcd_release_options -mbranch-protection=standard)
-  else()
+  elseif(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
     list(APPEND etcd_release_options -fcf-protection=full)
   endif()
 endif()

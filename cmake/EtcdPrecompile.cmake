@@ -4,7 +4,9 @@
 #   Neither does the code of a release, whose bytes must not depend on a cache.
 set(etcd_precompiled_kinds "")
 if(ETCD_JOIN AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  list(APPEND etcd_precompiled_kinds tests)
+  if(BUILD_TESTING)
+    list(APPEND etcd_precompiled_kinds tests)
+  endif()
   if(NOT CMAKE_BUILD_TYPE STREQUAL Release)
     list(APPEND etcd_precompiled_kinds code)
   endif()

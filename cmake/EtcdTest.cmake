@@ -1,5 +1,7 @@
+if(NOT BUILD_TESTING)
+  return()
+endif()
 enable_testing()
-find_package(GTest REQUIRED)
 
 # Seconds after which a case and a test program count as hanging.
 if(ETCD_SANITIZE STREQUAL "thread" OR CMAKE_CROSSCOMPILING)

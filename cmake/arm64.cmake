@@ -1,4 +1,4 @@
-# Toolchain for arm64 on an amd64 Debian 12: Debian's cross compiler, with the libraries of a folder
+# Toolchain for arm64 on an amd64 Debian: Debian's cross compiler, with the libraries of a folder
 # that `./dev` fills from Debian's packages for arm64.
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
@@ -7,8 +7,8 @@ set(CMAKE_LIBRARY_ARCHITECTURE aarch64-linux-gnu)
 get_filename_component(CMAKE_SYSROOT ${CMAKE_CURRENT_LIST_DIR}/../build/sysroot-arm64 ABSOLUTE)
 # The cross compiler has a libc and a libstdc++ of its own, which Debian updates later than these.
 set(debian ${CMAKE_SYSROOT}/usr/lib)
-set(CMAKE_CXX_FLAGS_INIT
-    "-B${debian}/gcc/aarch64-linux-gnu/12 -B${debian}/aarch64-linux-gnu")
+file(GLOB gcc_libraries ${debian}/gcc/aarch64-linux-gnu/*)
+set(CMAKE_CXX_FLAGS_INIT "-B${gcc_libraries} -B${debian}/aarch64-linux-gnu")
 set(CMAKE_FIND_ROOT_PATH_MODE_PROGRAM NEVER)
 set(CMAKE_FIND_ROOT_PATH_MODE_LIBRARY ONLY)
 set(CMAKE_FIND_ROOT_PATH_MODE_INCLUDE ONLY)

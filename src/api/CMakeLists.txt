@@ -1,4 +1,7 @@
 etcd_module(api DEPS base mvcc watch cluster apply node rpc gateway trace TEST_DEPS etcd_api_testing)
+if(NOT BUILD_TESTING)
+  return()
+endif()
 
 # The services over a node that answers as the test tells it.
 etcd_test_helpers(api testing/fake_node.cc testing/api_rig.cc testing/auth_world.cc)

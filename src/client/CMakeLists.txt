@@ -5,16 +5,16 @@ etcd_module(client DEPS base tls rpc TEST_DEPS etcd_rpc_testing protobuf
             JOIN_APART stream.cc txn.cc ${threaded})
 
 # fields_test.cc compares the client's messages with this description of the protocol.
-find_package(Protobuf REQUIRED)
-file(GLOB protos CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/proto/*.proto)
-add_custom_command(OUTPUT protocol.desc DEPENDS ${protos}
-                   COMMAND protobuf::protoc --proto_path=${CMAKE_SOURCE_DIR}/src --include_imports --descriptor_set_out=protocol.desc ${protos})
-target_sources(client_test PRIVATE protocol.desc)
-file(RELATIVE_PATH descriptors ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}/protocol.desc)
-target_compile_definitions(client_test PRIVATE ETCD_PROTO_DESCRIPTORS="${descriptors}")
+if(BUILD_TESTING)
+  file(GLOB protos CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/proto/*.proto)
+  add_custom_command(OUTPUT protocol.desc DEPENDS ${protos}
+                     COMMAND protobuf::protoc --proto_path=${CMAKE_SOURCE_DIR}/src --include_imports --descriptor_set_out=protocol.desc ${protos})
+  target_sources(client_test PRIVATE protocol.desc)
+  file(RELATIVE_PATH descriptors ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}/protocol.desc)
+  target_compile_definitions(client_test PRIVATE ETCD_PROTO_DESCRIPTORS="${descriptors}")
+endif()
 
 # What programs elsewhere link (packaging/etcdppConfig.cmake.in): this room and those below it in one archive, of which a linker takes what it needs.
-include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 add_library(etcdpp STATIC $<TARGET_OBJECTS:etcd_client> $<TARGET_OBJECTS:etcd_rpc> $<TARGET_OBJECTS:etcd_tls>
             $<TARGET_OBJECTS:etcd_base>)

@@ -93,7 +93,7 @@ TEST_F(ConsoleTest, ServesFilesCompressedOnlyOnRequest) {
   EXPECT_TRUE(has(answer, "Content-Encoding: gzip"));
   EXPECT_TRUE(answer.ends_with(find_file("index.html")->gzipped));
   EXPECT_TRUE(has(ask("GET /console"), "Location: /console/\r\n"));
-  EXPECT_TRUE(ask("GET /console/../libraries.txt").starts_with("HTTP/1.1 404"));
+  EXPECT_TRUE(ask("GET /console/../README.md").starts_with("HTTP/1.1 404"));
 }
 
 TEST_F(ConsoleTest, ReturnsTheResponseOrTheErrorOfACall) {

@@ -1,4 +1,4 @@
-// The files of web/ and of libraries.txt, which the build compresses and embeds. They are constants
+// The files of web/ and three libraries, which the build compresses and embeds. They are constants
 // of the program, so they take no memory until a browser asks for them.
 #pragma once
 

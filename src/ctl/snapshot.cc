@@ -130,7 +130,7 @@ bool is_special(const std::string& path) {
 }
 
 cli::Outcome save_to_special(Download& download, const std::string& path) {
-  using File = std::unique_ptr<std::FILE, decltype(&std::fclose)>;
+  using File = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
   const File file(std::fopen(path.c_str(), "we"), &std::fclose);
   if (!file) return interrupted("could not open " + path + " (" + base::error_text(errno) + ")");
   TRY(download.run({}, [&](const client::SnapshotResponse& part) -> Status {

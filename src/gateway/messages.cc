@@ -64,7 +64,7 @@ Status check_items(std::string_view json, const pb::Descriptor& type) {
   while (const auto piece = walk.next()) {
     const char first = piece->text.front();
     if (!piece->is_in_list || piece->field == nullptr || (first != 'n' && first != '[')) continue;
-    return fail(Errc::kInvalid, "proto: (" + piece->field->name() + "): unexpected " +
+    return fail(Errc::kInvalid, "proto: (" + std::string(piece->field->name()) + "): unexpected " +
                                     (first == 'n' ? "null" : "list") + " in a list");
   }
   return {};
@@ -83,8 +83,9 @@ Result<std::string> transcode(std::string_view json, const pb::Descriptor& type,
   const std::unique_ptr<pb::util::TypeResolver> types(
       pb::util::NewTypeResolverForDescriptorPool(prefix, type.file()->pool()));
   std::string encoded;
-  const auto status = pb::util::JsonToBinaryString(types.get(), prefix + "/" + type.full_name(),
-                                                   {json.data(), json.size()}, &encoded, options);
+  const std::string url = prefix + "/" + std::string(type.full_name());
+  const auto status =
+      pb::util::JsonToBinaryString(types.get(), url, {json.data(), json.size()}, &encoded, options);
   if (status.ok()) return encoded;
   return fail(Errc::kInvalid, "proto: " + first_words(std::string(status.message())));
 }
@@ -114,7 +115,7 @@ Result<std::string> MessageType::to_json(std::string_view encoded) const {
   const std::unique_ptr<pb::Message> message(prototype_->New());
   const bool fits = encoded.size() <= std::numeric_limits<int>::max();
   if (!fits || !message->ParsePartialFromArray(encoded.data(), static_cast<int>(encoded.size()))) {
-    return fail(Errc::kInvalid, "not a message of type " + message->GetTypeName());
+    return fail(Errc::kInvalid, "not a message of type " + std::string(message->GetTypeName()));
   }
   pb::util::JsonPrintOptions options;
   options.preserve_proto_field_names = true;
@@ -131,7 +132,7 @@ Messages::Messages() {
       const pb::ServiceDescriptor& service = *file.service(i);
       for (int j = 0; j < service.method_count(); ++j) {
         const pb::MethodDescriptor& method = *service.method(j);
-        by_method_.emplace("/" + service.full_name() + "/" + method.name(),
+        by_method_.emplace("/" + std::string(service.full_name()) + "/" + std::string(method.name()),
                            MethodMessages{MessageType(*method.input_type()), MessageType(*method.output_type())});
       }
     }

@@ -1,4 +1,7 @@
 etcd_module(node DEPS base raft wal bolt mvcc lease auth cluster apply datadir TEST_DEPS etcd_node_testing etcd_base_testing)
+if(NOT BUILD_TESTING)
+  return()
+endif()
 
 etcd_test_helpers(node testing/single_node.cc)
 target_link_libraries(etcd_node_testing PUBLIC etcd_base_testing)

@@ -1,6 +1,4 @@
 # The messages of the API as protobuf classes: for everything that is no hot path, and for tests.
-find_package(Protobuf REQUIRED)
-
 file(GLOB protos CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.proto)
 set(generated ${CMAKE_CURRENT_BINARY_DIR}/generated)
 file(MAKE_DIRECTORY ${generated})
@@ -22,5 +20,5 @@ target_compile_options(etcd_proto PRIVATE ${etcd_release_options})
 if(ETCD_SANITIZE)  # Optimizing would double the time to compile, and these classes are on no hot path.
   target_compile_options(etcd_proto PRIVATE -O0)
 endif()
-target_include_directories(etcd_proto SYSTEM PUBLIC ${generated} ${Protobuf_INCLUDE_DIRS})
+target_include_directories(etcd_proto SYSTEM PUBLIC ${generated})
 target_link_libraries(etcd_proto PUBLIC protobuf Threads::Threads)

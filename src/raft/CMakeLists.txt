@@ -1,4 +1,7 @@
 etcd_module(raft DEPS base)
+if(NOT BUILD_TESTING)
+  return()
+endif()
 target_sources(raft_test PRIVATE testing/describe.cc testing/hostile.cc testing/interaction.cc testing/network.cc testing/script.cc)
 target_compile_definitions(raft_test PRIVATE RAFT_TESTDATA="${CMAKE_CURRENT_SOURCE_DIR}/testdata")
 if(TARGET raft_raft_fuzz)

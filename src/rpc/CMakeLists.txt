@@ -1,4 +1,7 @@
 etcd_module(rpc DEPS base tls LIBRARIES nghttp2 z TEST_DEPS etcd_rpc_testing etcd_tls_testing nghttp2 z)
+if(NOT BUILD_TESTING)
+  return()
+endif()
 
 # Clients for tests and benchmarks.
 etcd_test_helpers(rpc testing/h2_client.cc testing/socket_client.cc)

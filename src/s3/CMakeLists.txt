@@ -1,3 +1,6 @@
 etcd_module(s3 DEPS base tls rpc cluster config archive LIBRARIES crypto TEST_DEPS etcd_tls_testing)
+if(NOT BUILD_TESTING)
+  return()
+endif()
 # tests/compat/s3 runs the tests that need a storage.
 set_tests_properties(s3 PROPERTIES ENVIRONMENT GTEST_FILTER=-StorageTest.*)

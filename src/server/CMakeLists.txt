@@ -3,6 +3,6 @@ etcd_module(server DEPS base cluster config node tls rpc dns cli client proxy ap
 
 etcd_program(etcd main.cc LIBRARIES etcd_server)
 if(NOT ETCD_SANITIZE)
-  target_link_libraries(etcd PRIVATE jemalloc_pic)
+  target_link_libraries(etcd PRIVATE jemalloc)
 endif()
 install(FILES ${CMAKE_SOURCE_DIR}/packaging/etcd.service DESTINATION lib/systemd/system)
