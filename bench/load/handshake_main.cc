@@ -35,7 +35,9 @@ Context make_context() {
   Context context(SSL_CTX_new(TLS_client_method()));
   SSL_CTX_set_cert_verify_callback(context.get(), [](X509_STORE_CTX*, void*) { return 1; }, nullptr);
   SSL_CTX_set_session_cache_mode(context.get(), SSL_SESS_CACHE_OFF);
-  SSL_CTX_set1_groups_list(context.get(), "X25519");
+  // The only group on offer, so both servers use the same key exchange.
+  if (SSL_CTX_set1_groups_list(context.get(), "X25519MLKEM768") != 1)
+    SSL_CTX_set1_groups_list(context.get(), "X25519");
   return context;
 }
 

@@ -117,9 +117,25 @@ int check_security(const SSL* ssl, const SSL_CTX* context, int what, int bits, i
   return reinterpret_cast<SecurityCallback*>(usual)(ssl, context, what, bits, id, other, nullptr);
 }
 
+// Prefers the post-quantum hybrid, as Go does. OpenSSL has it since 3.5, and older versions reject
+// the first list. The client library meets its OpenSSL only when a user links it, so the choice
+// cannot be made at compile time.
+void set_key_exchanges(SSL_CTX* ssl) {
+  // A client sends a key for each starred group, so that neither kind of server needs a second
+  // round trip. A server asks for another key only to reach a group before the slash.
+  if (SSL_CTX_set1_groups_list(ssl, "*X25519MLKEM768/*X25519:P-256:P-384:P-521") == 1) return;
+  ERR_clear_error();
+  CHECK(SSL_CTX_set1_groups_list(ssl, "X25519:P-256:P-384:P-521") == 1);
+}
+
 Status set_rules(SSL_CTX* ssl, const Settings& settings) {
   SSL_CTX_set_options(ssl, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_NO_TICKET |
                                SSL_OP_IGNORE_UNEXPECTED_EOF | SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_PRIORITIZE_CHACHA);
+#ifdef SSL_OP_NO_RX_CERTIFICATE_COMPRESSION
+  // OpenSSL 3.2 and later would decompress the certificates of a peer that is not yet verified.
+  SSL_CTX_set_options(ssl,
+                      SSL_OP_NO_RX_CERTIFICATE_COMPRESSION | SSL_OP_NO_TX_CERTIFICATE_COMPRESSION);
+#endif
   SSL_CTX_set_mode(ssl, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
                             SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
   SSL_CTX_set_read_ahead(ssl, 1);
@@ -131,7 +147,7 @@ Status set_rules(SSL_CTX* ssl, const Settings& settings) {
   SSL_CTX_set_security_callback(ssl, check_security);
   SSL_CTX_set_min_proto_version(ssl, version_number(settings.lowest));
   SSL_CTX_set_max_proto_version(ssl, version_number(settings.highest));
-  CHECK(SSL_CTX_set1_groups_list(ssl, "X25519:P-256:P-384:P-521") == 1);
+  set_key_exchanges(ssl);
   CHECK(SSL_CTX_set_ciphersuites(ssl, kTls13Suites) == 1);
   TRY_ASSIGN(const std::string suites, openssl_suites(settings.cipher_suites));
   if (!suites.empty()) return SSL_CTX_set_cipher_list(ssl, suites.c_str()) == 1 ? Status() : invalid("cipher suites", take_error());

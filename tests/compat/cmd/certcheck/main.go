@@ -18,6 +18,7 @@ type options struct {
 	seed   int64
 	seeds  int
 	chains int
+	hybrid bool
 }
 
 func main() {
@@ -26,6 +27,7 @@ func main() {
 	flag.Int64Var(&o.seed, "seed", 1, "of the first run")
 	flag.IntVar(&o.seeds, "seeds", 1, "runs")
 	flag.IntVar(&o.chains, "chains", 300, "chains in a run")
+	flag.BoolVar(&o.hybrid, "hybrid", false, "also check the key exchange; needs programs with OpenSSL 3.5")
 	flag.Parse()
 	if _, err := os.Stat(o.Etcd); err != nil {
 		fmt.Fprintln(os.Stderr, "certcheck:", err)
@@ -55,5 +57,10 @@ func run(o options, seed int64, all *report.Report) {
 			err = compare(outcomes)
 		}
 		all.Outcome(name(way.name), counts(outcomes), err)
+	}
+	if o.hybrid {
+		if err := s.checkKeyExchanges(all); err != nil {
+			all.Fail("key exchange", err.Error())
+		}
 	}
 }
