@@ -1,8 +1,9 @@
 # The image of `./dev package`, built in a container.
-FROM debian:12 AS build
-RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+# Build with --no-cache: a cached layer has the libraries of the day that it was made.
+FROM debian:13 AS build
 COPY . /src
-RUN /src/dev package && python3 /src/packaging/unpack.py /src/build/dist/*-image.tar /image
+RUN apt-get update && apt-get dist-upgrade -y && /src/dev package --host \
+    && python3 /src/packaging/unpack.py /src/build/dist/*-image.tar /image
 
 FROM scratch
 COPY --from=build /image /

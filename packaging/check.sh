@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # check.sh DIST [CHECK...]: tries the packages in DIST in fresh folders: an empty root, one with BusyBox only,
-# Debian 11 and 12, and the image with kubeadm's flags. Needs root. All that it starts runs in
+# Debian 11 to 13, and the image with kubeadm's flags. Needs root. All that it starts runs in
 # namespaces of its own, which end with it and reach no other host.
+# It fails first if Debian has an update for a library that the programs contain.
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -11,11 +12,12 @@ arch=$(dpkg --print-architecture)
 
 if [[ -z ${ETCDPP_CHECK_ROOTS:-} ]]; then
   mkdir -p "$debians"
-  for release in bullseye bookworm; do
+  for release in bullseye bookworm trixie; do
     [[ -e $debians/$release.tar ]] && continue
     mmdebstrap --quiet --variant=minbase --include=systemd-sysv,dbus "$release" "$debians/$release.part.tar"
     mv "$debians/$release.part.tar" "$debians/$release.tar"
   done
+  "$here/check_updates" "$dist"/*.spdx.json  # The only check that needs the network.
   ETCDPP_CHECK_ROOTS=$(mktemp -d)
   export ETCDPP_CHECK_ROOTS
   trap 'rm -rf "$ETCDPP_CHECK_ROOTS"' EXIT
@@ -362,7 +364,7 @@ check_chart() {
 (cd "$dist" && sha256sum --quiet --check SHA256SUMS)
 passed=0
 checks=(empty_root hardening unit busybox "names hosts" "names dns" "debian bullseye" "debian bookworm"
-  rpm fedora_settings etcd_names library service over_debian image linters contents signature chart
+  "debian trixie" rpm fedora_settings etcd_names library service over_debian image linters contents signature chart
   "purge apt" "purge dpkg" "purge at_once" "purge both")
 [[ $arch == arm64 || ! -e $(echo "$dist"/etcdpp-v*-linux-arm64.tar.gz) ]] || checks+=(arm64)
 (($# == 1)) || checks=("${@:2}")

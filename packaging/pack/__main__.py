@@ -1,6 +1,7 @@
-"""python3 -m pack TARGET BUILD...: packages of the programs in each BUILD/bin, written to TARGET.
+"""python3 -m pack TARGET PRESET...: writes the packages of each preset's build to TARGET.
 
-The programs of the first BUILD must run on this machine: the man pages are made from their help.
+The programs are in build/PRESET/bin, and the client library is in build/library/PRESET.
+The programs of the first preset must run here: the man pages are made from their help.
 """
 
 from __future__ import annotations
@@ -44,7 +45,8 @@ def write_packages(build: Path, target: Path, *, native_programs: Path) -> None:
     installed = installed_files(release, Tree({**documents.files, **manual().files}), shell)
     write_deb(release, installed, libraries, target)
     write_rpm(release, installed, target)
-    write_library_packages(release, build, documents.files["LICENSE"].data, target)
+    client_library = build.parent / "library" / build.name
+    write_library_packages(release, client_library, documents.files["LICENSE"].data, target)
     root = image_root(release, documents)
     own_tags = [f"etcdpp:v{release.version}"]
     write(target, f"{release.name}-image.tar", image_archive(release, root, own_tags))
@@ -81,4 +83,4 @@ def write_checksums(target: Path) -> None:
 
 
 if __name__ == "__main__":
-    main([Path(build) for build in sys.argv[2:]], Path(sys.argv[1]))
+    main([Path("build", preset) for preset in sys.argv[2:]], Path(sys.argv[1]))

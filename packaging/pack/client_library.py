@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shutil
 import subprocess
 import tempfile
 import textwrap
@@ -19,11 +20,10 @@ _DESCRIPTION = (
 )
 
 
-def write_library_packages(release: Release, build: Path, license_text: bytes, to: Path) -> None:
+def write_library_packages(release: Release, library: Path, license_text: bytes, to: Path) -> None:
+    """`library` is the prefix that the library was installed to."""
     with tempfile.TemporaryDirectory() as folder:
-        prefix = Path(folder)
-        install = ["cmake", "--install", str(build), "--component", "dev", "--prefix", folder]
-        subprocess.run(install, check=True, stdout=subprocess.DEVNULL)
+        prefix = shutil.copytree(library, Path(folder, "usr"))
         rpm_files = _files(prefix, "lib64")
         rpm_files.add("usr/share/doc/etcdpp-devel/LICENSE", license_text)
         _write_rpm(release, rpm_files, to)

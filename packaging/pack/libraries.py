@@ -8,11 +8,12 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
-# By Debian's source package. A library that is missing here stops the packaging: look up its
-# licence, and whether Apache-2.0 goes with it, then add it.
+# By Debian's source package, without the version in the names of Boost and GCC. A library that is
+# missing here stops the packaging: look up its licence, and whether Apache-2.0 goes with it, then
+# add it.
 _LICENSES = {
-    "boost1.74": "BSL-1.0",
-    "gcc-12": "GPL-3.0-or-later WITH GCC-exception-3.1",
+    "boost": "BSL-1.0",
+    "gcc": "GPL-3.0-or-later WITH GCC-exception-3.1",
     "glibc": "LGPL-2.1-or-later",
     "jemalloc": "BSD-2-Clause",
     "libxcrypt": "LGPL-2.1-or-later",
@@ -109,9 +110,10 @@ def _ask(root: Path, *question: str) -> str:
 def _library(package: str, root: Path) -> Library:
     found = _ask(root, "-W", "-f", "${source:Package} ${source:Version} ${Package}", package)
     source, version, name = found.split()
-    if source not in _LICENSES and source not in _ONLY_NUMBERS:
+    project = re.sub(r"^(boost|gcc)[-\d.]+$", r"\1", source)
+    if project not in _LICENSES and source not in _ONLY_NUMBERS:
         raise SystemExit(f"{__file__}: what is the licence of {source} ({package})?")
-    license_id = _LICENSES.get(source, "NOASSERTION")
+    license_id = _LICENSES.get(project, "NOASSERTION")
     # Packages of one source share a copyright file: one name for it gives one library.
     copyright_file = (root / f"usr/share/doc/{name}/copyright").resolve()
     return Library(source, version, license_id, copyright_file)

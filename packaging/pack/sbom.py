@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import platform
 from collections.abc import Iterable
 from typing import Any
 
@@ -42,8 +43,10 @@ def _library(library: Library) -> dict[str, Any]:
     package = _package(
         f"SPDXRef-{library.source}", library.source, library.version, library.license
     )
-    package["supplier"] = "Organization: Debian"
-    place = f"pkg:deb/debian/{library.source}@{library.version}?arch=source&distro=debian-12"
+    system = platform.freedesktop_os_release()
+    package["supplier"] = f"Organization: {system['ID'].title()}"
+    distro = f"{system['ID']}-{system.get('VERSION_ID', 'unstable')}"
+    place = f"pkg:deb/{system['ID']}/{library.source}@{library.version}?arch=source&distro={distro}"
     package["externalRefs"] = [
         {
             "referenceCategory": "PACKAGE-MANAGER",

@@ -132,8 +132,9 @@ Messages::Messages() {
       const pb::ServiceDescriptor& service = *file.service(i);
       for (int j = 0; j < service.method_count(); ++j) {
         const pb::MethodDescriptor& method = *service.method(j);
-        by_method_.emplace("/" + std::string(service.full_name()) + "/" + std::string(method.name()),
-                           MethodMessages{MessageType(*method.input_type()), MessageType(*method.output_type())});
+        by_method_.emplace(
+            "/" + std::string(service.full_name()) + "/" + std::string(method.name()),
+            MethodMessages{MessageType(*method.input_type()), MessageType(*method.output_type())});
       }
     }
   }

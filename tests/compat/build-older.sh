@@ -6,17 +6,18 @@ set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 out=$here/../../build/reference
-# shellcheck source=/dev/null
-. "$here/go-check.sh"
 mkdir -p "$out"
 
 unpack_debian_package() {
+  if ! command -v mmdebstrap >/dev/null; then
+    echo "skipped: without mmdebstrap, Debian's package of etcd 3.4 cannot be fetched"
+    return
+  fi
   local work
   work=$(mktemp -d)
-  (cd "$work" && { apt-get download -qq etcd-server || { apt-get update -qq && apt-get download -qq etcd-server; }; }) 2>/dev/null
-  mv "$work"/etcd-server_3.4.*.deb "$out/etcd-server.deb"
-  dpkg-deb --extract "$out/etcd-server.deb" "$work"
-  mv "$work/usr/bin/etcd" "$out/etcd-3.4"
+  "$here/../../tools/debian-root" unpack 12 "$work/root" --include=etcd-server --skip=cleanup/apt
+  mv "$work"/root/var/cache/apt/archives/etcd-server_3.4.*.deb "$out/etcd-server.deb"
+  mv "$work/root/usr/bin/etcd" "$out/etcd-3.4"
   rm -r "$work"
 }
 
@@ -28,6 +29,8 @@ for version; do
   if [[ $version == 3.4 ]]; then
     unpack_debian_package
   else
+    # shellcheck source=/dev/null
+    . "$here/go-check.sh"
     CGO_ENABLED=0 nice go build -C "$here/older/$version" -o "$out/etcd-$version" \
       go.etcd.io/etcd/server/v3
   fi

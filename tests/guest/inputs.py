@@ -31,9 +31,8 @@ def add_ours(dist: Path, shared: Path) -> None:
 
 
 def add_debians_package(shared: Path) -> None:
-    download = ["apt-get", "-qq", "-o", "APT::Sandbox::User=root", "download", "etcd-server"]
-    subprocess.run(download, cwd=shared, check=True)
-    only(shared, "etcd-server_*.deb").rename(shared / "etcd-server.deb")
+    subprocess.run([ROOT / "tests/compat/build-older.sh", "3.4"], check=True)
+    shutil.copy(ROOT / "build/reference/etcd-server.deb", shared)
 
 
 def add_last_release(shared: Path) -> None:
