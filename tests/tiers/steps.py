@@ -24,7 +24,8 @@ WITH_OLDER = (*WITH_GO, "build/older")
 WITH_ALL_OLDER = (*WITH_OLDER, "build/older-more")
 WITH_GOFAIL = (*WITH_GO, "build/gofail")
 WITH_KUBE = (*WITH_GO, "build/kube")
-WITH_HELM = (*PROGRAMS, "chart/render")  # That step installs Helm.
+FOR_PACKAGES = ("build/older", "chart/render")  # Debian's package of etcd, and Helm.
+WITH_PACKAGES = ("package/all", "build/reference")
 HELM = 'PATH="$PATH:$PWD/build/tools/helm/bin"'
 PLANTS = ("build/plants",)
 PLANTED_SIM = "build/plants/bin/etcd_sim"
@@ -147,7 +148,11 @@ STEPS = [
     ),
     Step("mutants", "nice tests/mutants/run", ONE_CORE, ("build/edit-tests",), (), 180),
     *unit("arm64"),
-    Step("package/all", f"{HELM} ./dev package arm64 --check", UNIT, WITH_HELM, (), 120),
+    Step("package/all", f"{HELM} ./dev package arm64 --check", UNIT, FOR_PACKAGES, (), 120),
+    Step("package/programs", "tests/package/try-programs", ALONE, WITH_PACKAGES, (), 60),
+    Step("portable/debian-13", "tests/portable/debian-13", UNIT, ("build/reference",), (), 120),
+    Step("portable/conda", "tests/portable/conda", UNIT, ("build/reference",), (), 90),
+    Step("portable/workflow", "tests/portable/workflow", WAITS),
     Step("lint/all", "./dev lint", COMPUTES, (), (), 120),
     build("benchmarks", "./dev build release benchmarks"),
     # These mostly wait.

@@ -1,0 +1,23 @@
+name: CI
+on:
+  push:
+    branches: [main]
+  pull_request:
+permissions:
+  contents: read
+jobs:
+  ci:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    container:
+      image: golang:1.26-trixie
+      options: --privileged # The tests make network namespaces and mount file systems.
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # The linters compare with the last release.
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+      - run: git config --global --add safe.directory "$PWD"
+      - run: .ci/run
