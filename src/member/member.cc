@@ -240,7 +240,7 @@ void Member::start() {
   work_.add([this](std::int64_t now_ns) { return look_at_files(now_ns); });
   verify_.add([this](std::int64_t) { return verifier_.step(); });
   clock_.start();
-  peer_side_.start(*managed_);
+  LoopThread& peers = peer_side_.start(*managed_);
   if (archive_) archive_->start(*node_, peer_side_.access());
   for (auto& io : io_) io->start();
   for (auto& handshakes : handshakes_) handshakes->start();
@@ -254,7 +254,7 @@ void Member::start() {
   if (traces_) traces_->start();
   flush_.start();
   disk_.start();
-  write_.start();
+  write_.start(peers);
   is_running_ = true;
   log_serving(config_, node_->status().member_id, logger_);
 }

@@ -209,7 +209,7 @@ std::shared_ptr<const rpc::TlsListen> PeerSide::secured(const ListenPlace& place
   return std::make_shared<const rpc::TlsListen>(std::move(listen));
 }
 
-void PeerSide::start(policy::ManagedNode& managed) {
+LoopThread& PeerSide::start(policy::ManagedNode& managed) {
   node::LocalNode& node = managed.node();
   const node::NodeStatus status = node.status();
   peers_.start(
@@ -224,6 +224,7 @@ void PeerSide::start(policy::ManagedNode& managed) {
            }},
       status.cluster_id, status.member_id);
   start_threads();
+  return loop_;
 }
 
 void PeerSide::start(Starter& starter) {
@@ -239,6 +240,7 @@ void PeerSide::start(Starter& starter) {
                     }},
                state.cluster, state.member);
   start_threads();
+  loop_.start();
 }
 
 // To raft's requests the member has to look absent, or the others would count on it.
@@ -254,7 +256,6 @@ void PeerSide::start_threads() {
   dialled_names_.start();
   if (tls_ != nullptr) accepted_names_.start();
   if (&files_ == &own_files_) file_thread_.start();
-  loop_.start();
 }
 
 void PeerSide::stop() {

@@ -1,7 +1,8 @@
 // PeerSide: what stands between this process and the other members: the peer port, the loop that serves it and talks to the others, and the threads for
 // what may wait - files, and the network's name service.
 //
-// Owner: the server. Built before the node; started after it.
+// Owner: the server. Built before the node; started after it. While the member has a node,
+// WriteThreads runs the loop.
 #pragma once
 
 #include <memory>
@@ -42,8 +43,9 @@ class PeerSide {
   void use_tls(const TlsSide& tls);
   // Binds --listen-peer-urls. `pages` serves what is not raft's. TLS handshakes happen on `handshake_loops`, which outlive this.
   Status listen(rpc::HttpHandler pages, std::vector<rpc::Loop*> handshake_loops, std::size_t max_connections);
+  // Returns the thread of the loop, which the caller must start before stop().
   // `managed` must outlive stop().
-  void start(policy::ManagedNode& managed);
+  LoopThread& start(policy::ManagedNode& managed);
   // For a member without a node, which takes no part in raft. `starter` must outlive stop().
   void start(Starter& starter);
   // Look-ups of names may go on until the end of this object, which waits for them.

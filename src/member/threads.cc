@@ -32,13 +32,14 @@ void begin_thread(const std::string& name, Share share) {
 
 }  // namespace
 
-void StageThread::start() {
-  thread_ = std::thread([this] {
+void StageThread::start(std::function<void()> at_end) {
+  thread_ = std::thread([this, at_end = std::move(at_end)] {
     try {
       run();
     } catch (const FatalError&) {
       stopping_.store(true);
     }
+    if (at_end) at_end();
   });
 }
 

@@ -32,7 +32,9 @@ using StageStep = std::function<std::int64_t(std::int64_t now_ns)>;
 class StageThread {
  public:
   // `name` shows in ps and perf; at most 15 characters. `clock` must outlive the thread.
-  StageThread(std::string name, base::Clock& clock, Share share = Share::kWhole) : name_(std::move(name)), share_(share), clock_(clock) {}
+  StageThread(std::string name, base::Clock& clock, Share share = Share::kWhole,
+              node::Sleeper* sleeper = nullptr)
+      : name_(std::move(name)), share_(share), clock_(clock), wakeup_(sleeper) {}
   ~StageThread() { stop(); }
   StageThread(const StageThread&) = delete;
   StageThread& operator=(const StageThread&) = delete;
@@ -40,7 +42,8 @@ class StageThread {
   node::Wakeup& wakeup() { return wakeup_; }
   // Stages are stepped in the order in which they were added.
   void add(StageStep stage) { stages_.push_back(std::move(stage)); }
-  void start();
+  // `at_end` is the last thing that the thread runs, after stop() or a FatalError.
+  void start(std::function<void()> at_end = {});
   void stop();
 
  private:

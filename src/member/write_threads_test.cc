@@ -5,6 +5,7 @@
 #include <atomic>
 #include <chrono>
 #include <future>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <string>
@@ -22,6 +23,7 @@ using namespace std::chrono_literals;
 constexpr std::int64_t kMillisecond = 1'000'000;
 
 TEST(WriteThreads, WhileAnyStageIsLateTheOthersAreSteppedOn) {
+  LoopThread peers("peer", base::system_clock());
   WriteThreads threads(kMillisecond, base::system_clock());
   std::atomic<int> steps = 0;
   std::atomic<int> late_steps = 0;
@@ -37,9 +39,74 @@ TEST(WriteThreads, WhileAnyStageIsLateTheOthersAreSteppedOn) {
     std::this_thread::sleep_for(20ms);
     return now_ns;
   });
-  threads.start();
+  threads.start(peers);
   while (late_steps < 5 || steps < 2 * late_steps + 10) std::this_thread::sleep_for(1ms);  // with one thread there would be as many of each, for ever
   threads.stop();
+}
+
+// Returns when the loop has run a timer, which takes whole passes.
+void await_timer_of(rpc::Loop& loop) {
+  const auto fired = std::make_shared<std::promise<void>>();
+  const auto timer = std::make_shared<rpc::Timer>();
+  std::future<void> done = fired->get_future();
+  timer->set_callback([fired] { fired->set_value(); });
+  loop.post([&loop, timer] { loop.timers().start(*timer, loop.now_ns() + kMillisecond); });
+  done.wait();
+  loop.post([timer] {});  // The loop destroys the timer, whose callback may still run.
+}
+
+// These tests hang if they fail.
+class WriteThreadsWithLoop : public ::testing::Test {
+ protected:
+  static constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
+
+  LoopThread peers{"peer", base::system_clock()};
+  std::promise<void> reached;
+  std::atomic<bool> hangs = true;
+  WriteThreads threads{kMillisecond, base::system_clock()};
+};
+
+TEST_F(WriteThreadsWithLoop, RunsTheLoopWhileAStageIsLate) {
+  threads.add([&](std::int64_t) {
+    if (hangs) reached.set_value();
+    hangs.wait(true);
+    return kNever;
+  });
+  threads.start(peers);
+  reached.get_future().wait();
+  await_timer_of(peers.loop());
+  hangs = false;
+  hangs.notify_all();
+}
+
+TEST_F(WriteThreadsWithLoop, StepsTheStagesWhileTheLoopIsLate) {
+  std::atomic<int> steps = 0;
+  threads.add([&](std::int64_t) {
+    ++steps;
+    return kNever;
+  });
+  threads.start(peers);
+  peers.loop().post([&] {
+    reached.set_value();
+    hangs.wait(true);
+  });
+  reached.get_future().wait();
+  for (const int before = steps; steps < before + 3;) std::this_thread::sleep_for(1ms);
+  hangs = false;
+  hangs.notify_all();
+  threads.stop();
+}
+
+TEST_F(WriteThreadsWithLoop, KeepsTheLoopRunningAfterAStop) {
+  threads.start(peers);
+  threads.stop();
+  await_timer_of(peers.loop());
+}
+
+TEST_F(WriteThreadsWithLoop, KeepsTheLoopRunningAfterAFatalError) {
+  threads.add([&](std::int64_t) -> std::int64_t { throw FatalError(); });
+  threads.start(peers);
+  await_timer_of(peers.loop());
 }
 
 // A member of its own, on threads as the server has them.
@@ -72,7 +139,7 @@ class Running {
     disk_.add([this](std::int64_t) { return node_->step_disk(); });
     flush_.add([this](std::int64_t) { return node_->step_flush(); });
     work_.add([this](std::int64_t) { return node_->step_worker(); });
-    write_.start();
+    write_.start(peers_);
     disk_.start();
     flush_.start();
     work_.start();
@@ -101,6 +168,7 @@ class Running {
   }
 
  private:
+  LoopThread peers_{"peer", base::system_clock()};
   WriteThreads write_{10 * kMillisecond, base::system_clock()};
   StageThread disk_{"disk", base::system_clock()};
   StageThread flush_{"flush", base::system_clock()};

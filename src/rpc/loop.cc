@@ -45,10 +45,8 @@ Loop::Loop(base::Clock& clock, int epoll_fd)
       timers_(now_ns_),
       ready_(kReadyAtOnce) {
   if (!is_open()) return;
-  watch(wake_fd_, EPOLLIN, [this](std::uint32_t) {
-    std::uint64_t count;
-    [[maybe_unused]] const auto got = read(wake_fd_, &count, sizeof count);
-  });
+  // Each write to the descriptor is an edge, so its counter does not have to be read.
+  watch(wake_fd_, EPOLLIN | EPOLLET, [](std::uint32_t) {});
 }
 
 Loop::~Loop() {
@@ -68,6 +66,15 @@ void Loop::run_once(int wait_ms) {
   timers_.advance(looked_ns);
   run_hooks();
   unwatched_.clear();
+  runner_->store(std::thread::id(), std::memory_order_relaxed);
+}
+
+void Loop::run_tasks() {
+  if (!has_tasks()) return;
+  runner_->store(std::this_thread::get_id(), std::memory_order_relaxed);
+  now_ns_ = clock_.monotonic_ns();
+  run_posted();
+  run_hooks();
   runner_->store(std::thread::id(), std::memory_order_relaxed);
 }
 

@@ -46,6 +46,9 @@ class Loop {
   // One pass that waits at most `wait_ms` (0: not at all, below 0: as long as it takes). For tests and for threads
   // shared with a stage.
   void run_once(int wait_ms);
+  // The end of a pass alone, if tasks are posted: it runs them and the hooks, without a look at
+  // descriptors or timers.
+  void run_tasks();
   // Makes run() return after the pass it is in. Any thread.
   void stop();
 
