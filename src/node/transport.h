@@ -56,7 +56,7 @@ class Transport {
   // Whom to talk to from now on: the members as of the applied index, this one among them. Called from the apply thread when they have changed, and
   // once at the start.
   virtual void members_changed(std::shared_ptr<const cluster::View> members) = 0;
-  // It may be a tenth of a second old. Called from the replica's thread.
+  // It may be 120 ms old. Called from the replica's thread.
   virtual Link link(MemberId /*member*/) const { return {}; }
 };
 

@@ -13,7 +13,10 @@ namespace etcd::peer {
 namespace {
 
 constexpr std::size_t kMaxStrangers = 16;  // senders that are not known to be members
-constexpr std::int64_t kNoteActivityNs = 100'000'000;
+// The state of the links is noted along with a send if it is as old as the first time, and by a
+// timer after the second. So with the usual heartbeats it takes no wake-up of its own.
+constexpr std::int64_t kMinActivityAgeNs = 80'000'000;
+constexpr std::int64_t kMaxActivityAgeNs = 120'000'000;
 constexpr std::int64_t kLeaveNs = rpc::kSecond;  // a removed member lives on so long, for the others to learn what it knows
 
 rpc::HttpResponse forbidden(std::string_view message) {
@@ -85,6 +88,7 @@ void Peers::send(std::vector<raft::Message> messages) {
       if (Remote* const remote = find(message.to)) remote->send(std::move(message));
     }
     for (const auto& [id, remote] : remotes_) remote->flush();
+    if (loop_.now_ns() - activity_noted_ns_ >= kMinActivityAgeNs) note_activity();
   });
 }
 
@@ -135,7 +139,8 @@ void Peers::take_over_own_urls() {
 }
 
 void Peers::note_activity() {
-  loop_.timers().start(activity_timer_, loop_.now_ns() + kNoteActivityNs);
+  activity_noted_ns_ = loop_.now_ns();
+  loop_.timers().start(activity_timer_, activity_noted_ns_ + kMaxActivityAgeNs);
   const std::lock_guard lock(activity_mutex_);
   active_since_.clear();
   links_.clear();

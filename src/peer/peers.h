@@ -98,6 +98,7 @@ class Peers : public node::Transport {
   bool told_removed_ = false;
   std::shared_ptr<const cluster::View> members_;
   std::map<MemberId, std::unique_ptr<Remote>> remotes_;
+  std::int64_t activity_noted_ns_ = 0;
   rpc::Timer activity_timer_;
   rpc::Timer removed_timer_;
 

@@ -13,8 +13,9 @@ constexpr std::size_t kMaxWaitingMessages = 4096;
 constexpr std::size_t kWriteBytes = 256 * 1024;
 constexpr std::int64_t kHeartbeatNs = 5 * rpc::kSecond / 3;
 constexpr std::int64_t kUnansweredNs = 500'000'000;
-constexpr std::int64_t kLookNs =
-    5'000'000;  // between two looks whether the remote's system answers
+// The time between two checks whether the remote's system answers: while it does, and while not.
+constexpr std::int64_t kLookNs = kUnansweredNs / 10;
+constexpr std::int64_t kLookForReturnNs = 5'000'000;
 
 // What a message holds in memory, about.
 std::size_t weight_of(const raft::Message& message) {
@@ -35,10 +36,9 @@ StreamWriter::StreamWriter(Shared& shared, Remote& remote, StreamKind kind)
 bool StreamWriter::is_open() {
   if (!body_) return false;
   const std::int64_t now_ns = shared_.network.loop().now_ns();
-  if (now_ns - looked_ns_ < kLookNs) return is_answered_;
+  if (now_ns - looked_ns_ < (is_answered_ ? kLookNs : kLookForReturnNs)) return is_answered_;
   looked_ns_ = now_ns;
-  const bool waits = answers_.is_unanswered(socket_, now_ns, kUnansweredNs);
-  return is_answered_ = !waits && !rpc::is_unanswered(socket_, kUnansweredNs);
+  return is_answered_ = !answers_.is_unanswered(socket_, now_ns, kUnansweredNs);
 }
 
 std::uint64_t StreamWriter::delivered_bytes() {

@@ -14,6 +14,19 @@ namespace {
 constexpr int kKeepaliveSeconds = 30;
 constexpr int kMaxUnsentBytes = 64 << 10;
 
+// All zeros for a Unix socket.
+tcp_info tcp_info_of(int socket) {
+  tcp_info info{};
+  socklen_t length = sizeof info;
+  getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &length);
+  return info;
+}
+
+bool has_retried_for(const tcp_info& info, std::int64_t time_ns) {
+  const int tries = std::max(info.tcpi_retransmits, info.tcpi_probes);  // since the last answer
+  return tries > 1 && info.tcpi_last_ack_recv > time_ns / 1'000'000;
+}
+
 }  // namespace
 
 void set_option(int socket, int level, int option, int value) {
@@ -47,11 +60,7 @@ void limit_unacknowledged(int socket, std::int64_t time_ns) {
 }
 
 bool is_unanswered(int socket, std::int64_t time_ns) {
-  tcp_info info{};
-  socklen_t length = sizeof info;
-  if (getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &length) != 0) return false;  // a unix socket
-  const int tries = std::max(info.tcpi_retransmits, info.tcpi_probes);  // since the last answer
-  return tries > 1 && info.tcpi_last_ack_recv > time_ns / 1'000'000;
+  return has_retried_for(tcp_info_of(socket), time_ns);
 }
 
 // The C library's tcp_info ends before tcpi_bytes_acked, and the kernel's header conflicts with it.
@@ -64,15 +73,15 @@ std::uint64_t acknowledged_bytes(int socket) {
 }
 
 bool AnswerWatch::is_unanswered(int socket, std::int64_t now_ns, std::int64_t time_ns) {
-  tcp_info info{};
-  socklen_t length = sizeof info;
-  const bool is_tcp = getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &length) == 0;
-  if (!is_tcp || info.tcpi_unacked == 0) {
+  const tcp_info info = tcp_info_of(socket);
+  const bool has_retried = has_retried_for(info, time_ns);
+  if (info.tcpi_unacked == 0) {
     waits_since_ns_ = 0;
-    return false;
+    return has_retried;
   }
   if (waits_since_ns_ == 0) waits_since_ns_ = now_ns;
-  return now_ns - waits_since_ns_ >= time_ns && info.tcpi_last_ack_recv >= time_ns / 1'000'000;
+  return has_retried ||
+         (now_ns - waits_since_ns_ >= time_ns && info.tcpi_last_ack_recv >= time_ns / 1'000'000);
 }
 
 }  // namespace etcd::rpc
