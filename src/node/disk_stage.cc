@@ -212,13 +212,15 @@ void DiskStage::sync() {
 // The batches are durable: sends the messages that depend on them, and notifies the replica.
 void DiskStage::confirm() {
   std::uint64_t last = 0;
+  std::vector<raft::Message> messages;
   for (DiskInput& input : drained_) {
     auto* batch = std::get_if<raft::PersistBatch>(&input);
     if (batch == nullptr) continue;
     if (!batch->then_send.empty()) FAILPOINT(raftBeforeFollowerSend);  // a leader's messages need not wait for the disk
-    if (!batch->then_send.empty()) outlets_.transport.send(std::move(batch->then_send));
+    std::ranges::move(batch->then_send, std::back_inserter(messages));
     last = batch->number;
   }
+  if (!messages.empty()) outlets_.transport.send(std::move(messages));
   if (last != 0) outlets_.inboxes.replica.push(raft::Persisted{last});
   // The installation comes last: the replica must learn that the snapshot is persisted before it
   // learns that it is applied. Raft hands no entries to apply meanwhile.

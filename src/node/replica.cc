@@ -78,6 +78,16 @@ bool contradicts_committed_entry(const raft::Message& message, const raft::Raft&
          append->prev_index == raft.committed() && append->prev_term != raft.committed_term();
 }
 
+// Such a batch only records a new commit index, and repeats an acknowledgement. No write and no
+// election waits for it, so it goes to the disk with the next batch or tick.
+bool can_wait(const raft::PersistBatch& batch) {
+  const auto is_acknowledgement = [](const raft::Message& message) {
+    return std::holds_alternative<raft::AppendAccepted>(message.body);
+  };
+  return batch.hard_state && !batch.must_sync &&
+         std::ranges::all_of(batch.then_send, is_acknowledgement);
+}
+
 bool is_only_voter(const raft::ConfState& state, MemberId id) {
   return state.voters.size() == 1 && state.voters.front() == id && state.voters_outgoing.empty();
 }
@@ -134,6 +144,7 @@ std::int64_t Replica::step(std::int64_t now_ns) {
     next_tick_ns_ += options_.tick_ns;
     if (next_tick_ns_ <= now_ns) next_tick_ns_ = now_ns + options_.tick_ns;
     raft_.feed(raft::Tick{});
+    outlets_.inboxes.disk.wake_if_pending();
     look_for_others();
     note_contact();
     sent_.forget_if([&](const Proposed& one) { return is_unwanted(one.deadline_ns, one.id); });
@@ -589,7 +600,11 @@ void Replica::carry_out(raft::Output output) {
   if (output.persist && output.persist->snapshot)
     sent_.see_snapshot(output.persist->snapshot->metadata.term);
   hold_again(sent_.see_committed(output.committed));
-  if (output.persist) outlets_.inboxes.disk.push(std::move(*output.persist));
+  if (output.persist && can_wait(*output.persist)) {
+    outlets_.inboxes.disk.push_quietly(std::move(*output.persist));
+  } else if (output.persist) {
+    outlets_.inboxes.disk.push(std::move(*output.persist));
+  }
   catch_ups_.committed(output.committed);
   if (!output.committed.empty()) {
     outlets_.inboxes.apply.push(CommitTime{now_ns_});

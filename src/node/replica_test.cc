@@ -60,6 +60,27 @@ TEST(Replica, AnswersAHeartbeatThatFitsTheLog) {
   EXPECT_EQ(member.outcome().writes, 1U);
 }
 
+TEST(Replica, WakesTheDiskForACommitIndexAloneOnlyAtTheNextTick) {
+  Member member({.tick_ns = 100});
+  const auto wakes_disk = [&](std::int64_t now_ns) {
+    (void)member.disk_wakeup.consume();
+    member.replica.step(now_ns);
+    return member.disk_wakeup.consume();
+  };
+  const std::vector<raft::Entry> entries = {{Term(2), LogIndex(2), raft::EntryType::kNormal, {}}};
+  member.receive(2, 2,
+                 raft::AppendRequest{LogIndex(1), Term(1), LogIndex(1), raft::Entries(entries)});
+  EXPECT_TRUE(wakes_disk(1));
+  EXPECT_EQ(member.outcome().writes, 1U);
+  member.receive(2, 2, raft::AppendRequest{LogIndex(2), Term(2), LogIndex(2), {}});
+  EXPECT_FALSE(wakes_disk(2));
+  EXPECT_TRUE(wakes_disk(101));
+  EXPECT_EQ(member.outcome().writes, 2U);
+  EXPECT_FALSE(wakes_disk(201));
+  member.receive(2, 2, raft::AppendRequest{LogIndex(2), Term(2), LogIndex(2), {}});
+  EXPECT_TRUE(wakes_disk(202)) << "a leader that asks again waits for the answer";
+}
+
 // Makes the member a leader whose log begins with a snapshot. It sends the snapshot to member 3,
 // whose log is empty.
 void send_snapshot(Member& leader) {

@@ -163,7 +163,8 @@ struct Member {
   base::Logger logger{log, base::LogLevel::kInfo, base::LogFormat::kJson, clock};
   Board board;
   Wakeup wakeup;
-  Inboxes inboxes{shared_by_all(wakeup)};
+  Wakeup disk_wakeup;
+  Inboxes inboxes{{wakeup, wakeup, disk_wakeup, wakeup, wakeup}};
   CountedTransport transport;
   std::size_t answering = 0;  // other members
   std::int64_t paused_ns = 0;
