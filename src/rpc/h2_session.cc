@@ -22,6 +22,10 @@ constexpr std::size_t kUsualFields = 16;
 // A header list that exceeds its limit by this factor ends the connection: one byte of it can stand
 // for thousands (HPACK), and all of them have to be decoded.
 constexpr std::size_t kBombFactor = 4;
+// grpc-go sends a PING with this payload after data, unless its last one is unanswered. It widens
+// its windows if two thirds of a window, which has at least 64 KiB, arrive before the answer.
+constexpr std::uint8_t kBandwidthProbe[8] = {2, 4, 16, 16, 9, 14, 7, 7};
+constexpr std::size_t kMaxDataBeforeProbeAnswer = 32 * 1024;
 
 std::string_view view_of(nghttp2_rcbuf* buffer) {
   const nghttp2_vec bytes = nghttp2_rcbuf_get_buf(buffer);
@@ -246,6 +250,7 @@ struct H2Callbacks {
     if (self.batch_->is_full()) return NGHTTP2_ERR_WOULDBLOCK;
     self.batch_->copy(as_text(frame_header, kFrameHeaderBytes));
     self.change_output(stream, [&](OutputQueue& output) { output.take(length, *self.batch_); });
+    self.data_since_probe_ += length;
     if (stream.reports_drained && length > 0) self.events_.push_back(H2Drained{&stream, length});
     return 0;
   }
@@ -265,6 +270,7 @@ struct H2Callbacks {
     nghttp2_option* option = nullptr;
     CHECK(nghttp2_option_new(&option) == 0);
     nghttp2_option_set_no_auto_window_update(option, 1);
+    nghttp2_option_set_no_auto_ping_ack(option, 1);
     nghttp2_option_set_no_closed_streams(option, 1);
     nghttp2_option_set_no_http_messaging(option, 1);  // see RequestRules
     nghttp2_option_set_max_continuations(option, kContinuations + self.options_.max_header_list_bytes / kFrameBytes);
@@ -306,7 +312,7 @@ H2Session::~H2Session() {
 void H2Session::receive(std::string_view bytes, std::int64_t now_ns) {
   if (broken_ || terminated_) return;
   now_ns_ = now_ns;
-  broken_ = nghttp2_session_mem_recv(session_, bytes_of(bytes), bytes.size()) < 0;
+  if (nghttp2_session_mem_recv(session_, bytes_of(bytes), bytes.size()) < 0) broken_ = true;
 }
 
 void H2Session::produce(OutputBatch& batch, std::int64_t now_ns) {
@@ -316,6 +322,7 @@ void H2Session::produce(OutputBatch& batch, std::int64_t now_ns) {
     const std::uint8_t* bytes = nullptr;
     const ssize_t count = nghttp2_session_mem_send(session_, &bytes);
     if (count < 0) broken_ = true;
+    if (count == 0 && answer_bandwidth_probe()) continue;
     if (count <= 0) break;
     batch.copy(as_text(bytes, static_cast<std::size_t>(count)));
   }
@@ -382,7 +389,28 @@ void H2Session::received_ping(std::uint64_t payload, bool is_answer) {
     events_.push_back(H2Pong{payload});
   } else if (ping_rule_ == PingRule::kStrikes && !ping_policy_.allow(now_ns_, active_)) {
     terminate(H2Error::kEnhanceYourCalm, "too_many_pings");
+  } else if (payload == payload_of(kBandwidthProbe) && !owes_probe_answer_ &&
+             data_since_probe_ < kMaxDataBeforeProbeAnswer) {
+    owes_probe_answer_ = true;
+  } else {
+    answer_ping(payload);
   }
+}
+
+// nghttp2 refuses if too many answers are unsent.
+void H2Session::answer_ping(std::uint64_t payload) {
+  std::uint8_t opaque[8];
+  std::memcpy(opaque, &payload, sizeof opaque);
+  if (payload == payload_of(kBandwidthProbe)) data_since_probe_ = 0;
+  if (nghttp2_submit_ping(session_, NGHTTP2_FLAG_ACK, opaque) != 0) broken_ = true;
+}
+
+// A probe after little data has nothing to measure, so its answer follows the next output instead
+// of taking a packet. The client then reads that output without sending another probe.
+bool H2Session::answer_bandwidth_probe() {
+  if (!std::exchange(owes_probe_answer_, false)) return false;
+  answer_ping(payload_of(kBandwidthProbe));
+  return true;
 }
 
 // nghttp2 ignores HEADERS on streams below the last one, since they may be trailers that crossed a

@@ -221,6 +221,8 @@ class H2Session {
   void close_stream(H2Stream& stream, std::uint32_t error);
   void end_stream(H2Stream& stream);
   void received_ping(std::uint64_t payload, bool is_answer);
+  void answer_ping(std::uint64_t payload);
+  bool answer_bandwidth_probe();
   void received_priority(std::int32_t id);
   void count_nuisance();
   void received_reset(const H2Stream* stream);
@@ -241,6 +243,8 @@ class H2Session {
   std::size_t held_bytes_ = 0;
   const PingRule ping_rule_;
   PingPolicy ping_policy_;
+  bool owes_probe_answer_ = false;
+  std::size_t data_since_probe_ = 0;  // The bytes in DATA frames since the last such answer.
   TokenBucket nuisances_;
   std::uint64_t may_be_reset_late_ = 0;  // closed streams: a reset of each may have crossed our answer
   SkippedStreams skipped_;

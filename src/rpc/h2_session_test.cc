@@ -366,6 +366,44 @@ TEST(H2Session, LimitsOnlyUnreadAnswersWithoutARuleForPings) {
   EXPECT_TRUE(server.session.is_over());
 }
 
+// The PING that grpc-go sends after data, or its answer.
+std::string bandwidth_probe(std::uint8_t flags = 0) {
+  return raw_frame(6, flags, 0, "\x02\x04\x10\x10\x09\x0e\x07\x07");
+}
+
+TEST(H2Session, AnswersABandwidthProbeAfterTheNextOutput) {
+  SessionServer server;
+  H2Client client;
+  const auto id = client.call("/a/B", "");
+  server.exchange_with(client);
+  server.receive(bandwidth_probe());
+  EXPECT_FALSE(server.session.wants_output());
+  answer_ok(server, server.stream(id), "small");
+  EXPECT_TRUE(server.all_output().ends_with(bandwidth_probe(1)));
+  EXPECT_EQ(server.all_output(), "");
+}
+
+TEST(H2Session, AnswersABandwidthProbeAtOnceAfterMuchData) {
+  SessionServer server;
+  H2Client client;
+  const auto id = client.call("/a/B", "");
+  server.exchange_with(client);
+  answer_ok(server, server.stream(id), std::string(40'000, 'x'));
+  server.exchange_with(client);
+  server.receive(bandwidth_probe());
+  ASSERT_TRUE(server.session.wants_output());
+  EXPECT_EQ(server.all_output(), bandwidth_probe(1));
+}
+
+TEST(H2Session, AnswersEachOfSeveralBandwidthProbes) {
+  SessionServer server({}, PingRule::kNone);
+  H2Client client;
+  server.exchange_with(client);
+  server.receive(bandwidth_probe() + bandwidth_probe());
+  ASSERT_TRUE(server.session.wants_output());
+  EXPECT_EQ(server.all_output(), bandwidth_probe(1) + bandwidth_probe(1));
+}
+
 TEST(H2Session, ReportsTheAnswerToItsOwnPing) {
   SessionServer server;
   H2Client client;
