@@ -78,14 +78,18 @@ bool contradicts_committed_entry(const raft::Message& message, const raft::Raft&
          append->prev_index == raft.committed() && append->prev_term != raft.committed_term();
 }
 
-// Such a batch only records a new commit index, and repeats an acknowledgement. No write and no
-// election waits for it, so it goes to the disk with the next batch or tick.
+// Such a batch only records a new commit index, and repeats an acknowledgement. It goes to the disk
+// with the next batch or tick. Only a leader that has lost the first acknowledgement waits for it.
 bool can_wait(const raft::PersistBatch& batch) {
   const auto is_acknowledgement = [](const raft::Message& message) {
     return std::holds_alternative<raft::AppendAccepted>(message.body);
   };
   return batch.hard_state && !batch.must_sync &&
          std::ranges::all_of(batch.then_send, is_acknowledgement);
+}
+
+bool changes_members(const raft::Entry& entry) {
+  return entry.type != raft::EntryType::kNormal;
 }
 
 bool is_only_voter(const raft::ConfState& state, MemberId id) {
@@ -605,6 +609,9 @@ void Replica::carry_out(raft::Output output) {
   } else if (output.persist) {
     outlets_.inboxes.disk.push(std::move(*output.persist));
   }
+  // A member that restarts without the commit index of a removal may lack a quorum for ever.
+  if (std::ranges::any_of(output.committed, changes_members))
+    outlets_.inboxes.disk.wake_if_pending();
   catch_ups_.committed(output.committed);
   if (!output.committed.empty()) {
     outlets_.inboxes.apply.push(CommitTime{now_ns_});

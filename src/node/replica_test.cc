@@ -10,6 +10,7 @@
 #include "apply/request.h"
 #include "node/leader_line.h"
 #include "node/testing/replica_member.h"
+#include "raft/codec.h"
 
 namespace etcd::node {
 namespace {
@@ -79,6 +80,21 @@ TEST(Replica, WakesTheDiskForACommitIndexAloneOnlyAtTheNextTick) {
   EXPECT_FALSE(wakes_disk(201));
   member.receive(2, 2, raft::AppendRequest{LogIndex(2), Term(2), LogIndex(2), {}});
   EXPECT_TRUE(wakes_disk(202)) << "a leader that asks again waits for the answer";
+}
+
+TEST(Replica, WakesTheDiskForTheCommitIndexOfAMembershipChange) {
+  Member member;
+  std::string change;
+  raft::encode(raft::ConfChange{0, raft::ConfChangeType::kRemoveNode, MemberId(3), {}}, change);
+  const std::vector<raft::Entry> entries = {
+      {Term(2), LogIndex(2), raft::EntryType::kConfChange, base::SharedBytes(std::move(change))}};
+  member.receive(2, 2,
+                 raft::AppendRequest{LogIndex(1), Term(1), LogIndex(1), raft::Entries(entries)});
+  member.step_durably();
+  (void)member.disk_wakeup.consume();
+  member.receive(2, 2, raft::AppendRequest{LogIndex(2), Term(2), LogIndex(2), {}});
+  member.replica.step(1);
+  EXPECT_TRUE(member.disk_wakeup.consume());
 }
 
 // Makes the member a leader whose log begins with a snapshot. It sends the snapshot to member 3,
