@@ -1,5 +1,6 @@
-// PeerSide: what stands between this process and the other members: the peer port, the loop that serves it and talks to the others, and the threads for
-// what may wait - files, and the network's name service.
+// PeerSide: what stands between this process and the other members: the peer port, the loop that
+// serves it and talks to the others, and the threads for what may wait - files, and the network's
+// name service.
 //
 // Owner: the server. Built before the node; started after it. While the member has a node,
 // WriteThreads runs the loop.

@@ -36,10 +36,14 @@ void WriteThreads::stop() {
 void WriteThreads::sleep(std::chrono::nanoseconds timeout) {
   under_way_.store(++steps_, std::memory_order_relaxed);
   const std::lock_guard turn(loop_turn_);
+  // The stand-in may have run the task of an interruption while this thread waited for its turn.
+  if (is_interrupted_) timeout = {};
   loop_->run_once(static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(timeout).count()));
+  is_interrupted_ = false;
 }
 
 void WriteThreads::interrupt() {
+  is_interrupted_ = true;
   loop_->post([] {});
 }
 

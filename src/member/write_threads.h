@@ -58,7 +58,8 @@ class WriteThreads : private node::Sleeper {
   const std::int64_t patience_ns_;
   std::deque<Stage> stages_;
   rpc::Loop* loop_ = nullptr;
-  std::mutex loop_turn_;                        // Its holder runs the loop.
+  std::mutex loop_turn_;  // Its holder runs the loop.
+  std::atomic<bool> is_interrupted_ = false;
   std::uint64_t steps_ = 0;                     // the writer's
   std::atomic<std::uint64_t> under_way_ = 0;  // the number of its step, or of its pass of the loop
   std::uint64_t seen_ = 0;                      // of these, at the stand-in's last look
