@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <regex>
+
 #include "proto/cluster.pb.h"
 #include "proto/kv_service.pb.h"
 #include "proto/lease.pb.h"
@@ -192,7 +194,9 @@ TEST(Messages, ReadsManyItemsAsItReadsFew) {
   const auto error_after = [&](const std::string& valid) {
     const std::string json = R"({"compare":[)" + valid + R"({"key":7}]})";
     const std::string text = messages().of(txn).request.encode(json).error().detail;
-    return text.substr(text.find(']'));
+    // Newer versions of protobuf add the position, and spaces at random.
+    const std::regex varying(R"( +|near +\d+:\d+ +\(offset +\d+\))");
+    return std::regex_replace(text.substr(text.find(']')), varying, "");
   };
   EXPECT_EQ(error_after(items), error_after(""));
 }

@@ -70,7 +70,8 @@ class WatchStreamTest : public testing::ProxyFixture {
     stream_->call->send(client::encode(request));
   }
   void request_progress() {
-    stream_->call->send(client::encode(client::WatchRequest{.progress_request = {{}}}));
+    stream_->call->send(
+        client::encode(client::WatchRequest{.progress_request = client::WatchProgressRequest()}));
   }
   // Waits for the client's next responses, and describes each as "ID KIND@REVISION".
   Texts receive(std::size_t count) {

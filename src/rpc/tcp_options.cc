@@ -7,6 +7,10 @@
 #include <algorithm>
 #include <array>
 
+#ifndef SO_BUF_LOCK  // The headers of kernels before 5.14 lack it.
+#define SO_BUF_LOCK 72
+#endif
+
 namespace etcd::rpc {
 
 namespace {

@@ -24,7 +24,10 @@
 extern "C" const char* malloc_conf;
 // The heap profiler can be activated later only if it is prepared here (pprof/heap_profiler.h).
 const char* malloc_conf =
-    "narenas:1,dirty_decay_ms:2000,muzzy_decay_ms:0,prof:true,prof_active:false";
+#ifndef ETCD_NO_HEAP_PROFILER
+    "prof:true,prof_active:false,"
+#endif
+    "narenas:1,dirty_decay_ms:2000,muzzy_decay_ms:0";
 
 namespace {
 

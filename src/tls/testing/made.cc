@@ -36,6 +36,22 @@ void add_extensions(X509* certificate, X509* issuer, const Recipe& recipe) {
   }
 }
 
+// Since OpenSSL 3.2, X509_sign() raises the version of a certificate with extensions to 3.
+void sign_as_version(X509* certificate, int version, EVP_PKEY* key, const EVP_MD* digest) {
+  X509_set_version(certificate, version - 1);
+  unsigned char* body = nullptr;
+  const auto body_size = static_cast<std::size_t>(i2d_re_X509_tbs(certificate, &body));
+  const std::unique_ptr<EVP_MD_CTX, Freed<EVP_MD_CTX_free>> context(EVP_MD_CTX_new());
+  std::vector<unsigned char> signature(static_cast<std::size_t>(EVP_PKEY_get_size(key)));
+  std::size_t size = signature.size();
+  CHECK(EVP_DigestSignInit(context.get(), nullptr, digest, nullptr, key) == 1);
+  CHECK(EVP_DigestSign(context.get(), signature.data(), &size, body, body_size) == 1);
+  OPENSSL_free(body);
+  const ASN1_BIT_STRING* field = nullptr;
+  X509_get0_signature(&field, nullptr, certificate);
+  ASN1_STRING_set(const_cast<ASN1_BIT_STRING*>(field), signature.data(), static_cast<int>(size));
+}
+
 // Encodes and parses the certificate again: only a parsed one keeps its encoded bytes.
 X509Ptr as_received(X509* certificate) {
   unsigned char* der = nullptr;
@@ -71,7 +87,10 @@ Made make(const Recipe& recipe, const Made* issuer, KeyPtr key) {
   add_extensions(certificate, above, recipe);
   const EVP_MD* const digest =
       recipe.digest.empty() ? nullptr : EVP_get_digestbyname(recipe.digest.c_str());
-  CHECK(X509_sign(certificate, issuer == nullptr ? key.get() : issuer->key.get(), digest) > 0);
+  EVP_PKEY* const signer = issuer == nullptr ? key.get() : issuer->key.get();
+  CHECK(X509_sign(certificate, signer, digest) > 0);
+  if (X509_get_version(certificate) != recipe.version - 1)
+    sign_as_version(certificate, recipe.version, signer, digest);
   return {as_received(certificate), std::move(key)};
 }
 
