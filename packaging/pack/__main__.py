@@ -33,6 +33,8 @@ def main(builds: list[Path], target: Path) -> None:
 
 def write_packages(build: Path, target: Path, *, native_programs: Path) -> None:
     release = read_release(build / "bin")
+    if b"/ld-linux" in release.programs["etcd"][:4096]:  # The path of a program's loader.
+        raise SystemExit(f"{build} was configured without ETCD_STATIC")
     libraries = libraries_in(build, release.programs)
     documents = Tree()
     documents.add("LICENSE", (ROOT / "LICENSE").read_text())

@@ -124,7 +124,8 @@ def build_rpm(release: Release, files: Tree, spec: str, folder: Path) -> None:
             "_buildhost": "localhost",
             "_build_id_links": "none",
             "__os_install_post": "%{nil}",  # the programs are stripped
-            "clamp_mtime_to_source_date_epoch": "1",
+            "clamp_mtime_to_source_date_epoch": "1",  # rpm 4.20 has the next macro for this.
+            "build_mtime_policy": "clamp_to_source_date_epoch",
             "use_source_date_epoch_as_buildtime": "1",
             "_binary_payload": "w9.gzdio",  # older releases of rpm know no zstd
         }
