@@ -23,7 +23,7 @@ Version: 1.64.0-1
 
 def test_dev_names_missing_programs_without_apt(tmp_path: Path) -> None:
     for program in ("bash", "dirname", "nproc", "cmake"):
-        (tmp_path / program).symlink_to(shutil.which(program))
+        (tmp_path / program).symlink_to(str(shutil.which(program)))
     command, only_these = [f"{ROOT}/dev", "up"], {"PATH": str(tmp_path)}
     done = subprocess.run(command, env=only_these, capture_output=True, text=True, check=False)
     assert done.returncode == 1
