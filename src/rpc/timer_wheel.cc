@@ -11,6 +11,7 @@ namespace etcd::rpc {
 namespace {
 
 constexpr std::int64_t kTickNs = 1'000'000;
+constexpr std::int64_t kNoTick = std::numeric_limits<std::int64_t>::max();
 
 // Rounded up, so that no timer fires early.
 std::int64_t tick_at_or_after(std::int64_t ns) {
@@ -74,10 +75,13 @@ void TimerWheel::insert(Timer& timer) {
     // The last level goes round. What is farther than one round waits in its farthest slot and is sorted in again from
     // there.
     level = kLevels - 1;
-    if (at - tick_ >= std::int64_t{1} << (kLevels * kSlotBits)) at = tick_ - (std::int64_t{1} << (level * kSlotBits));
+    if (at - tick_ >= std::int64_t{1} << (kLevels * kSlotBits))
+      at = tick_ + (std::int64_t{kSlots - 1} << (level * kSlotBits));
   }
   const auto slot = static_cast<std::size_t>(at >> (level * kSlotBits)) & (kSlots - 1);
   Level& row = levels_[static_cast<std::size_t>(level)];
+  const bool is_first = row.heads[slot].next == &row.heads[slot];
+  row.earliest[slot] = is_first ? at : std::min(row.earliest[slot], at);
   link_before(row.heads[slot], timer);
   row.occupied[slot / 64] |= std::uint64_t{1} << (slot % 64);
 }
@@ -85,12 +89,7 @@ void TimerWheel::insert(Timer& timer) {
 void TimerWheel::advance(std::int64_t now_ns) {
   const std::int64_t target = now_ns / kTickNs;
   while (tick_ < target) {
-    const int wait = wait_ms(tick_ * kTickNs);
-    if (wait < 0 || wait > target - tick_) {
-      tick_ = target;
-      return;
-    }
-    tick_ += wait;
+    tick_ = std::min(next_slot_tick(), target);
     for (int level = kLevels - 1; level > 0; --level) {
       if ((tick_ & ((std::int64_t{1} << (level * kSlotBits)) - 1)) == 0) cascade(level);
     }
@@ -125,17 +124,34 @@ void TimerWheel::fire_slot(std::int64_t tick) {
   }
 }
 
-int TimerWheel::wait_ms(std::int64_t now_ns) const {
-  std::int64_t nearest = std::numeric_limits<std::int64_t>::max();
+// Returns the tick at which the turn of the next occupied slot comes, on any level.
+std::int64_t TimerWheel::next_slot_tick() const {
+  std::int64_t nearest = kNoTick;
   for (int level = 0; level < kLevels; ++level) {
     const int shift = level * kSlotBits;
     const auto current = static_cast<std::size_t>(tick_ >> shift) & (kSlots - 1);
     const auto distance = next_occupied(levels_[static_cast<std::size_t>(level)], current);
-    if (distance == 0) continue;
-    const std::int64_t start = ((tick_ >> shift) + distance) << shift;
-    nearest = std::min(nearest, start);
+    if (distance != 0) nearest = std::min(nearest, ((tick_ >> shift) + distance) << shift);
   }
-  if (nearest == std::numeric_limits<std::int64_t>::max()) return -1;
+  return nearest;
+}
+
+// Neither a slot whose timers are all cancelled nor a cascade is worth a wake-up.
+int TimerWheel::wait_ms(std::int64_t now_ns) const {
+  std::int64_t nearest = kNoTick;
+  for (int level = 0; level < kLevels; ++level) {
+    const Level& row = levels_[static_cast<std::size_t>(level)];
+    auto slot = static_cast<std::size_t>(tick_ >> (level * kSlotBits)) & (kSlots - 1);
+    while (const int distance = next_occupied(row, slot)) {
+      slot = (slot + static_cast<std::size_t>(distance)) & (kSlots - 1);
+      if (row.heads[slot].next != &row.heads[slot]) {
+        nearest = std::min(nearest, row.earliest[slot]);
+        break;
+      }
+      row.occupied[slot / 64] &= ~(std::uint64_t{1} << (slot % 64));
+    }
+  }
+  if (nearest == kNoTick) return -1;
   const std::int64_t wait = nearest - now_ns / kTickNs;
   return static_cast<int>(std::clamp<std::int64_t>(wait, 0, std::numeric_limits<int>::max()));
 }

@@ -51,8 +51,8 @@ class TimerWheel {
   void start(Timer& timer, std::int64_t at_ns);
   // Fires what is due at `now_ns`. A callback may start and cancel any timer, destroy its own too.
   void advance(std::int64_t now_ns);
-  // Milliseconds from `now_ns` until advance() next has something to do (at most; sorting in is something), -1 if there
-  // is no timer.
+  // Milliseconds from `now_ns` until the next timer is due, or -1 if there is no timer. The result
+  // may be too small if a timer was cancelled that shared its slot with others.
   int wait_ms(std::int64_t now_ns) const;
 
  private:
@@ -62,12 +62,14 @@ class TimerWheel {
 
   struct Level {
     std::array<TimerLink, kSlots> heads;  // rings
-    std::array<std::uint64_t, kSlots / 64> occupied{};
+    mutable std::array<std::uint64_t, kSlots / 64> occupied{};  // wait_ms() clears stale bits.
+    std::array<std::int64_t, kSlots> earliest{};  // No timer of the slot is due before this tick.
   };
 
   void insert(Timer& timer);
   void cascade(int level);
   void fire_slot(std::int64_t tick);
+  std::int64_t next_slot_tick() const;
   static int next_occupied(const Level& level, std::size_t current);
 
   std::int64_t tick_;  // all timers up to and including this one have fired

@@ -44,6 +44,18 @@ TEST(TimerWheel, ACancelledTimerDoesNotFire) {
   wheel.advance(1000 * kMs);
 }
 
+TEST(TimerWheel, WaitsPastCancelledTimersAndCascades) {
+  TimerWheel wheel(0);
+  Timer timer([] {});
+  wheel.start(timer, 20 * kMs);
+  wheel.start(timer, 120 * kMs);
+  EXPECT_EQ(wheel.wait_ms(0), 120);
+  wheel.start(timer, 700 * kMs);
+  EXPECT_EQ(wheel.wait_ms(0), 700);
+  timer.cancel();
+  EXPECT_EQ(wheel.wait_ms(0), -1);
+}
+
 TEST(TimerWheel, ACallbackMayCancelAndRestartOthersOfTheSameSlot) {
   TimerWheel wheel(0);
   Timer second([] { FAIL(); });
@@ -127,7 +139,8 @@ TEST(TimerWheel, RandomTimersFireExactlyWhenANaiveModelSaysSo) {
       due.erase(i);
     }
     fired.clear();
-    for (const auto& [i, at] : due) ASSERT_GT(at, now) << i;
+    const std::int64_t wakes_at = now + wheel.wait_ms(now) * kMs;
+    for (const auto& [i, at] : due) ASSERT_TRUE(now < wakes_at && wakes_at <= at) << i;
   }
 }
 
