@@ -10,6 +10,7 @@
 #include "base/failpoint.h"
 #include "base/go_text.h"
 #include "base/plant.h"
+#include "node/disk_handover.h"
 #include "node/first_wait_lines.h"
 #include "node/leader_line.h"
 #include "raft/codec.h"
@@ -76,20 +77,6 @@ bool contradicts_committed_entry(const raft::Message& message, const raft::Raft&
   const auto* const append = std::get_if<raft::AppendRequest>(&message.body);
   return append != nullptr && message.term >= raft.term() &&
          append->prev_index == raft.committed() && append->prev_term != raft.committed_term();
-}
-
-// Such a batch only records a new commit index, and repeats an acknowledgement. It goes to the disk
-// with the next batch or tick. Only a leader that has lost the first acknowledgement waits for it.
-bool can_wait(const raft::PersistBatch& batch) {
-  const auto is_acknowledgement = [](const raft::Message& message) {
-    return std::holds_alternative<raft::AppendAccepted>(message.body);
-  };
-  return batch.hard_state && !batch.must_sync &&
-         std::ranges::all_of(batch.then_send, is_acknowledgement);
-}
-
-bool changes_members(const raft::Entry& entry) {
-  return entry.type != raft::EntryType::kNormal;
 }
 
 bool is_only_voter(const raft::ConfState& state, MemberId id) {
@@ -604,14 +591,7 @@ void Replica::carry_out(raft::Output output) {
   if (output.persist && output.persist->snapshot)
     sent_.see_snapshot(output.persist->snapshot->metadata.term);
   hold_again(sent_.see_committed(output.committed));
-  if (output.persist && can_wait(*output.persist)) {
-    outlets_.inboxes.disk.push_quietly(std::move(*output.persist));
-  } else if (output.persist) {
-    outlets_.inboxes.disk.push(std::move(*output.persist));
-  }
-  // A member that restarts without the commit index of a removal may lack a quorum for ever.
-  if (std::ranges::any_of(output.committed, changes_members))
-    outlets_.inboxes.disk.wake_if_pending();
+  hand_to_disk(outlets_.inboxes.disk, output);
   catch_ups_.committed(output.committed);
   if (!output.committed.empty()) {
     outlets_.inboxes.apply.push(CommitTime{now_ns_});

@@ -13,8 +13,8 @@ namespace etcd::peer {
 namespace {
 
 constexpr std::size_t kMaxStrangers = 16;  // senders that are not known to be members
-// The state of the links is noted along with a send if it is as old as the first time, and by a
-// timer after the second. So with the usual heartbeats it takes no wake-up of its own.
+// A send refreshes the state of the links once that state has the minimum age, and a timer does
+// so at the maximum age. With the usual heartbeats, the timer never has to wake the thread.
 constexpr std::int64_t kMinActivityAgeNs = 80'000'000;
 constexpr std::int64_t kMaxActivityAgeNs = 120'000'000;
 constexpr std::int64_t kLeaveNs = rpc::kSecond;  // a removed member lives on so long, for the others to learn what it knows

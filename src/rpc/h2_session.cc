@@ -27,6 +27,12 @@ constexpr std::size_t kBombFactor = 4;
 constexpr std::uint8_t kBandwidthProbe[8] = {2, 4, 16, 16, 9, 14, 7, 7};
 constexpr std::size_t kMaxDataBeforeProbeAnswer = 32 * 1024;
 
+int submit_ping(nghttp2_session* session, std::uint8_t flags, std::uint64_t payload) {
+  std::uint8_t opaque[8];
+  std::memcpy(opaque, &payload, sizeof opaque);
+  return nghttp2_submit_ping(session, flags, opaque);
+}
+
 std::string_view view_of(nghttp2_rcbuf* buffer) {
   const nghttp2_vec bytes = nghttp2_rcbuf_get_buf(buffer);
   return as_text(bytes.base, bytes.len);
@@ -399,14 +405,12 @@ void H2Session::received_ping(std::uint64_t payload, bool is_answer) {
 
 // nghttp2 refuses if too many answers are unsent.
 void H2Session::answer_ping(std::uint64_t payload) {
-  std::uint8_t opaque[8];
-  std::memcpy(opaque, &payload, sizeof opaque);
   if (payload == payload_of(kBandwidthProbe)) data_since_probe_ = 0;
-  if (nghttp2_submit_ping(session_, NGHTTP2_FLAG_ACK, opaque) != 0) broken_ = true;
+  if (submit_ping(session_, NGHTTP2_FLAG_ACK, payload) != 0) broken_ = true;
 }
 
-// A probe after little data has nothing to measure, so its answer follows the next output instead
-// of taking a packet. The client then reads that output without sending another probe.
+// A probe after little data has nothing to measure, so its answer is sent in the same packet as the
+// next output. The client then reads that output without sending another probe.
 bool H2Session::answer_bandwidth_probe() {
   if (!std::exchange(owes_probe_answer_, false)) return false;
   answer_ping(payload_of(kBandwidthProbe));
@@ -555,9 +559,7 @@ void H2Session::terminate(H2Error error, std::string_view debug_data) {
 }
 
 void H2Session::ping(std::uint64_t payload) {
-  std::uint8_t opaque[8];
-  std::memcpy(opaque, &payload, sizeof opaque);
-  nghttp2_submit_ping(session_, NGHTTP2_FLAG_NONE, opaque);
+  submit_ping(session_, NGHTTP2_FLAG_NONE, payload);
 }
 
 }  // namespace etcd::rpc

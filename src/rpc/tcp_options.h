@@ -36,7 +36,8 @@ std::uint64_t acknowledged_bytes(int socket);
 // the socket, which calls is_unanswered() at intervals.
 class AnswerWatch {
  public:
-  // Something has waited for an answer for so long, and none has come; or as the function above.
+  // Returns true if sent data has been unacknowledged for `time_ns`, or if the free function
+  // is_unanswered() would return true.
   bool is_unanswered(int socket, std::int64_t now_ns, std::int64_t time_ns);
 
  private:
