@@ -19,7 +19,7 @@ endif()
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 find_program(CCACHE ccache)
-if(CCACHE)  # with paths as seen from here, so that clones and work trees share what they have compiled
+if(CCACHE AND NOT ETCD_PGO)  # with paths as seen from here, so that clones and work trees share what they have compiled
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
       CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})  # Precompiled headers need this sloppiness.
 endif()

@@ -31,6 +31,22 @@ if(CMAKE_BUILD_TYPE STREQUAL Release)
   endif()
 endif()
 
+# Profile-guided optimization, for GCC. Both steps must use one build directory, since the profile
+# identifies functions by their paths. ccache cannot tell one profile from another, and is not used.
+set(ETCD_PGO "" CACHE STRING "Empty, 'generate' or 'use'")
+if(ETCD_PGO)
+  add_compile_options(-fprofile-${ETCD_PGO}=${CMAKE_SOURCE_DIR}/build/profile
+                      -fprofile-prefix-path=${CMAKE_BINARY_DIR})
+endif()
+if(ETCD_PGO STREQUAL generate)
+  add_compile_options(-fprofile-update=atomic -g0)
+  add_link_options(-fprofile-generate -Wl,--undefined=__gcov_dump)
+elseif(ETCD_PGO STREQUAL use)
+  # Code that the training has not run is optimized as usual, not for size.
+  add_compile_options(-flto -fprofile-partial-training -fprofile-correction -Wno-missing-profile)
+  add_link_options(-flto=auto)
+endif()
+
 if(ETCD_PLANTS)
   add_compile_definitions(ETCD_PLANTS)
 endif()

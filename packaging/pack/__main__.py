@@ -1,14 +1,15 @@
-"""python3 -m pack TARGET PRESET...: writes the packages of each preset's build to TARGET.
+"""python3 -m pack [--optimized] TARGET PRESET...: writes the packages of each preset to TARGET.
 
 The programs are in build/PRESET/bin, and the client library is in build/library/PRESET.
 The programs of the first preset must run here: the man pages are made from their help.
+With --optimized, its server is that of build/optimized, and the profile is published too.
 """
 
 from __future__ import annotations
 
+import argparse
 import hashlib
 import shutil
-import sys
 from pathlib import Path
 
 from .chart import chart
@@ -22,17 +23,31 @@ from .shell import shell_files
 from .system import installed_files, write_deb, write_rpm
 from .tree import EXECUTABLE, Tree, compress
 
+OPTIMIZED_SERVER = Path("build/optimized/bin/etcd")
+PROFILE = Path("build/profile")
 
-def main(builds: list[Path], target: Path) -> None:
+
+def main(builds: list[Path], target: Path, *, is_optimized: bool) -> None:
     shutil.rmtree(target, ignore_errors=True)
     target.mkdir(parents=True)
     for build in builds:
-        write_packages(build, target, native_programs=builds[0] / "bin")
+        server = OPTIMIZED_SERVER if is_optimized and build == builds[0] else None
+        release = read_release(build / "bin", server)
+        write_packages(release, build, target, native_programs=builds[0] / "bin")
+        if server:
+            write_profile(release, target)
     write_checksums(target)
 
 
-def write_packages(build: Path, target: Path, *, native_programs: Path) -> None:
-    release = read_release(build / "bin")
+def write_profile(release: Release, target: Path) -> None:
+    """No two trainings give the same profile, so a rebuild to the same bytes needs this one."""
+    tree = Tree()
+    for file in PROFILE.iterdir():
+        tree.add(file.name, file.read_bytes())
+    write(target, f"{release.name}-profile.tar.gz", compress(tree.tar(release.epoch)))
+
+
+def write_packages(release: Release, build: Path, target: Path, *, native_programs: Path) -> None:
     if b"/ld-linux" in release.programs["etcd"][:4096]:  # The path of a program's loader.
         raise SystemExit(f"{build} was configured without ETCD_STATIC")
     libraries = libraries_in(build, release.programs)
@@ -85,4 +100,9 @@ def write_checksums(target: Path) -> None:
 
 
 if __name__ == "__main__":
-    main([Path("build", preset) for preset in sys.argv[2:]], Path(sys.argv[1]))
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--optimized", action="store_true")
+    parser.add_argument("target", type=Path)
+    parser.add_argument("builds", nargs="+", type=lambda preset: Path("build", preset))
+    options = parser.parse_args()
+    main(options.builds, options.target, is_optimized=options.optimized)

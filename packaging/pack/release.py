@@ -51,9 +51,10 @@ class Release:
         return datetime.fromtimestamp(self.epoch, UTC).strftime("%FT%TZ")
 
 
-def read_release(folder: Path) -> Release:
-    """`folder` is the one with the programs that the build made."""
-    programs = {name: _stripped(folder / name) for name in PROGRAMS}
+def read_release(folder: Path, server: Path | None = None) -> Release:
+    """`folder` has the programs that the build made. `server` replaces its `etcd`."""
+    paths = {name: folder / name for name in PROGRAMS} | ({"etcd": server} if server else {})
+    programs = {name: _stripped(path) for name, path in paths.items()}
     return Release(
         version=_find(r"project\(etcdpp VERSION ([\d.]+)", ROOT / "CMakeLists.txt"),
         etcd_version=".".join(_server_version()),

@@ -8,6 +8,9 @@
 
 #include "cli/end_by_signal.h"
 
+// Only a build that records a profile contains this function.
+extern "C" [[gnu::weak]] void __gcov_dump();  // NOLINT(bugprone-reserved-identifier)
+
 namespace etcd::server {
 
 void end_on_stop_signals() {
@@ -27,6 +30,7 @@ void end_as_stopped(int signal) {
   // LeakSanitizer looks for leaks in an exit handler, which neither a signal nor _exit() runs.
   __lsan_do_leak_check();
 #endif
+  if (&__gcov_dump != nullptr) __gcov_dump();  // This is an exit handler, too.
   if (!cli::is_first_process()) cli::end_by_signal(signal);
 }
 

@@ -148,7 +148,7 @@ STEPS = [
     ),
     Step("mutants", "nice tests/mutants/run", ONE_CORE, ("build/edit-tests",), (), 180),
     *unit("arm64"),
-    Step("package/all", f"{HELM} ./dev package arm64 --check", UNIT, FOR_PACKAGES, (), 120),
+    Step("package/all", f"{HELM} ./dev package arm64 --check", UNIT, FOR_PACKAGES, (), 150),
     Step("package/programs", "tests/package/try-programs", ALONE, WITH_PACKAGES, (), 60),
     Step("portable/debian-13", "tests/portable/debian-13", UNIT, ("build/reference",), (), 120),
     Step("portable/conda", "tests/portable/conda", UNIT, ("build/reference",), (), 90),
