@@ -33,7 +33,7 @@ include(EtcdModule)
 include(EtcdProgram)
 
 # Lower layers first; tools/layers.txt says who may include whom.
-foreach(room base raft wal bolt mvcc watch lease auth cluster config apply datadir archive restore node policy tls rpc s3 dns peer proto gateway console trace api cli client kube proxy member server ctl utl)
+foreach(room base raft wal bolt mvcc watch lease auth cluster config apply datadir archive restore ticket node policy tls rpc s3 dns peer proto gateway console trace api cli client kube proxy member server ctl utl)
   add_subdirectory(src/${room})
 endforeach()
 

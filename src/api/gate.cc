@@ -55,7 +55,9 @@ bool Gate::sends_away(rpc::StreamCall& call, const Error& reason) {
 }
 
 Status Gate::admit(const rpc::CallInfo& info, Lane& lane, Lane::RequestCounts& counts, const char* kind, ForLearner for_learner) {
-  if (for_learner == ForLearner::kRefused && lane.status().is_learner) return fail(Errc::kNotSupportedForLearner);
+  if (for_learner == ForLearner::kRefused && lane.status().is_learner &&
+      !context_.options.is_replica)
+    return fail(Errc::kNotSupportedForLearner);
   TRY(count(info, counts, kind));
   const Status open = check_not_fenced(context_.node);
   return open || passes_fence(*info.method) ? Status() : open;

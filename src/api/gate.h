@@ -16,8 +16,8 @@
 
 namespace etcd::api {
 
-// A learner answers only a serializable Range, a login, and the calls about its own db: Status,
-// Snapshot, Defragment, Hash and HashKV.
+// A learner without --replica answers only a serializable Range, a login, and the calls about its
+// own db: Status, Snapshot, Defragment, Hash and HashKV.
 enum class ForLearner : std::uint8_t { kRefused, kAllowed };
 
 class Gate {

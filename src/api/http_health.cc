@@ -181,7 +181,8 @@ void HttpHealth::check_linearizable_read(Verdict verdict) {
 }
 
 void HttpHealth::check_non_learner(Verdict verdict) {
-  verdict(context_.node.status().is_learner ? "not supported for learner" : "");
+  const bool refuses_calls = context_.node.status().is_learner && !context_.options.is_replica;
+  verdict(refuses_calls ? "not supported for learner" : "");
 }
 
 }  // namespace etcd::api

@@ -118,6 +118,7 @@ Status MembershipChanges::may_add(const cluster::Member& member, const Ids& full
     log_few_started("add", voters, node_.status(), logger_);
     return fail(Errc::kMemberNotEnoughStarted);
   }
+  if (member.is_learner && node_.status().is_alone) return {};
   // The new member does not work yet, but counts.
   if (voters.size() > 1 && connected(voters, full) < (voters.size() + 1) / 2 + 1)
     return fail(Errc::kUnhealthy);
@@ -144,10 +145,38 @@ Status MembershipChanges::may_remove(MemberId id, Ids full) const {
 }
 
 void MembershipChanges::add(const cluster::Member& member, std::int64_t deadline_ns, Done done) {
-  if (member.is_learner) return add(member, {}, deadline_ns, std::move(done));
+  if (member.is_learner) return add_learner(member, deadline_ns, std::move(done));
   find_full_voters([this, member, deadline_ns, done = std::move(done)](const Ids& full) mutable {
     add(member, full, deadline_ns, std::move(done));
   });
+}
+
+// Each member checks its own --max-learners when it applies the addition. A member with a lower
+// limit than the others would miss the learner, so the members are asked first.
+void MembershipChanges::add_learner(const cluster::Member& member, std::int64_t deadline_ns,
+                                    Done done) {
+  std::vector<cluster::Member> members = node_.cluster()->members;
+  const auto learners =
+      static_cast<std::uint64_t>(std::ranges::count(members, true, &cluster::Member::is_learner));
+  if (learners == 0 || !options_.peers.ask) return add(member, {}, deadline_ns, std::move(done));
+  std::erase_if(members,
+                [&](const cluster::Member& one) { return one.id == node_.status().member_id; });
+  const auto decide = [=, this, done = std::make_shared<Done>(std::move(done))](
+                          const std::vector<node::MemberReport>& reports) {
+    for (const node::MemberReport& report : reports) {
+      const std::uint64_t limit = report.state ? report.state->max_learners : 0;
+      if (limit == 0 || learners < limit) continue;
+      logger_.warn(
+          "rejecting member add request; another member allows no more learners",
+          {{"remote-member-id", cluster::to_hex(report.member.id)}, {"max-learners", limit}});
+      return (*done)(fail(Errc::kTooManyLearners));
+    }
+    add(member, {}, deadline_ns, std::move(*done));
+  };
+  node::survey(options_.peers.ask, node_.status().cluster_id, members, decide,
+               {.urls = {},
+                .target = std::string(node::kProgressPath),
+                .timeout = std::chrono::nanoseconds(options_.election_timeout_ns)});
 }
 
 void MembershipChanges::add(const cluster::Member& member, const Ids& full,

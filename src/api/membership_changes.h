@@ -43,6 +43,7 @@ class MembershipChanges {
 
   void find_full_voters(base::UniqueFunction<void(const Ids& full)> then) const;
   void add(const cluster::Member& member, const Ids& full, std::int64_t deadline_ns, Done done);
+  void add_learner(const cluster::Member& member, std::int64_t deadline_ns, Done done);
   void remove(MemberId id, const Ids& full, std::int64_t deadline_ns, Done done);
   Status may_add(const cluster::Member& member, const Ids& full) const;
   Status may_remove(MemberId id, Ids full) const;

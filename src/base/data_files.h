@@ -29,6 +29,8 @@ inline constexpr const char* kRepairNote = "repair";
 inline constexpr const char* kSurvivors = "survivors";
 inline constexpr const char* kRecoveryOrder = "recovery-order";
 inline constexpr const char* kArchiveWriters = "archive.json";
+inline constexpr const char* kWitnessNote = "witness";
+inline constexpr const char* kReplicaMarker = "replica";
 inline constexpr const char* kKeptSets = "damaged";
 inline constexpr const char* kDamageReport = "damage.txt";  // It lies in one of these sets.
 

@@ -72,6 +72,8 @@ struct ClusterConfig {
   bool pre_vote = true;
   std::int64_t leader_priority = 0;
   std::int64_t max_learners = 1;
+  bool is_replica = false;
+  std::string witness;                            // It is empty, an absolute path or s3://...
   std::string auto_compaction_mode = "periodic";  // or "revision"
   std::string auto_compaction_retention = "0";    // see compaction_retention() in validate.h
   Texts v2_deprecation;

@@ -404,6 +404,12 @@ std::vector<Flag> extension_flags(Config& config) {
       {kSection, "leader-priority", &config.cluster.leader_priority,
        "The lead moves to the healthy member with the highest number, which may be negative. See "
        "[Who leads](../operate/members.md#choose-the-leader)."},
+      {kSection, "replica", &config.cluster.is_replica,
+       "While this member is a learner, it serves all requests, and never promotes itself. See "
+       "[Replicas](../operate/second-site.md)."},
+      {kSection, "witness", &config.cluster.witness,
+       "Experimental: `s3://BUCKET/PREFIX` or a shared directory. Either of two voters continues "
+       "alone once it has won a ticket there. See [Two machines](../operate/two-machines.md)."},
       {kSection, "memory-budget", base::ByteSize{&e.memory_budget},
        "Memory that the member keeps within, such as `512Mi` or `1GB`, at least `64Mi`; 0 for "
        "three quarters of the container's limit or of the machine's memory. See "

@@ -148,6 +148,15 @@ Status check_lifecycle(const Config& config) {
   return {};
 }
 
+Status check_witness(const ClusterConfig& cluster) {
+  if (cluster.witness.empty()) return {};
+  if (!cluster.witness.starts_with("s3://") && !cluster.witness.starts_with('/'))
+    return invalid("--witness must be s3://BUCKET/PREFIX, or the absolute path of a directory");
+  if (!base::is_utf8(cluster.witness)) return invalid("--witness must be UTF-8");
+  if (!cluster.pre_vote) return invalid("--witness needs --pre-vote");
+  return {};
+}
+
 // 0: the highest there is.
 Result<int> tls_version(const std::string& text) {
   if (text.empty()) return 0;
@@ -207,6 +216,7 @@ Status validate(const Config& config, base::Logger& logger) {
     return invalid("--background-io-limit must be 0 or at least 1048576 bytes a second (set to " +
                    std::to_string(limit) + ")");
   }
+  TRY(check_witness(config.cluster));
   TRY(check_memory_budget(config.extensions.memory_budget));
   if (const Duration absent = config.repair.remove_absent_after;
       absent != Duration(0) && absent < std::chrono::seconds(1)) {

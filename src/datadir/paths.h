@@ -28,6 +28,8 @@ struct Paths {
   std::string recovery_db() const { return base::join_path(snap, data_files::kRecoveryDb); }
   std::string reserve() const { return base::join_path(snap, data_files::kReserve); }
   std::string repair_note() const { return base::join_path(member, data_files::kRepairNote); }
+  std::string witness_note() const { return base::join_path(member, data_files::kWitnessNote); }
+  std::string replica_marker() const { return base::join_path(member, data_files::kReplicaMarker); }
   std::string survivors() const { return base::join_path(member, data_files::kSurvivors); }
   std::string recovery_order() const { return base::join_path(member, data_files::kRecoveryOrder); }
   std::string archive_writers() const {

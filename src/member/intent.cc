@@ -9,6 +9,7 @@
 #include "member/archive_source.h"
 #include "member/lifecycle/wanted_members.h"
 #include "member/room_options.h"
+#include "member/witness_side.h"
 
 namespace etcd::member {
 
@@ -50,7 +51,12 @@ policy::RepairOptions repair_options(const Config& config, base::FileSystem& fil
       .free_bytes = base::free_bytes_in,
       .metrics = &metrics,
       .archive_to = config.archive.to,
-      .archive_key_file = config.archive.key_file};
+      .archive_key_file = config.archive.key_file,
+      .is_replica = config.cluster.is_replica};
+  if (options.remove_absent_after > Duration(0)) {
+    metrics.gauge("etcdpp_remove_absent_after_seconds", "The value of --remove-absent-after.")
+        .set(std::chrono::duration<double>(options.remove_absent_after).count());
+  }
   // The leader removes unwanted members even if no other absence is too long.
   const bool has_list = config.lifecycle.shrink_on_stop && !config.lifecycle.flags_dir.empty();
   if (has_list && options.remove_absent_after == Duration(0))
@@ -80,6 +86,7 @@ Result<Intent> intent_of(const Config& config, base::FileSystem& files, base::Me
                 .source_of_data = source_of_data(config)};
   TRY_ASSIGN(intent.node, node_options(config, metrics));
   intent.repair = repair_options(config, files, metrics, logger);
+  TRY_ASSIGN(intent.repair.witness, witness_options(config));
   if (auto members = cluster::parse_initial_cluster(config.cluster.initial_cluster))
     intent.node.start.initial_cluster = std::move(*members);
   intent.may_bootstrap = may_bootstrap(config, intent);

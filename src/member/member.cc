@@ -23,6 +23,7 @@
 #include "member/serving_lines.h"
 #include "member/sparse_files.h"
 #include "member/startup.h"
+#include "member/witness_side.h"
 #include "policy/caretaker.h"
 
 namespace etcd::member {
@@ -110,6 +111,7 @@ Status Member::open_parts() {
     TRY_ASSIGN(root_password, read_root_password(files_, path));
   }
   if (!has_wal) TRY(check_ports_are_free(config_));
+  TRY(check_forced_start(config_, files_));
   TRY(run_starter());
   TRY(open_api());
   open_lifecycle(std::move(root_password));
@@ -309,6 +311,7 @@ void Member::stop_parts() {
       {"advertise-peer-urls", base::to_strings(config_.cluster.initial_advertise_peer_urls)},
       {"advertise-client-urls", base::to_strings(config_.cluster.advertise_client_urls)}};
   logger_.info("closing etcd server", fields);
+  if (end_ == End::kStopped) pair_before_stop(*managed_);
   if (!has_failed_) transfer_leadership();
   api_->stop();
   drain(*clients_);

@@ -8,6 +8,7 @@
 #include "member/member.h"
 #include "member/repair_pages.h"
 #include "member/room_options.h"
+#include "member/witness_side.h"
 
 namespace etcd::member {
 
@@ -51,6 +52,7 @@ Status Member::listen_for_clients() {
 Status Member::listen_for_members() {
   rpc::HttpHandler pages = api_->peer_handler(peer_side_.loop());
   pages = with_repair_pages(*node_, stopping_, std::move(pages));
+  pages = with_witness_page(*managed_, std::move(pages));
   pages = with_wanted_page(config_, files_, std::move(pages));
   if (archive_) pages = archive_->with_page(std::move(pages));
   return peer_side_.listen(std::move(pages), handshake_loops_, max_connections_.members);

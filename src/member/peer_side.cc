@@ -24,14 +24,17 @@ constexpr unsigned kNameThreads = 2;  // one name that nobody answers for does n
 
 peer::Peers::Options peer_options(const Config& config, node::Worker& files, WorkerThreads& names, base::Metrics& metrics,
                                   std::function<void()> removed) {
-  return {.peer_urls = base::to_strings(config.cluster.initial_advertise_peer_urls),
-          .dial_ns = rpc::kSecond + static_cast<std::int64_t>(config.member.election_ms) * 1'000'000,
-          // Go members say that they are there three times in the limit that they are given, which has to be the same for all.
-          .silence_ns = config.member.raft_read_timeout.count(),
-          .look_up_apart = [&names](peer::Peers::Job job) { names.push(std::move(job)); },
-          .read_files_apart = [&files](peer::Peers::Job job) { files.inbox().push(std::move(job)); },
-          .metrics = &metrics,
-          .stop = std::move(removed)};
+  return {
+      .peer_urls = base::to_strings(config.cluster.initial_advertise_peer_urls),
+      .dial_ns = rpc::kSecond + static_cast<std::int64_t>(config.member.election_ms) * 1'000'000,
+      // Go members say that they are there three times in the limit that they are given, which has
+      // to be the same for all.
+      .silence_ns = config.member.raft_read_timeout.count(),
+      .look_up_apart = [&names](peer::Peers::Job job) { names.push(std::move(job)); },
+      .read_files_apart = [&files](peer::Peers::Job job) { files.inbox().push(std::move(job)); },
+      .metrics = &metrics,
+      .stop = std::move(removed),
+      .is_replica = config.cluster.is_replica};
 }
 
 node::PeerResponse to_response(peer::Answer answer) {

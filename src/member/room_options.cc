@@ -69,6 +69,7 @@ Result<node::NodeOptions> node_options(const Config& config, base::Metrics& metr
   options.heartbeat_ns = static_cast<std::int64_t>(config.member.heartbeat_ms) * 1'000'000;
   options.election_ns = static_cast<std::int64_t>(config.member.election_ms) * 1'000'000;
   options.pre_vote = config.cluster.pre_vote;
+  options.has_witness = !config.cluster.witness.empty();
   options.leader_priority = config.cluster.leader_priority;
   options.shorten_first_wait = config.member.initial_election_tick_advance;
   options.downgrade_check_ns = config.maintenance.downgrade_check_time.count();
@@ -139,6 +140,7 @@ Result<api::Tokens::Options> token_options(const SecurityConfig& security) {
 
 api::Options api_options(const Config& config) {
   api::Options options;
+  options.is_replica = config.cluster.is_replica;
   options.strict_reconfig_check = config.cluster.strict_reconfig_check;
   options.max_txn_ops = config.member.max_txn_ops;
   options.max_request_bytes = config.member.max_request_bytes;

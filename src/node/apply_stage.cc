@@ -401,7 +401,8 @@ Error ApplyStage::why_late(std::int64_t asked_ns) const {
   if (leader_lost) return Error{Errc::kTimeoutDueToLeaderFail};
   const MemberId leader(board_.leader.load());
   const Contact& contact = parts_.contact;
-  if (!contact.is_known() || leader == MemberId(0)) return Error{Errc::kTimeout};
+  if (!contact.is_known() || leader == MemberId(0) || board_.is_alone.load())
+    return Error{Errc::kTimeout};
   const bool connected = leader == options_.member
                              ? contact.with_quorum(*machine_.cluster_view(), asked_ns)
                              : contact.with(leader, asked_ns);

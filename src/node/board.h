@@ -64,6 +64,10 @@ struct Board {
   std::atomic<std::uint64_t> committed{0};
   std::atomic<std::uint64_t> applied{0};
   std::atomic<bool> is_leader{false};
+  std::atomic<bool> is_alone{false};  // See raft::RaftStatus::is_alone.
+  // The leader's commit index when this member last asked for it, about once in an election
+  // timeout.
+  std::atomic<std::uint64_t> leaders_commit{0};
   std::atomic<std::uint64_t> led_term{0};  // the term this member leads in; 0: it does not
   // When the replica last finished a step without a doubt that this member still leads: monotonic
   // time plus pauses. If that is long ago, another leader may have been elected.

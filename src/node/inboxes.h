@@ -25,6 +25,7 @@
 #include "node/index_files.h"
 #include "node/lease_desk.h"
 #include "node/outage.h"
+#include "node/pair_status.h"
 #include "node/peers/survey.h"
 #include "node/read_barrier.h"
 #include "raft/entries.h"
@@ -82,6 +83,12 @@ struct LookAtRaft {
   base::UniqueFunction<void(const raft::RaftStatus&)> look;
 };
 
+// Feeds `hold` to raft, and calls `done` with the status right after that.
+struct SetHold {
+  raft::Hold hold;
+  base::UniqueFunction<void(PairStatus)> done;
+};
+
 // A repairing member has asked for this member's db.
 struct SendDb {
   MemberId to;
@@ -95,7 +102,8 @@ struct Surveyed {
 using ReplicaInput =
     std::variant<ProposedBatch, ReadBarrier::Reader, raft::Persisted, raft::Applied,
                  raft::ApplyConfChange, ProposedChange, raft::Receive, SnapshotMade, TransferLeader,
-                 ReportUnreachable, ReportGone, ReportSnapshot, LookAtRaft, SendDb, Surveyed>;
+                 ReportUnreachable, ReportGone, ReportSnapshot, LookAtRaft, SendDb, Surveyed,
+                 SetHold>;
 
 // To DiskStage.
 
@@ -199,7 +207,7 @@ struct IndexWritten {
 // From IndexVerifier's job: the index matches the db.
 struct IndexVerified {};
 
-// From WalRenewal: a raft snapshot is wanted, of this index or a later one.
+// From WalRenewal and the witness: a raft snapshot is wanted, of this index or a later one.
 struct WantSnapshot {
   LogIndex index;
 };

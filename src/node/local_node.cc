@@ -162,9 +162,25 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
 LocalNode::~LocalNode() = default;
 
 NodeAccess LocalNode::access() {
-  return {*this,      board_,
-          contact_,   jobs_,
-          wal_mutex_, [this](auto look) { inboxes_.replica.push(LookAtRaft{std::move(look)}); }};
+  const auto set_hold = [this](raft::Hold hold, auto done) {
+    inboxes_.replica.push(SetHold{hold, std::move(done)});
+  };
+  return {.node = *this,
+          .board = board_,
+          .contact = contact_,
+          .jobs = jobs_,
+          .wal_mutex = wal_mutex_,
+          .look_at_raft = [this](auto look) { inboxes_.replica.push(LookAtRaft{std::move(look)}); },
+          .set_hold = set_hold,
+          .want_snapshot = [this](LogIndex index) { inboxes_.apply.push(WantSnapshot{index}); }};
+}
+
+void LocalNode::state(base::UniqueFunction<void(MemberState)> done) {
+  reports_.describe_self([this, done = std::move(done)](MemberState state) mutable {
+    state.has_witness = options_.has_witness;
+    state.max_learners = options_.start.machine.max_learners;
+    done(std::move(state));
+  });
 }
 
 void LocalNode::receive(raft::Message message) {
@@ -379,6 +395,7 @@ NodeStatus LocalNode::status() {
   status.committed = LogIndex(std::max(board_.committed.load(), status.applied.value));
   const auto view = cluster();
   if (const auto* self = view->find(member_id_)) status.is_learner = self->is_learner;
+  status.is_alone = board_.is_alone.load();
   status.leader_changes = board_.leader_changes.load();
   status.late_heartbeats = board_.late_heartbeats.load(std::memory_order_relaxed);
   status.proposals_pending = waiters_.size();

@@ -150,9 +150,7 @@ class LocalNode : public Node {
   void read_db(base::UniqueFunction<void(const bolt::ReadTx& db)> done);
 
   // Calls back, on the replica's thread, with what the state page shows.
-  void state(base::UniqueFunction<void(MemberState)> done) {
-    reports_.describe_self(std::move(done));
-  }
+  void state(base::UniqueFunction<void(MemberState)> done);
 
   // Sends the db to a member that repairs itself. Errors: kMemberNotFound; kUnhealthy unless this
   // member is sound.

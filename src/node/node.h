@@ -70,6 +70,7 @@ struct NodeStatus {
   LogIndex committed;
   LogIndex applied;
   bool is_learner = false;
+  bool is_alone = false;  // The witness has made this member a quorum by itself.
   std::uint64_t leader_changes = 0;
   std::uint64_t late_heartbeats = 0;
   std::uint64_t proposals_pending = 0;

@@ -9,7 +9,9 @@
 #include "node/board.h"
 #include "node/contact.h"
 #include "node/node.h"
+#include "node/pair_status.h"
 #include "node/stoppable_jobs.h"
+#include "raft/input.h"
 #include "raft/status.h"
 
 namespace etcd::node {
@@ -22,6 +24,10 @@ struct NodeAccess {
   std::mutex& wal_mutex;  // The disk stage holds it while it writes.
   // Calls back, on the replica's thread, with a copy of raft's state.
   std::function<void(base::UniqueFunction<void(const raft::RaftStatus&)>)> look_at_raft;
+  // Feeds the Hold to raft, and calls back on the replica's thread before raft gets other input.
+  std::function<void(raft::Hold, base::UniqueFunction<void(PairStatus)>)> set_hold = {};
+  // Has a raft snapshot of this index or a later one saved. Board::saved_snapshot shows it.
+  std::function<void(LogIndex)> want_snapshot = {};
 };
 
 }  // namespace etcd::node

@@ -31,6 +31,7 @@ struct NodeOptions {
   std::int64_t election_ns = 1'000'000'000;
   bool pre_vote = true;
   std::int64_t leader_priority = 0;
+  bool has_witness = false;  // The state page shows it.
   // Entries in one message to another member; a single larger entry is sent all the same.
   std::uint64_t max_message_bytes = 1 << 20;
   // The member applies so many bytes of committed entries before its own WAL has them.

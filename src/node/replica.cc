@@ -185,6 +185,7 @@ std::int64_t Replica::last_contact_ns() {
   if (raft_.role() != raft::Role::kLeader) {
     return raft_.leader() == MemberId(0) ? real_ns() : heard_at(raft_.leader());
   }
+  if (raft_.is_alone()) return real_ns();
   const raft::RaftStatus status = raft_.status();
   const raft::ConfState& conf = status.conf_state;
   const auto heard = [&](MemberId id) {
@@ -286,13 +287,18 @@ void Replica::take_in(ReplicaInput& input) {
                  [&](LookAtRaft& wanted) { wanted.look(raft_.status()); },
                  [&](raft::Receive& received) { receive(std::move(received)); },
                  [&](ReportUnreachable& report) { raft_.feed(report); },
-                 [&](ReportGone& report) { raft_.feed(report); },
+                 [&](ReportGone& report) {
+                   gone_.insert(report.member);
+                   raft_.feed(report);
+                 },
+                 [&](SetHold& request) { set_hold(request); },
                  [&](SendDb& request) { send_db(request.to); },
                  [&](Surveyed& surveyed) { take_answers(surveyed); },
                  [&](ReportSnapshot& report) {
                    if (is_for_repair(report)) sending_db_.erase(report.member);
                    raft_.feed(report);
                    catch_ups_.sent(report, now_ns_);
+                   read_replicas_.on_snapshot_end(report.member, std::chrono::nanoseconds(now_ns_));
                    compact();
                  },
              },
@@ -325,8 +331,22 @@ void Replica::refuse_changes_of_voters() {
   });
 }
 
+void Replica::set_hold(SetHold& request) {
+  raft_.feed(request.hold);
+  PairStatus status{.raft = raft_.status(),
+                    .partner = {},
+                    .has_pending_change = raft_.has_unapplied_conf_change()};
+  status.partner = partner_in(status.raft);
+  if (status.partner != MemberId(0)) {
+    status.silence = std::chrono::nanoseconds(real_ns() - heard_at(status.partner));
+    status.is_gone = gone_.contains(status.partner);
+  }
+  request.done(std::move(status));
+}
+
 // A question that was sent before a long silence is probably lost.
 void Replica::note_heard(MemberId from) {
+  gone_.erase(from);
   const auto heard = heard_ns_.find(from);
   if (heard == heard_ns_.end()) return;
   const bool was_silent =
@@ -552,6 +572,10 @@ void Replica::feed_membership_changes() {
       held_changes_.push_back(std::move(proposed));
       continue;
     }
+    if (raft_.needs_other_voter(proposed.change)) {
+      outlets_.inboxes.apply.push(Rejected{{proposed.change.id}, Error{Errc::kUnhealthy}});
+      continue;
+    }
     carry_out_all();
     fed_ids_ = {proposed.change.id};
     raft_.feed(raft::ProposeConfChange{std::move(proposed.change)});
@@ -598,8 +622,12 @@ void Replica::carry_out(raft::Output output) {
     outlets_.inboxes.apply.push(std::move(output.committed));
   }
   for (const raft::ReadState& read : output.reads) {
-    read.context.view().starts_with(kCommitQuestion) ? leadership_.learn_commit(read.index)
-                                                     : barrier_.answered(read.context, read.index);
+    if (read.context.view().starts_with(kCommitQuestion)) {
+      leadership_.learn_commit(read.index);
+      board_.leaders_commit.store(read.index.value);
+    } else {
+      barrier_.answered(read.context, read.index);
+    }
   }
   for (const base::SharedBytes& context : output.reads_dropped) barrier_.dropped(context);
   FAILPOINT(raftBeforeAdvance);
@@ -610,6 +638,11 @@ void Replica::send(std::vector<raft::Message> messages) {
   const auto is_snapshot = [](const raft::Message& message) { return std::holds_alternative<raft::InstallSnapshot>(message.body); };
   const auto snapshots = std::stable_partition(messages.begin(), messages.end(), std::not_fn(is_snapshot));
   for (auto message = snapshots; message != messages.end(); ++message) {
+    if (!is_for_repair(*message) &&
+        !read_replicas_.may_send_snapshot(message->to, std::chrono::nanoseconds(now_ns_))) {
+      raft_.feed(ReportSnapshot{message->to, message->term, false});
+      continue;
+    }
     catch_ups_.sending(message->to, message->term, db_bytes());
     outlets_.inboxes.apply.push(SendSnapshot{std::move(*message)});
   }
@@ -642,7 +675,8 @@ void Replica::note_heartbeat(MemberId to) {
 void Replica::compact() {
   const auto limit = static_cast<std::size_t>(board_.memory->limit(base::MemoryKind::kRaftLog));
   const std::size_t useful = std::max(kMinUsefulLogBytes, db_bytes());
-  raft_.feed(catch_ups_.empty() ? raft::Compact{compact_to_, std::min(limit, useful)}
+  const LogIndex needless = read_replicas_.limit_compaction(compact_to_);
+  raft_.feed(catch_ups_.empty() ? raft::Compact{needless, std::min(limit, useful)}
                                 : raft::Compact{LogIndex(0), limit});
   log_charge_.set(static_cast<std::int64_t>(raft_.log_bytes()));
 }
@@ -724,7 +758,9 @@ void Replica::begin_transfer(TransferLeader transfer) {
 
 // A leader of Go drops a question if one with the same context is waiting.
 void Replica::watch_progress() {
-  const Leadership::Questions questions = leadership_.tick(raft_.status());
+  const raft::RaftStatus status = raft_.status();
+  read_replicas_.observe(status, outlets_.transport);
+  const Leadership::Questions questions = leadership_.tick(status);
   board_.stall.store(leadership_.stall());
   if (!questions.of_progress.empty()) outlets_.survey(questions);
   if (questions.of_disk) outlets_.propose_nothing();
@@ -806,6 +842,7 @@ void Replica::publish() {
   board_.term.store(raft_.term().value);
   board_.committed.store(raft_.committed().value);
   board_.reads_are_local.store(led_term_ != Term(0) && (only_voter_ || PLANTED(every_leader_reads_alone)) && applied_ > led_from_);
+  board_.is_alone.store(raft_.is_alone());
   board_.reads_failed.store(barrier_.counts().failed);
   board_.slow_reads.store(barrier_.counts().late + barrier_.counts().timed_out);
 }

@@ -29,6 +29,7 @@
 #include "node/inboxes.h"
 #include "node/progress/leadership.h"
 #include "node/read_barrier.h"
+#include "node/read_replicas.h"
 #include "node/sent_proposals.h"
 #include "node/transport.h"
 #include "node/waiters.h"
@@ -107,6 +108,7 @@ class Replica {
   bool takes_forwarded_proposals() const;
   bool takes_forwarded(const raft::Proposal& proposal) const;
   void note_heard(MemberId from);
+  void set_hold(SetHold& request);
   void receive(raft::Receive received);
   void take_back(raft::Proposal& proposal);
   void shorten_first_wait();
@@ -181,10 +183,12 @@ class Replica {
   int doubts_ = 0;
   // When each other member was last heard, by real_ns(); see heard_at().
   std::map<MemberId, std::int64_t> heard_ns_;
+  std::set<MemberId> gone_;  // Their ports have refused a connection since they were last heard.
   std::vector<std::uint64_t> fed_ids_;
   std::vector<ProposedChange> held_changes_;  // wait like held_
   std::set<MemberId> sending_db_;             // These repairing members are getting the db.
   CatchUps catch_ups_;
+  ReadReplicas read_replicas_;
   base::MemoryCharge log_charge_{board_.memory, base::MemoryKind::kRaftLog};
   LogIndex compact_to_;  // entries up to here may go when no member is being caught up
   std::vector<TransferLeader> transfers_;

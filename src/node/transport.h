@@ -41,6 +41,7 @@ struct Link {
   std::int64_t active_since_ns = 0;  // It has answered since this monotonic time; 0: it does not.
   // The other member has announced that it obeys raft::Proposal::bound_term.
   bool takes_bound_proposals = false;
+  bool is_replica = false;  // It had --replica when it last connected.
 };
 
 class Transport {

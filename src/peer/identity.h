@@ -23,6 +23,8 @@ struct Identity {
 rpc::HttpFields request_fields(const Identity& identity);
 // A member sends this field when it dials a stream, to say that it obeys Proposal::bound_term.
 inline constexpr std::string_view kBoundProposalsField = "x-etcdpp-bound-proposals";
+// A member with --replica sends this field with its requests for streams.
+inline constexpr std::string_view kReplicaField = "x-etcdpp-replica";
 // Without a stream, bound proposals are posted here. Other programs answer with 404.
 inline constexpr std::string_view kBoundProposalPath = "/raft/proposal";
 // Why a request is refused with status 412: "incompatible version" or "cluster ID mismatch"; nothing if it may be served.

@@ -50,7 +50,9 @@ Peers::Peers(rpc::Loop& loop, Options options, base::Logger& logger)
       options_(std::move(options)),
       logger_(logger),
       network_(loop, options_.look_up_apart, options_.dial_ns),
-      shared_{network_, {}, {}, logger, PeerMetrics(options_.metrics), options_.silence_ns},
+      shared_{
+          network_,           {}, {}, logger, PeerMetrics(options_.metrics), options_.silence_ns,
+          options_.is_replica},
       activity_timer_([this] { note_activity(); }) {}
 
 Peers::~Peers() = default;

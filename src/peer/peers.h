@@ -30,6 +30,7 @@ class Peers : public node::Transport {
     std::function<void(Job)> read_files_apart;       // runs a job that reads or writes files, after those before it
     base::Metrics* metrics = nullptr;                // must outlive it; null: nobody counts
     std::function<void()> stop;                      // this member was removed: to be called once, on the loop's thread
+    bool is_replica = false;                         // --replica
   };
 
   Peers(rpc::Loop& loop, Options options, base::Logger& logger);

@@ -95,7 +95,8 @@ node::Link Remote::link() {
       .received_bytes = readers_[static_cast<std::size_t>(StreamKind::kAppend)]->received_bytes(),
       .breaks = doubts_,
       .active_since_ns = active_since_ns(),
-      .takes_bound_proposals = takes_bound_proposals_};
+      .takes_bound_proposals = takes_bound_proposals_,
+      .is_replica = is_replica_};
 }
 
 void Remote::update(const std::vector<std::string>& urls) {
@@ -148,6 +149,7 @@ void Remote::snapshot_ended(SnapshotSending* sending, raft::ReportSnapshot repor
 std::uint64_t Remote::attach(StreamKind kind, const rpc::HttpRequest& request, rpc::HttpBody body) {
   if (kind == StreamKind::kMessage)
     takes_bound_proposals_ = request.headers.find(kBoundProposalsField) == "true";
+  is_replica_ = request.headers.find(kReplicaField) == "true";
   return writer(kind).attach(std::move(body), request.peer->socket);
 }
 

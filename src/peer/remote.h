@@ -90,6 +90,7 @@ class Remote {
   std::uint64_t doubts_ = 0;
   // If it is true, the stream of messages leads to a program that obeys the binding, or is closed.
   bool takes_bound_proposals_ = false;
+  bool is_replica_ = false;
   bool is_probed_ = false;           // at this moment
   std::int64_t round_trip_ns_ = 0;  // as last measured
   std::int64_t warned_of_clock_ns_ = 0;                         // monotonic; 0: not yet

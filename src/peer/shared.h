@@ -35,6 +35,7 @@ struct Shared {
   base::Logger& logger;
   PeerMetrics metrics;
   std::int64_t silence_ns = 5 * rpc::kSecond;  // a stream that is silent for so long is broken
+  bool is_replica = false;
 };
 
 }  // namespace etcd::peer

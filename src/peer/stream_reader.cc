@@ -38,6 +38,7 @@ void StreamReader::dial() {
   rpc::ClientRequest request{.target = path_of(kind_) + "/" + to_hex(shared_.identity.member), .fields = request_fields(shared_.identity)};
   request.fields.emplace_back("X-Raft-To", to_hex(remote_.id()));
   request.fields.emplace_back(kBoundProposalsField, "true");
+  if (shared_.is_replica) request.fields.emplace_back(kReplicaField, "true");
   rpc::ClientEvents events;
   events.on_head = [this](int status, const rpc::Metadata& fields) { on_head(status, fields); };
   events.on_body = [this, from = incoming_.get()](std::string bytes) {
@@ -135,8 +136,10 @@ void StreamReader::lost(const Status& outcome) {
   // is down. One of the two readers is enough to say so.
   const bool was_there = connected_to_ && remote_.picker_.is_current(*connected_to_);
   if (was_there && why.code == Errc::kRefused && kind_ == StreamKind::kMessage) shared_.outlets.gone(remote_.id());
-  connected_to_ = status_ == 200 ? std::optional(url_) : std::nullopt;
-  if (!connected_to_) remote_.picker_.failed(url_);
+  // A process that is stopping may still accept a dial and drop it. The next dial then tells.
+  if (why.code == Errc::kRefused || why.code == Errc::kTimeout) connected_to_.reset();
+  if (status_ == 200) connected_to_ = url_;
+  if (status_ != 200) remote_.picker_.failed(url_);
   incoming_.reset();
   shared_.network.loop().timers().start(again_, std::max(shared_.network.loop().now_ns(), dialled_ns_ + kAgainNs));
   if (status_ == 410) shared_.outlets.stop();

@@ -58,6 +58,7 @@ void Caretaker::begin() {
   if (options.known_fault) integrity.report(*options.known_fault);
   member_.jobs.post([this, &options] {
     tend_kept_files();
+    replica_.begin();
     const auto note = read_note(member_.site.files, member_.site.start.data_folder);
     const bool promotes = !options.join.empty() || (note && note->promotes);
     if (promotes || PLANTED(promotes_a_foreign_learner)) tick();
@@ -89,7 +90,7 @@ void Caretaker::tick() {
   if (before.count() != 0 && now - before > kPresence) resumed_ = now;
   const bool is_sure = resumed_.count() == 0 || now - resumed_ > 2 * member_.election_timeout;
   if (is_sure && member_.board.leader.load() != 0) had_leader_ = now;
-  promotion_.step();
+  if (!replica_.forbids_promotion()) promotion_.step();
   member_.jobs.after(kCaretakerTick, [this] { tick(); });
 }
 

@@ -13,6 +13,7 @@
 
 #include "policy/membership/absent_members.h"
 #include "policy/membership/list_comparison.h"
+#include "policy/membership/read_replica.h"
 #include "policy/membership/removal.h"
 #include "policy/membership/self_promotion.h"
 #include "policy/repair/departure.h"
@@ -48,6 +49,7 @@ class Caretaker {
   Departure departure_{member_};
   Fence fence_{member_};
   Removal removal_{member_};
+  ReadReplica replica_{member_};
   SelfPromotion promotion_{member_};
   AbsentMembers absent_{member_};
   ListComparison lists_{member_};

@@ -1,6 +1,7 @@
 #include "policy/managed_node.h"
 
 #include <chrono>
+#include <optional>
 #include <utility>
 
 #include "policy/caretaker.h"
@@ -8,6 +9,7 @@
 #include "policy/quorum/quorum_watch.h"
 #include "policy/repair/comparison.h"
 #include "policy/repair/repair_task.h"
+#include "policy/witness/witness.h"
 
 namespace etcd::policy {
 
@@ -28,6 +30,7 @@ struct ManagedNode::Policies {
   Comparison comparison;
   Caretaker caretaker{member};
   QuorumWatch quorum_watch{member};
+  std::optional<Witness> witness;
 };
 
 ManagedNode::ManagedNode(RepairOptions repair, std::function<void()> on_ready)
@@ -68,6 +71,11 @@ void ManagedNode::begin_policies(const Dependencies& with) {
   policies_ = std::make_unique<Policies>(std::move(member), options.metrics.comparison);
   policies_->caretaker.begin();
   policies_->quorum_watch.begin();
+  if (repair_.witness.store) policies_->witness.emplace(policies_->member);
+}
+
+Witness* ManagedNode::witness() {
+  return policies_->witness ? &*policies_->witness : nullptr;
 }
 
 // The member compares its state with the others' before it serves a client.

@@ -14,6 +14,8 @@
 
 namespace etcd::policy {
 
+class Witness;
+
 class ManagedNode {
  public:
   // The references must outlive the node.
@@ -32,6 +34,8 @@ class ManagedNode {
   ~ManagedNode();
 
   node::LocalNode& node() { return *node_; }
+  // It is null without --witness.
+  Witness* witness();
   // Receives another member's db, on the caller's thread.
   Result<std::unique_ptr<node::SnapshotReceiver>> begin_receiving(
       const raft::SnapshotMetadata& metadata, node::DbPurpose purpose);

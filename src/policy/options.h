@@ -17,6 +17,7 @@
 #include "base/result.h"
 #include "node/integrity.h"
 #include "node/recovery.h"
+#include "policy/witness_options.h"
 
 namespace etcd::policy {
 
@@ -52,6 +53,8 @@ struct RepairOptions {
   // `etcdutl recover` learns these two settings from the server.
   std::string archive_to = {};
   std::string archive_key_file = {};
+  bool is_replica = false;  // --replica
+  WitnessOptions witness = {};
 
   bool may_change_id() const { return is_enabled && !join.empty(); }
 };

@@ -54,6 +54,7 @@ class Raft::Core {
   void on(ReportSnapshot event);
   void on(SnapshotTaken event);
   void on(Compact event);
+  void on(Hold event);
   bool has_batch() const;
   LogIndex last_applicable() const;
   LogIndex next_handout() const;
@@ -114,6 +115,7 @@ class Raft::Core {
   // reads.cc
   void handle_read(ReadRequest request);
   void confirm_reads();
+  void answer_confirmed_reads();
   void answer_read(const ReadRequest& request, LogIndex index);
   void drop_reads();
   void release_postponed_reads();
@@ -126,6 +128,15 @@ class Raft::Core {
   void check_conf_change(ProposedEntry& entry, LogIndex index);
   void switch_to(Members members);
   void maybe_leave_joint();
+
+  // hold.cc
+  bool is_alone() const;
+  const ConfState& quorum_conf() const;
+  bool is_own_quorum() const;
+  bool needs_both_voters(const ConfChangeV2& change) const;
+  bool log_needs_both_voters() const;
+  void act_alone();
+  void end_hold();
 
   void send(MemberId to, MessageBody body) { send_at(term_, to, std::move(body)); }
   void send_at(Term term, MemberId to, MessageBody body);
@@ -183,6 +194,8 @@ class Raft::Core {
   std::uint32_t election_timeout_ = 0;  // drawn anew with each reset
 
   Members members_;  // their progress counts only on a leader
+  std::uint64_t voters_version_ = 0;
+  std::optional<ConfState> held_;  // While the member holds: this member as the only voter.
 
   // The fields that only a leader changes. reset() empties them with each new term or role.
   struct Leading {

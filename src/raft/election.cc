@@ -45,7 +45,8 @@ void Raft::Core::tick_leader() {
 void Raft::Core::check_quorum() {
   Votes active;
   for (auto& [id, progress] : members_.progress) active[id] = progress.recent_active;
-  if (joint_vote(members_.conf.voters, members_.conf.voters_outgoing, active) != VoteResult::kWon) {
+  const ConfState& conf = quorum_conf();
+  if (joint_vote(conf.voters, conf.voters_outgoing, active) != VoteResult::kWon) {
     note(kWarn, "{} stepped down to follower since quorum is not active", config_.id);
     return step_down();
   }
@@ -57,6 +58,7 @@ void Raft::Core::check_quorum() {
 // A leader whose disk hangs can neither commit its own entries nor serve; the others can do without it (etcd issues 13527, 15440).
 bool Raft::Core::disk_is_stalled() const {
   if (config_.disk_stall_ticks == 0 || members_.singleton() || writes_.empty()) return false;
+  if (is_alone()) return false;
   return ticks_ - writes_.oldest().tick >= config_.disk_stall_ticks;
 }
 
@@ -182,7 +184,8 @@ void Raft::Core::poll(MemberId from, VoteKind kind, bool granted) {
   }
   note(kInfo, "{} has received {} {} votes and {} vote rejections", config_.id, yes,
        vote_response_name(kind), no);
-  switch (joint_vote(members_.conf.voters, members_.conf.voters_outgoing, votes_)) {
+  const ConfState& conf = quorum_conf();
+  switch (joint_vote(conf.voters, conf.voters_outgoing, votes_)) {
     case VoteResult::kPending: return;
     case VoteResult::kLost: return become_follower(term_, MemberId(0));
     case VoteResult::kWon: break;
@@ -230,6 +233,7 @@ void Raft::Core::handle_transfer(MemberId to) {
   if (members_.is_learner(to)) {
     return note(kDebug, "{} is learner. Ignored transferring leadership", config_.id);
   }
+  if (is_alone()) return note(kInfo, "{} is alone. Ignored transferring leadership", config_.id);
   if (leading_.transferee == to) {
     return note(
         kInfo,

@@ -120,6 +120,7 @@ bool Raft::Core::restore(const Snapshot& snapshot) {
   applying_weight_ = 0;
   snapshot_ = snapshot;
   hand_over_snapshot_ = true;
+  end_hold();
   switch_to(std::move(*members));
   note(kInfo,
        "{} [commit: {}, lastindex: {}, lastterm: {}] restored snapshot [index: {}, term: {}]",

@@ -104,9 +104,17 @@ struct Compact {
   std::uint64_t max_bytes = std::numeric_limits<std::uint64_t>::max();
 };
 
+// Whether this member, one of two voters, is a quorum by itself. The caller guarantees that the
+// other voter cannot be, and that this member has all committed entries (policy/witness/README.md).
+// It counts only while RaftStatus::voters_version is `voters_version`.
+struct Hold {
+  bool holds = false;
+  std::uint64_t voters_version = 0;
+};
+
 using Input =
     std::variant<Tick, Propose, ProposeConfChange, Receive, Persisted, Applied, ApplyConfChange,
                  ReadIndex, TransferLeadership, Campaign, StepDown, ForgetLeader, ReportUnreachable,
-                 ReportGone, ReportSnapshot, SnapshotTaken, Compact>;
+                 ReportGone, ReportSnapshot, SnapshotTaken, Compact, Hold>;
 
 }  // namespace etcd::raft

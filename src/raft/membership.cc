@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "raft/codec.h"
+
 namespace etcd::raft {
 
 namespace {
@@ -195,6 +197,12 @@ Result<Members> leave_joint(const Members& before) {
 
 ConfChangeV2 as_v2(const ConfChange& change) {
   return {.transition = ConfChangeTransition::kAuto, .changes = {{change.type, change.node_id}}, .context = change.context};
+}
+
+Result<ConfChangeV2> decode_any_conf_change(EntryType type, const base::SharedBytes& data) {
+  if (type == EntryType::kConfChangeV2) return decode_conf_change_v2(data);
+  TRY_ASSIGN(ConfChange change, decode_conf_change(data));
+  return as_v2(change);
 }
 
 bool leaves_joint(const ConfChangeV2& change) { return change.transition == ConfChangeTransition::kAuto && change.changes.empty(); }

@@ -52,6 +52,8 @@ Result<Members> leave_joint(const Members& before);
 std::string invalid_configuration(const ConfState& conf);
 
 ConfChangeV2 as_v2(const ConfChange& change);
+// Decodes the data of an entry of either type of membership change.
+Result<ConfChangeV2> decode_any_conf_change(EntryType type, const base::SharedBytes& data);
 // Does it ask to leave a joint configuration?
 bool leaves_joint(const ConfChangeV2& change);
 

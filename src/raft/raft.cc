@@ -85,6 +85,12 @@ bool Raft::takes_proposals() const {
 bool Raft::has_unapplied_conf_change() const {
   return role() == Role::kLeader && core_->leading_.pending_conf_index > core_->applied_;
 }
+bool Raft::is_alone() const {
+  return core_->is_alone();
+}
+bool Raft::needs_other_voter(const ConfChange& change) const {
+  return is_alone() && core_->needs_both_voters(as_v2(change));
+}
 LogIndex Raft::committed() const { return core_->committed_; }
 Term Raft::committed_term() const {
   return *core_->log_.term(core_->committed_);
@@ -174,6 +180,7 @@ void Raft::Core::on(Applied event) {
     applied_conf_ = std::move(installing_.front().conf);
   }
   maybe_leave_joint();
+  if (role_ == Role::kLeader && is_alone()) act_alone();  // A refused change may have stopped it.
 }
 
 void Raft::Core::on(SnapshotTaken event) {
@@ -270,6 +277,8 @@ RaftStatus Raft::Core::status() const {
                     .unpersisted_batches = writes_.size(),
                     .installing = !installing_.empty(),
                     .conf_state = members_.conf,
+                    .voters_version = voters_version_,
+                    .is_alone = is_alone(),
                     .progress = {}};
   for (const auto& [id, progress] : members_.progress) {
     status.progress.push_back(progress.status(id, members_.is_learner(id)));

@@ -51,6 +51,10 @@ class Raft {
   // Where it is true, this member leads and would replace a membership change by an empty entry: an
   // earlier one may not be applied yet.
   bool has_unapplied_conf_change() const;
+  // See RaftStatus::is_alone.
+  bool is_alone() const;
+  // Where it is true, this member is alone, and would replace the change by an empty entry.
+  bool needs_other_voter(const ConfChange& change) const;
   LogIndex committed() const;
   Term committed_term() const;
   LogIndex last_index() const;

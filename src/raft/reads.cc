@@ -46,10 +46,9 @@ void Raft::Core::handle_read(ReadRequest request) {
     answer_read(request, committed_);
   } else if (PLANTED(asker_confirms_before_a_commit) && is_confirmed_by_asking(request.from)) {
     answer_read(request, committed_);
-  } else if (!committed_in_own_term()) {
+  } else if (!committed_in_own_term() && !(PLANTED(witness_reads_before_a_commit) && is_alone())) {
     leading_.postponed_reads.push_back(std::move(request));
-  } else if ((members_.singleton() && members_.is_voter(config_.id)) ||
-             is_confirmed_by_asking(request.from)) {
+  } else if (is_own_quorum() || is_confirmed_by_asking(request.from)) {
     answer_read(request, committed_);
   } else {
     leading_.reads.add(std::move(request), committed_);
@@ -63,6 +62,11 @@ void Raft::Core::confirm_reads() {
   if (leading_.reads.empty()) return;
   leading_.reads.acknowledge(config_.id, leading_.reads.asked());
   broadcast_heartbeat();
+}
+
+void Raft::Core::answer_confirmed_reads() {
+  for (const ReadQueue::Confirmed& read : leading_.reads.take_confirmed(quorum_conf()))
+    answer_read(read.request, read.index);
 }
 
 void Raft::Core::answer_read(const ReadRequest& request, LogIndex index) {

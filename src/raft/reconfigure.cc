@@ -16,12 +16,6 @@ ProposedEntry encode_change(const std::variant<ConfChange, ConfChangeV2>& change
   return {type, base::SharedBytes(std::move(bytes))};
 }
 
-Result<ConfChangeV2> decode_change(const ProposedEntry& entry) {
-  if (entry.type == EntryType::kConfChangeV2) return decode_conf_change_v2(entry.data);
-  TRY_ASSIGN(ConfChange change, decode_conf_change(entry.data));
-  return as_v2(change);
-}
-
 }  // namespace
 
 void Raft::Core::on(Propose event) {
@@ -72,7 +66,7 @@ std::optional<DropReason> Raft::Core::propose_as_leader(std::vector<ProposedEntr
 // At most one change may be under way. One that comes too early, or cannot follow, is replaced by an empty entry at `index`, so that who
 // proposed it sees nothing happen. (The check is against the configuration as applied here: a good guess, not the last word.)
 void Raft::Core::check_conf_change(ProposedEntry& entry, LogIndex index) {
-  Result<ConfChangeV2> change = decode_change(entry);
+  Result<ConfChangeV2> change = decode_any_conf_change(entry.type, entry.data);
   std::string refused;
   if (!change) {
     refused = "malformed: " + change.error().detail;
@@ -84,6 +78,8 @@ void Raft::Core::check_conf_change(ProposedEntry& entry, LogIndex index) {
     refused = "must transition out of joint config first";
   } else if (!members_.joint() && leaves_joint(*change)) {
     refused = "not in joint state; refusing empty conf change";
+  } else if (is_alone() && needs_both_voters(*change)) {
+    refused = "the change needs both voters";
   } else if (Result<Members> after = change_members(members_, *change, new_progress()); !after) {
     refused = after.error().detail;
   }
@@ -101,6 +97,7 @@ void Raft::Core::on(ApplyConfChange event) {
   bool outrun = !installing_.empty();
   Result<Members> after = change_members(outrun ? *restore_members(applied_conf_, new_progress()) : members_, event.change, new_progress());
   if (after) {
+    if (after->conf.voters != applied_conf_.voters || after->joint()) end_hold();
     applied_conf_ = after->conf;
     if (!outrun) switch_to(std::move(*after));
   } else {
@@ -132,9 +129,7 @@ void Raft::Core::switch_to(Members members) {
       if (id != config_.id) maybe_send_append(id, false);
     }
   }
-  for (const ReadQueue::Confirmed& read : leading_.reads.take_confirmed(members_.conf)) {
-    answer_read(read.request, read.index);
-  }
+  answer_confirmed_reads();
   if (!members_.is_voter(leading_.transferee)) leading_.transferee = MemberId(0);
 }
 

@@ -32,12 +32,13 @@ void Raft::Core::own_log_persisted() {
 
 // Only an entry of the own term is committed by counting; those before it follow (thesis figure 3.7).
 bool Raft::Core::maybe_commit() {
-  LogIndex reached(
-      joint_reached(members_.conf.voters, members_.conf.voters_outgoing, [&](MemberId id) {
-        if (PLANTED(counts_its_unsynced_entries) && id == config_.id) return log_.last().value;
-        const Progress* progress = progress_of(id);
-        return progress ? progress->match().value : 0;
-      }));
+  const ConfState& conf = quorum_conf();
+  LogIndex reached(joint_reached(conf.voters, conf.voters_outgoing, [&](MemberId id) {
+    if (PLANTED(counts_its_unsynced_entries) && id == config_.id) return log_.last().value;
+    if (PLANTED(witness_counts_unsynced_entries) && is_alone()) return log_.last().value;
+    const Progress* progress = progress_of(id);
+    return progress ? progress->match().value : 0;
+  }));
   if (reached <= committed_ || (log_.term(reached) != term_ && !PLANTED(commits_older_terms_by_counting))) return false;
   committed_ = reached;
   return true;
@@ -158,9 +159,7 @@ void Raft::Core::handle_heartbeat_response(MemberId from, Progress& progress, co
   std::optional<std::uint64_t> position = ReadQueue::position(response.context);
   if (!position) return;
   leading_.reads.acknowledge(from, *position);
-  for (const ReadQueue::Confirmed& read : leading_.reads.take_confirmed(members_.conf)) {
-    answer_read(read.request, read.index);
-  }
+  answer_confirmed_reads();
 }
 
 void Raft::Core::on(ReportUnreachable event) {

@@ -50,6 +50,9 @@ struct RaftStatus {
   std::uint64_t unpersisted_batches = 0;
   bool installing = false;  // a snapshot is on its way to disk or into the state machine
   ConfState conf_state;
+  // It begins at 0, and grows with each change of the voters and with each snapshot of a leader.
+  std::uint64_t voters_version = 0;
+  bool is_alone = false;  // The member is a quorum by itself, although there are two voters: Hold.
   std::vector<ProgressStatus> progress;  // by id; meaningful on a leader
 };
 

@@ -72,7 +72,8 @@ Client::Attempt Client::attempt(const Request& request, Duration stall_timeout) 
                              {stall_timeout, limits_.total_timeout, limits_.max_object_bytes});
   if (!response) {
     const Error& error = response.error();
-    return {{fail(error.code, bucket.address + ": " + error.detail)}, retry_after(error)};
+    return {{fail(error.code, bucket.address + ": " + error.detail)},
+            request.is_repeatable ? retry_after(error) : Retry::kNo};
   }
   learn_latency(response->longest_stall);
   if (response->is_success()) return {{std::move(response)}};
@@ -85,7 +86,7 @@ Client::Attempt Client::attempt(const Request& request, Duration stall_timeout) 
                                .access_key = credentials->access_key,
                                .credential_source = credentials->source};
   Attempt failed{{fail(explain(rejection, context)), rejection}};
-  if (is_retryable(rejection) ||
+  if ((is_retryable(rejection) && request.is_repeatable) ||
       (rejection.status == 403 && clock_.correct(response->header("date"))) ||
       (demands_virtual_host(rejection) && switch_to_virtual_host())) {
     failed.retry = Retry::kAfterBackoff;

@@ -1,9 +1,9 @@
 // Client: sends signed requests to one bucket, and retries them.
 //
-// Owner: the store; any thread may call it. Every request is safe to retry, because objects never
-// change. A request that stalls is retried on a new connection with twice the timeout. A request
-// that fails for another transient reason is retried after a backoff. The client adapts to its
-// storage: it learns the storage's clock, its latency, and whether it needs virtual hosts.
+// Owner: the store; any thread may call it. An archive's objects never change, so its requests are
+// safe to retry. A request that stalls is retried on a new connection with twice the timeout. A
+// request that fails for another transient reason is retried after a backoff. The client adapts to
+// its storage: it learns the storage's clock, its latency, and whether it needs virtual hosts.
 #pragma once
 
 #include <atomic>
@@ -44,6 +44,8 @@ class Client {
     rpc::HttpFields headers = {};                   // Their names are in lower case.
     std::string_view body = {};
     std::string body_sha256 = {};  // It may be empty if the body is.
+    // If it is false, the request is retried only after the storage has certainly rejected it.
+    bool is_repeatable = true;
   };
   struct Outcome {
     // Errors: those of explain(), BlockingHttp::call() and CredentialProvider::get().

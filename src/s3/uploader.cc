@@ -31,6 +31,14 @@ bool was_understood(const Client::Outcome& outcome) {
 
 }  // namespace
 
+rpc::HttpFields encryption_headers(const Target& target) {
+  rpc::HttpFields headers;
+  if (!target.sse.empty()) headers.emplace_back(kEncryptionHeader, target.sse);
+  if (!target.sse_kms_key_id.empty())
+    headers.emplace_back("x-amz-server-side-encryption-aws-kms-key-id", target.sse_kms_key_id);
+  return headers;
+}
+
 // The signature covers the body's SHA-256 in any case, so the checksum is the first to go.
 Uploader::Uploader(const Target& target, Client& client, base::Logger& logger)
     : target_(target), client_(client), logger_(logger) {
@@ -75,9 +83,7 @@ Client::Outcome Uploader::send(Client::Request request, Dialect dialect) {
     if (const auto digest = md5(request.body))
       headers.emplace_back("content-md5", base::base64_encode(*digest));
   }
-  if (!target_.sse.empty()) headers.emplace_back(kEncryptionHeader, target_.sse);
-  if (!target_.sse_kms_key_id.empty())
-    headers.emplace_back("x-amz-server-side-encryption-aws-kms-key-id", target_.sse_kms_key_id);
+  for (auto& field : encryption_headers(target_)) headers.push_back(std::move(field));
   Client::Outcome outcome = client_.send(request);
   if (dialect.is_conditional && was_understood(outcome)) has_condition_worked_ = true;
   return outcome;

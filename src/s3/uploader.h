@@ -19,6 +19,9 @@
 
 namespace etcd::s3 {
 
+// Returns the headers that ask for the target's server-side encryption.
+rpc::HttpFields encryption_headers(const Target& target);
+
 class Uploader {
  public:
   // All arguments must outlive it.

@@ -30,6 +30,7 @@
 #include "utl/past_commands.h"
 #include "utl/peer_probe.h"
 #include "utl/recover_archive.h"
+#include "utl/recover_witness.h"
 #include "utl/server_settings.h"
 
 namespace etcd::utl {
@@ -105,7 +106,10 @@ class Recover {
     if (verdict.is_refusal()) return refuse(verdict);
     // The archive may show that another survivor has continued alone before.
     TRY(check_archive());
-    if (later_) verdict.kind = policy::QuorumVerdict::Kind::kMayLoseWrites;
+    witness_ = SurvivorsWitness::ask(world_.files, folder_, survivors_);
+    if (witness_ && !witness_->finding().has_all_writes) verdict.is_due_to_witness = true;
+    if (later_ || verdict.is_due_to_witness)
+      verdict.kind = policy::QuorumVerdict::Kind::kMayLoseWrites;
     if (verdict.kind == policy::QuorumVerdict::Kind::kNothingLost) {
       print_proof();
     } else {
@@ -237,6 +241,10 @@ class Recover {
 
   // A member that has lost its disk may have continued alone before that.
   void print_proof() const {
+    if (witness_) {
+      return cli::print_line(
+          "Nothing acknowledged is lost: " + cli::printable(witness_->finding().text) + ".");
+    }
     std::vector<std::string> missing;
     for (const policy::Survivor& one : survivors_.members) {
       if (one.has_data()) continue;
@@ -245,6 +253,11 @@ class Recover {
     cli::print_line("Nothing acknowledged is lost unless " +
                     cli::printable(base::join(missing, " or ")) +
                     " has continued alone: every quorum includes a survivor.");
+  }
+
+  std::string witness_reason() const {
+    return witness_ ? cli::printable(witness_->finding().text) + "."
+                    : "the missing voter may have won the witness's ticket, and continued alone.";
   }
 
   void print_loss(const policy::QuorumVerdict& verdict) const {
@@ -258,6 +271,7 @@ class Recover {
         "Writes after revision " + std::to_string(kept.value) + " may be lost: " +
         (later_ ? "the archive shows that the cluster has continued without this member."
          : survivors_.own()->is_removed ? "the cluster has removed this member."
+         : verdict.is_due_to_witness    ? witness_reason()
          : verdict.is_due_to_change
              ? "the survivors do not meet every quorum of an earlier or later membership."
              : "the missing members are a quorum by themselves."));
@@ -350,6 +364,10 @@ class Recover {
     cli::print_line(
         "Make sure that the missing ones are down, and not just cut off. Removed members that run "
         "and cannot reach this one may form a second cluster.");
+    if (!survivors_.own()->member.is_learner) return;
+    cli::print_line(
+        "Voters that still run will exit as soon as they reach this member, so this is not a way "
+        "to practise. Practise on a restored snapshot with other URLs.");
   }
 
   static policy::WallTime wall_time() {
@@ -370,6 +388,10 @@ class Recover {
 
   Status give_order(const policy::QuorumVerdict& verdict) const {
     TRY(withdraw_earlier_order());
+    if (const Status taken = witness_ ? witness_->take_ticket() : Status(); !taken) {
+      return fail(Errc::kInvalid, "refused: the witness's ticket cannot be taken: " +
+                                      cli::printable(describe(taken.error())));
+    }
     const auto set_owner = owner_keeper(base::parent_path(files_.order_path()));
     if (later_) {
       const std::string path = files_.archived_db_path();
@@ -433,6 +455,7 @@ class Recover {
   policy::Survivors survivors_;
   wal::LogContents log_;
   std::optional<LaterWrites> later_;
+  std::optional<SurvivorsWitness> witness_;
   Revision highest_revision_;
 };
 

@@ -34,6 +34,16 @@ Findings check_learners(const Facts& facts);
 Findings check_voter_count(const Facts& facts);
 Findings check_versions(const Facts& facts);
 
+// These are in site_checks.cc.
+Findings check_witness(const Facts& facts);
+Findings check_replicas(const Facts& facts);
+// Returns a sentence for a sound pair, and one for each replica that keeps up.
+std::vector<std::string> describe_sites(const Facts& facts);
+// Whether the member is one of two voters, and has --witness.
+bool has_witness(const MemberFacts& member);
+// Whether the member has --replica.
+bool is_replica(const MemberFacts& member);
+
 // These checks are in network_checks.cc.
 Findings check_partitions(const Facts& facts);
 Findings check_entries(const Facts& facts);

@@ -30,6 +30,8 @@ struct Check {
   Needs needs;
   // The check is left out if one of these earlier checks has a problem.
   std::vector<std::string_view> symptom_of = {};
+  // If it is set, the check is only for clusters in which it is true of some member.
+  bool (*concerns)(const MemberFacts&) = nullptr;
 };
 
 std::vector<Check> all_checks() {
@@ -41,6 +43,7 @@ std::vector<Check> all_checks() {
       {"condition", check_conditions, Needs::kNothing},
       {"endpoints", check_endpoints, Needs::kNothing, {"login"}},
       {"quorum", check_quorum, Needs::kState},
+      {"witness", check_witness, Needs::kMetrics, {}, has_witness},
       {"started", check_started, Needs::kMemberList, {"quorum"}},
       {"reachable", check_reachable, Needs::kState, {"login", "quorum"}},
       {"alarms", check_alarms, Needs::kState},
@@ -70,6 +73,7 @@ std::vector<Check> all_checks() {
       {"kept-files", check_kept_files, Needs::kMetrics},
       {"fsync", check_fsync, Needs::kMetrics},
       {"clocks", check_clocks, Needs::kMetrics},
+      {"replicas", check_replicas, Needs::kMetrics, {}, is_replica},
       {"learners", check_learners, Needs::kState, {"quorum"}},
       {"voters", check_voter_count, Needs::kMemberList, {"quorum", "started", "reachable"}},
       {"versions", check_versions, Needs::kState},
@@ -141,6 +145,7 @@ Diagnosis diagnose(const Facts& facts) {
   for (const Check& check : all_checks()) {
     if (!has_answer && check.needs != Needs::kNothing) continue;
     if (is_symptom(check, diagnosis.findings)) continue;
+    if (check.concerns != nullptr && std::ranges::none_of(facts.members, check.concerns)) continue;
     Findings findings = check.run(facts);
     const std::string name(check.name);
     const std::string gap = gap_of(check.needs, facts);
@@ -151,6 +156,7 @@ Diagnosis diagnose(const Facts& facts) {
       diagnosis.findings.push_back(std::move(finding));
     }
   }
+  diagnosis.notes = describe_sites(facts);
   std::ranges::stable_sort(diagnosis.findings, {}, &Finding::severity);
   return diagnosis;
 }

@@ -34,6 +34,7 @@ struct Diagnosis {
   std::vector<std::string> passed;
   std::vector<SkippedCheck> skipped;
   std::vector<std::string> unexamined;  // No check has looked at these members.
+  std::vector<std::string> notes = {};  // They describe a sound witness, and sound replicas.
 
   bool has_problem() const {
     return !findings.empty() && findings.front().severity == Severity::kProblem;

@@ -77,6 +77,17 @@ struct ArchiveState {
   std::int64_t damage_found_s = 0;     // It counts from 1970. Release 1.1.0 leaves it 0.
 };
 
+struct WitnessReport {
+  std::string state = {};    // It is "idle", "paired", "alone" or "unprotected".
+  std::string reason = {};   // Why the members are not paired.
+  std::int64_t since_s = 0;  // It counts from 1970.
+};
+
+struct ReplicaLag {
+  std::int64_t entries = 0;
+  Duration time = {};
+};
+
 struct MemberMetrics {
   std::int64_t started_s = 0;  // It counts from 1970.
   std::string condition = {};  // It is empty for a sound member.
@@ -108,6 +119,9 @@ struct MemberMetrics {
   bool reports_cas = false;
   std::vector<CertificateExpiry> issuers = {};  // The CAs in the chains of its own certificates.
   std::vector<CertificateExpiry> trusted_cas = {};
+  std::optional<WitnessReport> witness = {};
+  std::optional<ReplicaLag> replica = {};
+  std::optional<Duration> remove_absent_after = {};
 };
 
 // A member's clock is ahead of the doctor's by an amount between these bounds.

@@ -214,7 +214,8 @@ Findings check_lag(const Facts& facts) {
 Findings check_serving(const Facts& facts) {
   Findings findings;
   for (const MemberFacts& member : facts.members) {
-    if (!member.metrics || member.metrics->outage.empty() || member.is_learner) continue;
+    if (!member.metrics || member.metrics->outage.empty()) continue;
+    if (member.is_learner && !is_replica(member)) continue;
     findings.push_back(
         {.text = label_of(member) + " cannot serve, and sends its callers to other members: " +
                  member.metrics->outage + ".",
@@ -227,6 +228,7 @@ Findings check_learners(const Facts& facts) {
   Findings findings;
   for (const MemberFacts& member : facts.members) {
     if (!member.is_learner || !sees_leader(member) || entries_behind(facts, member) > 0) continue;
+    if (is_replica(member)) continue;
     findings.push_back(
         {.severity = Severity::kWarning,
          .text = label_of(member) + " has caught up, but is still a learner and does not vote.",
@@ -240,6 +242,7 @@ Findings check_learners(const Facts& facts) {
 Findings check_voter_count(const Facts& facts) {
   const std::int64_t voters = std::ranges::count_if(facts.members, is_voter);
   const bool has_learner = voters < std::ssize(facts.members);
+  if (std::ranges::any_of(facts.members, has_witness)) return {};
   if (voters % 2 == 1 || has_learner || !facts.member_list_error.empty()) return {};
   return {{.severity = Severity::kWarning,
            .text = "The cluster has " + std::to_string(voters) +

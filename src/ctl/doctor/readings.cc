@@ -139,6 +139,28 @@ std::vector<Volume> volumes_in(const MetricsPage& page) {
   return volumes;
 }
 
+std::string label_that_is_set(const MetricsPage& page, std::string_view metric,
+                              std::string_view label) {
+  for (const MetricsPage::Series& series : page.all(metric)) {
+    if (series.value > 0) return series.label(label);
+  }
+  return {};
+}
+
+void read_site_metrics(const MetricsPage& page, MemberMetrics& metrics) {
+  if (page.value("etcdpp_witness_state")) {
+    metrics.witness = {label_that_is_set(page, "etcdpp_witness_state", "state"),
+                       label_that_is_set(page, "etcdpp_witness_problem", "reason"),
+                       count_in(page, "etcdpp_witness_since_time_seconds")};
+  }
+  if (const auto lag_s = page.value("etcdpp_replica_lag_seconds")) {
+    metrics.replica = {count_in(page, "etcdpp_replica_lag_entries"),
+                       Duration(to_count(*lag_s * 1e9))};
+  }
+  if (const auto absence_s = page.value("etcdpp_remove_absent_after_seconds"))
+    metrics.remove_absent_after = Duration(to_count(*absence_s * 1e9));
+}
+
 // The metrics of CAs are missing or infinite without such a CA. They are as old as the metric of
 // the WAL, so that one shows whether the member would report them.
 void read_own_metrics(const MetricsPage& page, MemberMetrics& metrics) {
@@ -152,9 +174,8 @@ void read_own_metrics(const MetricsPage& page, MemberMetrics& metrics) {
   }
   metrics.volumes = volumes_in(page);
   metrics.loses_large_packets = count_in(page, "etcdpp_large_packets_lost") > 0;
-  for (const MetricsPage::Series& series : page.all("etcdpp_outage")) {
-    if (series.value > 0) metrics.outage = series.label("cause");
-  }
+  metrics.outage = label_that_is_set(page, "etcdpp_outage", "cause");
+  read_site_metrics(page, metrics);
   metrics.mtu_handover_s = count_in(page, "etcdpp_mtu_handover_time_seconds");
   metrics.certificates = expiries_in(page, "etcdpp_tls_certificate_expiry_time_seconds");
   metrics.issuers = expiries_in(page, "etcdpp_tls_issuer_expiry_time_seconds");

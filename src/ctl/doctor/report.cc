@@ -107,6 +107,12 @@ class FactsWriter {
     begin().field("name", v.name).field("free_bytes", v.free_bytes)
         .field("size_bytes", v.size_bytes).end();
   }
+  void write(const WitnessReport& w) {
+    begin().field("state", w.state).field("reason", w.reason).field("since_s", w.since_s).end();
+  }
+  void write(const ReplicaLag& r) {
+    begin().field("lag_entries", r.entries).field("lag_us", r.time).end();
+  }
   void write(const CertificateExpiry& c) {
     begin().field("use", c.use).field("expires_s", c.expires_s).end();
   }
@@ -132,6 +138,8 @@ class FactsWriter {
         .field("compacts_by_itself", m.compacts_by_itself).field("volumes", m.volumes)
         .field("loses_large_packets", m.loses_large_packets).field("outage", m.outage)
         .field("mtu_handover_s", m.mtu_handover_s)
+        .field("witness", m.witness).field("replica", m.replica)
+        .field("remove_absent_after_us", m.remove_absent_after)
         .field("issuers", m.issuers).field("trusted_cas", m.trusted_cas).end();
   }
   void write(const ClockOffset& c) { begin().field("min_us", c.min).field("max_us", c.max).end(); }
@@ -200,6 +208,7 @@ class FactsWriter {
 std::string report_text(const Diagnosis& diagnosis) {
   std::string text;
   for (const Finding& finding : diagnosis.findings) text += finding_text(finding);
+  for (const std::string& note : diagnosis.notes) text += wrapped("OK", note);
   if (!diagnosis.passed.empty()) text += wrapped("OK", summary_of(diagnosis));
   std::vector<SkippedCheck> by_reason;
   for (const SkippedCheck& skipped : diagnosis.skipped) {

@@ -116,6 +116,7 @@ Step plan_without_quorum(const JoinFacts& facts, const Probes& probes, const Pee
 // A host usually resolves its own name to itself, so a copy of a running member reaches itself too.
 Step plan_removal(const cluster::Member& holder, const Probes& probes, const PeerProbe& list) {
   std::set<MemberId> running;
+  bool has_lone_quorum = false;  // The witness has made another member a quorum by itself.
   for (const PeerProbe& probe : probes) {
     if (probe.cluster != list.cluster) continue;
     if (probe.state && std::ranges::count(probe.state->connected, holder.id) > 0) {
@@ -124,7 +125,10 @@ Step plan_removal(const cluster::Member& holder, const Probes& probes, const Pee
                         "stop that member, or correct --initial-advertise-peer-urls"};
     }
     const bool is_fenced = probe.state && probe.state->condition == Condition::kDiffers;
-    if (probe.self() != nullptr && !is_fenced) running.insert(probe.self()->id);
+    if (probe.self() == nullptr || is_fenced) continue;
+    running.insert(probe.self()->id);
+    if (probe.state && probe.state->is_alone && probe.self()->id != holder.id)
+      has_lone_quorum = true;
   }
   std::size_t voters = 0;
   std::size_t others = 0;
@@ -133,7 +137,7 @@ Step plan_removal(const cluster::Member& holder, const Probes& probes, const Pee
     ++voters;
     if (member.id != holder.id && running.contains(member.id)) ++others;
   }
-  if (others > voters / 2) return step::Remove{holder.id, &list};
+  if (others > voters / 2 || has_lone_quorum) return step::Remove{holder.id, &list};
   return step::Wait{
       "the members that answer are not a quorum without member " + cluster::to_hex(holder.id),
       kStartOthers};
@@ -155,6 +159,17 @@ bool describes_another_cluster(const JoinFacts& facts, const PeerProbe& list) {
   });
 }
 
+// A member with a lower limit than the others would refuse the addition while they accept it.
+std::size_t lowest_learner_limit(const JoinFacts& facts, const Probes& probes,
+                                 const PeerProbe& list) {
+  std::size_t limit = facts.max_learners;
+  for (const PeerProbe& probe : probes) {
+    if (probe.cluster == list.cluster && probe.state && probe.state->max_learners != 0)
+      limit = std::min<std::size_t>(limit, probe.state->max_learners);
+  }
+  return limit;
+}
+
 Step plan_with_quorum(const JoinFacts& facts, const Probes& probes, const PeerProbe& list) {
   if (!list.is_compatible()) return refuse("incompatible with current running cluster");
   const cluster::Member* const holder = find_holder(facts.peer_urls, list);
@@ -166,7 +181,8 @@ Step plan_with_quorum(const JoinFacts& facts, const Probes& probes, const PeerPr
   }
   if (holder == nullptr) {
     const auto learners = std::ranges::count(list.members, true, &cluster::Member::is_learner);
-    if (static_cast<std::size_t>(learners) < facts.max_learners) return step::AddLearner{&list};
+    if (static_cast<std::size_t>(learners) < lowest_learner_limit(facts, probes, list))
+      return step::AddLearner{&list};
     return step::Wait{"the cluster has as many learners as --max-learners allows",
                       "promote or remove a learner of 'etcdctl member list'"};
   }

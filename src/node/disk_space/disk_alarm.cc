@@ -34,6 +34,12 @@ bool is_down(const MemberReport& silent, const std::vector<MemberReport>& report
          std::ranges::none_of(reports, may_reach_it);
 }
 
+// With a witness, one of two voters is enough: it continues alone if the other stops writing.
+std::ptrdiff_t quorum_for_space(std::ptrdiff_t voters, const std::vector<MemberReport>& reports) {
+  const MemberState* const partner = reports.size() == 1 ? reports.front().own_state() : nullptr;
+  return voters == 2 && partner != nullptr && partner->has_witness ? 1 : voters / 2 + 1;
+}
+
 }  // namespace
 
 bool has_full_disks_alarm(const cluster::View& cluster) {
@@ -72,7 +78,7 @@ void DiskAlarm::step(Duration now) {
 void DiskAlarm::begin_survey(const cluster::View& cluster) {
   std::vector<cluster::Member> others = cluster.members;
   std::erase_if(others, [&](const cluster::Member& one) {
-    return one.is_learner || one.id == options_.member;
+    return one.is_learner || one.id == options_.member || with_.board.is_alone.load();
   });
   is_surveying_ = true;
   with_.survey(others,
@@ -86,7 +92,7 @@ void DiskAlarm::decide(const std::vector<MemberReport>& reports) {
   const bool is_voter = self != nullptr && !self->is_learner;
   const bool is_full = with_.board.disk.is_full.load();
   const std::ptrdiff_t voters = std::ssize(reports) + (is_voter ? 1 : 0);
-  const std::ptrdiff_t quorum = voters / 2 + 1;
+  const std::ptrdiff_t quorum = quorum_for_space(voters, reports);
   const std::ptrdiff_t with_space = std::ranges::count_if(reports, reports_space);
   with_.board.disk.others_have_space.store(is_full && with_space >= quorum);
   with_.board.disk.should_hand_over.store(false);

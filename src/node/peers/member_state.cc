@@ -97,6 +97,9 @@ std::string member_state_json(const MemberState& state) {
   json.field_if("isStrained", state.is_strained);
   json.field_if("recentLeaders", hex_ids(state.recent_leaders));
   json.field_if("awaitsRestore", state.awaits_restore);
+  json.field_if("hasWitness", state.has_witness);
+  json.field_if("isAlone", state.is_alone);
+  json.field_if("maxLearners", state.max_learners);
   return json.end_object().take();
 }
 
@@ -134,6 +137,9 @@ Result<MemberState> parse_member_state(std::string_view json) {
   TRY(object.read("declinesEntries", state.declines_entries));
   TRY(object.read("isStrained", state.is_strained));
   TRY(read_ids(object, "recentLeaders", state.recent_leaders));
+  TRY(object.read("hasWitness", state.has_witness));
+  TRY(object.read("isAlone", state.is_alone));
+  TRY(object.read("maxLearners", state.max_learners));
   return state;
 }
 

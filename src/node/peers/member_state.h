@@ -53,6 +53,9 @@ struct MemberState {
   bool declines_entries = false;  // Its disk or its tail is full.
   bool is_strained = false;       // It falls behind, its tail fills up, or it cannot serve.
   std::vector<MemberId> recent_leaders = {};  // See RecentLeaders.
+  bool has_witness = false;                   // --witness
+  bool is_alone = false;                      // The witness has made it a quorum by itself.
+  std::uint64_t max_learners = 0;             // --max-learners; 0 if the member does not say.
 
   friend bool operator==(const MemberState&, const MemberState&) = default;
 };

@@ -193,14 +193,14 @@ Trouble Leadership::own_trouble() const {
   return slow_write_ ? Trouble::kSlowDisk : Trouble::kNone;
 }
 
-// A member that does not lead has no candidates.
+// A member that does not lead, or is alone, has no candidates.
 LeaderInTrouble Leadership::assess(const raft::RaftStatus& raft,
                                    const std::vector<MemberReport>& reports) const {
   LeaderInTrouble leader{.id = raft.id,
                          .term = raft.term,
                          .applied = raft.applied,
                          .voters = raft.conf_state.voters.size()};
-  if (raft.role != raft::Role::kLeader) return leader;
+  if (raft.role != raft::Role::kLeader || raft.is_alone) return leader;
   if (leader.voters > 1) leader.own_trouble = own_trouble();
   for (const raft::ProgressStatus& progress : raft.progress) {
     const MemberId id = progress.id;
@@ -274,7 +274,8 @@ MemberState Leadership::describe(const raft::RaftStatus& raft) const {
           .has_full_disk = has_full_disk(),
           .declines_entries = own_.is_tail_full() || declines_for_disk(),
           .is_strained = own_.is_strained() || outage_ != Outage::kNone,
-          .recent_leaders = recent_leaders_.list()};
+          .recent_leaders = recent_leaders_.list(),
+          .is_alone = raft.is_alone};
 }
 
 Leadership::Decision Leadership::decide(const raft::RaftStatus& raft,

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/plant.h"
+#include "policy/witness/note.h"
 
 namespace etcd::policy {
 
@@ -29,6 +30,11 @@ bool has_followed(const cluster::Member& old, const node::PeerProbe& list) {
   });
 }
 
+bool has_claimed_ticket(const RepairSite& site) {
+  const auto note = read_witness_note(site.files, site.start.data_folder);
+  return !note || (*note && (*note)->state == WitnessNote::State::kClaimed);
+}
+
 bool may_have_quorum_outside(const RemovalFacts& facts, const node::PeerProbe& list) {
   std::size_t voters = 0;
   std::size_t outside = 0;
@@ -37,23 +43,23 @@ bool may_have_quorum_outside(const RemovalFacts& facts, const node::PeerProbe& l
     ++voters;
     if (old.id == facts.self || !has_followed(old, list)) ++outside;
   }
-  return outside > voters / 2;
+  return outside > voters / 2 || facts.has_claimed_ticket;
 }
 
 }  // namespace
 
-Result<const node::PeerProbe*> find_witness(const RemovalFacts& facts,
+Result<const node::PeerProbe*> find_remover(const RemovalFacts& facts,
                                             const std::vector<node::PeerProbe>& probes) {
-  const node::PeerProbe* witness = nullptr;
+  const node::PeerProbe* remover = nullptr;
   for (const node::PeerProbe& probe : probes) {
     if (!probe.is_current || probe.cluster != facts.cluster) continue;
     if (std::ranges::count(probe.members, facts.self, &cluster::Member::id) > 0)
       return fail(Errc::kInvalid, probe.url + " has a quorum and still lists this member");
-    witness = &probe;
+    remover = &probe;
   }
-  if (witness == nullptr) return fail(Errc::kInvalid, "no member with a quorum answers");
-  if (facts.has_applied_removal || !may_have_quorum_outside(facts, *witness)) return witness;
-  return fail(Errc::kInvalid, witness->url +
+  if (remover == nullptr) return fail(Errc::kInvalid, "no member with a quorum answers");
+  if (facts.has_applied_removal || !may_have_quorum_outside(facts, *remover)) return remover;
+  return fail(Errc::kInvalid, remover->url +
                                   " continues without a majority of the voters that this member "
                                   "knows, as after --force-new-cluster or 'etcdutl recover'");
 }
@@ -71,26 +77,27 @@ void Removal::examine(Done done) {
     urls.insert(member.peer_urls.begin(), member.peer_urls.end());
   for (const std::string& url : options.peer_urls) urls.erase(url);
   auto take_probes = [this, done = std::move(done)](const std::vector<node::PeerProbe>& probes) {
-    const auto witness = find_witness({.cluster = member_.cluster_id,
+    const auto remover = find_remover({.cluster = member_.cluster_id,
                                        .self = member_.id,
                                        .members = member_.node.cluster()->members,
-                                       .has_applied_removal = has_applied_removal()},
+                                       .has_applied_removal = has_applied_removal(),
+                                       .has_claimed_ticket = has_claimed_ticket(member_.site)},
                                       probes);
-    if (!witness) return done(fail(witness.error()));
-    compare_histories(**witness, done);
+    if (!remover) return done(fail(remover.error()));
+    compare_histories(**remover, done);
   };
   node::probe_peers(member_.ask, {urls.begin(), urls.end()}, node::ProbeDepth::kQuorum,
                     member_.jobs.then(std::move(take_probes)));
 }
 
-void Removal::compare_histories(const node::PeerProbe& witness, Done done) {
+void Removal::compare_histories(const node::PeerProbe& remover, Done done) {
   if (member_.board.digests.newest_index() == LogIndex(0)) return done({});  // It has no data.
   const auto conclude =
-      member_.jobs.then([this, witness, done = std::move(done)](node::Containment found) {
-        done(judge(found, witness));
+      member_.jobs.then([this, remover, done = std::move(done)](node::Containment found) {
+        done(judge(found, remover));
       });
   member_.node.hash_kv(Revision(0), 0,
-                       [this, url = witness.url, conclude](const Result<node::HashKvResult>& own) {
+                       [this, url = remover.url, conclude](const Result<node::HashKvResult>& own) {
                          own ? node::ask_containment(member_.ask, url, *own, conclude)
                              : conclude(node::Containment::kUnknown);
                        });
@@ -99,12 +106,12 @@ void Removal::compare_histories(const node::PeerProbe& witness, Done done) {
 // After a compaction the hashes prove nothing. Then the flags that make the cluster remove members
 // by itself count as the operator's consent, unless a recovery or a restore has bumped the
 // revision.
-Status Removal::judge(node::Containment containment, const node::PeerProbe& witness) const {
-  const std::string& url = witness.url;
+Status Removal::judge(node::Containment containment, const node::PeerProbe& remover) const {
+  const std::string& url = remover.url;
   if (containment == node::Containment::kRefuted)
     return fail(Errc::kInvalid, "the history of " + url + " lacks writes that this member has");
   const bool was_bumped =
-      witness.state && has_bumped_since(*witness.state, member_.node.view()->revision(),
+      remover.state && has_bumped_since(*remover.state, member_.node.view()->revision(),
                                         member_.node.status().applied);
   const bool is_expected =
       has_applied_removal() || (member_.site.options.expects_removals && !was_bumped);

@@ -1,7 +1,7 @@
 // Removal: examines the claim that this member is not part of its cluster any more.
 //
 // A peer that says so may have been forced to continue alone, while the members that it rejects
-// are a quorum with newer writes. So the member believes it only if find_witness() accepts the
+// are a quorum with newer writes. So the member believes it only if find_remover() accepts the
 // answers of all peers, and the cluster's history does not contradict the member's own.
 //
 // Owner: Caretaker. It runs on the worker's thread.
@@ -21,11 +21,12 @@ struct RemovalFacts {
   MemberId self;
   std::vector<cluster::Member> members = {};  // The list that this member has applied.
   bool has_applied_removal = false;
+  bool has_claimed_ticket = false;  // By the witness, it may have been a quorum by itself.
 };
 
 // Returns a probe whose list shows that a quorum has removed the member. Pure.
 // Errors: kInvalid, with the reason, if there is none.
-Result<const node::PeerProbe*> find_witness(const RemovalFacts& facts,
+Result<const node::PeerProbe*> find_remover(const RemovalFacts& facts,
                                             const std::vector<node::PeerProbe>& probes);
 
 class Removal {
@@ -40,8 +41,8 @@ class Removal {
   void examine(Done done);
 
  private:
-  void compare_histories(const node::PeerProbe& witness, Done done);
-  Status judge(node::Containment containment, const node::PeerProbe& witness) const;
+  void compare_histories(const node::PeerProbe& remover, Done done);
+  Status judge(node::Containment containment, const node::PeerProbe& remover) const;
 
   const RunningMember& member_;
 };

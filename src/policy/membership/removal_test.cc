@@ -29,32 +29,32 @@ RemovalFacts last_of(std::uint64_t count) {
 }
 
 TEST(Removal, BelievesOnlyAListWithAMajorityOfTheOldVoters) {
-  EXPECT_TRUE(find_witness(last_of(3), {current_list(voters_up_to(2))}));
-  EXPECT_FALSE(find_witness(last_of(3), {current_list(voters_up_to(1))}));
-  EXPECT_TRUE(find_witness(last_of(5), {current_list(voters_up_to(3))}));
-  EXPECT_FALSE(find_witness(last_of(5), {current_list(voters_up_to(2))}));
+  EXPECT_TRUE(find_remover(last_of(3), {current_list(voters_up_to(2))}));
+  EXPECT_FALSE(find_remover(last_of(3), {current_list(voters_up_to(1))}));
+  EXPECT_TRUE(find_remover(last_of(5), {current_list(voters_up_to(3))}));
+  EXPECT_FALSE(find_remover(last_of(5), {current_list(voters_up_to(2))}));
 }
 
 TEST(Removal, CountsAVoterThatHasReturnedUnderANewId) {
-  EXPECT_TRUE(find_witness(last_of(3), {current_list({voter_at(1, 1), voter_at(9, 2)})}));
-  EXPECT_FALSE(find_witness(last_of(3), {current_list({voter_at(1, 1), voter_at(9, 9)})}));
-  EXPECT_FALSE(find_witness(last_of(3), {current_list({voter_at(1, 1), voter_at(9, 3)})}));
+  EXPECT_TRUE(find_remover(last_of(3), {current_list({voter_at(1, 1), voter_at(9, 2)})}));
+  EXPECT_FALSE(find_remover(last_of(3), {current_list({voter_at(1, 1), voter_at(9, 9)})}));
+  EXPECT_FALSE(find_remover(last_of(3), {current_list({voter_at(1, 1), voter_at(9, 3)})}));
 }
 
 TEST(Removal, NeedsNoMajorityIfItHasAppliedItsRemoval) {
   RemovalFacts facts = last_of(3);
   facts.has_applied_removal = true;
-  EXPECT_TRUE(find_witness(facts, {current_list(voters_up_to(1))}));
+  EXPECT_TRUE(find_remover(facts, {current_list(voters_up_to(1))}));
 }
 
 TEST(Removal, RejectsStaleForeignAndDisputedLists) {
   node::PeerProbe list = current_list(voters_up_to(2));
-  EXPECT_FALSE(find_witness(last_of(3), {list, current_list(voters_up_to(3))}));
+  EXPECT_FALSE(find_remover(last_of(3), {list, current_list(voters_up_to(3))}));
   list.is_current = false;
-  EXPECT_FALSE(find_witness(last_of(3), {list}));
+  EXPECT_FALSE(find_remover(last_of(3), {list}));
   list.is_current = true;
   list.cluster = ClusterId(8);
-  EXPECT_FALSE(find_witness(last_of(3), {list}));
+  EXPECT_FALSE(find_remover(last_of(3), {list}));
 }
 
 }  // namespace

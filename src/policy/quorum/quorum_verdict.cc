@@ -67,6 +67,11 @@ QuorumVerdict judge_loss(const std::vector<Survivor>& members, const RecentChang
     if ((one.has_data() && !one.differs()) || is_planted) witnesses.insert(one.member.id);
   }
   if (!meets_every_quorum(witnesses, voters)) return {.kind = VerdictKind::kMayLoseWrites};
+  const auto is_paired_voter = [](auto& one) { return one.has_witness && !one.member.is_learner; };
+  if (voters.size() == 2 && !std::ranges::includes(witnesses, voters) &&
+      std::ranges::any_of(members, is_paired_voter)) {
+    return {.kind = VerdictKind::kMayLoseWrites, .is_due_to_witness = true};
+  }
   const auto sets = possible_voters(voters, recent);
   const auto is_met = [&](const VoterSet& set) { return meets_every_quorum(witnesses, set); };
   if (sets && std::ranges::all_of(*sets, is_met)) return {.kind = VerdictKind::kNothingLost};
@@ -122,6 +127,7 @@ Survivor survivor_of(const node::MemberReport& report) {
   const node::MemberState& state = *report.state;
   Survivor survivor{
       .member = report.member, .answer = SurvivorAnswer::kNoLog, .condition = state.condition};
+  survivor.has_witness = state.has_witness;
   if (!state.has_sound_log) return survivor;
   survivor.answer =
       report.own_state() != nullptr ? SurvivorAnswer::kLog : SurvivorAnswer::kOtherMember;

@@ -47,6 +47,7 @@ struct Survivor {
   MemberId leader = {};
   bool is_removed = false;  // Only a stopped member's own description has this set.
   std::string cause = {};   // For kNone and kOtherCluster: the error, or what has answered.
+  bool has_witness = false;  // It runs with --witness. This is not set for the survivor itself.
 
   // The first entries of a cluster have term 1, and no leader has written them. A founder that has
   // started again with an empty disk has just those.
@@ -92,6 +93,8 @@ struct QuorumVerdict {
   MemberId member = {};
   // Writes may be lost only because of voters other than the present ones.
   bool is_due_to_change = false;
+  // Writes may be lost only because the missing one of two voters may have won the witness.
+  bool is_due_to_witness = false;
 
   bool is_refusal() const { return kind != Kind::kNothingLost && kind != Kind::kMayLoseWrites; }
 };

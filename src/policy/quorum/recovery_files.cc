@@ -82,6 +82,7 @@ void append_survivor(const Survivor& one, base::JsonWriter& json) {
   json.field("term", one.term.value);
   json.field("leader", cluster::to_hex(one.leader));
   json.field_if("cause", one.cause);
+  json.field_if("hasWitness", one.has_witness);
   json.end_object();
 }
 
@@ -98,7 +99,8 @@ Result<Survivor> read_survivor(const base::JsonReader& object) {
                .last = {Term(fields.number("lastTerm")), LogIndex(fields.number("lastIndex"))},
                .term = Term(fields.number("term")),
                .leader = MemberId(fields.id("leader")),
-               .cause = fields.get<std::string>("cause")};
+               .cause = fields.get<std::string>("cause"),
+               .has_witness = fields.get<bool>("hasWitness")};
   TRY(fields.status());
   return one;
 }

@@ -28,7 +28,9 @@ bool has_sound_quorum(const node::PeerProbe& list, const std::vector<node::PeerP
   for (const node::PeerProbe& probe : probes) {
     const cluster::Member* const self = probe.cluster == list.cluster ? probe.self() : nullptr;
     if (self == nullptr || self->is_learner) continue;
-    if (!probe.state || probe.state->condition == node::Condition::kSound) sound.insert(self->id);
+    if (probe.state && probe.state->condition != node::Condition::kSound) continue;
+    if (probe.state && probe.state->is_alone) return true;
+    sound.insert(self->id);
   }
   return sound.size() > voters / 2;
 }

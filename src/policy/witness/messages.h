@@ -1,0 +1,61 @@
+// What the two members of a pair say to each other about the witness, as JSON. Pure.
+//
+// Each request is a POST to kWitnessPath on the peer port. Readers skip unknown fields.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/ids.h"
+#include "base/result.h"
+
+namespace etcd::policy {
+
+inline constexpr std::string_view kWitnessPath = "/etcdpp/witness";
+
+// Without an offer or a race, the request only asks for the reply.
+struct WitnessRequest {
+  ClusterId cluster = {};
+  MemberId from = {};
+  MemberId to = {};
+
+  // The leader of `term` offers this ticket. Its database has the entry at `barrier`.
+  std::string offer = {};
+  Term term = {};
+  LogIndex barrier = {};
+  std::string word = {};  // The receiver's word from before the ticket was made.
+
+  // The receiver is to swap this ticket, which only serves to test the storage.
+  std::string race = {};
+  std::string version = {};
+
+  friend bool operator==(const WitnessRequest&, const WitnessRequest&) = default;
+};
+
+struct WitnessReply {
+  // It is drawn anew at each start, change of ticket and change of voters, which ends older offers.
+  std::string word = {};
+  std::string armed_ticket = {};  // This process has paired with it, and has not claimed it.
+  bool is_ticket_open = false;    // As of the last read.
+  bool has_note = false;          // It has paired with the asker in this storage before.
+  bool is_storage_ready = false;  // The storage answers, and has passed this process's test.
+  bool is_storage_unfit = false;
+  bool has_storage_error = false;
+
+  // The ticket of the offer or the race is not in the receiver's storage.
+  bool is_missing = false;
+  // The outcome of a race, unless `error` is set.
+  bool is_accepted = false;
+  MemberId winner = {};
+  std::string error = {};
+
+  friend bool operator==(const WitnessReply&, const WitnessReply&) = default;
+};
+
+std::string witness_request_json(const WitnessRequest& request);
+std::string witness_reply_json(const WitnessReply& reply);
+// Errors of both: kInvalid.
+Result<WitnessRequest> parse_witness_request(std::string_view json);
+Result<WitnessReply> parse_witness_reply(std::string_view json);
+
+}  // namespace etcd::policy

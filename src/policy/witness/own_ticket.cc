@@ -1,0 +1,238 @@
+#include "policy/witness/own_ticket.h"
+
+#include <utility>
+
+#include "base/plant.h"
+
+namespace etcd::policy {
+
+namespace {
+
+constexpr int kTicketReadInterval = 10;  // In election timeouts.
+
+}  // namespace
+
+OwnTicket::OwnTicket(const RunningMember& member, WitnessStorage& storage)
+    : member_(member), storage_(storage) {
+  set_ticket(Standing::kNone);
+}
+
+void OwnTicket::set_ticket(Standing standing) {
+  standing_ = standing;
+  is_open_ = standing == Standing::kArmed;
+  word_ = ticket::draw_name(member_.site.options.witness.random);
+}
+
+void OwnTicket::look(std::function<void(const PairView&)> then) {
+  const bool holds = standing_ == Standing::kHeld && wants_alone_ && !is_giving_up_;
+  const std::uint64_t removed = member_.node.cluster()->removed.size();
+  member_.set_hold({holds, voters_version_},
+                   member_.jobs.then([removed, then = std::move(then)](node::PairStatus status) {
+                     then({std::move(status), removed});
+                   }));
+}
+
+bool OwnTicket::set_wants_alone(bool wants_alone) {
+  return std::exchange(wants_alone_, wants_alone) != wants_alone && standing_ == Standing::kHeld;
+}
+
+bool OwnTicket::has_in_database(LogIndex index) const {
+  const node::Board& board = member_.board;
+  if (board.applied.load() >= index.value && board.saved_snapshot.load() >= index.value)
+    return true;
+  member_.want_snapshot(index);
+  return false;
+}
+
+void OwnTicket::follow_voters(const PairView& view) {
+  if (!std::exchange(is_loaded_, true)) load(view);
+  if (is_busy_) return;
+  if (view.raft.voters_version != voters_version_) {
+    voters_version_ = view.raft.voters_version;
+    if (!PLANTED(witness_outlasts_a_change_of_voters)) end_ticket(view);
+  }
+  if (ended_ && has_in_database(ended_at_)) remove_ended_note();
+  if (!note_ || view.removed_members <= note_->removed_members) return;
+  WitnessNote note = *note_;  // A learner was removed.
+  note.removed_members = view.removed_members;
+  (void)write(std::move(note));
+}
+
+void OwnTicket::load(const PairView& view) {
+  const RepairSite& site = member_.site;
+  const auto read = read_witness_note(site.files, site.start.data_folder);
+  if (!read) site.logger.error("failed to read the witness's note", {base::LogField(read.error())});
+  if (!read || !*read) return;
+  const WitnessNote& note = **read;
+  if (note.location != site.options.witness.location) return;
+  note_ = note;
+  if (note.cluster != member_.cluster_id || note.member != member_.id ||
+      note.partner != view.partner) {
+    return end_ticket(view);
+  }
+  // A change of the voters that was undone later is visible only as a removal.
+  if (note.state == WitnessNote::State::kVoid || view.removed_members > note.removed_members) {
+    if (note.state != WitnessNote::State::kVoid) (void)write_state(WitnessNote::State::kVoid);
+    note_->state = WitnessNote::State::kVoid;
+    return;
+  }
+  const bool has_claimed = note.state == WitnessNote::State::kClaimed;
+  set_ticket(has_claimed ? Standing::kClaimed : Standing::kCold);
+  if (!has_claimed && PLANTED(witness_claims_after_a_restart)) set_ticket(Standing::kArmed);
+  if (has_claimed && PLANTED(witness_believes_its_note)) set_ticket(Standing::kHeld);
+}
+
+// After a snapshot the voters may be the same, and the partner may hold. `etcdutl recover` then
+// needs the note. Otherwise the note stays only while a restart could undo the change: a holder
+// that has removed its partner would need its ticket again.
+void OwnTicket::end_ticket(const PairView& view) {
+  set_ticket(Standing::kNone);
+  if (!note_) return;
+  if (note_->partner == view.partner && note_->member == member_.id &&
+      note_->cluster == member_.cluster_id) {
+    (void)write_state(WitnessNote::State::kVoid);
+    note_->state = WitnessNote::State::kVoid;
+    return;
+  }
+  ended_ = std::exchange(note_, std::nullopt);
+  ended_at_ = view.raft.committed;
+}
+
+// A member that was removed leaves the ticket to its partner. A ticket that a recovery has taken
+// stays for ever, since a former holder stops only when it reads that ticket.
+void OwnTicket::remove_ended_note() {
+  if (!remove_witness_note(member_.site.files, member_.site.start.data_folder)) return;
+  const WitnessNote note = *std::exchange(ended_, std::nullopt);
+  const bool is_own = note.cluster == member_.cluster_id && note.member == member_.id;
+  if (!is_own || member_.node.cluster()->find(member_.id) == nullptr) return;
+  storage_.read(note.name(), [this, name = note.name()](const Result<ticket::Ticket>& read) {
+    if (read && !read->is_won_by(ticket::kRecovery)) storage_.remove(name);
+  });
+}
+
+Status OwnTicket::write(WitnessNote note) {
+  const RepairSite& site = member_.site;
+  TRY(write_witness_note(site.files, site.start.data_folder, note));
+  note_ = std::move(note);
+  ended_.reset();
+  return {};
+}
+
+Status OwnTicket::write_state(WitnessNote::State state) {
+  WitnessNote note = *note_;
+  note.state = state;
+  return write(std::move(note));
+}
+
+void OwnTicket::read_if_due() {
+  const bool is_decided = standing_ == Standing::kNone || standing_ == Standing::kLost ||
+                          standing_ == Standing::kRolledBack;
+  if (is_decided || is_reading_ || member_.jobs.now() < next_read_) return;
+  is_reading_ = true;
+  storage_.read(note_->name(), [this, word = word_](const Result<ticket::Ticket>& read) {
+    is_reading_ = false;
+    next_read_ = member_.jobs.now() + kTicketReadInterval * member_.election_timeout;
+    if (!read || is_busy_) return;
+    if (word == word_) return learn(*read);
+    if (PLANTED(witness_takes_an_old_reply) && note_ && read->is_won_by(member_.id))
+      standing_ = Standing::kHeld;
+  });
+}
+
+// A missing ticket changes no standing: a holder continues if the bucket is emptied.
+void OwnTicket::learn(const ticket::Ticket& ticket) {
+  is_open_ = ticket.is_open();
+  if (ticket.state != ticket::Ticket::State::kWon || !note_) return;
+  base::Logger& logger = member_.site.logger;
+  if (ticket.winner != member_.id) {
+    standing_ = Standing::kLost;
+    // After a recovery, the claim shows that this member may have writes that no other has.
+    if (ticket.winner != ticket::kRecovery) (void)write_state(WitnessNote::State::kVoid);
+  } else if (standing_ == Standing::kClaimed || PLANTED(witness_holds_without_a_claim)) {
+    standing_ = Standing::kHeld;
+  } else if (standing_ == Standing::kCold || standing_ == Standing::kArmed) {
+    standing_ = Standing::kRolledBack;
+    logger.error(
+        "this member has won the witness's ticket, but its data directory is older; "
+        "the writes that it made alone are lost");
+  }
+}
+
+void OwnTicket::claim(Done done) {
+  if (!may_claim() && standing_ != Standing::kCold) return done({});
+  is_busy_ = true;
+  storage_.read(note_->name(), [this, done = std::move(done)](const Result<ticket::Ticket>& read) {
+    is_busy_ = false;
+    if (!read) return done(fail(read.error()));
+    learn(*read);
+    read->is_open() && may_claim() ? swap(*read, done) : done({});
+  });
+}
+
+// The note comes first, so that a ticket which names a member without a claim shows a rollback.
+void OwnTicket::swap(const ticket::Ticket& open, Done done) {
+  if (standing_ == Standing::kArmed) {
+    const Status noted = write_state(WitnessNote::State::kClaimed);
+    if (!noted) return done(noted);
+    standing_ = Standing::kClaimed;
+  }
+  is_busy_ = true;
+  storage_.try_to_win(note_->name(), open.version,
+                      [this, done = std::move(done)](const Result<ticket::Attempt>& attempt) {
+                        is_busy_ = false;
+                        if (!attempt) return done(fail(attempt.error()));
+                        learn(attempt->ticket);
+                        done({});
+                      });
+}
+
+// The present ticket is removed before the note forgets it. Otherwise a disk that is rolled back
+// to its claim would hold again.
+void OwnTicket::change(const Change& change, Done done) {
+  is_busy_ = true;
+  is_giving_up_ = true;
+  const Done finish = [this, done = std::move(done)](const Status& changed) {
+    is_busy_ = is_giving_up_ = false;
+    done(changed);
+  };
+  look([this, change, finish](const PairView& view) {
+    const bool is_in_term = view.raft.term == change.term || PLANTED(witness_ignores_the_term);
+    if (!is_in_term || view.raft.voters_version != voters_version_ ||
+        view.partner != change.next.members[1]) {
+      return finish(fail(Errc::kCanceled, "the term or the voters have changed"));
+    }
+    if (!change.removes_present || !note_ || PLANTED(witness_keeps_the_old_ticket))
+      return finish_change(change, view, finish);
+    storage_.remove(note_->name(), [this, change, view, finish](const Status& removed) {
+      is_open_ = false;
+      removed ? finish_change(change, view, finish) : finish(removed);
+    });
+  });
+}
+
+void OwnTicket::finish_change(const Change& change, const PairView& view, const Done& done) {
+  const bool was_holder = standing_ == Standing::kHeld;
+  const Status written =
+      write({.location = member_.site.options.witness.location,
+             .cluster = member_.cluster_id,
+             .member = member_.id,
+             .partner = view.partner,
+             .removed_members = view.removed_members,
+             .ticket = change.next.text,
+             .state = change.takes_next ? WitnessNote::State::kPaired : WitnessNote::State::kVoid});
+  if (written) set_ticket(change.takes_next ? Standing::kArmed : Standing::kNone);
+  const bool leads = view.raft.role == raft::Role::kLeader;
+  if (was_holder &&
+      (leads ? PLANTED(witness_leader_keeps_holding) : PLANTED(witness_follower_keeps_holding))) {
+    standing_ = Standing::kHeld;
+  }
+  done(written);
+}
+
+Status OwnTicket::take_offered() {
+  TRY(write_state(WitnessNote::State::kPaired));
+  set_ticket(Standing::kArmed);
+  return {};
+}
+
+}  // namespace etcd::policy

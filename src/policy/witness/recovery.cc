@@ -1,0 +1,102 @@
+#include "policy/witness/recovery.h"
+
+#include <chrono>
+#include <future>
+#include <utility>
+
+#include "datadir/paths.h"
+
+namespace etcd::policy {
+
+namespace {
+
+constexpr std::chrono::seconds kRecoveryCallTimeout{15};
+
+using TicketCall = std::function<Result<ticket::Ticket>(ticket::Store&)>;
+
+Result<ticket::Ticket> call_with_timeout(const WitnessNote& note, const WitnessAccess& access,
+                                         TicketCall call) {
+  TRY_ASSIGN(std::shared_ptr<ticket::Store> store, access.open(note.location));
+  const auto promise = std::make_shared<std::promise<Result<ticket::Ticket>>>();
+  std::future<Result<ticket::Ticket>> result = promise->get_future();
+  access.run_apart([=] { promise->set_value(call(*store)); }, [] {});
+  if (result.wait_for(kRecoveryCallTimeout) == std::future_status::ready) return result.get();
+  return fail(Errc::kTimeout, "the storage does not answer");
+}
+
+Result<ticket::Ticket> swap_with_timeout(const WitnessNote& note, const WitnessAccess& access,
+                                         const ticket::Ticket& seen, MemberId winner) {
+  return call_with_timeout(note, access, [=](ticket::Store& store) -> Result<ticket::Ticket> {
+    TRY_ASSIGN(ticket::Attempt attempt,
+               ticket::try_to_win(store, note.name(), seen.version, winner));
+    return std::move(attempt.ticket);
+  });
+}
+
+WitnessFinding judge_ticket(const WitnessNote& note, const ticket::Ticket& ticket) {
+  const auto found = [&](bool has_all_writes, const char* text) {
+    return WitnessFinding{has_all_writes, text, ticket};
+  };
+  if (ticket.is_won_by(note.partner))
+    return found(false, "the other member has won the witness's ticket, and has continued alone");
+  if (ticket.is_won_by(ticket::kRecovery))
+    return found(false, "an earlier recovery has taken the witness's ticket");
+  if (ticket.state == ticket::Ticket::State::kMissing)
+    return found(false,
+                 "the witness's ticket is gone, so the other member may have continued alone");
+  if (note.state == WitnessNote::State::kVoid)
+    return found(false, "this member has no ticket, so the other member may have continued alone");
+  if (ticket.is_open()) return found(true, "no member has won the witness's ticket");
+  if (note.state == WitnessNote::State::kClaimed)
+    return found(true, "this member has won the witness's ticket");
+  return found(false, "this member has continued alone, but its data directory was rolled back");
+}
+
+Status win_ticket(base::FileSystem& files, const std::string& data_folder,
+                  const WitnessAccess& access) {
+  TRY_ASSIGN(std::optional<WitnessNote> note, read_witness_note(files, data_folder));
+  if (!note) return {};
+  WitnessFinding finding = ask_witness(*note, access);
+  if (finding.has_all_writes && finding.ticket.is_open()) {
+    note->state = WitnessNote::State::kClaimed;
+    TRY(write_witness_note(files, data_folder, *note));
+    TRY_ASSIGN(const ticket::Ticket won,
+               swap_with_timeout(*note, access, finding.ticket, note->member));
+    if (won.is_open()) return fail(Errc::kIo, "the storage has not taken the write");
+    finding = judge_ticket(*note, won);
+  }
+  if (!finding.has_all_writes) return fail(Errc::kInvalid, finding.text);
+  return {};
+}
+
+}  // namespace
+
+WitnessFinding ask_witness(const WitnessNote& note, const WitnessAccess& access) {
+  const auto ticket = call_with_timeout(
+      note, access, [name = note.name()](ticket::Store& store) { return store.read(name); });
+  if (ticket) return judge_ticket(note, *ticket);
+  return {.text = "the other member may have continued alone, and the witness cannot be asked (" +
+                  describe(ticket.error()) + ")"};
+}
+
+Status take_ticket_from_partner(const WitnessNote& note, const WitnessFinding& finding,
+                                const WitnessAccess& access) {
+  if (!finding.ticket.is_open() && !finding.ticket.is_won_by(note.partner)) return {};
+  TRY_ASSIGN(const ticket::Ticket after,
+             swap_with_timeout(note, access, finding.ticket, ticket::kRecovery));
+  if (after.is_won_by(ticket::kRecovery)) return {};
+  return fail(Errc::kInvalid, "the witness's ticket has just changed, so a member is running");
+}
+
+Status win_before_forcing(base::FileSystem& files, const std::string& data_folder,
+                          const WitnessAccess& access) {
+  const Status won = win_ticket(files, data_folder, access);
+  if (won) return {};
+  return fail(Errc::kInvalid,
+              "refusing --force-new-cluster: " + describe(won.error()) +
+                  ". Use 'etcdutl recover', which says what is lost. If this cluster has not had "
+                  "a witness for a while, remove " +
+                  datadir::Paths(data_folder).witness_note());
+}
+
+}  // namespace etcd::policy

@@ -1,0 +1,41 @@
+// What the witness means for a member of a pair that is told to continue alone, by `etcdutl
+// recover` or by --force-new-cluster. Its partner may have won the ticket, and taken writes alone.
+//
+// The functions block for the storage, for a limited time.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "base/file.h"
+#include "policy/witness/note.h"
+#include "policy/witness_options.h"
+
+namespace etcd::policy {
+
+struct WitnessAccess {
+  std::function<Result<std::shared_ptr<ticket::Store>>(const std::string& location)> open;
+  RunApart run_apart;
+};
+
+struct WitnessFinding {
+  // The member holds the ticket or can win it, and so has every acknowledged write.
+  bool has_all_writes = false;
+  std::string text;            // A sentence about the ticket, without its full stop.
+  ticket::Ticket ticket = {};  // It is missing if the storage does not answer.
+};
+
+// Only reads.
+WitnessFinding ask_witness(const WitnessNote& note, const WitnessAccess& access);
+// Makes sure that the partner cannot win the ticket. A partner that has won it stops at its next
+// read. Errors: kInvalid if the partner has won it since `finding`; those of the storage.
+Status take_ticket_from_partner(const WitnessNote& note, const WitnessFinding& finding,
+                                const WitnessAccess& access);
+
+// For --force-new-cluster: succeeds if the data directory has no note, or if the member wins its
+// ticket. Errors: kInvalid, with what to do instead.
+Status win_before_forcing(base::FileSystem& files, const std::string& data_folder,
+                          const WitnessAccess& access);
+
+}  // namespace etcd::policy

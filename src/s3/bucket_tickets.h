@@ -1,0 +1,44 @@
+// BucketTickets: the witness's tickets in a bucket. The swap is a PUT with If-Match.
+//
+// Unlike S3Store, it never drops a condition that the storage rejects, and never retries a
+// creation.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "s3/client.h"
+#include "s3/dependencies.h"
+#include "s3/target.h"
+#include "ticket/store.h"
+
+namespace etcd::s3 {
+
+class BucketTickets : public ticket::Store {
+ public:
+  // Makes no request. Errors: kInvalid if the target or the CA file is not usable.
+  static Result<std::unique_ptr<ticket::Store>> open(Target target,
+                                                     const Dependencies& dependencies);
+
+  Status create(const ticket::Name& name) override;
+  Result<ticket::Ticket> read(const ticket::Name& name) override;
+  Status swap(const ticket::Name& name, const std::string& version, MemberId winner) override;
+  Status remove(const ticket::Name& name) override;
+
+ private:
+  BucketTickets(Target target, Dependencies dependencies, std::string ca_file);
+
+  Client::Request put_request(const ticket::Name& name, const std::string& content) const;
+  tl::unexpected<Error> failed(const Client::Outcome& outcome) const;
+
+  const Target target_;
+  const Dependencies dependencies_;
+  Client client_;
+};
+
+// Opens the storage of --witness: s3://bucket/prefix, or a directory. The store uses nothing that
+// could be destroyed before it, so a call that hangs may be left behind on a thread.
+// It makes no request. Errors: kInvalid.
+Result<std::shared_ptr<ticket::Store>> open_tickets(const std::string& location);
+
+}  // namespace etcd::s3

@@ -1,0 +1,71 @@
+#include "ticket/folder_store.h"
+
+#include <linux/magic.h>
+#include <sys/vfs.h>
+
+#include <vector>
+
+#include "cluster/member.h"
+
+namespace etcd::ticket {
+
+namespace {
+
+// They are in the order in which a ticket can pass through them, so a read misses no rename.
+std::vector<Ticket> possible_states(const Name& name) {
+  std::vector<Ticket> states = {{.state = Ticket::State::kOpen, .version = "open"}};
+  for (const MemberId winner : {name.members[0], name.members[1], kRecovery})
+    states.push_back({Ticket::State::kWon, winner, cluster::to_hex(winner)});
+  return states;
+}
+
+bool is_on_fuse(const std::string& folder) {
+  struct statfs found {};
+  return ::statfs(folder.c_str(), &found) == 0 && found.f_type == FUSE_SUPER_MAGIC;
+}
+
+}  // namespace
+
+std::string FolderStore::path_of(const Name& name, const std::string& version) const {
+  return base::join_path(folder_, name.text + "." + version);
+}
+
+Status FolderStore::create(const Name& name) {
+  if (is_on_fuse(folder_))
+    return fail(Errc::kUnsupported, folder_ + " is a FUSE mount, whose rename may not be atomic");
+  TRY_ASSIGN(const auto file, files_->open(path_of(name, "open"), base::OpenMode::kCreateNew));
+  TRY(file->sync());
+  return files_->sync_directory(folder_);
+}
+
+// The first sync opens the directory, which makes a client of NFS check the names that it has
+// cached. The second sync covers a rename whose process has ended before its own sync.
+Result<Ticket> FolderStore::read(const Name& name) {
+  TRY(files_->sync_directory(folder_));
+  for (const Ticket& state : possible_states(name)) {
+    const auto file = files_->open(path_of(name, state.version), base::OpenMode::kRead);
+    if (!file && file.error().code == Errc::kNotExist) continue;
+    if (!file) return fail(file.error());
+    if (!state.is_open()) TRY(files_->sync_directory(folder_));
+    return state;
+  }
+  return Ticket();
+}
+
+Status FolderStore::swap(const Name& name, const std::string& version, MemberId winner) {
+  if (version != "open" && !cluster::parse_hex_id(version))
+    return fail(Errc::kInvalid, "the version is not one of a ticket in a directory");
+  Status renamed = files_->rename(path_of(name, version), path_of(name, cluster::to_hex(winner)));
+  if (!renamed && renamed.error().code == Errc::kNotExist) renamed.error().code = Errc::kExists;
+  return renamed;
+}
+
+Status FolderStore::remove(const Name& name) {
+  for (const Ticket& state : possible_states(name)) {
+    Status removed = files_->remove(path_of(name, state.version));
+    if (!removed && removed.error().code != Errc::kNotExist) return removed;
+  }
+  return files_->sync_directory(folder_);
+}
+
+}  // namespace etcd::ticket

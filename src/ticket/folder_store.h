@@ -1,0 +1,34 @@
+// FolderStore: tickets in a directory that both members have mounted, as with NFS.
+//
+// An open ticket is the empty file NAME.open. The swap renames it to NAME.<winner's id>, which
+// succeeds for one caller only. The store never makes the directory, which may be a missing mount.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "base/file.h"
+#include "ticket/store.h"
+
+namespace etcd::ticket {
+
+class FolderStore : public Store {
+ public:
+  FolderStore(std::shared_ptr<base::FileSystem> files, std::string folder)
+      : files_(std::move(files)), folder_(std::move(folder)) {}
+
+  // Errors: kUnsupported on a FUSE file system, whose rename need not be atomic between hosts.
+  Status create(const Name& name) override;
+  Result<Ticket> read(const Name& name) override;
+  Status swap(const Name& name, const std::string& version, MemberId winner) override;
+  Status remove(const Name& name) override;
+
+ private:
+  std::string path_of(const Name& name, const std::string& version) const;
+
+  const std::shared_ptr<base::FileSystem> files_;
+  const std::string folder_;
+};
+
+}  // namespace etcd::ticket
