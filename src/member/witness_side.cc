@@ -44,7 +44,7 @@ Result<policy::WitnessOptions> witness_options(const Config& config) {
 
 Status check_forced_start(const Config& config, base::FileSystem& files) {
   if (!config.maintenance.force_new_cluster) return {};
-  return policy::win_before_forcing(files, config.member.data_dir,
+  return policy::win_before_forcing(files, config.member.data_dir, config.cluster.witness,
                                     {s3::open_tickets, run_on_own_thread});
 }
 

@@ -243,7 +243,9 @@ class Recover {
   void print_proof() const {
     if (witness_) {
       return cli::print_line(
-          "Nothing acknowledged is lost: " + cli::printable(witness_->finding().text) + ".");
+          "Nothing acknowledged is lost unless another member was recovered or restored, or this "
+          "disk is an older copy: " +
+          cli::printable(witness_->finding().text) + ".");
     }
     std::vector<std::string> missing;
     for (const policy::Survivor& one : survivors_.members) {
@@ -275,6 +277,8 @@ class Recover {
          : verdict.is_due_to_change
              ? "the survivors do not meet every quorum of an earlier or later membership."
              : "the missing members are a quorum by themselves."));
+    if (witness_ && witness_->finding().ticket.state == ticket::Ticket::State::kMissing)
+      cli::print_line("Without the ticket, the recovery cannot stop the other member if it runs.");
     if (survivors_.last_contact.count() > 0) {
       cli::print_line("This member's last contact with a leader was at " +
                       archive::time_text(survivors_.last_contact.count()) + ".");

@@ -10,6 +10,15 @@ namespace {
 
 constexpr int kTicketReadInterval = 10;  // In election timeouts.
 
+// A partner that was removed may still run as the holder. It stops only when it reads that a
+// recovery has taken the ticket, so such a ticket stays for ever.
+Status retire_ticket(ticket::Store& store, const WitnessNote& note, bool has_partner_left) {
+  TRY_ASSIGN(const ticket::Ticket found, store.read(note.name()));
+  if (found.is_won_by(ticket::kRecovery)) return {};
+  if (!found.is_won_by(note.partner) || !has_partner_left) return store.remove(note.name());
+  return store.swap(note.name(), found.version, ticket::kRecovery);
+}
+
 }  // namespace
 
 OwnTicket::OwnTicket(const RunningMember& member, WitnessStorage& storage)
@@ -96,18 +105,27 @@ void OwnTicket::end_ticket(const PairView& view) {
   }
   ended_ = std::exchange(note_, std::nullopt);
   ended_at_ = view.raft.committed;
+  next_read_ = {};
 }
 
-// A member that was removed leaves the ticket to its partner. A ticket that a recovery has taken
-// stays for ever, since a former holder stops only when it reads that ticket.
+// A member that was removed leaves the ticket to its partner. The note stays until the storage has
+// answered, so a recovery that could not reach the storage still takes the ticket later.
 void OwnTicket::remove_ended_note() {
-  if (!remove_witness_note(member_.site.files, member_.site.start.data_folder)) return;
-  const WitnessNote note = *std::exchange(ended_, std::nullopt);
+  if (is_reading_ || member_.jobs.now() < next_read_) return;
+  const WitnessNote note = *ended_;
+  const auto cluster = member_.node.cluster();
+  const auto forget = [this, note](const Status& retired) {
+    is_reading_ = false;
+    next_read_ = member_.jobs.now() + kTicketReadInterval * member_.election_timeout;
+    if (!retired || ended_ != note) return;
+    if (remove_witness_note(member_.site.files, member_.site.start.data_folder)) ended_.reset();
+  };
   const bool is_own = note.cluster == member_.cluster_id && note.member == member_.id;
-  if (!is_own || member_.node.cluster()->find(member_.id) == nullptr) return;
-  storage_.read(note.name(), [this, name = note.name()](const Result<ticket::Ticket>& read) {
-    if (read && !read->is_won_by(ticket::kRecovery)) storage_.remove(name);
-  });
+  if (!is_own || cluster->find(member_.id) == nullptr) return forget({});
+  is_reading_ = true;
+  const bool has_partner_left = cluster->find(note.partner) == nullptr;
+  storage_.call<void>(
+      [=](ticket::Store& store) { return retire_ticket(store, note, has_partner_left); }, forget);
 }
 
 Status OwnTicket::write(WitnessNote note) {

@@ -25,10 +25,10 @@ Result<ticket::Ticket> call_with_timeout(const WitnessNote& note, const WitnessA
 }
 
 Result<ticket::Ticket> swap_with_timeout(const WitnessNote& note, const WitnessAccess& access,
-                                         const ticket::Ticket& seen, MemberId winner) {
+                                         const ticket::Ticket& seen) {
   return call_with_timeout(note, access, [=](ticket::Store& store) -> Result<ticket::Ticket> {
     TRY_ASSIGN(ticket::Attempt attempt,
-               ticket::try_to_win(store, note.name(), seen.version, winner));
+               ticket::try_to_win(store, note.name(), seen.version, ticket::kRecovery));
     return std::move(attempt.ticket);
   });
 }
@@ -52,21 +52,16 @@ WitnessFinding judge_ticket(const WitnessNote& note, const ticket::Ticket& ticke
   return found(false, "this member has continued alone, but its data directory was rolled back");
 }
 
+// The member does not claim: if its start fails later, it must not be a holder at the next start.
 Status win_ticket(base::FileSystem& files, const std::string& data_folder,
-                  const WitnessAccess& access) {
-  TRY_ASSIGN(std::optional<WitnessNote> note, read_witness_note(files, data_folder));
+                  const std::string& location, const WitnessAccess& access) {
+  TRY_ASSIGN(const std::optional<WitnessNote> note, read_witness_note(files, data_folder));
   if (!note) return {};
-  WitnessFinding finding = ask_witness(*note, access);
-  if (finding.has_all_writes && finding.ticket.is_open()) {
-    note->state = WitnessNote::State::kClaimed;
-    TRY(write_witness_note(files, data_folder, *note));
-    TRY_ASSIGN(const ticket::Ticket won,
-               swap_with_timeout(*note, access, finding.ticket, note->member));
-    if (won.is_open()) return fail(Errc::kIo, "the storage has not taken the write");
-    finding = judge_ticket(*note, won);
-  }
+  if (note->location != location)
+    return fail(Errc::kInvalid, "this member has paired under another value of --witness");
+  const WitnessFinding finding = ask_witness(*note, access);
   if (!finding.has_all_writes) return fail(Errc::kInvalid, finding.text);
-  return {};
+  return take_ticket_from_partner(*note, finding, access);
 }
 
 }  // namespace
@@ -82,20 +77,19 @@ WitnessFinding ask_witness(const WitnessNote& note, const WitnessAccess& access)
 Status take_ticket_from_partner(const WitnessNote& note, const WitnessFinding& finding,
                                 const WitnessAccess& access) {
   if (!finding.ticket.is_open() && !finding.ticket.is_won_by(note.partner)) return {};
-  TRY_ASSIGN(const ticket::Ticket after,
-             swap_with_timeout(note, access, finding.ticket, ticket::kRecovery));
+  TRY_ASSIGN(const ticket::Ticket after, swap_with_timeout(note, access, finding.ticket));
   if (after.is_won_by(ticket::kRecovery)) return {};
   return fail(Errc::kInvalid, "the witness's ticket has just changed, so a member is running");
 }
 
 Status win_before_forcing(base::FileSystem& files, const std::string& data_folder,
-                          const WitnessAccess& access) {
-  const Status won = win_ticket(files, data_folder, access);
+                          const std::string& location, const WitnessAccess& access) {
+  const Status won = win_ticket(files, data_folder, location, access);
   if (won) return {};
   return fail(Errc::kInvalid,
               "refusing --force-new-cluster: " + describe(won.error()) +
-                  ". Use 'etcdutl recover', which says what is lost. If this cluster has not had "
-                  "a witness for a while, remove " +
+                  ". Use 'etcdutl recover', which says what is lost. If this data directory is a "
+                  "copy, or the cluster has no witness any more, remove " +
                   datadir::Paths(data_folder).witness_note());
 }
 

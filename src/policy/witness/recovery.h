@@ -33,9 +33,10 @@ WitnessFinding ask_witness(const WitnessNote& note, const WitnessAccess& access)
 Status take_ticket_from_partner(const WitnessNote& note, const WitnessFinding& finding,
                                 const WitnessAccess& access);
 
-// For --force-new-cluster: succeeds if the data directory has no note, or if the member wins its
-// ticket. Errors: kInvalid, with what to do instead.
+// For --force-new-cluster: succeeds if the data directory has no note, or if the partner has not
+// won the ticket and never will. `location` is the value of --witness.
+// Errors: kInvalid, with what to do instead.
 Status win_before_forcing(base::FileSystem& files, const std::string& data_folder,
-                          const WitnessAccess& access);
+                          const std::string& location, const WitnessAccess& access);
 
 }  // namespace etcd::policy
