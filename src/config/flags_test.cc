@@ -29,9 +29,21 @@ TEST(Flags, AddThoseOfTheArchiveAndTheExtensionsToEtcds) {
                ? 1
                : 0;
   }
-  EXPECT_EQ(own, 30u);
+  EXPECT_EQ(own, 32u);
   EXPECT_EQ(names.size() - own, 128u);
   EXPECT_EQ(dropped, 15u);
+}
+
+TEST(Flags, LeaveTheReplicaAndTheWitnessOffUntilSet) {
+  Config config;
+  EXPECT_FALSE(config.cluster.is_replica);
+  EXPECT_EQ(config.cluster.witness, "");
+  for (const Flag& flag : flag_table(config)) {
+    if (flag.name != "replica" && flag.name != "witness") continue;
+    EXPECT_TRUE(set_value(flag.value, flag.name == "replica" ? "true" : "/mnt/witness"));
+  }
+  EXPECT_TRUE(config.cluster.is_replica);
+  EXPECT_EQ(config.cluster.witness, "/mnt/witness");
 }
 
 TEST(Flags, EachTakesItsOwnDefaultBack) {

@@ -69,6 +69,25 @@ TEST(Validate, RejectsAMemoryBudgetThatLooksLikeMebibytes) {
   EXPECT_TRUE(validate(config, base::null_logger()));
 }
 
+TEST(Validate, AcceptsAWitnessOnlyInABucketOrAtAnAbsolutePathAndWithPreVote) {
+  Config config;
+  const auto error_of = [&](const char* witness) {
+    config.cluster.witness = witness;
+    const Status status = validate(config, base::null_logger());
+    return status ? "" : status.error().detail;
+  };
+  EXPECT_EQ(error_of("s3://bucket/etcd"), "");
+  EXPECT_EQ(error_of("/mnt/witness"), "");
+  for (const char* witness : {"witness", "./witness", "gs://bucket/etcd"}) {
+    EXPECT_EQ(error_of(witness),
+              "--witness must be s3://BUCKET/PREFIX, or the absolute path of a directory");
+  }
+  EXPECT_EQ(error_of("/caf\xe9"), "--witness must be UTF-8");
+  config.cluster.pre_vote = false;
+  EXPECT_EQ(error_of("/mnt/witness"), "--witness needs --pre-vote");
+  EXPECT_EQ(error_of(""), "");
+}
+
 TEST(Validate, RejectsABackgroundIoLimitBelowAMebibyte) {
   Config config;
   config.extensions.background_io_limit = 50;

@@ -430,6 +430,16 @@ TEST_F(PeersTest, AMemberWhoseProcessHasEndedIsReportedThoughMessagesAreRefusedB
   });
 }
 
+TEST_F(PeersTest, AMemberThatStopsIsReportedThoughItsPortClosesLast) {
+  introduce({&a_, &b_});
+  turn_until([&] { return a_.peers.active_since_ns(b_.id) != 0; });
+  b_.peers.stop();
+  const std::int64_t closes_ns = loop_.now_ns() + 300'000'000;
+  turn_until([&] { return loop_.now_ns() > closes_ns; });
+  b_.server.reset();
+  turn_until([&] { return !a_.gone.empty(); });
+}
+
 TEST_F(PeersTest, AStreamMayBeSilentForAsLongAsThisMemberAllows) {
   Rig hasty(loop_, MemberId(0xc), 50'000'000);
   introduce({&a_, &hasty});

@@ -354,6 +354,57 @@ TEST_F(DoctorTest, NamesTheMinorityWhoseHashDiffers) {
   EXPECT_TRUE(says("c holds other data than a and b") && says("#choose-a-history")) << text();
 }
 
+TEST_F(DoctorTest, AcceptsTwoVotersOnlyWithAWitness) {
+  forget_links();
+  facts_.members.pop_back();
+  a_.metrics->witness = b_.metrics->witness = WitnessReport{.state = "idle"};
+  EXPECT_EQ(found(), Checks{"voters"});
+  a_.metrics->witness->state = b_.metrics->witness->state = "paired";
+  EXPECT_EQ(found(), Checks{});
+  EXPECT_TRUE(says("OK       a and b are paired: either can continue alone.")) << text();
+}
+
+TEST_F(DoctorTest, SaysWhyAMemberIsAloneOrUnprotected) {
+  forget_links();
+  facts_.members.pop_back();
+  a_.metrics->witness = WitnessReport{"alone", "the other member is absent or behind", 86'400};
+  EXPECT_EQ(found(), Checks{"witness"});
+  EXPECT_TRUE(says("PROBLEM  a has been alone since 1970-01-02T00:00:00")) << text();
+  EXPECT_TRUE(says("one copy: the other member is absent or behind.")) << text();
+  a_.metrics->witness = WitnessReport{.state = "paired"};
+  b_.metrics->witness = WitnessReport{"unprotected", "the storage fails"};
+  EXPECT_EQ(found(), Checks{"witness"});
+  EXPECT_TRUE(says("PROBLEM  b is unprotected") && says(": the storage fails.")) << text();
+  EXPECT_FALSE(says("are paired")) << text();
+}
+
+TEST_F(DoctorTest, ShowsTheLagOfAReplicaAndDoesNotAdviseItsPromotion) {
+  c_.is_learner = true;
+  EXPECT_EQ(found(), Checks{"learners"});
+  c_.metrics->replica = ReplicaLag{7, 9s};
+  EXPECT_EQ(found(), Checks{});
+  EXPECT_TRUE(says("OK       The replica c had all writes 9.0 s ago, and knows of 7")) << text();
+  c_.metrics->replica->time = 10s;
+  EXPECT_EQ(found(), Checks{"replicas"});
+  EXPECT_TRUE(says("would lose the later writes") && !says("OK       The replica")) << text();
+  EXPECT_FALSE(diagnose(facts_).has_problem());
+  c_.metrics->outage = "no leader";
+  EXPECT_TRUE(says("c cannot serve")) << text();
+}
+
+TEST_F(DoctorTest, WarnsOfSettingsThatDoNotSuitAReplica) {
+  a_.metrics->remove_absent_after = 60s;
+  EXPECT_EQ(found(), Checks{});
+  c_.is_learner = true;
+  c_.metrics->replica = ReplicaLag{};
+  EXPECT_EQ(found(), Checks{"replicas"});
+  EXPECT_TRUE(says("a has --remove-absent-after") && says("down for 60 s")) << text();
+  a_.metrics->remove_absent_after.reset();
+  c_.is_learner = false;
+  EXPECT_EQ(found(), Checks{"replicas"});
+  EXPECT_TRUE(says("c votes, but has --replica")) << text();
+}
+
 TEST_F(DoctorTest, PutsProblemsBeforeWarnings) {
   c_.clock = {3s, 4s};
   c_.state->version = "3.6.1";
@@ -394,6 +445,29 @@ TEST(DoctorReadings, TakesTheDifferenceOfTwoPages) {
   EXPECT_EQ(metrics.condition, "damaged");
   EXPECT_EQ(metrics.max_descriptors, 0);
   EXPECT_EQ(metrics_of({page(100, 100, 1), page(1, 4, 1)}).syncs.slow, 3) << "after a restart";
+}
+
+TEST(DoctorReadings, ReadsTheWitnessAndTheLagOfAReplica) {
+  const MetricsPage plain = MetricsPage::parse("");
+  const MetricsPage page = MetricsPage::parse(R"(etcdpp_witness_state{state="paired"} 0
+etcdpp_witness_state{state="alone"} 1
+etcdpp_witness_problem{reason="the members have not paired yet"} 0
+etcdpp_witness_problem{reason="the storage fails"} 1
+etcdpp_witness_since_time_seconds 86400
+etcdpp_replica_lag_seconds 1.5
+etcdpp_replica_lag_entries 7
+etcdpp_remove_absent_after_seconds 60
+)");
+  const MemberMetrics metrics = metrics_of({plain, page});
+  ASSERT_TRUE(metrics.witness && metrics.replica);
+  EXPECT_EQ(metrics.witness->state, "alone");
+  EXPECT_EQ(metrics.witness->reason, "the storage fails");
+  EXPECT_EQ(metrics.witness->since_s, 86'400);
+  EXPECT_EQ(metrics.replica->entries, 7);
+  EXPECT_EQ(metrics.replica->time, 1500ms);
+  EXPECT_EQ(metrics.remove_absent_after, 60s);
+  const MemberMetrics none = metrics_of({plain, plain});
+  EXPECT_FALSE(none.witness || none.replica || none.remove_absent_after);
 }
 
 TEST(DoctorReadings, ReadsFlagsWithAndWithoutAnEqualsSign) {

@@ -74,6 +74,26 @@ TEST_F(JoinPlan, RemovesOnlyASilentMemberAndOnlyBesideAQuorumOfOthers) {
   EXPECT_TRUE(plans<step::Wait>(probes));
 }
 
+TEST_F(JoinPlan, RemovesItsOldIdBesideAMemberThatIsAlone) {
+  members_.pop_back();
+  PeerProbe partner = listing("b");
+  partner.state = MemberState{.has_witness = true};
+  EXPECT_TRUE(plans<step::Wait>({partner}));
+  partner.state->is_alone = true;
+  EXPECT_TRUE(plans<step::Remove>({partner}));
+}
+
+TEST_F(JoinPlan, ObeysTheLowestLimitOfLearners) {
+  members_.erase(members_.begin());
+  members_[1].is_learner = true;
+  facts_.max_learners = 2;
+  std::vector<PeerProbe> probes = both();
+  probes[1].state = MemberState{};
+  EXPECT_TRUE(plans<step::AddLearner>(probes));
+  probes[1].state->max_learners = 1;
+  EXPECT_TRUE(plans<step::Wait>(probes));
+}
+
 TEST_F(JoinPlan, RefusesAClusterOtherThanTheOneThatItsFlagsDescribe) {
   members_.erase(members_.begin());
   facts_.token = "staging";

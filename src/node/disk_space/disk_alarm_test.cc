@@ -13,7 +13,7 @@ namespace etcd::node {
 namespace {
 
 // Returns what member 1, the leader, does. `voters` has a letter for each voter: it has (s)pace, is
-// (f)ull, is (d)own, is (c)ut off from member 1 alone, or is (g)o's.
+// (f)ull, is (d)own, is (c)ut off from member 1 alone, or is (g)o's. S and F have a witness.
 std::string reaction_to(std::string_view voters, const std::vector<cluster::Alarm>& alarms = {},
                         bool is_manual = false) {
   auto cluster = std::make_shared<cluster::View>();
@@ -34,6 +34,9 @@ std::string reaction_to(std::string_view voters, const std::vector<cluster::Alar
       if (kind == 's' || kind == 'f')
         reports.back().state = {
             .member = member.id, .can_lead = true, .has_full_disk = kind == 'f'};
+      if (kind == 'S' || kind == 'F')
+        reports.back().state = {
+            .member = member.id, .has_full_disk = kind == 'F', .has_witness = true};
       if (const std::size_t cut = voters.find('c'); cut != voters.npos && reports.back().state)
         reports.back().state->connected = {MemberId(cut + 1)};
     }
@@ -70,6 +73,13 @@ TEST(DiskAlarm, HandsOverIfAMinorityIsFull) {
   EXPECT_EQ(reaction_to("fcs"), "hands over");
   EXPECT_EQ(reaction_to("fdg"), "hands over");
   EXPECT_EQ(reaction_to("fdd"), "hands over") << "Leadership finds no successor.";
+}
+
+TEST(DiskAlarm, NeedsOneMemberOfAPairWithAWitness) {
+  EXPECT_EQ(reaction_to("fS"), "hands over, is not needed");
+  EXPECT_EQ(reaction_to("fF"), "raises");
+  EXPECT_EQ(reaction_to("fFS"), "raises");
+  EXPECT_EQ(reaction_to("sF", {cluster::kFullDisksAlarm}), "ends");
 }
 
 TEST(DiskAlarm, EndsTheAlarmOnceAQuorumHasSpace) {

@@ -47,6 +47,15 @@ TEST(Removal, NeedsNoMajorityIfItHasAppliedItsRemoval) {
   EXPECT_TRUE(find_remover(facts, {current_list(voters_up_to(1))}));
 }
 
+TEST(Removal, DoesNotBelieveItsPartnerAfterClaimingTheTicket) {
+  RemovalFacts facts = last_of(2);
+  EXPECT_TRUE(find_remover(facts, {current_list(voters_up_to(1))}));
+  facts.has_claimed_ticket = true;
+  EXPECT_FALSE(find_remover(facts, {current_list(voters_up_to(1))}));
+  facts.has_applied_removal = true;
+  EXPECT_TRUE(find_remover(facts, {current_list(voters_up_to(1))}));
+}
+
 TEST(Removal, RejectsStaleForeignAndDisputedLists) {
   node::PeerProbe list = current_list(voters_up_to(2));
   EXPECT_FALSE(find_remover(last_of(3), {list, current_list(voters_up_to(3))}));

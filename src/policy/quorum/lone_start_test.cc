@@ -312,6 +312,17 @@ TEST(RecoveryFiles, KeepTheirFormat) {
   }
 }
 
+TEST(RecoveryFiles, RecordThatASurvivorHasAWitness) {
+  constexpr std::string_view kSurvivors =
+      R"({"version":1,"cluster":"c1","member":"a","round":7,"lastContactMs":0,"applied":40,)"
+      R"("revision":31,"members":[{"id":"b","name":"etcd-2","peerURLs":["https://etcd-2:2380"],)"
+      R"("isLearner":false,"answer":"log","condition":"sound","lastTerm":2,"lastIndex":41,)"
+      R"("term":3,"leader":"0","hasWitness":true}]})";
+  const Survivors survivors = parse_survivors(kSurvivors).value();
+  EXPECT_TRUE(survivors.members.at(0).has_witness);
+  EXPECT_EQ(survivors_json(survivors), kSurvivors);
+}
+
 TEST(RecoveryFiles, KeepTheFormatOfTheirOptionalFields) {
   constexpr std::string_view kSurvivors =
       R"({"version":1,"cluster":"c1","member":"a","round":7,"lastContactMs":0,"applied":40,)"

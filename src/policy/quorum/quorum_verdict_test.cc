@@ -118,6 +118,30 @@ TEST(QuorumVerdict, CountsAFencedMemberNeitherAsAliveNorAsAWitness) {
   }
 }
 
+TEST(QuorumVerdict, WarnsThatTheMissingVoterOfAPairMayHaveWonTheTicket) {
+  auto members = voters(3, 2);
+  members[0].member.is_learner = true;
+  node::MemberState state{.member = MemberId(2),
+                          .has_sound_log = true,
+                          .last_index = LogIndex(10),
+                          .last_term = Term(2)};
+  members[1] = survivor_of({members[1].member, true, state});
+  EXPECT_EQ(kind_of(members), Kind::kNothingLost);
+  state.has_witness = true;
+  members[1] = survivor_of({members[1].member, true, state});
+  EXPECT_EQ(kind_of(members), Kind::kMayLoseWrites);
+  EXPECT_TRUE(judge_survivor(kSelf, members, {}).is_due_to_witness);
+}
+
+TEST(QuorumVerdict, IgnoresTheWitnessFlagOfALearnerAndOfOneOfFourVoters) {
+  auto members = voters(4, 2);
+  members[1].has_witness = true;
+  EXPECT_EQ(kind_of(members), Kind::kNothingLost);
+  members.pop_back();
+  members[1].member.is_learner = true;
+  EXPECT_EQ(kind_of(members), Kind::kNothingLost);
+}
+
 TEST(QuorumVerdict, RefusesBesideASurvivorThatRestarts) {
   auto members = voters(5, 1);
   members[1].condition = node::Condition::kLeaving;
