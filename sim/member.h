@@ -25,6 +25,7 @@
 #include "sim/profile.h"
 #include "sim/scheduler.h"
 #include "sim/sim_clock.h"
+#include "sim/tickets.h"
 #include "sim/trace.h"
 
 namespace etcd::sim {
@@ -52,6 +53,7 @@ struct Surroundings {
   std::function<std::vector<cluster::Member>()> ask_members;   // what a member that is up says who is in the cluster; empty if none is
   std::function<void(Member&)> left = {};          // It has left for a repair by choice.
   std::function<bool(MemberId)> was_removed = {};  // Some member has applied that removal.
+  Tickets* tickets = nullptr;                      // It is null without a witness.
 };
 
 // How a member came to be.
@@ -157,6 +159,7 @@ class Member : public node::Transport {
   void replace_disk(const DiskImage& image);
   // Does what `etcdutl rejoin` does, and restarts the member unless it is fenced.
   void give_consent();
+  void repeat_last_offer();  // It is the last ticket that the partner has offered.
   // A pod that is scaled down stops, and keeps its volume.
   void set_scaled_down(bool is_scaled_down);
   void heal();
@@ -212,6 +215,7 @@ class Member : public node::Transport {
   // These are in member_start.cc.
   member::Intent intent();
   policy::RepairOptions repair_options();
+  policy::WitnessOptions witness_options();
   void restart_itself();
   Status begin_standby();
   Status open_node(node::NodeOptions options, policy::RepairOptions repair);
@@ -220,6 +224,11 @@ class Member : public node::Transport {
   void step_start();
   void step_start_at(std::int64_t at_ns);
   void end_start(const Status& outcome);
+
+  // This is in member_pages.cc.
+  std::string last_offer_;
+  void serve_witness(const std::string& body,
+                     std::function<void(const Result<node::PeerResponse>&)> respond);
 
   base::Logger logger();
   std::optional<base::Fault> fault(const base::FileOperation& operation);

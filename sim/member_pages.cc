@@ -5,6 +5,7 @@
 #include "base/json_reader.h"
 #include "cluster/version.h"
 #include "node/hash_kv_page.h"
+#include "policy/witness/witness.h"
 #include "raft/message_codec.h"
 #include "sim/member.h"
 
@@ -65,6 +66,23 @@ node::PeerResponse state_page(const node::MemberState& state) {
 
 }  // namespace
 
+// An offer may arrive twice, or only after later offers and restarts.
+void Member::serve_witness(const std::string& body, Respond respond) {
+  const bool is_offer = !policy::parse_witness_request(body)->offer.empty();
+  if (is_offer) last_offer_ = body;
+  if (is_offer && around_.tickets->has_straggler()) {
+    around_.scheduler.after(static_cast<std::int64_t>(rng_.below(6 * kSecond)), [this, body] {
+      run([&](node::LocalNode&) { managed_->witness()->serve(body, [](const auto&) {}); });
+    });
+    if (rng_.one_in(8)) return;
+  }
+  managed_->witness()->serve(body, std::move(respond));
+}
+
+void Member::repeat_last_offer() {
+  run([&](node::LocalNode&) { managed_->witness()->serve(last_offer_, [](const auto&) {}); });
+}
+
 void Member::serve(const node::PeerRequest& request, Respond respond) {
   if (is_repairing()) {
     return respond(request.target == node::kStatePath ? state_page(starting_->starter.state())
@@ -76,6 +94,8 @@ void Member::serve(const node::PeerRequest& request, Respond respond) {
   run([&](node::LocalNode& node) {
     if (has_repair_pages() && request.target == node::kDbRequestPath)
       return respond(node::PeerResponse{.status = node.send_db(request.sender) ? 202 : 503});
+    if (request.target == policy::kWitnessPath)
+      return serve_witness(request.body, std::move(respond));
     const bool is_state =
         request.target == node::kStatePath || request.target == node::kProgressPath;
     if (!has_repair_pages() || !is_state) return serve_as_etcd(node, request, std::move(respond));

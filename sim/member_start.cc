@@ -67,10 +67,30 @@ bool Member::has_repair_pages() const {
   return !runs_without_index_files() && number() <= around_.profile.members_with_pages;
 }
 
+// A call reaches the storage also if this process has ended by then.
+policy::WitnessOptions Member::witness_options() {
+  Tickets* const tickets = around_.tickets;
+  if (tickets == nullptr) return {};
+  const auto run_apart = [this, tickets](std::function<void()> work,
+                                         std::function<void()> deliver) {
+    around_.scheduler.after(tickets->delay_ns(), [=, this] {
+      work();
+      around_.scheduler.after(tickets->delay_ns(),
+                              [=, this] { run([&](node::LocalNode&) { deliver(); }); });
+    });
+  };
+  return {.location = "simulated",
+          .store = std::shared_ptr<ticket::Store>(tickets, [](const ticket::Store*) {}),
+          .run_apart = run_apart,
+          .random = [this] { return rng_.next(); }};
+}
+
 policy::RepairOptions Member::repair_options() {
   const Profile& profile = around_.profile;
   policy::RepairOptions options{.peer_urls = {peer_url()},
                                 .process = static_cast<std::uint64_t>(number()) << 32 | life_};
+  options.is_replica = profile.replicas && origin_.join;
+  options.witness = witness_options();
   options.restart_for_recovery = [this] {
     around_.scheduler.after(kMillisecond, [this, life = life_] {
       if (life != life_) return;
@@ -292,6 +312,8 @@ DiskImage Member::copy_disk() {
     for (const std::string& name : disk_.list(folder).value_or(std::vector<std::string>()))
       image[base::join_path(folder, name)] = disk_.contents(base::join_path(folder, name));
   }
+  if (const std::string note = datadir::Paths("/data").witness_note(); disk_.exists(note))
+    image[note] = disk_.contents(note);
   return image;
 }
 

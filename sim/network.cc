@@ -94,7 +94,8 @@ node::Link Network::link(const Member& from, MemberId to) const {
   return {.is_dialled = other.is_up() && can_dial(from, other),
           .has_dialled_in = other.is_up() && can_dial(other, from),
           .breaks = breaks == breaks_.end() ? 0 : breaks->second,
-          .takes_bound_proposals = other.is_up() && !other.runs_without_index_files()};
+          .takes_bound_proposals = other.is_up() && !other.runs_without_index_files(),
+          .is_replica = profile_.replicas};
 }
 
 void Network::fill_queue(Member& to, std::int64_t most_ns) {

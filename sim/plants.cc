@@ -45,6 +45,7 @@ void say(int out, const std::string& text) { (void)!::write(out, text.data(), te
 
 // Returns kNone if random worlds show the bug often enough.
 Scene scene_that_shows(std::string_view name) {
+  if (name.starts_with("witness_")) return Scene::kPair;
   if (name == "ends_the_alarm_of_another_member") return Scene::kOneDbStaysFull;
   if (name.starts_with("recovery_") || name == "obeys_an_old_order") return Scene::kAloneByForce;
   if (name == "founds_after_a_timeout" || name == "removes_below_three") return Scene::kStatefulSet;
@@ -186,7 +187,30 @@ std::vector<std::string_view> planted_bugs() {
           "users_outlive_a_snapshot",
           "votes_without_fsync",
           "wal_segment_has_no_durable_name",
-          "watchers_miss_what_is_compacted"};
+          "watchers_miss_what_is_compacted",
+          "witness_believes_its_note",
+          "witness_claims_after_a_restart",
+          "witness_counts_unsynced_entries",
+          "witness_does_not_inherit",
+          "witness_follower_does_not_flush",
+          "witness_follower_keeps_holding",
+          "witness_has_no_barrier",
+          "witness_holds_without_a_claim",
+          "witness_ignores_a_pending_change",
+          "witness_ignores_the_term",
+          "witness_ignores_the_word",
+          "witness_keeps_the_old_ticket",
+          "witness_leader_does_not_flush",
+          "witness_leader_keeps_holding",
+          "witness_outlasts_a_change_of_voters",
+          "witness_pairs_without_settling",
+          "witness_reads_before_a_commit",
+          "witness_repeats_a_creation",
+          "witness_swaps_a_missing_ticket",
+          "witness_swaps_without_a_condition",
+          "witness_takes_an_old_barrier",
+          "witness_takes_an_old_reply",
+          "witness_takes_the_ticket_early"};
 }
 
 bool plant(std::string_view name) {

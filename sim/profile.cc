@@ -286,6 +286,35 @@ void draw_stale_reads(Draw& draw, Profile& profile) {
     *weight = draw.between(1, 10);
 }
 
+// These worlds are short, too. Three in five have random faults beside those of the scene.
+void draw_pair(Draw& draw, Profile& profile) {
+  profile.members = draw.one_in(6) ? 3 : 2;
+  profile.replicas = draw.one_in(2);
+  profile.pre_vote = true;
+  profile.go_members = profile.archive = false;
+  profile.duration_ns = 10 * kSecond;
+  profile.clients = 3;
+  profile.think_ns = draw.ns(20 * kMillisecond, 400 * kMillisecond);
+  profile.keys = std::min(profile.keys, 2);
+  profile.value_bytes = 100;
+  profile.lease_holders = draw.one_in(3) ? 1 : 0;
+  profile.lease_checkpoints = false;
+  profile.watchers = std::min(profile.watchers, 1);
+  profile.compaction_deletes = 1000;
+  profile.snapshot_count = draw.one_in(2) ? draw.between(5, 40) : 1000;
+  profile.reorders = false;
+  if (draw.between(1, 5) <= 2) return;
+  draw_trouble(draw, profile);
+  profile.kill = std::max<std::uint64_t>(profile.kill, 1);
+  profile.trouble_every_ns = draw.ns(kSecond, 10 * kSecond);
+  profile.lost_disk = profile.bit_flip = profile.change_members = 0;
+  profile.stalled_disk = draw.weight(8);
+  profile.bad_links = draw.weight(10);
+  profile.lose_one_in = draw.one_in(3) ? draw.between(10, 200) : 0;
+  profile.repeat_one_in = draw.one_in(3) ? draw.between(5, 50) : 0;
+  profile.reorders = draw.one_in(3);
+}
+
 // One world in five plays a scene, each in its turn. A disk that hangs also comes as slow_disk.
 Scene scene_in_turn(std::uint64_t seed) {
   constexpr std::uint64_t kEvery = 5;
@@ -342,6 +371,7 @@ Profile draw_scene(std::uint64_t seed, Scene scene) {
   if (scene == Scene::kSecondHistory) draw_second_history(draw, profile);
   if (scene == Scene::kStaleReads) draw_stale_reads(draw, profile);
   if (scene == Scene::kLostProposals) draw_lost_proposals(draw, profile);
+  if (scene == Scene::kPair) draw_pair(draw, profile);
   return profile;
 }
 
@@ -399,7 +429,8 @@ std::string describe(const Profile& profile) {
                                                        ", a second history",
                                                        ", bad links",
                                                        ", stale reads",
-                                                       ", lost proposals"};
+                                                       ", lost proposals",
+                                                       ", a pair with a witness"};
   char text[400];
   std::snprintf(text, sizeof text, "seed %llu%s: %d members, %d clients on %d keys for %.0f s, snapshots every %llu entries, trouble every %.1f s",
                 static_cast<unsigned long long>(profile.seed), kSceneNames[static_cast<std::size_t>(profile.scene)], profile.members, profile.clients, profile.keys,

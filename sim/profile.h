@@ -38,8 +38,9 @@ enum class Scene : std::uint8_t {
   kBadLinks,
   kStaleReads,
   kLostProposals,
+  kPair,
 };
-inline constexpr int kScenes = 29;
+inline constexpr int kScenes = 30;
 
 // How the second history begins in the scene kSecondHistory.
 enum class Accident : std::uint8_t { kEmptyStart, kRollback, kRestore, kForcedMember };
@@ -62,6 +63,7 @@ struct Profile {
   std::int64_t heartbeat_ns = 0;
   bool pre_vote = true;
   std::vector<std::int64_t> priorities;  // The members take these in turn; empty: none has one.
+  bool replicas = false;                 // Learners have --replica.
   bool go_members = false;  // the members meet what Go's leave behind, see go_member.h
   std::uint64_t snapshot_count = 0;
   std::uint64_t catchup_entries = 0;

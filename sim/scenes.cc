@@ -56,6 +56,7 @@ void World::play_scene() {
     case Scene::kBadLinks: return play_bad_links();
     case Scene::kStaleReads: return play_stale_reads();
     case Scene::kLostProposals: return play_lost_proposals();
+    case Scene::kPair: return play_pair();
   }
 }
 

@@ -80,6 +80,9 @@ TEST(Scenes, AnswersNoReadThroughAMemberThatLacksAWrite) {
 TEST(Scenes, AppliesNoRepeatedProposalTwice) {
   play(Scene::kLostProposals);
 }
+TEST(Scenes, ContinuesWithEitherMemberOfAPair) {
+  play(Scene::kPair);
+}
 TEST(Scenes, AllLosePowerAtAnyStepOfAnInstallation) { play(Scene::kPowerLossDuringInstallation); }
 
 }  // namespace

@@ -63,6 +63,8 @@ void World::mend() {
   network_.mend_all();
   network_.calm();
   archive_.set_troubled(false);
+  tickets_.set_flaky(false);
+  tickets_.fail_for(0);
   for (const auto& member : members_) {
     member->heal();
     if (!member->is_up() && member->life() > 0) member->start();

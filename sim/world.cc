@@ -12,6 +12,7 @@ World::World(const Profile& profile, std::size_t kept_trace)
       trace_(kept_trace),
       network_(scheduler_, trace_, profile_, rng_.next()),
       archive_(scheduler_, profile_.seed ^ 0x61726368),
+      tickets_(scheduler_, profile_.seed ^ 0x7469636b),
       around_{scheduler_,
               trace_,
               network_,
@@ -24,7 +25,8 @@ World::World(const Profile& profile, std::size_t kept_trace)
               [this](const Member& member, const std::string& what) { violate(&member, what); },
               [this] { return members_known(); },
               [this](Member& member) { check_departure(member); },
-              [this](MemberId id) { return removed_ids_.contains(id); }},
+              [this](MemberId id) { return removed_ids_.contains(id); },
+              profile_.scene == Scene::kPair ? &tickets_ : nullptr},
       service_{around_, members_, history_},
       users_(around_, members_, profile_.seed ^ 0x7573657273) {
   network_.set_positions([this](LogIndex first, LogIndex end, base::Rng& rng) {
@@ -74,6 +76,12 @@ void World::play_one_history() {
     }
   });
   every(2 * kSecond, [this] { compare_hashes(); });
+  if (around_.tickets != nullptr) {
+    if (profile_.members > 2) pair_check_.expect_other_voters();
+    every(10 * kMillisecond, [this] {
+      if (auto fault = pair_check_.see(members_, tickets_)) violate(nullptr, *fault);
+    });
+  }
   const bool rests_at_times = profile_.scene != Scene::kNone;
   if (profile_.go_members && !rests_at_times) every(kSecond, [this] { propose_as_etcd_35(); });
   act_later();

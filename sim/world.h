@@ -26,8 +26,10 @@
 #include "sim/local_reads.h"
 #include "sim/member.h"
 #include "sim/network.h"
+#include "sim/pair_check.h"
 #include "sim/profile.h"
 #include "sim/scheduler.h"
+#include "sim/tickets.h"
 #include "sim/trace.h"
 #include "sim/users.h"
 #include "sim/watcher.h"
@@ -182,6 +184,27 @@ class World {
   void hide_entries(Member& old, Member& sender);
   void lose_proposals(Member& old, Member& sender);
 
+  // Two voters with a witness (pair_scenes.cc).
+  void play_pair();
+  std::vector<Member*> pair_voters();
+  bool wait_for_pair(std::int64_t limit_ns);
+  Member* wait_for_new_ticket();
+  void expect_writes_alone(Member& survivor);
+  void cut_both_ways(Member& one, Member& other);
+  void fail_over(Member& lost, Member& survivor);
+  void fail_inside_a_pairing();
+  void split_pair(Member& one, Member& other);
+  void disturb_a_pairing(Member& one, Member& other);
+  void roll_back_a_disk(Member& one, Member& other);
+  void promote_unnoticed();
+  void shrink_to_a_pair();
+  void restart_a_holder(Member& holder, Member& other);
+  bool delay_an_offer(Member& follower);
+  void go_alone_during_an_offer(Member& holder, Member& other);
+  void repeat_an_offer_after_a_rollback(Member& follower, Member& other);
+  void expect_no_lead_from(const DiskImage& early, Member& one, Member& other);
+  void replace_partner(Member& lost, Member& survivor);
+
   // Members that repair themselves (repair_scenes.cc).
   void play_rotting_disks();
   std::vector<Member*> choose_victims(std::size_t count);
@@ -241,6 +264,7 @@ class World {
   Trace trace_;
   Network network_;
   SharedArchive archive_;
+  Tickets tickets_;
   Surroundings around_;
   std::vector<std::unique_ptr<Member>> members_;
   History history_;
@@ -254,6 +278,7 @@ class World {
   LeaseEnds lease_ends_;
   AlarmCheck alarm_check_;
   LocalReads local_reads_;
+  PairCheck pair_check_;
   std::optional<std::string> violation_;
   std::set<MemberId> removed_ids_;
   std::map<int, std::uint64_t> told_lives_;  // The life in which each member heard of its removal.
