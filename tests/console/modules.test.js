@@ -131,6 +131,53 @@ browserTest('modules', async ({ t, rig, visit }) => {
       assert.equal(await verdictWith(text), verdict, text);
   });
 
+  await t.test('gives the verdict that the witness of two members calls for', async () => {
+    // A member without metrics does not answer.
+    const verdictWith = (leader, ...texts) =>
+      page.evaluate(
+        async ([leaderId, pages]) => {
+          const { Cluster } = await import('/console/data/cluster.js');
+          const { verdictOn } = await import('/console/data/health.js');
+          const { parseSample } = await import('/console/data/metrics.js');
+          const members = [...'ab'].map((id, at) => {
+            const samples = [parseSample(pages[at] ?? '', 1e9)];
+            const status = pages[at] && { leader: leaderId, term: 1, errors: [] };
+            return { id, name: id, clientUrls: [id], isObserved: true, status, samples };
+          });
+          const { title, text } = verdictOn(Object.assign(new Cluster(), { members }));
+          return `${title}: ${text}`;
+        },
+        [leader, texts],
+      );
+    const witness = (state, reason = '') =>
+      [
+        ...['idle', 'paired', 'alone', 'unprotected'].map(
+          (one) => `etcdpp_witness_state{state="${one}"} ${Number(one === state)}`,
+        ),
+        'etcdpp_witness_problem{reason="the members have not paired yet"} 0',
+        reason && `etcdpp_witness_problem{reason="${reason}"} 1`,
+        'etcdpp_witness_since_time_seconds 1.7e+09',
+      ].join('\n');
+    const [idle, paired] = [witness('idle'), witness('paired')];
+    const alone = witness('alone', 'the other member is absent or behind');
+    const loser = witness('unprotected', 'the other member has won the ticket');
+    const failing = witness('unprotected', 'the storage fails');
+    for (const [expected, leader, ...texts] of [
+      [/^Healthy: .* Either voter can continue alone/, 'a', paired, paired],
+      [/^Healthy: .* no alarm\. Not checked/, 'a', idle, idle],
+      [/^Unprotected: b is .*: the storage fails\.$/, 'a', paired, failing],
+      [/^Alone: a has been alone since 2023-11-1.*absent or behind\.$/, 'a', alone],
+      [/^Alone: b /, 'b', loser, alone],
+      [/^No leader: .*An election/, '', alone],
+      [/^No leader: .*An election/, '', paired],
+      [/^No leader: .*won the ticket\. Start b/, '', loser],
+      [/^No quorum: .*needs 2 of its 2/, '', idle],
+      [/^Healthy/, 'a', idle, 'etcdpp_replica_lag_seconds 9'],
+      [/^Replica lags: The replica b .* 10 s ago/, 'a', idle, 'etcdpp_replica_lag_seconds 10'],
+    ])
+      assert.match(await verdictWith(leader, ...texts), expected);
+  });
+
   await t.test('derives rates and quantiles from metrics', async () => {
     const metrics = (calls, ...buckets) =>
       [

@@ -198,6 +198,33 @@ browserTest(
   },
 );
 
+browserTest('shows a pair, and then the member that is alone', async ({ rig, visit }) => {
+  fs.mkdirSync(`${rig.folder}/witness`);
+  const flags = [`--witness=${rig.folder}/witness`];
+  const members = await rig.cluster([{ flags }, { flags }]);
+  const page = await visit(members[0]);
+  await see(page, 'either voter can continue alone');
+  await members[1].stop();
+  await see(page, 'etcd-1 has been alone since');
+  await see(page, 'the other member is absent or behind');
+  await see(page, 'docs/operate/two-machines.md#states');
+});
+
+browserTest('shows a replica with its lag', async ({ rig, visit }) => {
+  const voter = await rig.member();
+  const [url, peerUrl] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
+  const added = await voter.ctl('member', 'add', 'far', '--learner', `--peer-urls=${peerUrl}`);
+  const flags = [
+    '--replica',
+    '--initial-cluster-state=existing',
+    `--initial-cluster=${added.match(/ETCD_INITIAL_CLUSTER="(.*)"/)[1]}`,
+  ];
+  const [replica] = await rig.cluster([{ name: 'far', url, peerUrl, flags }]);
+  const members = card(await visit(replica), 'Members');
+  await members.getByText('Replica', { exact: true }).waitFor();
+  await members.getByText(/^lag: .*s, 0 entries$/).waitFor();
+});
+
 browserTest('reports an archive that cannot be written', async ({ rig, visit }) => {
   fs.writeFileSync(`${rig.folder}/archive`, 'This is not a folder.');
   const member = await rig.member(`--archive-to=${rig.folder}/archive`);

@@ -35,7 +35,7 @@ export function duration(seconds) {
 /** Returns the local time of day. @param {number | string} time */
 export const clock = (time) => new Date(time).toLocaleTimeString('en-GB');
 
-/** Returns the local time, with the date unless it is today. @param {string} time */
+/** Returns the local time, with the date unless it is today. @param {number | string} time */
 export function moment(time) {
   const day = new Date(time).toLocaleDateString('sv'); // Swedish dates follow ISO 8601.
   return day === new Date().toLocaleDateString('sv') ? clock(time) : `${day} ${clock(time)}`;

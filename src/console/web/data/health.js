@@ -3,6 +3,8 @@
 import { isFailure, messageOf } from './api.js';
 import { currentSamples } from './cluster.js';
 import {
+  WITNESS_SECTION,
+  checkAlone,
   checkArchive,
   checkArchiveDamage,
   checkCertificates,
@@ -10,16 +12,19 @@ import {
   checkFreeSpace,
   checkMtu,
   checkProgress,
+  checkProtection,
   checkQuota,
+  checkReplicaLag,
   gravest,
 } from './member_health.js';
+import { witnessOf } from './metrics.js';
 
 /** @import { Cluster, Member } from './cluster.js' */
 /** @import { MemberCheck } from './member_health.js' */
 /** @import { Sample } from './metrics.js' */
 /**
- * `manual` is a section of docs/emergencies/troubleshooting.md. The tone is `plain` if nothing is
- * wrong as far as the page sees, but it sees only one member of several.
+ * `manual` is a section of docs/emergencies/troubleshooting.md, or "PAGE#SECTION". The tone is
+ * `plain` if nothing is wrong as far as the page sees, but it sees only one member of several.
  * @typedef {{ tone: 'good' | 'plain' | 'warning' | 'problem', title: string, text: string,
  *   manual?: string }} Verdict
  * @typedef {(cluster: Cluster) => Verdict | undefined} Check
@@ -39,6 +44,19 @@ const onEachMember = (check) => (cluster) =>
     }),
   );
 
+/**
+ * Returns the gravest state that a member reports of its witness, if any does.
+ * @param {Cluster} cluster
+ */
+export function gravestWitness({ answering }) {
+  const reports = answering.flatMap((member) => {
+    const witness = witnessOf(currentSamples(member).at(-1));
+    return witness ? [{ ...witness, name: member.name }] : [];
+  });
+  const inState = (/** @type {string} */ wanted) => reports.find(({ state }) => state === wanted);
+  return inState('alone') ?? inState('unprotected') ?? inState('paired');
+}
+
 /** @type {Check} */
 function checkConnection({ error, answering, observed }) {
   if (!error && answering.length > 0) return undefined;
@@ -52,7 +70,15 @@ function checkLeader(cluster) {
   if (cluster.leader) return undefined;
   const voters = cluster.members.filter((member) => !member.isLearner);
   const down = voters.filter((member) => cluster.isUp(member) === false);
-  const quorum = Math.floor(voters.length / 2) + 1;
+  const witness = gravestWitness(cluster);
+  // The member that cannot be reached may be continuing alone, so the quorum may not be lost.
+  if (witness?.state === 'unprotected' && down.length > 0) {
+    const text =
+      `Writes and linearizable reads fail on ${witness.name}, which does not continue alone: ` +
+      `${witness.reason}. Start ${namesOf(down)}, or repair the network.`;
+    return { tone: 'problem', title: 'No leader', text, manual: WITNESS_SECTION };
+  }
+  const quorum = witness ? 1 : Math.floor(voters.length / 2) + 1;
   const hasQuorum = voters.length - down.length >= quorum;
   const advice = hasQuorum
     ? 'An election usually takes a few seconds.'
@@ -136,6 +162,7 @@ const CHECKS = [
   checkLeader,
   checkAlarms,
   onEachMember(checkCondition),
+  onEachMember(checkAlone),
   checkMembers,
   onEachMember(checkProgress),
   onEachMember(checkMtu),
@@ -146,6 +173,8 @@ const CHECKS = [
   checkArchiveWriter,
   onEachMember(checkArchiveDamage),
   onEachMember(checkQuota),
+  onEachMember(checkProtection),
+  onEachMember(checkReplicaLag),
 ];
 
 /** Returns what is wrong according to the last poll, if anything is. @param {Cluster} cluster */
@@ -160,10 +189,12 @@ export function currentDiagnosis({ examination }) {
 /** Says what was found to be well, and what was not checked. @param {Cluster} cluster */
 function verdictWithoutFault(cluster) {
   const { members, leader, isServedByMember } = cluster;
+  const pair = gravestWitness(cluster) ? ' Either voter can continue alone.' : '';
   const state =
     members.length === 1
       ? 'The only member is up and has no alarm. It takes three members to survive a failure.'
-      : `All ${members.length} members are up, ${leader?.name} leads, and there is no alarm.`;
+      : `All ${members.length} members are up, ${leader?.name} leads, and there is no alarm.` +
+        pair;
   if (isServedByMember && members.length > 1) {
     const text =
       `${state} This member knows only its own condition. Not checked: the data, disks, ` +

@@ -1,6 +1,7 @@
 // The checks that need only the metrics of one member. Their limits are those of the doctor and of
 // packaging/monitoring/alerts.yaml.
 import * as format from '../base/format.js';
+import { labelThatIsSet, witnessOf } from './metrics.js';
 
 /** @import { Verdict } from './health.js' */
 /** @import { Sample } from './metrics.js' */
@@ -8,6 +9,8 @@ import * as format from '../base/format.js';
 
 export const QUOTA_WARNING_SHARE = 0.8;
 export const MAX_ARCHIVE_DELAY_S = 10;
+export const WITNESS_SECTION = 'docs/operate/two-machines.md#states';
+const MAX_REPLICA_LAG_S = 10;
 const MAX_WAL_WAIT_S = 5;
 const WAL_SEGMENT_BYTES = 64_000_000;
 const EXPIRY_NOTICE_S = 7 * 86_400;
@@ -19,7 +22,7 @@ export const gravest = (verdicts) =>
 
 /** @type {MemberCheck} */
 export function checkCondition(name, { tables, totals }) {
-  const [condition] = [...(tables.conditions ?? [])].find(([, isSet]) => isSet) ?? [];
+  const condition = labelThatIsSet(tables.conditions);
   if (condition === 'differs') {
     const text = `${name} holds other data than the majority, and may have the only copy of it.`;
     return { tone: 'problem', title: 'Data differs', text, manual: 'a-member-is-fenced' };
@@ -31,6 +34,35 @@ export function checkCondition(name, { tables, totals }) {
   if (!totals.isDisputed) return undefined;
   const text = `${name} and another member hold different data.`;
   return { tone: 'problem', title: 'Data differs', text, manual: 'ask-the-doctor' };
+}
+
+/** @type {MemberCheck} */
+export function checkAlone(name, sample) {
+  const witness = witnessOf(sample);
+  if (witness?.state !== 'alone') return undefined;
+  const text =
+    `${name} has been alone since ${format.moment(witness.since)}, ` +
+    `so new writes have one copy: ${witness.reason}.`;
+  return { tone: 'problem', title: 'Alone', text, manual: WITNESS_SECTION };
+}
+
+/** @type {MemberCheck} */
+export function checkProtection(name, sample) {
+  const witness = witnessOf(sample);
+  if (witness?.state !== 'unprotected') return undefined;
+  const text =
+    `${name} is unprotected, ` + `so the loss of a member may stop the cluster: ${witness.reason}.`;
+  return { tone: 'problem', title: 'Unprotected', text, manual: WITNESS_SECTION };
+}
+
+/** @type {MemberCheck} */
+export function checkReplicaLag(name, { totals: { replicaLagSeconds = 0 } }) {
+  if (replicaLagSeconds < MAX_REPLICA_LAG_S) return undefined;
+  const text =
+    `The replica ${name} had all writes ${format.duration(replicaLagSeconds)} ago. ` +
+    'A switch to it would lose the later writes.';
+  const manual = 'docs/operate/second-site.md#watch-the-lag';
+  return { tone: 'warning', title: 'Replica lags', text, manual };
 }
 
 /** @type {MemberCheck} */

@@ -19,8 +19,11 @@ const TOTALS = {
   etcdpp_digest_disputed: 'isDisputed',
   etcdpp_large_packets_lost: 'losesLargePackets',
   etcdpp_mtu_handover_time_seconds: 'mtuHandoverAt',
+  etcdpp_replica_lag_entries: 'replicaLagEntries',
+  etcdpp_replica_lag_seconds: 'replicaLagSeconds',
   etcdpp_stalled: 'isStalled',
   etcdpp_wal_write_waiting_seconds: 'walWaitingSeconds',
+  etcdpp_witness_since_time_seconds: 'witnessSince',
   grpc_server_msg_received_total: 'requests',
   process_cpu_seconds_total: 'cpuSeconds',
   process_resident_memory_bytes: 'residentBytes',
@@ -39,6 +42,8 @@ const TABLES = {
   etcdpp_tls_issuer_expiry_time_seconds: ['issuers', 'use'],
   etcdpp_tls_trusted_ca_expiry_time_seconds: ['trustedCas', 'use'],
   etcdpp_volume_free_bytes: ['freeBytes', 'volume'],
+  etcdpp_witness_problem: ['witnessReasons', 'reason'],
+  etcdpp_witness_state: ['witnessStates', 'state'],
 };
 
 /**
@@ -68,6 +73,21 @@ export function parseSample(page, time) {
     table.set(key, (table.get(key) ?? 0) + Number(text));
   }
   return sample;
+}
+
+/** Returns the label whose gauge is set. @param {Map<string, number> | undefined} table */
+export const labelThatIsSet = (table) => [...(table ?? [])].find(([, isSet]) => isSet)?.[0];
+
+/**
+ * Returns undefined unless the member has --witness and is one of two voters. The state is
+ * "paired", "alone" or "unprotected", and began at the time `since`.
+ * @param {Sample | undefined} sample
+ */
+export function witnessOf(sample) {
+  const state = labelThatIsSet(sample?.tables.witnessStates);
+  if (!sample || !state || state === 'idle') return undefined;
+  const reason = labelThatIsSet(sample.tables.witnessReasons) ?? 'the reason is unknown';
+  return { state, reason, since: 1000 * (sample.totals.witnessSince ?? 0) };
 }
 
 /**

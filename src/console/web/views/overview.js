@@ -2,7 +2,7 @@
 import { h } from '../base/dom.js';
 import * as format from '../base/format.js';
 import { currentSamples } from '../data/cluster.js';
-import { verdictOn } from '../data/health.js';
+import { gravestWitness, verdictOn } from '../data/health.js';
 import { MAX_ARCHIVE_DELAY_S, QUOTA_WARNING_SHARE } from '../data/member_health.js';
 import { quantile, rate } from '../data/metrics.js';
 import { doctorCard } from './doctor.js';
@@ -42,12 +42,13 @@ function slowestSyncs(member) {
 
 /** @param {import('../data/health.js').Verdict} verdict */
 function verdictBanner(verdict) {
+  const page = verdict.manual?.includes('#') ? '' : 'docs/emergencies/troubleshooting.md#';
   return h(
     `section.verdict.${verdict.tone}`,
     { role: 'status' },
     h('h2', verdict.title),
     h('p', verdict.text),
-    verdict.manual && manual(`docs/emergencies/troubleshooting.md#${verdict.manual}`),
+    verdict.manual && manual(page + verdict.manual),
   );
 }
 
@@ -83,6 +84,17 @@ function archiveTile({ answering, members }) {
     UNKNOWN,
     seesAll ? 'no answering member writes it' : 'this member does not write it',
   );
+}
+
+/** @param {Cluster} cluster */
+function witnessTile(cluster) {
+  const witness = gravestWitness(cluster);
+  if (!witness) return undefined;
+  if (witness.state === 'paired')
+    return tile('Witness', 'Paired', 'either voter can continue alone');
+  const title = witness.state === 'alone' ? 'Alone' : 'Unprotected';
+  const since = `${witness.name}, since ${format.moment(witness.since)}`;
+  return tile('Witness', title, since, h('br'), witness.reason);
 }
 
 /** @param {Cluster} cluster */
@@ -127,7 +139,19 @@ function tiles(cluster) {
       scope,
     ),
     archiveTile(cluster),
+    witnessTile(cluster),
   );
+}
+
+/** Only its own metrics show that a learner is a replica. @param {Member} member */
+const isReplica = ({ samples }) => samples.at(-1)?.totals.replicaLagSeconds !== undefined;
+
+/** @param {Member} member */
+function replicaLag(member) {
+  const { replicaLagSeconds: seconds, replicaLagEntries: entries = 0 } = totalsOf(member);
+  if (!member.isLearner || seconds === undefined) return undefined;
+  const unapplied = `${format.number(entries)} ${entries === 1 ? 'entry' : 'entries'}`;
+  return h('div.muted.small', `lag: ${format.duration(seconds)}, ${unapplied}`);
 }
 
 /** @param {Cluster} cluster @param {Member} member */
@@ -139,8 +163,9 @@ function nameCell(cluster, member) {
     h(member.isObserved || hasConsole ? 'a.name' : 'span.name', { href }, member.name),
     ' ',
     member === cluster.leader && badge('Leader', 'accent'),
-    member.isLearner && badge('Learner'),
+    member.isLearner && badge(isReplica(member) ? 'Replica' : 'Learner'),
     h('div.muted.small', member.error ?? url),
+    replicaLag(member),
   ];
 }
 
