@@ -4,12 +4,45 @@ groups:
   - name: etcd
     rules:
       - alert: EtcdNoQuorum
-        expr: sum by (job, namespace) (up{job=~".*etcd.*"} == bool 1) < (count by (job, namespace) (up{job=~".*etcd.*"}) + 1) / 2
+        # A target counts 1 if it is up and -1 if it is down. A replica does not vote; one that is
+        # down is known by its last metrics. A member that is alone is a quorum by itself.
+        expr: |-
+          sum by (job, namespace) (
+            2 * up{job=~".*etcd.*"} - 1
+            unless on (job, namespace, instance) (
+              last_over_time(etcdpp_replica_lag_seconds[1d])
+              and last_over_time(etcd_server_is_learner[1d]) == 1
+            )
+          ) <= 0
+          unless on (job, namespace) etcdpp_witness_state{state="alone"} == 1
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "etcd {{ $labels.job }}: fewer than a majority of members are up; writes fail."
           action: "Start the stopped members. If their disks are lost, see docs/emergencies/recover.md#lost-quorum."
+      - alert: EtcdWitnessAlone
+        # The witness's rules have no "for", since each change of the reason would restart it.
+        expr: |-
+          (etcdpp_witness_since_time_seconds < time() - 300)
+          * on (job, namespace, instance) group_left (reason) (etcdpp_witness_problem == 1)
+          and on (job, namespace, instance) etcdpp_witness_state{state="alone"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            {{ $labels.instance }} has been alone since {{ $value | humanizeTimestamp }}, so new
+            writes have one copy: {{ $labels.reason }}.
+          action: "See docs/operate/two-machines.md#states."
+      - alert: EtcdWitnessUnprotected
+        expr: |-
+          (etcdpp_witness_since_time_seconds < time() - 300)
+          * on (job, namespace, instance) group_left (reason) (etcdpp_witness_problem == 1)
+          and on (job, namespace, instance) etcdpp_witness_state{state="unprotected"} == 1
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.instance }} is unprotected, so the loss of a member may stop the cluster:
+            {{ $labels.reason }}.
+          action: "See docs/operate/two-machines.md#states."
       - alert: EtcdMemberDown
         expr: up{job=~".*etcd.*"} == 0
         for: 5m
@@ -166,7 +199,10 @@ groups:
           summary: "{{ $labels.instance }} and another member hold different data, and no majority shows which is right."
           action: "Start the members that are down. See docs/emergencies/recover.md#choose-a-history."
       - alert: EtcdStateNotCompared
-        expr: etcdpp_digest_agreed_time_seconds > 0 and time() - etcdpp_digest_agreed_time_seconds > 900
+        # A comparison needs both members of a pair, and follows soon after the other's return.
+        expr: |-
+          etcdpp_digest_agreed_time_seconds > 0 and time() - etcdpp_digest_agreed_time_seconds > 900
+          unless on (job, namespace) max_over_time(etcdpp_witness_state{state="alone"}[5m]) == 1
         labels: {severity: warning}
         annotations:
           summary: "No majority has confirmed the state of {{ $labels.instance }} for 15 minutes."

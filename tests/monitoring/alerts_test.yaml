@@ -19,6 +19,93 @@ tests:
             exp_annotations:
               summary: "etcd etcd: fewer than a majority of members are up; writes fail."
               action: "Start the stopped members. If their disks are lost, see docs/emergencies/recover.md#lost-quorum."
+  - name: Takes a member that is alone for a quorum, until it stops
+    interval: 1m
+    input_series:
+      - {series: 'up{job="etcd", instance="a"}', values: 1x19 0x5}
+      - {series: 'up{job="etcd", instance="b"}', values: 1 0x24}
+      - {series: 'etcdpp_witness_state{job="etcd", instance="a", state="alone"}', values: 0 1x18 stale}
+      - {series: 'etcdpp_witness_state{job="etcd", instance="a", state="unprotected"}', values: 0x19 stale}
+      - {series: 'etcdpp_witness_since_time_seconds{job="etcd", instance="a"}', values: 0 60.5x18 stale}
+      - {series: 'etcdpp_witness_problem{job="etcd", instance="a", reason="the storage fails"}', values: 0x19 stale}
+      - series: 'etcdpp_witness_problem{job="etcd", instance="a", reason="the other member is absent or behind"}'
+        values: 0 1x18 stale
+      - {series: 'etcdpp_digest_agreed_time_seconds{job="etcd", instance="a"}', values: 1x19 stale}
+    alert_rule_test:
+      - {alertname: EtcdWitnessAlone, eval_time: 5m, exp_alerts: []}
+      - alertname: EtcdWitnessAlone
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: etcd, instance: a, reason: the other member is absent or behind}
+            exp_annotations:
+              summary: >-
+                a has been alone since 1970-01-01 00:01:00.5 +0000 UTC, so new writes have one copy:
+                the other member is absent or behind.
+              action: "See docs/operate/two-machines.md#states."
+      - {alertname: EtcdWitnessUnprotected, eval_time: 18m, exp_alerts: []}
+      - {alertname: EtcdStateNotCompared, eval_time: 18m, exp_alerts: []}
+      - {alertname: EtcdNoQuorum, eval_time: 18m, exp_alerts: []}
+      - alertname: EtcdNoQuorum
+        eval_time: 22m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: etcd}
+            exp_annotations:
+              summary: "etcd etcd: fewer than a majority of members are up; writes fail."
+              action: "Start the stopped members. If their disks are lost, see docs/emergencies/recover.md#lost-quorum."
+  - name: Reports an unprotected member whose reason changes, and its lost quorum
+    interval: 1m
+    input_series:
+      - {series: 'up{job="etcd", instance="a"}', values: 1x10}
+      - {series: 'up{job="etcd", instance="b"}', values: 1x7 0x2}
+      - {series: 'etcdpp_witness_state{job="etcd", instance="a", state="alone"}', values: 0x10}
+      - {series: 'etcdpp_witness_state{job="etcd", instance="a", state="unprotected"}', values: 0 1x9}
+      - {series: 'etcdpp_witness_since_time_seconds{job="etcd", instance="a"}', values: 0 60x9}
+      - {series: 'etcdpp_witness_problem{job="etcd", instance="a", reason="the storage fails"}', values: 0x6 1x3}
+      - series: 'etcdpp_witness_problem{job="etcd", instance="a", reason="the members have not paired yet"}'
+        values: 0 1x5 0x3
+    alert_rule_test:
+      - {alertname: EtcdWitnessUnprotected, eval_time: 5m, exp_alerts: []}
+      - alertname: EtcdWitnessUnprotected
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: etcd, instance: a, reason: the storage fails}
+            exp_annotations:
+              summary: "a is unprotected, so the loss of a member may stop the cluster: the storage fails."
+              action: "See docs/operate/two-machines.md#states."
+      - {alertname: EtcdWitnessAlone, eval_time: 7m, exp_alerts: []}
+      - alertname: EtcdNoQuorum
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: etcd}
+            exp_annotations:
+              summary: "etcd etcd: fewer than a majority of members are up; writes fail."
+              action: "Start the stopped members. If their disks are lost, see docs/emergencies/recover.md#lost-quorum."
+  - name: Leaves a replica that is down out of the quorum
+    interval: 1m
+    input_series:
+      - {series: 'up{job="etcd", instance="a"}', values: 1x30}
+      - {series: 'up{job="etcd", instance="r"}', values: 1 0x29}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="r"}', values: 1 stale}
+      - {series: 'etcdpp_replica_lag_seconds{job="etcd", instance="r"}', values: 0 stale}
+    alert_rule_test:
+      - {alertname: EtcdNoQuorum, eval_time: 30m, exp_alerts: []}
+  - name: Counts a replica only after its promotion
+    interval: 1m
+    input_series:
+      - {series: 'up{job="etcd", instance="a"}', values: 1x10}
+      - {series: 'up{job="etcd", instance="b"}', values: 0x10}
+      - {series: 'up{job="etcd", instance="r"}', values: 1x10}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="r"}', values: 1x4 0x5}
+      - {series: 'etcdpp_replica_lag_seconds{job="etcd", instance="r"}', values: 0x10}
+    alert_rule_test:
+      - alertname: EtcdNoQuorum
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: etcd}
+            exp_annotations:
+              summary: "etcd etcd: fewer than a majority of members are up; writes fail."
+              action: "Start the stopped members. If their disks are lost, see docs/emergencies/recover.md#lost-quorum."
+      - {alertname: EtcdNoQuorum, eval_time: 7m, exp_alerts: []}
   - name: Waits five minutes for a member, and ignores other jobs
     interval: 1m
     input_series:

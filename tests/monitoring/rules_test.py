@@ -36,8 +36,15 @@ PROMTOOL = shutil.which("promtool", path=SEARCH_PATH) or ""
 ALERTS = ROOT / "packaging/monitoring/alerts.yaml"
 DASHBOARD = ROOT / "packaging/monitoring/dashboard.json"
 RULES = yaml.safe_load(ALERTS.read_text())["groups"][0]["rules"]
-# A server has these only with signed tokens, or once an alarm was raised.
-NOT_AT_THE_START = {"etcdpp_auth_key_reload_failures_total", "etcd_debugging_server_alarms"}
+# A server has these only with signed tokens, --replica or --witness, or once an alarm was raised.
+NOT_AT_THE_START = {
+    "etcdpp_auth_key_reload_failures_total",
+    "etcdpp_replica_lag_seconds",
+    "etcdpp_witness_problem",
+    "etcdpp_witness_since_time_seconds",
+    "etcdpp_witness_state",
+    "etcd_debugging_server_alarms",
+}
 # The test machine may be overloaded. The last alert is pending until an archive's first check.
 IGNORED = "EtcdSlowDisk|EtcdManyLeaderChanges|EtcdFailedProposals|EtcdArchiveNotChecked"
 TIMEOUT_S = 90
