@@ -14,7 +14,7 @@ from pathlib import Path
 from harness.cluster import GO_ETCD, Cluster
 from harness.host import Host
 
-from links import calm, cuts
+from links import calm, cuts, pairs
 
 WATCHED_S = 20
 SIDE_BY_SIDE = 4
@@ -56,6 +56,20 @@ def print_table(ours: Path) -> None:
             print(f"| {fault} |", *(f"{cell.result()} |" for cell in cells), flush=True)
 
 
+def measure_pair(program: Path, fault: str) -> str:
+    with new_cluster() as cluster:
+        return pairs.measure(cluster, program, fault)
+
+
+def print_pair_table(ours: Path) -> None:
+    print("| fault | writes / renewals / watches | the member that serves | the other member |")
+    print("|---|---|---|---|")
+    with ProcessPoolExecutor(SIDE_BY_SIDE) as pool:
+        rows = {fault: pool.submit(measure_pair, ours, fault) for fault in pairs.FAULTS}
+        for fault, cells in rows.items():
+            print(f"| {fault} | {cells.result()} |", flush=True)
+
+
 def has_sent_callers_away(host: Host) -> bool:
     """Each outage has a line in the log. The receiver of a snapshot may have one."""
     gets_snapshots = host.count_lines("receiving database snapshot") > 0
@@ -80,11 +94,12 @@ def main() -> bool:
     parser.add_argument("--bin", type=Path, default="build/release/bin", help="programs to test")
     commands = parser.add_subparsers(dest="command", required=True)
     commands.add_parser("table")
+    commands.add_parser("pair")
     commands.add_parser("calm").add_argument("minutes", type=float)
     options = parser.parse_args()
     ours = options.bin.resolve() / "etcd"
-    if options.command == "table":
-        print_table(ours)
+    if options.command in ("table", "pair"):
+        (print_table if options.command == "table" else print_pair_table)(ours)
         return True
     with ProcessPoolExecutor(len(calm.SCENES)) as pool:
         runs = [pool.submit(stays_calm, one, ours, 60 * options.minutes) for one in calm.SCENES]

@@ -16,11 +16,12 @@ from harness.cluster import Cluster
 from harness.host import Host
 from harness.members import connect
 from harness.network import CONNECTING, LARGE, Network
-from harness.system import NoAnswer
+from harness.system import NoAnswer, eventually
 
-KEY, VALUE = encoded("key"), encoded("x" * 5000)
+KEY, VALUE = encoded("-1"), encoded("x" * 5000)
 CALL_TIMEOUT_S = 1.0
 PAUSE_S = 0.2
+NOTICED_S = 12  # By then a member has noticed its fault, and has ended its watches.
 Cut = Callable[[Network, int, int], None]  # The first host is the one whose links are cut.
 
 
@@ -192,3 +193,18 @@ def prepare(cluster: Cluster) -> Probes:
     cluster.make_leader(cluster.hosts[0])
     time.sleep(5)
     return Probes(cluster)
+
+
+def cut_and_probe(cluster: Cluster, fault: Fault, *, serving: int) -> list[Outcome]:
+    """Waits until so many members serve."""
+    probes = prepare(cluster)
+
+    def enough_serve() -> bool:
+        return sum(outcome.works() for outcome in probes.outcomes.values()) >= serving
+
+    def wait() -> None:
+        time.sleep(NOTICED_S)
+        eventually(f"{serving} members serve", enough_serve, 30)
+        time.sleep(NOTICED_S / 2)
+
+    return probes.run(fault, wait)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -12,27 +11,11 @@ from harness.cluster import Cluster
 from harness.host import Host
 from harness.system import eventually, within
 
-from links.cuts import FAULTS, KEY, VALUE, Fault, Outcome, prepare
+from links.cuts import FAULTS, KEY, VALUE, Fault, cut_and_probe, prepare
 
 CLOSED_PORT = Fault(1, ("connections to it", "connections to it"))
 WRONG_MTU = Fault(1, ("large packets", "large packets"), large_through=1)
 QUICK = (CLOSED_PORT, WRONG_MTU, Fault(1, ("connections to it", "nothing")))
-NOTICED_S = 12  # By then a member has noticed its fault, and has ended its watches.
-
-
-def cut_and_probe(cluster: Cluster, fault: Fault) -> list[Outcome]:
-    """Waits until two members serve."""
-    probes = prepare(cluster)
-
-    def two_serve() -> bool:
-        return sum(outcome.works() for outcome in probes.outcomes.values()) >= 2
-
-    def wait() -> None:
-        time.sleep(NOTICED_S)
-        eventually("two members serve", two_serve, 30)
-        time.sleep(NOTICED_S / 2)
-
-    return probes.run(fault, wait)
 
 
 def leads(cluster: Cluster, host: Host) -> bool:
@@ -47,7 +30,7 @@ def leads(cluster: Cluster, host: Host) -> bool:
 )
 def test_serves_and_is_ready_only_where_it_works(cluster: Cluster, ours: Path, fault: Fault) -> None:
     cluster.bootstrap(ours, ours, ours)
-    outcomes = cut_and_probe(cluster, fault)
+    outcomes = cut_and_probe(cluster, fault, serving=2)
     assert not any(outcome.has_silent_watch for outcome in outcomes), outcomes
     for host, outcome in zip(cluster.hosts, outcomes, strict=True):
         is_large = fault.large_through in (0, host.number)

@@ -1,0 +1,99 @@
+"""Storages for a witness, and what the members say about it."""
+
+from __future__ import annotations
+
+import re
+import signal
+import socket
+import subprocess
+from contextlib import suppress
+from pathlib import Path
+
+from harness.cluster import GO_ETCD, Cluster
+from harness.host import Host
+from harness.system import eventually
+
+VERSITYGW = GO_ETCD.with_name("versitygw")
+ROUTER, S3_PORT = "10.0.1.1", 9000  # Every host reaches this address, also during a partition.
+BUCKET_URL = f"s3://witness/pair?endpoint=http://{ROUTER}:{S3_PORT}"
+KEYS = {"AWS_ACCESS_KEY_ID": "access-key", "AWS_SECRET_ACCESS_KEY": "secret-key"}
+
+
+class Directory:
+    def __init__(self, folder: Path) -> None:
+        self.folder, self.location = folder, str(folder)
+        folder.mkdir(parents=True)
+
+    def stop(self) -> None:
+        self.folder.rename(self.folder.with_suffix(".away"))
+
+    def resume(self) -> None:
+        self.folder.with_suffix(".away").rename(self.folder)
+
+    def tickets(self) -> list[Path]:
+        return sorted(self.folder.iterdir())
+
+    def empty(self) -> None:
+        for ticket in self.tickets():
+            ticket.unlink(missing_ok=True)
+
+    def close(self) -> None:
+        pass
+
+
+class Bucket(Directory):
+    """A real S3 server on the router. It ends with the namespaces of the harness, or at close()."""
+
+    def __init__(self, root: Path) -> None:
+        super().__init__(root / "objects/witness/pair")
+        self.location = BUCKET_URL
+        (root / "metadata").mkdir()
+        access, secret = KEYS.values()
+        flags = ["--quiet", f"--port=:{S3_PORT}", f"--access={access}", f"--secret={secret}"]
+        self.process = subprocess.Popen(
+            [VERSITYGW, *flags, "posix", f"--sidecar={root}/metadata", root / "objects"],
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+        )
+        eventually("the S3 server listens", is_s3_port_open)
+
+    def stop(self) -> None:
+        self.process.send_signal(signal.SIGSTOP)
+
+    def resume(self) -> None:
+        self.process.send_signal(signal.SIGCONT)
+
+    def tickets(self) -> list[Path]:
+        with suppress(FileNotFoundError):  # The server removes an empty prefix.
+            return super().tickets()
+        return []
+
+    def close(self) -> None:
+        self.process.kill()
+        self.process.wait()
+
+
+def is_s3_port_open() -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", S3_PORT)) == 0
+
+
+def use_witness(host: Host, location: str) -> None:
+    """The server and the host's commands get the keys of the S3 server, too."""
+    host.configure(WITNESS=location)
+    host.variables |= KEYS
+    host.wrapper = ["env", *(f"{k}={v}" for k, v in KEYS.items())]
+
+
+def witness_of(cluster: Cluster, host: Host) -> tuple[str, str]:
+    """The state and the reason, from the member's metrics."""
+    page = cluster.client.monitor_page(host, "/metrics")[1]
+
+    def label(metric: str) -> str:
+        return "".join(re.findall(rf'(?m)^etcdpp_witness_{metric}{{\w+="(.*)"}} 1$', page))
+
+    return label("state"), label("problem")
+
+
+def are_paired(cluster: Cluster, *hosts: Host) -> bool:
+    return all(witness_of(cluster, host)[0] == "paired" for host in hosts)
