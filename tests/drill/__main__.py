@@ -18,9 +18,12 @@ from pathlib import Path
 
 from harness.cluster import GO_ETCD
 from harness.system import NoAnswer
+from harness.witness import VERSITYGW
 
+from drill import pairs
 from drill.canaries import CANARIES, Canary
 from drill.judges import Violation
+from drill.pair_site import PairSite
 from drill.plan import draw
 from drill.rounds import play
 from drill.site import Site
@@ -50,6 +53,7 @@ def parse_options() -> argparse.Namespace:
     task = parser.add_mutually_exclusive_group(required=True)
     task.add_argument("--seeds", type=parse_seeds, default=[], help="A..B, or A,B,C")
     task.add_argument("--canaries", action="store_true", help="check that planted faults fail")
+    parser.add_argument("--pairs", action="store_true", help="draw two members with a witness")
     parser.add_argument("--bin", type=Path, help="programs to test; by default build/release/bin")
     parser.add_argument(
         "--last-release",
@@ -64,7 +68,7 @@ def parse_options() -> argparse.Namespace:
 
 def arguments(options: argparse.Namespace, seed: int) -> list[str]:
     release = ["--last-release", str(options.last_release)] if options.last_release else []
-    return ["--seeds", str(seed), "--bin", str(options.bin), *release]
+    return ["--seeds", str(seed), "--bin", str(options.bin), *release] + ["--pairs"] * options.pairs
 
 
 def report_failure(site: Site, headline: str, command: list[str]) -> None:
@@ -79,20 +83,21 @@ def run_seed(options: argparse.Namespace, seed: int) -> bool:
     programs = {"ours": options.bin.resolve() / "etcd", "go": GO_ETCD}
     if options.last_release:
         programs["release"] = options.last_release.resolve() / "etcd"
-    plan, work = draw(seed), Path(tempfile.mkdtemp(prefix=f"drill-{seed}-"))
+    plan = pairs.draw(seed) if options.pairs else draw(seed)
+    work = Path(tempfile.mkdtemp(prefix=f"drill-{seed}-"))
     if older := plan.settings.older:
         name = "etcd-last-release" if older == "3.6" else f"etcd-{older}"
         programs = {"ours": programs["ours"], "go": GO_ETCD.with_name(name)}
-    site, failure = Site(work, plan.settings, programs), None
+    site, failure = (PairSite if options.pairs else Site)(work, plan.settings, programs), None
     try:
-        play(site, plan)
+        pairs.play(site, plan) if isinstance(site, PairSite) else play(site, plan)
     except Violation as violation:
         failure = str(violation)
     except (NoAnswer, OSError, RuntimeError, AssertionError):
         failure = "the drill cannot continue: " + traceback.format_exc()
     finally:
         took = f"{time.monotonic() - site.begun:.0f} s"
-        site.cluster.close()
+        site.close()
     print(TALLY_PREFIX + json.dumps(asdict(site.tally)))
     if failure:
         report_failure(site, f"FAILED: seed {seed} ({took}): {failure}", arguments(options, seed))
@@ -162,11 +167,15 @@ def main() -> bool:
     if skipped := subprocess.check_output([ISOLATE, "-c", ""], text=True):
         print(skipped, end="")
         return True
-    if options.seeds and not options.bin and not options.last_release:
+    if options.pairs and not VERSITYGW.exists():
+        print("skipped: the pairs need the S3 server from tests/compat/s3/build.sh")
+        return True
+    usual_seeds = [] if options.pairs else options.seeds
+    if usual_seeds and not options.bin and not options.last_release:
         if subprocess.run([BUILD_LAST_RELEASE], check=False).returncode != 0:
             return False
         options.last_release = Path("build/last-release")
-    if older := {draw(seed).settings.older for seed in options.seeds} - {"", "3.6"}:
+    if older := {draw(seed).settings.older for seed in usual_seeds} - {"", "3.6"}:
         subprocess.run([BUILD_OLDER, *older], check=True)
     options.bin = options.bin or Path("build/release/bin")
     return run_canaries(options) if options.canaries else run_seeds(options)

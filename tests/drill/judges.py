@@ -30,6 +30,9 @@ OWED = "a write is lost only where an event or the operator has given it up"
 LEDGER = "deletions and leases last as long as the writes after them"
 BUMP = "revisions rise with each recovery, and stay below 10^14"
 PREVIEW = "rejoin without --yes lists the keys that only this member has"
+FAILOVER = "with a sound storage, a pair outlasts the loss of either member"
+PAIRS = "two sound members pair by themselves"
+FRESH = "a linearizable read has every write that was acknowledged before it"
 
 SNAPSHOT_LINE = "applied incoming Raft snapshot"
 EXCHANGE_TIMEOUT_S = 10  # A member that exchanges its database has none for a moment.
@@ -58,12 +61,14 @@ def agreed_keys(client: Client, hosts: list[Host]) -> dict[int, str]:
     return first
 
 
-def check_voters(client: Client, hosts: list[Host]) -> None:
+def check_voters(client: Client, hosts: list[Host], ignored: Host | None = None) -> None:
     """Raises NoAnswer unless each host lists exactly these hosts, as voters."""
     answers = [client.call_once(h, "cluster/member/list", {"linearizable": True}) for h in hosts]
     wanted = {(a["header"]["member_id"], h.peer_url) for a, h in zip(answers, hosts, strict=True)}
     for host, answer in zip(hosts, answers, strict=True):
-        members = answer["members"]
+        members = [
+            m for m in answer["members"] if not ignored or ignored.peer_url not in m["peerURLs"]
+        ]
         has_learner = any(member.get("isLearner") for member in members)
         if has_learner or {(member["ID"], member["peerURLs"][0]) for member in members} != wanted:
             names = [m.get("name", "?") + " (learner)" * m.get("isLearner", 0) for m in members]

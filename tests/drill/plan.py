@@ -36,6 +36,8 @@ class Settings:
     priorities: tuple[int, ...] = (0,)  # The hosts take these in turn.
     short_of_memory: bool = False
     service_user: bool = False  # If not, the servers run as root, like the commands.
+    witness: str = ""  # "bucket" or "directory", in the seeds of --pairs.
+    replica: bool = False
 
 
 @dataclass(frozen=True)

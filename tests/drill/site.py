@@ -116,6 +116,9 @@ class Site:
             self.cluster.settings["CLUSTER_VERSION"] = "3.6"
         self.give_to_service(work, *work.iterdir())
 
+    def close(self) -> None:
+        self.cluster.close()
+
     def give_to_service(self, *paths: Path) -> None:
         for path in paths if self.settings.service_user else ():
             os.chown(path, NOBODY, NOBODY)
@@ -243,6 +246,9 @@ class Site:
         """Whether the members are one cluster with equal keys. NoAnswer says why not."""
         check_voters(self.client, self.members)
         agreed_keys(self.client, self.members)
+        return self.has_sound_logs()
+
+    def has_sound_logs(self) -> bool:
         for host in self.members:
             if search(host.disk.segments()).is_rotten:
                 raise NoAnswer(f"the WAL of {host.name} is rotten")
@@ -297,9 +303,7 @@ class Site:
     ) -> tuple[bool, str]:
         """Whether the command exits with 0, and its output. It is killed after the timeout."""
         command = host.command(self.ours.with_name(tool), *words)
-        variables = {"PATH": os.environ["PATH"], "ETCDCTL_ENDPOINTS": host.client_url}
-        if self.settings.tls:
-            variables["ETCDCTL_CACERT"] = str(self.cluster.certificate)
+        variables = dict(host.variables)
         if self.settings.users:
             variables["ETCDCTL_USER"] = "{name}:{password}".format(**ROOT_USER)
         shown = f"{host.name}$ {tool} {' '.join(map(str, words))}"

@@ -34,6 +34,7 @@ class Allowance(StrEnum):
     ASKED_LESS = "a restore needed --accept-less"
     LOST_BY_RESTORE = "lost writes: later than the restored state"
     LOST_BY_RECOVERY = "lost writes: the survivor did not have them"
+    LOST_WITH_HOLDER = "lost writes: a member made them alone, and was lost for good"
     LOST_BY_CHOICE = "lost writes: in a history that the operator gave up"
     LOST_BY_MISLED = "lost writes: a host acknowledged them in the round of its accident"
     LOST_RECENT = "lost writes: recent ones, without a sound majority"

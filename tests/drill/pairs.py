@@ -1,0 +1,221 @@
+"""Draws and plays the seeds of --pairs. Each round begins with two members that are paired."""
+
+from __future__ import annotations
+
+import random
+import signal
+import time
+from collections.abc import Callable
+from dataclasses import replace
+
+from harness.client import missing
+from harness.host import Host
+
+from drill import procedures, troubles
+from drill.exits import check_exits
+from drill.judges import COMMAND, FAILOVER, ONE_CLUSTER, PAIRS, SELF_REPAIR, Violation, describe
+from drill.pair_site import PairSite
+from drill.plan import Event, Plan, draw_settings, pick
+from drill.repairs import GRACE_PERIOD_S
+from drill.rounds import bootstrap, end_round
+from drill.site import Trouble, names
+from drill.tally import Allowance
+
+ROUNDS = 3
+# The numbers are weights.
+KINDS = {"kill": 3, "pause": 2, "partition": 4, "spoil_links": 1, "fill": 1, "rot": 1}
+KINDS |= {"alternate": 3, "restart_in_turn": 1, "leave_stale": 2, "recover": 3}
+KINDS |= {"wipe": 1, "roll_back": 1, "grow_and_shrink": 1, "go_back": 1}
+
+
+def draw(seed: int) -> Plan:
+    chance = random.Random(seed)
+    settings = replace(
+        draw_settings(chance),
+        programs=("ours", "ours"),
+        archive=False,
+        join=True,
+        repair="safe",
+        state="existing",
+        churn=chance.random() < 0.5,
+        priorities=chance.choice(((0,), (0,), (0, 1))),
+        witness=chance.choice(("bucket", "directory")),
+        replica=chance.random() < 0.4,
+    )
+    events = [Event(pick(chance, KINDS), "one", chance.getrandbits(32)) for _ in range(ROUNDS)]
+    return Plan(settings, [[event] for event in events])
+
+
+def trouble_storage(site: PairSite, probability: float) -> bool:
+    """Returns whether the storage has failed or was emptied."""
+    if site.chance.random() >= probability:
+        return False
+    if site.chance.random() < 0.5:
+        site.note("empty the witness's storage")
+        site.count("emptied storages")
+        site.storage.empty()
+    else:
+        site.note("the witness's storage fails")
+        site.count("outages of the storage")
+        site.storage.stop()
+        site.trouble.undo.append(site.storage.resume)
+    return True
+
+
+def expect_failover(site: PairSite, hosts: list[Host]) -> None:
+    what = f"one of {names(hosts)} takes writes"
+    site.expect_end("outage", FAILOVER, what, lambda: any(map(site.serves, hosts)))
+    site.count("failovers")
+
+
+def play_fault(site: PairSite, kind: str) -> None:
+    """The storage may fail before the fault, or after the failover."""
+    is_storage_lost = trouble_storage(site, 0.3)
+    hit = site.choose(pick(site.chance, {"one": 5, "all": 1}))
+    is_replica_hit = site.chance.random() < 0.3 and kind in ("kill", "pause", "partition")
+    troubles.TROUBLES[kind](site, hit + [site.replica] if site.replica and is_replica_hit else hit)
+    site.work()
+    if not is_storage_lost and len(hit) == 1:  # The leader wins a partition, on either side.
+        is_cut = kind in ("partition", "spoil_links")
+        expect_failover(site, site.members if is_cut else site.others(hit))
+        trouble_storage(site, 0.4)
+    site.work()
+
+
+def alternate(site: PairSite) -> None:
+    """The members fail in quick succession, which interrupts claims and pairings."""
+    pauses_left = 1  # Each pause doubles the probation.
+    for _ in range(6):
+        host = site.chance.choice(site.members)
+        if pauses_left and site.chance.random() < 0.3:
+            pauses_left -= 1
+            site.note(f"pause {host.name} for a while")
+            host.service.send(signal.SIGSTOP)
+            time.sleep(site.chance.uniform(1, 4))
+            host.service.send(signal.SIGCONT)
+        else:
+            site.note(f"kill and start {host.name}")
+            host.crash()
+            time.sleep(site.chance.random() ** 2)
+            host.start()
+        site.serves(site.others([host])[0])
+        time.sleep(2 * site.chance.random() ** 2)
+        if site.chance.random() < 0.1:
+            site.note("empty the witness's storage")
+            site.storage.empty()
+
+
+def restart_in_turn(site: PairSite) -> None:
+    for host in site.members * 2:
+        site.note(f"restart {host.name}")
+        host.stop()
+        expect_failover(site, site.others([host]))
+        host.start()
+        expect_failover(site, [host])
+
+
+def leave_stale(site: PairSite) -> Host:
+    """The holder dies, and the member that has missed its writes returns."""
+    stale, holder = site.choose("all")
+    site.note(f"kill {stale.name}")
+    stale.crash()
+    expect_failover(site, [holder])
+    site.delete_and_lease(holder)
+    site.note(f"kill {holder.name}, and start {stale.name}")
+    holder.crash()
+    stale.start()
+    site.wait(4)
+    if site.serves(stale):
+        raise Violation(ONE_CLUSTER, f"{stale.name} leads, though it has missed writes")
+    return stale
+
+
+def recover(site: PairSite) -> None:
+    """Only the loss of the holder may cost writes, and the command must warn of that."""
+    is_stale = site.chance.random() < 0.5
+    survivor = leave_stale(site) if is_stale else site.choose("one")[0]
+    trouble_storage(site, 0.2)
+    hosts = [survivor, *site.others([survivor])]
+    site.note(f"all hosts stop at once; recover {survivor.name}")
+    for host in hosts:
+        host.service.send(signal.SIGSTOP)
+    for host in [*hosts, *filter(None, [site.replica])]:
+        host.crash()
+    acknowledged = site.client.acknowledged.copy()
+    output = procedures.continue_alone(site, survivor)
+    if output is None:
+        raise Violation(ONE_CLUSTER, "the recovery of the only survivor is refused")
+    gone = missing(acknowledged, site.read(COMMAND, [survivor]))
+    if gone and (not is_stale or "Nothing acknowledged is lost" in output):
+        raise Violation(COMMAND, f"the recovery has lost {describe(gone)}: {output[-400:]}")
+    site.given_up = dict.fromkeys(gone, Allowance.LOST_WITH_HOLDER)
+    if site.replica:
+        site.copies.consent(site.replica.disk)
+    procedures.bring_back(site, [survivor])
+
+
+def grow_and_shrink(site: PairSite) -> None:
+    site.interrupts = site.chance.random() < 0.4
+    procedures.grow(site)
+    site.expect(ONE_CLUSTER, "three members are one cluster", site.is_whole)
+    procedures.shrink(site)
+    site.interrupts = False
+    for host in [*site.members, *filter(None, [site.replica])]:
+        site.set_join(host)
+
+
+def go_back(site: PairSite) -> None:
+    for program in (site.programs["go"], site.ours):
+        site.note(f"install {program} on all voters in turn")
+        procedures.roll_out(site, program)
+
+
+PROCEDURES: dict[str, Callable[[PairSite], object]] = {
+    event.__name__: event
+    for event in (alternate, restart_in_turn, leave_stale, recover, grow_and_shrink, go_back)
+}
+
+
+def clear_up(site: PairSite) -> None:
+    """Only a disk that was rolled back may need the operator."""
+    site.note("the faults end")
+    for undo in reversed(site.trouble.undo):
+        undo()
+    for host in site.members:
+        host.start()
+    site.trouble.frozen.clear()
+    if site.trouble.broken:
+        site.expect_end("repair", SELF_REPAIR, "the pair becomes whole by itself", site.is_whole)
+    elif not site.trouble.misled:
+        site.expect_end("outage", ONE_CLUSTER, "both serve after the faults", site.is_whole)
+    elif site.copies.watch(GRACE_PERIOD_S, site.is_whole) is not None:
+        site.allow(Allowance.REPAIR_ACCIDENT)
+        procedures.bring_back(site, site.others([*site.trouble.misled]))
+
+
+def settle(site: PairSite) -> None:
+    if site.settings.replica:
+        site.keep_replica()
+    site.expect(PAIRS, f"{names(site.members)} are paired", site.is_paired)
+    site.check_reads()
+    check_exits(site)
+    end_round(site)
+
+
+def play(site: PairSite, plan: Plan) -> None:
+    site.note(str(plan.settings))
+    bootstrap(site)
+    settle(site)
+    for (event,) in plan.rounds:
+        site.delete_and_lease(site.members[0])
+        site.trouble = Trouble(kinds=[event.kind])
+        site.chance.seed(event.seed)
+        if event.kind in PROCEDURES:
+            PROCEDURES[event.kind](site)
+        elif event.kind in ("wipe", "roll_back", "rot"):
+            troubles.TROUBLES[event.kind](site, site.choose("one"))
+            site.work()
+        else:
+            play_fault(site, event.kind)
+        clear_up(site)
+        settle(site)
