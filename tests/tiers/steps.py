@@ -27,6 +27,7 @@ WITH_KUBE = (*WITH_GO, "build/kube")
 FOR_PACKAGES = ("build/older", "chart/render")  # Debian's package of etcd, and Helm.
 WITH_PACKAGES = ("package/all", "build/reference")
 HELM = 'PATH="$PATH:$PWD/build/tools/helm/bin"'
+API_SERVER = 'PATH="$PATH:$PWD/build/reference"'
 PLANTS = ("build/plants",)
 PLANTED_SIM = "build/plants/bin/etcd_sim"
 KUBERNETES = "build/tools/kube-apiserver/bin"
@@ -129,6 +130,7 @@ STEPS = [
     Step("build/older-more", "tests/compat/build-older.sh", COMPUTES, ("build/older",), (), 120),
     build("gofail", "./dev build gofail etcd"),
     build("kube", "tests/compat/kube/build.sh"),
+    Step("build/s3", "tests/compat/s3/build.sh", COMPUTES, PROGRAMS, (), 120),
     *unit("tsan"),
     *unit("checks"),
     *unit("edit"),
@@ -141,6 +143,15 @@ STEPS = [
     Step(
         "sim/lost-proposals",
         f"nice {BIN}/etcd_sim --scene 28 --seeds 1..10000 --quiet",
+        ONE_CORE,
+        ("build/sim",),
+        (),
+        60,
+    ),
+    Step("model", "nice tests/model/run", ONE_CORE),
+    Step(
+        "sim/pairs",
+        f"nice {BIN}/etcd_sim --scene 29 --seeds 1..10000 --quiet",
         ONE_CORE,
         ("build/sim",),
         (),
@@ -190,9 +201,17 @@ STEPS = [
     Step("chart/scenes", "./dev chart", ALONE, WITH_GO, (), 60),
     Step("kube/put-back", f"tests/compat/kube/put-back {KUBERNETES}", WAITS, ("chart/scenes",)),
     Step("console/all", "./dev console", ALONE, WITH_KUBE, (), 60),
-    Step("scenes/slow", f"tests/harness/pytest {BIN} tests -m slow", ALONE, WITH_ALL_OLDER, (), 60),
+    Step(
+        "scenes/slow",
+        f"{API_SERVER} tests/harness/pytest {BIN} tests -m slow",
+        ALONE,
+        (*WITH_ALL_OLDER, "build/s3", "build/kube"),
+        (),
+        60,
+    ),
     Step("drill/canaries", f"./dev drill --canaries --bin {BIN}", ALONE, WITH_ALL_OLDER),
     Step("drill/more", "./dev drill --seeds 1..40,132,134", ALONE, WITH_ALL_OLDER, (), 120),
+    Step("drill/pairs", "./dev drill --pairs --seeds 1..40", ALONE, (*WITH_GO, "build/s3"), (), 60),
     Step("guest", "./dev guest", ALONE, PROGRAMS, (), 90),
     Step("links/calm", "./dev links calm 30", ALONE, WITH_GO, (), 60),
     soak("dev", "build/dev-tests"),

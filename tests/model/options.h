@@ -1,0 +1,64 @@
+// The options of one search: its bounds, the accidents that it includes, and a planted bug.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string_view>
+
+namespace etcd::model {
+
+// Each bug removes one condition of the design. The names are those of sim/plants.cc.
+enum class Bug {
+  kNone,
+  kBelievesItsNote,
+  kClaimsAfterARestart,
+  kCountsUnsyncedEntries,
+  kDoesNotInherit,
+  kFollowerDoesNotFlush,
+  kFollowerKeepsHolding,
+  kHasNoBarrier,
+  kHoldsWithoutAClaim,
+  kIgnoresAPendingChange,
+  kIgnoresTheTerm,
+  kIgnoresTheWord,
+  kKeepsReadingAlone,
+  kKeepsTheOldTicket,
+  kLeaderDoesNotFlush,
+  kLeaderKeepsHolding,
+  kOutlastsAChangeOfVoters,
+  kPairsWithoutSettling,
+  kReadsBeforeACommit,
+  kRepeatsACreation,
+  kSwapsAMissingTicket,
+  kSwapsWithoutACondition,
+  kTakesAnOldBarrier,
+  kTakesAnOldReply,
+  kTakesTheTicketEarly,
+};
+
+struct Options {
+  int terms = 3;      // The highest term.
+  int log = 3;        // The length of the longest log.
+  int members = 2;    // Voters and learners.
+  int voters = 2;     // The number of voters in the first state.
+  int changes = 0;    // The most changes of voters in one log.
+  int millions = 25;  // The search gives up after so many million states.
+
+  bool unpaired = false;         // The first state has no ticket.
+  bool fast_disk = false;        // Entries are durable at once, which leaves fewer states.
+  bool emptied = false;          // Objects vanish from the storage, one by one, at any time.
+  bool recover = false;          // An operator lets a member claim after its start.
+  bool rollback = false;         // One disk is rolled back, but not to a claim that is in force.
+  bool holder_rollback = false;  // With `rollback`: also to such a claim.
+  bool bucket_rollback = false;  // Any ticket may be open again.
+  bool trace = false;            // The steps to a violation are printed.
+
+  Bug bug = Bug::kNone;
+
+  bool has(Bug planted) const { return bug == planted; }
+};
+
+// The words are NUMBER=N, SWITCH and plant=NAME. Prints the reason if it rejects them.
+std::optional<Options> parse_options(std::span<const std::string_view> words);
+
+}  // namespace etcd::model
