@@ -47,9 +47,9 @@ using RunElsewhere = std::function<void(base::UniqueFunction<void()> job)>;
 
 struct Options {
   PeerAccess peers = {};
-  bool is_replica = false;  // --replica: as a learner, the member serves all calls.
-  bool strict_reconfig_check = true;                // --strict-reconfig-check
-  std::size_t max_txn_ops = 128;                    // --max-txn-ops
+  bool is_replica = false;            // --replica: as a learner, the member serves all calls.
+  bool strict_reconfig_check = true;  // --strict-reconfig-check
+  std::size_t max_txn_ops = 128;      // --max-txn-ops
   std::size_t max_request_bytes = 1536 * 1024;      // --max-request-bytes
   std::int64_t request_timeout_ns = 7'000'000'000;  // 5 s and two election timeouts
   std::int64_t election_timeout_ns = 1'000'000'000;

@@ -45,8 +45,8 @@ struct Survivor {
   LastEntry last = {};
   Term term = {};
   MemberId leader = {};
-  bool is_removed = false;  // Only a stopped member's own description has this set.
-  std::string cause = {};   // For kNone and kOtherCluster: the error, or what has answered.
+  bool is_removed = false;   // Only a stopped member's own description has this set.
+  std::string cause = {};    // For kNone and kOtherCluster: the error, or what has answered.
   bool has_witness = false;  // It runs with --witness. This is not set for the survivor itself.
 
   // The first entries of a cluster have term 1, and no leader has written them. A founder that has
