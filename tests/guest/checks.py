@@ -81,6 +81,7 @@ CHECKS: dict[str, Callable[[Machine], object]] = {
     "packages/upgrade": inside("packages.sh", "check_upgrade"),
     "packages/reboot": replace_debians_and_reboot,
     "memory": inside("memory.sh"),
+    **{f"nfs/{version}": inside("nfs.sh", version) for version in ("3", "4.2")},
     **{f"power-cuts/{name}": partial(power_cuts, name) for name in ("ext4", "xfs", "btrfs")},
     "power-cuts/control": power_cuts_control,
     "kubelet": kubelet,
