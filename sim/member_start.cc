@@ -71,8 +71,8 @@ bool Member::has_repair_pages() const {
 policy::WitnessOptions Member::witness_options() {
   Tickets* const tickets = around_.tickets;
   if (tickets == nullptr) return {};
-  const auto run_apart = [this, tickets](std::function<void()> work,
-                                         std::function<void()> deliver) {
+  const auto run_apart = [this, tickets](const std::function<void()>& work,
+                                         const std::function<void()>& deliver) {
     around_.scheduler.after(tickets->delay_ns(), [=, this] {
       work();
       around_.scheduler.after(tickets->delay_ns(),

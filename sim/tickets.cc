@@ -41,7 +41,8 @@ Status Tickets::create(const ticket::Name& name) {
 }
 
 Result<ticket::Ticket> Tickets::read(const ticket::Name& name) {
-  is_reply_late_ = reads_until_delay_ > 0 && --reads_until_delay_ == 0;
+  is_reply_late_ = reads_until_delay_ == 1;
+  if (reads_until_delay_ > 0) --reads_until_delay_;
   if (scheduler_.now_ns() < down_until_ns_ || (is_flaky_ && rng_.one_in(100)))
     return fail(Errc::kIo, "the storage fails");
   return peek(name.text);
@@ -52,9 +53,9 @@ Status Tickets::swap(const ticket::Name& name, const std::string& version, Membe
   return change([=, this]() -> Status {
     const ticket::Ticket present = peek(name.text);
     const bool is_old = scheduler_.now_ns() - made_ns_[name.text] > 200 * kMillisecond;
-    const bool is_planted = present.state == ticket::Ticket::State::kMissing
-                                ? PLANTED(witness_swaps_a_missing_ticket)
-                                : PLANTED(witness_swaps_without_a_condition);
+    const bool is_missing = present.state == ticket::Ticket::State::kMissing;
+    const bool is_planted = (is_missing && PLANTED(witness_swaps_a_missing_ticket)) ||
+                            (!is_missing && PLANTED(witness_swaps_without_a_condition));
     if (present.version != version && !(is_planted && is_old)) return fail(Errc::kExists);
     objects_[name.text] = {ticket::Ticket::State::kWon, winner, std::to_string(winner.value)};
     return {};

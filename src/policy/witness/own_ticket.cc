@@ -240,10 +240,8 @@ void OwnTicket::finish_change(const Change& change, const PairView& view, const 
              .state = change.takes_next ? WitnessNote::State::kPaired : WitnessNote::State::kVoid});
   if (written) set_ticket(change.takes_next ? Standing::kArmed : Standing::kNone);
   const bool leads = view.raft.role == raft::Role::kLeader;
-  if (was_holder &&
-      (leads ? PLANTED(witness_leader_keeps_holding) : PLANTED(witness_follower_keeps_holding))) {
-    standing_ = Standing::kHeld;
-  }
+  if (was_holder && leads && PLANTED(witness_leader_keeps_holding)) standing_ = Standing::kHeld;
+  if (was_holder && !leads && PLANTED(witness_follower_keeps_holding)) standing_ = Standing::kHeld;
   done(written);
 }
 

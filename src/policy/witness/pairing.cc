@@ -191,7 +191,7 @@ WitnessReply Pairing::describe_self() const {
 
 void Pairing::serve(const WitnessRequest& request,
                     std::function<void(const WitnessReply&)> respond) {
-  if (!request.offer.empty()) return accept(request, std::move(respond));
+  if (!request.offer.empty()) return accept(request, respond);
   const bool is_own = own_.note() && own_.note()->ticket == request.race;
   if (request.race.empty() || is_own) return respond(describe_self());
   storage_.try_to_win({request.race, {member_.id, request.from}}, request.version,
@@ -219,7 +219,7 @@ bool Pairing::may_accept(const WitnessRequest& offer) const {
 }
 
 void Pairing::accept(const WitnessRequest& offer,
-                     std::function<void(const WitnessReply&)> respond) {
+                     const std::function<void(const WitnessReply&)>& respond) {
   if (!may_accept(offer)) return respond(describe_self());
   const ticket::Name name{offer.offer, {member_.id, offer.from}};
   storage_.read(name, [=, this](const Result<ticket::Ticket>& read) {

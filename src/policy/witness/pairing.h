@@ -58,7 +58,7 @@ class Pairing {
   // Returns a callback that continues the attempt with `next`, or ends it after an error.
   std::function<void(const Status&)> then(Step next);
 
-  void accept(const WitnessRequest& offer, std::function<void(const WitnessReply&)> respond);
+  void accept(const WitnessRequest& offer, const std::function<void(const WitnessReply&)>& respond);
   bool may_accept(const WitnessRequest& offer) const;
   WitnessReply describe_self() const;
 

@@ -15,7 +15,7 @@ constexpr std::chrono::seconds kRecoveryCallTimeout{15};
 using TicketCall = std::function<Result<ticket::Ticket>(ticket::Store&)>;
 
 Result<ticket::Ticket> call_with_timeout(const WitnessNote& note, const WitnessAccess& access,
-                                         TicketCall call) {
+                                         const TicketCall& call) {
   TRY_ASSIGN(std::shared_ptr<ticket::Store> store, access.open(note.location));
   const auto promise = std::make_shared<std::promise<Result<ticket::Ticket>>>();
   std::future<Result<ticket::Ticket>> result = promise->get_future();
