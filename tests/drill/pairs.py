@@ -72,6 +72,8 @@ def play_fault(site: PairSite, kind: str) -> None:
     """The storage may fail before the fault, or after the failover."""
     is_storage_lost = trouble_storage(site, 0.3)
     hit = site.choose(pick(site.chance, {"one": 5, "all": 1}))
+    if kind == "spoil_links":  # The only link is the same for both members.
+        hit = hit[:1]
     is_replica_hit = site.chance.random() < 0.3 and kind in ("kill", "pause", "partition")
     troubles.TROUBLES[kind](site, hit + [site.replica] if site.replica and is_replica_hit else hit)
     site.work()
