@@ -263,15 +263,21 @@ def test_scales_without_etcdctl(cluster: Cluster, ours: Path) -> None:
 def test_fences_a_member_that_has_missed_a_voter(
     cluster: Cluster, ours: Path, others: str, request: pytest.FixtureRequest
 ) -> None:
-    """m3 allows one learner, so it refuses the addition of m4 as the second."""
+    """m3 allows one learner, so it refuses the addition of m4 as the second.
+
+    m3 is down during that addition, because m1 would otherwise ask for its limit first.
+    """
     program = request.getfixturevalue(others)
     cluster.settings["MAX_LEARNERS"] = "3"
     m1, m2, m3, m4, m5 = (cluster.new_host(one) for one in (program, program, ours, ours, ours))
+    m1.configure(STRICT_RECONFIG_CHECK="false")
     m3.configure(MAX_LEARNERS=None)
     cluster.bootstrap_on([m1, m2, m3])
     cluster.make_leader(m1)
     first_learner = cluster.add_member(m1, m5, is_learner=True)
+    m3.stop()
     cluster.add_member(m1, m4, is_learner=True)
+    m3.start()
     cluster.remove_member(m1, first_learner)
     m3.wait_for_line("list of members differs")
     cluster.client.write(m3)
