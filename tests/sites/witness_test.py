@@ -27,7 +27,7 @@ from harness.witness import (
     witness_of,
 )
 from links.cuts import KINDS, Fault, cut_and_probe
-from repair.steps import crash, ctl, lose_data, peer_urls, recover, start, wait_for_writes
+from repair.steps import crash, ctl, lose_data, peer_urls, recover, restore, start, wait_for_writes
 
 from sites.faulty_s3 import FAULTS, faulty_s3
 
@@ -60,6 +60,16 @@ class Pair:
 
     def expect_no_writes(self, host: Host) -> None:
         assert not within(LONGER_THAN_A_FAILOVER_S, lambda: self.cluster.client.try_write(host))
+
+    def cut(self) -> None:
+        self.cluster.network.block(source=1, target=2)
+        self.cluster.network.block(source=2, target=1)
+
+    def expect_two_histories(self, one: Host, other: Host) -> None:
+        """It is the outcome of the accidents that the manual prints in bold."""
+        client = self.cluster.client
+        keys = client.write(one), client.write(other)
+        assert keys[1] not in client.read(one) and keys[0] not in client.read(other)
 
     def leave_leader_alone(self) -> int:
         """Returns a key that only the leader has."""
@@ -155,8 +165,7 @@ def test_waits_for_the_storage_before_a_failover(any_pair: Pair) -> None:
 def test_pairs_again_after_the_storage_is_emptied(any_pair: Pair) -> None:
     pair, network = any_pair, any_pair.cluster.network
     pair.storage.empty()
-    network.block(source=1, target=2)
-    network.block(source=2, target=1)
+    pair.cut()
     pair.wait_for(pair.leader, "unprotected", ABSENT)
     for host in (pair.leader, pair.follower):
         pair.expect_no_writes(host)
@@ -280,8 +289,7 @@ def test_recovers_one_member_after_both_have_stopped(any_pair: Pair) -> None:
 def test_stops_a_holder_that_a_recovery_has_overruled(any_pair: Pair) -> None:
     pair = any_pair
     pair.leave_leader_alone()
-    pair.cluster.network.block(source=1, target=2)
-    pair.cluster.network.block(source=2, target=1)
+    pair.cut()
     assert "the other member has won" in recover(pair.follower, "may be lost", "--yes")
     pair.follower.start()
     pair.wait_for(pair.leader, "unprotected")
@@ -291,8 +299,7 @@ def test_stops_a_holder_that_a_recovery_has_overruled(any_pair: Pair) -> None:
 @SLOW
 def test_stops_the_holder_later_if_recover_cannot_ask_the_witness(pair: Pair) -> None:
     pair.leave_leader_alone()
-    pair.cluster.network.block(source=1, target=2)
-    pair.cluster.network.block(source=2, target=1)
+    pair.cut()
     pair.storage.stop()
     said = recover(pair.follower, "may be lost", "--yes")
     assert "the witness cannot be asked" in said and "cannot stop the other member" in said
@@ -417,6 +424,47 @@ def test_pairs_anew_after_a_restore(pair: Pair) -> None:
     pair.wait_until_paired()
     pair.leader.crash()
     pair.cluster.client.expect(pair.follower)
+
+
+@SLOW
+def test_has_two_holders_if_the_storage_is_rolled_back(pair: Pair) -> None:
+    with pair.follower.service.frozen():
+        pair.cut()
+        pair.wait_for(pair.leader, "alone")
+        (ticket,) = pair.storage.tickets()
+        pair.leader.service.send(signal.SIGSTOP)  # It must not see the ticket change hands.
+        ticket.rename(ticket.with_suffix(".open"))
+    pair.wait_for(pair.follower, "alone")
+    pair.storage.stop()
+    pair.leader.service.send(signal.SIGCONT)
+    pair.expect_two_histories(pair.leader, pair.follower)
+
+
+@SLOW
+def test_has_two_holders_if_the_holder_is_cloned(pair: Pair) -> None:
+    cluster, holder = pair.cluster, pair.leader
+    pair.leave_leader_alone()
+    with holder.service.frozen():
+        clone = cluster.new_host(holder.program, cluster.copy_disk(holder.disk))
+    use_witness(clone, pair.storage.location)
+    clone.start()
+    pair.expect_two_histories(holder, clone)
+
+
+@SLOW
+@pytest.mark.parametrize("how", ["restore", "Go's --force-new-cluster"])
+def test_continues_beside_a_member_that_begins_anew(pair: Pair, theirs: Path, how: str) -> None:
+    snapshot, host = pair.cluster.work / "snapshot", pair.leader
+    ctl(host, "snapshot", "save", snapshot)
+    host.stop()
+    pair.cut()
+    if how == "restore":
+        restore(pair.cluster, host, snapshot, 1)
+        host.start()
+    else:
+        host.program = theirs
+        host.start_with("--force-new-cluster")
+    pair.expect_two_histories(host, pair.follower)
 
 
 @SLOW
