@@ -416,10 +416,7 @@ def test_pairs_anew_after_a_restore(pair: Pair) -> None:
     ctl(pair.leader, "snapshot", "save", snapshot)
     crash(*hosts)
     for host in hosts:
-        shutil.rmtree(host.disk.data)
-        flags = [f"--data-dir={host.data_dir}", f"--initial-advertise-peer-urls={host.peer_url}"]
-        flags += [f"--name={host.name}", f"--initial-cluster={host.settings()['INITIAL_CLUSTER']}"]
-        host.run("etcdutl", "snapshot", "restore", snapshot, *flags)
+        restore(pair.cluster, host, snapshot, 2)
     start(*hosts)
     pair.wait_until_paired()
     pair.leader.crash()
