@@ -16,7 +16,7 @@ from helm_tools import ROOT
 from kubelet import Kubelet
 from writer import Writer
 
-CHART = "./etcdpp-1.2.0.tgz"
+CHART = "./etcdpp-1.3.0.tgz"
 BLOCK = r"<!-- not run: tests/chart/run does -->\n```sh\n(.*?)```"
 
 
