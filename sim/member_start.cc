@@ -81,7 +81,7 @@ policy::WitnessOptions Member::witness_options() {
   };
   return {.location = "simulated",
           .store = std::shared_ptr<ticket::Store>(tickets, [](const ticket::Store*) {}),
-          .run_apart = run_apart,
+          .access = {.run_apart = run_apart},
           .random = [this] { return rng_.next(); }};
 }
 

@@ -27,6 +27,10 @@ void run_on_own_thread(std::function<void()> work, std::function<void()> deliver
                         });
 }
 
+policy::WitnessAccess storage_access() {
+  return {s3::open_tickets, run_on_own_thread};
+}
+
 std::uint64_t draw_from_system() {
   std::random_device random;
   return std::uint64_t{random()} << 32 | random();
@@ -36,16 +40,16 @@ std::uint64_t draw_from_system() {
 
 Result<policy::WitnessOptions> witness_options(const Config& config) {
   const std::string& location = config.cluster.witness;
-  if (location.empty()) return policy::WitnessOptions();
+  if (location.empty()) return policy::WitnessOptions{.access = storage_access()};
   auto store = s3::open_tickets(location);
   if (!store) return fail(Errc::kInvalid, "--witness: " + describe(store.error()));
-  return policy::WitnessOptions{location, std::move(*store), run_on_own_thread, draw_from_system};
+  return policy::WitnessOptions{location, std::move(*store), storage_access(), draw_from_system};
 }
 
 Status check_forced_start(const Config& config, base::FileSystem& files) {
   if (!config.maintenance.force_new_cluster) return {};
   return policy::win_before_forcing(files, config.member.data_dir, config.cluster.witness,
-                                    {s3::open_tickets, run_on_own_thread});
+                                    storage_access());
 }
 
 rpc::HttpHandler with_witness_page(policy::ManagedNode& managed, rpc::HttpHandler others) {

@@ -9,6 +9,7 @@
 #include "policy/quorum/quorum_watch.h"
 #include "policy/repair/comparison.h"
 #include "policy/repair/repair_task.h"
+#include "policy/witness/former_ticket.h"
 #include "policy/witness/witness.h"
 
 namespace etcd::policy {
@@ -30,6 +31,7 @@ struct ManagedNode::Policies {
   Comparison comparison;
   Caretaker caretaker{member};
   QuorumWatch quorum_watch{member};
+  FormerTicket former_ticket{member};
   std::optional<Witness> witness;
 };
 
@@ -81,6 +83,7 @@ Witness* ManagedNode::witness() {
 // The member compares its state with the others' before it serves a client.
 void ManagedNode::on_published() {
   policies_->comparison.begin_serving([this] { serve_clients(); });
+  policies_->former_ticket.on_first_commit();
 }
 
 void ManagedNode::serve_clients() {

@@ -79,12 +79,9 @@ void OwnTicket::load(const PairView& view) {
       note.partner != view.partner) {
     return end_ticket(view);
   }
+  if (note.state == WitnessNote::State::kVoid) return;
   // A change of the voters that was undone later is visible only as a removal.
-  if (note.state == WitnessNote::State::kVoid || view.removed_members > note.removed_members) {
-    if (note.state != WitnessNote::State::kVoid) (void)write_state(WitnessNote::State::kVoid);
-    note_->state = WitnessNote::State::kVoid;
-    return;
-  }
+  if (view.removed_members > note.removed_members) return void_note();
   const bool has_claimed = note.state == WitnessNote::State::kClaimed;
   set_ticket(has_claimed ? Standing::kClaimed : Standing::kCold);
   if (!has_claimed && PLANTED(witness_claims_after_a_restart)) set_ticket(Standing::kArmed);
@@ -99,13 +96,17 @@ void OwnTicket::end_ticket(const PairView& view) {
   if (!note_) return;
   if (note_->partner == view.partner && note_->member == member_.id &&
       note_->cluster == member_.cluster_id) {
-    (void)write_state(WitnessNote::State::kVoid);
-    note_->state = WitnessNote::State::kVoid;
-    return;
+    return void_note();
   }
   ended_ = std::exchange(note_, std::nullopt);
   ended_at_ = view.raft.committed;
   next_read_ = {};
+}
+
+// This process treats the note as void even if the write fails.
+void OwnTicket::void_note() {
+  (void)write_state(WitnessNote::State::kVoid);
+  note_->state = WitnessNote::State::kVoid;
 }
 
 // A member that was removed leaves the ticket to its partner. The note stays until the storage has

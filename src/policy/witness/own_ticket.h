@@ -1,6 +1,6 @@
 // OwnTicket: this member's ticket, from the pairing that gives it to the pairing that replaces it.
 //
-// It is the only writer of the note, and the only source of raft::Hold. README.md has the rules.
+// It writes the note, and is the only source of raft::Hold. README.md has the rules.
 // Owner: Witness. All functions run as jobs. While is_busy(), no other change may be begun.
 #pragma once
 
@@ -73,6 +73,7 @@ class OwnTicket {
  private:
   void load(const PairView& view);
   void end_ticket(const PairView& view);
+  void void_note();
   void remove_ended_note();
   void swap(const ticket::Ticket& open, Done done);
   void learn(const ticket::Ticket& ticket);

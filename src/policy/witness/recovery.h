@@ -4,8 +4,6 @@
 // The functions block for the storage, for a limited time.
 #pragma once
 
-#include <functional>
-#include <memory>
 #include <string>
 
 #include "base/file.h"
@@ -13,11 +11,6 @@
 #include "policy/witness_options.h"
 
 namespace etcd::policy {
-
-struct WitnessAccess {
-  std::function<Result<std::shared_ptr<ticket::Store>>(const std::string& location)> open;
-  RunApart run_apart;
-};
 
 struct WitnessFinding {
   // The member holds the ticket or can win it, and so has every acknowledged write.

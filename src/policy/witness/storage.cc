@@ -10,7 +10,8 @@ constexpr int kRetestRegularly = 3600;
 
 }  // namespace
 
-WitnessStorage::WitnessStorage(const RunningMember& member) : member_(member) {
+WitnessStorage::WitnessStorage(const RunningMember& member, std::shared_ptr<ticket::Store> store)
+    : member_(member), store_(std::move(store)) {
   mailbox_->jobs = &member.jobs;
 }
 
@@ -28,7 +29,7 @@ void WitnessStorage::start(std::function<void()> work, std::function<void()> on_
     --calls_;
     on_return();
   };
-  options_.run_apart(std::move(work), [mailbox = mailbox_, job] {
+  options_.access.run_apart(std::move(work), [mailbox = mailbox_, job] {
     const std::lock_guard lock(mailbox->mutex);
     if (mailbox->jobs != nullptr) mailbox->jobs->post(job);
   });

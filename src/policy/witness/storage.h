@@ -1,6 +1,6 @@
 // WitnessStorage: makes the blocking calls of the witness's store for jobs, and knows its health.
 //
-// Owner: Witness. All functions run as jobs, and so do their callbacks.
+// Owner: Witness or FormerTicket. All functions run as jobs, and so do their callbacks.
 #pragma once
 
 #include <chrono>
@@ -22,7 +22,7 @@ class WitnessStorage {
   // A directory that hangs keeps a thread for each call.
   static constexpr std::size_t kMaxCalls = 16;
 
-  explicit WitnessStorage(const RunningMember& member);
+  WitnessStorage(const RunningMember& member, std::shared_ptr<ticket::Store> store);
   ~WitnessStorage();
   WitnessStorage(const WitnessStorage&) = delete;
   WitnessStorage& operator=(const WitnessStorage&) = delete;
@@ -61,6 +61,7 @@ class WitnessStorage {
   void note_failure(const Error& error);
 
   const RunningMember& member_;
+  const std::shared_ptr<ticket::Store> store_;
   const WitnessOptions& options_ = member_.site.options.witness;
   const std::shared_ptr<Mailbox> mailbox_ = std::make_shared<Mailbox>();
   std::size_t calls_ = 0;
@@ -82,7 +83,7 @@ void WitnessStorage::call(std::function<Result<Value>(ticket::Store&)> work,
     if (!outcome) note_failure(outcome.error());
     if (done) done(outcome);
   };
-  start([result, work = std::move(work), store = options_.store] { *result = work(*store); },
+  start([result, work = std::move(work), store = store_] { *result = work(*store); },
         [result, finish] { finish(**result); },
         [finish] { finish(fail(Errc::kTimeout, "the storage does not answer")); });
 }

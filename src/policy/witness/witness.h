@@ -48,7 +48,7 @@ class Witness {
   void report(const WitnessStatus& status, bool is_new_state);
 
   const RunningMember& member_;
-  WitnessStorage storage_{member_};
+  WitnessStorage storage_{member_, member_.site.options.witness.store};
   OwnTicket own_{member_, storage_};
   Pairing pairing_{member_, storage_, own_, [this] { look(); }};
   Absence absence_{member_.election_timeout, member_.jobs.now()};
