@@ -10,6 +10,7 @@
 #include "cluster/version_policy.h"
 #include "member/older_peers.h"
 #include "member/repair_pages.h"
+#include "member/witness_side.h"
 #include "node/report_damage.h"
 #include "peer/message_stream.h"
 #include "rpc/tcp_options.h"
@@ -34,7 +35,8 @@ peer::Peers::Options peer_options(const Config& config, node::Worker& files, Wor
       .read_files_apart = [&files](peer::Peers::Job job) { files.inbox().push(std::move(job)); },
       .metrics = &metrics,
       .stop = std::move(removed),
-      .is_replica = config.cluster.is_replica};
+      .is_replica = config.cluster.is_replica,
+      .process = draw_process_name(config)};
 }
 
 node::PeerResponse to_response(peer::Answer answer) {

@@ -46,6 +46,10 @@ Result<policy::WitnessOptions> witness_options(const Config& config) {
   return policy::WitnessOptions{location, std::move(*store), storage_access(), draw_from_system};
 }
 
+std::string draw_process_name(const Config& config) {
+  return config.cluster.witness.empty() ? "" : ticket::draw_name(draw_from_system);
+}
+
 Status check_forced_start(const Config& config, base::FileSystem& files) {
   if (!config.maintenance.force_new_cluster) return {};
   return policy::win_before_forcing(files, config.member.data_dir, config.cluster.witness,

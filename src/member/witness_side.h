@@ -1,6 +1,8 @@
 // What a member's process does for --witness: the storage, the page for the partner, the stop.
 #pragma once
 
+#include <string>
+
 #include "base/file.h"
 #include "base/result.h"
 #include "member/settings.h"
@@ -11,6 +13,9 @@ namespace etcd::member {
 
 // Makes no request. Errors: kInvalid.
 Result<policy::WitnessOptions> witness_options(const Config& config);
+
+// The value of peer::kProcessField. It is empty without --witness.
+std::string draw_process_name(const Config& config);
 
 // With --force-new-cluster, a member that has had a witness must win its ticket first.
 Status check_forced_start(const Config& config, base::FileSystem& files);

@@ -26,11 +26,13 @@ bool is_compatible(const rpc::Metadata& fields) {
 }  // namespace
 
 rpc::HttpFields request_fields(const Identity& identity) {
-  return {{"X-Server-From", to_hex(identity.member)},
-          {"X-Server-Version", cluster::to_string(cluster::kServerVersion)},
-          {"X-Min-Cluster-Version", std::string(kMinClusterVersion)},
-          {"X-Etcd-Cluster-ID", to_hex(identity.cluster)},
-          {"X-PeerURLs", base::join(identity.peer_urls, ",")}};
+  rpc::HttpFields fields = {{"X-Server-From", to_hex(identity.member)},
+                            {"X-Server-Version", cluster::to_string(cluster::kServerVersion)},
+                            {"X-Min-Cluster-Version", std::string(kMinClusterVersion)},
+                            {"X-Etcd-Cluster-ID", to_hex(identity.cluster)},
+                            {"X-PeerURLs", base::join(identity.peer_urls, ",")}};
+  if (!identity.process.empty()) fields.emplace_back(kProcessField, identity.process);
+  return fields;
 }
 
 std::optional<std::string_view> refusal(const Identity& identity, const rpc::Metadata& fields) {

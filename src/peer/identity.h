@@ -17,6 +17,7 @@ struct Identity {
   ClusterId cluster;
   MemberId member;
   std::vector<std::string> peer_urls;  // where the others reach this member
+  std::string process = {};            // The value of kProcessField, or empty.
 };
 
 // The fields by which a request says where it comes from: cluster, member, versions, URLs.
@@ -25,6 +26,9 @@ rpc::HttpFields request_fields(const Identity& identity);
 inline constexpr std::string_view kBoundProposalsField = "x-etcdpp-bound-proposals";
 // A member with --replica sends this field with its requests for streams.
 inline constexpr std::string_view kReplicaField = "x-etcdpp-replica";
+// A member with --witness sends this field with its requests and answers. The value is random, and
+// tells the process from another process that runs on a copy of the same data directory.
+inline constexpr std::string_view kProcessField = "x-etcdpp-process";
 // Without a stream, bound proposals are posted here. Other programs answer with 404.
 inline constexpr std::string_view kBoundProposalPath = "/raft/proposal";
 // Why a request is refused with status 412: "incompatible version" or "cluster ID mismatch"; nothing if it may be served.

@@ -43,6 +43,10 @@ Result<WantedStream> read_stream_path(std::string_view path) {
   return fail(Errc::kInvalid, "invalid path");
 }
 
+MemberId sender_of(const rpc::HttpRequest& request) {
+  return MemberId(parse_hex_id(request.header("x-server-from")).value_or(0));
+}
+
 }  // namespace
 
 Peers::Peers(rpc::Loop& loop, Options options, base::Logger& logger)
@@ -59,7 +63,7 @@ Peers::~Peers() = default;
 
 void Peers::start(NodeSide node, ClusterId cluster, MemberId member) {
   node_ = std::move(node);
-  shared_.identity = {cluster, member, options_.peer_urls};
+  shared_.identity = {cluster, member, options_.peer_urls, options_.process};
   shared_.metrics.set_local(member);
   shared_.outlets = {.deliver = [this](raft::Message message) { deliver(std::move(message)); },
                      .unreachable = node_.unreachable,
@@ -211,6 +215,8 @@ void Peers::serve(rpc::HttpRequest request, rpc::HttpResponder responder) {
   const char* const method = is_stream ? "GET" : "POST";
   if (request.method != method) return reply.send(rpc::method_not_allowed(method));
   if (auto refused = refuse(request)) return reply.send(std::move(*refused));
+  if (Remote* const sender = find(sender_of(request)); sender && !sender->admits(request))
+    return reply.send(rpc::plain_error(409, "another process answers at this member's peer URL"));
   if (is_stream) return serve_stream(request, std::move(reply));
   add_from_request(request);
   is_snapshot ? serve_snapshot(request, std::move(reply)) : serve_pipeline(request, std::move(reply));
@@ -256,7 +262,7 @@ std::optional<rpc::HttpResponse> Peers::refuse_message(MemberId from, MemberId t
 // The sender may be a member that this one's log does not name yet. Its request says where to
 // answer.
 void Peers::add_from_request(const rpc::HttpRequest& request) {
-  const MemberId id(parse_hex_id(request.header("x-server-from")).value_or(0));
+  const MemberId id = sender_of(request);
   Remote* const known = find(id);
   if (id == MemberId(0) || id == shared_.identity.member || is_removed(id) || (known != nullptr && known->has_streams())) return;
   const auto urls = base::parse_member_urls(request.header("x-peerurls"));

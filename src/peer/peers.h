@@ -31,6 +31,7 @@ class Peers : public node::Transport {
     base::Metrics* metrics = nullptr;                // must outlive it; null: nobody counts
     std::function<void()> stop;                      // this member was removed: to be called once, on the loop's thread
     bool is_replica = false;                         // --replica
+    std::string process = {};                        // See kProcessField.
   };
 
   Peers(rpc::Loop& loop, Options options, base::Logger& logger);

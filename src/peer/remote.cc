@@ -99,6 +99,17 @@ node::Link Remote::link() {
       .is_replica = is_replica_};
 }
 
+bool Remote::admits(const rpc::HttpRequest& request) {
+  const std::string_view process = request.header(kProcessField);
+  if (process_.empty() || process == process_) return true;
+  if (std::exchange(refused_process_, std::string(process)) != process) {
+    shared_.logger.warn(
+        "refusing a process until it answers at its member's peer URL; it may be a clone",
+        {{"remote-peer-id", to_hex(id_)}, {"remote-peer-urls", picker_.urls()}});
+  }
+  return false;
+}
+
 void Remote::update(const std::vector<std::string>& urls) {
   if (urls == picker_.urls()) return;
   picker_.update(urls);

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <list>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -47,6 +48,10 @@ class Remote {
   bool has_dialled_in();
   // Only if it has streams.
   node::Link link();
+  // Returns false if the request comes from another process than the one that last answered at the
+  // remote's URL. With a witness, a clone must not acknowledge entries in the original's name,
+  // because the original could then win the ticket without those entries.
+  bool admits(const rpc::HttpRequest& request);
 
   // Where it is to be dialled from now on. What is connected stays so: the remote may serve new URLs only after its next start.
   void update(const std::vector<std::string>& urls);
@@ -91,6 +96,9 @@ class Remote {
   // If it is true, the stream of messages leads to a program that obeys the binding, or is closed.
   bool takes_bound_proposals_ = false;
   bool is_replica_ = false;
+  // The kProcessField of the last answer to a dial. It is empty once that process has exited.
+  std::string process_;
+  std::optional<std::string> refused_process_;  // Each refused process is logged once.
   bool is_probed_ = false;           // at this moment
   std::int64_t round_trip_ns_ = 0;  // as last measured
   std::int64_t warned_of_clock_ns_ = 0;                         // monotonic; 0: not yet

@@ -15,7 +15,10 @@ class Reply {
  public:
   Reply(rpc::HttpResponder responder, const Identity& identity)
       : responder_(std::move(responder)),
-        fields_{{"X-Server-Version", cluster::to_string(cluster::kServerVersion)}, {"X-Etcd-Cluster-ID", to_hex(identity.cluster)}} {}
+        fields_{{"X-Server-Version", cluster::to_string(cluster::kServerVersion)},
+                {"X-Etcd-Cluster-ID", to_hex(identity.cluster)}} {
+    if (!identity.process.empty()) fields_.emplace_back(kProcessField, identity.process);
+  }
 
   // For what goes on before the answer: the request's body and events.
   rpc::HttpResponder& responder() { return responder_; }

@@ -55,6 +55,7 @@ void StreamReader::dial() {
 void StreamReader::on_head(int status, const rpc::Metadata& fields) {
   status_ = status;
   remote_cluster_ = fields.find("x-etcd-cluster-id").value_or("");
+  remote_.process_ = fields.find(kProcessField).value_or("");
   if (status_ != 200) return;
   heard_ns_ = real_ns();
   remote_.activity_.active();
@@ -136,6 +137,7 @@ void StreamReader::lost(const Status& outcome) {
   // is down. One of the two readers is enough to say so.
   const bool was_there = connected_to_ && remote_.picker_.is_current(*connected_to_);
   if (was_there && why.code == Errc::kRefused && kind_ == StreamKind::kMessage) shared_.outlets.gone(remote_.id());
+  if (was_there && why.code == Errc::kRefused) remote_.process_.clear();
   // A process that is stopping may still accept a dial and drop it. The next dial then tells.
   if (why.code == Errc::kRefused || why.code == Errc::kTimeout) connected_to_.reset();
   if (status_ == 200) connected_to_ = url_;
