@@ -11,12 +11,16 @@ namespace {
 constexpr int kTicketReadInterval = 10;  // In election timeouts.
 
 // A partner that was removed may still run as the holder. It stops only when it reads that a
-// recovery has taken the ticket, so such a ticket stays for ever.
+// recovery has taken the ticket, so such a ticket stays for ever. An open ticket is taken before
+// its removal, because the partner could win it after the read.
 Status retire_ticket(ticket::Store& store, const WitnessNote& note, bool has_partner_left) {
   TRY_ASSIGN(const ticket::Ticket found, store.read(note.name()));
   if (found.is_won_by(ticket::kRecovery)) return {};
-  if (!found.is_won_by(note.partner) || !has_partner_left) return store.remove(note.name());
-  return store.swap(note.name(), found.version, ticket::kRecovery);
+  if (has_partner_left && (found.is_open() || found.is_won_by(note.partner))) {
+    TRY(store.swap(note.name(), found.version, ticket::kRecovery));
+    if (!found.is_open()) return {};
+  }
+  return store.remove(note.name());
 }
 
 }  // namespace
@@ -119,7 +123,9 @@ void OwnTicket::remove_ended_note() {
     is_reading_ = false;
     next_read_ = member_.jobs.now() + kTicketReadInterval * member_.election_timeout;
     if (!retired || ended_ != note) return;
-    if (remove_witness_note(member_.site.files, member_.site.start.data_folder)) ended_.reset();
+    // If there is a new pair, the file belongs to that pair.
+    if (note_ || remove_witness_note(member_.site.files, member_.site.start.data_folder))
+      ended_.reset();
   };
   const bool is_own = note.cluster == member_.cluster_id && note.member == member_.id;
   if (!is_own || cluster->find(member_.id) == nullptr) return forget({});
@@ -133,7 +139,6 @@ Status OwnTicket::write(WitnessNote note) {
   const RepairSite& site = member_.site;
   TRY(write_witness_note(site.files, site.start.data_folder, note));
   note_ = std::move(note);
-  ended_.reset();
   return {};
 }
 
