@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import json
 import re
 import signal
 import socket
 import subprocess
 from contextlib import suppress
 from pathlib import Path
+from typing import Any
 
 from harness.cluster import GO_ETCD, Cluster
 from harness.host import Host
@@ -32,6 +34,9 @@ class Directory:
 
     def tickets(self) -> list[Path]:
         return sorted(self.folder.iterdir())
+
+    def lacks(self, name: str) -> bool:
+        return all(ticket.stem != name for ticket in self.tickets())
 
     def empty(self) -> None:
         for ticket in self.tickets():
@@ -83,6 +88,10 @@ def use_witness(host: Host, location: str) -> None:
     host.configure(WITNESS=location)
     host.variables |= KEYS
     host.wrapper = ["env", *(f"{k}={v}" for k, v in KEYS.items())]
+
+
+def note_of(host: Host) -> dict[str, Any]:
+    return dict(json.loads((host.disk.data / "member/witness").read_text()))
 
 
 def witness_of(cluster: Cluster, host: Host) -> tuple[str, str]:

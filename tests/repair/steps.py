@@ -50,9 +50,9 @@ def recover_refuses(host: Host, text: str, *flags: str) -> None:
 
 
 def crash(*hosts: Host) -> None:
-    """Kills all at once, so that none of them reacts to the loss of another."""
+    """Freezes all members before it kills them, so that no member reacts to another's loss."""
     for host in hosts:
-        host.service.send(signal.SIGKILL)
+        host.service.send(signal.SIGSTOP)
     for host in hosts:
         host.crash()
 

@@ -5,9 +5,7 @@ from __future__ import annotations
 import shutil
 import signal
 import time
-from collections.abc import Iterator
 from contextlib import ExitStack, closing
-from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
@@ -15,98 +13,19 @@ from failover.clients import start_api_server
 from failover.troubles import Stage
 from harness.callers import GoCaller
 from harness.cluster import Cluster
-from harness.host import Host
 from harness.system import eventually, within
-from harness.witness import (
-    BUCKET_URL,
-    VERSITYGW,
-    Bucket,
-    Directory,
-    are_paired,
-    use_witness,
-    witness_of,
-)
+from harness.witness import BUCKET_URL, Directory, use_witness, witness_of
 from links.cuts import KINDS, Fault, cut_and_probe
 from repair.steps import crash, ctl, lose_data, peer_urls, recover, restore, start, wait_for_writes
 
 from sites.faulty_s3 import FAULTS, faulty_s3
+from sites.pair import SLOW, Pair, start_two
 
 pytestmark = pytest.mark.cluster(restarts=False)
 
-SLOW = pytest.mark.slow
 HOLDS = "the other member has won the ticket"
 ABSENT = "the other member is absent or behind"
-# A follower claims after two seconds, and a claim is quick.
-LONGER_THAN_A_FAILOVER_S = 5
-
-
-@dataclass(frozen=True)
-class Pair:
-    cluster: Cluster
-    storage: Directory
-    leader: Host  # At the start.
-    follower: Host
-
-    def wait_until_paired(self) -> None:
-        hosts = self.leader, self.follower
-        eventually("the members are paired", lambda: are_paired(self.cluster, *hosts))
-
-    def wait_for(self, host: Host, state: str, reason: str = "") -> None:
-        def is_reached() -> bool:
-            found = witness_of(self.cluster, host)
-            return found[0] == state and reason in found[1]
-
-        eventually(f"{host.name} is {state} ({reason})", is_reached)
-
-    def expect_no_writes(self, host: Host) -> None:
-        assert not within(LONGER_THAN_A_FAILOVER_S, lambda: self.cluster.client.try_write(host))
-
-    def cut(self) -> None:
-        self.cluster.network.block(source=1, target=2)
-        self.cluster.network.block(source=2, target=1)
-
-    def expect_two_histories(self, one: Host, other: Host) -> None:
-        """It is the outcome of the accidents that the manual prints in bold."""
-        client = self.cluster.client
-        keys = client.write(one), client.write(other)
-        assert keys[1] not in client.read(one) and keys[0] not in client.read(other)
-
-    def leave_leader_alone(self) -> int:
-        """Returns a key that only the leader has."""
-        self.follower.crash()
-        return self.cluster.client.write(self.leader)
-
-
-def start_two(cluster: Cluster, program: Path, *locations: str) -> list[Host]:
-    hosts = [cluster.new_host(program) for _ in locations]
-    for host, location in zip(hosts, locations, strict=True):
-        use_witness(host, location)
-    cluster.bootstrap_on(hosts)
-    cluster.make_leader(hosts[0])
-    cluster.client.write(hosts[0])
-    return hosts
-
-
-def start_pair(cluster: Cluster, program: Path, storage: Directory) -> Pair:
-    pair = Pair(cluster, storage, *start_two(cluster, program, *[storage.location] * 2))
-    pair.wait_until_paired()
-    return pair
-
-
-@pytest.fixture
-def pair(cluster: Cluster, ours: Path) -> Pair:
-    return start_pair(cluster, ours, Directory(cluster.work / "witness"))
-
-
-@pytest.fixture(params=["directory", pytest.param("bucket", marks=SLOW)])
-def any_pair(cluster: Cluster, ours: Path, request: pytest.FixtureRequest) -> Iterator[Pair]:
-    if request.param == "directory":
-        yield request.getfixturevalue("pair")
-        return
-    if not VERSITYGW.exists():
-        pytest.skip("needs the S3 server from tests/compat/s3/build.sh")
-    with closing(Bucket(cluster.work / "s3")) as bucket:
-        yield start_pair(cluster, ours, bucket)
+RECOVERY_ID = "f" * 16
 
 
 def test_continues_without_either_member_in_turn(any_pair: Pair) -> None:
@@ -273,8 +192,6 @@ def test_shares_a_storage_with_a_cluster_of_equal_ids(pair: Pair) -> None:
 
 def test_recovers_one_member_after_both_have_stopped(any_pair: Pair) -> None:
     pair, survivor = any_pair, any_pair.follower
-    for host in (pair.leader, survivor):
-        host.service.send(signal.SIGSTOP)
     crash(pair.leader, survivor)
     survivor.start()
     pair.expect_no_writes(survivor)
@@ -310,6 +227,28 @@ def test_stops_the_holder_later_if_recover_cannot_ask_the_witness(pair: Pair) ->
     pair.expect_no_writes(pair.leader)
 
 
+@SLOW
+def test_takes_the_holders_ticket_also_after_a_new_pairing(pair: Pair, ours: Path) -> None:
+    cluster, survivor, third = pair.cluster, pair.follower, pair.cluster.new_host(ours)
+    pair.leave_leader_alone()
+    pair.leader.crash()
+    pair.cut()
+    (ticket,) = pair.storage.tickets()
+    obstacle = ticket.with_suffix(f".{RECOVERY_ID}")
+    obstacle.mkdir()  # The rename fails for this ticket alone.
+    pair.storage.stop()
+    recover(survivor, "may be lost", "--yes")
+    pair.storage.resume()
+    use_witness(third, pair.storage.location)
+    third.configure(JOIN=survivor.peer_url, INITIAL_CLUSTER_STATE="existing")
+    start(survivor, third)
+    Pair(cluster, pair.storage, survivor, third).wait_until_paired()
+    obstacle.rmdir()
+    eventually("the survivor takes the ticket", lambda: not ticket.exists())
+    pair.leader.start()
+    pair.expect_no_writes(pair.leader)
+
+
 def test_forces_a_new_cluster_only_with_the_ticket(pair: Pair) -> None:
     key = pair.leave_leader_alone()
     pair.leader.stop()
@@ -326,8 +265,6 @@ def test_forces_a_new_cluster_only_with_the_ticket(pair: Pair) -> None:
 
 @SLOW
 def test_does_not_hold_after_a_forced_start_has_failed(pair: Pair) -> None:
-    for host in (pair.leader, pair.follower):
-        host.service.send(signal.SIGSTOP)
     crash(pair.leader, pair.follower)
     pair.follower.start_with("--force-new-cluster", f"--wal-dir={pair.follower.root}/wrong")
     pair.follower.wait_for_exit()
@@ -377,6 +314,24 @@ def test_keeps_a_clone_of_a_paired_member_from_claiming(pair: Pair) -> None:
     assert [ticket.suffix for ticket in pair.storage.tickets()] == [".open"]
 
 
+@pytest.mark.parametrize("has_witness", [True, pytest.param(False, marks=SLOW)])
+def test_takes_no_acknowledgement_from_a_clone(pair: Pair, has_witness: bool) -> None:
+    """The clone still reaches the leader when the original is cut off."""
+    cluster, original = pair.cluster, pair.follower
+    with original.service.frozen():
+        clone = cluster.new_host(original.program, cluster.copy_disk(original.disk))
+    if has_witness:
+        use_witness(clone, pair.storage.location)
+    clone.start()
+    clone.wait_for_line("started stream reader")
+    within(2, lambda: clone.count_lines("published local member"))  # It must not get that far.
+    with original.service.frozen():  # The leader wins, unless it takes the clone for the original.
+        pair.cut()
+        cluster.client.write(pair.leader)
+    pair.expect_no_writes(original)
+    assert pair.leader.count_lines("it may be a clone") == 1
+
+
 @SLOW
 def test_replaces_a_wiped_member_but_not_a_wiped_holder(pair: Pair) -> None:
     for host in (pair.leader, pair.follower):
@@ -421,6 +376,24 @@ def test_pairs_anew_after_a_restore(pair: Pair) -> None:
     pair.wait_until_paired()
     pair.leader.crash()
     pair.cluster.client.expect(pair.follower)
+
+
+def test_knows_the_holder_after_a_restore_is_undone(pair: Pair) -> None:
+    snapshot = pair.cluster.work / "snapshot"
+    ctl(pair.leader, "snapshot", "save", snapshot)
+    pair.leave_leader_alone()
+    pair.leader.stop()
+    for host in (pair.leader, pair.follower):
+        member = host.disk.data / "member"
+        flags = f"--settings-from={host.settings_file}", "--bump-revision=1000", "--mark-compacted"
+        host.run("etcdutl", "snapshot", "restore", snapshot, *flags)
+        assert not (member / "witness").exists()
+        (kept,) = host.disk.data.glob("before-*")
+        shutil.rmtree(member)
+        kept.rename(member)
+    assert "the other member has won" in recover(pair.follower, "may be lost")
+    pair.leader.start()
+    pair.cluster.client.expect(pair.leader)
 
 
 @SLOW
