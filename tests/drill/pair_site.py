@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import threading
 from contextlib import suppress
 from pathlib import Path
@@ -11,7 +10,7 @@ from harness.client import encoded
 from harness.disk import Disk
 from harness.host import Host
 from harness.system import NoAnswer
-from harness.witness import Bucket, Directory, use_witness, witness_of
+from harness.witness import Bucket, Directory, note_of, use_witness, witness_of
 
 from drill.judges import FRESH, ONE_CLUSTER, Violation, agreed_keys, check_voters
 from drill.plan import Settings
@@ -27,6 +26,7 @@ class PairSite(Site):
     def __init__(self, work: Path, settings: Settings, programs: dict[str, Path]) -> None:
         super().__init__(work, settings, programs)
         self.storage = (Bucket if settings.witness == "bucket" else Directory)(work / "witness")
+        self.other_storage = Directory(work / "other-witness")
         self.replica: Host | None = None
         self.stale_reads: list[tuple[Host, int]] = []
         self.cluster.settings["MAX_LEARNERS"] = "2"
@@ -67,8 +67,7 @@ class PairSite(Site):
             if state != "paired":
                 raise NoAnswer(f"{host.name} is {state}: {reason}")
         # The members notice an emptied storage only at their next read of the ticket.
-        name = json.loads((self.members[0].disk.data / "member/witness").read_text())["ticket"]
-        return any(ticket.stem == name for ticket in self.storage.tickets())
+        return not self.storage.lacks(note_of(self.members[0])["ticket"])
 
     def keep_replica(self) -> None:
         """Adds the replica at the start, and again after a procedure has removed it."""

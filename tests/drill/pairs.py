@@ -7,9 +7,11 @@ import signal
 import time
 from collections.abc import Callable
 from dataclasses import replace
+from functools import partial
 
 from harness.client import missing
 from harness.host import Host
+from harness.witness import note_of
 
 from drill import procedures, troubles
 from drill.exits import check_exits
@@ -25,7 +27,7 @@ ROUNDS = 3
 # The numbers are weights.
 KINDS = {"kill": 3, "pause": 2, "partition": 4, "spoil_links": 1, "fill": 1, "rot": 1}
 KINDS |= {"alternate": 3, "restart_in_turn": 1, "leave_stale": 2, "recover": 3}
-KINDS |= {"wipe": 1, "roll_back": 1, "grow_and_shrink": 1, "go_back": 1}
+KINDS |= {"wipe": 1, "roll_back": 1, "grow_and_shrink": 1, "go_back": 1, "move_witness": 2}
 
 
 def draw(seed: int) -> Plan:
@@ -172,9 +174,37 @@ def go_back(site: PairSite) -> None:
         procedures.roll_out(site, program)
 
 
+def move_witness(site: PairSite) -> None:
+    """Moves the witness or turns it off, and then undoes the change."""
+    elsewhere = site.chance.choice((site.other_storage.location, None))
+    for location, former in (
+        (elsewhere, site.storage),
+        (site.storage.location, site.other_storage),
+    ):
+        site.note(f"set the witness to {location} on both members in turn")
+        for host in site.choose("all"):
+            host.stop()
+            note = note_of(host)
+            host.configure(WITNESS=location)
+            site.restart(host)
+            if note["state"] == "claimed" and note["location"] == former.location:
+                is_gone = partial(former.lacks, note["ticket"])
+                site.expect(ONE_CLUSTER, f"{host.name} deletes its former ticket", is_gone)
+                site.count("former tickets")
+        site.work()
+
+
 PROCEDURES: dict[str, Callable[[PairSite], object]] = {
     event.__name__: event
-    for event in (alternate, restart_in_turn, leave_stale, recover, grow_and_shrink, go_back)
+    for event in (
+        alternate,
+        restart_in_turn,
+        leave_stale,
+        recover,
+        grow_and_shrink,
+        go_back,
+        move_witness,
+    )
 }
 
 
