@@ -277,7 +277,9 @@ class Recover {
          : verdict.is_due_to_change
              ? "the survivors do not meet every quorum of an earlier or later membership."
              : "the missing members are a quorum by themselves."));
-    if (witness_ && witness_->finding().ticket.state == ticket::Ticket::State::kMissing)
+    // A replica has no note, so it does not know the ticket.
+    if (witness_ ? witness_->finding().ticket.state == ticket::Ticket::State::kMissing
+                 : verdict.is_due_to_witness)
       cli::print_line("Without the ticket, the recovery cannot stop the other member if it runs.");
     if (survivors_.last_contact.count() > 0) {
       cli::print_line("This member's last contact with a leader was at " +

@@ -16,7 +16,17 @@ from harness.cluster import Cluster
 from harness.system import eventually, within
 from harness.witness import BUCKET_URL, Directory, use_witness, witness_of
 from links.cuts import KINDS, Fault, cut_and_probe
-from repair.steps import crash, ctl, lose_data, peer_urls, recover, restore, start, wait_for_writes
+from repair.steps import (
+    crash,
+    ctl,
+    lose_data,
+    peer_urls,
+    recover,
+    restore,
+    start,
+    wait_for_survey,
+    wait_for_writes,
+)
 
 from sites.faulty_s3 import FAULTS, faulty_s3
 from sites.pair import SLOW, Pair, start_two
@@ -247,6 +257,21 @@ def test_takes_the_holders_ticket_also_after_a_new_pairing(pair: Pair, ours: Pat
     eventually("the survivor takes the ticket", lambda: not ticket.exists())
     pair.leader.start()
     pair.expect_no_writes(pair.leader)
+
+
+@SLOW
+def test_warns_that_a_recovered_replica_cannot_stop_the_holder(pair: Pair, ours: Path) -> None:
+    replica = pair.cluster.new_host(ours)
+    replica.configure(REPLICA="true", JOIN=peer_urls(2), INITIAL_CLUSTER_STATE="existing")
+    replica.start()
+    pair.cluster.client.expect(replica)
+    pair.leave_leader_alone()
+    pair.cluster.client.expect(replica)
+    pair.leader.crash()
+    pair.follower.start()
+    pair.wait_for(pair.follower, "unprotected", HOLDS)
+    wait_for_survey(replica)
+    assert "cannot stop the other member" in recover(replica, "may be lost")
 
 
 def test_forces_a_new_cluster_only_with_the_ticket(pair: Pair) -> None:
