@@ -18,9 +18,9 @@ namespace {
 bool is_own_name(std::string_view name) {
   constexpr std::size_t kDigits = 16;
   using namespace data_files;
-  constexpr std::array<std::string_view, 8> kNames = {
-      kRepairNote,  kSurvivors,  kRecoveryOrder,       kArchiveWriters,
-      kWitnessNote, kRecoveryDb, kNextSegmentsOfGo[0], kNextSegmentsOfGo[1]};
+  constexpr std::array<std::string_view, 9> kNames = {
+      kRepairNote,    kSurvivors,  kRecoveryOrder,       kArchiveWriters,     kWitnessNote,
+      kReplicaMarker, kRecoveryDb, kNextSegmentsOfGo[0], kNextSegmentsOfGo[1]};
   const std::string segment = kSegmentSuffix;
   const std::string snapshot = kSnapshotSuffix;
   const std::array<std::string, 6> endings = {
