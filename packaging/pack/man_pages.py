@@ -40,7 +40,7 @@ def man_page(release: Release, program: Path) -> str:
         f"{name} \\- {_SUMMARIES[name]}",
         *(_server_sections(program) if name == "etcd" else _tool_sections(program)),
         ".SH SEE ALSO",
-        *_paragraphs(f"{others}\n\nThe manual begins at {_MANUAL}/README.md."),
+        *_paragraphs(f"{others}\n\nThe manual begins at {_MANUAL}/docs/README.md."),
     ]
     return "\n".join(lines) + "\n"
 
