@@ -22,6 +22,7 @@ PROGRAMS = ("build/release",)
 WITH_GO = ("build/release", "build/reference")
 WITH_OLDER = (*WITH_GO, "build/older")
 WITH_ALL_OLDER = (*WITH_OLDER, "build/older-more")
+WITH_LAST_RELEASE = (*WITH_ALL_OLDER, "build/last-release")
 WITH_GOFAIL = (*WITH_GO, "build/gofail")
 WITH_KUBE = (*WITH_GO, "build/kube")
 FOR_PACKAGES = ("build/older", "chart/render")  # Debian's package of etcd, and Helm.
@@ -128,6 +129,7 @@ STEPS = [
     Step("console/quick", f"tests/console/run {BIN} quick", WAITS, PROGRAMS, BOTH),
     # Only `all` has the remaining steps. These compute.
     Step("build/older-more", "tests/compat/build-older.sh", COMPUTES, ("build/older",), (), 120),
+    build("last-release", "tests/drill/build-last-release"),
     build("gofail", "./dev build gofail etcd"),
     build("kube", "tests/compat/kube/build.sh"),
     Step("build/s3", "tests/compat/s3/build.sh", COMPUTES, PROGRAMS, (), 120),
@@ -205,12 +207,12 @@ STEPS = [
         "scenes/slow",
         f"{API_SERVER} tests/harness/pytest {BIN} tests -m slow",
         ALONE,
-        (*WITH_ALL_OLDER, "build/s3", "build/kube"),
+        (*WITH_LAST_RELEASE, "build/s3", "build/kube"),
         (),
         60,
     ),
     Step("drill/canaries", f"./dev drill --canaries --bin {BIN}", ALONE, WITH_ALL_OLDER),
-    Step("drill/more", "./dev drill --seeds 1..40,132,134", ALONE, WITH_ALL_OLDER, (), 120),
+    Step("drill/more", "./dev drill --seeds 1..40,132,134", ALONE, WITH_LAST_RELEASE, (), 120),
     Step("drill/pairs", "./dev drill --pairs --seeds 1..40", ALONE, (*WITH_GO, "build/s3"), (), 60),
     Step("guest", "./dev guest", ALONE, PROGRAMS, (), 90),
     Step("links/calm", "./dev links calm 30", ALONE, WITH_GO, (), 60),
