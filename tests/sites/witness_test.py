@@ -260,6 +260,25 @@ def test_takes_the_holders_ticket_also_after_a_new_pairing(pair: Pair, ours: Pat
 
 
 @SLOW
+def test_takes_an_open_ticket_before_it_removes_the_ticket(pair: Pair) -> None:
+    """The removed member wins after the survivor has found the ticket open."""
+    winner = f"{int(pair.cluster.member_id(pair.leader)):x}"
+    crash(pair.leader, pair.follower)
+    (ticket,) = pair.storage.tickets()
+    taken = ticket.with_suffix(f".{RECOVERY_ID}")
+    taken.mkdir()  # It holds up the survivor's swap.
+    pair.storage.stop()
+    recover(pair.follower, "may be lost", "--yes")
+    pair.storage.resume()
+    pair.follower.start()
+    pair.cluster.client.write(pair.follower)
+    assert not within(3, lambda: not ticket.exists())
+    ticket.rename(ticket.with_suffix(f".{winner}"))
+    taken.rmdir()
+    eventually("the survivor takes the ticket", taken.exists)
+
+
+@SLOW
 def test_warns_that_a_recovered_replica_cannot_stop_the_holder(pair: Pair, ours: Path) -> None:
     replica = pair.cluster.new_host(ours)
     replica.configure(REPLICA="true", JOIN=peer_urls(2), INITIAL_CLUSTER_STATE="existing")
