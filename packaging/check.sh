@@ -77,6 +77,7 @@ unpack() {
 check_empty_root() {
   unpack empty
   serve empty /etcd --data-dir=/data
+  [[ $(chroot empty /etcd --version) =~ Git\ SHA:\ [0-9a-f]{9} ]] || fail "the server names no commit"
 }
 
 # The programs for arm64, emulated.
