@@ -29,7 +29,7 @@ initialClusterState: new
 
 persistence:
   enabled: true  # without it, a member gets its data from the others after each restart
-  size: 8Gi  # twice --quota-backend-bytes, and 2 GB
+  size: 8Gi  # 2.3 times --quota-backend-bytes, plus 2 GB
   storageClass: ""  # "-" for no class
   accessModes: [ReadWriteOnce]
 
