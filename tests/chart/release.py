@@ -17,12 +17,13 @@ from kubelet import Kubelet
 from writer import Writer
 
 CHART = "./etcdpp-1.3.0.tgz"
-BLOCK = r"<!-- not run: tests/chart/run does -->\n```sh\n(.*?)```"
+PAGES = ("docs/start/kubeadm.md", "docs/start/kubernetes.md")
+BLOCK = r"<!-- not run: tests/chart/run does -->\n *```sh\n(.*?)```"
 
 
 def read_manual() -> dict[tuple[str, int], str]:
-    """The blocks of commands in docs/start/kubernetes.md, by their heading and number."""
-    parts = re.split(r"(?m)^#+ (.*)\n", (ROOT / "docs/start/kubernetes.md").read_text())
+    """The blocks of commands in the pages, by their heading and number."""
+    parts = re.split(r"(?m)^#+ (.*)\n", "".join((ROOT / page).read_text() for page in PAGES))
     return {
         (heading, number): block
         for heading, text in zip(parts[1::2], parts[2::2], strict=True)

@@ -49,7 +49,7 @@ def add_kubernetes(dist: Path, shared: Path) -> None:
     kubelet, kubeadm = shutil.which("kubelet"), shutil.which("kubeadm")
     if kubelet and kubeadm:
         image = only(dist, "etcdpp-v*-linux-amd64-image.tar")
-        for file in (kubelet, kubeadm, image, ROOT / "docs/start/kubernetes.md"):
+        for file in (kubelet, kubeadm, image, ROOT / "docs/start/kubeadm.md"):
             shutil.copy(file, shared)
 
 

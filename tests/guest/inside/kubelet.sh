@@ -49,10 +49,10 @@ END
 # Runs the manual's commands, which import our image and put it into the manifest.
 switch_to_our_image() {
   local commands
-  commands=$(awk '/^### Switch a control plane/ {is_section = 1}
-    is_block && /^```/ {exit}
+  commands=$(awk '/^## Switch a control plane/ {is_section = 1}
+    is_block && /^ *```/ {exit}
     is_block
-    is_section && /^```sh/ {is_block = 1}' /host/kubernetes.md)
+    is_section && /^ *```sh/ {is_block = 1}' /host/kubeadm.md)
   bash -ec "${commands:?the manual lacks the commands}"
 }
 
