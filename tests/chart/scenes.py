@@ -150,6 +150,7 @@ def volumes(release: Release) -> None:
     release.expect_no_ready_pod("the cluster has no quorum")
     release.expect_refusal("replicaCount=1", "the pods that stay are ready")
     release.type("Lost volumes", 1)
+    release.type("Lost volumes", 2)
     release.writer.is_paused = False
     release.check("two volumes lost", 3, may_pause=True)
 
