@@ -20,7 +20,7 @@ from drill.emergencies import (
     check_refusal_beside_rival,
 )
 from drill.exits import check_exits
-from drill.histories import is_archiving
+from drill.histories import is_archiving, wait_for_archive
 from drill.judges import COMMAND, ONE_CLUSTER, REJOIN, Violation, check_voters, describe
 from drill.repairs import GRACE_PERIOD_S
 from drill.restores import (
@@ -234,6 +234,9 @@ def recover(site: Site) -> None:
     survivors = [host for host in site.members if host.started[-1] == host.program == site.ours]
     if not survivors or len(site.members) == 1:
         return
+    # `recover` refuses an archive without this cluster, which a restore may have just founded.
+    if site.settings.archive:
+        wait_for_archive(site)
     survivor = site.chance.choice(survivors)
     lost = site.others([survivor])
     site.note(f"{names(lost)} are lost; recover {survivor.name}")

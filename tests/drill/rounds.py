@@ -6,6 +6,7 @@ import re
 import time
 
 from harness.client import missing
+from harness.cluster import GO_ETCD
 from harness.host import Host
 from harness.system import NoAnswer
 
@@ -32,10 +33,12 @@ from drill.troubles import TROUBLES
 from drill.user import User, check_fenced_are_avoided
 
 
+def has_version(site: Site, host: Host, version: str) -> bool:
+    return site.has_metric(host, f'etcd_cluster_version{{cluster_version="{version}"}} 1')
+
+
 def has_older_version(site: Site) -> bool:
-    version = site.settings.older[:3]
-    gauge = f'etcd_cluster_version{{cluster_version="{version}"}} 1'
-    return site.has_metric(site.members[0], gauge)
+    return has_version(site, site.members[0], site.settings.older[:3])
 
 
 def bootstrap(site: Site) -> None:
@@ -124,6 +127,18 @@ def has_cut_its_log(site: Site, host: Host) -> bool:
     return has_discarded or any(int(revision) > 1 for revision in revisions)
 
 
+def upgrade_for_new_cluster(site: Site, chosen: Host) -> None:
+    """A host that has lost its data may have founded a cluster of 3.7, which 3.5 cannot join."""
+    is_35 = site.settings.older.startswith("3.5")
+    if not (is_35 and chosen in site.trouble.forgetful and has_version(site, chosen, "3.7")):
+        return
+    site.note(f"{chosen.name} has founded a cluster of 3.7; the operator upgrades Go's etcd")
+    site.programs["go"] = GO_ETCD
+    for host in site.members:
+        if host.program != site.ours:
+            site.install(host, GO_ETCD)
+
+
 def choose_a_history(site: Site) -> None:
     """Continues with the host that has the most writes, or else with the last backup."""
     site.copies.look()
@@ -141,6 +156,7 @@ def choose_a_history(site: Site) -> None:
         kept = site.read(ONE_CLUSTER, side).keys() | in_every_history(site)
         site.give_up(Allowance.LOST_BY_CHOICE, kept=kept)
         keep_only(site, best, site.members)  # That history may list a host that has left since.
+        upgrade_for_new_cluster(site, best)
         bring_back(site, side)
         return
     for host in site.members:
@@ -148,6 +164,7 @@ def choose_a_history(site: Site) -> None:
     is_rotten = search([best.disk.db, *best.disk.segments()]).is_rotten
     if best.program == site.ours and not is_rotten:
         if continue_alone(site, best) is not None:
+            upgrade_for_new_cluster(site, best)
             bring_back(site, [best])
             return
         site.allow(Allowance.RECOVER_REFUSED, best.name)
