@@ -5,15 +5,18 @@
 #include <thread>
 #include <utility>
 
+#include "apply/state_machine.h"
 #include "archive/fetched_log.h"
 #include "archive/member_db.h"
 #include "archive/past.h"
 #include "base/url.h"
 #include "bolt/check.h"
+#include "bolt/read_file.h"
 #include "cli/output.h"
 #include "cli/terminal.h"
 #include "datadir/paths.h"
 #include "mvcc/key_value.h"
+#include "node/containment.h"
 #include "restore/known_revisions.h"
 #include "utl/opened_archive.h"
 #include "utl/printing.h"
@@ -100,6 +103,24 @@ Result<bool> is_growing(const OpenedArchive& archive, const policy::Survivors& s
   return archive::chain_ends(later) != archive::chain_ends(archive.catalog());
 }
 
+// Members can differ at the same log position without being fenced. The recovery replaces the
+// survivor's db, which may then be the only copy of its keys.
+Status check_replacement(const ArchivedSurvivor& member, const std::string& path) {
+  base::FileSystem& files = member.world.files;
+  TRY_ASSIGN(const bolt::CheckReport report, bolt::check_file(files, path));
+  if (!report.faults.empty()) return fail(Errc::kCorrupt, report.faults.front());
+  TRY_ASSIGN(const bolt::ReadTx archived_db, bolt::read_file(files, path));
+  TRY_ASSIGN(const auto archived, apply::StateMachine::open(archived_db, {}));
+  TRY_ASSIGN(const bolt::ReadTx own_db,
+             bolt::read_file_in_use(files, datadir::Paths(member.data_folder).db));
+  const auto own = apply::StateMachine::open(own_db, {});
+  // A damaged db cannot be compared, and is not worth keeping.
+  if (!own) return own.error().code == Errc::kCorrupt ? Status() : fail(own.error());
+  if (!node::contradicts((*own)->store().state(), archived->store().state())) return {};
+  return fail(Errc::kInvalid, "the archive contradicts this member's data up to revision " +
+                                  std::to_string((*own)->store().revision().value));
+}
+
 }  // namespace
 
 Result<std::optional<LaterWrites>> look_for_later_writes(const ArchivedSurvivor& member) {
@@ -171,10 +192,9 @@ Status fetch_archived_db(const ArchivedSurvivor& member, const LaterWrites& late
                                    .check_continues = check_is_end,
                                    .progress = member.world.progress},
                                   path));
-  TRY_ASSIGN(const bolt::CheckReport report, bolt::check_file(files, path));
-  if (report.faults.empty()) return {};
-  (void)files.remove(path);
-  return fail(Errc::kCorrupt, report.faults.front());
+  Status checked = check_replacement(member, path);
+  if (!checked) (void)files.remove(path);
+  return checked;
 }
 
 }  // namespace etcd::utl

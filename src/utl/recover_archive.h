@@ -40,7 +40,8 @@ Result<Revision> read_highest_revision(const ArchivedSurvivor& member);
 // applied entry. It does not read the archive.
 std::vector<archive::WriterId> trusted_writers(const ArchivedSurvivor& member);
 
-// Writes the archive's db at `later.index` to `path`, checked and durable. Errors: as above.
+// Writes the archive's db at `later.index` to `path`, checked and durable.
+// Errors: as above; kInvalid if that db contradicts the survivor's keys.
 Status fetch_archived_db(const ArchivedSurvivor& member, const LaterWrites& later,
                          const std::string& path);
 

@@ -320,6 +320,7 @@ def fall_behind_the_archive(cluster: Cluster, program: Path) -> list[Host]:
     m1, m2, _ = hosts = bootstrap(cluster, program, 3)
     wait_for_all_writers(m1)
     wait_for_archive(cluster, 1)
+    wait_for_flush(cluster, m1)
     m1.crash()
     wait_for_archive(cluster, cluster.client.write(m2))
     return hosts
@@ -343,6 +344,27 @@ def test_takes_later_writes_from_the_archive(
     wait_for_archive(cluster, cluster.client.write(m1))
     cluster.client.expect(m1)
     assert cluster_id(m1) == before
+
+
+@pytest.mark.parametrize("is_running", [False, True])
+def test_keeps_data_that_the_archive_contradicts(
+    cluster: Cluster, ours: Path, archive_flag: str, is_running: bool
+) -> None:
+    """m1 has another value than the majority had, and no peer is left to fence it."""
+    m1, m2, m3 = fall_behind_the_archive(cluster, ours)
+    crash(m2, m3)
+    rot(cluster, 1, m1.disk.db)
+    m1.run("etcdutl", "defrag", f"--data-dir={m1.data_dir}", "--checksums=warn")
+    if is_running:
+        m1.start()
+        wait_for_survey(m1)
+    recover_refuses(m1, "the archive contradicts this member's data", "--yes", archive_flag)
+    recover(m1, "continues alone", "--yes", "--ignore-archive")
+    if not is_running:
+        m1.start()
+    cluster.client.write(m1)
+    own_value = "X" + cluster.client.acknowledged[1].value[1:]
+    assert ctl(m1, "get", "--print-value-only", "1").strip() == own_value
 
 
 def test_mentions_later_writes_that_only_a_base_has(
