@@ -124,6 +124,8 @@ def earlier_image(release: Release) -> None:
 
 
 def volumes(release: Release) -> None:
+    release.make_tls_secret("etcd-peer")
+    release.make_tls_secret("etcd-client")
     release.type("Install")
     release.check("install", 3, may_pause=True)
     with release.replacing_pods(1):
