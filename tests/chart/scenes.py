@@ -241,6 +241,8 @@ def histories(release: Release) -> None:
     install(release, "persistence.enabled=true")
     on_last_pod = f"kubectl exec {release.name}-2 --"
     fence_last_pod(release, "first-marker")
+    preview = release.run(f"{on_last_pod} etcdutl rejoin /var/lib/etcd/data")
+    assert re.search(r"(?m)^differs +\d+ +marker$", preview), preview
     release.run(f"{on_last_pod} etcdutl rejoin /var/lib/etcd/data --yes")
     read = f"{on_last_pod} etcdctl get marker"
     wait_for("the majority's value", lambda: "first-marker" in release.attempt(read).stdout)
@@ -249,7 +251,7 @@ def histories(release: Release) -> None:
     release.writer.is_paused = True  # The fenced pod would lack these writes.
     fence_last_pod(release, "second-marker")
     release.lose_volumes(0, 1)
-    release.run(f"{on_last_pod} etcdutl recover /var/lib/etcd/data --yes")
+    release.run(f"{on_last_pod} etcdutl recover /var/lib/etcd/data --ignore-archive --yes")
     release.writer.is_paused = False
     release.check("a fenced pod has become the cluster", 3, may_pause=True)
     assert "SECOND-MARKER" in release.run(f"kubectl exec {release.name}-0 -- etcdctl get marker")
