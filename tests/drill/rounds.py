@@ -197,6 +197,15 @@ def clear_up(site: Site, first_key: int) -> None:
         bring_back(site, sound)
 
 
+def restart_forced(site: Site) -> None:
+    """A server that was started with --force-new-cluster repairs nothing until it restarts."""
+    for host in site.members:
+        starts = [line for line in host.log_lines() if "starting an etcd server" in line]
+        if site.runs_ours(host) and '"force-new-cluster":true' in starts[-1]:
+            site.note(f"restart {host.name} without --force-new-cluster")
+            site.restart(host)
+
+
 def play_round(site: Site, user: User, events: list[Event]) -> None:
     site.delete_and_lease(site.members[0])
     site.trouble, first_key = Trouble(settled=settled_keys(site)), next(site.client.serials)
@@ -225,6 +234,8 @@ def play_round(site: Site, user: User, events: list[Event]) -> None:
         clear_up(site, first_key)
     site.expect(ONE_CLUSTER, f"{names(site.members)} are one cluster", site.is_whole)
     check_staged(site)
+    if "force" in site.trouble.kinds:
+        restart_forced(site)
     check_exits(site)
     end_round(site)
 
