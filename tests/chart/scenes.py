@@ -19,6 +19,11 @@ def install(release: Release, values: str, count: int = 3) -> None:
     release.check("install", count, may_pause=True)
 
 
+def expect_tls(release: Release) -> None:
+    for member in release.members():
+        assert all(url.startswith("https:") for url in member["peerURLs"] + member["clientURLs"])
+
+
 def expect_login_is_needed(release: Release) -> None:
     for pod in release.kubelet.pods_in(release.namespace):
         answer = release.writer.post(pod, "kv/range", {"key": "AA=="})
@@ -123,11 +128,17 @@ def earlier_image(release: Release) -> None:
     release.expect_refusal("replicaCount=5", "upgrade image.tag before")
 
 
-def volumes(release: Release) -> None:
+def with_tls(release: Release) -> None:
     release.make_tls_secret("etcd-peer")
     release.make_tls_secret("etcd-client")
     release.type("Install")
     release.check("install", 3, may_pause=True)
+    expect_tls(release)
+
+
+def volumes(release: Release) -> None:
+    install(release, "image.repository=etcdpp")
+    release.upgrade("initialClusterState=existing")
     with release.replacing_pods(1):
         release.type("Lost volumes")
     release.check("a replaced volume", 3)
@@ -198,8 +209,7 @@ def day_two(release: Release) -> None:
     release.expect_refusal("tls.peerSecret=etcd-peer", "tls.peerOptional=true")
     release.type("Switch TLS on")
     release.check("TLS", 3)
-    for member in release.members():
-        assert all(url.startswith("https:") for url in member["peerURLs"] + member["clientURLs"])
+    expect_tls(release)
     release.type("Switch users on")
     release.check("users", 3)
     expect_login_is_needed(release)
@@ -386,6 +396,7 @@ SCENES = {
         tls_off,
         scale,
         rollout,
+        with_tls,
         volumes,
         histories,
         restores,
