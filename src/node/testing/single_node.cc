@@ -45,6 +45,7 @@ Result<std::unique_ptr<SingleNode>> SingleNode::open(base::CrashFs& disk, const 
   node.active_since_ns = options.active_since_ns;
   node.start.initial_cluster_token = options.cluster_token;
   node.start.db.map_bytes = std::uint64_t{1} << 30;
+  node.start.wal.segment_bytes = 1 << 20;  // Each start reads the last segment to its end.
   node.start.machine.quota_bytes = options.quota_bytes;
   node.start.machine.manual_space_alarm = options.manual_space_alarm;
   node.space.quota_bytes = static_cast<std::uint64_t>(options.quota_bytes);
