@@ -315,12 +315,13 @@ def wait_for_all_writers(host: Host) -> None:
     eventually("all three writers are known", lambda: writers.read_text().count('"live"') == 3)
 
 
-def fall_behind_the_archive(cluster: Cluster, program: Path) -> list[Host]:
+def fall_behind_the_archive(cluster: Cluster, program: Path, *, flush: bool = False) -> list[Host]:
     """m1 stops, and the others archive key 2."""
     m1, m2, _ = hosts = bootstrap(cluster, program, 3)
     wait_for_all_writers(m1)
     wait_for_archive(cluster, 1)
-    wait_for_flush(cluster, m1)
+    if flush:
+        wait_for_flush(cluster, m1)
     m1.crash()
     wait_for_archive(cluster, cluster.client.write(m2))
     return hosts
@@ -351,7 +352,7 @@ def test_keeps_data_that_the_archive_contradicts(
     cluster: Cluster, ours: Path, archive_flag: str, is_running: bool
 ) -> None:
     """m1 has another value than the majority had, and no peer is left to fence it."""
-    m1, m2, m3 = fall_behind_the_archive(cluster, ours)
+    m1, m2, m3 = fall_behind_the_archive(cluster, ours, flush=True)
     crash(m2, m3)
     rot(cluster, 1, m1.disk.db)
     m1.run("etcdutl", "defrag", f"--data-dir={m1.data_dir}", "--checksums=warn")
