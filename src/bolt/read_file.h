@@ -1,6 +1,7 @@
 // Reading a db file that nobody writes: a snapshot, or the db of a member that has stopped.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "base/file.h"
@@ -15,8 +16,10 @@ namespace etcd::bolt {
 Result<ReadTx> read_file(base::FileSystem& fs, const std::string& path,
                          OnMismatch on_mismatch = {});
 
-// The same without the lock, for the db of a server that hardly writes. What the caller has read
-// counts only if a second call afterwards finds the same txid().
-Result<ReadTx> read_file_in_use(base::FileSystem& fs, const std::string& path);
+// Calls `read` without the lock, for the db of a server that hardly writes. A commit may reuse
+// pages under the reader, so after a commit the result is dropped and `read` is called again.
+// Errors: those of read_file() and of `read`; kLocked if commits have disturbed several attempts.
+Status read_file_in_use(base::FileSystem& fs, const std::string& path,
+                        const std::function<Status(const ReadTx&)>& read);
 
 }  // namespace etcd::bolt

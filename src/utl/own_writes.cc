@@ -16,7 +16,6 @@ namespace etcd::utl {
 
 namespace {
 
-constexpr int kMaxReadsOfChangingDb = 3;
 constexpr std::chrono::seconds kFirstAnswerTimeout{3};
 
 class KeyComparison {
@@ -147,14 +146,13 @@ Result<OwnWrites> compare_state(const bolt::ReadTx& db, const wal::LogContents& 
 Result<OwnWrites> find_own_writes(base::FileSystem& files, const datadir::Paths& paths,
                                   ClusterAccess& access) {
   const auto log = wal::read_contents(files, paths.wal);
-  for (int reads = 0; reads < kMaxReadsOfChangingDb; ++reads) {
-    TRY_ASSIGN(const bolt::ReadTx db, bolt::read_file_in_use(files, paths.db));
-    Result<OwnWrites> found = compare_state(db, log.value_or(wal::LogContents()), access);
-    TRY_ASSIGN(const bolt::ReadTx afterwards, bolt::read_file_in_use(files, paths.db));
-    if (found && !log) found->wal_failure = describe(log.error());
-    if (afterwards.txid() == db.txid()) return found;
-  }
-  return fail(Errc::kLocked, "the server keeps writing to its database; stop it first");
+  OwnWrites found;
+  TRY(bolt::read_file_in_use(files, paths.db, [&](const bolt::ReadTx& db) -> Status {
+    TRY_ASSIGN(found, compare_state(db, log.value_or(wal::LogContents()), access));
+    return {};
+  }));
+  if (!log) found.wal_failure = describe(log.error());
+  return found;
 }
 
 }  // namespace etcd::utl

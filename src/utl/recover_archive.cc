@@ -111,14 +111,15 @@ Status check_replacement(const ArchivedSurvivor& member, const std::string& path
   if (!report.faults.empty()) return fail(Errc::kCorrupt, report.faults.front());
   TRY_ASSIGN(const bolt::ReadTx archived_db, bolt::read_file(files, path));
   TRY_ASSIGN(const auto archived, apply::StateMachine::open(archived_db, {}));
-  TRY_ASSIGN(const bolt::ReadTx own_db,
-             bolt::read_file_in_use(files, datadir::Paths(member.data_folder).db));
-  const auto own = apply::StateMachine::open(own_db, {});
-  // A damaged db cannot be compared, and is not worth keeping.
-  if (!own) return own.error().code == Errc::kCorrupt ? Status() : fail(own.error());
-  if (!node::contradicts((*own)->store().state(), archived->store().state())) return {};
-  return fail(Errc::kInvalid, "the archive contradicts this member's data up to revision " +
-                                  std::to_string((*own)->store().revision().value));
+  const auto compare = [&](const bolt::ReadTx& own_db) -> Status {
+    const auto own = apply::StateMachine::open(own_db, {});
+    // A damaged db cannot be compared, and a repair would replace it as well.
+    if (!own) return own.error().code == Errc::kCorrupt ? Status() : fail(own.error());
+    if (!node::contradicts((*own)->store().state(), archived->store().state())) return {};
+    return fail(Errc::kInvalid, "the archive contradicts this member's data up to revision " +
+                                    std::to_string((*own)->store().revision().value));
+  };
+  return bolt::read_file_in_use(files, datadir::Paths(member.data_folder).db, compare);
 }
 
 }  // namespace

@@ -368,6 +368,17 @@ def test_keeps_data_that_the_archive_contradicts(
     assert ctl(m1, "get", "--print-value-only", "1").strip() == own_value
 
 
+@pytest.mark.usefixtures("archive_flag")
+def test_replaces_a_damaged_db_with_that_of_the_archive(cluster: Cluster, ours: Path) -> None:
+    m1, m2, m3 = fall_behind_the_archive(cluster, ours, flush=True)
+    crash(m2, m3)
+    m1.start()
+    wait_for_survey(m1)
+    rot(cluster, 1, m1.disk.db)
+    recover(m1, "continues alone", "--yes")
+    cluster.client.expect(m1)
+
+
 def test_mentions_later_writes_that_only_a_base_has(
     cluster: Cluster, ours: Path, archive_flag: str
 ) -> None:
