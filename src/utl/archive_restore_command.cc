@@ -58,6 +58,8 @@ class ArchiveRestoreRun {
       return fail(Errc::kInvalid, "--copy restores the newest state of the member --name");
     if (!settings_.restore.wal_folder.empty() && flags_.name.empty())
       return fail(Errc::kInvalid, "--wal-dir is that of one member, so it needs --name");
+    if (settings_.host.has_peer_urls && !host_.is_used())
+      return fail(Errc::kInvalid, "--initial-advertise-peer-urls needs --settings-from");
     options_ = {.name = flags_.name,
                 .data_folder = settings_.data_folder,
                 .wal_folder = settings_.restore.wal_folder,
@@ -124,10 +126,11 @@ class ArchiveRestoreRun {
     if (flags_.accepts_less) return {};
     std::vector<std::string> flags = flags_for_all();
     flags.emplace_back("--accept-less");
-    return fail(Errc::kInvalid, shortfall_ +
-                                    ". If that data is sound, `etcdutl recover` continues with it. "
-                                    "To give up the later changes, run this on every host:\n  " +
-                                    command_with(world_.command_line, flags));
+    return fail(Errc::kInvalid,
+                shortfall_ +
+                    ". If that data is sound, `etcdutl recover` continues with it. "
+                    "To give up what only this member has, run this on every host:\n  " +
+                    command_with(world_.command_line, flags));
   }
 
   Status check_has_replaced_writes() {
@@ -279,7 +282,11 @@ cli::Command restore_archive_command(Settings& settings, const World& world) {
                 {.name = "initial-cluster",
                  .value = &flags.initial_cluster,
                  .help = "The members of the new cluster: name=URL,name=URL",
-                 .was_given = &settings.host.has_initial_cluster}},
+                 .was_given = &settings.host.has_initial_cluster},
+                {.name = "initial-advertise-peer-urls",
+                 .value = &settings.restore.peer_urls,
+                 .help = "This member's peer URLs, instead of those that --settings-from finds",
+                 .was_given = &settings.host.has_peer_urls}},
       .run = [&settings, run](const cli::Arguments& arguments) -> cli::Outcome {
         if (!settings.host.settings_from.empty() || !settings.data_folder.empty())
           return run(arguments);

@@ -71,12 +71,12 @@ std::string restore_command_line(const policy::Survivors& survivors, const std::
   const policy::ServerPaths& paths = survivors.paths;
   const cluster::Member& self = survivors.own()->member;
   std::string line =
-      "ETCD_INITIAL_ADVERTISE_PEER_URLS=" + shell_word(base::join(self.peer_urls, ","));
-  line += " etcdutl archive restore " + shell_word(paths.archive) +
-          " --settings-from environment --cluster " + cluster::to_hex(survivors.cluster) +
-          " --history " + history + " --data-dir " + shell_word(data_folder) + " --name " +
-          shell_word(self.name) + " --initial-cluster " +
-          shell_word(cluster::to_string({{self.name, self.peer_urls}}));
+      "etcdutl archive restore " + shell_word(paths.archive) +
+      " --settings-from environment --cluster " + cluster::to_hex(survivors.cluster) +
+      " --history " + history + " --data-dir " + shell_word(data_folder) + " --name " +
+      shell_word(self.name) + " --initial-cluster " +
+      shell_word(cluster::to_string({{self.name, self.peer_urls}})) +
+      " --initial-advertise-peer-urls " + shell_word(base::join(self.peer_urls, ","));
   if (!paths.wal_folder.empty()) line += " --wal-dir " + shell_word(paths.wal_folder);
   if (!paths.archive_key_file.empty()) line += " --key-file " + shell_word(paths.archive_key_file);
   return line;

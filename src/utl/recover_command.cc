@@ -355,8 +355,8 @@ class Recover {
 
   Status refuse_archive(const std::string& reason) const {
     return fail(Errc::kInvalid, "refused: the archive has later writes, but " + reason +
-                                    ". --ignore-archive gives them up. To keep them, stop the "
-                                    "server and restore the archive:" +
+                                    ". --ignore-archive gives up those writes. To keep them, "
+                                    "stop the server and restore the archive:" +
                                     later_->restore_commands);
   }
 

@@ -316,11 +316,15 @@ def wait_for_all_writers(host: Host) -> None:
 
 
 def fall_behind_the_archive(cluster: Cluster, program: Path, *, flush: bool = False) -> list[Host]:
-    """m1 stops, and the others archive key 2."""
+    """m1 stops, and the others archive one more key.
+
+    With `flush`, m1 first writes key 2, which reaches both its db and the archive's log.
+    """
     m1, m2, _ = hosts = bootstrap(cluster, program, 3)
     wait_for_all_writers(m1)
     wait_for_archive(cluster, 1)
     if flush:
+        wait_for_archive(cluster, cluster.client.write(m1))
         wait_for_flush(cluster, m1)
     m1.crash()
     wait_for_archive(cluster, cluster.client.write(m2))
@@ -347,15 +351,38 @@ def test_takes_later_writes_from_the_archive(
     assert cluster_id(m1) == before
 
 
+def contradict_the_archive(cluster: Cluster, program: Path) -> Host:
+    """The survivor has another value than the majority had, and no peer is left to fence it."""
+    m1, m2, m3 = fall_behind_the_archive(cluster, program, flush=True)
+    crash(m2, m3)
+    rot(cluster, 2, m1.disk.db)
+    m1.run("etcdutl", "defrag", f"--data-dir={m1.data_dir}", "--checksums=warn")
+    return m1
+
+
+def suggested_restore(refusal: Outcome) -> str:
+    assert refusal.status != 0, refusal.text
+    [command] = [line for line in refusal.text.splitlines() if "etcdutl archive restore" in line]
+    return command
+
+
+def test_suggests_commands_that_restore_a_contradicting_archive(
+    cluster: Cluster, ours: Path, archive_flag: str
+) -> None:
+    """The first restore asks for --accept-less, and prints the whole command again."""
+    m1 = contradict_the_archive(cluster, ours)
+    first = suggested_restore(m1.attempt("etcdutl", "recover", m1.data_dir, "--yes", archive_flag))
+    second = suggested_restore(m1.attempt("bash", "-c", first))
+    m1.run("bash", "-c", second)
+    m1.start()
+    expect_no_loss(cluster, m1)
+
+
 @pytest.mark.parametrize("is_running", [False, True])
 def test_keeps_data_that_the_archive_contradicts(
     cluster: Cluster, ours: Path, archive_flag: str, is_running: bool
 ) -> None:
-    """m1 has another value than the majority had, and no peer is left to fence it."""
-    m1, m2, m3 = fall_behind_the_archive(cluster, ours, flush=True)
-    crash(m2, m3)
-    rot(cluster, 1, m1.disk.db)
-    m1.run("etcdutl", "defrag", f"--data-dir={m1.data_dir}", "--checksums=warn")
+    m1 = contradict_the_archive(cluster, ours)
     if is_running:
         m1.start()
         wait_for_survey(m1)
@@ -364,8 +391,8 @@ def test_keeps_data_that_the_archive_contradicts(
     if not is_running:
         m1.start()
     cluster.client.write(m1)
-    own_value = "X" + cluster.client.acknowledged[1].value[1:]
-    assert ctl(m1, "get", "--print-value-only", "1").strip() == own_value
+    own_value = "X" + cluster.client.acknowledged[2].value[1:]
+    assert ctl(m1, "get", "--print-value-only", "2").strip() == own_value
 
 
 @pytest.mark.usefixtures("archive_flag")
@@ -400,9 +427,8 @@ def test_names_a_restore_for_later_writes_of_an_unknown_writer(
     crash(m2, m3)
     (m1.disk.data / "member/archive.json").unlink()
     outcome = m1.attempt("etcdutl", "recover", m1.data_dir, "--yes", archive_flag)
-    assert outcome.status != 0 and "put     2" in outcome.text, outcome.text
-    [command] = [line for line in outcome.text.splitlines() if "etcdutl archive restore" in line]
-    m1.run("bash", "-c", command)
+    assert "put     2" in outcome.text, outcome.text
+    m1.run("bash", "-c", suggested_restore(outcome))
     m1.start()
     expect_no_loss(cluster, m1)
 
