@@ -62,8 +62,8 @@ bool Raft::Core::disk_is_stalled() const {
   return ticks_ - writes_.oldest().tick >= config_.disk_stall_ticks;
 }
 
-// It does no harm if the successor hears of it late: this term has no leader any more, and in a
-// later one the message is ignored.
+// A late TimeoutNow deposes nobody: this term has no leader any more, and later terms ignore it.
+// If lost entries have left the successor behind, it loses, which costs one more election timeout.
 void Raft::Core::step_down() {
   std::pair<LogIndex, MemberId> longest;
   for (const MemberId id : members_.all_voters()) {
