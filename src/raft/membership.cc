@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "raft/codec.h"
+#include "raft/message_codec.h"
 
 namespace etcd::raft {
 
