@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import resource
 import shutil
 import subprocess
 from collections.abc import Iterator
@@ -40,6 +41,9 @@ def mount_btrfs(volume: Path, size_mib: int) -> None:
     image = volume.with_suffix(".image")
     run("truncate", "--size=2G", image)
     layout = ["--mixed"] if size_mib < MIN_USUAL_BTRFS_MIB else ["--metadata=single"]
+    # With the default node size, the kernel's global reserve nearly fills the first metadata chunk.
+    # Once data has taken all other chunks, no file can be created, however much space is free.
+    layout.append(f"--nodesize={resource.getpagesize()}")
     run("mkfs.btrfs", "-q", *layout, f"--byte-count={size_mib + BTRFS_OWN_MIB}M", image)
     run("mount", "-o", "loop", image, volume)
     volume.chmod(0o700)
