@@ -151,13 +151,16 @@ def test_takes_all_writes_on_a_small_but_sufficient_disk(
     assert not m1.count_lines("the disk is full")
 
 
-@pytest.mark.parametrize("has_wal_dir", [False, True])
+# A full WAL directory on btrfs cannot serve: each write needs space there, and it has no reserve.
+@pytest.mark.parametrize(
+    ("disk_kind", "has_wal_dir"),
+    [("tmpfs", False), ("tmpfs", True), pytest.param("btrfs", False, marks=pytest.mark.slow)],
+    indirect=["disk_kind"],
+)
 @pytest.mark.parametrize("restarts", [False, True])
 def test_serves_on_a_disk_that_another_program_fills(
     cluster: Cluster, ours: Path, has_wal_dir: bool, restarts: bool
 ) -> None:
-    if has_wal_dir and cluster.disk_kind == "btrfs":
-        pytest.skip("each write needs space there, and a WAL directory has no reserve")
     client = cluster.client
     disk = cluster.new_disk(has_wal_dir=has_wal_dir, size_mib=400)
     (m1,) = cluster.bootstrap_on([cluster.new_host(ours, disk)])
