@@ -1,6 +1,5 @@
 #include "ticket/folder_store.h"
 
-#include <linux/magic.h>
 #include <sys/vfs.h>
 
 #include <vector>
@@ -20,8 +19,9 @@ std::vector<Ticket> possible_states(const Name& name) {
 }
 
 bool is_on_fuse(const std::string& folder) {
+  constexpr int kFuseMagic = 0x65735546;  // Older kernel headers lack FUSE_SUPER_MAGIC.
   struct statfs found {};
-  return ::statfs(folder.c_str(), &found) == 0 && found.f_type == FUSE_SUPER_MAGIC;
+  return ::statfs(folder.c_str(), &found) == 0 && found.f_type == kFuseMagic;
 }
 
 }  // namespace
