@@ -62,8 +62,10 @@ bool Raft::Core::disk_is_stalled() const {
   return ticks_ - writes_.oldest().tick >= config_.disk_stall_ticks;
 }
 
-// A late TimeoutNow deposes nobody: this term has no leader any more, and later terms ignore it.
-// If lost entries have left the successor behind, it loses, which costs one more election timeout.
+// Becomes a follower, and asks the voter with the longest acknowledged log to campaign at once.
+// The request may arrive late, since a member that has reached a later term ignores it.
+// After packet loss, a majority may have longer logs than the chosen voter. Its election then
+// fails, and the cluster waits for another election timeout.
 void Raft::Core::step_down() {
   std::pair<LogIndex, MemberId> longest;
   for (const MemberId id : members_.all_voters()) {

@@ -151,7 +151,8 @@ def test_takes_all_writes_on_a_small_but_sufficient_disk(
     assert not m1.count_lines("the disk is full")
 
 
-# A full WAL directory on btrfs cannot serve: each write needs space there, and it has no reserve.
+# A member cannot serve while its separate WAL volume is a full btrfs: each write needs free space
+# on btrfs, and the WAL volume has no reserve file.
 @pytest.mark.parametrize(
     ("disk_kind", "has_wal_dir"),
     [("tmpfs", False), ("tmpfs", True), pytest.param("btrfs", False, marks=pytest.mark.slow)],
