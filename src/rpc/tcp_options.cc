@@ -53,6 +53,9 @@ int exchange_first_receive_buffer(int listener, int bytes) {
   int before = 0;
   socklen_t length = sizeof(int);
   if (getsockopt(listener, SOL_SOCKET, SO_BUF_LOCK, &locks, &length) != 0) return 0;
+  // Setting a size locks it, so check first that the lock can be undone. Under QEMU's user mode,
+  // this option can be read but not set.
+  if (setsockopt(listener, SOL_SOCKET, SO_BUF_LOCK, &locks, length) != 0) return 0;
   if (getsockopt(listener, SOL_SOCKET, SO_RCVBUF, &before, &length) != 0) return 0;
   set_option(listener, SOL_SOCKET, SO_RCVBUF, bytes / 2);  // The kernel doubles it (socket(7)).
   set_option(listener, SOL_SOCKET, SO_BUF_LOCK, locks);

@@ -48,7 +48,13 @@ TEST(TcpOptions, AConnectionStartsWithTheListenersReceiveBufferAndGrowsIt) {
   Listener listener = *Listener::bind("127.0.0.1:0");
   ASSERT_TRUE(listener.listen());
   const int usual = exchange_first_receive_buffer(listener.fd(), kSmall);
-  if (usual == 0) GTEST_SKIP() << "the kernel has no SO_BUF_LOCK";
+  if (usual == 0) {
+    int unchanged = 0;
+    socklen_t length = sizeof unchanged;
+    ASSERT_EQ(getsockopt(listener.fd(), SOL_SOCKET, SO_RCVBUF, &unchanged, &length), 0);
+    ASSERT_GT(unchanged, kSmall);
+    GTEST_SKIP() << "this system cannot set SO_BUF_LOCK";
+  }
   const SocketAddress address = *numeric_address(listener.address());
   const Descriptor client(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   ASSERT_EQ(::connect(client.get(), address.get(), address.length), 0);
