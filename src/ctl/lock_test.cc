@@ -104,7 +104,8 @@ TEST_F(LockTest, TerminatesItsCommandWhenTheLeaseIsRevoked) {
             cli::kExitError);
   EXPECT_EQ(output_, "lost the lock, so the command was terminated: " + key_deleted_);
   EXPECT_TRUE(std::filesystem::exists(folder_ / "cleaned"));
-  EXPECT_FALSE(is_running());
+  // Under an emulator the supervisor cannot adopt the shell's child, so init reaps it later.
+  EXPECT_TRUE(base::is_emulated() ? exits_soon() : !is_running());
 }
 
 TEST_F(LockTest, TerminatesAStoppedCommandWhenTheKeyIsDeleted) {
