@@ -1,8 +1,8 @@
-"""sandbox.py [~CALL...] PROGRAM [ARGUMENT...]: runs it under the system call filter of our unit.
+"""sandbox.py [~CALL|+CALL]... PROGRAM [ARGUMENT...]: runs it under our unit's system call filter.
 
 Unlike the unit, the filter ends the process at a call that it refuses, as a unit without
-SystemCallErrorNumber= does. Each ~CALL is refused, too. With ~hints, MADV_WILLNEED succeeds without
-an effect. The benchmarks use this as well.
+SystemCallErrorNumber= does. Each ~CALL is refused, too, and each +CALL is allowed. With ~hints,
+MADV_WILLNEED succeeds without an effect. The benchmarks use this as well.
 """
 
 from __future__ import annotations
@@ -64,10 +64,12 @@ def load_filter(default: int, action: int, calls: set[str], condition: bytes = b
 
 
 def main(words: list[str]) -> None:
-    refused = set()
-    while words[0].startswith("~"):
-        refused.add(words.pop(0)[1:])
-    allowed = allowed_calls() - refused
+    allowed = allowed_calls()
+    refused: set[str] = set()
+    while words[0].startswith(("~", "+")):
+        word = words.pop(0)
+        (refused if word[0] == "~" else allowed).add(word[1:])
+    allowed -= refused
     for ignored_by_python in (signal.SIGPIPE, signal.SIGXFSZ):
         signal.signal(ignored_by_python, signal.SIG_DFL)
     if "hints" in refused:

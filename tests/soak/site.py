@@ -58,7 +58,11 @@ class Site:
         etcd = self.programs / "etcd"
         settings = {**SETTINGS, "ARCHIVE_TO": str(self.archive), **settings}
         self.tool_log.touch()
-        self.members = first, second, _ = self.cluster.bootstrap(etcd, etcd, etcd, **settings)
+        hosts = [self.cluster.new_host(etcd) for _ in range(3)]
+        if b"__asan_init" in etcd.read_bytes():
+            for host in hosts:  # At the exit, ASan stops all threads with ptrace to look for leaks.
+                host.sandbox.append("+ptrace")
+        self.members = first, second, _ = self.cluster.bootstrap_on(hosts, **settings)
         second.stop()  # With a short log, m2 has to send snapshots to m3 when it leads.
         second.configure(SNAPSHOT_COUNT="100", SNAPSHOT_CATCHUP_ENTRIES="50")
         second.start()
