@@ -107,6 +107,8 @@ enum class Errc : std::uint8_t {
 struct Error {
   Errc code;
   std::string detail = {};
+  std::string path = {};  // The file or stored object that the error is about, if it is known.
+  int error_number = 0;   // The errno of the failed system call, or 0.
 
   friend bool operator==(const Error& a, const Error& b) { return a.code == b.code; }
 };
