@@ -47,7 +47,7 @@ struct Program {
   Command root;                               // every command accepts its flags
   std::vector<std::string_view> groups = {};  // headings of the root's help, in order
   std::string_view help_footer = {};          // a line below each help text
-  bool describes_commands = true;             // false: help texts consist of the usage alone
+  bool describes_commands = true;             // false: no summary stands in for a description
   bool shows_global_flags = true;             // in each help text
 };
 

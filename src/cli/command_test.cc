@@ -163,6 +163,13 @@ TEST_F(CommandTest, PrintsHelp) {
       std::string::npos);
 }
 
+TEST_F(CommandTest, PrintsADescriptionAlsoIfTheProgramOmitsSummaries) {
+  program_.describes_commands = false;
+  program_.root.commands.front().description = "Reads a key.";
+  EXPECT_TRUE(run_tool({"get", "--help"}).out.starts_with("Reads a key.\n\nUsage:\n"));
+  EXPECT_TRUE(run_tool({"lock", "--help"}).out.starts_with("Usage:\n"));
+}
+
 TEST_F(CommandTest, GroupsTheCommandsOfTheRoot) {
   const std::string out = run_tool({}).out;
   EXPECT_NE(out.find("\n\nKeys\n  get         Prints a key\n\nOthers\n  completion  "),

@@ -104,7 +104,7 @@ std::string usage_text(const Program& program, const CommandPath& path) {
 std::string help_text(const Program& program, const CommandPath& path) {
   const Command& command = path.command();
   std::string text = usage_text(program, path);
-  if (program.describes_commands) {
+  if (program.describes_commands || !command.description.empty()) {
     text = std::string(command.description.empty() ? command.summary : command.description) +
            "\n\n" + text;
   }
