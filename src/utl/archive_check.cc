@@ -18,6 +18,13 @@ namespace etcd::utl {
 
 namespace {
 
+constexpr std::string_view kArchiveCheckHelp =
+    R"(Verifies that an archive can be restored, and reports damaged or missing files.
+It does not change the archive, but needs temporary space for a copy of the database.
+
+Examples:
+  etcdutl archive check --settings-from etcd.service)";
+
 // Returns a text like "revision 17 of 2027-01-31T10:14:59.000Z".
 std::string text_of_state(Revision revision, std::int64_t time_ms) {
   return "revision " + std::to_string(revision.value) + " of " + archive::time_text(time_ms);
@@ -162,6 +169,7 @@ Status check_archive(const ArchiveCall& call) {
 cli::Command check_command(const Settings& settings, const World& world) {
   return {.use = "check <archive>",
           .summary = "Proves that an archive restores, and leaves no files behind",
+          .description = kArchiveCheckHelp,
           .run = on_archive({0, 0, "archive check requires exactly one argument"}, settings, world,
                             [](const auto& call) { return outcome_of(check_archive(call)); })};
 }

@@ -24,17 +24,18 @@ cli::Command archive_command(Settings& settings, const World& world) {
                  .was_given = &settings.archive.has_key_file},
                 {.name = "cluster",
                  .value = &settings.archive.cluster,
-                 .help = "Which cluster, if several have written to the archive"},
+                 .help = "The ID of the cluster whose data is read. With this flag, restore and "
+                         "put-back accept an unrelated cluster's data"},
                 {.name = "history",
                  .value = &settings.archive.history,
-                 .help = "Which history, if the archive has several"},
+                 .help = "The ID of the history to read, if the archive has several"},
                 {.name = "accept-less",
                  .value = &settings.archive.accepts_less,
                  .help = "If the archive lacks the wanted state, take the last one before it"},
                 {.name = "writer",
                  .value = &settings.archive.writer,
-                 .help = "Which of two machines to follow that have written one revision, in "
-                         "an archive of version 1"}},
+                 .help = "The ID of the clone to read, if two clones have written to an archive of "
+                         "format version 1"}},
       .commands = {list_command(settings, world), check_command(settings, world),
                    follow_command(settings, world), remove_history_command(settings, world)}};
   std::ranges::move(past_commands(settings, world), std::back_inserter(command.commands));

@@ -16,6 +16,13 @@ namespace etcd::utl {
 
 namespace {
 
+constexpr std::string_view kArchiveFollowHelp =
+    R"(Keeps a standing copy: a local database that follows the archive until you stop the command.
+With that copy, `etcdutl archive restore --copy` restores the latest state faster.
+
+Examples:
+  etcdutl archive follow /mnt/backup/etcd --copy /var/lib/etcd-copy)";
+
 struct FollowFlags {
   std::string folder;
   base::Duration interval = std::chrono::seconds(10);
@@ -76,6 +83,7 @@ cli::Command follow_command(const Settings& settings, const World& world) {
   const auto flags = std::make_shared<FollowFlags>();
   return {.use = "follow <archive> --copy {folder}",
           .summary = "Keeps a copy of the newest state, from which `restore --copy` takes seconds",
+          .description = kArchiveFollowHelp,
           .flags = {{.name = "copy",
                      .value = &flags->folder,
                      .help = "Required. The directory for the copy",

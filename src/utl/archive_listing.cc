@@ -20,6 +20,14 @@ namespace etcd::utl {
 
 namespace {
 
+constexpr std::string_view kArchiveListHelp =
+    R"(Shows which times and revisions can be restored.
+Each row is a chain: the files written by one server process. You can restore any moment between
+the FROM and TO times of a row.
+
+Examples:
+  etcdutl archive list --settings-from etcd.service)";
+
 struct ListedSpan {
   ClusterId cluster = {};
   std::string history = {};
@@ -163,6 +171,7 @@ Status list_archive(const ArchiveCall& call, cli::Format format) {
 cli::Command list_command(const Settings& settings, const World& world) {
   return {.use = "list <archive>",
           .summary = "Shows which times and revisions can be restored",
+          .description = kArchiveListHelp,
           .run = on_archive({0, 0, "archive list requires exactly one argument"}, settings, world,
                             [](const ArchiveCall& call) -> cli::Outcome {
                               TRY_ASSIGN(const auto format, format_of(call.settings.format));

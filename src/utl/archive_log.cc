@@ -18,6 +18,13 @@ namespace etcd::utl {
 
 namespace {
 
+constexpr std::string_view kArchiveLogHelp =
+    R"(Lists the time and revision of each write and deletion below a prefix.
+Use it to choose the time for a restore or for put-back.
+
+Examples:
+  etcdutl archive log /mnt/backup/etcd /app/ --from '1h ago')";
+
 struct LogFlags {
   std::string from;
   std::string to = "newest";
@@ -126,16 +133,19 @@ Status print_changes(const ArchiveCall& call, const LogFlags& flags) {
 
 cli::Command log_command(const Settings& settings, const World& world) {
   const auto flags = std::make_shared<LogFlags>();
-  return {
-      .use = "log <archive> [prefix] [options]",
-      .summary = "Prints when keys were written and deleted",
-      .flags = {{.name = "from",
-                 .value = &flags->from,
-                 .help = "Changes after this time or revision; none: all that there are"},
-                {.name = "to", .value = &flags->to, .help = "Changes up to this time or revision"}},
-      .run = on_archive(
-          {0, 1, "archive log requires an archive, and takes one prefix"}, settings, world,
-          [flags](const ArchiveCall& call) { return outcome_of(print_changes(call, *flags)); })};
+  return {.use = "log <archive> [prefix] [options]",
+          .summary = "Prints when keys were written and deleted",
+          .description = kArchiveLogHelp,
+          .flags = {{.name = "from",
+                     .value = &flags->from,
+                     .help = "List only changes after this time or revision"},
+                    {.name = "to",
+                     .value = &flags->to,
+                     .help = "List only changes up to this time or revision"}},
+          .run = on_archive({0, 1, "archive log requires an archive, and takes one prefix"},
+                            settings, world, [flags](const ArchiveCall& call) {
+                              return outcome_of(print_changes(call, *flags));
+                            })};
 }
 
 }  // namespace etcd::utl

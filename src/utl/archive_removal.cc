@@ -17,6 +17,13 @@ namespace etcd::utl {
 
 namespace {
 
+constexpr std::string_view kArchiveRemoveHelp =
+    R"(Deletes one history from an archive that has several. This cannot be undone.
+Without --write, it only counts the files. It refuses a history that a cluster still writes to.
+
+Examples:
+  etcdutl archive remove /mnt/backup/etcd --history f68c60d4 --write)";
+
 struct RemovalFlags {
   bool writes = false;
 };
@@ -92,9 +99,10 @@ cli::Command remove_history_command(const Settings& settings, const World& world
   const auto flags = std::make_shared<RemovalFlags>();
   return {.use = "remove <archive> --history {id} [--write]",
           .summary = "Removes one of several histories, such as that from before a restore",
+          .description = kArchiveRemoveHelp,
           .flags = {{.name = "write",
                      .value = &flags->writes,
-                     .help = "Remove the objects, not only count them"}},
+                     .help = "Delete the files. Without this flag, nothing is changed"}},
           .run = on_archive({0, 0, "archive remove requires exactly one argument"}, settings, world,
                             [flags](const ArchiveCall& call) {
                               return outcome_of(remove_history(call, *flags));

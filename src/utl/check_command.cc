@@ -12,6 +12,14 @@ namespace etcd::utl {
 
 namespace {
 
+constexpr std::string_view kFileCheckHelp =
+    R"(Looks for damage in a stopped member's database and WAL, in kept files, or in a snapshot.
+It changes nothing, and fails if it finds damage.
+
+Examples:
+  etcdutl check /var/lib/etcd
+  etcdutl check /var/backups/etcd/etcd.db)";
+
 std::string affected_text(const AffectedPart& part) {
   const std::string page = "page " + std::to_string(part.page.value) + " holds ";
   if (part.bucket.empty()) return page + "the list of buckets, so everything is affected";
@@ -92,6 +100,7 @@ cli::Command check_command(Settings& settings, const World& world) {
   return {
       .use = "check <data directory or snapshot>",
       .summary = "Looks for damage in a stopped member's database and log, or in a snapshot",
+      .description = kFileCheckHelp,
       .flags = {{.name = "wal-dir",
                  .value = &settings.checked_wal_folder,
                  .help = "directory of the WAL, if it is not in the data directory"}},

@@ -38,6 +38,27 @@ using cli::Arguments;
 using cli::Command;
 using cli::Outcome;
 
+constexpr std::string_view kSnapshotRestoreHelp =
+    R"(Restores a member from a snapshot. The cluster loses all writes made after the snapshot.
+
+Stop every member, and restore the same file on every host before you start any member. Raise the
+revision above the old cluster's, so that Kubernetes and other clients notice the restore.
+
+The command has no dry run. With --settings-from, it replaces the member's data, and keeps the old
+data in a before-* directory. Without that flag, it writes a new data directory.
+
+Examples:
+  etcdutl snapshot restore etcd.db --data-dir default.etcd
+  etcdutl snapshot restore etcd.db --settings-from etcd.service --bump-revision 3000000000 \
+    --mark-compacted)";
+
+constexpr std::string_view kSnapshotStatusHelp =
+    R"(Verifies a snapshot, and prints its hash, revision, number of keys, size and version.
+Do not restore a snapshot for which this command fails.
+
+Examples:
+  etcdutl snapshot status /var/backups/etcd/etcd.db -w table)";
+
 tl::unexpected<cli::Failure> failure(const Error& error) {
   return cli::failed(cli::kExitError, text_of(error));
 }
@@ -201,6 +222,7 @@ Command restore_command(Settings& settings, const World& world) {
   return {
       .use = "restore <filename> --data-dir {output dir} [options]",
       .summary = "Makes a member's data directory from a snapshot",
+      .description = kSnapshotRestoreHelp,
       .flags = {{.name = "data-dir",
                  .value = &settings.data_folder,
                  .help = "the data directory to make; it must be empty or missing"},
@@ -248,6 +270,7 @@ Command snapshot_command(Settings& settings, const World& world) {
               restore_command(settings, world),
               {.use = "status <filename>",
                .summary = "Prints hash, revision, number of keys, size and version of a snapshot",
+               .description = kSnapshotStatusHelp,
                .flags = {checksums_flag(settings)},
                .run = [&](const Arguments& arguments) {
                  return show_status(arguments, settings, world);

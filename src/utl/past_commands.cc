@@ -22,6 +22,12 @@ namespace {
 
 using cli::Command;
 
+constexpr std::string_view kArchiveGetHelp =
+    R"(Prints the value that a key had at a time or revision. It needs no running cluster.
+
+Examples:
+  etcdutl archive get /mnt/backup/etcd /app/settings --at '15m ago')";
+
 struct GetFlags {
   std::string at;
   bool value_only = false;
@@ -64,6 +70,7 @@ Command get_command(const Settings& settings, const World& world) {
   const auto flags = std::make_shared<GetFlags>();
   return {.use = "get <archive> <key> --at {time}",
           .summary = "Prints a key as it was",
+          .description = kArchiveGetHelp,
           .flags = {{.name = "at",
                      .value = &flags->at,
                      .help = "Required. A time like 2027-01-31T10:14:59Z, a revision, or newest",

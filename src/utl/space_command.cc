@@ -18,6 +18,13 @@ namespace etcd::utl {
 
 namespace {
 
+constexpr std::string_view kFileSpaceHelp =
+    R"(Shows how much space the keys below each prefix take, in a stopped member or a snapshot.
+For a running member, use `etcdctl space`.
+
+Examples:
+  etcdutl space /var/lib/etcd /registry/)";
+
 // `place` is a data folder, a db or a snapshot.
 Result<mvcc::KeyGroups> read_groups(const std::string& place, const std::string& prefix,
                                     const Settings& settings, const World& world) {
@@ -51,6 +58,7 @@ cli::Command space_command(const Settings& settings, const World& world) {
       .use = "space <data directory or snapshot> [prefix]",
       .summary =
           "Shows how much space the keys below each prefix take, in a stopped member or a snapshot",
+      .description = kFileSpaceHelp,
       .run = [&](const cli::Arguments& words) { return show_space(words, settings, world); }};
 }
 
