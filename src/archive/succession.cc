@@ -34,14 +34,8 @@ std::int64_t latest_time_ms(const History& history) {
   return latest;
 }
 
-}  // namespace
-
-std::uint32_t mark_of_cluster(ClusterId cluster) {
-  return static_cast<std::uint32_t>(base::Rng(cluster.value).next()) | 1;
-}
-
-std::uint32_t lineage_of(const History& history, const std::vector<HistoryPtr>& all) {
-  std::uint32_t mark = own_or_inherited_mark(history);
+// Follows the marks back, from successor to predecessor.
+std::uint32_t first_mark_before(std::uint32_t mark, const std::vector<HistoryPtr>& all) {
   for (std::size_t steps = 0; steps < all.size(); ++steps) {
     const auto named = std::ranges::find_if(all, [&](const HistoryPtr& one) {
       return (mark_in(*one) != 0 && mark_of_cluster(one->cluster) == mark) ||
@@ -51,6 +45,28 @@ std::uint32_t lineage_of(const History& history, const std::vector<HistoryPtr>& 
     mark = own_or_inherited_mark(**named);
   }
   return mark;
+}
+
+}  // namespace
+
+std::uint32_t mark_of_cluster(ClusterId cluster) {
+  return static_cast<std::uint32_t>(base::Rng(cluster.value).next()) | 1;
+}
+
+std::uint32_t lineage_of(const History& history, const std::vector<HistoryPtr>& all) {
+  return first_mark_before(own_or_inherited_mark(history), all);
+}
+
+std::vector<HistoryPtr> histories_related_to(ClusterId cluster, std::uint32_t mark,
+                                             const std::vector<HistoryPtr>& all) {
+  const std::uint32_t by_cluster = first_mark_before(mark_of_cluster(cluster), all);
+  const std::uint32_t by_mark = first_mark_before(mark, all);
+  std::vector<HistoryPtr> related = all;
+  std::erase_if(related, [&](const HistoryPtr& history) {
+    const std::uint32_t lineage = lineage_of(*history, all);
+    return history->cluster != cluster && lineage != by_cluster && lineage != by_mark;
+  });
+  return related;
 }
 
 std::uint32_t mark_for_successor(const HistoryPtr& history, const std::vector<HistoryPtr>& all,

@@ -20,6 +20,10 @@ namespace etcd::archive {
 std::uint32_t mark_of_cluster(ClusterId cluster);
 // The mark of the first cluster in the lineage of `history`, as far as `all` reach back.
 std::uint32_t lineage_of(const History& history, const std::vector<HistoryPtr>& all);
+// The histories in the lineage of a member's data. The data belongs to `cluster`, which may have no
+// history yet, and has `mark` from its restore. Either is 0 if it is unknown.
+std::vector<HistoryPtr> histories_related_to(ClusterId cluster, std::uint32_t mark,
+                                             const std::vector<HistoryPtr>& all);
 
 // The mark for a cluster that takes the place of `history` at the time `now_ms`. If a clock was
 // ahead, times cannot show that the new cluster began later. The mark then names the exact end of

@@ -8,6 +8,7 @@
 
 #include "archive/fetched_log.h"
 #include "archive/follower.h"
+#include "archive/member_db.h"
 #include "archive/succession.h"
 #include "archive/time_stamp.h"
 #include "base/data_files.h"
@@ -21,10 +22,25 @@
 #include "utl/past_commands.h"
 #include "utl/printing.h"
 #include "utl/restore_host.h"
+#include "wal/log_contents.h"
 
 namespace etcd::utl {
 
 namespace {
+
+constexpr std::string_view kArchiveRestoreHelp =
+    R"(Restores a cluster from an archive, to the latest state or to a chosen time.
+
+The result is a new cluster with a new ID. Stop every member, and run the same command on every
+host. Start the members only if the line "New cluster" is identical on all hosts.
+
+The command has no dry run. With --settings-from, it replaces the member's data, and keeps the old
+data in a before-* directory. Without that flag, it writes a new data directory.
+
+Examples:
+  etcdutl archive restore --settings-from etcd.service
+  etcdutl archive restore --settings-from etcd.service --to 2027-01-31T10:14:59Z
+  etcdutl archive restore /mnt/backup/etcd --to '15m ago' --data-dir /tmp/past)";
 
 class ArchiveRestoreRun {
  public:
@@ -35,6 +51,7 @@ class ArchiveRestoreRun {
     TRY(read_flags());
     TRY_ASSIGN(archive_, OpenedArchive::open_at(call_, flags_.to));
     TRY_ASSIGN(options_.source, find_source());
+    TRY(check_lineage());
     options_.catalog = archive_->catalog();
     options_.new_revision =
         std::max(restore::revision_above(options_.catalog),
@@ -95,6 +112,32 @@ class ArchiveRestoreRun {
     }
     TRY(archive_->wait_for_target());
     return archive_->find();
+  }
+
+  // In a shared archive, only another cluster may have the wanted time or revision.
+  Status check_lineage() const {
+    const archive::Source& source = options_.source;
+    if (!host_.is_used() || source.target.cluster) return {};
+    TRY_ASSIGN(const auto all, archive_->histories());
+    const std::vector<archive::HistoryPtr> own = own_lineage(all);
+    const ClusterId found = source.history->cluster;
+    if (own.empty() || std::ranges::count(own, found, &archive::History::cluster) > 0) return {};
+    return fail(
+        Errc::kInvalid,
+        "that state belongs to cluster " + cluster::to_hex(found) +
+            ", which is unrelated to this member's data. To restore it anyway, add --cluster " +
+            cluster::to_hex(found) + ". Otherwise, choose one of this member's histories:" +
+            archive::describe_choices(own, all));
+  }
+
+  // If the database is damaged or lost, the member's other files still name its cluster.
+  std::vector<archive::HistoryPtr> own_lineage(const std::vector<archive::HistoryPtr>& all) const {
+    if (replaced_)
+      return archive::histories_related_to(replaced_->cluster, replaced_->successor_mark, all);
+    const datadir::Paths paths(settings_.data_folder, settings_.restore.wal_folder);
+    const auto log = wal::read_contents(world_.files, paths.wal);
+    const auto mark = archive::load_writer_list(world_.files, paths.member).successor_mark;
+    return archive::histories_related_to(log ? log->metadata.cluster : ClusterId(), mark, all);
   }
 
   // The operator may have chosen another cluster's history.
@@ -255,38 +298,40 @@ cli::Command restore_archive_command(Settings& settings, const World& world) {
                  [](const ArchiveCall& call) { return outcome_of(ArchiveRestoreRun(call).run()); });
   return {
       .use = "restore {--settings-from SOURCE | <archive> --data-dir DIR} [options]",
-      .summary = "Restores the members of a new cluster, as of any second",
-      .flags = {{.name = "data-dir",
-                 .value = &settings.data_folder,
-                 .help = "The new member's data directory; without --name, the directory for those "
-                         "of all members"},
-                {.name = "wal-dir",
-                 .value = &settings.restore.wal_folder,
-                 .help = "The directory for the WAL, if it should not be in the data directory"},
-                settings_from_flag(settings),
-                {.name = "to",
-                 .value = &flags.to,
-                 .help = "Which state: newest, a time like 2027-01-31T10:14:59Z or '15m ago', "
-                         "or a revision"},
-                {.name = "name",
-                 .value = &flags.name,
-                 .help = "Restore only the member of this name",
-                 .was_given = &settings.host.has_name},
-                {.name = "bump-revision",
-                 .value = &settings.restore.revision_bump,
-                 .help = "Raise the revision by at least this much; it always gets above all that "
-                         "the archive has"},
-                {.name = "copy",
-                 .value = &flags.copy,
-                 .help = "Use up the copy that etcdutl archive follow keeps in this directory"},
-                {.name = "initial-cluster",
-                 .value = &flags.initial_cluster,
-                 .help = "The members of the new cluster: name=URL,name=URL",
-                 .was_given = &settings.host.has_initial_cluster},
-                {.name = "initial-advertise-peer-urls",
-                 .value = &settings.restore.peer_urls,
-                 .help = "This member's peer URLs, instead of those that --settings-from finds",
-                 .was_given = &settings.host.has_peer_urls}},
+      .summary = "Restores a cluster to the latest state or to a chosen time",
+      .description = kArchiveRestoreHelp,
+      .flags =
+          {{.name = "data-dir",
+            .value = &settings.data_folder,
+            .help = "The data directory to create. Without --name, it gets a subdirectory for each "
+                    "member"},
+           {.name = "wal-dir",
+            .value = &settings.restore.wal_folder,
+            .help = "The directory for the WAL, if it should not be in the data directory"},
+           settings_from_flag(settings),
+           {.name = "to",
+            .value = &flags.to,
+            .help = "The state to restore: newest, a time like 2027-01-31T10:14:59Z or '15m ago', "
+                    "or a revision"},
+           {.name = "name",
+            .value = &flags.name,
+            .help = "Restore only the member of this name",
+            .was_given = &settings.host.has_name},
+           {.name = "bump-revision",
+            .value = &settings.restore.revision_bump,
+            .help = "Raise the revision by at least this much. The new revision always exceeds all "
+                    "revisions in the archive"},
+           {.name = "copy",
+            .value = &flags.copy,
+            .help = "Restore from the standing copy in this directory, which the restore consumes"},
+           {.name = "initial-cluster",
+            .value = &flags.initial_cluster,
+            .help = "The members of the new cluster: name=URL,name=URL",
+            .was_given = &settings.host.has_initial_cluster},
+           {.name = "initial-advertise-peer-urls",
+            .value = &settings.restore.peer_urls,
+            .help = "This member's peer URLs, instead of those that --settings-from finds",
+            .was_given = &settings.host.has_peer_urls}},
       .run = [&settings, run](const cli::Arguments& arguments) -> cli::Outcome {
         if (!settings.host.settings_from.empty() || !settings.data_folder.empty())
           return run(arguments);

@@ -225,6 +225,24 @@ def test_does_not_take_a_drill_for_the_newest_state(cluster: Cluster, ours: Path
         Shell(host).refuses(on(host, "archive restore"), "choose one")
 
 
+@pytest.mark.parametrize("is_damaged", [False, True])
+def test_takes_an_unrelated_cluster_only_by_its_id(
+    cluster: Cluster, ours: Path, is_damaged: bool
+) -> None:
+    [production] = bootstrap(cluster, ours)
+    staging = cluster.new_host(ours)
+    staging.start()
+    Shell(staging).retry("etcdctl put a 1 && etcdctl put a 2")
+    Shell(staging).retry(on(staging, "archive get a --at 3"))
+    production.stop()
+    if is_damaged:
+        production.disk.db.write_bytes(b"damaged" * 9999)
+    line = f"archive restore --to 3 --initial-cluster {production.name}={production.peer_url}"
+    refusal = Shell(production).refuses(on(production, line), "is unrelated to this member's data")
+    [flag] = re.findall(r"add (--cluster \w+)", refusal)
+    restore_all([production], f"{line} {flag}")
+
+
 def test_reads_and_restores_the_times_of_an_idle_cluster(cluster: Cluster, ours: Path) -> None:
     [host] = bootstrap(cluster, ours)
     sh = Shell(host)
