@@ -113,22 +113,29 @@ Result<std::optional<std::string>> past_key(const PastState& state, std::string_
 }
 
 Result<std::vector<std::string>> past_keys(const PastState& state,
-                                           const std::function<bool(std::string_view)>& wanted) {
+                                           const std::function<bool(std::string_view)>& wanted,
+                                           const KeepsEarlier& keeps_earlier) {
   std::map<std::string, std::string, std::less<>> by_key;
   const VisitChange apply = [&](const mvcc::Change& change, const Moment&) -> Status {
     TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(change.kv));
     if (kv.key.empty() || !wanted(kv.key)) return {};  // restored dbs have a record without a key
-    if (!change.id.tombstone) {
-      by_key.insert_or_assign(std::string(kv.key), std::string(change.kv));
-    } else if (const auto gone = by_key.find(kv.key); gone != by_key.end()) {
-      by_key.erase(gone);
+    const auto known = by_key.find(kv.key);
+    if (change.id.tombstone) {
+      if (known != by_key.end()) by_key.erase(known);
+    } else if (known == by_key.end()) {
+      by_key.emplace(kv.key, change.kv);
+    } else if (!keeps_earlier ||
+               !keeps_earlier(mvcc::decode_key_value(known->second)->value, kv.value)) {
+      known->second = change.kv;
     }
     return {};
   };
   InOrder in_order({}, state.source.goal.revision, apply);
   TRY(read_base(state, std::ref(in_order)));
-  for (const LogFile* file : logs_of(state.source))
+  for (const LogFile* file : logs_of(state.source)) {
+    if (state.progress) TRY(state.progress(0, 0));
     TRY(read_changes(state.store, *file, std::ref(in_order)));
+  }
 
   std::vector<std::string> keys;
   for (auto& [key, kv] : by_key) keys.push_back(std::move(kv));

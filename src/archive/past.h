@@ -32,9 +32,12 @@ struct PastState {
 // The key's version of that moment, an encoded KeyValue; nothing if it did not exist. Errors of
 // both: those of rebuild().
 Result<std::optional<std::string>> past_key(const PastState& state, std::string_view key);
-// The same for all keys that are wanted, in the order in which they were created.
+// The same for all keys that are wanted, in the order in which they were created. A put is
+// ignored if `keeps_earlier` returns true for the key's value so far and the new value.
+using KeepsEarlier = std::function<bool(std::string_view earlier, std::string_view later)>;
 Result<std::vector<std::string>> past_keys(const PastState& state,
-                                           const std::function<bool(std::string_view)>& wanted);
+                                           const std::function<bool(std::string_view)>& wanted,
+                                           const KeepsEarlier& keeps_earlier = {});
 
 // The changes after `after` and up to `last`, of which only the time or the revision counts.
 struct ChangeRange {

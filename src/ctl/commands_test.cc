@@ -254,6 +254,26 @@ TEST_F(CommandsTest, ImportsEachKeyByItselfAndOwnersFirst) {
   EXPECT_EQ(keys, "a=1 top a=2 set b=3 pod ");
 }
 
+TEST_F(CommandsTest, ImportsVolumesLastAndOnlyFromACompleteInput) {
+  etcd_.on<client::LeaseLeasesRequest>(list_no_leases);
+  std::string values;
+  etcd_.on<client::PutRequest>([&](const client::PutRequest& put, const rpc::Metadata&) {
+    values += put.value;
+    return answer_with(client::PutResponse());
+  });
+  start();
+  const std::string lines = R"({"key":"/registry/persistentvolumes/a","value":"3"}
+{"key":"/registry/namespaces/a","value":"2"}
+{"key":"/registry/persistentvolumeclaims/a/a","value":"1"}
+)";
+  for (const bool is_complete : {true, false}) {
+    values.clear();
+    const PipedInput input(is_complete ? lines : lines + "{");
+    EXPECT_EQ(run(import_command(session_), {}), is_complete ? 0 : cli::kExitInvalidInput);
+    EXPECT_EQ(values, is_complete ? "123" : "12");
+  }
+}
+
 TEST_F(CommandsTest, ImportsNoDependentsAfterAWriteHasFailed) {
   etcd_.on<client::LeaseLeasesRequest>(list_no_leases);
   std::string keys;

@@ -17,6 +17,21 @@ namespace etcd::ctl {
 
 namespace {
 
+constexpr std::string_view kImportHelp =
+    R"(Imports keys that `etcdctl export` has written, from a file or from stdin.
+The objects may also be indented, or the elements of a JSON array.
+
+It overwrites these keys at once, each with a revision of its own, and leaves all other keys alone.
+A key that has a lease in the cluster keeps it. Other keys get their exported lease if it still
+lives, or else a new lease with the same TTL.
+
+Kubernetes objects are written after their owners, then namespaces, and PersistentVolumes last.
+Unlike `etcdutl put-back`, it does not check whether an object is safe to write.
+
+Examples:
+  etcdctl import --dry-run app.jsonl
+  etcdctl import app.jsonl)";
+
 struct CloseFile {
   void operator()(std::FILE* file) const { std::fclose(file); }
 };
@@ -33,12 +48,16 @@ class Importer {
   // Stops at the first invalid line, but still writes the keys before it.
   cli::Outcome run(std::FILE* input) {
     cli::Outcome done = read_lines(input);
+    // The unread lines may have a volume's claim, or the claim's owner.
+    const std::size_t dropped = done ? 0 : writer_.drop_volumes();
     const cli::Outcome written = writer_.finish();
     progress_.finish();
     if (!written) return written;
     if (!done) {
       const bool is_bad_line = done.error().exit_status == cli::kExitInvalidInput;
       if (is_bad_line && !is_dry_) done.error().text += " (the lines before it are imported)";
+      if (dropped > 0)
+        done.error().text += "; PersistentVolumes were left out: " + std::to_string(dropped);
       return done;
     }
     cli::print_line((is_dry_ ? "would import " : "imported ") + std::to_string(keys_) +
@@ -132,25 +151,16 @@ cli::Outcome import_keys(Session& session, bool is_dry, const cli::Arguments& ar
 
 cli::Command import_command(Session& session) {
   const auto is_dry = std::make_shared<bool>(false);
-  return {
-      .use = "import [options] [file]",
-      .summary = "Imports keys that `etcdctl export` has written",
-      .description =
-          "Imports keys that `etcdctl export` has written, from a file or from stdin.\n"
-          "The objects may also be indented, or the elements of a JSON array.\n"
-          "Each key gets a revision of its own. Kubernetes' objects are written after their "
-          "owners, "
-          "namespaces last.\n"
-          "A key that has a lease in the cluster keeps it. Other keys get their exported lease if "
-          "it still lives, or else a new lease with the same TTL. All other keys of the cluster "
-          "stay unchanged.",
-      .group = kKeyCommands,
-      .flags = {{.name = "dry-run",
-                 .value = is_dry.get(),
-                 .help = "check and count the keys, but do not write them"}},
-      .run = [&session, is_dry](const cli::Arguments& arguments) {
-        return import_keys(session, *is_dry, arguments);
-      }};
+  return {.use = "import [options] [file]",
+          .summary = "Imports keys that `etcdctl export` has written",
+          .description = kImportHelp,
+          .group = kKeyCommands,
+          .flags = {{.name = "dry-run",
+                     .value = is_dry.get(),
+                     .help = "check and count the keys, but do not write them"}},
+          .run = [&session, is_dry](const cli::Arguments& arguments) {
+            return import_keys(session, *is_dry, arguments);
+          }};
 }
 
 }  // namespace etcd::ctl

@@ -16,7 +16,7 @@ constexpr std::size_t kMaxReadyKeys = 16 * client::kMaxRequestsInFlight;
 constexpr std::size_t kMaxReadyBytes = 4 * client::kMaxBytesInFlight;
 
 kube::Object object_of(const client::PutRequest& request) {
-  return {request.value, kube::is_namespace_key(request.key)};
+  return kube::object_at(request.key, request.value);
 }
 
 }  // namespace
@@ -44,6 +44,14 @@ cli::Outcome ImportWriter::put(client::PutRequest request) {
   ready_.add(std::move(request));
   if (ready_.requests.size() < kMaxReadyKeys && ready_.bytes < kMaxReadyBytes) return {};
   return write_ready();
+}
+
+std::size_t ImportWriter::drop_volumes() {
+  Puts all = std::exchange(waiting_, {});
+  for (client::PutRequest& request : all.requests) {
+    if (!object_of(request).is_volume) waiting_.add(std::move(request));
+  }
+  return all.requests.size() - waiting_.requests.size();
 }
 
 cli::Outcome ImportWriter::finish() {

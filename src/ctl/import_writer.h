@@ -28,6 +28,8 @@ class ImportWriter {
   Answer<std::int64_t> grant(std::int64_t ttl);
   // May write this key and earlier ones.
   cli::Outcome put(client::PutRequest request);
+  // Keeps finish() from writing the PersistentVolumes, and returns their number.
+  std::size_t drop_volumes();
   // Writes all that is left.
   cli::Outcome finish();
 

@@ -6,6 +6,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "kube/keys.h"
 #include "kube/metadata.h"
 
 namespace etcd::kube {
@@ -17,10 +18,12 @@ constexpr int kMaxOwnerDepth = 16;  // also ends cycles
 // The owners of an encrypted object are unknown, so it follows all that could be one.
 constexpr int kEncryptedRank = 100;
 constexpr int kNamespaceRank = 200;
+constexpr int kVolumeRank = 300;
 
 int lowest_rank(const Object& object) {
+  if (object.is_volume) return kVolumeRank;
   if (object.is_namespace) return kNamespaceRank;
-  return is_encrypted(object.value) ? kEncryptedRank : 0;
+  return is_opaque(object.value) ? kEncryptedRank : 0;
 }
 
 struct Ownership {
@@ -34,7 +37,7 @@ std::vector<Ownership> ownerships_among(std::span<const Object> objects) {
   for (std::size_t i = 0; i < objects.size(); ++i) {
     Metadata metadata = read_metadata(objects[i].value).value_or(Metadata{});
     if (!metadata.uid.empty()) by_uid.emplace(std::move(metadata.uid), i);
-    for (std::string& owner : metadata.owners) references.emplace_back(std::move(owner), i);
+    for (Owner& owner : metadata.owners) references.emplace_back(std::move(owner.uid), i);
   }
   std::vector<Ownership> ownerships;
   for (const auto& [uid, dependent] : references) {
@@ -64,11 +67,12 @@ std::vector<Step> write_order(std::span<const Object> objects) {
   std::map<int, Step> by_rank;
   for (std::size_t i = 0; i < objects.size(); ++i) by_rank[ranks[i]].objects.push_back(i);
   const auto may_have_controller = [](const Object& object) {
-    return !object.is_namespace && !may_come_first(object);
+    return !object.is_namespace && !object.is_volume && !may_come_first(object);
   };
-  const auto namespaces = by_rank.lower_bound(kNamespaceRank);
-  if (namespaces != by_rank.end())
-    namespaces->second.needs_pause = std::ranges::any_of(objects, may_have_controller);
+  for (const int rank : {kNamespaceRank, kVolumeRank}) {
+    if (const auto first = by_rank.lower_bound(rank); first != by_rank.end())
+      first->second.needs_pause = std::ranges::any_of(objects, may_have_controller);
+  }
   std::vector<Step> steps;
   steps.reserve(by_rank.size());
   for (auto& [rank, step] : by_rank) steps.push_back(std::move(step));
@@ -81,9 +85,10 @@ bool may_come_first(const Object& object) {
   return !metadata || metadata->owners.empty();
 }
 
-bool is_namespace_key(std::string_view key, std::string_view root) {
-  constexpr std::string_view kResource = "namespaces/";
-  return key.starts_with(root) && key.substr(root.size()).starts_with(kResource);
+Object object_at(std::string_view key, std::string_view value) {
+  return {.value = value,
+          .is_namespace = root_in(key, kNamespaces).has_value(),
+          .is_volume = root_in(key, kVolumes).has_value()};
 }
 
 }  // namespace etcd::kube

@@ -4,6 +4,9 @@
 // ReplicaSet that finds no pods creates new ones. So namespaces come after their content: the API
 // server rejects new objects in a namespace that does not exist. Before the namespaces there is a
 // pause, in which the controllers' caches receive the content.
+//
+// Kubernetes may erase the disk of a PersistentVolume whose claim is missing. So volumes come last,
+// after another pause. Only the objects that a volume owns follow it.
 #pragma once
 
 #include <chrono>
@@ -16,12 +19,15 @@ namespace etcd::kube {
 
 // Long enough for a watch that has fallen behind to be opened again.
 inline constexpr std::chrono::seconds kCachePause{5};
-inline constexpr std::string_view kDefaultRoot = "/registry/";
 
 struct Object {
   std::string_view value;
   bool is_namespace = false;
+  bool is_volume = false;
 };
+
+// The key shows the kind of object, below any root, and also if the value is encrypted.
+Object object_at(std::string_view key, std::string_view value);
 
 // A step begins when all writes of the step before are acknowledged.
 struct Step {
@@ -35,8 +41,5 @@ std::vector<Step> write_order(std::span<const Object> objects);
 
 // True if the object may be written before all others, whatever they are.
 bool may_come_first(const Object& object);
-
-// `root` is the API server's --etcd-prefix with a slash at its end.
-bool is_namespace_key(std::string_view key, std::string_view root = kDefaultRoot);
 
 }  // namespace etcd::kube

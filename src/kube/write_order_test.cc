@@ -27,15 +27,27 @@ std::string order_of(const std::vector<std::string>& values) {
 }
 
 TEST(WriteOrder, PutsOwnersFirstAndNamespacesLast) {
-  EXPECT_EQ(order_of({protobuf_object({"namespace"}), protobuf_object({"pod", {"set"}}),
-                      "k8s:enc:secret", protobuf_object({"set", {"deployment"}}),
-                      protobuf_object({"deployment", {"absent"}}), "other"}),
+  EXPECT_EQ(order_of({protobuf_object({"namespace"}), protobuf_object({"pod", {{.uid = "set"}}}),
+                      "k8s:enc:secret", protobuf_object({"set", {{.uid = "deployment"}}}),
+                      protobuf_object({"deployment", {{.uid = "absent"}}}), "other"}),
             "| 4 5| 3| 1| 2|pause 0");
 }
 
 TEST(WriteOrder, PutsDependentsOfANamespaceAfterIt) {
-  EXPECT_EQ(order_of({protobuf_object({"namespace"}), protobuf_object({"a", {"namespace"}})}),
-            "|pause 0| 1");
+  EXPECT_EQ(
+      order_of({protobuf_object({"namespace"}), protobuf_object({"a", {{.uid = "namespace"}}})}),
+      "|pause 0| 1");
+}
+
+TEST(WriteOrder, PutsVolumesAfterNamespacesBelowAnyRoot) {
+  const std::vector<Object> objects = {
+      object_at("/k8s/a/persistentvolumes/disk", "k8s:enc:"),
+      object_at("/k8s/a/namespaces/team", "k8s:enc:"),
+      object_at("/k8s/a/persistentvolumeclaims/team/a", "k8s:enc:")};
+  const std::vector<Step> steps = write_order(objects);
+  ASSERT_EQ(steps.size(), 3u);
+  EXPECT_EQ(steps.back().objects, std::vector<std::size_t>{0});
+  EXPECT_TRUE(steps.back().needs_pause);
 }
 
 TEST(WriteOrder, DoesNotPauseWithoutDependents) {
@@ -43,7 +55,8 @@ TEST(WriteOrder, DoesNotPauseWithoutDependents) {
 }
 
 TEST(WriteOrder, SurvivesCycles) {
-  EXPECT_EQ(order_of({"namespace", protobuf_object({"a", {"b"}}), protobuf_object({"b", {"a"}})}),
+  EXPECT_EQ(order_of({"namespace", protobuf_object({"a", {{.uid = "b"}}}),
+                      protobuf_object({"b", {{.uid = "a"}}})}),
             "| 1 2|pause 0");
 }
 
@@ -61,7 +74,7 @@ TEST(WriteOrder, OrdersRandomGraphsOfOwners) {
       Metadata metadata{.uid = std::to_string(i)};
       while (i > 0 && random() % 3 > 0) {
         const std::size_t owner = random() % i;
-        metadata.owners.push_back(std::to_string(owner));
+        metadata.owners.push_back({std::to_string(owner)});
         owned.emplace_back(place[owner], place[i]);
       }
       values[place[i]] = protobuf_object(metadata);

@@ -36,20 +36,30 @@ void take_place(ArchiveCall& call) {
 }
 
 Status take_server_settings(ArchiveCall& call, const ArchiveUsage& usage) {
-  TRY_ASSIGN(const ServerSettings server,
+  TRY(read_server_of(call));
+  if (begins_with_archive(call.words, usage, call.server->archive.value_or(""), call.world.files))
+    take_place(call);
+  return take_archive_of_server(call);
+}
+
+}  // namespace
+
+Status read_server_of(ArchiveCall& call) {
+  TRY_ASSIGN(call.server,
              read_own_server_settings(call.settings.host.settings_from, call.world.files));
+  return {};
+}
+
+Status take_archive_of_server(ArchiveCall& call) {
+  const ServerSettings& server = *call.server;
   Settings::Archive& flags = call.settings.archive;
   if (!flags.has_key_file) TRY(complete_path(flags.key_file, server.key_file, "--key-file"));
-  if (begins_with_archive(call.words, usage, server.archive.value_or(""), call.world.files))
-    take_place(call);
   TRY(complete_path(call.place, server.archive, "the archive as an argument"));
   if (call.place.empty())
     return fail(Errc::kInvalid, "the server has no --archive-to; give the archive as an argument");
   adopt_storage_variables(server);
   return {};
 }
-
-}  // namespace
 
 std::function<cli::Outcome(const cli::Arguments&)> on_archive(
     ArchiveUsage usage, const Settings& settings, const World& world,

@@ -3,19 +3,22 @@
 
 #include <cstddef>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "cli/command.h"
 #include "utl/commands.h"
+#include "utl/server_settings.h"
 
 namespace etcd::utl {
 
 struct ArchiveCall {
   const World& world;
-  Settings settings = {};               // It has the server's key file.
-  std::string place = {};               // It is a folder, or s3://bucket/prefix.
-  std::vector<std::string> words = {};  // The arguments after the archive.
+  Settings settings = {};                     // It has the server's key file.
+  std::string place = {};                     // It is a folder, or s3://bucket/prefix.
+  std::vector<std::string> words = {};        // The arguments after the archive.
+  std::optional<ServerSettings> server = {};  // The settings of --settings-from.
 };
 
 // How many arguments follow the archive.
@@ -33,6 +36,12 @@ std::function<cli::Outcome(const cli::Arguments&)> on_archive(
 
 // The same for a command without such an argument. Errors: kInvalid.
 Result<ArchiveCall> call_on_own_archive(const Settings& settings, const World& world);
+
+// The two steps of --settings-from, for a command that may need no archive. The first sets
+// `call.server`. The second takes the archive, its key and its credentials from there, unless the
+// call has its own. Errors: kInvalid.
+Status read_server_of(ArchiveCall& call);
+Status take_archive_of_server(ArchiveCall& call);
 
 cli::Flag archive_from_flag(Settings& settings);
 

@@ -23,15 +23,18 @@ std::vector<cli::Flag> ClusterAccess::flags() {
   return {
       {.name = "endpoints",
        .value = &endpoints_,
-       .help = "The cluster's client URLs; none: 127.0.0.1:2379"},
-      {.name = "cacert", .value = &ca_, .help = "The authority that has signed its certificates"},
-      {.name = "cert", .value = &cert_, .help = "The certificate to show"},
-      {.name = "key", .value = &key_, .help = "The private key of that certificate"},
+       .help = "The cluster's client URLs. This flag overrides ETCDCTL_ENDPOINTS, which overrides "
+               "--settings-from"},
+      {.name = "cacert",
+       .value = &ca_,
+       .help = "The CA file for verifying the servers' certificates"},
+      {.name = "cert", .value = &cert_, .help = "The client certificate file"},
+      {.name = "key", .value = &key_, .help = "The private key file of the client certificate"},
       {.name = "user", .value = &user_, .help = "The user, as name[:password]"},
-      {.name = "password", .value = &password_, .help = "The password of that user"},
+      {.name = "password", .value = &password_, .help = "The user's password"},
       {.name = "insecure-skip-tls-verify",
        .value = &skips_verification_,
-       .help = "Accept any certificate of a server"},
+       .help = "Do not verify the servers' certificates"},
       {.name = "command-timeout",
        .value = &command_timeout_,
        .help = "How long a request may take"},
@@ -41,6 +44,11 @@ std::vector<cli::Flag> ClusterAccess::flags() {
 void ClusterAccess::use_defaults(std::vector<std::string> endpoints, client::TlsFiles tls) {
   default_endpoints_ = std::move(endpoints);
   default_tls_ = std::move(tls);
+}
+
+void ClusterAccess::use_defaults_of(const ServerSettings& server) {
+  use_defaults(server.endpoints,
+               {.cert = server.cert_file, .key = server.cert_key_file, .ca = server.ca_file});
 }
 
 std::vector<std::string> ClusterAccess::endpoints() const {

@@ -9,6 +9,7 @@
 #include "cli/failure.h"
 #include "cli/flag.h"
 #include "client/client.h"
+#include "utl/server_settings.h"
 
 namespace etcd::utl {
 
@@ -18,6 +19,8 @@ class ClusterAccess {
   std::vector<cli::Flag> flags();
   // These stand in for what neither a flag nor a variable has set.
   void use_defaults(std::vector<std::string> endpoints, client::TlsFiles tls);
+  // The same with the endpoints and certificates of --settings-from.
+  void use_defaults_of(const ServerSettings& server);
   std::vector<std::string> endpoints() const;
   // What no flag has set comes from ETCDCTL_ENDPOINTS and so on. Asks for the password if there is
   // a user without one.

@@ -3,6 +3,9 @@
 #include <optional>
 #include <utility>
 
+#include "cli/output.h"
+#include "cli/terminal.h"
+
 namespace etcd::utl {
 
 namespace {
@@ -15,19 +18,73 @@ Result<client::RangeResponse> read_past(client::Client& cluster,
   if (response) return std::move(*response);
   if (response.error().kind() != client::ErrorKind::kCompacted)
     return fail(Errc::kIo, response.error().text());
-  return fail(Errc::kCompacted, "the cluster has compacted revision " +
-                                    std::to_string(request.revision) +
-                                    "; to read it from an archive, give --archive");
+  return fail(Errc::kCompacted,
+              "the cluster has compacted revision " + std::to_string(request.revision) +
+                  "; to read it from an archive, give --archive; for a snapshot, give --from");
 }
+
+client::RangeRequest first_page_of(const std::string& prefix, Revision revision) {
+  return {.key = prefix.empty() ? std::string(1, '\0') : prefix,
+          .range_end = client::end_of_prefix(prefix),
+          .limit = kPastKeysPerPage,
+          .revision = revision.value};
+}
+
+class ClusterPast : public KeySource {
+ public:
+  ClusterPast(client::Client& cluster, Revision end) : cluster_(cluster), end_(end) {}
+
+  Revision revision() const override { return end_; }
+
+  Result<std::optional<client::KeyValue>> key_at(const std::string& key, Revision at) override {
+    TRY_ASSIGN(auto found,
+               read_past(cluster_, {.key = key, .range_end = {}, .revision = at.value}));
+    if (found.kvs.empty()) return std::nullopt;
+    return std::move(found.kvs.front());
+  }
+
+  Result<std::optional<Revision>> last_deletion(const std::string& key) override {
+    return fail(Errc::kNotExist, key + " does not exist at revision " + std::to_string(end_.value) +
+                                     "; give --at a revision before its deletion, or --archive");
+  }
+
+ private:
+  Result<std::vector<client::KeyValue>> keys_at(const KeySelection& selection,
+                                                Revision at) override {
+    std::vector<client::KeyValue> keys;
+    for (const std::string& prefix : selection.prefixes) {
+      TRY(read_past_prefix(cluster_, prefix, at, [&](client::KeyValue kv) {
+        if (selection.contains(kv.key)) keys.push_back(std::move(kv));
+      }));
+      if (selection.kube_namespace.empty()) warn_of_deletion_at(at, prefix);
+    }
+    cli::note("This is the state at revision " + std::to_string(at.value) +
+              " of the target's own history.");
+    return keys;
+  }
+
+  // The operator may have taken the deletion's own revision, or one amid many deletions.
+  void warn_of_deletion_at(Revision at, const std::string& prefix) {
+    if (at <= Revision(1)) return;
+    client::RangeRequest request = first_page_of(prefix, at);
+    request.count_only = true;
+    const auto after = cluster_.call(request);
+    --request.revision;
+    const auto before = cluster_.call(request);
+    if (!before || !after || before->count <= after->count) return;
+    cli::note("Warning: revision " + std::to_string(at.value) + " itself deleted keys below " +
+              cli::listed_name(prefix) + ". To get these keys, too, give an earlier --at.");
+  }
+
+  client::Client& cluster_;
+  const Revision end_;
+};
 
 }  // namespace
 
 Status read_past_prefix(client::Client& cluster, const std::string& prefix, Revision revision,
                         const std::function<void(client::KeyValue)>& take) {
-  client::RangeRequest request{.key = prefix.empty() ? std::string(1, '\0') : prefix,
-                               .range_end = client::end_of_prefix(prefix),
-                               .limit = kPastKeysPerPage,
-                               .revision = revision.value};
+  client::RangeRequest request = first_page_of(prefix, revision);
   for (;;) {
     TRY_ASSIGN(client::RangeResponse page, read_past(cluster, request));
     if (page.kvs.empty()) return {};
@@ -37,20 +94,8 @@ Status read_past_prefix(client::Client& cluster, const std::string& prefix, Revi
   }
 }
 
-NamespaceHistory history_in_cluster(client::Client& cluster, const std::string& key, Revision end) {
-  using Version = std::optional<NamespaceHistory::Version>;
-  const auto version_at = [&cluster, key, end](std::optional<Revision> at) -> Result<Version> {
-    const client::RangeRequest request{
-        .key = key, .range_end = {}, .revision = at.value_or(end).value};
-    TRY_ASSIGN(const client::RangeResponse found, read_past(cluster, request));
-    if (found.kvs.empty()) return std::nullopt;
-    return NamespaceHistory::Version{Revision(found.kvs[0].mod_revision), found.kvs[0].value};
-  };
-  const auto last_deletion = [key, end]() -> Result<std::optional<Revision>> {
-    return fail(Errc::kNotExist, key + " does not exist at revision " + std::to_string(end.value) +
-                                     "; give --at a revision before its deletion, or --archive");
-  };
-  return {version_at, last_deletion};
+std::unique_ptr<KeySource> open_cluster_past(client::Client& cluster, Revision end) {
+  return std::make_unique<ClusterPast>(cluster, end);
 }
 
 }  // namespace etcd::utl

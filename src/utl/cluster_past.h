@@ -2,12 +2,13 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <string>
 
 #include "base/ids.h"
 #include "base/result.h"
 #include "client/client.h"
-#include "utl/namespace_past.h"
+#include "utl/key_source.h"
 
 namespace etcd::utl {
 
@@ -16,7 +17,7 @@ namespace etcd::utl {
 Status read_past_prefix(client::Client& cluster, const std::string& prefix, Revision revision,
                         const std::function<void(client::KeyValue)>& take);
 
-// The history of one key up to `end`. It cannot search for a deletion. `cluster` must outlive it.
-NamespaceHistory history_in_cluster(client::Client& cluster, const std::string& key, Revision end);
+// The cluster's history up to `end`. It cannot search for a deletion. `cluster` must outlive it.
+std::unique_ptr<KeySource> open_cluster_past(client::Client& cluster, Revision end);
 
 }  // namespace etcd::utl

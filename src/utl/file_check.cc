@@ -16,6 +16,7 @@
 #include "node/log_and_state.h"
 #include "restore/snapshot_copy.h"
 #include "utl/db_lock.h"
+#include "utl/stored_files.h"
 #include "wal/log_reader.h"
 #include "wal/replay.h"
 #include "wal/wal.h"
@@ -95,18 +96,18 @@ Result<LogIndex> read_wal(base::FileSystem& files, const std::string& folder, Lo
   return snapshot.index;
 }
 
-Result<FileCheck> check_folder(base::FileSystem& files, const FilesToCheck& wanted,
-                               const Progress& progress) {
-  const std::string snap_folder = datadir::Paths(wanted.place).snap;
-  FileCheck check{.db_path = apply::db_path(snap_folder),
-                  .wal_folder = wanted.wal_folder.empty() ? datadir::Paths(wanted.place).wal
-                                                          : wanted.wal_folder};
+Result<FileCheck> check_folder(base::FileSystem& files, const StoredFiles& stored,
+                               const FilesToCheck& wanted, const Progress& progress) {
+  const std::string snap_folder = base::parent_path(stored.db);
+  FileCheck check{.db_path = stored.db,
+                  .wal_folder = wanted.wal_folder.empty() ? stored.wal : wanted.wal_folder};
   std::optional<LogIndex> db_index;
   if (files.exists(check.db_path)) {
     TRY_ASSIGN(db_index, check_db(files, wanted.lock_timeout, progress, check));
   } else {
     check.db_faults.emplace_back("the file is missing");
   }
+  if (check.wal_folder.empty()) return check;
   const Result<LogIndex> snapshot =
       read_wal(files, check.wal_folder, db_index.value_or(LogIndex(0)));
   if (!snapshot) {
@@ -125,8 +126,10 @@ Result<FileCheck> check_folder(base::FileSystem& files, const FilesToCheck& want
 Result<FileCheck> check_files(base::FileSystem& files, const FilesToCheck& wanted,
                               const Progress& progress) {
   if (files.list(wanted.place)) {
-    if (files.exists(datadir::Paths(wanted.place).member))
-      return check_folder(files, wanted, progress);
+    if (const datadir::Paths paths(wanted.place); files.exists(paths.member))
+      return check_folder(files, {.db = paths.db, .wal = paths.wal}, wanted, progress);
+    if (const auto kept = find_stored_files(files, wanted.place))
+      return check_folder(files, *kept, wanted, progress);
     return fail(Errc::kNotExist,
                 wanted.place + " is not a data folder: it has no folder \"member\"");
   }

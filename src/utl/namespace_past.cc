@@ -9,7 +9,7 @@ namespace {
 using NamespaceVersion = std::optional<NamespaceHistory::Version>;
 
 bool is_terminating(const NamespaceVersion& version) {
-  return version && kube::read_metadata(version->value).value_or(kube::Metadata{}).is_terminating;
+  return version && kube::is_terminating(version->value);
 }
 
 // The last revision before `change` at which the namespace was not terminating.

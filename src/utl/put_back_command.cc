@@ -1,31 +1,55 @@
 #include "utl/put_back_command.h"
 
 #include <algorithm>
-#include <map>
 #include <memory>
 #include <utility>
 #include <vector>
 
-#include "archive/past.h"
-#include "base/escaped_text.h"
+#include "base/url.h"
 #include "base/whole_number.h"
 #include "cli/output.h"
 #include "cli/terminal.h"
-#include "mvcc/key_value.h"
+#include "cluster/member.h"
+#include "kube/keys.h"
+#include "utl/archive_past.h"
 #include "utl/cluster_access.h"
 #include "utl/cluster_past.h"
-#include "utl/kube_keys.h"
+#include "utl/file_past.h"
 #include "utl/namespace_past.h"
 #include "utl/opened_archive.h"
-#include "utl/past_commands.h"
-#include "utl/put_back.h"
-#include "utl/report.h"
+#include "utl/put_back_report.h"
+#include "utl/server_settings.h"
+#include "utl/stop_request.h"
 
 namespace etcd::utl {
 
 namespace {
 
-using KeyFilter = std::function<bool(std::string_view key)>;
+constexpr std::string_view kPutBackHelp =
+    R"(Puts deleted or changed keys back into a running cluster.
+
+It reads the old keys from the cluster's own history, which reaches back to the last compaction,
+or from --from or --archive. Without --write, it only lists the keys that differ. It leaves out
+keys that had a lease. It skips Kubernetes objects that are unsafe to write, names them, and fails.
+
+Examples:
+  etcdutl put-back /app/ --at 16
+  etcdutl put-back /app/ --at 16 --write
+  etcdutl put-back /app/ --from /var/backups/etcd/etcd.db --write
+  etcdutl put-back '' --from /var/lib/etcd/member/damaged/1801390499 --settings-from etcd.service)";
+
+constexpr std::string_view kArchivePutBackHelp =
+    R"(Puts deleted or changed keys back into a running cluster, from an archive.
+
+Without --write, it only lists the keys that differ. It leaves out keys that had a lease. It skips
+Kubernetes objects that are unsafe to write, names them, and fails.
+
+With --settings-from, it connects to that member by default. It then refuses a cluster that has no
+history in the archive, unless you give --cluster.
+
+Examples:
+  etcdutl archive put-back /mnt/backup/etcd /app/ --at '15m ago'
+  etcdutl archive put-back --settings-from etcd.service --namespace team --write)";
 
 constexpr const char* kPutBackUsage =
     "archive put-back requires an archive, and a prefix or --namespace";
@@ -34,265 +58,187 @@ struct PutBackFlags {
   std::string at;
   std::string kube_namespace;
   std::string archive;  // It is empty for `archive put-back`, which has it as an argument.
+  std::string from;
   PutBackOptions options;
   ClusterAccess cluster;
+
+  std::optional<Revision> revision() const {
+    const std::int64_t number = base::whole_number<std::int64_t>(at).value_or(0);
+    return number > 0 ? std::optional(Revision(number)) : std::nullopt;
+  }
 };
 
-struct PastKeys {
-  std::vector<client::KeyValue> keys;
-  std::size_t with_lease = 0;  // left out
-};
+// `call` has the prefixes. Its place is empty unless the keys come from an archive.
+class PutBackRun {
+ public:
+  PutBackRun(const ArchiveCall& call, PutBackFlags& flags)
+      : call_(call), flags_(flags), report_(call.settings) {}
 
-void report_alive_revision(Revision alive, const PutBackFlags& flags, const Settings& settings) {
-  Report(settings).line("Revision " + std::to_string(alive.value) +
-                        " is the last before the namespace " + flags.kube_namespace +
-                        " began to terminate.");
-}
-
-std::string namespace_key(const PutBackFlags& flags) {
-  return flags.options.kube_roots.front() + "namespaces/" + flags.kube_namespace;
-}
-
-KeyFilter wanted_keys(std::vector<std::string> prefixes, const std::string& kube_namespace) {
-  return [prefixes = std::move(prefixes), kube_namespace](std::string_view key) {
-    return std::ranges::any_of(prefixes, [&](const std::string& prefix) {
-      return kube_namespace.empty() ? key.starts_with(prefix)
-                                    : is_in_kube_namespace(key, prefix, kube_namespace);
-    });
-  };
-}
-
-Result<std::optional<NamespaceHistory::Version>> version_of(const OpenedArchive& archive,
-                                                            const archive::Source& source,
-                                                            const std::string& key) {
-  std::optional<std::string> found;
-  TRY(archive.read(source, [&](const archive::PastState& state) -> Status {
-    TRY_ASSIGN(found, archive::past_key(state, key));
-    return {};
-  }));
-  if (!found) return std::nullopt;
-  TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(*found));
-  return NamespaceHistory::Version{kv.mod_revision, std::string(kv.value)};
-}
-
-// Finds an earlier state of the history that `end` lies in.
-Result<archive::Source> find_earlier(OpenedArchive& archive, const archive::Source& end,
-                                     Revision revision) {
-  const archive::Target target{.revision = revision,
-                               .cluster = end.history->cluster,
-                               .history = end.history->id,
-                               .accepts_less = end.target.accepts_less};
-  TRY(archive.list_again({.first = target, .last = target}));
-  return archive::find_target(archive.store(), archive.catalog(), target);
-}
-
-// Reads the log since the last copy first: that is a small part of the archive.
-Result<std::optional<Revision>> last_deletion_of(OpenedArchive& archive, const archive::Source& end,
-                                                 const std::string& key, const Progress& progress) {
-  std::optional<Revision> deleted;
-  const archive::ChangeVisitor look{[&](const mvcc::Change& change, const auto&) -> Status {
-    if (!change.id.tombstone) return progress(0, 0);
-    TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(change.kv));
-    if (kv.key == key) deleted = change.id.revision.main;
-    return {};
-  }};
-  const archive::Target last_copy{.revision = end.base->revision};
-  const archive::ChangeRange recent{.after = last_copy, .last = {.revision = end.goal.revision}};
-  TRY(archive::past_changes(archive.store(), *end.history, recent, look));
-  if (deleted) return deleted;
-  const archive::ChangeRange earlier{.last = last_copy};
-  TRY(archive.list_again({.first = earlier.after, .last = last_copy, .omits_joined_files = true}));
-  const archive::Chain* const last = archive::find_chain(archive.catalog(), end.history->id);
-  if (last == nullptr) return fail(Errc::kNotExist, "the history has been removed meanwhile");
-  TRY_ASSIGN(const auto history, archive::read_history(archive.store(), archive.catalog(), *last));
-  TRY(archive::past_changes(archive.store(), history, earlier, look));
-  return deleted;
-}
-
-// The state of --at, or the last one before it in which the namespace was not yet being deleted.
-Result<archive::Source> state_to_put_back(OpenedArchive& archive, const archive::Source& end,
-                                          const PutBackFlags& flags, const ArchiveCall& call) {
-  const Progress& progress = call.world.progress;
-  if (flags.kube_namespace.empty()) return end;
-  const std::string key = namespace_key(flags);
-  const auto version_at =
-      [&](std::optional<Revision> at) -> Result<std::optional<NamespaceHistory::Version>> {
-    if (!at) return version_of(archive, end, key);
-    TRY_ASSIGN(const archive::Source source, find_earlier(archive, end, *at));
-    return version_of(archive, source, key);
-  };
-  const auto last_deletion = [&] { return last_deletion_of(archive, end, key, progress); };
-  const SearchFrom from = flags.at.empty() ? SearchFrom::kNewest : SearchFrom::kGivenMoment;
-  TRY_ASSIGN(const auto alive, before_termination({version_at, last_deletion}, from));
-  if (!alive) return end;
-  report_alive_revision(*alive, flags, call.settings);
-  return find_earlier(archive, end, *alive);
-}
-
-// `ask_cluster_id` is called only if several histories may have the state.
-Result<PastKeys> read_past_keys(const ArchiveCall& call, const KeyFilter& wanted,
-                                const PutBackFlags& flags,
-                                const std::function<std::optional<ClusterId>()>& ask_cluster_id) {
-  TRY_ASSIGN(OpenedArchive archive,
-             OpenedArchive::open_at(call, flags.at.empty() ? "newest" : flags.at));
-  TRY(archive.wait_for_target());
-  auto end = archive.find();
-  if (!end && end.error().code == Errc::kInvalid) {
-    archive::Target target = archive.target();
-    target.preferred = ask_cluster_id();
-    end = archive::find_target(archive.store(), archive.catalog(), target);
+  cli::Outcome run() {
+    const StopMode mode(OnStop::kExit);
+    TRY(check_arguments());
+    if (call_.server) flags_.cluster.use_defaults_of(*call_.server);
+    TRY_ASSIGN(target_, connect());
+    cli::note("The target is cluster " + cluster::to_hex(target_) + " at " + endpoints() + ".");
+    auto keys = read_keys();
+    if (!keys) return cli::failed(cli::kExitError, describe(keys.error()));
+    // Reading a backup may take so long that the idle connection is lost.
+    TRY_ASSIGN(const ClusterId reached, connect());
+    if (reached != target_)
+      return cli::failed(cli::kExitError, "more than one cluster has answered at " + endpoints());
+    return put_back_and_report(*cluster_, std::move(*keys), flags_.options, report_);
   }
-  if (!end) return fail(end.error());
-  TRY_ASSIGN(const archive::Source source, state_to_put_back(archive, *end, flags, call));
-  std::vector<std::string> found;
-  TRY_ASSIGN(const archive::Source used,
-             archive.read(source, [&](const archive::PastState& state) -> Status {
-               TRY_ASSIGN(found, archive::past_keys(state, wanted));
-               return {};
-             }));
-  cli::note(describe_source(used));
-  PastKeys past;
-  for (const std::string& bytes : found) {
-    TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(bytes));
-    if (kv.lease != LeaseId()) {
-      ++past.with_lease;
-      continue;
-    }
-    client::KeyValue& key = past.keys.emplace_back();
-    key.key = kv.key;
-    key.value = kv.value;
-  }
-  return past;
-}
 
-// Keys are put back in the order of their creation, as from an archive.
-Result<PastKeys> read_keys_of_cluster(client::Client& cluster, Revision revision,
-                                      const std::vector<std::string>& prefixes,
-                                      const PutBackFlags& flags, const Settings& settings) {
-  if (!flags.kube_namespace.empty()) {
-    const NamespaceHistory history = history_in_cluster(cluster, namespace_key(flags), revision);
-    TRY_ASSIGN(const auto alive, before_termination(history, SearchFrom::kGivenMoment));
-    if (alive) report_alive_revision(*alive, flags, settings);
-    revision = alive.value_or(revision);
-  }
-  const KeyFilter wanted = wanted_keys(prefixes, flags.kube_namespace);
-  std::map<std::pair<std::int64_t, std::string>, client::KeyValue> found;  // Prefixes may overlap.
-  for (const std::string& prefix : prefixes) {
-    TRY(read_past_prefix(cluster, prefix, revision, [&](client::KeyValue kv) {
-      if (wanted(kv.key)) found.try_emplace({kv.create_revision, kv.key}, kv);
-    }));
-  }
-  PastKeys past;
-  for (auto& [place, kv] : found) {
-    if (kv.lease != 0) ++past.with_lease;
-    if (kv.lease == 0) past.keys.push_back(std::move(kv));
-  }
-  return past;
-}
+ private:
+  bool reads_archive() const { return !call_.place.empty(); }
 
-std::string summary_of(const PastKeys& past, const PutBackCounts& counts,
-                       const PutBackOptions& options) {
-  const auto number = [](std::size_t count) { return std::to_string(count); };
-  std::string text = "Keys at that time: " + number(past.keys.size()) +
-                     ", missing now: " + number(counts.missing) +
-                     ", changed since: " + number(counts.changed) + ".\n";
-  if (past.with_lease > 0)
-    text += "Keys with a lease were left out: " + number(past.with_lease) + ".\n";
-  if (options.writes) text += "Keys put back: " + number(counts.written) + ".\n";
-  if (counts.overtaken > 0)
-    text +=
-        "Keys left alone, since others have just written them: " + number(counts.overtaken) + ".\n";
-  if (!options.writes && counts.missing > 0)
-    text += "Nothing was written. Add --write to put the missing keys back.\n";
-  if (!options.overwrites && counts.changed > 0)
-    text += "Add --write --overwrite to give the changed keys their old values.\n";
-  text.pop_back();
-  return text;
-}
-
-std::optional<ClusterId> id_of(client::Client& cluster) {
-  const auto listed = cluster.call(client::MemberListRequest{});
-  return listed ? std::optional(ClusterId(listed->header.cluster_id)) : std::nullopt;
-}
-
-cli::Outcome put_back_and_report(client::Client& cluster, const PastKeys& past,
-                                 const PutBackFlags& flags, const Settings& settings) {
-  Report report(settings);
-  report.json().key("keys").begin_array();
-  const auto print = [&](KeyState state, const client::KeyValue& kv) {
-    const std::string word = state == KeyState::kMissing ? "missing" : "changed";
-    if (!report.is_json()) return report.line(word + "  " + cli::listed_name(kv.key));
-    report.json().begin_object().field("key", base::escaped_text(kv.key));
-    report.json().field("state", word).end_object();
-  };
-  const auto counts = put_back(cluster, past.keys, flags.options, print);
-  if (!counts) {
-    const client::Error& error = counts.error();
-    const bool is_refusal = error.code == client::Code::kFailedPrecondition;
-    return cli::failed(cli::kExitError, is_refusal ? error.message : error.text());
-  }
-  report.line(summary_of(past, *counts, flags.options));
-  report.json().end_array().field("written", counts->written);
-  report.json().field("overtaken", counts->overtaken).field("withLease", past.with_lease);
-  report.finish();
-  return {};
-}
-
-// With --namespace, the prefixes are the roots of Kubernetes' keys.
-std::vector<std::string> take_prefixes(const std::vector<std::string>& words, PutBackFlags& flags) {
-  if (!flags.kube_namespace.empty() && !words.empty()) flags.options.kube_roots = words;
-  return words.empty() ? flags.options.kube_roots : words;
-}
-
-cli::Outcome put_back_from_archive(const ArchiveCall& call, PutBackFlags& flags) {
-  if (flags.at.empty() && flags.kube_namespace.empty())
-    return cli::failed(cli::kExitError, "required flag(s) \"at\" not set");
-  if (call.words.empty() && flags.kube_namespace.empty()) return cli::bad_arguments(kPutBackUsage);
-  const KeyFilter wanted = wanted_keys(take_prefixes(call.words, flags), flags.kube_namespace);
-  client::EventLoop loop;
-  std::optional<decltype(flags.cluster.connect(loop))> cluster;
-  const auto past = read_past_keys(call, wanted, flags, [&] {
-    cluster = flags.cluster.connect(loop);
-    return *cluster ? id_of(***cluster) : std::nullopt;
-  });
-  if (!past) return outcome_of(fail(past.error()));
-  if (!cluster) cluster = flags.cluster.connect(loop);
-  TRY_ASSIGN(const auto connected, std::move(*cluster));
-  return put_back_and_report(*connected, *past, flags, call.settings);
-}
-
-cli::Outcome put_back_from_cluster(const std::vector<std::string>& words, PutBackFlags& flags,
-                                   const Settings& settings) {
-  const Revision revision(base::whole_number<std::int64_t>(flags.at).value_or(0));
-  if (revision.value <= 0) {
+  cli::Outcome check_arguments() const {
+    if (reads_archive() && flags_.at.empty() && flags_.kube_namespace.empty())
+      return cli::failed(cli::kExitError, "required flag(s) \"at\" not set");
+    if (call_.words.empty() && flags_.kube_namespace.empty())
+      return cli::bad_arguments("put-back requires a prefix or --namespace");
+    if (reads_archive() || flags_.revision()) return {};
+    if (!flags_.from.empty() && (flags_.at.empty() || flags_.at == "newest")) return {};
     return cli::bad_arguments(
         "--at must be a revision before the deletion; `etcdctl requests --deleted` lists "
         "deletions. A time needs --archive");
   }
-  const std::vector<std::string> prefixes = take_prefixes(words, flags);
-  client::EventLoop loop;
-  TRY_ASSIGN(const auto cluster, flags.cluster.connect(loop));
-  const auto past = read_keys_of_cluster(*cluster, revision, prefixes, flags, settings);
-  if (!past) return cli::failed(cli::kExitError, past.error().detail);
-  return put_back_and_report(*cluster, *past, flags, settings);
+
+  std::string endpoints() const {
+    return cli::printable(base::join(flags_.cluster.endpoints(), ","));
+  }
+
+  tl::expected<ClusterId, cli::Failure> connect() {
+    TRY_ASSIGN(cluster_, flags_.cluster.connect(loop_));
+    const auto response = cluster_->call(client::TxnRequest{});  // It needs no permission.
+    if (response) return ClusterId(response->header.cluster_id);
+    return cli::failed(cli::kExitError, endpoints() + ": " + response.error().text());
+  }
+
+  Result<std::vector<client::KeyValue>> read_keys() {
+    const KeySelection selection = select();
+    TRY_ASSIGN(const auto source, open_source());
+    TRY_ASSIGN(const Revision revision, choose_revision(*source));
+    TRY_ASSIGN(auto keys, source->read(selection, revision));
+    for (const std::string& prefix : selection.prefixes) {
+      const auto matches = [&](const client::KeyValue& kv) { return kv.key.starts_with(prefix); };
+      if (!keys.empty() && std::ranges::none_of(keys, matches))
+        cli::note("Warning: no key matches " + cli::listed_name(prefix));
+    }
+    return keys;
+  }
+
+  // With --namespace, the prefixes are the roots of Kubernetes' keys.
+  KeySelection select() {
+    if (flags_.kube_namespace.empty()) return {call_.words};
+    std::vector<std::string>& roots = flags_.options.kube_roots;
+    if (!call_.words.empty()) roots = call_.words;
+    for (std::string& root : roots) {
+      if (!root.ends_with('/')) root += '/';
+    }
+    return {roots, flags_.kube_namespace};
+  }
+
+  Result<std::unique_ptr<KeySource>> open_source() {
+    if (reads_archive()) {
+      TRY_ASSIGN(archive_, OpenedArchive::open_at(call_, flags_.at.empty() ? "newest" : flags_.at));
+      if (checks_target()) TRY(check_target_is_in(*archive_));
+      return open_archive_past(*archive_, target_, call_.world.progress);
+    }
+    if (checks_target()) TRY(check_target_by_own_archive());
+    if (flags_.from.empty()) return open_cluster_past(*cluster_, *flags_.revision());
+    std::optional<datadir::Paths> member;
+    if (const auto& server = call_.server)
+      member.emplace(server->data_folder.value_or(""), server->wal_folder.value_or(""));
+    TRY_ASSIGN(const auto stored, find_stored_files(call_.world.files, flags_.from, member));
+    return open_file_past(call_.world.files, stored, flags_.revision(), target_);
+  }
+
+  bool checks_target() const { return call_.server && call_.settings.archive.cluster.empty(); }
+
+  // Each restore changes the cluster's id, so the keys may well come from another id.
+  Status check_target_is_in(const OpenedArchive& archive) const {
+    if (std::ranges::count(archive.catalog(), target_, &archive::Chain::cluster) > 0) return {};
+    TRY_ASSIGN(const auto all, archive.histories());
+    if (all.empty()) return {};
+    return fail(Errc::kInvalid,
+                "refused: the target cluster " + cluster::to_hex(target_) +
+                    " has no history in the archive. Check --endpoints and ETCDCTL_ENDPOINTS. If "
+                    "the target is right, name the source with --cluster. The archive has:" +
+                    archive::describe_choices(all, all));
+  }
+
+  // The keys come from elsewhere, so a storage that is down must not stop the command.
+  Status check_target_by_own_archive() const {
+    const ServerSettings& server = *call_.server;
+    if (server.archive == std::string() || flags_.cluster.endpoints() == server.endpoints)
+      return {};
+    ArchiveCall own = call_;
+    const Status completed = take_archive_of_server(own);
+    const auto archive = completed ? OpenedArchive::open(own, {}) : fail(completed.error());
+    if (archive) return check_target_is_in(*archive);
+    cli::note("Warning: the target was not compared with the archive: " +
+              describe(archive.error()));
+    return {};
+  }
+
+  // Returns the revision of --at, or the last one before the namespace began to terminate.
+  Result<Revision> choose_revision(KeySource& source) const {
+    if (flags_.kube_namespace.empty()) return source.revision();
+    const std::string key =
+        kube::key_of(flags_.options.kube_roots.front(), kube::kNamespaces, flags_.kube_namespace);
+    using Version = NamespaceHistory::Version;
+    const auto version_at = [&](std::optional<Revision> at) -> Result<std::optional<Version>> {
+      TRY_ASSIGN(const auto kv, source.key_at(key, at.value_or(source.revision())));
+      if (!kv) return std::nullopt;
+      return Version{Revision(kv->mod_revision), kv->value};
+    };
+    const auto last_deletion = [&] { return source.last_deletion(key); };
+    const SearchFrom from =
+        reads_archive() && flags_.at.empty() ? SearchFrom::kNewest : SearchFrom::kGivenMoment;
+    TRY_ASSIGN(const auto alive, before_termination({version_at, last_deletion}, from));
+    if (!alive) return source.revision();
+    report_.line("Revision " + std::to_string(alive->value) + " is the last before the namespace " +
+                 flags_.kube_namespace + " began to terminate.");
+    return *alive;
+  }
+
+  const ArchiveCall& call_;
+  PutBackFlags& flags_;
+  Report report_;
+  client::EventLoop loop_;
+  std::unique_ptr<client::Client> cluster_;
+  ClusterId target_;
+  std::optional<OpenedArchive> archive_;
+};
+
+cli::Outcome put_back_from_any_source(ArchiveCall call, PutBackFlags& flags) {
+  if (!flags.from.empty() && !flags.archive.empty())
+    return cli::bad_arguments("put-back takes either --from or --archive");
+  if (!call.settings.host.settings_from.empty()) {
+    Status read = read_server_of(call);
+    if (read && !call.place.empty()) read = take_archive_of_server(call);
+    if (!read) return cli::failed(cli::kExitError, describe(read.error()));
+  }
+  return PutBackRun(call, flags).run();
 }
 
 std::vector<cli::Flag> flags_of(PutBackFlags& flags) {
   std::vector<cli::Flag> all = flags.cluster.flags();
   all.push_back({.name = "at",
                  .value = &flags.at,
-                 .help = "A revision. With an archive also a time like 2027-01-31T10:14:59Z, or "
-                         "newest, and then a --namespace that was deleted needs none"});
+                 .help = "A revision before the deletion. With an archive, it can also be newest, "
+                         "or a time like 2027-01-31T10:14:59Z or '15m ago'"});
   all.push_back({.name = "write",
                  .value = &flags.options.writes,
-                 .help = "Put the missing keys back, not only list them"});
+                 .help = "Write the missing keys. Without this flag, nothing is changed"});
   all.push_back({.name = "overwrite",
                  .value = &flags.options.overwrites,
-                 .help = "With --write: also give changed keys their old values"});
+                 .help = "With --write, also reset existing keys to their old values"});
   all.push_back({.name = "namespace",
                  .value = &flags.kube_namespace,
-                 .help = "Only the objects of this Kubernetes namespace, as they were before it "
-                         "began to terminate"});
+                 .help = "Select this Kubernetes namespace and its objects, as they were before it "
+                         "started terminating. With an archive, --at is then optional"});
   return all;
 }
 
@@ -300,30 +246,42 @@ std::vector<cli::Flag> flags_of(PutBackFlags& flags) {
 
 cli::Command archive_put_back_command(const Settings& settings, const World& world) {
   const auto flags = std::make_shared<PutBackFlags>();
-  const auto run = [flags](const ArchiveCall& call) { return put_back_from_archive(call, *flags); };
+  const auto run = [flags](const ArchiveCall& call) -> cli::Outcome {
+    if (call.place.empty()) return cli::failed(cli::kExitError, "the archive's name is empty");
+    return PutBackRun(call, *flags).run();
+  };
   return {.use = "put-back <archive> [prefix...] [--at {time}] [options]",
-          .summary = "Compares a running cluster with the past, and puts missing keys back",
+          .summary = "Puts deleted keys back into a running cluster",
+          .description = kArchivePutBackHelp,
           .flags = flags_of(*flags),
           .run = on_archive({0, SIZE_MAX, kPutBackUsage}, settings, world, run)};
 }
 
-cli::Command put_back_command(const Settings& settings, const World& world) {
+cli::Command put_back_command(Settings& settings, const World& world) {
   const auto flags = std::make_shared<PutBackFlags>();
-  cli::Command command{
-      .use = "put-back [prefix...] --at {revision} [options]",
-      .summary = "Undoes a deletion, from the cluster's own history or from an archive",
-      .flags = flags_of(*flags),
-      .run = [flags, &settings, &world](const cli::Arguments& arguments) -> cli::Outcome {
-        if (arguments.count() == 0 && flags->kube_namespace.empty())
-          return cli::bad_arguments("put-back requires a prefix or --namespace");
-        if (flags->archive.empty()) return put_back_from_cluster(arguments.words, *flags, settings);
-        return put_back_from_archive({world, settings, flags->archive, arguments.words}, *flags);
+  std::vector<cli::Flag> all = flags_of(*flags);
+  all.push_back({.name = "archive",
+                 .value = &flags->archive,
+                 .help = "Read the old keys from this archive. The command 'archive put-back' has "
+                         "more flags for archives"});
+  all.push_back({.name = "from",
+                 .value = &flags->from,
+                 .help = "Read the old keys from `PATH`, without changing it: a directory of kept "
+                         "files, a snapshot or a database file. --at is then optional"});
+  all.push_back({.name = "cluster",
+                 .value = &settings.archive.cluster,
+                 .help = "The `ID` of the source cluster in the archive. With this flag, "
+                         "--settings-from accepts a target that has no history there"});
+  all.push_back(
+      {.name = "settings-from", .value = &settings.host.settings_from, .help = kSettingsSources});
+  return {
+      .use = "put-back [prefix...] {--at REVISION | --from PATH} [options]",
+      .summary = "Puts deleted keys back, from the cluster's history, a backup or kept files",
+      .description = kPutBackHelp,
+      .flags = std::move(all),
+      .run = [flags, &settings, &world](const cli::Arguments& arguments) {
+        return put_back_from_any_source({world, settings, flags->archive, arguments.words}, *flags);
       }};
-  command.flags.push_back({.name = "archive",
-                           .value = &flags->archive,
-                           .help = "Read the past from this archive. The command 'archive "
-                                   "put-back' has further flags for it"});
-  return command;
 }
 
 }  // namespace etcd::utl

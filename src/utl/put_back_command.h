@@ -7,6 +7,6 @@
 namespace etcd::utl {
 
 cli::Command archive_put_back_command(const Settings& settings, const World& world);
-cli::Command put_back_command(const Settings& settings, const World& world);
+cli::Command put_back_command(Settings& settings, const World& world);
 
 }  // namespace etcd::utl

@@ -24,7 +24,7 @@ class PutBackTest : public ::testing::Test {
       return client::testing::answer_with(response);
     });
     etcd_.on<client::RangeRequest>([this](const client::RangeRequest& range, const rpc::Metadata&) {
-      return client::testing::answer_with(read(range.key));
+      return client::testing::answer_with(range.keys_only ? read_page(range.key) : read(range.key));
     });
     client_ = *client::Client::open(loop_, {.endpoints = {etcd_.start()}});
   }
@@ -32,6 +32,13 @@ class PutBackTest : public ::testing::Test {
   client::RangeResponse read(const std::string& key) {
     client::RangeResponse response;
     if (const auto found = keys_.find(key); found != keys_.end()) response.kvs = {found->second};
+    return response;
+  }
+  client::RangeResponse read_page(const std::string& from) {
+    client::RangeResponse response;
+    const auto found = keys_.lower_bound(from);
+    response.more = found != keys_.end();
+    if (response.more) response.kvs = {found->second};
     return response;
   }
   // As in etcd, all puts of a transaction get one revision.
@@ -58,8 +65,9 @@ class PutBackTest : public ::testing::Test {
 
   PutBackCounts run(const std::vector<KeyValue>& past, const PutBackOptions& options) {
     differences_.clear();
-    const auto counts = put_back(*client_, past, options, [&](KeyState state, const KeyValue& kv) {
-      differences_ += (state == KeyState::kMissing ? "-" : "~") + kv.key + " ";
+    const auto counts = put_back(*client_, past, options, [&](const Difference& found) {
+      differences_ +=
+          (found.state == KeyState::kMissing ? "-" : "~") + std::string(found.key) + " ";
     });
     EXPECT_TRUE(counts);
     return counts.value_or(PutBackCounts{});
@@ -121,28 +129,53 @@ TEST_F(PutBackTest, GivesEachOfManyAndLargeKeysARevisionOfItsOwn) {
 }
 
 constexpr const char* kTeam = "/registry/namespaces/team";
+constexpr const char* kPod = "/registry/pods/team/a";
+constexpr const char* kSet = "/registry/statefulsets/team/pg";
+constexpr const char* kClaim = "/registry/persistentvolumeclaims/team/data";
+constexpr const char* kDisk = "/registry/persistentvolumes/disk";
 
 std::vector<KeyValue> past_namespace() {
   return {{.key = kTeam, .value = protobuf_object({"team"})},
-          {.key = "pod", .value = protobuf_object({"pod", {"set"}})},
-          {.key = "set", .value = protobuf_object({"set"})}};
+          {.key = kPod, .value = protobuf_object({"pod", {{.uid = "set"}}})},
+          {.key = kSet, .value = protobuf_object({"set"})}};
 }
 
 TEST_F(PutBackTest, WritesOwnersFirstAndTheNamespaceLast) {
   EXPECT_EQ(run(past_namespace(), {.writes = true, .cache_pause = {}}).written, 3u);
-  EXPECT_EQ(keys_["set"].mod_revision, 1);
-  EXPECT_EQ(keys_["pod"].mod_revision, 2);
+  EXPECT_EQ(keys_[kSet].mod_revision, 1);
+  EXPECT_EQ(keys_[kPod].mod_revision, 2);
   EXPECT_EQ(keys_[kTeam].mod_revision, 3);
 }
 
 TEST_F(PutBackTest, RefusesWhileTheNamespaceTerminates) {
   write(kTeam, protobuf_object({"team", {}, true}));
-  const auto refused = put_back(*client_, past_namespace(), {.writes = true, .overwrites = true},
-                                [](KeyState, const KeyValue&) {});
-  ASSERT_FALSE(refused);
-  EXPECT_EQ(refused.error().code, client::Code::kFailedPrecondition);
+  EXPECT_EQ(run(past_namespace(), {.writes = true, .overwrites = true, .cache_pause = {}}).skipped,
+            3u);
   EXPECT_EQ(revision_, 1);
   EXPECT_EQ(run(past_namespace(), {}).missing, 2u);
+}
+
+std::vector<KeyValue> past_volume() {
+  return {
+      {.key = kDisk, .value = kube::testing::protobuf_volume({"Delete", "team", "data", "claim"})},
+      {.key = kClaim, .value = protobuf_object({"claim", {{"set", "pg"}}})}};
+}
+
+TEST_F(PutBackTest, FindsTheOwnerOfAClaimOutsideOfTheSelection) {
+  write("/registry/services/specs/team/pg", protobuf_object({"service"}));
+  write(kSet, protobuf_object({"recreated"}));
+  EXPECT_EQ(run(past_volume(), {}).skipped, 1u);
+  write(kSet, protobuf_object({"set"}));
+  EXPECT_EQ(run(past_volume(), {}).skipped, 0u);
+  EXPECT_EQ(run(past_volume(), {.writes = true, .cache_pause = {}}).written, 2u);
+  EXPECT_LT(keys_[kClaim].mod_revision, keys_[kDisk].mod_revision);
+}
+
+TEST_F(PutBackTest, SkipsAVolumeWhoseClaimIsRecreatedMeanwhile) {
+  write(kSet, protobuf_object({"set"}));
+  after_next_ = [this] { write(kClaim, protobuf_object({"recreated"})); };
+  EXPECT_EQ(run(past_volume(), {.writes = true, .cache_pause = {}}).skipped, 1u);
+  EXPECT_FALSE(keys_.contains(kDisk));
 }
 
 }  // namespace

@@ -14,9 +14,15 @@ namespace {
 constexpr unsigned kCleanUpSeconds = 2;
 
 volatile std::sig_atomic_t requested = 0;
+volatile std::sig_atomic_t exits_at_once = 0;
+
+void set_stop_mode(OnStop mode) {
+  exits_at_once = mode == OnStop::kExit ? 1 : 0;
+  if (mode == OnStop::kExit && requested != 0) cli::end_by_signal(requested);
+}
 
 void note(int signal) {
-  if (requested != 0) cli::end_by_signal(signal);
+  if (requested != 0 || exits_at_once != 0) cli::end_by_signal(signal);
   requested = signal;
   // A container gets only one signal, and the command may be waiting for a server.
   if (cli::is_first_process()) ::alarm(kCleanUpSeconds);
@@ -42,6 +48,14 @@ void note_stop_requests() {
 
 int stop_request() {
   return requested;
+}
+
+StopMode::StopMode(OnStop mode) : previous_(exits_at_once != 0 ? OnStop::kExit : OnStop::kCleanUp) {
+  set_stop_mode(mode);
+}
+
+StopMode::~StopMode() {
+  set_stop_mode(previous_);
 }
 
 }  // namespace etcd::utl

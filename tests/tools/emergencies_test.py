@@ -116,3 +116,12 @@ def test_says_how_much_space_a_restore_needs(cluster: Cluster, ours: Path) -> No
     sh, small = Shell(host), cluster.new_disk(size_mib=30)
     sh("etcdctl snapshot save backup.db")
     sh.exits(1, f"etcdutl snapshot restore backup.db --data-dir {small.data}", "needs about 81 MB")
+
+
+def test_explains_each_command_with_an_example(cluster: Cluster, ours: Path) -> None:
+    sh = Shell(cluster.new_host(ours))
+    of_archive = ("check", "follow", "get", "list", "log", "put-back", "remove", "restore")
+    names = ["put-back", "check", "space", "snapshot restore", "snapshot status"]
+    names += [f"archive {name}" for name in of_archive]
+    for command in ["etcdctl import", *(f"etcdutl {name}" for name in names)]:
+        assert f".\n\nExamples:\n  {command} " in sh(f"{command} --help")

@@ -1,12 +1,12 @@
-#include "utl/kube_keys.h"
+#include "kube/keys.h"
 
 #include <gtest/gtest.h>
 
-namespace etcd::utl {
+namespace etcd::kube {
 namespace {
 
 bool is_in_team(std::string_view key) {
-  return is_in_kube_namespace(key, "/registry/", "team");
+  return is_in_namespace(key, "/registry/", "team");
 }
 
 TEST(KubeKeys, PicksTheNamespaceAndItsObjects) {
@@ -27,4 +27,4 @@ TEST(KubeKeys, LeavesOutOthersOfTheSameName) {
 }
 
 }  // namespace
-}  // namespace etcd::utl
+}  // namespace etcd::kube

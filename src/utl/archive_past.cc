@@ -1,0 +1,151 @@
+#include "utl/archive_past.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "archive/fetched_log.h"
+#include "archive/past.h"
+#include "cli/output.h"
+#include "kube/metadata.h"
+#include "mvcc/key_value.h"
+#include "utl/stop_request.h"
+
+namespace etcd::utl {
+
+namespace {
+
+class ArchivePast : public KeySource {
+ public:
+  ArchivePast(OpenedArchive& archive, archive::Source end, const Progress& progress)
+      : archive_(archive), end_(std::move(end)), progress_(progress) {}
+
+  Revision revision() const override { return end_.goal.revision; }
+
+  Result<std::optional<client::KeyValue>> key_at(const std::string& key, Revision at) override {
+    std::optional<std::string> found;
+    TRY(read_state(at, [&](const archive::PastState& state) -> Status {
+      TRY_ASSIGN(found, archive::past_key(state, key));
+      return {};
+    }));
+    if (!found) return std::nullopt;
+    TRY_ASSIGN(client::KeyValue kv, decode_past_key(*found));
+    return kv;
+  }
+
+  // Reads the log since the last copy first: that is a small part of the archive.
+  Result<std::optional<Revision>> last_deletion(const std::string& key) override {
+    std::optional<Revision> deleted;
+    const archive::ChangeVisitor look{[&](const mvcc::Change& change, const auto&) -> Status {
+      if (!change.id.tombstone) return progress_(0, 0);
+      TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(change.kv));
+      if (kv.key == key) deleted = change.id.revision.main;
+      return {};
+    }};
+    archive::Store& store = archive_.store();
+    const archive::Target last_copy{.revision = end_.base->revision};
+    const archive::ChangeRange recent{.after = last_copy, .last = {.revision = revision()}};
+    TRY(archive::past_changes(store, *end_.history, recent, look));
+    if (deleted) return deleted;
+    const archive::ChangeRange earlier{.last = last_copy};
+    TRY(archive_.list_again(
+        {.first = earlier.after, .last = last_copy, .omits_joined_files = true}));
+    const archive::Chain* const last = archive::find_chain(archive_.catalog(), end_.history->id);
+    if (last == nullptr) return fail(Errc::kNotExist, "the history has been removed meanwhile");
+    TRY_ASSIGN(const auto history, archive::read_history(store, archive_.catalog(), *last));
+    TRY(archive::past_changes(store, history, earlier, look));
+    return deleted;
+  }
+
+ private:
+  struct Found {
+    archive::Source source;
+    std::vector<client::KeyValue> keys;
+  };
+
+  Result<std::vector<client::KeyValue>> keys_at(const KeySelection& selection,
+                                                Revision at) override {
+    TRY_ASSIGN(Found found, read_keys(at, [&](auto key) { return selection.contains(key); }));
+    cli::note(describe_source(found.source));
+    return std::move(found.keys);
+  }
+
+  // These objects were terminating before the copy that keys_at() has read. Each round reads an
+  // earlier copy, for all of them at once.
+  Status rewind(std::vector<client::KeyValue*>& terminating) override {
+    while (!terminating.empty()) {
+      const std::int64_t marked =
+          std::ranges::max(terminating, {}, &client::KeyValue::mod_revision)->mod_revision;
+      const Status taken =
+          take_versions_at(Revision(std::max<std::int64_t>(marked, 1) - 1), terminating);
+      if (!taken && taken.error().code != Errc::kNotExist && !archive::is_unreadable(taken.error()))
+        return taken;
+      std::erase_if(terminating, [&](const client::KeyValue* kv) {
+        return kv->mod_revision == marked || !kube::is_terminating(kv->value);
+      });
+    }
+    return {};
+  }
+
+  Status take_versions_at(Revision at, const std::vector<client::KeyValue*>& objects) {
+    std::map<std::string, client::KeyValue*, std::less<>> by_key;
+    for (client::KeyValue* const kv : objects) by_key.emplace(kv->key, kv);
+    TRY_ASSIGN(Found found, read_keys(at, [&](auto key) { return by_key.contains(key); }));
+    for (client::KeyValue& earlier : found.keys) {
+      client::KeyValue& kv = *by_key.at(earlier.key);
+      if (is_earlier_version(earlier, kv)) kv = std::move(earlier);
+    }
+    return {};
+  }
+
+  Result<Found> read_keys(Revision at, const std::function<bool(std::string_view)>& wanted) {
+    const auto keeps_earlier = [](std::string_view earlier, std::string_view later) {
+      return kube::is_terminating(later) && kube::is_same_object(earlier, later);
+    };
+    std::vector<std::string> records;
+    Found found;
+    TRY_ASSIGN(found.source, read_state(at, [&](const archive::PastState& state) -> Status {
+                 TRY_ASSIGN(records, archive::past_keys(state, wanted, keeps_earlier));
+                 return {};
+               }));
+    for (const std::string& record : records) {
+      TRY_ASSIGN(found.keys.emplace_back(), decode_past_key(record));
+    }
+    return found;
+  }
+
+  Result<archive::Source> read_state(Revision at,
+                                     const std::function<Status(const archive::PastState&)>& take) {
+    TRY_ASSIGN(const archive::Source source, find_state(at));
+    const StopMode mode(OnStop::kCleanUp);  // A temporary file holds a copy of the database.
+    return archive_.read(source, take);
+  }
+
+  Result<archive::Source> find_state(Revision at) {
+    if (at == revision()) return end_;
+    const archive::Target target{.revision = at,
+                                 .cluster = end_.history->cluster,
+                                 .history = end_.history->id,
+                                 .accepts_less = end_.target.accepts_less};
+    TRY(archive_.list_again({.first = target, .last = target}));
+    return archive::find_target(archive_.store(), archive_.catalog(), target);
+  }
+
+  OpenedArchive& archive_;
+  const archive::Source end_;
+  const Progress& progress_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<KeySource>> open_archive_past(OpenedArchive& archive, ClusterId target,
+                                                     const Progress& progress) {
+  TRY(archive.wait_for_target());
+  archive::Target wanted = archive.target();
+  wanted.preferred = target;
+  TRY_ASSIGN(archive::Source end, archive::find_target(archive.store(), archive.catalog(), wanted));
+  warn_of_other_cluster(end.history->cluster, target);
+  return std::make_unique<ArchivePast>(archive, std::move(end), progress);
+}
+
+}  // namespace etcd::utl

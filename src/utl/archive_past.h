@@ -1,0 +1,20 @@
+// Reads old keys from an archive.
+#pragma once
+
+#include <memory>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "utl/key_source.h"
+#include "utl/opened_archive.h"
+#include "utl/progress.h"
+
+namespace etcd::utl {
+
+// Finds the state at which `archive` was opened. The keys are meant for the cluster `target`: its
+// history is preferred, and any other causes a warning. `archive` and `progress` must outlive the
+// result. Errors: those of archive::find_target().
+Result<std::unique_ptr<KeySource>> open_archive_past(OpenedArchive& archive, ClusterId target,
+                                                     const Progress& progress);
+
+}  // namespace etcd::utl

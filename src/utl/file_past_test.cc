@@ -1,0 +1,135 @@
+#include "utl/file_past.h"
+
+#include <gtest/gtest.h>
+
+#include "kube/testing/objects.h"
+#include "utl/testing/sample.h"
+#include "wal/wal.h"
+
+namespace etcd::utl {
+namespace {
+
+class FilePastTest : public ::testing::Test {
+ protected:
+  void put(const std::string& key, const std::string& value) {
+    apply::PutRequest request;
+    request.key = key;
+    request.value = value;
+    const std::string bytes = apply::testing::encode(request);
+    log_.push_back(member_.next_entry(raft::EntryType::kNormal,
+                                      apply::encode_internal(1, apply::RequestKind::kPut, bytes)));
+    ASSERT_TRUE(member_.apply(log_.back()));
+  }
+  // Only the WAL has the second key.
+  void put_two_keys() {
+    put("flushed", "1");
+    member_.settle();
+    put("logged", "2");
+  }
+
+  void store(const std::string& db, const std::string& wal) {
+    files_ = std::make_unique<base::CrashFs>();
+    ASSERT_TRUE(files_->make_directories(base::parent_path(db)));
+    ASSERT_TRUE(files_->make_directories(base::parent_path(wal)));
+    testing::write_file(*files_, db, member_.disk().contents("/db"));
+    ASSERT_TRUE(
+        wal::Wal::create(*files_, wal, {}, {.segment_bytes = 65536},
+                         {.hard_state = {.term = Term(9), .vote = {}, .commit = LogIndex(1)},
+                          .entries = raft::Entries(log_)}));
+  }
+
+  Result<std::string> values_in(const std::string& path, std::optional<Revision> at) {
+    TRY_ASSIGN(const StoredFiles stored, find_stored_files(*files_, path, paths_));
+    TRY_ASSIGN(const auto source, open_file_past(*files_, stored, at, {}));
+    TRY_ASSIGN(const auto keys, source->read({{""}}, source->revision()));
+    std::string values;
+    for (const client::KeyValue& kv : keys) values += kv.value;
+    return values;
+  }
+  std::string read(const std::string& path, std::optional<Revision> at = {}) {
+    ::testing::internal::CaptureStderr();
+    const auto values = values_in(path, at);
+    has_warned_ = ::testing::internal::GetCapturedStderr().find("Warning") != std::string::npos;
+    return values.value_or("refused");
+  }
+
+  apply::testing::Replica member_;
+  std::vector<raft::Entry> log_;
+  std::unique_ptr<base::CrashFs> files_;
+  std::optional<datadir::Paths> paths_;
+  bool has_warned_ = false;
+};
+
+TEST_F(FilePastTest, FindsTheWalInEachLayout) {
+  struct Layout {
+    std::string set, db, wal, wal_dir = {};
+  };
+  put_two_keys();
+  for (const Layout& layout :
+       std::vector<Layout>{{"/d", "/member/snap/db", "/d/member/wal"},
+                           {"/d", "/member/snap/db", "/w", "/w"},
+                           {"/copy", "/snap/db", "/copy/wal"},
+                           {"/d/member/damaged/7", "/snap/db", "/d/member/damaged/7/wal"},
+                           {"/d/member/damaged/7", "/snap/db", "/d/member/wal/damaged/7/wal"},
+                           {"/d/member/damaged/7", "/snap/db", "/w/damaged/7/wal", "/w"},
+                           {"/d/member/snap/damaged/7", "/snap/db", "/d/member/damaged/7/wal"},
+                           {"/d/before-2", "/snap/db", "/d/member/wal/before-2"},
+                           {"/d/before-2", "/snap/db", "/w.before-2", "/w/"},
+                           {"/d/member/before-2", "/snap/db", "/w/before-2", "/w"},
+                           {"/d/member/snap/before-2", "/db", "/d/before-2/wal"}}) {
+    store(layout.set + layout.db, layout.wal);
+    paths_.reset();
+    if (!layout.wal_dir.empty()) paths_.emplace("/d", layout.wal_dir);
+    EXPECT_EQ(read(layout.set), "12") << layout.wal;
+    EXPECT_EQ(read(layout.set + layout.db), "12") << layout.wal;
+    EXPECT_FALSE(has_warned_);
+  }
+}
+
+TEST_F(FilePastTest, WarnsInsteadOfUsingTheWalOfTheNewMember) {
+  put_two_keys();
+  store("/d/member/damaged/7/db", "/d/member/wal");
+  EXPECT_EQ(read("/d/member/damaged/7"), "1");
+  EXPECT_TRUE(has_warned_);
+}
+
+TEST_F(FilePastTest, WarnsOfAWalFromAnotherHistory) {
+  put_two_keys();
+  for (raft::Entry& entry : log_) entry.term = Term(9);
+  store("/set/snap/db", "/set/wal");
+  EXPECT_EQ(read("/set"), "1");
+  EXPECT_TRUE(has_warned_);
+}
+
+TEST_F(FilePastTest, ReadsOnlyRevisionsThatItHas) {
+  put_two_keys();
+  store("/set/snap/db", "/set/wal");
+  EXPECT_EQ(read("/set", Revision(2)), "1");
+  EXPECT_EQ(read("/set", Revision(4)), "refused");
+  EXPECT_EQ(read("/set/wal"), "refused");
+}
+
+TEST_F(FilePastTest, ChecksTheDigestOfASnapshot) {
+  put_two_keys();
+  store("/set/snap/db", "/set/wal");
+  std::string snapshot = testing::snapshot_bytes(member_);
+  testing::write_file(*files_, "/etcd.db", snapshot);
+  EXPECT_EQ(read("/etcd.db"), "1");
+  EXPECT_FALSE(has_warned_);
+  snapshot.back() ^= 1;
+  testing::write_file(*files_, "/etcd.db", snapshot);
+  EXPECT_EQ(read("/etcd.db"), "refused");
+}
+
+TEST_F(FilePastTest, TakesTheLastVersionOfTheSameObjectBeforeItsDeletion) {
+  using kube::testing::protobuf_object;
+  const std::string last = protobuf_object({"a", {{"owner", "name"}}});
+  const std::string marked = protobuf_object({"a", {}, true});
+  for (const std::string& value : {protobuf_object({"a"}), last, marked, marked}) put("a", value);
+  for (const std::string& value : {protobuf_object({"other"}), marked}) put("b", value);
+  store("/set/snap/db", "/set/wal");
+  EXPECT_EQ(read("/set"), last + marked);
+}
+
+}  // namespace
+}  // namespace etcd::utl
