@@ -39,7 +39,8 @@ class Kept : public ::testing::Test {
                   if (answers_hashes_) answer_hash();
                 },
             .is_checker = [this] { return is_checker_; },
-            .has_free_space = [this](std::uint64_t size) { return has_space_(size); }},
+            .has_free_space = [this](std::uint64_t size) { return has_space_(size); },
+            .longest_retention = [this](const Keep& own) { return longest_(own); }},
         member_.metrics, clock_, log_.logger);
   }
 
@@ -109,6 +110,7 @@ class Kept : public ::testing::Test {
   bool has_hashes_ = true;
   std::function<bool(std::uint64_t)> has_space_ = [](std::uint64_t) { return true; };
   std::pair<Revision, Question<std::optional<BaseHash>>::Done> asked_;
+  std::function<std::optional<Keep>(const Keep&)> longest_ = [](const Keep& own) { return own; };
   std::unique_ptr<Keeper> keeper_;
 };
 
@@ -125,6 +127,20 @@ TEST_F(Kept, MakesChecksJoinsAndRemoves) {
   EXPECT_TRUE(log_.has("archive checked by restoring"));
   EXPECT_FALSE(log_.has("failed")) << log_.text();
   EXPECT_FALSE(disk_.exists("/check"));
+}
+
+TEST_F(Kept, ExpiresFilesByTheLongestRetentionAndLogsIt) {
+  write_three_chains();
+  const auto chains_left_with = [&](std::optional<Keep> longest) {
+    longest_ = [longest](const Keep&) { return longest; };
+    keep_only_the_newest_base();
+    return catalog().size();
+  };
+  EXPECT_EQ(chains_left_with(std::nullopt), 3u);
+  EXPECT_EQ(chains_left_with(Keep{.age_ms = INT64_MAX, .bases = 1, .needs_check = false}), 3u);
+  EXPECT_FALSE(log_.has("removing expired files"));
+  EXPECT_EQ(chains_left_with(Keep{.age_ms = 1000, .bases = 1, .needs_check = false}), 1u);
+  EXPECT_TRUE(log_.has(R"("archive-keep":"1s")")) << log_.text();
 }
 
 TEST_F(Kept, JoinsNoFilesThatItRemoves) {

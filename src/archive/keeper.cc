@@ -12,6 +12,7 @@
 #include "archive/catalog.h"
 #include "archive/checker.h"
 #include "archive/fetched_log.h"
+#include "base/go_text.h"
 #include "mvcc/newest_revision.h"
 
 namespace etcd::archive {
@@ -264,7 +265,9 @@ Status Keeper::remove_joined(const std::vector<Chain>& catalog) {
 // Takes the expired log files out of the survey's catalog, too: a file that is joined from them
 // would outlast its chain.
 Status Keeper::remove_old(Survey& survey) {
-  Keep keep = options_.keep;
+  const std::optional<Keep> longest = dependencies_.longest_retention(options_.keep);
+  if (!longest) return {};
+  Keep keep = *longest;
   keep.now_ms = now_ms();
   std::vector<HistoryPtr> others = survey.foreign;
   others.insert(others.end(), survey.unproven.begin(), survey.unproven.end());
@@ -272,10 +275,25 @@ Status Keeper::remove_old(Survey& survey) {
   const std::set<std::string_view> expired(names.begin(), names.end());
   for (Chain& chain : survey.catalog)
     std::erase_if(chain.logs, [&](const LogFile& file) { return expired.contains(file.name); });
-  for (const std::string& name : names) TRY(store_.remove(name));
+  TRY(remove_expired(names, keep));
   return store_.remove_unfinished(
       cluster_folder(options_.cluster),
       std::min(last_stored_ms(*survey.own), keep.now_ms) - kMaxPutTime.count());
+}
+
+// The log line comes first, so that no crash or failure hides a removal.
+Status Keeper::remove_expired(const std::vector<std::string>& names, const Keep& keep) {
+  if (names.empty()) return {};
+  const std::int64_t copies = std::ranges::count_if(
+      names, [](const std::string& name) { return name.find(kBaseDescription) != name.npos; });
+  const std::chrono::milliseconds age(std::min(keep.age_ms, INT64_MAX / kWorkNsPerMs));
+  log_.info("removing expired files from the archive",
+            {{"files", names.size()},
+             {"full-copies", copies},
+             {"archive-keep", base::format_duration(age)},
+             {"archive-keep-bases", keep.bases}});
+  for (const std::string& name : names) TRY(store_.remove(name));
+  return {};
 }
 
 // Where a base does not pass, the next one shows whether the archive is good from there on.

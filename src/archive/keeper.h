@@ -49,6 +49,11 @@ class Keeper {
     std::function<Status()> may_continue = [] { return Status(); };
     // It is called when a base fails because the db is damaged.
     std::function<void(const Error&)> on_damage = [](const Error&) {};
+    // It extends Options::keep by the other voters' retention. While that is unknown, it returns
+    // nothing, and no file expires.
+    std::function<std::optional<Keep>(const Keep&)> longest_retention = [](const Keep& own) {
+      return own;
+    };
   };
 
   Keeper(Store& store, base::FileSystem& files, LogWriter& writer, Options options,
@@ -84,6 +89,7 @@ class Keeper {
   void join(const Survey& survey, const Writing& writing);
   Status remove_joined(const std::vector<Chain>& catalog);
   Status remove_old(Survey& survey);
+  Status remove_expired(const std::vector<std::string>& names, const Keep& keep);
   void note(const char* failure, const Status& outcome);
   std::int64_t now_ms() const;
 

@@ -36,6 +36,24 @@ bool has_free_space_for(const std::string& folder, std::uint64_t bytes) {
   return free_bytes != UINT64_MAX && free_bytes > bytes + kReserve;
 }
 
+ArchiveSettings archive_settings_of(const Config& config) {
+  return {.has_key = !config.archive.key_file.empty(),
+          .keep = std::chrono::duration_cast<std::chrono::milliseconds>(config.archive.keep),
+          .keep_bases = config.archive.keep_bases,
+          .checks = config.archive.check};
+}
+
+void export_settings(const ArchiveSettings& settings, base::Metrics& metrics) {
+  metrics.gauge("etcdpp_archive_has_key", "Whether --archive-key-file is set.")
+      .set(settings.has_key ? 1 : 0);
+  metrics.gauge("etcdpp_archive_keep_seconds", "The value of --archive-keep.")
+      .set(std::chrono::duration<double>(settings.keep).count());
+  metrics.gauge("etcdpp_archive_keep_bases", "The value of --archive-keep-bases.")
+      .set(static_cast<double>(settings.keep_bases));
+  metrics.gauge("etcdpp_archive_check_enabled", "The value of --archive-check.")
+      .set(settings.checks ? 1 : 0);
+}
+
 }  // namespace
 
 Result<std::unique_ptr<ArchiveSide>> ArchiveSide::open(const Config& config,
@@ -49,6 +67,7 @@ Result<std::unique_ptr<ArchiveSide>> ArchiveSide::open(const Config& config,
   std::unique_ptr<ArchiveSide> side(new ArchiveSide(config, files, metrics, clock, log));
   TRY(side->open_stores());
   side->load_writers();
+  export_settings(side->settings_, metrics);
   return side;
 }
 
@@ -106,6 +125,7 @@ void ArchiveSide::load_writers() {
   if (!saved && saved.error().code != Errc::kNotExist)
     log_.warn("failed to read the list of the archive's writers", {base::LogField(saved.error())});
   saved_writers_ = saved.value_or(archive::WriterList());
+  saved_voters_ = read_voters(json.value_or(""));
 }
 
 // A recovery raises the term, after which the saved list vouches for nothing.
@@ -119,8 +139,16 @@ void ArchiveSide::add_writers_of_recovery() {
 }
 
 Status ArchiveSide::save_writers(const archive::WriterList& list) {
+  const SettingsByVoter voters = voters_->last_reported();
+  base::JsonWriter json;
+  archive::write_fields(list, json.begin_object());
+  write_voters(voters, json);
   Status saved =
-      member_folder_.put(std::string(data_files::kArchiveWriters), archive::to_json(list) + "\n");
+      member_folder_.put(std::string(data_files::kArchiveWriters), json.end_object().take() + "\n");
+  if (saved) {
+    saved_writers_ = list;
+    saved_voters_ = voters;
+  }
   // Everybody may read the list, so that the service's user still can after a start as root. The
   // list has no secrets.
   using std::filesystem::perms;
@@ -133,9 +161,14 @@ Status ArchiveSide::save_writers(const archive::WriterList& list) {
   return saved;
 }
 
+void ArchiveSide::save_voters() {
+  if (voters_->last_reported() != saved_voters_) (void)save_writers(saved_writers_);
+}
+
 ArchiveSide::ArchiveSide(const Config& config, base::FileSystem& files, base::Metrics& metrics,
                          base::Clock& clock, base::Logger& log)
     : config_(config),
+      settings_(archive_settings_of(config)),
       files_(files),
       registry_(metrics),
       clock_(clock),
@@ -149,10 +182,11 @@ ArchiveSide::ArchiveSide(const Config& config, base::FileSystem& files, base::Me
 void ArchiveSide::start(node::LocalNode& node, api::PeerAccess peers) {
   node_ = &node;
   peers_ = std::move(peers);
-  turn_ = std::make_shared<ArchiveTurn>(node.status().member_id, clock_.monotonic_ns());
+  turn_ = std::make_shared<ArchiveTurn>(node.status().member_id, clock_.monotonic_ns(), settings_);
+  voters_ = std::make_shared<VoterSettings>(node.status().member_id, saved_voters_);
   const LogIndex committed = std::max(node.status().committed, node.status().applied);
-  writers_ = std::make_shared<archive::KnownWriters>(random_writer_id(), std::move(saved_writers_),
-                                                     committed, node.status().term);
+  writers_ = std::make_shared<archive::KnownWriters>(random_writer_id(), saved_writers_, committed,
+                                                     node.status().term);
   add_writers_of_recovery();
   writer_ = make_writer();
   keeper_ = make_keeper();
@@ -199,9 +233,9 @@ std::unique_ptr<archive::Keeper> ArchiveSide::make_keeper() {
   archive::Keeper::Options options{.cluster = status.cluster_id,
                                    .member = status.member_id,
                                    .base_interval_ns = config_.archive.base_interval.count(),
-                                   .keep = {.age_ms = config_.archive.keep.count() / 1'000'000,
-                                            .bases = config_.archive.keep_bases,
-                                            .needs_check = config_.archive.check}};
+                                   .keep = {.age_ms = settings_.keep.count(),
+                                            .bases = settings_.keep_bases,
+                                            .needs_check = settings_.checks}};
   // The next start removes what a check leaves there.
   if (config_.archive.check)
     options.check_path = paths_of(config_).db + data_files::kArchiveCheckSuffix;
@@ -227,7 +261,8 @@ std::unique_ptr<archive::Keeper> ArchiveSide::make_keeper() {
           .on_damage =
               [this](const Error& error) {
                 node::report_damage(node_->integrity(), "archive", error);
-              }},
+              },
+          .longest_retention = [this](const archive::Keep& own) { return voters_->longest(own); }},
       metrics_, clock_, log_);
 }
 
@@ -239,29 +274,54 @@ archive::Position ArchiveSide::position() {
           .is_current = has_caught_up_ && status.leader == leader_};
 }
 
-std::int64_t ArchiveSide::step_log(std::int64_t now_ns) {
-  const auto view = node_->cluster();
-  const MemberId leader = node_->status().leader;
+void ArchiveSide::ask_regularly(const cluster::View& view, MemberId leader, std::int64_t now_ns) {
   const bool has_other_leader = std::exchange(leader_, leader) != leader;
   if (has_other_leader) {
     barrier_.forget();
     has_caught_up_ = false;
   }
-  if (const auto passed = barrier_.take()) has_caught_up_ = passed->has_value();
+  if (const auto passed = barrier_.take(); passed && *passed) {
+    has_caught_up_ = true;
+    voters_->end_round();
+  }
   if ((has_other_leader && leader != MemberId(0)) || now_ns - asked_ns_ >= kAskEveryNs) {
     asked_ns_ = now_ns;
-    ask_others(*view);
-    if (leader != MemberId(0) && !has_caught_up_ && !barrier_.is_open()) barrier_.ask();
+    save_voters();
+    ask_others(view);
+    const bool needs_barrier = !has_caught_up_ || voters_->awaits_first_answers() ||
+                               key_holder_ == VoterSettings::KeyHolder::kRunning;
+    if (leader != MemberId(0) && needs_barrier && !barrier_.is_open()) barrier_.ask();
   }
+}
+
+bool ArchiveSide::leaves_turn_to_key_holder() {
+  using enum VoterSettings::KeyHolder;
+  if (settings_.has_key) return false;
+  const auto before = std::exchange(key_holder_, voters_->key_holder());
+  if (key_holder_ != before && key_holder_ == kRunning)
+    log_.warn("this member lacks --archive-key-file, and leaves the archive to a voter with a key");
+  if (key_holder_ != before && key_holder_ == kAbsent)
+    log_.warn("no running voter has --archive-key-file; archiving continues without encryption");
+  // The addition of a voter does not interrupt a writer.
+  return key_holder_ == kRunning || (key_holder_ == kUnknown && !writer_->writing());
+}
+
+std::int64_t ArchiveSide::step_log(std::int64_t now_ns) {
+  const auto view = node_->cluster();
+  const MemberId leader = node_->status().leader;
+  voters_->set_members(*view);
+  ask_regularly(*view, leader, now_ns);
   turn_->look(*view, leader, now_ns);
   const bool is_fenced = node_->integrity().is_fenced();
   if (is_fenced) work_store_->stop();  // This cancels a copy of the db that is being stored.
-  is_checker_.store(turn_->is_checker() && !is_fenced);
-  writer_->set_turn(turn_->is_writer() && !is_fenced);
+  const bool takes_part = !is_fenced && !leaves_turn_to_key_holder();
+  is_checker_.store(turn_->is_checker() && takes_part);
+  writer_->set_turn(turn_->is_writer() && takes_part);
   const std::int64_t next_ns = writer_->step();
   replace_doubtful_base();
   // Clients write as soon as there is a leader, so the archive begins soon after the election.
-  return leader == MemberId(0) ? std::min(next_ns, now_ns + kLookForLeaderNs) : next_ns;
+  const bool is_waiting = leader == MemberId(0) || voters_->awaits_first_answers();
+  return is_waiting ? std::min(next_ns, now_ns + kLookForLeaderNs) : next_ns;
 }
 
 // A writer that begins anew finds the old base again, until the new one is stored.
@@ -282,12 +342,14 @@ void ArchiveSide::ask_others(const cluster::View& view) {
   const auto writers = node_->status().leader != MemberId(0) ? writers_ : nullptr;
   for (const cluster::Member& member : view.members) {
     if (member.id == self || member.is_learner) continue;
-    const auto heard = [turn = turn_, writers, id = member.id,
+    const auto heard = [turn = turn_, voters = voters_, writers, id = member.id,
                         &clock = clock_](const auto& answer) {
+      if (answer && answer->status == 404) voters->heard(id, {});  // The member has no archive.
       if (!answer || answer->status != 200) return;
       const auto report = read_archive_report(answer->body);
       if (!report) return;
       if (writers) writers->hear(report->writers);
+      voters->heard(id, {.settings = report->settings, .is_fenced = report->wrote_wrong_state});
       turn->heard(id, *report, clock.monotonic_ns());
     };
     peers_.ask({.urls = member.peer_urls,
@@ -304,14 +366,16 @@ ArchiveReport ArchiveSide::report() const {
           .writers = writers_->to_report(node_->status().applied),
           .wrote_wrong_state = node_->integrity().is_fenced(),
           .settled_disputes = node_->integrity().settled_disputes(),
-          .base = writing && writing->base ? writing->base->folder : ""};
+          .base = writing && writing->base ? writing->base->folder : "",
+          .settings = settings_};
 }
 
 rpc::HttpHandler ArchiveSide::with_page(rpc::HttpHandler others) {
   return
       [this, others = std::move(others)](rpc::HttpRequest request, rpc::HttpResponder responder) {
-        if (request.path != kPagePath || !is_started_.load())
-          return others(std::move(request), std::move(responder));
+        if (request.path != kPagePath) return others(std::move(request), std::move(responder));
+        if (!is_started_.load())
+          return std::move(responder).respond(rpc::plain_error(503, "this member is starting"));
         if (request.method != "GET")
           return std::move(responder).respond(rpc::method_not_allowed("GET"));
         std::move(responder).respond({.status = 200,

@@ -56,6 +56,9 @@ class ArchiveSide : public apply::DeltaSink {
   void load_writers();
   void add_writers_of_recovery();
   Status save_writers(const archive::WriterList& list);
+  void save_voters();
+  bool leaves_turn_to_key_holder();
+  void ask_regularly(const cluster::View& view, MemberId leader, std::int64_t now_ns);
   void warn_of_same_disk();
   void check_sharing(std::int64_t now_ns);
   archive::Position position();
@@ -67,13 +70,17 @@ class ArchiveSide : public apply::DeltaSink {
   std::unique_ptr<archive::Keeper> make_keeper();
 
   const Config& config_;
+  const ArchiveSettings settings_;
   base::FileSystem& files_;
   base::Metrics& registry_;
   base::Clock& clock_;
   base::Logger& log_;
   const archive::Metrics metrics_;
   archive::FolderStore member_folder_;
-  archive::WriterList saved_writers_;
+  archive::WriterList saved_writers_;  // This and the next field are in member/archive.json.
+  SettingsByVoter saved_voters_;
+  std::shared_ptr<VoterSettings> voters_;  // Questions in flight share it.
+  VoterSettings::KeyHolder key_holder_ = VoterSettings::KeyHolder::kNone;
   std::shared_ptr<archive::KnownWriters> writers_;  // Questions in flight share it.
   bool has_save_failed_ = false;
   StageThread log_thread_;
@@ -87,7 +94,8 @@ class ArchiveSide : public apply::DeltaSink {
   api::PeerAccess peers_;
   std::int64_t asked_ns_ = 0;
   MemberId leader_;
-  // A read barrier shows that the member has caught up with that leader.
+  // A read barrier shows that the member has caught up with that leader. It also ends a round of
+  // `voters_`.
   archive::Question<Status> barrier_{[this](auto done) { node_->read_barrier(std::move(done)); },
                                      [this] { log_thread_.wakeup().notify(); }};
   bool has_caught_up_ = false;

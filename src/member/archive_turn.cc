@@ -29,6 +29,7 @@ std::string to_json(const ArchiveReport& report) {
   json.begin_object().field("writing", report.is_writing);
   json.field("behindMilliseconds", report.behind_ms).field_if("base", report.base);
   json.field_if("settledDisputes", report.settled_disputes);
+  if (report.settings) write_settings(*report.settings, json);
   write_fields(report.writers, json.field_if("wroteWrongState", report.wrote_wrong_state));
   return json.end_object().str() + "\n";
 }
@@ -43,6 +44,7 @@ std::optional<ArchiveReport> read_archive_report(std::string_view json) {
   if (!reader->read("base", report.base)) return std::nullopt;
   // Earlier releases report no writers.
   report.writers = archive::read_writer_list(json).value_or(archive::WriterList());
+  report.settings = read_settings(*reader);
   return report;
 }
 
@@ -72,7 +74,9 @@ std::optional<ArchiveReport> ArchiveTurn::report_of(MemberId member, std::int64_
   const std::lock_guard lock(mutex_);
   const auto found = heard_.find(member);
   if (found == heard_.end() || now_ns - found->second.at_ns > kReportLastsNs) return std::nullopt;
-  return found->second.report;
+  const ArchiveReport& report = found->second.report;
+  if (own_.has_key && report.settings && !report.settings->has_key) return std::nullopt;
+  return report;
 }
 
 // Under a leader without an archive, members that have started together would begin together.
@@ -98,7 +102,9 @@ void ArchiveTurn::look(const cluster::View& view, MemberId leader, std::int64_t 
   has_been_writer_ = has_been_writer_ || is_writer_;
   is_checker_ = self != order.end() && has_asked;
   for (auto after = self; is_checker_ && after != order.end(); ++after) {
-    if (*after != self_ && report_of(*after, now_ns)) is_checker_ = false;
+    const auto report = report_of(*after, now_ns);
+    if (*after != self_ && report && (!report->settings || report->settings->checks))
+      is_checker_ = false;
   }
 }
 

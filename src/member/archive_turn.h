@@ -4,6 +4,7 @@
 // and keeps up. So a leader without an archive, as a Go member, or one that cannot reach the
 // storage is skipped. Two that write at a time do no harm, unless both find the archive empty and
 // begin a history each. Members learn about each other from GET /archive on the peer port.
+// A member with a key skips those without a key, which stand back (member/archive_settings.h).
 //
 // Owner: the archive thread; heard() and base_of_other_writer() are for any thread. Pure.
 #pragma once
@@ -19,6 +20,7 @@
 #include "archive/known_writers.h"
 #include "base/ids.h"
 #include "cluster/cluster.h"
+#include "member/archive_settings.h"
 
 namespace etcd::member {
 
@@ -32,20 +34,22 @@ struct ArchiveReport {
   // While members differed, the writer may have continued the log of another state.
   std::uint64_t settled_disputes = 0;
   std::string base = {};  // The folder of the copy of the db that its log continues, if it writes.
+  std::optional<ArchiveSettings> settings = {};  // Releases up to 1.3.0 do not report them.
 };
 std::string to_json(const ArchiveReport& report);
 std::optional<ArchiveReport> read_archive_report(std::string_view json);
 
 class ArchiveTurn {
  public:
-  ArchiveTurn(MemberId self, std::int64_t now_ns) : self_(self), begun_ns_(now_ns) {}
+  ArchiveTurn(MemberId self, std::int64_t now_ns, const ArchiveSettings& own = {})
+      : self_(self), begun_ns_(now_ns), own_(own) {}
 
   // Another member has answered.
   void heard(MemberId member, const ArchiveReport& report, std::int64_t now_ns);
   // As of now. `leader` 0: none is known.
   void look(const cluster::View& view, MemberId leader, std::int64_t now_ns);
   bool is_writer() const { return is_writer_; }
-  // The last in the order that has an archive: one that stands by, unless it is alone.
+  // The last in the order that can check the archive: one that stands by, unless it is alone.
   bool is_checker() const { return is_checker_; }
   // Returns true once after a member has reported `wrote_wrong_state` or more `settled_disputes`.
   // The writer then needs a new copy of the db.
@@ -60,10 +64,12 @@ class ArchiveTurn {
     std::int64_t first_ns;
   };
   bool is_about_to_write(MemberId member, std::int64_t now_ns) const;
+  // Returns nothing for a member that is silent, or that stands back for lack of a key.
   std::optional<ArchiveReport> report_of(MemberId member, std::int64_t now_ns) const;
 
   MemberId self_;
   std::int64_t begun_ns_;
+  ArchiveSettings own_;
   std::optional<std::int64_t> first_leader_ns_;
   bool has_been_writer_ = false;
   bool is_writer_ = false;

@@ -90,6 +90,21 @@ TEST_F(Turn, GivesTheCheckToTheLastWithAnArchive) {
   EXPECT_TRUE(turn_.is_checker()) << "member 3 leads and comes first";
 }
 
+TEST_F(Turn, SkipsMembersWithoutAKey) {
+  ArchiveTurn with_key(MemberId(2), 0, {.has_key = true});
+  const ArchiveReport without_key{.is_writing = true, .settings = ArchiveSettings{.checks = true}};
+  for (const std::uint64_t id : {1, 3}) with_key.heard(MemberId(id), without_key, now_ns_);
+  with_key.look(view_, MemberId(1), now_ns_);
+  EXPECT_TRUE(with_key.is_writer());
+  EXPECT_TRUE(with_key.is_checker());
+}
+
+TEST_F(Turn, LeavesNoCheckToAMemberThatDoesNotCheck) {
+  hear(3, {.settings = ArchiveSettings{.checks = false}});
+  look(1);
+  EXPECT_TRUE(turn_.is_checker());
+}
+
 TEST(ArchiveReport, ReadsWhatItWrote) {
   const auto read = read_archive_report(to_json(kWrites));
   ASSERT_TRUE(read);

@@ -72,6 +72,11 @@ Findings check_cas(const Facts& facts);
 Findings check_archive(const Facts& facts);
 Findings check_fsync(const Facts& facts);
 
+// These are in settings_checks.cc.
+Findings compare_archive_settings(const Facts& facts);
+// Whether the member has no key for the archive, although a voter has a key.
+bool lacks_archive_key(const Facts& facts, const MemberFacts& member);
+
 // Returns the member's name for a sentence, or its id if it has no name.
 std::string label_of(const MemberFacts& member);
 std::string label_of(const Facts& facts, std::uint64_t id);

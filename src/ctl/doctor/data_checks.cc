@@ -369,7 +369,8 @@ Findings check_archive(const Facts& facts) {
     const ArchiveState& archive = *member.metrics->archive;
     is_wanted = true;
     may_have_writer |= archive.is_writer;
-    if (archive.is_shared == false) unshared.push_back(label_of(member));
+    if (archive.is_shared == false && !lacks_archive_key(facts, member))
+      unshared.push_back(label_of(member));
     if (archive.foreign_histories > 0) {
       findings.push_back({.text = "The archive of " + label_of(member) +
                                   " has data that this cluster lacks. The cluster may have started "
@@ -397,6 +398,8 @@ Findings check_archive(const Facts& facts) {
          .manual = kArchiveSection});
   }
   find_archive_damage(facts, findings);
+  const Findings unequal = compare_archive_settings(facts);
+  findings.insert(findings.begin(), unequal.begin(), unequal.end());
   return findings;
 }
 

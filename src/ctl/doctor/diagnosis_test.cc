@@ -247,6 +247,19 @@ TEST_F(DoctorTest, ReportsAnArchiveThatIsNotShared) {
   EXPECT_TRUE(says("missing or unreadable on b,") && diagnose(facts_).has_problem()) << text();
 }
 
+TEST_F(DoctorTest, ReportsUnequalArchiveSettings) {
+  a_.metrics->archive = {.is_writer = true, .flags = ArchiveFlags{true, 3600, 2, true}};
+  b_.metrics->archive = a_.metrics->archive;
+  c_.metrics->archive = ArchiveState{};
+  EXPECT_EQ(found(), Checks{});
+  b_.metrics->archive->flags->keep_s = 0;
+  EXPECT_TRUE(says("--archive-keep=0s --archive-keep-bases=2 on b; --archive-keep=1h")) << text();
+  EXPECT_FALSE(diagnose(facts_).has_problem());
+  b_.metrics->archive = {.is_shared = false, .flags = ArchiveFlags{false, 3600, 2, true}};
+  EXPECT_EQ(found(), Checks{"archive"}) << "the storage is not to blame";
+  EXPECT_TRUE(says("PROBLEM  --archive-key-file is missing on b.")) << text();
+}
+
 TEST_F(DoctorTest, ReportsDamageInTheArchiveForAnHour) {
   a_.metrics->archive = {.is_writer = true, .is_shared = true};
   c_.metrics->archive = {.is_shared = true, .has_found_damage = true};

@@ -68,6 +68,13 @@ struct Volume {
   std::int64_t size_bytes = 0;
 };
 
+struct ArchiveFlags {
+  bool has_key = false;
+  std::int64_t keep_s = 0;
+  std::int64_t keep_bases = 0;
+  bool checks = false;
+};
+
 struct ArchiveState {
   bool is_writer = false;
   std::int64_t behind_s = 0;
@@ -75,6 +82,7 @@ struct ArchiveState {
   std::optional<bool> is_shared = {};  // The member sees the files that the writer stores.
   bool has_found_damage = false;       // It has done so since its start.
   std::int64_t damage_found_s = 0;     // It counts from 1970. Release 1.1.0 leaves it 0.
+  std::optional<ArchiveFlags> flags = {};  // Releases up to 1.3.0 do not report them.
 };
 
 struct WitnessReport {

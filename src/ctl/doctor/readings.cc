@@ -110,6 +110,14 @@ std::optional<ArchiveState> archive_in(const MetricsPage& page) {
   if (const auto shared = page.value("etcdpp_archive_shared")) archive.is_shared = *shared > 0;
   archive.has_found_damage = count_in(page, "etcdpp_archive_damage_found_total") > 0;
   archive.damage_found_s = count_in(page, "etcdpp_archive_damage_found_time_seconds");
+  if (page.value("etcdpp_archive_has_key")) {
+    constexpr std::int64_t kMaxKeepSeconds = Duration::max() / std::chrono::seconds(1);
+    archive.flags = {
+        .has_key = count_in(page, "etcdpp_archive_has_key") > 0,
+        .keep_s = std::min(count_in(page, "etcdpp_archive_keep_seconds"), kMaxKeepSeconds),
+        .keep_bases = count_in(page, "etcdpp_archive_keep_bases"),
+        .checks = count_in(page, "etcdpp_archive_check_enabled") > 0};
+  }
   return archive;
 }
 

@@ -116,11 +116,15 @@ class FactsWriter {
   void write(const CertificateExpiry& c) {
     begin().field("use", c.use).field("expires_s", c.expires_s).end();
   }
+  void write(const ArchiveFlags& f) {
+    begin().field("has_key", f.has_key).field("keep_s", f.keep_s)
+        .field("keep_bases", f.keep_bases).field("checks", f.checks).end();
+  }
   void write(const ArchiveState& a) {
     begin().field("is_writer", a.is_writer).field("behind_s", a.behind_s)
         .field("foreign_histories", a.foreign_histories).field("is_shared", a.is_shared)
         .field("has_found_damage", a.has_found_damage)
-        .field("damage_found_s", a.damage_found_s).end();
+        .field("damage_found_s", a.damage_found_s).field("flags", a.flags).end();
   }
   void write(const MemberMetrics& m) {
     begin().field("started_s", m.started_s).field("condition", m.condition)
