@@ -1,5 +1,6 @@
 #include "archive/follower.h"
 
+#include <algorithm>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -52,8 +53,8 @@ Status Follower::try_lock() {
 }
 
 Result<Rebuilt> Follower::catch_up(const Source& newest, const Progress& progress, Use use) {
-  TRY_ASSIGN(const bool continues, can_continue(newest));
-  if (!continues) TRY(begin_with(newest, progress));
+  TRY_ASSIGN(const OldCopy old, judge_copy(newest));
+  if (old != OldCopy::kContinue) TRY(begin_with(newest, progress, old));
   const std::string note = note_of(newest);
   if (notes_.get(kFollowedNote).value_or("") != note) TRY(notes_.put(kFollowedNote, note));
   return rebuild({.store = store_,
@@ -66,17 +67,20 @@ Result<Rebuilt> Follower::catch_up(const Source& newest, const Progress& progres
                  db_path_, progress);
 }
 
-// The copy's state must be one on the way to the goal.
-Result<bool> Follower::can_continue(const Source& newest) {
+// A copy is continued only if its state is on the way to the goal.
+Result<Follower::OldCopy> Follower::judge_copy(const Source& newest) {
   const auto note = notes_.get(kFollowedNote);
   const auto copy = state_of_copy(files_, db_path_);
-  if (!note || !copy) return false;
+  if (!copy && copy.error().code == Errc::kLocked) return fail(copy.error());
+  if (!note) return OldCopy::kMoveAside;
   const std::vector<std::string_view> lines = base::split(*note, '\n');
-  if (lines.empty() || !is_of_history(lines[0], *newest.history)) return false;
-  const bool has_same_base = lines[0] == newest.base->folder;
-  if (PLANTED(archive_trusts_the_standing_copy)) return has_same_base;
+  if (lines.empty() || !is_of_history(lines[0], *newest.history)) return OldCopy::kMoveAside;
+  if (!copy) return OldCopy::kReplace;
+  const OldCopy if_contained =
+      lines[0] == newest.base->folder ? OldCopy::kContinue : OldCopy::kReplace;
+  if (PLANTED(archive_trusts_the_standing_copy)) return if_contained;
   if (copy->index > newest.goal.index) {
-    if (newest.target.accepts_less) return false;
+    if (newest.target.accepts_less) return OldCopy::kReplace;
     return fail(Errc::kInvalid, "the copy in " + folder_ +
                                     " is ahead of the archive, which has lost files: it has "
                                     "revision " +
@@ -89,11 +93,16 @@ Result<bool> Follower::can_continue(const Source& newest) {
                                     "--accept-less, which replaces the copy");
   }
   const auto chain = lines.size() == 2 ? base::whole_number<ChainId>(lines[1], 16) : std::nullopt;
-  return has_same_base && chain && newest.history->contains(*chain, copy->index);
+  if (!chain) return OldCopy::kReplace;
+  const History& history = *newest.history;
+  if (history.contains(*chain, copy->index)) return if_contained;
+  // A clone has the same history id, but its chains are not side branches.
+  const bool is_side_branch = std::ranges::count(history.side_branches, *chain) > 0;
+  return is_side_branch ? OldCopy::kReplace : OldCopy::kMoveAside;
 }
 
 // The earlier copy stays until the new one is there. A copy without a note does not count.
-Status Follower::begin_with(const Source& newest, const Progress& progress) {
+Status Follower::begin_with(const Source& newest, const Progress& progress, OldCopy old) {
   const std::string unfinished = db_path_ + ".tmp";
   (void)files_.remove(unfinished);
   TRY(base::make_durable_folder(files_, folder_));
@@ -107,9 +116,20 @@ Status Follower::begin_with(const Source& newest, const Progress& progress) {
     (void)files_.remove(unfinished);
     return fail(built.error());
   }
+  if (old == OldCopy::kMoveAside && files_.exists(db_path_)) TRY(move_aside());
   TRY(notes_.remove(kFollowedNote));
   TRY(files_.sync_directory(folder_));
   return files_.rename(unfinished, db_path_);
+}
+
+Status Follower::move_aside() {
+  std::string kept;
+  for (int number = 1; kept.empty() || files_.exists(kept); ++number)
+    kept = db_path_ + ".kept-" + std::to_string(number);
+  TRY(files_.rename(db_path_, kept));
+  log_.warn("moved the standing copy aside, because it may belong to another history",
+            {{"path", kept}});
+  return {};
 }
 
 Status Follower::move_to(const std::string& path) {

@@ -2,7 +2,8 @@
 //
 // Owner: one thread; a lock in the folder keeps other processes out. Each call of catch_up() brings
 // the copy forward by the new log files. When there is a newer base it begins anew with that, since
-// the log has no compactions.
+// the log has no compactions. It replaces only a copy of the same history, and moves any other
+// file aside, to db.kept-N: that file may be all that is left of a cluster.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +15,7 @@
 #include "archive/store.h"
 #include "archive/target.h"
 #include "base/file.h"
+#include "base/log.h"
 #include "base/result.h"
 
 namespace etcd::archive {
@@ -21,9 +23,11 @@ namespace etcd::archive {
 class Follower {
  public:
   // `folder` has the copy and a note of what it is. The follower continues with what is there.
-  Follower(Store& store, base::FileSystem& files, const std::string& folder)
+  Follower(Store& store, base::FileSystem& files, const std::string& folder,
+           base::Logger& log = base::null_logger())
       : store_(store),
         files_(files),
+        log_(log),
         folder_(folder),
         db_path_(base::join_path(folder, "db")),
         notes_(files, folder, file_changed_ms) {}
@@ -35,18 +39,22 @@ class Follower {
   Status try_lock();
   // Brings the copy to exactly the state of `newest`. Errors: those of rebuild(); kInvalid if the
   // copy has changes that the archive has lost, unless the source accepts less. The copy stays
-  // usable.
+  // usable. kLocked if a server uses the file.
   Result<Rebuilt> catch_up(const Source& newest, const Progress& progress, Use use = Use::kStandby);
   const std::string& db_path() const { return db_path_; }
   // Makes the copy the new file `path`, on the same disk.
   Status move_to(const std::string& path);
 
  private:
-  Result<bool> can_continue(const Source& newest);
-  Status begin_with(const Source& newest, const Progress& progress);
+  enum class OldCopy : std::uint8_t { kContinue, kReplace, kMoveAside };
+
+  Result<OldCopy> judge_copy(const Source& newest);
+  Status begin_with(const Source& newest, const Progress& progress, OldCopy old);
+  Status move_aside();
 
   Store& store_;
   base::FileSystem& files_;
+  base::Logger& log_;
   const std::string folder_;
   const std::string db_path_;
   FolderStore notes_;

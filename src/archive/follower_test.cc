@@ -51,6 +51,34 @@ TEST_F(FollowerTest, KeepsUpWithTheArchiveOverNewBases) {
     expect_same();
     if (HasFatalFailure()) return;
   }
+  EXPECT_FALSE(copies_.exists("/copy/db.kept-1"));
+}
+
+TEST_F(FollowerTest, MovesAsideEachCopyOfUnknownOrigin) {
+  run(5);
+  member_.write_base(store_);
+  expect_same();
+  FolderStore folder(copies_, "/copy", [](const std::string&) { return 0; });
+  const std::string note = folder.get("base").value();
+  ASSERT_TRUE(folder.put("base", note.substr(0, note.find('\n')) + "\nc104e"));
+  const std::string of_clone = folder.get("db").value();
+  expect_same();
+  ASSERT_TRUE(folder.remove("base"));
+  ASSERT_TRUE(folder.put("db", "another file"));
+  expect_same();
+  EXPECT_TRUE(folder.get("db.kept-1").value_or("") == of_clone);
+  EXPECT_EQ(folder.get("db.kept-2").value_or(""), "another file");
+}
+
+TEST_F(FollowerTest, LeavesADatabaseThatIsInUse) {
+  run(5);
+  member_.write_base(store_);
+  expect_same();
+  ASSERT_TRUE(copies_.remove("/copy/base"));
+  const auto in_use = bolt::Db::open_existing(copies_, "/copy/db", apply::testing::small_db());
+  const auto refused = catch_up();
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code, Errc::kLocked);
 }
 
 TEST_F(FollowerTest, SurvivesAPowerCutAtAnyCall) {

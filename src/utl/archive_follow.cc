@@ -31,7 +31,7 @@ struct FollowFlags {
 Result<archive::Rebuilt> catch_up(const ArchiveCall& call, const std::string& folder) {
   const World& world = call.world;
   TRY_ASSIGN(const OpenedArchive archive, OpenedArchive::open_at(call, "newest"));
-  archive::Follower follower(archive.store(), world.files, folder);
+  archive::Follower follower(archive.store(), world.files, folder, world.log);
   TRY(lock_copy(follower, world));
   TRY_ASSIGN(const archive::Source newest, archive.find());
   archive::Rebuilt state;

@@ -57,7 +57,7 @@ class ArchiveRestoreRun {
         std::max(restore::revision_above(options_.catalog),
                  restore::bumped(options_.source.goal.revision, settings_.restore.revision_bump));
     TRY(check_revisions());
-    archive::Follower follower(archive_->store(), world_.files, flags_.copy);
+    archive::Follower follower(archive_->store(), world_.files, flags_.copy, world_.log);
     if (!flags_.copy.empty()) {
       TRY(lock_copy(follower, world_));
       options_.follower = &follower;

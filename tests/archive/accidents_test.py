@@ -227,6 +227,20 @@ def test_restores_from_a_standing_copy(sh: Shell, server: Server) -> None:
     sh.refuses(f"{RESTORE} new --copy copy", "ahead of the archive")
 
 
+def test_keeps_the_standing_copy_of_a_lost_cluster(sh: Shell, server: Server) -> None:
+    server.start_with_copy("data")
+    server.put("key")
+    server.stop()
+    with sh.background("etcdutl archive follow archive --copy copy --interval 100ms") as follower:
+        follower.wait_for("follows the archive")
+        sh("mv archive lost")
+        server.start_with_copy("empty")
+        follower.wait_for("copy/db.kept-1")
+        sh.retry("etcdutl snapshot status copy/db -w json", '"totalKey":0')
+        assert follower.process.poll() is None
+    assert json.loads(sh("etcdutl snapshot status copy/db.kept-1 -w json"))["revision"] == 2
+
+
 def test_restores_a_small_db_from_much_history(sh: Shell, server: Server) -> None:
     value = "x" * 500_000
     server.start_with_copy("data")
