@@ -40,21 +40,23 @@ Result<FetchedLog> read_content(std::string_view content, const LogFile& file,
 }  // namespace
 
 Result<FetchedLog> fetch_log(Store& store, const LogFile& file, std::string_view wanted) {
-  const auto named = [&](const Error& error) {
-    return fail(error.code, file.name + ": " + describe(error));
-  };
-  if (const Status open = check_unlocked(file.lock); !open) return named(open.error());
+  if (const Status open = check_unlocked(file.lock); !open) return fail_at(file.name, open.error());
   TRY_ASSIGN(const std::string content, fetch_object(store, file.name));
   auto fetched = read_content(content, file, wanted);
-  if (!fetched) return named(fetched.error());
+  if (!fetched) return fail_at(file.name, fetched.error());
   return fetched;
 }
 
 Result<std::string> fetch_object(Store& store, const std::string& name) {
   auto content = store.get(name);
-  if (content || !is_unreadable(content.error()) || content.error().detail.starts_with(name))
-    return content;
-  return fail(content.error().code, name + ": " + describe(content.error()));
+  if (content || !is_unreadable(content.error()) || content.error().path == name) return content;
+  return fail_at(name, content.error());
+}
+
+tl::unexpected<Error> fail_at(const std::string& name, Error error) {
+  error.detail = name + ": " + describe(error);
+  error.path = name;
+  return fail(std::move(error));
 }
 
 Status check_unlocked(Lock lock) {

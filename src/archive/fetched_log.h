@@ -20,10 +20,12 @@ struct FetchedLog {
 
 // Returns the deltas up to `file.to`. If the file lacks the bytes `wanted`, such as a key, the
 // deltas come without their changes. Errors: those of `store`; kCorrupt, kUnsupported and
-// kNotExist, whose text begins with the file's name.
+// kNotExist, whose path is the file's name.
 Result<FetchedLog> fetch_log(Store& store, const LogFile& file, std::string_view wanted = {});
 // Errors as above, with the object's name.
 Result<std::string> fetch_object(Store& store, const std::string& name);
+// Puts `name`, an object or the folder of a base, into the error's path and before its text.
+tl::unexpected<Error> fail_at(const std::string& name, Error error);
 // Fails with kUnsupported and the remedy, unless `lock` is kNone.
 Status check_unlocked(Lock lock);
 // The chain's last file, and before it up to `count` files that have changes of keys. The newest

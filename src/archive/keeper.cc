@@ -246,7 +246,7 @@ void Keeper::join(const Survey& survey, const Writing& writing) {
   }
   note("failed to join files of the archive", outcome);
   if (outcome || !is_unreadable(outcome.error())) return;
-  if (std::exchange(damaged_, outcome.error().detail) == outcome.error().detail) return;
+  if (std::exchange(damaged_, outcome.error().path) == outcome.error().path) return;
   // The states after that file can be restored only from a new base.
   count_damage();
   writer_.base_lost(writing.chain.id);

@@ -111,7 +111,7 @@ class Keeper {
   std::optional<std::int64_t> survey_ns_;  // The survey after a hand-over is due then.
   std::string foreign_;                    // These histories were reported last.
   std::vector<JoinedFile> joined_;         // Their parts are still to be removed.
-  std::string damaged_;                    // This error of a log file was reported last.
+  std::string damaged_;                    // This damaged log file was reported last.
   std::set<std::string> left_out_;         // These bases cannot be checked.
   std::set<std::string> failing_;          // These failures are logged once, until a success.
 };

@@ -120,7 +120,7 @@ Status Rebuild::fetch_base(const BaseDescription& description) {
   for (const std::string& name : base.parts) {
     TRY_ASSIGN(const std::string content, fetch_object(wanted_.store, name));
     auto read = decompress(content, kMaxPartBytes);
-    if (!read) return fail(read.error().code, name + ": " + describe(read.error()));
+    if (!read) return fail_at(name, read.error());
     const std::string_view part = std::string_view(*read).substr(0, description.bytes - offset);
     trailer += std::string_view(*read).substr(part.size(), description.sha256.size());
     if (!wanted_.is_quick) digest.update(part);
@@ -129,14 +129,14 @@ Status Rebuild::fetch_base(const BaseDescription& description) {
     TRY(advance(content.size()));
   }
   if (offset != description.bytes || (description.chain != 0 && trailer != description.sha256))
-    return fail(Errc::kCorrupt, base.folder + ": the copy is damaged: a part is missing");
+    return fail_at(base.folder, {Errc::kCorrupt, "the copy is damaged: a part is missing"});
   if (wanted_.is_quick || digest.finish() == description.sha256) return {};
   state_.has_other_digest = true;
   const Status sound = description.chain == 0 ? check_pages_in_use(description)
                                               : fail(Errc::kCorrupt, "a part has been replaced");
   if (sound || sound.error().code != Errc::kCorrupt) return sound;
-  return fail(Errc::kCorrupt, base.folder + ": the copy is damaged: its digest differs, and " +
-                                  describe(sound.error()));
+  return fail_at(base.folder, {Errc::kCorrupt, "the copy is damaged: its digest differs, and " +
+                                                   describe(sound.error())});
 }
 
 // The digest also covers pages that the db does not use, and in version 1 a member may have
@@ -203,7 +203,7 @@ Status Rebuild::apply_file(bolt::Db& db, const LogFile& file) {
             : fail(Errc::kCorrupt, "it has a gap before index " + std::to_string(delta.from.value));
     if (applied) continue;
     if (applied.error().code != Errc::kCorrupt) return applied;
-    return fail(Errc::kCorrupt, file.name + ": " + describe(applied.error()));
+    return fail_at(file.name, applied.error());
   }
   if (file.version == 1) TRY(compare_other_writers(tx, file));
   TRY(tx.commit());
@@ -330,7 +330,7 @@ Result<BaseDescription> fetch_description(Store& store, const Base& base) {
   };
   auto description = read();
   if (description || !is_unreadable(description.error())) return description;
-  return fail(description.error().code, base.folder + ": " + describe(description.error()));
+  return fail_at(base.folder, description.error());
 }
 
 }  // namespace etcd::archive

@@ -45,8 +45,8 @@ Result<std::string> SealedStore::get(const std::string& name) {
   if (content) return content;
   // What is for another key stays closed, unlike what a storage refuses.
   const bool is_for_others = content.error().code == Errc::kPermissionDenied;
-  return fail(is_for_others ? Errc::kUnsupported : content.error().code,
-              sealed_name(name) + ": " + content.error().detail);
+  return fail(Error{is_for_others ? Errc::kUnsupported : content.error().code,
+                    sealed_name(name) + ": " + content.error().detail, name});
 }
 
 Result<std::vector<StoredObject>> SealedStore::list(const std::string& prefix) {

@@ -207,9 +207,9 @@ Status skip_unreadable(Source& source, const Error& error) {
   if (!is_unreadable(error)) return fail(error);
   const auto remainder = std::make_shared<History>(*source.history);
   const auto base = std::ranges::find_if(remainder->bases, [&](const Base& one) {
-    return one.is_complete && error.detail.starts_with(one.folder);
+    return one.is_complete && error.path.starts_with(one.folder);
   });
-  const auto is_named = [&](const LogFile& file) { return error.detail.starts_with(file.name); };
+  const auto is_named = [&](const LogFile& file) { return error.path == file.name; };
   if (base != remainder->bases.end()) {
     base->is_complete = false;
   } else if (std::erase_if(remainder->logs, is_named) == 0) {

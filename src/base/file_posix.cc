@@ -246,14 +246,14 @@ Status PosixFile::try_lock() {
   if (retry_interrupted([&] {
         return ::flock(descriptor_, (is_writable_ ? LOCK_EX : LOCK_SH) | LOCK_NB);
       }) != 0) {
-    if (errno == EWOULDBLOCK) return fail(Errc::kLocked, "flock " + path_ + ": held by another process");
+    if (errno == EWOULDBLOCK) return lock_is_held("flock", path_);
     return system_error("flock", path_);
   }
   struct flock whole_file {};
   whole_file.l_type = is_writable_ ? F_WRLCK : F_RDLCK;
   whole_file.l_whence = SEEK_SET;
   if (retry_interrupted([&] { return ::fcntl(descriptor_, F_OFD_SETLK, &whole_file); }) == 0) return {};
-  if (errno == EAGAIN || errno == EACCES) return fail(Errc::kLocked, "fcntl " + path_ + ": held by another process");
+  if (errno == EAGAIN || errno == EACCES) return lock_is_held("fcntl", path_);
   // Some file systems have no such lock; flock holds there.
   if (errno == EINVAL || errno == EOPNOTSUPP || errno == ENOSYS || errno == ENOLCK) return {};
   return system_error("fcntl", path_);
@@ -441,7 +441,8 @@ Status PosixFileSystem::link(const std::string& from, const std::string& to) {
                               error_number == ENOSYS || error_number == EMLINK ||
                               error_number == ENOSPC;  // tmpfs counts links as inodes
   if (!is_unsupported) return system_error(error_number, "link", from);
-  return fail(Errc::kUnsupported, "link " + from + ": " + error_text(error_number));
+  return fail(Error{Errc::kUnsupported, "link " + from + ": " + error_text(error_number), from,
+                    error_number});
 }
 
 class PosixDirectoryLock : public DirectoryLock {
@@ -467,8 +468,7 @@ Result<std::unique_ptr<DirectoryLock>> PosixFileSystem::lock_directory(const std
   if (descriptor < 0) return system_error("open", path);
   std::unique_ptr<DirectoryLock> lock = std::make_unique<PosixDirectoryLock>(descriptor, path);
   const int result = retry_interrupted([&] { return ::flock(descriptor, LOCK_EX | LOCK_NB); });
-  if (result != 0 && errno == EWOULDBLOCK)
-    return fail(Errc::kLocked, "flock " + path + ": held by another process");
+  if (result != 0 && errno == EWOULDBLOCK) return lock_is_held("flock", path);
   return lock;
 }
 

@@ -324,5 +324,14 @@ TEST(Path, PartsAreJoinedAndTakenApart) {
   EXPECT_EQ(parent_path("/"), "/");
 }
 
+TEST_F(PosixFileTest, GivesAnErrorItsPathAndErrno) {
+  const Error missing = fs_->sync_directory(at("missing")).error();
+  EXPECT_EQ(missing.path, at("missing"));
+  EXPECT_EQ(missing.error_number, ENOENT);
+  const auto holder = open("db");
+  ASSERT_TRUE(holder->try_lock());
+  EXPECT_EQ(open("db")->try_lock().error().path, at("db"));
+}
+
 }  // namespace
 }  // namespace etcd::base

@@ -21,11 +21,17 @@ inline Errc code_of(int error_number) {
 
 inline tl::unexpected<Error> system_error(int error_number, const char* call,
                                           const std::string& path) {
-  return fail(code_of(error_number),
-              std::string(call) + " " + path + ": " + error_text(error_number));
+  return fail(Error{code_of(error_number),
+                    std::string(call) + " " + path + ": " + error_text(error_number), path,
+                    error_number});
 }
 inline tl::unexpected<Error> system_error(const char* call, const std::string& path) {
   return system_error(errno, call, path);
+}
+
+inline tl::unexpected<Error> lock_is_held(const char* call, const std::string& path) {
+  return fail(Error{Errc::kLocked, std::string(call) + " " + path + ": held by another process",
+                    path, EWOULDBLOCK});
 }
 
 // Calls `call` until it is not interrupted by a signal.

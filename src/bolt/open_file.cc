@@ -27,7 +27,8 @@ Status create_file(base::FileSystem& fs, const std::string& path, std::uint32_t 
   const std::string temporary = path + data_files::kNewFileSuffix;
   TRY_ASSIGN(const auto file, fs.open(temporary, base::OpenMode::kCreate));
   TRY(file->try_lock());
-  if (!empty && fs.exists(path)) return fail(Errc::kLocked, "db " + path + ": another process is making it");
+  if (!empty && fs.exists(path))
+    return fail(Error{Errc::kLocked, "db " + path + ": another process is making it", path});
   TRY(file->truncate(0));
   TRY(file->pwrite(0, initial_pages(page_size)));
   TRY(file->sync());

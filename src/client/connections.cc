@@ -14,10 +14,10 @@ constexpr std::int64_t kSlowNs = 300 * kMs;  // then another endpoint is tried i
 
 // Returns a hint if the failure is typical of a wrong port or scheme.
 std::string hint_for(const etcd::Error& failure) {
-  if (failure.detail == "error reading server preface: EOF")
+  if (failure.code == Errc::kTruncated)
     return "; is the member waiting for a majority? Or is this the port for peers or metrics, or "
            "does it need https://?";
-  if (failure.detail == "authentication handshake failed: EOF")
+  if (failure.code == Errc::kUnsupported)
     return "; is this a port without TLS, which needs http://?";
   return "";
 }

@@ -93,7 +93,8 @@ class Loading {
 
   Exit refuse(const Error& error) {
     logger_->warn("failed to verify flags", {base::LogField(error)});
-    if (error.detail == kAdvertiseClientUrlsMissing) logger_->warn("advertise client URLs are not set", {base::LogField(error)});
+    if (error.code == Errc::kNotExist && config().cluster.advertise_client_urls.empty())
+      logger_->warn("advertise client URLs are not set", {base::LogField(error)});
     return Exit{refusal_code_};
   }
 

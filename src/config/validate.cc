@@ -196,7 +196,10 @@ Status validate(const Config& config, base::Logger& logger) {
   TRY(check_published(config));
   TRY(check_bootstrap(config));
   TRY(check_timing(config.member));
-  if (config.cluster.advertise_client_urls.empty()) return invalid(std::string(kAdvertiseClientUrlsMissing));
+  if (config.cluster.advertise_client_urls.empty()) {
+    return fail(Errc::kNotExist,
+                "--advertise-client-urls is required when --listen-client-urls is set explicitly");
+  }
   TRY(check_auto_compaction(config.cluster));
   TRY(check_tracing(config.monitoring));
   TRY(check_features(config.features, logger));

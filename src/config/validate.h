@@ -11,12 +11,9 @@
 
 namespace etcd::config {
 
-// Everything but the logging part, which make_logger() checks. Warns of settings that are allowed but unwise. kInvalid.
+// Everything but the logging part, which make_logger() checks. Warns of settings that are allowed
+// but unwise. kInvalid. kNotExist if the advertised client URLs are missing.
 Status validate(const Config& config, base::Logger& logger);
-
-// The text of the error that main() explains further: advertised client URLs missing.
-inline constexpr std::string_view kAdvertiseClientUrlsMissing =
-    "--advertise-client-urls is required when --listen-client-urls is set explicitly";
 
 // gRPC and HTTP can't be served apart on one address. kInvalid.
 Status check_listen_urls(const MemberConfig& config);

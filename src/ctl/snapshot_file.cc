@@ -10,7 +10,6 @@
 
 #include "base/big_endian.h"
 #include "base/crc32c.h"
-#include "base/go_text.h"
 #include "cli/keep_owner.h"
 
 namespace etcd::ctl {
@@ -33,9 +32,8 @@ bool is_abandoned(const std::string& path) {
 
 // Some shares cannot sync a folder, and a folder that may not be listed cannot be opened for it.
 bool is_unsupported_sync(const Error& error) {
-  return std::ranges::any_of(
-      std::array{EINVAL, ENOTSUP, ENOSYS, EBADF, EACCES, EPERM},
-      [&](int code) { return error.detail.ends_with(base::error_text(code)); });
+  return std::ranges::any_of(std::array{EINVAL, ENOTSUP, ENOSYS, EBADF, EACCES, EPERM},
+                             [&](int code) { return error.error_number == code; });
 }
 
 }  // namespace

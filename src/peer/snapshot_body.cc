@@ -16,7 +16,8 @@ Status SnapshotBodyDecoder::decode(base::SharedBytes bytes) {
   const auto encoded = feed_.take(*length_);
   if (!encoded) return {};
   TRY_ASSIGN(raft::Message message, raft::decode_message(*encoded));
-  if (!std::holds_alternative<raft::InstallSnapshot>(message.body)) return fail(Errc::kInvalid, "wrong raft message type");
+  if (!std::holds_alternative<raft::InstallSnapshot>(message.body))
+    return fail(Errc::kUnsupported, "wrong raft message type");
   message_ = std::move(message);
   return {};
 }

@@ -15,7 +15,8 @@ inline constexpr std::uint64_t kMaxSnapshotMessageBytes = 64 * 1024 * 1024;
 
 class SnapshotBodyDecoder {
  public:
-  // Takes the body's next bytes. kInvalid if it begins with something else than an InstallSnapshot.
+  // Takes the body's next bytes. kInvalid if it does not begin with a message; kUnsupported if that
+  // message is not an InstallSnapshot.
   Status decode(base::SharedBytes bytes);
   // Whether the message has come, and then the message.
   const std::optional<raft::Message>& message() const { return message_; }

@@ -21,8 +21,9 @@ void SnapshotIntake::on_bytes(base::SharedBytes bytes) {
   if (!reply_) return;
   if (const Status decoded = body_.decode(std::move(bytes)); !decoded) {
     shared_.logger.warn("failed to decode Raft message", {{"local-member-id", to_hex(shared_.identity.member)}, base::LogField(decoded.error())});
-    return refuse(400, decoded.error().detail == "wrong raft message type" ? decoded.error().detail
-                                                                         : "failed to decode raft message (" + describe(decoded.error()) + ")");
+    return refuse(400, decoded.error().code == Errc::kUnsupported
+                           ? decoded.error().detail
+                           : "failed to decode raft message (" + describe(decoded.error()) + ")");
   }
   if (!body_.message()) return reply_->responder().read(1);
   if (!announced_ && !begin_file()) return;

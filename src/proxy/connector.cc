@@ -35,9 +35,8 @@ void Connector::dial(Result<std::vector<rpc::SocketAddress>> addresses) {
   if (!addresses) return finish(fail(addresses.error()));
   dial_.emplace(loop_, rpc::Dial::Target{std::move(*addresses)}, kDialTimeoutNs,
                 [this](Result<std::unique_ptr<rpc::Channel>> connected) {
-                  if (connected) return finish(std::move(connected));
-                  const Error& error = connected.error();
-                  finish(fail(error.code, "dial tcp " + address_ + ": " + error.detail));
+                  if (!connected) connected.error().detail.insert(0, "dial tcp " + address_ + ": ");
+                  finish(std::move(connected));
                 });
 }
 

@@ -13,13 +13,10 @@ namespace {
 
 constexpr std::chrono::minutes kDefaultRetryDelay{5};
 
-// Returns true if the probe was sent and has had no answer. Dialing has no code for unreachable
-// hosts, so the text has to show them.
+// Returns true if the probe was sent and has had no answer.
 bool shows_silence(const Error& error) {
   constexpr std::array kUnreachable = {EHOSTUNREACH, EHOSTDOWN, ENETUNREACH, ETIMEDOUT};
-  return error.code == Errc::kTimeout || std::ranges::any_of(kUnreachable, [&](int number) {
-           return error.detail.ends_with("connect: " + base::error_text(number));
-         });
+  return error.code == Errc::kTimeout || std::ranges::count(kUnreachable, error.error_number) > 0;
 }
 
 }  // namespace

@@ -11,6 +11,8 @@
 #include <span>
 #include <string>
 
+#include "base/error.h"
+
 namespace etcd::rpc {
 
 // An open descriptor, closed by its owner.
@@ -52,6 +54,8 @@ class Channel {
   virtual bool has_input() const { return false; }
   // Why it ended, where the channel knows; else "".
   virtual std::string error() const { return {}; }
+  // The kind of that end: see tls::Session::error_code().
+  virtual Errc error_code() const { return Errc::kTruncated; }
 };
 
 // A non-blocking stream socket.

@@ -6,6 +6,15 @@
 
 namespace etcd::rpc {
 
+namespace {
+
+Errc code_of_handshake(const tls::Session& session) {
+  if (session.error_code() == Errc::kTruncated) return Errc::kUnsupported;
+  return session.error_code() == Errc::kIo ? Errc::kIo : Errc::kInvalid;
+}
+
+}  // namespace
+
 Dial::Dial(Loop& loop, Target target, std::int64_t limit_ns, Handler handler)
     : loop_(loop),
       target_(std::move(target)),
@@ -40,7 +49,7 @@ void Dial::shake_hands() {
     case tls::Session::Outcome::kWantsOutput: return watch(EPOLLOUT);
     case tls::Session::Outcome::kEnded:
     case tls::Session::Outcome::kFailed:
-      return end(fail(session_->is_cut() ? Errc::kIo : Errc::kInvalid,
+      return end(fail(code_of_handshake(*session_),
                       "authentication handshake failed: " + session_->error()));
   }
 }

@@ -32,8 +32,8 @@ class Dial {
     std::string address = {};                // and it connects to this "host:port".
   };
   // kRefused, kIo, kTimeout with Go's text ("connect: connection refused"); kInvalid if the two
-  // ends can't agree on TLS, which will not change by trying again. The handler may destroy the
-  // Dial.
+  // ends can't agree on TLS, which will not change by trying again; kUnsupported if the server
+  // hangs up during the handshake, as a port without TLS does. The handler may destroy the Dial.
   using Handler = base::UniqueFunction<void(Result<std::unique_ptr<Channel>>)>;
 
   Dial(Loop& loop, Target target, std::int64_t limit_ns, Handler handler);

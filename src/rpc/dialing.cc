@@ -17,8 +17,9 @@ constexpr std::int64_t kHeadStartNs = 300'000'000;  // Go's FallbackDelay
 constexpr std::int64_t kAgainNs = 500'000'000;      // longer than a round trip takes
 
 Error connect_error(int error) {
-  return {error == ECONNREFUSED || error == ENOENT ? Errc::kRefused : Errc::kIo,
-          "connect: " + base::error_text(error)};
+  return {.code = error == ECONNREFUSED || error == ENOENT ? Errc::kRefused : Errc::kIo,
+          .detail = "connect: " + base::error_text(error),
+          .error_number = error};
 }
 
 }  // namespace

@@ -363,8 +363,10 @@ class GrpcConnection::Http2 : public std::enable_shared_from_this<Http2> {
   Error end_of_input() const {
     const std::string why = channel_->error().empty() ? "EOF" : channel_->error();
     if (is_ready_) return {Errc::kIo, "error reading from server: " + why};
-    const bool is_refusal = why.starts_with("remote error: tls");
-    return {is_refusal ? Errc::kInvalid : Errc::kIo, "error reading server preface: " + why};
+    Errc code = Errc::kIo;
+    if (channel_->error_code() == Errc::kRefused) code = Errc::kInvalid;
+    if (channel_->error_code() == Errc::kTruncated) code = Errc::kTruncated;
+    return {code, "error reading server preface: " + why};
   }
 
   void note_message(const CallState& call, base::SharedBytes message) {

@@ -65,7 +65,8 @@ class GrpcConnection {
   };
   struct Events {
     base::UniqueFunction<void()> on_ready = {};
-    base::UniqueFunction<void(Error)> on_closed = {};  // the codes of Dial
+    // The codes of Dial; kTruncated if the server hangs up before its preface.
+    base::UniqueFunction<void(Error)> on_closed = {};
   };
   struct Request {
     std::string path;  // "/etcdserverpb.KV/Range"

@@ -97,6 +97,7 @@ class TlsChannel final : public Channel {
 
   bool has_input() const override { return session_->has_input(); }
   std::string error() const override { return session_->error(); }
+  Errc error_code() const override { return session_->error_code(); }
 
  private:
   static Outcome outcome_of(Session::Outcome outcome) {

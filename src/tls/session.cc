@@ -97,13 +97,14 @@ Session::Outcome Session::outcome_of(int result) {
     case SSL_ERROR_WANT_WRITE: return Outcome::kWantsOutput;
     case SSL_ERROR_ZERO_RETURN:
       error_ = "EOF";
-      is_cut_ = true;
+      error_code_ = Errc::kTruncated;
       return Outcome::kEnded;
     case SSL_ERROR_SYSCALL:
       error_ = system_error == 0 ? "EOF" : base::error_text(system_error);
-      is_cut_ = true;
+      error_code_ = system_error == 0 ? Errc::kTruncated : Errc::kIo;
       break;
     default:
+      if (!broken_) error_code_ = has_received_alert() ? Errc::kRefused : Errc::kInvalid;
       if (error_.empty()) error_ = take_error();
       break;
   }

@@ -13,6 +13,7 @@
 #include <span>
 #include <string>
 
+#include "base/error.h"
 #include "tls/certificate.h"
 
 typedef struct ssl_st SSL;
@@ -56,8 +57,9 @@ class Session {
 
   // Why it failed, in Go's words.
   const std::string& error() const { return error_; }
-  // The connection ended before anything was wrong with TLS: another one may succeed.
-  bool is_cut() const { return is_cut_; }
+  // The kind of that failure: kTruncated at the end of the input, kIo if the socket has failed,
+  // kRefused after an alert from the other end, and kInvalid for any other fault in TLS.
+  Errc error_code() const { return error_code_; }
   // What the other end has shown, verified or not: for logs.
   const std::optional<Certificate>& shown() const { return shown_; }
   // The same if it was verified.
@@ -92,7 +94,7 @@ class Session {
   bool verified_ = false;
   std::optional<Outcome> end_;  // what read() has met last of all
   bool broken_ = false;
-  bool is_cut_ = false;
+  Errc error_code_ = Errc::kTruncated;
   std::string error_;
 };
 

@@ -62,6 +62,11 @@ std::string_view find(const std::pair<int, std::string_view> (&table)[kSize], in
 
 }  // namespace
 
+bool has_received_alert() {
+  const unsigned long error = ERR_peek_error();
+  return ERR_GET_LIB(error) == ERR_LIB_SSL && ERR_GET_REASON(error) >= kAlertBase;
+}
+
 std::string take_error() {
   const unsigned long error = ERR_get_error();
   ERR_clear_error();

@@ -1,6 +1,7 @@
 #include "utl/archive_check.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,20 @@ Examples:
 // Returns a text like "revision 17 of 2027-01-31T10:14:59.000Z".
 std::string text_of_state(Revision revision, std::int64_t time_ms) {
   return "revision " + std::to_string(revision.value) + " of " + archive::time_text(time_ms);
+}
+
+// Files from before the encryption need no key, and the key does not read them.
+std::set<std::string> paths_before_encryption(const archive::History& history) {
+  const archive::Base* const newest = archive::newest_base(history);
+  if (newest == nullptr || newest->lock != archive::Lock::kNone) return {};
+  std::set<std::string> paths;
+  for (const archive::Base& base : history.bases) {
+    if (base.lock == archive::Lock::kNotEncrypted) paths.insert(base.folder);
+  }
+  for (const archive::LogFile& file : history.logs) {
+    if (file.lock == archive::Lock::kNotEncrypted) paths.insert(file.name);
+  }
+  return paths;
 }
 
 // Reads every copy and every log file that a restore may need, and continues after damage.
@@ -78,8 +93,7 @@ class ArchiveCheck {
     if (!stretches.empty() && first.revision < stretches.front().first->revision)
       say("No copy leads to the changes from " + text_of_state(first.revision, first.time_ms) +
           " up to the first copy.");
-    const archive::Base* const newest = archive::newest_base(history);
-    skips_plain_files_ = newest != nullptr && newest->lock == archive::Lock::kNone;
+    skipped_paths_ = paths_before_encryption(history);
     for (const archive::Stretch& stretch : stretches)
       TRY(check_stretch(history, stretch, is_main && &stretch == &stretches.back()));
     return {};
@@ -131,9 +145,7 @@ class ArchiveCheck {
   // Returns the errors that say nothing about the archive's objects.
   Status note_damage(const Status& checked, const std::string& what) {
     if (checked || !archive::is_unreadable(checked.error())) return checked;
-    // Files from before the encryption need no key, and the key does not read them.
-    const Status plain = archive::check_unlocked(archive::Lock::kNotEncrypted);
-    if (skips_plain_files_ && checked.error().detail.ends_with(plain.error().detail)) {
+    if (skipped_paths_.contains(checked.error().path)) {
       say(what + ": not encrypted; check it with --key-file=''");
       return {};
     }
@@ -154,7 +166,7 @@ class ArchiveCheck {
   const OpenedArchive& archive_;
   const World& world_;
   Report report_;
-  bool skips_plain_files_ = false;
+  std::set<std::string> skipped_paths_;
   std::vector<std::string> faults_;
 };
 

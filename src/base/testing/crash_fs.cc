@@ -28,7 +28,8 @@ std::string name_of(std::string_view path) {
 }
 
 tl::unexpected<Error> error_of(Errc code, const char* call, std::string_view path, const char* text) {
-  return fail(code, std::string(call) + " " + std::string(path) + ": " + text);
+  return fail(
+      Error{code, std::string(call) + " " + std::string(path) + ": " + text, std::string(path)});
 }
 
 tl::unexpected<Error> missing(const char* call, std::string_view path) {

@@ -150,8 +150,8 @@ Status Starter::open(node::NodeOptions options) {
   Status opened = host_.open_node(std::move(options), std::move(repair));
   if (opened) outcome_ = opened;
   // A tool that has waited for the db may have taken it after inspect().
-  const bool has_lost_race = !opened && opened.error().code == Errc::kLocked &&
-                             opened.error().detail.find(paths_.db) != std::string::npos;
+  const bool has_lost_race =
+      !opened && opened.error().code == Errc::kLocked && opened.error().path.starts_with(paths_.db);
   return disk_.fault || has_lost_race ? Status() : opened;
 }
 
