@@ -142,7 +142,7 @@ base::Rope encode_status(const StatusAnswer& answer) {
   writer.varint_if(7, answer.node.applied.value);
   for (const std::string& error : answer.errors) writer.bytes(8, error);
   writer.int64_if(9, answer.db.in_use);
-  writer.bool_if(10, answer.node.is_learner);
+  writer.bool_if(10, answer.node.is_learner || answer.node.is_learner_in_raft);
   writer.bytes_if(11, answer.db.storage_version);
   writer.int64_if(12, answer.quota_bytes);
   writer.bytes(13, encode_downgrade_info(answer.downgrade));

@@ -74,7 +74,7 @@ void NodeMetrics::add_node_series() {
   gauge("etcd_server_is_leader", "Whether or not this member is a leader. 1 if is, 0 otherwise.",
         [](const Sample& s) { return s.node.leader == s.node.member_id ? 1 : 0; });
   gauge("etcd_server_is_learner", "Whether or not this member is a learner. 1 if is, 0 otherwise.",
-        [](const Sample& s) { return s.node.is_learner ? 1 : 0; });
+        [](const Sample& s) { return s.node.is_learner || s.node.is_learner_in_raft ? 1 : 0; });
   gauge("etcdpp_stalled", "1 if this member stays behind without applying entries.",
         [](const Sample& s) { return node::is_behind(s.node.stall) ? 1 : 0; });
   for (const node::Outage outage : node::kOutages) {

@@ -50,6 +50,14 @@ Status Member::listen_for_clients() {
 }
 
 Status Member::listen_for_members() {
+  if (config_.is_set("initial-advertise-peer-urls")) {
+    for (const Url& url : config_.cluster.initial_advertise_peer_urls) {
+      metrics_
+          .gauge("etcdpp_configured_peer_url", "1 for each URL of --initial-advertise-peer-urls.",
+                 {{"url", url.to_string()}})
+          .set(1);
+    }
+  }
   rpc::HttpHandler pages = api_->peer_handler(peer_side_.loop());
   pages = with_repair_pages(*node_, stopping_, std::move(pages));
   pages = with_witness_page(*managed_, std::move(pages));

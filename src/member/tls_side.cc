@@ -7,6 +7,7 @@
 #include "rpc/socket_address.h"
 #include "tls/ca_expiry.h"
 #include "tls/cipher_suites.h"
+#include "tls/key_usage.h"
 #include "tls/self_signed.h"
 
 namespace etcd::member {
@@ -63,6 +64,20 @@ void export_ca_expiry(const tls::CaExpiry& expiry, const base::Metrics::Labels& 
       .set(seconds(expiry.trusted_s));
 }
 
+void report_key_usage(const std::string& cert_file, tls::Role role,
+                      const base::Metrics::Labels& labels, base::Metrics& metrics,
+                      base::Logger& logger) {
+  const bool is_wrong = tls::lacks_key_usage(cert_file, role);
+  metrics
+      .gauge("etcdpp_tls_wrong_key_usage",
+             "1 if the certificate lacks the extended key usage that its use needs.", labels)
+      .set(is_wrong ? 1 : 0);
+  if (!is_wrong) return;
+  logger.warn("the certificate lacks an extended key usage; new connections will fail",
+              {{"cert-file", cert_file},
+               {"usage", role == tls::Role::kClient ? "clientAuth" : "serverAuth"}});
+}
+
 // What clients or members share: where certificates come from, and how reloads are counted.
 class Opener {
  public:
@@ -95,8 +110,13 @@ class Opener {
     const bool has_dial_file = role == tls::Role::kClient && !settings.client_cert_file.empty();
     const tls::CaFiles files{has_dial_file ? settings.client_cert_file : settings.cert_file,
                              settings.trusted_ca_file};
-    events.certificate_in_force = [&metrics = metrics_, &clock = clock_, labels,
-                                   files](std::int64_t expires_s) {
+    // The other members are assumed to have the same flags for TLS.
+    const bool is_used = use == "client" || any_secure(config_.member.listen_peer_urls);
+    const bool is_verified = is_used && (role == tls::Role::kServer || settings.client_cert_auth ||
+                                         !settings.trusted_ca_file.empty());
+    events.certificate_in_force = [&metrics = metrics_, &logger = logger_, role, is_verified,
+                                   &clock = clock_, labels, files](std::int64_t expires_s) {
+      if (is_verified) report_key_usage(files.cert_file, role, labels, metrics, logger);
       export_ca_expiry(tls::ca_expiry_in(files, clock.wall_ns() / 1'000'000'000), labels, metrics);
       metrics
           .gauge("etcdpp_tls_certificate_expiry_time_seconds",

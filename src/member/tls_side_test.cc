@@ -108,5 +108,19 @@ TEST_F(TlsSideTest, UrlsOfOneAddressShareASocket) {
   EXPECT_TRUE(!places[1].is_plain && places[1].is_secure);
 }
 
+TEST_F(TlsSideTest, ReportsAMissingClientAuthOnlyIfPeersVerifyIt) {
+  tls::testing::Authority ca(folder);
+  const tls::testing::Pair pair = ca.issue("peer", {.is_for_clients = false});
+  config.member.listen_peer_urls = config::urls("https://127.0.0.1:4");
+  config.security.peer.cert_file = pair.cert_file;
+  config.security.peer.key_file = pair.key_file;
+  ASSERT_TRUE(open());
+  EXPECT_FALSE(lines->has("lacks an extended key usage"));
+  config.security.peer.trusted_ca_file = ca.ca_file();
+  ASSERT_TRUE(open());
+  EXPECT_TRUE(lines->has(R"("usage":"clientAuth")"));
+  EXPECT_FALSE(lines->has("serverAuth"));
+}
+
 }  // namespace
 }  // namespace etcd::member

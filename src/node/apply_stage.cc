@@ -326,6 +326,9 @@ void ApplyStage::publish_cluster() {
     parts_.transport.members_changed(view);
     duties_at_ns_ = 0;  // a new cluster version asks for a storage version
   }
+  board_.is_learner_in_raft.store(
+      !machine_.is_ahead_of_log() &&
+      std::ranges::count(machine_.conf_state().learners, options_.member) > 0);
   const auto& version = machine_.storage_version();
   board_.cluster.store(std::move(view), version ? cluster::to_string(*version) : std::string());
 }

@@ -65,6 +65,7 @@ struct Board {
   std::atomic<std::uint64_t> applied{0};
   std::atomic<bool> is_leader{false};
   std::atomic<bool> is_alone{false};  // See raft::RaftStatus::is_alone.
+  std::atomic<bool> is_learner_in_raft{false};  // See NodeStatus.
   // The leader's commit index when this member last asked for it, about once in an election
   // timeout.
   std::atomic<std::uint64_t> leaders_commit{0};

@@ -395,6 +395,7 @@ NodeStatus LocalNode::status() {
   status.committed = LogIndex(std::max(board_.committed.load(), status.applied.value));
   const auto view = cluster();
   if (const auto* self = view->find(member_id_)) status.is_learner = self->is_learner;
+  status.is_learner_in_raft = board_.is_learner_in_raft.load();
   status.is_alone = board_.is_alone.load();
   status.leader_changes = board_.leader_changes.load();
   status.late_heartbeats = board_.late_heartbeats.load(std::memory_order_relaxed);

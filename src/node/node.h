@@ -70,6 +70,9 @@ struct NodeStatus {
   LogIndex committed;
   LogIndex applied;
   bool is_learner = false;
+  // raft's configuration has this member as a learner. Older releases of etcd can leave it listed
+  // as a voter. Clients may then depend on it, so it keeps serving them.
+  bool is_learner_in_raft = false;
   bool is_alone = false;  // The witness has made this member a quorum by itself.
   std::uint64_t leader_changes = 0;
   std::uint64_t late_heartbeats = 0;

@@ -310,6 +310,28 @@ def test_finds_two_clusters(cluster: Cluster, doctor: Doctor) -> None:
     doctor.finds("problem", "cluster-id", "10.0.2.2:2379 belongs to the cluster")
 
 
+def test_finds_a_listed_member_in_another_cluster(doctor: Doctor) -> None:
+    m1, m2, m3 = doctor.hosts(3)
+    members.plan(m1, m2, m3)
+    members.plan(m3)
+    members.start(m1, m2, m3)
+    m1.variables["ETCDCTL_ENDPOINTS"] += f",{m3.client_url}"
+    doctor.finds("problem", "cluster-id", "10.0.3.2:2379 belongs to the cluster")
+    assert "another cluster has its peer URL" in json.dumps(doctor.report["findings"])
+    assert "started" in doctor.report["passed"]
+
+
+def test_finds_the_default_peer_url_after_a_restore(doctor: Doctor) -> None:
+    (m1,) = doctor.start(1)
+    if doctor.is_go():
+        pytest.skip("Go's etcd does not report the flag")
+    doctor.sh("etcdctl snapshot save s.db && etcdutl snapshot restore s.db --data-dir restored")
+    m1.stop()
+    doctor.start(1, DATA_DIR="restored")
+    doctor.finds("warning", "peer-urls", "^m1 is registered with .*http://localhost:2380")
+    doctor.fixes_it()
+
+
 def test_finds_a_member_that_never_started(doctor: Doctor) -> None:
     doctor.start(3, STRICT_RECONFIG_CHECK="false")
     doctor.sh(f"etcdctl member add m4 --peer-urls {doctor.hosts(4)[3].peer_url}")
@@ -490,6 +512,22 @@ def test_finds_a_ca_that_expires(doctor: Doctor, side: str) -> None:
     doctor.sh("openssl req -x509 -key ca.key -days 365 -subj /CN=ca -out new && mv new ca.crt")
     doctor.examine("--interval 4s")
     assert all(finding["check"] != "ca-certificates" for finding in doctor.report["findings"])
+
+
+def test_finds_a_peer_certificate_that_was_renewed_without_client_auth(doctor: Doctor) -> None:
+    m1 = doctor.sh.host
+    settings = {f"PEER_{name}": file for name, file in use_tls(m1, days=365).items()}
+    doctor.sh("cp crt old.crt")
+    m1.variables["ETCDCTL_CACERT"] = "old.crt"
+    url = m1.peer_url = m1.peer_url.replace("http:", "https:")
+    m1.configure(LISTEN_PEER_URLS=url, INITIAL_ADVERTISE_PEER_URLS=url, **settings)
+    doctor.start(1, CERT_FILE="old.crt", KEY_FILE="key", PEER_TRUSTED_CA_FILE="old.crt")
+    if doctor.is_go():
+        pytest.skip("Go's etcd does not report its peer certificate")
+    usage = "-addext extendedKeyUsage=serverAuth"
+    doctor.sh(f"openssl req -x509 -key key -days 365 -subj /CN=m1 {usage} -out new && mv new crt")
+    m1.wait_for_line("the certificate lacks an extended key usage")
+    doctor.finds("warning", "key-usage", "^The peer certificate of m1 lacks .* clientAuth")
 
 
 def test_asks_no_member_without_tls(doctor: Doctor) -> None:

@@ -73,6 +73,8 @@ Findings check_archive(const Facts& facts);
 Findings check_fsync(const Facts& facts);
 
 // These are in settings_checks.cc.
+Findings check_key_usages(const Facts& facts);
+Findings check_peer_urls(const Facts& facts);
 Findings compare_archive_settings(const Facts& facts);
 // Whether the member has no key for the archive, although a voter has a key.
 bool lacks_archive_key(const Facts& facts, const MemberFacts& member);

@@ -50,7 +50,10 @@ class Collector {
     if (std::ranges::any_of(members_, is_missing)) TRY(read_first(advertised_urls()));
     for (const client::Member& member : members_) add_member(member);
     TRY(observe());
-    for (const auto& [place, source] : examined_) source->describe(facts_.members[place]);
+    for (const auto& [place, source] : examined_) {
+      source->describe(facts_.members[place]);
+      facts_.members[place].is_hidden_learner = is_hidden_learner(*source);
+    }
     note_strays();
     std::ranges::stable_sort(facts_.members, {}, &MemberFacts::name);
     facts_.time_s = base::system_clock().wall_ns() / 1'000'000'000;
@@ -158,6 +161,26 @@ class Collector {
     return found;
   }
 
+  // The list is older than the last metrics, so a promotion in between does not look like this.
+  static bool is_hidden_learner(const Source& source) {
+    if (!source.member_list() || source.last().metrics.value("etcd_server_is_learner") != 1.0)
+      return false;
+    return std::ranges::any_of(source.member_list()->members, [&](const client::Member& listed) {
+      return listed.ID == source.member_id() && !listed.isLearner;
+    });
+  }
+
+  bool has_started_in_another_cluster(const client::Member& member) const {
+    const auto has_its_url = [&](const client::Member& other) {
+      return !other.clientURLs.empty() &&
+             std::ranges::find_first_of(other.peerURLs, member.peerURLs) != other.peerURLs.end();
+    };
+    return std::ranges::any_of(sources_, [&](const Source& source) {
+      return is_foreign(source) && source.member_list() &&
+             std::ranges::any_of(source.member_list()->members, has_its_url);
+    });
+  }
+
   void add_member(const client::Member& listed) {
     const std::size_t place = facts_.members.size();
     MemberFacts& member = facts_.members.emplace_back(
@@ -171,6 +194,10 @@ class Collector {
       member.is_learner |= source->first().metrics.value("etcd_server_is_learner") == 1.0;
       examined_[place] = source;
       return;
+    }
+    if (!member.has_started && has_started_in_another_cluster(listed)) {
+      member.has_started = true;
+      member.error = "a member of another cluster has its peer URL";
     }
     for (const std::string& url : listed.clientURLs) {
       member.endpoint = url;

@@ -98,7 +98,7 @@ TEST_F(DoctorTest, IgnoresOutliers) {
   b_.read_delay = {1, 900ms};
   c_.clock = {1500ms, 4s};
   EXPECT_EQ(text(),
-            "OK       34 checks passed. Not checked: hashes.\nSKIPPED  hashes (add --deep)\n");
+            "OK       36 checks passed. Not checked: hashes.\nSKIPPED  hashes (add --deep)\n");
 }
 
 TEST_F(DoctorTest, HidesTheSymptomsOfASlowDisk) {
@@ -258,6 +258,12 @@ TEST_F(DoctorTest, ReportsUnequalArchiveSettings) {
   b_.metrics->archive = {.is_shared = false, .flags = ArchiveFlags{false, 3600, 2, true}};
   EXPECT_EQ(found(), Checks{"archive"}) << "the storage is not to blame";
   EXPECT_TRUE(says("PROBLEM  --archive-key-file is missing on b.")) << text();
+}
+
+TEST_F(DoctorTest, DoesNotAdviseThePromotionOfAHiddenLearner) {
+  c_.is_learner = c_.is_hidden_learner = true;
+  EXPECT_TRUE(says("PROBLEM  c is listed as a voter, but is a learner")) << text();
+  EXPECT_FALSE(says("member promote"));
 }
 
 TEST_F(DoctorTest, ReportsDamageInTheArchiveForAnHour) {

@@ -82,7 +82,8 @@ struct ArchiveState {
   std::optional<bool> is_shared = {};  // The member sees the files that the writer stores.
   bool has_found_damage = false;       // It has done so since its start.
   std::int64_t damage_found_s = 0;     // It counts from 1970. Release 1.1.0 leaves it 0.
-  std::optional<ArchiveFlags> flags = {};  // Releases up to 1.3.0 do not report them.
+  // Releases up to 1.3.0 do not report their flags.
+  std::optional<ArchiveFlags> flags = {};
 };
 
 struct WitnessReport {
@@ -127,6 +128,8 @@ struct MemberMetrics {
   bool reports_cas = false;
   std::vector<CertificateExpiry> issuers = {};  // The CAs in the chains of its own certificates.
   std::vector<CertificateExpiry> trusted_cas = {};
+  std::vector<std::string> wrong_key_usages = {};  // The uses that their certificates do not allow.
+  std::vector<std::string> configured_peer_urls = {};  // It is empty if the flag is not set.
   std::optional<WitnessReport> witness = {};
   std::optional<ReplicaLag> replica = {};
   std::optional<Duration> remove_absent_after = {};
@@ -179,6 +182,7 @@ struct MemberFacts {
   std::uint64_t id = 0;
   std::string name = {};
   bool is_learner = false;
+  bool is_hidden_learner = false;  // It is a learner, but lists itself as a voter.
   bool has_started = true;
   std::vector<std::string> peer_urls = {};
   std::string endpoint = {};  // The member answered there, or should have.

@@ -183,8 +183,10 @@ Findings check_started(const Facts& facts) {
     if (member.has_started || is_heard(facts, member)) continue;
     findings.push_back(
         {.severity = member.is_learner ? Severity::kWarning : Severity::kProblem,
-         .text = "The member " + label_of(member) + " was added, but has never started." +
-                 (member.is_learner ? "" : " It counts as a voter that is down."),
+         .text = "The member " + label_of(member) +
+                 " was added, but has never started in this cluster." +
+                 (member.is_learner ? "" : " It counts as a voter that is down.") +
+                 " If its server runs, add it to --endpoints: it may belong to another cluster.",
          .only_if = "you are not about to start it",
          .commands = {command_for(facts, {"member", "remove", cluster::to_hex(member.id)})},
          .manual = kChangesSection});
@@ -227,6 +229,13 @@ Findings check_serving(const Facts& facts) {
 Findings check_learners(const Facts& facts) {
   Findings findings;
   for (const MemberFacts& member : facts.members) {
+    if (member.is_hidden_learner) {
+      findings.push_back({.text = label_of(member) +
+                                  " is listed as a voter, but is a learner and does not vote. "
+                                  "It cannot be promoted: remove it, and add it again.",
+                          .manual = kChangesSection});
+      continue;
+    }
     if (!member.is_learner || !sees_leader(member) || entries_behind(facts, member) > 0) continue;
     if (is_replica(member)) continue;
     findings.push_back(

@@ -190,6 +190,11 @@ void read_own_metrics(const MetricsPage& page, MemberMetrics& metrics) {
   metrics.trusted_cas = expiries_in(page, "etcdpp_tls_trusted_ca_expiry_time_seconds");
   for (const MetricsPage::Series& series : page.all("etcdpp_kept_files"))
     metrics.kept_files.push_back(series.label("path"));
+  for (const MetricsPage::Series& series : page.all("etcdpp_tls_wrong_key_usage")) {
+    if (series.value > 0) metrics.wrong_key_usages.push_back(series.label("use"));
+  }
+  for (const MetricsPage::Series& series : page.all("etcdpp_configured_peer_url"))
+    metrics.configured_peer_urls.push_back(series.label("url"));
 }
 
 // Status describes an alarm as "memberID:123 alarm:NOSPACE".

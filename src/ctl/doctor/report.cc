@@ -144,6 +144,8 @@ class FactsWriter {
         .field("mtu_handover_s", m.mtu_handover_s)
         .field("witness", m.witness).field("replica", m.replica)
         .field("remove_absent_after_us", m.remove_absent_after)
+        .field("wrong_key_usages", m.wrong_key_usages)
+        .field("configured_peer_urls", m.configured_peer_urls)
         .field("issuers", m.issuers).field("trusted_cas", m.trusted_cas).end();
   }
   void write(const ClockOffset& c) { begin().field("min_us", c.min).field("max_us", c.max).end(); }
@@ -172,7 +174,7 @@ class FactsWriter {
   void write(const MemberFacts& m) {
     begin().field("id", m.id).field("name", m.name).field("is_learner", m.is_learner)
         .field("has_started", m.has_started).field("endpoint", m.endpoint).field("error", m.error)
-        .field("peer_urls", m.peer_urls)
+        .field("peer_urls", m.peer_urls).field("is_hidden_learner", m.is_hidden_learner)
         .field("state", m.state).field("earlier_state", m.earlier_state)
         .field("metrics", m.metrics).field("metrics_error", m.metrics_error)
         .field("clock_offset", m.clock).field("read_delay", m.read_delay)

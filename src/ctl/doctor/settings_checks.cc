@@ -4,7 +4,9 @@
 
 #include "base/go_text.h"
 #include "base/url.h"
+#include "cluster/member.h"
 #include "ctl/doctor/checks.h"
+#include "ctl/quoting.h"
 
 namespace etcd::ctl::doctor {
 
@@ -24,6 +26,46 @@ std::string retention_in_words(const ArchiveFlags& flags) {
 }
 
 }  // namespace
+
+Findings check_key_usages(const Facts& facts) {
+  Findings findings;
+  for (const MemberFacts& member : facts.members) {
+    if (!member.metrics) continue;
+    for (const std::string& use : member.metrics->wrong_key_usages) {
+      const bool dials = use == "peer-dial";
+      const bool is_needed = use == "client" || facts.members.size() > 1;
+      findings.push_back(
+          {.severity = is_needed ? Severity::kProblem : Severity::kWarning,
+           .text = "The " + (dials ? "peer" : quoted_if_odd(use)) + " certificate of " +
+                   label_of(member) + " lacks the extended key usage " +
+                   (dials ? "clientAuth" : "serverAuth") +
+                   ", so new connections fail. Replace it before any member restarts.",
+           .manual = "docs/operate/security.md#certificates-that-expire"});
+    }
+  }
+  return findings;
+}
+
+Findings check_peer_urls(const Facts& facts) {
+  Findings findings;
+  for (const MemberFacts& member : facts.members) {
+    if (!member.metrics || member.peer_urls.empty()) continue;
+    const std::vector<std::string>& configured = member.metrics->configured_peer_urls;
+    if (configured.empty() || std::ranges::is_permutation(configured, member.peer_urls)) continue;
+    const std::string urls = base::join(configured, ",");
+    findings.push_back(
+        {.severity = Severity::kWarning,
+         .text = label_of(member) + " is registered with the peer URL " +
+                 quoted_if_odd(base::join(member.peer_urls, ",")) +
+                 ", but its --initial-advertise-peer-urls is " + quoted_if_odd(urls) +
+                 ". Other members connect only to the registered URL.",
+         .only_if = "the flag is right",
+         .commands = {command_for(
+             facts, {"member", "update", cluster::to_hex(member.id), "--peer-urls=" + urls})},
+         .manual = "docs/emergencies/troubleshooting.md#members-do-not-reach-each-other"});
+  }
+  return findings;
+}
 
 bool lacks_archive_key(const Facts& facts, const MemberFacts& member) {
   const auto own = archive_flags_of(member);
