@@ -13,6 +13,12 @@ using Way = MigrationPlan::Way;
 
 constexpr cluster::Version kOldestTested{.major = 3, .minor = 5, .patch = 16};
 
+// A newer program whose data is downgraded can be replaced like a program of our own version.
+cluster::Version version_to_migrate(const RunningMember& member) {
+  const bool is_newer = cluster::minor_of(*member.version) > cluster::kServerVersion;
+  return is_newer && member.downgraded_to ? *member.downgraded_to : *member.version;
+}
+
 std::string way_back_to(const cluster::Version& old, cluster::VersionLimit limit, Way way) {
   const std::string program = "etcd " + cluster::without_patch(old);
   if (old < cluster::kOldestPeer) {
@@ -41,7 +47,8 @@ MigrationPlan plan_migration(const RunningCluster& cluster) {
                              " in --endpoints if it runs, and otherwise repair or remove it";
     for (const std::string& trouble : member.troubles)
       plan.first.push_back(advice + ": " + trouble);
-    if (member.version && !member.is_replaced) old.push_back({member.name, *member.version});
+    if (member.version && !member.is_replaced)
+      old.push_back({member.name, version_to_migrate(member)});
   }
   if (old.empty()) {
     if (!plan.first.empty()) return plan;

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/ids.h"
 #include "cluster/version.h"
 #include "cluster/version_policy.h"
 
@@ -17,6 +18,9 @@ struct RunningMember {
   bool is_replaced = false;                      // It runs etcd++.
   std::vector<std::string> troubles = {};        // Its alarms, or why it has not answered.
   std::vector<std::string> urls = {};            // For clients and for peers.
+  MemberId voter_id = {};                        // It is 0 if the member is listed as a learner.
+  // The version of its data, while a downgrade is enabled.
+  std::optional<cluster::Version> downgraded_to = {};
 };
 
 struct RunningCluster {

@@ -44,5 +44,14 @@ TEST(MigrationPlan, SaysHowToKeepTheWayBackTo36) {
             "put etcd 3.6 back, member by member. The data stays.");
 }
 
+TEST(MigrationPlan, AcceptsANewerClusterOnceAllItsDataIsDowngraded) {
+  RunningCluster cluster = running({"3.8.0", "3.8.0"});
+  cluster.members[0].downgraded_to = cluster::parse_version("3.7.0");
+  EXPECT_EQ(plan_migration(cluster).first.size(), 1U);
+  cluster.members[1].downgraded_to = cluster.members[0].downgraded_to;
+  EXPECT_TRUE(plan_migration(cluster).first.empty());
+  EXPECT_EQ(plan_migration(cluster).way, PlannedWay::kMemberByMember);
+}
+
 }  // namespace
 }  // namespace etcd::utl

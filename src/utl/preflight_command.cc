@@ -11,6 +11,7 @@
 #include "cluster/older_members.h"
 #include "datadir/paths.h"
 #include "node/v2_data.h"
+#include "policy/repair/member_log.h"
 #include "utl/cluster_access.h"
 #include "utl/migration_plan.h"
 #include "utl/report.h"
@@ -63,6 +64,7 @@ tl::expected<RunningMember, cli::Failure> examine_member(const client::Member& m
                                                          ClusterAccess& access,
                                                          client::EventLoop& loop) {
   RunningMember running{.name = member.name.empty() ? cluster::to_hex(member.ID) : member.name};
+  if (!member.isLearner) running.voter_id = MemberId(member.ID);
   running.urls = member.clientURLs;
   running.urls.insert(running.urls.end(), member.peerURLs.begin(), member.peerURLs.end());
   const auto status = status_of(member, access, loop);
@@ -75,6 +77,8 @@ tl::expected<RunningMember, cli::Failure> examine_member(const client::Member& m
   } else {
     running.version = cluster::parse_version(status->version);
     running.is_replaced = !status->etcdpp_version.empty();
+    if (status->downgradeInfo && status->downgradeInfo->enabled)
+      running.downgraded_to = cluster::parse_version(status->storageVersion);
     running.troubles = status->errors;
     if (!running.version) running.troubles.emplace_back("its version cannot be read");
   }
@@ -100,7 +104,13 @@ tl::expected<RunningCluster, cli::Failure> examine_cluster(ClusterAccess& access
   return cluster;
 }
 
-Status check_v2_store_of(const ServerSettings& server, base::FileSystem& files) {
+struct RunningLog {
+  std::string snap_folder;
+  wal::Snapshot snapshot;
+  std::vector<raft::Entry> entries;
+};
+
+Result<RunningLog> read_running_log(const ServerSettings& server, base::FileSystem& files) {
   TRY_ASSIGN(const std::string data, server.data_folder);
   TRY_ASSIGN(const std::string wal, server.wal_folder);
   const datadir::Paths paths(data, wal);
@@ -109,10 +119,29 @@ Status check_v2_store_of(const ServerSettings& server, base::FileSystem& files) 
   if (!names.empty()) {
     TRY_ASSIGN(const raft::Snapshot newest,
                wal::read_snap_file(files, base::join_path(paths.snap, names.front())));
-    snapshot = {.index = newest.metadata.index, .term = newest.metadata.term};
+    snapshot = {.index = newest.metadata.index,
+                .term = newest.metadata.term,
+                .conf_state = newest.metadata.conf_state};
   }
-  TRY_ASSIGN(const auto entries, wal::read_entries_so_far(files, paths.wal, snapshot));
-  return node::check_no_v2_keys(node::read_v2_store(files, paths.snap, snapshot), entries);
+  TRY_ASSIGN(auto entries, wal::read_entries_so_far(files, paths.wal, snapshot));
+  return RunningLog{paths.snap, std::move(snapshot), std::move(entries)};
+}
+
+Status check_v2_store_of(const RunningLog& log, base::FileSystem& files) {
+  return node::check_no_v2_keys(node::read_v2_store(files, log.snap_folder, log.snapshot),
+                                log.entries);
+}
+
+// Before 3.5.31 and 3.6.12, etcd lists an updated learner as a voter. Only its files show that.
+void find_hidden_learners(const RunningLog& log, const RunningCluster& cluster,
+                          MigrationPlan& plan) {
+  for (const RunningMember& member : cluster.members) {
+    if (member.voter_id == MemberId(0) ||
+        !policy::is_learner_after(log.snapshot, log.entries, member.voter_id))
+      continue;
+    plan.first.push_back("remove member " + member.name +
+                         ", and add it again: it is listed as a voter, but is a learner");
+  }
 }
 
 // A host may have members of several clusters, also with equal names.
@@ -135,9 +164,11 @@ void examine_host(const Result<ServerSettings>& server, const RunningCluster& cl
         server->name + " with its URLs");
   }
   plan.notes.insert(plan.notes.end(), server->old_flags.begin(), server->old_flags.end());
+  const Result<RunningLog> log = read_running_log(*server, files);
+  if (log) find_hidden_learners(*log, cluster, plan);
   const auto has_v2 = [](const RunningMember& one) { return cluster::runs_below(one.version, 6); };
   if (std::ranges::none_of(cluster.members, has_v2)) return;
-  const Status has_none = check_v2_store_of(*server, files);
+  const Status has_none = log ? check_v2_store_of(*log, files) : fail(log.error());
   if (has_none) return;
   if (has_none.error().code != Errc::kUnsupported) {
     plan.first.push_back("let this command read the member's files, to look for v2 keys: " +
@@ -188,6 +219,8 @@ cli::Outcome run_preflight(ClusterAccess& access, const Settings& settings, cons
     access.use_defaults(found.endpoints,
                         {.cert = found.cert_file, .key = found.cert_key_file, .ca = found.ca_file});
   }
+  // Without the settings, the endpoint may be wrong, and a failed connection would hide the cause.
+  if (server && !*server) cli::note("Warning: " + cli::printable(server->error().detail));
   TRY_ASSIGN(RunningCluster cluster, examine_cluster(access));
   if (server && *server) cluster.version_limit = (*server)->version_limit;
   MigrationPlan plan = plan_migration(cluster);

@@ -217,6 +217,29 @@ def test_counts_the_voters_that_35_adds_beside_an_updated_learner(
     eventually("three voters", lambda: cluster.members(second) == cluster.members(first))
 
 
+@SLOW
+def test_reports_a_learner_that_35_lists_as_a_voter(cluster: Cluster, ours: Path, older: Older) -> None:
+    old = older("3.5.16")
+    (first,) = found(cluster, old, 1, SNAPSHOT_COUNT="5")
+    learner, member = add_learner(cluster, old, SNAPSHOT_COUNT="5")
+    learner.wait_for_line("ready to serve client requests")
+    assert preflight(first)["ready"]
+    sh = Shell(first)
+    sh(f"etcdctl member update {int(member):x} --peer-urls {learner.peer_url}")
+    assert "listed as a voter, but is a learner" in preflight(first, 1)["first"][0]
+    sh("for _ in $(seq 15); do etcdctl put a b; done")
+    assert "listed as a voter, but is a learner" in preflight(first, 1)["first"][0]
+    swap_all_at_once([first, learner], ours)
+    Shell(learner).retry("etcdctl put still served")
+    assert "m2 is listed as a voter" in sh.attempt("etcdctl doctor --interval 1s").stdout
+    sh.retry(f"etcdctl member remove {int(member):x}")
+
+
+def test_names_unreadable_settings_although_nobody_answers(cluster: Cluster, ours: Path) -> None:
+    line = "etcdutl preflight --settings-from mistyped --dial-timeout 0.1s --command-timeout 1s"
+    Shell(cluster.new_host(ours)).refuses(line, "--settings-from mistyped")
+
+
 def test_keeps_the_version_by_the_variable_beside_a_configuration_file(
     cluster: Cluster, ours: Path, older: Older
 ) -> None:

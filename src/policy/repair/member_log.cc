@@ -40,8 +40,13 @@ void follow_member_change(const raft::Entry& entry, UrlsById& members) {
 }  // namespace
 
 bool MemberLog::is_learner(MemberId id) const {
+  return is_learner_after(snapshot, opened.entries, id);
+}
+
+bool is_learner_after(const wal::Snapshot& snapshot, const std::vector<raft::Entry>& entries,
+                      MemberId id) {
   bool is_learner = std::ranges::count(snapshot.conf_state.learners, id) > 0;
-  for (const raft::Entry& entry : opened.entries) {
+  for (const raft::Entry& entry : entries) {
     if (entry.type != raft::EntryType::kConfChange) continue;
     const auto change = raft::decode_conf_change(entry.data);
     if (!change || change->node_id != id) continue;

@@ -23,6 +23,10 @@ struct MemberLog {
   std::vector<std::string> announced_urls() const;
 };
 
+// Whether `id` is a learner after the entries that follow `snapshot`.
+bool is_learner_after(const wal::Snapshot& snapshot, const std::vector<raft::Entry>& entries,
+                      MemberId id);
+
 // Returns the peer URLs of the members other than `self` that the newest .snap file and the log
 // after it name. `log` is null if it is damaged. Nothing is returned if neither names any member.
 std::optional<std::vector<std::string>> other_members(base::FileSystem& files,
