@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "apply/db_meta.h"
 #include "archive/known_writers.h"
 #include "archive/succession.h"
 #include "base/data_files.h"
@@ -163,11 +164,21 @@ Status Restore::lock_old_files() {
   return {};
 }
 
+// A restore into a new directory may be meant for another server, and replaces nothing.
+Status check_server_can_open(base::FileSystem& files, const std::string& path) {
+  TRY_ASSIGN(const bolt::ReadTx db, bolt::read_file(files, path));
+  TRY_ASSIGN(const apply::DbMeta meta, apply::read_db_meta(db));
+  Status supported = apply::check_supported(meta);
+  if (!supported) supported.error().detail.insert(0, "the server cannot start from this backup: ");
+  return supported;
+}
+
 Status Restore::build() {
   TRY(staging_.begin());
   const datadir::Paths built = staging_.built();
   TRY(options_.make_db ? options_.make_db(built) : copy_snapshot(built.db));
   if (options_.on_mismatch) TRY(renew_sums(built.db));
+  if (replacement_ != nullptr) TRY(check_server_can_open(files_, built.db));
   TRY_ASSIGN(const cluster::Bootstrap cluster,
              options_.choose_cluster ? options_.choose_cluster(built.db) : cluster_);
   if (replacement_ != nullptr) TRY(mark_as_successor(built, cluster));

@@ -5,6 +5,8 @@
 #include <map>
 #include <set>
 
+#include "base/whole_file.h"
+#include "bolt/schema.h"
 #include "node/recovery.h"
 #include "restore/restore.h"
 #include "utl/member_lists.h"
@@ -97,6 +99,26 @@ TEST_P(ReplacementTest, KeepsEachOldMemberAside) {
   EXPECT_TRUE(host.keeps(old));
   EXPECT_FALSE(host.is_marked());
   EXPECT_TRUE(host.starts_as("second"));
+}
+
+TEST_P(ReplacementTest, RefusesABackupOfANewerVersion) {
+  UsedHost host(GetParam());
+  testing::write_file(host.disk, "/new.db",
+                      base::read_whole_file(host.disk, host.own_paths().db).value());
+  {
+    const auto db =
+        bolt::Db::open_existing(host.disk, "/new.db", apply::testing::small_db()).value();
+    bolt::WriteTx tx = db->begin_write().value();
+    bolt::Bucket* const meta = tx.create_bucket_if_missing(bolt::schema::kMeta).value();
+    ASSERT_TRUE(meta->put(bolt::schema::kStorageVersion, "3.8.0"));
+    ASSERT_TRUE(tx.commit());
+  }
+  host.options.snapshot = "/new.db";
+  host.options.check_digest = false;
+  const Status refused = host.restore_as("new");
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code, Errc::kUnsupported);
+  EXPECT_TRUE(host.starts_as("old"));
 }
 
 TEST_P(ReplacementTest, RefusesWhileAServerRuns) {
