@@ -299,5 +299,17 @@ TEST(ConfigFile, AnEmptyTextIsAnEmptyList) {
   EXPECT_EQ(config.security.client.allowed_cn, Texts());
 }
 
+TEST(ConfigFile, GivesTheNumberForASizeWithAUnitAsAFlagDoes) {
+  Config config;
+  const auto error_of = [&](const char* text) {
+    return read_config_file(text, config).error().detail;
+  };
+  EXPECT_TRUE(error_of("quota-backend-bytes: 8Gi").ends_with("; write 8589934592"));
+  EXPECT_EQ(error_of("snapshot-count: 8G").find("write"), std::string::npos);
+  const Status read =
+      FlagSet(config).read_environment({"ETCD_QUOTA_BACKEND_BYTES=8G"}, base::null_logger());
+  EXPECT_TRUE(read.error().detail.ends_with("parse error; write 8000000000"));
+}
+
 }  // namespace
 }  // namespace etcd::config

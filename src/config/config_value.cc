@@ -263,7 +263,8 @@ class Reader {
     if (number.fault == base::NumberFault::kRange) return refuse(text + " is too large");
     if (number.fault) {
       return refuse(base::go_quote(text) + " is not a whole number" +
-                    (std::is_signed_v<Integer> ? "" : " from 0 on"));
+                    (std::is_signed_v<Integer> ? "" : " from 0 on") +
+                    advice_for_size(flag_.name, text));
     }
     *at = number.value;
     return {};

@@ -139,6 +139,13 @@ struct Printer {
 
 Status set_value(const FlagValue& value, std::string_view text) { return std::visit(Setter{text}, value); }
 
+std::string advice_for_size(std::string_view flag, std::string_view text) {
+  if (!flag.ends_with("-bytes") || base::parse_uint(text).fault != base::NumberFault::kSyntax)
+    return "";
+  const auto bytes = base::parse_byte_size(text);
+  return bytes ? "; write " + std::to_string(*bytes) : "";
+}
+
 std::string print_value(const FlagValue& value) {
   return std::visit([](const auto& kind) { return Printer{}(kind); }, value);
 }

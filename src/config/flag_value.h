@@ -41,6 +41,9 @@ using FlagValue = std::variant<std::string*, bool*, std::int64_t*, std::uint64_t
 
 // kInvalid with the reason as etcd words it behind `invalid value "x" for flag -name: `.
 Status set_value(const FlagValue& value, std::string_view text);
+// Returns "; write 8000000000" if a flag of etcd that counts bytes has got "8G", and otherwise an
+// empty text. To accept the unit would keep Go's etcd from starting with the same settings.
+std::string advice_for_size(std::string_view flag, std::string_view text);
 // As --help shows a default and as the flag would read it back.
 std::string print_value(const FlagValue& value);
 // The allowed words, for messages: `"always", "never"`.

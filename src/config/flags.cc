@@ -77,7 +77,8 @@ const Flag& FlagSet::find(std::string_view name) const {
 }
 
 Status FlagSet::set(const Flag& flag, std::string_view text) {
-  TRY(set_value(flag.value, text));
+  if (const Status stored = set_value(flag.value, text); !stored)
+    return fail(stored.error().code, stored.error().detail + advice_for_size(flag.name, text));
   config_.explicitly_set.insert(std::string(flag.name));
   return {};
 }

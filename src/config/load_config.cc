@@ -140,8 +140,10 @@ class Loading {
     const Texts ignored = settings_beside_file();
     config() = Config();
     config().config_file = path;
-    if (!invocation_.inherited) {
-      TRY_ASSIGN(texts_[kConfigFileKey], read_text(path));
+    if (invocation_.config_file_text) {
+      texts_[kConfigFileKey] = *invocation_.config_file_text;
+    } else if (!invocation_.inherited) {
+      TRY_ASSIGN(texts_[kConfigFileKey], read_settings_file(files_, path));
     }
     Status valid = read_config_file(texts_[kConfigFileKey], config());
     if (valid) valid = read_cluster_version_variable();
@@ -182,17 +184,6 @@ class Loading {
     std::erase_if(variable,
                   [](const auto& one) { return !one.starts_with("ETCD_CLUSTER_VERSION="); });
     return flags_.read_environment(variable, *logger_);
-  }
-
-  Result<std::string> read_text(const std::string& path) {
-    if (is_stream(path)) return read_stream(path);
-    TRY_ASSIGN(const auto file, files_.open(path, base::OpenMode::kRead));
-    TRY_ASSIGN(const std::uint64_t size, file->size());
-    if (size > kMaxConfigFileBytes) return too_large(path);
-    std::string text(size, '\0');
-    TRY_ASSIGN(const std::size_t got, file->pread(0, text.data(), text.size()));
-    text.resize(got);
-    return text;
   }
 
   Status set_up_and_validate() {
@@ -292,6 +283,17 @@ class Loading {
 std::variant<Loaded, Exit> load_config(const Invocation& invocation, base::FileSystem& files,
                                        LoggerSource loggers) {
   return Loading(invocation, files, std::move(loggers)).run();
+}
+
+Result<std::string> read_settings_file(base::FileSystem& files, const std::string& path) {
+  if (is_stream(path)) return read_stream(path);
+  TRY_ASSIGN(const auto file, files.open(path, base::OpenMode::kRead));
+  TRY_ASSIGN(const std::uint64_t size, file->size());
+  if (size > kMaxConfigFileBytes) return too_large(path);
+  std::string text(size, '\0');
+  TRY_ASSIGN(const std::size_t got, file->pread(0, text.data(), text.size()));
+  text.resize(got);
+  return text;
 }
 
 Result<Config> read_config(const Invocation& invocation, base::FileSystem& files) {

@@ -23,6 +23,8 @@ struct Invocation {
   // After a self-restart, these take the place of the config file, --flags-dir and the default
   // host.
   std::optional<SettingTexts> inherited = {};
+  // The configuration file, if the caller has read it already: a pipe can be read only once.
+  std::optional<std::string> config_file_text = {};
 };
 
 // Print these texts and end the process with `code`: 0 after --help and --version, 2 for a bad flag, 1 for settings that don't go together.
@@ -50,6 +52,10 @@ std::variant<Loaded, Exit> load_config(const Invocation& invocation, base::FileS
 // For tools: the settings that a server would have, but with an empty data_dir if none is set. It
 // opens no log, and logs only the fatal conflict between a flag and its variable.
 Result<Config> read_config(const Invocation& invocation, base::FileSystem& files);
+
+// Reads a file of settings, which may be a pipe. Errors: those of `files`; kInvalid if it is too
+// large.
+Result<std::string> read_settings_file(base::FileSystem& files, const std::string& path);
 
 // What --version prints: the four lines of etcd and one with the version of etcd++.
 std::string version_text();

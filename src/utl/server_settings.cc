@@ -35,6 +35,7 @@ struct ServerLaunch {
   bool is_complete = false;  // false: whatever starts the server may add settings
   // Turns a path of the server into a path for this process.
   std::function<Result<std::string>(const std::string&)> locate = {};
+  std::optional<std::string> config_file_text = {};
 };
 
 std::vector<std::string> as_environment(const Variables& variables) {
@@ -139,6 +140,7 @@ Result<ServerLaunch> launch_of(const std::string& source, const HostFacts& host)
     return fail(Errc::kInvalid, "it starts " + pod->args.front() + ", not etcd's own program");
   if (pod) return launch_of_pod(*pod);
   launch.args.push_back("--config-file=" + source);
+  launch.config_file_text = text;
   return launch;
 }
 
@@ -238,9 +240,12 @@ std::string this_host_name() {
 Result<ServerSettings> read_server_settings(const std::string& source, const HostFacts& host) {
   TRY_ASSIGN(ServerLaunch launch, launch_of(source, host));
   if (launch.is_complete) TRY(locate_config_file(launch));
-  TRY_ASSIGN(
-      const config::Config config,
-      config::read_config({launch.args, launch.environment, host.default_address}, host.files));
+  TRY_ASSIGN(const config::Config config,
+             config::read_config({.args = launch.args,
+                                  .environment = launch.environment,
+                                  .default_host = host.default_address,
+                                  .config_file_text = launch.config_file_text},
+                                 host.files));
   const bool is_file = !launch.is_complete && source != "environment";
   if (is_file || !config.config_file.empty()) TRY(check_is_of_etcd(config));
   const auto locate = [&](const std::string& path) -> Result<std::string> {

@@ -1,6 +1,9 @@
 #include "utl/server_settings.h"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
+
+#include <array>
 
 #include "utl/file_owner.h"
 #include "utl/testing/sample.h"
@@ -42,6 +45,24 @@ TEST_F(ServerSettingsTest, ReadsVariablesAndConfigurationFilesAlike) {
   EXPECT_EQ(read("/etcd.yml"), expected);
   EXPECT_EQ(read("environment", {"ETCD_NAME=other", "ETCD_CONFIG_FILE=/etcd.yml"}), expected);
   EXPECT_FALSE(disk_.exists("/log"));
+}
+
+TEST_F(ServerSettingsTest, ReadsAPipe) {
+  for (const std::string_view text : {"ETCD_NAME=a\nETCD_DATA_DIR=/d", "name: a\ndata-dir: /d"}) {
+    std::array<int, 2> ends{};
+    ASSERT_EQ(::pipe(ends.data()), 0);
+    ASSERT_EQ(::write(ends[1], text.data(), text.size()), std::ssize(text));
+    ::close(ends[1]);
+    EXPECT_EQ(read("/dev/fd/" + std::to_string(ends[0])), "a|a=http://localhost:2380|/d||||");
+    ::close(ends[0]);
+  }
+}
+
+TEST_F(ServerSettingsTest, SkipsOptionsOfTheShell) {
+  save("/variables", "#!/bin/sh\nset -a # export\nETCD_NAME=a\nETCD_DATA_DIR=/d\nset +a\n");
+  EXPECT_EQ(read("/variables"), "a|a=http://localhost:2380|/d||||");
+  save("/variables", "set -a; . /other\nETCD_NAME=a\n");
+  EXPECT_EQ(read("/variables"), "line 1: expected NAME=value");
 }
 
 TEST_F(ServerSettingsTest, DoesNotGuessTheDataFolder) {
@@ -88,6 +109,7 @@ TEST_F(ServerSettingsTest, FollowsTheUsualFormsOfUnits) {
         "StateDirectory=d\nExecStart=etcd --name %i --data-dir ${STATE_DIRECTORY}",
         "ExecStart=/bin/ionice -c2 -n0 /bin/env ETCD_NAME=a etcd --data-dir /var/lib/d",
         R"(ExecStart=/bin/bash -c "GOMAXPROCS=$(nproc) etcd --name=\"%i\" --data-dir=%S/d")",
+        "BindPaths=/a -/b:/b:rbind\nExecStart=etcd --name a --data-dir /var/lib/d",
         "WorkingDirectory=/srv\nExecStart=etcd --config-file etcd.yml"}) {
     save("/lib/systemd/system/etcd@.service", std::string("[Service]\n") + lines);
     EXPECT_EQ(read("etcd@a.service"), "a|a=http://localhost:2380|/var/lib/d||||") << lines;
@@ -109,6 +131,8 @@ TEST_F(ServerSettingsTest, RejectsServicesThatItCannotFollow) {
         {"ExecStart=etcd --name %m", "only systemd can resolve %m"},
         {"ExecStart=etcd --nmae a", "flag provided but not defined"},
         {"ExecStart=etcd\nEnvironmentFile=/missing", "/missing"},
+        {"ExecStart=etcd\nBindPaths=/a /mnt/d:/var/lib/d", "BindPaths= gives the server other"},
+        {"ExecStart=etcd\nRootDirectory=/jail", "RootDirectory= gives the server other"},
         {"User=etcd", "expected one ExecStart="}}) {
     save("/u/etcd.service", std::string("[Service]\n") + lines);
     EXPECT_NE(read("/u/etcd.service").find(error), std::string::npos) << lines;

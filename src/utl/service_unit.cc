@@ -124,6 +124,7 @@ class UnitReader {
       TRY_ASSIGN(paths, unit_files(files_, unit_, name_));
     }
     for (const std::string& path : paths) TRY(read_unit_file(path));
+    TRY(check_paths_are_the_hosts());
     TRY(read_state_directory());
     TRY(read_environment());
     TRY(read_environment_files());
@@ -169,6 +170,25 @@ class UnitReader {
       }
     }
     return values;
+  }
+
+  // A mount has the form SOURCE[:DESTINATION[:OPTIONS]]. A path that is bound to itself is
+  // harmless.
+  Status check_paths_are_the_hosts() {
+    const auto refuse = [](const std::string& setting) {
+      return fail(Errc::kInvalid, setting + "= gives the server other paths than this host has");
+    };
+    for (const char* const setting : {"RootDirectory", "RootImage", "MountImages"}) {
+      if (!settings_[setting].empty()) return refuse(setting);
+    }
+    for (const char* const setting : {"BindPaths", "BindReadOnlyPaths"}) {
+      TRY_ASSIGN(const UnitWords mounts, unit_words(base::join(settings_[setting], " ")));
+      for (const std::string_view mount : mounts) {
+        const auto parts = base::split(mount.substr(mount.starts_with('-') ? 1 : 0), ':');
+        if (parts.size() > 1 && parts[0] != parts[1]) return refuse(setting);
+      }
+    }
+    return {};
   }
 
   // With several directories, the variable is a list, which no flag takes.

@@ -20,6 +20,14 @@ bool is_comment_or_empty(std::string_view line) {
   return line.empty() || line.front() == '#' || line.front() == ';' || is_heading;
 }
 
+// A line such as `set -a` or `set +o allexport` changes no value.
+bool has_no_effect(std::string_view line) {
+  const std::string_view command = base::trimmed(line.substr(0, line.find('#')));
+  const bool sets_options = (command.starts_with("set -") || command.starts_with("set +")) &&
+                            command.find_first_of(";&|=$`") == std::string_view::npos;
+  return sets_options || is_comment_or_empty(line);
+}
+
 // The name before the '=' of `line`, if it is an assignment.
 std::optional<std::string_view> assigned_name(std::string_view line, VariablesSyntax syntax) {
   const std::size_t equals = line.find('=');
@@ -46,7 +54,7 @@ class VariablesReader {
         const auto value = take_value();
         if (!value) return refuse(line, "a quote is not closed");
         variables_[std::string(*name)] = *value;
-      } else if (is_shell() && !is_comment_or_empty(line)) {
+      } else if (is_shell() && !has_no_effect(line)) {
         return refuse(line, "expected NAME=value");
       }
       left_.remove_prefix(std::min(left_.find('\n'), left_.size() - 1) + 1);
@@ -141,8 +149,9 @@ Status read_variables(std::string_view text, VariablesSyntax syntax, Variables& 
 
 bool begins_with_assignment(std::string_view text) {
   const auto lines = base::split(text, '\n');
-  const auto first = std::ranges::find_if_not(lines, is_comment_or_empty);
-  return first != lines.end() && assigned_name(*first, VariablesSyntax::kShell);
+  const auto first = std::ranges::find_if_not(lines, has_no_effect);
+  return first != lines.end() &&
+         (first->starts_with("set ") || assigned_name(*first, VariablesSyntax::kShell));
 }
 
 }  // namespace etcd::utl

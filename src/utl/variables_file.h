@@ -18,7 +18,7 @@ enum class VariablesSyntax : std::uint8_t {
   // As EnvironmentFile=: a value goes to the end of its line, and other lines are ignored.
   kSystemd,
   // Also `export`, comments after a value, and $NAME or ${NAME} of an earlier variable. Other
-  // references stay as they are. A line that is not an assignment is an error.
+  // references stay as they are. A line that is not an assignment, or like `set -a`, is an error.
   kShell,
 };
 
@@ -26,7 +26,7 @@ enum class VariablesSyntax : std::uint8_t {
 // kInvalid, with the line's number but none of its text, which may be a secret.
 Status read_variables(std::string_view text, VariablesSyntax syntax, Variables& variables);
 
-// Whether the first line that is not a comment is an assignment.
+// Whether the first line that is not a comment is an assignment, perhaps after `set -a`.
 bool begins_with_assignment(std::string_view text);
 
 }  // namespace etcd::utl
