@@ -80,12 +80,6 @@ std::function<cli::Outcome(const cli::Arguments&)> on_archive(
   };
 }
 
-Result<ArchiveCall> call_on_own_archive(const Settings& settings, const World& world) {
-  ArchiveCall call{.world = world, .settings = settings};
-  TRY(take_server_settings(call, {0, 0, ""}));
-  return call;
-}
-
 cli::Flag archive_from_flag(Settings& settings) {
   return {.name = "settings-from",
           .value = &settings.host.settings_from,

@@ -34,9 +34,6 @@ std::function<cli::Outcome(const cli::Arguments&)> on_archive(
     ArchiveUsage usage, const Settings& settings, const World& world,
     std::function<cli::Outcome(const ArchiveCall&)> run);
 
-// The same for a command without such an argument. Errors: kInvalid.
-Result<ArchiveCall> call_on_own_archive(const Settings& settings, const World& world);
-
 // The two steps of --settings-from, for a command that may need no archive. The first sets
 // `call.server`. The second takes the archive, its key and its credentials from there, unless the
 // call has its own. Errors: kInvalid.

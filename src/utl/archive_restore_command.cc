@@ -47,7 +47,7 @@ class ArchiveRestoreRun {
   explicit ArchiveRestoreRun(const ArchiveCall& call) : call_(call), host_(call.settings, world_) {}
 
   Status run() {
-    TRY(host_.prepare_archive());
+    TRY(host_.prepare_archive(call_.server));
     TRY(read_flags());
     TRY_ASSIGN(archive_, OpenedArchive::open_at(call_, flags_.to));
     TRY_ASSIGN(options_.source, find_source());

@@ -122,9 +122,10 @@ void RestoreHost::read_replaced() {
 }
 
 // Without old data, only the server's archive knows the cluster that a snapshot replaces.
-Status RestoreHost::read_own_archive() {
+Status RestoreHost::read_own_archive(const ServerSettings& server) {
   cli::note("Reading the server's archive; if that hangs, take it out of the settings for now.");
-  TRY_ASSIGN(const ArchiveCall call, call_on_own_archive(settings_, world_));
+  ArchiveCall call{.world = world_, .settings = settings_, .server = server};
+  TRY(take_archive_of_server(call));
   TRY_ASSIGN(const OpenedArchive archive, OpenedArchive::open(call, {}));
   TRY_ASSIGN(const auto all, archive.histories());
   const std::vector<archive::HistoryPtr> current = archive::current_histories(all);
@@ -135,22 +136,24 @@ Status RestoreHost::read_own_archive() {
   return {};
 }
 
-Status RestoreHost::prepare(std::string& name, const std::string& initial_cluster) {
-  TRY_ASSIGN(const ServerSettings server,
-             read_own_server_settings(settings_.host.settings_from, world_.files));
+Status RestoreHost::prepare(const ServerSettings& server, std::string& name,
+                            const std::string& initial_cluster) {
   note_found_member(server);
   TRY(take_folders(server));
   TRY(take_members(server, name, initial_cluster));
   read_replaced();
-  has_archive_ = server.archive != std::string();
   return {};
 }
 
 Status RestoreHost::prepare_snapshot(const std::string& snapshot) {
   if (!is_used()) return {};
   Settings::Restore& flags = settings_.restore;
-  TRY(prepare(flags.name, flags.initial_cluster));
-  const Status read = !replaced_ && !was_in_use_ && has_archive_ ? read_own_archive() : Status();
+  TRY_ASSIGN(const ServerSettings server,
+             read_own_server_settings(settings_.host.settings_from, world_.files));
+  TRY(prepare(server, flags.name, flags.initial_cluster));
+  const bool has_archive = server.archive != std::string();
+  const Status read =
+      !replaced_ && !was_in_use_ && has_archive ? read_own_archive(server) : Status();
   if (!read)
     cli::note("Warning: the archive cannot be compared with the backup: " + text_of(read.error()));
   if (settings_.host.has_token) return {};
@@ -160,8 +163,9 @@ Status RestoreHost::prepare_snapshot(const std::string& snapshot) {
   return {};
 }
 
-Status RestoreHost::prepare_archive() {
-  return is_used() ? prepare(settings_.archive.name, settings_.archive.initial_cluster) : Status();
+Status RestoreHost::prepare_archive(const std::optional<ServerSettings>& server) {
+  return server ? prepare(*server, settings_.archive.name, settings_.archive.initial_cluster)
+                : Status();
 }
 
 std::string RestoreHost::needed_bump(Revision first, Revision base) const {

@@ -29,7 +29,7 @@ class RestoreHost {
 
   // Call one of these first. Flags of the command line win over the server's settings.
   Status prepare_snapshot(const std::string& snapshot);
-  Status prepare_archive();
+  Status prepare_archive(const std::optional<ServerSettings>& server);
 
   bool is_used() const { return !settings_.host.settings_from.empty(); }
   bool has_given_members() const { return settings_.host.has_initial_cluster; }
@@ -51,13 +51,14 @@ class RestoreHost {
   void report(const std::vector<std::string>& data_folders, Report& report) const;
 
  private:
-  Status prepare(std::string& name, const std::string& initial_cluster);
+  Status prepare(const ServerSettings& server, std::string& name,
+                 const std::string& initial_cluster);
   Status take_folders(const ServerSettings& server);
   Status take_members(const ServerSettings& server, std::string& name,
                       const std::string& initial_cluster);
   Status take_owner(const ServerSettings& server);
   void read_replaced();
-  Status read_own_archive();
+  Status read_own_archive(const ServerSettings& server);
 
   Settings settings_;
   const World& world_;
@@ -65,7 +66,6 @@ class RestoreHost {
   std::optional<ReplacedMember> replaced_;
   Revision highest_revision_;  // Of the cluster that is replaced, as far as it is known.
   bool was_in_use_ = false;
-  bool has_archive_ = false;
   MemberFacts members_;
   bool forces_new_cluster_ = false;
   std::string owner_;  // "uid:gid", if the files get one

@@ -241,6 +241,14 @@ def test_keeps_the_standing_copy_of_a_lost_cluster(sh: Shell, server: Server) ->
     assert json.loads(sh("etcdutl snapshot status copy/db.kept-1 -w json"))["revision"] == 2
 
 
+def test_restores_with_settings_from_a_pipe(sh: Shell, server: Server) -> None:
+    server.start_with_copy("data")
+    server.put("key")
+    server.stop()
+    settings = "<(echo ETCD_DATA_DIR=data; echo ETCD_ARCHIVE_TO=archive)"
+    assert "Restored revision 2 " in sh(f"etcdutl archive restore --settings-from {settings}")
+
+
 def test_restores_a_small_db_from_much_history(sh: Shell, server: Server) -> None:
     value = "x" * 500_000
     server.start_with_copy("data")
