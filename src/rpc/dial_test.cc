@@ -1,6 +1,7 @@
 #include "rpc/dial.h"
 
 #include <gtest/gtest.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <optional>
@@ -14,8 +15,9 @@ namespace {
 
 constexpr std::int64_t kTenSecondsNs = 10'000'000'000;
 
-// Dials with TLS a server that sends `answer`, or closes the connection if that is empty.
-std::optional<Errc> dial_with_tls(std::string_view answer) {
+// Dials with TLS a server that sends `answer` and hangs up. Without an answer, it resets the
+// connection.
+std::optional<Errc> dial_with_tls(std::optional<std::string_view> answer) {
   Listener server = *Listener::bind("127.0.0.1:0");
   EXPECT_TRUE(server.listen());
   auto tls =
@@ -31,16 +33,21 @@ std::optional<Errc> dial_with_tls(std::string_view answer) {
     bool out_of_descriptors = false;
     socket = server.accept(out_of_descriptors).socket;
   }
-  if (answer.empty())
+  if (answer) {
+    EXPECT_EQ(::write(socket.get(), answer->data(), answer->size()), std::ssize(*answer));
+    EXPECT_EQ(::shutdown(socket.get(), SHUT_WR), 0);
+  } else {
+    const linger reset{.l_onoff = 1, .l_linger = 0};
+    EXPECT_EQ(::setsockopt(socket.get(), SOL_SOCKET, SO_LINGER, &reset, sizeof reset), 0);
     socket = {};
-  else
-    EXPECT_GT(::write(socket.get(), answer.data(), answer.size()), 0);
+  }
   while (!outcome) loop.run_once(10);
   return *outcome ? std::nullopt : std::optional(outcome->error().code);
 }
 
 // As a server does that is about to start: another try may succeed.
 TEST(Dial, DistinguishesACutHandshakeFromOneThatCannotSucceed) {
+  EXPECT_EQ(dial_with_tls(std::nullopt), Errc::kIo);
   EXPECT_EQ(dial_with_tls(""), Errc::kUnsupported);
   EXPECT_EQ(dial_with_tls("HTTP/1.0 400 Bad Request\r\n\r\n"), Errc::kInvalid);
 }
