@@ -35,7 +35,7 @@ EventLoop::~EventLoop() { node_.remove_signal(signal_); }
 mvcc::ReadViewRef EventLoop::view() { return node_.view(); }
 
 void EventLoop::report_damage(const Error& error) {
-  node::report_damage(node_.integrity(), "watch", error);
+  node::report_damage(node_.integrity(), node::Finder::kWatch, error);
 }
 
 void EventLoop::wake() {

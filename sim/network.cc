@@ -246,7 +246,7 @@ void Network::send_next_part(std::uint64_t number) {
   const auto read = transfer.db.next(std::max<std::uint64_t>(4096, transfer.db.total_bytes() / 6));
   if (!read) {
     transfer.from->run([&](node::LocalNode& node) {
-      node::report_damage(node.integrity(), "snapshot", read.error());
+      node::report_damage(node.integrity(), node::Finder::kSnapshot, read.error());
     });
     if (transfers_.contains(number)) finish(number, false);
     return;

@@ -98,7 +98,8 @@ void World::rot_in_all_but_one() {
   for (Member* const victim : choose_victims(static_cast<std::size_t>(profile_.members) - 1)) {
     victim->expect_damaged_db();
     victim->run([](node::LocalNode& node) {
-      node.integrity().report({node::Fault::Kind::kDamagedDb, "scrub", "a page is damaged"});
+      node.integrity().report(
+          {node::Fault::Kind::kDamagedDb, node::Finder::kScrub, "a page is damaged"});
     });
   }
 }
@@ -132,7 +133,8 @@ void World::rot_again_and_again() {
        ++time) {
     victim.expect_damaged_db();
     victim.run([](node::LocalNode& node) {
-      node.integrity().report({node::Fault::Kind::kDamagedDb, "scrub", "a page is damaged"});
+      node.integrity().report(
+          {node::Fault::Kind::kDamagedDb, node::Finder::kScrub, "a page is damaged"});
     });
     pass(kSecond);
   }

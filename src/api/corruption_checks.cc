@@ -249,7 +249,7 @@ void CorruptionChecks::judge_self(Revision revision) {
                              {"revision", revision},
                              {"local-member-hash", own.hash}});
       context_.node.integrity().report({.kind = node::Fault::Kind::kDifferentState,
-                                        .finder = "hashkv",
+                                        .finder = node::Finder::kHashKv,
                                         .detail = "HashKV differs from the majority at revision " +
                                                   std::to_string(revision.value)});
     });

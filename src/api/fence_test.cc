@@ -20,8 +20,9 @@ class FenceTest : public ::testing::Test {
   FenceTest() { rig_.node.answer_barriers_with = Status(); }
 
   void fence() {
-    rig_.node.integrity().report(
-        {.kind = node::Fault::Kind::kDifferentState, .finder = "digest", .detail = "why"});
+    rig_.node.integrity().report({.kind = node::Fault::Kind::kDifferentState,
+                                  .finder = node::Finder::kDigest,
+                                  .detail = "why"});
   }
   std::string status_errors() {
     const auto status =
@@ -94,7 +95,7 @@ TEST_F(FenceTest, LetsADamagedMemberServeAllButTheDamage) {
   store.disk().corrupt("/db", store.disk().contents("/db").find("sound value"), "r");
   testing::expect_refused(rig_.call("KV/Range", local_range()), "14",
                           "the record of revision 2_0 does not match its checksum");
-  rig_.node.integrity().report({.finder = "range", .detail = "why"});
+  rig_.node.integrity().report({.finder = node::Finder::kRange, .detail = "why"});
   store.put("a", "new value");
   EXPECT_EQ(rig_.call("KV/Range", local_range()).code, "0");
   EXPECT_EQ(status_errors(), "condition:damaged (why)");

@@ -61,7 +61,7 @@ void LoopHub::wake() {
 }
 
 void LoopHub::report_damage(const Error& error) {
-  node::report_damage(node_.integrity(), "watch", error);
+  node::report_damage(node_.integrity(), node::Finder::kWatch, error);
 }
 
 void LoopHub::load(mvcc::PageLoad pages, base::UniqueFunction<void()> then) {

@@ -260,7 +260,7 @@ std::unique_ptr<archive::Keeper> ArchiveSide::make_keeper() {
           },
           .on_damage =
               [this](const Error& error) {
-                node::report_damage(node_->integrity(), "archive", error);
+                node::report_damage(node_->integrity(), node::Finder::kArchive, error);
               },
           .longest_retention = [this](const archive::Keep& own) { return voters_->longest(own); }},
       metrics_, clock_, log_);

@@ -225,7 +225,7 @@ LoopThread& PeerSide::start(policy::ManagedNode& managed) {
        .begin_receiving = std::bind_front(&policy::ManagedNode::begin_receiving, &managed),
        .on_damage =
            [&node](const Error& error) {
-             node::report_damage(node.integrity(), "snapshot", error);
+             node::report_damage(node.integrity(), node::Finder::kSnapshot, error);
            }},
       status.cluster_id, status.member_id);
   start_threads();

@@ -154,7 +154,8 @@ void ApplyStage::apply_one(const raft::Entry& entry, ProposeCallback waiter,
   auto applied = machine_.apply(entry, {.wants_reply = wanted, .now_ns = now_ns});
   if (!applied) {
     if (applied.error().code == Errc::kCorrupt) parts_.verifier.discard_index_files();
-    if (machine_.has_met_damage()) report_fatal_damage(board_.integrity, "apply", applied.error());
+    if (machine_.has_met_damage())
+      report_fatal_damage(board_.integrity, Finder::kApply, applied.error());
     logger_.fatal("failed to apply an entry that the cluster has committed",
                   {{"index", entry.index}, base::LogField(applied.error())});
   }
@@ -274,7 +275,7 @@ void ApplyStage::measure(const raft::Entry& entry, const apply::Applied& applied
 void ApplyStage::follow_db(const DbMoved& moved) {
   const Status taken = machine_.move_to(moved.db, moved.db_size);
   if (!taken) {
-    report_fatal_damage(board_.integrity, "flush", taken.error());
+    report_fatal_damage(board_.integrity, Finder::kFlush, taken.error());
     logger_.fatal("failed to read the defragmented database", {base::LogField(taken.error())});
   }
   unpublished_ = true;

@@ -127,7 +127,7 @@ void Checkpoints::on(FlushDone done, std::int64_t now_ns) {
   const Cut cut = *std::exchange(flushing_, std::nullopt);
   const Status taken = parts_.machine.flushed(std::move(done.flush), done.db, done.db_size);
   if (!taken) {
-    report_fatal_damage(parts_.board.integrity, "flush", taken.error());
+    report_fatal_damage(parts_.board.integrity, Finder::kFlush, taken.error());
     parts_.logger.fatal("failed to read the database that was just written",
                         {base::LogField(taken.error())});
   }

@@ -19,7 +19,7 @@ class DbSnapshotStream : public SnapshotStream {
   Result<std::string> read(std::size_t limit) override {
     const auto bytes = reader_.next(limit);
     if (bytes) return std::string(*bytes);
-    report_damage(integrity_, "snapshot", bytes.error());
+    report_damage(integrity_, Finder::kSnapshot, bytes.error());
     return fail(bytes.error());
   }
   const std::string& storage_version() const override { return version_; }

@@ -191,7 +191,7 @@ bool FlushStage::write(WriteFlush& job) {
   retry_ns_ = 0;
   if (!done) {
     if (lacks_space(done) && outlets_.reserve != nullptr) outlets_.reserve->release_all();
-    report_fatal_damage(outlets_.board.integrity, "flush", done.error());
+    report_fatal_damage(outlets_.board.integrity, Finder::kFlush, done.error());
     logger_.fatal("failed to commit to the database", {base::LogField(done.error())});
   }
   index_file_ = job.index_file;

@@ -30,7 +30,7 @@ auto go_on_with(Hash& hash, const Hashes::Parts& parts)
   for (int step = 0; step < kStepsOfASlice && clock.monotonic_ns() < end_ns; ++step) {
     const Result<bool> finished = hash.step(kRecordsOfAStep);
     if (!finished) {
-      report_damage(parts.integrity, "hash", finished.error());
+      report_damage(parts.integrity, Finder::kHash, finished.error());
       return Outcome(fail(finished.error()));
     }
     if (*finished) return Outcome(hash.result());

@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "base/result.h"
+#include "node/finder.h"
 
 namespace etcd::node {
 
@@ -37,14 +38,11 @@ struct Fault {
   };
 
   Kind kind = Kind::kDamagedDb;
-  std::string finder;  // This is a label of a metric: "range", "scrub", "apply" and so on.
+  Finder finder = Finder::kUnknown;
   std::string detail;
   // The reporter cannot continue. If report() returns, no repair is possible, and it has to exit.
   bool is_fatal = false;
 };
-
-// A start has found a db that ends before the WAL's snapshot.
-inline constexpr std::string_view kFoundOutdated = "outdated";
 
 // A member that keeps its data against the word of others says this.
 inline constexpr std::string_view kChoices =

@@ -10,12 +10,12 @@ namespace {
 
 TEST(Integrity, KeepsTheFirstFaultOfTheWorstKind) {
   Integrity integrity;
-  integrity.report({Fault::Kind::kDamagedDb, "range", "first"});
+  integrity.report({Fault::Kind::kDamagedDb, Finder::kRange, "first"});
   EXPECT_EQ(integrity.condition(), Condition::kDamaged);
   EXPECT_FALSE(integrity.is_fenced());
-  integrity.report({Fault::Kind::kDifferentState, "digest", "second"});
-  integrity.report({Fault::Kind::kDifferentState, "digest", "third"});
-  integrity.report({Fault::Kind::kDamagedDb, "scrub", "fourth"});
+  integrity.report({Fault::Kind::kDifferentState, Finder::kDigest, "second"});
+  integrity.report({Fault::Kind::kDifferentState, Finder::kDigest, "third"});
+  integrity.report({Fault::Kind::kDamagedDb, Finder::kScrub, "fourth"});
   EXPECT_EQ(integrity.fault()->detail, "second");
   integrity.set_leaving(Leaving::kForRepair, true);
   integrity.set_leaving(Leaving::kToContinueAlone, false);

@@ -148,7 +148,7 @@ LocalNode::LocalNode(base::FileSystem& files, NodeOptions options, Recovery reco
   }
   meter_.step(std::chrono::nanoseconds(clock.monotonic_ns()), false);
   machine_->views().on_damage(
-      [this](const Error& error) { report_damage(board_.integrity, "range", error); });
+      [this](const Error& error) { report_damage(board_.integrity, Finder::kRange, error); });
   machine_->views().free_elsewhere(
       [this](std::shared_ptr<void> large) { inboxes_.flush.push(Garbage{std::move(large)}); });
   log_first_wait({.member = member_id_,

@@ -53,7 +53,7 @@ Status ReceivedSnapshots::check_history(const apply::StateMachine::State& receiv
       contradicts(*own, received.store->state())) {
     integrity.report(
         {.kind = Fault::Kind::kDifferentState,
-         .finder = "snapshot",
+         .finder = Finder::kSnapshot,
          .detail = "the leader's snapshot contradicts this member's data up to revision " +
                    std::to_string(own->revision().value)});
   }

@@ -34,7 +34,8 @@ class ReceivedSnapshotsTest : public ::testing::Test {
 };
 
 TEST_F(ReceivedSnapshotsTest, RefusesAllWhileTheMemberIsFenced) {
-  integrity_.report({.kind = Fault::Kind::kDifferentState, .finder = "digest", .detail = {}});
+  integrity_.report(
+      {.kind = Fault::Kind::kDifferentState, .finder = Finder::kDigest, .detail = {}});
   EXPECT_FALSE(member_->node().begin_receiving({{}, LogIndex(9), Term(9)}, ForSnapshot{Term(9)}));
 }
 

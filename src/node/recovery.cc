@@ -48,7 +48,7 @@ Result<T> blame(Fault::Kind kind, const StartOptions& options, Result<T> result)
   const bool is_outdated = code == Errc::kNotExist && kind == Fault::Kind::kDamagedDb;
   if (code != Errc::kCorrupt && !is_outdated) return result;
   options.on_fault(
-      {kind, is_outdated ? std::string(kFoundOutdated) : "start", describe(result.error()), true});
+      {kind, is_outdated ? Finder::kOutdated : Finder::kStart, describe(result.error()), true});
   return result;
 }
 

@@ -367,7 +367,7 @@ void Replica::receive(raft::Receive received) {
   }
   if (contradicts_committed_entry(received.message, raft_)) {
     board_.integrity.report({.kind = Fault::Kind::kDifferentState,
-                             .finder = "leader",
+                             .finder = Finder::kLeader,
                              .detail = "the leader has another entry at the committed index " +
                                        std::to_string(raft_.committed().value)});
     if (is_isolated(board_)) return;
@@ -593,7 +593,7 @@ void Replica::carry_out(raft::Output output) {
   // messages may be wrong, so it sends none.
   if (output.fatal) {
     if (PLANTED(a_short_log_counts_as_damaged))
-      board_.integrity.report({Fault::Kind::kDamagedLog, "leader", *output.fatal, true});
+      board_.integrity.report({Fault::Kind::kDamagedLog, Finder::kLeader, *output.fatal, true});
     logger_.error("the WAL contradicts the leader; keeping the data", {{"choices", kChoices}});
     logger_.fatal(*output.fatal);
   }

@@ -23,7 +23,7 @@ base::Counter damage_counter(const RepairOptions& options, const node::Fault& fa
   const char* const file = fault.kind == node::Fault::Kind::kDamagedLog ? "wal" : "db";
   return options.metrics->counter("etcdpp_damage_total",
                                   "The number of times that damaged data was met.",
-                                  {{"file", file}, {"finder", fault.finder}});
+                                  {{"file", file}, {"finder", std::string(name_of(fault.finder))}});
 }
 
 }  // namespace
@@ -46,7 +46,7 @@ void Caretaker::begin() {
   // The counters are exported from the start, so that dashboards find them.
   repair_counter(options, RepairKind::kNewDb, "finished");
   repair_counter(options, RepairKind::kNewMember, "finished");
-  damage_counter(options, {.finder = "scrub", .detail = {}});
+  damage_counter(options, {.finder = node::Finder::kScrub, .detail = {}});
   integrity.on_fault([this, &integrity](const node::Fault& fault) {
     if (fault.kind != node::Fault::Kind::kDifferentState) {
       log_fault(fault);
@@ -75,7 +75,7 @@ void Caretaker::log_fault(const node::Fault& fault) {
   const std::lock_guard lock(logged_mutex_);
   if (!logged_finders_.insert(fault.finder).second) return;
   member_.site.logger.error(is_of_db ? "database is damaged" : "WAL is damaged",
-                            {{"finder", fault.finder}, {"error", fault.detail}});
+                            {{"finder", name_of(fault.finder)}, {"error", fault.detail}});
 }
 
 std::chrono::nanoseconds Caretaker::real_time() const {
@@ -115,7 +115,7 @@ void Caretaker::on_removed(std::function<void(bool is_confirmed)> done) {
 
 void Caretaker::return_as_new_member() {
   const Status left = departure_.leave(
-      RepairKind::kNewMember, {node::Fault::Kind::kDamagedLog, std::string(kFoundRemoved),
+      RepairKind::kNewMember, {node::Fault::Kind::kDamagedLog, node::Finder::kRemoved,
                                "the member was removed from the cluster in its absence", true});
   member_.site.logger.error("repair has failed", {base::LogField(left.error())});
 }

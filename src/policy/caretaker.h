@@ -54,7 +54,7 @@ class Caretaker {
   AbsentMembers absent_{member_};
   ListComparison lists_{member_};
   std::mutex logged_mutex_;
-  std::set<std::string> logged_finders_;
+  std::set<node::Finder> logged_finders_;
   std::vector<std::string> kept_paths_;  // Each has a gauge.
   // These times include pauses of the process.
   std::chrono::nanoseconds last_tick_ = {};

@@ -35,7 +35,7 @@ void act_on(member::End end, const std::function<void()>& flush_log) {
 }
 
 node::Fault unreadable_page() {
-  return {node::Fault::Kind::kDamagedDb, "sigbus",
+  return {node::Fault::Kind::kDamagedDb, node::Finder::kSigbus,
           "a file that is mapped into memory could not be read, most likely the database: its "
           "disk has failed, or another program has truncated it",
           true};

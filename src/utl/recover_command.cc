@@ -127,7 +127,7 @@ class Recover {
   // Only the note may know that the member was removed, is fenced, or has given up its id.
   Status check_no_repair() {
     TRY_ASSIGN(const policy::RepairNote note, policy::read_note(world_.files, folder_));
-    is_removed_ = note.pending && note.pending->fault.finder == policy::kFoundRemoved;
+    is_removed_ = note.pending && note.pending->fault.finder == node::Finder::kRemoved;
     is_fenced_ = note.has_fence();
     if (!note.pending || is_removed_ || is_fenced_) return {};
     if (note.has_consent()) {

@@ -225,7 +225,7 @@ std::optional<Step> check_own_urls(const JoinFacts& facts, const Probes& probes)
 // A member that was forced to continue alone rejects the others, though they may still have a
 // quorum.
 bool is_removal_disputed(const RepairNote& note, const PeerProbe& probe) {
-  return note.pending && note.pending->fault.finder == policy::kFoundRemoved && probe.is_current &&
+  return note.pending && note.pending->fault.finder == node::Finder::kRemoved && probe.is_current &&
          std::ranges::count(probe.members, note.member, &cluster::Member::id) > 0;
 }
 

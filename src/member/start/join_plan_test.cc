@@ -171,7 +171,7 @@ TEST_F(JoinPlan, WaitsUnlessItsUrlLeadsToThisProcess) {
 
 TEST_F(JoinPlan, RefusesToLeaveAQuorumThatStillListsIt) {
   lose_log(MemberId(1));
-  facts_.note.pending->fault.finder = policy::kFoundRemoved;
+  facts_.note.pending->fault.finder = node::Finder::kRemoved;
   PeerProbe forced = listing("c");
   forced.members = {members_[2]};
   EXPECT_TRUE(plans<step::Refuse>({forced, listing("b")}));
@@ -193,7 +193,7 @@ TEST_F(JoinPlan, EntersAnotherClusterWithConsentIfThatListsItsUrls) {
   lose_log(MemberId(1));
   facts_.note.cluster = ClusterId(8);
   EXPECT_TRUE(plans<step::Wait>(both()));
-  facts_.note.pending->fault.finder = policy::kFoundByConsent;
+  facts_.note.pending->fault.finder = node::Finder::kConsent;
   EXPECT_TRUE(plans<step::Remove>(both()));
   members_.erase(members_.begin());
   EXPECT_TRUE(plans<step::Wait>(both()));
@@ -206,7 +206,7 @@ TEST_F(JoinPlan, EntersAnotherClusterWithConsentIfThatConsistsOfItsPeers) {
   facts_.peers_in_files = {"http://b", "http://c"};
   members_ = {started(2, "b")};
   EXPECT_TRUE(plans<step::Wait>({listing("b")}));
-  facts_.note.pending->fault.finder = policy::kFoundByConsent;
+  facts_.note.pending->fault.finder = node::Finder::kConsent;
   EXPECT_TRUE(plans<step::AddLearner>({listing("b")}));
   members_.push_back(started(4, "stranger"));
   EXPECT_TRUE(plans<step::Wait>({listing("b")}));
@@ -214,7 +214,7 @@ TEST_F(JoinPlan, EntersAnotherClusterWithConsentIfThatConsistsOfItsPeers) {
 
 TEST_F(JoinPlan, PrefersItsOwnClusterToAnotherOneOfItsPeers) {
   lose_log(MemberId(1));
-  facts_.note.pending->fault.finder = policy::kFoundByConsent;
+  facts_.note.pending->fault.finder = node::Finder::kConsent;
   facts_.peers_in_files = {"http://b", "http://c"};
   members_ = {started(2, "b")};
   PeerProbe foreign = listing("b");

@@ -141,7 +141,8 @@ TEST_F(LoneRepair, ContinuesItsOutdatedDbThoughTheLogBeginsLater) {
 TEST_F(LoneRepair, RepairsNothingWhileItIsFenced) {
   RepairNote note;
   note.take_ids(datadir::inspect(disk_, paths_, start_.db).ids);
-  note.begin(RepairKind::kNewDb, {Fault::Kind::kDifferentState, "digest", "it differs"}, 1);
+  note.begin(RepairKind::kNewDb,
+             {Fault::Kind::kDifferentState, node::Finder::kDigest, "it differs"}, 1);
   ASSERT_TRUE(write_note(disk_, start_.data_folder, note));
   (void)repair(disk_);
   EXPECT_EQ(host_.standbys, 0);

@@ -60,7 +60,7 @@ std::optional<Fault> fault_of(const Intent& intent, const Disk& disk) {
   const bool can_replace_wal = !options.join.empty() || options.is_lossy;
   const bool has_lost_wal = !contents.has_wal && (contents.has_data || contents.has_note);
   if (disk.fault || !has_lost_wal || !can_replace_wal) return disk.fault;
-  return Fault{Fault::Kind::kDamagedLog, "start",
+  return Fault{Fault::Kind::kDamagedLog, node::Finder::kStart,
                "there is no WAL in " + intent.node.start.paths().wal, true};
 }
 
@@ -118,7 +118,7 @@ Step plan_lone_repair(const Intent& intent, const RepairNote& note) {
 Step continue_repair(const Intent& intent, const Disk& disk, const Peers& peers) {
   const RepairNote& note = disk.repair->note;
   const Fault& fault = note.pending->fault;
-  const bool was_removed = fault.finder == policy::kFoundRemoved;
+  const bool was_removed = fault.finder == node::Finder::kRemoved;
   if (was_removed && disk.has_order) return step::ContinueAlone{};
   if (note.pending->kind == RepairKind::kNewDb) return step::FetchDb{};
   if (!disk.repair->objection.empty()) {

@@ -76,12 +76,11 @@ std::optional<Intent> make_intent(Choices& choose) {
 
 policy::RepairNote make_note(unsigned kind) {
   const std::vector<std::pair<RepairKind, Fault>> pending = {
-      {RepairKind::kNewDb, {Fault::Kind::kDamagedDb, "scrub", "a bad page"}},
-      {RepairKind::kNewDb, {Fault::Kind::kDifferentState, "digest", "a fence"}},
-      {RepairKind::kNewMember, {Fault::Kind::kDamagedLog, "start", "a bad record"}},
-      {RepairKind::kNewMember, {Fault::Kind::kDamagedLog, std::string(policy::kFoundRemoved), ""}},
-      {RepairKind::kNewMember,
-       {Fault::Kind::kDamagedLog, std::string(policy::kFoundByConsent), ""}}};
+      {RepairKind::kNewDb, {Fault::Kind::kDamagedDb, node::Finder::kScrub, "a bad page"}},
+      {RepairKind::kNewDb, {Fault::Kind::kDifferentState, node::Finder::kDigest, "a fence"}},
+      {RepairKind::kNewMember, {Fault::Kind::kDamagedLog, node::Finder::kStart, "a bad record"}},
+      {RepairKind::kNewMember, {Fault::Kind::kDamagedLog, node::Finder::kRemoved, ""}},
+      {RepairKind::kNewMember, {Fault::Kind::kDamagedLog, node::Finder::kConsent, ""}}};
   policy::RepairNote note;
   note.take_ids({kOwnId, kOwnCluster});
   if (kind < pending.size()) note.begin(pending[kind].first, pending[kind].second, kNow);
@@ -105,7 +104,8 @@ std::optional<Disk> make_disk(Choices& choose) {
   contents.has_note = note < 6;
   if (contents.has_note) disk.note = make_note(note);
   if (fault > 0)
-    disk.fault = {fault == 1 ? Fault::Kind::kDamagedDb : Fault::Kind::kDamagedLog, "start", ""};
+    disk.fault = {fault == 1 ? Fault::Kind::kDamagedDb : Fault::Kind::kDamagedLog,
+                  node::Finder::kStart, ""};
   if (repair > 0) disk.repair = {disk.note, repair == 2, repair == 3 ? "refuted" : ""};
   if (disk.repair && (!disk.note.pending || disk.note.has_fence() || disk.fault)) return {};
   if ((disk.has_order && !disk.repair) || (disk.fault && !contents.has_wal)) return {};

@@ -29,7 +29,7 @@ Status Starter::take(const step::BeginRepair& step) {
   had_wal_ = disk_.contents.has_wal;
   const policy::RepairNote::Pending pending = *step.note.pending;
   logger_.warn("repair is starting", {{"kind", name_of(pending.kind)},
-                                      {"finder", pending.fault.finder},
+                                      {"finder", name_of(pending.fault.finder)},
                                       {"reason", pending.fault.detail}});
   if (pending.kind == policy::RepairKind::kNewDb)
     db_repair_.emplace(site_, disk_.repair->note, intake_, ask_,
@@ -63,7 +63,7 @@ Status Starter::read_files() {
 // The db may be sound though the WAL is not. A removal has been examined before the restart.
 void Starter::examine_db() {
   Repair& repair = *disk_.repair;
-  if (repair.note.has_consent() || repair.note.pending->fault.finder == policy::kFoundRemoved ||
+  if (repair.note.has_consent() || repair.note.pending->fault.finder == node::Finder::kRemoved ||
       peers_.is_alone || PLANTED(a_short_log_counts_as_damaged))
     return;
   auto own = node::SoundDb::open(files_, paths_.db, intent_.node.start.db);
@@ -167,10 +167,10 @@ Status Starter::take(const step::Remove& step) {
   if (!disk_.repair) {
     disk_.repair = Repair{};
     disk_.repair->note.member = step.id;
-    disk_.repair->note.begin(policy::RepairKind::kNewMember,
-                             {node::Fault::Kind::kDamagedLog, std::string(policy::kFoundEmpty),
-                              "the data directory is empty"},
-                             disk_.now_s);
+    disk_.repair->note.begin(
+        policy::RepairKind::kNewMember,
+        {node::Fault::Kind::kDamagedLog, node::Finder::kEmpty, "the data directory is empty"},
+        disk_.now_s);
     had_wal_ = false;
   }
   policy::RepairNote& note = disk_.repair->note;

@@ -26,7 +26,7 @@ std::optional<Defragmenter::Outcome> Defragmenter::step(double pressure) {
   if (!throttle_.is_due()) return std::nullopt;
   const Result<bool> is_complete = copy_slice(pressure);
   if (!is_complete) {
-    report_damage(with_.integrity, "defragment", is_complete.error());
+    report_damage(with_.integrity, Finder::kDefragment, is_complete.error());
     return cancel(is_complete.error());
   }
   if (!*is_complete) return std::nullopt;

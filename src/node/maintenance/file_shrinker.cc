@@ -64,7 +64,7 @@ FileShrinker::Duration FileShrinker::commit_if_due(bolt::Db& db) {
   if (only_lacks_space(done, db) && space_.moves_take_space() && with_.reserve != nullptr)
     done = with_.reserve->retry(std::move(done), commit);
   if (!done && !only_lacks_space(done, db)) {
-    report_fatal_damage(with_.integrity, "shrink", done.error());
+    report_fatal_damage(with_.integrity, Finder::kShrink, done.error());
     with_.logger.fatal("failed to commit to the database", {base::LogField(done.error())});
   }
   committed_ = now();

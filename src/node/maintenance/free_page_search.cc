@@ -24,7 +24,7 @@ void FreePageSearch::step(bolt::Db& db) {
   for (int i = 0; i < kPagesInSearchSlice && !is_finished_ && took < kMaxSearchSlice; ++i) {
     const Result<bool> found = db.search_free_pages(1);
     if (!found) {
-      report_fatal_damage(integrity_, "start", found.error());
+      report_fatal_damage(integrity_, Finder::kStart, found.error());
       logger_.fatal("failed to find the free pages of the database",
                     {base::LogField(found.error())});
     }

@@ -51,7 +51,7 @@ void IndexVerifier::run_slice(std::unique_ptr<Progress> progress) {
     took_ns = with_.clock.monotonic_ns() - begun_ns;
     if (!matches) {
       discard_index_files();
-      report_fatal_damage(with_.integrity, "index", matches.error());
+      report_fatal_damage(with_.integrity, Finder::kIndex, matches.error());
       with_.logger.fatal("the database is damaged or differs from its index file",
                          {base::LogField(matches.error()),
                           {"what-to-do",

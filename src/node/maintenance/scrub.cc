@@ -71,7 +71,7 @@ std::uint64_t Scrub::scrub_pages(bolt::Db& db, std::uint64_t bytes) {
       pass_->pages.step(db, [&](std::uint64_t read) { return read >= bytes || now() >= end; });
   for (const Error& error : slice.damage) {
     if (++pass_->faults > kMaxReportsPerScrub) continue;
-    report_damage(with_.member.board.integrity, "scrub", error);
+    report_damage(with_.member.board.integrity, Finder::kScrub, error);
   }
   return slice.bytes;
 }

@@ -30,9 +30,9 @@ struct RottingNode : ::testing::Test {
     node = SingleNode::open(disk, {.scrub = {.interval = scrub_interval}}).value();
     ASSERT_TRUE(node->wait_ready());
   }
-  std::string finder() const {
+  std::string_view finder() const {
     const auto fault = node->node().integrity().fault();
-    return fault ? fault->finder : "none";
+    return fault ? name_of(fault->finder) : "none";
   }
   std::string segment() {
     return base::join_path(wal, wal::list_segments(disk, wal).value().front().text());

@@ -39,7 +39,7 @@ SumFiller::Duration SumFiller::step(bolt::Db& db) {
   due_ = std::max(now() + (done ? kFillInterval : kFillRetry), throttle_.due());
   if (done) return due_;
   if (done.error().code == Errc::kCorrupt) {
-    report_damage(with_.integrity, "fill", done.error());
+    report_damage(with_.integrity, Finder::kFill, done.error());
     is_finished_ = true;
   } else if (!only_lacks_space(done, db)) {
     with_.logger.fatal("failed to commit to the database", {base::LogField(done.error())});

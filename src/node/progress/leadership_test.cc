@@ -342,7 +342,7 @@ TEST(Leadership, PutsHealthAbovePriority) {
       [](LeadershipRig& rig) { rig.raft.durable = LogIndex(9); },
       [](LeadershipRig& rig) { rig.links[kTwo].has_dialled_in = false; },
       [](LeadershipRig& rig) { rig.links[kThree].is_dialled = false; },
-      [](LeadershipRig& rig) { rig.integrity.report({.finder = "scrub", .detail = "rot"}); },
+      [](LeadershipRig& rig) { rig.integrity.report({.finder = Finder::kScrub, .detail = "rot"}); },
       [](LeadershipRig& rig) { rig.narrow = {kThree}; },
       [](LeadershipRig& rig) {
         rig.on_write = [&rig] {

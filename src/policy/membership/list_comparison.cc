@@ -120,7 +120,7 @@ void ListComparison::act_on(const ListDifference& difference) {
   }
   if (difference.missed_voter == MemberId(0)) return;
   member_.node.integrity().report({.kind = node::Fault::Kind::kDifferentState,
-                                   .finder = std::string(kFoundByMemberLists),
+                                   .finder = node::Finder::kMemberLists,
                                    .detail = "this member has missed the addition of the voter " +
                                              cluster::to_hex(difference.missed_voter) +
                                              "; stop it, and give it the highest --max-learners "

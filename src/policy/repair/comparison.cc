@@ -104,7 +104,7 @@ void Comparison::act_on(const Verdict& verdict) {
   if (verdict.kind != Kind::kDiffers || std::exchange(has_reported_, true)) return;
   with_.logger.error("state differs from the majority", fields_of(verdict));
   with_.integrity.report({.kind = node::Fault::Kind::kDifferentState,
-                          .finder = "digest",
+                          .finder = node::Finder::kDigest,
                           .detail = "the state differs from the majority at index " +
                                     std::to_string(verdict.index.value)});
 }

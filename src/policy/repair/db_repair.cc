@@ -148,7 +148,7 @@ Status DbRepair::make_space() {
   if (!is_quorum_sound_) return {};
   TRY_ASSIGN(const bool has_removed, kept_.remove_damaged_dbs());
   const std::string& db = paths_.db;
-  const bool is_damaged = note_.pending->fault.finder != node::kFoundOutdated;
+  const bool is_damaged = note_.pending->fault.finder != node::Finder::kOutdated;
   if (has_removed || !is_damaged || !site_.files.exists(db)) return {};
   site_.logger.warn("removing the damaged database to make space for a new one", {{"path", db}});
   note_.pending->fault.is_fatal = true;
@@ -182,7 +182,8 @@ Result<bool> DbRepair::try_own_sources() {
 Status DbRepair::install(std::string_view source, OldDb old_db) {
   const node::Fault& fault = note_.pending->fault;
   std::optional<std::string> damage;
-  if (old_db == OldDb::kExpendable && fault.finder != node::kFoundOutdated) damage = fault.detail;
+  if (old_db == OldDb::kExpendable && fault.finder != node::Finder::kOutdated)
+    damage = fault.detail;
   TRY_ASSIGN(const LogIndex index, catch_up_new_db(site_, wal_mutex_));
   choose_kept_set(site_, note_);
   TRY(save_note());

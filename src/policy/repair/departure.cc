@@ -34,7 +34,8 @@ void Departure::on_damage(const node::Fault& fault) {
   }
   const bool is_alone = member_.node.cluster()->members.size() == 1;
   if (is_alone && !site.options.is_lossy && !may_rebuild_db(site)) return;
-  const bool is_of_log = PLANTED(a_short_log_counts_as_damaged) && fault.finder == "leader";
+  const bool is_of_log =
+      PLANTED(a_short_log_counts_as_damaged) && fault.finder == node::Finder::kLeader;
   const Status left = leave(is_of_log ? RepairKind::kNewMember : RepairKind::kNewDb, fault);
   const bool is_at_limit = left.error().code == Errc::kTooManyRequests;
   site.logger.error(is_at_limit ? "too many repairs" : "repair has failed",
@@ -47,7 +48,7 @@ Status Departure::leave(RepairKind kind, const node::Fault& fault, const std::st
   if (member_.node.integrity().is_fenced()) return fail(Errc::kUnhealthy, "the member is fenced");
   TRY_ASSIGN(RepairNote note, read_note(site.files, site.start.data_folder));
   TRY(check_may_repair(site.options, kind));
-  if (fault.finder != kFoundRemoved)
+  if (fault.finder != node::Finder::kRemoved)
     TRY(check_repair_count(note, site.start.paths(), unix_seconds(site.clock)));
   if (!site.options.restart) return fail(Errc::kUnsupported, "this process cannot restart itself");
   note.take_ids({member_.id, member_.cluster_id});

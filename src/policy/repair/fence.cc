@@ -24,7 +24,7 @@ Status give_consent(base::FileSystem& files, const std::string& data_folder, std
   TRY_ASSIGN(RepairNote note, read_note(files, data_folder));
   if (note.has_consent()) return {};
   note.begin(RepairKind::kNewMember,
-             {node::Fault::Kind::kDamagedLog, std::string(kFoundByConsent),
+             {node::Fault::Kind::kDamagedLog, node::Finder::kConsent,
               "'etcdutl rejoin' has told this member to give up its data", true},
              now_s);
   note.pending->is_id_unknown = true;
@@ -41,7 +41,7 @@ void Fence::on_fenced(const node::Fault& fault) {
     (void)update_note(fault);  // watch_note() reports an error.
     member_.jobs.after(kMinTimeFenced, [this, fault] {
       watch_note(fault);
-      if (fault.finder != kFoundByMemberLists) look_for_majority();
+      if (fault.finder != node::Finder::kMemberLists) look_for_majority();
     });
   });
 }

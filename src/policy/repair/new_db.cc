@@ -25,7 +25,7 @@ Status replay_own_log(const RepairSite& site, const node::Fault& fault, const st
     return replay_log(site.files, site.start, {paths.wal, old_db, path, wal_mutex});
   };
   Result<Replayed> continued = fail(Errc::kNotExist);
-  if (fault.finder == node::kFoundOutdated) continued = replay(paths.db);
+  if (fault.finder == node::Finder::kOutdated) continued = replay(paths.db);
   std::uint64_t own_digest = continued ? continued->recorded_digest : 0;
   if (own_digest == 0) {
     TRY_ASSIGN(const Replayed whole, replay(""));
@@ -41,7 +41,7 @@ Status replay_own_log(const RepairSite& site, const node::Fault& fault, const st
 Result<std::string> write_db_from_own_sources(const RepairSite& site, const node::Fault& fault,
                                               const std::string& path, std::mutex& wal_mutex) {
   Status replayed = fail(Errc::kNotExist, "the WAL does not have all changes after index 0");
-  if (fault.finder == node::kFoundOutdated || has_first_segment(site))
+  if (fault.finder == node::Finder::kOutdated || has_first_segment(site))
     replayed = replay_own_log(site, fault, path, wal_mutex);
   if (replayed) return "WAL";
   if (!site.options.write_db_from_archive || replayed.error().code == Errc::kClusterIdMismatch)

@@ -37,7 +37,7 @@ void append_pending(const RepairNote::Pending& pending, base::JsonWriter& json) 
   json.begin_object();
   json.field("kind", name_of(pending.kind));
   json.field("fault", kFaultNames.at(static_cast<std::size_t>(pending.fault.kind)));
-  json.field("finder", pending.fault.finder);
+  json.field("finder", name_of(pending.fault.finder));
   json.field("detail", std::string_view(pending.fault.detail).substr(0, kMaxNoteDetailBytes));
   json.field("isFatal", pending.fault.is_fatal);
   json.field("since", std::to_string(pending.since_s));
@@ -74,7 +74,8 @@ Result<RepairNote::Pending> read_pending(const base::JsonReader& object) {
   if (kind != name_of(pending.kind) || found == kFaultNames.end())
     return fail(Errc::kInvalid, "the kind of repair or of fault is unknown");
   pending.fault.kind = static_cast<node::Fault::Kind>(found - kFaultNames.begin());
-  TRY(object.read("finder", pending.fault.finder));
+  TRY_ASSIGN(const std::string finder, note_text(object, "finder"));
+  pending.fault.finder = node::parse_finder(finder);
   TRY(object.read("detail", pending.fault.detail));
   TRY(object.read("isFatal", pending.fault.is_fatal));
   TRY(object.read("isIdUnknown", pending.is_id_unknown));
@@ -138,8 +139,9 @@ void RepairNote::begin(RepairKind kind, const node::Fault& fault, std::int64_t n
 }
 
 void RepairNote::finish(std::int64_t now_s) {
-  const bool was_damage = pending && !has_consent() && pending->fault.finder != kFoundEmpty &&
-                          pending->fault.finder != kFoundRemoved;
+  const bool was_damage = pending && !has_consent() &&
+                          pending->fault.finder != node::Finder::kEmpty &&
+                          pending->fault.finder != node::Finder::kRemoved;
   if (was_damage) repaired_s.push_back(now_s);
   if (repaired_s.size() > kMaxRepairsInADay) repaired_s.erase(repaired_s.begin());
   pending.reset();

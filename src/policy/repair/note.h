@@ -26,15 +26,6 @@ enum class RepairKind : std::uint8_t { kNewDb, kNewMember };
 // Returns "new-db" or "new-member".
 std::string_view name_of(RepairKind kind);
 
-// These finders of a kDamagedLog have met no damage: the folder was empty, the id was removed, or
-// a person has decided.
-inline constexpr std::string_view kFoundEmpty = "empty";
-inline constexpr std::string_view kFoundRemoved = "removed";
-inline constexpr std::string_view kFoundByConsent = "consent";
-
-// This finder of a kDifferentState has compared lists of members, which no digest covers.
-inline constexpr std::string_view kFoundByMemberLists = "members";
-
 struct RepairNote {
   struct Pending {
     RepairKind kind = RepairKind::kNewDb;
@@ -58,7 +49,7 @@ struct RepairNote {
   bool has_fence() const;
   // A lost WAL, with the id 0, does not lift a fence: the db may still be the last copy.
   bool fences(MemberId id) const { return has_fence() && (id == member || id == MemberId(0)); }
-  bool has_consent() const { return pending && pending->fault.finder == kFoundByConsent; }
+  bool has_consent() const { return pending && pending->fault.finder == node::Finder::kConsent; }
   // Keeps the ids of an earlier repair if the log cannot say its own.
   void take_ids(const wal::Metadata& ids);
   // Marks a repair as pending. A new member retires `member`.

@@ -14,8 +14,8 @@ RepairNote note_of_lost_log() {
   RepairNote note;
   note.cluster = ClusterId(0xc1);
   note.member = MemberId(0xa1);
-  note.begin(RepairKind::kNewMember, {node::Fault::Kind::kDamagedLog, "start", "a\n\"b\"", true},
-             kNoonS);
+  note.begin(RepairKind::kNewMember,
+             {node::Fault::Kind::kDamagedLog, node::Finder::kStart, "a\n\"b\"", true}, kNoonS);
   return note;
 }
 
@@ -52,10 +52,11 @@ TEST(RepairNote, RejectsEveryFlippedBitAndEveryPrefix) {
 
 TEST(RepairNote, AllowsThreeRepairsInADayAndAnyNumberOfJoins) {
   RepairNote note;
-  for (const std::string_view finder : {kFoundEmpty, kFoundRemoved, node::kFoundOutdated,
-                                        node::kFoundOutdated, node::kFoundOutdated}) {
+  for (const node::Finder finder :
+       {node::Finder::kEmpty, node::Finder::kRemoved, node::Finder::kOutdated,
+        node::Finder::kOutdated, node::Finder::kOutdated}) {
     EXPECT_FALSE(note.has_too_many_repairs(kNoonS));
-    note.begin(RepairKind::kNewDb, {.finder = std::string(finder), .detail = ""}, kNoonS);
+    note.begin(RepairKind::kNewDb, {.finder = finder, .detail = ""}, kNoonS);
     note.finish(kNoonS);
   }
   EXPECT_TRUE(note.has_too_many_repairs(kNoonS - 3600));
