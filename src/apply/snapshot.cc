@@ -37,8 +37,9 @@ Status check_state(base::FileSystem& files, const std::string& path, const bolt:
 }
 
 // From the moment the directory is synced the received db is the member's, whatever happens.
-Status take_place(base::FileSystem& files, const std::string& snap_folder, const std::string& received) {
-  TRY(files.rename(received, db_path(snap_folder)));
+Status take_place(base::FileSystem& files, const std::string& snap_folder,
+                  const std::string& received, const ReplaceDb& replace_db) {
+  TRY(replace_db(files, received));
   return files.sync_directory(snap_folder);
 }
 
@@ -129,7 +130,7 @@ Result<ReceivedDb> install_received_db(const InstallInput& input, ReceivedDb&& r
     TRY_ASSIGN(received,
                open_received_db(input.files, path, input.db_options, input.metadata, input.load));
   }
-  TRY(take_place(input.files, input.snap_folder, path));
+  TRY(take_place(input.files, input.snap_folder, path, input.replace_db));
   if (PLANTED(installs_a_db_before_it_reads_it)) {
     TRY_ASSIGN(received.state, input.load(received.db->begin_read()));
   }
@@ -191,8 +192,10 @@ Status remove_other_received_dbs(base::FileSystem& files, const std::string& sna
   });
 }
 
-Result<bool> finish_interrupted_install(base::FileSystem& files, base::Logger& log, const std::string& snap_folder,
-                                        LogIndex snapshot_index, const bolt::Options& db_options) {
+Result<bool> finish_interrupted_install(base::FileSystem& files, base::Logger& log,
+                                        const std::string& snap_folder, LogIndex snapshot_index,
+                                        const bolt::Options& db_options,
+                                        const ReplaceDb& replace_db) {
   if (snapshot_index == LogIndex(0)) return false;
   TRY_ASSIGN(const LogIndex present, index_of(files, db_path(snap_folder), db_options));
   if (present >= snapshot_index) return false;
@@ -215,7 +218,7 @@ Result<bool> finish_interrupted_install(base::FileSystem& files, base::Logger& l
                                        ", cannot be read: " + read.error().detail +
                                        "; replace this member");
   }
-  TRY(take_place(files, snap_folder, received));
+  TRY(take_place(files, snap_folder, received, replace_db));
   log.info("the received database took the place of the present one",
            {{"snapshot-index", snapshot_index}, {"present-index", present}, {"path", db_path(snap_folder)}});
   return true;

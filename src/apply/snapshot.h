@@ -62,6 +62,9 @@ Result<ReceivedDb> open_received_db(base::FileSystem& files, const std::string& 
                                     const bolt::Options& db_options,
                                     const raft::SnapshotMetadata& metadata, const LoadState& load);
 
+// Renames the file `received` to the member's db. Only a higher module may do that.
+using ReplaceDb = std::function<Status(base::FileSystem& files, const std::string& received)>;
+
 struct InstallInput {
   base::FileSystem& files;
   base::Logger& log;
@@ -69,6 +72,7 @@ struct InstallInput {
   bolt::Options db_options;
   raft::SnapshotMetadata metadata;  // durable: the WAL has its snapshot record (and the folder its .snap file)
   LoadState load;
+  ReplaceDb replace_db;
 };
 
 // An installation has two halves, one after the other: the file's, on the thread that owns the db, and the memory's, on
@@ -106,7 +110,9 @@ Status remove_other_received_dbs(base::FileSystem& files, const std::string& sna
 // if the received db is not there either, kCorrupt if it cannot be read; nothing is touched then.
 // The text of the first error begins with etcd's:
 // "failed to find database snapshot file (snap: snapshot file doesn't exist)".
-Result<bool> finish_interrupted_install(base::FileSystem& files, base::Logger& log, const std::string& snap_folder,
-                                        LogIndex snapshot_index, const bolt::Options& db_options);
+Result<bool> finish_interrupted_install(base::FileSystem& files, base::Logger& log,
+                                        const std::string& snap_folder, LogIndex snapshot_index,
+                                        const bolt::Options& db_options,
+                                        const ReplaceDb& replace_db);
 
 }  // namespace etcd::apply

@@ -96,6 +96,10 @@ LoadState loader_of(StateMachine& machine) {
   return [&machine](const bolt::ReadTx& db) { return machine.load(db); };
 }
 
+Status rename_to_db(base::FileSystem& files, const std::string& received) {
+  return files.rename(received, db_path(kFolder));
+}
+
 // Both halves, as the node does them.
 Result<Installed> install(StateMachine& machine, InstallInput input) {
   input.load = loader_of(machine);
@@ -139,11 +143,13 @@ struct SnapshotTest : ::testing::Test {
             .snap_folder = kFolder,
             .db_options = small_db(),
             .metadata = metadata,
-            .load = nullptr};
+            .load = nullptr,
+            .replace_db = rename_to_db};
   }
   // What a start finds, given that the WAL names a snapshot at `index`.
   Result<Buckets> boot(base::CrashFs& disk, LogIndex index) const {
-    TRY_ASSIGN(const bool installed, finish_interrupted_install(disk, base::null_logger(), kFolder, index, small_db()));
+    TRY_ASSIGN(const bool installed, finish_interrupted_install(disk, base::null_logger(), kFolder,
+                                                                index, small_db(), rename_to_db));
     (void)installed;
     TRY_ASSIGN(const auto db, bolt::Db::open(disk, db_path(kFolder), small_db()));
     TRY_ASSIGN(const auto machine, StateMachine::open(db->begin_read(), testing::test_options()));
@@ -492,8 +498,8 @@ TEST_F(SnapshotTest, ACrashWhileTheStartCompletesTheInstallationIsMadeGoodByTheN
 TEST_F(SnapshotTest, WithoutTheRecordInTheWalTheOldDbStays) {
   auto follower = make_follower();
   follower->close();
-  const auto installed =
-      finish_interrupted_install(follower->disk(), base::null_logger(), kFolder, LogIndex(0), small_db());
+  const auto installed = finish_interrupted_install(follower->disk(), base::null_logger(), kFolder,
+                                                    LogIndex(0), small_db(), rename_to_db);
   ASSERT_TRUE(installed);
   EXPECT_FALSE(*installed);
   EXPECT_EQ(boot(follower->disk(), LogIndex(3)).value_or(Buckets()), old_buckets);
@@ -503,8 +509,8 @@ TEST_F(SnapshotTest, SaysWhatToDoIfTheReceivedDbIsMissing) {
   auto follower = make_follower();
   follower->close();
   ASSERT_TRUE(follower->disk().remove(received_db_path(kFolder, kSnapshotIndex)));
-  const auto installed =
-      finish_interrupted_install(follower->disk(), base::null_logger(), kFolder, kSnapshotIndex, small_db());
+  const auto installed = finish_interrupted_install(follower->disk(), base::null_logger(), kFolder,
+                                                    kSnapshotIndex, small_db(), rename_to_db);
   ASSERT_FALSE(installed);
   EXPECT_EQ(installed.error().code, Errc::kNotExist);
   const std::string text = describe(installed.error());

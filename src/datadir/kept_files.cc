@@ -5,11 +5,11 @@
 #include "base/data_files.h"
 #include "base/disk_of.h"
 #include "base/go_text.h"
-#include "base/new_folders.h"
 #include "base/url.h"
 #include "base/whole_number.h"
 #include "datadir/contents.h"
 #include "datadir/moves.h"
+#include "datadir/replace_db.h"
 #include "wal/wal.h"
 
 namespace etcd::datadir {
@@ -43,31 +43,14 @@ std::string KeptFiles::set_for(const std::string& directory, std::int64_t set) c
       std::to_string(set));
 }
 
-// If the set has a db already, the present one is from an earlier attempt of this very repair.
-Status KeptFiles::replace_db(std::int64_t set, const std::optional<std::string>& damage) {
-  TRY(remove_damaged_dbs(set));
-  const std::string kept = set_for(paths_.snap, set);
-  if (!files_.exists(paths_.db) || files_.exists(base::join_path(kept, data_files::kDb))) {
-    TRY(files_.rename(paths_.new_db(), paths_.db));
-    return files_.sync_directory(paths_.snap);
-  }
-  if (damage) {
-    TRY(base::make_durable_folder(files_, kept));
-    TRY_ASSIGN(const auto report, files_.open(base::join_path(kept, data_files::kDamageReport),
-                                              base::OpenMode::kCreateTruncate));
-    TRY(report->pwrite(0, *damage + "\n"));
-  }
-  return put_in_place(files_, paths_.new_db(), paths_.db, kept);
-}
-
 // The WAL goes last: as long as a part of it is there, the directory says which id it had.
-Status KeptFiles::set_aside(std::int64_t set) {
+Status KeptFiles::set_aside(Permit permit, std::int64_t set) {
   TRY(remove_damaged_dbs(set));
   const std::string kept = base::join_path(set_for(paths_.snap, set), data_files::kSnap);
   if (files_.exists(paths_.db) && files_.file_size(paths_.db).value_or(1) > 0) {
     TRY_ASSIGN(const auto empty, files_.open(paths_.new_db(), base::OpenMode::kCreateTruncate));
     TRY(empty->sync());
-    TRY(put_in_place(files_, paths_.new_db(), paths_.db, kept));
+    TRY(replace_db(files_, permit, {.db = paths_.db, .new_db = paths_.new_db(), .kept = kept}));
   }
   TRY(set_aside_files(files_, paths_.snap, kept));
   const std::string kept_wal = base::join_path(set_for(paths_.wal, set), data_files::kWal);

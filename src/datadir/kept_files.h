@@ -1,4 +1,4 @@
-// KeptFiles: the files that repairs have replaced, in `member/damaged/<Unix time>/`.
+// KeptFiles: the files that repairs and recoveries have replaced, in `member/damaged/<Unix time>/`.
 //
 // With --wal-dir, and for any directory on a disk of its own, they are in `damaged/<Unix time>/`
 // below that directory. Only a db with the file `damage.txt` beside it is ever removed from there.
@@ -15,6 +15,7 @@
 
 #include "base/file.h"
 #include "base/result.h"
+#include "datadir/gate.h"
 #include "datadir/paths.h"
 
 namespace etcd::datadir {
@@ -24,12 +25,11 @@ class KeptFiles {
   // `files` must outlive it.
   KeptFiles(base::FileSystem& files, Paths paths) : files_(files), paths_(std::move(paths)) {}
 
-  // Makes the durable Paths::new_db() the member's db. The old db goes to the set `set`, with the
-  // report `damage`, if any.
-  Status replace_db(std::int64_t set, const std::optional<std::string>& damage);
+  // Returns the directory in which the set `set` keeps a db, for DbChange::kept.
+  std::string directory_for_db(std::int64_t set) const { return set_for(paths_.snap, set); }
   // Moves the db, the snapshots and the WAL to the set `set`, and leaves an empty db. A crash may
   // leave a part of them; the same call then completes the move.
-  Status set_aside(std::int64_t set);
+  Status set_aside(Permit permit, std::int64_t set);
 
   // Estimates whether a new member can catch up beside all that set_aside() would keep. It takes
   // the cluster's db to be as large as this member's. Errors: kNoSpace, with what is needed.

@@ -106,13 +106,14 @@ Status set_aside_files(base::FileSystem& files, const std::string& directory,
 
 Status put_in_place(base::FileSystem& files, const std::string& built, const std::string& place,
                     const std::string& kept) {
-  const Status linked = link_or_move(files, built, place);
+  const bool is_beside = base::parent_path(built) == base::parent_path(place);
+  const Status linked = is_beside && !files.exists(place) ? files.rename(built, place)
+                                                          : link_or_move(files, built, place);
   if (!linked && linked.error().code != Errc::kExists) return linked;
   if (!linked) {
     TRY(keep(files, place, kept));
     TRY(files.sync_directory(kept));
     const std::string beside = place + data_files::kNewFileSuffix;
-    const bool is_beside = base::parent_path(built) == base::parent_path(place);
     TRY(remove_if_present(files, beside));
     if (!is_beside) TRY(link_or_move(files, built, beside));
     TRY(files.rename(is_beside ? built : beside, place));

@@ -45,7 +45,8 @@ Status set_aside_files(base::FileSystem& files, const std::string& directory,
                        const std::string& kept);
 
 // Gives the file `built` the name `place`, which is never absent in between. An earlier file of
-// that name goes to the directory `kept`. `built` may keep its name, too.
+// that name goes to the directory `kept`. If `built` is in another directory, it may keep its
+// name, too. For a member's database, call replace_db().
 Status put_in_place(base::FileSystem& files, const std::string& built, const std::string& place,
                     const std::string& kept);
 

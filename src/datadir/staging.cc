@@ -12,6 +12,7 @@
 #include "base/url.h"
 #include "base/whole_file.h"
 #include "datadir/old_swap.h"
+#include "datadir/replace_db.h"
 #include "wal/wal.h"
 
 namespace etcd::datadir {
@@ -230,6 +231,7 @@ Status Staging::keep_old_files() const {
 
 // The WAL comes last, since it makes the member exist.
 Status Staging::put_new_files_in_place() const {
+  TRY_ASSIGN(const Permit permit, judge_replacement(Cause::kRestore, Containment::kUnknown));
   for (const Area& area : areas_) {
     TRY(make_directory(area.place));
     if (!files_.exists(area.built)) continue;
@@ -237,7 +239,10 @@ Status Staging::put_new_files_in_place() const {
     for (const std::string& name : names) {
       const std::string built = base::join_path(area.built, name);
       if (std::ranges::count(areas_, built, &Area::built) > 0) continue;
-      TRY(put_in_place(files_, built, base::join_path(area.place, name), area.aside));
+      const std::string place = base::join_path(area.place, name);
+      TRY(place == paths_.db
+              ? replace_db(files_, permit, {.db = place, .new_db = built, .kept = area.aside})
+              : put_in_place(files_, built, place, area.aside));
     }
   }
   return {};

@@ -1,5 +1,6 @@
 // These tests use real directories and mounts. utl/replacement_test.cc has the power losses.
 #include "datadir/staging.h"
+#include "datadir/replace_db.h"
 
 #include <gtest/gtest.h>
 #include <sched.h>
@@ -89,10 +90,11 @@ TEST_P(OwnDisk, ResumesFromTheMarkerOfCommit55bb0f70) {
 TEST_P(OwnDisk, KeepsTheFilesThatARepairReplaces) {
   KeptFiles kept(*files_, paths_);
   std::ofstream(paths_.new_db()) << "new";
-  ASSERT_TRUE(kept.replace_db(1, "a bad page"));
+  ASSERT_TRUE(replace_db(*files_, *judge_replacement(Cause::kDamagedDb, Containment::kProven),
+                         {paths_.db, paths_.new_db(), kept.directory_for_db(1), "a bad page"}));
   EXPECT_EQ(read(paths_.db), "new");
   EXPECT_EQ(read(kept.find(1).value() + "/db"), "old");
-  ASSERT_TRUE(kept.set_aside(2));
+  ASSERT_TRUE(kept.set_aside(*judge_replacement(Cause::kNewId, Containment::kUnknown), 2));
   EXPECT_FALSE(kept.find(1));
   EXPECT_FALSE(inspect(*files_, paths_, {}).has_data);
   EXPECT_EQ(read(paths_.db), "");

@@ -70,7 +70,9 @@ Status check_db_is_not_newer(const Config& config, base::FileSystem& files,
     return code == Errc::kNotExist || code == Errc::kCorrupt ? Status() : fail(own.error());
   }
   const Revision revision = own->machine->store().revision();
-  if (revision <= archived.revision && own->machine->applied() <= archived.index) return {};
+  const bool is_newer = revision > archived.revision || own->machine->applied() > archived.index;
+  const auto containment = is_newer ? node::Containment::kRefuted : node::Containment::kUnknown;
+  if (datadir::judge_replacement(datadir::Cause::kRestore, containment)) return {};
   return fail(Errc::kInvalid, "the database is sound and newer than the archive, at revision " +
                                   std::to_string(revision.value) +
                                   "; if the WAL is lost for good, run 'etcdutl " +

@@ -65,17 +65,19 @@ void ask_hash(const AskPeer& ask, const std::string& url, Revision revision, Has
 
 }  // namespace
 
-bool contradicts(const mvcc::ReadView& earlier, const mvcc::ReadView& later) {
+Containment compare_histories(const mvcc::ReadView& earlier, const mvcc::ReadView& later) {
+  using enum Containment;
   const Revision revision = earlier.revision();
-  if (later.revision() < revision) return true;
-  const bool may_lack_keys = later.compact_revision() > revision;
+  if (later.revision() < revision) return kRefuted;
   KeysWrittenBy before(earlier, revision, revision);
   KeysWrittenBy after(later, std::max(revision, later.compact_revision()), revision);
+  bool lacks_keys = false;
   for (; after.valid(); after.next(), before.next()) {
-    while (may_lack_keys && before.valid() && before.key() < after.key()) before.next();
-    if (!before.valid() || !before.has_record_of(after)) return true;
+    for (; before.valid() && before.key() < after.key(); before.next()) lacks_keys = true;
+    if (!before.valid() || !before.has_record_of(after)) return kRefuted;
   }
-  return before.valid() && !may_lack_keys;
+  if (!lacks_keys && !before.valid()) return kProven;
+  return later.compact_revision() > revision ? kUnknown : kRefuted;
 }
 
 void ask_containment(const AskPeer& ask, const std::string& url, const HashKvResult& own,

@@ -3,25 +3,26 @@
 // under the same ones. Only the data can.
 #pragma once
 
-#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
 
 #include "apply/state_machine.h"
 #include "bolt/db.h"
+#include "datadir/gate.h"
 #include "mvcc/read_view.h"
 #include "node/node.h"
 #include "node/peers/ask_peer.h"
 
 namespace etcd::node {
 
-enum class Containment : std::uint8_t { kProven, kUnknown, kRefuted };
+using datadir::Containment;
 
-// Returns true if no sequence of writes and compactions leads from `earlier` to `later`. It reads
-// only the two indexes. If `later` is compacted above the revision of `earlier`, only the keys that
-// it has kept from before that revision can show a contradiction.
-bool contradicts(const mvcc::ReadView& earlier, const mvcc::ReadView& later);
+// Returns kRefuted if no sequence of writes and compactions leads from `earlier` to `later`, and
+// kProven if `later` has the newest record of each key of `earlier`. The result is kUnknown if a
+// compaction above the revision of `earlier` may have removed such a record. It reads only the two
+// indexes.
+Containment compare_histories(const mvcc::ReadView& earlier, const mvcc::ReadView& later);
 
 // Asks the member at `url`, which has passed a read barrier, for its HashKV at the revision of
 // `own`. Hashes are comparable only at equal compact revisions. It works with Go's members.

@@ -10,8 +10,8 @@ namespace {
 
 using mvcc::testing::StoreRig;
 
-bool rig_contradicts(StoreRig& earlier, StoreRig& later) {
-  return contradicts(earlier.store().state(), later.store().state());
+Containment compare_rigs(StoreRig& earlier, StoreRig& later) {
+  return compare_histories(earlier.store().state(), later.store().state());
 }
 
 // Equal generators make equal writes. Each rig compacts at times of its own.
@@ -37,7 +37,10 @@ TEST(Containment, FindsNoContradictionWithinOneHistory) {
     write_at_random(later, same_writes, chance, shared + static_cast<int>(chance.below(30)));
     later.flush();
     if (chance.one_in(2)) later.restart();
-    EXPECT_FALSE(rig_contradicts(earlier, later)) << seed;
+    const Containment found = compare_rigs(earlier, later);
+    const bool is_compacted = later.store().compact_revision() > earlier.store().revision();
+    EXPECT_TRUE(found == Containment::kProven || (is_compacted && found == Containment::kUnknown))
+        << seed;
   }
 }
 
@@ -53,24 +56,39 @@ class TwoHistories : public ::testing::Test {
 };
 
 TEST_F(TwoHistories, ContradictByALowerRevision) {
-  EXPECT_TRUE(rig_contradicts(own_, other_));
+  EXPECT_EQ(compare_rigs(own_, other_), Containment::kRefuted);
 }
 
 TEST_F(TwoHistories, ContradictByAValueThatWasOverwrittenSince) {
   other_.put("key", "other");
   other_.put("key", "own");
-  EXPECT_TRUE(rig_contradicts(own_, other_));
+  EXPECT_EQ(compare_rigs(own_, other_), Containment::kRefuted);
 }
 
 TEST_F(TwoHistories, ContradictByAMissingKey) {
   other_.erase("shared");
-  EXPECT_TRUE(rig_contradicts(own_, other_));
+  EXPECT_EQ(compare_rigs(own_, other_), Containment::kRefuted);
 }
 
 TEST_F(TwoHistories, ContradictByAKeyThatHasOutlivedACompaction) {
   other_.put("another", "value");
   ASSERT_TRUE(other_.store().compact(other_.put("later", "value")));
-  EXPECT_TRUE(rig_contradicts(own_, other_));
+  EXPECT_EQ(compare_rigs(own_, other_), Containment::kRefuted);
+}
+
+TEST_F(TwoHistories, CannotBeComparedOnceTheDifferenceIsCompacted) {
+  other_.put("key", "other");
+  other_.erase("key");
+  ASSERT_TRUE(other_.store().compact(other_.put("later", "value")));
+  EXPECT_EQ(compare_rigs(own_, other_), Containment::kUnknown);
+  ASSERT_TRUE(other_.store().compact(other_.put("shared", "changed")));
+  EXPECT_EQ(compare_rigs(own_, other_), Containment::kUnknown);
+}
+
+TEST_F(TwoHistories, AreOneIfEachRecordHasOutlivedTheCompaction) {
+  other_.put("key", "own");
+  ASSERT_TRUE(other_.store().compact(other_.put("later", "value")));
+  EXPECT_EQ(compare_rigs(own_, other_), Containment::kProven);
 }
 
 Containment containment_with(const Result<PeerResponse>& response) {

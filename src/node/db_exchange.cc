@@ -2,6 +2,7 @@
 
 #include "apply/snapshot.h"
 #include "bolt/compacted_copy.h"
+#include "datadir/replace_db.h"
 
 namespace etcd::node {
 
@@ -11,7 +12,10 @@ Result<std::unique_ptr<bolt::Db>> exchange_for_copy(const DbPlace& place, const 
   const auto exchange = [&]() -> Result<std::unique_ptr<bolt::Db>> {
     TRY(copy(copy_path));
     TRY_ASSIGN(auto copied, bolt::open_copy(place.files, copy_path, place.options, db.begin_read()));
-    TRY(place.files.rename(copy_path, path));
+    TRY_ASSIGN(const datadir::Permit permit,
+               datadir::judge_replacement(datadir::Cause::kDefragmentation,
+                                          datadir::Containment::kProven));
+    TRY(datadir::replace_db(place.files, permit, {.db = path, .new_db = copy_path}));
     return copied;
   };
   auto exchanged = exchange();
@@ -19,6 +23,14 @@ Result<std::unique_ptr<bolt::Db>> exchange_for_copy(const DbPlace& place, const 
   // Most often for want of space, which the copy must not keep.
   if (Status removed = place.files.remove(copy_path); !removed) place.logger.warn("failed to remove a temporary file", {base::LogField(removed.error())});
   return exchanged;
+}
+
+Status exchange_for_snapshot(base::FileSystem& files, const std::string& received) {
+  TRY_ASSIGN(
+      const datadir::Permit permit,
+      datadir::judge_replacement(datadir::Cause::kLeaderSnapshot, datadir::Containment::kUnknown));
+  return datadir::replace_db(
+      files, permit, {.db = apply::db_path(base::parent_path(received)), .new_db = received});
 }
 
 }  // namespace etcd::node

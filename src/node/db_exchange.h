@@ -1,4 +1,4 @@
-// Puts a compacted copy of the db in its place: for a Defragment, and for a start that gives space back.
+// Puts another file in the db's place: a compacted copy, or the db of a leader's snapshot.
 #pragma once
 
 #include <functional>
@@ -22,5 +22,9 @@ struct DbPlace {
 // Has `copy` write a copy of `db` to the path that it is given, opens it, and gives it the db's name by one rename: before that the old file is in place,
 // after it the new one, both with the same content. The name is not durable yet. If anything fails, nothing is left of the copy. Blocks.
 Result<std::unique_ptr<bolt::Db>> exchange_for_copy(const DbPlace& place, const bolt::Db& db, const std::function<Status(const std::string& path)>& copy);
+
+// The apply::ReplaceDb of a member. ReceivedSnapshots has refused a db that contradicts the member,
+// but its comparison is not stored, and Go's etcd may have received the file.
+Status exchange_for_snapshot(base::FileSystem& files, const std::string& received);
 
 }  // namespace etcd::node

@@ -8,6 +8,7 @@
 #include "apply/snapshot.h"
 #include "base/failpoint.h"
 #include "base/plant.h"
+#include "node/db_exchange.h"
 #include "node/db_lines.h"
 #include "node/maintenance/spare_log.h"
 #include "node/report_damage.h"
@@ -320,7 +321,8 @@ bool FlushStage::install(const InstallDb& job) {
                                                .snap_folder = options_.snap_folder,
                                                .db_options = options_.db,
                                                .metadata = job.metadata,
-                                               .load = outlets_.load},
+                                               .load = outlets_.load,
+                                               .replace_db = exchange_for_snapshot},
                                               std::move(received_[job.metadata.index]));
   // On btrfs a rename needs space. If the file has its old name, no sync has failed.
   const std::string received = apply::received_db_path(options_.snap_folder, job.metadata.index);

@@ -49,8 +49,10 @@ Status ReceivedSnapshots::check_history(const apply::StateMachine::State& receiv
   const mvcc::ReadViewRef own = with_.machine.views().acquire();
   const LogIndex applied = with_.board.digests.newest_index();  // It is not below the view's.
   const bool replaces_state = applied != LogIndex(0) && received.applied >= applied;
-  if (integrity.may_fence() && replaces_state && !PLANTED(any_snapshot_replaces_the_db) &&
-      contradicts(*own, received.store->state())) {
+  if (replaces_state && !PLANTED(any_snapshot_replaces_the_db) &&
+      !datadir::judge_replacement(datadir::Cause::kLeaderSnapshot,
+                                  compare_histories(*own, received.store->state()),
+                                  datadir::consent_if(!integrity.may_fence()))) {
     integrity.report(
         {.kind = Fault::Kind::kDifferentState,
          .finder = Finder::kSnapshot,

@@ -14,6 +14,7 @@
 #include "base/data_files.h"
 #include "base/typed_time.h"
 #include "base/url.h"
+#include "datadir/gate.h"
 #include "restore/archive_restore.h"
 #include "restore/founding.h"
 #include "utl/archive_follow.h"
@@ -166,7 +167,9 @@ class ArchiveRestoreRun {
     shortfall_ = "the archive ends with " +
                  archive::describe_state(archive::end_of(*options_.source.history)) +
                  ", but this member's data " + what;
-    if (flags_.accepts_less) return {};
+    if (datadir::judge_replacement(datadir::Cause::kRestore, datadir::Containment::kRefuted,
+                                   datadir::consent_if(flags_.accepts_less)))
+      return {};
     std::vector<std::string> flags = flags_for_all();
     flags.emplace_back("--accept-less");
     return fail(Errc::kInvalid,

@@ -115,7 +115,9 @@ Status check_replacement(const ArchivedSurvivor& member, const std::string& path
     const auto own = apply::StateMachine::open(own_db, {});
     // A damaged db cannot be compared, and a repair would replace it as well.
     if (!own) return own.error().code == Errc::kCorrupt ? Status() : fail(own.error());
-    if (!node::contradicts((*own)->store().state(), archived->store().state())) return {};
+    if (node::compare_histories((*own)->store().state(), archived->store().state()) !=
+        node::Containment::kRefuted)
+      return {};
     return fail(Errc::kInvalid, "the archive contradicts this member's data up to revision " +
                                     std::to_string((*own)->store().revision().value));
   };

@@ -9,6 +9,7 @@
 
 #include "cluster/bootstrap.h"
 #include "datadir/contents.h"
+#include "datadir/gate.h"
 #include "node/node_options.h"
 #include "node/peers/probe.h"
 #include "policy/options.h"
@@ -38,7 +39,13 @@ struct Repair {
   policy::RepairNote note;  // It has `pending`, and may be ahead of the file.
   // The db is sound, and the cluster has not been asked yet whether its history contains that db.
   bool has_unproven_db = false;
-  std::string objection = {};  // Why the db must not be given up.
+  datadir::Containment containment = datadir::Containment::kUnknown;
+  std::string objection = {};  // For kRefuted: how the db differs from the cluster's data.
+
+  Result<datadir::Permit> permit_for_new_id() const {
+    return datadir::judge_replacement(datadir::Cause::kNewId, containment,
+                                      datadir::consent_if(note.has_consent()));
+  }
 };
 
 struct Disk {

@@ -92,6 +92,24 @@ TEST_F(LoneRepair, RemovesADamagedDbAfterAWeekButNeverAnOutdatedOne) {
   EXPECT_EQ(folder.kept_for_good(), std::vector{folder.find(first_s).value()});
 }
 
+TEST_F(LoneRepair, LetsADamagedDbExpireOnlyIfThePreparedDbIsProven) {
+  const std::string sound = disk_.contents(db_);
+  set_db(std::string(20'000, 'x'));
+  for (const bool is_proven : {false, true}) {
+    const auto disk = disk_.after_crash(base::keep_all());
+    ASSERT_TRUE(datadir::write_atomically(*disk, paths_.new_db(), sound));
+    RepairNote note;
+    note.take_ids(datadir::inspect(*disk, paths_, start_.db).ids);
+    note.begin(RepairKind::kNewDb, {}, policy::unix_seconds(clock_));
+    note.pending->source = "http://peer";
+    note.pending->is_proven = is_proven;
+    ASSERT_TRUE(write_note(*disk, start_.data_folder, note) && repair(*disk));
+    datadir::KeptFiles kept(*disk, paths_);
+    EXPECT_EQ(kept.remove_damaged_dbs().value(), is_proven);
+    EXPECT_EQ(kept.all_old_dbs().empty(), is_proven);
+  }
+}
+
 TEST_F(LoneRepair, MovesOnlyItsOwnFilesAside) {
   datadir::KeptFiles folder(disk_, paths_);
   const std::vector<std::string> foreign = {"0000000000000001.txt", "backup.db", "notes.wal"};
@@ -99,7 +117,7 @@ TEST_F(LoneRepair, MovesOnlyItsOwnFilesAside) {
     for (const std::string& where : {paths_.snap, paths_.wal})
       ASSERT_TRUE(disk_.open(base::join_path(where, name), base::OpenMode::kCreateNew));
   }
-  ASSERT_TRUE(folder.set_aside(1));
+  ASSERT_TRUE(folder.set_aside(*Repair().permit_for_new_id(), 1));
   EXPECT_EQ(disk_.contents(db_), "");
   ASSERT_TRUE(disk_.remove(db_));
   EXPECT_EQ(disk_.list(paths_.snap).value(), foreign);

@@ -121,7 +121,7 @@ Step continue_repair(const Intent& intent, const Disk& disk, const Peers& peers)
   const bool was_removed = fault.finder == node::Finder::kRemoved;
   if (was_removed && disk.has_order) return step::ContinueAlone{};
   if (note.pending->kind == RepairKind::kNewDb) return step::FetchDb{};
-  if (!disk.repair->objection.empty()) {
+  if (!disk.repair->permit_for_new_id()) {
     return refuse(fault.detail + " (not repairing it, since " + disk.repair->objection +
                       "); put the WAL back, or " + std::string(node::kChoices),
                   Errc::kCorrupt);

@@ -106,7 +106,8 @@ std::optional<Disk> make_disk(Choices& choose) {
   if (fault > 0)
     disk.fault = {fault == 1 ? Fault::Kind::kDamagedDb : Fault::Kind::kDamagedLog,
                   node::Finder::kStart, ""};
-  if (repair > 0) disk.repair = {disk.note, repair == 2, repair == 3 ? "refuted" : ""};
+  if (repair > 0) disk.repair = {disk.note, repair == 2};
+  if (repair == 3) disk.repair->containment = datadir::Containment::kRefuted;
   if (disk.repair && (!disk.note.pending || disk.note.has_fence() || disk.fault)) return {};
   if ((disk.has_order && !disk.repair) || (disk.fault && !contents.has_wal)) return {};
   return disk;
@@ -208,7 +209,8 @@ const char* check_files(const Intent& intent, const Disk& disk, const Peers& pee
     const bool has_sound_files = disk.contents.has_wal || disk.contents.has_state_without_wal;
     return has_sound_files ? "gives up its files outside of a repair" : nullptr;
   }
-  if (!disk.repair->objection.empty()) return "gives up a db that the cluster lacks";
+  if (disk.repair->containment == datadir::Containment::kRefuted && !disk.note.has_consent())
+    return "gives up a db that the cluster lacks";
   if (is<step::RestoreNewest>(step)) return peers.is_alone ? nullptr : "restores beside others";
   if (disk.repair->has_unproven_db) return "gives up a sound db without asking";
   if (std::ranges::none_of(*peers.probes, &node::PeerProbe::is_current))

@@ -252,7 +252,8 @@ Status Starter::take(const step::Open& /*step*/) {
 }
 
 Status Starter::take(const step::Bootstrap& /*step*/) {
-  if (PLANTED(repair_founds_a_cluster)) TRY(datadir::KeptFiles(files_, paths_).set_aside(0));
+  if (PLANTED(repair_founds_a_cluster))
+    TRY(datadir::KeptFiles(files_, paths_).set_aside(*Repair().permit_for_new_id(), 0));
   node::NodeOptions options = intent_.node;
   if (peers_.first_members) options.start.initial_cluster = *peers_.first_members;
   return open(std::move(options));

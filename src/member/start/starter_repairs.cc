@@ -68,7 +68,10 @@ void Starter::examine_db() {
     return;
   auto own = node::SoundDb::open(files_, paths_.db, intent_.node.start.db);
   if (!own || !own->has_keys()) return;
-  if (own->is_just_restored()) repair.objection = "the database has just been restored";
+  if (own->is_just_restored()) {
+    repair.containment = node::Containment::kRefuted;
+    repair.objection = "the database has just been restored";
+  }
   if (const auto hash = own->hash()) own_hash_ = *hash;
   repair.has_unproven_db = own_hash_.has_value();
 }
@@ -155,6 +158,7 @@ Status Starter::take(const step::CompareHistories& step) {
     pause();
     if (found == node::Containment::kUnknown && ++comparisons_ < kMaxComparisons) return;
     disk_.repair->has_unproven_db = false;
+    disk_.repair->containment = found;
     if (found == node::Containment::kRefuted)
       disk_.repair->objection = "the history of " + url + " lacks writes that the database has";
   };
@@ -207,10 +211,11 @@ Status Starter::take(const step::AddLearner& step) {
 }
 
 Status Starter::set_files_aside() {
+  TRY_ASSIGN(const datadir::Permit permit, disk_.repair->permit_for_new_id());
   policy::RepairNote& note = disk_.repair->note;
   policy::choose_kept_set(site_, note);
   TRY(save_note());
-  return datadir::KeptFiles(files_, paths_).set_aside(note.pending->since_s);
+  return datadir::KeptFiles(files_, paths_).set_aside(permit, note.pending->since_s);
 }
 
 // It is an ordinary forwarded proposal, which any member passes on to its leader. The next round

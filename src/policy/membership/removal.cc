@@ -108,14 +108,15 @@ void Removal::compare_histories(const node::PeerProbe& remover, Done done) {
 // revision.
 Status Removal::judge(node::Containment containment, const node::PeerProbe& remover) const {
   const std::string& url = remover.url;
-  if (containment == node::Containment::kRefuted)
-    return fail(Errc::kInvalid, "the history of " + url + " lacks writes that this member has");
   const bool was_bumped =
       remover.state && has_bumped_since(*remover.state, member_.node.view()->revision(),
                                         member_.node.status().applied);
   const bool is_expected =
       has_applied_removal() || (member_.site.options.expects_removals && !was_bumped);
-  if (containment == node::Containment::kProven || is_expected) return {};
+  const datadir::Consent consent = datadir::consent_if(is_expected);
+  if (datadir::judge_replacement(datadir::Cause::kRemoval, containment, consent)) return {};
+  if (containment == node::Containment::kRefuted)
+    return fail(Errc::kInvalid, "the history of " + url + " lacks writes that this member has");
   return fail(Errc::kInvalid, url + " cannot show that its history contains this member's data");
 }
 

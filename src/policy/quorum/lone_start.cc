@@ -4,9 +4,10 @@
 #include <utility>
 
 #include "apply/db_meta.h"
-#include "apply/snapshot.h"
 #include "base/plant.h"
 #include "bolt/schema.h"
+#include "datadir/kept_files.h"
+#include "datadir/replace_db.h"
 #include "mvcc/newest_revision.h"
 #include "mvcc/revision_bump.h"
 #include "node/checkpoints.h"
@@ -76,6 +77,7 @@ class LoneStart {
         return true;
       }
       TRY(write_db({.id = recovery_.member_id, .peer_urls = repair.peer_urls}, exact_now));
+      if (order_.uses_archived_db) TRY(install_archived_db(options.paths()));
       if (is_removed()) {
         TRY_ASSIGN(recovery_.machine, open_machine(options));
         machine_ = recovery_.machine.get();
@@ -191,10 +193,38 @@ class LoneStart {
     if (is_removed()) TRY(make_only_member(tx, *machine_->cluster_view(), self));
     if (order_.may_lose_writes) TRY(mvcc::bump_and_compact(tx, order_.revision));
     TRY(tx.commit());
-    if (!order_.uses_archived_db) return {};
+    return {};
+  }
+
+  // The command has compared the two dbs, but the order does not carry the result.
+  Status install_archived_db(const datadir::Paths& paths) {
+    TRY_ASSIGN(const datadir::Permit permit,
+               datadir::judge_replacement(datadir::Cause::kRecovery, datadir::Containment::kUnknown,
+                                          datadir::Consent::kGiven));
+    const std::string kept = datadir::KeptFiles(files_, paths).directory_for_db(order_.kept_set());
+    TRY(datadir::replace_db(files_, permit,
+                            {.db = paths.db, .new_db = paths.recovery_db(), .kept = kept}));
+    logger_.warn("replaced the database with the archive's database", {{"kept-files", kept}});
+    if (const Status completed = complete_kept_db(); !completed)
+      logger_.warn("the kept database lacks the last writes of the WAL",
+                   {base::LogField(completed.error())});
     recovery_.machine = std::move(archived_machine_);
     recovery_.db = std::move(archived_db_);
-    return files_.rename(order_files_.archived_db_path(), apply::db_path(recovery_.snap_folder));
+    return {};
+  }
+
+  // The WAL stays in use and is purged later, so the kept db takes its last entries. They may be
+  // uncommitted, which is why this waits until that db is no longer the member's.
+  Status complete_kept_db() {
+    apply::StateMachine& own = *recovery_.machine;
+    if (own.is_ahead_of_log() || own.applied() >= last_entry().index) return {};
+    own.continue_log_at(own.position_of_db());
+    for (const raft::Entry& entry : recovery_.raft.entries) TRY(own.apply(entry, {}));
+    const apply::Flush flush = own.take_flush();
+    TRY_ASSIGN(bolt::WriteTx tx, recovery_.db->begin_write());
+    TRY(flush.write_to(tx));
+    TRY(tx.commit());
+    return {};
   }
 
   Status finish() {

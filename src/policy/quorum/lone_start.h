@@ -4,7 +4,8 @@
 // revision and marks it compacted. The steps survive a power loss at any point:
 //  1. The order notes the new index, and the WAL notes that the db may be ahead up to there.
 //  2. One transaction of the db holds the new state. From here on the order cannot expire. A db
-//     from the archive gets that transaction instead, and is then renamed over the member's.
+//     from the archive gets that transaction instead, and then replaces the member's, which is
+//     kept.
 //  3. The log begins anew with a raft snapshot of that state.
 // The log has no entries for the last changes, so members that join get the db, and no replay can
 // skip the bump. A member that was removed gets its id back, in the transaction of step 2.

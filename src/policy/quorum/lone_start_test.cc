@@ -4,6 +4,7 @@
 
 #include "apply/testing/encode.h"
 #include "bolt/read_file.h"
+#include "datadir/kept_files.h"
 #include "node/testing/single_node.h"
 #include "policy/quorum/quorum_assessment.h"
 #include "raft/codec.h"
@@ -238,6 +239,27 @@ TEST(LoneStart, KeepsItsEntriesThatContinueTheDbOfTheArchive) {
   expect_recovered(member.start().value(), true);
 }
 
+// Returns the revision of the only db that is kept.
+Revision kept_revision(base::FileSystem& disk) {
+  const std::vector<std::string> sets =
+      datadir::KeptFiles(disk, datadir::Paths("/m")).kept_for_good();
+  if (sets.size() != 1) return {};
+  const bolt::ReadTx db = bolt::read_file(disk, sets.front() + "/db").value();
+  return apply::StateMachine::open(db, {}).value()->store().revision();
+}
+
+TEST(LoneStart, KeepsItsDbWithItsWholeLogOnlyIfTheArchiveReplacesIt) {
+  for (const bool uses_archived_db : {false, true}) {
+    Follower member;
+    RecoveryOrder order = member.confirmed_order();
+    order.uses_archived_db = uses_archived_db;
+    if (uses_archived_db) member.write_archived_db(member.entries_of_later_leader());
+    ASSERT_TRUE(member.files.write_order(order) && member.start());
+    member.disk.crash(base::lose_all());
+    EXPECT_EQ(kept_revision(member.disk), Revision(uses_archived_db ? 5 : 0));
+  }
+}
+
 // A start after the order's ten minutes completes it if the db has changed, and drops it if not.
 template <typename Check>
 void lose_power_at_each_step(bool uses_archived_db, const Check& check_recovered) {
@@ -266,6 +288,7 @@ void lose_power_at_each_step(bool uses_archived_db, const Check& check_recovered
         continue;
       }
       check_recovered(*recovery);
+      EXPECT_EQ(kept_revision(member.disk) != Revision(0), uses_archived_db) << operation;
       completed_late += is_late && !was_done ? 1 : 0;
     }
   }

@@ -83,6 +83,8 @@ struct RecoveryOrder {
   Revision revision = {};   // From kBegun on, the member continues with this revision.
   std::string reason = {};  // It says why the order was dropped.
 
+  // With `uses_archived_db`, the member's own db goes to this set of datadir::KeptFiles.
+  std::int64_t kept_set() const { return std::chrono::floor<std::chrono::seconds>(given).count(); }
   bool is_finished() const { return step == Step::kDone || step == Step::kDropped; }
   // A clock that was set back ends the order, too.
   bool has_expired(WallTime now) const { return now < given || now - given > kLifetime; }

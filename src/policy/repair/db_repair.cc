@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/plant.h"
+#include "datadir/replace_db.h"
 #include "policy/repair/new_db.h"
 
 namespace etcd::policy {
@@ -40,7 +41,7 @@ bool has_sound_quorum(const node::PeerProbe& list, const std::vector<node::PeerP
 Status DbRepair::take_prepared_db() {
   if (note_.pending->source.empty() || !site_.files.exists(paths_.new_db())) return {};
   source_url_ = note_.pending->source;
-  return take_new_db({}, OldDb::kExpendable);
+  return take_new_db({}, note_.pending->is_proven ? Containment::kProven : Containment::kUnknown);
 }
 
 void DbRepair::use_log(const MemberLog& log) {
@@ -53,9 +54,10 @@ void DbRepair::use_log(const MemberLog& log) {
           .last_term = entries.empty() ? log.snapshot.term : entries.back().term};
 }
 
+// A start cannot compare a peer's db with the damaged db, which may therefore be the last copy.
 Status DbRepair::take_received_db() {
   const auto received = intake_.take();
-  return received ? take_new_db(*received, OldDb::kKeptForGood) : Status();
+  return received ? take_new_db(*received, Containment::kUnknown) : Status();
 }
 
 Status DbRepair::step(const Round& round) {
@@ -134,12 +136,17 @@ void DbRepair::request_db_from(const node::PeerProbe& source) {
   request_db(ask_, {source.url}, {note_.member, note_.cluster});
 }
 
-Status DbRepair::take_new_db(const Status& received, OldDb old_db) {
-  const Status installed = received ? install(source_url_, old_db) : received;
+Status DbRepair::take_new_db(const Status& received, Containment containment) {
+  const Status installed = received ? install(source_url_, containment) : received;
   if (installed) return {};
   if (received && installed.error().code != Errc::kInvalid) return installed;
   wait("the database from " + source_url_ + " was not taken: " + describe(installed.error()));
   return installed.error().code == Errc::kNoSpace ? make_space() : Status();
+}
+
+datadir::Cause DbRepair::cause() const {
+  const bool is_outdated = note_.pending->fault.finder == node::Finder::kOutdated;
+  return is_outdated ? datadir::Cause::kOutdatedDb : datadir::Cause::kDamagedDb;
 }
 
 // The damaged dbs of earlier repairs go first, then the present one. Either may hold the last copy
@@ -148,11 +155,13 @@ Status DbRepair::make_space() {
   if (!is_quorum_sound_) return {};
   TRY_ASSIGN(const bool has_removed, kept_.remove_damaged_dbs());
   const std::string& db = paths_.db;
-  const bool is_damaged = note_.pending->fault.finder != node::Finder::kOutdated;
-  if (has_removed || !is_damaged || !site_.files.exists(db)) return {};
+  if (has_removed || cause() != datadir::Cause::kDamagedDb || !site_.files.exists(db)) return {};
+  TRY_ASSIGN(
+      const datadir::Permit permit,
+      datadir::judge_replacement(datadir::Cause::kRepairWithoutSpace, Containment::kUnknown));
   site_.logger.warn("removing the damaged database to make space for a new one", {{"path", db}});
   note_.pending->fault.is_fatal = true;
-  TRY(site_.files.remove(db));
+  TRY(datadir::replace_db(site_.files, permit, {.db = db}));
   return save_note();
 }
 
@@ -163,7 +172,7 @@ Result<bool> DbRepair::try_own_log() {
   without_archive.write_db_from_archive = {};
   const RepairSite site{site_.files, site_.start, without_archive, site_.clock, site_.logger};
   if (!rebuild_db(site, note_.pending->fault, wal_mutex_)) return false;
-  TRY(install("WAL", OldDb::kExpendable));
+  TRY(install("WAL", Containment::kProven));
   return true;
 }
 
@@ -174,16 +183,12 @@ Result<bool> DbRepair::try_own_sources() {
     own_sources_error_ = source.error();
     return false;
   }
-  TRY(install(*source, OldDb::kExpendable));
+  TRY(install(*source, Containment::kProven));
   return true;
 }
 
-// An outdated db passes its own checks, so it stays too.
-Status DbRepair::install(std::string_view source, OldDb old_db) {
-  const node::Fault& fault = note_.pending->fault;
-  std::optional<std::string> damage;
-  if (old_db == OldDb::kExpendable && fault.finder != node::Finder::kOutdated)
-    damage = fault.detail;
+Status DbRepair::install(std::string_view source, Containment containment) {
+  TRY_ASSIGN(const datadir::Permit permit, datadir::judge_replacement(cause(), containment));
   TRY_ASSIGN(const LogIndex index, catch_up_new_db(site_, wal_mutex_));
   choose_kept_set(site_, note_);
   TRY(save_note());
@@ -196,7 +201,13 @@ Status DbRepair::install(std::string_view source, OldDb old_db) {
   // The WAL first records how far the db may be ahead of it (log_and_state.h).
   log.snapshot.db_index = std::max(log.snapshot.db_index, index);
   TRY(log.opened.wal->save_snapshot(log.snapshot));
-  TRY(kept_.replace_db(note_.pending->since_s, damage));
+  const std::int64_t set = note_.pending->since_s;
+  TRY(kept_.remove_damaged_dbs(set));
+  TRY(datadir::replace_db(site_.files, permit,
+                          {.db = paths_.db,
+                           .new_db = paths_.new_db(),
+                           .kept = kept_.directory_for_db(set),
+                           .damage = note_.pending->fault.detail}));
   return finish_repair(site_, note_, note_.member, source);
 }
 

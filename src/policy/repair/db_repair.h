@@ -56,16 +56,16 @@ class DbRepair {
 
  private:
   using Probes = std::vector<node::PeerProbe>;
-  // A start cannot compare a peer's db with a damaged one, so that one may still be the last copy.
-  enum class OldDb : std::uint8_t { kExpendable, kKeptForGood };
+  using Containment = datadir::Containment;
 
-  Status take_new_db(const Status& received, OldDb old_db);
+  Status take_new_db(const Status& received, Containment containment);
+  datadir::Cause cause() const;
   Status make_space();
   const node::PeerProbe* choose_source(const Probes& probes) const;
   void request_db_from(const node::PeerProbe& source);
   Result<bool> try_own_log();
   Result<bool> try_own_sources();
-  Status install(std::string_view source, OldDb old_db);
+  Status install(std::string_view source, Containment containment);
   Status replace_member_instead(const std::string& reason);
   Status give_up(const std::string& reason);
   void wait(const std::string& reason) { on_wait_(wait_reason_ = reason); }

@@ -27,12 +27,15 @@ DbSupply::DbSupply(const RunningMember& member, base::Rng& rng)
               std::bind_front(&DbSupply::check_received, this)) {}
 
 // The index in memory is sound, though pages of the db are not. Either state may be the newer one.
-Status DbSupply::check_received(const apply::StateMachine& received) const {
+Status DbSupply::check_received(const apply::StateMachine& received) {
   const mvcc::ReadViewRef own = member_.node.view();
   const mvcc::ReadView& other = received.store().state();
   const bool is_behind = other.revision() < own->revision() &&
                          received.applied() < member_.board.digests.newest_index();
-  if (!(is_behind ? node::contradicts(other, *own) : node::contradicts(*own, other))) return {};
+  const node::Containment found =
+      is_behind ? node::compare_histories(other, *own) : node::compare_histories(*own, other);
+  is_proven_ = found == node::Containment::kProven;
+  if (datadir::judge_replacement(datadir::Cause::kDamagedDb, found)) return {};
   return fail(Errc::kInvalid, "it has another history than this member");
 }
 
@@ -118,6 +121,7 @@ void DbSupply::rebuild() {
   const auto source =
       rebuild_db(member_.site, *member_.node.integrity().fault(), member_.wal_mutex);
   source_ = source.value_or("");
+  is_proven_ = source.has_value();
   if (source) return;
   failure_ = std::string(kNoSender) + "; " + describe(source.error());
   next_rebuild_ = pause_after_failure();

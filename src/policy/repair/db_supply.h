@@ -4,6 +4,7 @@
 // Owner: Departure, on the worker's thread.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <string>
 #include <vector>
@@ -25,12 +26,14 @@ class DbSupply {
   Status prepare(const std::vector<node::MemberReport>& reports);
   // Returns where the new db has come from, or an empty text if none is ready.
   const std::string& source() const { return source_; }
+  // Whether that db is proven to be of the member's own history.
+  bool is_proven() const { return is_proven_; }
   DbIntake& intake() { return intake_; }
 
  private:
   using Reports = std::vector<node::MemberReport>;
 
-  Status check_received(const apply::StateMachine& received) const;
+  Status check_received(const apply::StateMachine& received);
   void take_received();
   const node::MemberReport* choose_sender(const Reports& reports);
   bool has_space() const;
@@ -43,6 +46,7 @@ class DbSupply {
   base::Rng& rng_;
   DbIntake intake_;
   std::string asked_url_;
+  std::atomic<bool> is_proven_ = false;  // The thread that receives a db sets it, too.
   std::string source_;
   std::string failure_;
   std::chrono::nanoseconds backoff_ = {};

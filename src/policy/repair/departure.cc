@@ -54,6 +54,7 @@ Status Departure::leave(RepairKind kind, const node::Fault& fault, const std::st
   note.take_ids({member_.id, member_.cluster_id});
   note.begin(kind, fault, unix_seconds(site.clock));
   note.pending->source = source;
+  note.pending->is_proven = !source.empty() && supply_.is_proven();
   TRY(write_note(site.files, site.start.data_folder, note));
   restart_for_repair(site, *note.pending);
   return fail(Errc::kIo, "the restart has failed");

@@ -44,6 +44,7 @@ void append_pending(const RepairNote::Pending& pending, base::JsonWriter& json) 
   json.field("isIdUnknown", pending.is_id_unknown);
   json.field_if("source", pending.source);
   json.field_if("peers", pending.peers);
+  json.field_if("isProven", pending.is_proven);
   json.end_object();
 }
 
@@ -81,6 +82,7 @@ Result<RepairNote::Pending> read_pending(const base::JsonReader& object) {
   TRY(object.read("isIdUnknown", pending.is_id_unknown));
   TRY(object.read("source", pending.source));
   TRY(object.read("peers", pending.peers));
+  TRY(object.read("isProven", pending.is_proven));
   TRY_ASSIGN(const std::string since, note_text(object, "since"));
   TRY_ASSIGN(pending.since_s, note_time(since));
   return pending;

@@ -36,6 +36,8 @@ struct RepairNote {
     std::string source = {};  // The origin of the new db that the running member has made ready.
     // The other members' URLs, which the files do not name any more once they are set aside.
     std::vector<std::string> peers = {};
+    // The running member has proven that the new db of `source` is of its own history.
+    bool is_proven = false;
   };
 
   std::optional<Pending> pending;
