@@ -3,7 +3,7 @@
 #include <limits>
 #include <utility>
 
-#include "policy/repair/fence.h"
+#include "policy/repair/consent.h"
 #include "policy/repair/note.h"
 #include "sim/member.h"
 #include "sim/network.h"

@@ -29,6 +29,7 @@
 #include "utl/file_owner.h"
 #include "utl/past_commands.h"
 #include "utl/peer_probe.h"
+#include "utl/printing.h"
 #include "utl/recover_archive.h"
 #include "utl/recover_witness.h"
 #include "utl/server_settings.h"
@@ -132,9 +133,9 @@ class Recover {
     if (!note.pending || is_removed_ || is_fenced_) return {};
     if (note.has_consent()) {
       return fail(Errc::kInvalid,
-                  "refused: 'etcdutl rejoin' has told this member to give up its data. To withdraw "
-                  "that, stop the server and remove " +
-                      datadir::Paths(folder_).repair_note() + "; then run this command again");
+                  "refused: 'etcdutl rejoin' has told this member to give up its data. To keep the "
+                  "data, stop the server and run 'etcdutl rejoin " +
+                      shell_word(folder_) + " --cancel'; then run this command again");
     }
     return fail(Errc::kInvalid, "refused: this member waits for a repair (" +
                                     cli::printable(note.pending->fault.detail) +

@@ -4,17 +4,17 @@
 #include <memory>
 #include <string>
 
-#include "apply/snapshot.h"
 #include "base/clock.h"
 #include "base/data_files.h"
 #include "base/volume.h"
 #include "bolt/read_file.h"
 #include "cli/output.h"
 #include "cli/terminal.h"
+#include "datadir/contents.h"
 #include "datadir/kept_files.h"
 #include "datadir/paths.h"
 #include "policy/quorum/recovery_files.h"
-#include "policy/repair/fence.h"
+#include "policy/repair/consent.h"
 #include "utl/file_owner.h"
 #include "utl/own_writes.h"
 #include "utl/past_commands.h"
@@ -25,23 +25,44 @@ namespace etcd::utl {
 
 namespace {
 
+constexpr std::string_view kRejoinDescription =
+    R"(Replaces a fenced or stopped member's data with the cluster's data. Run it on the member's host.
+
+Without --yes, this is a dry run, which lists the keys that differ between the member and the
+cluster. With --yes, the member joins the cluster with a new ID, and keeps its old files in
+member/damaged. --cancel withdraws that request while the server is stopped.
+
+Examples:
+  etcdutl rejoin --settings-from etcd.service
+  etcdutl rejoin --settings-from etcd.service --yes
+  etcdutl rejoin /var/lib/etcd --cancel
+
+See docs/emergencies/recover.md#choose-a-history.)";
+
 struct RejoinFlags {
   bool yes = false;
+  bool cancels = false;
   ClusterAccess access;
 };
 
-// A member that serves would acknowledge more writes, and lose them at some later restart.
-Status check_may_consent(const std::string& data_folder, const World& world) {
-  const std::string snap_folder = datadir::Paths(data_folder).snap;
-  if (const auto names = world.files.list(snap_folder); !names) {
-    return fail(Errc::kInvalid,
-                "cannot read a member's data in " + data_folder + ": " + describe(names.error()));
-  }
-  TRY_ASSIGN(const policy::RepairNote note, policy::read_note(world.files, data_folder));
+Status check_has_member(const datadir::Paths& paths, base::FileSystem& files) {
+  const auto names = files.list(paths.snap);
+  if (names) return {};
+  return fail(Errc::kInvalid,
+              "cannot read a member's data in " + paths.data + ": " + describe(names.error()));
+}
+
+void print_fence(const policy::RepairNote& note) {
   if (note.has_fence())
     cli::print_line("This member is fenced: " + cli::printable(note.pending->fault.detail) + ".");
+}
+
+// A member that serves would acknowledge more writes, and lose them at some later restart.
+Status check_may_consent(const datadir::Paths& paths, const World& world) {
+  TRY_ASSIGN(const policy::RepairNote note, policy::read_note(world.files, paths.data));
+  print_fence(note);
   if (note.has_fence() || note.has_consent()) return {};
-  const auto db = bolt::read_file(world.files, apply::db_path(snap_folder));
+  const auto db = bolt::read_file(world.files, paths.db);
   if (db || db.error().code != Errc::kLocked) return {};
   return fail(Errc::kInvalid, "refused: the server runs and is not fenced; stop it first");
 }
@@ -85,14 +106,34 @@ Status check_space(const datadir::Paths& paths, base::FileSystem& files) {
   return fits ? fits : fail(Errc::kInvalid, "refused: " + fits.error().detail);
 }
 
+// A running server may have read the request already.
+Status cancel_rejoin(const datadir::Paths& paths, base::FileSystem& files) {
+  const auto lock = datadir::lock(files, paths);
+  if (!lock && lock.error().code != Errc::kLocked) return fail(lock.error());
+  if (!lock || datadir::is_db_locked(files, paths))
+    return fail(Errc::kInvalid, "refused: the server runs; stop it first");
+  TRY_ASSIGN(const policy::Cancellation canceled,
+             policy::cancel_consent(files, paths, owner_keeper(paths.member)));
+  cli::print_line("The rejoin is canceled. This member keeps its data.");
+  print_fence(canceled.note);
+  if (!canceled.has_begun) return {};
+  cli::print_line(
+      "Warning: the server had begun to rejoin. The cluster may have removed this member, or added "
+      "a learner in its place; check 'etcdctl member list'.");
+  return {};
+}
+
 Status rejoin(const datadir::Paths& paths, RejoinFlags& flags, const World& world) {
-  TRY(check_may_consent(paths.data, world));
+  TRY(check_has_member(paths, world.files));
+  if (flags.cancels) return cancel_rejoin(paths, world.files);
+  TRY(check_may_consent(paths, world));
   if (!flags.yes) print_own_writes(find_own_writes(world.files, paths, flags.access));
   TRY(check_space(paths, world.files));
   cli::print_line(
-      "The member will join the others under a new id, and get their data. Writes that only it "
-      "has will be missing from the cluster. Its files will be kept in " +
-      cli::printable(base::join_path(paths.member, data_files::kKeptSets)) + ".");
+      "The member will join the cluster with a new ID, and get the cluster's data. The cluster "
+      "will lack the writes that only this member has. The old files will be kept in " +
+      cli::printable(base::join_path(paths.member, data_files::kKeptSets)) +
+      ", where 'etcdutl put-back --from' can read them.");
   if (!flags.yes) {
     cli::print_line("Nothing was changed. With --yes, this member gives up its data.");
     return {};
@@ -125,19 +166,24 @@ Result<datadir::Paths> locate_member(std::string folder, const std::string& sour
 cli::Command rejoin_command(Settings& settings, const World& world) {
   const auto flags = std::make_shared<RejoinFlags>();
   std::vector<cli::Flag> table = flags->access.flags();
-  table.push_back(
-      {.name = "yes",
-       .value = &flags->yes,
-       .help = "give the consent; without it, list the keys that only this member has"});
+  table.push_back({.name = "yes",
+                   .value = &flags->yes,
+                   .help = "Request the rejoin. Without this flag, the command is a dry run"});
+  table.push_back({.name = "cancel",
+                   .value = &flags->cancels,
+                   .help = "Cancel a requested rejoin. A member that was fenced stays fenced"});
   table.push_back(
       {.name = "settings-from", .value = &settings.host.settings_from, .help = kSettingsSources});
   return {.use = "rejoin <data directory> [options]",
-          .summary = "Lets a member give up its data and join its cluster under a new id",
+          .summary = "Replaces a member's data with the cluster's data, and keeps the old files",
+          .description = kRejoinDescription,
           .flags = std::move(table),
           .run = [flags, &settings, &world](const cli::Arguments& words) -> cli::Outcome {
             const std::string& source = settings.host.settings_from;
             if (words.count() > 1 || (words.count() == 0 && source.empty()))
               return cli::bad_arguments("rejoin requires one data directory");
+            if (flags->yes && flags->cancels)
+              return cli::bad_arguments("give either --yes or --cancel");
             if (settings.format != "simple")
               return cli::bad_arguments("rejoin has no output format " + settings.format);
             const auto paths = locate_member(words.count() == 1 ? words[0] : "", source,

@@ -242,9 +242,8 @@ def test_says_how_to_withdraw_a_consent(cluster: Cluster, ours: Path) -> None:
     m1, m2 = bootstrap(cluster, ours, 2)
     crash(m1, m2)
     consent(m1)
-    note = m1.data_dir / "member/repair"
-    recover_refuses(m1, f"remove {note}", "--yes")
-    note.unlink()
+    recover_refuses(m1, f"etcdutl rejoin {m1.data_dir} --cancel", "--yes")
+    m1.run("etcdutl", "rejoin", m1.data_dir, "--cancel")
     recover(m1, "Start the server", "--yes")
     m1.start()
     expect_no_loss(cluster, m1)

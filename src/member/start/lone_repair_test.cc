@@ -4,7 +4,7 @@
 #include "bolt/schema.h"
 #include "datadir/kept_files.h"
 #include "member/testing/scripted_host.h"
-#include "policy/repair/fence.h"
+#include "policy/repair/consent.h"
 
 namespace etcd::member {
 namespace {
@@ -175,7 +175,7 @@ TEST_F(LoneRepair, NeitherObeysNorDropsAConsentWithoutOtherMembers) {
   ASSERT_TRUE(policy::give_consent(disk_, start_.data_folder, 1));
   EXPECT_FALSE(repair(disk_));
   EXPECT_FALSE(repair(disk_));
-  ASSERT_TRUE(disk_.remove(paths_.repair_note()));
+  ASSERT_TRUE(policy::cancel_consent(disk_, paths_));
   ASSERT_TRUE(repair(disk_));
   expect_all_keys(disk_);
 }

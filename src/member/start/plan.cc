@@ -38,6 +38,10 @@ RepairNote note_for(const Fault& fault, const Disk& disk) {
   return note;
 }
 
+std::string cancel_command(const Intent& intent) {
+  return "'etcdutl rejoin " + intent.node.start.data_folder + " --cancel'";
+}
+
 std::optional<Step> resume_repair(const Intent& intent, const Disk& disk) {
   if (!is_still_pending(disk)) return std::nullopt;
   const node::StartOptions& start = intent.node.start;
@@ -48,9 +52,10 @@ std::optional<Step> resume_repair(const Intent& intent, const Disk& disk) {
   const Status allowed = policy::check_may_repair(intent.repair, note.pending->kind);
   if (allowed) return step::BeginRepair{note};
   if (note.pending->kind != RepairKind::kNewMember) return std::nullopt;
+  const std::string remedy = note.has_consent() ? "run " + cancel_command(intent)
+                                                : "remove " + start.paths().repair_note();
   return refuse("this member has given up its id (" + note.pending->fault.detail + "); " +
-                    allowed.error().detail + ". To rescue a last copy, remove " +
-                    start.paths().repair_note(),
+                    allowed.error().detail + ". To rescue a last copy, " + remedy,
                 Errc::kCorrupt);
 }
 
@@ -103,8 +108,8 @@ JoinFacts join_facts(const Intent& intent, const RepairNote& note, const Peers& 
 Step plan_lone_repair(const Intent& intent, const RepairNote& note) {
   const std::string& fault = note.pending->fault.detail;
   if (note.has_consent()) {
-    return refuse(fault + ", but it knows of no other member; set --join, or remove " +
-                  intent.node.start.paths().repair_note() + " to keep the data");
+    return refuse(fault + ", but it knows of no other member; set --join, or run " +
+                  cancel_command(intent) + " to keep the data");
   }
   if (!intent.repair.is_lossy)
     return refuse(fault + " (cannot repair it: there is no other member)", Errc::kCorrupt);

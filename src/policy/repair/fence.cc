@@ -7,6 +7,7 @@
 #include "apply/digest.h"
 #include "base/plant.h"
 #include "node/containment.h"
+#include "policy/repair/consent.h"
 
 namespace etcd::policy {
 
@@ -18,19 +19,6 @@ constexpr std::chrono::seconds kMinTimeFenced{3};
 constexpr std::chrono::seconds kMajorityCheckInterval{5};
 
 }  // namespace
-
-Status give_consent(base::FileSystem& files, const std::string& data_folder, std::int64_t now_s,
-                    const SetOwner& set_owner) {
-  TRY_ASSIGN(RepairNote note, read_note(files, data_folder));
-  if (note.has_consent()) return {};
-  note.begin(RepairKind::kNewMember,
-             {node::Fault::Kind::kDamagedLog, node::Finder::kConsent,
-              "'etcdutl rejoin' has told this member to give up its data", true},
-             now_s);
-  note.pending->is_id_unknown = true;
-  note.promotes = true;
-  return write_note(files, data_folder, note, set_owner);
-}
 
 void Fence::on_fenced(const node::Fault& fault) {
   if (has_begun_.exchange(true)) return;

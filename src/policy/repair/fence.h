@@ -18,11 +18,6 @@
 
 namespace etcd::policy {
 
-// Writes the note by which a member gives up its files and its id. The next start reads that id
-// from the WAL. `set_owner` is that of write_note().
-Status give_consent(base::FileSystem& files, const std::string& data_folder, std::int64_t now_s,
-                    const SetOwner& set_owner = {});
-
 class Fence {
  public:
   explicit Fence(const RunningMember& member) : member_(member) {}

@@ -34,6 +34,7 @@ std::string checksum_line(std::string_view json) {
 }
 
 void append_pending(const RepairNote::Pending& pending, base::JsonWriter& json) {
+  json.key("pending");
   json.begin_object();
   json.field("kind", name_of(pending.kind));
   json.field("fault", kFaultNames.at(static_cast<std::size_t>(pending.fault.kind)));
@@ -66,7 +67,9 @@ Result<std::string> note_text(const base::JsonReader& object, std::string_view k
   return text;
 }
 
-Result<RepairNote::Pending> read_pending(const base::JsonReader& object) {
+Result<std::optional<RepairNote::Pending>> read_pending(const base::JsonReader& parent) {
+  TRY_ASSIGN(const base::JsonReader object, parent.object("pending"));
+  if (object.keys().empty()) return std::nullopt;
   RepairNote::Pending pending;
   TRY_ASSIGN(const std::string kind, note_text(object, "kind"));
   pending.kind = kind == name_of(RepairKind::kNewDb) ? RepairKind::kNewDb : RepairKind::kNewMember;
@@ -94,9 +97,12 @@ Result<RepairNote> parse_note(std::string_view json) {
   TRY(object.read("version", version));
   if (version > kNoteVersion) return fail(Errc::kUnsupported, "a later release has written it");
   RepairNote note;
-  TRY_ASSIGN(const base::JsonReader pending, object.object("pending"));
-  if (!pending.keys().empty()) {
-    TRY_ASSIGN(note.pending, read_pending(pending));
+  TRY_ASSIGN(note.pending, read_pending(object));
+  TRY_ASSIGN(const base::JsonReader before, object.object("beforeConsent"));
+  if (!before.keys().empty()) {
+    note.before_consent = RepairNote::BeforeConsent();
+    TRY_ASSIGN(note.before_consent->pending, read_pending(before));
+    TRY(before.read("promotes", note.before_consent->promotes));
   }
   TRY_ASSIGN(const std::string cluster, note_text(object, "cluster"));
   TRY_ASSIGN(note.cluster.value, note_id(cluster));
@@ -179,9 +185,13 @@ std::string encode_note(const RepairNote& note) {
   base::JsonWriter json;
   json.begin_object();
   json.field("version", kNoteVersion);
-  if (note.pending) {
-    json.key("pending");
-    append_pending(*note.pending, json);
+  if (note.pending) append_pending(*note.pending, json);
+  if (note.has_consent() && note.before_consent) {
+    json.key("beforeConsent");
+    json.begin_object();
+    if (note.before_consent->pending) append_pending(*note.before_consent->pending, json);
+    json.field("promotes", note.before_consent->promotes);
+    json.end_object();
   }
   json.field("cluster", cluster::to_hex(note.cluster));
   json.field("member", cluster::to_hex(note.member));

@@ -40,7 +40,14 @@ struct RepairNote {
     bool is_proven = false;
   };
 
+  // The fields that a consent has replaced.
+  struct BeforeConsent {
+    std::optional<Pending> pending = {};
+    bool promotes = false;
+  };
+
   std::optional<Pending> pending;
+  std::optional<BeforeConsent> before_consent;  // It is stored only while has_consent().
   ClusterId cluster;  // Both ids are those of the folder when the repair began, or 0.
   MemberId member;
   std::vector<MemberId> retired;         // The member never uses these ids again.
