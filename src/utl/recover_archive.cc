@@ -103,25 +103,24 @@ Result<bool> is_growing(const OpenedArchive& archive, const policy::Survivors& s
   return archive::chain_ends(later) != archive::chain_ends(archive.catalog());
 }
 
-// Members can differ at the same log position without being fenced. The recovery replaces the
-// survivor's db, which may then be the only copy of its keys.
-Status check_replacement(const ArchivedSurvivor& member, const std::string& path) {
+// Members can differ at the same log position without being fenced.
+Result<node::Containment> compare_with_own_db(const ArchivedSurvivor& member,
+                                              const std::string& path) {
   base::FileSystem& files = member.world.files;
   TRY_ASSIGN(const bolt::CheckReport report, bolt::check_file(files, path));
   if (!report.faults.empty()) return fail(Errc::kCorrupt, report.faults.front());
   TRY_ASSIGN(const bolt::ReadTx archived_db, bolt::read_file(files, path));
   TRY_ASSIGN(const auto archived, apply::StateMachine::open(archived_db, {}));
+  node::Containment found = node::Containment::kUnknown;
   const auto compare = [&](const bolt::ReadTx& own_db) -> Status {
     const auto own = apply::StateMachine::open(own_db, {});
-    // A damaged db cannot be compared, and a repair would replace it as well.
-    if (!own) return own.error().code == Errc::kCorrupt ? Status() : fail(own.error());
-    if (node::compare_histories((*own)->store().state(), archived->store().state()) !=
-        node::Containment::kRefuted)
-      return {};
-    return fail(Errc::kInvalid, "the archive contradicts this member's data up to revision " +
-                                    std::to_string((*own)->store().revision().value));
+    if (!own && own.error().code != Errc::kCorrupt) return fail(own.error());
+    found = own ? node::compare_histories((*own)->store().state(), archived->store().state())
+                : node::Containment::kUnknown;
+    return {};
   };
-  return bolt::read_file_in_use(files, datadir::Paths(member.data_folder).db, compare);
+  TRY(bolt::read_file_in_use(files, datadir::Paths(member.data_folder).db, compare));
+  return found;
 }
 
 }  // namespace
@@ -176,8 +175,8 @@ std::vector<archive::WriterId> trusted_writers(const ArchivedSurvivor& member) {
   return ids;
 }
 
-Status fetch_archived_db(const ArchivedSurvivor& member, const LaterWrites& later,
-                         const std::string& path) {
+Result<datadir::Containment> fetch_archived_db(const ArchivedSurvivor& member,
+                                               const LaterWrites& later, const std::string& path) {
   const ArchiveCall call = call_for(member);
   TRY_ASSIGN(const OpenedArchive archive,
              OpenedArchive::open(call, listing_after(member.survivors)));
@@ -195,9 +194,7 @@ Status fetch_archived_db(const ArchivedSurvivor& member, const LaterWrites& late
                                    .check_continues = check_is_end,
                                    .progress = member.world.progress},
                                   path));
-  Status checked = check_replacement(member, path);
-  if (!checked) (void)files.remove(path);
-  return checked;
+  return compare_with_own_db(member, path);
 }
 
 }  // namespace etcd::utl

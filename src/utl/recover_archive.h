@@ -9,6 +9,7 @@
 #include "base/result.h"
 #include "policy/quorum/recovery_files.h"
 #include "utl/commands.h"
+#include "utl/recover_plan.h"
 #include "wal/log_contents.h"
 
 namespace etcd::utl {
@@ -18,15 +19,6 @@ struct ArchivedSurvivor {
   const wal::LogContents& log;
   std::string data_folder;
   const World& world;
-};
-
-struct LaterWrites {
-  LogIndex index = {};  // The archive ends here.
-  Revision revision = {};
-  // There is one history, and the survivor knows the process that has written its end.
-  bool is_own = false;
-  bool is_growing = false;
-  std::string restore_commands = {};  // Each begins a line, and restores one history.
 };
 
 // If the archive reaches further than the log, prints the keys in between.
@@ -40,9 +32,9 @@ Result<Revision> read_highest_revision(const ArchivedSurvivor& member);
 // applied entry. It does not read the archive.
 std::vector<archive::WriterId> trusted_writers(const ArchivedSurvivor& member);
 
-// Writes the archive's db at `later.index` to `path`, checked and durable.
-// Errors: as above; kInvalid if that db contradicts the survivor's keys.
-Status fetch_archived_db(const ArchivedSurvivor& member, const LaterWrites& later,
-                         const std::string& path);
+// Writes the archive's db at `later.index` to `path`, checked and durable, and compares it with the
+// survivor's keys. The caller removes the file. Errors: as above.
+Result<datadir::Containment> fetch_archived_db(const ArchivedSurvivor& member,
+                                               const LaterWrites& later, const std::string& path);
 
 }  // namespace etcd::utl

@@ -1,0 +1,31 @@
+// The first step of `etcdutl recover`: reads the survivor's files, and asks the other members.
+#pragma once
+
+#include <string>
+
+#include "base/result.h"
+#include "policy/quorum/recovery_files.h"
+#include "utl/commands.h"
+#include "wal/log_contents.h"
+
+namespace etcd::utl {
+
+struct SurvivorSurvey {
+  policy::Survivors survivors = {};
+  wal::LogContents log = {};
+  bool is_running = false;
+  bool is_fenced = false;
+};
+
+// A running server asks the other members itself, and has `timeout` for each round. The paths in
+// `given` win over the server's paths, which may be those of a container. Changes nothing.
+// Errors: kInvalid if the member waits for a repair or has a quorum; those of reading its files.
+Result<SurvivorSurvey> survey_survivors(const std::string& folder, const policy::ServerPaths& given,
+                                        base::Duration timeout, const World& world);
+
+std::string survivors_table(const policy::Survivors& survivors);
+
+// Pauses between two reads of a file that the server writes. Errors: those of World::progress.
+Status pause_for_server(const World& world);
+
+}  // namespace etcd::utl
