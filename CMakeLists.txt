@@ -46,6 +46,7 @@ add_subdirectory(tests/client)
 
 etcd_test(layers ${CMAKE_SOURCE_DIR}/tools/check_layers ${CMAKE_SOURCE_DIR})
 etcd_test(circles ${CMAKE_SOURCE_DIR}/tools/check_circles ${CMAKE_SOURCE_DIR})
+etcd_test(removals ${CMAKE_SOURCE_DIR}/tools/check_removals ${CMAKE_SOURCE_DIR})
 etcd_test(failpoints ${CMAKE_SOURCE_DIR}/tools/check_failpoints ${CMAKE_SOURCE_DIR})
 etcd_test(known_faults ${CMAKE_SOURCE_DIR}/tools/check_known_faults ${CMAKE_SOURCE_DIR})
 etcd_test(chart ${CMAKE_SOURCE_DIR}/tools/check_chart)
