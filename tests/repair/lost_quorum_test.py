@@ -385,13 +385,34 @@ def test_keeps_data_that_the_archive_contradicts(
     if is_running:
         m1.start()
         wait_for_survey(m1)
-    recover_refuses(m1, "the archive contradicts this member's data", "--yes", archive_flag)
+    for flags in ([archive_flag], [archive_flag, "--yes"]):
+        recover_refuses(m1, "the archive contradicts this member's data", *flags)
+        assert not list(m1.disk.data.rglob("recovery*"))
     recover(m1, "continues alone", "--yes", "--ignore-archive")
     if not is_running:
         m1.start()
     cluster.client.write(m1)
     own_value = "X" + cluster.client.acknowledged[2].value[1:]
     assert ctl(m1, "get", "--print-value-only", "2").strip() == own_value
+    assert not (m1.disk.data / "member/damaged").exists()
+
+
+def test_keeps_a_db_that_the_compacted_archive_cannot_be_compared_with(
+    cluster: Cluster, ours: Path, archive_flag: str
+) -> None:
+    m1, m2, m3 = fall_behind_the_archive(cluster, ours, flush=True)
+    ctl(m2, "del", "2")
+    ctl(m2, "compaction", "--physical", str(cluster.client.revision(m2)))
+    wait_for_archive(cluster, last := cluster.client.write(m2))
+    crash(m2, m3)
+    rot(cluster, 2, m1.disk.db)
+    m1.run("etcdutl", "defrag", f"--data-dir={m1.data_dir}", "--checksums=warn")
+    recover(m1, "not all keys could be compared", "--yes", archive_flag)
+    recover(m1, "not all keys could be compared", archive_flag)  # The request must survive this.
+    m1.start()
+    cluster.client.expect(m1, [last])
+    [kept] = m1.disk.data.glob("member/damaged/*/*")
+    assert ("X" + cluster.client.acknowledged[2].value[1:]).encode() in kept.read_bytes()
 
 
 @pytest.mark.usefixtures("archive_flag")
@@ -403,6 +424,7 @@ def test_replaces_a_damaged_db_with_that_of_the_archive(cluster: Cluster, ours: 
     rot(cluster, 1, m1.disk.db)
     recover(m1, "continues alone", "--yes")
     cluster.client.expect(m1)
+    assert list(m1.disk.data.glob("member/damaged/*/db"))
 
 
 def test_mentions_later_writes_that_only_a_base_has(

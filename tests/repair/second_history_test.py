@@ -29,6 +29,7 @@ from repair.steps import (
     rot,
     start,
     try_ctl,
+    wait_for_file,
     wait_for_flush,
     wait_for_voter_count,
 )
@@ -111,6 +112,28 @@ def test_lets_the_operator_choose_the_majority(cluster: Cluster, hosts: list[Hos
     kept = m3.disk.data.glob("member/damaged/*/snap/db")
     assert any(offsets_of(cluster, old[-1], db) for db in kept), "the old db is not kept"
     assert "keeps its earlier data" in try_ctl(m3, "doctor").stdout
+
+
+def test_keeps_the_fence_if_a_rejoin_is_canceled(cluster: Cluster, hosts: list[Host]) -> None:
+    """The majority compacts all differences away, so only the fence protects the last copy."""
+    m1, _, m3 = hosts
+    old, _ = outvote_the_last_copy(cluster)
+    wait_for_file(m3, "repair")
+    cancel = "etcdutl", "rejoin", m3.data_dir, "--cancel"
+    m3.refuses("the server runs", *cancel)
+    m3.stop()
+    ctl(m1, "del", "--prefix", "")
+    ctl(m1, "compaction", "--physical", str(cluster.client.revision(m1)))
+    consent(m3)
+    m3.refuses("either --yes or --cancel", *cancel, "--yes")
+    assert "This member is fenced" in m3.run(*cancel)
+    m3.refuses("no rejoin is pending", *cancel)
+    fences = m3.count_lines(FENCED)
+    m3.start()
+    eventually("m3 starts fenced", lambda: m3.count_lines(FENCED) > fences)
+    assert all(offsets_of(cluster, key, m3.disk.db) for key in old)
+    consent(m3)
+    m3.wait_for_line("repair has finished")
 
 
 def test_lets_the_operator_choose_the_fenced_member(cluster: Cluster, hosts: list[Host]) -> None:
