@@ -9,7 +9,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
-from drill.judges import NO_CRASH, NO_REFUSAL, PREVIEW, REJOIN, SELF_REPAIR
+from drill.judges import CANCELED, KEPT, NO_CRASH, NO_REFUSAL, PREVIEW, REJOIN, SELF_REPAIR
 from drill.plan import Plan, draw
 from drill.troubles import draw_rotten_part
 
@@ -64,6 +64,18 @@ def forces_every_member(plan: Plan) -> bool:
     return begins_with(plan, "force") and plan.rounds[0][0].scope == "all"
 
 
+def rejoins_at_once(plan: Plan) -> bool:
+    return forces_every_member(plan) and not plan.settings.cancels
+
+
+def rejoins_without_wal_dir(plan: Plan) -> bool:
+    return rejoins_at_once(plan) and not plan.settings.wal_dir
+
+
+def cancels_a_rejoin(plan: Plan) -> bool:
+    return forces_every_member(plan) and plan.settings.cancels
+
+
 def restores_a_snapshot(plan: Plan) -> bool:
     return begins_with(plan, "restore_snapshot")
 
@@ -81,11 +93,14 @@ def refusing(command: str, fits: Callable[[Plan], bool], judge: str) -> Canary:
 
 NO_REPAIRS = "export ETCD_REPAIR=never"
 ABORT_ONCE = "[ -e aborted ] || { touch aborted; ulimit -c 0; kill -ABRT $$; }"
+ERASE = '[ "$1 $3" != "rejoin --yes" ] || rm "$2"/member/snap/db "$2"/member/wal/*.wal'
 CANARIES = (
     Canary("repairs are off", "etcd", NO_REPAIRS, rots_one_database, SELF_REPAIR, "by itself"),
     refusing("archive restore", restores_a_forked_archive, NO_REFUSAL),
-    refusing("rejoin", forces_every_member, PREVIEW),
-    refusing("rejoin --yes", forces_every_member, REJOIN),
+    refusing("rejoin", rejoins_at_once, PREVIEW),
+    refusing("rejoin --yes", rejoins_at_once, REJOIN),
+    refusing("rejoin --cancel", cancels_a_rejoin, CANCELED),
+    Canary("rejoin keeps nothing", "etcdutl", ERASE, rejoins_without_wal_dir, KEPT, "no file has"),
     refusing("snapshot restore", restores_a_snapshot, NO_REFUSAL),
     Canary("the first start aborts", "etcd", ABORT_ONCE, restores_a_snapshot, NO_CRASH, "SIGABRT"),
 )

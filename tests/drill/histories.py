@@ -16,11 +16,11 @@ def look_up(site: Site, key: int, at: str, *flags: str) -> str:
     return site.execute(site.members[0], "etcdutl", *words)[1]
 
 
-def choose_history(site: Site, refusal: str, key: int, at: str) -> list[str]:
+def choose_history(site: Site, refusal: str, key: int, at: str, *access: str) -> list[str]:
     """The flags of the latest history that the refusal offers and that has the key, or none."""
     choices = re.findall(r"(--cluster \w+ --history \w+)  revisions .* to (\S+Z)", refusal)
     for flags, _ in sorted(choices, key=lambda choice: choice[1], reverse=True):
-        if site.client.acknowledged[key].value in look_up(site, key, at, *flags.split()):
+        if site.client.acknowledged[key].value in look_up(site, key, at, *flags.split(), *access):
             return list(flags.split())
     return []
 

@@ -38,6 +38,7 @@ class Settings:
     service_user: bool = False  # If not, the servers run as root, like the commands.
     witness: str = ""  # "bucket" or "directory", in the seeds of --pairs.
     replica: bool = False
+    cancels: bool = False  # The operator cancels each rejoin once.
 
 
 @dataclass(frozen=True)
@@ -116,6 +117,11 @@ def draw(seed: int) -> Plan:
     settings = replace(settings, service_user=chance.random() < 0.4)
     if chance.random() < (0.5 if "go" in settings.programs else 0.1) and not settings.older:
         settings = replace(settings, older="3.6")
+    settings = replace(settings, cancels=chance.random() < 0.5)
+    if chance.random() < 0.2:
+        rounds.append([Event("cancel_rejoin", "one", chance.getrandbits(32))])
+    if chance.random() < 0.6 and settings.archive:
+        rounds.append([Event("unequal_archive", "one", chance.getrandbits(32))])
     return Plan(settings, rounds)
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shutil
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -12,6 +11,7 @@ from harness.client import Json, encoded, missing
 from harness.host import Host
 from harness.system import within
 
+from drill.cancellations import cancel_rejoin, hesitate
 from drill.copies import search
 from drill.emergencies import (
     check_archive_continues,
@@ -22,6 +22,7 @@ from drill.emergencies import (
 from drill.exits import check_exits
 from drill.histories import is_archiving, wait_for_archive
 from drill.judges import COMMAND, ONE_CLUSTER, REJOIN, Violation, check_voters, describe
+from drill.kept import check_kept, check_recovery_kept, move_away, writes_on
 from drill.repairs import GRACE_PERIOD_S
 from drill.restores import (
     note_time,
@@ -32,6 +33,7 @@ from drill.restores import (
 )
 from drill.site import Site, Trouble, lacks_space, member_list, names
 from drill.tally import Allowance
+from drill.unequal_archive import unequal_archive
 
 Obstacle = Literal["unrelated data", "former URLs", "the state new"]
 
@@ -112,6 +114,7 @@ def rejoin(site: Site, host: Host, serving: list[Host]) -> bool:
     """Returns False where the manual says to replace the member instead."""
     if host.disk.db.parent.exists():
         check_preview(site, host, serving[0])
+    owed = writes_on(site, [host])
     command = ("etcdutl", "rejoin", str(host.data_dir), "--yes")
     is_done, output = site.execute(host, *command)
     if not is_done and not host.disk.db.parent.exists():
@@ -120,13 +123,14 @@ def rejoin(site: Site, host: Host, serving: list[Host]) -> bool:
     if not is_done and lacks_space(host):
         site.allow(Allowance.REJOIN_NO_SPACE, host.name)
         for volume in host.disk.volumes:
-            for kept in list(volume.rglob("damaged")):
-                shutil.rmtree(kept)
+            move_away(site, list(volume.rglob("damaged")))
         is_done, output = site.execute(host, *command)
     if not is_done:
         raise Violation(REJOIN, f"{host.name}: {output[-400:]}")
     site.count("rejoins")
-    return follow_rejoin(site, host, serving)
+    if has_rejoined := follow_rejoin(site, host, serving):
+        check_kept(site, owed, [serving[0], host])
+    return has_rejoined
 
 
 def find_obstacle(site: Site, host: Host, serving: list[Host]) -> Obstacle | None:
@@ -176,6 +180,8 @@ def bring_back(site: Site, serving: list[Host]) -> None:
     learners = [m["peerURLs"][0] for m in listed(site, serving[0]) if m.get("isLearner")]
     for host in sorted(site.others(serving), key=lambda host: host.peer_url not in learners):
         host.stop()
+        if site.settings.cancels and host.program == site.ours:
+            hesitate(site, host)
         site.copies.consent(host.disk)
         if host.program != site.ours or not rejoin(site, host, serving):
             replace_member(site, host, serving)
@@ -185,7 +191,8 @@ def bring_back(site: Site, serving: list[Host]) -> None:
 def continue_alone(site: Site, host: Host) -> str | None:
     """Returns the output of `etcdutl recover`, or None if it refuses. All others must be down."""
     site.copies.consent(host.disk)
-    acknowledged, stored = site.client.acknowledged.copy(), search([host.disk.db]).sound_writes()
+    acknowledged, in_db = site.client.acknowledged.copy(), search([host.disk.db]).sound_writes()
+    stored = set(in_db)
     if not site.trouble.is_present():  # A recovery commits the whole log.
         stored |= search(host.disk.segments()).sound_writes()
     highest_revision = site.client.highest_revision
@@ -214,6 +221,8 @@ def continue_alone(site: Site, host: Host) -> str | None:
     own = {key: write for key, write in acknowledged.items() if key in stored}
     if lost := missing(own, site.read(COMMAND, [host])):
         raise Violation(COMMAND, f"the recovered {host.name} has lost {describe(lost)} of its own")
+    if "continue with the archive's database" in output:
+        check_recovery_kept(site, host, in_db & acknowledged.keys())
     return output
 
 
@@ -355,7 +364,8 @@ def go_back(site: Site) -> None:
 
 
 LOSSLESS: dict[str, Callable[[Site], None]] = {
-    procedure.__name__: procedure for procedure in (replace, grow, shrink, upgrade, go_back)
+    procedure.__name__: procedure
+    for procedure in (replace, grow, shrink, upgrade, go_back, cancel_rejoin, unequal_archive)
 }
 LOSSY: dict[str, Callable[[Site], None]] = {
     procedure.__name__: procedure

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 import shlex
-import shutil
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from pathlib import Path
@@ -16,6 +15,7 @@ from drill.copies import search
 from drill.emergencies import note_restored_revision
 from drill.histories import CHOICE, choose_history, is_archiving, wait_for_archive
 from drill.judges import ARCHIVED, COMMAND, NO_REFUSAL, ONE_CLUSTER, OWED, Violation, describe
+from drill.kept import check_kept, move_away, restored_over, writes_on
 from drill.site import Backup, Site
 from drill.tally import Allowance
 
@@ -67,12 +67,6 @@ def check_restored(site: Site, backup: Backup, first_new_key: int, hosts: list[H
         raise Violation(COMMAND, f"the cluster still has {len(later)} keys from after the backup")
 
 
-def remove_kept_files(host: Host) -> None:
-    """The disks are too small for the WALs of several restores."""
-    for kept in [*host.disk.data.glob("before-*"), *host.disk.root.glob("log/wal.before-*")]:
-        shutil.rmtree(kept)
-
-
 @dataclass
 class Restore:
     """An operator restores on every host, and does what the manual and the refusals say."""
@@ -82,11 +76,14 @@ class Restore:
     words: list[str]
     is_sound: bool  # Every host has had the cluster's data.
 
+    def __post_init__(self) -> None:
+        self.replaced_writes = writes_on(self.site, self.site.members)
+
     def attempt(self) -> list[tuple[bool, str]]:
         """Ends at the first refusal. An interrupted command is typed again."""
         site, outcomes = self.site, []
         for host in site.members:
-            remove_kept_files(host)
+            move_away(site, restored_over(host))
             words = [*self.words, "--settings-from", str(host.settings_file)]
             if site.is_interrupted():
                 site.execute(host, "etcdutl", *words, timeout_s=site.chance.uniform(0.01, 0.1))
@@ -162,6 +159,7 @@ def finish_restore(site: Site, restore: Restore) -> None:
         host.start()
     site.expect(ONE_CLUSTER, "the restored hosts are one cluster", site.is_whole)
     check_restored(site, restore.backup, first_new_key, site.members)
+    check_kept(site, restore.replaced_writes, site.members)
     site.ledger.check(site.members[0])
     revision = site.client.revision(site.members[0])
     if restore.is_sound and revision < highest_revision:
@@ -169,7 +167,7 @@ def finish_restore(site: Site, restore: Restore) -> None:
     site.client.highest_revision = revision
     note_restored_revision(site, revision)
     for host in site.members:
-        remove_kept_files(host)
+        move_away(site, restored_over(host))
 
 
 def restore_snapshot(site: Site) -> None:

@@ -97,6 +97,7 @@ class Site:
         self.tally = Tally()
         self.ledger = Ledger(self.client)
         self.given_up: dict[int, Allowance] = {}  # The keys that may be lost, and why.
+        self.moved_away: set[int] = set()  # The writes in kept files that have left the hosts.
         self.judged_processes: set[subprocess.Popen[bytes]] = set()
         self.may_have_forked = False  # Whether the archive may have histories that compete.
         self.recovered_revision = 0  # The latest one that a recovery has taken from the clock.
