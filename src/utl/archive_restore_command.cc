@@ -1,6 +1,7 @@
 #include "utl/archive_restore_command.h"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <string>
 #include <utility>
@@ -120,15 +121,17 @@ class ArchiveRestoreRun {
     const archive::Source& source = options_.source;
     if (!host_.is_used() || source.target.cluster) return {};
     TRY_ASSIGN(const auto all, archive_->histories());
-    const std::vector<archive::HistoryPtr> own = own_lineage(all);
-    const ClusterId found = source.history->cluster;
-    if (own.empty() || std::ranges::count(own, found, &archive::History::cluster) > 0) return {};
-    return fail(
-        Errc::kInvalid,
-        "that state belongs to cluster " + cluster::to_hex(found) +
-            ", which is unrelated to this member's data. To restore it anyway, add --cluster " +
-            cluster::to_hex(found) + ". Otherwise, choose one of this member's histories:" +
-            archive::describe_choices(own, all));
+    std::vector<archive::HistoryPtr> choices = own_lineage(all);
+    const auto is_found = [&](const archive::HistoryPtr& history) {
+      return history->cluster == source.history->cluster;
+    };
+    if (choices.empty() || std::ranges::any_of(choices, is_found)) return {};
+    std::ranges::copy_if(all, std::back_inserter(choices), is_found);
+    return fail(Errc::kInvalid,
+                "that state belongs to cluster " + cluster::to_hex(source.history->cluster) +
+                    ", which is unrelated to this member's data. Check --to against these "
+                    "histories, or choose one:" +
+                    archive::describe_choices(choices, all));
   }
 
   // If the database is damaged or lost, the member's other files still name its cluster.

@@ -239,8 +239,9 @@ def test_takes_an_unrelated_cluster_only_by_its_id(
         production.disk.db.write_bytes(b"damaged" * 9999)
     line = f"archive restore --to 3 --initial-cluster {production.name}={production.peer_url}"
     refusal = Shell(production).refuses(on(production, line), "is unrelated to this member's data")
-    [flag] = re.findall(r"add (--cluster \w+)", refusal)
-    restore_all([production], f"{line} {flag}")
+    [other] = re.findall(r"belongs to cluster (\w+)", refusal)
+    assert f"\n  --cluster {other} " in refusal
+    restore_all([production], f"{line} --cluster {other}")
 
 
 def test_reads_and_restores_the_times_of_an_idle_cluster(cluster: Cluster, ours: Path) -> None:
