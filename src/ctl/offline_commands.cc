@@ -80,6 +80,9 @@ cli::Command snapshot_restore_command() {
   const auto flags = std::make_shared<RestoreFlags>();
   return {.use = "restore <filename> [options]",
           .summary = "Runs `etcdutl snapshot restore`",
+          .description =
+              "Restores a member from a snapshot, by running `etcdutl snapshot restore`.\n\n"
+              "Examples:\n  etcdctl snapshot restore etcd.db --data-dir default.etcd",
           .flags = flags->flags(),
           .run =
               [flags](const cli::Arguments& arguments) {

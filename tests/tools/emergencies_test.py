@@ -123,5 +123,6 @@ def test_explains_each_command_with_an_example(cluster: Cluster, ours: Path) -> 
     of_archive = ("check", "follow", "get", "list", "log", "put-back", "remove", "restore")
     names = ["put-back", "check", "space", "snapshot restore", "snapshot status"]
     names += [f"archive {name}" for name in of_archive]
-    for command in ["etcdctl import", *(f"etcdutl {name}" for name in names)]:
+    of_etcdctl = ["etcdctl import", "etcdctl snapshot restore"]
+    for command in [*of_etcdctl, *(f"etcdutl {name}" for name in names)]:
         assert f".\n\nExamples:\n  {command} " in sh(f"{command} --help")
