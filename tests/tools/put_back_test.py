@@ -56,6 +56,7 @@ def test_finds_that_version_before_the_last_full_copy(cluster: Cluster, ours: Pa
     (host,) = cluster.bootstrap(ours, ARCHIVE_TO=archive)
     sh = Shell(host)
     alive = put_object(host, POD, "1")
+    sh.retry(f"etcdutl archive get {archive} {POD} --at 2")
     put_object(host, POD, "1", **MARKED)
     sh.retry(f"etcdutl archive get {archive} {POD} --at 3")
     for place in (None, archive):  # A compaction during a pause of archiving forces a new copy.
