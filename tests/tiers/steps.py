@@ -201,7 +201,13 @@ STEPS = [
     kube("restore", "-restore -members 3"),
     Step("kube/storage", "tests/compat/kube/storage-tests.sh", ALONE, PROGRAMS, (), 120),
     Step("chart/scenes", "./dev chart", ALONE, WITH_GO, (), 60),
-    Step("kube/put-back", f"tests/compat/kube/put-back {KUBERNETES}", WAITS, ("chart/scenes",)),
+    Step(
+        "kube/put-back",
+        f"tests/compat/kube/put-back {KUBERNETES}",
+        WAITS,
+        ("chart/scenes",),
+        limit_minutes=40,
+    ),
     Step("console/all", "./dev console", ALONE, WITH_KUBE, (), 60),
     Step(
         "scenes/slow",
