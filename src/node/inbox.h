@@ -21,21 +21,10 @@ class Inbox {
 
   // Any thread.
   void push(Item item) {
-    push_quietly(std::move(item));
-    wakeup_.notify();
-  }
-
-  // Any thread. The owner is not woken: the item waits for the next push() or wake_if_pending().
-  void push_quietly(Item item) {
-    std::lock_guard lock(mutex_);
-    items_.push_back(std::move(item));
-  }
-
-  // Any thread.
-  void wake_if_pending() {
-    std::unique_lock lock(mutex_);
-    if (items_.empty()) return;
-    lock.unlock();
+    {
+      std::lock_guard lock(mutex_);
+      items_.push_back(std::move(item));
+    }
     wakeup_.notify();
   }
 

@@ -10,7 +10,6 @@
 #include "base/failpoint.h"
 #include "base/go_text.h"
 #include "base/plant.h"
-#include "node/disk_handover.h"
 #include "node/first_wait_lines.h"
 #include "node/leader_line.h"
 #include "raft/codec.h"
@@ -135,7 +134,6 @@ std::int64_t Replica::step(std::int64_t now_ns) {
     next_tick_ns_ += options_.tick_ns;
     if (next_tick_ns_ <= now_ns) next_tick_ns_ = now_ns + options_.tick_ns;
     raft_.feed(raft::Tick{});
-    outlets_.inboxes.disk.wake_if_pending();
     look_for_others();
     note_contact();
     sent_.forget_if([&](const Proposed& one) { return is_unwanted(one.deadline_ns, one.id); });
@@ -615,7 +613,7 @@ void Replica::carry_out(raft::Output output) {
   if (output.persist && output.persist->snapshot)
     sent_.see_snapshot(output.persist->snapshot->metadata.term);
   hold_again(sent_.see_committed(output.committed));
-  hand_to_disk(outlets_.inboxes.disk, output);
+  if (output.persist) outlets_.inboxes.disk.push(std::move(*output.persist));
   catch_ups_.committed(output.committed);
   if (!output.committed.empty()) {
     outlets_.inboxes.apply.push(CommitTime{now_ns_});
