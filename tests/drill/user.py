@@ -21,7 +21,8 @@ FENCED = 'etcdpp_condition{condition="differs"} 1'
 
 
 def start_caller(site: Site) -> GoCaller:
-    urls, flags = [host.client_url for host in site.members], ("-pause=250ms", "-ttl=60")
+    urls = [host.client_url for host in site.members]
+    flags = ("-pause=250ms", "-ttl=60", "-require-leader")
     caller = GoCaller(site.cluster, urls, "-10", *flags, logs_in=site.settings.users)
     caller.wait_for_calls()
     return caller

@@ -11,7 +11,6 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from harness.callers import Caller, GoCaller
-from harness.client import ROOT_USER
 from harness.cluster import GO_ETCD, Cluster
 from harness.disk import mount_tmpfs
 from harness.network import address
@@ -19,7 +18,7 @@ from harness.network import address
 from failover import clients
 from failover.troubles import TROUBLES, Stage, Trouble
 
-BEFORE_S, DURING_S = 3, 20
+BEFORE_S = 3
 
 
 def describe(caller: Caller, stage: Stage, since_s: float) -> str:
@@ -42,8 +41,7 @@ def measure(
         stack.callback(cluster.close)
         stage = trouble.set_up(cluster, server)
         if logs_in:
-            cluster.client.enable_users(stage.sound[0])
-            stage.sound[0].variables["ETCDCTL_USER"] = "{name}:{password}".format(**ROOT_USER)
+            stage.enable_users()
         if programs:
             callers = clients.start_all(stack, stage, programs)
         else:
@@ -54,7 +52,7 @@ def measure(
         since_s = time.time()
         time.sleep(BEFORE_S)
         with trouble.happen(stage):
-            time.sleep(DURING_S)
+            time.sleep(trouble.lasts_s)
             for caller in callers.values():
                 caller.stop_calling()
         for caller in callers.values():

@@ -89,10 +89,11 @@ def spawn(stack: ExitStack, log: Path, *command: str | Path) -> None:
     stack.callback(process.kill)
 
 
-def start_behind_proxy(
-    stack: ExitStack, stage: Stage, program: Path, kind: str, port: int
-) -> Caller:
-    """A gRPC proxy chooses a member at random, so it is started until it takes the troubled one."""
+def start_proxy(stack: ExitStack, stage: Stage, program: Path, kind: str, port: int) -> str:
+    """Returns the proxy's URL.
+
+    A gRPC proxy chooses a member at random, so it is started until it takes the troubled member.
+    """
     flags = [f"--endpoints={','.join(urls(stage))}", f"--listen-addr=127.0.0.1:{port}"]
     get = [f"{program}ctl", f"--endpoints=127.0.0.1:{port}", "-w=json", "get", "key"]
     troubled = int(stage.cluster.member_id(stage.troubled))
@@ -108,7 +109,18 @@ def start_behind_proxy(
         return True
 
     eventually("the proxy uses the troubled member", takes_the_troubled_member)
-    return GoCaller(stage.cluster, [f"http://127.0.0.1:{port}"], f"proxy{port}")
+    return f"http://127.0.0.1:{port}"
+
+
+def start_behind_proxy(
+    stack: ExitStack, stage: Stage, program: Path, kind: str, port: int
+) -> Caller:
+    return GoCaller(stage.cluster, [start_proxy(stack, stage, program, kind, port)], f"proxy{port}")
+
+
+def start_java(class_path: str, source: str, *words: str) -> ProgramCaller:
+    java = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"]
+    return ProgramCaller([*java, "-cp", class_path, Path(__file__).with_name(source), *words])
 
 
 def call_api_server(method: str, path: str, body: object = None) -> None:
@@ -156,9 +168,7 @@ def start_all(stack: ExitStack, stage: Stage, programs: Programs) -> dict[str, C
     if programs.api_server:
         callers["the API server"] = start_api_server(stack, stage, programs.api_server)
     if programs.class_path:
-        source = Path(__file__).with_name("Calls.java")
-        java = ["java", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp", programs.class_path]
-        callers["jetcd"] = ProgramCaller([*java, source, *urls(stage)])
+        callers["jetcd"] = start_java(programs.class_path, "Calls.java", *urls(stage))
     callers |= start_go_clients(stage, logs_in=False)
     callers["JSON"] = start_json_client(stage)
     callers["Go behind our gateway"] = start_behind_proxy(

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from harness.callers import Caller, GoCaller
-from harness.client import ROOT_USER, encoded
+from harness.client import encoded
 from harness.cluster import Cluster
 from harness.disk import mount_tmpfs
 from harness.host import Host
@@ -60,11 +60,12 @@ def test_fails_no_call_once_the_member_knows(
 ) -> None:
     stage = set_up(cluster, ours, trouble)
     if logs_in:
-        cluster.client.enable_users(stage.sound[0])
-        stage.sound[0].variables["ETCDCTL_USER"] = "{name}:{password}".format(**ROOT_USER)
+        stage.enable_users()
     with ExitStack() as stack:
         urls = clients.urls(stage)
-        in_go = [GoCaller(cluster, urls[:n], f"{n}", "-ttl=30", logs_in=logs_in) for n in (2, 3)]
+        is_silent = CAUSES[trouble.happen] in ("no_leader", "behind")
+        flags = ["-ttl=30", f"-require-leader={is_silent}"]
+        in_go = [GoCaller(cluster, urls[:n], f"{n}", *flags, logs_in=logs_in) for n in (2, 3)]
         callers: list[Caller] = [*in_go]
         if not logs_in:
             callers += [
@@ -103,7 +104,7 @@ def test_repeats_the_writes_that_are_lost_with_the_leader(cluster: Cluster, ours
 
 
 @pytest.mark.usefixtures("theirs")
-def test_moves_a_quiet_watch_whose_start_is_compacted(cluster: Cluster, ours: Path) -> None:
+def test_keeps_a_quiet_watch_whose_start_is_compacted(cluster: Cluster, ours: Path) -> None:
     stage = set_up(cluster, ours, BY_ACTION[troubles.cut_off])
     caller = GoCaller(cluster, clients.urls(stage)[:1], "quiet", "-pause=1h", "-ttl=600")
     watchers = "etcd_debugging_mvcc_watcher_total 1"

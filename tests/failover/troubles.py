@@ -1,7 +1,8 @@
-"""What may happen to one member of three. The other two stay sound."""
+"""What may happen to one member of three while the others stay sound, or to the quorum."""
 
 from __future__ import annotations
 
+import itertools
 import signal
 import time
 from collections.abc import Callable, Iterator
@@ -9,7 +10,7 @@ from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from harness.client import encoded
+from harness.client import ROOT_USER, encoded
 from harness.cluster import GO_ETCD, Cluster
 from harness.disk import LoopDisk
 from harness.host import Host, initial_cluster
@@ -18,6 +19,7 @@ from harness.system import eventually, run
 
 SNAPSHOT_MB = 20
 FULL_DISK_MIB = 200
+LOGIN = "{name}:{password}".format(**ROOT_USER)
 
 
 @dataclass(frozen=True)
@@ -26,12 +28,17 @@ class Stage:
     troubled: Host
     sound: list[Host]
 
+    def enable_users(self) -> None:
+        self.cluster.client.enable_users(self.sound[0])
+        self.sound[0].variables["ETCDCTL_USER"] = LOGIN
+
 
 @dataclass(frozen=True)
 class Trouble:
     name: str
     happen: Callable[[Stage], AbstractContextManager[None]]  # It lasts as long as the context.
     hits_leader: bool = False
+    lasts_s: int = 20
 
     def __str__(self) -> str:
         return self.name
@@ -105,6 +112,23 @@ def cut_off(stage: Stage) -> Iterator[None]:
 
 
 @contextmanager
+def cut_all(stage: Stage) -> Iterator[None]:
+    for source, target in itertools.permutations(stage.cluster.hosts, 2):
+        stage.cluster.network.block(source=source.number, target=target.number)
+    yield
+    stage.cluster.network.heal()
+
+
+@contextmanager
+def kill_others(stage: Stage) -> Iterator[None]:
+    for host in stage.sound:
+        host.crash()
+    yield
+    for host in stage.sound:
+        host.start()
+
+
+@contextmanager
 def fill_disk(stage: Stage) -> Iterator[None]:
     """Another program takes all free space, and also what the member gives back."""
     for _ in range(24):
@@ -167,4 +191,9 @@ TROUBLES = (
     Trouble("follower fenced", fence),
     Trouble("follower's disk hangs", hang_disk),
     Trouble("follower gets a snapshot", send_snapshot),
+)
+LOST_QUORUMS = tuple(
+    Trouble(f"{name} for {lasts_s} s", happen, lasts_s=lasts_s)
+    for lasts_s in (210, 10)
+    for name, happen in (("all links cut", cut_all), ("two members killed", kill_others))
 )

@@ -71,8 +71,11 @@ class ProgramCaller(Caller):
         for line in self.process.stdout or ():
             self.records.append(Record(**json.loads(line)))
 
-    def stop_calling(self) -> None:
+    def send_line(self) -> None:
         print(file=self.process.stdin, flush=True)
+
+    def stop_calling(self) -> None:
+        self.send_line()
 
     def wait_until_idle(self) -> None:
         eventually("the client's calls have ended", lambda: self.of_kind("idle"), 120)

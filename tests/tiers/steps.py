@@ -29,6 +29,7 @@ FOR_PACKAGES = ("build/older", "chart/render")  # Debian's package of etcd, and 
 WITH_PACKAGES = ("package/all", "build/reference")
 HELM = 'PATH="$PATH:$PWD/build/tools/helm/bin"'
 API_SERVER = 'PATH="$PATH:$PWD/build/reference"'
+JUDGE = "tests/harness/isolate -m failover.judge"
 PLANTS = ("build/plants",)
 PLANTED_SIM = "build/plants/bin/etcd_sim"
 KUBERNETES = "build/tools/kube-apiserver/bin"
@@ -103,6 +104,7 @@ STEPS = [
     suite("peers", "", BOTH, ALONE),
     Step("scenes/quick", f"tests/harness/pytest {BIN} tests -m 'not slow'", ALONE, WITH_OLDER, BOTH),
     Step("drill/sample", f"./dev drill --seeds 2,7,11 --bin {BIN}", Load(slots=2), WITH_GO, BOTH),
+    Step("failover/sample", f"{JUDGE} --only 'follower cut off$'", Load(slots=2), WITH_GO, BOTH),
     compat("compat/badinput", "", BOTH),
     Step("manual", "tests/manual/run", WAITS, WITH_OLDER, BOTH),
     *(suite(name, "-jobs 2", BOTH) for name in ("tls", "auth", "cluster-sample")),
@@ -220,6 +222,7 @@ STEPS = [
     Step("drill/canaries", f"./dev drill --canaries --bin {BIN}", ALONE, WITH_ALL_OLDER),
     Step("drill/more", "./dev drill --seeds 1..40,132,134", ALONE, WITH_LAST_RELEASE, (), 120),
     Step("drill/pairs", "./dev drill --pairs --seeds 1..40", ALONE, (*WITH_GO, "build/s3"), (), 60),
+    Step("failover/judge", "./dev failover judge", ALONE, WITH_GO, (), 60),
     Step("guest", "./dev guest", ALONE, PROGRAMS, (), 90),
     Step("links/calm", "./dev links calm 30", ALONE, WITH_GO, (), 60),
     soak("dev", "build/dev-tests"),

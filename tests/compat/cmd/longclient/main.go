@@ -9,6 +9,7 @@ import (
 	"bufio"
 	"context"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -20,6 +21,7 @@ import (
 	"sync"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"go.etcd.io/etcd/client/pkg/v3/transport"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
@@ -29,13 +31,14 @@ import (
 )
 
 var (
-	endpoints = flag.String("endpoints", "", "URLs, separated by commas")
-	user      = flag.String("user", "", "NAME:PASSWORD")
-	authority = flag.String("cacert", "", "file with the certificate that signs the members'")
-	key       = flag.String("key", "key", "the key to put, get and watch")
-	pause     = flag.Duration("pause", 50*time.Millisecond, "between two puts, and two gets")
-	timeout   = flag.Duration("timeout", 10*time.Second, "of each call")
-	ttl       = flag.Int("ttl", 15, "of the session, in seconds")
+	endpoints   = flag.String("endpoints", "", "URLs, separated by commas")
+	user        = flag.String("user", "", "NAME:PASSWORD")
+	authority   = flag.String("cacert", "", "file with the certificate that signs the members'")
+	key         = flag.String("key", "key", "the key to put, get and watch")
+	pause       = flag.Duration("pause", 50*time.Millisecond, "between two puts, and two gets")
+	timeout     = flag.Duration("timeout", 10*time.Second, "of each call")
+	ttl         = flag.Int("ttl", 15, "of the session, in seconds")
+	needsLeader = flag.Bool("require-leader", false, "the watch does, and is reopened without one")
 )
 
 type line struct {
@@ -115,15 +118,27 @@ func follow(client *clientv3.Client) {
 			emit(line{Kind: "session"}, time.Now(), fmt.Errorf("the session has ended"))
 		}()
 	}
-	responses := client.Watch(context.Background(), *key, clientv3.WithCreatedNotify())
+	ctx := context.Background()
+	if *needsLeader {
+		ctx = clientv3.WithRequireLeader(ctx)
+	}
+	responses := client.Watch(ctx, *key, clientv3.WithCreatedNotify())
 	created := <-responses
 	go func() {
-		err := created.Err()
-		for response := range responses {
-			err = response.Err()
-			for _, event := range response.Events {
-				emit(line{Kind: "event", Value: string(event.Kv.Value)}, time.Now(), nil)
+		err, seen := created.Err(), created.Header.GetRevision()
+		for {
+			for response := range responses {
+				err = response.Err()
+				for _, event := range response.Events {
+					emit(line{Kind: "event", Value: string(event.Kv.Value)}, time.Now(), nil)
+					seen = event.Kv.ModRevision
+				}
 			}
+			if !*needsLeader || !errors.Is(err, rpctypes.ErrNoLeader) {
+				break
+			}
+			time.Sleep(100 * time.Millisecond)
+			responses = client.Watch(ctx, *key, clientv3.WithRev(seen+1))
 		}
 		emit(line{Kind: "watch"}, time.Now(), fmt.Errorf("the watch has ended: %v", err))
 	}()
