@@ -2,6 +2,9 @@
 
 #include <string_view>
 #include <utility>
+#include <variant>
+
+#include "rpc/service.h"
 
 namespace etcd::api {
 
@@ -14,6 +17,18 @@ ClientKind kind_of_client(const rpc::Metadata& metadata) {
   if (agent.find("grpc-go/") != std::string_view::npos)
     return metadata.find("client-api-version") ? ClientKind::kGo : ClientKind::kOther;
   return agent.find("grpc-java") != std::string_view::npos ? ClientKind::kJava : ClientKind::kOther;
+}
+
+// Go's client does not retry a call with a stream of responses, such as RangeStream. Only gRPC
+// does.
+node::Requester requester_of(const rpc::CallInfo& call) {
+  const ClientKind kind = kind_of_client(call.metadata);
+  if (kind == ClientKind::kOther) return node::Requester::kWaitingClient;
+  const bool retries_once =
+      kind == ClientKind::kJava ||
+      (kind == ClientKind::kGo &&
+       std::holds_alternative<rpc::ServerStreamHandler>(call.method->handler));
+  return retries_once ? node::Requester::kOnceMovingClient : node::Requester::kMovingClient;
 }
 
 rpc::GrpcStatus status_that_moves(ClientKind kind, std::string reason) {

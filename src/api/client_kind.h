@@ -5,6 +5,7 @@
 #include <string>
 
 #include "node/outage.h"
+#include "rpc/call.h"
 #include "rpc/metadata.h"
 #include "rpc/status.h"
 
@@ -20,10 +21,7 @@ enum class ClientKind : std::uint8_t {
 
 ClientKind kind_of_client(const rpc::Metadata& metadata);
 
-inline node::Requester requester_of(const rpc::Metadata& metadata) {
-  return kind_of_client(metadata) == ClientKind::kOther ? node::Requester::kWaitingClient
-                                                        : node::Requester::kMovingClient;
-}
+node::Requester requester_of(const rpc::CallInfo& call);
 
 // Returns the answer to a unary call that has had no effect, and that this member cannot serve.
 rpc::GrpcStatus status_that_moves(ClientKind kind, std::string reason);

@@ -18,40 +18,32 @@ constexpr std::string_view kClientVersionField = "client-api-version";
 Status Gate::admit_unary(const rpc::CallInfo& info, ForLearner for_learner, Needs needs) {
   Lane& lane = context_.lanes.here();
   TRY(admit(info, lane, lane.unary_counts, "unary", for_learner));
-  if (lacks_required_leader(info, Needs::kLog, lane.status())) return fail(Errc::kNoLeader);
-  if (std::optional<Error> obstacle = obstacle_to(needs, lane.status())) {
-    const bool moves = requester_of(info.metadata) == node::Requester::kMovingClient;
-    if (moves || node::will_last(lane.status().outage)) return fail(std::move(*obstacle));
-  }
+  if (streams_.lacks_required_leader(info, lane.status())) return fail(Errc::kNoLeader);
+  std::optional<Error> obstacle = obstacle_to(needs, lane.status());
+  if (obstacle && leaves_at_obstacle(requester_of(info), lane.status().outage))
+    return fail(std::move(*obstacle));
   return check_rule(info);
 }
 
-// Go's client insists on a leader for all renewals, and would pause after kNoLeader.
 std::optional<LeaderWatch> Gate::admit_stream(rpc::StreamCall call, ForLearner for_learner,
                                               Needs needs) {
   Lane& lane = context_.lanes.here();
   Status admitted = admit(call.info(), lane, lane.stream_counts, "stream", for_learner);
   if (!admitted && admitted.error().code == Errc::kCannotServe &&
-      sends_away(call, admitted.error()))
+      redirector_.sends_away(call, admitted.error()))
     return std::nullopt;
-  const bool lacks_leader = lacks_required_leader(call.info(), needs, lane.status());
-  if (admitted && (!lacks_leader || needs == Needs::kLeader) && sends_away(call, needs))
-    return std::nullopt;
-  if (admitted) admitted = lacks_leader ? Status(fail(Errc::kNoLeader)) : check_rule(call.info());
+  if (admitted && streams_.lacks_required_leader(call.info(), lane.status()))
+    admitted = fail(Errc::kNoLeader);
+  if (admitted && sends_away(call, needs)) return std::nullopt;
+  if (admitted) admitted = check_rule(call.info());
   if (admitted) return streams_.watch(call, needs);
   call.finish(to_status(admitted.error()));
   return std::nullopt;
 }
 
-bool Gate::sends_away(rpc::StreamCall& call, Needs needs) {
+bool Gate::sends_away(rpc::StreamCall& call, Needs needs, std::string_view request) {
   const std::optional<Error> obstacle = obstacle_to(needs, context_.lanes.here().status());
-  return obstacle && sends_away(call, *obstacle);
-}
-
-bool Gate::sends_away(rpc::StreamCall& call, const Error& reason) {
-  std::optional<rpc::GrpcStatus> status = redirector_.judge_stream(call.info(), reason);
-  if (status) call.finish(std::move(*status));
-  return status.has_value();
+  return obstacle && redirector_.sends_away(call, *obstacle, request);
 }
 
 Status Gate::admit(const rpc::CallInfo& info, Lane& lane, Lane::RequestCounts& counts, const char* kind, ForLearner for_learner) {

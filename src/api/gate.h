@@ -5,6 +5,7 @@
 #pragma once
 
 #include <optional>
+#include <string_view>
 
 #include "api/auth/methods.h"
 #include "api/context.h"
@@ -41,7 +42,7 @@ class Gate {
   std::optional<LeaderWatch> admit_stream(rpc::StreamCall call, ForLearner for_learner,
                                           Needs needs = Needs::kNothing);
   // Ends the stream and returns true if it should go to another member.
-  bool sends_away(rpc::StreamCall& call, Needs needs);
+  bool sends_away(rpc::StreamCall& call, Needs needs, std::string_view request = {});
 
   // Whether the caller may still do it, where users may have changed while it waited.
   Status check_rule(const rpc::CallInfo& info);
@@ -51,7 +52,6 @@ class Gate {
 
   Status admit(const rpc::CallInfo& info, Lane& lane, Lane::RequestCounts& counts, const char* kind, ForLearner for_learner);
   Status count(const rpc::CallInfo& info, Lane::RequestCounts& counts, const char* kind);
-  bool sends_away(rpc::StreamCall& call, const Error& reason);
 
   Context& context_;
   Callers& callers_;

@@ -31,7 +31,7 @@ Lane::Lane(rpc::Loop& loop, node::Node& node, const Options& options, const Watc
 
 void Lane::write(const rpc::CallInfo& call, std::int64_t cost, node::Proposal proposal,
                  WritePurpose purpose) {
-  proposal.requester = requester_of(call.metadata);
+  proposal.requester = requester_of(call);
   proposal.is_canceled = call.origin.is_canceled;
   writes_.write(call.origin, cost, std::move(proposal), now(), purpose);
 }

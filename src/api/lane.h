@@ -72,7 +72,7 @@ class Lane {
   }
   // The same for a unary call that has had no effect so far.
   void read_barrier(const rpc::CallInfo& call, AfterBarrier done) {
-    read_barrier(requester_of(call.metadata), std::move(done));
+    read_barrier(requester_of(call), std::move(done));
   }
 
   // As of this pass.
@@ -122,7 +122,7 @@ class Lane {
   BusyKeys busy_keys_;
   LeaderLeases leases_;
   // The reads of this pass wait here, in one list for each node::Requester.
-  std::array<std::vector<AfterBarrier>, 3> readers_;
+  std::array<std::vector<AfterBarrier>, 4> readers_;
   auth::ViewReader users_;
   CallerMemory callers_;
   node::NodeStatus status_;

@@ -40,7 +40,11 @@ void OpenStreams::stop() {
     stopped_ = true;
     ended.swap(open_);
   }
-  for (auto& [number, open] : ended) open.call.finish(to_status(Error{Errc::kStopped}));
+  // The GOAWAY comes first. Otherwise the client might log in here once more, and resume its
+  // watches with a token that the restart has made invalid.
+  rpc::GrpcStatus status = to_status(Error{Errc::kStopped});
+  status.asks_to_reconnect = true;
+  for (auto& [number, open] : ended) open.call.finish(status);
 }
 
 }  // namespace etcd::api

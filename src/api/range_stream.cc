@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "api/client_kind.h"
 #include "api/errors.h"
 #include "api/large_range.h"
 #include "api/long_reads.h"
@@ -147,7 +148,12 @@ class Streamer : public std::enable_shared_from_this<Streamer> {
     finish({});
   }
 
-  void end(const Error& error) { finish(to_status(error)); }
+  void end(const Error& error) {
+    rpc::GrpcStatus status = to_status(error);
+    status.refuses_stream = error.code == Errc::kCannotServe &&
+                            requester_of(call_.info()) == node::Requester::kOnceMovingClient;
+    finish(std::move(status));
+  }
 
   // Lets go of the events, which hold this object.
   void finish(rpc::GrpcStatus status) {
@@ -192,7 +198,7 @@ void RangeStreams::start(rpc::StreamCall call, base::SharedBytes bytes) {
   const auto request = apply::decode_range(bytes.view());
   if (!request) return call.finish(malformed_request(request.error()));
   if (const Status checked = apply::check_range_stream(*request); !checked) return call.finish(to_status(checked.error()));
-  if (!request->serializable && gate_.sends_away(call, Needs::kLog)) return;
+  if (!request->serializable && gate_.sends_away(call, Needs::kLog, bytes.view())) return;
   std::make_shared<Streamer>(context_, callers_, recorder_, std::move(call), std::move(*admitted),
                              std::move(bytes), *request)
       ->start();

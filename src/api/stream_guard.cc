@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/auth/callers.h"
 #include "api/client_kind.h"
 #include "api/errors.h"
 #include "rpc/service.h"
@@ -13,22 +14,19 @@ namespace {
 
 constexpr int kChecksWithoutLeader = 3;
 constexpr std::chrono::milliseconds kOutageCheckInterval(200);
-// A stream that has come back during an outage tries another member after so many election
-// timeouts.
-constexpr int kTimeoutsBetweenMoves = 5;
 
 bool insists_on_leader(const rpc::CallInfo& call) {
   return call.metadata.find("hasleader") == "true";
 }
 
-}  // namespace
-
-// Clients insist on a leader so that they do not wait for events that this member misses. A renewal
-// reads no local state, so it passes a member that is behind.
-bool lacks_required_leader(const rpc::CallInfo& call, Needs needs, const node::NodeStatus& status) {
-  const bool is_behind = needs != Needs::kLeader && node::is_behind(status.stall);
-  return (status.leader == MemberId() || is_behind) && insists_on_leader(call);
+// Go's client logs in before it reopens a stream. Without a quorum that login fails, and the
+// application would never get etcd's "no leader".
+bool moves_renewals(const rpc::CallInfo& call, node::Outage outage) {
+  if (outage == node::Outage::kNoLeader && token_of(call.metadata)) return false;
+  return leaves_at_obstacle(requester_of(call), outage);
 }
+
+}  // namespace
 
 LeaderWatch::LeaderWatch(LeaderWatch&& other) noexcept
     : guard_(std::exchange(other.guard_, nullptr)), number_(other.number_) {}
@@ -71,6 +69,22 @@ LeaderWatch StreamGuard::watch(const rpc::StreamCall& call, Needs needs) {
   return {this, watches_made_};
 }
 
+bool StreamGuard::lacks_required_leader(const rpc::CallInfo& call,
+                                        const node::NodeStatus& status) const {
+  const bool has_leader = status.leader != MemberId();
+  if ((has_leader && !node::is_behind(status.stall)) || !insists_on_leader(call)) return false;
+  const rpc::Method& method = *call.method;
+  // Watchers and probes insist on a leader to avoid a member that misses events.
+  if (has_leader) return method.name == "Watch" || method.service == "grpc.health.v1.Health";
+  // We notice a dead leader at once. etcd's followers admit calls for another election timeout.
+  if (status.outage == node::Outage::kNone) return Duration(call.started_ns) >= grace_ends_.load();
+  // The renewals that check_outage() has sent away come back as new streams. They must not get
+  // kNoLeader sooner than if they had stayed.
+  const bool may_have_come_back =
+      method.name == "LeaseKeepAlive" && moves_renewals(call, status.outage);
+  return !may_have_come_back || checks_without_leader_ >= kChecksWithoutLeader;
+}
+
 void StreamGuard::check_leader() {
   start(leader_timer_, election_timeout_);
   const node::NodeStatus status = context_.node.status();
@@ -80,65 +94,50 @@ void StreamGuard::check_leader() {
   checks_without_leader_ = has_leader ? 0 : checks_without_leader_ + 1;
   checks_without_entries_ = gets_entries ? 0 : checks_without_entries_ + 1;
   if (checks_without_entries_ < kChecksWithoutLeader) return;
-  end_if([&](const Watched& stream) {
-    const bool ends =
-        insists_on_leader(stream.call.info()) &&
-        (stream.needs != Needs::kLeader || checks_without_leader_ >= kChecksWithoutLeader);
-    return ends ? std::optional(Error{Errc::kNoLeader}) : std::nullopt;
-  });
+  const auto ends = [&](const Watched& stream) {
+    return insists_on_leader(stream.call.info()) &&
+           (stream.needs != Needs::kLeader || checks_without_leader_ >= kChecksWithoutLeader);
+  };
+  for (Watched& stream : take_if(ends)) stream.call.finish(to_status(Error{Errc::kNoLeader}));
 }
 
 void StreamGuard::check_outage() {
   start(outage_timer_, kOutageCheckInterval);
   const node::NodeStatus status = context_.node.status();
-  const Duration now(context_.clock.monotonic_ns());
-  if (!obstacle_to(Needs::kLog, status) && !obstacle_to(Needs::kLeader, status)) {
-    served_at_ = now;
-    return;
-  }
-  end_if([&](const Watched& stream) {
-    std::optional<Error> obstacle = obstacle_to(stream.needs, status);
-    if (!obstacle || !should_move(stream, status.outage, now)) return std::optional<Error>();
-    context_.metrics.calls_sent_away.add();
-    return obstacle;
-  });
-}
-
-// Watches stay during a long election, when no member has events.
-bool StreamGuard::should_move(const Watched& stream, node::Outage outage, Duration now) const {
-  const rpc::CallInfo& call = stream.call.info();
-  const Duration started(call.started_ns);
-  if (started > served_at_ + kOutageCheckInterval &&
-      now - started < kTimeoutsBetweenMoves * election_timeout_)
-    return false;
-  const bool is_known = kind_of_client(call.metadata) != ClientKind::kOther;
-  if (stream.needs == Needs::kLeader) return is_known;
-  if (insists_on_leader(call)) return false;
-  if (node::will_last(outage)) return true;
-  return is_known && call.method->name == "Watch" &&
-         (outage != node::Outage::kNoLeader ||
-          now - served_at_ >= kChecksWithoutLeader * election_timeout_);
-}
-
-void StreamGuard::end_if(const std::function<std::optional<Error>(const Watched&)>& reason_to_end) {
-  std::vector<std::pair<Watched, Error>> ended;
-  {
-    const std::lock_guard lock(mutex_);
-    std::erase_if(watched_, [&](const auto& entry) {
-      const std::optional<Error> reason = reason_to_end(entry.second);
-      if (reason) ended.emplace_back(entry.second, *reason);
-      return reason.has_value();
+  if (status.leader != MemberId())
+    grace_ends_ = Duration(context_.clock.monotonic_ns()) + election_timeout_;
+  if (status.outage == node::Outage::kDiskFull) {
+    send_away_if(node::error_of(status.outage), status.outage, [](const Watched& stream) {
+      return stream.needs == Needs::kLog && !insists_on_leader(stream.call.info());
     });
   }
-  for (auto& [stream, reason] : ended) {
-    rpc::GrpcStatus status = to_status(reason);
-    status.asks_to_reconnect = reason.code == Errc::kCannotServe;
-    if (status.asks_to_reconnect && stream.leave) {
-      stream.leave(std::move(status));
-    } else {
-      stream.call.finish(std::move(status));
-    }
+  // Renewals are sent away only when the obstacle appears, so a stream that comes back stays.
+  const std::optional<Error> obstacle = obstacle_to(Needs::kLeader, status);
+  if (std::exchange(reaches_leader_, !obstacle) && obstacle) {
+    send_away_if(*obstacle, status.outage, [&](const Watched& stream) {
+      return stream.needs == Needs::kLeader && moves_renewals(stream.call.info(), status.outage);
+    });
   }
+}
+
+void StreamGuard::send_away_if(const Error& reason, node::Outage outage, const Filter& leaves) {
+  rpc::GrpcStatus status = to_status(reason);
+  status.asks_to_reconnect = outage != node::Outage::kNoLeader;
+  for (Watched& stream : take_if(leaves)) {
+    context_.metrics.calls_sent_away.add();
+    stream.leave ? stream.leave(status) : stream.call.finish(status);
+  }
+}
+
+std::vector<StreamGuard::Watched> StreamGuard::take_if(const Filter& is_taken) {
+  std::vector<Watched> taken;
+  const std::lock_guard lock(mutex_);
+  std::erase_if(watched_, [&](const auto& entry) {
+    if (!is_taken(entry.second)) return false;
+    taken.push_back(entry.second);
+    return true;
+  });
+  return taken;
 }
 
 // The call is released outside the lock.

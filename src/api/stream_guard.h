@@ -1,18 +1,20 @@
 // StreamGuard: ends the open streams that would stay silent on this member.
 //
 // A stream that insists on a leader ends with kNoLeader after three election timeouts without one,
-// as in etcd. Other watches and renewals end with a status after which their client resumes them on
-// another member.
+// as in etcd. Other watches end on a full disk, where etcd would exit. Renewals end once when the
+// member loses its leader, so that their client tries another member. Api ends all streams of a
+// fenced member.
 //
-// Owner: Gate. watch() runs on any loop, and the checks on the first loop.
+// Owner: Gate. Its public functions run on any loop, and the checks on the first loop.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <mutex>
-#include <optional>
+#include <vector>
 
 #include "api/context.h"
 #include "api/redirect/needs.h"
@@ -20,9 +22,6 @@
 #include "rpc/timer_wheel.h"
 
 namespace etcd::api {
-
-// Returns whether the call insists on a leader, and this member cannot offer what that promises.
-bool lacks_required_leader(const rpc::CallInfo& call, Needs needs, const node::NodeStatus& status);
 
 class StreamGuard;
 
@@ -50,6 +49,8 @@ class StreamGuard {
   // `context` must outlive it. Before the loops run.
   explicit StreamGuard(Context& context);
 
+  // Returns whether a new call or stream gets kNoLeader at once.
+  bool lacks_required_leader(const rpc::CallInfo& call, const node::NodeStatus& status) const;
   LeaderWatch watch(const rpc::StreamCall& call, Needs needs);
 
  private:
@@ -60,21 +61,23 @@ class StreamGuard {
     Needs needs;
     std::function<void(rpc::GrpcStatus)> leave = {};
   };
+  using Filter = std::function<bool(const Watched&)>;
 
   void start(rpc::Timer& timer, Duration after) const;
   void check_leader();
   void check_outage();
-  bool should_move(const Watched& stream, node::Outage outage, Duration now) const;
-  void end_if(const std::function<std::optional<Error>(const Watched&)>& reason_to_end);
+  void send_away_if(const Error& reason, node::Outage outage, const Filter& leaves);
+  std::vector<Watched> take_if(const Filter& is_taken);
   void forget(std::uint64_t number);
 
   Context& context_;
   const Duration election_timeout_;
   rpc::Timer leader_timer_{[this] { check_leader(); }};
   rpc::Timer outage_timer_{[this] { check_outage(); }};
-  int checks_without_leader_ = 0;
+  std::atomic<int> checks_without_leader_ = 0;
   int checks_without_entries_ = 0;
-  Duration served_at_{};  // When a check last found no obstacle.
+  std::atomic<Duration> grace_ends_{};  // Until then, the last leader still counts.
+  bool reaches_leader_ = true;          // As the last check has found.
 
   std::mutex mutex_;  // It guards what follows.
   std::map<std::uint64_t, Watched> watched_;

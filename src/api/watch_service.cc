@@ -4,7 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "api/client_kind.h"
 #include "api/watches_page.h"
 
 namespace etcd::api {
@@ -42,14 +41,11 @@ void WatchService::watch(rpc::StreamCall call) {
   if (!admitted) return;
   Lane& lane = context_.lanes.here();
   const auto session = std::make_shared<WatchSession>(lanes_.at(&lane), call);
-  if (kind_of_client(call.info().metadata) != ClientKind::kOther) {
-    admitted->on_leave(
-        [&loop = lane.loop(), weak = std::weak_ptr(session)](rpc::GrpcStatus status) {
-          loop.post([weak, status = std::move(status)] {
-            if (const auto open = weak.lock()) open->leave(status);
-          });
-        });
-  }
+  admitted->on_leave([&loop = lane.loop(), weak = std::weak_ptr(session)](rpc::GrpcStatus status) {
+    loop.post([weak, status = std::move(status)] {
+      if (const auto open = weak.lock()) open->leave(status);
+    });
+  });
   if (auto place = streams_.add(call, std::move(*admitted))) session->start(std::move(*place));
 }
 

@@ -82,6 +82,23 @@ void put(ApiRig& rig, const std::string& key, const std::string& value) {
   rig.node.signals.published();
 }
 
+TEST(WatchService, NotifiesOnlyWatchesThatWantProgressBeforeAFullDiskEndsThem) {
+  ApiRig rig;
+  Watching client(rig);
+  client.create("plain");
+  pb::WatchCreateRequest notified;
+  notified.set_key("notified");
+  notified.set_progress_notify(true);
+  client.create(notified);
+  put(rig, "other", "1");
+  ASSERT_EQ(client.take().size(), 2U);
+  rig.node.now.outage = node::Outage::kDiskFull;
+  rig.pass(kSecond);
+  const auto progress = client.take_one();
+  EXPECT_EQ(progress.watch_id(), 1);
+  EXPECT_EQ(progress.header().revision(), 2);
+}
+
 TEST(WatchService, AWatchIsAnsweredAndThenToldOfEvents) {
   ApiRig rig;
   put(rig, "k", "1");

@@ -185,7 +185,7 @@ void WatchSession::handle(const WatchProgress&) {
 // notification moves that point forward. A watch that has just had an event gets none: older
 // clients resume at the revision of a notification, and would get that event again.
 void WatchSession::leave(rpc::GrpcStatus status) {
-  stream_.ask_progress_of_each();
+  stream_.ask_progress_where_wanted();
   leave_timer_.set_callback([this, status = std::move(status)] { finish(status); });
   rpc::Loop& loop = lane_.lane().loop();
   loop.timers().start(leave_timer_, loop.now_ns() + kTimeToNotify.count());

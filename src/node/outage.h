@@ -1,4 +1,5 @@
-// Outage: why this member cannot serve, while other members probably can. Pure.
+// Outage: why this member cannot serve. Except with kNoLeader, it knows that other members can.
+// Pure.
 //
 // The gate, gRPC's health service, the other members and the doctor all go by this one value.
 // docs/internals/clients.md says what clients see.
@@ -79,14 +80,16 @@ inline Error error_of(Outage outage) {
 
 // For whom a proposal or a read waits.
 enum class Requester : std::uint8_t {
-  kMember,         // The member itself. Its proposals are never sent away, and never bound.
-  kWaitingClient,  // A client that would take an error for a failure.
-  kMovingClient,   // A client that retries on another member if it is sent away.
+  kMember,            // The member itself. Its proposals are never sent away, and never bound.
+  kWaitingClient,     // A client that would take an error for a failure.
+  kMovingClient,      // A client that retries on another member if it is sent away.
+  kOnceMovingClient,  // A client that retries once. Without a quorum, that try would fail too.
 };
 
 // Returns whether a request that has had no effect so far ends with error_of(outage).
 constexpr bool is_sent_away(Requester requester, Outage outage) {
   if (outage == Outage::kNone || requester == Requester::kMember) return false;
+  if (requester == Requester::kOnceMovingClient) return outage != Outage::kNoLeader;
   return requester == Requester::kMovingClient || will_last(outage);
 }
 

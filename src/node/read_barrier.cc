@@ -120,7 +120,10 @@ bool ReadBarrier::fail_everywhere(Condition condition, const Error& error) {
 }
 
 void ReadBarrier::refuse_unasked(std::int64_t asked_by_ns, const Error& error) {
-  fail_those(asking_, [asked_by_ns](const Reader& reader) { return reader.asked_ns <= asked_by_ns; }, error);
+  const auto is_refused = [asked_by_ns](const Reader& reader) {
+    return reader.requester == Requester::kMember && reader.asked_ns <= asked_by_ns;
+  };
+  fail_those(asking_, is_refused, error);
 }
 
 void ReadBarrier::fail_all(const Error& error) {

@@ -58,7 +58,8 @@ class ReadBarrier {
   void leader_changed();
   // Readers wait for whom next_question() has one.
   bool has_unasked() const { return !under_way_ && !asking_.empty(); }
-  // Fails those who asked by then and have not been asked for.
+  // Fails the member's own readers that have asked by then, and for which no question was sent.
+  // Clients wait until their deadline, as in etcd.
   void refuse_unasked(std::int64_t asked_by_ns, const Error& error);
   // Runs the callbacks of all whose index is applied.
   void applied(LogIndex index);

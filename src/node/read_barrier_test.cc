@@ -163,6 +163,19 @@ TEST_F(ReadBarrierTest, RefusesOnlyReadersWithoutAQuestion) {
   EXPECT_EQ(unasked.status.error().code, Errc::kNoLeader);
 }
 
+TEST_F(ReadBarrierTest, LetsClientsThatDoNotMoveWaitForALeader) {
+  int answers = 0;
+  for (const Requester requester : {Requester::kWaitingClient, Requester::kOnceMovingClient})
+    barrier_.ask({.deadline_ns = kSecond,
+                  .done = [&](const Status&) { ++answers; },
+                  .requester = requester});
+  barrier_.refuse_unasked(0, Error{Errc::kNoLeader});
+  barrier_.send_away(Outage::kNoLeader);
+  EXPECT_EQ(answers, 0);
+  barrier_.expire(kSecond);
+  EXPECT_EQ(answers, 2);
+}
+
 TEST_F(ReadBarrierTest, EndsTheWaitAtTheDeadlineInEachPhase) {
   Outcome asking, in_flight, confirmed;
   ask(confirmed, 10);

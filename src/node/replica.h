@@ -45,8 +45,8 @@ class Replica {
     // election timeout.
     std::int64_t standstill_ns = 500'000'000;
     std::uint64_t first_question = 0;  // see ReadBarrier
-    // Reads wait for a leader until there has been none for so long. Later reads are refused, so
-    // that clients can ask another member.
+    // The member's own reads wait for a leader until there has been none for so long. Later reads
+    // are refused, so that health checks get a quick answer.
     std::int64_t leaderless_patience_ns = 3'000'000'000;
     // But each read waits at least this long: the network may have been repaired a moment ago.
     std::int64_t least_read_wait_ns = 0;

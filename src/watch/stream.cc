@@ -70,8 +70,10 @@ void Stream::ask_progress(WatchId id) {
   hub_.ask_progress(*this);
 }
 
-void Stream::ask_progress_of_each() {
-  for (const auto& [id, watcher] : watchers_) ask_progress(watcher.id);
+void Stream::ask_progress_where_wanted() {
+  for (const auto& [id, watcher] : watchers_) {
+    if (watcher.progress_notify) ask_progress(id);
+  }
 }
 
 void Stream::tick() {

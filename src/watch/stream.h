@@ -50,8 +50,8 @@ class Stream {
   // revision. None if events or another notice have taken it there by then, if it starts later, or
   // if there is no such watch.
   void ask_progress(WatchId id);
-  // The same for each watch.
-  void ask_progress_of_each();
+  // The same for each watch that has progress_notify.
+  void ask_progress_where_wanted();
   // The time between two progress notices has passed: one for each watch that wants them, had no event since the last
   // tick and is synced.
   void tick();

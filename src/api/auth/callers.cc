@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/client_kind.h"
 #include "auth/view_cell.h"
 #include "base/hex.h"
 #include "base/sha256.h"
@@ -270,11 +271,15 @@ void Callers::settle(const rpc::CallInfo& info, CallerMemory::Next next) {
          });
 }
 
-// If the member does not catch up, the token is judged by what the member knows.
+// If the member does not catch up, the token is judged by what the member knows. A newer token
+// shows that other members have served, so a single retry is worth it.
 void Callers::catch_up(const rpc::CallInfo& info, CallerMemory::Next next) {
-  context_.lanes.here().read_barrier(info, [next = std::move(next)](const Status& barrier) mutable {
-    next(!barrier && barrier.error().code == Errc::kCannotServe ? barrier : Status());
-  });
+  node::Requester requester = requester_of(info);
+  if (requester == node::Requester::kOnceMovingClient) requester = node::Requester::kMovingClient;
+  context_.lanes.here().read_barrier(
+      requester, [next = std::move(next)](const Status& barrier) mutable {
+        next(!barrier && barrier.error().code == Errc::kCannotServe ? barrier : Status());
+      });
 }
 
 }  // namespace etcd::api

@@ -16,9 +16,8 @@ void refuse(Redirector& redirector, rpc::UnaryCall call, const Error& error) {
 
 // A stream cannot stay, since its token is unknown here.
 void refuse(Redirector& redirector, rpc::StreamCall call, const Error& error) {
-  const bool may_move = error.code == Errc::kCannotServe;
-  const auto moved = may_move ? redirector.judge_stream(call.info(), error) : std::nullopt;
-  call.finish(moved.value_or(to_status(error)));
+  if (error.code == Errc::kCannotServe) return redirector.send_away(call, error);
+  call.finish(to_status(error));
 }
 
 // The table keeps one copy of the handler.

@@ -26,4 +26,11 @@ inline std::optional<Error> obstacle_to(Needs needs, const node::NodeStatus& sta
   return is_affected ? std::optional(node::error_of(status.outage)) : std::nullopt;
 }
 
+// Returns whether a call that meets an obstacle goes to another member. If there is no outage, the
+// obstacle is the way to the leader, and the other members serve.
+constexpr bool leaves_at_obstacle(node::Requester requester, node::Outage outage) {
+  return outage == node::Outage::kNone ? requester != node::Requester::kWaitingClient
+                                       : node::is_sent_away(requester, outage);
+}
+
 }  // namespace etcd::api

@@ -1,13 +1,13 @@
 #include "api/redirect/redirector.h"
 
 #include <algorithm>
-#include <array>
 #include <string_view>
 #include <utility>
 
 #include "api/client_kind.h"
 #include "api/errors.h"
 #include "api/redirect/needs.h"
+#include "api/redirect/timeouts.h"
 #include "rpc/service.h"
 
 namespace etcd::api {
@@ -15,30 +15,28 @@ namespace etcd::api {
 namespace {
 
 constexpr int kTriesOfGoClient = 100;
-constexpr int kPartsOfDeadline = 20;
-// A client may try each of five members, which hold its call for an election timeout.
-constexpr int kTimeoutsOfMemory = 5;
+// A hold takes at most this part of a call's remaining time, and this multiple of the call's age.
+constexpr int kPartsOfDeadline = 10;
+constexpr int kHoldPerAge = 4;
+// Without a quorum, other members may hold so many tries of a call before it comes back.
+constexpr int kHoldsElsewhere = 15;
 constexpr std::chrono::milliseconds kHeldPollInterval(20);
 // All tries of a call have one deadline, but for the time on the wire. Calls with equal requests
 // whose deadlines are so close count as one.
 constexpr std::chrono::milliseconds kDeadlineStep(100);
-// gRPC repeats a refused stream without a pause, but may have to connect first.
-constexpr std::chrono::milliseconds kStreamRetryTime(100);
-constexpr std::chrono::seconds kJavaRetryTime(1);
 
-// Go's client repeats these methods after a timeout, too, so they outlast a long outage.
-constexpr std::array<std::string_view, 12> kRepeatableMethods = {
-    "Alarm",      "Authenticate", "LeaseGrant", "LeaseLeases", "LeaseRevoke", "LeaseTimeToLive",
-    "MemberList", "Range",        "RoleGet",    "RoleList",    "UserGet",     "UserList"};
-
-bool is_repeatable(const rpc::CallInfo& call) {
-  return std::ranges::find(kRepeatableMethods, call.method->name) != kRepeatableMethods.end();
+// If the quorum is lost, a load balancer may refuse a new connection for as long as that lasts.
+// gRPC's pause between dials would then grow to two minutes.
+bool may_ask_to_reconnect(node::Outage outage) {
+  return outage != node::Outage::kNoLeader && outage != node::Outage::kNone;
 }
 
-std::uint64_t key_of_try(std::string_view client, const rpc::CallInfo& call,
-                         std::string_view request) {
+// A client that is asked to reconnect comes back from another port.
+std::uint64_t key_of_try(const rpc::CallInfo& call, std::string_view request, node::Outage outage) {
   const std::hash<std::string_view> hash;
-  return (hash(client) + call.method->index) * 31 + hash(request);
+  const std::uint64_t client =
+      may_ask_to_reconnect(outage) ? hash(call.client().host) : hash(call.peer->address);
+  return (client + call.method->index) * 31 + hash(request);
 }
 
 }  // namespace
@@ -46,63 +44,94 @@ std::uint64_t key_of_try(std::string_view client, const rpc::CallInfo& call,
 Redirector::Redirector(Context& context, Finish finish)
     : context_(context),
       finish_(std::move(finish)),
-      retries_(kTimeoutsOfMemory * Duration(context.options.election_timeout_ns)) {
+      election_timeout_(context.options.election_timeout_ns),
+      request_timeout_(context.options.request_timeout_ns),
+      retries_(kHoldsElsewhere * max_hold_) {
   for (const auto& lane : context.lanes.all())
     held_[lane.get()].timer.set_callback([this, &lane = *lane] { release(lane); });
 }
 
 // A call that comes from the node's threads has waited there, and needs no hold.
 void Redirector::send_away(rpc::UnaryCall call, const Error& reason) {
-  const rpc::CallInfo& info = call.info();
-  const ClientKind kind = kind_of_client(info.metadata);
-  const Duration now(context_.clock.monotonic_ns());
   Lane* const lane = context_.lanes.find_here();
   const node::Outage outage = (lane != nullptr ? lane->status() : context_.node.status()).outage;
-  const std::uint64_t key = key_of_try(info.client().host, info, call.request().view());
-  rpc::GrpcStatus status = status_that_moves(kind, text_of(reason));
-  Duration wait{};
-  if (kind == ClientKind::kOther) {
-    status.asks_to_reconnect = true;
-  } else if (kind != ClientKind::kJava) {
-    const auto step = static_cast<std::uint64_t>(Duration(info.deadline_ns) / kDeadlineStep);
-    const Duration age = retries_.age_of(key + step, now) - kDeadlineStep;
-    status.asks_to_reconnect = age > Duration();
-    if (outage != node::Outage::kFenced) wait = std::min(age, longest_hold(info));
-  } else if (retries_.was_refused(key, kJavaRetryTime, now)) {
-    status.refuses_stream = false;
-    status.asks_to_reconnect = true;
-    // jetcd itself repeats reads after an error.
-    const Options& options = context_.options;
-    if (!node::will_last(outage))
-      wait =
-          Duration(is_repeatable(info) ? options.election_timeout_ns : options.request_timeout_ns);
+  Verdict verdict = judge(call, reason, outage);
+  verdict.status.asks_to_reconnect &= may_ask_to_reconnect(outage);
+  if (lane == nullptr || verdict.hold == Duration() || is_stopped_)
+    return finish(std::move(call), std::move(verdict.status));
+  hold(*lane, {std::move(call), std::move(verdict.status), now() + verdict.hold});
+}
+
+Redirector::Verdict Redirector::judge(const rpc::UnaryCall& call, const Error& reason,
+                                      node::Outage outage) {
+  const rpc::CallInfo& info = call.info();
+  rpc::GrpcStatus status = status_that_moves(kind_of_client(info.metadata), text_of(reason));
+  const node::Requester requester = requester_of(info);
+  if (requester == node::Requester::kMovingClient)
+    return judge_one_of_many_tries(call, std::move(status), outage);
+  if (requester == node::Requester::kOnceMovingClient &&
+      !retries_.was_refused(key_of_try(info, call.request().view(), outage), return_time_, now()))
+    return {std::move(status)};
+  status.refuses_stream = false;
+  status.asks_to_reconnect = true;
+  return {std::move(status), node::will_last(outage) ? Duration() : request_timeout_};
+}
+
+Redirector::Verdict Redirector::judge_one_of_many_tries(const rpc::UnaryCall& call,
+                                                        rpc::GrpcStatus status,
+                                                        node::Outage outage) {
+  const rpc::CallInfo& info = call.info();
+  const bool lacks_leader = outage == node::Outage::kNoLeader;
+  // etcd's member that is behind lets reads wait, and times out writes.
+  const bool outlasts_outage = lacks_leader ? is_retried_without_leader(call)
+                                            : is_repeatable(info) || is_unrepeated_read(call);
+  const Duration max_gap =
+      lacks_leader && outlasts_outage ? kHoldsElsewhere * max_hold_ : return_time_;
+  const std::uint64_t key = key_of_try(info, call.request().view(), outage) +
+                            static_cast<std::uint64_t>(Duration(info.deadline_ns) / kDeadlineStep);
+  const Duration age = retries_.age_of(key, max_gap, now());
+  if (age <= kDeadlineStep) return {std::move(status)};
+  if (lacks_leader && !outlasts_outage && age >= election_timeout_)
+    return {timeout_without_leader(call), request_timeout_};
+  status.asks_to_reconnect = true;
+  if (outage == node::Outage::kFenced) return {std::move(status)};
+  Duration hold = request_timeout_ / kTriesOfGoClient;
+  if (outlasts_outage) {
+    const Duration part = Duration(info.deadline_ns - info.started_ns) / kPartsOfDeadline;
+    const Duration limit = node::will_last(outage) ? election_timeout_ : max_hold_;
+    hold = std::max(hold, std::min({part, kHoldPerAge * age, limit}));
   }
-  if (lane == nullptr || wait < std::chrono::milliseconds(1) || is_stopped_)
-    return finish(std::move(call), std::move(status));
-  hold(*lane, {std::move(call), std::move(status), now + wait});
+  retries_.note_hold(key, hold, now());
+  // A proxy passes etcd's answer on to its clients, which may not want to wait any longer.
+  if (lacks_leader && hold == max_hold_ && is_repeatable(info))
+    status = timeout_without_leader(call);
+  return {std::move(status), hold};
 }
 
-Redirector::Duration Redirector::longest_hold(const rpc::CallInfo& call) const {
-  const Duration for_write = Duration(context_.options.request_timeout_ns) / kTriesOfGoClient;
-  if (!is_repeatable(call)) return for_write;
-  const Duration part = Duration(call.deadline_ns - call.started_ns) / kPartsOfDeadline;
-  return std::max(for_write, std::min(part, Duration(context_.options.election_timeout_ns)));
-}
-
-// gRPC's own retry takes the next connection without a new login. The client's retry would log in
-// at one of two members and open the stream at the other, for ever.
-std::optional<rpc::GrpcStatus> Redirector::judge_stream(const rpc::CallInfo& call,
-                                                        const Error& reason) {
+// gRPC retries a refused stream on the next connection without a new login. The client's own retry
+// would log in at one of two members and open the stream at the other, for ever.
+bool Redirector::sends_away(rpc::StreamCall& call, const Error& reason, std::string_view request) {
+  const node::Outage outage = context_.lanes.here().status().outage;
+  const node::Requester requester = requester_of(call.info());
+  if (!leaves_at_obstacle(requester, outage)) return false;
+  const bool is_first_try =
+      requester != node::Requester::kWaitingClient &&
+      !retries_.was_refused(key_of_try(call.info(), request, outage), return_time_, now());
+  if (!is_first_try && !node::will_last(outage)) return false;
   rpc::GrpcStatus status = to_status(reason);
-  status.refuses_stream =
-      kind_of_client(call.metadata) != ClientKind::kOther &&
-      !retries_.was_refused(key_of_try(call.peer->address, call, {}), kStreamRetryTime,
-                            Duration(context_.clock.monotonic_ns()));
-  status.asks_to_reconnect = !status.refuses_stream;
-  if (!status.refuses_stream && !node::will_last(context_.lanes.here().status().outage))
-    return std::nullopt;
+  status.refuses_stream = is_first_try || requester == node::Requester::kOnceMovingClient;
+  status.asks_to_reconnect = !is_first_try;
   context_.metrics.calls_sent_away.add();
-  return status;
+  call.finish(std::move(status));
+  return true;
+}
+
+void Redirector::send_away(rpc::StreamCall& call, const Error& reason) {
+  if (sends_away(call, reason)) return;
+  rpc::GrpcStatus status = to_status(reason);
+  status.refuses_stream = true;
+  context_.metrics.calls_sent_away.add();
+  call.finish(std::move(status));
 }
 
 void Redirector::hold(Lane& lane, Held held) {

@@ -16,6 +16,7 @@ using node::Outage;
 using rpc::testing::Fields;
 
 constexpr const char* kGoRetries = "there is no connection available";
+constexpr const char* kTimedOut = "etcdserver: request timed out";
 constexpr const char* kUnanswered = "not answered";
 constexpr std::uint32_t kRefusedStream = 7;
 
@@ -44,16 +45,43 @@ class RedirectorTest : public ::testing::Test {
   }
   // The two tries before it are sent away at once.
   std::int32_t begin_third_try(const char* method) {
-    for (const char* timeout : {"60S", "58S"}) {
+    for (const char* timeout : {"60000m", "59800m"}) {
       EXPECT_EQ(rig_.call(method, key(), go(timeout)).message, kGoRetries);
-      rig_.pass(2 * base::kSecond);
+      rig_.pass(200 * base::kMs);
     }
-    return rig_.begin(method, key(), go("56S"));
+    return rig_.begin(method, key(), go("59600m"));
   }
   void pass(std::int64_t ms) {
     for (; ms > 0; ms -= 10) rig_.pass(10 * base::kMs);
   }
+  // Tries 100 times, or until `last_answer`, and returns the seconds that this took. As a client
+  // with five endpoints does, it pauses after every third try.
+  std::int64_t retry(const char* method, const std::string& request, const Fields& fields,
+                     const std::string& last_answer = {}) {
+    const std::int64_t began_ns = rig_.clock.now_ns;
+    for (int tries = 1; tries <= 100; ++tries) {
+      const std::int32_t stream = rig_.begin(method, request, fields);
+      while (rig_.outcome_of(stream).code == kUnanswered) rig_.pass(100 * base::kMs);
+      if (rig_.outcome_of(stream).message == last_answer) break;
+      EXPECT_EQ(rig_.outcome_of(stream).code, "14");
+      if (tries % 3 == 0) rig_.pass(25 * base::kMs);
+    }
+    return (rig_.clock.now_ns - began_ns) / base::kSecond;
+  }
+  bool stays(std::int32_t stream) {
+    return !is_refused(stream) && rig_.outcome_of(stream).code == kUnanswered;
+  }
+  void set_outage(Outage outage) {
+    rig_.node.now.outage = outage;
+    rig_.pass(1);
+  }
+  Fields requiring_leader() const {
+    Fields fields = streams_of_go_;
+    fields.emplace_back("hasleader", "true");
+    return fields;
+  }
 
+  const Fields java_ = {{"user-agent", "grpc-java-netty/1.70.0"}};
   const Fields streams_of_go_ = {{"user-agent", "grpc-go/1.70.0"}, {"client-api-version", "3.7"}};
   testing::ApiRig rig_;
 };
@@ -92,15 +120,66 @@ TEST_F(RedirectorTest, AnswersWhatNeedsOnlyItsOwnState) {
 
 TEST_F(RedirectorTest, KeepsNoLeaderForCallsThatRequireOne) {
   rig_.node.now.leader = MemberId();
-  Fields fields = streams_of_go_;
-  fields.emplace_back("hasleader", "true");
+  const Fields fields = requiring_leader();
   EXPECT_EQ(rig_.call("KV/Put", key(), fields).message, "etcdserver: no leader");
   EXPECT_EQ(rig_.outcome_of(open("Watch/Watch", fields)).message, "etcdserver: no leader");
 }
 
-TEST_F(RedirectorTest, HoldsLaterTriesSoThatAHundredOutlastTheTimeout) {
+TEST_F(RedirectorTest, AdmitsAWatchThatRequiresALeaderDuringAQuickElection) {
+  set_outage(Outage::kNone);
+  pass(300);
+  rig_.node.now.leader = MemberId();
+  pass(500);
+  EXPECT_TRUE(stays(open("Watch/Watch", requiring_leader())));
+  pass(500);
+  EXPECT_EQ(rig_.outcome_of(open("Watch/Watch", requiring_leader())).message,
+            "etcdserver: no leader");
+}
+
+TEST_F(RedirectorTest, SaysNoLeaderOnlyToWatchesAndProbesWhileItIsBehind) {
+  rig_.node.now.stall = node::Stall::kNoEntries;
+  set_outage(Outage::kBehind);
+  const Fields fields = requiring_leader();
+  EXPECT_EQ(rig_.call("KV/Put", key(), fields).message, kGoRetries);
+  EXPECT_EQ(rig_.call("Maintenance/Status", "", fields).code, "0");
+  EXPECT_EQ(rig_.call("grpc.health.v1.Health/Check", "", fields).message, "etcdserver: no leader");
+  EXPECT_EQ(rig_.outcome_of(open("Watch/Watch", fields)).message, "etcdserver: no leader");
+}
+
+TEST_F(RedirectorTest, AsksWatchersToReconnectAtAStop) {
+  set_outage(Outage::kNone);
+  const std::int32_t watch = open("Watch/Watch", streams_of_go_);
+  pass(1100);
+  rig_.api().stop();
+  rig_.settle();
+  EXPECT_EQ(rig_.outcome_of(watch).message, "etcdserver: server stopped");
+  EXPECT_FALSE(rig_.client().goaways().empty());
+}
+
+TEST_F(RedirectorTest, LetsACallWithoutADeadlineOutlastTenMinutesOnOneConnection) {
+  EXPECT_GT(retry("KV/Range", key(), streams_of_go_), 600);
+  EXPECT_GT(retry("KV/Put", key(), streams_of_go_, kTimedOut), 600);
+  EXPECT_GT(retry("Lease/LeaseGrant", "", streams_of_go_), 600);
+  EXPECT_TRUE(rig_.client().goaways().empty());
+}
+
+TEST_F(RedirectorTest, TimesOutTheReadsThatGoDoesNotRetry) {
+  etcdserverpb::TxnRequest txn;
+  txn.add_success()->mutable_request_range()->set_key("a");
+  EXPECT_EQ(retry("KV/Txn", txn.SerializeAsString(), streams_of_go_, kTimedOut), 8);
+  for (int login = 0; login < 2; ++login)
+    EXPECT_EQ(retry("Auth/Authenticate", "", streams_of_go_, kTimedOut), 8);
+}
+
+TEST_F(RedirectorTest, GivesTheProxyTimeoutsToPassOn) {
+  const Fields proxy = {{"user-agent", "etcdpp"}, {"etcdpp-retries", "unsent"}};
+  EXPECT_EQ(retry("KV/Put", key(), proxy, "context deadline exceeded"), 8);
+  EXPECT_EQ(retry("KV/Range", key(), proxy, kTimedOut), 11);
+}
+
+TEST_F(RedirectorTest, HoldsATryOnlyForAFewTimesTheAgeOfItsCall) {
   const std::int32_t get = begin_third_try("KV/Range");
-  pass(990);
+  pass(1590);
   EXPECT_EQ(rig_.outcome_of(get).code, kUnanswered);
   pass(40);
   EXPECT_EQ(rig_.outcome_of(get).message, kGoRetries);
@@ -126,9 +205,25 @@ TEST_F(RedirectorTest, ServesAHeldCallIfTheMemberRecovers) {
 }
 
 TEST_F(RedirectorTest, RefusesNoCallOfJavaTwice) {
-  const Fields java = {{"user-agent", "grpc-java-netty/1.70.0"}};
-  EXPECT_TRUE(is_refused(rig_.begin("KV/Put", key(), java)));
-  for (int call = 0; call < 3; ++call) EXPECT_FALSE(is_refused(rig_.begin("KV/Put", key(), java)));
+  rig_.node.now.outage = Outage::kBehind;
+  EXPECT_TRUE(is_refused(rig_.begin("KV/Put", key(), java_)));
+  for (int call = 0; call < 3; ++call) EXPECT_FALSE(is_refused(rig_.begin("KV/Put", key(), java_)));
+}
+
+TEST_F(RedirectorTest, LetsCallsThatOnlyGrpcRetriesWaitForALeader) {
+  EXPECT_TRUE(stays(rig_.begin("KV/RangeStream", key(), go())));
+  EXPECT_TRUE(stays(rig_.begin("KV/Put", key(), java_)));
+  EXPECT_TRUE(stays(open("Watch/Watch", java_)));
+}
+
+TEST_F(RedirectorTest, RefusesAStreamedListOnceUnlessTheOutageWillLast) {
+  set_outage(Outage::kBehind);
+  EXPECT_TRUE(is_refused(rig_.begin("KV/RangeStream", key(), go())));
+  EXPECT_TRUE(is_refused(rig_.begin("KV/RangeStream", "\x0a\x01z", go())));
+  EXPECT_TRUE(stays(rig_.begin("KV/RangeStream", key(), go())));
+  set_outage(Outage::kDiskFull);
+  for (int call = 0; call < 3; ++call)
+    EXPECT_TRUE(is_refused(rig_.begin("KV/RangeStream", key(), go())));
 }
 
 TEST_F(RedirectorTest, DeletesTheKeyOfACanceledLockDespiteAnOutage) {
@@ -156,7 +251,9 @@ TEST_F(RedirectorTest, SendsAwayACallThatTheNodeReleasesButNotALaterStepOfALock)
   EXPECT_EQ(rig_.outcome_of(lock).code, "2");
 }
 
-TEST_F(RedirectorTest, AsksAClientThatKeepsComingBackToReconnect) {
+TEST_F(RedirectorTest, AsksAClientThatKeepsComingBackToReconnectIfOthersServe) {
+  set_outage(Outage::kBehind);
+  pass(1000);
   const std::int32_t put = begin_third_try("KV/Put");
   pass(60);
   EXPECT_TRUE(rig_.client().goaways().empty());
@@ -167,31 +264,59 @@ TEST_F(RedirectorTest, AsksAClientThatKeepsComingBackToReconnect) {
 
 TEST_F(RedirectorTest, RefusesAStreamOnceAndLetsItsSecondTryStay) {
   EXPECT_TRUE(is_refused(open("Watch/Watch", streams_of_go_)));
-  const std::int32_t second = open("Watch/Watch", streams_of_go_);
-  EXPECT_FALSE(is_refused(second));
-  EXPECT_EQ(rig_.outcome_of(second).code, kUnanswered);
+  EXPECT_TRUE(is_refused(open("Lease/LeaseKeepAlive", streams_of_go_)));
+  pass(300);  // The streams try two other members.
+  const std::int32_t watch = open("Watch/Watch", streams_of_go_);
+  const std::int32_t renewals = open("Lease/LeaseKeepAlive", streams_of_go_);
+  pass(20'000);
+  EXPECT_TRUE(stays(watch));
+  EXPECT_TRUE(stays(renewals));
 }
 
-TEST_F(RedirectorTest, EndsSilentWatchesButNoRenewalsOnAMemberThatIsBehind) {
-  rig_.node.now.outage = Outage::kNone;
-  Fields insisting = streams_of_go_;
-  insisting.emplace_back("hasleader", "true");
+TEST_F(RedirectorTest, EndsAPlainWatchOnlyOnAFullDisk) {
+  set_outage(Outage::kNone);
   const std::int32_t watch = open("Watch/Watch", streams_of_go_);
-  const std::int32_t unknown_watch = open("Watch/Watch", {});
-  const std::int32_t renewals = open("Lease/LeaseKeepAlive", insisting);
-  rig_.node.now.outage = Outage::kBehind;
-  rig_.node.now.stall = node::Stall::kNoEntries;
-  const std::int32_t later_renewals = open("Lease/LeaseKeepAlive", insisting);
-  pass(10'000);
-  testing::expect_refused(rig_.outcome_of(watch), "14",
-                          "etcdserver: this member is far behind its leader");
-  for (const std::int32_t stream : {unknown_watch, renewals, later_renewals}) {
-    EXPECT_FALSE(is_refused(stream));
-    EXPECT_EQ(rig_.outcome_of(stream).code, kUnanswered);
+  for (const Outage outage : {Outage::kNoLeader, Outage::kBehind, Outage::kDbStalled}) {
+    set_outage(outage);
+    pass(10'000);
+    EXPECT_TRUE(stays(watch)) << node::name_of(outage);
   }
-  rig_.node.now.outage = Outage::kNoLeader;
+  set_outage(Outage::kDiskFull);
   pass(300);
-  EXPECT_EQ(rig_.outcome_of(renewals).code, "14");
+  EXPECT_EQ(rig_.outcome_of(watch).code, "14");
+}
+
+TEST_F(RedirectorTest, EndsNoRenewalsOnAMemberThatIsBehind) {
+  set_outage(Outage::kNone);
+  const std::int32_t renewals = open("Lease/LeaseKeepAlive", requiring_leader());
+  rig_.node.now.stall = node::Stall::kNoEntries;
+  set_outage(Outage::kBehind);
+  const std::int32_t later_renewals = open("Lease/LeaseKeepAlive", requiring_leader());
+  pass(10'000);
+  EXPECT_TRUE(stays(renewals));
+  EXPECT_TRUE(stays(later_renewals));
+}
+
+TEST_F(RedirectorTest, SendsRenewalsAwayOnceAndThenSaysNoLeaderWhenEtcdDoes) {
+  set_outage(Outage::kNone);
+  Fields with_token = requiring_leader();
+  with_token.emplace_back("token", "token");
+  const std::int32_t logged_in = open("Lease/LeaseKeepAlive", with_token);
+  const std::int32_t first = open("Lease/LeaseKeepAlive", requiring_leader());
+  pass(1100);
+  rig_.node.now.leader = MemberId();
+  set_outage(Outage::kNoLeader);
+  pass(700);
+  EXPECT_EQ(rig_.outcome_of(first).message, "etcdserver: this member has no leader");
+  EXPECT_TRUE(is_refused(open("Lease/LeaseKeepAlive", requiring_leader())));
+  const std::int32_t returned = open("Lease/LeaseKeepAlive", requiring_leader());
+  pass(2000);
+  EXPECT_TRUE(stays(returned) && stays(logged_in));
+  pass(400);
+  for (const std::int32_t stream :
+       {returned, logged_in, open("Lease/LeaseKeepAlive", requiring_leader())})
+    EXPECT_EQ(rig_.outcome_of(stream).message, "etcdserver: no leader");
+  EXPECT_TRUE(rig_.client().goaways().empty());
 }
 
 TEST_F(RedirectorTest, ReportsTheOutageInTheHealthServiceAndTheMetrics) {
@@ -214,14 +339,24 @@ TEST_F(RedirectorTest, ReportsTheOutageInTheHealthServiceAndTheMetrics) {
 TEST(Retries, ForgetsOldKeysAndKeepsThoseThatComeBack) {
   using std::chrono::seconds;
   Retries retries(seconds(5));
-  const auto age_at = [&](int now) { return retries.age_of(1, seconds(now)); };
+  const auto age_at = [&](int now) { return retries.age_of(1, seconds(60), seconds(now)); };
   (void)age_at(100);
   EXPECT_EQ(age_at(101), seconds(0));
   for (int now = 102; now <= 130; ++now) EXPECT_EQ(age_at(now), seconds(now - 100));
   for (const int now : {141, 141, 141}) EXPECT_EQ(age_at(now), seconds(0));
   for (std::uint64_t key = 2; key < 2 * Retries::kMaxKeys + 2; ++key)
-    (void)retries.age_of(key, seconds(141));
+    (void)retries.age_of(key, seconds(60), seconds(141));
   EXPECT_EQ(age_at(142), seconds(0));
+}
+
+TEST(Retries, TakesATryAfterAGapForANewCall) {
+  using std::chrono::seconds;
+  Retries retries(seconds(60));
+  for (const int now : {100, 101, 103, 104})
+    EXPECT_EQ(retries.age_of(1, seconds(1), seconds(now)), seconds(0));
+  EXPECT_EQ(retries.age_of(1, seconds(1), seconds(105)), seconds(2));
+  retries.note_hold(1, seconds(8), seconds(105));
+  EXPECT_EQ(retries.age_of(1, seconds(1), seconds(114)), seconds(11));
 }
 
 }  // namespace

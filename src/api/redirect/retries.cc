@@ -4,11 +4,17 @@
 
 namespace etcd::api {
 
-Retries::Duration Retries::age_of(std::uint64_t key, Duration now) {
+Retries::Duration Retries::age_of(std::uint64_t key, Duration max_gap, Duration now) {
   const std::lock_guard lock(mutex_);
   Tries& tries = find(key, now);
+  if (now - std::exchange(tries.last_at, now) > max_gap) tries.count = 0;
   if (++tries.count == 1) tries.first_at = now;
   return tries.count <= 2 ? Duration() : now - tries.first_at;
+}
+
+void Retries::note_hold(std::uint64_t key, Duration hold, Duration now) {
+  const std::lock_guard lock(mutex_);
+  find(key, now).last_at = now + hold;
 }
 
 bool Retries::was_refused(std::uint64_t key, Duration interval, Duration now) {

@@ -2,7 +2,7 @@
 // no other member to go to.
 //
 // A call's key is a hash of its client, method, request and deadline. Different calls may have one
-// key, so the results may only decide how long a call waits.
+// key, so the results may only decide whether a call waits as it would in etcd.
 //
 // Any thread. Pure. It keeps at most 2 * kMaxKeys keys, each for at least `memory` unless so many
 // others follow.
@@ -24,14 +24,18 @@ class Retries {
   explicit Retries(Duration memory) : memory_(memory) {}
 
   // Notes a try, and returns the time since the call's first. It is 0 for the first two tries,
-  // since two calls of one key are common.
-  Duration age_of(std::uint64_t key, Duration now);
+  // since two calls of one key are common. A try that comes more than `max_gap` after the
+  // previous try belongs to a new call.
+  Duration age_of(std::uint64_t key, Duration max_gap, Duration now);
+  // The gap to the next try begins only after this hold.
+  void note_hold(std::uint64_t key, Duration hold, Duration now);
   // Returns false, and notes the time, unless it has done so for this key within `interval`.
   bool was_refused(std::uint64_t key, Duration interval, Duration now);
 
  private:
   struct Tries {
     Duration first_at{};
+    Duration last_at{};
     std::uint64_t count = 0;
   };
   Tries& find(std::uint64_t key, Duration now);
