@@ -31,12 +31,15 @@ bool may_ask_to_reconnect(node::Outage outage) {
   return outage != node::Outage::kNoLeader && outage != node::Outage::kNone;
 }
 
-// A client that is asked to reconnect comes back from another port.
+// A client that is asked to reconnect comes back from another port. Two tries may fall into
+// different steps of the deadline, which only a client with many tries can afford.
 std::uint64_t key_of_try(const rpc::CallInfo& call, std::string_view request, node::Outage outage) {
   const std::hash<std::string_view> hash;
   const std::uint64_t client =
       may_ask_to_reconnect(outage) ? hash(call.client().host) : hash(call.peer->address);
-  return (client + call.method->index) * 31 + hash(request);
+  const bool has_many_tries = requester_of(call) == node::Requester::kMovingClient;
+  const auto step = has_many_tries ? std::chrono::nanoseconds(call.deadline_ns) / kDeadlineStep : 0;
+  return (client + call.method->index) * 31 + hash(request) + static_cast<std::uint64_t>(step);
 }
 
 }  // namespace
@@ -87,8 +90,7 @@ Redirector::Verdict Redirector::judge_one_of_many_tries(const rpc::UnaryCall& ca
                                             : is_repeatable(info) || is_unrepeated_read(call);
   const Duration max_gap =
       lacks_leader && outlasts_outage ? kHoldsElsewhere * max_hold_ : return_time_;
-  const std::uint64_t key = key_of_try(info, call.request().view(), outage) +
-                            static_cast<std::uint64_t>(Duration(info.deadline_ns) / kDeadlineStep);
+  const std::uint64_t key = key_of_try(info, call.request().view(), outage);
   const Duration age = retries_.age_of(key, max_gap, now());
   if (age <= kDeadlineStep) return {std::move(status)};
   if (lacks_leader && !outlasts_outage && age >= election_timeout_)
@@ -103,7 +105,7 @@ Redirector::Verdict Redirector::judge_one_of_many_tries(const rpc::UnaryCall& ca
   }
   retries_.note_hold(key, hold, now());
   // A proxy passes etcd's answer on to its clients, which may not want to wait any longer.
-  if (lacks_leader && hold == max_hold_ && is_repeatable(info))
+  if (lacks_leader && age + hold >= request_timeout_ && is_repeatable(info))
     status = timeout_without_leader(call);
   return {std::move(status), hold};
 }

@@ -273,6 +273,13 @@ TEST_F(RedirectorTest, RefusesAStreamOnceAndLetsItsSecondTryStay) {
   EXPECT_TRUE(stays(renewals));
 }
 
+TEST_F(RedirectorTest, TellsFrequentRenewalsApartByTheirDeadlines) {
+  for (int call = 0; call < 3; ++call) {
+    EXPECT_TRUE(is_refused(open("Lease/LeaseKeepAlive", go())));
+    pass(200);
+  }
+}
+
 TEST_F(RedirectorTest, EndsAPlainWatchOnlyOnAFullDisk) {
   set_outage(Outage::kNone);
   const std::int32_t watch = open("Watch/Watch", streams_of_go_);
