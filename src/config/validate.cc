@@ -165,6 +165,15 @@ Result<int> tls_version(const std::string& text) {
   return invalid("unexpected TLS version " + base::go_quote(text) + " (must be one of: TLS1.2, TLS1.3)");
 }
 
+// Such a location is valid, and may already hold an archive.
+void warn_of_parameters_in_prefix(std::string_view flag, std::string_view location,
+                                  base::Logger& logger) {
+  if (!location.starts_with("s3://") || location.find('?') != std::string_view::npos) return;
+  if (location.find('=', location.find('&')) == std::string_view::npos) return;
+  logger.warn("the text after '&' is part of the S3 prefix; parameters must begin with '?'",
+              {{"flag", flag}});
+}
+
 }  // namespace
 
 // zap takes names in any case, and "" for info.
@@ -204,6 +213,8 @@ Status validate(const Config& config, base::Logger& logger) {
   TRY(check_tracing(config.monitoring));
   TRY(check_features(config.features, logger));
   TRY(check_lifecycle(config));
+  warn_of_parameters_in_prefix("archive-to", config.archive.to, logger);
+  warn_of_parameters_in_prefix("witness", config.cluster.witness, logger);
   if (config.maintenance.compact_hash_check_time <= Duration(0)) {
     return invalid("--compact-hash-check-time must be >0 (set to " + base::format_duration(config.maintenance.compact_hash_check_time) + ")");
   }

@@ -129,11 +129,6 @@ Result<Target> parse_target(std::string_view text) {
   for (const std::string_view part : base::split(path.substr(slash), '/')) {
     if (!part.empty()) target.prefix.append(part).append("/");
   }
-  if (question == text.size() && path.find('=', path.find('&')) != path.npos) {
-    return bad_target(
-        "its parameters must begin with '?', not '&'; if the '&' is part of the prefix, append "
-        "?region=REGION");
-  }
   if (question == text.size()) return target;
   if (const Status set = set_options(target, text.substr(question + 1)); !set)
     return bad_target(set.error().detail);

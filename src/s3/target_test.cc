@@ -32,12 +32,6 @@ TEST_F(TargetTest, ReadsBucketPrefixAndOptions) {
   EXPECT_EQ(target.as_of_ms, 1000);
 }
 
-TEST_F(TargetTest, RejectsParametersWithoutAQuestionMark) {
-  EXPECT_TRUE(fails(parse_target("s3://b/p&region=r"), Errc::kInvalid, "must begin with '?'"));
-  EXPECT_EQ(parse_target("s3://b/r&d").value().prefix, "r&d/");
-  EXPECT_EQ(parse_target("s3://b/p&region=r?region=r").value().prefix, "p&region=r/");
-}
-
 TEST_F(TargetTest, ComputesTheBucketsUrl) {
   for (const auto& [text, url] : std::map<std::string, std::string>{
            {"b?endpoint=http://127.0.0.1:9000", "http://127.0.0.1:9000/b/"},

@@ -448,6 +448,13 @@ TEST_F(LoadConfig, OfRepeatedKeysTheLastCountsAndNullLeavesTheDefault) {
   EXPECT_EQ(file_config("name: a\nname: b\nmax-txn-ops:\n").member.name, "b");
 }
 
+TEST_F(LoadConfig, WarnsOfS3ParametersWithoutAQuestionMark) {
+  (void)file_config("archive-to: s3://b/r&d\nwitness: s3://b/p?region=r&path-style=true\n");
+  EXPECT_FALSE(errors_->has("parameters must begin with"));
+  EXPECT_EQ(file_config("archive-to: s3://b/p&region=r\n").archive.to, "s3://b/p&region=r");
+  EXPECT_TRUE(errors_->has("parameters must begin with"));
+}
+
 // etcd says nothing, and uses the defaults.
 TEST_F(LoadConfig, WarnsOfUnknownSettingsInTheFile) {
   const auto warns_of = [this](const std::string& setting) {
