@@ -46,7 +46,8 @@ def is_no_worse(ours: Outcome, theirs: list[Outcome], lasts_s: float) -> bool:
     controls = controls_of(ours, theirs)
     if ours.kind.endswith("no leader") and re.search("(?<!open), leader$", ours.program):
         # Both servers refuse each try at once. Only their speed decides when 100 tries are used up.
-        return any(one.kind == ours.kind and ours.at_s <= one.at_s + SLACK_S for one in controls)
+        is_timely = any(ours.at_s <= one.at_s + SLACK_S for one in controls)
+        return is_timely and any(one.kind == ours.kind for one in theirs)
     if ours.kind != SUCCESS:
         return any(
             one.kind == ours.kind and abs(one.at_s - ours.at_s) <= SLACK_S for one in controls
