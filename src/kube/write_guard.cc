@@ -69,15 +69,36 @@ Result<SkipReason> check_claim(const Volume& volume, std::string_view root,
 Result<SkipReason> check_volume(const Write& write, const LiveObjects& live) {
   const auto root = root_in(write.key, kVolumes);
   const auto volume = root ? read_volume(write.value) : std::nullopt;
-  if (!volume || !volume->is_erased_without_claim()) return std::nullopt;
+  if (!volume) return std::nullopt;
+  const auto present = read_volume(write.live_value);
+  if (present && !present->claim_uid.empty() && present->claim_uid != volume->claim_uid)
+    return "the live volume is bound to another claim";
+  if (!volume->is_erased_without_claim()) return std::nullopt;
+  if (present && present->reclaim_policy == "Retain")
+    return "the live volume has the policy Retain";
   TRY_ASSIGN(const SkipReason reason, check_claim(*volume, *root, live));
   if (!reason) return std::nullopt;
   return "Kubernetes could erase the disk: " + *reason;
 }
 
+// An application's own JSON may have a field "metadata", too.
+bool is_foreign_json(const Write& write) {
+  return !write.key.starts_with(kDefaultRoot) && write.value.starts_with('{') &&
+         write.value.find("\"apiVersion\"") == std::string_view::npos;
+}
+
 }  // namespace
 
+Result<std::optional<std::string>> threat_to_claim(const Write& write, const LiveObjects& live) {
+  const auto claim = write.key.starts_with(key_of(write.root, kClaims, ""))
+                         ? read_metadata(write.value)
+                         : std::nullopt;
+  if (!claim) return std::nullopt;
+  return check_owners(claim->owners, {write.root, namespace_in(write.key, write.root)}, live);
+}
+
 Result<SkipReason> reason_to_skip(const Write& write, const LiveObjects& live) {
+  if (is_foreign_json(write)) return std::nullopt;
   const auto old = read_metadata(write.value);
   const auto present = read_metadata(write.live_value);
   if (present && present->is_terminating) return "the live object is still terminating";

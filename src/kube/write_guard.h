@@ -40,4 +40,8 @@ using SkipReason = std::optional<std::string>;
 // Errors: those of `live`.
 Result<SkipReason> reason_to_skip(const Write& write, const LiveObjects& live);
 
+// Returns why the garbage collector would delete this object again, if it is a claim. Skipping the
+// claim would not save its disk, so the operator has to act. Errors: those of `live`.
+Result<std::optional<std::string>> threat_to_claim(const Write& write, const LiveObjects& live);
+
 }  // namespace etcd::kube

@@ -64,6 +64,19 @@ TEST_F(WriteGuard, NeedsAClaimOnlyForABoundVolumeThatWouldBeErased) {
   EXPECT_EQ(reason_for(kVolumeKey, "k8s:enc:"), "");
 }
 
+TEST_F(WriteGuard, KeepsThePolicyRetainAndTheNewClaimOfALiveVolume) {
+  live_[kVolumeKey] = protobuf_volume({"Retain", "team", "data", "claim"});
+  EXPECT_TRUE(skips(bound_));
+  EXPECT_TRUE(skips({"Retain", "team", "data", "old-claim"}));
+  EXPECT_FALSE(skips({"Retain", "team", "data", "claim"}));
+}
+
+TEST_F(WriteGuard, LeavesTheJsonOfOtherApplicationsUnchecked) {
+  live_["/app/a"] = R"({"metadata":{"uid":"new"}})";
+  EXPECT_EQ(reason_for("/app/a", R"({"metadata":{"uid":"old"}})"), "");
+  EXPECT_NE(reason_for("/app/a", R"({"apiVersion":"v1","metadata":{"uid":"old"}})"), "");
+}
+
 TEST_F(WriteGuard, SkipsAReleasedVolume) {
   EXPECT_TRUE(skips({"Delete", "team", "data", "claim", true}));
 }

@@ -1,5 +1,6 @@
 #include "utl/cluster_access.h"
 
+#include <algorithm>
 #include <chrono>
 #include <cstdlib>
 #include <utility>
@@ -51,6 +52,14 @@ void ClusterAccess::use_defaults_of(const ServerSettings& server) {
                {.cert = server.cert_file, .key = server.cert_key_file, .ca = server.ca_file});
 }
 
+bool ClusterAccess::is_diverted_by_variable() const {
+  const auto is_default = [&](const std::string& endpoint) {
+    return std::ranges::any_of(default_endpoints_,
+                               [&](const std::string& url) { return url.ends_with(endpoint); });
+  };
+  return endpoints_.empty() && std::ranges::none_of(endpoints(), is_default);
+}
+
 std::vector<std::string> ClusterAccess::endpoints() const {
   if (!endpoints_.empty()) return endpoints_;
   const std::string text = value_or_variable("", "ETCDCTL_ENDPOINTS");
@@ -77,8 +86,10 @@ tl::expected<std::unique_ptr<client::Client>, cli::Failure> ClusterAccess::conne
   client::TlsFiles& tls = options.tls;
   tls.skips_verification =
       skips_verification_ || value_or_variable("", "ETCDCTL_INSECURE_SKIP_TLS_VERIFY") == "true";
-  if (tls.ca.empty()) tls.ca = default_tls_.ca;
-  if (tls.cert.empty() && tls.key.empty()) {
+  const bool is_plain = !endpoints.empty() &&
+                        std::ranges::count(default_endpoints_, "http://" + endpoints.front()) > 0;
+  if (!is_plain && tls.ca.empty()) tls.ca = default_tls_.ca;
+  if (!is_plain && tls.cert.empty() && tls.key.empty()) {
     tls.cert = default_tls_.cert;
     tls.key = default_tls_.key;
   }

@@ -22,6 +22,8 @@ class ClusterAccess {
   // The same with the endpoints and certificates of --settings-from.
   void use_defaults_of(const ServerSettings& server);
   std::vector<std::string> endpoints() const;
+  // Whether the endpoints come from ETCDCTL_ENDPOINTS, and include no default endpoint.
+  bool is_diverted_by_variable() const;
   // What no flag has set comes from ETCDCTL_ENDPOINTS and so on. Asks for the password if there is
   // a user without one.
   tl::expected<std::unique_ptr<client::Client>, cli::Failure> connect(client::EventLoop& loop);

@@ -133,11 +133,13 @@ class PutBack {
                             .overwrites = options_.overwrites,
                             .root = root_of(kv)};
     TRY_ASSIGN(const kube::SkipReason reason, kube::reason_to_skip(write, target_.reader()));
+    TRY_ASSIGN(const auto threat, kube::threat_to_claim(write, target_.reader()));
     ++(is_missing ? counts_.missing : counts_.changed);
     on_difference_(
         {.key = kv.key,
          .state = is_missing ? KeyState::kMissing : KeyState::kChanged,
          .skipped = reason,
+         .threat = is_missing && !reason ? threat : std::nullopt,
          .is_unchecked = kube::is_opaque(kv.value) || kube::is_opaque(write.live_value)});
     if (reason) {
       ++counts_.skipped;

@@ -38,6 +38,7 @@ struct Difference {
   std::string_view key;
   KeyState state;
   kube::SkipReason skipped = {};
+  std::optional<std::string> threat = {};  // See kube::threat_to_claim().
   bool is_unchecked = false;  // The old or the live value is opaque: see kube::is_opaque().
 };
 using OnDifference = std::function<void(const Difference&)>;

@@ -77,7 +77,7 @@ class PutBackRun {
   cli::Outcome run() {
     const StopMode mode(OnStop::kExit);
     TRY(check_arguments());
-    if (call_.server) flags_.cluster.use_defaults_of(*call_.server);
+    if (call_.server) aim_at(*call_.server);
     TRY_ASSIGN(target_, connect());
     cli::note("The target is cluster " + cluster::to_hex(target_) + " at " + endpoints() + ".");
     auto keys = read_keys();
@@ -91,6 +91,18 @@ class PutBackRun {
 
  private:
   bool reads_archive() const { return !call_.place.empty(); }
+
+  // The first endpoint decides about TLS. The tools' usual endpoint needs no client certificate.
+  void aim_at(ServerSettings server) {
+    const auto is_usual = [](const std::string& url) {
+      return url == "http://127.0.0.1:2379" || url == "http://localhost:2379";
+    };
+    if (!server.ca_file.empty()) std::ranges::stable_partition(server.endpoints, is_usual);
+    flags_.cluster.use_defaults_of(server);
+    if (flags_.cluster.is_diverted_by_variable())
+      cli::note(
+          "Warning: ETCDCTL_ENDPOINTS overrides --settings-from, and names no URL of that member.");
+  }
 
   cli::Outcome check_arguments() const {
     if (reads_archive() && flags_.at.empty() && flags_.kube_namespace.empty())

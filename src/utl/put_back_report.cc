@@ -22,14 +22,19 @@ class PutBackPrinter {
     if (difference.is_unchecked && !std::exchange(has_warned_, true)) {
       cli::note(
           "Warning: encrypted values, and values in CBOR, cannot be checked, so --write writes "
-          "them "
-          "as they are. An object that was terminating, or a volume without its claim, can make "
-          "Kubernetes delete data. The first such key is " +
+          "them as they are. An object that was terminating, or a volume without its claim, can "
+          "make Kubernetes delete data. The first such key is " +
           cli::listed_name(difference.key));
     }
     const bool is_missing = difference.state == KeyState::kMissing;
     const std::string word = is_missing ? "missing" : "changed";
     const std::string name = cli::listed_name(difference.key);
+    if (difference.threat) {
+      cli::note("Warning: Kubernetes may delete " + name + " again and erase its disk, because " +
+                cli::listed_name(*difference.threat) +
+                ". Before you start the controllers, put that owner back, or give the volume the "
+                "policy Retain.");
+    }
     if (difference.skipped) {
       skipped_.push_back("skipped  " + name + "  " + cli::listed_name(*difference.skipped));
     } else {

@@ -78,7 +78,7 @@ void explain_replacement(const RecoveryFacts& facts, PlanLines& lines) {
   lines.emplace_back("This member will continue with the archive's database.");
   lines.emplace_back(
       "The old database will be kept in member/damaged, where 'etcdutl put-back --from' can read "
-      "it.");
+      "it. A server that still runs release 1.3.0 or older deletes it instead.");
   if (*facts.containment == datadir::Containment::kProven) return;
   lines.emplace_back(
       "Warning: because of a compaction or of damage, not all keys could be compared. The old "

@@ -17,8 +17,8 @@ POD = "/registry/pods/team/web"
 MARKED = {"deletionTimestamp": "2027-01-31T10:14:59Z"}
 
 
-def put_object(host: Host, key: str, uid: str, **fields: str) -> str:
-    value = json.dumps({"metadata": {"uid": uid, **fields}})
+def put_object(host: Host, key: str, uid: str, **fields: object) -> str:
+    value = json.dumps({"apiVersion": "v1", "metadata": {"uid": uid, **fields}})
     host.run("etcdctl", "put", key, value)
     return value
 
@@ -141,5 +141,27 @@ def test_writes_to_the_cluster_of_the_settings(cluster: Cluster, ours: Path) -> 
         sh.exits(0, f"env -u ETCDCTL_ENDPOINTS {command}", target)
         assert sh("etcdctl get debug --print-value-only") == "on"
         assert Shell(production)("etcdctl get debug") == ""
-        sh(f"{stale} --cluster {source:x}")
+        sh.exits(0, f"{stale} --cluster {source:x}", "ETCDCTL_ENDPOINTS overrides --settings-from")
         assert Shell(production)("etcdctl del debug") == "1"
+
+
+def test_warns_of_a_claim_whose_owner_is_gone(cluster: Cluster, ours: Path) -> None:
+    (host,) = cluster.bootstrap(ours)
+    sh, claim = Shell(host), "/registry/persistentvolumeclaims/team/data"
+    put_object(host, POD, "1")
+    put_object(host, claim, "2", ownerReferences=[{"uid": "1", "name": "web"}])
+    sh("etcdctl del --prefix /")
+    sh.exits(0, f"etcdutl put-back {claim} --at 3", f"Kubernetes may delete {claim} again")
+    assert "Warning" not in sh.exits(0, "etcdutl put-back / --at 3").text
+
+
+@pytest.mark.cluster(tls=True, restarts=False)
+def test_uses_the_plain_local_port_of_a_member_with_tls(cluster: Cluster, ours: Path) -> None:
+    host = cluster.new_host(ours)
+    cluster.bootstrap_on([host], LISTEN_CLIENT_URLS=f"{host.client_url},http://127.0.0.1:2379")
+    host.run("etcdctl", "put", "key", "value")
+    host.configure(TRUSTED_CA_FILE=str(cluster.certificate))
+    command = f"etcdutl put-back key --at 2 --settings-from {host.settings_file}"
+    for flag, endpoint in (("", "http://127"), ("--endpoints=127.0.0.1:2379", "127")):
+        line = f"env -u ETCDCTL_ENDPOINTS -u ETCDCTL_CACERT {command} {flag}"
+        Shell(host).exits(0, line, f" at {endpoint}")

@@ -384,12 +384,14 @@ Findings check_archive(const Facts& facts) {
     }
   }
   if (!unshared.empty()) {
-    findings.push_back({.text = "The files that another member stores in the archive are missing "
-                                "or unreadable on " +
-                                in_words(unshared) +
-                                ", so the hosts would restore different states. --archive-to must "
-                                "name storage that all members share.",
-                        .manual = kArchiveSection});
+    findings.push_back(
+        {.text =
+             "The files that another member stores in the archive are missing "
+             "or unreadable on " +
+             in_words(unshared) +
+             ", so the hosts would restore different states. --archive-to must "
+             "name storage that all members share, and --archive-key-file must hold the same keys.",
+         .manual = kArchiveSection});
   }
   if (is_wanted && !may_have_writer && findings.empty()) {
     findings.push_back(
