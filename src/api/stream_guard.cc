@@ -20,7 +20,7 @@ bool insists_on_leader(const rpc::CallInfo& call) {
 }
 
 // Go's client logs in before it reopens a stream. Without a quorum that login fails, and the
-// application would never get etcd's "no leader".
+// application would never get etcd's "no leader". So check_outage() gives that answer instead.
 bool moves_renewals(const rpc::CallInfo& call, node::Outage outage) {
   if (outage == node::Outage::kNoLeader && token_of(call.metadata)) return false;
   return leaves_at_obstacle(requester_of(call), outage);
@@ -116,6 +116,11 @@ void StreamGuard::check_outage() {
   if (std::exchange(reaches_leader_, !obstacle) && obstacle) {
     send_away_if(*obstacle, status.outage, [&](const Watched& stream) {
       return stream.needs == Needs::kLeader && moves_renewals(stream.call.info(), status.outage);
+    });
+    send_away_if(Error{Errc::kNoLeader}, status.outage, [](const Watched& stream) {
+      const rpc::CallInfo& call = stream.call.info();
+      return stream.needs == Needs::kLeader && insists_on_leader(call) &&
+             requester_of(call) == node::Requester::kMovingClient;
     });
   }
 }

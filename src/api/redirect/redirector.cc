@@ -49,7 +49,7 @@ Redirector::Redirector(Context& context, Finish finish)
       finish_(std::move(finish)),
       election_timeout_(context.options.election_timeout_ns),
       request_timeout_(context.options.request_timeout_ns),
-      retries_(kHoldsElsewhere * max_hold_) {
+      retries_(return_time_, kHoldsElsewhere * max_hold_) {
   for (const auto& lane : context.lanes.all())
     held_[lane.get()].timer.set_callback([this, &lane = *lane] { release(lane); });
 }
@@ -73,7 +73,7 @@ Redirector::Verdict Redirector::judge(const rpc::UnaryCall& call, const Error& r
   if (requester == node::Requester::kMovingClient)
     return judge_one_of_many_tries(call, std::move(status), outage);
   if (requester == node::Requester::kOnceMovingClient &&
-      !retries_.was_refused(key_of_try(info, call.request().view(), outage), return_time_, now()))
+      !retries_.was_refused(key_of_try(info, call.request().view(), outage), now()))
     return {std::move(status)};
   status.refuses_stream = false;
   status.asks_to_reconnect = true;
@@ -116,9 +116,8 @@ bool Redirector::sends_away(rpc::StreamCall& call, const Error& reason, std::str
   const node::Outage outage = context_.lanes.here().status().outage;
   const node::Requester requester = requester_of(call.info());
   if (!leaves_at_obstacle(requester, outage)) return false;
-  const bool is_first_try =
-      requester != node::Requester::kWaitingClient &&
-      !retries_.was_refused(key_of_try(call.info(), request, outage), return_time_, now());
+  const bool is_first_try = requester != node::Requester::kWaitingClient &&
+                            !retries_.was_refused(key_of_try(call.info(), request, outage), now());
   if (!is_first_try && !node::will_last(outage)) return false;
   rpc::GrpcStatus status = to_status(reason);
   status.refuses_stream = is_first_try || requester == node::Requester::kOnceMovingClient;

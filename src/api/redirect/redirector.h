@@ -71,8 +71,7 @@ class Redirector {
   const Duration request_timeout_;
   // With this hold, 100 tries last about as long as with etcd, although the first are not held.
   const Duration max_hold_ = request_timeout_ + election_timeout_;
-  // A try that finds no member to serve it is back within this time, unless it is held for long.
-  const Duration return_time_ = election_timeout_ / 2;
+  const Duration return_time_ = election_timeout_ / 2;  // See Retries.
   Retries retries_;
   std::unordered_map<const Lane*, HeldCalls> held_;  // Each entry belongs to its lane's thread.
   std::atomic<bool> is_stopped_ = false;

@@ -194,6 +194,13 @@ TEST_F(RedirectorTest, HoldsNoNewCallsThatOnlyHaveTheSameRequest) {
   EXPECT_TRUE(rig_.client().goaways().empty());
 }
 
+TEST_F(RedirectorTest, HoldsNoCallOfASlowPollerWithoutADeadline) {
+  for (int call = 0; call < 10; ++call) {
+    EXPECT_EQ(rig_.call("KV/Range", key(), streams_of_go_).message, kGoRetries);
+    pass(600);
+  }
+}
+
 TEST_F(RedirectorTest, ServesAHeldCallIfTheMemberRecovers) {
   const std::int32_t retry = begin_third_try("KV/Put");
   rig_.node.now.outage = Outage::kNone;
@@ -315,13 +322,13 @@ TEST_F(RedirectorTest, SendsRenewalsAwayOnceAndThenSaysNoLeaderWhenEtcdDoes) {
   set_outage(Outage::kNoLeader);
   pass(700);
   EXPECT_EQ(rig_.outcome_of(first).message, "etcdserver: this member has no leader");
+  EXPECT_EQ(rig_.outcome_of(logged_in).message, "etcdserver: no leader");
   EXPECT_TRUE(is_refused(open("Lease/LeaseKeepAlive", requiring_leader())));
   const std::int32_t returned = open("Lease/LeaseKeepAlive", requiring_leader());
   pass(2000);
-  EXPECT_TRUE(stays(returned) && stays(logged_in));
+  EXPECT_TRUE(stays(returned));
   pass(400);
-  for (const std::int32_t stream :
-       {returned, logged_in, open("Lease/LeaseKeepAlive", requiring_leader())})
+  for (const std::int32_t stream : {returned, open("Lease/LeaseKeepAlive", requiring_leader())})
     EXPECT_EQ(rig_.outcome_of(stream).message, "etcdserver: no leader");
   EXPECT_TRUE(rig_.client().goaways().empty());
 }
@@ -345,7 +352,7 @@ TEST_F(RedirectorTest, ReportsTheOutageInTheHealthServiceAndTheMetrics) {
 
 TEST(Retries, ForgetsOldKeysAndKeepsThoseThatComeBack) {
   using std::chrono::seconds;
-  Retries retries(seconds(5));
+  Retries retries(seconds(1), seconds(5));
   const auto age_at = [&](int now) { return retries.age_of(1, seconds(60), seconds(now)); };
   (void)age_at(100);
   EXPECT_EQ(age_at(101), seconds(0));
@@ -358,7 +365,7 @@ TEST(Retries, ForgetsOldKeysAndKeepsThoseThatComeBack) {
 
 TEST(Retries, TakesATryAfterAGapForANewCall) {
   using std::chrono::seconds;
-  Retries retries(seconds(60));
+  Retries retries(seconds(1), seconds(60));
   for (const int now : {100, 101, 103, 104})
     EXPECT_EQ(retries.age_of(1, seconds(1), seconds(now)), seconds(0));
   EXPECT_EQ(retries.age_of(1, seconds(1), seconds(105)), seconds(2));

@@ -7,7 +7,8 @@ namespace etcd::api {
 Retries::Duration Retries::age_of(std::uint64_t key, Duration max_gap, Duration now) {
   const std::lock_guard lock(mutex_);
   Tries& tries = find(key, now);
-  if (now - std::exchange(tries.last_at, now) > max_gap) tries.count = 0;
+  const Duration gap = now - std::exchange(tries.last_at, now);
+  if (gap > (tries.count < 2 ? return_time_ : max_gap)) tries.count = 0;
   if (++tries.count == 1) tries.first_at = now;
   return tries.count <= 2 ? Duration() : now - tries.first_at;
 }
@@ -17,10 +18,10 @@ void Retries::note_hold(std::uint64_t key, Duration hold, Duration now) {
   find(key, now).last_at = now + hold;
 }
 
-bool Retries::was_refused(std::uint64_t key, Duration interval, Duration now) {
+bool Retries::was_refused(std::uint64_t key, Duration now) {
   const std::lock_guard lock(mutex_);
   Tries& tries = find(key, now);
-  if (tries.count > 0 && now - tries.first_at <= interval) return true;
+  if (tries.count > 0 && now - tries.first_at <= return_time_) return true;
   tries = {.first_at = now, .count = 1};
   return false;
 }

@@ -21,16 +21,18 @@ class Retries {
   using Duration = std::chrono::nanoseconds;
   static constexpr std::size_t kMaxKeys = 32768;
 
-  explicit Retries(Duration memory) : memory_(memory) {}
+  // A try that finds no member to serve it is back within `return_time`, unless it is held for
+  // long.
+  Retries(Duration return_time, Duration memory) : return_time_(return_time), memory_(memory) {}
 
   // Notes a try, and returns the time since the call's first. It is 0 for the first two tries,
-  // since two calls of one key are common. A try that comes more than `max_gap` after the
-  // previous try belongs to a new call.
+  // since two calls of one key are common. The second try must come within the return time, and
+  // each later try within `max_gap`. Otherwise it belongs to a new call.
   Duration age_of(std::uint64_t key, Duration max_gap, Duration now);
   // The gap to the next try begins only after this hold.
   void note_hold(std::uint64_t key, Duration hold, Duration now);
-  // Returns false, and notes the time, unless it has done so for this key within `interval`.
-  bool was_refused(std::uint64_t key, Duration interval, Duration now);
+  // Returns false, and notes the time, unless it has done so for this key within the return time.
+  bool was_refused(std::uint64_t key, Duration now);
 
  private:
   struct Tries {
@@ -40,6 +42,7 @@ class Retries {
   };
   Tries& find(std::uint64_t key, Duration now);
 
+  const Duration return_time_;
   const Duration memory_;
   std::mutex mutex_;  // It guards what follows.
   std::unordered_map<std::uint64_t, Tries> recent_;
