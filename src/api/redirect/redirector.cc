@@ -49,7 +49,9 @@ Redirector::Redirector(Context& context, Finish finish)
       finish_(std::move(finish)),
       election_timeout_(context.options.election_timeout_ns),
       request_timeout_(context.options.request_timeout_ns),
-      retries_(return_time_, kHoldsElsewhere * max_hold_) {
+      retries_({.return_time = return_time_,
+                .long_hold = max_hold_,
+                .memory = kHoldsElsewhere * max_hold_}) {
   for (const auto& lane : context.lanes.all())
     held_[lane.get()].timer.set_callback([this, &lane = *lane] { release(lane); });
 }

@@ -352,7 +352,7 @@ TEST_F(RedirectorTest, ReportsTheOutageInTheHealthServiceAndTheMetrics) {
 
 TEST(Retries, ForgetsOldKeysAndKeepsThoseThatComeBack) {
   using std::chrono::seconds;
-  Retries retries(seconds(1), seconds(5));
+  Retries retries({seconds(1), seconds(8), seconds(5)});
   const auto age_at = [&](int now) { return retries.age_of(1, seconds(60), seconds(now)); };
   (void)age_at(100);
   EXPECT_EQ(age_at(101), seconds(0));
@@ -363,9 +363,18 @@ TEST(Retries, ForgetsOldKeysAndKeepsThoseThatComeBack) {
   EXPECT_EQ(age_at(142), seconds(0));
 }
 
+TEST(Retries, RecognizesACallThatOtherMembersHold) {
+  using std::chrono::seconds;
+  Retries retries({seconds(1), seconds(8), seconds(120)});
+  const auto age_at = [&](int now) { return retries.age_of(1, seconds(120), seconds(now)); };
+  for (const int now : {100, 105, 113, 118, 134}) EXPECT_EQ(age_at(now), seconds(0));
+  EXPECT_EQ(age_at(142), seconds(24));
+  EXPECT_EQ(age_at(147), seconds(29));
+}
+
 TEST(Retries, TakesATryAfterAGapForANewCall) {
   using std::chrono::seconds;
-  Retries retries(seconds(1), seconds(60));
+  Retries retries({seconds(1), seconds(8), seconds(60)});
   for (const int now : {100, 101, 103, 104})
     EXPECT_EQ(retries.age_of(1, seconds(1), seconds(now)), seconds(0));
   EXPECT_EQ(retries.age_of(1, seconds(1), seconds(105)), seconds(2));

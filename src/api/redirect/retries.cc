@@ -8,8 +8,12 @@ Retries::Duration Retries::age_of(std::uint64_t key, Duration max_gap, Duration 
   const std::lock_guard lock(mutex_);
   Tries& tries = find(key, now);
   const Duration gap = now - std::exchange(tries.last_at, now);
-  if (gap > (tries.count < 2 ? return_time_ : max_gap)) tries.count = 0;
-  if (++tries.count == 1) tries.first_at = now;
+  const bool is_on_time = gap % times_.long_hold <= times_.return_time;
+  if (tries.count == 0 || gap > max_gap || (!tries.is_one_call && !is_on_time)) {
+    tries = {.first_at = now, .last_at = now, .count = 1};
+  } else if (++tries.count > 2 || gap <= times_.return_time) {
+    tries.is_one_call = true;
+  }
   return tries.count <= 2 ? Duration() : now - tries.first_at;
 }
 
@@ -21,14 +25,14 @@ void Retries::note_hold(std::uint64_t key, Duration hold, Duration now) {
 bool Retries::was_refused(std::uint64_t key, Duration now) {
   const std::lock_guard lock(mutex_);
   Tries& tries = find(key, now);
-  if (tries.count > 0 && now - tries.first_at <= return_time_) return true;
+  if (tries.count > 0 && now - tries.first_at <= times_.return_time) return true;
   tries = {.first_at = now, .count = 1};
   return false;
 }
 
 Retries::Tries& Retries::find(std::uint64_t key, Duration now) {
-  if (now - recent_since_ >= 2 * memory_) recent_.clear();
-  if (now - recent_since_ >= memory_ || recent_.size() >= kMaxKeys) {
+  if (now - recent_since_ >= 2 * times_.memory) recent_.clear();
+  if (now - recent_since_ >= times_.memory || recent_.size() >= kMaxKeys) {
     older_ = std::exchange(recent_, {});
     recent_since_ = now;
   }

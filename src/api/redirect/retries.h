@@ -21,13 +21,20 @@ class Retries {
   using Duration = std::chrono::nanoseconds;
   static constexpr std::size_t kMaxKeys = 32768;
 
-  // A try that finds no member to serve it is back within `return_time`, unless it is held for
-  // long.
-  Retries(Duration return_time, Duration memory) : return_time_(return_time), memory_(memory) {}
+  struct Times {
+    Duration return_time;  // A try that no member serves or holds is back within this time.
+    Duration long_hold;    // Another member may hold a try for this time.
+    Duration memory;
+  };
+
+  explicit Retries(Times times) : times_(times) {}
 
   // Notes a try, and returns the time since the call's first. It is 0 for the first two tries,
-  // since two calls of one key are common. The second try must come within the return time, and
-  // each later try within `max_gap`. Otherwise it belongs to a new call.
+  // since two calls of one key are common.
+  //
+  // A client may also poll with equal requests. So tries belong to one call only if a try has come
+  // straight back, or two in a row after a whole number of long holds. From then on, any gap up to
+  // `max_gap` is allowed.
   Duration age_of(std::uint64_t key, Duration max_gap, Duration now);
   // The gap to the next try begins only after this hold.
   void note_hold(std::uint64_t key, Duration hold, Duration now);
@@ -39,11 +46,11 @@ class Retries {
     Duration first_at{};
     Duration last_at{};
     std::uint64_t count = 0;
+    bool is_one_call = false;
   };
   Tries& find(std::uint64_t key, Duration now);
 
-  const Duration return_time_;
-  const Duration memory_;
+  const Times times_;
   std::mutex mutex_;  // It guards what follows.
   std::unordered_map<std::uint64_t, Tries> recent_;
   std::unordered_map<std::uint64_t, Tries> older_;
