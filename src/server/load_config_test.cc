@@ -520,7 +520,8 @@ TEST_F(LoadConfig, NamesFileLineAndKeyOfAValueWithoutMeaning) {
       {"heartbeat-interval: abc\n", "heartbeat-interval: \"abc\" is not a whole number from 0 on"},
       {"heartbeat-interval: -1\n", "heartbeat-interval: \"-1\" is not a whole number from 0 on"},
       {"heartbeat-interval: 1.5\n", "heartbeat-interval: \"1.5\" is not a whole number from 0 on"},
-      {"quota-backend-bytes: 8 GB\n", "quota-backend-bytes: \"8 GB\" is not a whole number"},
+      {"quota-backend-bytes: 8 GB\n",
+       "quota-backend-bytes: \"8 GB\" is not a whole number; write 8000000000"},
       {"max-concurrent-streams: 4294967296\n", "max-concurrent-streams: 4294967296 is too large"},
       {"backend-batch-interval: ten\n",
        "backend-batch-interval: \"ten\" is neither a duration such as 10s nor a number of "
