@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <functional>
-#include <utility>
+#include <map>
 #include <vector>
 
 namespace etcd::api {
@@ -22,10 +22,8 @@ rpc::Usage growth_of(rpc::Usage now, const rpc::Usage& before) {
   return now;
 }
 
-}  // namespace
-
-void ClientMetrics::name_busy_clients(const rpc::ClientsUsage& usage) {
-  if (named_.size() == kMaxNamed) return;
+// The busiest client comes first.
+std::vector<std::string> labels_of_busy_clients(const rpc::ClientsUsage& usage) {
   rpc::UsageRate all;
   for (const auto& [id, client] : usage.clients) all += client.rate;
   std::vector<const rpc::ClientUsage*> busy;
@@ -36,34 +34,52 @@ void ClientMetrics::name_busy_clients(const rpc::ClientsUsage& usage) {
     if (rate.requests > 0 && is_busy) busy.push_back(&client);
   }
   std::ranges::sort(busy, std::greater(), [](const auto* client) { return client->rate.busy_ns; });
-  for (const rpc::ClientUsage* client : busy) {
-    if (named_.size() == kMaxNamed) return;
-    named_.try_emplace(client->client.id, Series{client->client.text()});
-  }
+  std::vector<std::string> labels;
+  for (const rpc::ClientUsage* client : busy) labels.push_back(client->client.text());
+  return labels;
 }
 
-void ClientMetrics::drop_names() {
-  for (const auto& [id, series] : std::exchange(named_, {})) {
-    for (const char* name : {kClientRequests, kClientBytes, kClientBusy, kClientWaited})
-      metrics_.remove(name, {{"client", series.label}});
+}  // namespace
+
+ClientMetrics::ClientMetrics(base::Metrics& metrics)
+    : metrics_(metrics), names_([&metrics](const std::string& label) {
+        for (const char* name : {kClientRequests, kClientBytes, kClientBusy, kClientWaited})
+          metrics.remove(name, {{"client", label}});
+      }) {}
+
+void ClientMetrics::name_busy_clients(const rpc::ClientsUsage& usage,
+                                      std::chrono::nanoseconds now) {
+  for (const auto& [id, client] : usage.clients) {
+    const rpc::Usage more = uncounted(client);
+    if (more.requests > 0 || more.bytes_sent > 0) names_.note_active(client.client.text(), now);
   }
+  names_.admit(labels_of_busy_clients(usage), kMaxNamed, now);
 }
 
-// The earlier work of a client that has just got its name stays in `other`, too.
 void ClientMetrics::update(const rpc::ClientsUsage& usage) {
+  std::map<std::string, rpc::Usage> named;
+  for (const std::string& label : names_.all()) named.try_emplace(label);
   rpc::Usage all = usage.others;
-  for (const auto& [id, client] : usage.clients) all += client.total;
-  rpc::Usage of_named;
-  for (auto& [id, series] : named_) {
-    const auto found = usage.clients.find(id);
-    const rpc::Usage total = found != usage.clients.end() ? found->second.total : rpc::Usage();
-    const rpc::Usage more = growth_of(total, series.counted);
-    series.counted = total;
-    of_named += more;
-    count(series.label, more);
+  for (const auto& [id, client] : usage.clients) {
+    all += client.total;
+    if (const auto found = named.find(client.client.text()); found != named.end())
+      found->second += uncounted(client);
+    counted_by_client_[id] = client.total;
   }
-  count("other", growth_of(growth_of(all, counted_), of_named));
+  std::erase_if(counted_by_client_,
+                [&](const auto& entry) { return !usage.clients.contains(entry.first); });
+  for (const auto& [label, more] : named) {
+    count(label, more);
+    counted_ += more;
+  }
+  count("other", growth_of(all, counted_));
   counted_ = all;
+}
+
+rpc::Usage ClientMetrics::uncounted(const rpc::ClientUsage& client) const {
+  const auto before = counted_by_client_.find(client.client.id);
+  if (before == counted_by_client_.end()) return client.total;
+  return growth_of(client.total, before->second);
 }
 
 void ClientMetrics::count(const std::string& label, const rpc::Usage& more) {

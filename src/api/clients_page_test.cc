@@ -152,7 +152,7 @@ TEST(ClientMetrics, NamesTwentyClientsAtMostAndOnlyAsText) {
                                 .total = {.requests = 10},
                                 .rate = {.requests = 1, .busy_ns = static_cast<double>(i)}};
   }
-  clients.name_busy_clients(usage);
+  clients.name_busy_clients(usage, {});
   clients.update(usage);
   usage.clients.clear();
   usage.others.requests = 301;
@@ -161,6 +161,38 @@ TEST(ClientMetrics, NamesTwentyClientsAtMostAndOnlyAsText) {
   EXPECT_TRUE(base::is_utf8(text));
   EXPECT_NE(text.find(R"(requests_total{client="\\xff\\n29@h"} 10)"), std::string::npos) << text;
   EXPECT_NE(text.find("requests_total{client=\"other\"} 101\n"), std::string::npos) << text;
+}
+
+TEST(ClientMetrics, ReplacesIdleClientsAndCountsEachRequestOnce) {
+  base::Metrics metrics;
+  ClientMetrics clients(metrics);
+  rpc::ClientsUsage usage;
+  std::chrono::minutes now(0);
+  const auto scrape_after_ten_requests = [&](int number, double rate) {
+    const rpc::Client client = rpc::Client::of(std::to_string(number), "h");
+    rpc::ClientUsage& account = usage.clients[client.id];
+    account.client = client;
+    account.total.requests += 10;
+    account.rate.requests = rate;
+    clients.name_busy_clients(usage, ++now);
+    clients.update(usage);
+    account.rate = {};
+  };
+  const auto shows = [&](const std::string& text) {
+    return metrics.text().find(text) != std::string::npos;
+  };
+  for (int number = 0; number < 20; ++number) scrape_after_ten_requests(number, 1);
+  scrape_after_ten_requests(0, 0);
+  scrape_after_ten_requests(20, 1);
+  EXPECT_TRUE(shows("requests_total{client=\"20@h\"} 10\n"));
+  EXPECT_TRUE(shows("requests_total{client=\"0@h\"} 20\n"));
+  EXPECT_FALSE(shows("\"1@h\""));
+  EXPECT_TRUE(shows("requests_total{client=\"other\"} 0\n"));
+
+  scrape_after_ten_requests(1, 0);
+  scrape_after_ten_requests(1, 1);
+  EXPECT_TRUE(shows("requests_total{client=\"1@h\"} 10\n"));
+  EXPECT_TRUE(shows("requests_total{client=\"other\"} 10\n"));
 }
 
 }  // namespace

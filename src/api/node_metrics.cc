@@ -174,7 +174,7 @@ void NodeMetrics::update_clients() {
   if (context_.node.auth_view()->enabled()) {
     clients_.drop_names();
   } else {
-    clients_.name_busy_clients(usage);
+    clients_.name_busy_clients(usage, std::chrono::nanoseconds(context_.clock.monotonic_ns()));
   }
   clients_.update(usage);
 }

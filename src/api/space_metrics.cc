@@ -1,7 +1,10 @@
 #include "api/space_metrics.h"
 
 #include <algorithm>
-#include <utility>
+#include <chrono>
+#include <functional>
+#include <map>
+#include <vector>
 
 #include "base/go_text.h"
 
@@ -9,11 +12,10 @@ namespace etcd::api {
 
 namespace {
 
-// Prefixes with a hundredth of the bytes or writes get names until there are this many. Soon after
-// a start, many small prefixes have that much.
-constexpr std::size_t kMostNamed = 50;
-// So the largest prefixes get names until there are this many.
-constexpr std::size_t kMostWithLargest = 100;
+constexpr double kBusyPrefixShare = 0.01;
+constexpr std::size_t kMaxBusyPrefixes = 50;
+// Soon after a start, many small prefixes are busy. So the top prefixes have further places.
+constexpr std::size_t kMaxWithTopPrefixes = 100;
 constexpr std::size_t kLargest = 3;
 
 constexpr const char* kPrefixKeys = "etcdpp_prefix_keys";
@@ -22,81 +24,102 @@ constexpr const char* kPrefixBytes = "etcdpp_prefix_bytes";
 constexpr const char* kPrefixWrites = "etcdpp_prefix_writes_total";
 constexpr const char* kPrefixWrittenBytes = "etcdpp_prefix_written_bytes_total";
 
+using PrefixesByShare = std::multimap<double, std::string, std::greater<>>;
+
 template <typename Number>
-bool is_a_hundredth(Number part, Number whole) {
-  return part > 0 && part >= whole / 100;
+double fraction_of(Number part, Number whole) {
+  return whole > 0 ? static_cast<double>(part) / static_cast<double>(whole) : 0;
+}
+
+// A label has to be text.
+bool is_valid_prefix_label(const std::string& prefix) {
+  return !prefix.empty() && prefix.size() <= mvcc::kLongestCountedPrefix &&
+         base::go_quote(prefix).size() == prefix.size() + 2;
+}
+
+PrefixesByShare large_prefixes(const mvcc::KeyGroups& found) {
+  mvcc::KeyUsage all = found.others;
+  for (const mvcc::KeyGroup& group : found.groups) all += group;
+  PrefixesByShare large;
+  for (const mvcc::KeyGroup& group : found.groups) {
+    const double share = fraction_of(group.bytes, all.bytes);
+    if (share < kBusyPrefixShare && large.size() >= kLargest) break;
+    if (is_valid_prefix_label(group.prefix)) large.emplace(share, group.prefix);
+  }
+  return large;
+}
+
+PrefixesByShare much_written_prefixes(const mvcc::PrefixWrites::Counts& written) {
+  mvcc::WriteCount all;
+  for (const auto& [prefix, count] : written) all += count;
+  PrefixesByShare busy;
+  for (const auto& [prefix, count] : written) {
+    const double share =
+        std::max(fraction_of(count.writes, all.writes), fraction_of(count.bytes, all.bytes));
+    if (share >= kBusyPrefixShare && is_valid_prefix_label(prefix)) busy.emplace(share, prefix);
+  }
+  return busy;
+}
+
+std::vector<std::string> first_prefixes(const PrefixesByShare& prefixes, std::size_t count) {
+  std::vector<std::string> first;
+  for (const auto& [share, prefix] : prefixes) {
+    if (first.size() < count) first.push_back(prefix);
+  }
+  return first;
 }
 
 }  // namespace
 
+SpaceMetrics::SpaceMetrics(const Context& context, base::Metrics& metrics)
+    : context_(context), metrics_(metrics), names_([&metrics](const std::string& prefix) {
+        for (const char* name :
+             {kPrefixKeys, kPrefixRevisions, kPrefixBytes, kPrefixWrites, kPrefixWrittenBytes})
+          metrics.remove(name, {{"prefix", prefix}});
+      }) {}
+
 void SpaceMetrics::update() {
   const mvcc::ReadViewRef view = context_.node.view();
   const mvcc::KeyGroups found = mvcc::groups_below(view->index(), {});
-  const mvcc::PrefixWrites::Counts written = view->writes().counts();
+  const mvcc::PrefixWrites::Counts written = view->writes().take();
   if (context_.node.auth_view()->enabled()) {
-    drop_names();
+    names_.clear();
   } else {
-    name_large_ones(found, written);
+    name_busy_prefixes(found, written);
   }
-  sum_up(found, written);
-  for (auto& [prefix, shown] : named_) show(prefix, shown);
-  show("other", others_);
+  view->writes().pin(names_.all());
+  show_all(found, written);
 }
 
-// The writes that were counted under a name do not count again for the others.
-void SpaceMetrics::drop_names() {
-  for (const auto& [prefix, shown] : std::exchange(named_, {})) {
-    others_.counted += shown.counted;
-    for (const char* name :
-         {kPrefixKeys, kPrefixRevisions, kPrefixBytes, kPrefixWrites, kPrefixWrittenBytes})
-      metrics_.remove(name, {{"prefix", prefix}});
-  }
+void SpaceMetrics::name_busy_prefixes(const mvcc::KeyGroups& found,
+                                      const mvcc::PrefixWrites::Counts& written) {
+  const std::chrono::nanoseconds now(context_.clock.monotonic_ns());
+  for (const auto& [prefix, count] : written) names_.note_active(prefix, now);
+  const PrefixesByShare large = large_prefixes(found);
+  const PrefixesByShare much_written = much_written_prefixes(written);
+  PrefixesByShare busy = much_written;
+  busy.insert(large.begin(), large.end());
+  names_.admit(first_prefixes(busy, busy.size()), kMaxBusyPrefixes, now);
+  names_.admit(first_prefixes(large, kLargest), kMaxWithTopPrefixes, now);
+  names_.admit(first_prefixes(much_written, 1), kMaxWithTopPrefixes, now);
 }
 
-void SpaceMetrics::name_large_ones(const mvcc::KeyGroups& found,
-                                   const mvcc::PrefixWrites::Counts& written) {
-  for (std::size_t i = 0; i < std::min(kLargest, found.groups.size()); ++i) {
-    name_prefix(found.groups[i].prefix, kMostWithLargest);
-  }
-  mvcc::KeyUsage all = found.others;
-  for (const mvcc::KeyGroup& group : found.groups) all += group;
-  for (const mvcc::KeyGroup& group : found.groups) {
-    if (is_a_hundredth(group.bytes, all.bytes)) name_prefix(group.prefix, kMostNamed);
-  }
-  mvcc::WriteCount all_writes;
-  for (const auto& [prefix, count] : written) all_writes += count;
-  for (const auto& [prefix, count] : written) {
-    if (is_a_hundredth(count.writes, all_writes.writes) ||
-        is_a_hundredth(count.bytes, all_writes.bytes)) {
-      name_prefix(prefix, kMostNamed);
-    }
-  }
-}
-
-void SpaceMetrics::name_prefix(const std::string& prefix, std::size_t most) {
-  if (prefix.empty() || prefix.size() > mvcc::kLongestCountedPrefix) return;
-  // A label has to be text.
-  if (base::go_quote(prefix).size() != prefix.size() + 2) return;
-  if (named_.size() < most) named_.try_emplace(prefix);
-}
-
-void SpaceMetrics::sum_up(const mvcc::KeyGroups& found, const mvcc::PrefixWrites::Counts& written) {
-  for (auto& [prefix, shown] : named_) shown.usage = {};
-  others_.usage = found.others;
-  others_.writes = {};
+void SpaceMetrics::show_all(const mvcc::KeyGroups& found,
+                            const mvcc::PrefixWrites::Counts& written) {
+  std::map<std::string, Shown> named;
+  for (const std::string& prefix : names_.all()) named.try_emplace(prefix);
+  Shown others{.usage = found.others, .new_writes = {}};
   const auto shown_of = [&](const std::string& prefix) -> Shown& {
-    const auto named = named_.find(prefix);
-    return named == named_.end() ? others_ : named->second;
+    const auto shown = named.find(prefix);
+    return shown == named.end() ? others : shown->second;
   };
   for (const mvcc::KeyGroup& group : found.groups) shown_of(group.prefix).usage += group;
-  for (const auto& [prefix, count] : written) {
-    Shown& shown = shown_of(prefix);
-    if (&shown != &others_) shown.writes = {};
-    shown.writes += count;
-  }
+  for (const auto& [prefix, count] : written) shown_of(prefix).new_writes += count;
+  for (const auto& [prefix, shown] : named) show(prefix, shown);
+  show("other", others);
 }
 
-void SpaceMetrics::show(const std::string& label, Shown& shown) {
+void SpaceMetrics::show(const std::string& label, const Shown& shown) {
   const base::Metrics::Labels labels = {{"prefix", label}};
   const auto gauge = [&](const char* name, const char* help, std::int64_t value) {
     metrics_.gauge(name, help, labels).set(static_cast<double>(value));
@@ -105,17 +128,13 @@ void SpaceMetrics::show(const std::string& label, Shown& shown) {
   gauge(kPrefixRevisions, "How many revisions keys below a prefix have.", shown.usage.revisions);
   gauge(kPrefixBytes, "Bytes of keys and values below a prefix, in all revisions.",
         shown.usage.bytes);
-  const auto count = [&](const char* name, const char* help, std::uint64_t now,
-                         std::uint64_t& counted) {
-    const base::Counter counter = metrics_.counter(name, help, labels);
-    // A prefix that gets a name leaves the others, whose counter must not go down.
-    if (now > counted) counter.add(static_cast<double>(now - counted));
-    counted = now;
+  const auto count = [&](const char* name, const char* help, std::uint64_t more) {
+    metrics_.counter(name, help, labels).add(static_cast<double>(more));
   };
   count(kPrefixWrites, "How many changes below a prefix have reached the database.",
-        shown.writes.writes, shown.counted.writes);
+        shown.new_writes.writes);
   count(kPrefixWrittenBytes, "Bytes of keys and values that have been written below a prefix.",
-        shown.writes.bytes, shown.counted.bytes);
+        shown.new_writes.bytes);
 }
 
 }  // namespace etcd::api

@@ -119,5 +119,29 @@ TEST_F(SpacePageTest, NamesTheLargestPrefixesHoweverManyHaveANameBefore) {
   }
 }
 
+TEST_F(SpacePageTest, ReplacesIdlePrefixesAndCountsEachWriteOnce) {
+  const auto scrape_after = [&](const mvcc::PrefixWrites::Counts& counts) {
+    rig_.node.view()->writes().add(counts);
+    rig_.clock.now_ns += 10'000'000'000;
+    return get("/metrics");
+  };
+  for (int i = 0; i < 110; ++i) scrape_after({{"/job/" + std::to_string(i) + "/", {100'000, 0}}});
+  std::string metrics = scrape_after({{"/app/new/", {1000, 0}}, {"/job/0/", {1, 0}}});
+  EXPECT_TRUE(has(metrics, "prefix_writes_total{prefix=\"/app/new/\"} 1000\n"));
+  EXPECT_TRUE(has(metrics, "prefix=\"/registry/pods/\"")) << "a large prefix needs no writes";
+  EXPECT_FALSE(has(metrics, "/job/0/"));
+
+  metrics = scrape_after({{"/job/0/", {5, 0}}});
+  EXPECT_TRUE(has(metrics, "prefix_writes_total{prefix=\"/job/0/\"} 5\n"));
+  EXPECT_TRUE(has(metrics, "prefix_writes_total{prefix=\"other\"} 1\n"));
+}
+
+TEST_F(SpacePageTest, NamesTheMostWrittenPrefixAlthoughLargePrefixesHaveAllPlaces) {
+  for (int i = 0; i < 60; ++i) put("/registry/kind" + std::to_string(i) + "/one", 1000);
+  (void)get("/metrics");
+  rig_.node.view()->writes().add({{"/app/new/", {7, 7}}});
+  EXPECT_TRUE(has(get("/metrics"), "prefix_writes_total{prefix=\"/app/new/\"} 7\n"));
+}
+
 }  // namespace
 }  // namespace etcd::api

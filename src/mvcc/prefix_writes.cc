@@ -1,26 +1,45 @@
 #include "mvcc/prefix_writes.h"
 
+#include <utility>
+
 #include "mvcc/key_groups.h"
 
 namespace etcd::mvcc {
 
 namespace {
 
-constexpr std::size_t kMostCounted = 1000;
+constexpr std::size_t kMaxCountedPrefixes = 1000;
+// At most 200 prefixes have a 200th of the writes, and at most 200 have a 200th of the bytes.
+constexpr std::uint64_t kSmallShareDivisor = 200;
 
 }  // namespace
 
 void PrefixWrites::add(const Counts& counts) {
   const std::lock_guard lock(mutex_);
   for (const auto& [prefix, count] : counts) {
-    const bool has_room = counts_.size() < kMostCounted || counts_.contains(prefix);
-    counts_[has_room ? prefix : std::string()] += count;
+    counts_[prefix] += count;
+    if (counts_.size() >= kMaxCountedPrefixes) absorb_small_counts();
   }
 }
 
-PrefixWrites::Counts PrefixWrites::counts() const {
+void PrefixWrites::absorb_small_counts() {
+  WriteCount all;
+  for (const auto& [prefix, count] : counts_) all += count;
+  for (const auto& [prefix, count] : std::exchange(counts_, {})) {
+    const bool stays = count.writes > all.writes / kSmallShareDivisor ||
+                       count.bytes > all.bytes / kSmallShareDivisor || pinned_.contains(prefix);
+    counts_[stays ? prefix : std::string()] += count;
+  }
+}
+
+PrefixWrites::Counts PrefixWrites::take() {
   const std::lock_guard lock(mutex_);
-  return counts_;
+  return std::exchange(counts_, {});
+}
+
+void PrefixWrites::pin(std::set<std::string> prefixes) {
+  const std::lock_guard lock(mutex_);
+  pinned_ = std::move(prefixes);
 }
 
 void count_write(PrefixWrites::Counts& counts, std::string_view key, std::size_t value_bytes) {

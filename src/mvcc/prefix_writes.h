@@ -1,4 +1,4 @@
-// PrefixWrites: how much has been written below each prefix since the process started, deletions
+// PrefixWrites: how much has been written below each prefix since the last take(), deletions
 // included.
 //
 // Owner: the ViewPublisher, so that it outlives the stores and their views. Any thread. The flush
@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <map>
 #include <mutex>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -33,14 +34,20 @@ class PrefixWrites {
  public:
   using Counts = std::map<std::string, WriteCount, std::less<>>;
 
-  // `prefix`: as group_of() gives it. The empty one has the keys without a group, and those of new
-  // groups once there are 1,000.
+  // The prefixes are those of group_of(). The empty prefix has the keys without a group. Whenever
+  // there are 1,000 prefixes, it also absorbs those with less than 0.5 % of the writes and bytes.
   void add(const Counts& counts);
-  Counts counts() const;
+  // Returns the counts, and begins again at zero.
+  Counts take();
+  // Replaces the set of prefixes that are never absorbed. It may have up to 500 prefixes.
+  void pin(std::set<std::string> prefixes);
 
  private:
-  mutable std::mutex mutex_;
+  void absorb_small_counts();
+
+  std::mutex mutex_;
   Counts counts_;
+  std::set<std::string> pinned_;
 };
 
 // Adds a change to `counts`.

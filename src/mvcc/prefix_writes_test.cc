@@ -13,13 +13,14 @@ TEST(PrefixWrites, CountsWhatFlushesCarryToTheDb) {
   rig.put("/a/b/1", "");
   rig.erase("/a/b/1");
   rig.put("loose", "x");
-  EXPECT_TRUE(rig.views().writes().counts().empty());
+  EXPECT_TRUE(rig.views().writes().take().empty());
   rig.flush();
-  const PrefixWrites::Counts counts = rig.views().writes().counts();
+  const PrefixWrites::Counts counts = rig.views().writes().take();
   ASSERT_EQ(counts.size(), 2u);
   EXPECT_EQ(counts.at("/a/b/").writes, 3u);
   EXPECT_EQ(counts.at("/a/b/").bytes, 3 * 6 + 5u);
   EXPECT_EQ(counts.at("").bytes, 6u);
+  EXPECT_TRUE(rig.views().writes().take().empty());
 }
 
 TEST(PrefixWrites, DoesNotGrowWithoutEnd) {
@@ -30,11 +31,25 @@ TEST(PrefixWrites, DoesNotGrowWithoutEnd) {
     count_write(counts, std::string(300, 'x') + "/long/key", 1);
     writes.add(counts);
   }
-  const PrefixWrites::Counts counts = writes.counts();
-  EXPECT_EQ(counts.size(), 1000u);
+  const PrefixWrites::Counts counts = writes.take();
+  EXPECT_LT(counts.size(), 1000u);
   std::uint64_t all = 0;
   for (const auto& [prefix, count] : counts) all += count.writes;
   EXPECT_EQ(all, 6000u);
+}
+
+TEST(PrefixWrites, KeepsBusyAndPinnedPrefixesAmongThousands) {
+  PrefixWrites writes;
+  writes.pin({"/pinned/"});
+  for (int i = 0; i < 5000; ++i) {
+    writes.add({{"/job/" + std::to_string(i) + "/", {1, 100}}});
+    if (i == 1500) writes.add({{"/pinned/", {1, 1}}, {"/large/", {1, 100'000}}});
+    if (i >= 1500) writes.add({{"/frequent/", {1, 0}}});
+  }
+  PrefixWrites::Counts counts = writes.take();
+  EXPECT_EQ(counts["/pinned/"].writes, 1u);
+  EXPECT_EQ(counts["/large/"].writes, 1u);
+  EXPECT_EQ(counts["/frequent/"].writes, 3500u);
 }
 
 }  // namespace
