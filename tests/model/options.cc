@@ -12,9 +12,11 @@ namespace {
 
 const std::map<std::string_view, Bug> kBugs = {
     {"witness_believes_its_note", Bug::kBelievesItsNote},
+    {"witness_checks_only_its_own_ticket", Bug::kChecksOnlyItsOwnTicket},
     {"witness_claims_after_a_restart", Bug::kClaimsAfterARestart},
     {"witness_counts_unsynced_entries", Bug::kCountsUnsyncedEntries},
     {"witness_does_not_inherit", Bug::kDoesNotInherit},
+    {"witness_fences_without_a_barrier", Bug::kFencesWithoutABarrier},
     {"witness_follower_does_not_flush", Bug::kFollowerDoesNotFlush},
     {"witness_follower_keeps_holding", Bug::kFollowerKeepsHolding},
     {"witness_has_no_barrier", Bug::kHasNoBarrier},
@@ -35,6 +37,7 @@ const std::map<std::string_view, Bug> kBugs = {
     {"witness_takes_an_old_barrier", Bug::kTakesAnOldBarrier},
     {"witness_takes_an_old_reply", Bug::kTakesAnOldReply},
     {"witness_takes_the_ticket_early", Bug::kTakesTheTicketEarly},
+    {"witness_votes_before_its_check", Bug::kVotesBeforeItsCheck},
 };
 
 const std::map<std::string_view, int Options::*> kNumbers = {
@@ -49,6 +52,8 @@ const std::map<std::string_view, bool Options::*> kSwitches = {
     {"recover", &Options::recover},
     {"rollback", &Options::rollback},
     {"holder_rollback", &Options::holder_rollback},
+    {"checks", &Options::checks},
+    {"unread", &Options::unread},
     {"bucket_rollback", &Options::bucket_rollback},
     {"trace", &Options::trace},
 };

@@ -11,9 +11,11 @@ namespace etcd::model {
 enum class Bug {
   kNone,
   kBelievesItsNote,
+  kChecksOnlyItsOwnTicket,
   kClaimsAfterARestart,
   kCountsUnsyncedEntries,
   kDoesNotInherit,
+  kFencesWithoutABarrier,
   kFollowerDoesNotFlush,
   kFollowerKeepsHolding,
   kHasNoBarrier,
@@ -34,6 +36,7 @@ enum class Bug {
   kTakesAnOldBarrier,
   kTakesAnOldReply,
   kTakesTheTicketEarly,
+  kVotesBeforeItsCheck,
 };
 
 struct Options {
@@ -50,6 +53,8 @@ struct Options {
   bool recover = false;          // An operator lets a member claim after its start.
   bool rollback = false;         // One disk is rolled back, but not to a claim that is in force.
   bool holder_rollback = false;  // With `rollback`: also to such a claim.
+  bool checks = false;           // Members check for a lost win. With `rollback`, wins are lost.
+  bool unread = false;           // With `checks`: the storage may be down during a check.
   bool bucket_rollback = false;  // Any ticket may be open again.
   bool trace = false;            // The steps to a violation are printed.
 

@@ -84,6 +84,18 @@ bool can_win(const State& state, int id) {
   return member.holds || (may_claim && (object == kOpen || object == won_by(id)));
 }
 
+bool lacks_its_win(const State& state, int id, const Options& options) {
+  const Member& member = state.members[id];
+  if (state.tickets[member.ticket].object == won_by(id) && !member.has_claimed) return true;
+  if (options.has(Bug::kChecksOnlyItsOwnTicket)) return false;
+  return std::ranges::any_of(state.members, [&](const Member& partner) {
+    const Ticket& ticket = state.tickets[partner.ticket];
+    const bool is_older = member.durable_prefix(state.committed) < ticket.barrier ||
+                          options.has(Bug::kFencesWithoutABarrier);
+    return partner.ticket != member.ticket && ticket.object == won_by(id) && is_older;
+  });
+}
+
 void become_follower(Member& member, int term) {
   if (term > member.term) {
     member.term = term;
@@ -124,6 +136,8 @@ const char* find_violation(const State& state, const Options& options) {
     const Member& member = state.members[id];
     copies += member.durable_prefix(committed) == committed.size;
     holders += is_alone(state, id, options);
+    if (options.checks && !state.has_rolled_back && lacks_its_win(state, id, options))
+      return "a sound member is fenced";
     if (!member.leads()) continue;
     if (member.log.common_prefix(committed) < committed.size &&
         member.term >= committed.last_term()) {
@@ -131,7 +145,7 @@ const char* find_violation(const State& state, const Options& options) {
     }
     if (member.commit < committed.size && can_read(state, id, options)) return "stale read";
   }
-  if (copies == 0) return "a committed entry is on no disk";
+  if (copies == 0 && !state.has_lost_a_win) return "a committed entry is on no disk";
   // A planted bug has to do harm that a client sees.
   return holders > 1 && options.has(Bug::kNone) ? "two holders" : nullptr;
 }

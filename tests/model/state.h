@@ -67,6 +67,9 @@ struct Member {
 
   bool is_armed;  // This process may claim the ticket.
   bool holds;
+  // Its disk was rolled back, and it has not passed the check of its start. The same wait of a
+  // sound member needs no state, because no step is forced.
+  bool is_checking;
   Byte pairing;      // The ticket of the pairing that this member has begun.
   bool reads_alone;  // Only with Bug::kKeepsReadingAlone.
 
@@ -98,6 +101,7 @@ struct Ticket {
   Byte replies;      // The members to which the reply "you have won" is in flight.
   Byte was_noted;    // The members whose disk can be rolled back to a note that says "paired".
   Byte was_claimed;  // The same for a note that says "claimed".
+  Byte barrier;      // The index that the notes record. Only with Options::checks.
   Offer offer;
 };
 
@@ -114,6 +118,7 @@ struct State {
   Log committed;         // The entries that clients know to be committed.
   Byte led_terms;        // The terms that have had a leader.
   bool has_rolled_back;  // It happens at most once.
+  bool has_lost_a_win;   // The rollback has removed the only copy of committed entries.
   Byte believers;        // With Bug::kBelievesItsNote: the member whose note says "won".
 };
 static_assert(std::has_unique_object_representations_v<State>);
@@ -126,6 +131,8 @@ bool is_alone(const State& state, int id, const Options& options);
 bool is_quorum(const State& state, int id, int set, const Options& options);
 // Whether the member holds its ticket, or may still win it.
 bool can_win(const State& state, int id);
+// Whether the check at the member's start would fence it.
+bool lacks_its_win(const State& state, int id, const Options& options);
 
 void become_follower(Member& member, int term);
 // Ticket 0 gives up the present ticket without taking another.

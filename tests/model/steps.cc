@@ -8,6 +8,9 @@ namespace etcd::model {
 void Steps::find(const State& from, const Options& options, std::vector<Successor>& successors) {
   for (int id = 0; id < options.members; ++id) {
     Steps steps(from, id, options, successors);
+    steps.pass_check();
+    steps.claim();
+    if (from.members[id].is_checking) continue;
     steps.campaign();
     steps.vote();
     steps.change_role();
@@ -15,7 +18,6 @@ void Steps::find(const State& from, const Options& options, std::vector<Successo
     steps.append_and_commit();
     steps.apply_change();
     steps.propose_change();
-    steps.claim();
     steps.begin_pairing();
     steps.continue_pairing();
     steps.accept_offers();
@@ -56,8 +58,6 @@ void Steps::restart() {
 
 void Steps::roll_back() {
   if (!options_.rollback || from_.has_rolled_back) return;
-  // No design survives the loss of the only copy.
-  if (from_.members[1 - id_].durable_prefix(from_.committed) < from_.committed.size) return;
   roll_back_to(0, false);
   for (int number = 1; number < kTickets; ++number) {
     const Ticket& ticket = from_.tickets[number];
@@ -69,14 +69,28 @@ void Steps::roll_back() {
   }
 }
 
+// Whether an image with this ticket and so many entries predates a win that can still be found.
+// That excludes an image from the middle of a pairing, and a partner that has failed there.
+bool Steps::leaves_proof(int ticket, int size) const {
+  const Ticket& won = from_.tickets[me_.ticket];
+  if (!options_.checks || won.object != won_by(id_)) return false;
+  return ticket == me_.ticket ||
+         (from_.members[1 - id_].ticket == me_.ticket && size < won.barrier);
+}
+
 // Term and vote survive a rollback, since raft itself is unsafe otherwise.
 void Steps::roll_back_to(int ticket, bool has_claimed) {
+  const bool is_only_copy =
+      from_.members[1 - id_].durable_prefix(from_.committed) < from_.committed.size;
   for (int size = 0; size <= me_.durable; ++size) {
+    if (is_only_copy && !leaves_proof(ticket, size)) continue;
     step("@'s disk is rolled back to # entries", size, [&](Member& me) {
       me.durable = size;
       me.ticket = ticket;
       me.has_claimed = has_claimed;
+      me.is_checking = options_.checks && !options_.has(Bug::kVotesBeforeItsCheck);
       next_.has_rolled_back = true;
+      next_.has_lost_a_win = is_only_copy;
       if (options_.has(Bug::kBelievesItsNote))
         next_.believers = from_.tickets[ticket].replies & bit(id_);
       crash(next_, id_, options_);

@@ -56,6 +56,7 @@ class Steps {
   void propose_change();
 
   // These are in witness_steps.cc.
+  void pass_check();
   void claim();
   void begin_pairing();
   void continue_pairing();
@@ -65,6 +66,7 @@ class Steps {
   // These are in steps.cc.
   void restart();
   void roll_back();
+  bool leaves_proof(int ticket, int size) const;
   void roll_back_to(int ticket, bool has_claimed);
   void disturb_storage();
 

@@ -29,6 +29,12 @@ bool accepts_swap(Object object, const Options& options) {
 
 }  // namespace
 
+// A member that never passes is fenced.
+void Steps::pass_check() {
+  if (me_.is_checking && (me_.holds || options_.unread || !lacks_its_win(from_, id_, options_)))
+    step("@ passes the check of its start", 0, [](Member& me) { me.is_checking = false; });
+}
+
 // The read before the swap may be stale, so the model does without it.
 void Steps::claim() {
   if (me_.is_armed && !me_.has_claimed) {
@@ -59,6 +65,7 @@ void Steps::begin_pairing() {
   const unsigned others = voters() ^ bit(id_);
   if (!me_.leads() || !(voters() & bit(id_)) || std::popcount(others) != 1) return;
   if (me_.pending_change() > 0 || me_.log.size == options_.log) return;
+  if (from_.members[std::countr_zero(others)].is_checking) return;
   if (can_win(from_, id_) && !me_.holds && !options_.has(Bug::kPairsWithoutSettling)) return;
   const int number = find_unused_ticket(from_);
   if (number == 0) return;
@@ -73,6 +80,7 @@ void Steps::begin_pairing() {
     if (!options_.has(Bug::kTakesAnOldBarrier)) me.log.append(me.term);
     me.pairing = number;
     next_.tickets[number].object = kOpen;
+    if (options_.checks) next_.tickets[number].barrier = me.log.size;
     next_.tickets[number].offer = {.is_live = true,
                                    .to = static_cast<Byte>(std::countr_zero(others)),
                                    .term = me.term,
