@@ -9,7 +9,7 @@
 #include "policy/quorum/quorum_watch.h"
 #include "policy/repair/comparison.h"
 #include "policy/repair/repair_task.h"
-#include "policy/witness/former_ticket.h"
+#include "policy/witness/retirement.h"
 #include "policy/witness/witness.h"
 
 namespace etcd::policy {
@@ -31,7 +31,7 @@ struct ManagedNode::Policies {
   Comparison comparison;
   Caretaker caretaker{member};
   QuorumWatch quorum_watch{member};
-  FormerTicket former_ticket{member};
+  TicketRetirement retirement{member};
   std::optional<Witness> witness;
 };
 
@@ -73,7 +73,7 @@ void ManagedNode::begin_policies(const Dependencies& with) {
   policies_ = std::make_unique<Policies>(std::move(member), options.metrics.comparison);
   policies_->caretaker.begin();
   policies_->quorum_watch.begin();
-  if (repair_.witness.store) policies_->witness.emplace(policies_->member);
+  if (repair_.witness.store) policies_->witness.emplace(policies_->member, policies_->retirement);
 }
 
 Witness* ManagedNode::witness() {
@@ -83,7 +83,7 @@ Witness* ManagedNode::witness() {
 // The member compares its state with the others' before it serves a client.
 void ManagedNode::on_published() {
   policies_->comparison.begin_serving([this] { serve_clients(); });
-  policies_->former_ticket.on_first_commit();
+  policies_->retirement.on_first_commit();
 }
 
 void ManagedNode::serve_clients() {

@@ -10,23 +10,11 @@ namespace {
 
 constexpr int kTicketReadInterval = 10;  // In election timeouts.
 
-// A partner that was removed may still run as the holder. It stops only when it reads that a
-// recovery has taken the ticket, so such a ticket stays for ever. An open ticket is taken before
-// its removal, because the partner could win it after the read.
-Status retire_ticket(ticket::Store& store, const WitnessNote& note, bool has_partner_left) {
-  TRY_ASSIGN(const ticket::Ticket found, store.read(note.name()));
-  if (found.is_won_by(ticket::kRecovery)) return {};
-  if (has_partner_left && (found.is_open() || found.is_won_by(note.partner))) {
-    TRY(store.swap(note.name(), found.version, ticket::kRecovery));
-    if (!found.is_open()) return {};
-  }
-  return store.remove(note.name());
-}
-
 }  // namespace
 
-OwnTicket::OwnTicket(const RunningMember& member, WitnessStorage& storage)
-    : member_(member), storage_(storage) {
+OwnTicket::OwnTicket(const RunningMember& member, WitnessStorage& storage,
+                     TicketRetirement& retirement)
+    : member_(member), storage_(storage), retirement_(retirement) {
   set_ticket(Standing::kNone);
 }
 
@@ -64,7 +52,8 @@ void OwnTicket::follow_voters(const PairView& view) {
     voters_version_ = view.raft.voters_version;
     if (!PLANTED(witness_outlasts_a_change_of_voters)) end_ticket(view);
   }
-  if (ended_ && has_in_database(ended_at_)) remove_ended_note();
+  if (ended_ && has_in_database(ended_at_))
+    retirement_.on_pair_ended(*std::exchange(ended_, std::nullopt), storage_);
   if (!note_ || view.removed_members <= note_->removed_members) return;
   WitnessNote note = *note_;  // A learner was removed.
   note.removed_members = view.removed_members;
@@ -104,35 +93,12 @@ void OwnTicket::end_ticket(const PairView& view) {
   }
   ended_ = std::exchange(note_, std::nullopt);
   ended_at_ = view.raft.committed;
-  next_read_ = {};
 }
 
 // This process treats the note as void even if the write fails.
 void OwnTicket::void_note() {
   (void)write_state(WitnessNote::State::kVoid);
   note_->state = WitnessNote::State::kVoid;
-}
-
-// A member that was removed leaves the ticket to its partner. The note stays until the storage has
-// answered, so a recovery that could not reach the storage still takes the ticket later.
-void OwnTicket::remove_ended_note() {
-  if (is_reading_ || member_.jobs.now() < next_read_) return;
-  const WitnessNote note = *ended_;
-  const auto cluster = member_.node.cluster();
-  const auto forget = [this, note](const Status& retired) {
-    is_reading_ = false;
-    next_read_ = member_.jobs.now() + kTicketReadInterval * member_.election_timeout;
-    if (!retired || ended_ != note) return;
-    // If there is a new pair, the file belongs to that pair.
-    if (note_ || remove_witness_note(member_.site.files, member_.site.start.data_folder))
-      ended_.reset();
-  };
-  const bool is_own = note.cluster == member_.cluster_id && note.member == member_.id;
-  if (!is_own || cluster->find(member_.id) == nullptr) return forget({});
-  is_reading_ = true;
-  const bool has_partner_left = cluster->find(note.partner) == nullptr;
-  storage_.call<void>(
-      [=](ticket::Store& store) { return retire_ticket(store, note, has_partner_left); }, forget);
 }
 
 Status OwnTicket::write(WitnessNote note) {

@@ -12,6 +12,7 @@
 
 #include "policy/running_member.h"
 #include "policy/witness/note.h"
+#include "policy/witness/retirement.h"
 #include "policy/witness/storage.h"
 
 namespace etcd::policy {
@@ -40,7 +41,7 @@ class OwnTicket {
     bool takes_next = false;  // If it is false, the member has no ticket afterwards.
   };
 
-  OwnTicket(const RunningMember& member, WitnessStorage& storage);
+  OwnTicket(const RunningMember& member, WitnessStorage& storage, TicketRetirement& retirement);
 
   // Tells raft whether this member is alone, and passes the status after that to `then`.
   void look(std::function<void(const PairView&)> then);
@@ -74,7 +75,6 @@ class OwnTicket {
   void load(const PairView& view);
   void end_ticket(const PairView& view);
   void void_note();
-  void remove_ended_note();
   void swap(const ticket::Ticket& open, Done done);
   void learn(const ticket::Ticket& ticket);
   void finish_change(const Change& change, const PairView& view, const Done& done);
@@ -84,6 +84,7 @@ class OwnTicket {
 
   const RunningMember& member_;
   WitnessStorage& storage_;
+  TicketRetirement& retirement_;
   std::optional<WitnessNote> note_;
   Standing standing_ = Standing::kNone;
   std::string word_;
@@ -95,7 +96,7 @@ class OwnTicket {
   bool is_open_ = false;
   bool is_reading_ = false;
   std::chrono::nanoseconds next_read_ = {};
-  // The note of an ended pair stays until the database has the entry at `ended_at_`.
+  // The ticket of an ended pair is retired once the database has the entry at `ended_at_`.
   std::optional<WitnessNote> ended_;
   LogIndex ended_at_;
 };

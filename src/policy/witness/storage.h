@@ -1,6 +1,6 @@
 // WitnessStorage: makes the blocking calls of the witness's store for jobs, and knows its health.
 //
-// Owner: Witness or FormerTicket. All functions run as jobs, and so do their callbacks.
+// Owner: Witness or TicketRetirement. All functions run as jobs, and so do their callbacks.
 #pragma once
 
 #include <chrono>

@@ -11,7 +11,8 @@ using Standing = OwnTicket::Standing;
 
 }  // namespace
 
-Witness::Witness(const RunningMember& member) : member_(member) {
+Witness::Witness(const RunningMember& member, TicketRetirement& retirement)
+    : member_(member), own_(member, storage_, retirement) {
   member_.jobs.post([this] { tick(); });
 }
 

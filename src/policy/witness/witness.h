@@ -25,7 +25,7 @@ struct WitnessStatus {
 class Witness {
  public:
   // The member's options must have a store. The first step runs as a job.
-  explicit Witness(const RunningMember& member);
+  Witness(const RunningMember& member, TicketRetirement& retirement);
 
   // Any thread may call these three.
   WitnessStatus status() const;
@@ -49,7 +49,7 @@ class Witness {
 
   const RunningMember& member_;
   WitnessStorage storage_{member_, member_.site.options.witness.store};
-  OwnTicket own_{member_, storage_};
+  OwnTicket own_;
   Pairing pairing_{member_, storage_, own_, [this] { look(); }};
   Absence absence_{member_.election_timeout, member_.jobs.now()};
   MemberId partner_;
