@@ -14,6 +14,18 @@ constexpr std::chrono::seconds kWaitForAddition{2};
 // The only other member may be on its way up. One that accepts connections gets twice as long.
 constexpr std::chrono::seconds kWaitForAnswer{5};
 
+// With a witness, this member's missing disk may have the only copy of some writes, so silence is
+// not a permission. The wait costs nothing, since no founder is a quorum alone. --join has asked
+// all founders already.
+bool needs_an_answer(const Intent& intent, const Peers& peers) {
+  return intent.is_new && intent.node.has_witness && intent.repair.join.empty() && !peers.is_alone;
+}
+
+bool is_empty_or_lists_members(const node::PeerProbe& probe) {
+  return !probe.members.empty() ||
+         (probe.state && probe.state->condition == node::Condition::kEmpty);
+}
+
 // A member that has published client URLs has run before. Without its old disk it would not know
 // for which candidate it has voted.
 Step plan_new_cluster(const Intent& intent, const Peers& peers, const Probes& probes) {
@@ -25,6 +37,10 @@ Step plan_new_cluster(const Intent& intent, const Peers& peers, const Probes& pr
     const auto listed = std::ranges::find(probe.members, own->local_id, &cluster::Member::id);
     if (listed != probe.members.end() && !listed->client_urls.empty())
       return refuse("member " + cluster::to_hex(listed->id) + " has already been bootstrapped");
+  }
+  if (needs_an_answer(intent, peers) && std::ranges::none_of(probes, is_empty_or_lists_members)) {
+    return step::Wait{"the other founder does not answer, and may hold a cluster",
+                      "start the other member; if this member has run before, mount its disk"};
   }
   return step::Bootstrap{};
 }
@@ -76,6 +92,7 @@ const node::PeerProbe* first_list(const Probes& probes) {
 }
 
 Step plan_by_initial_cluster(const Intent& intent, const Peers& peers) {
+  if (!peers.probes && needs_an_answer(intent, peers)) return step::Ask{node::ProbeDepth::kState};
   if (!peers.probes)
     return step::Ask{intent.is_new ? node::ProbeDepth::kMembers : node::ProbeDepth::kVersion};
   return intent.is_new ? plan_new_cluster(intent, peers, *peers.probes)

@@ -130,6 +130,20 @@ TEST_F(Joining, RefusesAnEmptyDiskUnderTheIdOfAFounderThatHasRun) {
             "member " + cluster::to_hex(added_.id) + " has already been bootstrapped");
 }
 
+TEST_F(Joining, BootstrapsWithAWitnessOnlyAfterAnAnswer) {
+  host_.intent.is_new = host_.intent.node.has_witness = true;
+  EXPECT_TRUE(start()) << "the other founder has bootstrapped first";
+  node::MemberState other{.condition = node::Condition::kEmpty};
+  host_.answer = [&](const auto&) { return node::PeerResponse{200, member_state_json(other)}; };
+  EXPECT_TRUE(start());
+  other.condition = node::Condition::kRepairing;
+  EXPECT_FALSE(start());
+  host_.answer = [](const auto&) { return fail(Errc::kRefused); };
+  EXPECT_FALSE(start());
+  initial_.pop_back();
+  EXPECT_TRUE(start()) << "there is no other founder";
+}
+
 TEST_F(Joining, AsksNobodyOnceItHasAWal) {
   base::CrashFs disk;
   host_.intent.node.start.initial_cluster = initial_;

@@ -179,6 +179,7 @@ void Starter::find_peers(const std::optional<std::vector<std::string>>& in_files
 
 Status Starter::take(const step::Ask& step) {
   std::vector<std::string> urls(urls_.begin(), urls_.end());
+  if (step.depth == node::ProbeDepth::kState) TRY(stand_by());
   if (step.depth == node::ProbeDepth::kQuorum) {
     TRY(stand_by());
     const std::vector<std::string>& own = intent_.repair.peer_urls;

@@ -28,7 +28,7 @@ struct Wait {
   std::string reason;
   std::string remedy = {};  // What an operator can do if the wait lasts.
 };
-// Probes the peers. With --join or in a repair, the member answers them meanwhile.
+// Probes the peers. With --join or --witness, or in a repair, the member answers them meanwhile.
 struct Ask {
   node::ProbeDepth depth;
 };

@@ -34,9 +34,10 @@ class Probing : public std::enable_shared_from_this<Probing> {
   void begin(const std::vector<std::string>& urls) {
     for (const std::string& url : urls) probes_.push_back({.url = url});
     missing_ += urls.size();
+    const bool needs_state = depth_ == ProbeDepth::kState || depth_ == ProbeDepth::kQuorum;
     for (PeerProbe& probe : probes_) {
-      depth_ == ProbeDepth::kQuorum ? get(probe, std::string(kStatePath), &Probing::take_state)
-                                    : get(probe, "/members", &Probing::take_members);
+      needs_state ? get(probe, std::string(kStatePath), &Probing::take_state)
+                  : get(probe, "/members", &Probing::take_members);
     }
     finish_one();
   }
@@ -62,6 +63,7 @@ class Probing : public std::enable_shared_from_this<Probing> {
     const bool has_no_node = probe.state && (probe.state->condition == Condition::kEmpty ||
                                              probe.state->condition == Condition::kRepairing);
     if (!probe.has_answered || has_no_node) return finish_one();
+    if (depth_ == ProbeDepth::kState) return get(probe, "/members", &Probing::take_members);
     get(probe, "/downgrade/enabled", &Probing::take_downgrade);
   }
 

@@ -17,7 +17,8 @@ namespace etcd::node {
 
 enum class ProbeDepth : std::uint8_t {
   kMembers,  // Only the list of members, within a second.
-  kVersion,  // Also the cluster's version. No question needs the vote of an unstarted member.
+  kState,    // The state page, and the list if the peer has a node.
+  kVersion,  // The list and the cluster's version. No question needs an unstarted member's vote.
   kQuorum,   // Also the state page, and a read barrier before the list.
 };
 
