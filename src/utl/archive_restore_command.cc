@@ -67,6 +67,7 @@ class ArchiveRestoreRun {
     TRY_ASSIGN(const restore::ArchiveRestored restored,
                restore::restore_archive(archive_->store(), world_.files, options_, world_.log,
                                         world_.progress));
+    host_.take_old_ticket();
     report(restored);
     return {};
   }

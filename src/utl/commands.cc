@@ -173,6 +173,7 @@ Outcome run_restore(const Arguments& arguments, const Settings& given, const Wor
   const Status restored =
       restore::restore(world.files, *cluster, options, world.log, world.progress);
   if (!restored) return failure(restored.error());
+  host.take_old_ticket();
   Report report(settings);
   host.report({options.data_folder}, report);
   if (!host.is_used()) return {};

@@ -4,6 +4,8 @@
 #include <thread>
 #include <utility>
 
+#include "cli/output.h"
+#include "cli/terminal.h"
 #include "s3/bucket_tickets.h"
 
 namespace etcd::utl {
@@ -45,6 +47,18 @@ std::optional<SurvivorsWitness> SurvivorsWitness::ask(base::FileSystem& files,
 
 Status SurvivorsWitness::take_ticket() const {
   return policy::take_ticket_from_partner(note_, finding_, witness_access());
+}
+
+bool take_replaced_ticket(const Result<std::optional<policy::WitnessNote>>& note) {
+  if (note && !*note) return false;
+  const Status taken =
+      note ? policy::take_ticket_from_both(**note, witness_access()) : fail(note.error());
+  if (taken) return true;
+  cli::note("Warning: the witness's ticket cannot be taken (" +
+            cli::printable(describe(taken.error())) +
+            "). The other member may continue alone with the old data. Keep it stopped until you "
+            "have restored it, or moved its data away.");
+  return false;
 }
 
 }  // namespace etcd::utl

@@ -1,4 +1,4 @@
-// The part of `etcdutl recover` that asks the witness of a pair.
+// The parts of `etcdutl recover` and of a restore that use the witness of a pair.
 #pragma once
 
 #include <optional>
@@ -24,5 +24,9 @@ class SurvivorsWitness {
   policy::WitnessNote note_;
   policy::WitnessFinding finding_;
 };
+
+// `note` is the note of the data that a restore has replaced. A failure only prints a warning.
+// Returns whether a ticket is taken.
+bool take_replaced_ticket(const Result<std::optional<policy::WitnessNote>>& note);
 
 }  // namespace etcd::utl

@@ -22,6 +22,7 @@
 #include "utl/file_owner.h"
 #include "utl/opened_archive.h"
 #include "utl/printing.h"
+#include "utl/recover_witness.h"
 
 namespace etcd::utl {
 
@@ -70,6 +71,8 @@ Status RestoreHost::take_folders(const ServerSettings& server) {
   TRY(complete_path(wal, server.wal_folder, "--wal-dir"));
   settings_.data_folder = real_folder(settings_.data_folder);
   if (!wal.empty()) wal = real_folder(wal);
+  if (!is_elsewhere) old_note_ = policy::read_witness_note(world_.files, settings_.data_folder);
+  if (old_note_ && *old_note_) adopt_storage_variables(server);
   replacement_.label = time_for_names();
   replacement_.on_kept = [this](const datadir::Kept& kept) { kept_.push_back(kept); };
   return take_owner(server);
@@ -208,6 +211,10 @@ Result<MemberList> RestoreHost::choose_members(const restore::DbState& backup,
   return members;
 }
 
+void RestoreHost::take_old_ticket() {
+  has_taken_ticket_ = take_replaced_ticket(old_note_);
+}
+
 void RestoreHost::report(const std::vector<std::string>& data_folders, Report& report) const {
   if (is_used()) {
     if (replaced_) {
@@ -221,6 +228,8 @@ void RestoreHost::report(const std::vector<std::string>& data_folders, Report& r
       kept_folders.push_back(kept.aside);
     }
     report.json().field_if("kept", kept_folders);
+    if (has_taken_ticket_)
+      report.line("The witness's ticket is taken, so no member can serve the old data alone.");
     report.line("The restored member is in " + settings_.data_folder +
                 (owner_.empty() ? "" : ", owned by " + owner_) + ".");
     return;

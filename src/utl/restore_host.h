@@ -12,6 +12,7 @@
 
 #include "base/result.h"
 #include "cli/flag.h"
+#include "policy/witness/note.h"
 #include "restore/restore.h"
 #include "utl/commands.h"
 #include "utl/member_lists.h"
@@ -47,6 +48,8 @@ class RestoreHost {
   // See MemberFacts::is_backup_current. Errors: kInvalid, kLocked.
   Result<MemberList> choose_members(const restore::DbState& backup, bool is_current) const;
 
+  // Call it after the restore has succeeded. It keeps the old members of a pair from serving alone.
+  void take_old_ticket();
   // Reports what was replaced, or warns if the environment names other folders than these.
   void report(const std::vector<std::string>& data_folders, Report& report) const;
 
@@ -65,6 +68,9 @@ class RestoreHost {
   restore::Replacement replacement_;
   std::optional<ReplacedMember> replaced_;
   Revision highest_revision_;  // Of the cluster that is replaced, as far as it is known.
+  // The note of the server's own data directory, if that is the directory to replace.
+  Result<std::optional<policy::WitnessNote>> old_note_ = std::nullopt;
+  bool has_taken_ticket_ = false;
   bool was_in_use_ = false;
   MemberFacts members_;
   bool forces_new_cluster_ = false;

@@ -24,6 +24,11 @@ Result<ticket::Ticket> call_with_timeout(const WitnessNote& note, const WitnessA
   return fail(Errc::kTimeout, "the storage does not answer");
 }
 
+Result<ticket::Ticket> read_with_timeout(const WitnessNote& note, const WitnessAccess& access) {
+  return call_with_timeout(note, access,
+                           [name = note.name()](ticket::Store& store) { return store.read(name); });
+}
+
 Result<ticket::Ticket> swap_with_timeout(const WitnessNote& note, const WitnessAccess& access,
                                          const ticket::Ticket& seen) {
   return call_with_timeout(note, access, [=](ticket::Store& store) -> Result<ticket::Ticket> {
@@ -40,7 +45,7 @@ WitnessFinding judge_ticket(const WitnessNote& note, const ticket::Ticket& ticke
   if (ticket.is_won_by(note.partner))
     return found(false, "the other member has won the witness's ticket, and has continued alone");
   if (ticket.is_won_by(ticket::kRecovery))
-    return found(false, "an earlier recovery has taken the witness's ticket");
+    return found(false, "an earlier recovery has taken the witness's ticket, or a restore has");
   if (ticket.state == ticket::Ticket::State::kMissing)
     return found(false,
                  "the witness's ticket is gone, so the other member may have continued alone");
@@ -67,8 +72,7 @@ Status win_ticket(base::FileSystem& files, const std::string& data_folder,
 }  // namespace
 
 WitnessFinding ask_witness(const WitnessNote& note, const WitnessAccess& access) {
-  const auto ticket = call_with_timeout(
-      note, access, [name = note.name()](ticket::Store& store) { return store.read(name); });
+  const auto ticket = read_with_timeout(note, access);
   if (ticket) return judge_ticket(note, *ticket);
   return {.text = "the other member may have continued alone, and the witness cannot be asked (" +
                   describe(ticket.error()) + ")"};
@@ -80,6 +84,18 @@ Status take_ticket_from_partner(const WitnessNote& note, const WitnessFinding& f
   TRY_ASSIGN(const ticket::Ticket after, swap_with_timeout(note, access, finding.ticket));
   if (after.is_won_by(ticket::kRecovery)) return {};
   return fail(Errc::kInvalid, "the witness's ticket has just changed, so a member is running");
+}
+
+// A running member may win the open ticket first, so a second swap can be needed.
+Status take_ticket_from_both(const WitnessNote& note, const WitnessAccess& access) {
+  TRY_ASSIGN(ticket::Ticket found, read_with_timeout(note, access));
+  for (int swaps = 0; !found.is_won_by(ticket::kRecovery); ++swaps) {
+    if (found.state == ticket::Ticket::State::kMissing)
+      return fail(Errc::kNotExist, "the storage does not have it");
+    if (swaps == 2) return fail(Errc::kIo, "the storage rejects the change");
+    TRY_ASSIGN(found, swap_with_timeout(note, access, found));
+  }
+  return {};
 }
 
 Status win_before_forcing(base::FileSystem& files, const std::string& data_folder,

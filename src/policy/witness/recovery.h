@@ -1,5 +1,6 @@
 // What the witness means for a member of a pair that is told to continue alone, by `etcdutl
-// recover` or by --force-new-cluster. Its partner may have won the ticket, and taken writes alone.
+// recover` or by --force-new-cluster, or that is restored. Its partner may have won the ticket, and
+// taken writes alone.
 //
 // The functions block for the storage, for a limited time.
 #pragma once
@@ -25,6 +26,11 @@ WitnessFinding ask_witness(const WitnessNote& note, const WitnessAccess& access)
 // read. Errors: kInvalid if the partner has won it since `finding`; those of the storage.
 Status take_ticket_from_partner(const WitnessNote& note, const WitnessFinding& finding,
                                 const WitnessAccess& access);
+
+// For a restore that has replaced the data: afterwards neither member can continue alone with the
+// old data, but both together can. Errors: kNotExist if the ticket is missing; those of the
+// storage.
+Status take_ticket_from_both(const WitnessNote& note, const WitnessAccess& access);
 
 // For --force-new-cluster: succeeds if the data directory has no note, or if the partner has not
 // won the ticket and never will. `location` is the value of --witness.
