@@ -150,6 +150,7 @@ class Member : public node::Transport {
   bool has_damaged_db() const { return has_damaged_db_; }
   // The caller makes its state differ from the others', so it may be fenced.
   void expect_difference() { may_differ_ = true; }
+  void expect_no_difference() { may_differ_ = false; }
   bool may_differ() const { return may_differ_; }
   // A file or a folder is gone. Only while the member is down.
   void lose_files(const std::string& path);

@@ -31,7 +31,7 @@ void World::play_pair() {
   ++scenes_played_;
   tickets_.delay_a_read(0);
   if (!is_calm) return rng_.one_in(4) ? split_pair(one, other) : disturb_a_pairing(one, other);
-  switch (rng_.below(9)) {
+  switch (rng_.below(10)) {
     case 0: return fail_over(one, other);
     case 1: return fail_inside_a_pairing();
     case 2: return roll_back_a_disk(one, other);
@@ -40,6 +40,7 @@ void World::play_pair() {
     case 5: return restart_a_holder(one, other);
     case 6: return go_alone_during_an_offer(one, other);
     case 7: return repeat_an_offer_after_a_rollback(one, other);
+    case 8: return lose_a_win(one, other);
     default: return split_pair(one, other);
   }
 }
@@ -213,12 +214,15 @@ void World::roll_back_a_disk(Member& one, Member& other) {
 // Afterwards, the operator puts the right disk back.
 void World::expect_no_lead_from(const DiskImage& early, Member& one, Member& other) {
   expect_writes_alone(one);
+  const std::string ticket = ticket_of(one);
   for (Member* const member : {&one, &other}) {
     if (member->is_up()) member->end(false);
   }
   pass(kSecond);  // A heartbeat that is still under way would show the rollback.
+  const bool has_won = tickets_.peek(ticket).is_won_by(one.id());
   const DiskImage latest = one.copy_disk();
   one.replace_disk(early);
+  if (has_won) one.expect_difference();
   one.start();
   pass(200 * kMillisecond);
   one.repeat_last_offer();
@@ -226,6 +230,38 @@ void World::expect_no_lead_from(const DiskImage& early, Member& one, Member& oth
   if (wait_until(leads, kPairLimitNs)) violate(&one, "leads with a disk that was rolled back");
   if (one.is_up()) one.end(false);
   one.replace_disk(latest);
+  one.expect_no_difference();
+}
+
+// The holder returns with an image from before its win, which may be older than the pairing too.
+// The storage fails briefly, or for long if the loser has read it.
+void World::lose_a_win(Member& holder, Member& loser) {
+  const DiskImage early = holder.copy_disk();
+  if (rng_.one_in(2)) {
+    Member& restarted = rng_.one_in(2) ? holder : loser;
+    restarted.end(false);
+    restarted.start();
+    if (!wait_for_pair(kCalmPairLimitNs)) return;
+  }
+  loser.end(false);
+  expect_writes_alone(holder);
+  if (holder.is_up()) holder.end(false);
+  pass(kSecond);
+  const DiskImage latest = holder.copy_disk();
+  holder.replace_disk(early);
+  holder.expect_difference();
+  Member& first = rng_.one_in(2) ? holder : loser;
+  first.start();
+  pass(kSecond / 2 + static_cast<std::int64_t>(rng_.below(kSecond)));
+  tickets_.fail_for(&first == &loser ? kPairLimitNs : kSecond);
+  start_all();
+  if (wait_until([this] { return leader() != nullptr; }, 3 * kPairLimitNs))
+    return violate(&holder, "forms a quorum, though it has lost its win");
+  if (holder.is_up() && !holder.managed_node().node().integrity().is_fenced())
+    return violate(&holder, "is not fenced, though it has lost its win");
+  if (holder.is_up()) holder.end(false);
+  holder.replace_disk(latest);
+  holder.expect_no_difference();
 }
 
 // The follower has the promotion of a third voter, but does not learn that it is committed.

@@ -189,6 +189,7 @@ std::vector<std::string_view> planted_bugs() {
           "wal_segment_has_no_durable_name",
           "watchers_miss_what_is_compacted",
           "witness_believes_its_note",
+          "witness_checks_only_its_own_ticket",
           "witness_claims_after_a_restart",
           "witness_counts_unsynced_entries",
           "witness_does_not_inherit",
@@ -210,7 +211,8 @@ std::vector<std::string_view> planted_bugs() {
           "witness_swaps_without_a_condition",
           "witness_takes_an_old_barrier",
           "witness_takes_an_old_reply",
-          "witness_takes_the_ticket_early"};
+          "witness_takes_the_ticket_early",
+          "witness_votes_before_its_check"};
 }
 
 bool plant(std::string_view name) {

@@ -195,6 +195,7 @@ class World {
   void fail_inside_a_pairing();
   void split_pair(Member& one, Member& other);
   void disturb_a_pairing(Member& one, Member& other);
+  void lose_a_win(Member& holder, Member& loser);
   void roll_back_a_disk(Member& one, Member& other);
   void promote_unnoticed();
   void shrink_to_a_pair();

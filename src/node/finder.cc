@@ -22,7 +22,7 @@ constexpr auto kFinderNames = std::to_array<FinderName>({
     {Finder::kDigest, "digest"},     {Finder::kHashKv, "hashkv"},
     {Finder::kLeader, "leader"},     {Finder::kMemberLists, "members"},
     {Finder::kEmpty, "empty"},       {Finder::kRemoved, "removed"},
-    {Finder::kConsent, "consent"},
+    {Finder::kConsent, "consent"},   {Finder::kWitness, "witness"},
 });
 static_assert(kFinderNames.size() == static_cast<std::size_t>(Finder::kConsent) + 1);
 

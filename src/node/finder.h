@@ -31,6 +31,7 @@ enum class Finder : std::uint8_t {
   kHashKv,
   kLeader,
   kMemberLists,  // No digest covers these lists.
+  kWitness,      // The member has won a ticket, but its data is older than that win.
 
   // The member needs a new id, although nothing is damaged.
   kEmpty,    // The data directory is empty.

@@ -89,6 +89,11 @@ struct SetHold {
   base::UniqueFunction<void(PairStatus)> done;
 };
 
+// While it is set, one of two voters drops the other voter's messages.
+struct IgnorePartner {
+  bool is_set = false;
+};
+
 // A repairing member has asked for this member's db.
 struct SendDb {
   MemberId to;
@@ -103,7 +108,7 @@ using ReplicaInput =
     std::variant<ProposedBatch, ReadBarrier::Reader, raft::Persisted, raft::Applied,
                  raft::ApplyConfChange, ProposedChange, raft::Receive, SnapshotMade, TransferLeader,
                  ReportUnreachable, ReportGone, ReportSnapshot, LookAtRaft, SendDb, Surveyed,
-                 SetHold>;
+                 SetHold, IgnorePartner>;
 
 // To DiskStage.
 

@@ -27,7 +27,8 @@ void Integrity::report(const Fault& fault) {
     const std::lock_guard lock(mutex_);
     if (!fault_ || fault.kind > fault_->kind) fault_ = fault;
   }
-  if (fault.kind == Fault::Kind::kDifferentState && may_fence_) is_fenced_ = true;
+  if (fault.kind == Fault::Kind::kDifferentState && (may_fence_ || fault.is_rollback()))
+    is_fenced_ = true;
   if (listener_) listener_(fault);
 }
 

@@ -42,6 +42,9 @@ struct Fault {
   std::string detail;
   // The reporter cannot continue. If report() returns, no repair is possible, and it has to exit.
   bool is_fatal = false;
+
+  // The data is of the cluster's history, but lacks writes that no other voter has either.
+  bool is_rollback() const { return finder == Finder::kWitness; }
 };
 
 // A member that keeps its data against the word of others says this.
@@ -57,7 +60,8 @@ class Integrity {
   // Call it before the stages are stepped. `listener` runs on the reporter's thread, for each
   // report.
   void on_fault(std::function<void(const Fault&)> listener) { listener_ = std::move(listener); }
-  // With --repair=never a member reports that it differs, but keeps serving.
+  // With --repair=never a member reports that it differs, but keeps serving. A rollback still
+  // fences it, because its vote would discard acknowledged writes.
   void never_fence() { may_fence_ = false; }
   bool may_fence() const { return may_fence_; }
 

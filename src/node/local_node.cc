@@ -165,12 +165,14 @@ NodeAccess LocalNode::access() {
   const auto set_hold = [this](raft::Hold hold, auto done) {
     inboxes_.replica.push(SetHold{hold, std::move(done)});
   };
+  const auto ignore = [this](bool is_set) { inboxes_.replica.push(IgnorePartner{is_set}); };
   return {.node = *this,
           .board = board_,
           .contact = contact_,
           .jobs = jobs_,
           .wal_mutex = wal_mutex_,
           .look_at_raft = [this](auto look) { inboxes_.replica.push(LookAtRaft{std::move(look)}); },
+          .set_ignores_partner = ignore,
           .set_hold = set_hold,
           .want_snapshot = [this](LogIndex index) { inboxes_.apply.push(WantSnapshot{index}); }};
 }

@@ -24,6 +24,7 @@ struct NodeAccess {
   std::mutex& wal_mutex;  // The disk stage holds it while it writes.
   // Calls back, on the replica's thread, with a copy of raft's state.
   std::function<void(base::UniqueFunction<void(const raft::RaftStatus&)>)> look_at_raft;
+  std::function<void(bool)> set_ignores_partner = {};  // See IgnorePartner.
   // Feeds the Hold to raft, and calls back on the replica's thread before raft gets other input.
   std::function<void(raft::Hold, base::UniqueFunction<void(PairStatus)>)> set_hold = {};
   // Has a raft snapshot of this index or a later one saved. Board::saved_snapshot shows it.

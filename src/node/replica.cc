@@ -290,6 +290,7 @@ void Replica::take_in(ReplicaInput& input) {
                    raft_.feed(report);
                  },
                  [&](SetHold& request) { set_hold(request); },
+                 [&](IgnorePartner& request) { ignores_partner_ = request.is_set; },
                  [&](SendDb& request) { send_db(request.to); },
                  [&](Surveyed& surveyed) { take_answers(surveyed); },
                  [&](ReportSnapshot& report) {
@@ -357,6 +358,7 @@ void Replica::note_heard(MemberId from) {
 void Replica::receive(raft::Receive received) {
   if (received.message.from == removed_leader_ || is_isolated(board_)) return;
   note_heard(received.message.from);
+  if (ignores_partner_ && received.message.from == partner_in(raft_.status())) return;
   auto* const proposal = std::get_if<raft::Proposal>(&received.message.body);
   if (proposal != nullptr && received.message.from == id_) return take_back(*proposal);
   if (proposal != nullptr && !takes_forwarded(*proposal)) {

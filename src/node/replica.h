@@ -183,6 +183,7 @@ class Replica {
   int doubts_ = 0;
   // When each other member was last heard, by real_ns(); see heard_at().
   std::map<MemberId, std::int64_t> heard_ns_;
+  bool ignores_partner_ = false;
   std::set<MemberId> gone_;  // Their ports have refused a connection since they were last heard.
   std::vector<std::uint64_t> fed_ids_;
   std::vector<ProposedChange> held_changes_;  // wait like held_

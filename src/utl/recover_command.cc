@@ -92,7 +92,7 @@ class Recover {
               .survivors = survey_.survivors,
               .verdict = verdict,
               .is_running = survey_.is_running,
-              .is_fenced = survey_.is_fenced,
+              .is_fenced = survey_.is_fenced && !survey_.is_rolled_back,
               .has_had_archive = has_had_archive(),
               .db_changed = policy::WallTime(archive::file_changed_ms(paths_.db)),
               .highest_kept_revision = restore::highest_kept_revision(world_.files, paths_)};

@@ -30,7 +30,7 @@ struct RecoveryFacts {
   policy::Survivors survivors = {};
   policy::QuorumVerdict verdict = {};  // By the members' logs alone.
   bool is_running = false;
-  bool is_fenced = false;
+  bool is_fenced = false;  // A rollback does not count: that data is of the archive's history.
   bool has_had_archive = false;
   policy::WallTime db_changed = {};
   std::optional<policy::RecoveryOrder> earlier_order = {};  // It is not finished.

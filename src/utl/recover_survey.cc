@@ -62,6 +62,7 @@ class Surveyor {
     TRY_ASSIGN(const policy::RepairNote note, policy::read_note(world_.files, folder_));
     is_removed_ = note.pending && note.pending->fault.finder == node::Finder::kRemoved;
     found_.is_fenced = note.has_fence();
+    found_.is_rolled_back = note.is_rolled_back();
     if (!note.pending || is_removed_ || found_.is_fenced) return {};
     if (note.has_consent()) {
       return fail(Errc::kInvalid,

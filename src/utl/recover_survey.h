@@ -15,6 +15,7 @@ struct SurvivorSurvey {
   wal::LogContents log = {};
   bool is_running = false;
   bool is_fenced = false;
+  bool is_rolled_back = false;  // The reason for the fence.
 };
 
 // A running server asks the other members itself, and has `timeout` for each round. The paths in

@@ -12,6 +12,7 @@ from harness.system import eventually, within
 from harness.witness import Directory, are_paired, use_witness, witness_of
 
 SLOW = pytest.mark.slow
+HOLDS = "the other member has won the ticket"
 # A follower claims after two seconds, and a claim is quick.
 LONGER_THAN_A_FAILOVER_S = 5
 

@@ -29,11 +29,10 @@ from repair.steps import (
 )
 
 from sites.faulty_s3 import FAULTS, faulty_s3
-from sites.pair import SLOW, Pair, start_two
+from sites.pair import HOLDS, SLOW, Pair, start_two
 
 pytestmark = pytest.mark.cluster(restarts=False)
 
-HOLDS = "the other member has won the ticket"
 ABSENT = "the other member is absent or behind"
 RECOVERY_ID = "f" * 16
 
@@ -420,24 +419,6 @@ def test_pairs_anew_after_a_restore(pair: Pair) -> None:
     pair.wait_until_paired()
     pair.leader.crash()
     pair.cluster.client.expect(pair.follower)
-
-
-def test_knows_the_holder_after_a_restore_is_undone(pair: Pair) -> None:
-    snapshot = pair.cluster.work / "snapshot"
-    ctl(pair.leader, "snapshot", "save", snapshot)
-    pair.leave_leader_alone()
-    pair.leader.stop()
-    for host in (pair.leader, pair.follower):
-        member = host.disk.data / "member"
-        flags = f"--settings-from={host.settings_file}", "--bump-revision=1000", "--mark-compacted"
-        host.run("etcdutl", "snapshot", "restore", snapshot, *flags)
-        assert not (member / "witness").exists()
-        (kept,) = host.disk.data.glob("before-*")
-        shutil.rmtree(member)
-        kept.rename(member)
-    assert "the other member has won" in recover(pair.follower, "may be lost")
-    pair.leader.start()
-    pair.cluster.client.expect(pair.leader)
 
 
 @SLOW

@@ -17,19 +17,25 @@ constexpr std::chrono::seconds kConsentPollInterval{1};
 // The others ask once a second whether this member may have written its state to the archive.
 constexpr std::chrono::seconds kMinTimeFenced{3};
 constexpr std::chrono::seconds kMajorityCheckInterval{5};
+constexpr std::string_view kRollbackChoices =
+    "start this member from its newer disk, or stop it if it is a clone. If that disk is lost, "
+    "stop "
+    "this member and run 'etcdutl recover' on the other member "
+    "(docs/operate/two-machines.md#if-the-data-directory-was-rolled-back)";
 
 }  // namespace
 
 void Fence::on_fenced(const node::Fault& fault) {
   if (has_begun_.exchange(true)) return;
   member_.site.logger.error("member is fenced; keeping its data",
-                            {{"reason", fault.detail}, {"choices", node::kChoices}});
+                            {{"reason", fault.detail},
+                             {"choices", fault.is_rollback() ? kRollbackChoices : node::kChoices}});
   member_.jobs.post([this, fault] {
     member_.serve_clients();
     (void)update_note(fault);  // watch_note() reports an error.
     member_.jobs.after(kMinTimeFenced, [this, fault] {
       watch_note(fault);
-      if (fault.finder != node::Finder::kMemberLists) look_for_majority();
+      if (fault.finder != node::Finder::kMemberLists && !fault.is_rollback()) look_for_majority();
     });
   });
 }

@@ -56,6 +56,7 @@ struct RepairNote {
   bool promotes = false;                 // The member promotes itself, even without --join.
 
   bool has_fence() const;
+  bool is_rolled_back() const { return has_fence() && pending->fault.is_rollback(); }
   // A lost WAL, with the id 0, does not lift a fence: the db may still be the last copy.
   bool fences(MemberId id) const { return has_fence() && (id == member || id == MemberId(0)); }
   bool has_consent() const { return pending && pending->fault.finder == node::Finder::kConsent; }

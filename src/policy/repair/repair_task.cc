@@ -64,7 +64,9 @@ Result<std::optional<node::Fault>> close_repair(const RepairSite& site,
   const MemberId member = recovery.member_id;
   const auto view = recovery.machine->cluster_view();
   const bool is_alone = view->members.size() == 1 && view->find(member) != nullptr;
-  if (site.options.is_enabled && note.fences(member) && !is_alone) return note.pending->fault;
+  const bool may_fence =
+      site.options.is_enabled || (note.is_rolled_back() && !site.start.force_new_cluster);
+  if (may_fence && note.fences(member) && !is_alone) return note.pending->fault;
   if (note.has_consent() && note.pending->is_id_unknown)
     return fail(Errc::kInvalid, note.pending->fault.detail + " during this start; start it again");
   if (note.pending && note.pending->kind == RepairKind::kNewMember) {

@@ -25,6 +25,30 @@ Status read_ticket_name(const base::JsonReader& object, std::string_view key, st
   return fail(Errc::kInvalid, std::string(key) + " is not a valid name");
 }
 
+void write_ticket_report(const std::optional<TicketReport>& report, base::JsonWriter& json) {
+  if (!report) return;
+  json.key("report");
+  json.begin_object();
+  json.field_if("ticket", report->ticket);
+  json.field_if("barrier", report->barrier.value);
+  json.field("committed", report->committed.value);
+  json.field_if("isCold", report->is_cold);
+  json.field_if("hasLost", report->has_lost);
+  json.end_object();
+}
+
+Result<std::optional<TicketReport>> read_ticket_report(const base::JsonReader& message) {
+  TRY_ASSIGN(const base::JsonReader object, message.object("report"));
+  if (object.keys().empty()) return std::nullopt;
+  TicketReport report;
+  TRY(read_ticket_name(object, "ticket", report.ticket));
+  TRY(object.read("barrier", report.barrier.value));
+  TRY(object.read("committed", report.committed.value));
+  TRY(object.read("isCold", report.is_cold));
+  TRY(object.read("hasLost", report.has_lost));
+  return report;
+}
+
 }  // namespace
 
 std::string witness_request_json(const WitnessRequest& request) {
@@ -39,6 +63,7 @@ std::string witness_request_json(const WitnessRequest& request) {
   json.field_if("word", request.word);
   json.field_if("race", request.race);
   json.field_if("version", request.version);
+  write_ticket_report(request.report, json);
   return json.end_object().take();
 }
 
@@ -54,6 +79,7 @@ Result<WitnessRequest> parse_witness_request(std::string_view json) {
   TRY(read_ticket_name(object, "word", request.word));
   TRY(read_ticket_name(object, "race", request.race));
   TRY(object.read("version", request.version));
+  TRY_ASSIGN(request.report, read_ticket_report(object));
   return request;
 }
 
@@ -71,6 +97,7 @@ std::string witness_reply_json(const WitnessReply& reply) {
   json.field_if("isAccepted", reply.is_accepted);
   json.field("winner", cluster::to_hex(reply.winner));
   json.field_if("error", reply.error);
+  write_ticket_report(reply.report, json);
   return json.end_object().take();
 }
 
@@ -89,6 +116,7 @@ Result<WitnessReply> parse_witness_reply(std::string_view json) {
   TRY(object.read("isAccepted", reply.is_accepted));
   TRY(read_message_id(object, "winner", reply.winner.value));
   TRY(object.read("error", reply.error));
+  TRY_ASSIGN(reply.report, read_ticket_report(object));
   return reply;
 }
 

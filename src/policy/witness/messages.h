@@ -3,6 +3,7 @@
 // Each request is a POST to kWitnessPath on the peer port. Readers skip unknown fields.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -12,6 +13,17 @@
 namespace etcd::policy {
 
 inline constexpr std::string_view kWitnessPath = "/etcdpp/witness";
+
+// The facts by which either member can tell that one of them has lost a win (lost_win.h).
+struct TicketReport {
+  std::string ticket = {};  // The ticket in the member's note, or empty.
+  LogIndex barrier = {};    // See WitnessNote.
+  LogIndex committed = {};
+  bool is_cold = false;   // The note has no claim, and this process will never add a claim.
+  bool has_lost = false;  // The storage has named the other member as the winner.
+
+  friend bool operator==(const TicketReport&, const TicketReport&) = default;
+};
 
 // Without an offer or a race, the request only asks for the reply.
 struct WitnessRequest {
@@ -28,6 +40,8 @@ struct WitnessRequest {
   // The receiver is to swap this ticket, which only serves to test the storage.
   std::string race = {};
   std::string version = {};
+
+  std::optional<TicketReport> report = {};
 
   friend bool operator==(const WitnessRequest&, const WitnessRequest&) = default;
 };
@@ -48,6 +62,8 @@ struct WitnessReply {
   bool is_accepted = false;
   MemberId winner = {};
   std::string error = {};
+
+  std::optional<TicketReport> report = {};  // Release 1.3.0 sends no report.
 
   friend bool operator==(const WitnessReply&, const WitnessReply&) = default;
 };

@@ -38,6 +38,17 @@ TEST(WitnessMessages, KeepEachFieldOfAReply) {
   }
 }
 
+TEST(WitnessMessages, KeepEachFieldOfAReport) {
+  for (const TicketReport& report :
+       {TicketReport(), TicketReport{.is_cold = true},
+        TicketReport{name_from('4'), LogIndex(5), LogIndex(6), false, true}}) {
+    EXPECT_EQ(parse_witness_request(witness_request_json({.report = report}))->report, report);
+    const WitnessReply reply{.word = name_from('1'), .report = report};
+    EXPECT_EQ(parse_witness_reply(witness_reply_json(reply))->report, report);
+  }
+  EXPECT_FALSE(parse_witness_request(R"({"report":{"ticket":"../x"}})"));
+}
+
 TEST(WitnessMessages, SkipUnknownFields) {
   EXPECT_EQ(parse_witness_request(R"({"later":{"from":"c"},"from":"a"})").value(),
             WitnessRequest{.from = MemberId(0xa)});

@@ -39,6 +39,7 @@ std::string witness_note_json(const WitnessNote& note) {
   json.field("removedMembers", note.removed_members);
   json.field("ticket", note.ticket);
   json.field("state", kWitnessNoteStates.at(static_cast<std::size_t>(note.state)));
+  json.field_if("barrier", note.barrier.value);
   return json.end_object().take();
 }
 
@@ -56,6 +57,7 @@ Result<WitnessNote> parse_witness_note(std::string_view json) {
   TRY(object.read("removedMembers", note.removed_members));
   TRY(object.read("ticket", note.ticket));
   TRY(object.read("state", state));
+  TRY(object.read("barrier", note.barrier.value));
   const auto* const found = std::ranges::find(kWitnessNoteStates, state);
   if (found == kWitnessNoteStates.end()) return fail(Errc::kInvalid, "the state is unknown");
   note.state = static_cast<WitnessNote::State>(found - kWitnessNoteStates.begin());

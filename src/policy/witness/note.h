@@ -30,6 +30,8 @@ struct WitnessNote {
   std::uint64_t removed_members = 0;
   std::string ticket = {};
   State state = State::kVoid;
+  // If the partner has won the ticket, it has committed this index. Release 1.3.0 leaves it 0.
+  LogIndex barrier = {};
 
   ticket::Name name() const { return {ticket, {member, partner}}; }
 

@@ -34,6 +34,12 @@ TEST(WitnessNote, KeepsItsFormat) {
   EXPECT_EQ(parse_changed("{", R"({"later":[1],)").value(), sample_note());
 }
 
+TEST(WitnessNote, KeepsTheOptionalBarrier) {
+  const WitnessNote note = parse_changed("}", R"(,"barrier":17})").value();
+  EXPECT_EQ(note.barrier, LogIndex(17));
+  EXPECT_TRUE(witness_note_json(note).ends_with(R"("claimed","barrier":17})"));
+}
+
 TEST(WitnessNote, RejectsDamagedInput) {
   for (const auto& [from, to] : {std::pair{":1,", ":2,"},
                                  {"version", "x"},

@@ -21,6 +21,7 @@ OwnTicket::OwnTicket(const RunningMember& member, WitnessStorage& storage,
 void OwnTicket::set_ticket(Standing standing) {
   standing_ = standing;
   is_open_ = standing == Standing::kArmed;
+  is_unread_ = has_partner_won_ = false;
   word_ = ticket::draw_name(member_.site.options.witness.random);
 }
 
@@ -46,8 +47,13 @@ bool OwnTicket::has_in_database(LogIndex index) const {
 }
 
 void OwnTicket::follow_voters(const PairView& view) {
-  if (!std::exchange(is_loaded_, true)) load(view);
-  if (is_busy_) return;
+  if (!std::exchange(is_loaded_, true)) {
+    load(view);
+    is_unread_ = note_.has_value();
+    const std::optional<node::Fault> fault = member_.board.integrity.fault();
+    if (fault && fault->is_rollback()) standing_ = Standing::kRolledBack;
+  }
+  if (is_busy_ || standing_ == Standing::kRolledBack) return;
   if (view.raft.voters_version != voters_version_) {
     voters_version_ = view.raft.voters_version;
     if (!PLANTED(witness_outlasts_a_change_of_voters)) end_ticket(view);
@@ -115,13 +121,14 @@ Status OwnTicket::write_state(WitnessNote::State state) {
 }
 
 void OwnTicket::read_if_due() {
-  const bool is_decided = standing_ == Standing::kNone || standing_ == Standing::kLost ||
-                          standing_ == Standing::kRolledBack;
+  const bool is_decided = (standing_ == Standing::kNone && !is_unread_) ||
+                          standing_ == Standing::kLost || standing_ == Standing::kRolledBack;
   if (is_decided || is_reading_ || member_.jobs.now() < next_read_) return;
   is_reading_ = true;
   storage_.read(note_->name(), [this, word = word_](const Result<ticket::Ticket>& read) {
     is_reading_ = false;
-    next_read_ = member_.jobs.now() + kTicketReadInterval * member_.election_timeout;
+    const int interval = is_unread_ && (!read || is_busy_) ? 1 : kTicketReadInterval;
+    next_read_ = member_.jobs.now() + interval * member_.election_timeout;
     if (!read || is_busy_) return;
     if (word == word_) return learn(*read);
     if (PLANTED(witness_takes_an_old_reply) && note_ && read->is_won_by(member_.id))
@@ -131,21 +138,44 @@ void OwnTicket::read_if_due() {
 
 // A missing ticket changes no standing: a holder continues if the bucket is emptied.
 void OwnTicket::learn(const ticket::Ticket& ticket) {
+  if (standing_ == Standing::kRolledBack) return;
   is_open_ = ticket.is_open();
+  is_unread_ = false;
   if (ticket.state != ticket::Ticket::State::kWon || !note_) return;
-  base::Logger& logger = member_.site.logger;
   if (ticket.winner != member_.id) {
     standing_ = Standing::kLost;
+    has_partner_won_ = ticket.winner == note_->partner;
     // After a recovery, the claim shows that this member may have writes that no other has.
     if (ticket.winner != ticket::kRecovery) (void)write_state(WitnessNote::State::kVoid);
   } else if (standing_ == Standing::kClaimed || PLANTED(witness_holds_without_a_claim)) {
     standing_ = Standing::kHeld;
   } else if (standing_ == Standing::kCold || standing_ == Standing::kArmed) {
-    standing_ = Standing::kRolledBack;
-    logger.error(
-        "this member has won the witness's ticket, but its data directory is older; "
-        "the writes that it made alone are lost");
+    fence();
   }
+}
+
+void OwnTicket::fence() {
+  standing_ = Standing::kRolledBack;
+  member_.site.logger.error(
+      "this member has won the witness's ticket, but its data directory is older; "
+      "the writes that it made alone are lost");
+  member_.node.integrity().report(
+      {.kind = node::Fault::Kind::kDifferentState,
+       .finder = node::Finder::kWitness,
+       .detail =
+           "the data directory was rolled back to a time before this member continued alone"});
+}
+
+// A barrier beyond the own log is not committed, or belongs to data that a person has replaced.
+TicketReport OwnTicket::report() const {
+  const LogIndex committed(member_.board.committed.load());
+  if (!note_) return {.committed = committed};
+  const bool is_unarmed = standing_ == Standing::kCold || standing_ == Standing::kRolledBack;
+  return {.ticket = note_->ticket,
+          .barrier = note_->barrier <= committed ? note_->barrier : LogIndex(),
+          .committed = committed,
+          .is_cold = is_unarmed && note_->state == WitnessNote::State::kPaired,
+          .has_lost = has_partner_won_};
 }
 
 void OwnTicket::claim(Done done) {
@@ -187,6 +217,7 @@ void OwnTicket::change(const Change& change, Done done) {
   };
   look([this, change, finish](const PairView& view) {
     const bool is_in_term = view.raft.term == change.term || PLANTED(witness_ignores_the_term);
+    if (standing_ == Standing::kRolledBack) return finish(fail(Errc::kCanceled));
     if (!is_in_term || view.raft.voters_version != voters_version_ ||
         view.partner != change.next.members[1]) {
       return finish(fail(Errc::kCanceled, "the term or the voters have changed"));
@@ -209,7 +240,8 @@ void OwnTicket::finish_change(const Change& change, const PairView& view, const 
              .partner = view.partner,
              .removed_members = view.removed_members,
              .ticket = change.next.text,
-             .state = change.takes_next ? WitnessNote::State::kPaired : WitnessNote::State::kVoid});
+             .state = change.takes_next ? WitnessNote::State::kPaired : WitnessNote::State::kVoid,
+             .barrier = change.barrier.value_or(view.raft.last.next())});
   if (written) set_ticket(change.takes_next ? Standing::kArmed : Standing::kNone);
   const bool leads = view.raft.role == raft::Role::kLeader;
   if (was_holder && leads && PLANTED(witness_leader_keeps_holding)) standing_ = Standing::kHeld;

@@ -11,6 +11,7 @@
 #include <string>
 
 #include "policy/running_member.h"
+#include "policy/witness/messages.h"
 #include "policy/witness/note.h"
 #include "policy/witness/retirement.h"
 #include "policy/witness/storage.h"
@@ -30,7 +31,7 @@ class OwnTicket {
     kClaimed,  // The outcome of the claim is not known yet.
     kHeld,
     kLost,
-    kRolledBack,  // The storage names this member, but the note shows no claim.
+    kRolledBack,  // The storage names this member, but its data is older. It is fenced.
   };
   using Done = std::function<void(const Status&)>;
   // A change from the present ticket to the ticket `next`.
@@ -38,7 +39,8 @@ class OwnTicket {
     ticket::Name next;
     Term term;  // The change fails unless the member is still in this term.
     bool removes_present = false;
-    bool takes_next = false;  // If it is false, the member has no ticket afterwards.
+    bool takes_next = false;               // If it is false, the member has no ticket afterwards.
+    std::optional<LogIndex> barrier = {};  // A leader has yet to append it.
   };
 
   OwnTicket(const RunningMember& member, WitnessStorage& storage, TicketRetirement& retirement);
@@ -58,12 +60,17 @@ class OwnTicket {
   void change(const Change& change, Done done);
   // Takes the ticket of the last change(), which the partner has accepted.
   Status take_offered();
+  // The member has lost a win. Only a person can end this.
+  void fence();
 
   Standing standing() const { return standing_; }
   bool may_claim() const {
     return standing_ == Standing::kArmed || standing_ == Standing::kClaimed;
   }
   bool is_busy() const { return is_busy_; }
+  // Whether the storage has yet to answer for the ticket of an earlier process.
+  bool is_unread() const { return is_unread_; }
+  TicketReport report() const;
   bool is_open() const { return is_open_; }
   const std::string& word() const { return word_; }
   // The note, if it is for this pair and this storage.
@@ -95,6 +102,8 @@ class OwnTicket {
   bool is_giving_up_ = false;
   bool is_open_ = false;
   bool is_reading_ = false;
+  bool is_unread_ = false;
+  bool has_partner_won_ = false;
   std::chrono::nanoseconds next_read_ = {};
   // The ticket of an ended pair is retired once the database has the entry at `ended_at_`.
   std::optional<WitnessNote> ended_;

@@ -17,8 +17,12 @@ constexpr std::size_t kMaxGarbageTickets = 8;
 }  // namespace
 
 Pairing::Pairing(const RunningMember& member, WitnessStorage& storage, OwnTicket& own,
-                 std::function<void()> wake)
-    : member_(member), storage_(storage), own_(own), wake_(std::move(wake)) {}
+                 Admission& admission, std::function<void()> wake)
+    : member_(member),
+      storage_(storage),
+      own_(own),
+      admission_(admission),
+      wake_(std::move(wake)) {}
 
 bool Pairing::is_paired() const {
   const std::optional<WitnessReply>& partner = partner_.reply();
@@ -41,11 +45,13 @@ void Pairing::step(const PairView& view, bool may_begin) {
 void Pairing::ask_partner(MemberId partner) {
   is_waiting_ = true;
   asked_at_ = member_.jobs.now();
-  partner_.ask({.to = partner}, [this, partner](const Result<WitnessReply>& reply) {
+  const WitnessRequest question{.to = partner, .report = own_.report()};
+  partner_.ask(question, [this, partner](const Result<WitnessReply>& reply) {
     is_waiting_ = false;
+    if (reply && reply->report) admission_.hear(*reply->report);
     const bool can_lead_it = view_.raft.role == raft::Role::kLeader && view_.partner == partner &&
                              !view_.has_pending_change && may_begin_ && !own_.is_busy();
-    const bool is_ready = reply && reply->is_storage_ready && storage_.is_ready();
+    const bool is_ready = reply && reply->is_storage_ready && storage_.is_ready() && may_pair();
     if (can_lead_it && is_ready && !is_paired() && member_.jobs.now() >= next_attempt_)
       begin(*reply);
   });
@@ -178,19 +184,27 @@ void Pairing::end(const Status& outcome) {
   }
 }
 
+// A pairing deletes the ticket that could prove a rollback.
+bool Pairing::may_pair() const {
+  return admission_.is_admitted() && !own_.is_unread() &&
+         own_.standing() != OwnTicket::Standing::kRolledBack;
+}
+
 WitnessReply Pairing::describe_self() const {
   const bool is_armed = own_.standing() == OwnTicket::Standing::kArmed;
   return {.word = own_.word(),
           .armed_ticket = is_armed ? own_.note()->ticket : "",
           .is_ticket_open = own_.is_open(),
           .has_note = own_.note().has_value(),
-          .is_storage_ready = storage_.is_ready(),
+          .is_storage_ready = storage_.is_ready() && may_pair(),
           .is_storage_unfit = storage_.is_unfit(),
-          .has_storage_error = storage_.error().has_value()};
+          .has_storage_error = storage_.error().has_value(),
+          .report = own_.report()};
 }
 
 void Pairing::serve(const WitnessRequest& request,
                     std::function<void(const WitnessReply&)> respond) {
+  if (request.report) admission_.hear(*request.report);
   if (!request.offer.empty()) return accept(request, respond);
   const bool is_own = own_.note() && own_.note()->ticket == request.race;
   if (request.race.empty() || is_own) return respond(describe_self());
@@ -228,7 +242,8 @@ void Pairing::accept(const WitnessRequest& offer,
       reply.is_missing = read && read->state == ticket::Ticket::State::kMissing;
       return respond(reply);
     }
-    own_.change({name, offer.term, true, true}, [this, respond](const Status& changed) {
+    const OwnTicket::Change change{name, offer.term, true, true, offer.barrier};
+    own_.change(change, [this, respond](const Status& changed) {
       WitnessReply reply = describe_self();
       respond(reply);
       if (!changed) return;

@@ -9,6 +9,7 @@
 #include <optional>
 #include <vector>
 
+#include "policy/witness/admission.h"
 #include "policy/witness/own_ticket.h"
 #include "policy/witness/partner.h"
 #include "policy/witness/races.h"
@@ -19,7 +20,7 @@ class Pairing {
  public:
   // `wake` asks for another step soon.
   Pairing(const RunningMember& member, WitnessStorage& storage, OwnTicket& own,
-          std::function<void()> wake);
+          Admission& admission, std::function<void()> wake);
 
   // `may_begin` says that the partner keeps up, so that a barrier would commit.
   void step(const PairView& view, bool may_begin);
@@ -60,11 +61,13 @@ class Pairing {
 
   void accept(const WitnessRequest& offer, const std::function<void(const WitnessReply&)>& respond);
   bool may_accept(const WitnessRequest& offer) const;
+  bool may_pair() const;
   WitnessReply describe_self() const;
 
   const RunningMember& member_;
   WitnessStorage& storage_;
   OwnTicket& own_;
+  Admission& admission_;
   const std::function<void()> wake_;
   Partner partner_{member_};
   Races races_{member_, storage_, partner_};

@@ -29,6 +29,7 @@ void Partner::ask(WitnessRequest request, Done done) {
         const Result<WitnessReply> reply = witness_reply_in(response);
         reply_ = reply ? std::optional(*reply) : std::nullopt;
         lacks_witness_ = !reply && reply.error().code == Errc::kNotExist;
+        denies_the_pair_ = response && response->status == 412;
         if (reply && is_question) round_trip_ = member_.jobs.now() - asked_at;
         done(reply);
       });

@@ -27,12 +27,15 @@ class Partner {
   const std::optional<WitnessReply>& reply() const { return reply_; }
   // The partner runs, but has no page for the witness.
   bool lacks_witness() const { return lacks_witness_; }
+  // The partner runs, but has other voters or another id.
+  bool denies_the_pair() const { return denies_the_pair_; }
   std::chrono::nanoseconds round_trip() const { return round_trip_; }
 
  private:
   const RunningMember& member_;
   std::optional<WitnessReply> reply_;
   bool lacks_witness_ = false;
+  bool denies_the_pair_ = false;
   std::chrono::nanoseconds round_trip_ = {};  // Of the last request without work for the partner.
 };
 

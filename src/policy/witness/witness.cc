@@ -33,6 +33,7 @@ void Witness::look() {
 void Witness::step(const PairView& view) {
   partner_ = view.partner;
   own_.follow_voters(view);
+  admission_.step(view);
   if (is_stopping_) absence_.end_probation();
   absence_.observe(view, member_.jobs.now());
   if (own_.set_wants_alone(absence_.wants_alone())) look();
@@ -70,6 +71,7 @@ void Witness::serve(const std::string& body, std::function<void(node::PeerRespon
   auto request = parse_witness_request(body);
   if (!request) return respond({400, describe(request.error())});
   member_.jobs.post([this, request = std::move(*request), respond = std::move(respond)] {
+    if (!has_reported_) return respond({503, "this member is starting"});
     if (request.cluster != member_.cluster_id || request.to != member_.id ||
         request.from != partner_ || partner_ == MemberId(0)) {
       return respond({412, "the two members are not a pair"});

@@ -50,7 +50,8 @@ class Witness {
   const RunningMember& member_;
   WitnessStorage storage_{member_, member_.site.options.witness.store};
   OwnTicket own_;
-  Pairing pairing_{member_, storage_, own_, [this] { look(); }};
+  Admission admission_{member_, storage_, own_};
+  Pairing pairing_{member_, storage_, own_, admission_, [this] { look(); }};
   Absence absence_{member_.election_timeout, member_.jobs.now()};
   MemberId partner_;
   int looks_ = 0;  // The replica has yet to answer so many.
