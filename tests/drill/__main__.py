@@ -171,7 +171,7 @@ def main() -> bool:
         print("skipped: the pairs need the S3 server from tests/compat/s3/build.sh")
         return True
     usual_seeds = [] if options.pairs else options.seeds
-    if usual_seeds and not options.bin and not options.last_release:
+    if options.seeds and not options.bin and not options.last_release:
         if subprocess.run([BUILD_LAST_RELEASE], check=False).returncode != 0:
             return False
         options.last_release = Path("build/last-release")

@@ -35,6 +35,7 @@ CANCELED = "a canceled rejoin leaves the member as it was"
 UNEQUAL = "one member's settings do not weaken the archive"
 FAILOVER = "with a sound storage, a pair outlasts the loss of either member"
 PAIRS = "two sound members pair by themselves"
+OLD_DATA = "a pair does not serve old data by itself"
 FRESH = "a linearizable read has every write that was acknowledged before it"
 
 SNAPSHOT_LINE = "applied incoming Raft snapshot"

@@ -12,10 +12,10 @@ from harness.host import Host
 from harness.system import NoAnswer
 from harness.witness import Bucket, Directory, note_of, use_witness, witness_of
 
-from drill.judges import FRESH, ONE_CLUSTER, Violation, agreed_keys, check_voters
+from drill.judges import FAILOVER, FRESH, ONE_CLUSTER, Violation, agreed_keys, check_voters
 from drill.plan import Settings
 from drill.procedures import listed
-from drill.site import WRITE_PAUSE_S, Site
+from drill.site import WRITE_PAUSE_S, Site, names
 
 READ_PAUSE_S = 0.3
 
@@ -91,3 +91,9 @@ class PairSite(Site):
             raise Violation(ONE_CLUSTER, f"the replica {replica.name} is no learner")
         self.ledger.check(replica)
         self.count("rounds with a replica")
+
+
+def expect_failover(site: PairSite, hosts: list[Host]) -> None:
+    what = f"one of {names(hosts)} takes writes"
+    site.expect_end("outage", FAILOVER, what, lambda: any(map(site.serves, hosts)))
+    site.count("failovers")

@@ -15,8 +15,9 @@ from harness.witness import note_of
 
 from drill import procedures, troubles
 from drill.exits import check_exits
-from drill.judges import COMMAND, FAILOVER, ONE_CLUSTER, PAIRS, SELF_REPAIR, Violation, describe
-from drill.pair_site import PairSite
+from drill.judges import COMMAND, ONE_CLUSTER, PAIRS, SELF_REPAIR, Violation, describe
+from drill.pair_maintenance import boot_empty_holder, restore_one_host, roll_back_holder
+from drill.pair_site import PairSite, expect_failover
 from drill.plan import Event, Plan, draw_settings, pick
 from drill.repairs import GRACE_PERIOD_S
 from drill.rounds import bootstrap, end_round
@@ -28,6 +29,8 @@ ROUNDS = 3
 KINDS = {"kill": 3, "pause": 2, "partition": 4, "spoil_links": 1, "fill": 1, "rot": 1}
 KINDS |= {"alternate": 3, "restart_in_turn": 1, "leave_stale": 2, "recover": 3}
 KINDS |= {"wipe": 1, "roll_back": 1, "grow_and_shrink": 1, "go_back": 1, "move_witness": 2}
+KINDS |= {"roll_back_holder": 4, "boot_empty_holder": 2, "restore_one_host": 2, "hiccup": 2}
+HICCUPS = 10  # They last about three times as long as the wait after a relapse.
 
 
 def draw(seed: int) -> Plan:
@@ -64,12 +67,6 @@ def trouble_storage(site: PairSite, probability: float) -> bool:
     return True
 
 
-def expect_failover(site: PairSite, hosts: list[Host]) -> None:
-    what = f"one of {names(hosts)} takes writes"
-    site.expect_end("outage", FAILOVER, what, lambda: any(map(site.serves, hosts)))
-    site.count("failovers")
-
-
 def play_fault(site: PairSite, kind: str) -> None:
     """The storage may fail before the fault, or after the failover."""
     is_storage_lost = trouble_storage(site, 0.3)
@@ -88,11 +85,9 @@ def play_fault(site: PairSite, kind: str) -> None:
 
 def alternate(site: PairSite) -> None:
     """The members fail in quick succession, which interrupts claims and pairings."""
-    pauses_left = 1  # Each pause doubles the probation.
     for _ in range(6):
         host = site.chance.choice(site.members)
-        if pauses_left and site.chance.random() < 0.3:
-            pauses_left -= 1
+        if site.chance.random() < 0.3:
             site.note(f"pause {host.name} for a while")
             host.service.send(signal.SIGSTOP)
             time.sleep(site.chance.uniform(1, 4))
@@ -107,6 +102,24 @@ def alternate(site: PairSite) -> None:
         if site.chance.random() < 0.1:
             site.note("empty the witness's storage")
             site.storage.empty()
+
+
+def hiccup(site: PairSite) -> None:
+    """After a relapse, short pauses must not keep the members from pairing."""
+    host, other = site.choose("all")
+    for _ in range(2):
+        site.expect(PAIRS, "the members are paired", site.is_paired)
+        site.note(f"pause {host.name} until {other.name} is alone")
+        with host.service.frozen():
+            expect_failover(site, [other])
+    site.note(f"pause {host.name} briefly, again and again")
+    for _ in range(HICCUPS):
+        if site.copies.watch(2.5, site.is_paired) is None:
+            site.count("pairings between short pauses")
+            return
+        with host.service.frozen():
+            time.sleep(0.7)
+    raise Violation(PAIRS, f"{HICCUPS} short pauses of {host.name} have prevented a pairing")
 
 
 def restart_in_turn(site: PairSite) -> None:
@@ -169,9 +182,15 @@ def grow_and_shrink(site: PairSite) -> None:
 
 
 def go_back(site: PairSite) -> None:
-    for program in (site.programs["go"], site.ours):
+    """With --last-release, the pair also runs that release for a while."""
+    programs = [site.programs["go"], site.ours]
+    if "release" in site.programs:
+        programs += [site.programs["release"], site.ours]
+    for program in programs:
         site.note(f"install {program} on all voters in turn")
         procedures.roll_out(site, program)
+        if program != site.programs["go"]:
+            site.expect(PAIRS, "the members are paired", site.is_paired)
 
 
 def move_witness(site: PairSite) -> None:
@@ -204,6 +223,10 @@ PROCEDURES: dict[str, Callable[[PairSite], object]] = {
         grow_and_shrink,
         go_back,
         move_witness,
+        roll_back_holder,
+        boot_empty_holder,
+        restore_one_host,
+        hiccup,
     )
 }
 
