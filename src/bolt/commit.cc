@@ -111,6 +111,7 @@ Status write_durably(Db::State& db, DirtyPages& pages, const Meta& base, const M
     return {};
   };
   TRY(pages.write(*db.store->file, rest ? between_portions : DirtyPages::BetweenPortions()));
+  if (db.before_group) return {};
   FAILPOINT(beforeSyncDataPages);
   TRY(sync(db));
   FAILPOINT_ERROR(beforeWriteMetaError, Errc::kIo);
@@ -160,7 +161,7 @@ Status commit_changes(WriteTxState& tx, CommitTimer* timer, const Rest& rest) {
   db.summed_pages += tx.context.summed_pages;
   db.publish(std::move(version));
   db.needed_bytes = needed_pages(tx, meta).value * meta.page_size;
-  if (!rest) db.cut_file(kCutByACommit);
+  if (!rest && !db.before_group) db.cut_file(kCutByACommit);
   return {};
 }
 

@@ -27,6 +27,8 @@ struct FreePageSearch {
 };
 
 struct Db::State {
+  static State& of(Db& db) { return *db.state_; }
+
   // Constant after open.
   Options options;
   std::string path;
@@ -50,6 +52,7 @@ struct Db::State {
   bool writing = false;
   // The newest version's meta page is on the disk for sure. Of one that was found at open only its pages are.
   bool newest_is_durable = false;
+  std::shared_ptr<const Version> before_group;  // See bolt/commit_group.h.
   std::optional<Error> broken;  // why nothing can be written any more
 
   std::atomic<std::uint64_t> size_bytes{0};
