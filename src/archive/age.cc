@@ -258,7 +258,7 @@ std::string age_encrypt(std::string_view bytes, const std::string& recipient) {
   }
 }
 
-Result<std::string> age_decrypt(std::string_view file, const std::vector<AgeIdentity>& identities) {
+Result<std::string> age_decrypt(std::string file, const std::vector<AgeIdentity>& identities) {
   TRY_ASSIGN(const AgeHeader header, read_header(file, identities));
   if (!header.file_key) return fail(Errc::kPermissionDenied, "encrypted for another age identity");
   std::string_view remainder = header.payload;
@@ -268,15 +268,19 @@ Result<std::string> age_decrypt(std::string_view file, const std::vector<AgeIden
   AgeCipher cipher(derive_key(*header.file_key, remainder.substr(0, kFileKeyBytes), "payload"));
   remainder.remove_prefix(kFileKeyBytes);
   std::string bytes;
-  bytes.reserve(remainder.size());
+  std::size_t size = 0;
   for (std::uint64_t number = 0;; ++number) {
     const std::string_view chunk = remainder.substr(0, kChunkBytes + kTagBytes);
     remainder.remove_prefix(chunk.size());
     const bool is_empty = chunk.size() == kTagBytes && number > 0;  // only the first may be
     if (is_empty || !cipher.open(chunk, nonce_of(number, remainder.empty()), bytes))
       return not_age();
-    if (remainder.empty()) return bytes;
+    size += bytes.copy(file.data() + size, bytes.size());
+    bytes.clear();
+    if (remainder.empty()) break;
   }
+  file.resize(size);
+  return file;
 }
 
 }  // namespace etcd::archive

@@ -22,7 +22,7 @@ Result<std::vector<AgeIdentity>> read_age_identities(std::string_view text);
 
 // Encrypts `bytes` so that the owner of `recipient` can read them.
 std::string age_encrypt(std::string_view bytes, const std::string& recipient);
-// Errors: kCorrupt; kPermissionDenied if the file is for none of `identities`.
-Result<std::string> age_decrypt(std::string_view file, const std::vector<AgeIdentity>& identities);
+// Decrypts in place. Errors: kCorrupt; kPermissionDenied if the file is for none of `identities`.
+Result<std::string> age_decrypt(std::string file, const std::vector<AgeIdentity>& identities);
 
 }  // namespace etcd::archive

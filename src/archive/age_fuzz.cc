@@ -10,7 +10,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   static const std::vector<AgeIdentity> identities = *read_age_identities(
       "AGE-SECRET-KEY-17QR9UW7DHV2VY9JK0UE0VCP6D2YUHP4U6TWHEADXEVW9Y84AZUGSQAMZUH");
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
-  (void)age_decrypt(bytes, identities);
+  (void)age_decrypt(std::string(bytes), identities);
   (void)age_decrypt("age-encryption.org/v1\n" + std::string(bytes), identities);
   (void)read_age_identities(bytes);
   return 0;

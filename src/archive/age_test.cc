@@ -54,7 +54,7 @@ TEST(Age, RejectsChangedAndCutFiles) {
     std::string changed = file;
     changed[i] = static_cast<char>(changed[i] ^ 1);
     EXPECT_FALSE(age_decrypt(changed, identities())) << i;
-    EXPECT_FALSE(age_decrypt(std::string_view(file).substr(0, i), identities())) << i;
+    EXPECT_FALSE(age_decrypt(file.substr(0, i), identities())) << i;
   }
   EXPECT_FALSE(age_decrypt(file + "x", identities()));
 }
@@ -62,7 +62,7 @@ TEST(Age, RejectsChangedAndCutFiles) {
 // A payload that ends after a whole chunk is not complete, although each chunk is good.
 TEST(Age, RejectsAFileWithoutItsLastChunk) {
   const std::string file = age_encrypt(std::string(65536 + 10, 'x'), identities()[0].recipient);
-  EXPECT_FALSE(age_decrypt(std::string_view(file).substr(0, file.size() - 26), identities()));
+  EXPECT_FALSE(age_decrypt(file.substr(0, file.size() - 26), identities()));
 }
 
 TEST(Age, SaysThatAFileIsForOthers) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "apply/db_meta.h"
 #include "archive/zstd.h"
@@ -23,14 +24,15 @@ class PartWriter {
 
   Status add(std::string_view bytes) {
     while (!bytes.empty()) {
-      const std::string_view piece = bytes.substr(0, kPartBytes - part_.size());
-      part_ += piece;
+      const std::string_view piece = bytes.substr(0, kPartBytes - part_bytes_);
+      part_.add(piece);
+      part_bytes_ += piece.size();
       bytes.remove_prefix(piece.size());
-      if (part_.size() == kPartBytes) TRY(store_part());
+      if (part_bytes_ == kPartBytes) TRY(store_part());
     }
     return {};
   }
-  Status finish() { return part_.empty() ? Status() : store_part(); }
+  Status finish() { return part_bytes_ == 0 ? Status() : store_part(); }
   // The last part first; ends with the first failure.
   void remove_stored() {
     while (count_ > 0 && store_.remove(part_name(base_, count_ - 1))) --count_;
@@ -38,16 +40,17 @@ class PartWriter {
 
  private:
   Status store_part() {
-    const std::string content = compress(part_);
+    const std::string content = std::exchange(part_, Compressor()).finish();
     TRY(store_.put(part_name(base_, count_++), content));
     base_.size += content.size();
-    part_.clear();
+    part_bytes_ = 0;
     return {};
   }
 
   Store& store_;
   Base& base_;
-  std::string part_;
+  Compressor part_;
+  std::size_t part_bytes_ = 0;
   std::size_t count_ = 0;
 };
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -18,27 +17,43 @@ namespace etcd::archive {
 namespace {
 
 constexpr std::size_t kMaxBranchFiles = 6;
+constexpr std::size_t kMaxComparedBytes = std::size_t{2} << 20;
 
-// Holds what a history has for a range of entries. Unreadable files count as missing.
+// Holds what a history has in place of some deltas. Unreadable files count as missing.
 class Counterpart {
  public:
+  // The bytes of the deltas must outlive the object.
+  explicit Counterpart(const std::vector<Delta>& deltas) {
+    for (const Delta& delta : deltas) {
+      from_ = std::min(from_, delta.from);
+      to_ = std::max(to_, delta.to);
+      for (const mvcc::Change& change : delta.changes) changes_[change.id].kv = change.kv;
+      for (const BucketWrite& one : delta.writes)
+        missing_writes_.emplace(one.bucket, one.key, one.value);
+    }
+  }
+
   Status read(Store& store, const History& history, const LogFile& range) {
     for (const LogFile* file : all_logs_from(history, range.from)) {
       if (file->from >= range.to) break;
-      auto log = fetch_log(store, *file);
+      const auto log = fetch_log(store, *file);
       if (!log && !is_unreadable(log.error())) return fail(log.error());
-      if (log) add(std::move(*log));
+      if (log)
+        TRY(log->for_each([this](const Delta& delta) {
+          add(delta);
+          return Status();
+        }));
     }
     return {};
   }
 
-  bool has(const mvcc::Change& change) const { return changes_.contains(change.id); }
+  bool has(const mvcc::Change& change) const { return changes_.at(change.id).is_found; }
 
   bool contradicts(const Delta& delta) const {
     const bool is_covered = covers(delta);
     for (const mvcc::Change& change : delta.changes) {
-      const auto found = changes_.find(change.id);
-      if (found == changes_.end() ? is_covered : found->second != change.kv) return true;
+      const Sought& sought = changes_.at(change.id);
+      if (sought.is_found ? sought.differs || sought.kv != change.kv : is_covered) return true;
     }
     const auto later = revisions_.upper_bound(delta.to);
     if (later != revisions_.begin() && !delta.moments.empty() &&
@@ -48,11 +63,18 @@ class Counterpart {
     // A delta that catches up has the result of the writes, and not the writes themselves.
     if (!is_covered || delta.whole || !has_each_write_) return false;
     return std::ranges::any_of(delta.writes, [&](const BucketWrite& one) {
-      return one.revision != Revision() && !writes_.contains({one.bucket, one.key, one.value});
+      return one.revision != Revision() &&
+             missing_writes_.contains({one.bucket, one.key, one.value});
     });
   }
 
  private:
+  struct Sought {
+    std::string_view kv;
+    bool is_found = false;
+    bool differs = false;
+  };
+
   bool covers(const Delta& delta) const {
     LogIndex reached = delta.from;
     for (const auto& [from, to] : ranges_) {
@@ -61,22 +83,30 @@ class Counterpart {
     return reached >= delta.to;
   }
 
-  void add(FetchedLog log) {
-    for (const Delta& delta : log.deltas) {
-      ranges_.emplace(delta.from, delta.to);
-      if (!delta.moments.empty()) revisions_.emplace(delta.to, delta.moments.back().revision);
-      has_each_write_ = has_each_write_ && !delta.whole;
-      for (const mvcc::Change& change : delta.changes) changes_.emplace(change.id, change.kv);
-      for (const BucketWrite& one : delta.writes) writes_.emplace(one.bucket, one.key, one.value);
+  void add(const Delta& delta) {
+    if (delta.to > from_ && delta.from < to_) ranges_.emplace(delta.from, delta.to);
+    if (!delta.moments.empty() && delta.to <= to_)
+      revisions_.emplace(delta.to, delta.moments.back().revision);
+    // Of the revisions before the deltas, only the last is compared.
+    if (revisions_.size() > 1 && std::next(revisions_.begin())->first <= from_)
+      revisions_.erase(revisions_.begin());
+    has_each_write_ = has_each_write_ && !delta.whole;
+    for (const mvcc::Change& change : delta.changes) {
+      const auto sought = changes_.find(change.id);
+      if (sought == changes_.end() || std::exchange(sought->second.is_found, true)) continue;
+      sought->second.differs = sought->second.kv != change.kv;
     }
-    bytes_.push_back(std::move(log.bytes));
+    for (const BucketWrite& one : delta.writes)
+      missing_writes_.erase({one.bucket, one.key, one.value});
   }
 
-  std::vector<std::unique_ptr<const std::string>> bytes_;  // The views below lie in them.
+  LogIndex from_ = kMaxIndex;
+  LogIndex to_;
   std::set<std::pair<LogIndex, LogIndex>> ranges_;
   std::map<LogIndex, Revision> revisions_;
-  std::map<mvcc::ChangeId, std::string_view> changes_;
-  std::set<std::tuple<std::string_view, std::string_view, std::optional<std::string_view>>> writes_;
+  std::map<mvcc::ChangeId, Sought> changes_;
+  std::set<std::tuple<std::string_view, std::string_view, std::optional<std::string_view>>>
+      missing_writes_;
   bool has_each_write_ = true;
 };
 
@@ -86,15 +116,37 @@ Result<std::optional<Revision>> compare_file(Store& store, const LogFile& file,
   const auto log = fetch_log(store, file);
   if (!log && !is_unreadable(log.error())) return fail(log.error());
   if (!log) return Revision();
-  Counterpart other;
-  TRY(other.read(store, history, file));
-  Revision equal;
-  for (const Delta& delta : log->deltas) {
-    const bool is_shared = history.contains(file.chain, delta.to);
-    if (!is_shared && other.contradicts(delta)) return std::nullopt;
-    if (!delta.changes.empty() && (is_shared || other.has(delta.changes.back())))
-      equal = std::max(equal, delta.changes.back().id.revision.main);
-  }
+  std::optional<Revision> equal = Revision();
+  const auto note_equal = [&](const Delta& delta) {
+    if (equal && !delta.changes.empty())
+      equal = std::max(*equal, delta.changes.back().id.revision.main);
+  };
+  std::string batch;
+  std::vector<bool> continues;  // The encoding lacks this field of the batch's deltas.
+  const auto compare_batch = [&]() -> Status {
+    TRY_ASSIGN(const std::vector<Delta> deltas, read_log(batch));
+    Counterpart other(deltas);
+    TRY(other.read(store, history, file));
+    for (std::size_t i = 0; i < deltas.size(); ++i) {
+      const Delta& delta = deltas[i];
+      if (other.contradicts(delta)) equal.reset();
+      if (!continues[i] && !delta.changes.empty() && other.has(delta.changes.back()))
+        note_equal(delta);
+    }
+    batch.clear();
+    continues.clear();
+    return {};
+  };
+  TRY(log->for_each([&](const Delta& delta) -> Status {
+    if (history.contains(file.chain, delta.to)) {
+      note_equal(delta);
+    } else if (equal) {
+      append_delta(batch, delta);
+      continues.push_back(delta.continues);
+    }
+    return batch.size() < kMaxComparedBytes ? Status() : compare_batch();
+  }));
+  if (!batch.empty()) TRY(compare_batch());
   return equal;
 }
 

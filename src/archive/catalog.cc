@@ -121,6 +121,7 @@ class ChainReader {
     if (lock != Lock::kNone && PLANTED(archive_overlooks_encrypted_files)) return;
     if (parts.size() == 4 && parts[2] == "log") add_log(object, file, lock);
     if (parts.size() == 4 && parts[2] == "includes") add_inclusion(object, file);
+    if (parts.size() == 4 && parts[2] == "finished") add_finished_mark(object, file);
     if (parts.size() != 5 || parts[2] != "base") return;
     if (Base* const base = base_in(folder, parts[3], lock)) add_to_base(*base, object, file);
   }
@@ -151,6 +152,15 @@ class ChainReader {
     const auto id = base::whole_number<ChainId>(parts[0], 16);
     const auto index = base::whole_number<std::uint64_t>(parts[1]);
     if (id && index) chain_.inclusions.push_back({*id, LogIndex(*index), object.name});
+  }
+
+  void add_finished_mark(const StoredObject& object, std::string_view file_name) {
+    const auto parts = base::split(file_name, '-');
+    if (parts.size() != 2) return;
+    const auto from = base::whole_number<std::uint64_t>(parts[0]);
+    const auto to = base::whole_number<std::uint64_t>(parts[1]);
+    if (from && to && *from < *to)
+      chain_.finished_marks.push_back({LogIndex(*from), LogIndex(*to), object.name});
   }
 
   Base* base_in(std::string_view folder, std::string_view name, Lock lock) {
@@ -256,6 +266,10 @@ std::string log_name(const Chain& chain, const LogFile& file) {
 std::string inclusion_name(const Chain& chain, const Inclusion& inclusion) {
   return chain_folder(chain) + "includes/" + cluster::to_hex(inclusion.chain) + "-" +
          std::to_string(inclusion.index.value);
+}
+
+std::string finished_mark_name(const Chain& chain, const LogFile& file) {
+  return chain_folder(chain) + "finished/" + padded(file.from.value) + "-" + padded(file.to.value);
 }
 
 std::string idle_mark_name(ClusterId cluster, ChainId chain, const IdleMark& mark) {

@@ -107,6 +107,13 @@ struct IdleMark {
   std::string name = {};
 };
 
+// A server's statement that the log file of the entries in (from, to] is too large for joining.
+struct FinishedMark {
+  LogIndex from = {};
+  LogIndex to = {};
+  std::string name = {};
+};
+
 struct Chain {
   ClusterId cluster = {};
   std::uint32_t number = 0;  // It is above the numbers of all chains that were there before.
@@ -119,6 +126,7 @@ struct Chain {
   std::vector<LogFile> logs = {};  // They are sorted by `from`, then by `to`.
   std::vector<Inclusion> inclusions = {};
   std::vector<IdleMark> idle_marks = {};
+  std::vector<FinishedMark> finished_marks = {};
   LogIndex listed_from = {};  // Log files before this index may exist without being in `logs`.
 };
 
@@ -136,6 +144,7 @@ std::string base_folder(const Chain& chain, const Base& base);
 std::string part_name(const Base& base, std::size_t number);
 std::string log_name(const Chain& chain, const LogFile& file);
 std::string inclusion_name(const Chain& chain, const Inclusion& inclusion);
+std::string finished_mark_name(const Chain& chain, const LogFile& file);
 std::string idle_mark_name(ClusterId cluster, ChainId chain, const IdleMark& mark);
 // Sorts before the names of the chain's log files from `index` on, and after those of the others.
 std::string log_name_from(const Chain& chain, LogIndex index);

@@ -30,12 +30,17 @@ Result<Rebuilt> restore_for_check(const Check& check, const Base& from, const Go
     if (!check.has_free_space(0)) return no_free_space();
     return check.progress(done, total);
   };
+  // HashKV covers all history after its compact revision.
+  const bool is_hashed = description.hash && goal.index == check.base.index;
+  const Revision keeps_from = is_hashed ? description.hash->compact_revision : goal.revision;
   (void)check.files.remove(check.db_path);
   auto rebuilt = rebuild({.store = check.store,
                           .files = check.files,
                           .chain = check.chain,
                           .base = from,
-                          .goal = goal},
+                          .goal = goal,
+                          .pruning = Pruning::kChecked,
+                          .keeps_from = keeps_from},
                          check.db_path, progress);
   const Status examined = rebuilt ? examine(description, progress) : Status();
   (void)check.files.remove(check.db_path);
@@ -73,7 +78,8 @@ Result<std::optional<std::uint32_t>> check_copy(const Check& check) {
 
 Status check_log_before(const Check& check) {
   const Base* const before = newest_base(check.chain, [&](const Base& one) {
-    return one.index < check.base.index && !one.is_damaged && one.lock == Lock::kNone;
+    return one.index < check.base.index && !one.is_damaged && one.lock == Lock::kNone &&
+           !check.is_unusable(one);
   });
   if (before == nullptr || reach_of(check.chain, *before).index < check.base.index) return {};
   TRY(restore_and_compare(check, *before));

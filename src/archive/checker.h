@@ -26,8 +26,10 @@ struct Check {
   const Base& base;
   std::string db_path;  // This new file serves the work, and is removed at the end.
   Progress progress;
-  // It says whether the disk can take so many bytes more, before and during the work.
-  std::function<bool(std::uint64_t bytes)> has_free_space = [](std::uint64_t) { return true; };
+  // It is asked before and during the work.
+  HasFreeSpace has_free_space = [](std::uint64_t) { return true; };
+  // check_log_before() does not begin with a base for which this is true.
+  std::function<bool(const Base&)> is_unusable = [](const Base&) { return false; };
 };
 
 // Errors of the three checks: those of rebuild(); kCorrupt if the archive gives another state than

@@ -375,6 +375,28 @@ TEST_F(Kept, StopsACheckThatWouldFillTheDisk) {
   EXPECT_TRUE(catalog().at(0).bases.at(0).is_checked);
 }
 
+TEST_F(Kept, ChecksNewerBasesIfAnOldBaseCannotBeChecked) {
+  run_for_seconds(5);
+  const std::string part = "/archive/" + catalog().at(0).bases.at(0).parts.at(0);
+  int attempts = 0;
+  disk_.set_fault_rule([&](const base::FileOperation& call) -> std::optional<base::Fault> {
+    if (call.path != part || call.call != base::FileCall::kRead) return std::nullopt;
+    ++attempts;
+    return base::Fault{};
+  });
+  run_for_seconds(75);
+  EXPECT_TRUE(catalog().at(0).bases.at(1).is_checked);
+  attempts = 0;
+  run_for_seconds(200);
+  EXPECT_LE(attempts, 4) << "the pauses grow";
+  const Base first = catalog().at(0).bases.at(0);
+  EXPECT_FALSE(first.is_checked || first.is_damaged);
+  EXPECT_TRUE(log_.has("the archive could not be checked"));
+  disk_.set_fault_rule({});
+  run_for_seconds(200);
+  EXPECT_TRUE(catalog().at(0).bases.at(0).is_checked);
+}
+
 TEST_F(Kept, RestoresTheNewestStateToCheckIt) {
   run_for_seconds(70);
   const std::vector<Chain> chains = catalog();

@@ -148,11 +148,11 @@ class ContinuationSearch {
         evidence.is_end_readable = evidence.is_end_readable && file->to < end;
         continue;
       }
-      for (const Delta& delta : log->deltas) {
+      TRY(log->for_each([&](const Delta& delta) {
         if (!delta.moments.empty())
           note_vouched(file->chain, {delta.to, delta.moments.back().revision});
-        TRY(compare_changes(delta, evidence));
-      }
+        return compare_changes(delta, evidence);
+      }));
     }
     return evidence;
   }

@@ -1,7 +1,6 @@
 #include "archive/fetched_log.h"
 
 #include <algorithm>
-#include <cstring>
 #include <utility>
 
 #include "archive/zstd.h"
@@ -10,41 +9,56 @@ namespace etcd::archive {
 
 namespace {
 
-bool contains(std::string_view text, std::string_view part) {
-  return part.empty() || ::memmem(text.data(), text.size(), part.data(), part.size()) != nullptr;
+Delta head_of(const Delta& delta) {
+  return {.from = delta.from,
+          .to = delta.to,
+          .moments = delta.moments,
+          .whole = delta.whole,
+          .chain = delta.chain,
+          .term = delta.term,
+          .compacted = delta.compacted};
 }
 
-// An object may have been copied over another one.
-Status check_fits_name(const std::vector<Delta>& deltas, const LogFile& file) {
+Status read_content(FetchedLog& log, const LogFile& file, const VisitDelta& visit,
+                    std::string_view wanted) {
   const ChainId chain = file.version == 1 ? 0 : file.chain;
   LogIndex reached = file.from;
-  for (const Delta& delta : deltas) {
-    if (delta.chain != chain || delta.from > reached) break;
-    reached = std::max(reached, delta.to);
-  }
+  bool is_connected = true;
+  const auto take = [&](const Delta& delta) -> Status {
+    is_connected = is_connected && delta.chain == chain && delta.from <= reached;
+    if (is_connected) reached = std::max(reached, delta.to);
+    if (delta.to > file.to) return {};
+    log.last = head_of(delta);
+    return visit(delta);
+  };
+  Decompressor pieces(log.frames, kMaxLogBytes);
+  TRY(visit_log([&] { return pieces.next(); }, take, {.wanted = wanted}));
+  log.log_bytes = pieces.returned_bytes();
+  // An object may have been copied over another object.
   if (file.is_clipped ? reached >= file.to : reached == file.to) return {};
   return fail(Errc::kCorrupt, "it has other changes than its name says");
 }
 
-Result<FetchedLog> read_content(std::string_view content, const LogFile& file,
-                                std::string_view wanted) {
-  TRY_ASSIGN(std::string log, decompress(content, kMaxLogBytes));
-  FetchedLog fetched{.bytes = std::make_unique<const std::string>(std::move(log)), .deltas = {}};
-  const Changes changes = contains(*fetched.bytes, wanted) ? Changes::kRead : Changes::kSkip;
-  TRY_ASSIGN(fetched.deltas, read_log(*fetched.bytes, changes));
-  TRY(check_fits_name(fetched.deltas, file));
-  std::erase_if(fetched.deltas, [&](const Delta& delta) { return delta.to > file.to; });
-  return fetched;
-}
-
 }  // namespace
 
-Result<FetchedLog> fetch_log(Store& store, const LogFile& file, std::string_view wanted) {
+Status FetchedLog::for_each(const VisitDelta& visit) const {
+  Decompressor pieces(frames, kMaxLogBytes);
+  return visit_log([&] { return pieces.next(); },
+                   [&](const Delta& delta) { return delta.to > to ? Status() : visit(delta); });
+}
+
+Result<FetchedLog> fetch_log(Store& store, const LogFile& file) {
+  return search_log(store, file, [](const Delta&) { return Status(); });
+}
+
+Result<FetchedLog> search_log(Store& store, const LogFile& file, const VisitDelta& visit,
+                              std::string_view wanted) {
   if (const Status open = check_unlocked(file.lock); !open) return fail_at(file.name, open.error());
-  TRY_ASSIGN(const std::string content, fetch_object(store, file.name));
-  auto fetched = read_content(content, file, wanted);
-  if (!fetched) return fail_at(file.name, fetched.error());
-  return fetched;
+  FetchedLog log{.to = file.to};
+  TRY_ASSIGN(log.frames, fetch_object(store, file.name));
+  const Status read = read_content(log, file, visit, wanted);
+  if (!read) return fail_at(file.name, read.error());
+  return log;
 }
 
 Result<std::string> fetch_object(Store& store, const std::string& name) {

@@ -1,7 +1,8 @@
-// A log file, fetched from the storage and read.
+// A log file, fetched from the storage and checked. Only its compressed bytes stay in memory.
 #pragma once
 
-#include <memory>
+#include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,14 +15,23 @@
 namespace etcd::archive {
 
 struct FetchedLog {
-  std::unique_ptr<const std::string> bytes;
-  std::vector<Delta> deltas;  // Their views lie in the decompressed bytes.
+  std::string frames = {};
+  std::size_t log_bytes = 0;       // The size after decompression.
+  LogIndex to = {};                // Later deltas belong to another branch.
+  std::optional<Delta> last = {};  // The last delta up to `to`, without changes and writes.
+
+  // Decompresses the file again, and visits the deltas up to `to` as visit_log() does.
+  Status for_each(const VisitDelta& visit) const;
 };
 
-// Returns the deltas up to `file.to`. If the file lacks the bytes `wanted`, such as a key, the
-// deltas come without their changes. Errors: those of `store`; kCorrupt, kUnsupported and
-// kNotExist, whose path is the file's name.
-Result<FetchedLog> fetch_log(Store& store, const LogFile& file, std::string_view wanted = {});
+// Reads the file once to its end, so that no caller uses a byte of a damaged file. Errors: those of
+// `store`; kCorrupt, kUnsupported and kNotExist, whose path is the file's name.
+Result<FetchedLog> fetch_log(Store& store, const LogFile& file);
+// The same for a search, which needs no second pass. `visit` gets the deltas before the file is
+// known to be sound, so the caller must discard its findings after an error. See LogReading for
+// `wanted`.
+Result<FetchedLog> search_log(Store& store, const LogFile& file, const VisitDelta& visit,
+                              std::string_view wanted = {});
 // Errors as above, with the object's name.
 Result<std::string> fetch_object(Store& store, const std::string& name);
 // Puts `name`, an object or the folder of a base, into the error's path and before its text.

@@ -41,6 +41,10 @@ Result<Reach> state_of_copy(base::FileSystem& files, const std::string& path) {
   return Reach{meta.index, revision};
 }
 
+Pruning pruning_for(Follower::Use use) {
+  return use == Follower::Use::kRestore ? Pruning::kAll : Pruning::kCompacted;
+}
+
 }  // namespace
 
 Status Follower::try_lock() {
@@ -53,8 +57,12 @@ Status Follower::try_lock() {
 }
 
 Result<Rebuilt> Follower::catch_up(const Source& newest, const Progress& progress, Use use) {
+  const Progress guarded = [&](std::uint64_t done, std::uint64_t total) -> Status {
+    TRY(check_free_space(0, use));
+    return progress(done, total);
+  };
   TRY_ASSIGN(const OldCopy old, judge_copy(newest));
-  if (old != OldCopy::kContinue) TRY(begin_with(newest, progress, old));
+  if (old != OldCopy::kContinue) TRY(begin_with(newest, guarded, old, use));
   const std::string note = note_of(newest);
   if (notes_.get(kFollowedNote).value_or("") != note) TRY(notes_.put(kFollowedNote, note));
   return rebuild({.store = store_,
@@ -63,8 +71,13 @@ Result<Rebuilt> Follower::catch_up(const Source& newest, const Progress& progres
                   .base = *newest.base,
                   .goal = newest.goal,
                   .is_begun = true,
-                  .drops_history = use == Use::kRestore},
-                 db_path_, progress);
+                  .pruning = pruning_for(use)},
+                 db_path_, guarded);
+}
+
+Status Follower::check_free_space(std::uint64_t bytes, Use use) const {
+  if (use == Use::kRestore || has_free_space_(bytes)) return {};
+  return fail(Errc::kNoSpace, "a member may need the remaining free space of " + folder_);
 }
 
 // A copy is continued only if its state is on the way to the goal.
@@ -102,15 +115,18 @@ Result<Follower::OldCopy> Follower::judge_copy(const Source& newest) {
 }
 
 // The earlier copy stays until the new one is there. A copy without a note does not count.
-Status Follower::begin_with(const Source& newest, const Progress& progress, OldCopy old) {
+Status Follower::begin_with(const Source& newest, const Progress& progress, OldCopy old, Use use) {
   const std::string unfinished = db_path_ + ".tmp";
   (void)files_.remove(unfinished);
   TRY(base::make_durable_folder(files_, folder_));
+  TRY_ASSIGN(const BaseDescription description, fetch_description(store_, *newest.base));
+  TRY(check_free_space(description.bytes, use));
   const auto built = rebuild({.store = store_,
                               .files = files_,
                               .chain = *newest.history,
                               .base = *newest.base,
-                              .goal = newest.goal},
+                              .goal = newest.goal,
+                              .pruning = pruning_for(use)},
                              unfinished, progress);
   if (!built) {
     (void)files_.remove(unfinished);

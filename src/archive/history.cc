@@ -36,8 +36,8 @@ void add_chain(History& history, const Chain& chain, LogIndex limit) {
 Result<bool> read_clipped_end(Store& store, LogFile& clipped) {
   const auto log = fetch_log(store, clipped);
   if (!log && !is_unreadable(log.error())) return fail(log.error());
-  if (!log || log->deltas.empty() || log->deltas.back().moments.empty()) return false;
-  const Delta& last = log->deltas.back();
+  if (!log || !log->last || log->last->moments.empty()) return false;
+  const Delta& last = *log->last;
   clipped.to = last.to;
   clipped.revision = last.moments.back().revision;
   clipped.time_ms = last.moments.back().time_ms;

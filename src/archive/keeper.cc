@@ -200,6 +200,7 @@ void Keeper::tidy() {
   if (!found) return;
   if (found->own && checks) {
     const auto own = std::make_shared<History>(*found->own);
+    checks_.begin_round(*own);
     // A busy cluster with a small db makes several bases in the time between two calls.
     while (check_next(*own) && clock_.monotonic_ns() < tidy_ns_) {
     }
@@ -300,7 +301,7 @@ Status Keeper::remove_expired(const std::vector<std::string>& names, const Keep&
 bool Keeper::check_next(History& history) {
   const Base* last = newest_base(history, [](const Base& one) { return one.is_checked; });
   if (last != nullptr) metrics_.checked_time.set(static_cast<double>(last->stored_ms) / 1e3);
-  const Base* const next = next_unchecked(history, left_out_);
+  const Base* const next = checks_.next(history);
   if (next == nullptr) return false;
   Base& base = *std::ranges::find(history.bases, next->folder, &Base::folder);
   const Check check{.store = store_,
@@ -309,11 +310,12 @@ bool Keeper::check_next(History& history) {
                     .base = base,
                     .db_path = options_.check_path,
                     .progress = [&](auto, auto) { return dependencies_.may_continue(); },
-                    .has_free_space = dependencies_.has_free_space};
+                    .has_free_space = dependencies_.has_free_space,
+                    .is_unusable = [&](const Base& one) { return checks_.is_unusable(one); }};
   const auto hash = check_copy(check);
   if (!hash && is_unreadable(hash.error())) {
     report_damage(base, hash.error());
-    left_out_.insert(base.folder);
+    checks_.finish(base);
     // Another member may have the key that this one lacks.
     base.is_damaged = hash.error().code != Errc::kUnsupported;
     if (base.is_damaged) note("the archive could not be checked", mark_damaged(store_, base));
@@ -324,9 +326,12 @@ bool Keeper::check_next(History& history) {
   if (is_log_damaged) report_damage(base, log.error());
   Status noted = is_log_damaged ? Status() : log;
   if (noted && *hash) noted = mark_checked(store_, base, **hash);
-  note("the archive could not be checked", noted);
-  if (!noted) return false;
-  left_out_.insert(base.folder);
+  note("the archive could not be checked", noted ? noted : fail_at(base.folder, noted.error()));
+  if (!noted) {
+    checks_.postpone(history, base, hash ? CheckQueue::Step::kLog : CheckQueue::Step::kCopy);
+    return noted.error().code != Errc::kStopped;
+  }
+  checks_.finish(base);
   base.is_checked = hash->has_value();
   if (!base.is_checked || is_log_damaged) return true;
   log_.info("archive checked by restoring", {{"folder", base.folder}, {"revision", base.revision}});

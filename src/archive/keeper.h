@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "archive/base_description.h"
+#include "archive/check_queue.h"
 #include "archive/log_writer.h"
 #include "archive/merging.h"
 #include "archive/metrics.h"
@@ -82,7 +83,7 @@ class Keeper {
   void report_foreign(const Survey& survey);
   void tidy();
   void check_own_chain(const Survey& survey, const Writing& writing);
-  // Checks the oldest base that is due. False if there is none, or if it could not be checked.
+  // Checks the next base that is due. Returns false if no base is due, or if the member stops.
   bool check_next(History& history);
   void count_damage();
   void report_damage(const Base& base, const Error& error);
@@ -112,8 +113,8 @@ class Keeper {
   std::string foreign_;                    // These histories were reported last.
   std::vector<JoinedFile> joined_;         // Their parts are still to be removed.
   std::string damaged_;                    // This damaged log file was reported last.
-  std::set<std::string> left_out_;         // These bases cannot be checked.
   std::set<std::string> failing_;          // These failures are logged once, until a success.
+  CheckQueue checks_;
 };
 
 }  // namespace etcd::archive

@@ -1,7 +1,9 @@
 #include "archive/log_format.h"
 
+#include <cstring>
 #include <utility>
 
+#include "archive/field_stream.h"
 #include "base/wire.h"
 #include "bolt/schema.h"
 
@@ -171,16 +173,82 @@ Status read_delta_field(Delta& delta, const WireField& field) {
   return {};
 }
 
-Result<Delta> read_delta(std::string_view bytes, Changes changes) {
+Result<Delta> read_delta(std::string_view bytes, std::string_view wanted = {}) {
+  const bool is_wanted = wanted.empty() || ::memmem(bytes.data(), bytes.size(), wanted.data(),
+                                                    wanted.size()) != nullptr;
   Delta delta;
   TRY(read_fields(bytes, [&](const WireField& field) {
-    const bool skips = changes == Changes::kSkip && field.number == delta_field::kChanges;
+    const bool skips = !is_wanted && field.number == delta_field::kChanges;
     return skips ? Status() : read_delta_field(delta, field);
   }));
   if (delta.compacted < Revision(0)) return fail(damaged_log("a negative revision"));
   if (delta.from >= delta.to) return fail(damaged_log("a delta that leads nowhere"));
   return delta;
 }
+
+// Reads a large delta field by field, and visits it in parts.
+class DeltaSplitter {
+ public:
+  DeltaSplitter(const VisitDelta& visit, const LogReading& reading)
+      : visit_(visit), reading_(reading) {}
+
+  Status read(FieldStream& stream, std::size_t size) {
+    while (size > 0) {
+      TRY_ASSIGN(const auto field, stream.peek());
+      if (!field || field->size() > size) return fail(damaged_log("malformed protobuf"));
+      TRY_ASSIGN(const std::string_view bytes, stream.take(field->size()));
+      size -= bytes.size();
+      TRY(add(*field, bytes));
+    }
+    part_ += writes_;
+    TRY_ASSIGN(const Delta last, read_part());
+    return visit_(last);
+  }
+
+ private:
+  Status add(const FieldStream::Field& field, std::string_view bytes) {
+    if (field.number == delta_field::kChanges) {
+      return field.type == WireType::kBytes ? add_change(bytes) : Status();
+    }
+    if (field.number == delta_field::kWrites || field.number == delta_field::kWhole) {
+      writes_ += bytes;
+    } else if (field.number <= delta_field::kCompacted) {
+      // Every release writes these fields first.
+      if (has_visited_) return fail(damaged_log("a delta whose head follows its changes"));
+      head_ += bytes;
+    }
+    return {};
+  }
+
+  Status add_change(std::string_view bytes) {
+    if (part_.size() >= reading_.part_bytes) {
+      TRY_ASSIGN(Delta part, read_part());
+      part.continues = has_visited_ = true;
+      TRY(visit_(part));
+      part_.clear();
+    }
+    part_ += bytes;
+    return {};
+  }
+
+  Result<Delta> read_part() {
+    part_ += head_;
+    TRY_ASSIGN(Delta part, read_delta(part_, reading_.wanted));
+    if (part.changes.empty()) return part;
+    if (part.changes.front().id.revision <= last_change_)
+      return fail(damaged_log("revisions that do not ascend"));
+    last_change_ = part.changes.back().id.revision;
+    return part;
+  }
+
+  const VisitDelta& visit_;
+  const LogReading& reading_;
+  std::string head_;  // The three strings hold encoded fields.
+  std::string part_;
+  std::string writes_;
+  RevisionPair last_change_{Revision(-1), 0};
+  bool has_visited_ = false;
+};
 
 }  // namespace
 
@@ -205,16 +273,33 @@ void append_delta(std::string& log, const Delta& delta) {
   WireWriter(log).bool_if(delta_field::kWhole, delta.whole);
 }
 
-Result<std::vector<Delta>> read_log(std::string_view log, Changes changes) {
+Result<std::vector<Delta>> read_log(std::string_view log) {
   std::vector<Delta> deltas;
   TRY(read_fields(log, [&](const WireField& field) -> Status {
     if (!is_bytes(field, kLogDeltas)) return {};
-    auto delta = read_delta(field.bytes, changes);
+    auto delta = read_delta(field.bytes);
     if (!delta) return fail(delta.error());
     deltas.push_back(std::move(*delta));
     return {};
   }));
   return deltas;
+}
+
+Status visit_log(const LogSource& source, const VisitDelta& visit, const LogReading& reading) {
+  for (FieldStream stream(source);;) {
+    TRY_ASSIGN(const auto field, stream.peek());
+    if (!field) return {};
+    TRY(stream.take(field->header_bytes));
+    const bool is_delta = field->number == kLogDeltas && field->type == WireType::kBytes;
+    if (is_delta && field->content_bytes > reading.part_bytes) {
+      TRY(DeltaSplitter(visit, reading).read(stream, field->content_bytes));
+      continue;
+    }
+    TRY_ASSIGN(const std::string_view bytes, stream.take(field->content_bytes));
+    if (!is_delta) continue;
+    TRY_ASSIGN(const Delta delta, read_delta(bytes, reading.wanted));
+    TRY(visit(delta));
+  }
 }
 
 }  // namespace etcd::archive

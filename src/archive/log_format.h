@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -52,16 +53,29 @@ struct Delta {
   // A member's WAL can continue from `to` only with these two. Older releases leave both at 0.
   Term term = {};           // This is the term of the entry at `to`.
   Revision compacted = {};  // This is the compact revision at `to`, or 0 if there is none.
+  bool continues = false;   // More parts of this delta follow: see visit_log().
 };
 
 // The most that a log file may hold, decompressed.
 inline constexpr std::size_t kMaxLogBytes = std::size_t{256} << 20;
 
-enum class Changes : std::uint8_t { kRead, kSkip };
-
 void append_delta(std::string& log, const Delta& delta);
 // Every delta of a log; they need not follow each other. `log` must outlive the result. Errors:
 // kCorrupt, also for numbers that cannot be true.
-Result<std::vector<Delta>> read_log(std::string_view log, Changes changes = Changes::kRead);
+Result<std::vector<Delta>> read_log(std::string_view log);
+
+// Returns the next bytes of a log, or no bytes at its end.
+using LogSource = std::function<Result<std::string_view>()>;
+// The views of the delta are valid during the call. An error cancels the reading.
+using VisitDelta = std::function<Status(const Delta& delta)>;
+struct LogReading {
+  // A part that lacks these bytes, such as a key, comes without its changes.
+  std::string_view wanted = {};
+  std::size_t part_bytes = std::size_t{512} << 10;
+};
+// Like read_log(), but holds little of the log at a time. A large delta comes in parts, each with
+// all numbers and moments, and with at least one change. Only the last part has `writes` and
+// `whole`. A part may end within a revision.
+Status visit_log(const LogSource& source, const VisitDelta& visit, const LogReading& reading = {});
 
 }  // namespace etcd::archive

@@ -18,6 +18,8 @@ constexpr std::int64_t kSecondNs = 1000 * kLogNsPerMs;
 constexpr std::int64_t kWriterTimeoutNs = 10 * kSecondNs;
 constexpr std::int64_t kMaxClockStepNs = 2 * kSecondNs;
 constexpr std::size_t kMaxArrived = 100;  // A delta has the changes of 100 ms.
+// A reader holds a whole compressed file in memory.
+constexpr std::size_t kFullLogFileBytes = std::size_t{4} << 20;
 // A delta comes when a flush begins, so two cores get work at once. Clients' requests go first
 // after each slice of it, but only for so long: the next delta must not find it unfinished.
 constexpr std::size_t kLogSliceBytes = 64 << 10;
@@ -83,7 +85,8 @@ bool LogWriter::is_time_to_store() const {
   if (clock_.monotonic_ns() >= again_ns_) return true;
   const std::lock_guard lock(mutex_);
   return !has_put_failed_ &&
-         (must_store_soon_.load() || waiting_bytes_ > options_.max_waiting_bytes / 4);
+         (must_store_soon_.load() || unstored_->log.size() >= kFullLogFileBytes ||
+          waiting_bytes_ > options_.max_waiting_bytes / 4);
 }
 
 std::int64_t LogWriter::next_step_ns() const {
@@ -363,9 +366,8 @@ void LogWriter::store_file() {
     return;
   }
   // A finished frame takes nothing more, so the next attempt begins a new one with the same pieces.
-  const auto log = decompress(content, kMaxLogBytes);
-  if (!log) return give_up(log.error());
-  unstored_.emplace(Unstored{end}).log.add(*log);
+  const Status added = unstored_.emplace(Unstored{end}).log.add_frames(content, kMaxLogBytes);
+  if (!added) return give_up(added.error());
   note_failure(stored.error());
   has_put_failed_ = true;
   again_ns_ = clock_.monotonic_ns() + std::min(options_.interval_ns, kSecondNs);

@@ -90,7 +90,7 @@ class MemberRebuild {
                                 .chain = *source.history,
                                 .base = *source.base,
                                 .goal = goal,
-                                .drops_history = true,
+                                .pruning = Pruning::kCompacted,
                                 .is_for_member = true},
                                db_path_, log_.progress));
     return {};

@@ -137,11 +137,12 @@ TEST(MemberDb, FallsBackToABaseIfTheLogIsOldOrDamaged) {
       for (const LogFile& file : chain.logs) {
         const FetchedLog fetched = fetch_log(store, file).value();
         std::string log;
-        for (Delta delta : fetched.deltas) {
+        ASSERT_TRUE(fetched.for_each([&](Delta delta) {
           delta.term = {};
           delta.compacted = {};
           append_delta(log, delta);
-        }
+          return Status();
+        }));
         ASSERT_TRUE(store.put(file.name, is_old ? compress(log) : "damaged"));
       }
     }

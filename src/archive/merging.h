@@ -1,4 +1,8 @@
 // Joins small log files into larger ones.
+//
+// A file is finished once it has three quarters of either size limit, or once the next file does
+// not fit into it. Joining never reads a finished file again. A listing shows only compressed
+// sizes, so a file that is finished by its decompressed size gets a mark in the archive.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +20,8 @@ struct MergeOptions {
   LogIndex limit = kMaxIndex;  // Files that end after this index belong to another branch.
   std::size_t min_files = 10;  // Fewer files wait until they have `max_bytes` together.
   std::uint64_t max_bytes = std::uint64_t{4} << 20;
-  std::size_t max_log_bytes = std::size_t{64} << 20;  // It limits the decompressed size.
+  // The limit of the decompressed size. Releases up to 1.3.0 hold that much in memory.
+  std::size_t max_log_bytes = std::size_t{64} << 20;
 };
 
 // A file that holds all that its parts hold.

@@ -4,6 +4,7 @@
 
 #include "archive/folder_store.h"
 #include "archive/log_format.h"
+#include "archive/retention.h"
 #include "archive/zstd.h"
 #include "base/testing/crash_fs.h"
 
@@ -52,6 +53,36 @@ TEST_F(Merging, ContinuesAfterAGapAndStopsWhereAnotherBranchBegins) {
   ASSERT_EQ(joined_.size(), 2u);
   EXPECT_EQ(joined_[0].parts.size(), 3u);
   EXPECT_EQ(joined_[1].parts.size(), 14u);
+}
+
+// Nothing but the archive carries the knowledge, so it lasts through restarts and leader changes.
+TEST_F(Merging, ReadsNoFinishedFileAgain) {
+  const MergeOptions options{.min_files = 2, .max_log_bytes = 70};
+  add_files(1, 22);
+  ASSERT_TRUE(merge_logs(store_, listed(), options, joined_));
+  ASSERT_EQ(joined_.size(), 4u);
+  // Releases up to 1.3.0 leave the same files without marks.
+  for (const Chain chain = listed(); const FinishedMark& mark : chain.finished_marks)
+    ASSERT_TRUE(store_.remove(mark.name));
+  ASSERT_TRUE(merge_logs(store_, listed(), options, joined_));
+  for (std::uint64_t end = 22; end < 40; end += 5) {
+    for (const JoinedFile& file : std::exchange(joined_, {})) {
+      EXPECT_TRUE(decompress(store_.get(file.name).value(), options.max_log_bytes));
+      ASSERT_TRUE(store_.put(file.name, "a reader of this file fails"));
+    }
+    add_files(end, end + 5);
+    ASSERT_TRUE(merge_logs(store_, listed(), options, joined_));
+    EXPECT_EQ(joined_.size(), 1u);
+  }
+}
+
+TEST_F(Merging, RemovesTheMarksWithTheirFiles) {
+  add_files(1, 22);
+  ASSERT_TRUE(merge_logs(store_, listed(), {.max_log_bytes = 70}, joined_));
+  const std::vector<Chain> catalog = {listed()};
+  ASSERT_FALSE(catalog[0].finished_marks.empty());
+  EXPECT_EQ(objects_only_of(catalog, merge_chains(catalog, catalog[0]), {}).size(),
+            store_.list("").value().size());
 }
 
 }  // namespace

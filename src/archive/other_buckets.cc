@@ -10,6 +10,7 @@
 #include "base/wire.h"
 #include "bolt/schema.h"
 #include "mvcc/key_value.h"
+#include "mvcc/revision_key.h"
 
 namespace etcd::archive {
 
@@ -83,12 +84,14 @@ Result<bool> add_leases_of_end(bolt::WriteTx& tx, const Delta& delta) {
 
 // A lease that was granted and revoked within the delta is at neither end. Returns whether there is
 // none.
-Result<bool> add_leases_of_keys(bolt::WriteTx& tx, const Delta& delta, Revision revision) {
+Result<bool> add_leases_of_keys(bolt::WriteTx& tx, Revision after) {
+  TRY_ASSIGN(const bolt::Bucket* keys, tx.create_bucket_if_missing(bolt::schema::kKey));
   TRY_ASSIGN(bolt::Bucket * leases, tx.create_bucket_if_missing(bolt::schema::kLease));
   bool had_all = true;
-  for (const mvcc::Change& change : delta.changes) {
-    if (change.id.revision.main > revision) break;
-    TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(change.kv));
+  bolt::Cursor cursor = keys->cursor();
+  const mvcc::RevisionKey first(RevisionPair{after.next(), 0});
+  for (cursor.seek(first.view()); cursor.valid(); cursor.next()) {
+    TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(cursor.value()));
     if (kv.lease == LeaseId(0)) continue;
     const std::string id = base::big_endian(static_cast<std::uint64_t>(kv.lease.value));
     TRY_ASSIGN(const auto found, leases->get(id));
@@ -100,6 +103,7 @@ Result<bool> add_leases_of_keys(bolt::WriteTx& tx, const Delta& delta, Revision 
     writer.int64(2, kMissingLeaseTtlS);
     TRY(leases->put(id, lease));
   }
+  TRY(cursor.status());
   return had_all;
 }
 
@@ -113,15 +117,17 @@ Status apply_writes(bolt::WriteTx& tx, const Delta& delta) {
   return {};
 }
 
-Result<bool> apply_writes_up_to(bolt::WriteTx& tx, const Delta& delta, Revision revision) {
+Result<bool> apply_writes_up_to(bolt::WriteTx& tx, const Delta& delta,
+                                const AppliedRevisions& applied) {
   if (PLANTED(archive_cut_delta_loses_leases)) return true;
   if (!delta.whole && delta.chain != 0) {
-    TRY(apply_wanted(tx, delta, [&](const BucketWrite& one) { return one.revision <= revision; }));
+    TRY(apply_wanted(tx, delta,
+                     [&](const BucketWrite& one) { return one.revision <= applied.last; }));
     return true;
   }
   TRY_ASSIGN(const bool has_same_users, take_users_of_end(tx, delta));
   TRY_ASSIGN(const bool has_same_leases, add_leases_of_end(tx, delta));
-  TRY_ASSIGN(const bool had_all_leases, add_leases_of_keys(tx, delta, revision));
+  TRY_ASSIGN(const bool had_all_leases, add_leases_of_keys(tx, applied.after));
   // The other deltas of version 1 span 100 ms. A lease without keys does no harm for that long.
   return has_same_users && (!delta.whole || (has_same_leases && had_all_leases));
 }

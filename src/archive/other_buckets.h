@@ -11,9 +11,17 @@ namespace etcd::archive {
 // Applies all of them.
 Status apply_writes(bolt::WriteTx& tx, const Delta& delta);
 
-// Applies those that came before the revision after `revision`, whose changes `tx` has already. A
-// delta that catches up does not say when its writes happened. If it changes users or leases, this
-// takes the users of its end and the leases of both ends, and returns false.
-Result<bool> apply_writes_up_to(bolt::WriteTx& tx, const Delta& delta, Revision revision);
+// The revisions in (after, last].
+struct AppliedRevisions {
+  Revision after;
+  Revision last;
+};
+
+// Applies the writes that came before the revision after `applied.last`. `tx` has the delta's
+// changes of the revisions `applied` already. A delta that catches up does not say when its writes
+// happened. If it changes users or leases, this takes the users of its end and the leases of both
+// ends, and returns false.
+Result<bool> apply_writes_up_to(bolt::WriteTx& tx, const Delta& delta,
+                                const AppliedRevisions& applied);
 
 }  // namespace etcd::archive

@@ -30,16 +30,18 @@ class ChangeTimes {
   std::size_t next_ = 0;
 };
 
-// Of a file without the bytes `wanted`, none are visited.
-Status read_changes(Store& store, const LogFile& file, const VisitChange& visit,
-                    std::string_view wanted = {}) {
-  TRY_ASSIGN(const FetchedLog log, fetch_log(store, file, wanted));
-  for (const Delta& delta : log.deltas) {
+VisitDelta each_change(const VisitChange& visit) {
+  return [&visit](const Delta& delta) -> Status {
     ChangeTimes times(delta.moments);
     for (const mvcc::Change& change : delta.changes)
       TRY(visit(change, times.moment_of(change.id.revision.main)));
-  }
-  return {};
+    return {};
+  };
+}
+
+Status read_changes(Store& store, const LogFile& file, const VisitChange& visit) {
+  TRY_ASSIGN(const FetchedLog log, fetch_log(store, file));
+  return log.for_each(each_change(visit));
 }
 
 // The log from the base to the moment.
@@ -106,7 +108,7 @@ Result<std::optional<std::string>> past_key(const PastState& state, std::string_
   };
   const std::vector<const LogFile*> logs = logs_of(state.source);
   for (auto file = logs.rbegin(); file != logs.rend() && !newest; ++file)
-    TRY(read_changes(state.store, **file, look, key));
+    TRY(search_log(state.store, **file, each_change(look), key));
   if (!newest) TRY(read_base(state, look, true));
   if (!newest || newest->tombstone) return std::nullopt;
   return found;

@@ -1,8 +1,10 @@
-// Removes old versions of keys from a db that is being restored.
+// Removes old versions of keys from a database that is built from an archive.
 //
-// The log removes no records, so a db that takes in a day of changes would be many times as large
-// as a member's. A restored cluster begins with a compaction, and never reads those versions.
+// The log removes no records, so a database that takes in a day of changes would be many times as
+// large as a member's.
 #pragma once
+
+#include <cstddef>
 
 #include "archive/rebuild.h"
 #include "base/result.h"
@@ -10,8 +12,20 @@
 
 namespace etcd::archive {
 
-// Of the records below revision `below`, leaves the newest of each key that exists. The last record
-// stays, too: it has the db's revision. Errors: kCorrupt; those of the db and of `progress`.
-Status prune(bolt::Db& db, Revision below, const Progress& progress);
+// A transaction holds its changes in memory, about three times over.
+inline constexpr std::size_t kMaxTransactionBytes = std::size_t{1} << 20;
+
+struct PruneOptions {
+  Revision below = {};       // It must not exceed the database's revision.
+  Revision done_below = {};  // An earlier call has finished with this `below`.
+  // A pass over the database tracks so many keys, or a key for each page if that is more.
+  std::size_t keys_per_pass = 100'000;
+};
+
+// Of the records below revision `below`, leaves the newest of each key that exists. It first
+// records `below` as the compact revision, and then erases the oldest records first. So after a
+// crash, the database refuses reads of the missing history, and no deleted key returns.
+// Errors: kCorrupt; those of the database and of `progress`.
+Status prune(bolt::Db& db, const PruneOptions& options, const Progress& progress);
 
 }  // namespace etcd::archive

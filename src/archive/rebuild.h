@@ -17,6 +17,9 @@ namespace etcd::archive {
 // Gets bytes done and all, as known; an error ends the work.
 using Progress = std::function<Status(std::uint64_t done, std::uint64_t total)>;
 
+// Says whether the disk can take so many more bytes, besides what a member needs.
+using HasFreeSpace = std::function<bool(std::uint64_t bytes)>;
+
 // The newest state that exceeds neither limit. Without limits it is the end of the log.
 struct Goal {
   LogIndex index = kMaxIndex;
@@ -45,6 +48,14 @@ struct Rebuilt {
   std::string shortfall = {};  // It says what `accepts_less` has let pass.
 };
 
+// Which old versions of keys may be left out, so that the file stays about as large as a member's.
+enum class Pruning : std::uint8_t {
+  kNone,
+  kCompacted,  // The versions that the cluster had compacted, as the log says.
+  kAll,        // All old versions: a restored cluster begins with a compaction.
+  kChecked,    // All old versions, but without hiding a fault that they have or would reveal.
+};
+
 struct Rebuilding {
   Store& store;
   base::FileSystem& files;
@@ -58,19 +69,21 @@ struct Rebuilding {
   // If the users or leases of the goal are not known, takes the users of the next known state and
   // the leases of both.
   bool accepts_less = false;
-  // Old versions of keys may be left out, so that the file stays about as large as the members'.
-  bool drops_history = false;
+  Pruning pruning = Pruning::kNone;
+  Revision keeps_from = Goal().revision;  // Pruning leaves the history from this revision on.
   // The db gets the term and the compact revision of its state, so that a member's WAL can continue
-  // it. Only versions below that revision are left out.
+  // it.
   bool is_for_member = false;
 };
 
 // Writes the new file `db_path`, durably, from `base` on up to the goal. It holds the buckets as a
-// member has them, but for raft's term and the marks of compactions, which are the base's.
+// member has them, but for raft's term and the marks of compactions, which are the base's
+// unless the file was pruned. Memory holds one compressed object, and a few MiB of its content.
 // Errors: kCorrupt, kUnsupported and kNotExist if an object cannot be read, beginning with its name
 // or the base's folder; kInvalid, with the choices, if the users or leases of the goal are not
 // known, or if two writers have different changes at one revision; those of `store`, `files` and
-// `progress`. After an error the file is incomplete.
+// `progress`. After an error a new file is incomplete. An earlier copy (`is_begun`) takes each log
+// file wholly or not at all.
 Result<Rebuilt> rebuild(const Rebuilding& wanted, const std::string& db_path,
                         const Progress& progress);
 

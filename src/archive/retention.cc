@@ -57,6 +57,9 @@ class Removal {
       for (const IdleMark& mark : chain.idle_marks) {
         if (mark.index < end && is_free(mark.index, mark.index)) add(mark.name);
       }
+      for (const FinishedMark& mark : chain.finished_marks) {
+        if (mark.to <= end && is_free(mark.from.next(), mark.to)) add(mark.name);
+      }
       for (const Base& base : chain.bases) {
         if (base.index < end && is_free(base.index, base.index)) add(base);
       }

@@ -40,8 +40,8 @@ Status SealedStore::put(const std::string& name, std::string_view content) {
 }
 
 Result<std::string> SealedStore::get(const std::string& name) {
-  TRY_ASSIGN(const std::string sealed, inner_->get(sealed_name(name)));
-  auto content = age_decrypt(sealed, identities_);
+  TRY_ASSIGN(std::string sealed, inner_->get(sealed_name(name)));
+  auto content = age_decrypt(std::move(sealed), identities_);
   if (content) return content;
   // What is for another key stays closed, unlike what a storage refuses.
   const bool is_for_others = content.error().code == Errc::kPermissionDenied;

@@ -89,22 +89,20 @@ std::string doubt_about(const Delta& delta, const Moment& moment, const Reach& b
          time_text(moment.time_ms) + ": it does not say when keys were written in that time";
 }
 
-// The state at the time, if the log passes it. `before` is the state at the log's beginning.
-std::optional<Candidate> find_time_in(const FetchedLog& log, std::int64_t time_ms, Reach before) {
-  for (const Delta& delta : log.deltas) {
-    if (delta.to <= before.index) continue;
-    for (const Moment& moment : delta.moments) {
-      if (moment.time_ms > time_ms) {
-        const bool is_within = delta.whole && before.time_ms < time_ms;
-        return Candidate{.goal = {before.index, before.revision, is_within},
-                         .doubt = doubt_about(delta, moment, before, time_ms),
-                         .after = moment.revision};
-      }
-      before.revision = std::max(before.revision, moment.revision);
-      before.time_ms = moment.time_ms;
+// The state at the time, if the delta passes it. Otherwise it moves `before` to the delta's end.
+std::optional<Candidate> find_time_in(const Delta& delta, std::int64_t time_ms, Reach& before) {
+  if (delta.continues || delta.to <= before.index) return std::nullopt;
+  for (const Moment& moment : delta.moments) {
+    if (moment.time_ms > time_ms) {
+      const bool is_within = delta.whole && before.time_ms < time_ms;
+      return Candidate{.goal = {before.index, before.revision, is_within},
+                       .doubt = doubt_about(delta, moment, before, time_ms),
+                       .after = moment.revision};
     }
-    before.index = delta.to;
+    before.revision = std::max(before.revision, moment.revision);
+    before.time_ms = moment.time_ms;
   }
+  before.index = delta.to;
   return std::nullopt;
 }
 
@@ -114,8 +112,12 @@ Status find_time_in(Store& store, const History& history, const Stretch& stretch
   Reach state = stretch.first->state();
   for (const LogFile* file : logs_from(history, state.index)) {
     if (state.time_ms <= time_ms && time_ms < file->time_ms) {
-      TRY_ASSIGN(const FetchedLog log, fetch_log(store, *file));
-      if (auto within = find_time_in(log, time_ms, state)) found.push_back(std::move(*within));
+      std::optional<Candidate> within;
+      TRY(search_log(store, *file, [&](const Delta& delta) {
+        if (!within) within = find_time_in(delta, time_ms, state);
+        return Status();
+      }));
+      if (within) found.push_back(std::move(*within));
     }
     state = file->end();
   }
@@ -158,11 +160,13 @@ Result<std::optional<Candidate>> find_revision(Store& store, const History& hist
       state = file->end();
       continue;
     }
-    TRY_ASSIGN(const FetchedLog log, fetch_log(store, *file));
-    for (const Delta& delta : log.deltas) {
-      if (!delta.changes.empty() && delta.changes.back().id.revision.main > revision) break;
-      state.index = std::max(state.index, delta.to);
-    }
+    bool is_passed = false;
+    TRY(search_log(store, *file, [&](const Delta& delta) {
+      if (!delta.changes.empty() && delta.changes.back().id.revision.main > revision)
+        is_passed = true;
+      if (!is_passed && !delta.continues) state.index = std::max(state.index, delta.to);
+      return Status();
+    }));
     return Candidate{.goal = {state.index, revision}};
   }
   if (state.revision < revision) return end_before_gap(history, state);

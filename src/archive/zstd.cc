@@ -1,9 +1,7 @@
 #include "archive/zstd.h"
 
-#define ZSTD_STATIC_LINKING_ONLY  // for ZSTD_decompressBound()
 #include <zstd.h>
 
-#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -14,10 +12,7 @@ namespace etcd::archive {
 namespace {
 
 constexpr int kLevel = 1;
-
-struct FreeDecompressor {
-  void operator()(ZSTD_DCtx* context) const { ZSTD_freeDCtx(context); }
-};
+constexpr std::size_t kDecompressedPieceBytes = 128 << 10;
 
 Error damaged_frame(std::size_t code) {
   return {Errc::kCorrupt, std::string("damaged zstd frame: ") + ZSTD_getErrorName(code)};
@@ -38,6 +33,14 @@ Compressor::Compressor(std::optional<std::uint64_t> size) : context_(ZSTD_create
 
 void Compressor::add(std::string_view part) {
   write(part, false);
+}
+
+Status Compressor::add_frames(std::string_view frames, std::size_t max_bytes) {
+  for (Decompressor pieces(frames, max_bytes);;) {
+    TRY_ASSIGN(const std::string_view piece, pieces.next());
+    if (piece.empty()) return {};
+    add(piece);
+  }
 }
 
 std::string Compressor::finish() && {
@@ -65,30 +68,42 @@ std::string compress(std::string_view bytes) {
   return std::move(compressor).finish();
 }
 
-Result<std::string> decompress(std::string_view bytes, std::size_t max_bytes) {
-  const std::unique_ptr<ZSTD_DCtx, FreeDecompressor> context(ZSTD_createDCtx());
-  CHECK(context != nullptr);
-  std::string out;
-  // A frame need not say its size. A very large number stands for damage.
-  if (const auto most = ZSTD_decompressBound(bytes.data(), bytes.size()); most <= max_bytes)
-    out.reserve(most);
-  ZSTD_inBuffer in{bytes.data(), bytes.size(), 0};
-  std::size_t left = bytes.empty() ? 1 : 0;  // of the frame; not 0: it is not complete
-  std::string step(std::min(ZSTD_DStreamOutSize(), max_bytes + 1), '\0');
-  // A full buffer may hold back more, unless the frame is complete.
-  for (bool is_full = false; in.pos < in.size || (is_full && left != 0);) {
-    ZSTD_outBuffer piece{step.data(), step.size(), 0};
-    left = ZSTD_decompressStream(context.get(), &piece, &in);
+void Decompressor::Free::operator()(ZSTD_DCtx* context) const {
+  ZSTD_freeDCtx(context);
+}
+
+Decompressor::Decompressor(std::string_view frames, std::size_t max_bytes)
+    : context_(ZSTD_createDCtx()),
+      piece_(std::make_unique_for_overwrite<char[]>(kDecompressedPieceBytes)),
+      unread_(frames),
+      max_bytes_(max_bytes) {
+  CHECK(context_ != nullptr);
+}
+
+Result<std::string_view> Decompressor::next() {
+  ZSTD_outBuffer out{piece_.get(), kDecompressedPieceBytes, 0};
+  while (out.pos == 0 && (is_within_frame_ || !unread_.empty())) {
+    ZSTD_inBuffer in{unread_.data(), unread_.size(), 0};
+    const std::size_t left = ZSTD_decompressStream(context_.get(), &out, &in);
     if (ZSTD_isError(left)) return fail(damaged_frame(left));
-    if (out.size() + piece.pos > max_bytes) {
-      return fail(Errc::kUnsupported,
-                  "a file has more than " + std::to_string(max_bytes) + " bytes inside");
-    }
-    out.append(step, 0, piece.pos);
-    is_full = piece.pos == piece.size;
+    unread_.remove_prefix(in.pos);
+    is_within_frame_ = left != 0;
+    if (is_within_frame_ && out.pos == 0 && unread_.empty())
+      return fail(Errc::kCorrupt, "a zstd frame ends too early");
   }
-  if (left != 0) return fail(Errc::kCorrupt, "a zstd frame ends too early");
-  return out;
+  returned_bytes_ += out.pos;
+  if (returned_bytes_ <= max_bytes_) return std::string_view(piece_.get(), out.pos);
+  return fail(Errc::kUnsupported,
+              "a file has more than " + std::to_string(max_bytes_) + " bytes inside");
+}
+
+Result<std::string> decompress(std::string_view bytes, std::size_t max_bytes) {
+  std::string content;
+  for (Decompressor pieces(bytes, max_bytes);;) {
+    TRY_ASSIGN(const std::string_view piece, pieces.next());
+    if (piece.empty()) return content;
+    content += piece;
+  }
 }
 
 }  // namespace etcd::archive

@@ -11,6 +11,7 @@
 #include "base/result.h"
 
 struct ZSTD_CCtx_s;
+struct ZSTD_DCtx_s;
 
 namespace etcd::archive {
 
@@ -21,6 +22,10 @@ class Compressor {
   explicit Compressor(std::optional<std::uint64_t> size = std::nullopt);
 
   void add(std::string_view part);
+  // Adds the content of other frames. Errors: those of Decompressor.
+  Status add_frames(std::string_view frames, std::size_t max_bytes);
+  // The size of the result so far. Up to 128 KiB of the input are not in it yet.
+  std::size_t size() const { return frame_.size(); }
   std::string finish() &&;
 
  private:
@@ -34,9 +39,34 @@ class Compressor {
   std::string frame_;
 };
 
-// One such frame. `zstd -d` reads it, also joined with others.
+// Reads one frame or several, 128 KiB at a time. A frame's checksum is at its end, so the pieces
+// may be damaged unless the reading has ended without an error.
+class Decompressor {
+ public:
+  // `frames` must outlive the object.
+  Decompressor(std::string_view frames, std::size_t max_bytes);
+
+  // Returns the next piece, which is valid until the next call; an empty piece at the end. Errors:
+  // kCorrupt; kUnsupported after more than `max_bytes`.
+  Result<std::string_view> next();
+  std::size_t returned_bytes() const { return returned_bytes_; }
+
+ private:
+  struct Free {
+    void operator()(ZSTD_DCtx_s* context) const;
+  };
+
+  std::unique_ptr<ZSTD_DCtx_s, Free> context_;
+  std::unique_ptr<char[]> piece_;
+  std::string_view unread_;
+  std::size_t max_bytes_;
+  std::size_t returned_bytes_ = 0;
+  bool is_within_frame_ = true;
+};
+
+// Makes one frame with a checksum. `zstd -d` reads it, also joined with others.
 std::string compress(std::string_view bytes);
-// Of one frame or several. Errors: kCorrupt; kUnsupported if the result has more than `max_bytes`.
+// Returns all pieces of a Decompressor.
 Result<std::string> decompress(std::string_view bytes, std::size_t max_bytes);
 
 }  // namespace etcd::archive

@@ -10,8 +10,8 @@
 
 #include "base/data_files.h"
 #include "base/disk_of.h"
-#include "base/volume.h"
 #include "member/startup.h"
+#include "node/disk_space/spare_space.h"
 #include "node/report_damage.h"
 #include "policy/quorum/recovery_files.h"
 #include "s3/open_archive.h"
@@ -28,12 +28,6 @@ constexpr std::int64_t kLastFilesNs = 3'000'000'000;
 
 archive::WriterId random_writer_id() {
   return std::random_device()();
-}
-
-bool has_free_space_for(const std::string& folder, std::uint64_t bytes) {
-  constexpr std::uint64_t kReserve = std::uint64_t{1} << 30;  // The member itself needs this.
-  const std::uint64_t free_bytes = base::free_bytes_in(folder);
-  return free_bytes != UINT64_MAX && free_bytes > bytes + kReserve;
 }
 
 ArchiveSettings archive_settings_of(const Config& config) {
@@ -229,7 +223,10 @@ std::unique_ptr<archive::LogWriter> ArchiveSide::make_writer() {
 
 std::unique_ptr<archive::Keeper> ArchiveSide::make_keeper() {
   const node::NodeStatus status = node_->status();
-  const std::string snap_folder = paths_of(config_).snap;
+  const auto has_free_space = [this, paths = paths_of(config_)](std::uint64_t bytes) {
+    const std::uint64_t db_bytes = files_.file_size(paths.db).value_or(0);
+    return node::can_spare_in(paths.snap, {.bytes = bytes, .db_bytes = db_bytes}).value_or(false);
+  };
   archive::Keeper::Options options{.cluster = status.cluster_id,
                                    .member = status.member_id,
                                    .base_interval_ns = config_.archive.base_interval.count(),
@@ -251,8 +248,7 @@ std::unique_ptr<archive::Keeper> ArchiveSide::make_keeper() {
                 });
               },
           .is_checker = [this] { return is_checker_.load(); },
-          .has_free_space =
-              [snap_folder](std::uint64_t bytes) { return has_free_space_for(snap_folder, bytes); },
+          .has_free_space = has_free_space,
           .wake = [this] { work_thread_.wakeup().notify(); },
           .may_continue = [this]() -> Status {
             if (is_stopping_.load()) return fail(Errc::kStopped);

@@ -110,7 +110,7 @@ class ArchiveRestore {
                                               .base = *source.base,
                                               .goal = source.goal,
                                               .accepts_less = source.target.accepts_less,
-                                              .drops_history = true},
+                                              .pruning = archive::Pruning::kAll},
                                              path, progress_));
     if (done_.state.has_other_digest) {
       log_.warn(

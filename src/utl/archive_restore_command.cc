@@ -247,7 +247,7 @@ class ArchiveRestoreRun {
                                          .base = *found.base,
                                          .goal = found.goal,
                                          .is_quick = true,
-                                         .drops_history = true},
+                                         .pruning = archive::Pruning::kAll},
                                         path, world_.progress);
     auto state = built ? restore::read_db_state(world_.files, path) : fail(built.error());
     (void)world_.files.remove(path);

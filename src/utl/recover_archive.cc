@@ -36,8 +36,8 @@ Result<bool> has_later_writes(archive::Store& store, const archive::History& his
   if (end <= survivors.applied) return false;
   const auto files = archive::last_files_with_changes(history, 0);
   if (end > log.last_index() || files.empty() || files.front()->to != end) return true;
-  TRY_ASSIGN(const archive::FetchedLog last, archive::fetch_log(store, *files.front()));
-  return last.deltas.empty() || log.term_at(end) != last.deltas.back().term;
+  TRY_ASSIGN(const archive::FetchedLog file, archive::fetch_log(store, *files.front()));
+  return !file.last || log.term_at(end) != file.last->term;
 }
 
 Status print_later_changes(archive::Store& store, const archive::History& history, Revision after) {
