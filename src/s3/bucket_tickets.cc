@@ -4,10 +4,8 @@
 #include <cstdlib>
 #include <utility>
 
-#include "base/sha256.h"
 #include "cluster/member.h"
 #include "s3/aws_config.h"
-#include "s3/uploader.h"
 #include "ticket/folder_store.h"
 
 namespace etcd::s3 {
@@ -30,13 +28,16 @@ std::string ticket_content(const ticket::Name& name, const std::string& state) {
 Result<ticket::Ticket> parse_ticket(const ticket::Name& name, const BlockingHttp::Response& got) {
   using State = ticket::Ticket::State;
   const std::string etag(got.header("etag"));
-  if (etag.empty()) return fail(Errc::kUnsupported, "the storage sends no ETag");
   if (got.body == ticket_content(name, "open")) return ticket::Ticket{State::kOpen, {}, etag};
   for (const MemberId winner : {name.members[0], name.members[1], ticket::kRecovery}) {
     if (got.body == ticket_content(name, cluster::to_hex(winner)))
       return ticket::Ticket{State::kWon, winner, etag};
   }
   return fail(Errc::kCorrupt, "the object " + name.text + " is not a valid ticket");
+}
+
+bool is_quoted_etag(std::string_view etag) {
+  return etag.size() > 2 && etag.starts_with('"') && etag.ends_with('"');
 }
 
 }  // namespace
@@ -47,6 +48,7 @@ Result<std::unique_ptr<ticket::Store>> BucketTickets::open(Target target,
     return fail(Errc::kInvalid, "a witness allows neither as-of nor conditional-writes=false");
   const AwsConfig config(dependencies.environment);
   TRY_ASSIGN(Target complete, complete_target(std::move(target), config));
+  complete.conditional_writes = false;  // Requests bring their own condition to the uploader.
   std::unique_ptr<BucketTickets> store(new BucketTickets(
       std::move(complete), dependencies, config.setting("AWS_CA_BUNDLE", "ca_bundle")));
   TRY(store->client_.load_cas());
@@ -58,19 +60,18 @@ BucketTickets::BucketTickets(Target target, Dependencies dependencies, std::stri
       dependencies_(std::move(dependencies)),
       client_(target_, dependencies_, std::move(ca_file), kTicketLimits) {}
 
-Client::Request BucketTickets::put_request(const ticket::Name& name,
-                                           const std::string& content) const {
-  return {.permission = "s3:PutObject",
-          .method = "PUT",
-          .key = target_.prefix + name.text,
-          .headers = encryption_headers(target_),
-          .body = content,
-          .body_sha256 = base::sha256(content)};
+// A proxy may answer a PUT or a DELETE with its maintenance page and the status 200.
+Status BucketTickets::check_change(const Client::Outcome& outcome) const {
+  if (!outcome.response) return failed(outcome);
+  const BlockingHttp::Response& got = *outcome.response;
+  const bool is_html = got.header("content-type").starts_with("text/html");
+  if (got.body.empty() || (!is_html && !got.header("etag").empty())) return {};
+  return fail(Errc::kIo, name_of(target_) + ": the response does not come from an S3 storage");
 }
 
 tl::unexpected<Error> BucketTickets::failed(const Client::Outcome& outcome) const {
   const Error& error = outcome.response.error();
-  if (outcome.rejection.status == 501) {
+  if (outcome.rejection.status == 501 && !outcome.rejection.code.empty()) {
     return fail(Errc::kUnsupported,
                 "the storage has no conditional writes: " + summarize(outcome.rejection));
   }
@@ -82,40 +83,65 @@ tl::unexpected<Error> BucketTickets::failed(const Client::Outcome& outcome) cons
 
 Status BucketTickets::create(const ticket::Name& name) {
   const std::string content = ticket_content(name, "open");
-  Client::Request request = put_request(name, content);
+  Client::Request request = uploader_.request_for(target_.prefix + name.text, content);
   request.headers.emplace_back("if-none-match", "*");
   request.is_repeatable = false;
-  const Client::Outcome outcome = client_.send(request);
-  return outcome.response ? Status() : failed(outcome);
+  return check_change(uploader_.upload(request));
 }
 
 Result<ticket::Ticket> BucketTickets::read(const ticket::Name& name) {
-  const Client::Outcome outcome = client_.send(
-      {.permission = "s3:GetObject and s3:ListBucket", .key = target_.prefix + name.text});
-  if (outcome.response) return parse_ticket(name, *outcome.response);
-  if (outcome.response.error().code == Errc::kNotExist) return ticket::Ticket();
-  return failed(outcome);
+  const char* const permission = target_.sse.starts_with("aws:kms")
+                                     ? "s3:GetObject, s3:ListBucket or kms:Decrypt"
+                                     : "s3:GetObject and s3:ListBucket";
+  const Client::Outcome outcome =
+      client_.send({.permission = permission, .key = target_.prefix + name.text});
+  if (!outcome.response) {
+    if (outcome.response.error().code == Errc::kNotExist) return ticket::Ticket();
+    return failed(outcome);
+  }
+  // Only a valid ticket shows that the storage itself has answered.
+  TRY_ASSIGN(ticket::Ticket found, parse_ticket(name, *outcome.response));
+  if (found.version.empty()) return fail(Errc::kUnsupported, "the storage sends no ETag");
+  return found;
 }
 
+// A storage may ignore a condition in a form that it does not know. So the form changes only if no
+// swap has succeeded yet, and a read shows that the rejection was wrong. Later swaps keep the form,
+// which lets the tests of the storage cover it.
 Status BucketTickets::swap(const ticket::Name& name, const std::string& version, MemberId winner) {
+  EtagForm form = etag_form_;
+  const Status swapped = swap_in_form(name, version, winner, form);
+  const bool is_rejected = !swapped && swapped.error().code == Errc::kExists;
+  if (!is_rejected || form.has_worked || !is_quoted_etag(version)) return swapped;
+  TRY_ASSIGN(const ticket::Ticket present, read(name));
+  if (present.version != version) return swapped;
+  etag_form_.compare_exchange_strong(form, {.is_bare = !form.is_bare, .has_worked = false});
+  return swap_in_form(name, version, winner, etag_form_);
+}
+
+Status BucketTickets::swap_in_form(const ticket::Name& name, const std::string& version,
+                                   MemberId winner, EtagForm form) {
+  const std::string bare =
+      is_quoted_etag(version) ? version.substr(1, version.size() - 2) : version;
   const auto is_plain = [](char one) { return one >= ' ' && one <= '~'; };
-  if (version.empty() || version == "*" || !std::ranges::all_of(version, is_plain))
+  if (bare.empty() || bare == "*" || !std::ranges::all_of(bare, is_plain))
     return fail(Errc::kInvalid, "the version is not a valid ETag");
   const std::string content = ticket_content(name, cluster::to_hex(winner));
-  Client::Request request = put_request(name, content);
-  request.headers.emplace_back("if-match", version);
-  const Client::Outcome outcome = client_.send(request);
-  if (outcome.response) return {};
-  const Errc code = outcome.response.error().code;
-  if (code == Errc::kExists || code == Errc::kNotExist) return fail(Errc::kExists);
-  return failed(outcome);
+  Client::Request request = uploader_.request_for(target_.prefix + name.text, content);
+  request.headers.emplace_back("if-match", form.is_bare ? bare : version);
+  if (const Status put = check_change(uploader_.upload(request)); !put) {
+    const Errc code = put.error().code;
+    return code == Errc::kExists || code == Errc::kNotExist ? fail(Errc::kExists) : put;
+  }
+  etag_form_.store({.is_bare = form.is_bare, .has_worked = true});
+  return {};
 }
 
 Status BucketTickets::remove(const ticket::Name& name) {
   const Client::Outcome outcome = client_.send(
       {.permission = "s3:DeleteObject", .method = "DELETE", .key = target_.prefix + name.text});
-  if (outcome.response || outcome.response.error().code == Errc::kNotExist) return {};
-  return failed(outcome);
+  if (!outcome.response && outcome.response.error().code == Errc::kNotExist) return {};
+  return check_change(outcome);
 }
 
 Result<std::shared_ptr<ticket::Store>> open_tickets(const std::string& location) {

@@ -1,15 +1,17 @@
 // BucketTickets: the witness's tickets in a bucket. The swap is a PUT with If-Match.
 //
 // Unlike S3Store, it never drops a condition that the storage rejects, and never retries a
-// creation.
+// creation that may have taken effect.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 
 #include "s3/client.h"
 #include "s3/dependencies.h"
 #include "s3/target.h"
+#include "s3/uploader.h"
 #include "ticket/store.h"
 
 namespace etcd::s3 {
@@ -26,14 +28,24 @@ class BucketTickets : public ticket::Store {
   Status remove(const ticket::Name& name) override;
 
  private:
+  // How If-Match carries the ETag. HTTP demands the quotes, but Ceph answers 412 to them.
+  struct EtagForm {
+    bool is_bare;
+    bool has_worked;
+  };
+
   BucketTickets(Target target, Dependencies dependencies, std::string ca_file);
 
-  Client::Request put_request(const ticket::Name& name, const std::string& content) const;
+  Status swap_in_form(const ticket::Name& name, const std::string& version, MemberId winner,
+                      EtagForm form);
+  Status check_change(const Client::Outcome& outcome) const;
   tl::unexpected<Error> failed(const Client::Outcome& outcome) const;
 
   const Target target_;
   const Dependencies dependencies_;
   Client client_;
+  Uploader uploader_{target_, client_, dependencies_.logger};
+  std::atomic<EtagForm> etag_form_{{.is_bare = false, .has_worked = false}};
 };
 
 // Opens the storage of --witness: s3://bucket/prefix, or a directory. The store uses nothing that

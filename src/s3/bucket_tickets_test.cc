@@ -1,5 +1,7 @@
 #include "s3/bucket_tickets.h"
 
+#include <functional>
+
 #include "s3/testing/fixture.h"
 #include "s3/testing/mock_bucket.h"
 
@@ -30,9 +32,12 @@ class BucketTicketsTest : public Fixture {
     return '"' + base::to_hex(base::sha256(content)) + '"';
   }
   // A bucket with one object, which has an ETag.
-  static RecordingServer::Handler one_object(bool obeys_if_match = true) {
+  // `understand` turns the header If-Match into the ETag to compare. An empty ETag always passes.
+  static RecordingServer::Handler one_object(
+      const std::function<std::string(const std::string&)>& understand = std::identity()) {
     return [=, content = std::string()](const rpc::HttpRequest& request) mutable {
-      const std::string condition(obeys_if_match ? request.header("if-match") : "");
+      std::string condition(request.header("if-match"));
+      if (!condition.empty()) condition = understand(condition);
       if (content.empty() && (request.method != "PUT" || !condition.empty()))
         return error_response(404, "NoSuchKey");
       if (!condition.empty() && condition != etag_of(content))
@@ -115,7 +120,7 @@ TEST_F(BucketTicketsTest, SendsACreationOnceIfItsReplyIsLost) {
 
 TEST_F(BucketTicketsTest, RejectsAVersionThatWouldMatchAnyObject) {
   serve_tickets(one_object());
-  for (const char* version : {"", "*", "\"1\"\r\n"})
+  for (const char* version : {"", "*", "\"*\"", "\"1\"\r\n"})
     EXPECT_TRUE(fails(tickets_->swap(name_, version, kFirst), Errc::kInvalid, "not a valid ETag"));
   EXPECT_EQ(storage_->count(), 0u);
 }
@@ -130,10 +135,74 @@ TEST_F(BucketTicketsTest, RejectsATicketThatAStrangerHasWon) {
 TEST_F(BucketTicketsTest, PassesTheTestOfTheStorageOnlyWithEtagsAndIfMatch) {
   serve_tickets(one_object());
   EXPECT_TRUE(succeeds(ticket::check_conditions(*tickets_, name_)));
-  serve_tickets(one_object(/*obeys_if_match=*/false));
+  serve_tickets(one_object([](const std::string&) { return ""; }));
   EXPECT_TRUE(fails(ticket::check_conditions(*tickets_, name_), Errc::kUnsupported, "If-Match"));
   serve_tickets(MockBucket());
   EXPECT_TRUE(fails(ticket::check_conditions(*tickets_, name_), Errc::kUnsupported, "no ETag"));
+}
+
+TEST_F(BucketTicketsTest, OmitsTheQuotesOfTheEtagForCeph) {
+  serve_tickets(one_object([](const std::string& etag) { return '"' + etag + '"'; }));
+  EXPECT_TRUE(succeeds(ticket::check_conditions(*tickets_, name_)));
+  EXPECT_TRUE(fails(tickets_->swap(name_, "\"1\"", kFirst), Errc::kExists, ""));
+  EXPECT_EQ(storage_->last().header("if-match"), "1");
+}
+
+TEST_F(BucketTicketsTest, KeepsTheQuotesAfterALostRace) {
+  serve_tickets(one_object([](const std::string& etag) { return etag[0] == '"' ? etag : ""; }));
+  EXPECT_TRUE(succeeds(ticket::check_conditions(*tickets_, name_)));
+  ASSERT_TRUE(succeeds(tickets_->create(name_)));
+  const std::string version = tickets_->read(name_).value().version;
+  ASSERT_TRUE(succeeds(tickets_->swap(name_, version, kFirst)));
+  const auto restarted = open_at(storage_->url()).value();
+  EXPECT_TRUE(fails(restarted->swap(name_, version, kSecond), Errc::kExists, ""));
+  EXPECT_TRUE(tickets_->read(name_).value().is_won_by(kFirst));
+}
+
+TEST_F(BucketTicketsTest, RefusesAStorageThatObeysNeitherFormOfTheEtag) {
+  serve_tickets(one_object([](const std::string& etag) { return etag[0] == '"' ? "other" : ""; }));
+  EXPECT_TRUE(fails(ticket::check_conditions(*tickets_, name_), Errc::kUnsupported, "ignores"));
+  serve_tickets(one_object([](const std::string&) { return "other"; }));
+  EXPECT_TRUE(
+      fails(ticket::check_conditions(*tickets_, name_), Errc::kUnsupported, "swap rejected"));
+}
+
+TEST_F(BucketTicketsTest, SendsTheChecksumThatObjectLockNeeds) {
+  for (const char* header : {"x-amz-checksum-sha256", "content-md5"}) {
+    serve_tickets([header, bucket = one_object()](const rpc::HttpRequest& request) {
+      if (request.method != "PUT") return bucket(request);
+      EXPECT_NE(request.header("if-match").empty(), request.header("if-none-match").empty());
+      return request.header(header).empty() ? error_response(400, "InvalidRequest")
+                                            : bucket(request);
+    });
+    EXPECT_TRUE(succeeds(ticket::check_conditions(*tickets_, name_))) << header;
+  }
+}
+
+TEST_F(BucketTicketsTest, ObeysTheChecksumOfTheTarget) {
+  for (const std::string checksum : {"sha256", "md5", "none"}) {
+    serve_tickets(one_object(), "&checksum=" + checksum);
+    ASSERT_TRUE(succeeds(tickets_->create(name_)));
+    EXPECT_EQ(storage_->last().header("x-amz-checksum-sha256").empty(), checksum != "sha256");
+    EXPECT_EQ(storage_->last().header("content-md5").empty(), checksum != "md5");
+  }
+}
+
+TEST_F(BucketTicketsTest, TakesThePageOfAProxyForAnOutage) {
+  struct Page {
+    int status;
+    rpc::HttpFields headers = {};
+  };
+  const rpc::HttpFields of_a_file = {{"etag", "\"1\""}, {"content-type", "text/html"}};
+  for (const Page& page : {Page{200}, Page{200, of_a_file}, Page{501}}) {
+    serve_tickets([page](const rpc::HttpRequest&) {
+      return rpc::HttpResponse{page.status, page.headers, ok("<html>Back soon</html>").body};
+    });
+    EXPECT_TRUE(fails(tickets_->read(name_), page.status == 200 ? Errc::kCorrupt : Errc::kIo, ""));
+    EXPECT_TRUE(fails(tickets_->create(name_), Errc::kIo, ""));
+    EXPECT_TRUE(fails(tickets_->swap(name_, "\"1\"", kFirst), Errc::kIo, ""));
+    EXPECT_TRUE(fails(tickets_->remove(name_), Errc::kIo, ""));
+  }
 }
 
 TEST_F(BucketTicketsTest, RejectsATargetWithoutConditionalWrites) {

@@ -29,8 +29,6 @@ bool was_understood(const Client::Outcome& outcome) {
   return outcome.response || outcome.response.error().code == Errc::kExists;
 }
 
-}  // namespace
-
 rpc::HttpFields encryption_headers(const Target& target) {
   rpc::HttpFields headers;
   if (!target.sse.empty()) headers.emplace_back(kEncryptionHeader, target.sse);
@@ -38,6 +36,8 @@ rpc::HttpFields encryption_headers(const Target& target) {
     headers.emplace_back("x-amz-server-side-encryption-aws-kms-key-id", target.sse_kms_key_id);
   return headers;
 }
+
+}  // namespace
 
 // The signature covers the body's SHA-256 in any case, so the checksum is the first to go.
 Uploader::Uploader(const Target& target, Client& client, base::Logger& logger)
@@ -50,13 +50,20 @@ Uploader::Uploader(const Target& target, Client& client, base::Logger& logger)
 }
 
 Status Uploader::put(const std::string& key, std::string_view content) {
-  const Client::Request request{.permission = target_.sse.starts_with("aws:kms")
-                                                  ? "s3:PutObject or kms:GenerateDataKey"
-                                                  : "s3:PutObject",
-                                .method = "PUT",
-                                .key = key,
-                                .body = content,
-                                .body_sha256 = base::sha256(content)};
+  const Client::Outcome outcome = upload(request_for(key, content));
+  return outcome.response ? Status() : fail(outcome.response.error());
+}
+
+Client::Request Uploader::request_for(const std::string& key, std::string_view content) const {
+  return {.permission = target_.sse.starts_with("aws:kms") ? "s3:PutObject or kms:GenerateDataKey"
+                                                           : "s3:PutObject",
+          .method = "PUT",
+          .key = key,
+          .body = content,
+          .body_sha256 = base::sha256(content)};
+}
+
+Client::Outcome Uploader::upload(const Client::Request& request) {
   const std::size_t current = current_dialect_;
   Client::Outcome outcome = send(request, dialects_[current]);
   for (std::size_t i = 0; i < dialects_.size() && may_reject_header(outcome.rejection); ++i) {
@@ -65,13 +72,13 @@ Status Uploader::put(const std::string& key, std::string_view content) {
     if (was_understood(other)) adopt(i, outcome.rejection);
     if (!may_reject_header(other.rejection)) outcome = std::move(other);
   }
-  if (!outcome.response) return fail(outcome.response.error());
+  if (!outcome.response) return outcome;
   if (!target_.sse.empty() && outcome.response->header(kEncryptionHeader).empty() &&
       !has_warned_of_encryption_.exchange(true)) {
     logger_.warn("the S3 storage does not confirm that it encrypts objects",
                  {{"target", name_of(target_)}, {"sse", target_.sse}});
   }
-  return {};
+  return outcome;
 }
 
 Client::Outcome Uploader::send(Client::Request request, Dialect dialect) {

@@ -19,9 +19,6 @@
 
 namespace etcd::s3 {
 
-// Returns the headers that ask for the target's server-side encryption.
-rpc::HttpFields encryption_headers(const Target& target);
-
 class Uploader {
  public:
   // All arguments must outlive it.
@@ -29,6 +26,10 @@ class Uploader {
 
   // Errors: those of Client::send(); kExists if the key exists, whatever its content.
   Status put(const std::string& key, std::string_view content);
+  // The two halves of put(), for a caller that adds headers to the request. Those headers are never
+  // dropped. `content` must outlive the request.
+  Client::Request request_for(const std::string& key, std::string_view content) const;
+  Client::Outcome upload(const Client::Request& request);
 
  private:
   struct Dialect {

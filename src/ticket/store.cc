@@ -17,6 +17,11 @@ Status swap_in_turn(Store& store, const Name& name) {
   TRY_ASSIGN(const Attempt fresh, try_to_win(store, name, open.version, first));
   if (fresh.ticket.state == Ticket::State::kMissing)
     return fail(Errc::kIo, "an object has vanished");
+  if (!fresh.is_accepted && fresh.ticket.is_open()) {
+    return fail(Errc::kUnsupported,
+                "swap rejected: the storage refuses a write although its condition (If-Match) "
+                "holds, as Ceph 16 does in a bucket with versioning");
+  }
   if (!fresh.ticket.is_won_by(first))
     return fail(Errc::kUnsupported, "a read does not show the conditional write before it");
   TRY_ASSIGN(const Attempt stale, try_to_win(store, name, open.version, second));
