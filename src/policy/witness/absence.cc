@@ -11,8 +11,8 @@ namespace {
 constexpr int kLeadersSilence = 1;
 constexpr int kFollowersSilence = 2;
 constexpr int kWithoutProgress = 5;
-constexpr int kFirstProbation = 10;
-constexpr int kMaxProbation = 640;
+constexpr int kPairingDelay = 10;
+constexpr int kRelapseWindow = 640;
 
 }  // namespace
 
@@ -21,8 +21,7 @@ Absence::Absence(Time election_timeout, Time now)
       had_leader_at_(now),
       disk_moved_at_(now),
       match_moved_at_(now),
-      target_at_(now),
-      out_of_step_at_(now) {}
+      target_at_(now) {}
 
 void Absence::observe(const node::PairStatus& pair, Time now) {
   const raft::RaftStatus& raft = pair.raft;
@@ -61,21 +60,21 @@ bool Absence::follows_closely(const node::PairStatus& pair, Time now) {
   return reached_quickly_ && partner->state == raft::ProgressState::kReplicate;
 }
 
-// Each return to two members risks another pause, so a partner that keeps failing waits longer. A
-// process that has ended is noticed at once and costs no pause, so restarts do not count.
+// Each return to two members risks another pause, so a partner that fails again has to wait. The
+// wait costs the second copy and the failover, so nothing extends it. A process that has ended is
+// noticed at once and costs no pause, so restarts do not count.
 void Absence::decide(const node::PairStatus& pair, Time now) {
-  if (!is_in_step_ || is_missing_) out_of_step_at_ = now;
   if (is_missing_ && !std::exchange(wants_alone_, true)) {
     is_restart_ = pair.is_gone;
-    const bool is_relapse =
-        !is_restart_ && returned_at_ && now - *returned_at_ < kMaxProbation * timeout_;
-    probation_ = is_relapse ? std::clamp(2 * probation_, kFirstProbation * timeout_,
-                                         kMaxProbation * timeout_)
-                            : Time();
+    is_on_probation_ = returned_at_ && now - *returned_at_ < kRelapseWindow * timeout_;
+    caught_up_at_.reset();
   }
-  const bool commits_alone = pair.raft.is_alone && pair.raft.role == raft::Role::kLeader;
+  if (pair.is_gone) end_probation();
   if (!wants_alone_ || !is_in_step_ || is_missing_) return;
-  if (commits_alone && now - out_of_step_at_ < probation_) return;
+  if (!caught_up_at_) caught_up_at_ = now;
+  const bool commits_alone = pair.raft.is_alone && pair.raft.role == raft::Role::kLeader;
+  if (commits_alone && is_on_probation_ && now - *caught_up_at_ < kPairingDelay * timeout_) return;
+  end_probation();
   wants_alone_ = false;
   if (commits_alone && !is_restart_) returned_at_ = now;
 }

@@ -19,12 +19,14 @@ class Absence {
 
   void observe(const node::PairStatus& pair, Time now);
   // A member that stops wants to pair at once.
-  void end_probation() { probation_ = {}; }
+  void end_probation() { is_on_probation_ = false; }
 
   // Whether the partner has held up the cluster for long enough to claim the ticket.
   bool is_missing() const { return is_missing_; }
   // Whether the partner has been missing, and has not caught up and passed its probation since.
   bool wants_alone() const { return wants_alone_; }
+  // Whether the partner has failed again soon after its return, and its wait is not over.
+  bool is_on_probation() const { return is_on_probation_; }
   // Whether the partner follows this leader closely, or leads this member.
   bool is_in_step() const { return is_in_step_; }
   bool is_own_disk_stalled() const { return is_own_disk_stalled_; }
@@ -43,9 +45,9 @@ class Absence {
   LogIndex target_;  // The commit index at `target_at_`, which the partner is to reach.
   Time target_at_;
   bool reached_quickly_ = false;
-  Time out_of_step_at_;
+  std::optional<Time> caught_up_at_;  // The first time since the last absence began.
   std::optional<Time> returned_at_;
-  Time probation_ = {};
+  bool is_on_probation_ = false;
   bool is_restart_ = true;  // The last absence began with a process's end, or with this start.
 
   bool is_missing_ = false;

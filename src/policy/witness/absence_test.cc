@@ -114,9 +114,8 @@ TEST_F(AbsenceTest, MeasuresTheLagInTime) {
   EXPECT_FALSE(is_in_step_after(100ms));
 }
 
-TEST_F(AbsenceTest, DoublesTheProbationUpToItsBoundAndForgetsOldRelapses) {
-  for (const int seconds : {0, 10, 20, 40, 80, 160, 320, 640, 640})
-    EXPECT_EQ(probation_after_silence(), seconds);
+TEST_F(AbsenceTest, WaitsTenTimeoutsAfterEachRelapseAndForgetsOldFailures) {
+  for (const int seconds : {0, 10, 10, 10}) EXPECT_EQ(probation_after_silence(), seconds);
   pass(640s);
   EXPECT_EQ(probation_after_silence(), 0);
 }
@@ -130,14 +129,35 @@ TEST_F(AbsenceTest, DoesNotCountRestartsAsRelapses) {
   EXPECT_EQ(probation_after_silence(), 0);
 }
 
-TEST_F(AbsenceTest, RestartsTheProbationIfThePartnerFallsOutOfStep) {
+TEST_F(AbsenceTest, DoesNotRestartTheProbation) {
+  probation_after_silence();
+  for (const Absence::Time silence : {500ms, 1500ms}) {
+    fall_silent();
+    pass(0s);
+    pair_.silence = silence;
+    EXPECT_TRUE(pass(7s).is_on_probation());
+    pair_.silence = 0s;
+    EXPECT_EQ(probation(), 3);
+    EXPECT_FALSE(absence_.is_on_probation());
+  }
+}
+
+TEST_F(AbsenceTest, StaysAloneAfterTheProbationUntilThePartnerIsInStep) {
   probation_after_silence();
   fall_silent();
-  pass(8s);
-  pair_.silence = 500ms;
-  pass(1s);
+  pass(0s);
+  pair_.silence = 20s;
+  EXPECT_TRUE(pass(20s).wants_alone());
   pair_.silence = 0s;
-  EXPECT_EQ(probation(), 10);
+  EXPECT_EQ(probation(), 0);
+}
+
+TEST_F(AbsenceTest, EndsTheProbationIfThePartnerRestarts) {
+  probation_after_silence();
+  fall_silent();
+  pair_.is_gone = true;
+  continue_alone();
+  EXPECT_EQ(probation(), 0);
 }
 
 TEST_F(AbsenceTest, EndsTheProbationOnRequest) {
