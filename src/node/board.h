@@ -65,6 +65,8 @@ struct Board {
   std::atomic<std::uint64_t> applied{0};
   std::atomic<bool> is_leader{false};
   std::atomic<bool> is_alone{false};  // See raft::RaftStatus::is_alone.
+  // The witness writes this: the member holds the ticket, or could win it.
+  std::atomic<bool> has_usable_ticket{false};
   std::atomic<bool> is_learner_in_raft{false};  // See NodeStatus.
   // The leader's commit index when this member last asked for it, about once in an election
   // timeout.

@@ -174,12 +174,14 @@ NodeAccess LocalNode::access() {
           .look_at_raft = [this](auto look) { inboxes_.replica.push(LookAtRaft{std::move(look)}); },
           .set_ignores_partner = ignore,
           .set_hold = set_hold,
-          .want_snapshot = [this](LogIndex index) { inboxes_.apply.push(WantSnapshot{index}); }};
+          .want_snapshot = [this](LogIndex index) { inboxes_.apply.push(WantSnapshot{index}); },
+          .set_has_usable_ticket = [this](bool has) { board_.has_usable_ticket.store(has); }};
 }
 
 void LocalNode::state(base::UniqueFunction<void(MemberState)> done) {
   reports_.describe_self([this, done = std::move(done)](MemberState state) mutable {
     state.has_witness = options_.has_witness;
+    state.lacks_usable_ticket = options_.has_witness && !board_.has_usable_ticket.load();
     state.max_learners = options_.start.machine.max_learners;
     done(std::move(state));
   });

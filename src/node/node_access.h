@@ -29,6 +29,7 @@ struct NodeAccess {
   std::function<void(raft::Hold, base::UniqueFunction<void(PairStatus)>)> set_hold = {};
   // Has a raft snapshot of this index or a later one saved. Board::saved_snapshot shows it.
   std::function<void(LogIndex)> want_snapshot = {};
+  std::function<void(bool)> set_has_usable_ticket = {};  // See Board.
 };
 
 }  // namespace etcd::node

@@ -14,6 +14,7 @@ struct PairStatus {
   std::chrono::nanoseconds silence = {};  // The time since the partner's last message.
   bool is_gone = false;                   // Since that message, its port has refused a connection.
   bool has_pending_change = false;        // This member leads, and may be changing the members.
+  bool is_hold_suspended = false;         // This member holds, but its log has a change of voters.
 };
 
 inline MemberId partner_in(const raft::RaftStatus& raft) {

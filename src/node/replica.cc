@@ -339,6 +339,8 @@ void Replica::set_hold(SetHold& request) {
   if (status.partner != MemberId(0)) {
     status.silence = std::chrono::nanoseconds(real_ns() - heard_at(status.partner));
     status.is_gone = gone_.contains(status.partner);
+    status.is_hold_suspended = request.hold.holds && !status.raft.is_alone &&
+                               request.hold.voters_version == status.raft.voters_version;
   }
   request.done(std::move(status));
 }

@@ -34,10 +34,13 @@ bool is_down(const MemberReport& silent, const std::vector<MemberReport>& report
          std::ranges::none_of(reports, may_reach_it);
 }
 
-// With a witness, one of two voters is enough: it continues alone if the other stops writing.
-std::ptrdiff_t quorum_for_space(std::ptrdiff_t voters, const std::vector<MemberReport>& reports) {
-  const MemberState* const partner = reports.size() == 1 ? reports.front().own_state() : nullptr;
-  return voters == 2 && partner != nullptr && partner->has_witness ? 1 : voters / 2 + 1;
+// One of two voters is enough if the voter with space can continue alone. Both members go by that
+// voter's ticket, or else one would end the alarm that the other raises.
+bool is_one_of_two_enough(const MemberReport& other, const Board& board) {
+  const MemberState* const partner = other.own_state();
+  if (partner == nullptr) return false;
+  if (board.disk.is_full.load()) return partner->has_witness && !partner->lacks_usable_ticket;
+  return board.has_usable_ticket.load() && !partner->is_alone;
 }
 
 }  // namespace
@@ -92,7 +95,9 @@ void DiskAlarm::decide(const std::vector<MemberReport>& reports) {
   const bool is_voter = self != nullptr && !self->is_learner;
   const bool is_full = with_.board.disk.is_full.load();
   const std::ptrdiff_t voters = std::ssize(reports) + (is_voter ? 1 : 0);
-  const std::ptrdiff_t quorum = quorum_for_space(voters, reports);
+  const bool is_one_enough =
+      is_voter && voters == 2 && is_one_of_two_enough(reports.front(), with_.board);
+  const std::ptrdiff_t quorum = is_one_enough ? 1 : voters / 2 + 1;
   const std::ptrdiff_t with_space = std::ranges::count_if(reports, reports_space);
   with_.board.disk.others_have_space.store(is_full && with_space >= quorum);
   with_.board.disk.should_hand_over.store(false);

@@ -13,7 +13,8 @@ namespace etcd::node {
 namespace {
 
 // Returns what member 1, the leader, does. `voters` has a letter for each voter: it has (s)pace, is
-// (f)ull, is (d)own, is (c)ut off from member 1 alone, or is (g)o's. S and F have a witness.
+// (f)ull, is (d)own, is (c)ut off from member 1 alone, or is (g)o's. S and F have a witness and a
+// usable ticket. U has space and a witness, but no usable ticket. A is full and alone.
 std::string reaction_to(std::string_view voters, const std::vector<cluster::Alarm>& alarms = {},
                         bool is_manual = false) {
   auto cluster = std::make_shared<cluster::View>();
@@ -25,7 +26,8 @@ std::string reaction_to(std::string_view voters, const std::vector<cluster::Alar
   board.cluster.store(cluster, "");
   board.leader = 1;
   board.is_leader = true;
-  board.disk.is_full = voters.front() == 'f';
+  board.disk.is_full = voters.front() == 'f' || voters.front() == 'F';
+  board.has_usable_ticket = voters.front() == 'S' || voters.front() == 'F';
   const auto ask = [&](const std::vector<cluster::Member>& members, const SurveyDone& done) {
     std::vector<MemberReport> reports;
     for (const cluster::Member& member : members) {
@@ -34,9 +36,12 @@ std::string reaction_to(std::string_view voters, const std::vector<cluster::Alar
       if (kind == 's' || kind == 'f')
         reports.back().state = {
             .member = member.id, .can_lead = true, .has_full_disk = kind == 'f'};
-      if (kind == 'S' || kind == 'F')
-        reports.back().state = {
-            .member = member.id, .has_full_disk = kind == 'F', .has_witness = true};
+      if (kind == 'S' || kind == 'F' || kind == 'U' || kind == 'A')
+        reports.back().state = {.member = member.id,
+                                .has_full_disk = kind == 'F' || kind == 'A',
+                                .has_witness = true,
+                                .is_alone = kind == 'A',
+                                .lacks_usable_ticket = kind == 'U'};
       if (const std::size_t cut = voters.find('c'); cut != voters.npos && reports.back().state)
         reports.back().state->connected = {MemberId(cut + 1)};
     }
@@ -79,7 +84,15 @@ TEST(DiskAlarm, NeedsOneMemberOfAPairWithAWitness) {
   EXPECT_EQ(reaction_to("fS"), "hands over, is not needed");
   EXPECT_EQ(reaction_to("fF"), "raises");
   EXPECT_EQ(reaction_to("fFS"), "raises");
-  EXPECT_EQ(reaction_to("sF", {cluster::kFullDisksAlarm}), "ends");
+  EXPECT_EQ(reaction_to("SF", {cluster::kFullDisksAlarm}), "ends");
+}
+
+TEST(DiskAlarm, NeedsBothMembersIfTheMemberWithSpaceCannotContinueAlone) {
+  const std::vector alarms = {cluster::kFullDisksAlarm};
+  EXPECT_EQ(reaction_to("FU"), "raises");
+  for (const char* voters : {"FU", "UF", "SA"})
+    EXPECT_EQ(reaction_to(voters, alarms), "") << voters;
+  EXPECT_EQ(reaction_to("UU", alarms), "ends");
 }
 
 TEST(DiskAlarm, EndsTheAlarmOnceAQuorumHasSpace) {

@@ -100,6 +100,7 @@ std::string member_state_json(const MemberState& state) {
   json.field_if("hasWitness", state.has_witness);
   json.field_if("isAlone", state.is_alone);
   json.field_if("maxLearners", state.max_learners);
+  json.field_if("lacksUsableTicket", state.lacks_usable_ticket);
   return json.end_object().take();
 }
 
@@ -140,6 +141,7 @@ Result<MemberState> parse_member_state(std::string_view json) {
   TRY(object.read("hasWitness", state.has_witness));
   TRY(object.read("isAlone", state.is_alone));
   TRY(object.read("maxLearners", state.max_learners));
+  TRY(object.read("lacksUsableTicket", state.lacks_usable_ticket));
   return state;
 }
 

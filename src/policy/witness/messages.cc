@@ -93,6 +93,8 @@ std::string witness_reply_json(const WitnessReply& reply) {
   json.field_if("isStorageReady", reply.is_storage_ready);
   json.field_if("isStorageUnfit", reply.is_storage_unfit);
   json.field_if("hasStorageError", reply.has_storage_error);
+  json.field_if("isUnhealthy", reply.is_unhealthy);
+  json.field_if("delaysPairing", reply.delays_pairing);
   json.field_if("isMissing", reply.is_missing);
   json.field_if("isAccepted", reply.is_accepted);
   json.field("winner", cluster::to_hex(reply.winner));
@@ -112,6 +114,8 @@ Result<WitnessReply> parse_witness_reply(std::string_view json) {
   TRY(object.read("isStorageReady", reply.is_storage_ready));
   TRY(object.read("isStorageUnfit", reply.is_storage_unfit));
   TRY(object.read("hasStorageError", reply.has_storage_error));
+  TRY(object.read("isUnhealthy", reply.is_unhealthy));
+  TRY(object.read("delaysPairing", reply.delays_pairing));
   TRY(object.read("isMissing", reply.is_missing));
   TRY(object.read("isAccepted", reply.is_accepted));
   TRY(read_message_id(object, "winner", reply.winner.value));

@@ -55,6 +55,8 @@ struct WitnessReply {
   bool is_storage_ready = false;  // The storage answers, and has passed this process's test.
   bool is_storage_unfit = false;
   bool has_storage_error = false;
+  bool is_unhealthy = false;    // It would not claim, because of its disk or its data.
+  bool delays_pairing = false;  // The asker is on probation.
 
   // The ticket of the offer or the race is not in the receiver's storage.
   bool is_missing = false;

@@ -27,7 +27,8 @@ TEST(WitnessMessages, KeepEachFieldOfAReply) {
   for (const auto flag :
        {&WitnessReply::is_ticket_open, &WitnessReply::has_note, &WitnessReply::is_storage_ready,
         &WitnessReply::is_storage_unfit, &WitnessReply::has_storage_error,
-        &WitnessReply::is_missing, &WitnessReply::is_accepted}) {
+        &WitnessReply::is_unhealthy, &WitnessReply::delays_pairing, &WitnessReply::is_missing,
+        &WitnessReply::is_accepted}) {
     WitnessReply reply{.word = name_from('1'),
                        .armed_ticket = name_from('2'),
                        .winner = MemberId(0xb),

@@ -28,9 +28,13 @@ enum class WitnessProblem : std::uint8_t {
   kStorageUnfit,
   kStorageNotShared,
   kRolledBack,
+  kProbation,
+  kVotersChange,
+  kUnhealthy,
+  kPartnerUnhealthy,
 };
 // They are the values of a label, which the doctor, the console and the alerts show as they are.
-inline constexpr std::array<std::string_view, 10> kWitnessReasons = {
+inline constexpr std::array<std::string_view, 14> kWitnessReasons = {
     "",
     "the members have not paired yet",
     "the other member is absent or behind",
@@ -41,6 +45,10 @@ inline constexpr std::array<std::string_view, 10> kWitnessReasons = {
     "the storage has failed its test",
     "the members do not share one storage",
     "the data directory was rolled back",
+    "the members wait after a repeated failure",
+    "a change of voters needs the other member",
+    "this member has a disk or data problem",
+    "the other member has a disk or data problem",
 };
 
 inline std::string_view name_of(WitnessState state) {

@@ -46,13 +46,23 @@ void Witness::step(const PairView& view) {
   publish(view);
 }
 
-// A member that cannot work would only keep the ticket from a partner that can.
-bool Witness::is_fit_to_continue() const {
+bool Witness::is_healthy() const {
   const node::Board& board = member_.board;
   const node::Stall stall = board.stall.load();
-  return !is_stopping_ && board.integrity.condition() == node::Condition::kSound &&
-         !board.disk.is_full.load() && !absence_.is_own_disk_stalled() &&
+  return board.integrity.condition() == node::Condition::kSound && !board.disk.is_full.load() &&
          stall != node::Stall::kDbStalled && stall != node::Stall::kNotApplying;
+}
+
+// A member that cannot work would only keep the ticket from a partner that can. A stop or a stalled
+// WAL is not reported as a problem: within seconds it ends, or the partner takes over.
+bool Witness::is_fit_to_continue() const {
+  return is_healthy() && !is_stopping_ && !absence_.is_own_disk_stalled();
+}
+
+// A holder does not need the storage.
+bool Witness::has_usable_ticket(const PairView& view) const {
+  if (own_.standing() == Standing::kHeld) return !view.is_hold_suspended;
+  return own_.may_claim() && own_.is_open() && !storage_.error();
 }
 
 // A claim that has begun is finished in any case, since its swap may have succeeded.
@@ -76,18 +86,21 @@ void Witness::serve(const std::string& body, std::function<void(node::PeerRespon
         request.from != partner_ || partner_ == MemberId(0)) {
       return respond({412, "the two members are not a pair"});
     }
-    pairing_.serve(request, [respond](const WitnessReply& reply) {
+    pairing_.serve(request, [this, respond](WitnessReply reply) {
+      reply.is_unhealthy = !is_healthy();
+      reply.delays_pairing = absence_.is_on_probation();
       respond({200, witness_reply_json(reply)});
     });
   });
 }
 
 // The problems that need an operator come first.
-WitnessProblem Witness::find_problem() const {
+WitnessProblem Witness::find_problem(const PairView& view) const {
   const std::optional<WitnessReply>& partner = pairing_.partner().reply();
   if (storage_.is_unfit() || (partner && partner->is_storage_unfit))
     return WitnessProblem::kStorageUnfit;
   if (own_.standing() == Standing::kRolledBack) return WitnessProblem::kRolledBack;
+  if (view.is_hold_suspended) return WitnessProblem::kVotersChange;
   if (storage_.error()) return WitnessProblem::kStorageFails;
   if (absence_.is_missing() || (absence_.wants_alone() && !absence_.is_in_step())) {
     return own_.standing() == Standing::kLost ? WitnessProblem::kPartnerHolds
@@ -96,19 +109,32 @@ WitnessProblem Witness::find_problem() const {
   if (pairing_.partner().lacks_witness()) return WitnessProblem::kPartnerLacksWitness;
   if (partner && partner->has_storage_error) return WitnessProblem::kPartnersStorage;
   if (!pairing_.is_storage_shared()) return WitnessProblem::kStorageNotShared;
-  return pairing_.is_paired() ? WitnessProblem::kNone : WitnessProblem::kPairing;
+  if (pairing_.is_paired()) return WitnessProblem::kNone;
+  const bool waits = absence_.is_on_probation() || (partner && partner->delays_pairing);
+  return waits ? WitnessProblem::kProbation : WitnessProblem::kPairing;
+}
+
+// Bad health replaces the problems that it may have caused, including a failover that is overdue.
+WitnessProblem Witness::with_health(WitnessProblem problem) const {
+  const bool is_usual = problem <= WitnessProblem::kPairing;
+  const bool should_claim =
+      problem == WitnessProblem::kPartnerAbsent && own_.standing() == Standing::kArmed;
+  if (!is_healthy() && (is_usual || should_claim)) return WitnessProblem::kUnhealthy;
+  const std::optional<WitnessReply>& partner = pairing_.partner().reply();
+  return is_usual && partner && partner->is_unhealthy ? WitnessProblem::kPartnerUnhealthy : problem;
 }
 
 void Witness::publish(const PairView& view) {
+  member_.set_has_usable_ticket(has_usable_ticket(view));
   WitnessStatus status;
   if (view.partner != MemberId(0)) {
-    status.problem = find_problem();
+    const WitnessProblem problem = find_problem(view);
+    status.problem = with_health(problem);
     status.state = view.raft.is_alone                        ? WitnessState::kAlone
                    : status.problem == WitnessProblem::kNone ? WitnessState::kPaired
                                                              : WitnessState::kUnprotected;
-    const bool is_catching_up =
-        status.problem == WitnessProblem::kPartnerAbsent && !absence_.is_missing();
-    status.may_pair_soon = status.problem == WitnessProblem::kPairing || is_catching_up;
+    const bool is_catching_up = problem == WitnessProblem::kPartnerAbsent && !absence_.is_missing();
+    status.may_pair_soon = problem == WitnessProblem::kPairing || is_catching_up;
   }
   std::unique_lock lock(mutex_);
   const WitnessStatus before = std::exchange(status_, status);

@@ -41,9 +41,12 @@ class Witness {
   void tick();
   void look();
   void step(const PairView& view);
+  bool is_healthy() const;
   bool is_fit_to_continue() const;
+  bool has_usable_ticket(const PairView& view) const;
   void claim_if_needed();
-  WitnessProblem find_problem() const;
+  WitnessProblem find_problem(const PairView& view) const;
+  WitnessProblem with_health(WitnessProblem problem) const;
   void publish(const PairView& view);
   void report(const WitnessStatus& status, bool is_new_state);
 
