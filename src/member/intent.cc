@@ -57,6 +57,8 @@ policy::RepairOptions repair_options(const Config& config, base::FileSystem& fil
     metrics.gauge("etcdpp_remove_absent_after_seconds", "The value of --remove-absent-after.")
         .set(std::chrono::duration<double>(options.remove_absent_after).count());
   }
+  metrics.gauge("etcdpp_max_learners", "The value of --max-learners.")
+      .set(static_cast<double>(config.cluster.max_learners));
   // The leader removes unwanted members even if no other absence is too long.
   const bool has_list = config.lifecycle.shrink_on_stop && !config.lifecycle.flags_dir.empty();
   if (has_list && options.remove_absent_after == Duration(0))

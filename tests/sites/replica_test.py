@@ -101,6 +101,7 @@ def test_adds_no_learner_that_another_member_would_refuse(cluster: Cluster, ours
     voter, _ = start_sites(cluster, ours, MAX_LEARNERS="3")  # The replica has the default of 1.
     add = "etcdctl", "member", "add", "m3", "--learner", "--peer-urls=http://10.0.3.2:2380"
     voter.refuses("too many learner members", *add)
+    assert "(ETCD_MAX_LEARNERS) to 2 on m2." in voter.attempt("etcdctl", "doctor").text
     cluster.settings["MAX_LEARNERS"] = "3"
     start_replica(cluster, ours).wait_for_line("as many learners as --max-learners allows")
     assert len(cluster.members(voter)) == 2

@@ -424,6 +424,18 @@ TEST_F(DoctorTest, WarnsOfSettingsThatDoNotSuitAReplica) {
   EXPECT_TRUE(says("c votes, but has --replica")) << text();
 }
 
+TEST_F(DoctorTest, WarnsIfReplicasUseUpTheLearnerLimit) {
+  a_.metrics->max_learners = c_.metrics->max_learners = 1;
+  b_.metrics->max_learners = 2;
+  EXPECT_EQ(found(), Checks{});
+  c_.is_learner = true;
+  c_.metrics->replica = ReplicaLag{};
+  EXPECT_EQ(found(), Checks{"replicas"});
+  EXPECT_TRUE(says("--max-learners") && says("to 2 on a and c.")) << text();
+  a_.metrics->max_learners = c_.metrics->max_learners = 2;
+  EXPECT_EQ(found(), Checks{});
+}
+
 TEST_F(DoctorTest, PutsProblemsBeforeWarnings) {
   c_.clock = {3s, 4s};
   c_.state->version = "3.6.1";
@@ -476,6 +488,7 @@ etcdpp_witness_since_time_seconds 86400
 etcdpp_replica_lag_seconds 1.5
 etcdpp_replica_lag_entries 7
 etcdpp_remove_absent_after_seconds 60
+etcdpp_max_learners 2
 )");
   const MemberMetrics metrics = metrics_of({plain, page});
   ASSERT_TRUE(metrics.witness && metrics.replica);
@@ -485,8 +498,9 @@ etcdpp_remove_absent_after_seconds 60
   EXPECT_EQ(metrics.replica->entries, 7);
   EXPECT_EQ(metrics.replica->time, 1500ms);
   EXPECT_EQ(metrics.remove_absent_after, 60s);
+  EXPECT_EQ(metrics.max_learners, 2);
   const MemberMetrics none = metrics_of({plain, plain});
-  EXPECT_FALSE(none.witness || none.replica || none.remove_absent_after);
+  EXPECT_FALSE(none.witness || none.replica || none.remove_absent_after || none.max_learners);
 }
 
 TEST(DoctorReadings, ReadsFlagsWithAndWithoutAnEqualsSign) {

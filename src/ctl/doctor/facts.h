@@ -133,6 +133,7 @@ struct MemberMetrics {
   std::optional<WitnessReport> witness = {};
   std::optional<ReplicaLag> replica = {};
   std::optional<Duration> remove_absent_after = {};
+  std::optional<std::int64_t> max_learners = {};
 };
 
 // A member's clock is ahead of the doctor's by an amount between these bounds.

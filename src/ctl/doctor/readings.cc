@@ -167,6 +167,7 @@ void read_site_metrics(const MetricsPage& page, MemberMetrics& metrics) {
   }
   if (const auto absence_s = page.value("etcdpp_remove_absent_after_seconds"))
     metrics.remove_absent_after = Duration(to_count(*absence_s * 1e9));
+  if (const auto limit = page.value("etcdpp_max_learners")) metrics.max_learners = to_count(*limit);
 }
 
 // The metrics of CAs are missing or infinite without such a CA. They are as old as the metric of

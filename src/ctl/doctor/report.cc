@@ -144,6 +144,7 @@ class FactsWriter {
         .field("mtu_handover_s", m.mtu_handover_s)
         .field("witness", m.witness).field("replica", m.replica)
         .field("remove_absent_after_us", m.remove_absent_after)
+        .field("max_learners", m.max_learners)
         .field("wrong_key_usages", m.wrong_key_usages)
         .field("configured_peer_urls", m.configured_peer_urls)
         .field("issuers", m.issuers).field("trusted_cas", m.trusted_cas).end();

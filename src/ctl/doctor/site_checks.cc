@@ -26,6 +26,23 @@ bool keeps_up(const MemberFacts& replica) {
   return replica.metrics->replica->time < kMaxReplicaLag;
 }
 
+// Other learners leave their place when they are promoted, so only replicas count.
+Findings check_learner_limit(const Facts& facts) {
+  const std::int64_t replicas = std::ranges::count_if(
+      facts.members, [](const MemberFacts& one) { return one.is_learner && is_replica(one); });
+  std::vector<std::string> at_limit;
+  for (const MemberFacts& member : facts.members) {
+    if (member.metrics && member.metrics->max_learners && *member.metrics->max_learners <= replicas)
+      at_limit.push_back(label_of(member));
+  }
+  if (replicas == 0 || at_limit.empty()) return {};
+  return {{.severity = Severity::kWarning,
+           .text = "Replicas use up the learner limit, so no member can join or replace itself. "
+                   "Set --max-learners (ETCD_MAX_LEARNERS) to " +
+                   std::to_string(replicas + 1) + " on " + in_words(at_limit) + ".",
+           .manual = "docs/operate/second-site.md#the-learner-limit"}};
+}
+
 }  // namespace
 
 bool has_witness(const MemberFacts& member) {
@@ -55,7 +72,7 @@ Findings check_witness(const Facts& facts) {
 }
 
 Findings check_replicas(const Facts& facts) {
-  Findings findings;
+  Findings findings = check_learner_limit(facts);
   const auto warn = [&](std::string text, const char* manual) {
     findings.push_back({.severity = Severity::kWarning, .text = std::move(text), .manual = manual});
   };
