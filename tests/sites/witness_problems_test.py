@@ -7,9 +7,10 @@ from pathlib import Path
 import pytest
 from harness.cluster import Cluster
 from harness.host import Host
+from harness.network import METRICS_PORT, address
 from harness.system import eventually, within
 from harness.witness import Directory, use_witness, witness_of
-from repair.steps import ctl, peer_urls
+from repair.steps import crash, ctl, peer_urls
 
 from sites.pair import SLOW, Pair, start_pair
 
@@ -69,6 +70,15 @@ def test_reports_that_a_full_member_would_not_take_over(small_pair: Pair) -> Non
     assert witness_of(pair.cluster, full) == ("unprotected", UNHEALTHY)
     full.disk.free()
     pair.cluster.client.expect(full)
+
+
+def test_shows_the_state_on_the_metrics_port_after_a_power_cut(pair: Pair) -> None:
+    survivor = pair.follower
+    crash(pair.leader, survivor)
+    survivor.start()
+    pair.wait_for(survivor, "unprotected")
+    endpoints = f"ETCDCTL_ENDPOINTS=http://{address(survivor.number)}:{METRICS_PORT}"
+    survivor.refuses("is unprotected", "env", endpoints, "etcdctl", "doctor")
 
 
 def test_reports_the_wait_after_a_relapse(pair: Pair) -> None:
