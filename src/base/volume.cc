@@ -112,6 +112,8 @@ std::int64_t Volume::within_quota(std::int64_t reported_bytes) {
     known_failures_ = files_.space_failures(folder_);
     const std::int64_t wanted = std::min(reported_bytes / 2, kMaxTrialBytes);
     const std::int64_t got = try_to_allocate(folder_, wanted).value_or(wanted);
+    // Otherwise the trial's own blocks would look like writes, and halve the next estimate.
+    if (copies_on_write(folder_)) commit_btrfs(folder_);
     quota_ = got < wanted ? std::optional(Quota{got, reported_bytes}) : std::nullopt;
     tried_at_ = now();
   }
