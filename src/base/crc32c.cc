@@ -68,11 +68,13 @@ ETCD_WITH_CRC32C std::uint32_t add_byte(std::uint32_t state, unsigned char byte)
 #if defined(ETCD_WITH_CRC32C)
 
 // Three blocks are summed side by side, since the instruction takes three cycles but can start every cycle.
-constexpr std::size_t kBlock = 1024;
+constexpr std::size_t kLongBlock = 1024;
+constexpr std::size_t kShortBlock = 168;
 
 // The register `state` after `kBlock` zero bytes, as a sum of one table look-up for each of its bytes.
 using ShiftTable = std::array<std::array<std::uint32_t, 256>, 4>;
 
+template <std::size_t kBlock>
 ShiftTable make_shift_table() {
   std::array<std::uint32_t, 32> bit_shifted{};
   const std::array<char, kBlock> zeros{};
@@ -88,8 +90,9 @@ ShiftTable make_shift_table() {
   return table;
 }
 
+template <std::size_t kBlock>
 std::uint32_t shift_block(std::uint32_t state) {
-  static const ShiftTable table = make_shift_table();
+  static const ShiftTable table = make_shift_table<kBlock>();
   return table[0][state & 0xff] ^ table[1][state >> 8 & 0xff] ^ table[2][state >> 16 & 0xff] ^ table[3][state >> 24];
 }
 
@@ -99,22 +102,31 @@ std::uint64_t load_word(const char* data) {
   return word;
 }
 
+// The processor does not foresee three short streams, so the bytes after them are prefetched.
+template <std::size_t kBlock>
 ETCD_WITH_CRC32C std::uint32_t extend_three_blocks(std::uint32_t state, const char* data) {
   std::uint64_t first = state;
   std::uint64_t second = 0;
   std::uint64_t third = 0;
+  const std::uintptr_t ahead = reinterpret_cast<std::uintptr_t>(data) + 3 * kLongBlock;
   for (std::size_t i = 0; i < kBlock; i += 8) {
+    if constexpr (kBlock == kLongBlock)
+      __builtin_prefetch(reinterpret_cast<const void*>(ahead + 3 * i));
     first = add_word(first, load_word(data + i));
     second = add_word(second, load_word(data + kBlock + i));
     third = add_word(third, load_word(data + 2 * kBlock + i));
   }
-  state = shift_block(static_cast<std::uint32_t>(first)) ^ static_cast<std::uint32_t>(second);
-  return shift_block(state) ^ static_cast<std::uint32_t>(third);
+  state =
+      shift_block<kBlock>(static_cast<std::uint32_t>(first)) ^ static_cast<std::uint32_t>(second);
+  return shift_block<kBlock>(state) ^ static_cast<std::uint32_t>(third);
 }
 
 ETCD_WITH_CRC32C std::uint32_t extend_by_instruction(std::uint32_t state, const char* data,
                                                      std::size_t size) {
-  for (; size >= 3 * kBlock; size -= 3 * kBlock, data += 3 * kBlock) state = extend_three_blocks(state, data);
+  for (; size >= 3 * kLongBlock; size -= 3 * kLongBlock, data += 3 * kLongBlock)
+    state = extend_three_blocks<kLongBlock>(state, data);
+  for (; size >= 3 * kShortBlock; size -= 3 * kShortBlock, data += 3 * kShortBlock)
+    state = extend_three_blocks<kShortBlock>(state, data);
   std::uint64_t wide = state;
   for (; size >= 8; size -= 8, data += 8) wide = add_word(wide, load_word(data));
   state = static_cast<std::uint32_t>(wide);
