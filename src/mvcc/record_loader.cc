@@ -48,7 +48,10 @@ bool RecordLoader::add_missing(const ReadView& view, std::span<const RevisionPai
   const auto first = std::ranges::find_if(revisions, [&](RevisionPair revision) {
     return revision.main <= view.flushed() && !pages.is_in_memory(RevisionKey(revision).view());
   });
-  if (first == revisions.end()) return false;
+  if (first == revisions.end()) {
+    view.cache_misses().note_hits(std::ssize(revisions));
+    return false;
+  }
   view.cache_misses().note_miss();
   missing_.insert(missing_.end(), first, revisions.end());
   return true;
