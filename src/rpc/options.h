@@ -72,7 +72,8 @@ struct Options {
 
   // A longer request waits until memory for all of it is reserved, in HTTP/1.1, too.
   std::uint32_t stream_window_bytes = 1024 * 1024;
-  std::uint32_t connection_window_bytes = 4 * 1024 * 1024;
+  // It takes no memory, since it opens again as bytes are read. A far client needs a wide window.
+  std::uint32_t connection_window_bytes = 32 * 1024 * 1024;
   // A streaming call's queued output: send() returns false above the high mark, on_writable comes below the low one.
   std::size_t stream_high_water_bytes = 1024 * 1024;
   std::size_t stream_low_water_bytes = 256 * 1024;
