@@ -12,10 +12,18 @@ namespace {
 // In half of the lives everything is cut into pieces as small as they get.
 watch::HubLimits draw_limits(base::Rng& rng) {
   if (rng.one_in(2)) return {};
-  return {.slice = {.changes = 1 + rng.below(6), .deliveries = 1 + rng.below(8), .bytes = 1 + rng.below(2000)},
+  return {.slice = {.changes = 1 + rng.below(6),
+                    .deliveries = 1 + rng.below(8),
+                    .bytes = 1 + rng.below(2000)},
           .walks = 1 + rng.below(3),
           .join_distance = static_cast<std::int64_t>(rng.below(20)),
-          .moves = 1 + rng.below(4)};
+          .moves = 1 + rng.below(4),
+          .search = {.min_history = 0,
+                     .lookup_cost = static_cast<std::int64_t>(rng.below(3)),
+                     .work = 1 + rng.below(40),
+                     .changes = 1 + rng.below(6),
+                     .kept_changes = 1 + rng.below(20),
+                     .kept = 1 + rng.below(3)}};
 }
 
 }  // namespace
@@ -26,7 +34,7 @@ EventLoop::EventLoop(Member& member, Scheduler& scheduler, std::uint64_t seed)
       scheduler_(scheduler),
       rng_(seed),
       hub_(*this, {}, draw_limits(rng_)),
-      signal_([this] { wake(); }) {
+      signal_([this] { hub_.skip(*node_.view()) ? signal_.arm() : wake(); }) {
   node_.add_signal(signal_);
 }
 

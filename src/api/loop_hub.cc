@@ -40,7 +40,7 @@ LoopHub::LoopHub(rpc::Loop& loop, node::Node& node, ColdReads& cold_reads,
       metrics_(metrics),
       hub_(*this, metrics.hub),
       pause_([this] { wake(); }),
-      signal_([this] { loop_.post([this] { run(); }); }) {
+      signal_([this] { on_published(); }) {
   node_.add_signal(signal_);
 }
 
@@ -68,6 +68,12 @@ void LoopHub::load(mvcc::PageLoad pages, base::UniqueFunction<void()> then) {
   cold_reads_.load(std::move(pages), std::move(then));
 }
 
+// On the apply stage's thread, so no view is published before the signal is armed again.
+void LoopHub::on_published() {
+  if (hub_.skip(*node_.view())) return signal_.arm();
+  loop_.post([this] { run(); });
+}
+
 // Where there is more to do the next step is another task. Else the node's signal brings the next one, armed before the last look for news.
 void LoopHub::run() {
   if (is_scheduled_) return;
@@ -84,7 +90,8 @@ void LoopHub::step() {
   step_began_ = std::chrono::nanoseconds(began_ns);
   if (hub_.step(pace_.next(node_.view()->revision(), began_ns))) wake();
   const std::int64_t ended_ns = loop_.clock().monotonic_ns();
-  pace_.ended(ended_ns, hub_.told_bytes() - bytes_before, hub_.has_history());
+  pace_.ended(ended_ns, hub_.told_bytes() - bytes_before, hub_.has_history(),
+              metrics_.hub.totals->hubs_with_history.load());
   if (hub_.has_history()) await_history(ended_ns);
   const auto told = static_cast<double>(hub_.told() - told_before);
   if (told == 0) return;

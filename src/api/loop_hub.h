@@ -46,6 +46,7 @@ class LoopHub : private watch::Host {
   void wake() override;
   void report_damage(const Error& error) override;
   void load(mvcc::PageLoad pages, base::UniqueFunction<void()> then) override;
+  void on_published();
   void run();
   void step();
   void await_history(std::int64_t now_ns);

@@ -30,10 +30,9 @@ std::string whole_text(const Error& error) {
   return std::string("rpc error: code = ") + code + " desc = " + status.message;
 }
 
-// Each loop has an equal part of the memory for watches.
 std::size_t bytes_of_watches(WatchLane& lane) {
   constexpr std::size_t kWatchBytes = 200;
-  return lane.lane().hub().watchers() * lane.context().lanes.all().size() * kWatchBytes;
+  return lane.context().watch_metrics.hub.totals->watchers.load() * kWatchBytes;
 }
 
 }  // namespace

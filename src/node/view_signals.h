@@ -15,7 +15,7 @@ namespace etcd::node {
 // One thread's. However many views are published, it is woken once after each arm().
 class ViewSignal {
  public:
-  // `wake` runs on the apply stage's thread: short, and it must not call the node.
+  // `wake` runs on the apply stage's thread: short, and of the node it may call only view().
   explicit ViewSignal(base::UniqueFunction<void()> wake) : wake_(std::move(wake)) {}
 
   // The thread that follows: call it, then look at Node::view() once more, then sleep. A view that this look does not see is signalled: both sides

@@ -1,4 +1,4 @@
-// The part of the hub that tells late watchers what they missed.
+// The part of the hub that tells wide watchers what they missed.
 #include <algorithm>
 #include <utility>
 
@@ -74,6 +74,7 @@ Walk* Hub::next_walk(History history) {
 }
 
 bool Hub::has_history() const {
+  if (!paced_.empty() && !narrow_pages_.is_waiting()) return true;
   return has_place_for_waiting() || std::ranges::any_of(walks_, [&](const auto& walk) {
            return !walk->pages.is_waiting() && (!waiting_.empty() || !is_near(walk->next));
          });
@@ -139,16 +140,21 @@ void Hub::advance(Walk& walk, const mvcc::ReadView& view, const SliceLimits& lim
 // Its members have been told all that the synced ones have.
 void Hub::sync_some(Walk& walk) {
   for (std::size_t moves = limits_.moves; moves > 0 && !walk.members.empty(); --moves) {
-    Watcher& watcher = walk.members.back();
-    walk.members.remove(watcher);
-    watcher.walk = nullptr;
-    watcher.range->behind.remove(watcher);
-    watcher.range->synced.add(watcher);
-    ++synced_;
-    --behind_;
-    --watcher.stream->behind_;
-    metrics_.slow_watchers.add(-1);
+    sync(walk.members.back());
   }
+}
+
+void Hub::sync(Watcher& watcher) {
+  searches_.forget(watcher);
+  watcher.list->remove(watcher);
+  watcher.walk = nullptr;
+  watcher.is_wide = false;
+  watcher.range->behind.remove(watcher);
+  watcher.range->synced.add(watcher);
+  ++synced_;
+  --behind_;
+  --watcher.stream->behind_;
+  metrics_.slow_watchers.add(-1);
 }
 
 }  // namespace etcd::watch

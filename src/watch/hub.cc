@@ -21,15 +21,22 @@ bool Hub::step(History history) {
   bool more = false;
   {
     stepping_ = true;
+    next_ = filter_.next();  // Before the view is taken, so that the view is not older.
     const mvcc::ReadViewRef view = host_.view();
-    readmit();
+    readmit(*view);
     more = tell_synced(*view);
+    filter_.advance(next_);
+    more |= catch_up_narrow(*view, history);
     more |= catch_up(*view, history);
     more |= !resumed_.empty();
     tell_progress(*view);
     stepping_ = false;
   }
   metrics_.events.add(static_cast<double>(told_ - told_before));
+  if (has_history() != had_history_) {
+    had_history_ = !had_history_;
+    metrics_.totals->hubs_with_history += had_history_ ? 1 : -1;
+  }
   run_callbacks();
   return more;
 }
@@ -38,11 +45,15 @@ bool Hub::step(History history) {
 
 // Puts a new watcher where it belongs; returns the newest published revision.
 Revision Hub::place(Watcher& watcher, const mvcc::KeyRange& range, Revision start) {
-  const Revision newest = host_.view()->revision();
+  watcher.range = &filter_.get(range);
+  next_ = filter_.next();
+  const mvcc::ReadViewRef view = host_.view();
+  const Revision newest = view->revision();
   if (synced_ == 0) next_ = newest.next();
+  filter_.advance(next_);
   watcher.next = start.value > 0 ? start : newest.next();
-  watcher.range = &ranges_.get(range);
   ++watchers_;
+  ++metrics_.totals->watchers;
   metrics_.watchers.add(1);
   if (watcher.next >= next_) {
     watcher.range->synced.add(watcher);
@@ -52,7 +63,7 @@ Revision Hub::place(Watcher& watcher, const mvcc::KeyRange& range, Revision star
     ++behind_;
     ++watcher.stream->behind_;
     metrics_.slow_watchers.add(1);
-    enroll(watcher);
+    admit(watcher, *view, Arrival::kNew);
   }
   host_.wake();
   return newest;
@@ -61,6 +72,7 @@ Revision Hub::place(Watcher& watcher, const mvcc::KeyRange& range, Revision star
 void Hub::leave(Watcher& watcher) {
   if (!watcher.is_ended()) leave_range(watcher);
   --watchers_;
+  --metrics_.totals->watchers;
   metrics_.watchers.add(-1);
 }
 
@@ -70,6 +82,8 @@ void Hub::leave_range(Watcher& watcher) {
     range.synced.remove(watcher);
     --synced_;
   } else {
+    searches_.forget(watcher);
+    if (loading_ == &watcher) loading_ = nullptr;
     range.behind.remove(watcher);
     watcher.list->remove(watcher);
     watcher.walk = nullptr;
@@ -77,7 +91,7 @@ void Hub::leave_range(Watcher& watcher) {
     --watcher.stream->behind_;
     metrics_.slow_watchers.add(-1);
   }
-  ranges_.release(range);
+  filter_.release(range);
 }
 
 // The history that it needs is gone.
@@ -104,8 +118,8 @@ void Hub::forget(Stream& stream) {
   std::erase(asking_, &stream);
 }
 
-// Parked watchers of streams that take more again look for a walk.
-void Hub::readmit() {
+// Parked watchers of streams that take more again continue to catch up.
+void Hub::readmit(const mvcc::ReadView& view) {
   std::size_t moves = limits_.moves;
   while (!resumed_.empty() && moves > 0) {
     Stream& stream = *resumed_.back();
@@ -116,7 +130,7 @@ void Hub::readmit() {
     }
     Watcher& watcher = stream.parked_.back();
     stream.parked_.remove(watcher);
-    enroll(watcher);
+    admit(watcher, view, Arrival::kResumed);
     --moves;
   }
 }

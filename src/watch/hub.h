@@ -1,23 +1,29 @@
-// Hub: watches the key space for the streams of one event loop. Sink: where a stream's events go. Host: what the hub
-// needs of its surroundings.
+// Hub: watches the key space for the streams of one event loop. Sink: where a stream's events go.
+// Host: what the hub needs of its surroundings.
 //
-// The log of events is the key space itself: a published ReadView and mvcc::changes() over it. Whoever writes never
-// knows who watches. After a publication the host has the hub step(); it walks the changes from where it is to the
-// view's revision, matches each against what is watched, encodes it once and gives it to the sinks.
+// The log of events is the key space itself: a published ReadView and mvcc::changes() over it.
+// After a publication the host has the hub step(), unless skip() finds that no change is watched. A
+// step walks the changes from where the hub is to the view's revision, matches each against what is
+// watched, encodes it once and gives it to the sinks.
 //
-// Watchers that have seen everything so far share the hub's place in the log (synced). Those that start in the past, or
-// whose sink was full, catch up on walks of their own, in slices between which the loop goes on with other work; those
-// that are near each other share a walk. A sink that takes nothing holds nothing here: its watchers keep their revision
-// and go on from there. A watcher whose history is compacted meanwhile is told so and ends. Nothing else is dropped.
+// Watchers that have seen everything so far share the hub's place in the log (synced). Watchers
+// that start in the past, or whose sink was full, catch up in slices, between which the loop does
+// other work. A narrow watcher gets its changes from the index. Wide watchers, which want a large
+// part of the history, scan it on walks that they share. A sink that takes nothing holds nothing
+// here: its watchers keep their revision and go on from there. A watcher whose history is compacted
+// meanwhile is told so and ends. Nothing else is dropped.
 //
-// Owner: one event loop; everything on its thread. Pure: no threads, sockets, clocks.
-// Guarantees for each watcher: events in order of revision, each once, none left out from its start on; the events of a
-// revision in one delivery; a progress notice never ahead of an event that is still to come.
-// Invariants: next() <= newest published revision + 1; a walk is never ahead of next().
+// Owner: one event loop; all but skip() on its thread. Pure: no threads, sockets, clocks.
+// Guarantees for each watcher: events in order of revision, each once, none left out from its start
+// on; the events of a revision in one delivery; a progress notice never ahead of an event that is
+// still to come. Invariants: next() <= newest published revision + 1; a walk is never ahead of
+// next().
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -28,7 +34,9 @@
 #include "mvcc/read_view.h"
 #include "watch/page_wait.h"
 #include "watch/payload.h"
+#include "watch/searches.h"
 #include "watch/slice.h"
+#include "watch/wake_filter.h"
 #include "watch/watch.h"
 #include "watch/watched_ranges.h"
 #include "watch/watcher.h"
@@ -98,6 +106,12 @@ struct HubLimits {
   std::int64_t join_distance = 10'000;
   // Watchers that change their place in one step, some 0.1 us each.
   std::size_t moves = 1024;
+  SearchLimits search = {};
+};
+
+struct HubTotals {
+  std::atomic<std::size_t> watchers = 0;
+  std::atomic<int> hubs_with_history = 0;  // As of each hub's last step.
 };
 
 // Shared by all hubs of the process.
@@ -106,6 +120,7 @@ struct HubMetrics {
   base::Gauge watchers;
   base::Gauge slow_watchers;  // not synced
   base::Counter events;       // given to sinks
+  std::shared_ptr<HubTotals> totals = std::make_shared<HubTotals>();
 };
 
 // Watchers that catch up together: they have been told everything below `next`.
@@ -132,7 +147,9 @@ class Hub {
   // Nobody watches: no need to step, whatever is published.
   bool is_idle() const { return watchers_ == 0; }
   // Synced watchers have been told everything below.
-  Revision next() const { return next_; }
+  Revision next() const { return filter_.next(); }
+  // For the thread that has published the view. True if the view needs no step.
+  bool skip(const mvcc::ReadView& view) { return filter_.skip(view); }
 
   // For services of this loop: one watch with a callback. The callback is run by step() after all sinks, and may do what
   // it likes: destroy its watch, begin others. Errors: kEmptyWatcherRange.
@@ -145,6 +162,7 @@ class Hub {
   std::size_t walks() const { return walks_.size(); }
   // Somebody who is far behind could be told more: how soon is for History to say.
   bool has_history() const;
+  std::uint64_t changes_read() const { return slice_.changes_read(); }
   // Events given to sinks, ever; and their bytes.
   std::uint64_t told() const { return told_; }
   std::uint64_t told_bytes() const { return told_bytes_; }
@@ -161,7 +179,7 @@ class Hub {
   void forget(Stream& stream);
 
   // The parts of a step.
-  void readmit();
+  void readmit(const mvcc::ReadView& view);
   bool tell_synced(const mvcc::ReadView& view);
   bool catch_up(const mvcc::ReadView& view, History history);
   void tell_progress(const mvcc::ReadView& view);
@@ -170,6 +188,16 @@ class Hub {
   void tell_awaited(Stream& stream, Revision revision);
   bool tell_progress_of_all(Stream& stream, Revision revision);
   void run_callbacks();
+
+  enum class Arrival : std::uint8_t { kNew, kResumed };
+  void admit(Watcher& watcher, const mvcc::ReadView& view, Arrival arrival);
+  bool catch_up_narrow(const mvcc::ReadView& view, History history);
+  void take_turns(const WatcherList& watchers, const mvcc::ReadView& view, History history);
+  void take_turn(Watcher& watcher, const mvcc::ReadView& view, History history);
+  void widen(const WatchedRange& range, Revision from);
+  std::optional<Revision> read_slice(const Watcher& watcher, const Searches::Answer& answer,
+                                     const mvcc::ReadView& view, const SliceLimits& limits);
+  void deliver_slice(Watcher& watcher, Revision unread);
 
   void enroll(Watcher& watcher);
   Walk* walk_for(Revision next);
@@ -185,6 +213,7 @@ class Hub {
   void end_compacted(Revision compacted);
   void end_below(Revision compacted, const WatcherList& watchers);
   void sync_some(Walk& walk);
+  void sync(Watcher& watcher);
 
   void deliver(Watcher& watcher, const WatchedRange& range, const Revision* revision);
   void park_refused(Revision from);
@@ -198,6 +227,7 @@ class Hub {
   const HubMetrics metrics_;
   const HubLimits limits_;
   WatchedRanges ranges_;
+  WakeFilter filter_{ranges_};
   Slice slice_;
   PageWait synced_pages_;
   Revision next_{1};
@@ -211,6 +241,15 @@ class Hub {
   std::size_t turn_ = 0;  // the walk to advance next
   WatcherList waiting_;   // for a walk: all are ahead of them
   Revision waiting_from_;  // none of those needs anything below
+  Searches searches_{limits_.search};
+  WatcherList prompt_;  // Narrow watchers that are new or near the end.
+  WatcherList paced_;   // The other narrow watchers, which History may hold back.
+  std::size_t prompt_turn_ = 0;
+  std::size_t paced_turn_ = 0;
+  std::uint64_t narrow_turns_ = 0;
+  PageWait narrow_pages_;       // All narrow watchers wait for one load at a time.
+  Watcher* loading_ = nullptr;  // The load is for this watcher, which has the next turn.
+  bool had_history_ = false;
   std::vector<Watcher*> refused_;
   std::vector<std::pair<Watcher*, Error>> damaged_;  // They need damaged records of the slice.
   std::vector<Stream*> resumed_;         // their sinks are ready again, and they have parked watchers

@@ -47,7 +47,11 @@ class HubWorld {
               .near = static_cast<std::int64_t>(rng_.below(8)),
               .walks = 1 + rng_.below(3),
               .join_distance = static_cast<std::int64_t>(rng_.below(6)),
-              .moves = 1 + rng_.below(4)}) {
+              .moves = 1 + rng_.below(4),
+              .search = {.min_history = rng_.one_in(2) ? 0 : INT64_MAX,
+                         .lookup_cost = static_cast<std::int64_t>(rng_.below(4)),
+                         .work = 1 + rng_.below(20),
+                         .changes = 1 + rng_.below(6)}}) {
     for (int i = 0; i < 3; ++i) clients_.push_back(std::make_unique<Client>(rig_.hub));
   }
 
@@ -259,7 +263,7 @@ class HubWorld {
 };
 
 TEST(HubProperty, EveryWatcherIsToldAllOfItsEventsOnceInOrderAndWhole) {
-  for (std::uint64_t seed = 1; seed <= 150; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 300; ++seed) {
     SCOPED_TRACE(seed);
     HubWorld(seed).run(300);
     if (::testing::Test::HasFailure()) return;

@@ -383,8 +383,8 @@ TEST(Hub, ManyWhoAreBehindShareOneWalk) {
   KeepingSink sink;
   Stream stream(rig.hub, sink);
   for (int i = 0; i < 100; ++i) ASSERT_TRUE(stream.watch(kAutoWatchId, key("a", 2 + i)));
-  EXPECT_EQ(rig.hub.walks(), 1U);
   rig.settle();
+  EXPECT_EQ(rig.hub.changes_read(), 500U);
   EXPECT_EQ(rig.hub.walks(), 0U);
   std::size_t events = 0;
   for (const auto& seen : sink.seen) events += seen.events.size();

@@ -1,11 +1,16 @@
-// Pace: how fast history is told, so that whoever catches up gives way to whoever writes, but not for ever.
+// Pace: how fast history is told, so that whoever catches up gives way to whoever writes, but not
+// for ever.
 //
-// While new revisions come, a small slice of history is followed by a pause: up to kPauses times what the slice took, its sending included, and never more
-// than kLongestPauseNs. Pauses shrink steadily from the moment at which somebody is far behind, to none after kPatienceNs; from then on, and whenever nobody
-// writes, history is told as fast as the loop can. So whoever is behind arrives within kPatienceNs and the time that telling it all takes by itself, however
-// much is written meanwhile; and who arrives within a few seconds has cost the writers no more than a small share of the loop.
-// Nothing is measured but time: what is still to be told says little about how long that takes.
-// Pure: time is given. Owner: the host of one hub.
+// The first kGraceNs of work have no pauses, so only long work gives way. The loops that catch up
+// at the same time share the grace and the pace of two loops. After the grace:
+// While new revisions come, a small slice of history is followed by a pause: up to kPauses times
+// what the slice took, its sending included, and never more than kLongestPauseNs. Pauses shrink
+// steadily from the moment at which somebody is far behind, to none after kPatienceNs; from then
+// on, and whenever nobody writes, history is told as fast as the loop can. So whoever is behind
+// arrives within kPatienceNs and the time that telling it all takes by itself, however much is
+// written meanwhile; and who arrives within a few seconds has cost the writers no more than a small
+// share of the loop. Nothing is measured but time: what is still to be told says little about how
+// long that takes. Pure: time is given. Owner: the host of one hub.
 #pragma once
 
 #include <cstdint>
@@ -19,6 +24,7 @@ class Pace {
  public:
   // Writers at work bring another revision within that time.
   static constexpr std::int64_t kQuietNs = 50'000'000;
+  static constexpr std::int64_t kGraceNs = 100'000'000;
   // As many as keep what two loops take of the cores that writers need, too, to a few percent.
   static constexpr std::int64_t kPauses = 32;
   static constexpr std::int64_t kLongestPauseNs = 40'000'000;
@@ -33,7 +39,8 @@ class Pace {
   // What a step at `now_ns` may do; `newest` is the revision published.
   History next(Revision newest, std::int64_t now_ns);
   // That step ended, and gave its sinks so many bytes. `is_behind`: somebody is still far behind.
-  void ended(std::int64_t now_ns, std::uint64_t bytes, bool is_behind);
+  // `loops` counts the loops of the process on which somebody is.
+  void ended(std::int64_t now_ns, std::uint64_t bytes, bool is_behind, int loops = 1);
   // When to step again for those far behind. Now, if that is not later than now.
   std::int64_t due_ns() const { return due_ns_ - kSlackNs; }
 
@@ -50,6 +57,7 @@ class Pace {
   History history_ = History::kFast;    // of the last step
   std::int64_t began_ns_ = 0;           // likewise
   std::int64_t due_ns_ = 0;
+  std::int64_t worked_ns_ = 0;  // The work since `since_ns_`.
 };
 
 }  // namespace etcd::watch

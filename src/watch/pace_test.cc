@@ -17,6 +17,7 @@ class World {
     std::int64_t writes_a_second = 0;
     std::int64_t revision_ns = 0;  // to tell one to all of them
     std::int64_t way = 0;          // revisions that they are behind at the beginning
+    int loops = 1;                 // So many loops do the same.
   };
   explicit World(const Load& load) : load_(load) {}
 
@@ -26,7 +27,7 @@ class World {
       const std::int64_t began_ns = now_ns_;
       const History history = pace_.next(Revision(5 + written()), began_ns);
       if (history != History::kWaits) tell(history == History::kFast ? kMs : kMs / 10);
-      pace_.ended(now_ns_, 0, is_behind());
+      pace_.ended(now_ns_, 0, is_behind(), load_.loops);
       told_ns_ += now_ns_ - began_ns;
       now_ns_ += 5'000;  // the rest of a pass
       if (pace_.due_ns() > now_ns_) now_ns_ = (pace_.due_ns() / kMs + 1) * kMs;  // as timers fire
@@ -36,8 +37,11 @@ class World {
   // Who is near the end does not wait any more.
   bool is_behind() const { return way() > HubLimits().near; }
   std::int64_t passed_ns() const { return now_ns_ - kBeganNs; }
-  // Of the loop's time, what history has had.
-  double share() const { return static_cast<double>(told_ns_) / static_cast<double>(passed_ns()); }
+  // Of the loop's time, what history has had after the grace.
+  double share() const {
+    return static_cast<double>(told_ns_ - Pace::kGraceNs * 2 / std::max(load_.loops, 2)) /
+           static_cast<double>(passed_ns());
+  }
 
   // The most that it may take: all patience, and then as long as a loop needs that does nothing else, while more is written.
   std::int64_t bound_ns() const {
@@ -81,8 +85,20 @@ TEST(Pace, WhoeverIsBehindArrivesInBoundedTimeHoweverMuchIsWritten) {
   }
 }
 
+TEST(Pace, LetsShortWorkRunWithoutPauses) {
+  World world({.writes_a_second = 1'000, .revision_ns = 1'000, .way = 90'000});
+  world.run(Pace::kPatienceNs);
+  EXPECT_LE(world.passed_ns(), 91 * kMs);
+}
+
+TEST(Pace, GivesSixteenLoopsTheShareOfTwo) {
+  World world({.writes_a_second = 10'000, .revision_ns = 200'000, .way = 100'000, .loops = 16});
+  world.run(Pace::kPatienceNs / 5);
+  EXPECT_LE(16 * world.share(), 2 * 0.04);
+}
+
 TEST(Pace, WhoHasAShortWayTakesLittleOfTheLoop) {
-  World world({.writes_a_second = 1'000, .revision_ns = 1'000, .way = 100'000});
+  World world({.writes_a_second = 1'000, .revision_ns = 1'000, .way = 200'000});
   world.run(Pace::kPatienceNs);
   EXPECT_FALSE(world.is_behind());
   EXPECT_LE(world.passed_ns(), 4 * kSecond);
@@ -101,7 +117,7 @@ TEST(Pace, HistoryIsFastWhileNobodyWrites) {
   std::int64_t now_ns = 1000 * kSecond;
   pace.next(Revision(5), now_ns);  // the first revision that it sees may be new
   now_ns += Pace::kQuietNs + 1;
-  for (int i = 0; i < 10; ++i) {
+  for (int i = 0; i < 2 * Pace::kGraceNs / kMs; ++i) {
     EXPECT_EQ(pace.next(Revision(5), now_ns), History::kFast);
     now_ns += kMs;
     pace.ended(now_ns, 0, true);
@@ -111,6 +127,12 @@ TEST(Pace, HistoryIsFastWhileNobodyWrites) {
 
 // Gentle slices beside a writer, each as soon as it is due.
 struct Slices {
+  Slices() { use_up_the_grace(); }
+  void use_up_the_grace() {
+    EXPECT_EQ(pace.next(Revision(++revision), now_ns), History::kFast);
+    now_ns += Pace::kGraceNs;
+    pace.ended(now_ns, 0, true);
+  }
   // Returns how many milliseconds the pause lasts after one that takes `took_ns`, and then some time to send `bytes`.
   double pause_after(std::int64_t took_ns, std::uint64_t bytes = 0) {
     now_ns = std::max(now_ns, pace.due_ns());
@@ -142,6 +164,7 @@ TEST(Pace, WaitingIsNotForgottenInAQuietMoment) {
   slices.now_ns += 2 * Pace::kQuietNs;  // nobody writes
   EXPECT_LT(slices.pause_after(10 * kMs), 0.6 * first);
   slices.now_ns += 2 * Pace::kForgottenNs;  // nobody is behind
+  slices.use_up_the_grace();
   EXPECT_GT(slices.pause_after(10 * kMs), 0.9 * first);
 }
 

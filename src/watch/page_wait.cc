@@ -1,6 +1,7 @@
 #include "watch/page_wait.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "mvcc/key_value.h"
@@ -11,6 +12,8 @@ namespace etcd::watch {
 namespace {
 
 constexpr std::size_t kMaxReadsInFlight = 16;
+// A longer load would keep the other narrow watchers waiting.
+constexpr std::size_t kMaxListedChanges = 64;
 
 bool wants_prev_kv(const PageWait::Read& read, std::string_view key) {
   bool is_wanted = false;
@@ -40,6 +43,17 @@ Revision find_previous_values(const PageWait::Read& read, Revision last,
   return last;
 }
 
+std::vector<RevisionPair> previous_records(const mvcc::ReadView& view,
+                                           std::span<const mvcc::IndexedChange> changes) {
+  std::vector<RevisionPair> records;
+  for (const mvcc::IndexedChange& change : changes) {
+    const auto kv = mvcc::decode_key_value(mvcc::read_change(view, change).value_or(""));
+    const auto state = kv ? view.index().find(kv->key, change.revision.main.prev()) : std::nullopt;
+    if (state) records.push_back(state->modified);
+  }
+  return records;
+}
+
 }  // namespace
 
 Revision PageWait::last_readable(const Read& read, Host& host) {
@@ -61,6 +75,37 @@ Revision PageWait::last_readable(const Read& read, Host& host) {
     mvcc::load_records(view, records);
   };
   return wait_for(Loaded::kPreviousValues, std::move(load), host);
+}
+
+std::span<const mvcc::IndexedChange> PageWait::readable(
+    const mvcc::ReadView& view, std::span<const mvcc::IndexedChange> changes,
+    const Watcher& watcher, Host& host) {
+  std::vector<RevisionPair> records;
+  for (const mvcc::IndexedChange& change : changes) {
+    if (records.size() >= kMaxListedChanges && change.revision.main != records.back().main) break;
+    records.push_back(change.revision);
+  }
+  // Each record may lie on a page of its own. So a long list is tested even without recent misses.
+  if (records.size() >= kMaxReadsInFlight)
+    mvcc::RecordLoader().add_missing(view, std::array{records.front(), records.back()});
+  if (!view.cache_misses().are_recent()) return changes;
+  changes = changes.first(records.size());
+  if (loads(Loaded::kChanges, view, std::move(records), host)) return {};
+  if (watcher.wants_prev_kv() &&
+      loads(Loaded::kPreviousValues, view, previous_records(view, changes), host))
+    return {};
+  return changes;
+}
+
+// Starts a load unless the records are in memory, or were loaded before.
+bool PageWait::loads(Loaded part, const mvcc::ReadView& view, std::vector<RevisionPair> records,
+                     Host& host) {
+  if (loaded_ >= part || !mvcc::RecordLoader().add_missing(view, records)) return false;
+  auto load = [records = std::move(records)](const mvcc::ReadView& newest) {
+    mvcc::load_records(newest, records);
+  };
+  wait_for(part, std::move(load), host);
+  return true;
 }
 
 Revision PageWait::wait_for(Loaded part, mvcc::PageLoad load, Host& host) {

@@ -4,13 +4,15 @@
 // values that watchers want are in memory, and requests the next pages. If the very next revision
 // is missing, the host loads it on another thread, and then wakes the hub.
 //
-// Owner: the hub for its synced watchers, and each walk.
+// Owner: the hub for its synced and its narrow watchers, and each walk.
 // Invariant: a revision waits for at most two loads, since its pages may leave the memory again.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <span>
+#include <vector>
 
 #include "base/ids.h"
 #include "mvcc/read_view.h"
@@ -36,11 +38,18 @@ class PageWait {
 
   // Returns the last revision that can be read at once. It is below `from` while is_waiting().
   Revision last_readable(const Read& read, Host& host);
+  // The same for a list of a watcher's changes. Returns the first whole revisions of the list, or
+  // an empty list if it has started a load. The next call must then be for the same watcher.
+  std::span<const mvcc::IndexedChange> readable(const mvcc::ReadView& view,
+                                                std::span<const mvcc::IndexedChange> changes,
+                                                const Watcher& watcher, Host& host);
   bool is_waiting() const { return is_loading_ != nullptr && *is_loading_; }
 
  private:
   enum class Loaded : std::uint8_t { kNothing, kChanges, kPreviousValues };
 
+  bool loads(Loaded part, const mvcc::ReadView& view, std::vector<RevisionPair> records,
+             Host& host);
   Revision wait_for(Loaded part, mvcc::PageLoad load, Host& host);
 
   Revision revision_;

@@ -46,12 +46,42 @@ Revision Slice::read(const mvcc::ReadView& view, Revision from, Revision to, Wat
     if (is_full && change->id.revision.main != revision) return change->id.revision.main;
     revision = change->id.revision.main;
     ++changes;
+    ++changes_read_;
     const Result<std::size_t> bytes = add(*change, ranges, audience);
     if (!bytes) return end_at_damage({Errc::kCorrupt, describe(bytes.error())});
     bytes_ += *bytes;
   }
   if (!cursor.status()) return end_at_damage(cursor.status().error());
   return to.next();
+}
+
+std::size_t Slice::read(const mvcc::ReadView& view, std::span<const mvcc::IndexedChange> changes,
+                        const Watcher& watcher, const SliceLimits& limits) {
+  clear();
+  view_ = &view;
+  std::size_t whole = 0;  // The changes of the revisions before the current one.
+  for (std::size_t i = 0; i < changes.size(); ++i, ++changes_read_) {
+    if (changes[i].revision.main != changes[whole].revision.main) {
+      whole = i;
+      if (i >= limits.changes || bytes_ >= limits.bytes) return whole;
+    }
+    const Status added = add(changes[i], watcher);
+    if (added) continue;
+    if (whole > 0) return read(view, changes.first(whole), watcher, limits);
+    clear();
+    unreadable_ = added.error();
+    return 0;
+  }
+  return changes.size();
+}
+
+Status Slice::add(const mvcc::IndexedChange& change, const Watcher& watcher) {
+  TRY_ASSIGN(const std::string_view record, mvcc::read_change(*view_, change));
+  const auto kv = mvcc::decode_key_value(record);
+  if (!kv) return fail(Errc::kCorrupt, describe(kv.error()));
+  add_match(*watcher.range, static_cast<std::uint32_t>(events_.size()));
+  bytes_ += add_event({{change.revision, change.tombstone}, record}, *kv, watcher.wants_prev_kv());
+  return {};
 }
 
 // Returns how many bytes it matched.
@@ -70,13 +100,18 @@ Result<std::size_t> Slice::add(const mvcc::Change& change, WatchedRanges& ranges
     is_matched = true;
     wants_prev_kv = wants_prev_kv || members.want_prev_kv();
   });
-  if (!is_matched) return 0;
+  return is_matched ? add_event(change, *kv, wants_prev_kv) : 0;
+}
+
+// Returns the bytes of the event.
+std::size_t Slice::add_event(const mvcc::Change& change, const mvcc::KeyValue& kv,
+                             bool wants_prev_kv) {
   const Revision revision = change.id.revision.main;
-  const bool is_create = !change.id.tombstone && kv->create_revision == revision;
+  const bool is_create = !change.id.tombstone && kv.create_revision == revision;
   std::optional<std::string_view> prev_kv;
   bool is_prev_kv_damaged = false;
   if (wants_prev_kv && !is_create) {
-    const auto before = value_before(kv->key, revision);
+    const auto before = value_before(kv.key, revision);
     prev_kv = before.value_or(std::nullopt);
     is_prev_kv_damaged = !before;
     if (!before) damaged_prev_kv_ = before.error();
@@ -86,7 +121,9 @@ Result<std::size_t> Slice::add(const mvcc::Change& change, WatchedRanges& ranges
                      .prev_kv = prev_kv,
                      .is_delete = change.id.tombstone,
                      .is_prev_kv_damaged = is_prev_kv_damaged});
-  return change.kv.size() + (prev_kv ? prev_kv->size() : 0);
+  const std::size_t bytes = change.kv.size() + (prev_kv ? prev_kv->size() : 0);
+  bytes_read_ += bytes;
+  return bytes;
 }
 
 void Slice::add_match(WatchedRange& range, std::uint32_t event) {

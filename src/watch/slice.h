@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -15,6 +16,8 @@
 
 #include "base/ids.h"
 #include "mvcc/changes.h"
+#include "mvcc/index_search.h"
+#include "mvcc/key_value.h"
 #include "mvcc/read_view.h"
 #include "watch/payload.h"
 #include "watch/watched_ranges.h"
@@ -45,6 +48,12 @@ class Slice {
   // unreadable().
   Revision read(const mvcc::ReadView& view, Revision from, Revision to, WatchedRanges& ranges, Audience audience,
                 const SliceLimits& limits);
+  // The same for one watcher, from a list of its range's changes. Returns how many it has read.
+  std::size_t read(const mvcc::ReadView& view, std::span<const mvcc::IndexedChange> changes,
+                   const Watcher& watcher, const SliceLimits& limits);
+  // These count all slices so far: the changes that they have read, and the bytes that matched.
+  std::uint64_t changes_read() const { return changes_read_; }
+  std::uint64_t bytes_read() const { return bytes_read_; }
 
   // Returns why the first revision could not be read, if the db is damaged there.
   const std::optional<Error>& unreadable() const { return unreadable_; }
@@ -76,6 +85,8 @@ class Slice {
   };
 
   Result<std::size_t> add(const mvcc::Change& change, WatchedRanges& ranges, Audience audience);
+  Status add(const mvcc::IndexedChange& change, const Watcher& watcher);
+  std::size_t add_event(const mvcc::Change& change, const mvcc::KeyValue& kv, bool wants_prev_kv);
   void add_match(WatchedRange& range, std::uint32_t event);
   void fill(Payload& payload, const WatchedRange& range, std::uint8_t flavor, Revision next);
   const std::string& encoded(Event& event, bool prev_kv);
@@ -93,6 +104,8 @@ class Slice {
   std::size_t texts_used_ = 0;
   std::size_t bytes_ = 0;       // matched
   std::size_t deliveries_ = 0;  // to come
+  std::uint64_t changes_read_ = 0;
+  std::uint64_t bytes_read_ = 0;
 
   // Payloads of one range, by flavor, for those who are told all of it.
   const WatchedRange* range_ = nullptr;

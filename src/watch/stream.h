@@ -57,6 +57,7 @@ class Stream {
   void tick();
   // The sink takes more again.
   void sink_is_ready();
+  bool is_ready() const { return ready_; }
 
   // Calls `visitor` for about `limit` watches that have not ended. `place` is 0, or what the last
   // call returned: where to continue, or nothing at the end. If watches were added between two

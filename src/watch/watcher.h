@@ -1,9 +1,10 @@
 // Watcher: one watch of one stream. Inside the watch room only.
 //
 // Owner: its Stream, on the hub's thread. Every watcher is in exactly one place:
-//   synced       in its range's `synced`: has been told everything below the hub's next revision, shares that;
-//   catching up  in its range's `behind` and in one list: of a walk that tells it what it missed, of those that wait for
-//                a walk, or (parked) of its stream, which does not take more at present;
+//   synced       in its range's `synced`: has been told everything below the hub's next revision,
+//   shares that; catching up  in its range's `behind` and in one list: of narrow watchers, of a
+//   walk, of the
+//                watchers that wait for a walk, or (parked) of its stream, which takes no more;
 //   ended        in no list: history it needs is compacted. Only its id is still taken.
 #pragma once
 
@@ -54,6 +55,7 @@ struct Watcher {
   bool progress_due = false;  // no event since the last tick
   bool progress_asked = false;  // the next step tells it how far it is, if it is synced
   bool progress_awaited = false;  // its id is in the stream's `awaited_`
+  bool is_wide = false;           // It scans until it is synced.
 
   bool wants_prev_kv() const { return (flavor & kPrevKv) != 0; }
   bool is_ended() const { return range == nullptr; }

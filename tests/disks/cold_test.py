@@ -22,7 +22,7 @@ KEYS = 3000
 VALUE_BYTES = 4000
 SOME = "k1000 k1200"
 UPDATE = "for n in $(seq 2000 7 2700); do etcdctl put k$n new {flag}; done"
-WATCH = "<(timeout 20 etcdctl watch k --prefix {flags} 2>/dev/null)"
+WATCH = "<(timeout 20 etcdctl watch {flags} 2>/dev/null)"
 # Each has a command that prints about 100 old values or more.
 READS = {
     "gets": "for n in $(seq 1000 7 1700); do etcdctl get k$n; done",
@@ -31,10 +31,11 @@ READS = {
     "writing txn": f"printf '\\nput a b\\nget {SOME}\\n\\n\\n' | etcdctl txn",
     "put": UPDATE.format(flag="--prev-kv"),
     "delete": f"etcdctl del {SOME} --prev-kv",
-    "history": "head -3000 " + WATCH.format(flags="--rev 10"),
+    "history": "head -3000 " + WATCH.format(flags="k --prefix --rev 10"),
+    "narrow history": "head -300 " + WATCH.format(flags="k10 --prefix --rev 2"),
     "previous values": UPDATE.format(flag=">/dev/null")
     + "; head -500 "
-    + WATCH.format(flags=f"--prev-kv --rev {KEYS // 100 + 2}"),
+    + WATCH.format(flags=f"k --prefix --prev-kv --rev {KEYS // 100 + 2}"),
 }
 
 
