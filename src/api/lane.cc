@@ -8,7 +8,8 @@ namespace etcd::api {
 
 Lane::Lane(rpc::Loop& loop, node::Node& node, const Options& options, const WatchMetrics& metrics,
            WriteWindows& windows, std::size_t number)
-    : answer_memory(loop, rpc::MemoryKind::kAnswers),
+    : long_reads(options.read_threads - 1),
+      answer_memory(loop, rpc::MemoryKind::kAnswers),
       cold_reads(loop, node, options.page_in_elsewhere),
       loop_(loop),
       node_(node),
@@ -78,7 +79,8 @@ apply::ResponseHeader Lane::header(Revision revision, Term term) {
 
 Lanes::Lanes(const std::vector<rpc::Loop*>& loops, node::Node& node, const Options& options,
              const WatchMetrics& metrics)
-    : windows_(loops.size()), read_turns_(options.read_elsewhere, loops.at(0)->clock()) {
+    : windows_(loops.size()),
+      read_turns_(options.read_elsewhere, options.read_threads, loops.at(0)->clock()) {
   for (rpc::Loop* loop : loops) {
     lanes_.push_back(
         std::make_unique<Lane>(*loop, node, options, metrics, windows_, lanes_.size()));

@@ -102,7 +102,7 @@ class Lane {
   ClientSlots lease_lists{1};
   ClientSlots lease_key_lists{8};
   // LongReads uses these two.
-  ClientSlots long_reads{1};
+  ClientSlots long_reads;
   ClientSlots postponed_reads{1};
   // Reads and writes with large answers wait here.
   rpc::MemoryQueue answer_memory;

@@ -174,13 +174,13 @@ void LongReads::enqueue(rpc::UnaryCall call, Job job) {
   Read& added = *read;
   std::unique_lock lock(mutex_);
   Line& line = lines_[std::move(peer)];
-  const bool is_first = line.reads.empty();
+  const bool may_start = line.reads.size() < max_reads_of_line();
   line.reads.push_back(std::move(read));
   lock.unlock();
-  if (is_first) start(added);
+  if (may_start) start(added);
 }
 
-// Each read that is submitted holds a view, so a client has one at a time on each lane.
+// Each read that is submitted holds a view, so each lane limits the reads of a client.
 void LongReads::start(Read& read) {
   context_.lanes.here().long_reads.take(read.account()->client.id, [this, &read] { submit(read); });
 }
@@ -253,13 +253,13 @@ void LongReads::carry_out(Read& read) {
   context_.metrics.observe_range(range.result.has_value(), context_.clock.monotonic_ns() - begun_ns);
 }
 
-// The place at the head of the line stays taken, without the read.
+// The place in the line stays taken, without the read.
 void LongReads::finish(Read& read) {
   std::unique_ptr<Read> owned;
   {
     const std::lock_guard lock(mutex_);
     Line& line = lines_.at(read.peer);
-    owned = std::move(line.reads.front());
+    owned = std::move(*std::ranges::find(line.reads, &read, &std::unique_ptr<Read>::get));
   }
   const std::uint64_t client = owned->account()->client.id;
   Lane& lane = context_.lanes.here();
@@ -333,12 +333,13 @@ void LongReads::next(const Peer& peer) {
   {
     const std::lock_guard lock(mutex_);
     const auto line = lines_.find(peer);
-    line->second.reads.pop_front();
-    if (line->second.reads.empty()) {
-      if (line->second.slow_bytes == 0) lines_.erase(line);
+    auto& reads = line->second.reads;
+    reads.erase(std::ranges::find(reads, nullptr, &std::unique_ptr<Read>::get));
+    if (reads.size() < max_reads_of_line()) {
+      if (reads.empty() && line->second.slow_bytes == 0) lines_.erase(line);
       return;
     }
-    first = line->second.reads.front().get();
+    first = reads[max_reads_of_line() - 1].get();
   }
   start(*first);
 }

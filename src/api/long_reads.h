@@ -1,8 +1,9 @@
 // LongReads: Ranges, and transactions that only read, over so many keys that they would hold up
-// their loop. They are read on the read threads (read_turns.h), and of each connection one at a
-// time: the next begins when the answer of the one before has left. So a client that asks for much
-// and reads little holds no more than one. If that takes long, the next begins nevertheless: behind
-// a proxy several clients share a connection, and one that is slow must not hold up the others.
+// their loop. They are read on the read threads (read_turns.h). A connection has one read fewer
+// under way than there are threads, and its next read begins when an answer has left. So a client
+// that asks for much and reads little holds few answers. If an answer takes long, the next read
+// begins nevertheless: behind a proxy several clients share a connection, and a slow client must
+// not hold up the others.
 // If the client has no free memory for a large answer (rpc/client_memory.h), the result is dropped,
 // and the read is postponed until there is some.
 //
@@ -70,6 +71,7 @@ class LongReads {
     std::size_t slow_bytes = 0;  // of slow answers, for which no read waits
   };
 
+  std::size_t max_reads_of_line() const { return context_.options.read_threads - 1; }
   void enqueue(rpc::UnaryCall call, Job job);
   void start(Read& read);
   void wait_for_memory(Read& read);
@@ -90,8 +92,8 @@ class LongReads {
   Callers& callers_;
   const Replies& replies_;
   std::mutex mutex_;
-  // By connection. The first of each is being read or, once it is empty, being sent. A line without
-  // reads stays while it has slow answers.
+  // By connection. The first max_reads_of_line() places of a line are being read or, once they are
+  // empty, being sent. A line without reads stays while it has slow answers.
   std::map<Peer, Line> lines_;
 };
 

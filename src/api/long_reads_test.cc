@@ -144,6 +144,23 @@ TEST_F(LongReadsTest, OfOneConnectionComeOneAtATime) {
   EXPECT_TRUE(jobs_.empty());
 }
 
+TEST_F(LongReadsTest, UsesAllThreadsButOneForALoneConnection) {
+  Options four = options();
+  four.read_threads = 4;
+  testing::ApiRig rig(four);
+  for (int i = 0; i < kKeys; ++i) rig.node.store.put("key" + std::to_string(i), "v");
+  std::vector<decltype(rig.begin("", ""))> calls(7);
+  for (auto& call : calls) call = rig.begin("KV/Range", all_keys());
+  for (std::size_t left = calls.size(); left > 0; --left) {
+    ASSERT_EQ(jobs_.size(), std::min<std::size_t>(left, 3));
+    auto newest = std::move(jobs_.back());
+    jobs_.pop_back();
+    newest();
+    rig.settle();
+  }
+  for (const auto call : calls) EXPECT_EQ(count_of(rig.outcome_of(call)), kKeys);
+}
+
 // Behind a proxy, calls of several clients share a connection.
 TEST_F(LongReadsTest, AnAnswerThatIsReadSlowlyHoldsUpTheNextForAWhileOnly) {
   rig_.read_by_hand();

@@ -79,6 +79,7 @@ struct Options {
   RunElsewhere page_in_elsewhere = {};
   RunElsewhere hash_elsewhere = {};
   RunElsewhere verify_elsewhere = {};
+  std::size_t read_threads = 2;  // The threads of `read_elsewhere`; at least two.
   // It gets the records for the request log, on any thread. Without --request-log it is empty.
   std::function<void(std::shared_ptr<const RequestRecord>)> log_request = {};
   RequestLogLevel request_log_level = RequestLogLevel::kWrites;

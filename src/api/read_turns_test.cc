@@ -14,7 +14,7 @@ TEST(ReadTurns, GivesTheThreadsOneJobOfEachClientAtATime) {
   rpc::testing::ManualClock clock;
   std::deque<base::UniqueFunction<void()>> jobs;
   const RunElsewhere threads = [&](auto job) { jobs.push_back(std::move(job)); };
-  ReadTurns turns(threads, clock);
+  ReadTurns turns(threads, 2, clock);
   const auto greedy = std::make_shared<rpc::Account>(rpc::Client::of("greedy", "host"), 0);
   const auto modest = std::make_shared<rpc::Account>(rpc::Client::of("modest", "host"), 0);
   std::string ran;
@@ -29,6 +29,24 @@ TEST(ReadTurns, GivesTheThreadsOneJobOfEachClientAtATime) {
   EXPECT_EQ(ran, "aMbc");
   EXPECT_EQ(greedy->usage().busy_ns, 30);
   EXPECT_EQ(modest->usage().waited_ns, 10);
+}
+
+TEST(ReadTurns, GivesALoneClientAllThreadsButOneAndSharesThemWithTheNext) {
+  rpc::testing::ManualClock clock;
+  std::deque<base::UniqueFunction<void()>> jobs;
+  const RunElsewhere threads = [&](auto job) { jobs.push_back(std::move(job)); };
+  ReadTurns turns(threads, 5, clock);
+  std::string ran;
+  const auto flood = [&](const char* name) {
+    const auto account = std::make_shared<rpc::Account>(rpc::Client::of(name, "host"), 0);
+    for (int i = 0; i < 8; ++i) turns.run(account, [&ran, name] { ran += name; });
+  };
+  flood("a");
+  EXPECT_EQ(jobs.size(), 4U);
+  flood("b");
+  EXPECT_EQ(jobs.size(), 5U);
+  for (; !jobs.empty(); jobs.pop_front()) jobs.front()();
+  EXPECT_EQ(ran, "aaaabbaabbaabbbb");
 }
 
 }  // namespace

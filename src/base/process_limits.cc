@@ -8,6 +8,8 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <initializer_list>
@@ -122,7 +124,17 @@ std::int64_t usable_memory_bytes() {
   return bytes.value_or(kAny);
 }
 
+std::optional<unsigned> cores_in_environment() {
+  const char* const variable = std::getenv("GOMAXPROCS");
+  const std::string_view text = variable != nullptr ? variable : "";
+  std::int32_t cores = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), cores);
+  if (error != std::errc() || end != text.end() || cores <= 0) return std::nullopt;
+  return static_cast<unsigned>(cores);
+}
+
 unsigned usable_cores() {
+  if (const std::optional<unsigned> given = cores_in_environment()) return *given;
   std::optional<unsigned> cores = read_cgroup_limits().cores;
   cpu_set_t set;
   CPU_ZERO(&set);

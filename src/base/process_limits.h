@@ -19,7 +19,10 @@ CgroupLimits read_cgroup_limits(const std::string& root = {});
 
 // Returns the lowest of the container's limit, RLIMIT_DATA and the machine's memory.
 std::int64_t usable_memory_bytes();
-// Returns the lower of the container's quota and the cores on which the process may run.
+// Returns GOMAXPROCS, if it is a positive decimal number of 32 bits, as Go's runtime demands.
+std::optional<unsigned> cores_in_environment();
+// Returns that number. Without it, returns the lower of the container's quota and the cores on
+// which the process may run.
 unsigned usable_cores();
 // Returns the resident memory that no file backs: RssAnon. Returns nothing without /proc, and under
 // gVisor, which does not tell it from mapped files.

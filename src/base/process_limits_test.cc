@@ -14,6 +14,18 @@
 namespace etcd::base {
 namespace {
 
+TEST(UsableCores, FollowsOnlyAValidGomaxprocs) {
+  ::unsetenv("GOMAXPROCS");
+  const unsigned cores = usable_cores();
+  ::setenv("GOMAXPROCS", "777", 1);
+  EXPECT_EQ(usable_cores(), 777U);
+  for (const char* invalid : {"", "0", "-3", "777x", " 777", "7.5", "0x777", "4294968073"}) {
+    ::setenv("GOMAXPROCS", invalid, 1);
+    EXPECT_EQ(usable_cores(), cores) << invalid;
+  }
+  ::unsetenv("GOMAXPROCS");
+}
+
 class CgroupLimitsTest : public ::testing::Test {
  protected:
   ~CgroupLimitsTest() override { std::filesystem::remove_all(root_); }

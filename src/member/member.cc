@@ -44,7 +44,8 @@ void drain(rpc::Server& server) {
 Member::Member(const Config& config, Process process)
     : config_(config), process_(std::move(process)) {
   const unsigned cores = base::usable_cores();
-  for (std::size_t i = 0; i < io_thread_count(cores); ++i) {
+  const std::int64_t budget_bytes = process_.memory->total();
+  for (std::size_t i = 0; i < io_thread_count(cores, budget_bytes); ++i) {
     io_.push_back(std::make_unique<LoopThread>("io-" + std::to_string(i), clock_));
     io_loops_.push_back(&io_.back()->loop());
   }
@@ -200,6 +201,7 @@ base::FileSystem& Member::choose_node_files() {
 Status Member::open_api() {
   api::Options options = api_options(config_);
   options.read_elsewhere = [this](node::Job job) { read_.push(std::move(job)); };
+  options.read_threads = read_.size();
   options.page_in_elsewhere = [this](node::Job job) { page_in_.push(std::move(job)); };
   options.hash_elsewhere = [this](node::Job job) { hash_.push(std::move(job)); };
   options.verify_elsewhere = [this](node::Job job) { verifier_.inbox().push(std::move(job)); };

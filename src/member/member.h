@@ -147,10 +147,11 @@ class Member {
   StageThread disk_{"disk", clock_};
   StageThread flush_{"flush", clock_};
   StageThread work_{"work", clock_};
-  // A client uses one at a time, so its long reads leave the other to the rest.
-  WorkerThreads read_{"read", 2, clock_, Share::kWhole};
+  WorkerThreads read_{"read", read_thread_count(base::usable_cores(), process_.memory->total()),
+                      clock_, Share::kWhole};
   WorkerThreads page_in_{"page-in", 1, clock_, Share::kWhole};
-  WorkerThreads hash_{"hash", base::usable_cores(), clock_};  // For passwords.
+  // For passwords.
+  WorkerThreads hash_{"hash", computing_thread_count(base::usable_cores()), clock_};
   // For signed tokens. They do not wait behind passwords, which take a thousand times as long.
   StageThread verify_{"verify", clock_};
   node::Worker verifier_{verify_.wakeup()};

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/data_files.h"
 #include "base/go_text.h"
+#include "base/process_limits.h"
 #include "cluster/version.h"
 #include "config/build_info.h"
 #include "config/validate.h"
@@ -50,13 +51,14 @@ int usable_cpus() {
 using Fields = base::Logger::Fields;
 
 void add_build(Fields& fields) {
-  fields.insert(fields.end(), {{"etcd-version", cluster::to_string(cluster::kServerVersion)},
-                               {"git-sha", config::git_sha()},
-                               {"go-version", config::kToolchain},
-                               {"go-os", config::kOs},
-                               {"go-arch", config::kArch},
-                               {"max-cpu-set", usable_cpus()},
-                               {"max-cpu-available", usable_cpus()}});
+  fields.insert(fields.end(),
+                {{"etcd-version", cluster::to_string(cluster::kServerVersion)},
+                 {"git-sha", config::git_sha()},
+                 {"go-version", config::kToolchain},
+                 {"go-os", config::kOs},
+                 {"go-arch", config::kArch},
+                 {"max-cpu-set", base::cores_in_environment().value_or(usable_cpus())},
+                 {"max-cpu-available", usable_cpus()}});
 }
 
 void add_member(const Config& config, bool initialized, Fields& fields) {

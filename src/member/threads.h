@@ -91,8 +91,10 @@ class LoopThread {
 // Starts a detached thread, for calls that may never return.
 void start_detached_thread(std::string name, Share share, std::function<void()> work);
 
-// Half of the cores, since writes and much else need some, but two to four (decision 6).
-std::size_t io_thread_count(unsigned cores);
+// Each of these two counts is half of the cores, since writes and much else need some, and at
+// least two (decision 6). The memory budget limits both, and each has a cap.
+std::size_t io_thread_count(unsigned cores, std::int64_t budget_bytes);
+std::size_t read_thread_count(unsigned cores, std::int64_t budget_bytes);
 // And how many of each kind that only computes: one for each core, up to four.
 std::size_t computing_thread_count(unsigned cores);
 

@@ -19,8 +19,8 @@ namespace etcd::member {
 // By default they give way to all other threads of the process where cores are scarce.
 class WorkerThreads {
  public:
-  // As many as computing_thread_count() says; `name` as StageThread's. `clock` must outlive them.
-  WorkerThreads(const std::string& name, unsigned cores, base::Clock& clock,
+  // `name` as StageThread's. `clock` must outlive them.
+  WorkerThreads(const std::string& name, std::size_t count, base::Clock& clock,
                 Share share = Share::kHalf);
   ~WorkerThreads() { stop(); }
   WorkerThreads(const WorkerThreads&) = delete;
@@ -34,11 +34,12 @@ class WorkerThreads {
   std::size_t size() const { return threads_.size(); }
 
  private:
-  std::int64_t work();
-  std::optional<node::Job> take();
+  std::int64_t work(StageThread& thread);
+  std::optional<node::Job> take(StageThread& thread);
 
-  std::mutex mutex_;  // guards the two below
+  std::mutex mutex_;  // guards the three below
   std::deque<node::Job> jobs_;
+  std::vector<StageThread*> idle_;
   bool stopping_ = false;
   std::vector<std::unique_ptr<StageThread>> threads_;
 };

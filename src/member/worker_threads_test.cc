@@ -20,9 +20,21 @@ namespace etcd::member {
 namespace {
 
 TEST(WorkerThreads, AreOneForEachCoreUpToALimit) {
-  EXPECT_EQ(WorkerThreads("w", 0, base::system_clock()).size(), 1U) << "not known";
-  EXPECT_EQ(WorkerThreads("w", 2, base::system_clock()).size(), 2U);
-  EXPECT_EQ(WorkerThreads("w", 64, base::system_clock()).size(), computing_thread_count(64));
+  EXPECT_EQ(computing_thread_count(0), 1U) << "not known";
+  EXPECT_EQ(computing_thread_count(2), 2U);
+  EXPECT_EQ(computing_thread_count(64), 4U);
+}
+
+TEST(ThreadCounts, GrowWithTheCoresWithinTheBudget) {
+  const auto counts = [](unsigned cores, std::int64_t mib) {
+    return std::pair<int, int>(io_thread_count(cores, mib << 20),
+                               read_thread_count(cores, mib << 20));
+  };
+  EXPECT_EQ(counts(1, 8192), std::pair(2, 2));
+  EXPECT_EQ(counts(12, 8192), std::pair(6, 6));
+  EXPECT_EQ(counts(1000, 8192), std::pair(16, 8));
+  EXPECT_EQ(counts(32, 256), std::pair(4, 4));
+  EXPECT_EQ(counts(32, 64), std::pair(2, 2));
 }
 
 TEST(WorkerThreads, DoTwoJobsAtATimeAndGiveWayToOthers) {

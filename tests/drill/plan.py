@@ -35,6 +35,7 @@ class Settings:
     older: str = ""  # If set, all programs but ours are this release of etcd.
     priorities: tuple[int, ...] = (0,)  # The hosts take these in turn.
     short_of_memory: bool = False
+    cores: str = ""  # The servers' GOMAXPROCS.
     service_user: bool = False  # If not, the servers run as root, like the commands.
     witness: str = ""  # "bucket" or "directory", in the seeds of --pairs.
     replica: bool = False
@@ -122,7 +123,7 @@ def draw(seed: int) -> Plan:
         rounds.append([Event("cancel_rejoin", "one", chance.getrandbits(32))])
     if chance.random() < 0.6 and settings.archive:
         rounds.append([Event("unequal_archive", "one", chance.getrandbits(32))])
-    return Plan(settings, rounds)
+    return Plan(replace(settings, cores=chance.choice(("", "1", "8", "32"))), rounds)
 
 
 def pick_family(chance: random.Random) -> dict[str, int]:

@@ -155,6 +155,7 @@ class Site:
     def new_host(self, program: Path, disk: Disk) -> Host:
         host = self.cluster.new_host(program, disk)
         self.give_to_service(host.root)
+        host.cores = self.settings.cores or host.cores
         if self.settings.service_user:
             host.wrapper = as_user(NOBODY)
         return host

@@ -40,6 +40,7 @@ class Host:
         self.root = root
         self.variables = {"PATH": os.environ["PATH"], "ETCDCTL_ENDPOINTS": self.client_url}
         self.flags: list[str] = []
+        self.cores = os.environ.get("GOMAXPROCS", "")  # The server assumes so many, if it is set.
         self.wrapper: list[str] = []  # A command that execs the server, such as setpriv.
         self.sandbox = sandbox.command()  # It follows the wrapper.
         self.processes: list[subprocess.Popen[bytes]] = []  # Those of all starts.
@@ -122,7 +123,7 @@ class Host:
             self.log_offset = log.tell()
             process = subprocess.Popen(
                 self.command(*self.wrapper, *self.sandbox, self.started[-1], *self.flags),
-                env={"PATH": os.environ["PATH"], **variables},
+                env={"PATH": os.environ["PATH"], "GOMAXPROCS": self.cores, **variables},
                 cwd=self.root,
                 stdin=subprocess.DEVNULL,
                 stdout=log,

@@ -29,6 +29,8 @@ FOR_PACKAGES = ("build/older", "chart/render")  # Debian's package of etcd, and 
 WITH_PACKAGES = ("package/all", "build/reference")
 HELM = 'PATH="$PATH:$PWD/build/tools/helm/bin"'
 API_SERVER = 'PATH="$PATH:$PWD/build/reference"'
+MANY_CORES = "GOMAXPROCS=32"
+QUICK_SCENES = f"tests/harness/pytest {BIN} tests -m 'not slow'"
 JUDGE = "tests/harness/isolate -m failover.judge"
 PLANTS = ("build/plants",)
 PLANTED_SIM = "build/plants/bin/etcd_sim"
@@ -80,7 +82,8 @@ def simulation(seeds: str, tiers: tuple[str, ...] = ()) -> Step:
 
 
 def soak(preset: str, needs: str) -> Step:
-    return Step(f"soak/{preset}", f"./dev soak 10 --bin build/{preset}/bin", ALONE, (needs,))
+    command = f"{MANY_CORES} ./dev soak 10 --bin build/{preset}/bin"
+    return Step(f"soak/{preset}", command, ALONE, (needs,))
 
 
 def fuzzer(file: Path) -> Step:
@@ -102,7 +105,7 @@ STEPS = [
     # The built programs, beside the builds above.
     suite("one-node", "", BOTH, ALONE),
     suite("peers", "", BOTH, ALONE),
-    Step("scenes/quick", f"tests/harness/pytest {BIN} tests -m 'not slow'", ALONE, WITH_OLDER, BOTH),
+    Step("scenes/quick", QUICK_SCENES, ALONE, WITH_OLDER, BOTH),
     Step("drill/sample", f"./dev drill --seeds 2,7,11 --bin {BIN}", Load(slots=2), WITH_GO, BOTH),
     Step("failover/sample", f"{JUDGE} --only 'follower cut off$'", Load(slots=2), WITH_GO, BOTH),
     compat("compat/badinput", "", BOTH),
@@ -219,6 +222,7 @@ STEPS = [
         (),
         60,
     ),
+    Step("scenes/many-cores", f"{MANY_CORES} {QUICK_SCENES}", ALONE, WITH_OLDER),
     Step("drill/canaries", f"./dev drill --canaries --bin {BIN}", ALONE, WITH_ALL_OLDER),
     Step("drill/more", "./dev drill --seeds 1..40,132,134", ALONE, WITH_LAST_RELEASE, (), 120),
     Step("drill/pairs", "./dev drill --pairs --seeds 1..40", ALONE, (*WITH_GO, "build/s3"), (), 60),

@@ -96,7 +96,8 @@ cli::Outcome run_gateway(const GatewayFlags& flags, base::Logger& log) {
     return proxy_failure(describe(listens.error()));
   }
   notify_init_daemon(log);
-  member::WorkerThreads names("names", base::usable_cores(), base::system_clock());
+  member::WorkerThreads names("names", member::computing_thread_count(base::usable_cores()),
+                              base::system_clock());
   names.start();
   member::ProcessClock clock;
   clock.start();

@@ -153,7 +153,8 @@ Status run(const GrpcProxyFlags& flags, const std::vector<std::string>& argument
   MemoryWatch memory(flags.memory_budget, log);
   memory.start();
   rpc::Loop loop(clock);
-  member::WorkerThreads names("names", base::usable_cores(), base::system_clock());
+  member::WorkerThreads names("names", member::computing_thread_count(base::usable_cores()),
+                              base::system_clock());
   names.start();
   client::Options to_cluster = client_options(flags, endpoints);
   to_cluster.run_apart = [&](std::function<void()> job) { names.push(std::move(job)); };
