@@ -1,10 +1,11 @@
-"""The groups `cold` and `wear` of bench/e2e/run: one member on a device like a cloud's disk.
+"""The groups `cold`, `wear` and `lone` of bench/e2e/run: one member on a cloud's kind of disk.
 
 The device takes 1 ms for each read and write, and carries 125 MB a second.
 
 cold  150,000 values of 4 kB were written in random order. Before each load the db leaves the memory,
       as under a memory limit. Another client makes 100 puts and 100 reads a second of warm keys.
 wear  The bytes that reach the device at five puts a second, at random moments.
+lone  The latency of puts and of lease renewals on a member that has nothing else to do.
 """
 
 from __future__ import annotations
@@ -102,3 +103,18 @@ def wear_group(server: Any, _: argparse.Namespace) -> disks.Figures:
         os.sync()
         written = device_counts(server.folder).written_bytes - before
     return {"five puts a second: GB written a day": written / puts["calls"] * 5 * 86_400 / 1e9}
+
+
+def lone_group(server: Any, options: argparse.Namespace) -> disks.Figures:
+    one = {"connections": 1, "streams": 1, "keys": 1}
+    loads = {
+        "a Put, one at a time": {"op": "put", **one},
+        "a Put, 100 a second": {"op": "put", **OTHER_CLIENT},
+        "a renewal, one at a time": {"op": "lease-keepalive", **one},
+    }
+    with on_device(server):
+        server.load(op="lease-grant", calls=1, ttl=3600, **one)
+        return {
+            f"{title}: median, us": server.load(seconds=options.seconds, **load)["p50_us"]
+            for title, load in loads.items()
+        }
