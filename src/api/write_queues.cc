@@ -83,7 +83,8 @@ bool WriteQueues::has_room(const Flow& flow) const {
 // If heavy writes filled the memory for unflushed changes, the node would refuse all clients.
 bool WriteQueues::admits_heavy(const Flow& flow, std::chrono::nanoseconds now) const {
   return !deps_.status().is_flush_behind &&
-         flow.flight->window->admits_heavy(flow.flight->last_burst, now);
+         flow.flight->window->admits_heavy(
+             {deps_.lane, deps_.windows.lanes(), flow.flight->last_burst}, now);
 }
 
 void WriteQueues::propose(Flow& flow, std::int64_t cost, node::Proposal proposal,

@@ -251,6 +251,18 @@ TEST_F(WriteQueuesTest, PausesHeavyWritesWhileOtherMembersWrite) {
   EXPECT_TRUE(log_.empty());
 }
 
+TEST(WriteWindow, LetsSixteenLanesJoinBurstsTwoAtATime) {
+  WriteWindow window;
+  std::vector<int> turns(16);
+  for (int burst = 0; burst < 8; ++burst) {
+    window.begin_heavy(WriteWindow::kSize, WriteWindow::Others::kActive, {});
+    for (std::size_t lane = 0; lane < 16; ++lane)
+      turns[lane] += window.admits_heavy({.number = lane, .lanes = 16}, {}) ? 1 : 0;
+    EXPECT_EQ(std::ranges::count(turns, 1), 2 * burst + 2);
+    window.end_heavy(WriteWindow::kSize, base::system_clock());
+  }
+}
+
 TEST_F(WriteQueuesTest, LetsEveryLaneTakePartInABurst) {
   status_.foreign_entry_at = now();
   flood(connect("greedy"), 10, {.cost = WriteWindow::kSize, .lane = 0});

@@ -4,9 +4,10 @@
 
 namespace etcd::api {
 
-bool WriteWindow::admits_heavy(std::uint64_t last_burst, std::chrono::nanoseconds now) const {
+bool WriteWindow::admits_heavy(const Lane& lane, std::chrono::nanoseconds now) const {
   const std::lock_guard lock(mutex_);
-  return is_in_burst_ ? last_burst != bursts_ : now >= paused_until_;
+  const bool has_turn = lane.number / 2 == bursts_ % ((lane.lanes + 1) / 2);
+  return is_in_burst_ ? has_turn && lane.last_burst != bursts_ : now >= paused_until_;
 }
 
 std::uint64_t WriteWindow::begin_heavy(std::int64_t cost, Others others,

@@ -38,9 +38,14 @@ class WriteWindow {
 
   std::atomic<std::int64_t> weight = 0;  // of the writes in flight
 
-  // `last_burst` belongs to the caller's lane. Each lane may add one write to a burst, so that no
-  // lane is left out for good.
-  bool admits_heavy(std::uint64_t last_burst, std::chrono::nanoseconds now) const;
+  // Two lanes may each add one write to a burst. The lanes take turns, so that no lane is left out
+  // for good.
+  struct Lane {
+    std::size_t number = 0;
+    std::size_t lanes = 0;
+    std::uint64_t last_burst = 0;
+  };
+  bool admits_heavy(const Lane& lane, std::chrono::nanoseconds now) const;
   enum class Others : std::uint8_t { kIdle, kActive };
   // Returns the lane's new `last_burst`.
   std::uint64_t begin_heavy(std::int64_t cost, Others others, std::chrono::nanoseconds now);

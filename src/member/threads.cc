@@ -16,7 +16,8 @@ namespace {
 constexpr std::size_t kMaxIoThreads = 16;
 constexpr std::size_t kMaxReadThreads = 8;
 // A loop keeps a few MiB of buffers, and a read thread builds the result of a whole list.
-constexpr std::int64_t kBudgetOfThread = std::int64_t{64} << 20;
+constexpr std::int64_t kBudgetOfLoop = std::int64_t{64} << 20;
+constexpr std::int64_t kBudgetOfReadThread = std::int64_t{256} << 20;
 
 constexpr std::size_t kMaxComputingThreads = 4;
 constexpr int kNiceness = 3;  // above the process's own: half a share; with much more a busy neighbour would keep everybody from logging in
@@ -90,12 +91,13 @@ void start_detached_thread(std::string name, Share share, std::function<void()> 
 }
 
 std::size_t io_thread_count(unsigned cores, std::int64_t budget_bytes) {
-  const auto affordable = static_cast<std::size_t>(budget_bytes / kBudgetOfThread);
+  const auto affordable = static_cast<std::size_t>(budget_bytes / kBudgetOfLoop);
   return std::clamp<std::size_t>(std::min<std::size_t>(cores / 2, affordable), 2, kMaxIoThreads);
 }
 
 std::size_t read_thread_count(unsigned cores, std::int64_t budget_bytes) {
-  return std::min(io_thread_count(cores, budget_bytes), kMaxReadThreads);
+  const auto affordable = static_cast<std::size_t>(budget_bytes / kBudgetOfReadThread);
+  return std::clamp<std::size_t>(std::min<std::size_t>(cores / 2, affordable), 2, kMaxReadThreads);
 }
 
 std::size_t computing_thread_count(unsigned cores) { return std::clamp<std::size_t>(cores, 1, kMaxComputingThreads); }

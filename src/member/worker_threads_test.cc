@@ -33,7 +33,7 @@ TEST(ThreadCounts, GrowWithTheCoresWithinTheBudget) {
   EXPECT_EQ(counts(1, 8192), std::pair(2, 2));
   EXPECT_EQ(counts(12, 8192), std::pair(6, 6));
   EXPECT_EQ(counts(1000, 8192), std::pair(16, 8));
-  EXPECT_EQ(counts(32, 256), std::pair(4, 4));
+  EXPECT_EQ(counts(32, 768), std::pair(12, 3));
   EXPECT_EQ(counts(32, 64), std::pair(2, 2));
 }
 
