@@ -42,6 +42,7 @@ std::size_t IndexSearch::step(const IndexView& index, const KeyRange& range, std
     is_finished_ = visit(*index.root(), step) || to() < options_.from;
   }
   if (is_finished_) std::ranges::sort(found_, {}, &IndexedChange::revision);
+  work_ += step.work;
   return step.work;
 }
 

@@ -4,8 +4,7 @@
 // most one leaf for each change in the range, and the two leaves at the ends of the range.
 //
 // Owner: one thread. It holds no view, and each step may get a newer index. That index is complete
-// only above its view's compact revision, so the caller must not step a search that begins at or
-// below that revision.
+// only above its view's compact revision, and so is the result.
 // Invariant: it holds at most 2 * max_changes changes. It lowers to() to stay within that bound.
 #pragma once
 
@@ -45,6 +44,7 @@ class IndexSearch {
   // Visits about `max_work` keys and changes, and returns their number. `range` must be the same in
   // all steps.
   std::size_t step(const IndexView& index, const KeyRange& range, std::size_t max_work);
+  std::uint64_t work() const { return work_; }
   bool is_finished() const { return is_finished_; }
   // Returns the number of changes since `from` in the keys visited so far, also those above to().
   std::int64_t counted() const { return counted_; }
@@ -66,6 +66,7 @@ class IndexSearch {
   std::string next_key_;  // It is empty before the first step.
   std::vector<IndexedChange> found_;
   std::int64_t counted_ = 0;
+  std::uint64_t work_ = 0;
   bool is_finished_ = false;
 };
 

@@ -74,7 +74,7 @@ Walk* Hub::next_walk(History history) {
 }
 
 bool Hub::has_history() const {
-  if (!paced_.empty() && !narrow_pages_.is_waiting()) return true;
+  if (paced_.has_work()) return true;
   return has_place_for_waiting() || std::ranges::any_of(walks_, [&](const auto& walk) {
            return !walk->pages.is_waiting() && (!waiting_.empty() || !is_near(walk->next));
          });
@@ -145,7 +145,7 @@ void Hub::sync_some(Walk& walk) {
 }
 
 void Hub::sync(Watcher& watcher) {
-  searches_.forget(watcher);
+  forget_narrow(watcher);
   watcher.list->remove(watcher);
   watcher.walk = nullptr;
   watcher.is_wide = false;

@@ -82,8 +82,7 @@ void Hub::leave_range(Watcher& watcher) {
     range.synced.remove(watcher);
     --synced_;
   } else {
-    searches_.forget(watcher);
-    if (loading_ == &watcher) loading_ = nullptr;
+    forget_narrow(watcher);
     range.behind.remove(watcher);
     watcher.list->remove(watcher);
     watcher.walk = nullptr;

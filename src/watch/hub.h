@@ -32,6 +32,7 @@
 #include "base/result.h"
 #include "base/unique_function.h"
 #include "mvcc/read_view.h"
+#include "watch/narrow_queue.h"
 #include "watch/page_wait.h"
 #include "watch/payload.h"
 #include "watch/searches.h"
@@ -192,12 +193,17 @@ class Hub {
   enum class Arrival : std::uint8_t { kNew, kResumed };
   void admit(Watcher& watcher, const mvcc::ReadView& view, Arrival arrival);
   bool catch_up_narrow(const mvcc::ReadView& view, History history);
-  void take_turns(const WatcherList& watchers, const mvcc::ReadView& view, History history);
-  void take_turn(Watcher& watcher, const mvcc::ReadView& view, History history);
+  bool is_narrow(const Watcher& watcher) const;
+  void forget_narrow(const Watcher& watcher);
+  void take_turns(NarrowQueue& queue, const mvcc::ReadView& view, History history);
+  void take_turn(Watcher& watcher, NarrowQueue& queue, const mvcc::ReadView& view, History history);
+  void continue_at(Watcher& watcher, Revision unread);
   void widen(const WatchedRange& range, Revision from);
   std::optional<Revision> read_slice(const Watcher& watcher, const Searches::Answer& answer,
-                                     const mvcc::ReadView& view, const SliceLimits& limits);
-  void deliver_slice(Watcher& watcher, Revision unread);
+                                     PageWait& pages, const mvcc::ReadView& view,
+                                     const SliceLimits& limits);
+  std::vector<Watcher*> audience_of(const Watcher& watcher, Searches::Outcome outcome) const;
+  void deliver_slice(const std::vector<Watcher*>& audience, Revision from, Revision unread);
 
   void enroll(Watcher& watcher);
   Walk* walk_for(Revision next);
@@ -242,13 +248,9 @@ class Hub {
   WatcherList waiting_;   // for a walk: all are ahead of them
   Revision waiting_from_;  // none of those needs anything below
   Searches searches_{limits_.search};
-  WatcherList prompt_;  // Narrow watchers that are new or near the end.
-  WatcherList paced_;   // The other narrow watchers, which History may hold back.
-  std::size_t prompt_turn_ = 0;
-  std::size_t paced_turn_ = 0;
+  NarrowQueue prompt_;  // Watchers that are new or near the end.
+  NarrowQueue paced_;   // The other narrow watchers, which History may hold back.
   std::uint64_t narrow_turns_ = 0;
-  PageWait narrow_pages_;       // All narrow watchers wait for one load at a time.
-  Watcher* loading_ = nullptr;  // The load is for this watcher, which has the next turn.
   bool had_history_ = false;
   std::vector<Watcher*> refused_;
   std::vector<std::pair<Watcher*, Error>> damaged_;  // They need damaged records of the slice.

@@ -108,13 +108,18 @@ class TwoHubs : private Host {
     const std::int64_t oldest = std::max<std::int64_t>(view()->compact_revision().value - 1, 1);
     const std::int64_t start =
         oldest + below(rng_.one_in(2) ? 3 : view()->revision().value + 3 - oldest);
-    const WatchRequest request{.key = begin,
-                               .range_end = end,
-                               .start = Revision(start),
-                               .prev_kv = rng_.one_in(2),
-                               .no_put = rng_.one_in(6),
-                               .no_delete = rng_.one_in(6)};
-    watches_[++last_id_].known = start - 1;
+    for (auto copies = rng_.one_in(3) ? 3 : 1; copies > 0; --copies) {
+      begin_watch({.key = begin,
+                   .range_end = end,
+                   .start = Revision(start),
+                   .prev_kv = rng_.one_in(2),
+                   .no_put = rng_.one_in(6),
+                   .no_delete = rng_.one_in(6)});
+    }
+  }
+
+  void begin_watch(const WatchRequest& request) {
+    watches_[++last_id_].known = request.start.value - 1;
     ASSERT_TRUE(scan_.stream.watch(WatchId(last_id_), request));
     ASSERT_TRUE(index_.stream.watch(WatchId(last_id_), request));
     step_scan();

@@ -73,6 +73,26 @@ TEST_F(Narrow, LeavesWideWatchersToOneSharedScan) {
   EXPECT_EQ(rig.hub.changes_read(), 2000U);
 }
 
+TEST_F(Narrow, SharesTheRecordsOfARangeAndTheScanOfTheCompactRevision) {
+  write("busy/", 100);
+  write("busy/", 2000);
+  rig.put("quiet", "1");
+  write("busy/", 2000);
+  ASSERT_TRUE(rig.store.store().compact(Revision(2)));
+  for (int i = 0; i < 100; ++i) watch(i % 2 == 0 ? "quiet" : std::to_string(i), "", 2);
+  rig.settle();
+  EXPECT_EQ(rig.hub.told(), 50U);
+  EXPECT_EQ(rig.hub.changes_read(), 101U);
+}
+
+TEST_F(Narrow, ReadsNothingForASinkThatIsFull) {
+  write("busy/", 2000);
+  sink.make_room(1);
+  for (int i = 0; i < 100; ++i) watch("busy/" + std::to_string(i), "", 2);
+  rig.settle();
+  EXPECT_EQ(rig.hub.changes_read(), 1U);
+}
+
 TEST_F(Narrow, AnswersARequestForProgressAfterAHistoryWithoutEvents) {
   write("busy/", 2000);
   watch("quiet", "", 2);

@@ -2,7 +2,8 @@
 // for ever.
 //
 // The first kGraceNs of work have no pauses, so only long work gives way. The loops that catch up
-// at the same time share the grace and the pace of two loops. After the grace:
+// at the same time share the grace and the pace of two loops, so more loops lengthen all pauses.
+// After the grace, and with up to two such loops:
 // While new revisions come, a small slice of history is followed by a pause: up to kPauses times
 // what the slice took, its sending included, and never more than kLongestPauseNs. Pauses shrink
 // steadily from the moment at which somebody is far behind, to none after kPatienceNs; from then

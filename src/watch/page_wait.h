@@ -4,7 +4,7 @@
 // values that watchers want are in memory, and requests the next pages. If the very next revision
 // is missing, the host loads it on another thread, and then wakes the hub.
 //
-// Owner: the hub for its synced and its narrow watchers, and each walk.
+// Owner: the hub for its synced watchers, each NarrowQueue, and each walk.
 // Invariant: a revision waits for at most two loads, since its pages may leave the memory again.
 #pragma once
 

@@ -43,16 +43,21 @@ Searches::Answer Searches::find(const Watcher& watcher, const mvcc::ReadView& vi
   return answer;
 }
 
-// The watchers of a range share a scan, but each of them would look the records up again. That
-// counts only if they have missed more than a single search finds.
+// The watchers of a range share a scan, but may each look the records up again. That counts only
+// if they have missed more than a single search finds. A search that cannot hold all its changes is
+// repeated for the remainder.
 Searches::Answer Searches::step(mvcc::IndexSearch& search, const Watcher& watcher,
                                 const mvcc::ReadView& view) {
   if (!search.is_finished()) {
     work_ += search.step(view.index(), WatchedRanges::keys_of(*watcher.range), limits_.work);
     const bool is_long = std::cmp_greater(search.counted(), limits_.changes);
     const auto watchers = static_cast<double>(is_long ? watcher.range->behind.size() : 1);
-    const double cost = static_cast<double>(search.counted() * limits_.lookup_cost) * watchers;
-    if (cost > changes_since(view, watcher.next)) return {Outcome::kScanAll};
+    const auto repeats = static_cast<std::uint64_t>(search.counted()) / limits_.kept_changes;
+    const std::uint64_t searching = repeats * search.work() / kKeysOfOneChange;
+    const double cost = static_cast<double>(search.counted() * limits_.lookup_cost) +
+                        static_cast<double>(searching);
+    if (limits_.lookup_cost > 0 && cost * watchers > changes_since(view, watcher.next))
+      return {Outcome::kScanAll};
   }
   if (!search.is_finished()) return {Outcome::kUnfinished};
   if (search.to() < watcher.next) return {Outcome::kScanOneRevision};

@@ -23,7 +23,8 @@ namespace etcd::watch {
 struct SearchLimits {
   // A history of fewer changes is scanned without asking the index.
   std::int64_t min_history = 64;
-  // A scan passes this many records in the time that the lookup of one record takes.
+  // A scan passes this many records in the time that the lookup of one record takes. With 0, the
+  // index always counts as cheaper.
   std::int64_t lookup_cost = 8;
   std::size_t work = 4096;          // The keys and changes that one step of a search visits.
   std::size_t changes = 512;        // The result of a search that finishes in one step.
@@ -55,10 +56,12 @@ class Searches {
   bool is_worthwhile(const mvcc::ReadView& view, Revision from) const;
   // Call it when the watcher has caught up or ends.
   void forget(const Watcher& watcher);
-  // Returns the work of all steps so far.
-  std::uint64_t work() const { return work_; }
+  // Returns the work of all steps so far, in changes that a scan would pass in that time.
+  std::uint64_t cost() const { return work_ / kKeysOfOneChange; }
 
  private:
+  static constexpr std::uint64_t kKeysOfOneChange = 8;
+
   struct Kept {
     const Watcher* watcher;
     mvcc::IndexSearch search;
