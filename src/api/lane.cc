@@ -7,7 +7,7 @@
 namespace etcd::api {
 
 Lane::Lane(rpc::Loop& loop, node::Node& node, const Options& options, const WatchMetrics& metrics,
-           WriteWindows& windows, std::size_t number)
+           WriteWindows& windows, std::atomic<std::size_t>& lease_questions, std::size_t number)
     : long_reads(options.read_threads - 1),
       answer_memory(loop, rpc::MemoryKind::kAnswers),
       cold_reads(loop, node, options.page_in_elsewhere),
@@ -25,7 +25,7 @@ Lane::Lane(rpc::Loop& loop, node::Node& node, const Options& options, const Watc
       busy_keys_(number),
       leases_(node.make_lease_questions(
                   [&loop](rpc::Loop::Task answers) { loop.post(std::move(answers)); }),
-              node, options, loop),
+              node, options, loop, lease_questions),
       users_(node.auth_views()) {
   loop_.at_end_of_pass([this] { end_pass(); });
 }
@@ -82,8 +82,8 @@ Lanes::Lanes(const std::vector<rpc::Loop*>& loops, node::Node& node, const Optio
     : windows_(loops.size()),
       read_turns_(options.read_elsewhere, options.read_threads, loops.at(0)->clock()) {
   for (rpc::Loop* loop : loops) {
-    lanes_.push_back(
-        std::make_unique<Lane>(*loop, node, options, metrics, windows_, lanes_.size()));
+    lanes_.push_back(std::make_unique<Lane>(*loop, node, options, metrics, windows_,
+                                            lease_questions_, lanes_.size()));
   }
 }
 

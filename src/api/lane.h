@@ -4,6 +4,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -36,7 +37,7 @@ class Lane {
 
   // `number` is below windows.lanes().
   Lane(rpc::Loop& loop, node::Node& node, const Options& options, const WatchMetrics& metrics,
-       WriteWindows& windows, std::size_t number);
+       WriteWindows& windows, std::atomic<std::size_t>& lease_questions, std::size_t number);
 
   rpc::Loop& loop() { return loop_; }
   watch::Hub& hub() { return hub_.hub(); }
@@ -146,6 +147,7 @@ class Lanes {
 
  private:
   WriteWindows windows_;
+  std::atomic<std::size_t> lease_questions_ = 0;  // See LeaderLeases.
   ReadTurns read_turns_;
   std::vector<std::unique_ptr<Lane>> lanes_;
 };

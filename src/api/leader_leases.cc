@@ -15,8 +15,15 @@ node::LeaseDescription renewed_for(std::int64_t ttl_s) { return {.left_s = ttl_s
 
 }  // namespace
 
-LeaderLeases::LeaderLeases(std::unique_ptr<node::LeaseQuestions> here, node::Node& node, const Options& options, rpc::Loop& loop)
-    : here_(std::move(here)), node_(node), options_(options), loop_(loop), timer_([this] { look_again(); }) {}
+LeaderLeases::LeaderLeases(std::unique_ptr<node::LeaseQuestions> here, node::Node& node,
+                           const Options& options, rpc::Loop& loop,
+                           std::atomic<std::size_t>& of_all_lanes)
+    : here_(std::move(here)),
+      node_(node),
+      options_(options),
+      loop_(loop),
+      of_all_lanes_(of_all_lanes),
+      timer_([this] { look_again(); }) {}
 
 void LeaderLeases::renew(const rpc::Client& client, LeaseId id,
                          base::UniqueFunction<void(Result<std::int64_t>)> done) {
@@ -62,12 +69,14 @@ void LeaderLeases::send_waiting() {
   // Answers of a former leader count no more.
   if (std::exchange(leader_, status.leader) != status.leader) {
     places_ = kFirstPlaces;
+    of_all_lanes_ -= with_leader_.size();
     for (const auto& [number, question] : std::exchange(with_leader_, {})) ask_again_later(question);
   }
   const auto view = node_.cluster();
   const cluster::Member* const leader = status.leader == status.member_id ? nullptr : view->find(status.leader);
   const auto is_late = [&](const SharedQuestion& question) { return loop_.now_ns() >= question->deadline_ns; };
-  while (!waiting_.empty() && with_leader_.size() < places_) {
+  while (!waiting_.empty() &&
+         with_leader_.size() < (of_all_lanes_ < kSharedPlaces ? places_ : kGuaranteedPlaces)) {
     const SharedQuestion question = *waiting_.pop();
     leader != nullptr && !is_late(question) ? send(question, *leader) : ask_again_later(question);
   }
@@ -76,6 +85,7 @@ void LeaderLeases::send_waiting() {
 void LeaderLeases::send(const SharedQuestion& question, const cluster::Member& leader) {
   const std::uint64_t number = ++sent_;
   with_leader_.emplace(number, question);
+  ++of_all_lanes_;
   start_timer();
   options_.peers.ask({.urls = leader.peer_urls,
                       .method = "POST",
@@ -97,6 +107,7 @@ void LeaderLeases::on_leaders_answer(std::uint64_t number,
   if (found == with_leader_.end()) return;
   const SharedQuestion question = std::move(found->second);
   with_leader_.erase(found);
+  --of_all_lanes_;
   if (answer && !waiting_.empty()) places_ = std::min(places_ + 1, kMostPlaces);
   if (answer && answer->status == 404) {
     question->done(fail(Errc::kLeaseNotFound));

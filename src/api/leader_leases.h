@@ -3,18 +3,20 @@
 //
 // This member answers a question itself if it leads. If not, it asks the leader. If the leader does
 // not answer, or does not lead any more, the question starts again, every 50 ms until the request
-// timeout is over: kTimeout. It also starts again if another member is elected before the leader has
-// answered: the old leader may stand still.
+// timeout is over: kTimeout. It also starts again if another member is elected before the leader
+// has answered: the old leader may stand still.
 //
 // Each question that is with the leader has a connection to itself, which serves the next one, too.
 // A new leader gets kFirstPlaces questions at once; the others wait here. Each answer that comes
 // while others wait makes room for one more, up to kMostPlaces: a leader that is far away takes
-// long for each question, but can answer many at a time.
+// long for each question, but can answer many at a time. The lanes together stay within the
+// connections that the member keeps open.
 //
 // An answer of another leader may speak of keys that this member's view() does not know yet.
 // Owner: a lane, on its loop's thread.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -37,8 +39,10 @@ class LeaderLeases {
   using Keys = node::LeaseQuestions::Keys;
   using JudgeKey = node::LeaseQuestions::JudgeKey;
 
-  // `here`: this member's own. All must outlive it.
-  LeaderLeases(std::unique_ptr<node::LeaseQuestions> here, node::Node& node, const Options& options, rpc::Loop& loop);
+  // `here`: this member's own. `of_all_lanes` counts the questions that are with the leader.
+  // All must outlive it.
+  LeaderLeases(std::unique_ptr<node::LeaseQuestions> here, node::Node& node, const Options& options,
+               rpc::Loop& loop, std::atomic<std::size_t>& of_all_lanes);
 
   void renew(const rpc::Client& client, LeaseId id,
              base::UniqueFunction<void(Result<std::int64_t>)> done);
@@ -56,6 +60,9 @@ class LeaderLeases {
  private:
   static constexpr std::size_t kFirstPlaces = 16;
   static constexpr std::size_t kMostPlaces = 32;
+  // Once all lanes together use so many places, each lane has only its guaranteed places.
+  static constexpr std::size_t kSharedPlaces = 64;
+  static constexpr std::size_t kGuaranteedPlaces = 4;
 
   struct Question {
     std::uint64_t client;
@@ -86,6 +93,7 @@ class LeaderLeases {
   node::Node& node_;
   const Options& options_;
   rpc::Loop& loop_;
+  std::atomic<std::size_t>& of_all_lanes_;
   FairQueue<std::uint64_t, SharedQuestion>
       waiting_;                         // for a place among those that are with the leader
   MemberId leader_;                     // whom they were put to

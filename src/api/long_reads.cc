@@ -253,20 +253,25 @@ void LongReads::carry_out(Read& read) {
   context_.metrics.observe_range(range.result.has_value(), context_.clock.monotonic_ns() - begun_ns);
 }
 
-// The place in the line stays taken, without the read.
 void LongReads::finish(Read& read) {
+  const std::uint64_t client = read.account()->client.id;
+  Lane& lane = context_.lanes.here();
+  ClientSlots& slots = read.is_postponed ? lane.postponed_reads : lane.long_reads;
+  answer_in_turn(read);
+  slots.give_back(client);
+}
+
+// The place in the line stays taken, without the read.
+void LongReads::answer_in_turn(Read& read) {
   std::unique_ptr<Read> owned;
   {
     const std::lock_guard lock(mutex_);
     Line& line = lines_.at(read.peer);
+    if (line.is_sending) return line.unsent.push_back(&read);
+    line.is_sending = true;
     owned = std::move(*std::ranges::find(line.reads, &read, &std::unique_ptr<Read>::get));
   }
-  const std::uint64_t client = owned->account()->client.id;
-  Lane& lane = context_.lanes.here();
-  ClientSlots& slots = owned->is_postponed ? lane.postponed_reads : lane.long_reads;
   std::visit([&](auto& job) { answer(*owned, job); }, owned->job);
-  owned.reset();
-  slots.give_back(client);
 }
 
 void LongReads::answer(Read& read, RangeJob& job) {
@@ -333,6 +338,9 @@ void LongReads::next(const Peer& peer) {
   {
     const std::lock_guard lock(mutex_);
     const auto line = lines_.find(peer);
+    line->second.is_sending = false;
+    for (Read* done : std::exchange(line->second.unsent, {}))
+      done->loop.post([this, done] { answer_in_turn(*done); });
     auto& reads = line->second.reads;
     reads.erase(std::ranges::find(reads, nullptr, &std::unique_ptr<Read>::get));
     if (reads.size() < max_reads_of_line()) {

@@ -3,7 +3,8 @@
 // under way than there are threads, and its next read begins when an answer has left. So a client
 // that asks for much and reads little holds few answers. If an answer takes long, the next read
 // begins nevertheless: behind a proxy several clients share a connection, and a slow client must
-// not hold up the others.
+// not hold up the others. Large answers leave one at a time, since a proxy has to hold each
+// unfinished answer.
 // If the client has no free memory for a large answer (rpc/client_memory.h), the result is dropped,
 // and the read is postponed until there is some.
 //
@@ -16,6 +17,7 @@
 #include <memory>
 #include <mutex>
 #include <variant>
+#include <vector>
 
 #include "api/auth/callers.h"
 #include "api/context.h"
@@ -68,6 +70,8 @@ class LongReads {
   using Job = std::variant<RangeJob, TxnJob>;
   struct Line {
     std::deque<std::unique_ptr<Read>> reads;
+    bool is_sending = false;     // A large answer is leaving.
+    std::vector<Read*> unsent;   // These reads are done, and wait for that answer.
     std::size_t slow_bytes = 0;  // of slow answers, for which no read waits
   };
 
@@ -80,6 +84,7 @@ class LongReads {
   bool try_to_carry_out(Read& read);
   void carry_out(Read& read);
   void finish(Read& read);
+  void answer_in_turn(Read& read);
   void answer(Read& read, RangeJob& job);
   void answer(Read& read, TxnJob& job);
   void reply(Read& read, RequestType type, Result<base::Rope> response, std::int64_t count);

@@ -161,6 +161,25 @@ TEST_F(LongReadsTest, UsesAllThreadsButOneForALoneConnection) {
   for (const auto call : calls) EXPECT_EQ(count_of(rig.outcome_of(call)), kKeys);
 }
 
+TEST_F(LongReadsTest, SendsTheLargeAnswersOfAConnectionOneAtATime) {
+  Options four = options();
+  four.read_threads = 4;
+  testing::ApiRig rig(four);
+  for (int i = 0; i < kKeys; ++i)
+    rig.node.store.put("key" + std::to_string(i), std::string(200, 'v'));
+  rig.read_by_hand();
+  const auto first = rig.begin("KV/Range", all_keys());
+  const auto second = rig.begin("KV/Range", all_keys());
+  ASSERT_EQ(jobs_.size(), 2U);
+  for (auto& job : std::exchange(jobs_, {})) job();
+  rig.client().open_window(second, 10'000'000);
+  rig.settle();
+  EXPECT_TRUE(rig.answer_of(second).body.empty());
+  rig.client().open_window(first, 10'000'000);
+  rig.settle();
+  EXPECT_EQ(count_of(rig.outcome_of(second)), kKeys);
+}
+
 // Behind a proxy, calls of several clients share a connection.
 TEST_F(LongReadsTest, AnAnswerThatIsReadSlowlyHoldsUpTheNextForAWhileOnly) {
   rig_.read_by_hand();

@@ -56,6 +56,7 @@ def peak_beside(sh: Shell, pid: int, readers: str) -> int:
 @pytest.mark.parametrize("version", CONTAINERS)
 def test_follows_the_limits_of_its_container(cluster: Cluster, ours: Path, version: str) -> None:
     host = cluster.new_host(ours)
+    host.cores = ""  # GOMAXPROCS would overrule the container.
     limit = f"mount -t tmpfs limits /sys/fs/cgroup && (cd /sys/fs/cgroup; {CONTAINERS[version]})"
     host.wrapper = ["unshare", "--mount", "sh", "-c", limit + ' && exec "$@"', "sh"]
     cluster.bootstrap_on([host])
