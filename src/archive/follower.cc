@@ -1,6 +1,5 @@
 #include "archive/follower.h"
 
-#include <algorithm>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -110,7 +109,8 @@ Result<Follower::OldCopy> Follower::judge_copy(const Source& newest) {
   const History& history = *newest.history;
   if (history.contains(*chain, copy->index)) return if_contained;
   // A clone has the same history id, but its chains are not side branches.
-  const bool is_side_branch = std::ranges::count(history.side_branches, *chain) > 0;
+  const auto side = history.side_chains.find(*chain);
+  const bool is_side_branch = side != history.side_chains.end() && copy->index <= side->second;
   return is_side_branch ? OldCopy::kReplace : OldCopy::kMoveAside;
 }
 

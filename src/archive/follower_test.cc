@@ -54,6 +54,36 @@ TEST_F(FollowerTest, KeepsUpWithTheArchiveOverNewBases) {
   EXPECT_FALSE(copies_.exists("/copy/db.kept-1"));
 }
 
+// Another member writes two chains while the first writer stalls. Then the first writer continues.
+TEST_F(FollowerTest, ReplacesACopyFromTheMiddleOfASideBranch) {
+  testing::ArchivedReplica other(store_, clock_, 2);
+  const auto run_with_writer = [&](testing::ArchivedReplica& writer) {
+    for (int i = 0; i < 20; ++i) {
+      base::Rng same = rng_;
+      other.apply_random(same);
+      member_.apply_random(rng_);
+      other.hear(member_);
+      other.flush();
+      member_.flush();
+      writer.writer().step();
+      clock_.advance_ms(600);
+    }
+  };
+  run_with_writer(member_);
+  member_.write_base(store_);
+  run_with_writer(other);
+  ASSERT_TRUE(catch_up());
+  other.restart(store_);
+  run_with_writer(other);
+  run_with_writer(member_);
+  const auto catalog = read_catalog(store_.list("").value());
+  ASSERT_EQ(catalog.size(), 3u);
+  ASSERT_EQ(find_target(store_, catalog, {}).value().history->side_branches,
+            std::vector<ChainId>{catalog.back().id});
+  expect_same();
+  EXPECT_FALSE(copies_.exists("/copy/db.kept-1"));
+}
+
 TEST_F(FollowerTest, MovesAsideEachCopyOfUnknownOrigin) {
   run(5);
   member_.write_base(store_);

@@ -57,6 +57,16 @@ Result<History*> find_owner(Store& store, const std::vector<Chain>& catalog, con
   return nullptr;
 }
 
+void add_side_branch(History& owner, const std::vector<Chain>& catalog, const Chain& last) {
+  owner.side_branches.push_back(last.id);
+  LogIndex limit = kMaxIndex;
+  for (const Chain* chain = &last; chain != nullptr && owner.side_chains[chain->id] < limit;
+       chain = predecessor_of(catalog, *chain)) {
+    owner.side_chains[chain->id] = limit;
+    limit = std::min(limit, chain->origin.index);
+  }
+}
+
 Stretch::Next what_follows(const History& history, const Stretch& stretch, const Stretch* next) {
   const LogIndex reached = stretch.end.index;
   if (reached >= end_of(history).index) return Stretch::Next::kNothing;
@@ -141,7 +151,7 @@ Result<std::vector<HistoryPtr>> find_histories(Store& store, const std::vector<C
   for (const Chain* last : branch_ends(catalog)) {
     TRY_ASSIGN(History* const owner, find_owner(store, catalog, *last, histories));
     if (owner != nullptr) {
-      owner->side_branches.push_back(last->id);
+      add_side_branch(*owner, catalog, *last);
       continue;
     }
     TRY_ASSIGN(History history, read_history(store, catalog, *last));

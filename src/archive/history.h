@@ -25,6 +25,7 @@ struct History : Chain {
   std::map<ChainId, LogIndex> chains = {};  // Each chain belongs to it up to this index.
   std::set<LogIndex> outages = {};          // After these, a server began with a new base.
   std::vector<ChainId> side_branches = {};  // Only find_histories() sets these last chains.
+  std::map<ChainId, LogIndex> side_chains = {};  // The `chains` of all those side branches.
 
   // Whether the state of `chain` at `index` is one of this history.
   bool contains(ChainId chain, LogIndex index) const;
