@@ -111,7 +111,7 @@ bool write(base::CrashFs& disk, std::uint64_t after, const raft::Snapshot* then_
 TEST(DiskStage, OpensTheLogAfterACrashAnywhereInASnapshot) {
   for (std::uint64_t after = 1; after < 100; ++after) {
     base::CrashFs disk;
-    ASSERT_TRUE(disk.make_directory(kSnap));
+    ASSERT_TRUE(disk.make_directory(kSnap) && disk.sync_directory("/"));
     const bool finished = write(disk, after);
     const std::size_t crashes = base::every_crash(disk, 300, [&](base::CrashFs& left) {
       const auto newest = wal::newest_snapshot(left, kWal);
@@ -120,6 +120,16 @@ TEST(DiskStage, OpensTheLogAfterACrashAnywhereInASnapshot) {
       ASSERT_TRUE(opened) << "power lost at operation " << after << ": " << describe(opened.error());
       const LogIndex last = opened->entries.empty() ? newest->index : opened->entries.back().index;
       EXPECT_LE(opened->hard_state.commit, last) << "power lost at operation " << after;
+      // Until the batch is confirmed, the log may also be the old log, whole.
+      if (!finished && newest->index == LogIndex(0)) {
+        EXPECT_EQ(last, LogIndex(10)) << after;
+        return;
+      }
+      EXPECT_EQ(newest->index, LogIndex(50)) << after;
+      EXPECT_GE(opened->hard_state.commit, LogIndex(50)) << after;
+      EXPECT_TRUE(!finished || last == LogIndex(53));
+      EXPECT_TRUE(wal::read_snap_file(left, kSnap + "/0000000000000003-0000000000000032.snap"))
+          << "the record names a missing file after operation " << after;
     });
     EXPECT_GT(crashes, 0U);
     if (finished) return;

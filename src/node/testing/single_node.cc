@@ -51,6 +51,7 @@ Result<std::unique_ptr<SingleNode>> SingleNode::open(base::CrashFs& disk, const 
   node.space.quota_bytes = static_cast<std::uint64_t>(options.quota_bytes);
   node.start.machine.store = options.store;
   node.auto_compaction = options.auto_compaction;
+  node.transport = options.transport;
   node.hashes = options.hashes;
   node.scrub = options.scrub;
   node.index = options.index;

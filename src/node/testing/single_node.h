@@ -60,6 +60,7 @@ class SingleNode {
     Scrub::Options scrub = {};
     // By default the budget is so large that background work never has to pause.
     IoController::Options background_io = {.min_bytes_per_s = std::uint64_t{1} << 60};
+    Transport* transport = nullptr;
   };
 
   // `disk` must outlive it. CHECKs that the node opens, unless open() is used.
