@@ -74,8 +74,6 @@ struct TransferLeader {
   MemberId to;
   std::int64_t deadline_ns = 0;
   BarrierCallback done;
-  std::int64_t begun_ns = 0;  // set by the replica
-  MemberId from = {};         // likewise
 };
 
 // Calls `look` with a copy of raft's state.

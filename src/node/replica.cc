@@ -2,27 +2,21 @@
 
 #include <algorithm>
 #include <functional>
-#include <iterator>
 #include <limits>
 #include <utility>
 
-#include "apply/request.h"
+#include "base/check.h"
 #include "base/failpoint.h"
 #include "base/go_text.h"
 #include "base/plant.h"
 #include "node/first_wait_lines.h"
 #include "node/leader_line.h"
-#include "raft/codec.h"
-#include "raft/quorum.h"
 
 namespace etcd::node {
 
 namespace {
 
 constexpr std::int64_t kFirstWaitNs = 5'000'000'000;
-// Less than the time for which a member waits for its proposals.
-constexpr std::int64_t kHeldForOthersNs = 3'000'000'000;
-constexpr std::size_t kMostHeldForOthers = 4096;          // messages
 constexpr std::size_t kMinUsefulLogBytes = std::size_t{128} << 20;
 // Between two log lines about reads that wait for a leader.
 constexpr std::int64_t kBetweenReportsNs = 500'000'000;
@@ -34,34 +28,10 @@ constexpr std::string_view kCommitQuestion = "progress ";
 
 std::string duration_text(std::int64_t ns) { return base::format_duration(base::Duration(ns)); }
 
-std::vector<std::uint64_t> ids_of(const std::vector<Proposed>& proposals) {
-  std::vector<std::uint64_t> ids;
-  ids.reserve(proposals.size());
-  for (const Proposed& one : proposals) ids.push_back(one.id);
-  return ids;
-}
-
 // Names the logger of raft's lines, as etcd does.
 const base::Logger::Fields& raft_logger() {
   static const base::Logger::Fields kName = {{"logger", "raft"}};
   return kName;
-}
-
-// The membership change in the proposal, if it has one.
-std::optional<raft::ConfChange> change_in(const raft::Proposal& proposal) {
-  for (const raft::ProposedEntry& entry : proposal.entries) {
-    if (entry.type != raft::EntryType::kConfChange) continue;
-    if (auto change = raft::decode_conf_change(entry.data)) return std::move(*change);
-  }
-  return std::nullopt;
-}
-
-// Whether the change may leave fewer working members than a quorum. A promotion does not count: its
-// learner works already.
-bool changes_voters(const raft::ConfChange& change, const raft::ConfState& conf) {
-  const bool is_learner = std::ranges::binary_search(conf.learners, change.node_id);
-  return !is_learner && (change.type == raft::ConfChangeType::kAddNode ||
-                         change.type == raft::ConfChangeType::kRemoveNode);
 }
 
 // A leader of another history would write to the member's files, and its vote would count for that
@@ -82,6 +52,12 @@ bool is_only_voter(const raft::ConfState& state, MemberId id) {
   return state.voters.size() == 1 && state.voters.front() == id && state.voters_outgoing.empty();
 }
 
+ProposalQueue::Callers callers_of(Waiters& waiters, Inboxes& inboxes) {
+  return {.is_waiting = std::bind_front(&Waiters::has, &waiters),
+          .requester_of = std::bind_front(&Waiters::requester_of, &waiters),
+          .reject = [&inboxes](Rejected rejected) { inboxes.apply.push(std::move(rejected)); }};
+}
+
 }  // namespace
 
 Replica::Replica(raft::Raft raft, const Options& options, Outlets outlets, Board& board,
@@ -92,12 +68,15 @@ Replica::Replica(raft::Raft raft, const Options& options, Outlets outlets, Board
       outlets_(std::move(outlets)),
       board_(board),
       logger_(logger),
-      paused_ns_(outlets_.paused_ns()),
+      proposals_(callers_of(outlets_.waiters, outlets_.inboxes)),
+      contact_({.self = id_,
+                .standstill = Duration(options.standstill_ns),
+                .paused = Duration(outlets_.paused_ns())}),
       pace_(2 * options.tick_ns),
       leadership_(options.leadership, {.transport = outlets_.transport,
                                        .is_heard =
                                            [this](MemberId id) {
-                                             return real_ns() - heard_at(id) <
+                                             return contact_.silence_of(id).count() <
                                                     2 * options_.standstill_ns;
                                            },
                                        .integrity = board.integrity,
@@ -119,29 +98,12 @@ Replica::Replica(raft::Raft raft, const Options& options, Outlets outlets, Board
 
 std::int64_t Replica::step(std::int64_t now_ns) {
   now_ns_ = now_ns;
-  if (next_tick_ns_ == 0) {
-    next_tick_ns_ = now_ns + options_.tick_ns;
-    contact_ns_ = now_ns;
-  }
+  if (next_tick_ns_ == 0) next_tick_ns_ = now_ns + options_.tick_ns;
   look_for_standstill();
   outlets_.inboxes.replica.drain(drained_);
   for (ReplicaInput& input : drained_) take_in(input);
   drained_.clear();
-  if (now_ns >= next_tick_ns_) {
-    // A tick that is a little late does not delay the next one: on a busy machine, elections would
-    // begin later and later. But ticks that were missed in a pause are left out: a burst of ticks
-    // would start an election without a reason.
-    next_tick_ns_ += options_.tick_ns;
-    if (next_tick_ns_ <= now_ns) next_tick_ns_ = now_ns + options_.tick_ns;
-    raft_.feed(raft::Tick{});
-    look_for_others();
-    note_contact();
-    sent_.forget_if([&](const Proposed& one) { return is_unwanted(one.deadline_ns, one.id); });
-    watch_progress();
-    shorten_first_wait();
-    if (!catch_ups_.empty()) catch_ups_.settle(raft_.status(), compact_to_, now_ns);
-    compact();
-  }
+  if (now_ns >= next_tick_ns_) tick();
   look_for_leader();
   if (is_unsure()) carry_out_all();  // a message that came in may end the doubt
   send_clients_away();
@@ -157,85 +119,79 @@ std::int64_t Replica::step(std::int64_t now_ns) {
   }
   report_reads(before);
   time_disk();
-  settle_transfer(now_ns);
+  transfers_.settle(raft_.leader(), now());
   publish();
-  if (!is_unsure()) board_.replica_ran_ns.store(real_ns());
+  if (!is_unsure()) board_.replica_ran_ns.store(contact_.now_with_pauses().count());
   return std::min(next_tick_ns_, barrier_.wake_at_ns());
+}
+
+// A tick that is a little late does not delay the next one: on a busy machine, elections would
+// begin later and later. But ticks that were missed in a pause are left out: a burst of ticks
+// would start an election without a reason.
+void Replica::tick() {
+  next_tick_ns_ += options_.tick_ns;
+  if (next_tick_ns_ <= now_ns_) next_tick_ns_ = now_ns_ + options_.tick_ns;
+  raft_.feed(raft::Tick{});
+  look_for_others();
+  note_contact();
+  proposals_.forget_late_sent(now());
+  watch_progress();
+  shorten_first_wait();
+  if (!catch_ups_.empty()) catch_ups_.settle(raft_.status(), compact_to_, now_ns_);
+  compact();
 }
 
 // Another member may lead by now. The unread messages would tell, but a proposal that is taken
 // before they are read would be lost.
 void Replica::look_for_standstill() {
-  const std::int64_t paused_before_ns = std::exchange(paused_ns_, outlets_.paused_ns());
-  const std::int64_t late_ns = now_ns_ - next_tick_ns_ + (paused_ns_ - paused_before_ns);
-  if (late_ns < options_.standstill_ns) return;
-  for (auto& [id, heard_ns] : heard_ns_) heard_ns += late_ns;  // one question is enough
-  if (!only_voter_) doubt();
+  const bool has_stood_still = contact_.begin_step(
+      {.now = now(), .paused = Duration(outlets_.paused_ns()), .due = Duration(next_tick_ns_)});
+  if (has_stood_still && !only_voter_) doubt();
 }
 
-// A member without a recorded time counts as heard just now.
-std::int64_t Replica::heard_at(MemberId id) {
-  return heard_ns_.try_emplace(id, real_ns()).first->second;
-}
-
-// When a leader last heard a quorum, or a follower its leader.
-std::int64_t Replica::last_contact_ns() {
-  if (raft_.role() != raft::Role::kLeader) {
-    return raft_.leader() == MemberId(0) ? real_ns() : heard_at(raft_.leader());
-  }
-  if (raft_.is_alone()) return real_ns();
-  const raft::RaftStatus status = raft_.status();
-  const raft::ConfState& conf = status.conf_state;
-  const auto heard = [&](MemberId id) {
-    return static_cast<std::uint64_t>(id == id_ ? real_ns() : heard_at(id));
-  };
-  return static_cast<std::int64_t>(raft::joint_reached(conf.voters, conf.voters_outgoing, heard));
+// Returns for how long a leader has not heard a quorum, or a follower its leader.
+Replica::Duration Replica::silence() {
+  if (raft_.role() != raft::Role::kLeader)
+    return raft_.leader() == MemberId(0) ? Duration() : contact_.silence_of(raft_.leader());
+  return raft_.is_alone() ? Duration() : contact_.silence_of_quorum(raft_.status().conf_state);
 }
 
 // Another member may lead by now. Then proposals are lost that the old leader takes, or that a
 // follower forwards to it.
 void Replica::look_for_others() {
   if (only_voter_ || is_unsure()) return;
-  if (real_ns() - last_contact_ns() >= options_.standstill_ns) doubt();
+  if (silence().count() >= options_.standstill_ns) doubt();
 }
 
 void Replica::note_contact() {
-  if (raft_.leader() != MemberId(0))
-    contact_ns_ = std::max(contact_ns_, now_ns_ - (real_ns() - last_contact_ns()));
+  if (raft_.leader() != MemberId(0)) contact_.note_contact(silence());
 }
 
-// A held proposal has never left this member, or is certainly lost. So its client may send it to
-// another member.
 void Replica::send_clients_away() {
   const auto lacks_leader = [&] {
-    return !only_voter_ && now_ns_ - contact_ns_ >= options_.leaderless_outage_ns;
+    return !only_voter_ && contact_.time_without_contact().count() >= options_.leaderless_outage_ns;
   };
   if (lacks_leader()) note_contact();  // A leader may have been heard since the last tick.
   const Outage outage = leadership_.judge_outage(lacks_leader());
   board_.outage.store(outage);
   if (outage == Outage::kNone) return;
   barrier_.send_away(outage);
-  std::vector<std::uint64_t> ids;
-  if (PLANTED(sends_away_what_has_left)) ids = ids_of(sent_.take_all());
-  std::erase_if(held_, [&](const Proposed& held) {
-    if (!is_sent_away(held.requester, outage)) return false;
-    ids.push_back(held.id);
-    return true;
-  });
-  if (!ids.empty()) outlets_.inboxes.apply.push(Rejected{std::move(ids), error_of(outage)});
+  proposals_.send_away(outage);
 }
 
 // A member that was cut off for long may get a snapshot first. It would never learn what became of
 // a proposal that the snapshot covers.
 void Replica::look_for_leader() {
-  if (raft_.leader() == MemberId(0) || leaderless_since_ns_ == 0) return;
-  const bool was_long = now_ns_ - std::exchange(leaderless_since_ns_, 0) >= options_.standstill_ns;
+  if (raft_.leader() == MemberId(0)) return;
+  const bool was_long = contact_.note_leader();
   if (was_long && raft_.role() != raft::Role::kLeader) doubt();
 }
 
 void Replica::doubt() {
-  ++doubts_;
-  barrier_.ask({.deadline_ns = std::numeric_limits<std::int64_t>::max(), .done = [this](const Status&) { --doubts_; }, .asked_ns = now_ns_});
+  contact_.begin_doubt();
+  barrier_.ask({.deadline_ns = std::numeric_limits<std::int64_t>::max(),
+                .done = [this](const Status&) { contact_.end_doubt(); },
+                .asked_ns = now_ns_});
 }
 
 // If there were a leader, its heartbeat would arrive within two ticks after the other members
@@ -258,11 +214,7 @@ void Replica::shorten_first_wait() {
 
 void Replica::take_in(ReplicaInput& input) {
   std::visit(Overloaded{
-                 [&](ProposedBatch& batch) {
-                   if (batch.leader_term != Term(0))
-                     return held_for_leader_.push_back(std::move(batch));
-                   hold(batch);
-                 },
+                 [&](ProposedBatch& batch) { proposals_.add(std::move(batch)); },
                  [&](ReadBarrier::Reader& reader) {
                    reader.asked_ns = now_ns_;
                    barrier_.ask(std::move(reader));
@@ -281,12 +233,12 @@ void Replica::take_in(ReplicaInput& input) {
                  },
                  [&](TransferLeader& transfer) { begin_transfer(std::move(transfer)); },
                  [&](raft::Persisted& persisted) { raft_.feed(persisted); },
-                 [&](ProposedChange& change) { held_changes_.push_back(std::move(change)); },
+                 [&](ProposedChange& change) { proposals_.add(std::move(change)); },
                  [&](LookAtRaft& wanted) { wanted.look(raft_.status()); },
                  [&](raft::Receive& received) { receive(std::move(received)); },
                  [&](ReportUnreachable& report) { raft_.feed(report); },
                  [&](ReportGone& report) {
-                   gone_.insert(report.member);
+                   contact_.note_gone(report.member);
                    raft_.feed(report);
                  },
                  [&](SetHold& request) { set_hold(request); },
@@ -297,7 +249,7 @@ void Replica::take_in(ReplicaInput& input) {
                    if (is_for_repair(report)) sending_db_.erase(report.member);
                    raft_.feed(report);
                    catch_ups_.sent(report, now_ns_);
-                   read_replicas_.on_snapshot_end(report.member, std::chrono::nanoseconds(now_ns_));
+                   read_replicas_.on_snapshot_end(report.member, now());
                    compact();
                  },
              },
@@ -312,22 +264,8 @@ void Replica::apply_membership(raft::ApplyConfChange change) {
   const raft::ConfState before = raft_.status().conf_state;
   raft_.feed(std::move(change));
   if (raft_.leader() != leader) removed_leader_ = leader;
-  if (raft_.status().conf_state.voters != before.voters) refuse_changes_of_voters();
-}
-
-// Each waiting change was allowed because it would leave a quorum of the previous voters. It might
-// leave no quorum of the new ones.
-void Replica::refuse_changes_of_voters() {
-  const raft::ConfState conf = raft_.status().conf_state;
-  std::erase_if(held_changes_, [&](const ProposedChange& held) {
-    if (!changes_voters(held.change, conf)) return false;
-    outlets_.inboxes.apply.push(Rejected{{held.change.id}, Error{Errc::kTooManyRequests}});
-    return true;
-  });
-  std::erase_if(held_for_others_, [&](const Forwarded& held) {
-    const auto change = change_in(std::get<raft::Proposal>(held.received.message.body));
-    return change && changes_voters(*change, conf);
-  });
+  const raft::ConfState after = raft_.status().conf_state;
+  if (after.voters != before.voters) proposals_.refuse_changes_of_voters(after);
 }
 
 void Replica::set_hold(SetHold& request) {
@@ -337,8 +275,8 @@ void Replica::set_hold(SetHold& request) {
                     .has_pending_change = raft_.has_unapplied_conf_change()};
   status.partner = partner_in(status.raft);
   if (status.partner != MemberId(0)) {
-    status.silence = std::chrono::nanoseconds(real_ns() - heard_at(status.partner));
-    status.is_gone = gone_.contains(status.partner);
+    status.silence = contact_.silence_of(status.partner);
+    status.is_gone = contact_.is_gone(status.partner);
     status.is_hold_suspended = request.hold.holds && !status.raft.is_alone &&
                                request.hold.voters_version == status.raft.voters_version;
   }
@@ -347,11 +285,7 @@ void Replica::set_hold(SetHold& request) {
 
 // A question that was sent before a long silence is probably lost.
 void Replica::note_heard(MemberId from) {
-  gone_.erase(from);
-  const auto heard = heard_ns_.find(from);
-  if (heard == heard_ns_.end()) return;
-  const bool was_silent =
-      real_ns() - std::exchange(heard->second, real_ns()) >= options_.standstill_ns;
+  const bool was_silent = contact_.hear(from);
   if (was_silent && from == asked_leader_) barrier_.leader_changed();
 }
 
@@ -362,11 +296,10 @@ void Replica::receive(raft::Receive received) {
   note_heard(received.message.from);
   if (ignores_partner_ && received.message.from == partner_in(raft_.status())) return;
   auto* const proposal = std::get_if<raft::Proposal>(&received.message.body);
-  if (proposal != nullptr && received.message.from == id_) return take_back(*proposal);
-  if (proposal != nullptr && !takes_forwarded(*proposal)) {
-    if (held_for_others_.size() >= kMostHeldForOthers) return;
-    return held_for_others_.push_back({std::move(received), now_ns_ + kHeldForOthersNs});
-  }
+  if (proposal != nullptr && received.message.from == id_)
+    return proposals_.take_back(std::move(*proposal), now());
+  if (proposal != nullptr && !takes_forwarded(*proposal))
+    return proposals_.add_forwarded(std::move(received), now());
   if (contradicts_committed_entry(received.message, raft_)) {
     board_.integrity.report({.kind = Fault::Kind::kDifferentState,
                              .finder = Finder::kLeader,
@@ -375,39 +308,6 @@ void Replica::receive(raft::Receive received) {
     if (is_isolated(board_)) return;
   }
   if (!is_too_much(received.message)) raft_.feed(std::move(received));
-}
-
-// The leader's address refused the connection, or the old leader has passed the proposals on to
-// this member. They go to the present leader.
-void Replica::take_back(raft::Proposal& proposal) {
-  std::vector<Proposed> lost;
-  for (raft::ProposedEntry& entry : proposal.entries) {
-    if (entry.type == raft::EntryType::kConfChange) {
-      auto change = raft::decode_conf_change(entry.data);
-      if (change) held_changes_.push_back({std::move(*change), now_ns_});
-    }
-    if (entry.type != raft::EntryType::kNormal) continue;
-    const std::uint64_t id = apply::request_id({{}, {}, entry.type, entry.data});
-    if (proposal.bound_term == Term(0)) {
-      lost.push_back({.entry = std::move(entry.data), .id = id, .deadline_ns = now_ns_});
-    } else if (std::optional<Proposed> sent = sent_.take_back(proposal.bound_term, id)) {
-      lost.push_back(std::move(*sent));
-    }
-  }
-  hold_again(std::move(lost));
-}
-
-// Holds those of the lost proposals whose callers still wait. Ids grow, so their order is the one
-// in which each client has sent its writes.
-void Replica::hold_again(std::vector<Proposed> lost) {
-  if (lost.empty()) return;
-  for (Proposed& one : lost) {
-    const std::optional<Requester> requester = outlets_.waiters.requester_of(one.id);
-    if (!requester) continue;
-    one.requester = *requester;
-    held_.push_back(std::move(one));
-  }
-  std::ranges::sort(held_, {}, &Proposed::id);
 }
 
 // If the db's disk is slower than the log's, the applied state that is not in the db yet would fill
@@ -462,116 +362,58 @@ std::size_t Replica::db_bytes() const { return static_cast<std::size_t>(board_.d
 // Called after all other messages are handled, since one of them may have ended this member's term.
 // While the leader hands over to another member, proposals that only it may make are rejected.
 void Replica::admit_as_leader() {
-  if (is_unsure() && raft_.role() == raft::Role::kLeader) return;
-  for (ProposedBatch& batch : std::exchange(held_for_leader_, {})) {
-    if (raft_.role() == raft::Role::kLeader && raft_.term() == batch.leader_term && raft_.takes_proposals()) {
-      hold(batch);
-    } else {
-      outlets_.inboxes.apply.push(Rejected{ids_of(batch.entries), Error{Errc::kNotLeader}});
-    }
-  }
-}
-
-void Replica::hold(ProposedBatch& batch) { std::ranges::move(batch.entries, std::back_inserter(held_)); }
-
-bool Replica::is_unwanted(std::int64_t deadline_ns, std::uint64_t id) const {
-  return deadline_ns <= now_ns_ && !outlets_.waiters.has(id);
-}
-
-// Drops proposals whose callers have got a timeout. Otherwise all proposals of an hour without a
-// leader would gather, and be written after it.
-void Replica::drop_late() {
-  std::erase_if(held_changes_, [&](const ProposedChange& held) {
-    return is_unwanted(held.deadline_ns, held.change.id);
-  });
-  std::erase_if(held_, [&](const Proposed& one) { return is_unwanted(one.deadline_ns, one.id); });
-  std::erase_if(held_for_others_,
-                [&](const Forwarded& held) { return held.until_ns <= now_ns_; });
+  const bool leads = raft_.role() == raft::Role::kLeader;
+  if (leads && is_unsure()) return;
+  proposals_.admit_as_leader(leads && raft_.takes_proposals() ? raft_.term() : Term(0));
 }
 
 void Replica::feed_proposals() {
-  drop_late();
+  proposals_.drop_late(now());
   if (takes_proposals()) feed_membership_changes();
-  if (PLANTED(repeats_when_the_term_ends) && sent_.has_earlier_than(raft_.term()))
-    hold_again(sent_.take_all());
-  // The proposals that only this leader may make follow these, and must not wait for the next one.
-  const std::size_t may_wait = held_.size();
   admit_as_leader();
   if (!takes_proposals()) return;
   feed_forwarded();
-  if (held_.empty()) return;
-  // A member that takes no entries would never learn the outcome.
-  const bool clients_wait = sent_.has_earlier_than(raft_.term()) || board_.disk.declines_entries();
-  std::vector<Proposed> own;
-  std::vector<Proposed> of_clients;
-  std::vector<Proposed> waiting;
-  of_clients.reserve(held_.size());
-  std::size_t fed_bytes = 0;
-  for (std::size_t i = 0; i < held_.size(); ++i) {
-    Proposed& one = held_[i];
-    const bool is_own = one.requester == Requester::kMember;
-    if ((!is_own && clients_wait) ||
-        (i < may_wait && waits_for_disk_space(one.entry.size(), fed_bytes))) {
-      waiting.push_back(std::move(one));
-      continue;
-    }
-    fed_bytes += one.entry.size();
-    (is_own ? own : of_clients).push_back(std::move(one));
-  }
-  held_.clear();
-  std::ranges::move(waiting, std::back_inserter(held_));
+  // A member that takes no entries would never learn the outcome for its clients.
+  auto [own, of_clients] = proposals_.take_ready(
+      {.term = raft_.term(),
+       .clients_wait = board_.disk.declines_entries(),
+       .waits_for_disk_space = [this](auto... bytes) { return waits_for_disk_space(bytes...); }});
   const bool has_both = !own.empty() && !of_clients.empty();
-  if (!own.empty()) feed(std::move(own), false);
+  if (!own.empty()) feed(std::move(own), ProposalQueue::Binding::kAnyTerm);
   if (has_both) carry_out_all();
-  if (!of_clients.empty()) feed(std::move(of_clients), binds_proposals());
+  if (!of_clients.empty()) feed(std::move(of_clients), binding_for_clients());
 }
 
 void Replica::feed_forwarded() {
   if (!takes_forwarded_proposals()) return;
-  for (Forwarded& held : std::exchange(held_for_others_, {})) {
-    if (takes_forwarded(std::get<raft::Proposal>(held.received.message.body))) {
-      raft_.feed(std::move(held.received));
-    } else {
-      held_for_others_.push_back(std::move(held));
-    }
-  }
+  proposals_.offer_forwarded([this](raft::Receive& received) {
+    if (!takes_forwarded(std::get<raft::Proposal>(received.message.body))) return false;
+    raft_.feed(std::move(received));
+    return true;
+  });
 }
 
 // A leader's own entries are of its term anyway. A sole voter loses none of them.
-bool Replica::binds_proposals() const {
-  if (raft_.role() == raft::Role::kLeader) return !only_voter_;
-  return outlets_.transport.link(raft_.leader()).takes_bound_proposals;
+ProposalQueue::Binding Replica::binding_for_clients() const {
+  const bool binds = raft_.role() == raft::Role::kLeader
+                         ? !only_voter_
+                         : outlets_.transport.link(raft_.leader()).takes_bound_proposals;
+  return binds ? ProposalQueue::Binding::kThisTerm : ProposalQueue::Binding::kAnyTerm;
 }
 
 // The proposals are one input of raft, so it drops all of them or none. Carry out the output before
 // the next call.
-void Replica::feed(std::vector<Proposed> proposals, bool is_bound) {
-  raft::Propose input{.data = {}, .is_bound = is_bound};
-  input.data.reserve(proposals.size());
-  fed_ids_ = ids_of(proposals);
-  for (Proposed& one : proposals) {
-    input.data.push_back(one.entry);
-    if (is_bound || (PLANTED(repeats_an_unbound_proposal) && one.requester != Requester::kMember))
-      sent_.add(raft_.term(), std::move(one));
-  }
-  raft_.feed(std::move(input));
-}
-
-// The callers learn that their proposals were never in the log, and whether another member may take
-// them now.
-void Replica::reject_fed(raft::DropReason reason) {
-  for (const std::uint64_t id : fed_ids_) (void)sent_.take_back(raft_.term(), id);
-  const bool is_too_much = reason == raft::DropReason::kTooMuchUncommitted;
-  const Error error{is_too_much ? Errc::kTooManyRequests : Errc::kNoLeader};
-  outlets_.inboxes.apply.push(Rejected{std::exchange(fed_ids_, {}), error});
+void Replica::feed(std::vector<Proposed> proposals, ProposalQueue::Binding binding) {
+  CHECK(!is_unsure(), raft_.term());
+  raft_.feed(proposals_.make_input(std::move(proposals), raft_.term(), binding));
 }
 
 // Feeds one change at a time and carries out its output, so that it is certain which change raft
 // has dropped. The leader keeps the others until that change is applied.
 void Replica::feed_membership_changes() {
-  for (ProposedChange& proposed : std::exchange(held_changes_, {})) {
+  for (ProposedChange& proposed : proposals_.take_changes()) {
     if (raft_.has_unapplied_conf_change()) {
-      held_changes_.push_back(std::move(proposed));
+      proposals_.add(std::move(proposed));
       continue;
     }
     if (raft_.needs_other_voter(proposed.change)) {
@@ -579,14 +421,14 @@ void Replica::feed_membership_changes() {
       continue;
     }
     carry_out_all();
-    fed_ids_ = {proposed.change.id};
-    raft_.feed(raft::ProposeConfChange{std::move(proposed.change)});
+    raft_.feed(proposals_.make_input(std::move(proposed)));
     carry_out_all();
   }
 }
 
 void Replica::carry_out_all() {
   for (raft::Output output = raft_.flush(); !output.empty(); output = raft_.flush()) carry_out(std::move(output));
+  proposals_.see_end_of_output();
 }
 
 void Replica::carry_out(raft::Output output) {
@@ -612,11 +454,7 @@ void Replica::carry_out(raft::Output output) {
   if (raft_.role() == raft::Role::kLeader) FAILPOINT(raftBeforeLeaderSend);
   if (!output.send_now.empty()) send(std::move(output.send_now));
   FAILPOINT(raftBeforeSave);
-  if (!output.dropped.empty()) reject_fed(output.dropped.front());
-  fed_ids_.clear();
-  if (output.persist && output.persist->snapshot)
-    sent_.see_snapshot(output.persist->snapshot->metadata.term);
-  hold_again(sent_.see_committed(output.committed));
+  proposals_.see_output(output, raft_.term());
   if (output.persist) outlets_.inboxes.disk.push(std::move(*output.persist));
   catch_ups_.committed(output.committed);
   if (!output.committed.empty()) {
@@ -640,8 +478,7 @@ void Replica::send(std::vector<raft::Message> messages) {
   const auto is_snapshot = [](const raft::Message& message) { return std::holds_alternative<raft::InstallSnapshot>(message.body); };
   const auto snapshots = std::stable_partition(messages.begin(), messages.end(), std::not_fn(is_snapshot));
   for (auto message = snapshots; message != messages.end(); ++message) {
-    if (!is_for_repair(*message) &&
-        !read_replicas_.may_send_snapshot(message->to, std::chrono::nanoseconds(now_ns_))) {
+    if (!is_for_repair(*message) && !read_replicas_.may_send_snapshot(message->to, now())) {
       raft_.feed(ReportSnapshot{message->to, message->term, false});
       continue;
     }
@@ -662,7 +499,7 @@ void Replica::send_db(MemberId to) {
 }
 
 void Replica::note_heartbeat(MemberId to) {
-  const auto late_ns = pace_.sent(to, real_ns());
+  const auto late_ns = pace_.sent(to, contact_.now_with_pauses().count());
   if (!late_ns) return;
   board_.late_heartbeats.fetch_add(1, std::memory_order_relaxed);
   logger_.warn("leader failed to send out heartbeat on time; took too long, leader is overloaded likely from slow disk",
@@ -731,14 +568,14 @@ void Replica::on_applied(LogIndex index) {
 
 void Replica::ask_for_readers() {
   if (raft_.leader() != MemberId(0)) {
-    leaderless_since_ns_ = 0;
+    contact_.note_leader();
     auto question = barrier_.next_question(now_ns_);
     if (!question) return;
     asked_leader_ = raft_.leader();
     return raft_.feed(raft::ReadIndex{*question});
   }
-  if (leaderless_since_ns_ == 0) leaderless_since_ns_ = reads_reported_ns_ = now_ns_;
-  const bool is_patient = now_ns_ - leaderless_since_ns_ < options_.leaderless_patience_ns;
+  if (contact_.note_no_leader()) reads_reported_ns_ = now_ns_;
+  const bool is_patient = contact_.time_without_leader().count() < options_.leaderless_patience_ns;
   if (barrier_.has_unasked() && now_ns_ - reads_reported_ns_ >= kBetweenReportsNs) {
     reads_reported_ns_ = now_ns_;
     is_patient ? log_slow_read() : log_failed_read();
@@ -748,14 +585,9 @@ void Replica::ask_for_readers() {
 }
 
 void Replica::begin_transfer(TransferLeader transfer) {
-  logger_.info("leadership transfer starting",
-               {{"local-member-id", cluster::to_hex(id_)},
-                {"current-leader-member-id", cluster::to_hex(raft_.leader())},
-                {"transferee-member-id", cluster::to_hex(transfer.to)}});
-  transfer.begun_ns = now_ns_;
-  transfer.from = raft_.leader();
-  raft_.feed(raft::TransferLeadership{transfer.to});
-  transfers_.push_back(std::move(transfer));
+  const raft::TransferLeadership input{transfer.to};
+  transfers_.begin(std::move(transfer), raft_.leader(), now());
+  raft_.feed(input);
 }
 
 // A leader of Go drops a question if one with the same context is waiting.
@@ -781,7 +613,7 @@ void Replica::take_answers(const Surveyed& surveyed) {
 void Replica::time_disk() {
   if (only_voter_) return;
   const SlowLeader::Log log{
-      .now = std::chrono::nanoseconds(now_ns_),
+      .now = now(),
       .last = raft_.last_index(),
       .durable = raft_.durable(),
       .committed = raft_.committed(),
@@ -799,27 +631,6 @@ void Replica::transfer_to(MemberId to) {
          logger_.warn("leadership transfer failed",
                       {{"local-member-id", cluster::to_hex(id_)}, base::LogField(outcome.error())});
        }});
-}
-
-void Replica::settle_transfer(std::int64_t now_ns) {
-  auto settled = [&](TransferLeader& transfer) {
-    if (raft_.leader() == transfer.to) {
-      logger_.info("leadership transfer finished",
-                   {{"local-member-id", cluster::to_hex(id_)},
-                    {"old-leader-member-id", cluster::to_hex(transfer.from)},
-                    {"new-leader-member-id", cluster::to_hex(transfer.to)},
-                    {"took", duration_text(now_ns - transfer.begun_ns)},
-                    {"current-leader-member-id", cluster::to_hex(transfer.from)},
-                    {"transferee-member-id", cluster::to_hex(transfer.to)}});
-      transfer.done({});
-    } else if (now_ns >= transfer.deadline_ns) {
-      transfer.done(fail(Errc::kLeaderTransferTimeout));
-    } else {
-      return false;
-    }
-    return true;
-  };
-  std::erase_if(transfers_, settled);
 }
 
 void Replica::log_slow_read() {
@@ -854,12 +665,12 @@ void Replica::stop() {
   outlets_.inboxes.replica.drain(drained_);
   for (ReplicaInput& input : drained_) {
     if (auto* reader = std::get_if<ReadBarrier::Reader>(&input)) barrier_.ask(std::move(*reader));
-    if (auto* transfer = std::get_if<TransferLeader>(&input)) transfers_.push_back(std::move(*transfer));
+    if (auto* transfer = std::get_if<TransferLeader>(&input)) transfer->done(fail(stopped));
     if (auto* wanted = std::get_if<LookAtRaft>(&input)) wanted->look(raft_.status());
   }
   drained_.clear();
   barrier_.fail_all(stopped);
-  for (TransferLeader& transfer : std::exchange(transfers_, {})) transfer.done(fail(stopped));
+  transfers_.fail_all(stopped);
 }
 
 }  // namespace etcd::node

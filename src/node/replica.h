@@ -3,22 +3,22 @@
 //
 // Owner: the replica's thread (any single thread that calls step()). Other threads send messages to
 // its inbox.
-// Invariants: a proposal is fed to raft at most once, or again if it is certainly lost (see
-// SentProposals); and never after its deadline has passed and its caller has been answered. During
-// an Outage, clients' reads and those of their proposals that have not left are sent away. While
-// there is no leader, or the leader was removed or hands over to another member, proposals wait,
-// also those that followers have forwarded. The leader feeds one membership change at a time. Of
-// two that change the voters, it refuses the second, which may leave no quorum after the first. A
-// member that stood still, or heard neither a quorum nor its leader for a while, proposes again
-// once a quorum has answered it and it has applied all committed entries. While a snapshot is on
-// its way to a member, the entries that follow it stay in memory, within the limits of CatchUps
-// and of the memory budget.
+// ProposalQueue, LeaderContact, LeaderTransfers and ReadBarrier keep the state of all that waits.
+// Invariants:
+// - During an Outage, clients' reads, and their proposals that have not left, are sent away.
+// - Proposals wait while there is no leader, or the leader was removed or hands over.
+// - The leader feeds one membership change at a time. Of two changes of the voters, it refuses the
+//   second, which may leave no quorum after the first.
+// - A member that stood still, or heard neither a quorum nor its leader for a while, proposes again
+//   once a quorum has answered it and it has applied all committed entries.
+// - While a snapshot is on its way to a member, the entries that follow it stay in memory, within
+//   the limits of CatchUps and of the memory budget.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <limits>
-#include <map>
 #include <set>
 #include <vector>
 
@@ -27,10 +27,12 @@
 #include "node/catch_ups.h"
 #include "node/heartbeat_pace.h"
 #include "node/inboxes.h"
+#include "node/leader_contact.h"
+#include "node/leader_transfers.h"
 #include "node/progress/leadership.h"
+#include "node/proposal_queue.h"
 #include "node/read_barrier.h"
 #include "node/read_replicas.h"
-#include "node/sent_proposals.h"
 #include "node/transport.h"
 #include "node/waiters.h"
 #include "raft/raft.h"
@@ -90,38 +92,32 @@ class Replica {
   }
 
  private:
-  // The time of this step, pauses included: other members may have continued during them.
-  std::int64_t real_ns() const { return now_ns_ + paused_ns_; }
+  using Duration = std::chrono::nanoseconds;
+
+  Duration now() const { return Duration(now_ns_); }
+  void tick();
   void look_for_standstill();
-  std::int64_t heard_at(MemberId id);
-  std::int64_t last_contact_ns();
+  Duration silence();
   void look_for_others();
   void note_contact();
   void send_clients_away();
   void look_for_leader();
   void doubt();
-  bool is_unsure() const { return doubts_ > 0; }
+  bool is_unsure() const { return contact_.is_unsure(); }
   bool takes_proposals() const { return raft_.takes_proposals() && !is_unsure(); }
   void take_in(ReplicaInput& input);
   void apply_membership(raft::ApplyConfChange change);
-  void refuse_changes_of_voters();
   bool takes_forwarded_proposals() const;
   bool takes_forwarded(const raft::Proposal& proposal) const;
   void note_heard(MemberId from);
   void set_hold(SetHold& request);
   void receive(raft::Receive received);
-  void take_back(raft::Proposal& proposal);
   void shorten_first_wait();
-  void hold(ProposedBatch& batch);
-  void hold_again(std::vector<Proposed> lost);
   void feed_proposals();
   void feed_forwarded();
-  bool binds_proposals() const;
-  void feed(std::vector<Proposed> proposals, bool is_bound);
-  void reject_fed(raft::DropReason reason);
+  ProposalQueue::Binding binding_for_clients() const;
+  void feed(std::vector<Proposed> proposals, ProposalQueue::Binding binding);
   bool waits_for_disk_space(std::size_t entry_bytes, std::size_t fed_bytes) const;
-  bool is_unwanted(std::int64_t deadline_ns, std::uint64_t id) const;
-  void drop_late();
   void feed_membership_changes();
   void carry_out_all();
   bool is_too_much(const raft::Message& message);
@@ -141,7 +137,6 @@ class Replica {
   void take_answers(const Surveyed& surveyed);
   void time_disk();
   void transfer_to(MemberId to);
-  void settle_transfer(std::int64_t now_ns);
   void ask_for_readers();
   void log_slow_read();
   void log_failed_read();
@@ -155,44 +150,25 @@ class Replica {
   Board& board_;
   base::Logger& logger_;
   std::vector<ReplicaInput> drained_;
+  ProposalQueue proposals_;
+  LeaderContact contact_;
+  LeaderTransfers transfers_{id_, logger_};
 
   std::int64_t now_ns_ = 0;  // of this step
-  std::int64_t paused_ns_;   // as of this step
   std::int64_t next_tick_ns_ = 0;
   HeartbeatPace pace_;
   Leadership leadership_;
   std::uint64_t commit_questions_ = options_.first_question;
   std::int64_t first_wait_ends_ns_ = 0;
   ReadBarrier barrier_;
-  MemberId asked_leader_;                 // got the barrier's last question
-  std::int64_t leaderless_since_ns_ = 0;  // 0: there is a leader
+  MemberId asked_leader_;               // got the barrier's last question
   std::int64_t reads_reported_ns_ = 0;  // when the log last said that reads wait for a leader
-  std::vector<Proposed> held_;  // wait for a leader, or for the end of this step
-  SentProposals sent_;
-  std::int64_t contact_ns_ = 0;  // When it last heard its leader or, as the leader, a quorum.
-  // Have a leader_term. They wait until it is certain whether this member leads in that term.
-  std::vector<ProposedBatch> held_for_leader_;
-  // A proposal that a follower has forwarded.
-  struct Forwarded {
-    raft::Receive received;
-    std::int64_t until_ns;  // then it is dropped
-  };
-  std::vector<Forwarded> held_for_others_;
-  // While this is above 0, this member may have lost its leadership, or may lack entries that its
-  // leader has. Each doubt ends with an answer of a quorum.
-  int doubts_ = 0;
-  // When each other member was last heard, by real_ns(); see heard_at().
-  std::map<MemberId, std::int64_t> heard_ns_;
   bool ignores_partner_ = false;
-  std::set<MemberId> gone_;  // Their ports have refused a connection since they were last heard.
-  std::vector<std::uint64_t> fed_ids_;
-  std::vector<ProposedChange> held_changes_;  // wait like held_
   std::set<MemberId> sending_db_;             // These repairing members are getting the db.
   CatchUps catch_ups_;
   ReadReplicas read_replicas_;
   base::MemoryCharge log_charge_{board_.memory, base::MemoryKind::kRaftLog};
   LogIndex compact_to_;  // entries up to here may go when no member is being caught up
-  std::vector<TransferLeader> transfers_;
   LogIndex applied_;
   // The last entry that arrived while a snapshot was installed; 0 once the db has all up to it.
   LogIndex behind_snapshot_;

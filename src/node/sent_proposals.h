@@ -5,7 +5,7 @@
 // not among the entries before it can never be. That holds only for a member that has seen all
 // these entries, which a snapshot hides. docs/internals/clients.md has the whole argument.
 //
-// Owner: Replica. Pure. Invariant: all proposals are bound to one term.
+// Owner: ProposalQueue. Pure. Invariant: all proposals are bound to one term.
 #pragma once
 
 #include <cstdint>
