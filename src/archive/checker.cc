@@ -1,5 +1,7 @@
 #include "archive/checker.h"
 
+#include <algorithm>
+
 #include "archive/base_description.h"
 #include "archive/db_hash.h"
 #include "bolt/db.h"
@@ -84,6 +86,20 @@ Status check_log_before(const Check& check) {
   if (before == nullptr || reach_of(check.chain, *before).index < check.base.index) return {};
   TRY(restore_and_compare(check, *before));
   return {};
+}
+
+Status check_log_to_next_base(const Check& check) {
+  const auto next = std::ranges::find_if(check.chain.bases, [&](const Base& later) {
+    return later.index > check.base.index && later.is_checked && later.lock == Lock::kNone;
+  });
+  if (next == check.chain.bases.end()) return {};
+  return check_log_before({.store = check.store,
+                           .files = check.files,
+                           .chain = check.chain,
+                           .base = *next,
+                           .db_path = check.db_path,
+                           .progress = check.progress,
+                           .has_free_space = check.has_free_space});
 }
 
 Result<Rebuilt> check_log_after(const Check& check) {

@@ -41,6 +41,8 @@ Result<std::optional<std::uint32_t>> check_copy(const Check& check);
 // Restores the base before and the log up to the base, and compares likewise. Succeeds at once if
 // the log does not lead there from an earlier base.
 Status check_log_before(const Check& check);
+// The same for the first later base that is marked as checked, if there is such a base.
+Status check_log_to_next_base(const Check& check);
 // Restores the base and the log up to its next gap, and opens the result as a server would.
 Result<Rebuilt> check_log_after(const Check& check);
 

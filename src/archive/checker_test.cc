@@ -375,6 +375,39 @@ TEST_F(Kept, StopsACheckThatWouldFillTheDisk) {
   EXPECT_TRUE(catalog().at(0).bases.at(0).is_checked);
 }
 
+auto unreadable(const Base& copy) {
+  return [path = "/archive/" + copy.parts.at(0)](const base::FileOperation& call) {
+    const bool fails = call.path == path && call.call == base::FileCall::kRead;
+    return fails ? std::optional(base::Fault{}) : std::nullopt;
+  };
+}
+
+TEST_F(Kept, KeepsACheckedBaseUntilAnotherCheckedBaseCoversTheRetention) {
+  make_keeper({.age_ms = 0, .bases = 2, .needs_check = true});
+  run_for_seconds(50);
+  const std::string first = catalog().at(0).bases.at(0).folder;
+  is_checker_ = false;
+  run_for_seconds(20);
+  disk_.set_fault_rule(unreadable(catalog().at(0).bases.at(1)));
+  is_checker_ = true;
+  run_for_seconds(90);
+  EXPECT_TRUE(catalog().at(0).bases.back().is_checked);
+  EXPECT_EQ(catalog().at(0).bases.at(0).folder, first);
+  run_for_seconds(60);
+  EXPECT_NE(catalog().at(0).bases.at(0).folder, first);
+}
+
+TEST_F(Kept, ChecksTheLogAfterABaseThatBecomesReadableAgain) {
+  run_for_seconds(5);
+  disk_.set_fault_rule(unreadable(catalog().at(0).bases.at(0)));
+  run_for_seconds(75);
+  ASSERT_TRUE(catalog().at(0).bases.at(1).is_checked);
+  ASSERT_TRUE(store_.put(catalog().at(0).logs.at(0).name, "damaged"));
+  disk_.set_fault_rule({});
+  run_for_seconds(35);
+  EXPECT_TRUE(log_.has("archive check failed"));
+}
+
 TEST_F(Kept, ChecksNewerBasesIfAnOldBaseCannotBeChecked) {
   run_for_seconds(5);
   const std::string part = "/archive/" + catalog().at(0).bases.at(0).parts.at(0);

@@ -22,9 +22,9 @@ namespace etcd::archive {
 
 // The fields of Chain are those of the last chain, but its lists have the objects of all chains.
 struct History : Chain {
-  std::map<ChainId, LogIndex> chains = {};  // Each chain belongs to it up to this index.
-  std::set<LogIndex> outages = {};          // After these, a server began with a new base.
-  std::vector<ChainId> side_branches = {};  // Only find_histories() sets these last chains.
+  std::map<ChainId, LogIndex> chains = {};       // Each chain belongs to it up to this index.
+  std::set<LogIndex> outages = {};               // After these, a server began with a new base.
+  std::vector<ChainId> side_branches = {};       // Only find_histories() sets these last chains.
   std::map<ChainId, LogIndex> side_chains = {};  // The `chains` of all those side branches.
 
   // Whether the state of `chain` at `index` is one of this history.

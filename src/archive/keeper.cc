@@ -321,7 +321,9 @@ bool Keeper::check_next(History& history) {
     if (base.is_damaged) note("the archive could not be checked", mark_damaged(store_, base));
     return true;
   }
-  const Status log = hash ? check_log_before(check) : fail(hash.error());
+  Status log = hash ? check_log_before(check) : fail(hash.error());
+  // The check of the next base could not begin with this base, and may have left out that log.
+  if (log && checks_.is_unusable(base)) log = check_log_to_next_base(check);
   const bool is_log_damaged = !log && is_unreadable(log.error());
   if (is_log_damaged) report_damage(base, log.error());
   Status noted = is_log_damaged ? Status() : log;

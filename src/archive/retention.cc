@@ -106,7 +106,13 @@ const Base* first_kept(const History& history, std::int64_t now_ms, const Keep& 
   if (bases.empty()) return nullptr;
   const std::size_t enough =
       bases.size() - std::min(bases.size(), std::max<std::size_t>(keep.bases, 1));
-  return bases[std::min({old_enough, enough, keep.needs_check ? checked : enough})];
+  const std::size_t first = std::min({old_enough, enough, keep.needs_check ? checked : enough});
+  // The check may have passed over that base. Then only an earlier base is proven to cover its
+  // time.
+  for (std::size_t proven = first + 1; keep.needs_check && proven-- > 0;) {
+    if (bases[proven]->is_checked) return bases[proven];
+  }
+  return bases[first];
 }
 
 // An idle cluster stores several bases at one index. A chain keeps its last object, because that
