@@ -26,7 +26,7 @@ class CacheMisses {
   }
   // A reader has asked about so many records, and all were in memory.
   void note_hits(std::int64_t records) {
-    if ((hits_ += records) >= kMaxHits) are_recent_ = false;
+    if (hits_.fetch_add(records) + records >= kMaxHits) are_recent_ = false;
   }
   // Call it now and then with the process's count of major page faults.
   void observe(std::int64_t major_faults, std::chrono::nanoseconds now) {
