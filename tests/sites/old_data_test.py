@@ -13,7 +13,7 @@ from harness.system import Outcome, eventually
 from harness.witness import KEYS, Directory, note_of, use_witness
 from repair.steps import consent, crash, ctl, recover, start, wait_for_archive, wait_for_file
 
-from sites.pair import HOLDS, SLOW, Pair, start_pair
+from sites.pair import HOLDS, SLOW, Pair, start_pair, start_two
 
 pytestmark = pytest.mark.cluster(restarts=False)
 
@@ -151,6 +151,36 @@ def test_starts_two_sound_members_without_the_storage(any_pair: Pair, has_holder
     pair.storage.stop()
     start(pair.leader, pair.follower)
     pair.cluster.client.expect(pair.follower)
+
+
+@SLOW
+def test_refuses_a_holders_image_from_the_time_of_three_voters(cluster: Cluster, ours: Path) -> None:
+    storage = Directory(cluster.work / "witness")
+    leader, follower, third = start_two(cluster, ours, *[storage.location] * 3)
+    with leader.service.frozen():
+        image = cluster.copy_disk(leader.disk)
+    listed = ctl(leader, "member", "list").splitlines()
+    third_id = next(line.split(",")[0] for line in listed if third.peer_url in line)
+    eventually("a voter leaves", lambda: leader.attempt("etcdctl", "member", "remove", third_id).status == 0)
+    third.crash()
+    pair = Pair(cluster, storage, leader, follower)
+    pair.wait_until_paired()
+    pair.leave_leader_alone()
+    leader.crash()
+    leader.disk.copy_from(image)
+    start(follower, leader)
+    follower.wait_for_line("refusing the other member")
+    pair.expect_no_writes(follower)
+
+
+@SLOW
+def test_marks_the_ticket_when_it_recovers_a_rolled_back_holder(pair: Pair) -> None:
+    """The mark stops the original, if the recovered member is a clone."""
+    roll_back_holder(pair)
+    recover(pair.leader, "rolled back", "--yes")
+    pair.leader.start()
+    pair.cluster.client.write(pair.leader)
+    assert any("ffffffffffffffff" in ticket.name for ticket in pair.storage.tickets())
 
 
 @SLOW

@@ -46,7 +46,7 @@ void Admission::ask() {
   partner_.ask({.to = partner_id_, .report = own_.report()},
                [this](const Result<WitnessReply>& reply) {
                  is_asking_ = false;
-                 if (reply && reply->report) return hear(*reply->report);
+                 if (const auto& report = partner_.report()) return hear(*report);
                  if (!reply && !partner_.lacks_witness() && !partner_.denies_the_pair()) return;
                  has_answer_ = true;
                  report_.reset();

@@ -124,4 +124,16 @@ Result<WitnessReply> parse_witness_reply(std::string_view json) {
   return reply;
 }
 
+std::string denial_json(const TicketReport& report) {
+  base::JsonWriter json;
+  json.begin_object();
+  write_ticket_report(report, json);
+  return json.end_object().take();
+}
+
+std::optional<TicketReport> report_in_denial(std::string_view body) {
+  const auto object = base::JsonReader::parse(body);
+  return object ? read_ticket_report(*object).value_or(std::nullopt) : std::nullopt;
+}
+
 }  // namespace etcd::policy

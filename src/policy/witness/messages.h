@@ -76,4 +76,9 @@ std::string witness_reply_json(const WitnessReply& reply);
 Result<WitnessRequest> parse_witness_request(std::string_view json);
 Result<WitnessReply> parse_witness_reply(std::string_view json);
 
+// The body of the status 412, by which a member says that the asker is not its partner. Its data
+// may be older than the pair, so it still reports. Release 1.3.0 sends plain text.
+std::string denial_json(const TicketReport& report);
+std::optional<TicketReport> report_in_denial(std::string_view body);
+
 }  // namespace etcd::policy

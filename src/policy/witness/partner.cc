@@ -30,6 +30,8 @@ void Partner::ask(WitnessRequest request, Done done) {
         reply_ = reply ? std::optional(*reply) : std::nullopt;
         lacks_witness_ = !reply && reply.error().code == Errc::kNotExist;
         denies_the_pair_ = response && response->status == 412;
+        report_ = reply ? reply->report : std::nullopt;
+        if (denies_the_pair_) report_ = report_in_denial(response->body);
         if (reply && is_question) round_trip_ = member_.jobs.now() - asked_at;
         done(reply);
       });

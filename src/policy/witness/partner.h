@@ -29,11 +29,14 @@ class Partner {
   bool lacks_witness() const { return lacks_witness_; }
   // The partner runs, but has other voters or another id.
   bool denies_the_pair() const { return denies_the_pair_; }
+  // The report of the last reply or denial.
+  const std::optional<TicketReport>& report() const { return report_; }
   std::chrono::nanoseconds round_trip() const { return round_trip_; }
 
  private:
   const RunningMember& member_;
   std::optional<WitnessReply> reply_;
+  std::optional<TicketReport> report_;
   bool lacks_witness_ = false;
   bool denies_the_pair_ = false;
   std::chrono::nanoseconds round_trip_ = {};  // Of the last request without work for the partner.

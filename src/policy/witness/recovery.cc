@@ -80,7 +80,10 @@ WitnessFinding ask_witness(const WitnessNote& note, const WitnessAccess& access)
 
 Status take_ticket_from_partner(const WitnessNote& note, const WitnessFinding& finding,
                                 const WitnessAccess& access) {
-  if (!finding.ticket.is_open() && !finding.ticket.is_won_by(note.partner)) return {};
+  // A member that lacks its own win may be a clone, whose original still holds the ticket.
+  const bool lacks_own_win = finding.ticket.is_won_by(note.member) && !finding.has_all_writes;
+  if (!finding.ticket.is_open() && !finding.ticket.is_won_by(note.partner) && !lacks_own_win)
+    return {};
   TRY_ASSIGN(const ticket::Ticket after, swap_with_timeout(note, access, finding.ticket));
   if (after.is_won_by(ticket::kRecovery)) return {};
   return fail(Errc::kInvalid, "the witness's ticket has just changed, so a member is running");

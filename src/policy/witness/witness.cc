@@ -82,10 +82,10 @@ void Witness::serve(const std::string& body, std::function<void(node::PeerRespon
   if (!request) return respond({400, describe(request.error())});
   member_.jobs.post([this, request = std::move(*request), respond = std::move(respond)] {
     if (!has_reported_) return respond({503, "this member is starting"});
-    if (request.cluster != member_.cluster_id || request.to != member_.id ||
-        request.from != partner_ || partner_ == MemberId(0)) {
+    if (request.cluster != member_.cluster_id || request.to != member_.id)
       return respond({412, "the two members are not a pair"});
-    }
+    if (request.from != partner_ || partner_ == MemberId(0))
+      return respond({412, denial_json(own_.report())});
     pairing_.serve(request, [this, respond](WitnessReply reply) {
       reply.is_unhealthy = !is_healthy();
       reply.delays_pairing = absence_.is_on_probation();

@@ -16,5 +16,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     CHECK(parse_witness_request(witness_request_json(*request)) == *request);
   if (const auto reply = parse_witness_reply(json))
     CHECK(parse_witness_reply(witness_reply_json(*reply)) == *reply);
+  if (const auto report = report_in_denial(json))
+    CHECK(report_in_denial(denial_json(*report)) == *report);
   return 0;
 }
