@@ -43,6 +43,7 @@ endif()
 add_subdirectory(sim)
 add_subdirectory(bench)
 add_subdirectory(tests/client)
+add_subdirectory(tests/soak/leaping)
 
 etcd_test(layers ${CMAKE_SOURCE_DIR}/tools/check_layers ${CMAKE_SOURCE_DIR})
 etcd_test(circles ${CMAKE_SOURCE_DIR}/tools/check_circles ${CMAKE_SOURCE_DIR})

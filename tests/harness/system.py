@@ -33,7 +33,9 @@ def run(*command: str | Path, stdin: str = "") -> None:
         raise RuntimeError(f"{' '.join(map(str, command))}: {done.stderr}")
 
 
-def eventually(what: str, condition: Callable[[], object], timeout_s: float = TIMEOUT_S) -> None:
+def eventually(
+    what: str, condition: Callable[[], object], timeout_s: float = TIMEOUT_S, pause_s: float = 0.25
+) -> None:
     """Polls until the condition holds, or raises TimeoutError. NoAnswer counts as false."""
     end = time.monotonic() + timeout_s
     while True:
@@ -45,7 +47,7 @@ def eventually(what: str, condition: Callable[[], object], timeout_s: float = TI
             reason = f" ({error})"
         if time.monotonic() > end:
             raise TimeoutError(f"timed out: {what}{reason}")
-        time.sleep(0.25)
+        time.sleep(pause_s)
 
 
 def within(timeout_s: float, condition: Callable[[], object]) -> bool:

@@ -80,7 +80,7 @@ def soak(site: Site, minutes: int) -> None:
         writer.connection.close()
         for host in site.members:
             writer.check_all(site, host)
-    eventually("the hashes are compared", partial(has_run, partial(judges.check_hashes, site)))
+    judges.wait_for_equal_hashes(site)
     for host, level in levels.items():
         judges.check_descriptors(host, level)
     print(usage.row(site, "idle"))

@@ -8,7 +8,7 @@ from collections import Counter
 
 from harness.client import encoded
 from harness.host import Host
-from harness.system import NoAnswer, within
+from harness.system import NoAnswer, eventually, within
 
 from soak.site import Site, Violation
 from soak.usage import descriptors
@@ -49,6 +49,16 @@ def check_hashes(site: Site) -> None:
     hashes = [answer["hash"] for answer in answers]
     if len(set(hashes)) > 1:
         raise Violation(f"differing hashes: {hashes} at revision {revision}")
+
+
+def wait_for_equal_hashes(site: Site) -> None:
+    """Retries while the hashes cannot be compared. A difference fails at once."""
+
+    def are_compared() -> bool:
+        check_hashes(site)
+        return True
+
+    eventually("the hashes are compared", are_compared)
 
 
 def check_descriptors(host: Host, level: int) -> None:

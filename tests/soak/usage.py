@@ -38,9 +38,14 @@ def disk_mib(root: Path) -> float:
     return blocks * 512 / MIB
 
 
+def process_status(pid: int) -> dict[str, int]:
+    fields = re.findall(r"(?m)^(RssAnon|Threads):\s+(\d+)", Path(f"/proc/{pid}/status").read_text())
+    return {name: int(number) for name, number in fields}
+
+
 def describe(host: Host) -> str:
-    status = dict(re.findall(r"(\w+):\s+(\d+)", (process_directory(host) / "status").read_text()))
-    memory_mib, threads = int(status["RssAnon"]) / 1024, int(status["Threads"])
+    status = process_status(host.processes[-1].pid)
+    memory_mib, threads = status["RssAnon"] / 1024, status["Threads"]
     return f"{memory_mib:6.1f}{len(descriptors(host)):4}{threads:4}{disk_mib(host.data_dir):5.0f}"
 
 

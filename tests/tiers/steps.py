@@ -231,4 +231,5 @@ STEPS = [
     Step("links/calm", "./dev links calm 30", ALONE, WITH_GO, (), 60),
     soak("dev", "build/dev-tests"),
     soak("tsan", "build/tsan-tests"),
+    Step("soak/year", "./dev soak year", ALONE, (*PROGRAMS, "build/s3"), (), 60),
 ]

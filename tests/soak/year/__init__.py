@@ -1,0 +1,1 @@
+"""Lets clusters live through a year, with clocks that leap."""
