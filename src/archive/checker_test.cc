@@ -408,6 +408,24 @@ TEST_F(Kept, ChecksTheLogAfterABaseThatBecomesReadableAgain) {
   EXPECT_TRUE(log_.has("archive check failed"));
 }
 
+TEST_F(Kept, RepeatsACheckDuringWhichAnotherMemberHasJoinedTheLog) {
+  run_for_seconds(50);
+  std::string name;
+  std::string content;
+  has_space_ = [&](std::uint64_t) {
+    if (!name.empty()) return true;
+    name = catalog().at(0).logs.at(0).name;
+    content = store_.get(name).value();
+    return store_.remove(name).has_value();
+  };
+  for (int i = 0; i < 60 && name.empty(); ++i) run_for_seconds(1);
+  EXPECT_FALSE(catalog().at(0).bases.at(1).is_checked);
+  ASSERT_TRUE(store_.put(name, content));
+  run_for_seconds(15);
+  EXPECT_TRUE(catalog().at(0).bases.at(1).is_checked);
+  EXPECT_FALSE(log_.has("archive check failed"));
+}
+
 TEST_F(Kept, ChecksNewerBasesIfAnOldBaseCannotBeChecked) {
   run_for_seconds(5);
   const std::string part = "/archive/" + catalog().at(0).bases.at(0).parts.at(0);

@@ -34,6 +34,14 @@ bool has_log_file(const std::vector<Chain>& catalog, const std::string& name) {
   });
 }
 
+// The leader joins log files while another member checks them. So a missing file is damage only if
+// the storage still lists it. Otherwise the check is repeated with the next listing.
+bool is_listing_outdated(Store& store, const Error& error) {
+  if (error.code != Errc::kNotExist) return false;
+  const auto listed = store.list(error.path.substr(0, error.path.rfind('/') + 1));
+  return !listed || std::ranges::count(*listed, error.path, &StoredObject::name) == 0;
+}
+
 }  // namespace
 
 Keeper::Keeper(Store& store, base::FileSystem& files, LogWriter& writer, Options options,
@@ -324,7 +332,8 @@ bool Keeper::check_next(History& history) {
   Status log = hash ? check_log_before(check) : fail(hash.error());
   // The check of the next base could not begin with this base, and may have left out that log.
   if (log && checks_.is_unusable(base)) log = check_log_to_next_base(check);
-  const bool is_log_damaged = !log && is_unreadable(log.error());
+  const bool is_log_damaged =
+      !log && is_unreadable(log.error()) && !is_listing_outdated(store_, log.error());
   if (is_log_damaged) report_damage(base, log.error());
   Status noted = is_log_damaged ? Status() : log;
   if (noted && *hash) noted = mark_checked(store_, base, **hash);
