@@ -100,7 +100,8 @@ TEST_F(LockTest, LeavesADaemonAloneIfItsCommandEndsInTime) {
 
 TEST_F(LockTest, TerminatesItsCommandWhenTheLeaseIsRevoked) {
   const When started = once_started([&] { revoke(); });
-  EXPECT_EQ(lock("trap 'touch cleaned; exit 0' TERM; sleep 30 & echo $! >pid; wait"),
+  // The child writes its own pid. Just after the fork, its parent's trap would swallow SIGTERM.
+  EXPECT_EQ(lock("trap 'touch cleaned; exit 0' TERM; sh -c 'echo $$ >pid; exec sleep 30' & wait"),
             cli::kExitError);
   EXPECT_EQ(output_, "lost the lock, so the command was terminated: " + key_deleted_);
   EXPECT_TRUE(std::filesystem::exists(folder_ / "cleaned"));
