@@ -8,7 +8,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -126,10 +125,8 @@ std::int64_t usable_memory_bytes() {
 
 std::optional<unsigned> cores_in_environment() {
   const char* const variable = std::getenv("GOMAXPROCS");
-  const std::string_view text = variable != nullptr ? variable : "";
-  std::int32_t cores = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), cores);
-  if (error != std::errc() || end != text.end() || cores <= 0) return std::nullopt;
+  const auto cores = whole_number<std::int32_t>(variable != nullptr ? variable : "").value_or(0);
+  if (cores <= 0) return std::nullopt;
   return static_cast<unsigned>(cores);
 }
 
