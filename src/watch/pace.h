@@ -1,17 +1,15 @@
-// Pace: how fast history is told, so that whoever catches up gives way to whoever writes, but not
-// for ever.
+// Pace: slows down watchers that are far behind while clients write, for a limited time.
 //
-// The first kGraceNs of work have no pauses, so only long work gives way. The loops that catch up
-// at the same time share the grace and the pace of two loops, so more loops lengthen all pauses.
-// After the grace, and with up to two such loops:
-// While new revisions come, a small slice of history is followed by a pause: up to kPauses times
-// what the slice took, its sending included, and never more than kLongestPauseNs. Pauses shrink
-// steadily from the moment at which somebody is far behind, to none after kPatienceNs; from then
-// on, and whenever nobody writes, history is told as fast as the loop can. So whoever is behind
-// arrives within kPatienceNs and the time that telling it all takes by itself, however much is
-// written meanwhile; and who arrives within a few seconds has cost the writers no more than a small
-// share of the loop. Nothing is measured but time: what is still to be told says little about how
-// long that takes. Pure: time is given. Owner: the host of one hub.
+// The first kGraceNs of catching up have no pauses. After that, and while new revisions arrive, a
+// pause follows each small slice. The pause is kPauses times the slice's duration, which includes
+// sending, and has an upper limit. If more than two loops catch up, the grace shrinks and the
+// pauses grow, so that all loops together get the share of two.
+//
+// The pauses shrink steadily, and end kPatienceNs after a watcher fell far behind. So writes delay
+// a watcher by at most that time. Only time is measured, because the number of remaining revisions
+// says little about their cost.
+//
+// Owner: the host of one hub. Pure: the caller passes the time.
 #pragma once
 
 #include <cstdint>

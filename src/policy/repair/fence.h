@@ -4,8 +4,8 @@
 //
 // Owner: Caretaker. Nothing in the files shows a difference, so the note carries the fence across
 // restarts. The note also brings the consent of `etcdutl rejoin`. The fence is lifted if a majority
-// of the voters comes to have the member's state, as when their own disks return. That proves
-// nothing after a rollback, since the other voter lacks the same writes.
+// of the voters reaches the member's state, as when their own disks return. After a rollback, an
+// equal state does not lift the fence, since the other voter lacks the same writes.
 #pragma once
 
 #include <atomic>
