@@ -186,7 +186,7 @@ check_library() {
   dpkg-deb --extract "$dist"/libetcdpp-dev_*_"$arch".deb library-deb
   rpm --root "$PWD/library-rpm" --install --force-debian --nodeps "$dist"/etcdpp-devel-*."$(uname -m)".rpm
   unpack library
-  LIBRARY_PREFIX=library-deb/usr "$here/../tests/harness/pytest" library "$here/../tests/package"
+  LIBRARY_PREFIX=library-deb/usr "$here/../tests/harness/pytest" library "$here/../tests/release/package"
   [[ -s library-rpm/usr/lib64/libetcdpp.a ]] || fail "the .rpm lacks the library"
   diff -r library-deb/usr/include library-rpm/usr/include
   diff -r -x libetcdpp.a library-deb/usr/lib library-rpm/usr/lib64

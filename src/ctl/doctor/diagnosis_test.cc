@@ -1,4 +1,4 @@
-// The doctor's pure parts. tests/doctor has the faults that a real cluster can be given.
+// The doctor's pure parts. tests/e2e/doctor has the faults that a real cluster can be given.
 #include "ctl/doctor/diagnosis.h"
 
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // Command applications runs many small programs on clientv3, each with a client of its own, and
-// prints a line of JSON for each outcome. tests/failover/judge.py compares the outcomes.
+// prints a line of JSON for each outcome. tests/e2e/failover/judge.py compares the outcomes.
 //
 // The first line of its input opens the long-lived streams, and the second line begins the calls.
 // It exits when its input ends.

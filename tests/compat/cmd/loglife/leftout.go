@@ -87,7 +87,7 @@ func reasonOf(name string) (reason, bool) {
 }
 
 // addedFields are fields that etcd++ has released in one of etcd's lines, by its message. They
-// stay (tests/released), and are not compared.
+// stay (tests/release/released), and are not compared.
 var addedFields = map[string][]string{
 	"starting local member":        {"commit-index", "applied-index"},
 	"restarting local member":      {"applied-index"},

@@ -1,0 +1,1 @@
+"""Tests that run the built programs. See ../README.md."""

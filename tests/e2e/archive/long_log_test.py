@@ -1,0 +1,63 @@
+"""The memory and disk space that the archive's tools take beside a member."""
+
+from __future__ import annotations
+
+import shutil
+from pathlib import Path
+
+from e2e.repair.steps import wait_for_archive
+from harness.client import encoded
+from harness.cluster import Cluster
+from harness.shell import Shell
+from harness.system import eventually
+
+
+def test_reads_a_large_delta_in_little_memory(cluster: Cluster, ours: Path) -> None:
+    archive = cluster.work / "archive"
+    [host] = cluster.bootstrap(ours, ARCHIVE_TO=str(archive))
+    sh, limited = Shell(host), f"prlimit --data={32 << 20} etcdutl archive"
+
+    def restart_with(target: Path) -> None:
+        host.stop()
+        host.configure(ARCHIVE_TO=str(target))
+        host.start()
+
+    def follow() -> None:
+        wait_for_archive(cluster, cluster.client.write(host))
+        with sh.background(f"{limited} follow {archive} --copy copy") as follower:
+            follower.wait_for("follows the archive")
+
+    follow()
+    # After an outage of the storage, a single delta has all changes.
+    restart_with(host.settings_file / "not-a-directory")
+    for _ in range(80):
+        cluster.client.call(host, "kv/put", {"key": encoded("0"), "value": encoded("v" * 2**19)})
+    restart_with(archive)
+    follow()
+    assert len(list(archive.glob("*/*/base/*"))) == 1
+    sh(f"{limited} check {archive}")
+    sh(f"{limited} restore {archive} --to 70 --data-dir restored --name default")
+
+
+def test_pauses_a_standing_copy_before_the_disk_alarm(cluster: Cluster, ours: Path) -> None:
+    archive = cluster.work / "archive"
+    host = cluster.new_host(ours, cluster.new_disk(size_mib=128))
+    cluster.bootstrap_on([host], ARCHIVE_TO=str(archive))
+    sh, volume = Shell(host), host.disk.data
+    wait_for_archive(cluster, cluster.client.write(host))
+    host.wait_for_line("keeping the WAL short")
+
+    def leave_28_mib() -> None:
+        sh(f"fallocate -l {shutil.disk_usage(volume).free - (28 << 20)} {volume}/other")
+
+    leave_28_mib()
+    copy = f"{archive} --copy {volume}/copy"
+    with sh.background(f"etcdutl archive follow {copy} --interval 100ms") as follower:
+        follower.wait_for("the standing copy is paused")
+        (volume / "other").unlink()
+        follower.wait_for("follows the archive until")
+        leave_28_mib()
+        wait_for_archive(cluster, cluster.client.write(host))
+        eventually("the copy pauses again", lambda: follower.output().count("is paused") == 2)
+        sh(f"etcdutl archive restore {copy} --data-dir {volume}/new --wal-dir wal --name default")
+    assert not host.count_lines("the disk is full")

@@ -1,0 +1,78 @@
+"""Runs the same applications against Go's etcd and etcd++, and fails if any fares worse here."""
+
+from __future__ import annotations
+
+import argparse
+import os
+import re
+import sys
+from collections import Counter
+from concurrent.futures import ProcessPoolExecutor
+from pathlib import Path
+
+from harness.cluster import GO_ETCD
+
+from e2e.failover.applications import Setting, observe
+from e2e.failover.outcomes import Outcome, controls_of, is_no_worse
+from e2e.failover.troubles import LOST_QUORUMS, TROUBLES
+
+
+def read_accepted() -> dict[str, str]:
+    """Returns the pattern of each accepted difference, with its reason."""
+    lines = Path(__file__).with_name("accepted.txt").read_text().splitlines()
+    return dict(line.split(" # ") for line in lines if line and not line.startswith("#"))
+
+
+def compare(setting: Setting, ours: list[Outcome], theirs: list[Outcome]) -> bool:
+    """Prints the differences, and returns whether all of them are accepted."""
+    accepted, reasons, worse = read_accepted(), Counter[str](), {}
+    for one in ours:
+        if is_no_worse(one, theirs, setting.trouble.lasts_s):
+            continue
+        line = f"{setting}; {one.route}; {one.program}; {one.kind} at {one.at_s:.0f} s"
+        if pattern := next((known for known in accepted if re.fullmatch(known, line)), None):
+            reasons[accepted[pattern]] += 1
+        else:
+            worse[line] = one
+    print(f"{setting}: {len(ours)} outcomes, {len(worse)} worse", flush=True)
+    for reason, count in reasons.items():
+        print(f"  accepted {count}: {reason}")
+    for line, one in sorted(worse.items()):
+        controls = {f"{other.kind} at {other.at_s:.0f} s" for other in controls_of(one, theirs)}
+        print(f"  {line}, but with Go's etcd {' or '.join(sorted(controls))}")
+    return not worse
+
+
+def parse_options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="./dev failover judge", description=__doc__)
+    parser.add_argument("--bin", type=Path, default="build/release/bin", help="programs to test")
+    parser.add_argument("--jetcd", default="", help="a class path with jetcd")
+    parser.add_argument("--haproxy", action="store_true", help="add the route through HAProxy")
+    parser.add_argument("--only", default="", help="the troubles that match this regular expression")
+    parser.add_argument("--jobs", type=int, default=4, help="clusters at a time")
+    return parser.parse_args()
+
+
+def main() -> None:
+    options = parse_options()
+    server = options.bin.resolve() / "etcd"
+    os.environ["PATH"] = f"{server.parent}:{os.environ['PATH']}"
+    os.nice(-15)  # Other work on the machine must not shift the times of outcomes.
+    settings = [
+        Setting(trouble, logs_in, server, options.haproxy, options.jetcd)
+        for trouble in (*LOST_QUORUMS, *TROUBLES)
+        for logs_in in (False, True)
+    ]
+    with ProcessPoolExecutor(options.jobs) as pool:
+        runs = [
+            (setting, pool.submit(observe, setting, server), pool.submit(observe, setting, GO_ETCD))
+            for setting in settings
+            if re.search(options.only, str(setting))
+        ]
+        passed = [compare(setting, ours.result(), go.result()) for setting, ours, go in runs]
+    print(f"{passed.count(True)} passed, {passed.count(False)} failed")
+    sys.exit(not passed or not all(passed))
+
+
+if __name__ == "__main__":
+    main()

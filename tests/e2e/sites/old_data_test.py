@@ -1,0 +1,284 @@
+"""A pair does not serve old data from a disk image, from an empty disk, or beside a restore."""
+
+from __future__ import annotations
+
+import shutil
+from pathlib import Path
+
+import pytest
+from harness.cluster import Cluster
+from harness.disk import Disk
+from harness.host import Host
+from harness.system import Outcome, eventually
+from harness.witness import KEYS, Directory, note_of, use_witness
+
+from e2e.repair.steps import consent, crash, ctl, recover, start, wait_for_archive, wait_for_file
+from e2e.sites.pair import HOLDS, SLOW, Pair, start_pair, start_two
+
+pytestmark = pytest.mark.cluster(restarts=False)
+
+FENCED = "member is fenced"
+TAKEN = "The witness's ticket is taken"
+AGES = pytest.mark.parametrize("age", ["this pairing", "an earlier pairing"])
+
+
+def take_image(pair: Pair, age: str = "this pairing") -> Disk:
+    """An image of the leader's disk. The members are paired afterwards."""
+    with pair.follower.service.frozen(), pair.leader.service.frozen():
+        image = pair.cluster.copy_disk(pair.leader.disk)
+    if age == "an earlier pairing":
+        pair.follower.crash()
+        pair.follower.start()
+    pair.wait_until_paired()
+    return image
+
+
+def roll_back_holder(pair: Pair, age: str = "this pairing") -> Disk:
+    """Both members are down afterwards. Returns the holder's newer disk."""
+    image = take_image(pair, age)
+    key = pair.leave_leader_alone()
+    if "ARCHIVE_TO" in pair.cluster.settings:
+        wait_for_archive(pair.cluster, key)
+    pair.leader.crash()
+    newer = pair.cluster.copy_disk(pair.leader.disk)
+    pair.leader.disk.copy_from(image)
+    return newer
+
+
+def resume_with(pair: Pair, newer: Disk) -> None:
+    pair.leader.crash()
+    pair.leader.disk.copy_from(newer)
+    pair.leader.start()
+    pair.cluster.client.expect(pair.follower)
+    pair.wait_until_paired()
+
+
+def restore_alone(pair: Pair, host: Host, *flags: str) -> Outcome:
+    """Restores the scene's snapshot as a cluster of one member."""
+    own = f"--settings-from={host.settings_file}", f"--initial-cluster={host.name}={host.peer_url}"
+    bump = "--bump-revision=1000", "--mark-compacted"
+    snapshot = pair.cluster.work / "snapshot"
+    return host.attempt("etcdutl", "snapshot", "restore", snapshot, *own, *bump, *flags)
+
+
+def save_snapshot(pair: Pair) -> None:
+    ctl(pair.leader, "snapshot", "save", pair.cluster.work / "snapshot")
+
+
+@AGES
+def test_fences_a_rolled_back_holder_until_its_newer_disk_returns(pair: Pair, age: str) -> None:
+    newer = roll_back_holder(pair, age)
+    pair.follower.start()
+    pair.wait_for(pair.follower, "unprotected", HOLDS)
+    pair.storage.stop()  # The other member's word is enough.
+    pair.leader.start()
+    pair.leader.wait_for_line(FENCED)
+    pair.storage.resume()
+    resume_with(pair, newer)
+
+
+@SLOW
+@AGES
+@pytest.mark.parametrize("repair", ["safe", "never"])
+def test_keeps_the_fence_beside_equal_data(pair: Pair, age: str, repair: str) -> None:
+    roll_back_holder(pair, age)
+    pair.leader.configure(REPAIR=repair)
+    start(pair.leader, pair.follower)
+    wait_for_file(pair.leader, "repair")
+    pair.expect_no_writes(pair.follower)
+    crash(pair.leader, pair.follower)
+    pair.storage.empty()
+    start(pair.leader, pair.follower)
+    pair.wait_for(pair.leader, "unprotected", "rolled back")
+    for host in (pair.leader, pair.follower):
+        pair.expect_no_writes(host)
+
+
+@SLOW
+def test_fences_a_rolled_back_holder_when_the_storage_returns(pair: Pair) -> None:
+    roll_back_holder(pair)
+    pair.storage.stop()
+    start(pair.leader, pair.follower)
+    pair.cluster.client.write(pair.follower)
+    pair.storage.resume()
+    pair.leader.wait_for_line(FENCED)
+
+
+@SLOW
+@pytest.mark.parametrize("survivor", ["leader", "follower"])
+def test_recovers_the_lost_writes_from_the_archive(
+    cluster: Cluster, ours: Path, survivor: str
+) -> None:
+    cluster.settings["ARCHIVE_TO"] = str(cluster.work / "archive")
+    pair = start_pair(cluster, ours, Directory(cluster.work / "witness"))
+    roll_back_holder(pair)
+    start(pair.leader, pair.follower)
+    wait_for_file(pair.leader, "repair")
+    kept, other = (pair.leader, pair.follower)[:: 1 if survivor == "leader" else -1]
+    other.stop()
+    recover(kept, "continue with the archive's database", "--yes")
+    cluster.client.expect(kept)
+    consent(other)
+    other.start()
+    pair.wait_until_paired()
+    cluster.client.expect(other)
+
+
+@SLOW
+@AGES
+def test_forms_no_quorum_with_a_clone_from_before_the_win(pair: Pair, age: str) -> None:
+    """The clone starts while the ticket is still open."""
+    clone = pair.cluster.new_host(pair.leader.program, take_image(pair, age))
+    use_witness(clone, pair.storage.location)
+    clone.start()
+    pair.follower.wait_for_line("it may be a clone")
+    pair.leave_leader_alone()
+    pair.cut()
+    pair.follower.start()
+    clone.wait_for_line(FENCED)
+    pair.expect_no_writes(pair.follower)
+    pair.cluster.network.heal()
+    pair.wait_until_paired()
+    pair.cluster.client.expect(pair.follower)
+
+
+@pytest.mark.parametrize("has_holder", [False, pytest.param(True, marks=SLOW)])
+def test_starts_two_sound_members_without_the_storage(any_pair: Pair, has_holder: bool) -> None:
+    pair = any_pair
+    if has_holder:
+        pair.leave_leader_alone()
+    crash(pair.leader, pair.follower)
+    pair.storage.stop()
+    start(pair.leader, pair.follower)
+    pair.cluster.client.expect(pair.follower)
+
+
+@SLOW
+def test_refuses_a_holders_image_from_the_time_of_three_voters(cluster: Cluster, ours: Path) -> None:
+    storage = Directory(cluster.work / "witness")
+    leader, follower, third = start_two(cluster, ours, *[storage.location] * 3)
+    with leader.service.frozen():
+        image = cluster.copy_disk(leader.disk)
+    listed = ctl(leader, "member", "list").splitlines()
+    third_id = next(line.split(",")[0] for line in listed if third.peer_url in line)
+    eventually("a voter leaves", lambda: leader.attempt("etcdctl", "member", "remove", third_id).status == 0)
+    third.crash()
+    pair = Pair(cluster, storage, leader, follower)
+    pair.wait_until_paired()
+    pair.leave_leader_alone()
+    leader.crash()
+    leader.disk.copy_from(image)
+    start(follower, leader)
+    follower.wait_for_line("refusing the other member")
+    pair.expect_no_writes(follower)
+
+
+@SLOW
+def test_marks_the_ticket_when_it_recovers_a_rolled_back_holder(pair: Pair) -> None:
+    """The mark stops the original, if the recovered member is a clone."""
+    roll_back_holder(pair)
+    recover(pair.leader, "rolled back", "--yes")
+    pair.leader.start()
+    pair.cluster.client.write(pair.leader)
+    assert any("ffffffffffffffff" in ticket.name for ticket in pair.storage.tickets())
+
+
+@SLOW
+def test_admits_a_holder_whose_note_was_deleted(pair: Pair) -> None:
+    pair.leave_leader_alone()
+    pair.leader.stop()
+    (pair.leader.disk.data / "member/witness").unlink()
+    start(pair.leader, pair.follower)
+    pair.wait_until_paired()
+    pair.cluster.client.expect(pair.follower)
+
+
+@SLOW
+def test_admits_a_partner_that_it_cannot_ask(pair: Pair) -> None:
+    """The partner has a new address and no witness, so only its raft messages arrive."""
+    crash(pair.leader, pair.follower)
+    moved = pair.cluster.new_host(pair.leader.program, pair.cluster.copy_disk(pair.leader.disk))
+    start(moved, pair.follower)
+    pair.cluster.client.expect(pair.follower)
+
+
+def test_does_not_bootstrap_a_holder_whose_disk_is_missing(pair: Pair) -> None:
+    pair.leave_leader_alone()
+    pair.leader.crash()
+    disk = pair.cluster.copy_disk(pair.leader.disk)
+    pair.leader.disk.wipe()
+    waits = pair.leader.count_lines("the other founder does not answer")
+    pair.leader.start()
+    eventually("m1 waits", lambda: pair.leader.count_lines("founder does not answer") > waits)
+    pair.follower.start()
+    pair.leader.exits_with("has already been bootstrapped")
+    resume_with(pair, disk)
+
+
+@SLOW
+def test_bootstraps_beside_a_founder_of_go(cluster: Cluster, ours: Path, theirs: Path) -> None:
+    hosts = [cluster.new_host(ours), cluster.new_host(theirs)]
+    use_witness(hosts[0], Directory(cluster.work / "witness").location)
+    cluster.bootstrap_on(hosts)
+    cluster.client.write(hosts[0])
+
+
+@SLOW
+def test_stops_the_holder_when_the_other_member_is_restored(any_pair: Pair) -> None:
+    pair, host = any_pair, any_pair.follower
+    save_snapshot(pair)
+    pair.leave_leader_alone()
+    with host.settings_file.open("a") as settings:  # Only the settings have the credentials.
+        settings.writelines(f"{name}={host.variables.pop(name)}\n" for name in KEYS)
+    assert TAKEN in restore_alone(pair, host).text
+    pair.wait_for(pair.leader, "unprotected", HOLDS)
+    pair.expect_no_writes(pair.leader)
+
+
+def test_takes_the_ticket_only_in_a_restore_that_replaces_the_member(pair: Pair) -> None:
+    host, copy = pair.leader, pair.cluster.work / "copy"
+    save_snapshot(pair)
+    pair.leave_leader_alone()
+    (ticket,) = pair.storage.folder.glob(note_of(host)["ticket"] + ".*")
+    assert restore_alone(pair, host).status != 0  # The server runs.
+    host.crash()
+    assert restore_alone(pair, host, "--bump-revision=0", "--mark-compacted=false").status != 0
+    shutil.copytree(host.disk.data, copy)
+    assert restore_alone(pair, host, f"--data-dir={copy}").status == 0
+    assert ticket.exists()
+    assert TAKEN in restore_alone(pair, host).text
+    assert not ticket.exists()
+
+
+def test_finishes_a_restore_without_the_storage_and_undoes_it(pair: Pair) -> None:
+    save_snapshot(pair)
+    pair.leave_leader_alone()
+    pair.leader.crash()
+    pair.storage.stop()
+    outcome = restore_alone(pair, pair.leader)
+    assert outcome.status == 0 and "ticket cannot be taken" in outcome.text
+    pair.storage.resume()
+    assert TAKEN in restore_alone(pair, pair.follower).text
+    for host in (pair.leader, pair.follower):
+        member, (kept,) = host.disk.data / "member", host.disk.data.glob("before-*")
+        assert not (member / "witness").exists()
+        shutil.rmtree(member)
+        kept.rename(member)
+    assert "has taken the witness's ticket" in recover(pair.follower, "may be lost")
+    pair.leader.start()
+    pair.wait_for(pair.leader, "unprotected", HOLDS)
+    pair.follower.start()
+    pair.wait_until_paired()
+    pair.cluster.client.expect(pair.follower)
+
+
+@SLOW
+def test_takes_the_ticket_in_a_restore_of_the_archive(cluster: Cluster, ours: Path) -> None:
+    cluster.settings["ARCHIVE_TO"] = str(cluster.work / "archive")
+    pair = start_pair(cluster, ours, Directory(cluster.work / "witness"))
+    wait_for_archive(cluster, pair.leave_leader_alone())
+    pair.leader.stop()
+    settings = f"--settings-from={pair.follower.settings_file}"
+    assert TAKEN in pair.follower.run("etcdutl", "archive", "restore", settings)
+    pair.leader.start()
+    pair.expect_no_writes(pair.leader)
