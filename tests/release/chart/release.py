@@ -16,7 +16,7 @@ from helm_tools import ROOT
 from kubelet import Kubelet
 from writer import Writer
 
-CHART = "./etcdpp-1.3.0.tgz"
+CHART = "./etcdpp-1.4.0.tgz"
 PAGES = ("docs/start/kubeadm.md", "docs/start/kubernetes.md")
 BLOCK = r"<!-- not run: tests/release/chart/run does -->\n *```sh\n(.*?)```"
 

@@ -114,7 +114,7 @@ def rollout(release: Release) -> None:
 
 
 def last_release(release: Release) -> None:
-    release.run("helm install etcd ./etcdpp-1.3.0-released.tgz")
+    release.run("helm install etcd ./etcdpp-1.3.0.tgz")
     release.check("the released chart", 3, may_pause=True)
     with release.replacing_pods(3):
         release.upgrade("replicaCount=3")
