@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from harness.host import Host
-from harness.network import CLIENT_PORT, METRICS_PORT, address
+from harness.network import CLIENT_PORT, address
 from harness.system import NoAnswer, eventually
 
 Json = dict[str, Any]
@@ -125,10 +125,6 @@ class Client:
 
         eventually(f"{host.name} answers {path}", is_answered)
         return answers[0]
-
-    def monitor_page(self, host: Host, path: str) -> tuple[int, str]:
-        connection = http.client.HTTPConnection(address(host.number), METRICS_PORT, timeout=20)
-        return request(connection, path)
 
     def enable_users(self, host: Host) -> None:
         self.call(host, "auth/user/add", ROOT_USER, done="already exists")

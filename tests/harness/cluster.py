@@ -6,10 +6,11 @@ import itertools
 import ssl
 from pathlib import Path
 
+from harness.certificates import ALL_HOSTS, Identity, make_certificate
 from harness.client import Client, Json, missing
 from harness.disk import Disk
 from harness.host import Host, initial_cluster
-from harness.network import MAX_HOSTS, Network, address
+from harness.network import Network
 from harness.system import eventually, run
 
 GO_ETCD = Path(__file__).resolve().parents[2] / "build/reference/etcd"
@@ -40,10 +41,7 @@ class Cluster:
 
     def set_up_tls(self) -> ssl.SSLContext:
         """One self-signed certificate serves both ports of all hosts."""
-        names = ",".join(f"IP:{address(number)}" for number in range(1, MAX_HOSTS + 1))
-        request = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /O=test"
-        files = ["-keyout", str(self.key), "-out", str(self.certificate)]
-        run("openssl", *request.split(), "-addext", f"subjectAltName={names}", *files)
+        make_certificate(Identity(self.certificate, self.key), "/O=test", ALL_HOSTS)
         for port in ("", "PEER_"):
             self.settings[f"{port}CERT_FILE"] = str(self.certificate)
             self.settings[f"{port}KEY_FILE"] = str(self.key)

@@ -61,5 +61,14 @@ class Network:
         self.drop(source=source, target=target, only=f"tcp dport {PEER_PORT}")
         self.drop(source=target, target=source, only=f"tcp sport {PEER_PORT}")
 
+    def drop_between(self, one: int, other: int, only: str = "") -> None:
+        self.drop(source=one, target=other, only=only)
+        self.drop(source=other, target=one, only=only)
+
+    def block_between(self, one: int, other: int) -> None:
+        """Separates two members. Clients on their hosts still reach both."""
+        self.block(source=one, target=other)
+        self.block(source=other, target=one)
+
     def heal(self) -> None:
         run("nft", "flush chain ip router faults")

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 import signal
 import socket
 import subprocess
@@ -13,6 +12,7 @@ from typing import Any
 
 from harness.cluster import GO_ETCD, Cluster
 from harness.host import Host
+from harness.metrics import metrics_of
 from harness.system import eventually
 
 VERSITYGW = GO_ETCD.with_name("versitygw")
@@ -96,10 +96,11 @@ def note_of(host: Host) -> dict[str, Any]:
 
 def witness_of(cluster: Cluster, host: Host) -> tuple[str, str]:
     """The state and the reason, from the member's metrics."""
-    page = cluster.client.monitor_page(host, "/metrics")[1]
+    raised = [series for series, value in metrics_of(host).items() if value == 1]
 
     def label(metric: str) -> str:
-        return "".join(re.findall(rf'(?m)^etcdpp_witness_{metric}{{\w+="(.*)"}} 1$', page))
+        prefix = f"etcdpp_witness_{metric}{{"
+        return "".join(series.split('"')[1] for series in raised if series.startswith(prefix))
 
     return label("state"), label("problem")
 

@@ -1,4 +1,5 @@
-// Tests the flags of the section "Orchestration". tests/release/chart/run has them in whole clusters.
+// Tests the flags of the section "Orchestration".
+// tests/release/chart/run has them in whole clusters.
 #include <gtest/gtest.h>
 
 #include "api/testing/fake_node.h"

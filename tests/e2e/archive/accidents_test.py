@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 from harness import members
 from harness.cluster import Cluster
+from harness.metrics import metrics_of
 from harness.shell import Shell
 from harness.system import eventually
 
@@ -82,8 +83,7 @@ def test_keeps_the_history_of_an_emptied_member(sh: Shell, server: Server) -> No
     sh("rm -r data")
     server.start_with_copy("data")
     assert re.search('"level":"error".*another history', server.host.log.read_text())
-    metrics = sh(f"curl -fsS {server.host.client_url}/metrics").splitlines()
-    assert "etcdpp_archive_foreign_histories 1" in metrics
+    assert metrics_of(server.host)["etcdpp_archive_foreign_histories"] == 1
     server.stop()
     sh.refuses(CHECK, "several histories")
     real, empty = histories(sh)

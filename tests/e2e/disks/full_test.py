@@ -13,6 +13,7 @@ from harness import members
 from harness.client import Json, encoded, request
 from harness.cluster import Cluster
 from harness.host import Host
+from harness.metrics import monitor_page
 from harness.system import NoAnswer, eventually
 
 pytestmark = pytest.mark.cluster(restarts=False)
@@ -306,7 +307,7 @@ def test_writes_beside_one_full_disk(
         put(m1)
     assert not any(host.count_lines("raising the alarm") for host in hosts)
     assert call(m1, "maintenance/status", {})["leader"] != cluster.member_id(m3)
-    eventually("m3 says why", lambda: "disk is full" in cluster.client.monitor_page(m3, "/readyz")[1])
+    eventually("m3 says why", lambda: "disk is full" in monitor_page(m3, "/readyz")[1])
     call(m3, "kv/range", {"key": encoded(HISTORY), "serializable": True})
     m3.disk.free()
     compact(cluster, m1)  # The leader's snapshot fits on the small disk then.

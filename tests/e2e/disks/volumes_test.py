@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import shutil
 import time
 from pathlib import Path
@@ -12,6 +11,7 @@ from harness.client import encoded
 from harness.cluster import Cluster
 from harness.disk import LoopDisk
 from harness.host import Host
+from harness.metrics import metrics_of
 from harness.shell import Shell
 from harness.system import NoAnswer, as_user, eventually, run
 
@@ -20,6 +20,7 @@ pytestmark = pytest.mark.cluster(restarts=False)
 MIB = 2**20
 NOBODY = 65534
 NO_SPACE = "database space exceeded"
+FREE_BYTES = 'etcdpp_volume_free_bytes{volume="data"}'
 
 
 def fill_with_keys(cluster: Cluster, host: Host) -> int:
@@ -43,11 +44,6 @@ def delete_in_portions(cluster: Cluster, host: Host, prefixes: range) -> None:
         host.run("etcdctl", "compaction", "--physical", revision, "--command-timeout=30s")
 
 
-def free_bytes(cluster: Cluster, host: Host) -> float:
-    _, page = cluster.client.monitor_page(host, "/metrics")
-    return float(re.findall(r'^etcdpp_volume_free_bytes{volume="data"} (.*)', page, re.MULTILINE)[0])
-
-
 def limit_btrfs(disk: LoopDisk, mib: int) -> None:
     run("btrfs", "quota", "enable", disk.root)
     run("btrfs", "quota", "rescan", "-w", disk.root)
@@ -65,7 +61,7 @@ def test_recovers_from_a_full_btrfs_by_deletions(
         limit_btrfs(disk, 300)
     (m1,) = cluster.bootstrap_on([cluster.new_host(ours, disk)])
     assert fill_with_keys(cluster, m1) > 150 * MIB, "the alarm came too early"
-    eventually("the metric shows the limit", lambda: free_bytes(cluster, m1) < 100 * MIB)
+    eventually("the metric shows the limit", lambda: metrics_of(m1)[FREE_BYTES] < 100 * MIB)
     delete_in_portions(cluster, m1, range(7))
     cluster.client.write(m1)
     assert m1.service.is_running()
@@ -103,6 +99,6 @@ def test_uses_the_blocks_of_root_only_if_it_gets_them(
     if user == 0:
         cluster.client.write_many(host, 10)
         assert not host.count_lines("the disk is full")
-        eventually("the metric has them", lambda: free_bytes(cluster, host) > 200 * MIB)
+        eventually("the metric has them", lambda: metrics_of(host)[FREE_BYTES] > 200 * MIB)
     else:
         host.wait_for_line("raising the alarm NOSPACE")

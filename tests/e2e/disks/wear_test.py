@@ -2,28 +2,24 @@
 
 from __future__ import annotations
 
-import re
 from pathlib import Path
 
 import pytest
 from harness.cluster import Cluster
-from harness.host import Host
+from harness.metrics import metrics_of
 from harness.shell import Shell
 from harness.system import eventually
+
+COMMITS = "etcd_disk_backend_commit_duration_seconds_count"
 
 pytestmark = pytest.mark.cluster(restarts=False)
 
 
-def commits(cluster: Cluster, host: Host) -> int:
-    _, metrics = cluster.client.monitor_page(host, "/metrics")
-    return int(re.findall(r"^etcd_disk_backend_commit_duration_seconds_count (.*)", metrics, re.MULTILINE)[0])
-
-
 def test_commits_a_trickle_rarely_and_after_its_end(cluster: Cluster, ours: Path) -> None:
     [host] = cluster.bootstrap(ours)
-    before = commits(cluster, host)
+    before = metrics_of(host)[COMMITS]
     Shell(host)("for n in $(seq 20); do etcdctl put key value-$n; sleep 0.15; done")
-    assert commits(cluster, host) - before < 10
+    assert metrics_of(host)[COMMITS] - before < 10
     eventually("the file has the last write", lambda: b"value-20" in host.disk.db.read_bytes())
 
 

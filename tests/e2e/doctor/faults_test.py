@@ -20,10 +20,12 @@ from pathlib import Path
 
 import pytest
 from harness import members
+from harness.certificates import Identity, identity, make_certificate
 from harness.client import Json
 from harness.cluster import Cluster
 from harness.disk import mount_tmpfs
 from harness.host import Host
+from harness.metrics import metrics_of, monitor_page, wait_for_metric
 from harness.network import CLIENT_PORT, LARGE, PEER_PORT, address
 from harness.shell import Shell
 from harness.system import eventually
@@ -57,14 +59,11 @@ class Doctor:
         self.sh.retry("etcdctl endpoint health --cluster")
         return hosts
 
-    def metrics(self, host: Host) -> str:
-        return self.cluster.client.monitor_page(host, "/metrics")[1]
-
     def is_go(self) -> bool:
-        return "\netcdpp_" not in self.metrics(self.sh.host)
+        return not any(series.startswith("etcdpp_") for series in metrics_of(self.sh.host))
 
     def wait_until_leaderless(self, host: Host) -> None:
-        eventually("it has no leader", lambda: "\netcd_server_has_leader 0" in self.metrics(host))
+        wait_for_metric(host, "etcd_server_has_leader", 0)
 
     def examine(self, flags: str = "") -> int:
         outcome = self.sh.attempt(f"etcdctl doctor --interval 2s -w json {flags}")
@@ -129,10 +128,8 @@ def slow_disk(host: Host, delay_ms: int) -> Iterator[None]:
 
 def use_tls(host: Host, days: int) -> dict[str, str]:
     """The host's client URL becomes https. Returns the settings that name its certificate."""
-    Shell(host)(
-        f"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days {days} -subj"
-        f" /CN={host.name} -addext subjectAltName=IP:{address(host.number)} -keyout key -out crt"
-    )
+    files = Identity(host.root / "crt", host.root / "key")
+    make_certificate(files, f"/CN={host.name}", f"IP:{address(host.number)}", days=days)
     url = host.client_url = host.client_url.replace("http:", "https:")
     host.configure(LISTEN_CLIENT_URLS=url, ADVERTISE_CLIENT_URLS=url)
     host.variables.update(ETCDCTL_ENDPOINTS=url, ETCDCTL_CACERT="crt")
@@ -198,8 +195,7 @@ def test_finds_a_partition(cluster: Cluster, doctor: Doctor) -> None:
     m1, _, m3 = doctor.start(3)
     cluster.make_leader(m1)
     for other in (1, 2):
-        cluster.network.block(source=other, target=3)
-        cluster.network.block(source=3, target=other)
+        cluster.network.block_between(other, 3)
     doctor.wait_until_leaderless(m3)
     doctor.finds("problem", "partition", "^m3 has no leader.*nothing from m1 and m2")
 
@@ -207,8 +203,7 @@ def test_finds_a_partition(cluster: Cluster, doctor: Doctor) -> None:
 def test_finds_followers_that_do_not_reach_each_other(cluster: Cluster, doctor: Doctor) -> None:
     m1, _, _ = doctor.start(3)
     cluster.make_leader(m1)
-    cluster.network.block(source=2, target=3)
-    cluster.network.block(source=3, target=2)
+    cluster.network.block_between(2, 3)
     doctor.soon_finds("problem", "peers", "^m2 and m3 cannot reach each other")
 
 
@@ -227,8 +222,7 @@ def drop_large_packets(cluster: Cluster, number: int) -> None:
     for other in {1, 2, 3} - {number}:
         for port in ("sport", "dport"):
             only = f"tcp {port} {PEER_PORT} {LARGE}"
-            cluster.network.drop(source=number, target=other, only=only)
-            cluster.network.drop(source=other, target=number, only=only)
+            cluster.network.drop_between(number, other, only=only)
 
 
 @pytest.mark.slow
@@ -264,7 +258,7 @@ def test_finds_a_wrong_mtu_that_blocks_no_entries(cluster: Cluster, doctor: Doct
     drop_large_packets(cluster, 3)
     m3.attempt("etcdctl", "put", "large", "0" * 5000)
     doctor.soon_finds("problem", "mtu", "^m3 is not ready: its link to the leader m1 .* MTU")
-    assert cluster.client.monitor_page(m3, "/readyz")[0] == 503
+    assert monitor_page(m3, "/readyz")[0] == 503
 
 
 @pytest.mark.slow
@@ -275,7 +269,7 @@ def test_finds_a_handover_for_a_wrong_mtu(cluster: Cluster, doctor: Doctor) -> N
     cluster.make_leader(m1)
     drop_large_packets(cluster, 1)
     m2.attempt("etcdctl", "put", "large", "0" * 5000)
-    eventually("m1 hands over", lambda: "\netcd_server_is_leader 0" in doctor.metrics(m1))
+    wait_for_metric(m1, "etcd_server_is_leader", 0)
     doctor.examine()
     found = [one["text"] for one in doctor.report["findings"] if one["check"] == "mtu"]
     assert any(re.search(r"^m1 gave up the lead \d+ s ago.* MTU .* around m1", t) for t in found)
@@ -296,7 +290,7 @@ def test_finds_a_member_that_waits_for_a_majority(doctor: Doctor) -> None:
     for host in hosts:
         host.crash()
     m1.start()
-    eventually("m1 listens", lambda: "etcd_server_id" in doctor.metrics(m1))
+    eventually("m1 listens", lambda: any("etcd_server_id" in series for series in metrics_of(m1)))
     if doctor.is_go():
         pytest.skip("Go's etcd does not answer at all")
     doctor.finds("problem", "endpoints", "waiting for a majority", "--command-timeout 15s")
@@ -471,7 +465,7 @@ def test_finds_damage_in_the_archive(doctor: Doctor) -> None:
         pytest.skip("Go's etcd has no archive")
     doctor.sh.retry("rm archive/*/*/base/*/base.json")
     doctor.soon_finds("warning", "archive", "^m1 found damaged or missing objects")
-    assert "\netcdpp_archive_damage_found_total 1" in doctor.metrics(m1)
+    assert metrics_of(m1)["etcdpp_archive_damage_found_total"] == 1
 
 
 def test_finds_a_corrupt_member(cluster: Cluster, doctor: Doctor) -> None:
@@ -491,13 +485,9 @@ def test_finds_a_certificate_that_expires(doctor: Doctor) -> None:
 @pytest.mark.parametrize("side", ["client", "peer"])
 def test_finds_a_ca_that_expires(doctor: Doctor, side: str) -> None:
     m1 = doctor.sh.host
-    request = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
-    settings = use_tls(m1, days=365)
-    doctor.sh(f"{request} -days 1 -subj /CN=ca -keyout ca.key -out ca.crt")
-    doctor.sh(
-        f"{request} -days 365 -subj /CN=m1 -addext subjectAltName=IP:{address(1)}"
-        " -CA ca.crt -CAkey ca.key -keyout signed.key -out signed.crt"
-    )
+    settings, ca = use_tls(m1, days=365), identity(m1.root / "ca")
+    make_certificate(ca, "/CN=ca", days=1)
+    make_certificate(identity(m1.root / "signed"), "/CN=m1", f"IP:{address(1)}", ca=ca, days=365)
     files = {"CERT_FILE": "signed.crt", "KEY_FILE": "signed.key"}
     if side == "client":  # The server does not have that CA; only its clients do.
         settings, m1.variables["ETCDCTL_CACERT"] = files, "ca.crt"

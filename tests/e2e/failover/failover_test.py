@@ -13,6 +13,7 @@ from harness.client import encoded
 from harness.cluster import Cluster
 from harness.disk import mount_tmpfs
 from harness.host import Host
+from harness.metrics import wait_for_metric
 from harness.system import eventually, within
 
 from e2e.failover import clients, troubles
@@ -27,13 +28,8 @@ CAUSES: dict[object, str] = {
 }
 
 
-def metrics_of(cluster: Cluster, host: Host) -> str:
-    return cluster.client.monitor_page(host, "/metrics")[1]
-
-
-def wait_for_outage(cluster: Cluster, host: Host, cause: str) -> None:
-    series = f'etcdpp_outage{{cause="{cause}"}} 1'
-    eventually(series, lambda: series in metrics_of(cluster, host))
+def wait_for_outage(host: Host, cause: str) -> None:
+    wait_for_metric(host, f'etcdpp_outage{{cause="{cause}"}}', 1)
 
 
 def set_up(cluster: Cluster, program: Path, trouble: Trouble) -> Stage:
@@ -76,7 +72,7 @@ def test_fails_no_call_once_the_member_knows(
             stack.callback(caller.close)
             caller.wait_for_calls()
         with trouble.happen(stage):
-            wait_for_outage(cluster, stage.troubled, CAUSES[trouble.happen])
+            wait_for_outage(stage.troubled, CAUSES[trouble.happen])
             known_s = time.time()
             time.sleep(5)
             for caller in callers:
@@ -107,13 +103,12 @@ def test_repeats_the_writes_that_are_lost_with_the_leader(cluster: Cluster, ours
 def test_keeps_a_quiet_watch_whose_start_is_compacted(cluster: Cluster, ours: Path) -> None:
     stage = set_up(cluster, ours, BY_ACTION[troubles.cut_off])
     caller = GoCaller(cluster, clients.urls(stage)[:1], "quiet", "-pause=1h", "-ttl=600")
-    watchers = "etcd_debugging_mvcc_watcher_total 1"
-    eventually("a watch", lambda: watchers in metrics_of(cluster, stage.troubled))
+    wait_for_metric(stage.troubled, "etcd_debugging_mvcc_watcher_total", 1)
     cluster.client.write_many(stage.troubled, 5)
     compaction = {"revision": cluster.client.revision(stage.troubled)}
     cluster.client.call(stage.troubled, "kv/compaction", compaction)
     with troubles.cut_off(stage):
-        wait_for_outage(cluster, stage.troubled, "no_leader")
+        wait_for_outage(stage.troubled, "no_leader")
         time.sleep(5)
     cluster.client.call(stage.troubled, "kv/put", {"key": encoded("quiet")})
     eventually("the watch has news", lambda: caller.of_kind("event", "watch"))
@@ -126,7 +121,7 @@ def test_serves_operators_without_a_quorum(cluster: Cluster, ours: Path, theirs:
     survivor.run("etcdctl", "put", "key", "value")
     for host in others:
         host.crash()
-    wait_for_outage(cluster, survivor, "no_leader")
+    wait_for_outage(survivor, "no_leader")
     for etcdctl in (ours.with_name("etcdctl"), theirs.with_name("etcdctl")):
         assert survivor.client_url in survivor.run(etcdctl, "endpoint", "status")
         assert "value" in survivor.run(etcdctl, "get", "key", "--consistency=s")
@@ -139,7 +134,7 @@ def test_answers_a_long_get_through_one_endpoint_after_an_outage(
 ) -> None:
     stage = set_up(cluster, ours, BY_ACTION[troubles.cut_off])
     with troubles.cut_off(stage):
-        wait_for_outage(cluster, stage.troubled, "no_leader")
+        wait_for_outage(stage.troubled, "no_leader")
         words = [f"--endpoints={stage.troubled.client_url}", "--command-timeout=60s", "get", "key"]
         gets = [
             subprocess.Popen([program.with_name("etcdctl"), *words], stderr=subprocess.DEVNULL)

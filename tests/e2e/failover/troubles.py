@@ -105,8 +105,7 @@ def lose_host(stage: Stage) -> Iterator[None]:
 @contextmanager
 def cut_off(stage: Stage) -> Iterator[None]:
     for other in stage.sound:
-        stage.cluster.network.block(source=stage.troubled.number, target=other.number)
-        stage.cluster.network.block(source=other.number, target=stage.troubled.number)
+        stage.cluster.network.block_between(stage.troubled.number, other.number)
     yield
     stage.cluster.network.heal()
 

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 from harness.cluster import Cluster
 from harness.host import Host
+from harness.metrics import metrics_of
 from harness.shell import Shell
 
 pytestmark = pytest.mark.cluster(restarts=False)
@@ -60,9 +61,7 @@ def test_follows_the_limits_of_its_container(cluster: Cluster, ours: Path, versi
     limit = f"mount -t tmpfs limits /sys/fs/cgroup && (cd /sys/fs/cgroup; {CONTAINERS[version]})"
     host.wrapper = ["unshare", "--mount", "sh", "-c", limit + ' && exec "$@"', "sh"]
     cluster.bootstrap_on([host])
-    _, metrics = cluster.client.monitor_page(host, "/metrics")
-    budget = re.findall(r"^etcdpp_memory_budget_bytes (.*)", metrics, re.MULTILINE)
-    assert float(budget[0]) == 192 * MIB
+    assert metrics_of(host)["etcdpp_memory_budget_bytes"] == 192 * MIB
     threads = [name.read_text() for name in Path(f"/proc/{pid_of(host)}/task").glob("*/comm")]
     assert sum(name.startswith("hash-") for name in threads) == 1
 
@@ -118,9 +117,7 @@ def test_counts_the_sockets_of_its_container(cluster: Cluster, ours: Path) -> No
     limit = f"mount -t tmpfs limits /sys/fs/cgroup && (cd /sys/fs/cgroup; {files})"
     host.wrapper = ["unshare", "--mount", "sh", "-c", limit + ' && exec "$@"', "sh"]
     cluster.bootstrap_on([host])
-    _, metrics = cluster.client.monitor_page(host, "/metrics")
-    other = re.findall(r'^etcdpp_memory_used_bytes{kind="other"} (.*)', metrics, re.MULTILINE)
-    assert 100 * MIB < float(other[0]) < 150 * MIB
+    assert 100 * MIB < metrics_of(host)['etcdpp_memory_used_bytes{kind="other"}'] < 150 * MIB
 
 
 # Each is a Txn with a put, and then a range of one large value or of all ten.

@@ -25,23 +25,15 @@ NOTICED_S = 12  # By then a member has noticed its fault, and has ended its watc
 Cut = Callable[[Network, int, int], None]  # The first host is the one whose links are cut.
 
 
-def both_ways(only: str) -> Cut:
-    def cut(network: Network, one: int, other: int) -> None:
-        network.drop(source=one, target=other, only=only)
-        network.drop(source=other, target=one, only=only)
-
-    return cut
-
-
 CUTS: dict[str, Cut] = {
     "nothing": lambda network, one, other: None,
-    "all packets": both_ways(""),
+    "all packets": Network.drop_between,
     "packets from it": lambda network, one, other: network.drop(source=one, target=other),
     "packets to it": lambda network, one, other: network.drop(source=other, target=one),
     "connections from it": lambda network, one, other: network.block(source=one, target=other),
     "connections to it": lambda network, one, other: network.block(source=other, target=one),
-    "new connections": both_ways(CONNECTING),
-    "large packets": both_ways(LARGE),
+    "new connections": lambda network, one, other: network.drop_between(one, other, only=CONNECTING),
+    "large packets": lambda network, one, other: network.drop_between(one, other, only=LARGE),
 }
 
 

@@ -13,6 +13,7 @@ import pytest
 from harness.client import Json
 from harness.cluster import Cluster
 from harness.host import Host, initial_cluster
+from harness.metrics import metrics_of, monitor_page
 from harness.shell import Shell
 from harness.system import NoAnswer, eventually
 
@@ -88,7 +89,7 @@ def keep_probing(cluster: Cluster) -> None:
         while not cluster.client.is_closed.wait(0.3):
             for host in cluster.hosts:
                 with suppress(NoAnswer):
-                    cluster.client.monitor_page(host, "/health")
+                    monitor_page(host, "/health")
 
     threading.Thread(target=loop, daemon=True).start()
 
@@ -354,9 +355,7 @@ def test_skips_and_counts_v2_writes_through_an_older_member(
     cluster.client.expect(hosts[0])
     Shell(hosts[1]).retry(f"curl -sf -X PUT -d value=9.9.9 {hosts[1].client_url}/v2/keys/0/version")
     hosts[0].wait_for_line("skipped a write of the v2 API")
-    assert (
-        "etcdpp_skipped_v2_writes_total 1" in cluster.client.monitor_page(hosts[0], "/metrics")[1]
-    )
+    assert metrics_of(hosts[0])["etcdpp_skipped_v2_writes_total"] == 1
     swap(hosts[0], ours)
     cluster.wait_for_voters(3)
     assert cluster_version(hosts[0]) == "3.5.0"

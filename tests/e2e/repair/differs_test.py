@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import signal
 from pathlib import Path
 
@@ -11,6 +10,7 @@ from harness.client import encoded
 from harness.cluster import Cluster
 from harness.host import Host, initial_cluster
 from harness.members import plan
+from harness.metrics import metrics_of, wait_for_metric
 from harness.system import eventually
 
 from e2e.repair.steps import (
@@ -34,14 +34,6 @@ VERDICT = '"state differs from the majority"'
 def value(host: Host) -> str:
     """The member's own value of `key`, or nothing if it does not serve."""
     return try_ctl(host, "get", "--consistency=s", "--print-value-only", "key").stdout.strip()
-
-
-def wait_for_metric(cluster: Cluster, host: Host, pattern: str) -> None:
-    def has_metric() -> object:
-        page = cluster.client.monitor_page(host, "/metrics")[1]
-        return re.search(f"^{pattern}", page, re.MULTILINE)
-
-    eventually(f"{host.name} shows {pattern}", has_metric)
 
 
 def make_snapshot(cluster: Cluster, host: Host, *values: str) -> Path:
@@ -107,7 +99,7 @@ def test_fences_nobody_without_a_majority(cluster: Cluster, ours: Path) -> None:
     m1, _, m3 = restore_three(cluster, ours, "old", "wrong")
     start(m1, m3)
     for host in (m1, m3):
-        wait_for_metric(cluster, host, "etcdpp_digest_disputed 1")
+        wait_for_metric(host, "etcdpp_digest_disputed", 1)
         assert host.count_lines("members differ, and no majority shows which is right")
         assert not host.count_lines(VERDICT)
     assert (value(m1), value(m3)) == ("right", "wrong")
@@ -123,7 +115,7 @@ def test_keeps_the_fence_across_a_restart(cluster: Cluster, ours: Path) -> None:
     wait_for_file(m3, "repair")
     crash(m1, m2, m3)
     start(m3, m1)
-    wait_for_metric(cluster, m3, re.escape('etcdpp_condition{condition="differs"} 1'))
+    wait_for_metric(m3, 'etcdpp_condition{condition="differs"}', 1)
     assert "condition:differs" in try_ctl(m3, "endpoint", "status").stdout
     assert not value(m3), "the restart has lifted the fence"
 
@@ -167,9 +159,9 @@ def test_replaces_the_archive_after_a_dispute(
     cluster.client.revision(m3)
     cluster.make_leader(m3)
     eventually("m3 stores a base", lambda: m3.count_lines("stored a copy of the db"))
-    wait_for_metric(cluster, m2, "etcdpp_digest_disputed 1")
+    wait_for_metric(m2, "etcdpp_digest_disputed", 1)
     cluster.client.write(m3)
-    wait_for_metric(cluster, m2, "etcdpp_archive_shared 1")  # It has heard of the writer.
+    wait_for_metric(m2, "etcdpp_archive_shared", 1)  # It has heard of the writer.
     m3.stop()
     writer = m2 if was_there else m1
     m1.start_with(f"--archive-to={archive}")
@@ -206,7 +198,7 @@ def test_agrees_on_the_dbs_of_go_members(cluster: Cluster, ours: Path, theirs: P
         host.program = ours
         host.start()
         cluster.client.revision(host)
-    for host in (m2, m3):
-        wait_for_metric(cluster, host, "etcdpp_digest_agreed_time_seconds [1-9]")
+    agreed = "etcdpp_digest_agreed_time_seconds"
+    eventually("digests agree", lambda: all(metrics_of(host).get(agreed) for host in (m2, m3)))
     for host in hosts:
         assert not host.count_lines(VERDICT) and not host.count_lines("members differ")

@@ -16,6 +16,7 @@ import pytest
 from harness.client import VALUE
 from harness.cluster import Cluster
 from harness.host import Host, initial_cluster
+from harness.metrics import metrics_of, monitor_page
 from harness.system import eventually
 
 from e2e.repair.steps import FINISHED, consent, lift_the_daily_limit, lose_data, peer_urls
@@ -108,8 +109,7 @@ def test_gets_a_new_db(cluster: Cluster, ours: Path, theirs: Path, chance: rando
             victim.start()
         cluster.wait_for_voters(3)
         wait_for_repair(victim, repairs + 1)
-        metrics = cluster.client.monitor_page(victim, "/metrics")[1]
-        assert 'etcdpp_repairs_total{kind="new-db",outcome="finished"} 1' in metrics
+        assert metrics_of(victim)['etcdpp_repairs_total{kind="new-db",outcome="finished"}'] == 1
         assert kind == 3 or list(victim.disk.data.glob("member/damaged/*/db"))
         assert len(list(victim.disk.data.glob("member/damaged/*/damage.txt"))) <= 1
         assert [cluster.member_id(host) for host in hosts] == ids
@@ -202,10 +202,9 @@ def test_waits_for_a_quorum(cluster: Cluster, ours: Path, chance: random.Random)
     victim.start()
     victim.wait_for_line("the cluster has no quorum")
     assert victim.disk.segments(), "it has dropped its files"
-    page = cluster.client.monitor_page
-    assert page(victim, "/livez")[0] == 200
-    assert page(victim, "/readyz")[0] == 503
-    assert 'etcdpp_condition{condition="repairing"} 1' in page(victim, "/metrics")[1]
+    assert monitor_page(victim, "/livez")[0] == 200
+    assert monitor_page(victim, "/readyz")[0] == 503
+    assert metrics_of(victim)['etcdpp_condition{condition="repairing"}'] == 1
     absent.start()
     cluster.wait_for_voters(3)
 
@@ -252,7 +251,7 @@ def test_scales_without_etcdctl(cluster: Cluster, ours: Path) -> None:
     cluster.remove_member(first, cluster.member_id(last))
     last.wait_for_line("was removed and idles")
     cluster.wait_for_voters(4)
-    eventually("it is alive", lambda: cluster.client.monitor_page(last, "/livez")[0] == 200)
+    eventually("it is alive", lambda: monitor_page(last, "/livez")[0] == 200)
     last.stop()
     lose_data(first)
     first.start_with(*first.flags, JOIN_THREE)

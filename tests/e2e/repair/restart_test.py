@@ -9,6 +9,7 @@ from contextlib import suppress
 from pathlib import Path
 
 import pytest
+from harness.certificates import identity, make_certificate
 from harness.client import encoded
 from harness.cluster import Cluster
 from harness.host import Host
@@ -101,16 +102,15 @@ def test_ignores_an_edited_flags_directory(cluster: Cluster, host: Host) -> None
 
 @pytest.mark.cluster(auto_tls=True, restarts=False)
 def test_still_reloads_certificates(cluster: Cluster, host: Host) -> None:
-    def make_certificate() -> str:
-        request = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /O=test"
-        host.run("openssl", *request.split(), "-keyout", "tls.key", "-out", "tls.crt")
+    def renew() -> str:
+        make_certificate(identity(host.root / "tls"), "/O=test")
         return (host.root / "tls.crt").read_text()
 
-    make_certificate()
+    renew()
     host.configure(AUTO_TLS=None)
     host.start_with(f"--cert-file={host.root}/tls.crt", f"--key-file={host.root}/tls.key")
     restart_by_damage(cluster, host)
-    second, port = make_certificate(), (address(host.number), CLIENT_PORT)
+    second, port = renew(), (address(host.number), CLIENT_PORT)
     eventually("it shows the new certificate", lambda: ssl.get_server_certificate(port) == second)
 
 

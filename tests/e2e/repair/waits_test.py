@@ -54,8 +54,7 @@ def test_keeps_its_id_until_a_new_member_fits(cluster: Cluster, ours: Path) -> N
 def test_keeps_a_member_that_only_the_leader_cannot_reach(cluster: Cluster, ours: Path) -> None:
     m1, *_, m5 = cluster.bootstrap(*[ours] * 5, JOIN=peer_urls(5), REMOVE_ABSENT_AFTER="4s")
     cluster.make_leader(m1)
-    cluster.network.drop(source=1, target=5)
-    cluster.network.drop(source=5, target=1)
+    cluster.network.drop_between(1, 5)
     time.sleep(20)
     assert not m1.count_lines("removing an absent member")
     m5.crash()

@@ -39,8 +39,7 @@ class Pair:
         assert not within(LONGER_THAN_A_FAILOVER_S, lambda: self.cluster.client.try_write(host))
 
     def cut(self) -> None:
-        self.cluster.network.block(source=1, target=2)
-        self.cluster.network.block(source=2, target=1)
+        self.cluster.network.block_between(1, 2)
 
     def expect_two_histories(self, one: Host, other: Host) -> None:
         """It is the outcome of the accidents that the manual prints in bold."""

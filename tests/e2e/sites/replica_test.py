@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from contextlib import closing
 from pathlib import Path
 
@@ -10,6 +9,7 @@ import pytest
 from harness.callers import GoCaller
 from harness.cluster import Cluster
 from harness.host import Host
+from harness.metrics import metrics_of, monitor_page
 from harness.system import eventually, within
 
 from e2e.repair.steps import ctl, peer_urls
@@ -35,14 +35,8 @@ def start_sites(cluster: Cluster, program: Path, **settings: str) -> tuple[Host,
     return voter, replica
 
 
-def lag_s(cluster: Cluster, replica: Host) -> float:
-    page = cluster.client.monitor_page(replica, "/metrics")[1]
-    return float(re.findall(r"(?m)^etcdpp_replica_lag_seconds (\S+)", page)[0])
-
-
-def cut_off(cluster: Cluster) -> None:
-    cluster.network.drop(source=1, target=2)
-    cluster.network.drop(source=2, target=1)
+def lag_s(replica: Host) -> float:
+    return metrics_of(replica)["etcdpp_replica_lag_seconds"]
 
 
 @pytest.mark.parametrize("voter", ["ours", "theirs"])
@@ -52,7 +46,7 @@ def test_serves_every_kind_of_call(
     cluster.bootstrap(request.getfixturevalue(voter))
     replica = start_replica(cluster, ours)
     cluster.client.write(replica)
-    assert cluster.client.monitor_page(replica, "/readyz")[0] == 200
+    assert monitor_page(replica, "/readyz")[0] == 200
     with closing(GoCaller(cluster, [replica.client_url], "-1", "-ttl=3")) as caller:
         eventually("calls for longer than the lease", lambda: len(caller.calls()) > 50)
         assert not caller.failures() and not caller.stream_faults()
@@ -76,14 +70,14 @@ def test_shows_its_lag_and_answers_no_stale_read(cluster: Cluster, ours: Path) -
     report = ctl(voter, "doctor")
     assert "The replica m2 had all writes" in report and "has --remove-absent-after" in report
     assert "member promote" not in report
-    cut_off(cluster)
+    cluster.network.drop_between(1, 2)
     key = cluster.client.write(voter)
     assert replica.attempt("etcdctl", "get", str(key)).status != 0
     assert replica.run("etcdctl", "get", "--consistency=s", str(key)) == ""
-    eventually("the lag grows", lambda: lag_s(cluster, replica) > 10)
-    assert cluster.client.monitor_page(replica, "/readyz")[0] != 200
+    eventually("the lag grows", lambda: lag_s(replica) > 10)
+    assert monitor_page(replica, "/readyz")[0] != 200
     cluster.network.heal()
-    eventually("the lag ends", lambda: lag_s(cluster, replica) < 3)
+    eventually("the lag ends", lambda: lag_s(replica) < 3)
     cluster.client.expect(replica)
 
 

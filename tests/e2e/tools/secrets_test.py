@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 from harness import members
+from harness.certificates import Identity, make_certificate
 from harness.cluster import Cluster
 from harness.host import Host
 from harness.shell import Shell
@@ -52,9 +53,9 @@ def test_proxy_serves_no_profiles_on_its_metrics_port(host: Host) -> None:
 
 def test_waiting_member_checks_the_address_in_a_monitors_certificate(host: Host) -> None:
     sh = Shell(host)
-    make = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
     for name, address in (("near", "127.0.0.1"), ("far", "10.9.9.9")):
-        sh(f"{make} -subj /O={name} -addext subjectAltName=IP:{address} -keyout {name} -out {name}")
+        file = host.root / name
+        make_certificate(Identity(file, file), f"/O={name}", f"IP:{address}")
     sh("cat near far > trusted")
     host.configure(
         JOIN="http://127.0.0.1:1",

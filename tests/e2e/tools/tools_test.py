@@ -15,6 +15,7 @@ from harness import members
 from harness.cluster import Cluster
 from harness.disk import mount_tmpfs
 from harness.host import Host
+from harness.metrics import metrics_of
 from harness.shell import Job, Shell
 from harness.system import as_user
 
@@ -233,7 +234,7 @@ def test_syncs_only_at_a_stop_with_no_fsync(host: Host, sh: Shell) -> None:
     sh("etcdctl defrag --command-timeout 1m")
     # At its start the server asks the sandbox, with descriptor -1, whether a call is allowed.
     assert sh("sed '/ sync_file_range(-1,/d' until-kill") == ""
-    assert "etcdpp_unsafe_no_fsync 1" in sh(f"curl -fsS {host.client_url}/metrics").splitlines()
+    assert metrics_of(host)["etcdpp_unsafe_no_fsync"] == 1
     assert re.search('"warn".*--unsafe-no-fsync is set', host.log.read_text())
     host.crash()
 

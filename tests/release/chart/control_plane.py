@@ -11,11 +11,11 @@ import urllib.request
 from collections.abc import Callable
 from pathlib import Path
 
-from container import Json, shell
+from container import Json
+from harness.certificates import identity, make_certificate
 
 SERVER = "https://127.0.0.1:6443"
 CONTROLLERS = "statefulset,garbage-collector,persistentvolumeclaim-protection"
-NEW_KEY = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
 
 
 def wait_for(what: str, condition: Callable[[], object], seconds: int = 300) -> None:
@@ -26,23 +26,11 @@ def wait_for(what: str, condition: Callable[[], object], seconds: int = 300) -> 
         time.sleep(1)
 
 
-def make_ca(name: str) -> None:
-    shell(f"{NEW_KEY} -subj /CN={name} -keyout {name}.key -out {name}.crt 2>/dev/null")
-
-
-def make_certificate(name: str, subject: str, names: str, ca: str = "ca") -> None:
-    """Writes NAME.crt and NAME.key, signed by CA.crt."""
-    shell(f"""{NEW_KEY} -subj {subject} -keyout {name}.key -out {name}.crt \
-                -CA {ca}.crt -CAkey {ca}.key \
-                -addext basicConstraints=CA:false -addext 'subjectAltName={names}' \
-                -addext extendedKeyUsage=serverAuth,clientAuth 2>/dev/null""")
-
-
 class ControlPlane:
     def __init__(self, programs: Path, logs: Path) -> None:
         self.logs = logs
-        make_ca("ca")
-        make_certificate("api", "/CN=api", "IP:127.0.0.1")
+        make_certificate(identity("ca"), "/CN=ca")
+        make_certificate(identity("api"), "/CN=api", "IP:127.0.0.1", ca=identity("ca"))
         self.trust = ssl.create_default_context(cafile="ca.crt")
         Path("tokens").write_text("admin,admin,1,system:masters\n")
         store = "http://127.0.0.1:12379"

@@ -11,7 +11,8 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from container import Json
-from control_plane import make_certificate, wait_for
+from control_plane import wait_for
+from harness.certificates import identity, make_certificate
 from helm_tools import ROOT
 from kubelet import Kubelet
 from writer import Writer
@@ -106,7 +107,8 @@ class Release:
         """It has the names that the chart asks cert-manager for."""
         domain = f"{self.name}-peers.{self.namespace}.svc"
         file = self.home / name
-        make_certificate(str(file), "/CN=etcd", f"DNS:*.{domain},DNS:*.{domain}.cluster.local", ca)
+        names = f"DNS:*.{domain},DNS:*.{domain}.cluster.local"
+        make_certificate(identity(file), "/CN=etcd", names, ca=identity(ca))
         self.run(f"""kubectl create secret generic {name} --from-file tls.crt={file}.crt \
                        --from-file tls.key={file}.key --from-file ca.crt={Path(ca).resolve()}.crt""")
 

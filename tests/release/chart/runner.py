@@ -13,7 +13,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from container import make_bridge, shell
-from control_plane import ControlPlane, make_certificate
+from control_plane import ControlPlane
+from harness.certificates import identity, make_certificate
 from helm_tools import CHART, FIRST_RELEASE, RELEASED, ROOT, provide, unpack_released_chart
 from kubelet import Kubelet
 from release import Release, read_manual
@@ -70,7 +71,8 @@ def run_scenes(options: argparse.Namespace) -> bool:
     os.environ["REAL_KUBECTL"] = str(shutil.which("kubectl"))
     os.environ["PATH"] = f"{ROOT}/tests/release/chart/bin:{programs}:{os.environ['PATH']}"
     kubelet = Kubelet(ControlPlane(programs, LOGS), images)
-    make_certificate("writer", "/O=test", "DNS:writer")  # The gateway refuses a common name.
+    # The gateway refuses a common name.
+    make_certificate(identity("writer"), "/O=test", "DNS:writer", ca=identity("ca"))
     with ThreadPoolExecutor(SCENES_AT_ONCE) as pool:
         results = list(pool.map(lambda scene: play(kubelet, scene), options.scenes or SCENES))
     failed = results.count(None)
@@ -101,7 +103,7 @@ def main() -> int:
         return 2
     shutil.rmtree(LOGS, ignore_errors=True)
     LOGS.mkdir(parents=True)
-    variables = {name: os.environ[name] for name in ("PATH", "HOME")}
+    variables = {name: os.environ[name] for name in ("PATH", "HOME", "PYTHONPATH")}
     isolate = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
     with tempfile.TemporaryDirectory() as work:
         command = [

@@ -10,7 +10,8 @@ import time
 from pathlib import Path
 
 from container import BRIDGE
-from control_plane import make_ca, wait_for
+from control_plane import wait_for
+from harness.certificates import identity, make_certificate
 from release import CHART, Release
 
 
@@ -308,7 +309,7 @@ def tls_off(release: Release) -> None:
     install(release, "tls.peerSecret=etcd-peer")
     release.expect_refusal("tls.peerSecret=", "tls.peerOptional=true")
     release.make_tls_secret("renamed")
-    make_ca("other-ca")
+    make_certificate(identity("other-ca"), "/CN=other-ca")
     release.make_tls_secret("other", "other-ca")
     for values in ("tls.peerSecret=other", "tls.certManager.issuerRef.name=ca"):
         release.expect_refusal(values, "in three upgrades")

@@ -34,7 +34,7 @@ from robustness.drill.user import User, check_fenced_are_avoided
 
 
 def has_version(site: Site, host: Host, version: str) -> bool:
-    return site.has_metric(host, f'etcd_cluster_version{{cluster_version="{version}"}} 1')
+    return site.has_metric(host, f'etcd_cluster_version{{cluster_version="{version}"}}', 1)
 
 
 def has_older_version(site: Site) -> bool:

@@ -15,6 +15,7 @@ from harness.client import ROOT_USER, Write
 from harness.cluster import Cluster
 from harness.disk import Disk
 from harness.host import Host
+from harness.metrics import metrics_of
 from harness.system import NoAnswer, as_user
 
 from robustness.drill.churn import keep_churning
@@ -242,12 +243,12 @@ class Site:
     def serves(self, host: Host) -> bool:
         return self.client.try_write(host)
 
-    def has_metric(self, host: Host, line: str) -> bool:
+    def has_metric(self, host: Host, series: str, value: float) -> bool:
         """False if the member does not answer."""
         if host in self.trouble.frozen:
             return False
         try:
-            return line in self.client.monitor_page(host, "/metrics")[1].splitlines()
+            return metrics_of(host).get(series) == value
         except NoAnswer:
             return False
 

@@ -68,8 +68,7 @@ def spoil_links(site: Site, hosts: list[Host]) -> None:
         site.cluster.make_leader(host)
         site.trouble.disturbed.add(host)
         for other in site.others([host]):
-            site.cluster.network.drop(source=host.number, target=other.number, only=LARGE)
-            site.cluster.network.drop(source=other.number, target=host.number, only=LARGE)
+            site.cluster.network.drop_between(host.number, other.number, only=LARGE)
         large = {"key": encoded("no such key" * 500)}
         with suppress(NoAnswer):
             site.client.call_once(host, "kv/deleterange", large)
@@ -79,7 +78,7 @@ def spoil_links(site: Site, hosts: list[Host]) -> None:
 def has_all_checksums(site: Site, host: Host) -> bool:
     """Pages that another program has written get their checksums in the background."""
     programs = {program for one in site.cluster.hosts for program in one.started}
-    return programs == {site.ours} or site.has_metric(host, "etcdpp_unsummed_bytes 0")
+    return programs == {site.ours} or site.has_metric(host, "etcdpp_unsummed_bytes", 0)
 
 
 def draw_rotten_part(chance: random.Random) -> str:

@@ -5,6 +5,8 @@ from __future__ import annotations
 import os
 from statistics import median_low
 
+from harness.metrics import metrics_of
+
 from robustness.soak.site import Violation
 from robustness.soak.usage import process_status
 from robustness.soak.year.site import YearSite
@@ -42,7 +44,7 @@ class Growth:
             counts["threads", name] = status["Threads"]
             counts["MiB", name] = status["RssAnon"] // 1024
         for host in site.members:
-            counts["series", host.name] = len(site.metrics(host))
+            counts["series", host.name] = len(metrics_of(host))
             counts["files", host.name] = len(files_below(host.data_dir))
         counts["files", "copy"] = len(files_below(site.copy))
         counts["objects", "storage"] = len(site.storage.files())

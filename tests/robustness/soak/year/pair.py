@@ -8,6 +8,7 @@ from functools import partial
 from http.client import HTTPSConnection
 
 from harness.client import encoded, exchange
+from harness.metrics import metrics_of
 from harness.network import CLIENT_PORT, address
 from harness.system import run
 from harness.witness import are_paired, witness_of
@@ -52,7 +53,7 @@ class Pair(YearSite):
         with closing(connection):
             exchange(connection, "/v3/kv/txn", {"success": puts})
             exchange(connection, "/v3/kv/deleterange", prefix("/jobs/"))
-        return self.metrics(host).keys() >= {
+        return metrics_of(host).keys() >= {
             f'etcdpp_client_requests_total{{client="{pod}"}}',
             f'etcdpp_prefix_writes_total{{prefix="{jobs[0]}"}}',
         }
@@ -60,8 +61,7 @@ class Pair(YearSite):
     def fail_over(self) -> None:
         """During a network partition, one member wins the ticket and takes a write."""
         self.wait_until_paired()
-        self.cluster.network.drop(source=1, target=2)
-        self.cluster.network.drop(source=2, target=1)
+        self.cluster.network.drop_between(1, 2)
         wait_until("a member serves alone", self.write_to_holder)
         self.cluster.network.heal()
         self.wait_until_paired()

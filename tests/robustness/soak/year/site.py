@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import subprocess
 import time
 from abc import ABC, abstractmethod
@@ -13,6 +12,7 @@ from pathlib import Path
 from harness.client import ROOT_USER
 from harness.disk import Disk, mount_tmpfs
 from harness.host import Host
+from harness.metrics import metrics_of, monitor_page
 from harness.system import eventually
 from harness.witness import KEYS
 
@@ -88,15 +88,11 @@ class YearSite(Site, ABC):
     def start_application(self, *, logs_in: bool) -> None:
         user = ROOT_USER.values() if logs_in else ("", "")  # Only root may compact.
         urls = [host.client_url for host in self.members]
-        process = self.spawn("client", "application", self.certificates.ca, *user, *urls)
+        process = self.spawn("client", "application", self.cluster.certificate, *user, *urls)
         self.application = Application(process, self.work / "client.log")
 
     def processes(self) -> dict[str, subprocess.Popen[bytes]]:
         return {host.name: host.processes[0] for host in self.members} | self.tools
-
-    def metrics(self, host: Host) -> dict[str, float]:
-        page = self.client.monitor_page(host, "/metrics")[1]
-        return {name: float(value) for name, value in re.findall(r"(?m)^(\w.*) (\S+)$", page)}
 
     def leap(self, seconds: int) -> None:
         """Returns when each member serves again."""
@@ -106,7 +102,7 @@ class YearSite(Site, ABC):
             wait_until(f"{host.name} serves", partial(self.is_ready, host))
 
     def is_ready(self, host: Host) -> bool:
-        return self.client.monitor_page(host, "/readyz/linearizable_read")[0] == 200
+        return monitor_page(host, "/readyz/linearizable_read")[0] == 200
 
     def renew_certificate(self) -> None:
         self.certificates.renew()
@@ -114,7 +110,7 @@ class YearSite(Site, ABC):
             wait_until(f"{host.name} has the new certificate", partial(self.has_renewed, host))
 
     def has_renewed(self, host: Host) -> bool:
-        metrics = self.metrics(host)
+        metrics = metrics_of(host)
         expiry = min(value for name, value in metrics.items() if "tls_certificate_expiry" in name)
         return expiry > self.clock.now() + (VALID_DAYS - 1) * DAY_S
 

@@ -9,6 +9,7 @@ from collections.abc import Callable
 from datetime import datetime
 from pathlib import Path
 
+from harness.metrics import metrics_of
 from harness.system import within
 
 from robustness.soak.site import Violation
@@ -112,7 +113,7 @@ class Trio(YearSite):
         self.check_restore("archive", hash_kv)
         self.check_restore("standing copy", hash_kv, "--copy", self.copy, "--name=default")
         for voter in self.voters:
-            if self.metrics(voter)["etcdpp_archive_damage_found_total"] > 0:
+            if metrics_of(voter)["etcdpp_archive_damage_found_total"] > 0:
                 raise Violation(f"{voter.name} has found damage in the archive")
 
     def check_restore(self, source: str, hash_kv: int, *flags: str | Path) -> None:
