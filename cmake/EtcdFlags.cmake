@@ -17,6 +17,7 @@ option(ETCD_EVERY_CHECK "UBSan also makes the checks that are slow to compile" O
 option(ETCD_PLANTS "Bugs can be switched on, for the simulator to find (src/base/plant.h)" OFF)
 option(ETCD_FAILPOINTS "etcd's failpoints and their HTTP endpoint, for etcd's own tests (src/base/failpoint.h)" OFF)
 option(ETCD_FUZZ "Build the libFuzzer targets (clang only)" OFF)
+option(ETCD_COVERAGE "Record which lines run (clang only)" OFF)
 
 # What users run checks its stack and the bounds that the compiler knows, and marks where calls may
 # arrive. Source files are named as seen from the tree's top, so that every clone makes the same bytes.
@@ -65,6 +66,15 @@ endif()
 if(ETCD_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all)
   add_link_options(-fsanitize=address,undefined)
+endif()
+if(ETCD_COVERAGE)
+  # The scenes kill their members, so the records are in a mapped file and not written at the exit.
+  # Each record is a flag instead of a counter, so that processes can share the file without locks.
+  add_compile_options(-fprofile-instr-generate=${CMAKE_BINARY_DIR}/profiles/%m.profraw
+                      -fprofile-continuous -fcoverage-mapping -mllvm -enable-single-byte-coverage)
+  add_link_options(-fprofile-instr-generate)
+endif()
+if(ETCD_FUZZ OR ETCD_COVERAGE)
   # GCC's warnings are the standard. clang has others, some of them about libstdc++'s headers.
   target_compile_options(etcd_flags INTERFACE -w)
 endif()
