@@ -98,6 +98,7 @@ pytest_runtest_call = pytest_runtest_teardown = pytest_runtest_setup
 
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "cluster: the keyword arguments of the fixture's Cluster")
-    config.addinivalue_line("markers", "slow: only `./dev test all` runs it")
+    config.addinivalue_line("markers", "slow: `./dev test release` runs it, but CI does not")
+    config.addinivalue_line("markers", "sample: `./dev test` runs it, without Go and without root")
     config.addinivalue_line("markers", f"time_limit(seconds): replaces the {TIME_LIMIT_S} s")
     os.environ["PATH"] = f"{Path(config.getoption('--bin')).resolve()}:{os.environ['PATH']}"

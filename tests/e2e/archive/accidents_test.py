@@ -76,6 +76,7 @@ def histories(sh: Shell) -> list[str]:
     return re.findall(r"--history ([0-9a-f]+) ", sh.refuses(f"{RESTORE} new", "several histories"))
 
 
+@pytest.mark.sample
 def test_keeps_the_history_of_an_emptied_member(sh: Shell, server: Server) -> None:
     server.start_with_copy("data")
     server.put("key", "real")
@@ -193,6 +194,7 @@ def test_reports_missing_and_damaged_files(sh: Shell, server: Server) -> None:
     sh.refuses(f"{GET} key1 --at $(date -d '+1 hour' -Ins)", "has a gap")
 
 
+@pytest.mark.sample
 def test_turns_encryption_on(sh: Shell, server: Server) -> None:
     server.start_with_copy("data")
     server.put("key", "plain")
@@ -210,6 +212,7 @@ def test_turns_encryption_on(sh: Shell, server: Server) -> None:
     assert sh(f"{GET} key --at 2 --key-file= --accept-less") == "plain"
 
 
+@pytest.mark.sample
 def test_restores_from_a_standing_copy(sh: Shell, server: Server) -> None:
     server.start_with_copy("data")
     server.put("key1")

@@ -46,6 +46,7 @@ def restore_all(hosts: list[Host], line: str) -> None:
         Shell(host).retry("etcdctl member list -w json --hex", said.split()[2])
 
 
+@pytest.mark.sample
 def test_restores_the_present_members_to_an_earlier_time(cluster: Cluster, ours: Path) -> None:
     m1, m2, m3 = bootstrap(cluster, ours, 3)
     snapshot = cluster.work / "old.db"
@@ -176,6 +177,7 @@ def test_replaces_an_archived_history_without_a_refusal(cluster: Cluster, ours: 
     sh.exits(0, on(host, f"archive restore {older}"), "Restored revision 5")
 
 
+@pytest.mark.sample
 def test_refuses_to_lower_the_revision(cluster: Cluster, ours: Path) -> None:
     [host] = bootstrap(cluster, ours)
     sh = Shell(host)

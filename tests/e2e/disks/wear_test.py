@@ -15,6 +15,7 @@ COMMITS = "etcd_disk_backend_commit_duration_seconds_count"
 pytestmark = pytest.mark.cluster(restarts=False)
 
 
+@pytest.mark.sample
 def test_commits_a_trickle_rarely_and_after_its_end(cluster: Cluster, ours: Path) -> None:
     [host] = cluster.bootstrap(ours)
     before = metrics_of(host)[COMMITS]

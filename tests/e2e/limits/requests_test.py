@@ -97,6 +97,7 @@ AT_MEMBER: dict[str, tuple[str, Callable[[], bytes], str]] = {
 
 
 @pytest.mark.parametrize("kind", AT_MEMBER)
+@pytest.mark.sample
 def test_member_refuses_many_small_fields_in_little_memory(member: Server, kind: str) -> None:
     method, make, error = AT_MEMBER[kind]
     before = member.peak_bytes()

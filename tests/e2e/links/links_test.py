@@ -41,6 +41,7 @@ def test_serves_and_is_ready_only_where_it_works(cluster: Cluster, ours: Path, f
             assert "result" in cluster.client.call(host, "lease/keepalive", renewal)
 
 
+@pytest.mark.sample
 def test_hands_over_if_large_writes_get_lost_on_the_way_to_the_leader(
     cluster: Cluster, ours: Path
 ) -> None:

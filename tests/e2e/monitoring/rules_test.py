@@ -1,6 +1,6 @@
 """The alert rules and the dashboard in packaging/monitoring, with promtool and with Prometheus.
 
-Both programs are taken from build/prometheus, where `./dev test` unpacks them, or from $PATH.
+Both programs are taken from build/prometheus, where `./dev test ci` unpacks them, or from $PATH.
 """
 
 from __future__ import annotations

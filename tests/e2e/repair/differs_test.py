@@ -73,6 +73,7 @@ def expect_only_m3_to_differ(cluster: Cluster) -> None:
     assert not ctl(m1, "alarm", "list").strip()
 
 
+@pytest.mark.sample
 def test_fences_a_member_from_another_snapshot(cluster: Cluster, ours: Path) -> None:
     m1, m2, m3 = restore_three(cluster, ours, "old", "wrong")
     start(m1, m2)

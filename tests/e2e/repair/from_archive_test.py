@@ -159,6 +159,7 @@ def test_keeps_a_sound_db_that_is_newer_than_the_archive(cluster: Cluster, host:
 
 
 @pytest.mark.parametrize("source", ["WAL", "archive"])
+@pytest.mark.sample
 def test_rebuilds_the_db_while_it_runs(cluster: Cluster, host: Host, source: str) -> None:
     if source == "WAL":
         host.configure(ARCHIVE_TO=None)

@@ -128,6 +128,7 @@ def test_bumps_the_revision_of_a_stopped_survivor_and_grows(
     assert client.revision(m1) == bumped + 1
 
 
+@pytest.mark.sample
 def test_raises_the_revision_in_a_second_recovery(cluster: Cluster, ours: Path) -> None:
     m1, m2 = bootstrap(cluster, ours, 2)
     m2.crash()

@@ -193,6 +193,7 @@ def test_needs_consent_among_go_members(
     victim.exits_with("with --join")
 
 
+@pytest.mark.sample
 def test_waits_for_a_quorum(cluster: Cluster, ours: Path, chance: random.Random) -> None:
     victim, absent, _ = [add(cluster, ours, JOIN_THREE) for _ in range(3)]
     fill(cluster, 3)

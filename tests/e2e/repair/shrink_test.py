@@ -87,6 +87,7 @@ def test_shrinks_by_a_late_list(cluster: Cluster, ours: Path) -> None:
     wait_for_voter_count(cluster, m1, 1)
 
 
+@pytest.mark.sample
 def test_removes_a_member_that_the_list_omits(cluster: Cluster, ours: Path) -> None:
     m1, m2, m3 = bootstrap(cluster, ours, has_lists=True)
     stop(m3)

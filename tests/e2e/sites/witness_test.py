@@ -58,6 +58,7 @@ def test_continues_without_either_member_in_turn(any_pair: Pair) -> None:
     eventually("one ticket is left", lambda: len(pair.storage.tickets()) == 1)
 
 
+@pytest.mark.sample
 def test_refuses_to_lead_with_stale_data(any_pair: Pair) -> None:
     pair = any_pair
     pair.leave_leader_alone()

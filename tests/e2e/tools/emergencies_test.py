@@ -16,6 +16,7 @@ def stored(sh: Shell, key: str) -> dict[str, object]:
     return dict(json.loads(sh(f"etcdctl get {key} -w json"))["kvs"][0])
 
 
+@pytest.mark.sample
 def test_undoes_a_deletion_from_the_history_and_then_from_the_archive(
     cluster: Cluster, ours: Path
 ) -> None:

@@ -23,6 +23,7 @@ def put_object(host: Host, key: str, uid: str, **fields: object) -> str:
     return value
 
 
+@pytest.mark.sample
 def test_takes_the_version_before_the_deletion_from_each_source(
     cluster: Cluster, ours: Path
 ) -> None:

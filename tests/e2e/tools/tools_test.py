@@ -79,6 +79,7 @@ def test_backs_up_as_root(host: Host, sh: Shell) -> None:
     sh.exits(1, "PATH=/none lone/etcdctl snapshot status s.db", "install etcdutl")
 
 
+@pytest.mark.sample
 def test_names_clients(host: Host, sh: Shell) -> None:
     """`etcdctl clients` names a client, its prefix, its key and its watch, and needs root."""
     members.start(host)

@@ -5,12 +5,14 @@ from __future__ import annotations
 import threading
 import time
 from collections import Counter
+from contextlib import closing
 from fnmatch import fnmatchcase
 from pathlib import Path
 
-from harness.tiers.journal import Journal, current_commit
+from harness.tiers.journal import Journal, sources_digest
 from harness.tiers.schedule import run_all, with_needs
 from harness.tiers.step import Result, Step, Verdict, excerpt, execute
+from harness.tiers.tier import TIERS
 
 
 def choose(steps: list[Step], tier: str, patterns: list[str]) -> list[Step]:
@@ -35,7 +37,6 @@ class Run:
     def __init__(self, steps: list[Step], directory: Path) -> None:
         self.steps, self.directory = steps, directory
         self.journal = Journal(directory / "journal")
-        self.commits: dict[str, str] = {}  # At the start of each step.
         self.begun = time.monotonic()
 
     def log(self, step: Step) -> Path:
@@ -46,31 +47,36 @@ class Run:
 
     def execute(self, step: Step, is_canceled: threading.Event) -> Result:
         self.say(f"{'started':16}{step.name}")
-        self.commits[step.name] = current_commit()
         return execute(step, self.log(step), is_canceled)
 
     def succeeds(self, tier: str, patterns: list[str]) -> bool:
-        """The whole tier `all` leaves out the steps that have passed since it last succeeded."""
-        wanted = choose(self.steps, tier, patterns)
-        resumes = tier == "all" and not patterns
-        results = self.journal.passed(wanted) if resumes else {}
-        steps = with_needs([step for step in wanted if step.name not in results], self.steps)
+        """A tier that resumes leaves out the steps that have passed, unless they are named."""
+        rules, wanted = TIERS[tier], choose(self.steps, tier, patterns)
+        results = self.journal.passed(with_needs(wanted, self.steps)) if rules.resumes else {}
+        due = [step for step in wanted if patterns or step.name not in results]
+        # Builds are repeated, because the tests may have changed.
+        done = {name for name in results if not name.startswith("build/")}
+        steps = with_needs(due, self.steps, done - {step.name for step in due})
         earlier = results.keys() - {step.name for step in steps}
-        for step, result in run_all(steps, self.execute):
-            results[step.name] = result
-            self.say(row(step, result))
-            if tier == "all":
-                self.journal.add(step, result, self.commits.get(step.name, ""))
-        allowed = {Verdict.PASSED} if tier == "ci" else {Verdict.PASSED, Verdict.SKIPPED}
-        is_success = all(result.verdict in allowed for result in results.values())
+        with closing(run_all(steps, self.execute)) as ended:
+            for step, result in ended:
+                results[step.name] = result
+                self.say(row(step, result))
+                if rules.resumes and sources_digest() == self.journal.sources:
+                    self.journal.add(step, result)
+                elif rules.resumes and not patterns:
+                    print("FAILED: the programs' sources have changed during the run.")
+                    return False
+        allowed = {Verdict.PASSED, Verdict.SKIPPED} if rules.allows_skips else {Verdict.PASSED}
+        verdicts = {result.verdict for result in results.values()}
         self.report(results)
         if earlier:
-            print(f"{len(earlier)} steps have passed in earlier runs; --fresh repeats them.")
-        if tier == "ci" and any(one.verdict == Verdict.SKIPPED for one in results.values()):
-            print("FAILED: in CI, no check may be skipped.")
-        if resumes and is_success:
+            print(f"{len(earlier)} steps passed earlier with these sources; --fresh repeats them.")
+        if Verdict.SKIPPED in verdicts - allowed:
+            print(f"FAILED: in the tier {tier}, no check may be skipped.")
+        if rules.resumes and not patterns and verdicts <= allowed:
             self.journal.clear()
-        return is_success
+        return verdicts <= allowed
 
     def report(self, results: dict[str, Result]) -> None:
         ended = [(step, results[step.name]) for step in self.steps if step.name in results]

@@ -8,10 +8,11 @@ from pathlib import Path
 import pytest
 
 from harness.system import eventually
-from harness.tiers.run import Run
-from harness.tiers.schedule import startable
+from harness.tiers.explore import searches
+from harness.tiers.run import Run, choose
+from harness.tiers.schedule import startable, with_needs
 from harness.tiers.step import CORES, SLOTS, Load, Step
-from harness.tiers.steps import STEPS
+from harness.tiers.steps import PACKAGED_BIN, STEPS, with_packaged_programs
 
 
 @pytest.fixture(autouse=True)
@@ -20,7 +21,7 @@ def in_own_directory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def step(name: str, command: str = "", *needs: str) -> Step:
-    return Step(name, f"echo {name} >>ran; {command}", Load(slots=1), needs, ("test", "ci"))
+    return Step(name, f"echo {name} >>ran; {command}", Load(slots=1), needs, ("test", "ci", "release"))
 
 
 def succeeds(steps: list[Step], tier: str, *names: str) -> bool:
@@ -50,10 +51,11 @@ def test_names_the_failed_case_in_the_table(mark: str, capsys: pytest.CaptureFix
 @pytest.mark.parametrize(
     "line", ["skipped: no Go", "SKIP  a  no root", "SKIPPED [1] a.py: why", "# skipped 1"]
 )
-def test_fails_on_a_skip_only_in_ci(line: str) -> None:
+def test_fails_on_a_skip_only_in_ci_and_for_a_release(line: str) -> None:
     steps = [step("one", f"echo '{line}'; echo 3 passed")]
     assert succeeds(steps, "test")
     assert not succeeds(steps, "ci")
+    assert not succeeds(steps, "release")
 
 
 def test_runs_a_named_step_with_its_needs() -> None:
@@ -65,15 +67,50 @@ def test_runs_a_named_step_with_its_needs() -> None:
 
 
 def test_resumes_until_all_steps_have_passed() -> None:
-    steps = [step("build"), step("good"), step("bad", "test -e fixed", "build"), step("edited")]
+    steps = [step("build/a"), step("good"), step("bad", "test -e fixed", "build/a"), step("edited")]
     steps.append(step("skips", "echo skipped: why"))
     assert not succeeds(steps, "all")
     Path("fixed").touch()
     steps[3] = step("edited", "true")
     assert succeeds(steps, "all")
-    assert ran() == ["bad", "build", "edited", "skips"]
+    assert ran() == ["bad", "build/a", "edited", "skips"]
     assert succeeds(steps, "all")
     assert len(ran()) == len(steps)
+
+
+@pytest.mark.parametrize("file", ["src/a/a.cc", "packaging/etcd.service", "CMakeLists.txt"])
+def test_resumes_only_while_the_sources_of_the_programs_are_unchanged(file: str) -> None:
+    def ran_after_edits(*files: str) -> list[str]:
+        for path in map(Path, files):
+            path.parent.mkdir(parents=True, exist_ok=True)
+            with path.open("a") as text:
+                text.write("more")
+        assert not succeeds([step("package"), step("bad", "false", "package")], "release")
+        return ran()
+
+    assert ran_after_edits(file) == ["bad", "package"]
+    assert ran_after_edits("src/a/a_test.cc", "src/a/README.md", "tests/a.py") == ["bad"]
+    assert ran_after_edits(file) == ["bad", "package"]
+
+
+def test_fails_if_the_sources_change_during_a_release() -> None:
+    steps = [step("edits", "touch CMakeLists.txt"), step("after", "", "edits")]
+    assert not succeeds(steps, "release")
+    assert ran() == ["edits"]
+
+
+def test_needs_no_reference_for_the_first_tier() -> None:
+    steps = with_needs(choose(STEPS, "test", []), STEPS)
+    assert steps and not any("tests/compat" in one.command for one in steps)
+
+
+def test_gives_a_release_the_packaged_programs() -> None:
+    steps = choose(with_packaged_programs(STEPS), "release", ["suites/peers", "kube/*", "scenes/*"])
+    assert all(PACKAGED_BIN in one.command and "package/unpack" in one.needs for one in steps)
+
+
+def test_explores_other_seeds_each_time() -> None:
+    assert searches(1)[0].command != searches(1)[0].command
 
 
 def test_repeats_a_step_that_has_failed_after_it_had_passed() -> None:

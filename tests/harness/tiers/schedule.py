@@ -3,19 +3,20 @@
 from __future__ import annotations
 
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Container, Generator, Iterator
 from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
+from dataclasses import replace
 
 from harness.tiers.step import CORES, SLOTS, Result, Step, Verdict
 
 
-def with_needs(wanted: list[Step], steps: list[Step]) -> list[Step]:
-    """Adds the steps that the wanted ones need. In `steps`, a step comes after its needs."""
+def with_needs(wanted: list[Step], steps: list[Step], done: Container[str] = ()) -> list[Step]:
+    """Adds the needs of the wanted steps, except those that are done. It keeps the list's order."""
+    needs = {step.name: tuple(need for need in step.needs if need not in done) for step in steps}
     names = {step.name for step in wanted}
-    for step in reversed(steps):
-        if step.name in names:
-            names.update(step.needs)
-    return [step for step in steps if step.name in names]
+    while missing := {need for name in names for need in needs[name]} - names:
+        names |= missing
+    return [replace(step, needs=needs[step.name]) for step in steps if step.name in names]
 
 
 def startable(ready: list[Step], running: list[Step]) -> Iterator[Step]:
@@ -31,7 +32,7 @@ def startable(ready: list[Step], running: list[Step]) -> Iterator[Step]:
 
 def run_all(
     steps: list[Step], execute: Callable[[Step, threading.Event], Result]
-) -> Iterator[tuple[Step, Result]]:
+) -> Generator[tuple[Step, Result], None, None]:
     """Yields each result as it comes. An exception, such as Ctrl-C, cancels the running steps."""
     pending, verdicts = list(steps), dict[str, Verdict]()
     running: dict[Future[Result], Step] = {}

@@ -38,7 +38,7 @@ class Step:
     name: str
     command: str
     load: Load
-    needs: tuple[str, ...] = ()  # Steps that must have passed. They are repeated in each run.
+    needs: tuple[str, ...] = ()  # Steps that must have passed.
     tiers: tuple[str, ...] = ()  # The tier `all` has every step.
     limit_minutes: float = 20
 

@@ -60,6 +60,7 @@ def parse_options() -> argparse.Namespace:
         type=Path,
         help="directory with the last release's etcd; without --bin, the drill builds it",
     )
+    parser.add_argument("--minutes", type=float, default="inf", help="start no seed after this time")
     parser.add_argument("--jobs", type=int, default=4, help="seeds at a time")
     parser.add_argument("--verbose", action="store_true", help="print the events of every seed")
     parser.add_argument("--child", action="store_true", help=argparse.SUPPRESS)
@@ -125,15 +126,19 @@ def run_isolated(options: argparse.Namespace, seed: int) -> Result:
 
 
 def run_seeds(options: argparse.Namespace) -> bool:
-    def run_and_print(seed: int) -> Result:
-        result = run_isolated(options, seed)
-        print(result.report, end="", flush=True)
-        return result
+    end = time.monotonic() + 60 * options.minutes
+    results: list[tuple[int, Result]] = []
+
+    def run_and_print(seed: int) -> None:
+        if time.monotonic() < end:
+            result = run_isolated(options, seed)
+            results.append((seed, result))
+            print(result.report, end="", flush=True)
 
     with ThreadPoolExecutor(options.jobs) as pool:
-        results = list(pool.map(run_and_print, options.seeds))
-    print_tallies([result.tally for result in results])
-    failed = [seed for seed, result in zip(options.seeds, results, strict=True) if not result.is_ok]
+        list(pool.map(run_and_print, options.seeds))
+    print_tallies([result.tally for _, result in results])
+    failed = sorted(seed for seed, result in results if not result.is_ok)
     print(f"{len(failed)} of {len(results)} seeds have failed", *failed)
     return not failed
 
