@@ -99,7 +99,7 @@ cli::Outcome put_back_and_report(client::Client& cluster, std::vector<client::Ke
   if (counts->skipped == 0) return {};
   return cli::failed(cli::kExitError,
                      "skipped Kubernetes objects: " + std::to_string(counts->skipped) +
-                         "; see docs/reference/restores.md#skipped-objects");
+                         "; see docs/emergencies/restore.md#skipped-objects");
 }
 
 }  // namespace etcd::utl
