@@ -1,6 +1,6 @@
 # Finds the libraries, and makes an imported target of each. A module names them in LIBRARIES.
 # All missing libraries are reported together, at the end of this file.
-# With ETCD_STATIC only archives count (docs/decisions/0003-archives.md).
+# With ETCD_STATIC only archives count (docs/decisions/0003-one-static-file.md).
 set(etcd_missing "")
 find_package(Threads REQUIRED)
 

@@ -4,7 +4,7 @@ add_custom_target(programs)  # those of etcd_program()
 
 # etcd_program(name source... LIBRARIES target...)
 #   A program for users: bin/<name>. With ETCD_STATIC it is one position-independent file that needs
-#   no library of its host (docs/decisions/0007-one-static-file.md), unless sanitizers need a
+#   no library of its host (docs/decisions/0003-one-static-file.md), unless sanitizers need a
 #   shared libc.
 function(etcd_program name)
   cmake_parse_arguments(ARG "" "" "LIBRARIES" ${ARGN})
