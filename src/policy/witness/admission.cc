@@ -18,15 +18,22 @@ constexpr std::size_t kMaxKnownWinners = 8;
 
 Admission::Admission(const RunningMember& member, WitnessStorage& storage, OwnTicket& own)
     : member_(member), storage_(storage), own_(own) {
-  member_.set_ignores_partner(!PLANTED(witness_votes_before_its_check));
+  ignore_partner();
 }
 
 void Admission::step(const PairView& view) {
-  if (is_admitted_ || own_.standing() == OwnTicket::Standing::kRolledBack) return;
+  if (own_.standing() == OwnTicket::Standing::kRolledBack) return;
   partner_id_ = view.partner;
+  const bool was_silent =
+      std::exchange(is_silent_, view.is_gone || view.silence >= member_.election_timeout);
+  if (was_silent && !is_silent_) is_asking_ = false;  // The last question is probably lost.
   if (own_.standing() == OwnTicket::Standing::kHeld) return admit();
   if (view.partner == MemberId(0)) {
     if (view.raft.applied >= committed_at_start_) admit();  // Earlier, the WAL may add a partner.
+    return;
+  }
+  if (is_admitted_) {
+    if (is_silent_ && answers_with_reports_) ask();
     return;
   }
   if (is_heard_without_answers(view)) has_answer_ = true;
@@ -43,21 +50,56 @@ bool Admission::is_heard_without_answers(const PairView& view) {
 
 void Admission::ask() {
   if (std::exchange(is_asking_, true)) return;
-  partner_.ask({.to = partner_id_, .report = own_.report()},
-               [this](const Result<WitnessReply>& reply) {
-                 is_asking_ = false;
-                 if (const auto& report = partner_.report()) return hear(*report);
-                 if (!reply && !partner_.lacks_witness() && !partner_.denies_the_pair()) return;
-                 has_answer_ = true;
-                 report_.reset();
-                 decide();
-               });
+  partner_.ask({.to = partner_id_, .report = own_.report()}, [this](const Result<WitnessReply>&) {
+    is_asking_ = false;
+    hear_answer(partner_);
+  });
 }
 
-void Admission::hear(const TicketReport& of_partner) {
+void Admission::hear_answer(const Partner& asked) {
+  if (!asked.reply() && !asked.lacks_witness() && !asked.denies_the_pair()) return miss_answer();
+  const std::optional<TicketReport>& report = asked.report();
+  answers_with_reports_ = report.has_value();
+  if (report && needs_new_check(*report)) reopen();
+  has_answer_ = true;
+  report_ = report;
+  decide();
+}
+
+// A partner that is out of reach may win, and return from an old disk. A partner that this member
+// can never ask is not checked repeatedly, because the pauses could prevent every election.
+void Admission::miss_answer() {
+  if (is_admitted_ && !is_silent_) return;
+  if (std::exchange(answers_with_reports_, false)) reopen();
+}
+
+// A question may come from a clone, or from a process that has exited, so an answer counts more.
+void Admission::hear_question(const TicketReport& of_partner) {
+  if (own_.standing() == OwnTicket::Standing::kRolledBack) return;
+  if (judge_win({member_.id, own_.report(), of_partner}, winners_).is_lost) return own_.fence();
+  if (is_admitted_ || answers_with_reports_) return;
   has_answer_ = true;
   report_ = of_partner;
   decide();
+}
+
+// A member that was paused has missed the partner's absence, and sees only that the report has
+// changed. Each doubt is checked once, so that a failing storage causes only one delay.
+bool Admission::needs_new_check(const TicketReport& of_partner) const {
+  const WinVerdict verdict = judge_win({partner_id_, of_partner, own_.report()}, {});
+  const bool is_known =
+      report_ && report_->ticket == of_partner.ticket && report_->is_cold == of_partner.is_cold;
+  return verdict.is_lost || (!verdict.unread.empty() && !is_known);
+}
+
+void Admission::reopen() {
+  if (!is_admitted_ || own_.standing() == OwnTicket::Standing::kHeld) return;
+  is_admitted_ = is_first_check_ = has_answer_ = has_refused_ = false;
+  report_.reset();
+  winners_.clear();
+  read_deadline_.reset();
+  silent_at_ = member_.jobs.now();
+  ignore_partner();
 }
 
 void Admission::decide() {
@@ -70,8 +112,8 @@ void Admission::decide() {
   const WinVerdict of_partner =
       report_ ? judge_win({partner_id_, *report_, own}, winners_) : WinVerdict();
   if (of_partner.is_lost) return refuse();
-  std::set<std::string> unread = of_self.unread;
-  unread.insert(of_partner.unread.begin(), of_partner.unread.end());
+  std::set<std::string> unread = of_partner.unread;
+  if (is_first_check_) unread.insert(of_self.unread.begin(), of_self.unread.end());
   if (unread.empty()) return admit();
   if (!read_deadline_) read_deadline_ = member_.jobs.now() + kAdmissionReadTimeout;
   if (member_.jobs.now() < *read_deadline_) {
@@ -105,9 +147,12 @@ void Admission::read(const std::string& ticket) {
                 });
 }
 
+void Admission::ignore_partner() const {
+  member_.set_ignores_partner(!PLANTED(witness_votes_before_its_check));
+}
+
 void Admission::admit() {
-  is_admitted_ = true;
-  member_.set_ignores_partner(false);
+  if (!std::exchange(is_admitted_, true)) member_.set_ignores_partner(false);
 }
 
 }  // namespace etcd::policy

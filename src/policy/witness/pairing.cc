@@ -48,7 +48,7 @@ void Pairing::ask_partner(MemberId partner) {
   const WitnessRequest question{.to = partner, .report = own_.report()};
   partner_.ask(question, [this, partner](const Result<WitnessReply>& reply) {
     is_waiting_ = false;
-    if (reply && reply->report) admission_.hear(*reply->report);
+    admission_.hear_answer(partner_);
     const bool can_lead_it = view_.raft.role == raft::Role::kLeader && view_.partner == partner &&
                              !view_.has_pending_change && may_begin_ && !own_.is_busy();
     const bool is_ready = reply && reply->is_storage_ready && storage_.is_ready() && may_pair();
@@ -204,7 +204,7 @@ WitnessReply Pairing::describe_self() const {
 
 void Pairing::serve(const WitnessRequest& request,
                     std::function<void(const WitnessReply&)> respond) {
-  if (request.report) admission_.hear(*request.report);
+  if (request.report) admission_.hear_question(*request.report);
   if (!request.offer.empty()) return accept(request, respond);
   const bool is_own = own_.note() && own_.note()->ticket == request.race;
   if (request.race.empty() || is_own) return respond(describe_self());

@@ -84,8 +84,11 @@ void Witness::serve(const std::string& body, std::function<void(node::PeerRespon
     if (!has_reported_) return respond({503, "this member is starting"});
     if (request.cluster != member_.cluster_id || request.to != member_.id)
       return respond({412, "the two members are not a pair"});
-    if (request.from != partner_ || partner_ == MemberId(0))
-      return respond({412, denial_json(own_.report())});
+    if (request.from != partner_ || partner_ == MemberId(0)) {
+      TicketReport own = own_.report();
+      own.has_lost = false;  // The winner is not the asker, which would fence itself.
+      return respond({412, denial_json(own)});
+    }
     pairing_.serve(request, [this, respond](WitnessReply reply) {
       reply.is_unhealthy = !is_healthy();
       reply.delays_pairing = absence_.is_on_probation();
