@@ -22,7 +22,19 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 4> kMethodsO
 
 Status check_not_fenced(node::Node& node) {
   if (!node.integrity().is_fenced()) return {};
-  return fail(node::error_of(node::Outage::kFenced));
+  const std::string reason(describe_outage(node::Outage::kFenced, node.integrity()));
+  return fail(Errc::kCannotServe, "etcdserver: " + reason);
+}
+
+std::string_view describe_outage(node::Outage outage, const node::Integrity& integrity) {
+  if (outage == node::Outage::kFenced && is_rolled_back(integrity))
+    return "this member's data directory was rolled back";
+  return node::reason_of(outage);
+}
+
+bool is_rolled_back(const node::Integrity& integrity) {
+  const auto fault = integrity.fault();
+  return fault && fault->is_rollback();
 }
 
 bool passes_fence(const rpc::Method& method) {

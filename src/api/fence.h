@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "base/result.h"
 #include "node/node.h"
@@ -12,6 +13,9 @@ namespace etcd::api {
 
 // Returns the error, UNAVAILABLE to clients, if the member is fenced. Any thread.
 Status check_not_fenced(node::Node& node);
+// Like node::reason_of(), but it names a rollback that has caused the fence.
+std::string_view describe_outage(node::Outage outage, const node::Integrity& integrity);
+bool is_rolled_back(const node::Integrity& integrity);
 // Returns whether a fenced member still answers the method.
 bool passes_fence(const rpc::Method& method);
 // Returns the line for Status.errors; it is empty while the member is sound.

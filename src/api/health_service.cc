@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "api/errors.h"
+#include "api/fence.h"
 
 namespace etcd::api {
 
@@ -43,10 +44,10 @@ void HealthService::set_not_serving(const std::string& reason) {
 void HealthService::set_outage(node::Outage outage) {
   const std::lock_guard lock(mutex_);
   outage_ = outage;
-  if (outage == node::Outage::kFenced) {
+  if (outage == node::Outage::kFenced && !is_rolled_back(context_.node.integrity())) {
     change(Health::kNotServing, "the member's state differs from the majority");
   } else if (outage != node::Outage::kNone) {
-    change(Health::kNotServing, node::reason_of(outage));
+    change(Health::kNotServing, describe_outage(outage, context_.node.integrity()));
   } else if (!is_paused_) {
     change(Health::kServing, {});
   }

@@ -182,6 +182,7 @@ void LocalNode::state(base::UniqueFunction<void(MemberState)> done) {
   reports_.describe_self([this, done = std::move(done)](MemberState state) mutable {
     state.has_witness = options_.has_witness;
     state.lacks_usable_ticket = options_.has_witness && !board_.has_usable_ticket.load();
+    state.is_rolled_back = board_.integrity.fault().value_or(Fault()).is_rollback();
     state.max_learners = options_.start.machine.max_learners;
     done(std::move(state));
   });

@@ -32,6 +32,7 @@ std::string describe_answer(const policy::Survivor& one) {
     case Answer::kOtherCluster: return "runs in another cluster";
     case Answer::kNoLog: return std::string(node::name_of(one.condition)) + ", no log";
     case Answer::kLog:
+      if (one.is_rolled_back) return "rolled back";
       return one.has_data() ? std::string(node::name_of(one.condition)) : "no data";
   }
   return {};
@@ -104,6 +105,7 @@ class Surveyor {
       if (one.member.id != found_.survivors.self) continue;
       one.is_removed = one.is_removed || is_removed_;
       if (found_.is_fenced) one.condition = node::Condition::kDiffers;
+      one.is_rolled_back = found_.is_rolled_back;
     }
     ask_others();
     return {};

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "api/fence.h"
+
 namespace etcd::api {
 
 namespace {
@@ -31,7 +33,7 @@ void OutageWatch::check() {
       context_.logger.info("member serves again");
     } else {
       context_.logger.warn("member cannot serve; sending callers to other members",
-                           {{"reason", node::reason_of(outage)}});
+                           {{"reason", describe_outage(outage, context_.node.integrity())}});
     }
   }
   const bool is_short = !node::will_last(outage) && now - began_ < kMinReportedOutage;

@@ -20,6 +20,15 @@ bool is_voter(const MemberFacts& member) {
   return !member.is_learner;
 }
 
+bool is_fenced(const MemberFacts& member) {
+  return member.metrics && member.metrics->outage == "fenced";
+}
+
+bool is_rolled_back(const MemberFacts& member) {
+  return has_witness(member) &&
+         member.metrics->witness->reason == "the data directory was rolled back";
+}
+
 std::string why_silent(const MemberFacts& member) {
   if (!member.has_started) return "it has not published its client URLs";
   return member.error.empty() ? "its endpoint is unknown" : member.error;
@@ -113,6 +122,13 @@ Findings check_conditions(const Facts& facts) {
   Findings findings;
   for (const MemberFacts& member : facts.members) {
     if (!is_unsound(member)) continue;
+    if (is_rolled_back(member)) {
+      findings.push_back(
+          {.text = label_of(member) + " is fenced: its data directory was rolled back, and lacks " +
+                   "the writes that the member accepted alone.",
+           .manual = "docs/operate/two-machines.md#if-the-data-directory-was-rolled-back"});
+      continue;
+    }
     findings.push_back(unsound(label_of(member), member.metrics ? member.metrics->condition : "",
                                member.state.value_or(MemberState{}).errors));
   }
@@ -137,14 +153,25 @@ Findings check_quorum(const Facts& facts) {
   const std::vector<std::string> silent =
       facts.member_list_error.empty() ? std::vector<std::string>() : silent_endpoints(facts);
   std::vector<std::string> missing;
+  std::vector<std::string> fenced;
   for (const MemberFacts& member : facts.members) {
-    if (!is_voter(member) || answers(member) || is_heard(facts, member)) continue;
-    missing.push_back(label_of(member) + (silent.empty() ? " (" + why_silent(member) + ")" : ""));
+    if (!is_voter(member)) continue;
+    if (!answers(member) && !is_heard(facts, member)) {
+      missing.push_back(label_of(member) + (silent.empty() ? " (" + why_silent(member) + ")" : ""));
+    } else if (is_fenced(member)) {
+      fenced.push_back(label_of(member));
+    }
   }
   const std::int64_t running = voters - std::ssize(missing);
   const std::string count = std::to_string(running) + " of " + std::to_string(voters) + " voters";
   if (2 * running > voters) {
     if (facts.probes.committed > 0) return {};  // An election has just begun.
+    if (2 * (running - std::ssize(fenced)) <= voters) {
+      return {{.text = "There is no leader, though " + count + " run: fenced members (" +
+                       in_words(fenced) + ") do not vote." +
+                       (missing.empty() ? "" : " Start " + in_words(missing) + "."),
+               .manual = "docs/emergencies/troubleshooting.md#a-member-is-fenced"}};
+    }
     return {{.text = "There is no leader, though " + count +
                      " run: they do not reach each other. Check the network, the peer URLs and "
                      "the peer certificates.",

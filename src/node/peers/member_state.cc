@@ -101,6 +101,7 @@ std::string member_state_json(const MemberState& state) {
   json.field_if("isAlone", state.is_alone);
   json.field_if("maxLearners", state.max_learners);
   json.field_if("lacksUsableTicket", state.lacks_usable_ticket);
+  json.field_if("isRolledBack", state.is_rolled_back);
   return json.end_object().take();
 }
 
@@ -139,6 +140,7 @@ Result<MemberState> parse_member_state(std::string_view json) {
   TRY(object.read("isStrained", state.is_strained));
   TRY(read_ids(object, "recentLeaders", state.recent_leaders));
   TRY(object.read("hasWitness", state.has_witness));
+  TRY(object.read("isRolledBack", state.is_rolled_back));
   TRY(object.read("isAlone", state.is_alone));
   TRY(object.read("maxLearners", state.max_learners));
   TRY(object.read("lacksUsableTicket", state.lacks_usable_ticket));

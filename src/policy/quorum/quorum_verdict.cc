@@ -128,6 +128,7 @@ Survivor survivor_of(const node::MemberReport& report) {
   Survivor survivor{
       .member = report.member, .answer = SurvivorAnswer::kNoLog, .condition = state.condition};
   survivor.has_witness = state.has_witness;
+  survivor.is_rolled_back = state.is_rolled_back;
   if (!state.has_sound_log) return survivor;
   survivor.answer =
       report.own_state() != nullptr ? SurvivorAnswer::kLog : SurvivorAnswer::kOtherMember;
@@ -141,7 +142,7 @@ QuorumVerdict judge_survivor(MemberId self, const std::vector<Survivor>& members
                              const RecentChanges& recent) {
   const auto own = std::ranges::find_if(members, [&](auto& one) { return one.member.id == self; });
   if (own == members.end()) return {.kind = VerdictKind::kNotListed};
-  if (const auto obstacle = own_obstacle(*own, members)) return {.kind = *obstacle};
+  if (const auto obstacle = own_obstacle(*own, members)) return {*obstacle, self};
   if (is_quorum_alive(members)) return {.kind = VerdictKind::kQuorumAlive};
   const auto foreign = std::ranges::find(members, SurvivorAnswer::kOtherCluster, &Survivor::answer);
   if (foreign != members.end()) return {VerdictKind::kOtherCluster, foreign->member.id};
@@ -184,6 +185,10 @@ std::string describe_refusal(const QuorumVerdict& verdict, const std::vector<Sur
       return "this member has no data, as after a start with an empty disk; use another survivor, "
              "or restore a backup";
     case VerdictKind::kDiffers:
+      if (found != members.end() && found->is_rolled_back) {
+        return "this member's data directory was rolled back; start this member from its newer "
+               "disk, or stop it and run this command on the other member";
+      }
       return "this member's data differs from that of the majority; use another survivor, or stop "
              "the other members to make this data the cluster's";
     case VerdictKind::kQuorumAlive:

@@ -48,6 +48,8 @@ struct Survivor {
   bool is_removed = false;   // Only a stopped member's own description has this set.
   std::string cause = {};    // For kNone and kOtherCluster: the error, or what has answered.
   bool has_witness = false;  // It runs with --witness. This is not set for the survivor itself.
+  // It is fenced because its data is older than its win of the witness's ticket.
+  bool is_rolled_back = false;
 
   // The first entries of a cluster have term 1, and no leader has written them. A founder that has
   // started again with an empty disk has just those.

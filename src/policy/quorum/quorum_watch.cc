@@ -99,7 +99,8 @@ std::optional<Survivors> QuorumWatch::combine(const std::vector<node::MemberRepo
   Survivor own{.answer = Survivor::Answer::kLog,
                .condition = fault ? node::Condition::kDamaged : node::Condition::kSound,
                .last = {raft.last_term, raft.last},
-               .term = raft.term};
+               .term = raft.term,
+               .is_rolled_back = fault && fault->is_rollback()};
   if (fault && fault->kind == node::Fault::Kind::kDifferentState)
     own.condition = node::Condition::kDiffers;
   Survivors survivors{.cluster = member_.cluster_id,

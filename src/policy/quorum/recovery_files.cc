@@ -83,6 +83,7 @@ void append_survivor(const Survivor& one, base::JsonWriter& json) {
   json.field("leader", cluster::to_hex(one.leader));
   json.field_if("cause", one.cause);
   json.field_if("hasWitness", one.has_witness);
+  json.field_if("isRolledBack", one.is_rolled_back);
   json.end_object();
 }
 
@@ -100,7 +101,8 @@ Result<Survivor> read_survivor(const base::JsonReader& object) {
                .term = Term(fields.number("term")),
                .leader = MemberId(fields.id("leader")),
                .cause = fields.get<std::string>("cause"),
-               .has_witness = fields.get<bool>("hasWitness")};
+               .has_witness = fields.get<bool>("hasWitness"),
+               .is_rolled_back = fields.get<bool>("isRolledBack")};
   TRY(fields.status());
   return one;
 }
