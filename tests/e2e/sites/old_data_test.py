@@ -12,12 +12,22 @@ from harness.host import Host
 from harness.system import Outcome, eventually
 from harness.witness import KEYS, Directory, note_of, use_witness
 
-from e2e.repair.steps import consent, crash, ctl, recover, start, wait_for_archive, wait_for_file
+from e2e.repair.steps import (
+    consent,
+    crash,
+    ctl,
+    recover,
+    recover_refuses,
+    start,
+    wait_for_archive,
+    wait_for_file,
+)
 from e2e.sites.pair import HOLDS, SLOW, Pair, start_pair, start_two
 
 pytestmark = pytest.mark.cluster(restarts=False)
 
 FENCED = "member is fenced"
+REFUSES = "refusing the other member"
 TAKEN = "The witness's ticket is taken"
 AGES = pytest.mark.parametrize("age", ["this pairing", "an earlier pairing"])
 
@@ -39,6 +49,15 @@ def roll_back_holder(pair: Pair, age: str = "this pairing") -> Disk:
     key = pair.leave_leader_alone()
     if "ARCHIVE_TO" in pair.cluster.settings:
         wait_for_archive(pair.cluster, key)
+    pair.leader.crash()
+    newer = pair.cluster.copy_disk(pair.leader.disk)
+    pair.leader.disk.copy_from(image)
+    return newer
+
+
+def win_and_roll_back(pair: Pair, image: Disk) -> Disk:
+    """The follower must be out of reach. Returns the holder's newer disk."""
+    pair.cluster.client.write(pair.leader)
     pair.leader.crash()
     newer = pair.cluster.copy_disk(pair.leader.disk)
     pair.leader.disk.copy_from(image)
@@ -154,7 +173,10 @@ def test_starts_two_sound_members_without_the_storage(any_pair: Pair, has_holder
 
 
 @SLOW
-def test_refuses_a_holders_image_from_the_time_of_three_voters(cluster: Cluster, ours: Path) -> None:
+@pytest.mark.parametrize("loser", ["restarts", "is cut off"])
+def test_refuses_a_holders_image_from_the_time_of_three_voters(
+    cluster: Cluster, ours: Path, loser: str
+) -> None:
     storage = Directory(cluster.work / "witness")
     leader, follower, third = start_two(cluster, ours, *[storage.location] * 3)
     with leader.service.frozen():
@@ -165,12 +187,68 @@ def test_refuses_a_holders_image_from_the_time_of_three_voters(cluster: Cluster,
     third.crash()
     pair = Pair(cluster, storage, leader, follower)
     pair.wait_until_paired()
-    pair.leave_leader_alone()
-    leader.crash()
-    leader.disk.copy_from(image)
-    start(follower, leader)
-    follower.wait_for_line("refusing the other member")
+    cluster.make_leader(leader)
+    with follower.service.frozen():
+        pair.cut()
+        newer = win_and_roll_back(pair, image)
+    if loser == "restarts":
+        follower.crash()
+        follower.start()
+    else:
+        pair.wait_for(follower, "unprotected", HOLDS)
+    leader.start()
+    cluster.network.heal()
     pair.expect_no_writes(follower)
+    follower.wait_for_line(REFUSES)
+    resume_with(pair, newer)
+
+
+@SLOW
+@AGES
+def test_refuses_an_image_that_cannot_read_the_storage_after_a_pause(pair: Pair, age: str) -> None:
+    """The loser resumes beside the image, and has seen neither the win nor the restart."""
+    image, wrapper = take_image(pair, age), pair.leader.wrapper
+    hide = 'mount -t tmpfs empty "$0" && exec "$@"'
+    with pair.follower.service.frozen():
+        newer = win_and_roll_back(pair, image)
+        pair.leader.wrapper = ["unshare", "--mount", "sh", "-c", hide, pair.storage.location]
+        pair.leader.start()
+        pair.wait_for(pair.leader, "unprotected")
+    pair.expect_no_writes(pair.follower)
+    pair.follower.wait_for_line(REFUSES)
+    pair.leader.wait_for_line(FENCED)
+    pair.leader.wrapper = wrapper
+    resume_with(pair, newer)
+
+
+@SLOW
+def test_admits_a_sound_holder_after_a_partition_without_the_storage(pair: Pair) -> None:
+    with pair.follower.service.frozen():
+        pair.cut()
+        pair.cluster.client.write(pair.leader)
+        pair.storage.stop()
+    pair.expect_no_writes(pair.follower)
+    pair.cluster.network.heal()
+    pair.cluster.client.expect(pair.follower)
+    assert pair.follower.count_lines(REFUSES) == pair.follower.count_lines("skipping the check") == 0
+
+
+@SLOW
+def test_names_the_rollback_as_the_cause_of_the_fence(pair: Pair) -> None:
+    holder, cause = pair.leader, "data directory was rolled back"
+    roll_back_holder(pair)
+    start(holder, pair.follower)
+    holder.wait_for_line("NOT_SERVING")
+    assert holder.count_lines("the majority") == 0
+    holder.refuses(cause, "etcdctl", "get", "key")
+    report = holder.attempt("etcdctl", "doctor").text
+    assert f"m1 is fenced: its {cause}" in report and "(m1) do not vote" in report, report
+    assert "reach each other" not in report and "the majority" not in report, report
+    for host in (holder, pair.follower):
+        table = host.attempt("etcdutl", "recover", host.data_dir).text
+        assert " rolled back " in table and "differs" not in table, table
+    holder.stop()
+    recover_refuses(holder, cause)
 
 
 @SLOW
