@@ -70,6 +70,27 @@ TEST(LogFormat, KeepsTheBytesOfTermAndCompaction) {
   EXPECT_EQ(read_log(log)->front().compacted, Revision(3));
 }
 
+TEST(LogFormat, WritesALargeDeltaInSlices) {
+  std::string text;
+  while (text.size() < 2 * kLogSliceBytes) text += std::to_string(text.size());
+  // For some of these sizes, a record or the delta ends exactly with a slice.
+  for (std::size_t size = kLogSliceBytes - 200; size <= kLogSliceBytes; ++size) {
+    SampleLog sample;
+    sample.delta.changes.front().kv = std::string_view(text).substr(1, size);
+    sample.delta.writes.front().value = text;
+    std::string log;
+    write_delta(sample.delta, [&](std::string_view slice) {
+      EXPECT_LE(slice.size(), kLogSliceBytes);
+      log += slice;
+    });
+    const auto read = read_log(log);
+    ASSERT_TRUE(read) << size;
+    ASSERT_TRUE(read->front().changes.front().kv == sample.delta.changes.front().kv) << size;
+    ASSERT_TRUE(read->front().writes == sample.delta.writes) << size;
+    ASSERT_TRUE(read->front().whole) << size;
+  }
+}
+
 TEST(LogFormat, ReadsWhatItWrote) {
   const SampleLog sample;
   const std::string log = sample.encoded() + sample.encoded();

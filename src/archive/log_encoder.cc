@@ -1,5 +1,8 @@
 #include "archive/log_encoder.h"
 
+#include <optional>
+#include <utility>
+
 #include "apply/db_meta.h"
 #include "base/plant.h"
 #include "bolt/schema.h"
@@ -40,16 +43,21 @@ Status add_all_records(const bolt::ReadTx& db, Delta& delta) {
   return {};
 }
 
-Piece piece_of(const Delta& delta, Revision revision) {
-  Piece piece{.from = delta.from, .to = delta.to, .revision = revision};
+Piece piece_of(Delta delta, const std::optional<cluster::Version>& storage_version,
+               Revision revision) {
+  Piece piece{.revision = revision};
   if (!delta.moments.empty()) piece.time_ms = delta.moments.back().time_ms;
-  append_delta(piece.log, delta);
+  if (storage_version) {
+    piece.storage_version = std::make_unique<std::string>(cluster::to_string(*storage_version));
+    delta.writes.push_back({schema::kMeta, schema::kStorageVersion, *piece.storage_version});
+  }
+  piece.delta = std::move(delta);
   return piece;
 }
 
 }  // namespace
 
-Result<Piece> encode_live(const apply::Delta& live, Moment moment, ChainId chain) {
+Result<Piece> live_piece(const apply::Delta& live, Moment moment, ChainId chain) {
   const Revision revision = live.view->revision();
   moment.revision = revision;
   Delta delta{.from = live.from,
@@ -67,13 +75,10 @@ Result<Piece> encode_live(const apply::Delta& live, Moment moment, ChainId chain
         BucketWrite{write.bucket, write.key, std::nullopt, live.revisions_of_others[i]});
     if (write.value) added.value = write.value->view();
   }
-  const std::string version =
-      live.storage_version ? cluster::to_string(*live.storage_version) : std::string();
-  if (!version.empty()) delta.writes.push_back({schema::kMeta, schema::kStorageVersion, version});
-  return piece_of(delta, revision);
+  return piece_of(std::move(delta), live.storage_version, revision);
 }
 
-Result<Piece> encode_catch_up(const CatchUp& catch_up) {
+Result<Piece> catch_up_piece(const CatchUp& catch_up) {
   TRY_ASSIGN(const apply::DbMeta meta, apply::read_db_meta(catch_up.db));
   TRY_ASSIGN(const Revision revision, mvcc::newest_revision(catch_up.db));
   Delta delta{.from = catch_up.archived.index,
@@ -85,10 +90,8 @@ Result<Piece> encode_catch_up(const CatchUp& catch_up) {
   TRY_ASSIGN(delta.compacted, mvcc::scheduled_compaction(catch_up.db));
   TRY(add_new_changes(catch_up, delta));
   if (delta.whole) TRY(add_all_records(catch_up.db, delta));
-  const std::string version =
-      meta.storage_version ? cluster::to_string(*meta.storage_version) : std::string();
-  if (!version.empty()) delta.writes.push_back({schema::kMeta, schema::kStorageVersion, version});
-  return piece_of(delta, std::max(revision, catch_up.archived.revision));
+  return piece_of(std::move(delta), meta.storage_version,
+                  std::max(revision, catch_up.archived.revision));
 }
 
 }  // namespace etcd::archive

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -14,17 +15,16 @@
 
 namespace etcd::archive {
 
-// A delta, encoded.
+// A delta for write_delta(). Its views point into the source, which must outlive the piece.
 struct Piece {
-  LogIndex from = {};
-  LogIndex to = {};
-  Revision revision = {};    // This is the newest one at `to`.
+  Delta delta = {};
+  Revision revision = {};    // The newest revision at the delta's end.
   std::int64_t time_ms = 0;  // This is the time of its last moment.
-  std::string log = {};
+  std::unique_ptr<const std::string> storage_version = {};  // A write of `delta` points here.
 };
 
-// Encodes what a running state machine has applied. `moment` needs no revision. Errors: kCorrupt.
-Result<Piece> encode_live(const apply::Delta& live, Moment moment, ChainId chain);
+// Collects what a running state machine has applied. `moment` needs no revision. Errors: kCorrupt.
+Result<Piece> live_piece(const apply::Delta& live, Moment moment, ChainId chain);
 
 // The way from an archived state to that of `db`, with all that the buckets beside `key` hold.
 // `moments` are this member's of that time, the last one of the db. Errors: kCorrupt; kUnsupported
@@ -36,6 +36,6 @@ struct CatchUp {
   std::size_t max_bytes = 0;
   ChainId chain = 0;
 };
-Result<Piece> encode_catch_up(const CatchUp& catch_up);
+Result<Piece> catch_up_piece(const CatchUp& catch_up);
 
 }  // namespace etcd::archive

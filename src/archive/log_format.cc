@@ -252,8 +252,7 @@ class DeltaSplitter {
 
 }  // namespace
 
-// The size is computed first, so that megabytes are written once and where they stay.
-void append_delta(std::string& log, const Delta& delta) {
+void write_delta(const Delta& delta, const std::function<void(std::string_view slice)>& take) {
   std::string head;
   WireWriter head_writer(head);
   head_writer.varint_if(delta_field::kFrom, delta.from.value);
@@ -265,12 +264,30 @@ void append_delta(std::string& log, const Delta& delta) {
     head_writer.bytes(delta_field::kMoments, moment_bytes(moment));
   const std::size_t size =
       head.size() + total_size(delta.changes) + total_size(delta.writes) + number_size(delta.whole);
-  log.reserve(log.size() + bytes_field_size(size));
-  WireWriter(log).bytes_header(kLogDeltas, size);
-  log += head;
-  for (const mvcc::Change& change : delta.changes) append(log, change);
-  for (const BucketWrite& write : delta.writes) append(log, write);
-  WireWriter(log).bool_if(delta_field::kWhole, delta.whole);
+  std::string pending;
+  const auto pass_full_slices = [&] {
+    std::size_t passed = 0;
+    for (; pending.size() - passed > kLogSliceBytes; passed += kLogSliceBytes)
+      take(std::string_view(pending).substr(passed, kLogSliceBytes));
+    pending.erase(0, passed);
+  };
+  WireWriter(pending).bytes_header(kLogDeltas, size);
+  pending += head;
+  for (const mvcc::Change& change : delta.changes) {
+    append(pending, change);
+    pass_full_slices();
+  }
+  for (const BucketWrite& write : delta.writes) {
+    append(pending, write);
+    pass_full_slices();
+  }
+  WireWriter(pending).bool_if(delta_field::kWhole, delta.whole);
+  pass_full_slices();
+  take(pending);
+}
+
+void append_delta(std::string& log, const Delta& delta) {
+  write_delta(delta, [&](std::string_view slice) { log += slice; });
 }
 
 Result<std::vector<Delta>> read_log(std::string_view log) {

@@ -59,6 +59,9 @@ struct Delta {
 // The most that a log file may hold, decompressed.
 inline constexpr std::size_t kMaxLogBytes = std::size_t{256} << 20;
 
+inline constexpr std::size_t kLogSliceBytes = 64 << 10;
+// Encodes the delta in slices of up to kLogSliceBytes, so that it is never in memory as a whole.
+void write_delta(const Delta& delta, const std::function<void(std::string_view slice)>& take);
 void append_delta(std::string& log, const Delta& delta);
 // Every delta of a log; they need not follow each other. `log` must outlive the result. Errors:
 // kCorrupt, also for numbers that cannot be true.

@@ -22,7 +22,6 @@ constexpr std::size_t kMaxArrived = 100;  // A delta has the changes of 100 ms.
 constexpr std::size_t kFullLogFileBytes = std::size_t{4} << 20;
 // A delta comes when a flush begins, so two cores get work at once. Clients' requests go first
 // after each slice of it, but only for so long: the next delta must not find it unfinished.
-constexpr std::size_t kLogSliceBytes = 64 << 10;
 constexpr std::int64_t kGiveWayNs = 40 * kLogNsPerMs;
 
 // This is cheap enough for the apply thread: there are few writes beside those of the key space.
@@ -203,8 +202,7 @@ void LogWriter::take_in() {
     // A member that catches up applies changes long after they were made.
     const std::int64_t since_ms =
         is_current_ ? 0 : std::max<std::int64_t>(timeline_.observed_ms(), 1);
-    const auto piece =
-        encode_live(one.delta, {in_order(one.time_ms), {}, since_ms}, last_chain_.id);
+    const auto piece = live_piece(one.delta, {in_order(one.time_ms), {}, since_ms}, last_chain_.id);
     if (!piece) return give_up(piece.error());
     add(*piece, one.arrived_ns + kGiveWayNs);
   }
@@ -222,17 +220,17 @@ void LogWriter::note_nothing_waits() {
 // Gives way to other threads until `hurry_ns`.
 void LogWriter::add(const Piece& piece, std::int64_t hurry_ns) {
   const LogIndex end = unstored_ ? unstored_->end.index : writing_->stored.index;
-  if (piece.to <= end) return;  // The db had it.
-  if (piece.from > end) {
+  if (piece.delta.to <= end) return;  // The db had it.
+  if (piece.delta.from > end) {
     log_.info("the archive lacks entries that came with a snapshot", {{"after-index", end}});
     return back_off(0);
   }
   if (!unstored_) unstored_.emplace(Unstored());
-  unstored_->end = {piece.to, piece.revision, piece.time_ms};
-  for (std::size_t from = 0; from < piece.log.size(); from += kLogSliceBytes) {
+  unstored_->end = {piece.delta.to, piece.revision, piece.time_ms};
+  write_delta(piece.delta, [&](std::string_view slice) {
     if (clock_.monotonic_ns() < hurry_ns) dependencies_.give_way();
-    unstored_->log.add(std::string_view(piece.log).substr(from, kLogSliceBytes));
-  }
+    unstored_->log.add(slice);
+  });
 }
 
 // The clocks of two members differ a little: a hand-over must not take time back. A clock that was
@@ -260,11 +258,11 @@ Status LogWriter::choose_chain(const bolt::ReadTx& db) {
   Chain chain = chain_for(found, number);
   std::optional<Piece> missing;
   if (found.origin.kind == Origin::Kind::kLog && present.index > found.archived.index) {
-    auto piece = encode_catch_up({.db = db,
-                                  .archived = found.archived,
-                                  .moments = timeline_.between(found.archived, present),
-                                  .max_bytes = options_.max_waiting_bytes,
-                                  .chain = chain.id});
+    auto piece = catch_up_piece({.db = db,
+                                 .archived = found.archived,
+                                 .moments = timeline_.between(found.archived, present),
+                                 .max_bytes = options_.max_waiting_bytes,
+                                 .chain = chain.id});
     if (piece) {
       missing = std::move(*piece);
     } else {

@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import re
 import shutil
+import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import pytest
 from e2e.repair.steps import wait_for_archive
 from harness.client import encoded
 from harness.cluster import Cluster
@@ -37,6 +41,35 @@ def test_reads_a_large_delta_in_little_memory(cluster: Cluster, ours: Path) -> N
     assert len(list(archive.glob("*/*/base/*"))) == 1
     sh(f"{limited} check {archive}")
     sh(f"{limited} restore {archive} --to 70 --data-dir restored --name default")
+
+
+@pytest.mark.slow
+def test_writes_a_large_delta_in_little_memory(cluster: Cluster, ours: Path) -> None:
+    archive = cluster.work / "archive"
+    [host] = cluster.bootstrap(ours, ARCHIVE_TO=str(archive), SNAPSHOT_COUNT="10")
+    wait_for_archive(cluster, cluster.client.write(host))
+    host.stop()
+    away = archive.rename(cluster.work / "away")
+    archive.touch()
+    host.start()
+    for _ in range(120):
+        cluster.client.call(host, "kv/put", {"key": encoded("0"), "value": encoded("v" * 2**19)})
+    # The restart frees the memory of the puts.
+    host.stop()
+    host.start()
+    assert host.service.process
+    status, private_kib = Path(f"/proc/{host.service.process.pid}/status"), []
+    key = cluster.client.write(host)
+    archive.unlink()
+    away.rename(archive)
+    with ThreadPoolExecutor() as pool:
+        caught_up = pool.submit(wait_for_archive, cluster, key)
+        while not caught_up.done():
+            private_kib.append(int(re.findall(r"RssAnon:\s+(\d+)", status.read_text())[0]))
+            time.sleep(0.002)
+        caught_up.result()
+    assert len(list(archive.glob("*/*/base/*"))) == 1
+    assert max(private_kib) - private_kib[0] < 32 << 10
 
 
 def test_pauses_a_standing_copy_before_the_disk_alarm(cluster: Cluster, ours: Path) -> None:
