@@ -27,9 +27,10 @@ std::vector<Flag> member_flags(Config& config) {
   return {
       {kSection, "name", &m.name, "Name of this member, as in --initial-cluster."},
       {kSection, "data-dir", &m.data_dir, "The data directory of this member."},
-      {kSection, "wal-dir", &m.wal_dir, "Directory for the WAL alone, e.g. on a disk of its own."},
+      {kSection, "wal-dir", &m.wal_dir,
+       "Separate directory for the WAL, for example on its own disk."},
       {kSection, "snapshot-count", &m.snapshot_count,
-       "Applied entries after which a snapshot lets the log be truncated."},
+       "Number of applied entries between snapshots, which allow the log to be truncated."},
       {kSection, "snapshot-catchup-entries", &m.snapshot_catchup_entries,
        "Entries kept before a snapshot so that a slow follower can catch up without it."},
       {kSection, "heartbeat-interval", &m.heartbeat_ms,
@@ -40,7 +41,8 @@ std::vector<Flag> member_flags(Config& config) {
        "Shorten the first wait for a leader after start."},
       {kSection, "listen-peer-urls", &m.listen_peer_urls, "Where to listen for other members."},
       {kSection, "listen-client-urls", &m.listen_client_urls,
-       "Where to listen for clients: gRPC, and HTTP unless that has URLs of its own."},
+       "Where to listen for clients. These URLs serve gRPC, and also HTTP unless "
+       "--listen-client-http-urls is set."},
       {kSection, "listen-client-http-urls", &m.listen_client_http_urls,
        "Where to listen for HTTP alone; --listen-client-urls then serve only gRPC."},
       {kSection, "max-snapshots", &m.max_snapshots,
@@ -49,7 +51,8 @@ std::vector<Flag> member_flags(Config& config) {
       no_effect("the database is read through the page cache",
                 {kSection, "memory-mlock", &m.memory_mlock, "Lock the process's memory into RAM."}),
       {kSection, "quota-backend-bytes", &m.quota_backend_bytes,
-       "Size of the database from which on writes are refused; 0 means 2 GiB, below 0 no limit."},
+       "Database size at which writes are rejected; 0 means 2 GiB, and a negative value means no "
+       "limit."},
       no_effect("there is one kind of free list",
                 {kSection, "backend-bbolt-freelist-type", &m.backend_freelist_type,
                  "How etcd keeps the database's free pages in memory: array or map."}),
@@ -57,18 +60,20 @@ std::vector<Flag> member_flags(Config& config) {
        "Longest time between two commits of the database; 0 means 100ms, or 10s while little is "
        "written."},
       {kSection, "backend-batch-limit", &m.backend_batch_limit,
-       "Most changes between two commits of the database; 0 means that only their bytes count."},
-      {kSection, "max-txn-ops", &m.max_txn_ops, "Most operations in one transaction."},
+       "Maximum number of changes between database commits; with 0, only their total size is "
+       "limited."},
+      {kSection, "max-txn-ops", &m.max_txn_ops, "Maximum number of operations in a transaction."},
       {kSection, "max-request-bytes", &m.max_request_bytes,
        "Largest request of a client, in bytes."},
       {kSection, "max-concurrent-streams", &m.max_concurrent_streams,
-       "Most calls that one connection may have open."},
+       "Maximum number of concurrent calls on one connection."},
       {kSection, "grpc-keepalive-min-time", &m.grpc_keepalive_min_time,
-       "Shortest time between two pings of a client."},
+       "Minimum interval that a client must leave between its pings."},
       {kSection, "grpc-keepalive-interval", &m.grpc_keepalive_interval,
-       "Silence after which the server pings a client; 0 for never."},
+       "Idle time after which the server pings a client; 0 for never."},
       {kSection, "grpc-keepalive-timeout", &m.grpc_keepalive_timeout,
-       "How long to wait for the answer to that ping before the connection is closed; 0 for ever."},
+       "How long to wait for the response to a ping before closing the connection; 0 for no "
+       "limit."},
       no_effect("two servers on one port would share its clients at random",
                 {kSection, "socket-reuse-port", &m.socket_reuse_port,
                  "Set SO_REUSEPORT on listening sockets.", "socket-options/reuse-port"}),
@@ -78,13 +83,13 @@ std::vector<Flag> member_flags(Config& config) {
       {kSection, "enable-grpc-gateway", &m.enable_grpc_gateway,
        "Serve the JSON gateway under /v3/."},
       {kSection, "raft-read-timeout", &m.raft_read_timeout,
-       "Silence of another member after which its stream is dialled again; at least 5s, and the "
+       "Idle time after which a stream from another member is reconnected; at least 5s, and the "
        "same for all members.",
        kNotInFile},
       no_effect("a connection that takes nothing for 20 seconds is closed",
                 {kSection, "raft-write-timeout", &m.raft_write_timeout,
                  "Write timeout of connections between members.", kNotInFile}),
-      {kSection, "feature-gates", &config.features, "Switches of features: A=true,B=false."},
+      {kSection, "feature-gates", &config.features, "Features to turn on or off: A=true,B=false."},
       {kSection, "config-file", &config.config_file,
        "Configuration file; all other flags and the environment are then ignored.", kNotInFile},
       {kSection, "version", &config.print_version, "Print the version and exit.", kNotInFile},
@@ -96,21 +101,20 @@ std::vector<Flag> clustering_flags(Config& config) {
   constexpr std::string_view kSection = "Clustering";
   return {
       {kSection, "initial-advertise-peer-urls", &c.initial_advertise_peer_urls,
-       "Where other members find this one."},
+       "URLs at which other members reach this member."},
       {kSection, "advertise-client-urls", &c.advertise_client_urls,
        "Where clients find this member. Must be given when --listen-client-urls is."},
       {kSection, "initial-cluster", &c.initial_cluster,
-       "The members to begin with: name=URL,name=URL."},
+       "The initial members of the cluster: name=URL,name=URL."},
       {kSection, "initial-cluster-state", Choice{&c.initial_cluster_state, {"new", "existing"}},
-       "'new' to bootstrap a cluster, 'existing' to join one. Without meaning once the member has "
-       "data."},
+       "'new' to bootstrap a cluster, 'existing' to join one. Ignored once the member has data."},
       {kSection, "initial-cluster-token", &c.initial_cluster_token,
-       "Keeps clusters founded with the same URLs apart."},
+       "Token that distinguishes clusters bootstrapped with the same URLs."},
       {kSection, "strict-reconfig-check", &c.strict_reconfig_check,
-       "Refuse changes of the membership that would cost the quorum."},
+       "Reject membership changes that would cause a loss of quorum."},
       {kSection, "pre-vote", &c.pre_vote,
        "Hold a trial vote first, so that a member that comes back does not cause an election."},
-      {kSection, "max-learners", &c.max_learners, "Most learners at a time."},
+      {kSection, "max-learners", &c.max_learners, "Maximum number of learners in the cluster."},
       {kSection, "auto-compaction-mode", &c.auto_compaction_mode,
        "What --auto-compaction-retention counts: periodic (time) or revision."},
       {kSection, "auto-compaction-retention", &c.auto_compaction_retention,
@@ -118,8 +122,8 @@ std::vector<Flag> clustering_flags(Config& config) {
       {kSection, "v2-deprecation",
        ChoiceList{&c.v2_deprecation,
                   {"write-only", "write-only-skip-check", "write-only-drop-data", "gone"}},
-       "With `write-only-drop-data` or `write-only-skip-check`, a member of etcd 3.5 or 3.4 gives "
-       "up its keys of the v2 API. Otherwise they stop the start."},
+       "With `write-only-drop-data` or `write-only-skip-check`, the member discards v2 keys left "
+       "by etcd 3.5 or 3.4. Otherwise it refuses to start if it has such keys."},
   };
 }
 
@@ -131,8 +135,8 @@ std::vector<Flag> discovery_flags(Config& config) {
       {kSection, "discovery-endpoints", &d.endpoints,
        "Client URLs of another etcd cluster, where new members find each other.",
        "discovery-config/client/endpoints"},
-      {kSection, "discovery-token", &d.token,
-       "Name of the new cluster in the discovery cluster.", "discovery-config/token"},
+      {kSection, "discovery-token", &d.token, "Name of the new cluster in the discovery cluster.",
+       "discovery-config/token"},
       {kSection, "discovery-dial-timeout", &d.dial_timeout,
        "Longest time for connecting to the discovery cluster.",
        "discovery-config/client/dial-timeout"},
@@ -140,7 +144,7 @@ std::vector<Flag> discovery_flags(Config& config) {
        "Longest time for a request to the discovery cluster.",
        "discovery-config/client/request-timeout"},
       no_effect(kFewCalls, {kSection, "discovery-keepalive-time", &d.keepalive_time,
-                            "Silence after which the discovery cluster is pinged.",
+                            "Idle time after which the discovery cluster is pinged.",
                             "discovery-config/client/keepalive-time"}),
       no_effect(kFewCalls, {kSection, "discovery-keepalive-timeout", &d.keepalive_timeout,
                             "How long to wait for the answer to that ping.",
@@ -151,20 +155,20 @@ std::vector<Flag> discovery_flags(Config& config) {
       {kSection, "discovery-insecure-skip-tls-verify", &d.insecure_skip_tls_verify,
        "Don't verify the discovery cluster's certificates. For tests only.",
        "discovery-config/client/secure/insecure-skip-tls-verify"},
-      {kSection, "discovery-cert", &d.cert,
-       "Certificate to show to the discovery cluster.", "discovery-config/client/secure/cert"},
-      {kSection, "discovery-key", &d.key,
-       "Key of --discovery-cert.", "discovery-config/client/secure/key"},
+      {kSection, "discovery-cert", &d.cert, "Certificate to show to the discovery cluster.",
+       "discovery-config/client/secure/cert"},
+      {kSection, "discovery-key", &d.key, "Key of --discovery-cert.",
+       "discovery-config/client/secure/key"},
       {kSection, "discovery-cacert", &d.cacert,
        "CA that signed the discovery cluster's certificates.",
        "discovery-config/client/secure/cacert"},
-      {kSection, "discovery-user", &d.user,
-       "User of the discovery cluster, name or name:password.",
+      {kSection, "discovery-user", &d.user, "User of the discovery cluster, name or name:password.",
        "discovery-config/client/auth/username"},
-      {kSection, "discovery-password", &d.password,
-       "Password of --discovery-user.", "discovery-config/client/auth/password"},
-      no_effect("there is no proxy to fall back to", {kSection, "discovery-fallback", Choice{&d.fallback, {"exit", "proxy"}},
-                                                      "What to do when discovery fails; only 'exit' is left.", kNotInFile}),
+      {kSection, "discovery-password", &d.password, "Password of --discovery-user.",
+       "discovery-config/client/auth/password"},
+      no_effect("there is no proxy to fall back to",
+                {kSection, "discovery-fallback", Choice{&d.fallback, {"exit", "proxy"}},
+                 "What to do when discovery fails; only 'exit' is supported.", kNotInFile}),
       {kSection, "discovery-srv", &d.srv, "Domain whose SRV records name the members."},
       {kSection, "discovery-srv-name", &d.srv_name, "Suffix of the service name in those records."},
   };
@@ -174,20 +178,23 @@ std::vector<Flag> client_tls_flags(Config& config) {
   TlsConfig& t = config.security.client;
   constexpr std::string_view kSection = "Security";
   return {
-      {kSection, "cert-file", &t.cert_file, "Certificate to show clients.", "client-transport-security/cert-file"},
-      {kSection, "key-file", &t.key_file,
-       "Key of --cert-file.", "client-transport-security/key-file"},
-      {kSection, "client-cert-file", &t.client_cert_file, "Certificate to use where the server itself is the client.",
+      {kSection, "cert-file", &t.cert_file, "Certificate to show clients.",
+       "client-transport-security/cert-file"},
+      {kSection, "key-file", &t.key_file, "Key of --cert-file.",
+       "client-transport-security/key-file"},
+      {kSection, "client-cert-file", &t.client_cert_file,
+       "Certificate to use where the server itself is the client.",
        "client-transport-security/client-cert-file"},
-      {kSection, "client-key-file", &t.client_key_file,
-       "Key of --client-cert-file.", "client-transport-security/client-key-file"},
-      {kSection, "client-cert-auth", &t.client_cert_auth, "Demand a certificate of every client.",
-       "client-transport-security/client-cert-auth"},
-      {kSection, "trusted-ca-file", &t.trusted_ca_file, "CA that signed the certificates of clients.",
-       "client-transport-security/trusted-ca-file"},
-      {kSection, "client-crl-file", &t.crl_file,
-       "File that lists revoked certificates of clients.", kNotInFile},
-      {kSection, "client-cert-allowed-hostname", &t.allowed_hostname, "Host names that a client's certificate may be for.",
+      {kSection, "client-key-file", &t.client_key_file, "Key of --client-cert-file.",
+       "client-transport-security/client-key-file"},
+      {kSection, "client-cert-auth", &t.client_cert_auth,
+       "Require a certificate from every client.", "client-transport-security/client-cert-auth"},
+      {kSection, "trusted-ca-file", &t.trusted_ca_file,
+       "CA that signed the certificates of clients.", "client-transport-security/trusted-ca-file"},
+      {kSection, "client-crl-file", &t.crl_file, "File that lists revoked certificates of clients.",
+       kNotInFile},
+      {kSection, "client-cert-allowed-hostname", &t.allowed_hostname,
+       "Host names that a client's certificate may be for.",
        "client-transport-security/allowed-hostname"},
       {kSection, "auto-tls", &t.auto_tls, "TLS for clients with a certificate made at start.",
        "client-transport-security/auto-tls"},
@@ -198,27 +205,31 @@ std::vector<Flag> peer_tls_flags(Config& config) {
   TlsConfig& t = config.security.peer;
   constexpr std::string_view kSection = "Security";
   return {
-      {kSection, "peer-cert-file", &t.cert_file, "Certificate to show other members.", "peer-transport-security/cert-file"},
-      {kSection, "peer-key-file", &t.key_file,
-       "Key of --peer-cert-file.", "peer-transport-security/key-file"},
-      {kSection, "peer-client-cert-file", &t.client_cert_file, "Certificate to use where this member is the client.",
+      {kSection, "peer-cert-file", &t.cert_file, "Certificate to show other members.",
+       "peer-transport-security/cert-file"},
+      {kSection, "peer-key-file", &t.key_file, "Key of --peer-cert-file.",
+       "peer-transport-security/key-file"},
+      {kSection, "peer-client-cert-file", &t.client_cert_file,
+       "Certificate to use where this member is the client.",
        "peer-transport-security/client-cert-file"},
-      {kSection, "peer-client-key-file", &t.client_key_file,
-       "Key of --peer-client-cert-file.", "peer-transport-security/client-key-file"},
-      {kSection, "peer-client-cert-auth", &t.client_cert_auth, "Demand a certificate of every member.",
-       "peer-transport-security/client-cert-auth"},
-      {kSection, "peer-trusted-ca-file", &t.trusted_ca_file, "CA that signed the certificates of members.",
-       "peer-transport-security/trusted-ca-file"},
-      {kSection, "peer-auto-tls", &t.auto_tls, "TLS between members with certificates made at start.",
-       "peer-transport-security/auto-tls"},
-      {kSection, "peer-crl-file", &t.crl_file,
-       "File that lists revoked certificates of members.", kNotInFile},
-      {kSection, "peer-cert-allowed-cn", &t.allowed_cn, "Common names that a member's certificate may carry.",
-       "peer-transport-security/allowed-cn"},
-      {kSection, "peer-cert-allowed-hostname", &t.allowed_hostname, "Host names that a member's certificate may be for.",
+      {kSection, "peer-client-key-file", &t.client_key_file, "Key of --peer-client-cert-file.",
+       "peer-transport-security/client-key-file"},
+      {kSection, "peer-client-cert-auth", &t.client_cert_auth,
+       "Require a certificate from every member.", "peer-transport-security/client-cert-auth"},
+      {kSection, "peer-trusted-ca-file", &t.trusted_ca_file,
+       "CA that signed the certificates of members.", "peer-transport-security/trusted-ca-file"},
+      {kSection, "peer-auto-tls", &t.auto_tls,
+       "TLS between members with certificates made at start.", "peer-transport-security/auto-tls"},
+      {kSection, "peer-crl-file", &t.crl_file, "File that lists revoked certificates of members.",
+       kNotInFile},
+      {kSection, "peer-cert-allowed-cn", &t.allowed_cn,
+       "Common names that a member's certificate may carry.", "peer-transport-security/allowed-cn"},
+      {kSection, "peer-cert-allowed-hostname", &t.allowed_hostname,
+       "Host names that a member's certificate may be for.",
        "peer-transport-security/allowed-hostname"},
       {kSection, "peer-skip-client-san-verification", &t.skip_client_san_verification,
-       "Don't compare a member's certificate with its address.", "peer-transport-security/skip-client-san-verification"},
+       "Don't compare a member's certificate with its address.",
+       "peer-transport-security/skip-client-san-verification"},
   };
 }
 
@@ -228,16 +239,23 @@ std::vector<Flag> other_security_flags(Config& config) {
   constexpr std::string_view kAuth = "Auth";
   return {
       {kSection, "self-signed-cert-validity", &s.self_signed_cert_validity_years,
-       "Years that certificates made at start are good for."},
-      {kSection, "cipher-suites", &s.cipher_suites, "TLS 1.2 cipher suites to allow, by their IANA names."},
-      {kSection, "tls-min-version", &s.tls_min_version, "Lowest TLS version to accept: TLS1.2 or TLS1.3."},
-      {kSection, "tls-max-version", &s.tls_max_version, "Highest TLS version to accept; empty for the highest there is."},
+       "How many years self-signed certificates are valid."},
+      {kSection, "cipher-suites", &s.cipher_suites,
+       "TLS 1.2 cipher suites to allow, by their IANA names."},
+      {kSection, "tls-min-version", &s.tls_min_version,
+       "Lowest TLS version to accept: TLS1.2 or TLS1.3."},
+      {kSection, "tls-max-version", &s.tls_max_version,
+       "Highest TLS version to accept; empty for the highest there is."},
       {kSection, "cors", OriginSet{&s.cors}, "Origins from which browsers may call; * for all."},
-      {kSection, "host-whitelist", &s.host_whitelist, "Host names that HTTP requests without TLS may be for; * for all."},
+      {kSection, "host-whitelist", &s.host_whitelist,
+       "Host names that HTTP requests without TLS may be for; * for all."},
       {kAuth, "auth-token", &s.auth_token,
-       "Kind of the users' tokens: simple, or jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m; empty for none."},
-      {kAuth, "bcrypt-cost", &s.bcrypt_cost, "Cost of hashing a password, 4 to 31; each one more doubles the time."},
-      {kAuth, "auth-token-ttl", &s.auth_token_ttl_s, "Seconds that a simple token is good for after its last use."},
+       "Kind of the users' tokens: simple, or "
+       "jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m; empty for none."},
+      {kAuth, "bcrypt-cost", &s.bcrypt_cost,
+       "Cost of hashing a password, 4 to 31; each increment doubles the time."},
+      {kAuth, "auth-token-ttl", &s.auth_token_ttl_s,
+       "Seconds that a simple token is good for after its last use."},
   };
 }
 
@@ -268,16 +286,16 @@ std::vector<Flag> monitoring_flags(Config& config) {
        "Serve CPU and heap profiles for go tool pprof under /debug/pprof/, without a login."},
       {kSection, "metrics", &o.metrics, "basic, or extensive for histograms of all gRPC calls."},
       {kSection, "listen-metrics-urls", &o.listen_metrics_urls,
-       "Where to serve /metrics and the health pages besides."},
+       "Additional URLs that serve /metrics and the health endpoints."},
       {kTracing, "enable-distributed-tracing", &o.enable_distributed_tracing,
        "Send [traces](../operate/monitoring.md#tracing) to an OpenTelemetry collector."},
       {kTracing, "distributed-tracing-address", &o.tracing_address, "The collector."},
       {kTracing, "distributed-tracing-service-name", &o.tracing_service_name,
        "Name of the service, the same for all members."},
       {kTracing, "distributed-tracing-instance-id", &o.tracing_instance_id,
-       "Name of this member there."},
+       "Name of this member in traces."},
       {kTracing, "distributed-tracing-sampling-rate", &o.tracing_sampling_rate_per_million,
-       "Of a million calls without a `traceparent`, how many are traced."},
+       "How many calls per million are traced, among calls without a `traceparent`."},
   };
 }
 
@@ -291,17 +309,19 @@ std::vector<Flag> maintenance_flags(Config& config) {
       {kSection, "compact-hash-check-time", &f.compact_hash_check_time,
        "Time between two comparisons of the members' compaction hashes."},
       {kSection, "compaction-batch-limit", &f.compaction_batch_limit,
-       "Revisions that a step of a compaction deletes, more under many writes; 0 means 1000."},
+       "Number of revisions that each compaction step deletes, or more under heavy write load; 0 "
+       "means 1000."},
       {kSection, "compaction-sleep-interval", &f.compaction_sleep_interval,
-       "Rest between two steps of a compaction; 0 means 10ms."},
+       "Pause between two steps of a compaction; 0 means 10ms."},
       {kSection, "watch-progress-notify-interval", &f.watch_progress_notify_interval,
-       "Time between two progress notices of a watch; 0 means 10m, the least is 100ms."},
+       "Time between progress notifications of a watch; at least 100ms, and 0 means 10m."},
       {kSection, "bootstrap-defrag-threshold-megabytes", &f.bootstrap_defrag_threshold_megabytes,
-       "Defragment at start if that frees as many megabytes; 0 for never."},
+       "Defragment at start if that frees at least this many megabytes; 0 for never."},
       {kSection, "downgrade-check-time", &f.downgrade_check_time,
-       "Time between two looks at a downgrade's progress."},
+       "Time between checks of a downgrade's progress."},
       {kUnsafe, "force-new-cluster", &f.force_new_cluster,
-       "Make this member's data a new cluster of one. Loses what only others had."},
+       "Start a new single-member cluster from this member's data. Writes that only other members "
+       "have are lost."},
       {kUnsafe, "unsafe-no-fsync", &f.unsafe_no_fsync,
        "Do not sync the data directory until the server stops; for tests. A power cut can destroy "
        "the member's data."},
@@ -313,19 +333,20 @@ std::vector<Flag> archive_flags(Config& config) {
   constexpr std::string_view kSection = "Archive";
   return {
       {kSection, "archive-to", &a.to,
-       "Where every change is written all the time, the same for all members: a directory, or "
-       "s3://bucket/prefix?region=R&endpoint=URL; empty for none. See "
-       "[Backup](../operate/backup.md#set-up-an-archive)."},
-      {kSection, "archive-interval", &a.interval, "Time between two files of changes."},
+       "Where to keep the archive, a continuous backup: a directory, or "
+       "s3://bucket/prefix?region=R&endpoint=URL; empty for no archive. Must be the same for all "
+       "members. See [Backup](../operate/backup.md#set-up-an-archive)."},
+      {kSection, "archive-interval", &a.interval,
+       "How often new changes are written to the archive."},
       {kSection, "archive-base-interval", &a.base_interval,
-       "Time between two whole copies of the data."},
-      {kSection, "archive-keep", &a.keep, "How far back every second can be restored."},
-      {kSection, "archive-keep-bases", &a.keep_bases, "Whole copies that are always kept."},
+       "How often a full copy of the database is written to the archive."},
+      {kSection, "archive-keep", &a.keep, "How far back a point-in-time restore can go."},
+      {kSection, "archive-keep-bases", &a.keep_bases, "Minimum number of full copies to keep."},
       {kSection, "archive-check", &a.check,
-       "Read each whole copy back, restore it from the one before, and compare the hash. Takes "
-       "space for one more database."},
+       "Verify each full copy: read it back, rebuild it from the previous copy, and compare the "
+       "hashes. Needs disk space for one more database."},
       {kSection, "archive-key-file", &a.key_file,
-       "Key made by `age-keygen`, with which all that is stored there is encrypted."},
+       "File with the key that encrypts the archive. Create it with `age-keygen`."},
   };
 }
 
@@ -344,11 +365,11 @@ std::vector<Flag> repair_flags(Config& config) {
       {kSection, "scrub-interval", &r.scrub_interval,
        "How often the database and the WAL are read from the disk to find damage; 0 for never."},
       {kSection, "join", &r.join,
-       "Peer URLs of the cluster. With them, a member adds and promotes itself, and returns under "
-       "a new id if it loses its WAL. See [Joining](../internals/repair.md#joining)."},
+       "Peer URLs of the cluster. The member uses them to add and promote itself, and to rejoin "
+       "with a new ID if it loses its WAL. See [Joining](../internals/repair.md#joining)."},
       {kSection, "remove-absent-after", &r.remove_absent_after,
-       "The leader removes members that have not answered for so long, down to three voters; 0 "
-       "for never."},
+       "The leader removes members that have not responded for this long, but keeps at least three "
+       "voters; 0 for never."},
   };
 }
 
@@ -357,22 +378,24 @@ std::vector<Flag> lifecycle_flags(Config& config) {
   constexpr std::string_view kSection = "Orchestration";
   return {
       {kSection, "flags-dir", &l.flags_dir,
-       "Directory in which each file has the name and the value of a flag, as in a mounted Secret. "
-       "The files win over variables, and the command line wins over them.",
+       "Directory with one file per flag, such as a mounted Secret. Each file is named after a "
+       "flag and contains its value. The files override environment variables, and the command "
+       "line overrides the files.",
        kNotInFile},
       {kSection, "root-password-file", &l.root_password_file,
-       "At each start, before it serves clients, the member gives the user root this password and "
-       "enables authentication."},
+       "File with the root user's password. At each start, the member sets this password and "
+       "enables authentication before it serves clients."},
       {kSection, "shrink-on-stop", &l.shrink_on_stop,
-       "The last members by name leave the cluster when they stop, if the file `initial-cluster` "
-       "of `--flags-dir` omits them. Without that file, two or more must stop at once while no "
-       "member is down. A removed member exits, so that a restart joins again. "
-       "Needs `--join`. See [Scale](../start/kubernetes.md#scale)."},
+       "The members whose names sort last leave the cluster when they stop, if the file "
+       "`initial-cluster` of `--flags-dir` omits them. Without that file, they leave only if two "
+       "or more stop at once while no member is down. A removed member exits, and rejoins if it is "
+       "restarted. Needs `--join`. See [Scale](../start/kubernetes.md#scale)."},
       {kSection, "require-empty-archive", &l.require_empty_archive,
-       "Exit instead of founding an empty cluster if `--archive-to` has data. Needs `--join`."},
+       "Exit instead of bootstrapping an empty cluster if `--archive-to` has data. Needs "
+       "`--join`."},
       {kSection, "restore-from", &l.restore_from,
-       "`archive`, or a snapshot file. If all members of `--initial-cluster` are empty, the first "
-       "by name restores this, and the others join it. Needs `--join`."},
+       "`archive`, or a snapshot file. If all members of `--initial-cluster` are empty, the member "
+       "whose name sorts first restores this backup, and the others join it. Needs `--join`."},
       {kSection, "restore-to", &l.restore_to, "The time or revision for `--restore-from=archive`."},
       {kSection, "restore-history", &l.restore_history,
        "The history for `--restore-from=archive`, if the archive has several."},
@@ -387,23 +410,24 @@ std::vector<Flag> extension_flags(Config& config) {
   };
   return {
       {kSection, "background-io-limit", base::ByteSize{&e.background_io_limit},
-       "Bytes a second that defragmentation, index files and freeing space may use of the disk, "
-       "such as `50MB`, at least `1Mi`; 0 for no limit. They also back off by themselves when the "
-       "WAL's syncs get slower. See [Background work](../operate/members.md#background-work)."},
+       "Disk bandwidth for defragmenting, writing index files and freeing space, in bytes per "
+       "second, such as `50MB`; at least `1Mi`, or 0 for no limit. This work also backs off "
+       "automatically when WAL syncs slow down. See [Background "
+       "work](../operate/members.md#background-work)."},
       {kSection, "cluster-version",
        choice(config.cluster.cluster_version, {kAutomatic, "keep", "3.6", "3.7"}),
        "How far this member, as the leader, raises the cluster's version: `keep` (3.5 and 3.6 "
        "stay), `3.6`, `3.7`, or `auto` (3.5 stays, and 3.6 becomes 3.7). See [The way "
        "back](../start/migration.md#the-way-back)."},
       {kSection, "console", choice(e.console, {"local", "on", "off"}),
-       "Who gets the [console](../operate/monitoring.md#the-console) at `/console/`: `local` "
+       "Who can open the [console](../operate/monitoring.md#the-console) at `/console/`: `local` "
        "(browsers on this machine), `on` (all) or `off`."},
       {kSection, "index-file", choice(e.index_file, {kAutomatic, "always", "never"}),
-       "Which databases have an index file, which a start reads instead of all records: `auto` "
-       "(those of 64 MiB or more), `always` or `never`."},
+       "When to keep an index file, which lets the member start without reading every record: "
+       "`auto` (for a database of 64 MiB or more), `always` or `never`."},
       {kSection, "leader-priority", &config.cluster.leader_priority,
-       "The lead moves to the healthy member with the highest number, which may be negative. See "
-       "[Who leads](../operate/members.md#choose-the-leader)."},
+       "Leadership moves to the healthy member with the highest priority. Priorities may be "
+       "negative. See [Who leads](../operate/members.md#choose-the-leader)."},
       {kSection, "replica", &config.cluster.is_replica,
        "While this member is a learner, it serves all requests, and never promotes itself. See "
        "[Replicas](../operate/second-site.md)."},
@@ -411,21 +435,23 @@ std::vector<Flag> extension_flags(Config& config) {
        "Experimental: `s3://BUCKET/PREFIX` or a shared directory. Either of two voters continues "
        "alone once it has won a ticket there. See [Two machines](../operate/two-machines.md)."},
       {kSection, "memory-budget", base::ByteSize{&e.memory_budget},
-       "Memory that the member keeps within, such as `512Mi` or `1GB`, at least `64Mi`; 0 for "
-       "three quarters of the container's limit or of the machine's memory. See "
+       "How much memory the member may use, such as `512Mi` or `1GB`, at least `64Mi`; 0 for three "
+       "quarters of the container's limit or of the machine's memory. See "
        "[Memory](../start/sizing.md#memory)."},
       {kSection, "move-pages", choice(e.move_pages, {kAutomatic, "never"}),
-       "Whether pages move to make the database smaller: `auto` or `never`. With `never`, only "
-       "free pages at its very end leave the file; the others need `etcdctl defrag`, as in etcd."},
+       "Whether the member shrinks the database file by relocating pages: `auto` or `never`. With "
+       "`never`, only free pages at the end of the file are released; other free pages need "
+       "`etcdctl defrag`, as in etcd."},
       {kSection, "progress-on-read", &e.progress_on_read,
-       "A read of a key that does not exist sends progress notifications to the watches below it."},
+       "When a client reads a key that does not exist, send progress notifications to the watches "
+       "below that key."},
       {kSection, "request-log", &e.request_log,
        "File for the [request log](../operate/monitoring.md#the-request-log); empty for none."},
       {kSection, "request-log-level", choice(e.request_log_level, {"deletes", "writes", "all"}),
-       "Which requests the request log has: `deletes`, `writes` or `all`."},
+       "Which requests the request log records: `deletes`, `writes` or `all`."},
       {kSection, "space-alarm", choice(e.space_alarm, {kAutomatic, "manual"}),
-       "How the alarm NOSPACE ends: `auto` (once there is free space) or `manual` (it is raised "
-       "and stays as in etcd)."},
+       "How the NOSPACE alarm is cleared: `auto` (as soon as there is free space) or `manual` (the "
+       "alarm is raised and stays active, as in etcd)."},
   };
 }
 

@@ -18,12 +18,12 @@ Go's etcd does not record them. With authentication it needs the role root.
 Columns:
   CONNS                open connections
   REQUESTS/S, BYTES/S  calls and stream messages in the last 5 to 10 s, and their bytes
-  BUSY                 the time that the member works for the client; 100% is one core
-  WAITING              its requests that wait for their turn; a flood shows here
+  BUSY                 the time that the member spends on the client; 100% is one core
+  WAITING              the client's queued requests; a flood shows here
   REQUESTS, ERRORS     totals
-  MOSTLY               the method that it has called most
+  MOSTLY               the method that the client has called most
   CALLS, KEYS, BYTES   estimates for a prefix or key in the last 10 to 20 s
-  REVISIONS BEHIND     revisions whose events the watch has not got yet
+  REVISIONS BEHIND     revisions whose events the watch has not received yet
   UNSENT               bytes that wait on the watch's stream
   READING              "stopped" if the client has not read its stream for a second
 

@@ -76,18 +76,18 @@ cli::Outcome export_keys(Session& session, std::int64_t revision, const cli::Arg
 
 cli::Command export_command(Session& session) {
   const auto revision = std::make_shared<std::int64_t>(0);
-  return {
-      .use = "export [options] [prefix]",
-      .summary = "Writes all keys with a prefix to stdout, as lines of JSON",
-      .description =
-          "Writes all keys with a prefix to stdout, in the state of one revision: a line of JSON "
-          "for each.\n"
-          "`etcdctl import` reads them.",
-      .group = kKeyCommands,
-      .flags = {{.name = "rev", .value = revision.get(), .help = "state at this revision"}},
-      .run = [&session, revision](const cli::Arguments& arguments) {
-        return export_keys(session, *revision, arguments);
-      }};
+  return {.use = "export [options] [prefix]",
+          .summary = "Writes all keys with a prefix to stdout, as lines of JSON",
+          .description =
+              "Writes all keys with a prefix to stdout, as one line of JSON per key. All keys "
+              "are\nread at the same revision. `etcdctl import` reads this format.",
+          .group = kKeyCommands,
+          .flags = {{.name = "rev",
+                     .value = revision.get(),
+                     .help = "export the keys as they were at this revision"}},
+          .run = [&session, revision](const cli::Arguments& arguments) {
+            return export_keys(session, *revision, arguments);
+          }};
 }
 
 }  // namespace etcd::ctl

@@ -45,7 +45,7 @@ std::vector<cli::Flag> flags_of(MirrorOptions& o) {
       {.name = "dest-key", .value = &o.dest_key, .help = "private key of --dest-cert; PEM file"},
       {.name = "dest-cacert",
        .value = &o.dest_cacert,
-       .help = "certificates of the authorities to trust for the destination; PEM file"},
+       .help = "CA certificates to trust for the destination; PEM file"},
       {.name = "dest-insecure-transport",
        .value = &o.dest_insecure_transport,
        .help = "do not use TLS unless other flags require it"},

@@ -18,7 +18,7 @@ namespace {
 constexpr std::size_t kMaxRequestLineBytes = std::size_t{4} << 20;
 
 constexpr std::string_view kRequestsHelp =
-    R"(Shows slow requests, who deleted a key, or all requests as they end.
+    R"(Shows slow requests, who deleted a key, or all requests as they finish.
 It asks all members; Go's etcd records nothing. With authentication it needs the role root.
 
 A line has the time, the member, the client, the request, its outcome, and how long it took:
@@ -225,24 +225,24 @@ cli::Command requests_command(Session& session) {
   const auto options = std::make_shared<RequestsOptions>();
   return {
       .use = "requests (--slow | --deleted | --follow) [options] [key]",
-      .summary = "Shows slow requests, who deleted a key, or all requests as they end",
+      .summary = "Shows slow requests, who deleted a key, or all requests as they finish",
       .description = kRequestsHelp,
       .group = kClusterCommands,
-      .flags = {{.name = "slow",
-                 .value = &options->slow,
-                 .help = "list requests that took over 100ms, and where the time went"},
-                {.name = "deleted",
-                 .value = &options->deleted,
-                 .help =
-                     "list deletions, ends of leases, compactions, changes of users and members"},
-                {.name = "follow", .value = &options->follow, .help = "print requests as they end"},
-                {.name = "prefix", .value = &options->prefix, .help = "take the key as a prefix"},
-                {.name = "client",
-                 .value = &options->client,
-                 .help = "only the requests of this `name`, IP address or name@address"},
-                {.name = "limit",
-                 .value = &options->limit,
-                 .help = "number of requests in a list; the newest are shown"}},
+      .flags =
+          {{.name = "slow",
+            .value = &options->slow,
+            .help = "list requests that took over 100ms, and where the time went"},
+           {.name = "deleted",
+            .value = &options->deleted,
+            .help = "list deletions, ended leases, compactions, and changes to users and members"},
+           {.name = "follow", .value = &options->follow, .help = "print requests as they finish"},
+           {.name = "prefix", .value = &options->prefix, .help = "take the key as a prefix"},
+           {.name = "client",
+            .value = &options->client,
+            .help = "only the requests of this `name`, IP address or name@address"},
+           {.name = "limit",
+            .value = &options->limit,
+            .help = "number of requests in a list; the newest are shown"}},
       .run = [&session, options](const cli::Arguments& arguments) {
         return show_requests(session, *options, arguments);
       }};

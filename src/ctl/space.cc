@@ -13,7 +13,7 @@ It asks the first endpoint, which must run etcd++. With authentication it needs 
 
 Columns:
   SIZE       the bytes of keys and values in all revisions
-  NEWEST     what remains of them after a compaction
+  NEWEST     the bytes that remain after a compaction
   KEYS       the keys that exist
   REVISIONS  their revisions, including those of deleted keys
 

@@ -25,7 +25,7 @@ constexpr std::size_t kTopClients = 5;
 
 constexpr std::string_view kTopHelp =
     R"(Shows role, write rate, size, alarms and server of each member, and updates them.
-A terminal also gets the busiest clients; "etcdctl clients --help" explains their columns.
+On a terminal, it also shows the busiest clients; see "etcdctl clients --help".
 
 Columns:
   REVS/S, ENTRIES/S  new revisions and raft entries a second; reads do not count

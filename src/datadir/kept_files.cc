@@ -80,7 +80,7 @@ Status KeptFiles::check_space_for_new_member(const FreeBytes& free_bytes) const 
     return fail(Errc::kNoSpace,
                 "a new member needs " + base::human_bytes(needed) + " of free space in " +
                     directory +
-                    ", beside the files that are kept; enlarge the disk, or free some space" +
+                    ", in addition to the kept files; enlarge the disk, or free some space" +
                     (kept.empty() ? "" : ", for example by moving away " + kept));
   };
   if (base::disk_of(paths_.wal) == base::disk_of(paths_.snap))

@@ -56,8 +56,8 @@ Result<restore::MemberList> only_member(base::FileSystem& files, const std::stri
   const restore::MemberList members = state.started_voters();
   if (state.members.size() == 1 && members.size() == 1 && members.front().name == self.name)
     return restore::MemberList{self};
-  return fail(Errc::kInvalid, "the archive is of a cluster with the members " +
-                                  cluster::to_string(members) + ", not of this member alone");
+  return fail(Errc::kInvalid, "the archive belongs to a cluster with the members " +
+                                  cluster::to_string(members) + ", not to this member alone");
 }
 
 // The WAL's disk may only be late, and then the member has lost nothing.
@@ -86,7 +86,7 @@ Status restore_only_member(const Config& config, base::FileSystem& files,
   TRY_ASSIGN(const archive::Source source, archive::find_target(store, catalog, {}));
   const auto wal = wal::read_contents(files, paths_of(config).wal);
   if (wal && wal->metadata.cluster != source.history->cluster)
-    return fail(Errc::kInvalid, "the archive is of another cluster than the WAL");
+    return fail(Errc::kInvalid, "the archive and the WAL belong to different clusters");
   TRY(check_db_is_not_newer(config, files, source.goal));
   const cluster::InitialMember self{config.member.name,
                                     base::to_strings(config.cluster.initial_advertise_peer_urls)};

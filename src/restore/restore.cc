@@ -268,7 +268,7 @@ void Restore::remove_made_folders() const {
 std::string Restore::describe_needed_space() const {
   const std::uint64_t extra = bolt::Options().growth_bytes + wal::Options().segment_bytes;
   const std::uint64_t db = options_.make_db ? 0 : files_.file_size(options_.snapshot).value_or(0);
-  return "beside the old data, the restore needs " +
+  return "in addition to the old data, the restore needs " +
          (db > 0 ? "about " + base::human_bytes(db + extra) + " for the database and the WAL"
                  : "the size of the database plus " + base::human_bytes(extra));
 }

@@ -86,7 +86,7 @@ cli::Flag archive_from_flag(Settings& settings) {
           .help =
               "Take the archive, its key and its credentials from the server's settings. `SOURCE` "
               "is etcd.service, a file of variables, the configuration file, a static pod's "
-              "manifest, or one of the words process and environment"};
+              "manifest, 'process' or 'environment'"};
 }
 
 }  // namespace etcd::utl

@@ -180,7 +180,7 @@ Status check_archive(const ArchiveCall& call) {
 
 cli::Command check_command(const Settings& settings, const World& world) {
   return {.use = "check <archive>",
-          .summary = "Proves that an archive restores, and leaves no files behind",
+          .summary = "Verifies that an archive can be restored",
           .description = kArchiveCheckHelp,
           .run = on_archive({0, 0, "archive check requires exactly one argument"}, settings, world,
                             [](const auto& call) { return outcome_of(check_archive(call)); })};

@@ -16,7 +16,7 @@ namespace etcd::utl {
 cli::Command archive_command(Settings& settings, const World& world) {
   cli::Command command{
       .use = "archive <subcommand>",
-      .summary = "Works on the archive that --archive-to of a server has filled",
+      .summary = "Inspects and restores an archive, the continuous backup that --archive-to writes",
       .flags = {{.name = "key-file",
                  .value = &settings.archive.key_file,
                  .help = "The --archive-key-file of the servers, if the archive is encrypted; "
@@ -31,7 +31,7 @@ cli::Command archive_command(Settings& settings, const World& world) {
                  .help = "The ID of the history to read, if the archive has several"},
                 {.name = "accept-less",
                  .value = &settings.archive.accepts_less,
-                 .help = "If the archive lacks the wanted state, take the last one before it"},
+                 .help = "If the archive lacks the requested state, use the closest earlier state"},
                 {.name = "writer",
                  .value = &settings.archive.writer,
                  .help = "The ID of the clone to read, if two clones have written to an archive of "

@@ -115,7 +115,7 @@ Status lock_copy(archive::Follower& follower, const World& world) {
 cli::Command follow_command(const Settings& settings, const World& world) {
   const auto flags = std::make_shared<FollowFlags>();
   return {.use = "follow <archive> --copy {folder}",
-          .summary = "Keeps a copy of the newest state, from which `restore --copy` takes seconds",
+          .summary = "Keeps a local copy of the latest state, which speeds up `restore --copy`",
           .description = kArchiveFollowHelp,
           .flags = {{.name = "copy",
                      .value = &flags->folder,

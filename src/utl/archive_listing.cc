@@ -72,11 +72,12 @@ std::vector<ListedSpan> spans_of(const archive::History& history, const std::str
   }
   for (ListedSpan& span : spans) count_objects(history, span);
   const archive::Base* const newest = archive::newest_base(history);
-  if (newest == nullptr) cli::note(warning + "there is no copy of the db to restore from");
+  if (newest == nullptr) cli::note(warning + "there is no copy of the database to restore from");
   if (newest != nullptr && newest->lock == archive::Lock::kEncrypted)
     cli::note(warning + "the newest files are encrypted, and need --key-file");
   if (history.listed_from > LogIndex())
-    cli::note(warning + "older log files are too many to list: their gaps and sizes are left out");
+    cli::note(warning +
+              "there are too many older log files to list, so their gaps and sizes are not shown");
   return spans;
 }
 

@@ -57,9 +57,9 @@ class ChangePrinter {
     const auto note_gap_before = [&](LogIndex index, const archive::Reach& next) {
       if (index <= reached.index || range_.after.includes(next) || !range_.last.includes(reached))
         return;
-      cli::note("The archive has nothing between the revisions " +
-                std::to_string(reached.revision.value) + " and " +
-                std::to_string(next.revision.value) + ", or only a part: its log has a gap.");
+      cli::note("Some or all changes between revisions " + std::to_string(reached.revision.value) +
+                " and " + std::to_string(next.revision.value) +
+                " are missing, because the archive's log has a gap.");
       if (!history.outages.contains(reached.index)) ++skipped_;
     };
     for (const archive::LogFile* file : archive::all_logs_from(history, reached.index)) {
@@ -125,8 +125,8 @@ Status print_changes(const ArchiveCall& call, const LogFlags& flags) {
   }
   if (printer.skipped() == 0 || call.settings.archive.accepts_less) return {};
   return fail(Errc::kCorrupt,
-              "changes are missing above, because files are missing or cannot be read; "
-              "--accept-less accepts that");
+              "changes are missing above, because files are missing or cannot be read; add "
+              "--accept-less to accept an incomplete list");
 }
 
 }  // namespace
@@ -142,7 +142,7 @@ cli::Command log_command(const Settings& settings, const World& world) {
                     {.name = "to",
                      .value = &flags->to,
                      .help = "List only changes up to this time or revision"}},
-          .run = on_archive({0, 1, "archive log requires an archive, and takes one prefix"},
+          .run = on_archive({0, 1, "archive log requires an archive, and takes at most one prefix"},
                             settings, world, [flags](const ArchiveCall& call) {
                               return outcome_of(print_changes(call, *flags));
                             })};

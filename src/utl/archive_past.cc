@@ -51,7 +51,8 @@ class ArchivePast : public KeySource {
     TRY(archive_.list_again(
         {.first = earlier.after, .last = last_copy, .omits_joined_files = true}));
     const archive::Chain* const last = archive::find_chain(archive_.catalog(), end_.history->id);
-    if (last == nullptr) return fail(Errc::kNotExist, "the history has been removed meanwhile");
+    if (last == nullptr)
+      return fail(Errc::kNotExist, "the history was removed while this command was running");
     TRY_ASSIGN(const auto history, archive::read_history(store, archive_.catalog(), *last));
     TRY(archive::past_changes(store, history, earlier, look));
     return deleted;

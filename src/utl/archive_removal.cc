@@ -46,7 +46,7 @@ Status check_is_not_written(OpenedArchive& archive, const archive::History& hist
   const std::int64_t until_ms =
       std::max(wall_ms(), next_file_due_ms(history)) + archive::kMaxSilence.count();
   cli::note("Watching for " + std::to_string((until_ms - wall_ms() + 500) / 1000) +
-            " seconds whether a cluster still writes this history.");
+            " seconds to see whether a cluster still writes to this history.");
   while (wall_ms() < until_ms) {
     TRY(archive.refresh());
     TRY_ASSIGN(const auto all, archive.histories());
@@ -54,8 +54,8 @@ Status check_is_not_written(OpenedArchive& archive, const archive::History& hist
     const archive::Reach later = archive::end_of(*selected.front());
     if (selected.size() > 1 || later.index != end.index || later.time_ms != end.time_ms) {
       return fail(Errc::kInvalid,
-                  "a running cluster writes this history, so it is not removed; "
-                  "the archive has these:" +
+                  "a running cluster writes this history, so it cannot be removed; the archive has "
+                  "these histories:" +
                       archive::describe_choices(all, all));
     }
   }
@@ -67,7 +67,8 @@ Status remove_history(const ArchiveCall& call, const RemovalFlags& flags) {
   TRY_ASSIGN(OpenedArchive archive, OpenedArchive::open(call, whole));
   TRY_ASSIGN(const auto all, archive.histories());
   TRY_ASSIGN(const auto selected, archive.select(all));
-  if (all.size() == 1) return fail(Errc::kInvalid, "the only history of an archive is not removed");
+  if (all.size() == 1)
+    return fail(Errc::kInvalid, "the only history of an archive cannot be removed");
   if (selected.size() > 1) {
     return fail(Errc::kInvalid,
                 "choose the history to remove:" + archive::describe_choices(selected, all));
@@ -98,7 +99,7 @@ Status remove_history(const ArchiveCall& call, const RemovalFlags& flags) {
 cli::Command remove_history_command(const Settings& settings, const World& world) {
   const auto flags = std::make_shared<RemovalFlags>();
   return {.use = "remove <archive> --history {id} [--write]",
-          .summary = "Removes one of several histories, such as that from before a restore",
+          .summary = "Removes one of several histories, such as the history from before a restore",
           .description = kArchiveRemoveHelp,
           .flags = {{.name = "write",
                      .value = &flags->writes,

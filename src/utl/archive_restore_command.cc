@@ -75,9 +75,9 @@ class ArchiveRestoreRun {
  private:
   Status read_flags() {
     if (!flags_.copy.empty() && (flags_.name.empty() || flags_.to != "newest"))
-      return fail(Errc::kInvalid, "--copy restores the newest state of the member --name");
+      return fail(Errc::kInvalid, "--copy requires --name, and can restore only the newest state");
     if (!settings_.restore.wal_folder.empty() && flags_.name.empty())
-      return fail(Errc::kInvalid, "--wal-dir is that of one member, so it needs --name");
+      return fail(Errc::kInvalid, "--wal-dir applies to a single member, so it needs --name");
     if (settings_.host.has_peer_urls && !host_.is_used())
       return fail(Errc::kInvalid, "--initial-advertise-peer-urls needs --settings-from");
     options_ = {.name = flags_.name,
@@ -178,8 +178,8 @@ class ArchiveRestoreRun {
     flags.emplace_back("--accept-less");
     return fail(Errc::kInvalid,
                 shortfall_ +
-                    ". If that data is sound, `etcdutl recover` continues with it. "
-                    "To give up what only this member has, run this on every host:\n  " +
+                    ". If that data is intact, keep it with `etcdutl recover`. To discard the "
+                    "writes that only this member has, run this on every host:\n  " +
                     command_with(world_.command_line, flags));
   }
 
@@ -322,7 +322,7 @@ cli::Command restore_archive_command(Settings& settings, const World& world) {
                     "or a revision"},
            {.name = "name",
             .value = &flags.name,
-            .help = "Restore only the member of this name",
+            .help = "Restore only the member with this name",
             .was_given = &settings.host.has_name},
            {.name = "bump-revision",
             .value = &settings.restore.revision_bump,

@@ -82,7 +82,8 @@ std::string check_json(const FileCheck& check) {
 
 cli::Outcome run_file_check(const cli::Arguments& words, const Settings& settings,
                             const World& world) {
-  if (words.count() != 1) return cli::bad_arguments("check requires a data folder or a snapshot");
+  if (words.count() != 1)
+    return cli::bad_arguments("check requires a data directory or a snapshot");
   TRY_ASSIGN(const cli::Format format, format_of(settings.format));
   const FilesToCheck wanted{.place = words[0],
                             .wal_folder = settings.checked_wal_folder,
@@ -99,7 +100,7 @@ cli::Outcome run_file_check(const cli::Arguments& words, const Settings& setting
 cli::Command check_command(Settings& settings, const World& world) {
   return {
       .use = "check <data directory or snapshot>",
-      .summary = "Looks for damage in a stopped member's database and log, or in a snapshot",
+      .summary = "Looks for damage in a stopped member's database and WAL, or in a snapshot",
       .description = kFileCheckHelp,
       .flags = {{.name = "wal-dir",
                  .value = &settings.checked_wal_folder,

@@ -44,8 +44,9 @@ class ClusterPast : public KeySource {
   }
 
   Result<std::optional<Revision>> last_deletion(const std::string& key) override {
-    return fail(Errc::kNotExist, key + " does not exist at revision " + std::to_string(end_.value) +
-                                     "; give --at a revision before its deletion, or --archive");
+    return fail(Errc::kNotExist,
+                key + " does not exist at revision " + std::to_string(end_.value) +
+                    "; set --at to a revision before its deletion, or use --archive");
   }
 
  private:
@@ -73,7 +74,8 @@ class ClusterPast : public KeySource {
     const auto before = cluster_.call(request);
     if (!before || !after || before->count <= after->count) return;
     cli::note("Warning: revision " + std::to_string(at.value) + " itself deleted keys below " +
-              cli::listed_name(prefix) + ". To get these keys, too, give an earlier --at.");
+              cli::listed_name(prefix) +
+              ". To include those keys, set --at to an earlier revision.");
   }
 
   client::Client& cluster_;

@@ -64,11 +64,10 @@ tl::unexpected<cli::Failure> failure(const Error& error) {
 }
 
 cli::Flag checksums_flag(Settings& settings) {
-  return {
-      .name = "checksums",
-      .value = &settings.checksums,
-      .help = "enforce, or warn: use pages whose checksum does not match, to rescue a last copy",
-      .choices = {"enforce", "warn"}};
+  return {.name = "checksums",
+          .value = &settings.checksums,
+          .help = "enforce or warn; warn uses pages with a wrong checksum, to rescue a last copy",
+          .choices = {"enforce", "warn"}};
 }
 
 Result<bolt::OnMismatch> on_mismatch_of(const Settings& settings, const World& world) {
@@ -236,11 +235,12 @@ Command restore_command(Settings& settings, const World& world) {
                  .was_given = &settings.host.has_initial_cluster},
                 {.name = "initial-cluster-token",
                  .value = &flags.token,
-                 .help = "text that tells this cluster from others; the same for all members",
+                 .help = "token that distinguishes this cluster from others; must be the same on "
+                         "all members",
                  .was_given = &settings.host.has_token},
                 {.name = "initial-advertise-peer-urls",
                  .value = &flags.peer_urls,
-                 .help = "where the other members reach this one, as in --initial-cluster",
+                 .help = "this member's peer URLs, as in --initial-cluster",
                  .was_given = &settings.host.has_peer_urls},
                 {.name = "name",
                  .value = &flags.name,
@@ -322,14 +322,15 @@ cli::Program program(Settings& settings, const World& world) {
   Command root{
       .use = "etcdutl",
       .summary = "Works on the files of stopped members and on snapshots.",
-      .flags = {{.name = "timeout",
-                 .value = &settings.lock_timeout,
-                 .help = "longest wait for a database that another process uses; 0: no limit"},
-                {.name = "write-out",
-                 .value = &settings.format,
-                 .help = "format of the output: fields, json, protobuf, simple or table",
-                 .letter = 'w',
-                 .choices = cli::kFormats}}};
+      .flags = {
+          {.name = "timeout",
+           .value = &settings.lock_timeout,
+           .help = "how long to wait for a database that another process has locked; 0: no limit"},
+          {.name = "write-out",
+           .value = &settings.format,
+           .help = "format of the output: fields, json, protobuf, simple or table",
+           .letter = 'w',
+           .choices = cli::kFormats}}};
   root.commands = {defrag_command(settings, world),
                    snapshot_command(settings, world),
                    hashkv_command(settings, world),

@@ -131,7 +131,7 @@ Result<FileCheck> check_files(base::FileSystem& files, const FilesToCheck& wante
     if (const auto kept = find_stored_files(files, wanted.place))
       return check_folder(files, *kept, wanted, progress);
     return fail(Errc::kNotExist,
-                wanted.place + " is not a data folder: it has no folder \"member\"");
+                wanted.place + " is not a data directory: it has no subdirectory \"member\"");
   }
   TRY(files.file_size(wanted.place));
   FileCheck check{.db_path = wanted.place, .wal_folder = {}};

@@ -82,7 +82,7 @@ Result<wal::LogContents> read_wal_after(const apply::StateMachine& machine, base
                                         const std::string& directory) {
   if (directory.empty())
     return fail(Errc::kNotExist,
-                "it was not kept, or is on its own disk and needs --settings-from");
+                "it is not among the kept files; if it is on a separate disk, add --settings-from");
   const LogIndex applied = machine.applied();
   TRY_ASSIGN(wal::LogContents log, wal::read_contents(files, directory));
   if (applied < log.begin.index) {
@@ -104,7 +104,7 @@ Status apply_whole_wal(apply::StateMachine& machine, const wal::LogContents& log
   }
   if (committed < machine.store().revision()) {
     cli::note("The WAL does not show whether its writes after revision " +
-              std::to_string(committed.value) + " were acknowledged. --at can leave them out.");
+              std::to_string(committed.value) + " were acknowledged. To leave them out, use --at.");
   }
   return {};
 }

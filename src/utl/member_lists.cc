@@ -55,14 +55,14 @@ Error no_choice(const MemberFacts& facts, const cluster::ResolveUrls& resolve) {
   offer(facts.of_backup, "as in the backup");
   if (facts.are_settings_given) offer(facts.of_settings, "as in the settings");
   const std::string problem = has_member(facts.of_backup, facts.self, resolve)
-                                  ? "this host knows of other members than the backup"
+                                  ? "this host's member list differs from the backup's"
                                   : "the backup has the members " +
                                         cluster::to_string(facts.of_backup) + ", and not " +
                                         cluster::to_string({facts.self});
   return {Errc::kInvalid, problem +
-                              "; restore on every host, also where it is done, with the same "
-                              "--initial-cluster" +
-                              (choices.empty() ? ", which names all of them" : ":" + choices)};
+                              "; restore on every host, including hosts that are already restored, "
+                              "with the same --initial-cluster" +
+                              (choices.empty() ? ", which must list all members" : ":" + choices)};
 }
 
 }  // namespace

@@ -18,11 +18,12 @@ Result<std::optional<Revision>> alive_before(const NamespaceHistory& history, Re
     const Revision before(change.value - 1);
     TRY_ASSIGN(const NamespaceVersion version, history.version_at(before));
     if (!version || version->written > before || !kube::read_metadata(version->value)) {
-      return fail(Errc::kInvalid,
-                  "cannot tell when the namespace began to terminate: its value before revision " +
-                      std::to_string(change.value) +
-                      " is encrypted or not an object of Kubernetes. `etcdutl archive log` shows "
-                      "when it was written; give --at a time before its deletion was requested");
+      return fail(
+          Errc::kInvalid,
+          "cannot tell when the namespace began to terminate: its value before revision " +
+              std::to_string(change.value) +
+              " is encrypted or is not a Kubernetes object. `etcdutl archive log` shows when the "
+              "namespace was written; set --at to a time before its deletion was requested");
     }
     if (!is_terminating(version)) return before;
     change = version->written;
@@ -41,7 +42,7 @@ Result<std::optional<Revision>> before_termination(const NamespaceHistory& histo
   if (from == SearchFrom::kGivenMoment) return std::nullopt;
   return fail(Errc::kNotExist,
               "the archive has no deletion of this namespace; to put back objects that were "
-              "deleted from it, give --at a time before that");
+              "deleted from it, set --at to a time before their deletion");
 }
 
 }  // namespace etcd::utl

@@ -61,7 +61,7 @@ Result<OpenedArchive> OpenedArchive::open_at(const ArchiveCall& call, const std:
 
 Status OpenedArchive::open_store(const std::string& place, const std::string& key_file) {
   if (!s3::is_s3(place) && !world_->files.exists(place))
-    return fail(Errc::kNotExist, "there is no folder \"" + place + "\"");
+    return fail(Errc::kNotExist, "there is no directory \"" + place + "\"");
   TRY_ASSIGN(store_,
              s3::open_archive({.target = place, .key_file = key_file},
                               {.environment = {.variable = [](const char* name) -> const char* {

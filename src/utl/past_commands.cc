@@ -69,7 +69,7 @@ Status print_past_key(const ArchiveCall& call, const GetFlags& flags) {
 Command get_command(const Settings& settings, const World& world) {
   const auto flags = std::make_shared<GetFlags>();
   return {.use = "get <archive> <key> --at {time}",
-          .summary = "Prints a key as it was",
+          .summary = "Prints the value that a key had at a time or revision",
           .description = kArchiveGetHelp,
           .flags = {{.name = "at",
                      .value = &flags->at,

@@ -243,7 +243,7 @@ cli::Command preflight_command(Settings& settings, const World& world) {
   flags.push_back(
       {.name = "settings-from", .value = &settings.host.settings_from, .help = kSettingsSources});
   return {.use = "preflight [options]",
-          .summary = "Says how a running cluster of etcd can move to etcd++, and back",
+          .summary = "Shows how to migrate a running etcd cluster to etcd++, and how to go back",
           .flags = std::move(flags),
           .run = [access, &settings, &world](const cli::Arguments& words) -> cli::Outcome {
             if (words.count() != 0) return cli::bad_arguments("preflight takes no arguments");

@@ -101,7 +101,8 @@ class PutBackRun {
     flags_.cluster.use_defaults_of(server);
     if (flags_.cluster.is_diverted_by_variable())
       cli::note(
-          "Warning: ETCDCTL_ENDPOINTS overrides --settings-from, and names no URL of that member.");
+          "Warning: ETCDCTL_ENDPOINTS overrides --settings-from, and contains none of that "
+          "member's URLs.");
   }
 
   cli::Outcome check_arguments() const {

@@ -32,8 +32,8 @@ class PutBackPrinter {
     if (difference.threat) {
       cli::note("Warning: Kubernetes may delete " + name + " again and erase its disk, because " +
                 cli::listed_name(*difference.threat) +
-                ". Before you start the controllers, put that owner back, or give the volume the "
-                "policy Retain.");
+                ". Before you start the controllers, put that owner back, or set the volume's "
+                "reclaim policy to Retain.");
     }
     if (difference.skipped) {
       skipped_.push_back("skipped  " + name + "  " + cli::listed_name(*difference.skipped));

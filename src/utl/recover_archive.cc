@@ -131,7 +131,7 @@ Result<std::optional<LaterWrites>> look_for_later_writes(const ArchivedSurvivor&
   TRY_ASSIGN(const OpenedArchive archive,
              OpenedArchive::open(call, listing_after(member.survivors)));
   TRY_ASSIGN(const std::vector<archive::HistoryPtr> histories, archive.histories());
-  if (histories.empty()) return fail(Errc::kNotExist, "it has nothing of this cluster");
+  if (histories.empty()) return fail(Errc::kNotExist, "it has no data from this cluster");
   const std::vector<archive::KnownWriter> known = writers_known_to(member).writers;
   std::optional<LaterWrites> later;
   for (const archive::HistoryPtr& history : histories) {
@@ -182,9 +182,10 @@ Result<datadir::Containment> fetch_archived_db(const ArchivedSurvivor& member,
              OpenedArchive::open(call, listing_after(member.survivors)));
   const auto check_is_end = [&](LogIndex index, Term term) -> Status {
     if (term < member.log.term_at(member.survivors.applied))
-      return fail(Errc::kNotExist, "this member has left that history");
+      return fail(Errc::kNotExist, "this member's history has diverged from the archive's");
     if (index == later.index) return {};
-    return fail(Errc::kNotExist, "its log is damaged, has grown, or is of an older release");
+    return fail(Errc::kNotExist,
+                "the archive's log is damaged, has grown, or was written by an older release");
   };
   base::FileSystem& files = member.world.files;
   TRY(archive::rebuild_for_member(archive.store(), files,

@@ -26,21 +26,21 @@ Status check_quorum_is_lost(const RecoveryFacts& facts) {
     return one.answer == policy::Survivor::Answer::kUnknownLog;
   };
   if (!facts.is_running && std::ranges::any_of(facts.survivors.members, is_unknown))
-    text += ". Members with TLS show their logs only to a running server";
+    text += ". With TLS, only a running member can ask for another member's log position";
   return refuse_recovery(cli::printable(text));
 }
 
 Status check_later_writes(const LaterWrites& later, const RecoveryFacts& facts) {
   const auto refuse = [&](const std::string& reason) {
     return refuse_recovery("the archive has later writes, but " + reason +
-                           ". --ignore-archive gives up those writes. To keep them, stop the "
-                           "server and restore the archive:" +
+                           ". To discard those writes, add --ignore-archive. To keep them, stop "
+                           "the server and restore the archive:" +
                            later.restore_commands);
   };
   if (later.is_growing) return refuse_recovery("the archive is growing, so a quorum is alive");
-  if (!later.is_own) return refuse("they may be those of a clone");
+  if (!later.is_own) return refuse("they may come from a clone");
   if (!facts.containment)
-    return refuse("no database was made: " + describe(facts.containment.error()));
+    return refuse("its database could not be rebuilt: " + describe(facts.containment.error()));
   if (datadir::judge_replacement(datadir::Cause::kRecovery, *facts.containment,
                                  datadir::Consent::kGiven))
     return {};
@@ -54,14 +54,15 @@ Status check_archive_of_survivor(const RecoveryFacts& facts) {
   const std::string& archive = facts.survivors.paths.archive;
   if (archive.empty() && !facts.is_running && facts.has_had_archive) {
     return refuse_recovery(
-        "this member has had an archive, which may hold later writes; give --archive-to, or "
-        "--ignore-archive");
+        "this member has had an archive, which may hold later writes; name the archive with "
+        "--archive-to, or add --ignore-archive");
   }
   if (!facts.later) {
-    return refuse_recovery("the archive may hold later writes, but " + archive +
-                           " cannot be read: " + describe(facts.later.error()) +
-                           "; give --settings-from, which has the server's credentials, or "
-                           "--archive-to and --key-file. --ignore-archive gives those writes up");
+    return refuse_recovery(
+        "the archive may hold later writes, but " + archive +
+        " cannot be read: " + describe(facts.later.error()) +
+        "; add --settings-from to use the server's credentials, or set --archive-to and "
+        "--key-file. To recover without those writes, add --ignore-archive");
   }
   return *facts.later ? check_later_writes(**facts.later, facts) : Status();
 }

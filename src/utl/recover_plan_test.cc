@@ -47,12 +47,12 @@ TEST_F(RecoveryPlanTest, TakesTheDbOfTheArchiveUnlessItContradicts) {
   facts_.containment = datadir::Containment::kRefuted;
   EXPECT_TRUE(says("refused: the archive has later writes, but the archive contradicts"));
   facts_.containment = fail(Errc::kNoSpace);
-  EXPECT_TRUE(says("refused: the archive has later writes, but no database was made"));
+  EXPECT_TRUE(says("refused: the archive has later writes, but its database could not be rebuilt"));
 }
 
 TEST_F(RecoveryPlanTest, RefusesAnArchiveThatItCannotRelyOn) {
   facts_.later = LaterWrites{.is_own = false};
-  EXPECT_TRUE(says("those of a clone"));
+  EXPECT_TRUE(says("may come from a clone"));
   facts_.later = LaterWrites{.is_own = true, .is_growing = true};
   EXPECT_TRUE(says("refused: the archive is growing"));
   facts_.later = fail(Errc::kIo);

@@ -53,7 +53,7 @@ void warn_unless_among(const char* variable, const std::vector<std::string>& fol
   cli::note("Warning: " + std::string(variable) + " is " + value +
             ", but the restore has written " + base::join(folders, ", ") +
             ". A server with this variable does NOT get the restored data. To restore into the "
-            "server's folders, use --settings-from environment.");
+            "server's directories, use --settings-from environment.");
 }
 
 }  // namespace
@@ -64,9 +64,10 @@ Status RestoreHost::take_folders(const ServerSettings& server) {
   const bool is_elsewhere =
       server.data_folder && real_folder(*server.data_folder) != real_folder(settings_.data_folder);
   if (is_elsewhere && wal.empty() && server.wal_folder != std::string()) {
-    return fail(Errc::kInvalid,
-                "--data-dir is not the server's, so give --wal-dir too: the server's WAL belongs "
-                "to its own data directory");
+    return fail(
+        Errc::kInvalid,
+        "--data-dir is not the server's data directory, so give --wal-dir too; the server's "
+        "WAL belongs to the server's data directory");
   }
   TRY(complete_path(wal, server.wal_folder, "--wal-dir"));
   settings_.data_folder = real_folder(settings_.data_folder);
@@ -126,7 +127,9 @@ void RestoreHost::read_replaced() {
 
 // Without old data, only the server's archive knows the cluster that a snapshot replaces.
 Status RestoreHost::read_own_archive(const ServerSettings& server) {
-  cli::note("Reading the server's archive; if that hangs, take it out of the settings for now.");
+  cli::note(
+      "Reading the server's archive; if that hangs, temporarily remove the archive from the "
+      "settings.");
   ArchiveCall call{.world = world_, .settings = settings_, .server = server};
   TRY(take_archive_of_server(call));
   TRY_ASSIGN(const OpenedArchive archive, OpenedArchive::open(call, {}));
@@ -182,13 +185,13 @@ std::string RestoreHost::needed_bump(Revision first, Revision base) const {
 }
 
 Error RestoreHost::lowering_error(Revision first, const std::vector<std::string>& flags) const {
-  return {Errc::kInvalid,
-          "the restored cluster would begin at revision " + std::to_string(first.value) +
-              ", but the one that it replaces is at revision " +
-              std::to_string(highest_revision_.value) +
-              ", and clients would miss changes; run this on every host, also where the restore "
-              "is done:\n  " +
-              command_with(world_.command_line, flags)};
+  return {Errc::kInvalid, "the restored cluster would begin at revision " +
+                              std::to_string(first.value) +
+                              ", but the cluster that it replaces is at revision " +
+                              std::to_string(highest_revision_.value) +
+                              ", and clients would miss changes; run this on every host, including "
+                              "hosts that are already restored:\n  " +
+                              command_with(world_.command_line, flags)};
 }
 
 Result<MemberList> RestoreHost::choose_members(const restore::DbState& backup,
@@ -264,7 +267,7 @@ cli::Flag settings_from_flag(Settings& settings) {
           .help =
               "Replace the data of this host's stopped member, and keep the old data aside. "
               "`SOURCE` has the server's settings: etcd.service, a file of variables, the "
-              "configuration file, a static pod's manifest, or the word environment"};
+              "configuration file, a static pod's manifest, or 'environment'"};
 }
 
 }  // namespace etcd::utl

@@ -284,8 +284,8 @@ Result<ServerSettings> read_own_server_settings(const std::string& source,
 
 void note_found_member(const ServerSettings& server) {
   cli::note(cli::printable(
-      "The settings are those of the member " + server.name +
-      (server.data_folder ? ", with the directory " + *server.data_folder : "") + "."));
+      "Using the settings of member " + server.name +
+      (server.data_folder ? ", with the data directory " + *server.data_folder : "") + "."));
 }
 
 Status complete_path(std::string& flag, const Result<std::string>& setting,

@@ -59,7 +59,7 @@ void note_found_member(const ServerSettings& server);
 // For the help of --settings-from.
 inline constexpr std::string_view kSettingsSources =
     "`SOURCE` has the settings of this host's member: etcd.service, a file of variables, the "
-    "configuration file, a static pod's manifest, or one of the words process and environment";
+    "configuration file, a static pod's manifest, 'process' or 'environment'";
 
 // Sets `flag` from the settings, unless the command line has set it. Errors: kInvalid.
 Status complete_path(std::string& flag, const Result<std::string>& setting,

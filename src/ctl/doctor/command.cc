@@ -46,20 +46,21 @@ cli::Outcome run_doctor(Session& session, const doctor::CollectOptions& options)
 
 cli::Command doctor_command(Session& session) {
   const auto options = std::make_shared<doctor::CollectOptions>();
-  return {.use = "doctor [options]",
-          .summary = "Examines the cluster, and says what is wrong and what to do",
-          .description = kDoctorHelp,
-          .group = kClusterCommands,
-          .flags = {{.name = "interval",
-                     .value = &options->interval,
-                     .help = "for how long the members are observed"},
-                    {.name = "deep",
-                     .value = &options->compares_hashes,
-                     .help = "also compare the members' data; each reads its whole database"}},
-          .run = [&session, options](const cli::Arguments& arguments) -> cli::Outcome {
-            if (arguments.count() > 0) return cli::bad_arguments("doctor takes no arguments");
-            return run_doctor(session, *options);
-          }};
+  return {
+      .use = "doctor [options]",
+      .summary = "Examines the cluster, and says what is wrong and what to do",
+      .description = kDoctorHelp,
+      .group = kClusterCommands,
+      .flags = {{.name = "interval",
+                 .value = &options->interval,
+                 .help = "how long to observe the members"},
+                {.name = "deep",
+                 .value = &options->compares_hashes,
+                 .help = "also compare the members' data; each member reads its whole database"}},
+      .run = [&session, options](const cli::Arguments& arguments) -> cli::Outcome {
+        if (arguments.count() > 0) return cli::bad_arguments("doctor takes no arguments");
+        return run_doctor(session, *options);
+      }};
 }
 
 }  // namespace etcd::ctl

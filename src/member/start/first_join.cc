@@ -39,7 +39,7 @@ Step plan_new_cluster(const Intent& intent, const Peers& peers, const Probes& pr
       return refuse("member " + cluster::to_hex(listed->id) + " has already been bootstrapped");
   }
   if (needs_an_answer(intent, peers) && std::ranges::none_of(probes, is_empty_or_lists_members)) {
-    return step::Wait{"the other founder does not answer, and may hold a cluster",
+    return step::Wait{"the other initial member does not answer, and may already have a cluster",
                       "start the other member; if this member has run before, mount its disk"};
   }
   return step::Bootstrap{};
@@ -57,7 +57,7 @@ Step join_if_compatible(cluster::Bootstrap cluster, const Peers& peers) {
     return refuse(incompatible + ": etcd++ cannot work beside members that are older than 3.5");
   if (std::ranges::none_of(probes, &node::PeerProbe::is_downgrading)) return refuse(incompatible);
   return refuse(incompatible +
-                ": it is being downgraded; to add this member, call that off with 'etcdctl "
+                ": the cluster is being downgraded; to add this member, first run 'etcdctl "
                 "downgrade cancel'");
 }
 

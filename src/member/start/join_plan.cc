@@ -57,7 +57,8 @@ Step plan_without_cluster(const JoinFacts& facts, const Probes& probes) {
       return step::Wait{probe.url + " leads to this member, and may also lead to a cluster",
                         "name each member in --join, not a load balancer"};
     if (probe.state && probe.state->awaits_restore && !facts.restores)
-      return step::Wait{probe.url + " has --restore-from; give that to all members, or to none"};
+      return step::Wait{probe.url +
+                        " has --restore-from; set that flag on all members, or on none"};
     if (has_no_entries(facts, probe)) continue;
     if (probe.has_answered)
       return step::Wait{probe.url + " has data, but does not list members",
@@ -66,7 +67,8 @@ Step plan_without_cluster(const JoinFacts& facts, const Probes& probes) {
       return has_url(founder.peer_urls, probe.url);
     });
     if ((is_founder || !probe.is_refused) && !PLANTED(founds_after_a_timeout))
-      return step::Wait{probe.url + " does not answer, and may hold a cluster", kStartOthers};
+      return step::Wait{probe.url + " does not answer, and may already have a cluster",
+                        kStartOthers};
   }
   return step::Bootstrap{};
 }
@@ -83,7 +85,7 @@ cluster::Bootstrap bootstrap_as(const cluster::Member& self, const PeerProbe& li
 step::Wait wait_for_quorum(const Probes& probes, const PeerProbe& list) {
   if (std::ranges::none_of(probes,
                            [](const PeerProbe& probe) { return probe.self() != nullptr; })) {
-    return {list.url + " answers, but no member does at a URL that the cluster has registered",
+    return {list.url + " answers, but no member answers at its registered peer URL",
             "compare 'etcdctl member list' with the members' addresses, and correct it with "
             "'etcdctl member update'"};
   }
@@ -177,14 +179,14 @@ Step plan_with_quorum(const JoinFacts& facts, const Probes& probes, const PeerPr
   for (const cluster::Member& member : list.members) {
     if (!note.pending || member.id != note.member || &member == holder) continue;
     return refuse("the data belongs to member " + cluster::to_hex(member.id) +
-                  ", which has other peer URLs than --initial-advertise-peer-urls");
+                  ", whose peer URLs differ from --initial-advertise-peer-urls");
   }
   if (holder == nullptr) {
     const auto learners = std::ranges::count(list.members, true, &cluster::Member::is_learner);
     if (static_cast<std::size_t>(learners) < lowest_learner_limit(facts, probes, list))
       return step::AddLearner{&list};
     return step::Wait{"the cluster has as many learners as --max-learners allows",
-                      "promote or remove a learner of 'etcdctl member list'"};
+                      "promote or remove a learner; 'etcdctl member list' shows the learners"};
   }
   const bool is_used = !holder->client_urls.empty() || note.is_retired(holder->id) ||
                        (note.pending && note.pending->is_id_unknown);
@@ -261,7 +263,7 @@ Step plan_join(const JoinFacts& facts, const Probes& probes) {
     }
     if (is_removal_disputed(facts.note, probe)) {
       return refuse("but " + probe.url + " has a quorum and still lists it. Was a member " +
-                    "started with --force-new-cluster? Then stop that one");
+                    "started with --force-new-cluster? If so, stop that member");
     }
     if (best != nullptr && best->cluster != probe.cluster)
       return step::Wait{best->url + " and " + probe.url + " belong to different clusters",

@@ -135,7 +135,7 @@ TEST_F(LoneRepair, DoesNotReplayTheLogOntoTheDbOfAnotherHistory) {
   host_.restore = [](auto&, auto&) { return Status(); };
   const Status repaired = repair(disk_);
   ASSERT_FALSE(repaired);
-  EXPECT_NE(repaired.error().detail.find("of another history"), std::string::npos);
+  EXPECT_NE(repaired.error().detail.find("have different histories"), std::string::npos);
   EXPECT_EQ(disk_.contents(db_), foreign);
 }
 

@@ -115,8 +115,8 @@ Step plan_lone_repair(const Intent& intent, const RepairNote& note) {
     return refuse(fault + " (cannot repair it: there is no other member)", Errc::kCorrupt);
   if (!intent.restores || intent.restores_newest) return step::RestoreNewest{};
   return refuse(fault +
-                "; --repair=lossy would restore another state than --restore-from asks for. Remove "
-                "--restore-from, or move " +
+                "; --repair=lossy would restore a different state than --restore-from asks for. "
+                "Remove --restore-from, or move " +
                 intent.node.start.paths().member + " and the WAL away");
 }
 
@@ -192,8 +192,8 @@ Step plan_unfinished_restore(const Intent& intent, datadir::UnfinishedRestore re
       intent.restores_newest)
     return step::FinishRestore{};
   return refuse(
-      "an interrupted repair restores another state than --restore-from asks for. Remove "
-      "--restore-from, or move all that is in " +
+      "an interrupted repair is restoring a different state than --restore-from asks for. Remove "
+      "--restore-from, or move the contents of " +
       paths.data + " and the WAL away");
 }
 
@@ -209,7 +209,7 @@ Step plan_start(const Intent& intent, const Disk& disk, const Peers& peers) {
     return plan_unfinished_restore(intent, contents.restore);
   if (intent.restores && contents.has_only_wal) {
     return refuse("--restore-from needs an empty member, but " + intent.node.start.paths().wal +
-                  " still has a WAL; move that away, or remove --restore-from");
+                  " still has a WAL; move the WAL away, or remove --restore-from");
   }
   if (disk.repair) return continue_repair(intent, disk, peers);
   if (auto next = resume_repair(intent, disk)) return std::move(*next);

@@ -179,28 +179,28 @@ std::string describe_refusal(const QuorumVerdict& verdict, const std::vector<Sur
     case VerdictKind::kNothingLost:
     case VerdictKind::kMayLoseWrites: break;
     case VerdictKind::kNotListed:
-      return "this member's log removes it from the cluster, or does not add it; use another "
-             "survivor, or restore a backup";
+      return "according to its own log, this member was removed from the cluster or never added; "
+             "use another survivor, or restore a backup";
     case VerdictKind::kNoData:
-      return "this member has no data, as after a start with an empty disk; use another survivor, "
-             "or restore a backup";
+      return "this member has no data, perhaps because it started with an empty disk; use another "
+             "survivor, or restore a backup";
     case VerdictKind::kDiffers:
       if (found != members.end() && found->is_rolled_back) {
         return "this member's data directory was rolled back; start this member from its newer "
                "disk, or stop it and run this command on the other member";
       }
-      return "this member's data differs from that of the majority; use another survivor, or stop "
-             "the other members to make this data the cluster's";
+      return "this member's data differs from the majority's data; use another survivor, or, to "
+             "keep this member's data, stop the other members first";
     case VerdictKind::kQuorumAlive:
       if (members.size() == 1) return "this member is the only one, so its quorum is alive";
       if (std::ranges::any_of(members, &Survivor::is_removed))
         return "this member was removed, and a quorum is alive without it";
       return std::string(
-                 "a quorum is alive, counting this member; the cluster continues when these "
-                 "members run and reach each other") +
+                 "a quorum is alive, counting this member; the cluster will resume once these "
+                 "members are running and can reach each other") +
              (std::ranges::count(members, SurvivorAnswer::kUnknownLog, &Survivor::answer) > 0
-                  ? ". If it does not, a server that shows no log has other certificates or was "
-                    "restored; correct or stop that server"
+                  ? ". If the cluster does not resume, a server that shows no log has different "
+                    "certificates or was restored; fix or stop that server"
                   : "");
     case VerdictKind::kHasLeader:
       return other + " has a leader, so a quorum is alive; check the network";
@@ -213,16 +213,15 @@ std::string describe_refusal(const QuorumVerdict& verdict, const std::vector<Sur
       }
       return other + " has a newer log; run this command there";
     case VerdictKind::kUnknownLog:
-      return other + " runs but does not show its log, which may be newer; run etcd++ there and " +
-             "here, or stop that member";
+      return other + " runs but does not show its log, which may be newer; run etcd++ on both " +
+             "hosts, or stop that member";
     case VerdictKind::kLeaving:
       return other + " is restarting, perhaps to continue alone; recover one member only";
     case VerdictKind::kOtherCluster:
       return "the server at the URL of " + other +
-             " belongs to another cluster, as after a restore, and both clusters would take "
+             " belongs to another cluster, perhaps after a restore, and both clusters would accept "
              "writes. To keep that cluster, stop this server and run 'etcdutl rejoin'. To keep "
-             "this member's data, "
-             "stop all members of that cluster and run this command again";
+             "this member's data, stop all members of that cluster and run this command again";
   }
   return {};
 }

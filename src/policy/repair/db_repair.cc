@@ -214,7 +214,7 @@ Status DbRepair::install(std::string_view source, Containment containment) {
 // The note is not written yet: until the removal is proposed, the old id can still be used.
 Status DbRepair::replace_member_instead(const std::string& reason) {
   if (!site_.options.may_change_id() || is_alone_) {
-    const std::string hint = "; with --join, this member would return under a new id";
+    const std::string hint = "; with --join, this member would rejoin with a new ID";
     return give_up(is_alone_ ? reason : reason + hint);
   }
   if (const Status fits = check_space_for_new_member(site_); !fits)

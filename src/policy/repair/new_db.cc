@@ -35,7 +35,8 @@ Status replay_own_log(const RepairSite& site, const node::Fault& fault, const st
   }
   if (!continued || continued->digest == own_digest) return {};
   return fail(Errc::kClusterIdMismatch,
-              "the database is of another history than the WAL; put back the right one of the two");
+              "the database and the WAL have different histories; put back the correct database or "
+              "the correct WAL");
 }
 
 Result<std::string> write_db_from_own_sources(const RepairSite& site, const node::Fault& fault,

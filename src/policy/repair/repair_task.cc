@@ -10,7 +10,7 @@ Status check_may_repair(const RepairOptions& options, RepairKind kind) {
   if (!options.is_enabled) return fail(Errc::kUnsupported, "repairs are turned off");
   if (kind == RepairKind::kNewDb || options.may_change_id() || options.is_lossy) return {};
   return fail(Errc::kUnsupported,
-              "with --join and other members, this one would return under a new id");
+              "with --join set to other members, this member would rejoin with a new ID");
 }
 
 Status check_repair_count(const RepairNote& note, const datadir::Paths& paths, std::int64_t now_s) {

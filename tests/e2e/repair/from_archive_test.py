@@ -198,7 +198,7 @@ def test_rejects_the_archive_of_a_running_cluster(cluster: Cluster, host: Host, 
     host.start()
     wait_for_archive(cluster, cluster.client.write(host))
     stranger.start_with("--repair=lossy")
-    stranger.exits_with("not of this member alone")
+    stranger.exits_with("not to this member alone")
     cluster.client.keep_writing(host, WRITE_PAUSE_S)
     namesake.configure(NAME=host.name)
     namesake.start_with("--repair=lossy")

@@ -340,7 +340,7 @@ def test_takes_later_writes_from_the_archive(
     m1, m2, m3 = fall_behind_the_archive(cluster, ours)
     before = cluster_id(m2)
     crash(m2, m3)
-    recover_refuses(m1, "--archive-to, or --ignore-archive", "--yes")
+    recover_refuses(m1, "--archive-to, or add --ignore-archive", "--yes")
     recover_refuses(m1, "cannot be read", "--yes", f"--archive-to={cluster.work}/elsewhere")
     recover(m1, "may be lost", "--ignore-archive")
     m1.start()

@@ -285,9 +285,10 @@ def test_does_not_bootstrap_a_holder_whose_disk_is_missing(pair: Pair) -> None:
     pair.leader.crash()
     disk = pair.cluster.copy_disk(pair.leader.disk)
     pair.leader.disk.wipe()
-    waits = pair.leader.count_lines("the other founder does not answer")
+    reason = "the other initial member does not answer"
+    waits = pair.leader.count_lines(reason)
     pair.leader.start()
-    eventually("m1 waits", lambda: pair.leader.count_lines("founder does not answer") > waits)
+    eventually("m1 waits", lambda: pair.leader.count_lines(reason) > waits)
     pair.follower.start()
     pair.leader.exits_with("has already been bootstrapped")
     resume_with(pair, disk)

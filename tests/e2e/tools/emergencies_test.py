@@ -70,7 +70,8 @@ def test_takes_endpoint_and_certificates_of_a_running_member(cluster: Cluster, o
     sh, source = Shell(host), f"--settings-from process:{host.service.process.pid}"
     alone = "env -u ETCDCTL_ENDPOINTS -u ETCDCTL_CACERT"
     sh.retry(f"{alone} etcdutl preflight {source}")
-    sh.exits(0, f"{alone} etcdutl preflight {source}", f"m1, with the directory {host.data_dir}")
+    found = f"m1, with the data directory {host.data_dir}"
+    sh.exits(0, f"{alone} etcdutl preflight {source}", found)
     sh.exits(1, f"etcdutl rejoin {source}", "the server runs and is not fenced")
     host.stop()
     sh.exits(0, f"etcdutl rejoin --settings-from {host.settings_file}", f"{host.data_dir}/member")

@@ -60,7 +60,7 @@ def check_refusal_beside_rival(site: Site, survivor: Host, rival: Host) -> None:
     is_done, output = site.execute(survivor, "etcdutl", *words)
     # Only a running server has the certificate that the peers ask for.
     is_blind = site.settings.tls and not survivor.service.is_running()
-    reasons = ["belongs to another cluster"] + ["only to a running server"] * is_blind
+    reasons = ["belongs to another cluster"] + ["only a running member can ask"] * is_blind
     if is_done or not any(reason in output for reason in reasons):
         raise Violation(ONE_CLUSTER, f"recover overlooks {rival.name}: {output[-400:]}")
     site.count("recoveries beside another cluster")

@@ -200,7 +200,7 @@ def continue_alone(site: Site, host: Host) -> str | None:
     archive = ["--archive-to", host.settings()["ARCHIVE_TO"]] if site.settings.archive else []
     is_done, output = site.execute(host, "etcdutl", *command, *archive)
     # A survivor may not have heard of the archive's latest writer.
-    may_doubt_archive = site.may_have_forked or "may be those of a clone" in output
+    may_doubt_archive = site.may_have_forked or "may come from a clone" in output
     if not is_done and may_doubt_archive and "--ignore-archive" in output:
         site.allow(Allowance.RECOVER_NO_ARCHIVE)
         is_done, output = site.execute(host, "etcdutl", *command, "--ignore-archive")
