@@ -479,5 +479,19 @@ TEST_F(Kept, NoticesALogThatLeadsElsewhere) {
   EXPECT_TRUE(log_.has("archive check failed"));
 }
 
+TEST_F(Kept, LogsABaseOfAnotherKeyWithoutCountingDamage) {
+  run_for_seconds(5);
+  const std::string folder = "/archive/" + catalog().at(0).bases.at(0).folder;
+  disk_.set_fault_rule([&](const base::FileOperation& call) -> std::optional<base::Fault> {
+    if (!call.path.starts_with(folder) || call.call != base::FileCall::kRead) return std::nullopt;
+    return base::Fault{Errc::kUnsupported};
+  });
+  run_for_seconds(10);
+  EXPECT_EQ(log_.count("archive check failed"), 1u) << log_.text();
+  EXPECT_EQ(member_.metric("damage_found_total"), 0);
+  const Base base = catalog().at(0).bases.at(0);
+  EXPECT_FALSE(base.is_checked || base.is_damaged);
+}
+
 }  // namespace
 }  // namespace etcd::archive

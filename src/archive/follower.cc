@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "apply/db_meta.h"
+#include "archive/fetched_log.h"
 #include "base/new_folders.h"
 #include "base/plant.h"
 #include "base/url.h"
@@ -18,10 +19,7 @@ namespace etcd::archive {
 
 namespace {
 
-// The note has two lines: the folder of the copy's base, and the id of the chain that the copy was
-// brought into last. Version 1 wrote the first line only.
-constexpr const char* kFollowedNote = "base";
-constexpr const char* kFollowerLock = "lock";
+constexpr const char* kKeptCopyPrefix = "db.kept-";
 
 std::string note_of(const Source& source) {
   return source.base->folder + "\n" + cluster::to_hex(chain_of_goal(source));
@@ -40,19 +38,39 @@ Result<Reach> state_of_copy(base::FileSystem& files, const std::string& path) {
   return Reach{meta.index, revision};
 }
 
+std::string how_to_restore(const std::string& path) {
+  return "To restore that file, copy it to every host, and run this there with --settings-from or "
+         "--data-dir:\n  etcdutl snapshot restore " +
+         path + " --skip-hash-check --bump-revision 3000000000 --mark-compacted";
+}
+
 Pruning pruning_for(Follower::Use use) {
   return use == Follower::Use::kRestore ? Pruning::kAll : Pruning::kCompacted;
 }
 
 }  // namespace
 
-Status Follower::try_lock() {
-  TRY(base::make_durable_folder(files_, folder_));
-  const std::string path = base::join_path(folder_, kFollowerLock);
-  TRY_ASSIGN(auto file, files_.open(path, base::OpenMode::kCreate));
+std::string describe_copies(base::FileSystem& files, const std::string& folder) {
+  std::string text;
+  const std::string path = base::join_path(folder, kFollowedDb);
+  if (const auto copy = state_of_copy(files, path)) {
+    text = "\nThe standing copy " + path + " has revision " + std::to_string(copy->revision.value) +
+           ". " + how_to_restore(path);
+  }
+  for (const std::string& name : files.list(folder).value_or(std::vector<std::string>())) {
+    if (name.starts_with(kKeptCopyPrefix))
+      text += "\nAn earlier standing copy is kept as " + base::join_path(folder, name);
+  }
+  return text;
+}
+
+Result<std::unique_ptr<base::File>> try_lock_copy(base::FileSystem& files,
+                                                  const std::string& folder) {
+  TRY(base::make_durable_folder(files, folder));
+  const std::string path = base::join_path(folder, kFollowerLock);
+  TRY_ASSIGN(auto file, files.open(path, base::OpenMode::kCreate));
   TRY(file->try_lock());
-  lock_ = std::move(file);
-  return {};
+  return file;
 }
 
 Result<Rebuilt> Follower::catch_up(const Source& newest, const Progress& progress, Use use) {
@@ -83,29 +101,24 @@ Status Follower::check_free_space(std::uint64_t bytes, Use use) const {
 Result<Follower::OldCopy> Follower::judge_copy(const Source& newest) {
   const auto note = notes_.get(kFollowedNote);
   const auto copy = state_of_copy(files_, db_path_);
-  if (!copy && copy.error().code == Errc::kLocked) return fail(copy.error());
-  if (!note) return OldCopy::kMoveAside;
+  if (!copy && !is_unreadable(copy.error())) return fail(copy.error());
+  if (!note && !is_unreadable(note.error())) return fail(note.error());
+  if (!copy || !note) return OldCopy::kMoveAside;
   const std::vector<std::string_view> lines = base::split(*note, '\n');
   if (lines.empty() || !is_of_history(lines[0], *newest.history)) return OldCopy::kMoveAside;
-  if (!copy) return OldCopy::kReplace;
   const OldCopy if_contained =
       lines[0] == newest.base->folder ? OldCopy::kContinue : OldCopy::kReplace;
   if (PLANTED(archive_trusts_the_standing_copy)) return if_contained;
-  if (copy->index > newest.goal.index) {
-    if (newest.target.accepts_less) return OldCopy::kReplace;
+  if (copy->index > newest.goal.index || copy->revision > newest.goal.revision) {
+    if (newest.target.accepts_less) return OldCopy::kMoveAside;
     return fail(Errc::kInvalid, "the copy in " + folder_ +
-                                    " is ahead of the archive, which has lost files: it has "
-                                    "revision " +
-                                    std::to_string(copy->revision.value) + ", the archive " +
+                                    " is ahead of the archive, which has lost files; --accept-less "
+                                    "moves the copy aside, and takes revision " +
                                     std::to_string(newest.goal.revision.value) +
-                                    "; choose one:\n  etcdutl snapshot "
-                                    "restore --skip-hash-check " +
-                                    db_path_ +
-                                    ", with this file on all hosts\n  "
-                                    "--accept-less, which replaces the copy");
+                                    describe_copies(files_, folder_));
   }
   const auto chain = lines.size() == 2 ? base::whole_number<ChainId>(lines[1], 16) : std::nullopt;
-  if (!chain) return OldCopy::kReplace;
+  if (!chain) return OldCopy::kMoveAside;
   const History& history = *newest.history;
   if (history.contains(*chain, copy->index)) return if_contained;
   // A clone has the same history id, but its chains are not side branches.
@@ -132,26 +145,43 @@ Status Follower::begin_with(const Source& newest, const Progress& progress, OldC
     (void)files_.remove(unfinished);
     return fail(built.error());
   }
-  if (old == OldCopy::kMoveAside && files_.exists(db_path_)) TRY(move_aside());
+  if (old == OldCopy::kMoveAside && files_.exists(db_path_)) {
+    TRY_ASSIGN(const std::string kept, move_aside());
+    log_.warn("moved the standing copy aside, because it may have data that the archive lacks",
+              {{"path", kept}});
+  }
   TRY(notes_.remove(kFollowedNote));
   TRY(files_.sync_directory(folder_));
   return files_.rename(unfinished, db_path_);
 }
 
-Status Follower::move_aside() {
+Result<std::string> Follower::move_aside() {
   std::string kept;
   for (int number = 1; kept.empty() || files_.exists(kept); ++number)
-    kept = db_path_ + ".kept-" + std::to_string(number);
+    kept = base::join_path(folder_, kKeptCopyPrefix + std::to_string(number));
   TRY(files_.rename(db_path_, kept));
-  log_.warn("moved the standing copy aside, because it may belong to another history",
-            {{"path", kept}});
-  return {};
+  return kept;
 }
 
-Status Follower::move_to(const std::string& path) {
-  TRY(files_.rename(db_path_, path));  // If that is another disk, this fails and the copy stays.
-  TRY(notes_.remove(kFollowerLock));   // A follower that runs as another user makes a new one.
-  return notes_.remove(kFollowedNote);
+Status Follower::lend() {
+  TRY_ASSIGN(lent_path_, move_aside());
+  return files_.sync_directory(folder_);
+}
+
+Status Follower::take_back(const Rebuilt& state) {
+  const std::string lent = std::exchange(lent_path_, {});
+  if (lent.empty()) return {};
+  const auto found = state_of_copy(files_, lent);
+  const bool is_unchanged =
+      found && found->index == state.index && found->revision <= state.revision;
+  if (is_unchanged && files_.rename(lent, db_path_)) return {};
+  return fail(Errc::kInvalid, "The standing copy is kept as " + lent + ". " + how_to_restore(lent));
+}
+
+Status Follower::remove_lent() {
+  TRY(files_.remove(lent_path_));
+  TRY(notes_.remove(kFollowedNote));
+  return notes_.remove(kFollowerLock);  // A follower that runs as another user makes a new lock.
 }
 
 }  // namespace etcd::archive

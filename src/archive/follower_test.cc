@@ -18,9 +18,9 @@ class FollowerTest : public ::testing::Test {
       clock_.advance_ms(600);
     }
   }
-  Result<Rebuilt> catch_up() {
+  Result<Rebuilt> catch_up(const Target& target = {}) {
     const auto catalog = read_catalog(store_.list("").value());
-    TRY_ASSIGN(const Source newest, find_target(store_, catalog, {}));
+    TRY_ASSIGN(const Source newest, find_target(store_, catalog, target));
     return Follower(store_, copies_, "/copy").catch_up(newest, go_on_);
   }
   void expect_same() {
@@ -136,39 +136,48 @@ TEST_F(FollowerTest, KeepsACopyThatIsAheadOfTheArchive) {
   const auto refused = catch_up();
   ASSERT_FALSE(refused);
   EXPECT_NE(refused.error().detail.find("ahead of the archive"), std::string::npos);
-  EXPECT_TRUE(copies_.exists("/copy/db"));
+  const std::string ahead = copies_.contents("/copy/db");
+  ASSERT_TRUE(catch_up({.accepts_less = true}));
+  ASSERT_TRUE(copies_.exists("/copy/db.kept-1"));
+  EXPECT_TRUE(copies_.contents("/copy/db.kept-1") == ahead);
+  EXPECT_TRUE(describe_copies(copies_, "/copy").ends_with("kept as /copy/db.kept-1"));
+}
+
+TEST_F(FollowerTest, MovesAsideACopyThatIsDamagedOrHasNoChain) {
+  run(5);
+  member_.write_base(store_);
+  expect_same();
+  FolderStore folder(copies_, "/copy", [](const std::string&) { return 0; });
+  ASSERT_TRUE(folder.put("db", "damaged"));
+  expect_same();
+  EXPECT_EQ(folder.get("db.kept-1").value_or(""), "damaged");
+  const std::string note = folder.get("base").value();
+  ASSERT_TRUE(folder.put("base", note.substr(0, note.find('\n'))));
+  expect_same();
+  EXPECT_TRUE(copies_.exists("/copy/db.kept-2"));
+}
+
+TEST_F(FollowerTest, LeavesACopyThatItCannotOpen) {
+  run(5);
+  member_.write_base(store_);
+  expect_same();
+  for (const std::string_view path : {"/copy/db", "/copy/base"}) {
+    copies_.set_fault_rule([path](const base::FileOperation& call) {
+      return call.path == path ? std::optional(base::Fault{}) : std::nullopt;
+    });
+    const std::uint64_t changes = copies_.operations();
+    EXPECT_FALSE(catch_up()) << path;
+    EXPECT_EQ(copies_.operations(), changes) << path;
+  }
 }
 
 TEST_F(FollowerTest, KeepsOtherProcessesOut) {
-  Follower waiting(store_, copies_, "/copy");
   {
-    Follower working(store_, copies_, "/copy");
-    ASSERT_TRUE(working.try_lock());
-    EXPECT_EQ(waiting.try_lock().error().code, Errc::kLocked);
+    const auto lock = try_lock_copy(copies_, "/copy");
+    ASSERT_TRUE(lock);
+    EXPECT_EQ(try_lock_copy(copies_, "/copy").error().code, Errc::kLocked);
   }
-  EXPECT_TRUE(waiting.try_lock());
-}
-
-TEST_F(FollowerTest, GivesTheCopyAwayOnce) {
-  run(5);
-  member_.write_base(store_);
-  expect_same();
-  ASSERT_TRUE(Follower(store_, copies_, "/copy").move_to("/copy/taken"));
-  EXPECT_TRUE(copies_.exists("/copy/taken"));
-  EXPECT_FALSE(copies_.exists("/copy/db"));
-  expect_same();
-}
-
-TEST_F(FollowerTest, KeepsTheCopyIfItCannotBeMoved) {
-  run(5);
-  member_.write_base(store_);
-  expect_same();
-  EXPECT_FALSE(Follower(store_, copies_, "/copy").move_to("/other_disk/db"));
-  const auto catalog = read_catalog(store_.list("").value());
-  for (const Base& base : catalog[0].bases) {
-    for (const std::string& part : base.parts) ASSERT_TRUE(store_.remove(part));
-  }
-  expect_same();
+  EXPECT_TRUE(try_lock_copy(copies_, "/copy"));
 }
 
 }  // namespace

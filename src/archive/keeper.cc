@@ -356,9 +356,11 @@ void Keeper::count_damage() {
   metrics_.damaged_time.set(static_cast<double>(now_ms()) / 1e3);
 }
 
+// An object of another key or of a newer format is not damaged. If the members have different keys,
+// etcdpp_archive_shared raises the alert.
 void Keeper::report_damage(const Base& base, const Error& error) {
   metrics_.failures.add();
-  count_damage();
+  if (error.code != Errc::kUnsupported) count_damage();
   log_.error("archive check failed", {{"folder", base.folder}, base::LogField(error)});
 }
 

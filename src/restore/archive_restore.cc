@@ -55,9 +55,11 @@ class ArchiveRestore {
                                                         });
       if (!restored) {
         remove_restored();
-        return fail(restored.error());
+        return fail(take_back_copy(restored.error()));
       }
     }
+    if (const Status removed = follower_ != nullptr ? follower_->remove_lent() : Status(); !removed)
+      log_.warn("failed to remove the standing copy", {base::LogField(removed.error())});
     if (done_.source.shortfall.empty()) done_.source.shortfall = done_.state.shortfall;
     return std::move(done_);
   }
@@ -71,15 +73,17 @@ class ArchiveRestore {
                  cluster::bootstrap(members_, token_of(done_.source, done_.new_revision), name));
       return done_.cluster;
     };
-    TRY(restore(files_, {},
-                {.make_db = [&](const datadir::Paths& built) { return make_db(built.db); },
-                 .choose_cluster = choose_cluster,
-                 .data_folder = folder,
-                 .wal_folder = options_.wal_folder,
-                 .new_revision = done_.new_revision,
-                 .replacement = options_.replacement != nullptr ? &replacement_ : nullptr,
-                 .set_owner = options_.set_owner},
-                log_, progress_));
+    TRY(restore(
+        files_, {},
+        {.make_db = [&](const datadir::Paths& built) { return make_db(built.db); },
+         .choose_cluster = choose_cluster,
+         .before_change = [&] { return follower_ != nullptr ? follower_->lend() : Status(); },
+         .data_folder = folder,
+         .wal_folder = options_.wal_folder,
+         .new_revision = done_.new_revision,
+         .replacement = options_.replacement != nullptr ? &replacement_ : nullptr,
+         .set_owner = options_.set_owner},
+        log_, progress_));
     done_.data_folders.push_back(folder);
     return {};
   }
@@ -97,13 +101,7 @@ class ArchiveRestore {
       return copy_db(files_, {.from = first, .to = path, .check_digest = false}, progress_);
     }
     const archive::Source& source = done_.source;
-    if (options_.follower != nullptr) {
-      TRY_ASSIGN(done_.state,
-                 options_.follower->catch_up(source, progress_, archive::Follower::Use::kRestore));
-      // A refusal must not use up the standing copy.
-      TRY(choose_members(options_.follower->db_path()));
-      return options_.follower->move_to(path);
-    }
+    if (follower_ != nullptr) return link_copy(path);
     TRY_ASSIGN(done_.state, archive::rebuild({.store = store_,
                                               .files = files_,
                                               .chain = *source.history,
@@ -121,6 +119,22 @@ class ArchiveRestore {
     return choose_members(path);
   }
 
+  // The standing copy keeps a name in its own folder, so no cleanup of `path` can lose its data.
+  Status link_copy(const std::string& path) {
+    TRY_ASSIGN(done_.state,
+               follower_->catch_up(done_.source, progress_, archive::Follower::Use::kRestore));
+    const std::string& copy = follower_->db_path();
+    TRY(choose_members(copy));
+    if (files_.link(copy, path)) return {};
+    return copy_db(files_, {.from = copy, .to = path, .check_digest = false}, progress_);
+  }
+
+  Error take_back_copy(Error error) {
+    const Status taken = follower_ != nullptr ? follower_->take_back(done_.state) : Status();
+    if (!taken) error.detail += "\n" + taken.error().detail;
+    return error;
+  }
+
   void remove_restored() {
     for (const std::string& folder : done_.data_folders) (void)files_.remove_all(folder);
   }
@@ -130,6 +144,7 @@ class ArchiveRestore {
   const ArchiveRestoreOptions& options_;
   base::Logger& log_;
   const Progress& progress_;
+  archive::Follower* const follower_ = options_.follower;
   Replacement replacement_;
   MemberList members_ = options_.members;
   ArchiveRestored done_{.source = options_.source, .new_revision = options_.new_revision};

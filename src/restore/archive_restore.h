@@ -49,7 +49,7 @@ struct ArchiveRestored {
 
 // Every machine that restores the same state gets a member of the same cluster; of another state
 // it is another cluster, whose members refuse each other. Errors: those of archive/rebuild.h and
-// restore/restore.h; then nothing is left behind.
+// restore/restore.h; then nothing is left behind, and the follower's folder keeps its data.
 Result<ArchiveRestored> restore_archive(archive::Store& store, base::FileSystem& files,
                                         const ArchiveRestoreOptions& options, base::Logger& log,
                                         const Progress& progress);

@@ -101,6 +101,7 @@ Status found_db(base::FileSystem& files, const std::string& db_path, const DbFou
     if (bump > 0) TRY(bump_revision(tx, newest.value, bump, founding.log));
   }
   TRY(set_index(*meta, first_snapshot(founding.cluster)));
+  TRY(founding.before_commit());
   TRY(tx.commit());
   log_members(founding.cluster, founding.log);
   return {};

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "base/file.h"
@@ -27,6 +28,8 @@ struct DbFounding {
   std::uint64_t revision_bump = 0;
   Revision new_revision = {};
   base::Logger& log;
+  // It is called after all pages are read. If it fails, the db keeps its content.
+  std::function<Status()> before_commit = [] { return Status(); };
 };
 Status found_db(base::FileSystem& files, const std::string& db_path, const DbFounding& founding);
 

@@ -182,13 +182,17 @@ Status Restore::build() {
   TRY_ASSIGN(const cluster::Bootstrap cluster,
              options_.choose_cluster ? options_.choose_cluster(built.db) : cluster_);
   if (replacement_ != nullptr) TRY(mark_as_successor(built, cluster));
+  TRY(found_log(files_, built.snap, built.wal, cluster));
+  const auto before_commit = [this]() -> Status {
+    TRY(progress_(1, 1));
+    return options_.before_change ? options_.before_change() : Status();
+  };
   TRY(found_db(files_, built.db,
                {.cluster = cluster,
                 .revision_bump = options_.revision_bump,
                 .new_revision = options_.new_revision,
-                .log = log_}));
-  TRY(found_log(files_, built.snap, built.wal, cluster));
-  TRY(progress_(1, 1));
+                .log = log_,
+                .before_commit = before_commit}));
   return install();
 }
 

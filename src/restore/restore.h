@@ -40,6 +40,9 @@ struct RestoreOptions {
   std::function<Status(const datadir::Paths& built)> make_db = {};
   // If it is set, it sees the db with its old members, and replaces the argument `cluster`.
   std::function<Result<cluster::Bootstrap>(const std::string& db)> choose_cluster = {};
+  // If it is set, it is called before the content of the db changes. By then the WAL is written,
+  // and `progress` can no longer cancel the restore.
+  std::function<Status()> before_change = {};
   bool check_digest = true;
   // If it is set, the db is copied once more in spite of damage, and gets new sums.
   bolt::OnMismatch on_mismatch = {};

@@ -46,7 +46,7 @@ Result<archive::Rebuilt> catch_up(const ArchiveCall& call, const std::string& fo
   TRY_ASSIGN(const OpenedArchive archive, OpenedArchive::open_at(call, "newest"));
   archive::Follower follower(archive.store(), world.files, folder, world.log,
                              space_guard(world.files, folder));
-  TRY(lock_copy(follower, world));
+  TRY_ASSIGN(const auto lock, lock_copy(folder, world));
   TRY_ASSIGN(const archive::Source newest, archive.find());
   archive::Rebuilt state;
   TRY_ASSIGN(const archive::Source used,
@@ -103,9 +103,9 @@ Status follow(const ArchiveCall& call, const FollowFlags& flags) {
 
 }  // namespace
 
-Status lock_copy(archive::Follower& follower, const World& world) {
+Result<std::unique_ptr<base::File>> lock_copy(const std::string& folder, const World& world) {
   for (;;) {
-    Status locked = follower.try_lock();
+    auto locked = archive::try_lock_copy(world.files, folder);
     if (locked || locked.error().code != Errc::kLocked) return locked;
     TRY(world.progress(0, 0));
     std::this_thread::sleep_for(std::chrono::milliseconds(10));

@@ -1,14 +1,18 @@
 // `etcdutl archive follow`.
 #pragma once
 
-#include "archive/follower.h"
+#include <memory>
+#include <string>
+
+#include "base/file.h"
 #include "cli/command.h"
 #include "utl/commands.h"
 
 namespace etcd::utl {
 
-// Waits until no other process works on the copy. Errors: those of try_lock() and of the progress.
-Status lock_copy(archive::Follower& follower, const World& world);
+// Waits until no other process works on the copy.
+// Errors: those of archive::try_lock_copy() and of the progress.
+Result<std::unique_ptr<base::File>> lock_copy(const std::string& folder, const World& world);
 
 cli::Command follow_command(const Settings& settings, const World& world);
 

@@ -51,6 +51,18 @@ class ArchiveRestoreRun {
   Status run() {
     TRY(host_.prepare_archive(call_.server));
     TRY(read_flags());
+    if (flags_.copy.empty()) return restore_state();
+    // The lock comes before the listing, or else a follower could get ahead of that listing.
+    TRY_ASSIGN(const auto lock, lock_copy(flags_.copy, world_));
+    Status done = restore_state();
+    keep_owner_of_copy();
+    if (!done && (!archive_ || !shortfall_.empty() || done.error().code == Errc::kNotExist))
+      done.error().detail += archive::describe_copies(world_.files, flags_.copy);
+    return done;
+  }
+
+ private:
+  Status restore_state() {
     TRY_ASSIGN(archive_, OpenedArchive::open_at(call_, flags_.to));
     TRY_ASSIGN(options_.source, find_source());
     TRY(check_lineage());
@@ -60,10 +72,7 @@ class ArchiveRestoreRun {
                  restore::bumped(options_.source.goal.revision, settings_.restore.revision_bump));
     TRY(check_revisions());
     archive::Follower follower(archive_->store(), world_.files, flags_.copy, world_.log);
-    if (!flags_.copy.empty()) {
-      TRY(lock_copy(follower, world_));
-      options_.follower = &follower;
-    }
+    options_.follower = flags_.copy.empty() ? nullptr : &follower;
     TRY_ASSIGN(const restore::ArchiveRestored restored,
                restore::restore_archive(archive_->store(), world_.files, options_, world_.log,
                                         world_.progress));
@@ -72,7 +81,19 @@ class ArchiveRestoreRun {
     return {};
   }
 
- private:
+  // The follower must be able to open the files that root has written in its folder.
+  void keep_owner_of_copy() const {
+    const auto keep_owner = owner_keeper(flags_.copy);
+    if (!keep_owner) return;
+    for (const char* name :
+         {archive::kFollowedDb, archive::kFollowedNote, archive::kFollowerLock}) {
+      const std::string path = base::join_path(flags_.copy, name);
+      if (const Status kept = world_.files.exists(path) ? keep_owner(path) : Status(); !kept)
+        world_.log.warn("failed to keep the owner of the standing copy",
+                        {base::LogField(kept.error())});
+    }
+  }
+
   Status read_flags() {
     if (!flags_.copy.empty() && (flags_.name.empty() || flags_.to != "newest"))
       return fail(Errc::kInvalid, "--copy requires --name, and can restore only the newest state");

@@ -230,6 +230,24 @@ def test_restores_from_a_standing_copy(sh: Shell, server: Server) -> None:
     sh.refuses(f"{RESTORE} new --copy copy", "ahead of the archive")
 
 
+def test_offers_and_keeps_a_standing_copy_that_spans_a_gap(sh: Shell, server: Server) -> None:
+    server.start_with_copy("data")
+    for key in ("key1", "key2", "key3"):
+        server.put(key)
+    server.stop()
+    with sh.background("etcdutl archive follow archive --copy copy --interval 1h") as follower:
+        follower.wait_for("follows the archive")
+    sh("rm archive/*/*/log/*-0000000000000003-2*; chown 1234 copy")
+    sh.refuses("etcdutl archive restore lost --name default --data-dir new --copy copy", "copy/db")
+    refusal = sh.refuses(f"{RESTORE} new --copy copy", "copy/db has revision 4")
+    assert sh("stat -c %u copy/* | uniq") == "1234"
+    sh(re.findall("etcdutl snapshot restore .*", refusal)[0] + " --data-dir whole")
+    sh.exits(0, f"{RESTORE} new --copy copy --accept-less", "copy/db.kept-1")
+    assert json.loads(sh("etcdutl snapshot status copy/db.kept-1 -w json"))["revision"] == 4
+    server.start("whole")
+    assert sh("etcdctl get key3 --print-value-only") == "value"
+
+
 def test_keeps_the_standing_copy_of_a_lost_cluster(sh: Shell, server: Server) -> None:
     server.start_with_copy("data")
     server.put("key")
