@@ -68,6 +68,7 @@ class ArchiveRestore {
   Status restore_member(const std::string& name) {
     const std::string folder =
         options_.name.empty() ? base::join_path(options_.data_folder, name) : options_.data_folder;
+    const bool is_new = !files_.exists(folder);
     const auto choose_cluster = [&](const std::string&) -> Result<cluster::Bootstrap> {
       TRY_ASSIGN(done_.cluster,
                  cluster::bootstrap(members_, token_of(done_.source, done_.new_revision), name));
@@ -85,6 +86,7 @@ class ArchiveRestore {
          .set_owner = options_.set_owner},
         log_, progress_));
     done_.data_folders.push_back(folder);
+    made_folders_.push_back(is_new ? folder : datadir::Paths(folder).member);
     return {};
   }
 
@@ -135,8 +137,9 @@ class ArchiveRestore {
     return error;
   }
 
+  // A directory that was there before stays: it may be a link, or a disk with a lost+found.
   void remove_restored() {
-    for (const std::string& folder : done_.data_folders) (void)files_.remove_all(folder);
+    for (const std::string& folder : made_folders_) (void)files_.remove_all(folder);
   }
 
   archive::Store& store_;
@@ -146,6 +149,7 @@ class ArchiveRestore {
   const Progress& progress_;
   archive::Follower* const follower_ = options_.follower;
   Replacement replacement_;
+  std::vector<std::string> made_folders_;
   MemberList members_ = options_.members;
   ArchiveRestored done_{.source = options_.source, .new_revision = options_.new_revision};
 };

@@ -40,6 +40,31 @@ TEST(ArchiveRestore, GivesMembersOfOneClusterWhileTheArchiveGrows) {
   EXPECT_EQ(*earlier, *later);
 }
 
+TEST(ArchiveRestore, RestoresAllMembersOrRemovesOnlyItsOwnFiles) {
+  const auto machine = base::posix_file_system();
+  archive::FolderStore store(*machine, "../archive/testdata/185b14f", archive::file_changed_ms);
+  const std::vector<archive::Chain> catalog = archive::read_catalog(store.list("").value());
+  const restore::ArchiveRestoreOptions options{
+      .catalog = catalog,
+      .source = archive::find_target(store, catalog, {}).value(),
+      .members = {{"a", {"http://a:1"}}, {"b", {"http://b:1"}}, {"c", {"http://c:1"}}},
+      .data_folder = "/etcd"};
+  base::CrashFs disk;
+  ASSERT_TRUE(disk.make_directories("/etcd/a/lost+found") && disk.make_directories("/etcd/c/used"));
+  EXPECT_FALSE(restore::restore_archive(store, disk, options, base::null_logger(), testing::kGoOn));
+  EXPECT_TRUE(disk.exists("/etcd/a/lost+found"));
+  EXPECT_FALSE(disk.exists("/etcd/a/member") || disk.exists("/etcd/b"));
+  ASSERT_TRUE(disk.remove("/etcd/c/used"));
+  ASSERT_TRUE(restore::restore_archive(store, disk, options, base::null_logger(), testing::kGoOn));
+  const auto keys_of = [&](const std::string& name) {
+    return archive::testing::records_of(
+        bolt::read_file(disk, "/etcd/" + name + "/member/snap/db").value(), bolt::schema::kKey);
+  };
+  EXPECT_GT(keys_of("a").size(), 1u);
+  EXPECT_EQ(keys_of("b"), keys_of("a"));
+  EXPECT_EQ(keys_of("c"), keys_of("a"));
+}
+
 class RestoreFromCopy : public ::testing::Test {
  protected:
   RestoreFromCopy() {
