@@ -17,6 +17,7 @@ bool is_outcome_final(const Options& options) {
 void forget_lost_claim(State& state, int id, const Options& options) {
   Member& member = state.members[id];
   if (member.has_claimed) member.is_armed = true;
+  if (member.has_claimed && state.tickets[member.ticket].was_won_by(id)) return;
   const bool has_lost = !can_win(state, id) && !(state.tickets[member.ticket].replies & bit(id));
   if (has_lost && is_outcome_final(options) && !options.has(Bug::kBelievesItsNote))
     member.is_armed = member.has_claimed = false;
@@ -87,6 +88,7 @@ void forget_unused_ticket(State& state, int number, const Options& options) {
   };
   const bool is_pairing = is_in(&Member::pairing);
   if (is_outcome_final(options) && ticket.object != kOpen) ticket.swaps = 0;
+  if (ticket.object != kTaken) ticket.former = kMissing;
   if (!is_pairing) ticket.is_answered = false;
   if (!is_pairing && !ticket.offer.is_sent) ticket.offer = {};
   if (!options.has(Bug::kIgnoresTheTerm) && state.members[ticket.offer.to].term > ticket.offer.term)

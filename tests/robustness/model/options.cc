@@ -37,6 +37,7 @@ const std::map<std::string_view, Bug> kBugs = {
     {"witness_takes_an_old_barrier", Bug::kTakesAnOldBarrier},
     {"witness_takes_an_old_reply", Bug::kTakesAnOldReply},
     {"witness_takes_the_ticket_early", Bug::kTakesTheTicketEarly},
+    {"witness_taking_erases_the_winner", Bug::kTakingErasesTheWinner},
     {"witness_votes_before_its_check", Bug::kVotesBeforeItsCheck},
 };
 
@@ -50,6 +51,7 @@ const std::map<std::string_view, bool Options::*> kSwitches = {
     {"fast_disk", &Options::fast_disk},
     {"emptied", &Options::emptied},
     {"recover", &Options::recover},
+    {"taken", &Options::taken},
     {"rollback", &Options::rollback},
     {"holder_rollback", &Options::holder_rollback},
     {"checks", &Options::checks},

@@ -36,6 +36,7 @@ enum class Bug {
   kTakesAnOldBarrier,
   kTakesAnOldReply,
   kTakesTheTicketEarly,
+  kTakingErasesTheWinner,
   kVotesBeforeItsCheck,
 };
 
@@ -51,6 +52,7 @@ struct Options {
   bool fast_disk = false;        // Entries are durable at once, which leaves fewer states.
   bool emptied = false;          // Objects vanish from the storage, one by one, at any time.
   bool recover = false;          // An operator lets a member claim after its start.
+  bool taken = false;            // A recovery or a restore takes a ticket, and is then undone.
   bool rollback = false;         // One disk is rolled back, but not to a claim that is in force.
   bool holder_rollback = false;  // With `rollback`: also to such a claim.
   bool checks = false;           // Members check for a lost win. With `rollback`, wins are lost.

@@ -86,13 +86,13 @@ bool can_win(const State& state, int id) {
 
 bool lacks_its_win(const State& state, int id, const Options& options) {
   const Member& member = state.members[id];
-  if (state.tickets[member.ticket].object == won_by(id) && !member.has_claimed) return true;
+  if (state.tickets[member.ticket].was_won_by(id) && !member.has_claimed) return true;
   if (options.has(Bug::kChecksOnlyItsOwnTicket)) return false;
   return std::ranges::any_of(state.members, [&](const Member& partner) {
     const Ticket& ticket = state.tickets[partner.ticket];
     const bool is_older = member.durable_prefix(state.committed) < ticket.barrier ||
                           options.has(Bug::kFencesWithoutABarrier);
-    return partner.ticket != member.ticket && ticket.object == won_by(id) && is_older;
+    return partner.ticket != member.ticket && ticket.was_won_by(id) && is_older;
   });
 }
 

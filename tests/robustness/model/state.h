@@ -80,7 +80,7 @@ struct Member {
 };
 
 // The content of a ticket's object in the storage.
-enum Object : Byte { kMissing, kOpen, kWonByFirstMember };
+enum Object : Byte { kMissing, kOpen, kTaken, kWonByFirstMember };
 
 constexpr Object won_by(int id) {
   return static_cast<Object>(kWonByFirstMember + id);
@@ -96,6 +96,7 @@ struct Offer {
 
 struct Ticket {
   Object object;
+  Object former;     // The content before the ticket was taken.
   bool is_answered;  // The follower has accepted the offer.
   Byte swaps;        // The members that have sent a swap.
   Byte replies;      // The members to which the reply "you have won" is in flight.
@@ -103,6 +104,8 @@ struct Ticket {
   Byte was_claimed;  // The same for a note that says "claimed".
   Byte barrier;      // The index that the notes record. Only with Options::checks.
   Offer offer;
+
+  bool was_won_by(int id) const { return (object == kTaken ? former : object) == won_by(id); }
 };
 
 // The entries that the leader of one term has sent.

@@ -38,6 +38,7 @@ void Steps::finish(const Step& step, int excused) {
 // Without accidents, a member that could continue alone before a step still can after it. Only two
 // bugs are judged by this; the others have to break safety.
 bool Steps::loses_failover(int excused) const {
+  if (options_.taken) return false;
   if (options_.emptied || options_.rollback || options_.bucket_rollback || options_.changes > 0)
     return false;
   if (!options_.has(Bug::kNone) && !options_.has(Bug::kPairsWithoutSettling) &&
@@ -73,7 +74,7 @@ void Steps::roll_back() {
 // That excludes an image from the middle of a pairing, and a partner that has failed there.
 bool Steps::leaves_proof(int ticket, int size) const {
   const Ticket& won = from_.tickets[me_.ticket];
-  if (!options_.checks || won.object != won_by(id_)) return false;
+  if (!options_.checks || !won.was_won_by(id_)) return false;
   return ticket == me_.ticket ||
          (from_.members[1 - id_].ticket == me_.ticket && size < won.barrier);
 }
@@ -104,6 +105,12 @@ void Steps::disturb_storage() {
     Object& object = next_.tickets[number].object;
     if (options_.emptied && !is_missing)
       step("ticket # vanishes", number, [&](Member&) { object = kMissing; });
+    if (options_.taken && !is_missing && from_.tickets[number].object != kTaken) {
+      step("ticket # is taken", number, [&](Member&) {
+        if (!options_.has(Bug::kTakingErasesTheWinner)) next_.tickets[number].former = object;
+        object = kTaken;
+      });
+    }
     if (options_.bucket_rollback || (options_.has(Bug::kRepeatsACreation) && is_missing))
       step("ticket # is open again", number, [&](Member&) { object = kOpen; });
   }
