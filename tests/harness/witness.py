@@ -10,7 +10,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from harness.cluster import GO_ETCD, Cluster
+from harness.cluster import GO_ETCD
 from harness.host import Host
 from harness.metrics import metrics_of
 from harness.system import eventually
@@ -94,7 +94,7 @@ def note_of(host: Host) -> dict[str, Any]:
     return dict(json.loads((host.disk.data / "member/witness").read_text()))
 
 
-def witness_of(cluster: Cluster, host: Host) -> tuple[str, str]:
+def witness_of(host: Host) -> tuple[str, str]:
     """The state and the reason, from the member's metrics."""
     raised = [series for series, value in metrics_of(host).items() if value == 1]
 
@@ -105,5 +105,5 @@ def witness_of(cluster: Cluster, host: Host) -> tuple[str, str]:
     return label("state"), label("problem")
 
 
-def are_paired(cluster: Cluster, *hosts: Host) -> bool:
-    return all(witness_of(cluster, host)[0] == "paired" for host in hosts)
+def are_paired(*hosts: Host) -> bool:
+    return all(witness_of(host)[0] == "paired" for host in hosts)

@@ -34,7 +34,7 @@ def measure(cluster: Cluster, program: Path, fault: str) -> str:
         use_witness(host, storage.location)
     cluster.bootstrap_on(hosts)
     probes = cuts.prepare(cluster)
-    eventually("the members are paired", lambda: are_paired(cluster, *hosts))
+    eventually("the members are paired", lambda: are_paired(*hosts))
 
     def wait() -> None:
         if fault in LOSSES:

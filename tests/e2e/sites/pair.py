@@ -26,11 +26,11 @@ class Pair:
 
     def wait_until_paired(self) -> None:
         hosts = self.leader, self.follower
-        eventually("the members are paired", lambda: are_paired(self.cluster, *hosts))
+        eventually("the members are paired", lambda: are_paired(*hosts))
 
     def wait_for(self, host: Host, state: str, reason: str = "") -> None:
         def is_reached() -> bool:
-            found = witness_of(self.cluster, host)
+            found = witness_of(host)
             return found[0] == state and reason in found[1]
 
         eventually(f"{host.name} is {state} ({reason})", is_reached)

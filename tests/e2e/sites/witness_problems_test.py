@@ -61,13 +61,13 @@ def test_reports_that_a_full_member_would_not_take_over(small_pair: Pair) -> Non
 
     def is_reported() -> bool:
         assert not has_alarm_after_filling(pair, full)
-        return witness_of(pair.cluster, full) == ("unprotected", UNHEALTHY)
+        return witness_of(full) == ("unprotected", UNHEALTHY)
 
     eventually("the full member is unprotected", is_reported)
     pair.wait_for(pair.leader, "unprotected", "the other member has a disk or data problem")
     pair.leader.crash()
     pair.expect_no_writes(full)
-    assert witness_of(pair.cluster, full) == ("unprotected", UNHEALTHY)
+    assert witness_of(full) == ("unprotected", UNHEALTHY)
     full.disk.free()
     pair.cluster.client.expect(full)
 

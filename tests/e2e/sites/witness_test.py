@@ -126,7 +126,7 @@ def test_serves_on_one_side_of_each_cut(pair: Pair, cut: str) -> None:
         client.keep_writing(host, 0.2)
     outcomes = cut_and_probe(pair.cluster, Fault(1, (cut, "nothing")), serving=1)
     assert not any(outcome.has_silent_watch for outcome in outcomes), outcomes
-    assert [witness_of(pair.cluster, host)[0] for host in hosts].count("alone") <= 1
+    assert [witness_of(host)[0] for host in hosts].count("alone") <= 1
     pair.cluster.network.heal()
     pair.wait_until_paired()
     client.close()
@@ -169,7 +169,7 @@ def test_refuses_a_faulty_storage(cluster: Cluster, ours: Path, fault: str) -> N
     with faulty_s3(fault):
         hosts = start_two(cluster, ours, BUCKET_URL, BUCKET_URL)
         refused = ("unprotected", "the storage has failed its test")
-        eventually("both refuse", lambda: all(witness_of(cluster, h) == refused for h in hosts))
+        eventually("both refuse", lambda: all(witness_of(h) == refused for h in hosts))
         assert any(host.count_lines(FAULTS[fault]) for host in hosts)
         hosts[0].refuses("the storage has failed its", "etcdctl", "doctor")
         cluster.client.write(hosts[1])

@@ -70,7 +70,7 @@ class PairSite(Site):
 
     def is_paired(self) -> bool:
         for host in self.members:
-            state, reason = witness_of(self.cluster, host)
+            state, reason = witness_of(host)
             if state != "paired":
                 raise NoAnswer(f"{host.name} is {state}: {reason}")
         # The members notice an emptied storage only at their next read of the ticket.

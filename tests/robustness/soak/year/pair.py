@@ -67,13 +67,13 @@ class Pair(YearSite):
         self.wait_until_paired()
 
     def write_to_holder(self) -> bool:
-        holders = [host for host in self.members if witness_of(self.cluster, host)[0] == "alone"]
+        holders = [host for host in self.members if witness_of(host)[0] == "alone"]
         if len(holders) > 1:
             raise Violation("both members serve alone")
         return any(map(self.client.try_write, holders))
 
     def wait_until_paired(self) -> None:
-        wait_until("the members are paired", partial(are_paired, self.cluster, *self.members))
+        wait_until("the members are paired", partial(are_paired, *self.members))
 
     def finish(self) -> None:
         self.application.work(1)
