@@ -20,6 +20,9 @@ constexpr RequestLimits kTicketLimits{.min_stall_timeout = std::chrono::seconds(
                                       .max_retries = 2,
                                       .max_object_bytes = 64 << 10};
 
+// Release 1.3.0 rejects any addition to a ticket's content, but ignores its metadata.
+constexpr const char* kFormerWinnerHeader = "x-amz-meta-won-by";
+
 // The name makes the ETag of each ticket unique.
 std::string ticket_content(const ticket::Name& name, const std::string& state) {
   return name.text + " " + state + "\n";
@@ -29,10 +32,14 @@ Result<ticket::Ticket> parse_ticket(const ticket::Name& name, const BlockingHttp
   using State = ticket::Ticket::State;
   const std::string etag(got.header("etag"));
   if (got.body == ticket_content(name, "open")) return ticket::Ticket{State::kOpen, {}, etag};
-  for (const MemberId winner : {name.members[0], name.members[1], ticket::kRecovery}) {
+  MemberId former_winner;
+  for (const MemberId winner : name.members) {
     if (got.body == ticket_content(name, cluster::to_hex(winner)))
       return ticket::Ticket{State::kWon, winner, etag};
+    if (got.header(kFormerWinnerHeader) == cluster::to_hex(winner)) former_winner = winner;
   }
+  if (got.body == ticket_content(name, cluster::to_hex(ticket::kRecovery)))
+    return ticket::Ticket{State::kWon, ticket::kRecovery, etag, former_winner};
   return fail(Errc::kCorrupt, "the object " + name.text + " is not a valid ticket");
 }
 
@@ -129,6 +136,11 @@ Status BucketTickets::swap_in_form(const ticket::Name& name, const std::string& 
   const std::string content = ticket_content(name, cluster::to_hex(winner));
   Client::Request request = uploader_.request_for(target_.prefix + name.text, content);
   request.headers.emplace_back("if-match", form.is_bare ? bare : version);
+  if (winner == ticket::kRecovery) {
+    TRY_ASSIGN(const ticket::Ticket present, read(name));
+    if (present.winning_member() != MemberId(0))
+      request.headers.emplace_back(kFormerWinnerHeader, cluster::to_hex(present.winning_member()));
+  }
   if (const Status put = check_change(uploader_.upload(request)); !put) {
     const Errc code = put.error().code;
     return code == Errc::kExists || code == Errc::kNotExist ? fail(Errc::kExists) : put;

@@ -35,7 +35,8 @@ class BucketTicketsTest : public Fixture {
   // `understand` turns the header If-Match into the ETag to compare. An empty ETag always passes.
   static RecordingServer::Handler one_object(
       const std::function<std::string(const std::string&)>& understand = std::identity()) {
-    return [=, content = std::string()](const rpc::HttpRequest& request) mutable {
+    return [=, content = std::string(),
+            won_by = std::string()](const rpc::HttpRequest& request) mutable {
       std::string condition(request.header("if-match"));
       if (!condition.empty()) condition = understand(condition);
       if (content.empty() && (request.method != "PUT" || !condition.empty()))
@@ -43,8 +44,10 @@ class BucketTicketsTest : public Fixture {
       if (!condition.empty() && condition != etag_of(content))
         return error_response(412, "PreconditionFailed");
       if (request.method != "GET") content = request.body.view();
+      if (request.method != "GET") won_by = request.header("x-amz-meta-won-by");
       rpc::HttpResponse response = ok(request.method == "GET" ? content : "");
       response.headers.emplace_back("etag", etag_of(content));
+      if (!won_by.empty()) response.headers.emplace_back("x-amz-meta-won-by", won_by);
       return response;
     };
   }
@@ -67,6 +70,21 @@ TEST_F(BucketTicketsTest, SwapsWithTheEtagOfItsRead) {
   EXPECT_EQ(storage_->last().body.view(), name_.text + " b\n");
   EXPECT_TRUE(fails(tickets_->swap(name_, open.version, kFirst), Errc::kExists, ""));
   EXPECT_TRUE(tickets_->read(name_).value().is_won_by(kSecond));
+}
+
+TEST_F(BucketTicketsTest, KeepsTheWinningMemberWhenARecoveryTakesTheTicket) {
+  const auto swap = [&](MemberId id) {
+    return tickets_->swap(name_, tickets_->read(name_)->version, id);
+  };
+  for (const MemberId winner : {MemberId(), kFirst, kSecond}) {
+    serve_tickets(one_object());
+    ASSERT_TRUE(tickets_->create(name_));
+    ASSERT_TRUE(winner == MemberId() || swap(winner));
+    ASSERT_TRUE(swap(ticket::kRecovery));
+    EXPECT_EQ(storage_->last().body.view(), name_.text + " ffffffffffffffff\n");
+    EXPECT_TRUE(tickets_->read(name_)->is_won_by(ticket::kRecovery));
+    EXPECT_EQ(tickets_->read(name_)->winning_member(), winner);
+  }
 }
 
 TEST_F(BucketTicketsTest, DistinguishesAMissingTicketFromAMissingBucket) {

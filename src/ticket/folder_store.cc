@@ -30,6 +30,28 @@ std::string FolderStore::path_of(const Name& name, const std::string& version) c
   return base::join_path(folder_, name.text + "." + version);
 }
 
+std::string FolderStore::record_of(const Name& name, MemberId winner) const {
+  return path_of(name, "won-by-" + cluster::to_hex(winner));
+}
+
+// An earlier attempt may have left the record.
+Status FolderStore::record_winner(const Name& name, MemberId winner) {
+  const auto file = files_->open(record_of(name, winner), base::OpenMode::kCreateNew);
+  if (!file && file.error().code != Errc::kExists) return fail(file.error());
+  if (file) TRY((*file)->sync());
+  return files_->sync_directory(folder_);
+}
+
+// The record may belong to root, so a server cannot open it.
+Result<MemberId> FolderStore::find_former_winner(const Name& name) {
+  for (const MemberId member : name.members) {
+    const auto size = files_->file_size(record_of(name, member));
+    if (size) return member;
+    if (size.error().code != Errc::kNotExist) return fail(size.error());
+  }
+  return MemberId();
+}
+
 Status FolderStore::create(const Name& name) {
   if (is_on_fuse(folder_))
     return fail(Errc::kUnsupported, folder_ + " is a FUSE mount, whose rename may not be atomic");
@@ -42,11 +64,14 @@ Status FolderStore::create(const Name& name) {
 // cached. The second sync covers a rename whose process has ended before its own sync.
 Result<Ticket> FolderStore::read(const Name& name) {
   TRY(files_->sync_directory(folder_));
-  for (const Ticket& state : possible_states(name)) {
+  for (Ticket& state : possible_states(name)) {
     const auto file = files_->open(path_of(name, state.version), base::OpenMode::kRead);
     if (!file && file.error().code == Errc::kNotExist) continue;
     if (!file) return fail(file.error());
     if (!state.is_open()) TRY(files_->sync_directory(folder_));
+    if (state.is_won_by(kRecovery)) {
+      TRY_ASSIGN(state.former_winner, find_former_winner(name));
+    }
     return state;
   }
   return Ticket();
@@ -55,14 +80,20 @@ Result<Ticket> FolderStore::read(const Name& name) {
 Status FolderStore::swap(const Name& name, const std::string& version, MemberId winner) {
   if (version != "open" && !cluster::parse_hex_id(version))
     return fail(Errc::kInvalid, "the version is not one of a ticket in a directory");
+  for (const MemberId member : name.members) {
+    if (winner == kRecovery && version == cluster::to_hex(member)) TRY(record_winner(name, member));
+  }
   Status renamed = files_->rename(path_of(name, version), path_of(name, cluster::to_hex(winner)));
   if (!renamed && renamed.error().code == Errc::kNotExist) renamed.error().code = Errc::kExists;
   return renamed;
 }
 
 Status FolderStore::remove(const Name& name) {
-  for (const Ticket& state : possible_states(name)) {
-    Status removed = files_->remove(path_of(name, state.version));
+  std::vector<std::string> paths;
+  for (const Ticket& state : possible_states(name)) paths.push_back(path_of(name, state.version));
+  for (const MemberId member : name.members) paths.push_back(record_of(name, member));
+  for (const std::string& path : paths) {
+    Status removed = files_->remove(path);
     if (!removed && removed.error().code != Errc::kNotExist) return removed;
   }
   return files_->sync_directory(folder_);

@@ -2,6 +2,7 @@
 //
 // An open ticket is the empty file NAME.open. The swap renames it to NAME.<winner's id>, which
 // succeeds for one caller only. The store never makes the directory, which may be a missing mount.
+// Before kRecovery replaces a winner, the empty file NAME.won-by-<id> records that winner.
 #pragma once
 
 #include <memory>
@@ -26,6 +27,9 @@ class FolderStore : public Store {
 
  private:
   std::string path_of(const Name& name, const std::string& version) const;
+  std::string record_of(const Name& name, MemberId winner) const;
+  Status record_winner(const Name& name, MemberId winner);
+  Result<MemberId> find_former_winner(const Name& name);
 
   const std::shared_ptr<base::FileSystem> files_;
   const std::string folder_;

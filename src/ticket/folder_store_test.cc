@@ -43,6 +43,27 @@ TEST_F(FolderTickets, LetsARecoveryOverwriteTheWinner) {
   EXPECT_TRUE(files().empty());
 }
 
+TEST_F(FolderTickets, NamesNoWinningMemberIfARecoveryTakesAnOpenTicket) {
+  ASSERT_TRUE(store_.swap(name_, "open", kRecovery));
+  EXPECT_EQ(read().winning_member(), MemberId());
+}
+
+TEST_F(FolderTickets, KeepsTheWinningMemberWhereverARecoveryFails) {
+  ASSERT_TRUE(store_.swap(name_, "open", kSecond));
+  for (int failing = 0; !read().is_won_by(kRecovery); ++failing) {
+    ASSERT_LT(failing, 10);
+    int calls = 0;
+    disk_->set_fault_rule([&](const base::FileOperation&) {
+      return calls++ == failing ? std::optional(base::Fault{}) : std::nullopt;
+    });
+    (void)store_.swap(name_, "b", kRecovery);
+    disk_->set_fault_rule({});
+    EXPECT_EQ(read().winning_member(), kSecond);
+  }
+  disk_->crash(base::lose_all());
+  EXPECT_EQ(files(), (std::vector{name_.text + ".ffffffffffffffff", name_.text + ".won-by-b"}));
+}
+
 TEST_F(FolderTickets, DoesNotSwapARemovedTicket) {
   EXPECT_TRUE(store_.remove(name_));
   EXPECT_TRUE(store_.remove(name_));

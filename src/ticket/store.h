@@ -37,9 +37,13 @@ struct Ticket {
   State state = State::kMissing;
   MemberId winner = {};
   std::string version = {};  // The condition of a swap: an ETag, or the ending of a file's name.
+  // The member from which kRecovery has taken the ticket, or 0.
+  MemberId former_winner = {};
 
   bool is_open() const { return state == State::kOpen; }
   bool is_won_by(MemberId id) const { return state == State::kWon && winner == id; }
+  // The member that has won, even if kRecovery has taken the ticket since. Otherwise 0.
+  MemberId winning_member() const { return winner == kRecovery ? former_winner : winner; }
 };
 
 class Store {
@@ -51,8 +55,8 @@ class Store {
   virtual Status create(const Name& name) = 0;
   // A winner that it returns is durable.
   virtual Result<Ticket> read(const Name& name) = 0;
-  // Names `winner` if the ticket still has that version. Errors: kExists if it has another version,
-  // or is missing.
+  // Names `winner` if the ticket still has that version. A member that kRecovery replaces becomes
+  // the former winner. Errors: kExists if the ticket has another version, or is missing.
   virtual Status swap(const Name& name, const std::string& version, MemberId winner) = 0;
   // Succeeds also if the ticket is missing.
   virtual Status remove(const Name& name) = 0;
