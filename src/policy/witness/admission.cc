@@ -57,12 +57,14 @@ void Admission::ask() {
 }
 
 void Admission::hear_answer(const Partner& asked) {
+  if (partner_id_ == MemberId(0)) return;  // The voters have changed since the question.
   if (!asked.reply() && !asked.lacks_witness() && !asked.denies_the_pair()) return miss_answer();
   const std::optional<TicketReport>& report = asked.report();
   answers_with_reports_ = report.has_value();
   if (report && needs_new_check(*report)) reopen();
   has_answer_ = true;
   report_ = report;
+  word_ = asked.reply() ? asked.reply()->word : "";
   decide();
 }
 
@@ -80,6 +82,7 @@ void Admission::hear_question(const TicketReport& of_partner) {
   if (is_admitted_ || answers_with_reports_) return;
   has_answer_ = true;
   report_ = of_partner;
+  word_.clear();
   decide();
 }
 
@@ -114,7 +117,8 @@ void Admission::decide() {
   if (of_partner.is_lost) return refuse();
   std::set<std::string> unread = of_partner.unread;
   if (is_first_check_) unread.insert(of_self.unread.begin(), of_self.unread.end());
-  if (unread.empty()) return admit();
+  // The same word means the same process, whose disk cannot have been rolled back meanwhile.
+  if (unread.empty() || (!word_.empty() && word_ == skipped_word_)) return admit();
   if (!read_deadline_) read_deadline_ = member_.jobs.now() + kAdmissionReadTimeout;
   if (member_.jobs.now() < *read_deadline_) {
     for (const std::string& ticket : unread) read(ticket);
@@ -123,6 +127,7 @@ void Admission::decide() {
   member_.site.logger.warn(
       "the witness's ticket is missing or cannot be read; skipping the check for a rollback",
       {{"ticket", *unread.begin()}});
+  skipped_word_ = word_;
   admit();
 }
 
@@ -142,7 +147,7 @@ void Admission::read(const std::string& ticket) {
                   reading_.erase(ticket);
                   if (!found || found->state == ticket::Ticket::State::kMissing) return;
                   if (winners_.size() == kMaxKnownWinners) winners_.clear();
-                  winners_[ticket] = found->winner;
+                  winners_[ticket] = found->winning_member();
                   decide();
                 });
 }

@@ -51,6 +51,8 @@ class Admission {
   const LogIndex committed_at_start_{member_.board.committed.load()};
   bool has_answer_ = false;
   std::optional<TicketReport> report_;  // It is empty if the partner cannot report.
+  std::string word_;                    // The partner's word, if it came with `report_`.
+  std::string skipped_word_;            // The word when a check was last skipped.
   TicketWinners winners_;
   std::set<std::string> reading_;
   std::chrono::nanoseconds silent_at_ = member_.jobs.now();

@@ -13,7 +13,7 @@
 
 namespace etcd::policy {
 
-// The winner of each ticket that was found in the storage. It is 0 for an open ticket.
+// The member that has won each ticket that was found in the storage, or 0.
 using TicketWinners = std::map<std::string, MemberId, std::less<>>;
 
 struct WinQuestion {

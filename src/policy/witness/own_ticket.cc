@@ -142,15 +142,17 @@ void OwnTicket::learn(const ticket::Ticket& ticket) {
   is_open_ = ticket.is_open();
   is_unread_ = false;
   if (ticket.state != ticket::Ticket::State::kWon || !note_) return;
-  if (ticket.winner != member_.id) {
+  const bool lacks_claim = standing_ == Standing::kCold || standing_ == Standing::kArmed;
+  if (lacks_claim && ticket.winning_member() == member_.id &&
+      !PLANTED(witness_holds_without_a_claim)) {
+    fence();
+  } else if (ticket.winner != member_.id) {
     standing_ = Standing::kLost;
-    has_partner_won_ = ticket.winner == note_->partner;
+    has_partner_won_ = ticket.winning_member() == note_->partner;
     // After a recovery, the claim shows that this member may have writes that no other has.
     if (ticket.winner != ticket::kRecovery) (void)write_state(WitnessNote::State::kVoid);
   } else if (standing_ == Standing::kClaimed || PLANTED(witness_holds_without_a_claim)) {
     standing_ = Standing::kHeld;
-  } else if (standing_ == Standing::kCold || standing_ == Standing::kArmed) {
-    fence();
   }
 }
 

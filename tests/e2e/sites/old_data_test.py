@@ -80,6 +80,13 @@ def restore_alone(pair: Pair, host: Host, *flags: str) -> Outcome:
     return host.attempt("etcdutl", "snapshot", "restore", snapshot, *own, *bump, *flags)
 
 
+def undo_restore(host: Host) -> None:
+    member, (kept,) = host.disk.data / "member", host.disk.data.glob("before-*")
+    assert not (member / "witness").exists()
+    shutil.rmtree(member)
+    kept.rename(member)
+
+
 def save_snapshot(pair: Pair) -> None:
     ctl(pair.leader, "snapshot", "save", pair.cluster.work / "snapshot")
 
@@ -262,6 +269,29 @@ def test_marks_the_ticket_when_it_recovers_a_rolled_back_holder(pair: Pair) -> N
 
 
 @SLOW
+@AGES
+@pytest.mark.parametrize("taker", ["loser's recovery", "loser's restore", "holder's restore"])
+def test_fences_a_rolled_back_holder_whose_ticket_was_taken(any_pair: Pair, age: str, taker: str) -> None:
+    pair, holder, loser = any_pair, any_pair.leader, any_pair.follower
+    save_snapshot(pair)
+    image = take_image(pair, age)
+    pair.leave_leader_alone()
+    holder.crash()
+    newer = pair.cluster.copy_disk(holder.disk)
+    if taker == "loser's recovery":
+        recover(loser, "has continued alone", "--yes")
+        (loser.disk.data / "member/recovery-order").unlink()
+    else:
+        restored = holder if taker == "holder's restore" else loser
+        assert TAKEN in restore_alone(pair, restored).text
+        undo_restore(restored)
+    holder.disk.copy_from(image)
+    start(holder, loser)
+    holder.wait_for_line(FENCED)
+    resume_with(pair, newer)
+
+
+@SLOW
 def test_admits_a_holder_whose_note_was_deleted(pair: Pair) -> None:
     pair.leave_leader_alone()
     pair.leader.stop()
@@ -339,10 +369,7 @@ def test_finishes_a_restore_without_the_storage_and_undoes_it(pair: Pair) -> Non
     pair.storage.resume()
     assert TAKEN in restore_alone(pair, pair.follower).text
     for host in (pair.leader, pair.follower):
-        member, (kept,) = host.disk.data / "member", host.disk.data.glob("before-*")
-        assert not (member / "witness").exists()
-        shutil.rmtree(member)
-        kept.rename(member)
+        undo_restore(host)
     assert "has taken the witness's ticket" in recover(pair.follower, "may be lost")
     pair.leader.start()
     pair.wait_for(pair.leader, "unprotected", HOLDS)
