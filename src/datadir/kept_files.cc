@@ -5,6 +5,7 @@
 #include "base/data_files.h"
 #include "base/disk_of.h"
 #include "base/go_text.h"
+#include "base/new_folders.h"
 #include "base/url.h"
 #include "base/whole_number.h"
 #include "datadir/contents.h"
@@ -58,6 +59,21 @@ Status KeptFiles::set_aside(Permit permit, std::int64_t set) {
   for (const std::string& name : list_or_none(files_, kept_wal))
     (void)free_trailing_zeros(files_, base::join_path(kept_wal, name));
   return {};
+}
+
+Result<std::string> KeptFiles::keep_copy(const std::string& copy, std::int64_t set,
+                                         const SetOwner& set_owner) {
+  while (find(set)) ++set;
+  const std::string directory = directory_for_db(set);
+  for (const std::string& level : {base::parent_path(directory), directory}) {
+    TRY(base::make_durable_folder(files_, level));
+    if (set_owner) TRY(set_owner(level));
+  }
+  if (set_owner) TRY(set_owner(copy));
+  TRY(files_.rename(copy, base::join_path(directory, data_files::kDb)));
+  TRY(files_.sync_directory(directory));
+  TRY(files_.sync_directory(paths_.snap));
+  return directory;
 }
 
 // A new member needs a whole segment at once. If it catches up by entries, its WAL grows with its

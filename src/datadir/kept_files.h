@@ -16,6 +16,7 @@
 #include "base/file.h"
 #include "base/result.h"
 #include "datadir/gate.h"
+#include "datadir/moves.h"
 #include "datadir/paths.h"
 
 namespace etcd::datadir {
@@ -30,6 +31,10 @@ class KeptFiles {
   // Moves the db, the snapshots and the WAL to the set `set`, and leaves an empty db. A crash may
   // leave a part of them; the same call then completes the move.
   Status set_aside(Permit permit, std::int64_t set);
+  // Durably moves `copy`, a synced database in member/snap, to a new set: the first unused number
+  // from `set` on. Returns that set's directory.
+  Result<std::string> keep_copy(const std::string& copy, std::int64_t set,
+                                const SetOwner& set_owner);
 
   // Estimates whether a new member can catch up beside all that set_aside() would keep. It takes
   // the cluster's db to be as large as this member's. Errors: kNoSpace, with what is needed.

@@ -2,7 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include "datadir/kept_files.h"
 #include "kube/testing/objects.h"
+#include "utl/recover_copy.h"
 #include "utl/testing/sample.h"
 #include "wal/wal.h"
 
@@ -99,6 +101,40 @@ TEST_F(FilePastTest, WarnsOfAWalFromAnotherHistory) {
   store("/set/snap/db", "/set/wal");
   EXPECT_EQ(read("/set"), "1");
   EXPECT_TRUE(has_warned_);
+}
+
+TEST_F(FilePastTest, ReadsEachRevisionOfARecoverysCopyDespiteAPowerLoss) {
+  put_two_keys();
+  put("logged", "3");
+  const datadir::Paths paths("/d");
+  const auto keep = [&]() -> Result<std::string> {
+    TRY_ASSIGN(const wal::LogContents log, wal::read_contents(*files_, paths.wal));
+    const std::string copy = paths.snap + "/copy";
+    TRY(copy_survivor_data(*files_, paths, log, copy, [](auto, auto) { return Status(); }));
+    return datadir::KeptFiles(*files_, paths).keep_copy(copy, 7, {});
+  };
+  const auto values = [&](const std::string& set) {
+    const std::string earlier = read(set, Revision(3));
+    return earlier + " " + read(set);
+  };
+  bool is_done = false;
+  for (std::uint64_t operation = 1; !is_done; ++operation) {
+    for (const bool keeps_all : {false, true}) {
+      SCOPED_TRACE(operation);
+      store(paths.db, paths.wal);
+      files_->sync_all();
+      files_->lose_power_at(files_->operations() + operation);
+      is_done = keep().has_value();
+      files_->crash(keeps_all ? base::keep_all() : base::lose_all());
+      if (is_done || files_->exists("/d/member/damaged/7/db")) {
+        ASSERT_EQ(values("/d/member/damaged/7"), "12 13");
+      }
+      const std::string second = keep().value();
+      ASSERT_EQ(values(second), "12 13");
+      EXPECT_TRUE(!is_done || second == "/d/member/damaged/8");
+      EXPECT_TRUE(files_->contents(paths.db) == member_.disk().contents("/db"));
+    }
+  }
 }
 
 TEST_F(FilePastTest, ReadsOnlyRevisionsThatItHas) {

@@ -10,15 +10,18 @@
 #include "archive/known_writers.h"
 #include "base/clock.h"
 #include "base/data_files.h"
+#include "base/volume.h"
 #include "base/whole_file.h"
 #include "cli/output.h"
 #include "cli/terminal.h"
+#include "datadir/kept_files.h"
 #include "datadir/paths.h"
 #include "policy/quorum/quorum_assessment.h"
 #include "restore/known_revisions.h"
 #include "utl/file_owner.h"
 #include "utl/past_commands.h"
 #include "utl/recover_archive.h"
+#include "utl/recover_copy.h"
 #include "utl/recover_plan.h"
 #include "utl/recover_survey.h"
 #include "utl/recover_witness.h"
@@ -43,7 +46,8 @@ host only, and first make sure that the missing members are really down.
 Without --yes, this is a dry run, which tells you whether the recovery could lose writes. With
 --yes, the survivor removes all other members, raises the revision and marks all earlier revisions
 as compacted. If the archive has newer data, the survivor takes the archive's database, and keeps
-its old database in member/damaged. Otherwise it changes its database in place, and keeps no copy.
+its old database in member/damaged. Otherwise it changes its database in place. If the survivor is
+fenced, or with --keep-copy, the command first copies that database to member/damaged.
 
 Examples:
   etcdutl recover --settings-from etcd.service
@@ -54,6 +58,8 @@ See docs/emergencies/recover.md#lost-quorum.)";
 struct RecoverFlags {
   bool yes = false;
   bool ignores_archive = false;
+  bool keeps_copy = false;
+  bool is_keep_copy_given = false;
   std::uint64_t revision_bump = 0;
   policy::ServerPaths paths;
 };
@@ -66,7 +72,7 @@ class Recover {
 
   Status run() {
     Status done = plan_and_request();
-    if (has_fetched_db_) (void)world_.files.remove(fetched_db_);
+    if (has_prepared_db_) (void)world_.files.remove(prepared_db_);
     return done;
   }
 
@@ -77,6 +83,7 @@ class Recover {
     TRY(read_own_facts());
     cli::print(survivors_table(survey_.survivors));
     TRY(read_remote_facts());
+    if (flags_.yes && facts_.keeps_copy()) TRY(copy_own_data());
     read_order_and_time();
     TRY_ASSIGN(const RecoveryPlan plan, plan_recovery(facts_));
     for (const std::string& line : plan.lines) cli::print_line(line);
@@ -95,8 +102,18 @@ class Recover {
               .is_fenced = survey_.is_fenced && !survey_.is_rolled_back,
               .has_had_archive = has_had_archive(),
               .db_changed = policy::WallTime(archive::file_changed_ms(paths_.db)),
+              .db_bytes = world_.files.file_size(paths_.db).value_or(0),
+              .free_bytes = free_bytes(),
               .highest_kept_revision = restore::highest_kept_revision(world_.files, paths_)};
+    if (flags_.is_keep_copy_given) facts_.wants_copy = flags_.keeps_copy;
     return {};
+  }
+
+  // A new copy replaces the file that an interrupted command has left.
+  std::uint64_t free_bytes() const {
+    const std::string left = paths_.recovery_db() + data_files::kSecondWriterSuffix;
+    const std::uint64_t free = base::free_bytes_in(paths_.snap);  // The maximum if it is unknown.
+    return std::max(free, free + world_.files.file_size(left).value_or(0));
   }
 
   // Each of these reads can take long, so a refusal skips the remaining reads.
@@ -108,8 +125,8 @@ class Recover {
     TRY(check_may_recover(facts_));
     if (const std::optional<LaterWrites>& later = *facts_.later) {
       cli::note("Fetching the archive's database, to compare it with this member's data.");
-      has_fetched_db_ = true;
-      facts_.containment = fetch_archived_db(member, *later, fetched_db_);
+      has_prepared_db_ = true;
+      facts_.containment = fetch_archived_db(member, *later, prepared_db_);
       TRY(check_may_recover(facts_));
     }
     if (has_archive && !(flags_.ignores_archive && flags_.revision_bump > 0)) {
@@ -123,7 +140,18 @@ class Recover {
     return {};
   }
 
-  // These facts come last, since they change while a database is fetched.
+  // The order holds only while the log is unchanged, so the copy cannot become outdated.
+  Status copy_own_data() {
+    TRY(check_space_for_copy(facts_));
+    cli::note("Copying this member's data.");
+    has_prepared_db_ = true;
+    const Status copied =
+        copy_survivor_data(world_.files, paths_, survey_.log, prepared_db_, world_.progress);
+    if (copied || copied.error().code == Errc::kCanceled) return copied;
+    return refuse_without_copy(describe(copied.error()));
+  }
+
+  // These facts come last, since they change while a database is fetched or copied.
   void read_order_and_time() {
     const auto earlier = files_.read_order();
     if (earlier && !earlier->is_finished()) facts_.earlier_order = *earlier;
@@ -157,9 +185,13 @@ class Recover {
     }
     const auto set_owner = owner_keeper(base::parent_path(files_.order_path()));
     if (order.uses_archived_db) {
-      if (set_owner) TRY(set_owner(fetched_db_));
-      TRY(world_.files.rename(fetched_db_, files_.archived_db_path()));
+      if (set_owner) TRY(set_owner(prepared_db_));
+      TRY(world_.files.rename(prepared_db_, files_.archived_db_path()));
       TRY(world_.files.sync_directory(paths_.snap));
+    } else if (facts_.keeps_copy()) {
+      datadir::KeptFiles kept(world_.files, paths_);
+      TRY_ASSIGN(const std::string set, kept.keep_copy(prepared_db_, order.kept_set(), set_owner));
+      cli::print_line("The copy of this member's data is in " + cli::printable(set) + ".");
     }
     TRY(files_.write_order(order, set_owner));
     if (survey_.is_running) return wait_for_outcome(order);
@@ -205,11 +237,12 @@ class Recover {
   const Settings& settings_;
   const World& world_;
   const policy::RecoveryFiles files_{world_.files, paths_.data};
-  // A dry run must not disturb an order that is pending, or that is being prepared.
-  const std::string fetched_db_ =
+  // The archive's database, or the copy of the member's. A dry run must not disturb an order that
+  // is pending, or that is being prepared.
+  const std::string prepared_db_ =
       paths_.recovery_db() +
       (flags_.yes ? data_files::kSecondWriterSuffix : data_files::kUnfinishedSuffix);
-  bool has_fetched_db_ = false;
+  bool has_prepared_db_ = false;
   SurvivorSurvey survey_;
   RecoveryFacts facts_;
   std::optional<SurvivorsWitness> witness_;
@@ -253,6 +286,10 @@ cli::Command recover_command(Settings& settings, const World& world) {
                     {.name = "bump-revision",
                      .value = &flags->revision_bump,
                      .help = "Raise the revision by at least this number"},
+                    {.name = "keep-copy",
+                     .value = &flags->keeps_copy,
+                     .help = "Keep a copy of the member's data (the default if it is fenced)",
+                     .was_given = &flags->is_keep_copy_given},
                     {.name = "ignore-archive",
                      .value = &flags->ignores_archive,
                      .help = "Recover without the archive, and lose the writes that only it has"}},

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "archive/time_stamp.h"
+#include "base/go_text.h"
 #include "base/url.h"
 #include "cli/terminal.h"
 #include "mvcc/revision_bump.h"
@@ -14,6 +15,9 @@ namespace etcd::utl {
 namespace {
 
 using PlanLines = std::vector<std::string>;
+
+// With less free space after the copy, the member might refuse writes (node/disk_space).
+constexpr std::uint64_t kSpareBytesAfterCopy = 20'000'000;
 
 Status refuse_recovery(const std::string& reason) {
   return fail(Errc::kInvalid, "refused: " + reason);
@@ -125,9 +129,13 @@ void explain_verdict(const RecoveryFacts& facts, PlanLines& lines) {
       !may_lose_to_witness(facts))
     return lines.push_back(describe_proof(facts));
   if (facts.is_fenced) {
-    return lines.push_back(
+    lines.emplace_back(
         "This member is fenced. Its data becomes the cluster's, and writes that only the other "
         "members have will be lost.");
+    return lines.push_back(
+        "Before it was fenced, this member may have applied the other members' writes, which "
+        "can overwrite or delete its own values. The recovery does not undo those writes; see "
+        "docs/emergencies/recover.md#overwritten-values.");
   }
   const Revision kept = later ? later->revision : facts.survivors.revision;
   lines.push_back("Writes after revision " + std::to_string(kept.value) +
@@ -158,6 +166,18 @@ void explain_bump(const RecoveryFacts& facts, Revision highest, PlanLines& lines
       std::to_string(mvcc::kFirstLongRevision.value) + ".");
 }
 
+void explain_copy(const RecoveryFacts& facts, PlanLines& lines) {
+  if (facts.keeps_copy()) {
+    lines.emplace_back(
+        "A copy of this member's data, with its earlier revisions, will be kept in member/damaged, "
+        "where 'etcdutl put-back --from' can read it.");
+  } else if (!*facts.later) {
+    lines.push_back(
+        std::string("The values of the earlier revisions will be deleted from this member.") +
+        (facts.wants_copy ? "" : " If the members' data has differed, add --keep-copy."));
+  }
+}
+
 void explain_removals(const policy::Survivors& survivors, PlanLines& lines) {
   std::vector<std::string> others;
   for (const policy::Survivor& one : survivors.members) {
@@ -175,6 +195,26 @@ void explain_removals(const policy::Survivors& survivors, PlanLines& lines) {
 
 }  // namespace
 
+bool RecoveryFacts::keeps_copy() const {
+  return !*later && wants_copy.value_or(is_fenced || survivors.own()->differs());
+}
+
+Status refuse_without_copy(const std::string& reason) {
+  return refuse_recovery(
+      "cannot keep a copy of this member's data: " + cli::printable(reason) +
+      ". The recovery deletes the earlier revisions, which may hold the only copy of some values. "
+      "To recover anyway, copy the data directory to another disk, and set --keep-copy=false");
+}
+
+// The copy's pages are 0.9 full, and the member keeps a twentieth of its database's size free.
+Status check_space_for_copy(const RecoveryFacts& facts) {
+  const std::uint64_t needed = facts.db_bytes / 5 * 6 + kSpareBytesAfterCopy;
+  if (!facts.keeps_copy() || facts.free_bytes >= needed) return {};
+  return refuse_without_copy("the copy needs " + base::human_bytes(needed) +
+                             " of free space, but the disk has " +
+                             base::human_bytes(facts.free_bytes));
+}
+
 Status check_may_recover(const RecoveryFacts& facts) {
   TRY(check_quorum_is_lost(facts));
   const std::optional<policy::RecoveryOrder>& earlier = facts.earlier_order;
@@ -186,6 +226,7 @@ Status check_may_recover(const RecoveryFacts& facts) {
 
 Result<RecoveryPlan> plan_recovery(const RecoveryFacts& facts) {
   TRY(check_may_recover(facts));
+  TRY(check_space_for_copy(facts));
   RecoveryPlan plan{.order = policy::order_for(facts.survivors, facts.verdict, facts.now),
                     .lines = {}};
   policy::RecoveryOrder& order = plan.order;
@@ -199,6 +240,7 @@ Result<RecoveryPlan> plan_recovery(const RecoveryFacts& facts) {
   explain_replacement(facts, plan.lines);
   explain_verdict(facts, plan.lines);
   explain_bump(facts, order.highest_revision, plan.lines);
+  explain_copy(facts, plan.lines);
   explain_removals(facts.survivors, plan.lines);
   for (std::string& line : plan.lines) line = cli::printable(line);
   return plan;

@@ -26,6 +26,7 @@ struct LaterWrites {
 struct RecoveryFacts {
   bool ignores_archive = false;
   std::uint64_t revision_bump = 0;
+  std::optional<bool> wants_copy = {};  // The value of --keep-copy, if it is given.
 
   policy::Survivors survivors = {};
   policy::QuorumVerdict verdict = {};  // By the members' logs alone.
@@ -33,6 +34,8 @@ struct RecoveryFacts {
   bool is_fenced = false;  // A rollback does not count: that data is of the archive's history.
   bool has_had_archive = false;
   policy::WallTime db_changed = {};
+  std::uint64_t db_bytes = 0;
+  std::uint64_t free_bytes = 0;                             // On the database's disk.
   std::optional<policy::RecoveryOrder> earlier_order = {};  // It is not finished.
   policy::WallTime now = {};
 
@@ -46,6 +49,8 @@ struct RecoveryFacts {
 
   // The archive of a fenced member has the other history.
   bool considers_archive() const { return !ignores_archive && !is_fenced; }
+  // Whether the recovery copies the survivor's data first (recover_copy.h). Needs `later`.
+  bool keeps_copy() const;
 };
 
 struct RecoveryPlan {
@@ -56,7 +61,12 @@ struct RecoveryPlan {
 // No fact withdraws a refusal, so a caller may stop gathering facts after the first error.
 // Errors: kInvalid, with the text of the refusal.
 Status check_may_recover(const RecoveryFacts& facts);
-// Errors: those of check_may_recover().
+// Needs `later`, because a database that the archive's database replaces is kept without a copy.
+// Errors: kInvalid, with the text of the refusal.
+Status check_space_for_copy(const RecoveryFacts& facts);
+// Returns the refusal for a copy that cannot be made.
+Status refuse_without_copy(const std::string& reason);
+// Errors: those of the two checks.
 Result<RecoveryPlan> plan_recovery(const RecoveryFacts& facts);
 
 }  // namespace etcd::utl

@@ -86,6 +86,9 @@ void print_own_writes(const Result<OwnWrites>& found) {
   cli::print_line("Keys only on this member: " + count(false) +
                   ", with another value: " + count(true) +
                   ", only in the cluster: " + std::to_string(found->only_in_cluster) + ".");
+  cli::print_line(
+      "Only this member's latest values were compared. The cluster's writes may have overwritten "
+      "others; see docs/emergencies/recover.md#overwritten-values.");
   if (found->compacted > 0) {
     cli::print_line(
         "The cluster has compacted the revisions of " + std::to_string(found->compacted) +

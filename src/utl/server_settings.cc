@@ -10,6 +10,7 @@
 
 #include "base/url.h"
 #include "base/whole_number.h"
+#include "cli/output.h"
 #include "cli/terminal.h"
 #include "config/default_host.h"
 #include "config/load_config.h"

@@ -19,6 +19,7 @@ from e2e.repair.steps import (
     consent,
     crash,
     ctl,
+    recover,
     restore,
     start,
     try_ctl,
@@ -104,6 +105,35 @@ def test_fences_nobody_without_a_majority(cluster: Cluster, ours: Path) -> None:
         assert host.count_lines("members differ, and no majority shows which is right")
         assert not host.count_lines(VERDICT)
     assert (value(m1), value(m3)) == ("right", "wrong")
+
+
+@pytest.mark.parametrize("is_fenced", [True, False], ids=["fenced", "disputed"])
+def test_keeps_overwritten_values_in_a_recovery(
+    cluster: Cluster, ours: Path, is_fenced: bool
+) -> None:
+    """m3 applies a write of the other history, and is then chosen as the survivor."""
+    m1, m2, m3 = restore_three(cluster, ours, "old", "own")
+    start(m1, m3)
+    revision = cluster.client.revision(m1)
+    ctl(m1, "put", "key", "overwritten")
+    eventually("m3 applies the write", lambda: value(m3) == "overwritten")
+    if is_fenced:
+        m2.start()
+        wait_for_file(m3, "repair")
+        crash(m1, m2)
+        recover(m3, "may have applied the other members' writes")
+        assert not list(m3.disk.data.glob("member/damaged")), "the dry run has made a copy"
+        text = recover(m3, "continues alone", "--yes")
+    else:
+        crash(m1, m3)
+        text = recover(m3, "Start the server", "--yes", "--keep-copy")
+        m3.start()
+    assert cluster.client.revision(m3) > revision + 1
+    (kept,) = m3.disk.data.glob("member/damaged/*")
+    assert f"member/damaged/{kept.name}" in text
+    source = f"--from={kept}", f"--at={revision}", f"--endpoints={m3.client_url}"
+    m3.run("etcdutl", "put-back", "key", *source, "--overwrite", "--write")
+    assert value(m3) == "own"
 
 
 def test_keeps_the_fence_across_a_restart(cluster: Cluster, ours: Path) -> None:

@@ -82,7 +82,10 @@ def test_loses_nothing_with_one_of_two_tls_and_users(cluster: Cluster, ours: Pat
     crash(follower, leader)
     follower.start()
     wait_for_survey(follower)
-    recover(follower, "Nothing acknowledged is lost unless m1 has continued alone", "--yes")
+    verdict = "Nothing acknowledged is lost unless m1 has continued alone"
+    recover(follower, verdict, "--yes", "--keep-copy")
+    (copy,) = follower.disk.data.glob("member/damaged/*/db")
+    assert {path.stat().st_uid for path in (copy, *copy.parents[:2])} == {NOBODY}
     expect_no_loss(cluster, follower)
     expect_authentication(follower)
     leader.start()
@@ -172,6 +175,9 @@ def test_recovers_on_a_full_disk(cluster: Cluster, ours: Path, is_running: bool)
         m1.stop()
     m1.disk.fill()
     m2.crash()
+    if not is_running:
+        recover_refuses(m1, "set --keep-copy=false", "--yes", "--keep-copy")
+        assert not (m1.disk.data / "member/recovery-order").exists()
     recover(m1, "continues alone", "--yes")
     if not is_running:
         m1.start()
