@@ -115,8 +115,10 @@ Status put_in_place(base::FileSystem& files, const std::string& built, const std
     TRY(files.sync_directory(kept));
     const std::string beside = place + data_files::kNewFileSuffix;
     TRY(remove_if_present(files, beside));
-    if (!is_beside) TRY(link_or_move(files, built, beside));
-    TRY(files.rename(is_beside ? built : beside, place));
+    // Without hard links, a crash would leave the file only at `beside`, where no retry looks.
+    const bool needs_link = !is_beside && files.exists(place);
+    if (needs_link) TRY(link_or_move(files, built, beside));
+    TRY(files.rename(needs_link ? beside : built, place));
   }
   return files.sync_directory(base::parent_path(place));
 }

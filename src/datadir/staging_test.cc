@@ -1,4 +1,4 @@
-// These tests use real directories and mounts. utl/replacement_test.cc has the power losses.
+// Most tests use real directories and mounts. utl/replacement_test.cc has the power losses.
 #include "datadir/staging.h"
 #include "datadir/replace_db.h"
 
@@ -10,6 +10,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include "base/disk_of.h"
+#include "base/testing/crash_fs.h"
 #include "base/whole_file.h"
 #include "datadir/contents.h"
 #include "datadir/kept_files.h"
@@ -87,6 +89,41 @@ TEST_P(OwnDisk, ResumesFromTheMarkerOfCommit55bb0f70) {
   EXPECT_EQ(count_files_with("old"), 3);
 }
 
+TEST_P(OwnDisk, DoesNotResumeWithoutTheNewFilesOrAValidMarker) {
+  Staging staging(*files_, paths_, "T");
+  ASSERT_TRUE(staging.begin());
+  const Paths built = staging.built();
+  for (const std::string& missing : {built.db, built.wal + kSegment, built.wal, std::string()}) {
+    write_member(built, "new");
+    std::ofstream(paths_.restore_marker()) << (missing.empty() ? "../T" : "T") << "\nkeeping\n";
+    if (!missing.empty()) std::filesystem::remove_all(missing);
+    EXPECT_FALSE(Staging::resume(*files_, paths_)) << missing;
+    EXPECT_EQ(read(paths_.db) + read(paths_.wal + kSegment), "oldold");
+  }
+}
+
+TEST_P(OwnDisk, NeedsSpaceForANewMemberOnEachDisk) {
+  const auto fits_unless_full = [&](const std::string& full) {
+    return KeptFiles(*files_, paths_).check_space_for_new_member([&](const std::string& directory) {
+      return base::disk_of(directory) == base::disk_of(full) ? 0 : UINT64_MAX;
+    });
+  };
+  std::ofstream(paths_.db) << std::string(4096, 'x');
+  EXPECT_TRUE(fits_unless_full("/"));
+  EXPECT_FALSE(fits_unless_full(paths_.snap));
+  EXPECT_FALSE(fits_unless_full(paths_.wal));
+}
+
+TEST_P(OwnDisk, KeepsEachCopyInASetOfItsOwn) {
+  KeptFiles kept(*files_, paths_);
+  for (const char* text : {"first", "second"}) {
+    std::ofstream(paths_.recovery_db()) << text;
+    EXPECT_EQ(read(kept.keep_copy(paths_.recovery_db(), 1, {}).value() + "/db"), text);
+  }
+  EXPECT_EQ(kept.kept_for_good().size(), 2U);
+  EXPECT_EQ(count_files_with("first"), 1);
+}
+
 TEST_P(OwnDisk, KeepsTheFilesThatARepairReplaces) {
   KeptFiles kept(*files_, paths_);
   std::ofstream(paths_.new_db()) << "new";
@@ -110,6 +147,43 @@ TEST_P(OwnDisk, LocksTheDirectoryUntilADiskCoversIt) {
   ASSERT_EQ(::mount("disk", paths_.data.c_str(), "tmpfs", 0, nullptr), 0);
   EXPECT_FALSE(first->is_current());
   EXPECT_TRUE(lock(*files_, paths_));
+}
+
+class DiskWithoutLinks : public base::CrashFs {
+ public:
+  Status link(const std::string&, const std::string&) override { return fail(Errc::kUnsupported); }
+
+  void write_member(const Paths& paths, const std::string& text) {
+    ASSERT_TRUE(make_directories(paths.snap) && make_directories(paths.wal) &&
+                write_atomically(*this, paths.db, text) &&
+                write_atomically(*this, paths.wal + kSegment, text));
+  }
+  std::string read_member(const Paths& paths) const {
+    return contents(paths.db) + contents(paths.wal + kSegment);
+  }
+};
+
+TEST(Staging, FinishesAfterAKillAtEachStepWithoutHardLinks) {
+  const Paths paths("/d");
+  bool is_done = false;
+  for (std::uint64_t operation = 1; !is_done; ++operation) {
+    DiskWithoutLinks disk;
+    disk.write_member(paths, "old");
+    Staging staging(disk, paths, "2027");
+    ASSERT_TRUE(staging.begin());
+    disk.write_member(staging.built(), "new");
+    disk.lose_power_at(disk.operations() + operation);
+    is_done = staging.install().has_value();
+    disk.crash(base::keep_all());
+    if (Staging::can_resume(disk, paths)) {
+      const auto resumed = Staging::resume(disk, paths);
+      ASSERT_TRUE(resumed) << operation << ": " << describe(resumed.error());
+    } else if (!is_done && disk.read_member(paths) == "oldold") {
+      continue;
+    }
+    EXPECT_EQ(disk.read_member(paths), "newnew");
+    EXPECT_EQ(disk.read_member(Staging::kept_members(disk, paths).at(0)), "oldold");
+  }
 }
 
 }  // namespace
