@@ -42,9 +42,13 @@ Status DbSupply::check_received(const apply::StateMachine& received) {
 void DbSupply::take_received() {
   const std::optional<Status> received = intake_.take();
   if (!received) return;
-  source_ = *received ? asked_url_ : "";
-  if (*received) return;
-  failure_ = "the database from " + asked_url_ + " was not taken: " + describe(received->error());
+  source_ = asked_url_;
+  if (!*received) reject_source(received->error());
+}
+
+void DbSupply::reject_source(const Error& reason) {
+  failure_ = "the database from " + source_ + " was not taken: " + describe(reason);
+  source_.clear();
   next_request_ = pause_after_failure();
 }
 
@@ -89,8 +93,9 @@ Status DbSupply::prepare(const Reports& reports) {
   const RepairSite& site = member_.site;
   take_received();
   if (!source_.empty()) {
-    if (catch_up_new_db(site, member_.wal_mutex)) return {};
-    source_.clear();
+    const auto caught_up = catch_up_new_db(site, member_.wal_mutex);
+    if (caught_up) return {};
+    reject_source(caught_up.error());
   }
   const auto sound = static_cast<std::size_t>(std::ranges::count_if(reports, is_sound_voter));
   const bool is_quorum_sound = sound > member_.count_voters() / 2;

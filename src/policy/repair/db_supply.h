@@ -35,6 +35,7 @@ class DbSupply {
 
   Status check_received(const apply::StateMachine& received);
   void take_received();
+  void reject_source(const Error& reason);
   const node::MemberReport* choose_sender(const Reports& reports);
   bool has_space() const;
   bool agrees_with_majority(const Reports& reports) const;
