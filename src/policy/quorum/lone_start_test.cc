@@ -239,6 +239,36 @@ TEST(LoneStart, KeepsItsEntriesThatContinueTheDbOfTheArchive) {
   expect_recovered(member.start().value(), true);
 }
 
+TEST(LoneStart, DropsAnOrderWhoseArchivedDbIsMissingOrOlder) {
+  for (const bool is_missing : {false, true}) {
+    Follower member;
+    if (!is_missing) member.write_archived_db({member.own_entries().front()});
+    member.remove_from_cluster();
+    RecoveryOrder order = member.confirmed_order();
+    order.uses_archived_db = true;
+    ASSERT_TRUE(member.files.write_order(order));
+    EXPECT_EQ(member.start().value().machine->store().revision(), Revision(4));
+    EXPECT_EQ(member.step(), Step::kDropped);
+    EXPECT_FALSE(member.disk.exists(member.files.archived_db_path()));
+  }
+}
+
+TEST(QuorumAssessment, RefusesAWalThatDoesNotFitTheMember) {
+  Follower member;
+  member.remove_from_cluster();
+  const bolt::ReadTx db = bolt::read_file(member.disk, "/m/member/snap/db").value();
+  wal::LogContents log = wal::read_contents(member.disk, "/m/member/wal").value();
+  const Survivors survivors = describe_stopped_member(db, log).value();
+  ASSERT_TRUE(assess(survivors, log));
+  log.entries.back().data = base::SharedBytes(std::string("\xff"));
+  EXPECT_FALSE(assess(survivors, log));
+  log.entries.back().term = Term(3);
+  EXPECT_FALSE(describe_stopped_member(db, log));
+  log.entries.pop_back();
+  EXPECT_FALSE(describe_stopped_member(db, log));
+  EXPECT_FALSE(assess(survivors, log));
+}
+
 // Returns the revision of the only db that is kept.
 Revision kept_revision(base::FileSystem& disk) {
   const std::vector<std::string> sets =

@@ -43,6 +43,33 @@ TEST(QuorumVerdict, LosesNothingOnlyWithHalfOfTheVoters) {
   EXPECT_EQ(kind_of(voters(5, 2)), Kind::kMayLoseWrites);
 }
 
+TEST(QuorumVerdict, ExplainsEachRefusal) {
+  auto members = voters(1, 1);
+  const auto expect = [&](const char* words) {
+    EXPECT_PRED_FORMAT2(::testing::IsSubstring, words,
+                        describe_refusal(judge_survivor(kSelf, members, {}), members));
+  };
+  expect("is the only");
+  members = voters(3, 3);
+  members[0].is_removed = true;
+  expect("a quorum is alive without it");
+  members = voters(5, 2);
+  members[1].answer = Answer::kUnknownLog;
+  expect("2 runs but does not show its log");
+  members = voters(5, 2);
+  members[1].last.index = LogIndex(11);
+  members[1].condition = node::Condition::kDamaged;
+  expect("a damaged database");
+  members[1].condition = node::Condition::kDiffers;
+  expect("wrong data");
+  members[1].leader = MemberId(3);
+  expect("2 has a leader");
+  members[0].last.term = Term(1);
+  expect("has no data");
+  members.erase(members.begin());
+  expect("from the cluster");
+}
+
 TEST(QuorumVerdict, CountsAMemberWithoutAStatePageAsAliveButNotAsAWitness) {
   auto members = voters(3, 1);
   members[1].answer = Answer::kUnknownLog;

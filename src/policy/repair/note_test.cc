@@ -2,8 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include "base/crc32c.h"
 #include "base/testing/crash_fs.h"
 #include "base/whole_file.h"
+#include "cluster/member.h"
 
 namespace etcd::policy {
 namespace {
@@ -48,6 +50,22 @@ TEST(RepairNote, RejectsEveryFlippedBitAndEveryPrefix) {
     EXPECT_FALSE(decode_note(damaged)) << bit;
     EXPECT_FALSE(decode_note(bytes.substr(0, bit / 8))) << bit;
   }
+}
+
+TEST(RepairNote, IgnoresInvalidFieldsButRefusesALaterVersion) {
+  base::CrashFs disk;
+  ASSERT_TRUE(disk.make_directories("/d/member"));
+  const auto read_with = [&](const std::string& from, const std::string& to) {
+    std::string json = encode_note(note_of_lost_log());
+    json.erase(json.find('\n')).replace(json.find(from), from.size(), to);
+    const std::string sum = cluster::to_hex(base::crc32c(0, json));
+    EXPECT_TRUE(datadir::write_atomically(disk, "/d/member/repair", json + "\n" + sum + "\n"));
+    return read_note(disk, "/d");
+  };
+  EXPECT_TRUE(read_with("c1", "c2").value().pending);
+  for (const char* value : {"c1", "1800000000", "new-member", "damaged-log"})
+    EXPECT_FALSE(read_with(value, "x").value().pending) << value;
+  EXPECT_FALSE(read_with(R"("version":1)", R"("version":2)"));
 }
 
 TEST(RepairNote, AllowsThreeRepairsInADayAndAnyNumberOfJoins) {
