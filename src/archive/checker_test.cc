@@ -493,5 +493,19 @@ TEST_F(Kept, LogsABaseOfAnotherKeyWithoutCountingDamage) {
   EXPECT_FALSE(base.is_checked || base.is_damaged);
 }
 
+// As after a snapshot from the leader, in a cluster that is idle afterwards.
+TEST_F(Kept, BeginsAgainIfNoDeltaLeadsToTheDb) {
+  run_for_seconds(58);
+  member_.apply_random(rng_, 3);
+  (void)member_.replica.machine().take_delta();
+  for (int second = 0; second < 45; ++second) {
+    member_.writer().step();
+    keeper_->step();
+    clock_.advance_ms(1000);
+  }
+  EXPECT_EQ(catalog().back().bases.back().index, member_.replica.machine().applied());
+  expect_newest_restores();
+}
+
 }  // namespace
 }  // namespace etcd::archive

@@ -45,6 +45,27 @@ TEST_F(LogWriterTest, DropsADeltaThatComesAfterItsTurn) {
   EXPECT_EQ(member_.writer().behind_seconds(), 0);
 }
 
+TEST_F(LogWriterTest, BeginsWithABaseIfTooMuchHasChangedToCatchUp) {
+  testing::ArchivedReplica member(store_, clock_, 2, {.max_waiting_bytes = 10'000});
+  member.apply_random(rng_);
+  member.write_base(store_);
+  const Writing before = member.writer().writing().value();
+  member.restart(store_);
+  const std::string value(20'000, 'v');
+  apply::PutRequest put;
+  put.key = "key";
+  put.value = value;
+  ASSERT_TRUE(member.replica.request(apply::RequestKind::kPut, apply::testing::encode(put)));
+  (void)member.replica.machine().take_delta();  // Only the db has the change.
+  member.writer().step();
+  member.writer().base_stored(before.base.value());  // This base is of the previous chain.
+  const Writing after = member.writer().writing().value();
+  EXPECT_EQ(after.chain.origin,
+            (Origin{Origin::Kind::kBase, before.chain.id, before.stored.index}));
+  EXPECT_FALSE(after.base);
+  EXPECT_TRUE(member.log.has("too much has changed")) << member.log.text();
+}
+
 class IdleTest : public LogWriterTest {
  protected:
   IdleTest() {

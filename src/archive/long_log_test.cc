@@ -305,5 +305,27 @@ TEST_F(LongLog, DistinguishesASideBranchFromACloneByAnyPartOfALargeFile) {
   }
 }
 
+TEST_F(LongLog, KeepsTheStandingCopyIfThereIsNoSpaceToShrinkIt) {
+  ASSERT_TRUE(follow());
+  write_file(3);
+  disk_.set_fault_rule([](const base::FileOperation& call) -> std::optional<base::Fault> {
+    if (call.call != base::FileCall::kWrite || call.path == "/copy/db") return std::nullopt;
+    return base::Fault{Errc::kNoSpace};
+  });
+  EXPECT_FALSE(follow(Follower::Use::kRestore));
+  EXPECT_EQ(disk_.list("/copy").value(), (std::vector<std::string>{"base", "db"}));
+  EXPECT_EQ(revision_of_copy(), revision());
+}
+
+TEST_F(LongLog, PrunesABaseWhoseCompactionHasFinished) {
+  write_file(1);
+  member_.replica.settle();
+  store_base();
+  write_file(6);
+  ASSERT_TRUE(follow());
+  EXPECT_GT(mvcc::scheduled_compaction(copy()).value(), chain().bases.back().revision);
+  expect_the_members_hash();
+}
+
 }  // namespace
 }  // namespace etcd::archive
