@@ -80,9 +80,6 @@ class FilePast : public KeySource {
 // Reads a WAL, and checks that it continues the machine's database.
 Result<wal::LogContents> read_wal_after(const apply::StateMachine& machine, base::FileSystem& files,
                                         const std::string& directory) {
-  if (directory.empty())
-    return fail(Errc::kNotExist,
-                "it is not among the kept files; if it is on a separate disk, add --settings-from");
   const LogIndex applied = machine.applied();
   TRY_ASSIGN(wal::LogContents log, wal::read_contents(files, directory));
   if (applied < log.begin.index) {
@@ -91,7 +88,7 @@ Result<wal::LogContents> read_wal_after(const apply::StateMachine& machine, base
   // etcd 3.4 stores no term in its database.
   const Term term = machine.applied_term();
   if (applied < log.begin.index || (term != Term() && log.term_at(applied).value_or(term) != term))
-    return fail(Errc::kInvalid, directory + " does not continue the database");
+    return fail(Errc::kInvalid, "it does not continue the database");
   return log;
 }
 
@@ -126,13 +123,24 @@ Result<std::unique_ptr<KeySource>> open_file_past(base::FileSystem& files,
                                                   std::optional<Revision> at, ClusterId target) {
   TRY_ASSIGN(auto machine, load_stored_db(files, stored.db));
   std::string name = stored.db;
-  if (const auto log = read_wal_after(*machine, files, stored.wal)) {
+  const Revision in_db = machine->store().revision();
+  const bool needs_wal = !at || *at > in_db;
+  if (stored.wal.empty()) {
+    if (stored.lacks_wal && needs_wal) {
+      cli::note(
+          "Warning: the newest writes may be missing, because no WAL was found. If the WAL is on "
+          "a separate disk, add --settings-from.");
+    }
+  } else if (const auto log = read_wal_after(*machine, files, stored.wal)) {
     TRY(apply_whole_wal(*machine, *log));
     name += " and " + stored.wal;
     warn_of_other_cluster(log->metadata.cluster, target);
-  } else if (stored.is_of_member) {
-    cli::note("Warning: the newest writes may be missing, because the WAL was NOT read: " +
-              cli::printable(describe(log.error())));
+  } else if (needs_wal) {
+    return fail(Errc::kInvalid,
+                cli::printable("refused: the newest writes may be only in the WAL in " +
+                               stored.wal + ", which cannot be used: " + describe(log.error())) +
+                    ". To read the database alone, without those writes, use --at " +
+                    std::to_string(in_db.value));
   }
   auto past = std::make_unique<FilePast>(std::move(machine), cli::printable(name), at);
   TRY(past->check_has(past->revision()));

@@ -15,9 +15,10 @@
 
 namespace etcd::utl {
 
-// Without `at`, the state is the newest. Warns on stderr if the WAL cannot be used, or is not of
+// Without `at`, the state is the newest. Warns on stderr if the WAL is missing, or is not of
 // the cluster `target`. `files` must outlive the result. Errors: those of bolt::read_file() and of
-// apply::StateMachine; kCompacted; kInvalid for a wrong digest or a future revision.
+// apply::StateMachine; kCompacted; kInvalid for a wrong digest, a future revision, or an unusable
+// WAL, unless the database alone has `at`.
 Result<std::unique_ptr<KeySource>> open_file_past(base::FileSystem& files,
                                                   const StoredFiles& stored,
                                                   std::optional<Revision> at, ClusterId target);

@@ -90,17 +90,40 @@ TEST_F(FilePastTest, FindsTheWalInEachLayout) {
 
 TEST_F(FilePastTest, WarnsInsteadOfUsingTheWalOfTheNewMember) {
   put_two_keys();
-  store("/d/member/damaged/7/db", "/d/member/wal");
-  EXPECT_EQ(read("/d/member/damaged/7"), "1");
-  EXPECT_TRUE(has_warned_);
+  for (const char* const db : {"/d/member/damaged/7/snap/db", "/d/member/snap/before-2/db"}) {
+    store(db, "/d/member/wal");
+    EXPECT_EQ(read(db), "1");
+    EXPECT_TRUE(has_warned_) << db;
+  }
 }
 
-TEST_F(FilePastTest, WarnsOfAWalFromAnotherHistory) {
+TEST_F(FilePastTest, ExpectsNoWalBesideADatabaseThatWasReplacedAlone) {
+  put_two_keys();
+  store("/d/member/damaged/7/db", "/d/member/wal");
+  EXPECT_EQ(read("/d/member/damaged/7"), "1");
+  EXPECT_FALSE(has_warned_);
+}
+
+TEST_F(FilePastTest, RefusesAWalFromAnotherHistory) {
   put_two_keys();
   for (raft::Entry& entry : log_) entry.term = Term(9);
   store("/set/snap/db", "/set/wal");
-  EXPECT_EQ(read("/set"), "1");
-  EXPECT_TRUE(has_warned_);
+  EXPECT_EQ(read("/set"), "refused");
+  EXPECT_EQ(read("/set", Revision(2)), "1");
+}
+
+TEST_F(FilePastTest, RefusesADamagedWalUnlessTheDatabaseHasTheRevision) {
+  put_two_keys();
+  store("/set/snap/db", "/set/wal");
+  const std::string segment = "/set/wal/0000000000000000-0000000000000000.wal";
+  std::string bytes = files_->contents(segment);
+  bytes.at(bytes.find("logged")) ^= 1;
+  testing::write_file(*files_, segment, bytes);
+  const auto newest = values_in("/set", {});
+  ASSERT_FALSE(newest);
+  EXPECT_TRUE(newest.error().detail.ends_with("use --at 2")) << newest.error().detail;
+  EXPECT_EQ(read("/set", Revision(3)), "refused");
+  EXPECT_EQ(read("/set", Revision(2)), "1");
 }
 
 TEST_F(FilePastTest, ReadsEachRevisionOfARecoverysCopyDespiteAPowerLoss) {

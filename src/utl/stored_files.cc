@@ -57,6 +57,13 @@ std::vector<FilePath> wal_places(const FilePath& db, const std::optional<datadir
   return places;
 }
 
+// If a repair or a recovery replaces only the database, the member continues with its WAL.
+bool is_kept_alone(const FilePath& db) {
+  const FilePath set = db.parent_path();
+  return set.filename() != data_files::kSnap &&
+         set.parent_path().filename() == data_files::kKeptSets;
+}
+
 }  // namespace
 
 Result<StoredFiles> find_stored_files(base::FileSystem& files, const std::string& path,
@@ -65,9 +72,9 @@ Result<StoredFiles> find_stored_files(base::FileSystem& files, const std::string
   const std::vector<FilePath> places = wal_places(absolute_form(db), member);
   for (const FilePath& place : places) {
     if (files.exists(place) && wal::exists(files, place))
-      return StoredFiles{.db = db, .wal = place, .is_of_member = true};
+      return StoredFiles{.db = db, .wal = place};
   }
-  return StoredFiles{.db = db, .is_of_member = !places.empty()};
+  return StoredFiles{.db = db, .lacks_wal = !places.empty() && !is_kept_alone(absolute_form(db))};
 }
 
 }  // namespace etcd::utl

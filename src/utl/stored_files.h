@@ -14,8 +14,8 @@ namespace etcd::utl {
 
 struct StoredFiles {
   std::string db;
-  std::string wal = {};       // Empty if no WAL was found.
-  bool is_of_member = false;  // A member has written the database, so there was a WAL.
+  std::string wal = {};    // Empty if no WAL was found.
+  bool lacks_wal = false;  // No WAL was found, although this layout has a WAL.
 };
 
 // `member` has the directories of this host's member, if they are known. Errors: kNotExist, kIo.
