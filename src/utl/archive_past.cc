@@ -1,12 +1,15 @@
 #include "utl/archive_past.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <utility>
 
 #include "archive/fetched_log.h"
 #include "archive/past.h"
+#include "archive/succession.h"
 #include "cli/output.h"
+#include "cluster/member.h"
 #include "kube/metadata.h"
 #include "mvcc/key_value.h"
 #include "utl/stop_request.h"
@@ -137,6 +140,30 @@ class ArchivePast : public KeySource {
   const Progress& progress_;
 };
 
+// In a shared archive, only another cluster may have the wanted time or revision. A restore into a
+// new directory starts a new lineage, which begins after its source in time and in revisions.
+Status check_may_be_past_of(ClusterId target, const archive::History& source,
+                            const OpenedArchive& archive) {
+  TRY_ASSIGN(const auto all, archive.histories());
+  std::vector<archive::HistoryPtr> choices = archive::histories_related_to(target, 0, all);
+  const auto is_source = [&](const archive::HistoryPtr& history) {
+    return history->cluster == source.cluster;
+  };
+  const auto began_later = [&](const archive::HistoryPtr& history) {
+    const archive::Reach beginning = archive::beginning_of(*history);
+    const archive::Reach end = archive::end_of(source);
+    return beginning.time_ms >= end.time_ms && beginning.revision > end.revision;
+  };
+  if (std::ranges::any_of(choices, is_source) || std::ranges::all_of(choices, began_later))
+    return {};
+  std::ranges::copy_if(all, std::back_inserter(choices), is_source);
+  return fail(Errc::kInvalid,
+              "refused: that state belongs to cluster " + cluster::to_hex(source.cluster) +
+                  ", which is unrelated to the target. Check --at against these histories, or "
+                  "choose one:" +
+                  archive::describe_choices(choices, all));
+}
+
 }  // namespace
 
 Result<std::unique_ptr<KeySource>> open_archive_past(OpenedArchive& archive, ClusterId target,
@@ -145,6 +172,8 @@ Result<std::unique_ptr<KeySource>> open_archive_past(OpenedArchive& archive, Clu
   archive::Target wanted = archive.target();
   wanted.preferred = target;
   TRY_ASSIGN(archive::Source end, archive::find_target(archive.store(), archive.catalog(), wanted));
+  if (end.history->cluster != target && !wanted.cluster && !wanted.history)
+    TRY(check_may_be_past_of(target, *end.history, archive));
   warn_of_other_cluster(end.history->cluster, target);
   return std::make_unique<ArchivePast>(archive, std::move(end), progress);
 }

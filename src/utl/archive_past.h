@@ -13,7 +13,8 @@ namespace etcd::utl {
 
 // Finds the state at which `archive` was opened. The keys are meant for the cluster `target`: its
 // history is preferred, and any other causes a warning. `archive` and `progress` must outlive the
-// result. Errors: those of archive::find_target().
+// result. Errors: those of archive::find_target(); kInvalid for the state of an unrelated cluster,
+// unless a flag names that cluster.
 Result<std::unique_ptr<KeySource>> open_archive_past(OpenedArchive& archive, ClusterId target,
                                                      const Progress& progress);
 

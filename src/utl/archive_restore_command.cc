@@ -15,6 +15,7 @@
 #include "base/data_files.h"
 #include "base/typed_time.h"
 #include "base/url.h"
+#include "cli/output.h"
 #include "datadir/gate.h"
 #include "restore/archive_restore.h"
 #include "restore/founding.h"
@@ -143,7 +144,15 @@ class ArchiveRestoreRun {
     const archive::Source& source = options_.source;
     if (!host_.is_used() || source.target.cluster) return {};
     TRY_ASSIGN(const auto all, archive_->histories());
-    std::vector<archive::HistoryPtr> choices = own_lineage(all);
+    const auto [own, mark] = own_cluster_and_mark();
+    std::vector<archive::HistoryPtr> choices = archive::histories_related_to(own, mark, all);
+    // The member may have started empty after the loss of its data, so this is only a warning.
+    if (choices.empty() && own != ClusterId()) {
+      cli::note("Warning: this member belongs to cluster " + cluster::to_hex(own) +
+                ", which has no history in this archive. The state to restore belongs to cluster " +
+                cluster::to_hex(source.history->cluster) +
+                ". Check that this is the right archive before you start the member.");
+    }
     const auto is_found = [&](const archive::HistoryPtr& history) {
       return history->cluster == source.history->cluster;
     };
@@ -156,14 +165,14 @@ class ArchiveRestoreRun {
                     archive::describe_choices(choices, all));
   }
 
-  // If the database is damaged or lost, the member's other files still name its cluster.
-  std::vector<archive::HistoryPtr> own_lineage(const std::vector<archive::HistoryPtr>& all) const {
-    if (replaced_)
-      return archive::histories_related_to(replaced_->cluster, replaced_->successor_mark, all);
+  // Returns the member's cluster and the mark of its restore; either is 0 if it is unknown. If the
+  // database is damaged or lost, the member's other files still have both.
+  std::pair<ClusterId, std::uint32_t> own_cluster_and_mark() const {
+    if (replaced_) return {replaced_->cluster, replaced_->successor_mark};
     const datadir::Paths paths(settings_.data_folder, settings_.restore.wal_folder);
     const auto log = wal::read_contents(world_.files, paths.wal);
-    const auto mark = archive::load_writer_list(world_.files, paths.member).successor_mark;
-    return archive::histories_related_to(log ? log->metadata.cluster : ClusterId(), mark, all);
+    return {log ? log->metadata.cluster : ClusterId(),
+            archive::load_writer_list(world_.files, paths.member).successor_mark};
   }
 
   // The operator may have chosen another cluster's history.

@@ -45,7 +45,8 @@ Without --write, it only lists the keys that differ. It leaves out keys that had
 Kubernetes objects that are unsafe to write, names them, and fails.
 
 With --settings-from, it connects to that member by default. It then refuses a cluster that has no
-history in the archive, unless you give --cluster.
+history in the archive, unless you give --cluster. You also need --cluster to take keys from an
+unrelated cluster that shares the archive.
 
 Examples:
   etcdutl archive put-back /mnt/backup/etcd /app/ --at '15m ago'

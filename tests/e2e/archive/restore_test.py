@@ -246,6 +246,57 @@ def test_takes_an_unrelated_cluster_only_by_its_id(
     restore_all([production], f"{line} --cluster {other}")
 
 
+def test_warns_of_an_archive_that_lacks_the_members_cluster(cluster: Cluster, ours: Path) -> None:
+    [production] = bootstrap(cluster, ours)
+    staging, other = cluster.new_host(ours), cluster.work / "other"
+    staging.configure(ARCHIVE_TO=str(other))
+    staging.start()
+    put(staging, "debug")
+    production.stop()
+    members = f"--initial-cluster {production.name}={production.peer_url}"
+    sh, line = Shell(production), on(production, f"archive restore --to 2 {members}")
+    assert "Warning" not in sh.exits(0, line).text
+    sh.exits(0, f"{line} {other}", "which has no history in this archive")
+
+
+def test_puts_back_keys_of_an_unrelated_cluster_only_by_its_id(
+    cluster: Cluster, ours: Path
+) -> None:
+    [staging] = bootstrap(cluster, ours)
+    Shell(staging)("etcdctl put first staging")
+    Shell(staging).retry(on(staging, "archive get first --at 3"))
+    staging.stop()
+    production = cluster.new_host(ours)
+    production.start()
+    production.wait_for_line("stored a copy")
+    sh = Shell(production)
+    sh("etcdctl put first value")
+    line = f"archive put-back {cluster.work}/archive first --at 3 --write --overwrite"
+    for command in (on(production, line), f"etcdutl {line}"):
+        refusal = sh.refuses(command, "is unrelated to the target")
+    assert sh("etcdctl get first --print-value-only") == "value"
+    [other] = re.findall(r"belongs to cluster (\w+)", refusal)
+    sh(on(production, f"{line} --cluster {other}"))
+    assert sh("etcdctl get first --print-value-only") == "staging"
+
+
+@pytest.mark.parametrize("is_in_place", [False, True])
+def test_puts_back_keys_from_before_a_restore(
+    cluster: Cluster, ours: Path, is_in_place: bool
+) -> None:
+    [host] = bootstrap(cluster, ours)
+    put(host, "second")
+    host.stop()
+    sh, line = Shell(host), f"archive restore {cluster.work}/archive --to 2"
+    if is_in_place:
+        sh(on(host, line))
+    else:
+        sh(f"etcdutl {line} --data-dir new --initial-cluster {host.name}={host.peer_url}")
+        host.configure(DATA_DIR=f"{host.root}/new/{host.name}")
+    host.start()
+    sh.retry(on(host, "archive put-back second --at 3 --write"), "Keys put back: 1")
+
+
 def test_reads_and_restores_the_times_of_an_idle_cluster(cluster: Cluster, ours: Path) -> None:
     [host] = bootstrap(cluster, ours)
     sh = Shell(host)
