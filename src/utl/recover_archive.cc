@@ -66,19 +66,20 @@ Status print_later_changes(archive::Store& store, const archive::History& histor
 }
 
 // With --settings-from, a restore keeps the old member aside and the owner of its files.
-std::string restore_command_line(const policy::Survivors& survivors, const std::string& data_folder,
-                                 const std::string& history) {
+std::string restore_command_line(const ArchivedSurvivor& member, const std::string& history) {
+  const policy::Survivors& survivors = member.survivors;
   const policy::ServerPaths& paths = survivors.paths;
   const cluster::Member& self = survivors.own()->member;
   std::string line =
       "etcdutl archive restore " + shell_word(paths.archive) +
       " --settings-from environment --cluster " + cluster::to_hex(survivors.cluster) +
-      " --history " + history + " --data-dir " + shell_word(data_folder) + " --name " +
+      " --history " + history + " --data-dir " + shell_word(member.data_folder) + " --name " +
       shell_word(self.name) + " --initial-cluster " +
       shell_word(cluster::to_string({{self.name, self.peer_urls}})) +
       " --initial-advertise-peer-urls " + shell_word(base::join(self.peer_urls, ","));
   if (!paths.wal_folder.empty()) line += " --wal-dir " + shell_word(paths.wal_folder);
-  if (!paths.archive_key_file.empty()) line += " --key-file " + shell_word(paths.archive_key_file);
+  if (member.has_key_flag || !paths.archive_key_file.empty())
+    line += " --key-file " + shell_word(paths.archive_key_file);
   return line;
 }
 
@@ -90,6 +91,7 @@ archive::Listing listing_after(const policy::Survivors& survivors) {
 ArchiveCall call_for(const ArchivedSurvivor& member) {
   ArchiveCall call{.world = member.world, .place = member.survivors.paths.archive};
   call.settings.archive.key_file = member.survivors.paths.archive_key_file;
+  call.settings.archive.has_key_file = member.has_key_flag;
   return call;
 }
 
@@ -141,7 +143,12 @@ Result<std::optional<LaterWrites>> look_for_later_writes(const ArchivedSurvivor&
     const archive::Reach end = archive::end_of(*history);
     cli::print_line("In the archive, " + describe_history(*history, histories) +
                     " reaches further, to " + archive::describe_state(end) + ":");
-    TRY(print_later_changes(archive.store(), *history, survivors.revision));
+    // After a change of the key, no single key opens all of these files. The database is built
+    // from the newest files alone.
+    const Status listed = print_later_changes(archive.store(), *history, survivors.revision);
+    if (!listed && !member.has_key_flag) return fail(listed.error());
+    if (!listed)
+      cli::print_line("  Not all keys can be listed: " + cli::printable(describe(listed.error())));
     const bool is_own =
         histories.size() == 1 &&
         std::ranges::count(known, archive::writer_of(history->id), &archive::KnownWriter::id) > 0;
@@ -150,7 +157,7 @@ Result<std::optional<LaterWrites>> look_for_later_writes(const ArchivedSurvivor&
              .revision = end.revision,
              .is_own = is_own,
              .restore_commands = later.value_or(LaterWrites()).restore_commands + "\n  " +
-                                 restore_command_line(survivors, member.data_folder, id)};
+                                 restore_command_line(member, id)};
   }
   if (later) {
     TRY_ASSIGN(later->is_growing, is_growing(archive, survivors));

@@ -19,6 +19,7 @@ struct ArchivedSurvivor {
   const wal::LogContents& log;
   std::string data_folder;
   const World& world;
+  bool has_key_flag = false;  // --key-file was given. If it is empty, no key may be used.
 };
 
 // If the archive reaches further than the log, prints the keys in between.

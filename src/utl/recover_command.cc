@@ -61,7 +61,7 @@ struct RecoverFlags {
   bool keeps_copy = false;
   bool is_keep_copy_given = false;
   std::uint64_t revision_bump = 0;
-  policy::ServerPaths paths;
+  GivenPaths paths;
 };
 
 class Recover {
@@ -119,7 +119,8 @@ class Recover {
   // Each of these reads can take long, so a refusal skips the remaining reads.
   Status read_remote_facts() {
     TRY(check_may_recover(facts_));
-    const ArchivedSurvivor member{survey_.survivors, survey_.log, paths_.data, world_};
+    const ArchivedSurvivor member{survey_.survivors, survey_.log, paths_.data, world_,
+                                  flags_.paths.has_key_flag};
     const bool has_archive = !survey_.survivors.paths.archive.empty();
     if (has_archive && facts_.considers_archive()) facts_.later = look_for_later_writes(member);
     TRY(check_may_recover(facts_));
@@ -257,7 +258,8 @@ Status take_settings(const std::string& source, base::FileSystem& files, std::st
   TRY(complete_path(flags.paths.wal_folder, server.wal_folder, "--wal-dir"));
   adopt_storage_variables(server);
   Status found = complete_path(flags.paths.archive, server.archive, "--archive-to");
-  if (found) found = complete_path(flags.paths.archive_key_file, server.key_file, "--key-file");
+  if (found && !flags.paths.has_key_flag)
+    found = complete_path(flags.paths.archive_key_file, server.key_file, "--key-file");
   return flags.ignores_archive ? Status() : found;
 }
 
@@ -282,7 +284,8 @@ cli::Command recover_command(Settings& settings, const World& world) {
                      .help = "The archive that may hold later writes: a directory or an s3:// URL"},
                     {.name = "key-file",
                      .value = &flags->paths.archive_key_file,
-                     .help = "The file with the archive's encryption key"},
+                     .help = "The file with the archive's encryption key, or '' to use no key",
+                     .was_given = &flags->paths.has_key_flag},
                     {.name = "bump-revision",
                      .value = &flags->revision_bump,
                      .help = "Raise the revision by at least this number"},

@@ -45,7 +45,7 @@ std::string role_of(const policy::Survivor& one) {
 
 class Surveyor {
  public:
-  Surveyor(const std::string& folder, const policy::ServerPaths& given, base::Duration timeout,
+  Surveyor(const std::string& folder, const GivenPaths& given, base::Duration timeout,
            const World& world)
       : folder_(folder), given_(given), timeout_(timeout), world_(world) {}
 
@@ -114,7 +114,8 @@ class Surveyor {
   Status read_log(policy::ServerPaths paths) {
     if (!given_.wal_folder.empty()) paths.wal_folder = given_.wal_folder;
     if (!given_.archive.empty()) paths.archive = given_.archive;
-    if (!given_.archive_key_file.empty()) paths.archive_key_file = given_.archive_key_file;
+    if (given_.has_key_flag || !given_.archive_key_file.empty())
+      paths.archive_key_file = given_.archive_key_file;
     const std::string folder =
         paths.wal_folder.empty() ? datadir::Paths(folder_).wal : paths.wal_folder;
     found_.survivors.paths = std::move(paths);
@@ -159,7 +160,7 @@ class Surveyor {
   }
 
   const std::string& folder_;
-  const policy::ServerPaths& given_;
+  const GivenPaths& given_;
   const base::Duration timeout_;
   const World& world_;
   const std::string db_path_ = datadir::Paths(folder_).db;
@@ -170,7 +171,7 @@ class Surveyor {
 
 }  // namespace
 
-Result<SurvivorSurvey> survey_survivors(const std::string& folder, const policy::ServerPaths& given,
+Result<SurvivorSurvey> survey_survivors(const std::string& folder, const GivenPaths& given,
                                         base::Duration timeout, const World& world) {
   return Surveyor(folder, given, timeout, world).run();
 }

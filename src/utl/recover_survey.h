@@ -10,6 +10,11 @@
 
 namespace etcd::utl {
 
+// The paths from the flags and from --settings-from. An empty path is unknown.
+struct GivenPaths : policy::ServerPaths {
+  bool has_key_flag = false;  // --key-file was given, so an empty path means "no key".
+};
+
 struct SurvivorSurvey {
   policy::Survivors survivors = {};
   wal::LogContents log = {};
@@ -21,7 +26,7 @@ struct SurvivorSurvey {
 // A running server asks the other members itself, and has `timeout` for each round. The paths in
 // `given` win over the server's paths, which may be those of a container. Changes nothing.
 // Errors: kInvalid if the member waits for a repair or has a quorum; those of reading its files.
-Result<SurvivorSurvey> survey_survivors(const std::string& folder, const policy::ServerPaths& given,
+Result<SurvivorSurvey> survey_survivors(const std::string& folder, const GivenPaths& given,
                                         base::Duration timeout, const World& world);
 
 std::string survivors_table(const policy::Survivors& survivors);

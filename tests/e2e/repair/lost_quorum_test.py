@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import os
 import shutil
+import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
 from harness.cluster import Cluster
 from harness.host import Host, initial_cluster
+from harness.shell import Shell
 from harness.system import Outcome, as_user, eventually
 
 from e2e.repair.steps import (
@@ -355,6 +357,39 @@ def test_takes_later_writes_from_the_archive(
     wait_for_archive(cluster, cluster.client.write(m1))
     cluster.client.expect(m1)
     assert cluster_id(m1) == before
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("archive_flag")
+def test_takes_later_writes_that_were_archived_without_the_key(
+    cluster: Cluster, ours: Path
+) -> None:
+    key = str(cluster.work / "key")
+    subprocess.run(["age-keygen", "-o", key], check=True)
+    m1, m2, m3 = hosts = [cluster.new_host(ours) for _ in range(3)]
+    for host in (m1, m2):
+        host.configure(ARCHIVE_KEY_FILE=key)
+    bootstrap_on(cluster, hosts)
+    newest = f"etcdutl archive get key --at newest --settings-from {m3.settings_file}"
+    wait_for_all_writers(m1)
+    m1.stop()
+    Shell(m2).retry("etcdctl put key encrypted")
+    Shell(m2).retry(f"{newest} --key-file={key}", "encrypted")
+    m2.stop()
+    m2.configure(ARCHIVE_TO=None, ARCHIVE_KEY_FILE=None)  # So m3 archives, without a key.
+    m2.start()
+    for value in ("base", "plain"):
+        Shell(m3).retry(f"etcdctl put key {value}")
+        Shell(m3).retry(newest, value)
+    crash(m2, m3)
+    settings = f"--settings-from={m1.settings_file}"
+    recover_refuses(m1, "--key-file=''", settings)
+    m1.variables["ETCD_ARCHIVE_KEY_FILE"] = key
+    recover(m1, "Not all keys can be listed", settings, "--key-file=")
+    m1.start()
+    wait_for_survey(m1)
+    recover(m1, "continues alone", "--yes", "--key-file=")
+    Shell(m1).retry("etcdctl get key", "plain")
 
 
 def contradict_the_archive(cluster: Cluster, program: Path) -> Host:
