@@ -86,7 +86,8 @@ cli::Flag archive_from_flag(Settings& settings) {
           .help =
               "Take the archive, its key and its credentials from the server's settings. `SOURCE` "
               "is etcd.service, a file of variables, the configuration file, a static pod's "
-              "manifest, 'process' or 'environment'"};
+              "manifest, 'process' or 'environment'",
+          .was_given = &settings.host.has_settings_from};
 }
 
 }  // namespace etcd::utl

@@ -59,6 +59,7 @@ struct Settings {
   // For both kinds of restore. Flags that were given win over the server's settings.
   struct Host {
     std::string settings_from;
+    bool has_settings_from = false;
     bool has_name = false;
     bool has_initial_cluster = false;
     bool has_peer_urls = false;

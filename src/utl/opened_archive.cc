@@ -75,12 +75,12 @@ Status OpenedArchive::open_store(const std::string& place, const std::string& ke
 
 Status OpenedArchive::list(const archive::Listing& listing) {
   const Settings::Archive& flags = settings_->archive;
-  TRY_ASSIGN(const auto cluster, read_id_flag<std::uint64_t>("cluster", flags.cluster));
+  TRY_ASSIGN(const auto cluster, read_cluster_flag(*settings_));
   TRY_ASSIGN(const auto writer, read_id_flag<archive::WriterId>("writer", flags.writer));
   listing_ = listing;
   target_ = listing.last;
   TRY_ASSIGN(target_.history, read_id_flag<std::uint64_t>("history", flags.history));
-  if (cluster) target_.cluster = ClusterId(*cluster);
+  if (cluster) target_.cluster = cluster;
   target_.accepts_less = flags.accepts_less;
   TRY_ASSIGN(catalog_, archive::list_chains(*store_, listing));
   if (!writer) return {};
@@ -153,6 +153,11 @@ std::string OpenedArchive::temporary_db_path() {
   // Containers that share the folder have equal process ids.
   std::random_device random;
   return folder / ("etcdutl-" + cluster::to_hex(std::uint64_t{random()} << 32 | random()) + ".db");
+}
+
+Result<std::optional<ClusterId>> read_cluster_flag(const Settings& settings) {
+  TRY_ASSIGN(const auto id, read_id_flag<std::uint64_t>("cluster", settings.archive.cluster));
+  return id ? std::optional(ClusterId(*id)) : std::nullopt;
 }
 
 std::int64_t wall_ms() {

@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -66,6 +67,9 @@ class OpenedArchive {
   archive::Target target_;
   std::vector<archive::Chain> catalog_;
 };
+
+// The value of --cluster, if it is given. Errors: kInvalid.
+Result<std::optional<ClusterId>> read_cluster_flag(const Settings& settings);
 
 std::int64_t wall_ms();
 // The user may cancel it.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -62,6 +63,10 @@ struct PutBackFlags {
   std::string from;
   PutBackOptions options;
   ClusterAccess cluster;
+  bool has_at = false;
+  bool has_namespace = false;
+  bool has_archive = false;
+  bool has_from = false;
 
   std::optional<Revision> revision() const {
     const std::int64_t number = base::whole_number<std::int64_t>(at).value_or(0);
@@ -106,9 +111,24 @@ class PutBackRun {
           "member's URLs.");
   }
 
+  // An unset shell variable must not select another source, another target or more keys.
+  cli::Outcome check_no_flag_is_empty() const {
+    const Settings::Host& host = call_.settings.host;
+    for (const auto& [name, is_given, value] :
+         {std::tuple("--at", flags_.has_at, flags_.at),
+          std::tuple("--namespace", flags_.has_namespace, flags_.kube_namespace),
+          std::tuple("--archive", flags_.has_archive, flags_.archive),
+          std::tuple("--from", flags_.has_from, flags_.from),
+          std::tuple("--settings-from", host.has_settings_from, host.settings_from)}) {
+      if (is_given && value.empty()) return cli::bad_arguments(std::string(name) + " is empty");
+    }
+    return {};
+  }
+
   cli::Outcome check_arguments() const {
     if (reads_archive() && flags_.at.empty() && flags_.kube_namespace.empty())
       return cli::failed(cli::kExitError, "required flag(s) \"at\" not set");
+    TRY(check_no_flag_is_empty());
     if (call_.words.empty() && flags_.kube_namespace.empty())
       return cli::bad_arguments("put-back requires a prefix or --namespace");
     if (reads_archive() || flags_.revision()) return {};
@@ -156,10 +176,11 @@ class PutBackRun {
   Result<std::unique_ptr<KeySource>> open_source() {
     if (reads_archive()) {
       TRY_ASSIGN(archive_, OpenedArchive::open_at(call_, flags_.at.empty() ? "newest" : flags_.at));
-      if (checks_target()) TRY(check_target_is_in(*archive_));
+      if (call_.server) TRY(check_target_is_in(*archive_));
       return open_archive_past(*archive_, target_, call_.world.progress);
     }
-    if (checks_target()) TRY(check_target_by_own_archive());
+    TRY(read_cluster_flag(call_.settings));
+    if (call_.server) TRY(check_target_by_own_archive());
     if (flags_.from.empty()) return open_cluster_past(*cluster_, *flags_.revision());
     std::optional<datadir::Paths> member;
     if (const auto& server = call_.server)
@@ -168,11 +189,12 @@ class PutBackRun {
     return open_file_past(call_.world.files, stored, flags_.revision(), target_);
   }
 
-  bool checks_target() const { return call_.server && call_.settings.archive.cluster.empty(); }
-
   // Each restore changes the cluster's id, so the keys may well come from another id.
   Status check_target_is_in(const OpenedArchive& archive) const {
-    if (std::ranges::count(archive.catalog(), target_, &archive::Chain::cluster) > 0) return {};
+    const auto is_target_or_named = [&](const archive::Chain& chain) {
+      return chain.cluster == target_ || chain.cluster == archive.target().cluster;
+    };
+    if (std::ranges::any_of(archive.catalog(), is_target_or_named)) return {};
     TRY_ASSIGN(const auto all, archive.histories());
     if (all.empty()) return {};
     return fail(Errc::kInvalid,
@@ -242,7 +264,8 @@ std::vector<cli::Flag> flags_of(PutBackFlags& flags) {
   all.push_back({.name = "at",
                  .value = &flags.at,
                  .help = "A revision before the deletion. With an archive, it can also be newest, "
-                         "or a time like 2027-01-31T10:14:59Z or '15m ago'"});
+                         "or a time like 2027-01-31T10:14:59Z or '15m ago'",
+                 .was_given = &flags.has_at});
   all.push_back({.name = "write",
                  .value = &flags.options.writes,
                  .help = "Write the missing keys. Without this flag, nothing is changed"});
@@ -252,7 +275,8 @@ std::vector<cli::Flag> flags_of(PutBackFlags& flags) {
   all.push_back({.name = "namespace",
                  .value = &flags.kube_namespace,
                  .help = "Select this Kubernetes namespace and its objects, as they were before it "
-                         "started terminating. With an archive, --at is then optional"});
+                         "started terminating. With an archive, --at is then optional",
+                 .was_given = &flags.has_namespace});
   return all;
 }
 
@@ -277,17 +301,21 @@ cli::Command put_back_command(Settings& settings, const World& world) {
   all.push_back({.name = "archive",
                  .value = &flags->archive,
                  .help = "Read the old keys from this archive. The command 'archive put-back' has "
-                         "more flags for archives"});
+                         "more flags for archives",
+                 .was_given = &flags->has_archive});
   all.push_back({.name = "from",
                  .value = &flags->from,
                  .help = "Read the old keys from `PATH`, without changing it: a directory of kept "
-                         "files, a snapshot or a database file. --at is then optional"});
+                         "files, a snapshot or a database file. --at is then optional",
+                 .was_given = &flags->has_from});
   all.push_back({.name = "cluster",
                  .value = &settings.archive.cluster,
                  .help = "The `ID` of the source cluster in the archive. With this flag, "
                          "--settings-from accepts a target that has no history there"});
-  all.push_back(
-      {.name = "settings-from", .value = &settings.host.settings_from, .help = kSettingsSources});
+  all.push_back({.name = "settings-from",
+                 .value = &settings.host.settings_from,
+                 .help = kSettingsSources,
+                 .was_given = &settings.host.has_settings_from});
   return {
       .use = "put-back [prefix...] {--at REVISION | --from PATH} [options]",
       .summary = "Puts deleted keys back, from the cluster's history, a backup or kept files",

@@ -85,6 +85,10 @@ def test_says_what_it_cannot_find_or_check(cluster: Cluster, ours: Path) -> None
     sh.exits(1, "etcdutl put-back /app/ --at 4", "revision 4 itself deleted keys")
     sh.exits(0, "etcdutl put-back /app/ app/ --at 3", "Warning: no key matches app/")
     sh.exits(0, "etcdutl put-back /kubernetes.io --namespace team --at 3", "missing now: 1,")
+    for flag in ("--from", "--archive", "--namespace", "--settings-from"):
+        sh.exits(128, f"etcdutl put-back /app/ --at 3 --write {flag} ''", f"{flag} is empty")
+    sh.exits(128, "etcdutl put-back /app/ --from old.db --at ''", "--at is empty")
+    sh.exits(128, "etcdutl archive put-back . / --at 3 --settings-from ''", "is empty")
     for flag in ("", "--write"):
         sh.exits(0, f"etcdutl put-back /app/ --at 3 {flag}", "Warning: encrypted values")
     assert sh("etcdctl get /app/a --print-value-only") == "k8s:enc:aescbc"
@@ -137,6 +141,8 @@ def test_writes_to_the_cluster_of_the_settings(cluster: Cluster, ours: Path) -> 
         command = f"etcdutl {name} debug --at 2 --write {settings}"
         stale = f"ETCDCTL_ENDPOINTS={production.client_url} {command}"
         sh.exits(1, stale, "has no history in the archive")
+        sh.exits(1, f"{stale} --cluster nonsense", "hexadecimal")
+        sh.exits(1, f"{stale} --cluster {source ^ 1:x}", "has no history in the archive")
         sh("etcdctl del debug")
         target = f"The target is cluster {source:x} at {staging.client_url}"
         sh.exits(0, f"env -u ETCDCTL_ENDPOINTS {command}", target)
