@@ -16,6 +16,7 @@
 #include "base/typed_time.h"
 #include "base/url.h"
 #include "cli/output.h"
+#include "datadir/contents.h"
 #include "datadir/gate.h"
 #include "restore/archive_restore.h"
 #include "restore/founding.h"
@@ -25,7 +26,6 @@
 #include "utl/past_commands.h"
 #include "utl/printing.h"
 #include "utl/restore_host.h"
-#include "wal/log_contents.h"
 
 namespace etcd::utl {
 
@@ -166,12 +166,12 @@ class ArchiveRestoreRun {
   }
 
   // Returns the member's cluster and the mark of its restore; either is 0 if it is unknown. If the
-  // database is damaged or lost, the member's other files still have both.
+  // database or the WAL is damaged, the head of any WAL segment still names the cluster.
   std::pair<ClusterId, std::uint32_t> own_cluster_and_mark() const {
-    if (replaced_) return {replaced_->cluster, replaced_->successor_mark};
+    if (replaced_ && replaced_->cluster != ClusterId())
+      return {replaced_->cluster, replaced_->successor_mark};
     const datadir::Paths paths(settings_.data_folder, settings_.restore.wal_folder);
-    const auto log = wal::read_contents(world_.files, paths.wal);
-    return {log ? log->metadata.cluster : ClusterId(),
+    return {datadir::inspect(world_.files, paths, {}).ids.cluster,
             archive::load_writer_list(world_.files, paths.member).successor_mark};
   }
 

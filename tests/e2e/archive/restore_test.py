@@ -227,9 +227,9 @@ def test_does_not_take_a_drill_for_the_newest_state(cluster: Cluster, ours: Path
         Shell(host).refuses(on(host, "archive restore"), "choose one")
 
 
-@pytest.mark.parametrize("is_damaged", [False, True])
+@pytest.mark.parametrize("damaged", ["nothing", "database", "WAL"])
 def test_takes_an_unrelated_cluster_only_by_its_id(
-    cluster: Cluster, ours: Path, is_damaged: bool
+    cluster: Cluster, ours: Path, damaged: str
 ) -> None:
     [production] = bootstrap(cluster, ours)
     staging = cluster.new_host(ours)
@@ -237,12 +237,17 @@ def test_takes_an_unrelated_cluster_only_by_its_id(
     Shell(staging).retry("etcdctl put a 1 && etcdctl put a 2")
     Shell(staging).retry(on(staging, "archive get a --at 3"))
     production.stop()
-    if is_damaged:
+    if damaged == "database":
         production.disk.db.write_bytes(b"damaged" * 9999)
+    elif damaged == "WAL":
+        with next(production.disk.wal.glob("*.wal")).open("r+b") as segment:
+            segment.seek(segment.read(65536).index(b"peerURLs"))
+            segment.write(b"X")
     line = f"archive restore --to 3 --initial-cluster {production.name}={production.peer_url}"
     refusal = Shell(production).refuses(on(production, line), "is unrelated to this member's data")
     [other] = re.findall(r"belongs to cluster (\w+)", refusal)
     assert f"\n  --cluster {other} " in refusal
+    assert ("the old WAL cannot be read" in refusal) == (damaged == "WAL")
     restore_all([production], f"{line} --cluster {other}")
 
 
