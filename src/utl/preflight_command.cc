@@ -165,7 +165,12 @@ void examine_host(const Result<ServerSettings>& server, const RunningCluster& cl
   }
   plan.notes.insert(plan.notes.end(), server->old_flags.begin(), server->old_flags.end());
   const Result<RunningLog> log = read_running_log(*server, files);
-  if (log) find_hidden_learners(*log, cluster, plan);
+  if (log) {
+    find_hidden_learners(*log, cluster, plan);
+  } else {
+    plan.notes.push_back("cannot look for learners that are listed as voters: " +
+                         describe(log.error()));
+  }
   const auto has_v2 = [](const RunningMember& one) { return cluster::runs_below(one.version, 6); };
   if (std::ranges::none_of(cluster.members, has_v2)) return;
   const Status has_none = log ? check_v2_store_of(*log, files) : fail(log.error());

@@ -84,6 +84,17 @@ def test_does_not_judge_another_cluster(cluster: Cluster, ours: Path) -> None:
     Shell(first).exits(1, line, "has no member m2")
 
 
+def test_says_what_preflight_cannot_check(cluster: Cluster, ours: Path) -> None:
+    (host,) = cluster.bootstrap(ours)
+    sh = Shell(host)
+    sh.exits(0, "etcdutl preflight", "not checked without --settings-from")
+    sh.exits(1, "etcdutl preflight --settings-from mistyped", "First: correct the settings")
+    host.configure(DATA_DIR=f"{host.root}/elsewhere")
+    sh.exits(0, f"etcdutl preflight --settings-from {host.settings_file}", "cannot look for")
+    sh("etcdctl member add late --learner --peer-urls http://127.0.0.1:1")
+    sh.exits(1, "etcdutl preflight", "it has never started")
+
+
 def test_recovers_with_the_paths_of_the_settings(cluster: Cluster, ours: Path) -> None:
     hosts = [cluster.new_host(ours, cluster.new_disk(has_wal_dir=True)) for _ in range(2)]
     m1, m2 = cluster.bootstrap_on(hosts)
