@@ -9,6 +9,7 @@
 #include "restore/restore.h"
 #include "utl/defragment.h"
 #include "utl/history_hash.h"
+#include "utl/own_writes.h"
 #include "utl/snapshot_status.h"
 #include "utl/testing/sample.h"
 #include "wal/segment.h"
@@ -97,6 +98,17 @@ TEST_F(DamagedFiles, CheckFindsAWalThatEndsBeforeTheDb) {
     ASSERT_TRUE(meta->put(bolt::schema::kConsistentIndex, std::string(8, 1)) && tx.commit());
   }
   EXPECT_EQ(check("/m").wal_faults.size(), 1U);
+}
+
+TEST_F(DamagedFiles, ToolsRefuseADbThatEndsBeforeTheWal) {
+  testing::write_file(disk, db, disk.contents("/go.db"));
+  EXPECT_EQ(check("/m").db_faults,
+            std::vector<std::string>{"it ends at index 0, but the WAL continues from index 1"});
+  const datadir::Paths paths("/m");
+  ClusterAccess access;
+  access.use_defaults({}, {});
+  EXPECT_EQ(find_own_writes(disk, paths, access).error().detail,
+            "the database ends before the WAL begins");
 }
 
 TEST_F(DamagedFiles, ToolsRefuseADamagedDb) {

@@ -168,6 +168,19 @@ TEST_F(FilePastTest, ReadsOnlyRevisionsThatItHas) {
   EXPECT_EQ(read("/set/wal"), "refused");
 }
 
+TEST_F(FilePastTest, ReadsEntriesBeforeTheNewestSnapshotOfTheWal) {
+  put_two_keys();
+  store("/set/snap/db", "/set/wal");
+  const raft::Entry& last = log_.back();
+  const auto opened = wal::Wal::open(*files_, "/set/wal", {}, {.segment_bytes = 65536});
+  ASSERT_TRUE(opened);
+  ASSERT_TRUE(
+      opened->wal->save(raft::HardState{.term = Term(9), .vote = {}, .commit = last.index}, {}));
+  ASSERT_TRUE(opened->wal->save_snapshot(
+      {.index = last.index, .term = last.term, .conf_state = raft::ConfState()}));
+  EXPECT_EQ(read("/set"), "12");
+}
+
 TEST_F(FilePastTest, ChecksTheDigestOfASnapshot) {
   put_two_keys();
   store("/set/snap/db", "/set/wal");

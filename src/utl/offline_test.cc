@@ -165,6 +165,19 @@ TEST_F(Offline, MigratesToAnUnknownVersionOnlyByForce) {
   EXPECT_EQ(storage_version(), "3.8.0");
 }
 
+TEST_F(Offline, RefusesToMigrateWithoutTheWalOrATerm) {
+  ASSERT_TRUE(disk_.remove_all("/m/member/wal"));
+  EXPECT_TRUE(migrate_to("3.6", true).starts_with("failed to open wal"));
+  {
+    const auto opened = bolt::Db::open(disk_, kDb, apply::testing::small_db()).value();
+    bolt::WriteTx tx = opened->begin_write().value();
+    bolt::Bucket* const meta = tx.create_bucket_if_missing("meta").value();
+    ASSERT_TRUE(meta->put("term", std::string(8, 0)) && tx.commit());
+  }
+  EXPECT_EQ(migrate_to("3.6", true), "missing term information");
+  EXPECT_EQ(storage_version(), "none");
+}
+
 TEST_F(Offline, RefusesAVersionThatCannotReadTheLog) {
   {
     const wal::Snapshot from = wal::newest_snapshot(disk_, "/m/member/wal").value();

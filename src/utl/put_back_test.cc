@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <map>
+#include <optional>
 
 #include "client/testing/fake_etcd.h"
 #include "kube/testing/objects.h"
@@ -24,6 +25,7 @@ class PutBackTest : public ::testing::Test {
       return client::testing::answer_with(response);
     });
     etcd_.on<client::RangeRequest>([this](const client::RangeRequest& range, const rpc::Metadata&) {
+      if (range_refusal_) return *range_refusal_;
       return client::testing::answer_with(range.keys_only ? read_page(range.key) : read(range.key));
     });
     client_ = *client::Client::open(loop_, {.endpoints = {etcd_.start()}});
@@ -79,6 +81,7 @@ class PutBackTest : public ::testing::Test {
   std::map<std::string, KeyValue> keys_;
   std::int64_t revision_ = 0;
   std::string differences_;
+  std::optional<client::testing::UnaryAnswer> range_refusal_;
   std::function<void()> after_next_;  // called once, after the next transaction
 };
 
@@ -169,6 +172,28 @@ TEST_F(PutBackTest, FindsTheOwnerOfAClaimOutsideOfTheSelection) {
   EXPECT_EQ(run(past_volume(), {}).skipped, 0u);
   EXPECT_EQ(run(past_volume(), {.writes = true, .cache_pause = {}}).written, 2u);
   EXPECT_LT(keys_[kClaim].mod_revision, keys_[kDisk].mod_revision);
+}
+
+TEST_F(PutBackTest, WritesNoVolumeWhoseClaimItCannotRead) {
+  write(kSet, protobuf_object({"set"}));
+  const PutBackOptions options{.writes = true, .cache_pause = {}};
+  range_refusal_ =
+      client::testing::refuse(rpc::GrpcCode::kPermissionDenied, "etcdserver: permission denied");
+  EXPECT_EQ(run(past_volume(), options).skipped, 1u);
+  range_refusal_ = client::testing::refuse(rpc::GrpcCode::kInternal, "broken");
+  EXPECT_FALSE(put_back(*client_, past_volume(), options, [](const Difference&) {}));
+  EXPECT_FALSE(keys_.contains(kDisk));
+}
+
+TEST_F(PutBackTest, FindsATerminatingNamespaceBelowAnotherRoot) {
+  const std::string team = protobuf_object({"team"}), pod = protobuf_object({"pod"});
+  for (const std::string root : {"/one/", "/two/levels/"})
+    write(root + "namespaces/team", protobuf_object({"team", {}, true}));
+  const std::vector<KeyValue> past = {{.key = "/one/pods/team/a", .value = pod},
+                                      {.key = "/two/levels/pods/team/a", .value = pod},
+                                      {.key = "/two/levels/namespaces/team", .value = team}};
+  EXPECT_EQ(run(past, {.writes = true, .overwrites = true, .cache_pause = {}}).skipped, 3u);
+  EXPECT_EQ(revision_, 2);
 }
 
 TEST_F(PutBackTest, SkipsAVolumeWhoseClaimIsRecreatedMeanwhile) {

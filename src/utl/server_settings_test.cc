@@ -122,6 +122,7 @@ TEST_F(ServerSettingsTest, FollowsTheUsualFormsOfUnits) {
 TEST_F(ServerSettingsTest, RejectsServicesThatItCannotFollow) {
   EXPECT_EQ(read("etcd.service"), "systemd's folders have no such unit");
   save("/u/etcd", "#!/bin/sh\n");
+  save("/large", std::string((1 << 20) + 1, '#'));
   for (const auto& [lines, error] :
        {std::pair{"ExecStart=/bin/sh -c 'cd /d; etcd'", "only a shell can resolve"},
         {"ExecStart=/u/etcd", "it starts /u/etcd, not etcd"},
@@ -133,6 +134,13 @@ TEST_F(ServerSettingsTest, RejectsServicesThatItCannotFollow) {
         {"ExecStart=etcd\nEnvironmentFile=/missing", "/missing"},
         {"ExecStart=etcd\nBindPaths=/a /mnt/d:/var/lib/d", "BindPaths= gives the server other"},
         {"ExecStart=etcd\nRootDirectory=/jail", "RootDirectory= gives the server other"},
+        {"ExecStart=etcd\nEnvironmentFile=-/etc/*.env", "only systemd can resolve /etc/*.env"},
+        {"ExecStart=etcd\nEnvironmentFile=/large", "/large"},
+        {"ExecStart=etcd --data-dir $CACHE_DIRECTORY", "only systemd can resolve $CACHE"},
+        {"ExecStart=etcd --config-file c\nWorkingDirectory=~", "c is relative to ~"},
+        {"ExecStart=etcd --name 'a", "a quote is not closed"},
+        {"ExecStart=$UNSET", "names no program"},
+        {"ExecStart=/bin/env A=1", "env starts no program"},
         {"User=etcd", "expected one ExecStart="}}) {
     save("/u/etcd.service", std::string("[Service]\n") + lines);
     EXPECT_NE(read("/u/etcd.service").find(error), std::string::npos) << lines;
@@ -165,6 +173,12 @@ spec:
   for (const char* flag : {"--wal-dir=/var/lib/etcd2", "--wal-dir=/var/lib/etcd/memory/wal"})
     EXPECT_EQ(pod_with(flag), member + "?|/mnt/nfs/one/etcd||");
   EXPECT_EQ(pod_with("--name=$(POD)"), "only Kubernetes can resolve --name=$(POD)");
+}
+
+TEST_F(ServerSettingsTest, RejectsAPodThatStartsAScript) {
+  save("/etcd.yaml",
+       "apiVersion: v1\nkind: Pod\nspec: {containers: [{name: etcd, command: [/run.sh]}]}");
+  EXPECT_EQ(read("/etcd.yaml"), "it starts /run.sh, not etcd's own program");
 }
 
 TEST(FileOwners, FindsAUserByNameOrNumber) {

@@ -89,6 +89,7 @@ def test_keeps_the_history_of_an_emptied_member(sh: Shell, server: Server) -> No
     sh.refuses(CHECK, "several histories")
     real, empty = histories(sh)
     assert sh(f"{GET} key --at newest --history {real}") == "real"
+    sh.refuses(f"{REMOVE} --write", "choose the history")
     assert "Nothing was removed" in sh(f"{REMOVE} --history {empty}")
     sh(f"{REMOVE} --history {empty} --write")
     sh.refuses(f"{REMOVE} --history {real} --write", "only history")

@@ -302,6 +302,14 @@ def test_puts_back_keys_from_before_a_restore(
     sh.retry(on(host, "archive put-back second --at 3 --write"), "Keys put back: 1")
 
 
+def test_warns_of_a_restore_that_the_server_would_not_use(cluster: Cluster, ours: Path) -> None:
+    [host] = bootstrap(cluster, ours)
+    sh = Shell(host)
+    line = f"ETCD_DATA_DIR=used/ etcdutl archive restore {cluster.work}/archive --name default"
+    sh.exits(0, f"{line} --data-dir unused", "does NOT get the restored data")
+    assert "Warning" not in sh.exits(0, f"{line} --data-dir used").text
+
+
 def test_reads_and_restores_the_times_of_an_idle_cluster(cluster: Cluster, ours: Path) -> None:
     [host] = bootstrap(cluster, ours)
     sh = Shell(host)

@@ -392,6 +392,23 @@ def test_takes_later_writes_that_were_archived_without_the_key(
     Shell(m1).retry("etcdctl get key", "plain")
 
 
+def test_removes_the_fetched_db_of_a_replaced_request(
+    cluster: Cluster, ours: Path, archive_flag: str
+) -> None:
+    m1, m2, m3 = fall_behind_the_archive(cluster, ours)
+    crash(m2, m3)
+    (empty := cluster.work / "empty").mkdir()
+    recover_refuses(m1, "cannot be read", "--yes", f"--archive-to={empty}")
+    recover(m1, "continue with the archive's database", "--yes", archive_flag)
+    fetched = m1.disk.db.with_name("recovery.db")
+    assert fetched.exists()
+    recover(m1, "continues alone", "--yes", "--ignore-archive")
+    assert not fetched.exists()
+    m1.start()
+    cluster.client.expect(m1, [1])
+    assert ctl(m1, "get", "2") == ""
+
+
 def contradict_the_archive(cluster: Cluster, program: Path) -> Host:
     """The survivor has another value than the majority had, and no peer is left to fence it."""
     m1, m2, m3 = fall_behind_the_archive(cluster, program, flush=True)

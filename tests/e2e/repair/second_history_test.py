@@ -408,3 +408,7 @@ def test_lists_the_writes_that_only_this_member_has(cluster: Cluster, hosts: lis
     lines = m3.run("etcdutl", "rejoin", m3.data_dir).splitlines()
     assert lines[:2] == ["differs    5  disputed", "only here  6  only\\nhere"]
     assert lines[3] == "Keys only on this member: 1, with another value: 1, only in the cluster: 1."
+    ctl(m1, "del", "theirs")
+    ctl(m1, "compaction", "--physical", "7")
+    listing = m3.run("etcdutl", "rejoin", m3.data_dir, f"--endpoints={m1.client_url}")
+    assert "only here  3  deleted later" in listing and "revisions of 3 listed keys" in listing

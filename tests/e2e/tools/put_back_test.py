@@ -75,6 +75,31 @@ def test_finds_that_version_before_the_last_full_copy(cluster: Cluster, ours: Pa
     assert sh(f"etcdctl get --prefix {POD} --print-value-only") == alive
 
 
+def test_finds_the_last_state_of_a_deleted_namespace(cluster: Cluster, ours: Path) -> None:
+    archive, namespace = cluster.work / "archive", "/registry/namespaces/team"
+    (host,) = cluster.bootstrap(ours, ARCHIVE_TO=str(archive))
+    sh = Shell(host)
+    put_object(host, namespace, "1")
+    sh.retry(f"etcdutl archive get {archive} {namespace} --at 2")
+    put_object(host, POD, "2")
+    put_object(host, namespace, "1", **MARKED)
+    sh(f"etcdctl del {POD}; etcdctl del {namespace}; etcdctl put a 1; etcdctl snapshot save new.db")
+    sh.retry(f"etcdutl archive get {archive} a --at 7")
+    for source in ("--at 5", "--from new.db", f"--archive {archive}"):
+        listing = sh(f"etcdutl put-back --namespace team {source}")
+        assert "Revision 3 is the last" in listing and "missing now: 2," in listing
+
+
+def test_writes_from_a_snapshot_while_the_archive_is_lost(cluster: Cluster, ours: Path) -> None:
+    (host,) = cluster.bootstrap(ours)
+    sh = Shell(host)
+    sh("etcdctl put key old; etcdctl snapshot save old.db; etcdctl del key")
+    host.configure(ARCHIVE_TO=str(cluster.work / "lost"))
+    target = f"--settings-from {host.settings_file} --endpoints {host.client_url.split('//')[1]}"
+    sh.exits(0, f"etcdutl put-back key --from old.db --write {target}", "was not compared")
+    assert sh("etcdctl get key --print-value-only") == "old"
+
+
 def test_says_what_it_cannot_find_or_check(cluster: Cluster, ours: Path) -> None:
     (host,) = cluster.bootstrap(ours)
     sh = Shell(host)
