@@ -179,11 +179,11 @@ class Recover {
   }
 
   Status give_order(const policy::RecoveryOrder& order) const {
-    TRY(withdraw_earlier_order());
     if (const Status taken = witness_ ? witness_->take_ticket() : Status(); !taken) {
       return fail(Errc::kInvalid, "refused: the witness's ticket cannot be taken: " +
                                       cli::printable(describe(taken.error())));
     }
+    TRY(withdraw_earlier_order());
     const auto set_owner = owner_keeper(base::parent_path(files_.order_path()));
     if (order.uses_archived_db) {
       if (set_owner) TRY(set_owner(prepared_db_));

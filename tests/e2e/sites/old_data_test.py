@@ -360,13 +360,18 @@ def test_takes_the_ticket_only_in_a_restore_that_replaces_the_member(pair: Pair)
 
 
 @SLOW
-def test_requests_no_recovery_if_the_ticket_cannot_be_taken(pair: Pair) -> None:
+def test_keeps_an_earlier_request_if_the_ticket_cannot_be_taken(pair: Pair) -> None:
     crash(pair.leader, pair.follower)
     survivor, folder = pair.follower, pair.storage.folder
+    pair.storage.stop()
+    recover(survivor, "may be lost", "--yes")
+    pair.storage.resume()
+    [request] = survivor.disk.data.rglob("recovery-order")
+    earlier = request.read_bytes()
     read_only = f"mount --bind -o ro {folder} {folder}"
     line = f"{read_only} && etcdutl recover {survivor.data_dir} --yes"
     survivor.refuses("ticket cannot be taken", "unshare", "--mount", "sh", "-c", line)
-    assert not list(survivor.disk.data.rglob("recovery*"))
+    assert request.read_bytes() == earlier
 
 
 def test_finishes_a_restore_without_the_storage_and_undoes_it(pair: Pair) -> None:
