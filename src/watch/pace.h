@@ -23,7 +23,9 @@ class Pace {
  public:
   // Writers at work bring another revision within that time.
   static constexpr std::int64_t kQuietNs = 50'000'000;
-  static constexpr std::int64_t kGraceNs = 100'000'000;
+  // A thousand watches that resume after a restart need several tenths of a second together. With
+  // pauses they would be slower than in etcd, and a compaction could end them.
+  static constexpr std::int64_t kGraceNs = 1'000'000'000;
   // As many as keep what two loops take of the cores that writers need, too, to a few percent.
   static constexpr std::int64_t kPauses = 32;
   static constexpr std::int64_t kLongestPauseNs = 40'000'000;

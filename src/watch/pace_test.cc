@@ -91,6 +91,12 @@ TEST(Pace, LetsShortWorkRunWithoutPauses) {
   EXPECT_LE(world.passed_ns(), 91 * kMs);
 }
 
+TEST(Pace, LetsAThousandWatchesResumeWithoutPauses) {
+  World world({.writes_a_second = 200, .revision_ns = 250'000, .way = 4'000});
+  world.run(Pace::kPatienceNs);
+  EXPECT_LE(world.passed_ns(), kSecond);
+}
+
 TEST(Pace, GivesSixteenLoopsTheShareOfTwo) {
   World world({.writes_a_second = 10'000, .revision_ns = 200'000, .way = 100'000, .loops = 16});
   world.run(Pace::kPatienceNs / 5);
@@ -98,10 +104,10 @@ TEST(Pace, GivesSixteenLoopsTheShareOfTwo) {
 }
 
 TEST(Pace, WhoHasAShortWayTakesLittleOfTheLoop) {
-  World world({.writes_a_second = 1'000, .revision_ns = 1'000, .way = 200'000});
+  World world({.writes_a_second = 1'000, .revision_ns = 1'000, .way = 1'100'000});
   world.run(Pace::kPatienceNs);
   EXPECT_FALSE(world.is_behind());
-  EXPECT_LE(world.passed_ns(), 4 * kSecond);
+  EXPECT_LE(world.passed_ns() - Pace::kGraceNs, 3900 * kMs);
   EXPECT_LE(world.share(), 0.04);
 }
 
