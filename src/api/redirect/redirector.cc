@@ -42,6 +42,19 @@ std::uint64_t key_of_try(const rpc::CallInfo& call, std::string_view request, no
   return (client + call.method->index) * 31 + hash(request) + static_cast<std::uint64_t>(step);
 }
 
+// Go's KeepAliveOnce fails with EOF if its stream ends before it has sent the request. Otherwise it
+// retries without a limit, which suits only a call with a deadline.
+void finish_stream(rpc::StreamCall& call, rpc::GrpcStatus status) {
+  const rpc::CallInfo& info = call.info();
+  if (status.refuses_stream || info.method->name != "LeaseKeepAlive" ||
+      info.deadline_ns == rpc::kNoDeadline)
+    return call.finish(std::move(status));
+  // It finishes a copy of the call, because finishing destroys the events.
+  const auto finish = [call, status](const auto&...) { rpc::StreamCall(call).finish(status); };
+  call.set_events({.on_message = finish, .on_half_close = finish});
+  call.read(1);
+}
+
 }  // namespace
 
 Redirector::Redirector(Context& context, Finish finish)
@@ -125,7 +138,7 @@ bool Redirector::sends_away(rpc::StreamCall& call, const Error& reason, std::str
   status.refuses_stream = is_first_try || requester == node::Requester::kOnceMovingClient;
   status.asks_to_reconnect = !is_first_try;
   context_.metrics.calls_sent_away.add();
-  call.finish(std::move(status));
+  finish_stream(call, std::move(status));
   return true;
 }
 

@@ -287,6 +287,19 @@ TEST_F(RedirectorTest, TellsFrequentRenewalsApartByTheirDeadlines) {
   }
 }
 
+TEST_F(RedirectorTest, LetsARenewalWithADeadlineSendItsRequestToAFencedMember) {
+  rig_.node.integrity().report({.kind = node::Fault::Kind::kDifferentState,
+                                .finder = node::Finder::kDigest,
+                                .detail = "why"});
+  set_outage(Outage::kFenced);
+  EXPECT_TRUE(is_refused(open("Lease/LeaseKeepAlive", go())));
+  const std::int32_t second = open("Lease/LeaseKeepAlive", go());
+  EXPECT_TRUE(stays(second));
+  rig_.client().send(second, std::string(5, '\0'), false);  // An empty message.
+  rig_.settle();
+  EXPECT_EQ(rig_.outcome_of(second).code, "14");
+}
+
 TEST_F(RedirectorTest, EndsAPlainWatchOnlyOnAFullDisk) {
   set_outage(Outage::kNone);
   const std::int32_t watch = open("Watch/Watch", streams_of_go_);
