@@ -74,6 +74,8 @@ class KeepAlive::Stream : public std::enable_shared_from_this<Stream> {
     if (error && !is_temporary(*error) && !ended->renew_login_after(error->message))
       return end(*error);
     start(next_, now_ns() + (ended->has_left_member() ? 0 : kLeasePauseNs));
+    const auto on_retry = events_.on_retry;
+    if (error && on_retry) on_retry(*error);
   }
 
   // The stream has no time limit, so kDeadlineExceeded means that no server accepted connections

@@ -21,6 +21,8 @@ class KeepAlive {
     std::function<void(const LeaseKeepAliveResponse&)> on_renewed = {};
     // The lease is gone: the server said so, or it could not be renewed within its TTL.
     std::function<void(const Error&)> on_lost = {};
+    // A renewal has failed, and will be tried again.
+    std::function<void(const Error&)> on_retry = {};
   };
 
   // With `ttl`, the lease also counts as lost if even its first renewal fails for so long.

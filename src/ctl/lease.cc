@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "cli/numbers.h"
+#include "client/core.h"
 #include "ctl/answers.h"
 #include "ctl/commands.h"
 
@@ -176,6 +177,24 @@ void print_renewal(const Session& session, const client::LeaseKeepAliveResponse&
              });
 }
 
+// Without a quorum the client would retry for ever, since only the first response tells it the TTL.
+// The default limit is the time after which etcd's server gives up on a renewal.
+bool wait_for_first_renewal(Session& session, client::Core& core,
+                            const std::function<bool()>& is_answered) {
+  const auto& options = session.options();
+  const base::Duration limit =
+      options.has_command_timeout ? options.command_timeout : std::chrono::seconds(7);
+  (void)session.loop().run_until(
+      [&] { return is_answered() || core.connections().has_ever_connected(); });
+  bool is_late = false;
+  rpc::Timer timer([&] { is_late = true; });
+  const std::int64_t now_ns = core.loop().clock().monotonic_ns();
+  if (limit.count() > 0 && limit.count() < INT64_MAX - now_ns)
+    core.loop().timers().start(timer, now_ns + limit.count());
+  (void)session.loop().run_until([&] { return is_answered() || is_late; });
+  return is_answered();
+}
+
 cli::Outcome keep_alive(Session& session, bool once, const cli::Arguments& arguments) {
   if (arguments.count() != 1)
     return cli::bad_arguments("lease keep-alive command needs lease ID as argument");
@@ -184,18 +203,24 @@ cli::Outcome keep_alive(Session& session, bool once, const cli::Arguments& argum
   TRY_ASSIGN(client::Client* const client, once ? session.client() : session.lasting_client());
   bool is_over = false;
   std::optional<client::Error> error;
-  const client::KeepAlive renewals(*client, id,
-                                   {.on_renewed =
-                                        [&](const client::LeaseKeepAliveResponse& response) {
-                                          if (is_over) return;
-                                          print_renewal(session, response);
-                                          is_over = once || !cli::flush();
-                                        },
-                                    .on_lost =
-                                        [&](const client::Error& why) {
-                                          error = why;
-                                          is_over = true;
-                                        }});
+  std::string last_failure = "context deadline exceeded";
+  const client::KeepAlive renewals(
+      *client, id,
+      {.on_renewed =
+           [&](const client::LeaseKeepAliveResponse& response) {
+             if (is_over) return;
+             print_renewal(session, response);
+             is_over = once || !cli::flush();
+           },
+       .on_lost =
+           [&](const client::Error& why) {
+             error = why;
+             is_over = true;
+           },
+       .on_retry = [&](const client::Error& why) { last_failure = why.text(); }});
+  const auto is_answered = [&] { return is_over || renewals.expiry(); };
+  if (!wait_for_first_renewal(session, client->core(), is_answered))
+    return cli::failed(cli::kExitNoConnection, last_failure);
   (void)session.loop().run_until([&] { return is_over; });
   if (!error) return {};
   const bool is_gone = error->code == client::Code::kNotFound;

@@ -15,7 +15,7 @@ from harness import members
 from harness.cluster import Cluster
 from harness.disk import mount_tmpfs
 from harness.host import Host
-from harness.metrics import metrics_of
+from harness.metrics import metrics_of, wait_for_metric
 from harness.shell import Job, Shell
 from harness.system import as_user
 
@@ -295,3 +295,13 @@ def test_names_functions_in_profiles(host: Host, sh: Shell) -> None:
     with sh.background("etcd grpc-proxy start --listen-addr 10.0.1.2:2379 --enable-pprof"):
         sh.retry(f"curl -fsS {pages}/cmdline")
         assert "Showing nodes" in sh(f"{top} {pages}/heap")
+
+
+def test_gives_up_on_a_first_renewal_without_a_quorum(cluster: Cluster, ours: Path) -> None:
+    host, other = cluster.bootstrap(ours, ours)
+    lease = int(cluster.client.call(host, "lease/grant", {"TTL": 600})["ID"])
+    other.crash()
+    wait_for_metric(host, "etcd_server_has_leader", 0)
+    renew = ("etcdctl", "lease", "keep-alive", f"{lease:x}")
+    host.refuses("no leader", *renew, "--once", status=2)
+    host.refuses("Error: ", *renew, "--command-timeout=1s", status=2)
