@@ -167,6 +167,21 @@ TEST_F(DoctorTest, DoesNotAdviseRecoveryWhileAMajorityRuns) {
   EXPECT_FALSE(says("etcdutl recover")) << text();
 }
 
+TEST_F(DoctorTest, BlamesAFenceOnlyIfTheOtherVotersAreTooFew) {
+  forget_links();
+  for (MemberFacts& member : facts_.members) member.state = MemberState{};
+  facts_.probes.committed = 0;
+  a_.metrics->condition = "differs";
+  a_.metrics->outage = "fenced";
+  EXPECT_TRUE(says("do not reach each other")) << text();
+  c_.state.reset();
+  EXPECT_TRUE(says("fenced members (a) do not vote. Start c")) << text();
+  facts_.members.pop_back();
+  a_.metrics->witness = WitnessReport{"unprotected", "the data directory was rolled back"};
+  EXPECT_TRUE(says("(a) do not vote.") && says("#if-the-data-directory-was-rolled-back")) << text();
+  EXPECT_FALSE(says("reach each other") || says("majority")) << text();
+}
+
 TEST_F(DoctorTest, DoesNotDisarmACorruptCluster) {
   a_.state->alarms = {{"NOSPACE", a_.id}};
   EXPECT_TRUE(says("alarm disarm") && !says("compaction")) << text();

@@ -10,6 +10,7 @@ TEST(MemberStatePage, CarriesTheWitnessAndTheLimitOfLearners) {
        {std::pair{MemberState{.has_witness = true}, R"("hasWitness":true)"},
         {MemberState{.is_alone = true}, R"("isAlone":true)"},
         {MemberState{.lacks_usable_ticket = true}, R"("lacksUsableTicket":true)"},
+        {MemberState{.is_rolled_back = true}, R"("isRolledBack":true)"},
         {MemberState{.max_learners = 3}, R"("maxLearners":3)"}}) {
     const std::string json = member_state_json(state);
     EXPECT_TRUE(json.ends_with(std::string(R"("digests":"",)") + field + "}")) << json;
