@@ -376,6 +376,17 @@ TEST(RecoveryFiles, RecordThatASurvivorHasAWitness) {
   EXPECT_EQ(survivors_json(survivors), kSurvivors);
 }
 
+TEST(RecoveryFiles, RecordThatASurvivorWasRolledBack) {
+  constexpr std::string_view kSurvivors =
+      R"({"version":1,"cluster":"c1","member":"a","round":7,"lastContactMs":0,"applied":40,)"
+      R"("revision":31,"members":[{"id":"b","name":"etcd-2","peerURLs":["https://etcd-2:2380"],)"
+      R"("isLearner":false,"answer":"log","condition":"differs","lastTerm":2,"lastIndex":41,)"
+      R"("term":3,"leader":"0","hasWitness":true,"isRolledBack":true}]})";
+  const Survivors survivors = parse_survivors(kSurvivors).value();
+  EXPECT_TRUE(survivors.members.at(0).is_rolled_back);
+  EXPECT_EQ(survivors_json(survivors), kSurvivors);
+}
+
 TEST(RecoveryFiles, KeepTheFormatOfTheirOptionalFields) {
   constexpr std::string_view kSurvivors =
       R"({"version":1,"cluster":"c1","member":"a","round":7,"lastContactMs":0,"applied":40,)"
