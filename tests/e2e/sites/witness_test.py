@@ -204,6 +204,7 @@ def test_recovers_one_member_after_both_have_stopped(any_pair: Pair) -> None:
     pair, survivor = any_pair, any_pair.follower
     crash(pair.leader, survivor)
     survivor.start()
+    eventually("it has asked its partner", (survivor.disk.data / "member/survivors").exists)
     pair.expect_no_writes(survivor)
     recover(survivor, "older copy: no member has won")
     recover(survivor, "This member continues alone", "--yes")
