@@ -59,6 +59,8 @@ class ArchiveRestoreRun {
     keep_owner_of_copy();
     if (!done && (!archive_ || !shortfall_.empty() || done.error().code == Errc::kNotExist))
       done.error().detail += archive::describe_copies(world_.files, flags_.copy);
+    if (!done && done.error().code == Errc::kCorrupt)
+      done.error().detail += "\nIf the damage is in the standing copy, restore without --copy.";
     return done;
   }
 

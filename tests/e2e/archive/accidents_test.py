@@ -231,6 +231,20 @@ def test_restores_from_a_standing_copy(sh: Shell, server: Server) -> None:
     sh.refuses(f"{RESTORE} new --copy copy", "ahead of the archive")
 
 
+def test_says_what_to_do_if_the_standing_copy_is_damaged(sh: Shell, server: Server) -> None:
+    server.start_with_copy("data")
+    sh("for n in $(seq 10 39); do etcdctl put key$n SOUND$n$(printf %02000d 0); done")
+    server.put("last")
+    server.stop()
+    with sh.background("etcdutl archive follow archive --copy copy --interval 1h") as follower:
+        follower.wait_for("follows the archive")
+    sh("sed -i s/SOUND20/WRONG20/g copy/db")
+    sh.refuses(f"{RESTORE} new --copy copy", "restore without --copy")
+    sh(f"{RESTORE} new")
+    server.start("new")
+    assert sh("etcdctl get key20 --print-value-only").startswith("SOUND20")
+
+
 def test_offers_and_keeps_a_standing_copy_that_spans_a_gap(sh: Shell, server: Server) -> None:
     server.start_with_copy("data")
     for key in ("key1", "key2", "key3"):
