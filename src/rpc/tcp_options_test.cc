@@ -3,7 +3,9 @@
 #include <gtest/gtest.h>
 #include <linux/filter.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
+#include <cerrno>
 #include <chrono>
 #include <string>
 #include <thread>
@@ -17,10 +19,13 @@ namespace etcd::rpc {
 namespace {
 
 // Drops what comes in before the system answers it, as if the host were gone.
-void silence(int socket) {
+// Returns false if the kernel allows such a filter only to root.
+bool silence(int socket) {
   sock_filter drop{BPF_RET | BPF_K, 0, 0, 0};
   const sock_fprog program{1, &drop};
-  ASSERT_EQ(setsockopt(socket, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program), 0);
+  if (setsockopt(socket, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0) return true;
+  EXPECT_TRUE(errno == EPERM && ::geteuid() != 0);
+  return false;
 }
 
 TEST(TcpOptions, AHostThatIsGoneIsToldFromOneWhoseProcessReadsNothing) {
@@ -37,7 +42,7 @@ TEST(TcpOptions, AHostThatIsGoneIsToldFromOneWhoseProcessReadsNothing) {
   const std::string much(1 << 20, 'x');
   while (::send(socket, much.data(), much.size(), MSG_DONTWAIT | MSG_NOSIGNAL) > 0) continue;
   EXPECT_FALSE(is_unanswered(socket, 0));
-  silence(other.get());
+  if (!silence(other.get())) GTEST_SKIP() << "only root may filter a TCP socket here";
   for (int i = 0; i < 1000 && !is_unanswered(socket, 0); ++i) std::this_thread::sleep_for(std::chrono::milliseconds(10));
   EXPECT_TRUE(is_unanswered(socket, 0));
   EXPECT_FALSE(is_unanswered(socket, kMinute));
@@ -93,7 +98,7 @@ TEST(AnswerWatch, NoticesAHostThatIsGone) {
   };
   const std::int64_t begun_ns = clock.monotonic_ns();
   while (clock.monotonic_ns() - begun_ns < 2 * kLimitNs) ASSERT_FALSE(look_and_send());
-  silence(other.socket.get());
+  if (!silence(other.socket.get())) GTEST_SKIP() << "only root may filter a TCP socket here";
   const std::int64_t silent_ns = clock.monotonic_ns();
   while (!look_and_send()) ASSERT_LT(clock.monotonic_ns() - silent_ns, 50 * kLimitNs);
 }
