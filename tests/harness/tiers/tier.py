@@ -15,7 +15,7 @@ class Tier:
 
 TIERS = {
     "test": Tier(
-        "Checks that this checkout works", "15 minutes for the first build, then 8 for the tests"
+        "Checks that this checkout works", "15 minutes for the first build, then 5 for the tests"
     ),
     "ci": Tier("Checks a change", "up to 60 minutes", allows_skips=False),
     "release": Tier("Checks a release", "up to 4 hours", allows_skips=False, resumes=True),
