@@ -62,9 +62,6 @@ class Doctor:
     def is_go(self) -> bool:
         return not any(series.startswith("etcdpp_") for series in metrics_of(self.sh.host))
 
-    def wait_until_leaderless(self, host: Host) -> None:
-        wait_for_metric(host, "etcd_server_has_leader", 0)
-
     def examine(self, flags: str = "") -> int:
         outcome = self.sh.attempt(f"etcdctl doctor --interval 2s -w json {flags}")
         assert outcome.stdout, outcome
@@ -170,7 +167,7 @@ def lose_quorum(doctor: Doctor) -> None:
     m1, *others = doctor.hosts(3)
     for host in others:
         host.crash()
-    doctor.wait_until_leaderless(m1)
+    wait_for_metric(m1, "etcd_server_has_leader", 0)
 
 
 def test_finds_no_quorum(doctor: Doctor) -> None:
@@ -196,7 +193,7 @@ def test_finds_a_partition(cluster: Cluster, doctor: Doctor) -> None:
     cluster.make_leader(m1)
     for other in (1, 2):
         cluster.network.block_between(other, 3)
-    doctor.wait_until_leaderless(m3)
+    wait_for_metric(m3, "etcd_server_has_leader", 0)
     doctor.finds("problem", "partition", "^m3 has no leader.*nothing from m1 and m2")
 
 
