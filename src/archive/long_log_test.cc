@@ -305,7 +305,7 @@ TEST_F(LongLog, DistinguishesASideBranchFromACloneByAnyPartOfALargeFile) {
   }
 }
 
-TEST_F(LongLog, KeepsTheStandingCopyIfThereIsNoSpaceToShrinkIt) {
+TEST_F(LongLog, KeepsTheStandingCopyWhenShrinkingRunsOutOfSpace) {
   ASSERT_TRUE(follow());
   write_file(3);
   disk_.set_fault_rule([](const base::FileOperation& call) -> std::optional<base::Fault> {

@@ -1,1 +1,1 @@
-"""Searches for faults that nobody has thought of. See ../README.md."""
+"""Tests with random faults, long runs and power cuts. See ../README.md."""
