@@ -30,6 +30,7 @@ constexpr std::size_t kAgeKeyBytes = 32;
 constexpr std::size_t kFileKeyBytes = 16;
 constexpr std::size_t kTagBytes = 16;
 constexpr std::size_t kChunkBytes = 64 * 1024;
+constexpr std::size_t kSealedChunkBytes = kChunkBytes + kTagBytes;
 constexpr std::size_t kBodyColumns = 64;
 constexpr std::size_t kMaxHeaderLines = 1000;
 
@@ -131,6 +132,11 @@ Nonce nonce_of(std::uint64_t number, bool is_last) {
     nonce[i] = static_cast<unsigned char>(number);
   nonce[11] = is_last ? 1 : 0;
   return nonce;
+}
+
+// The number of the first chunk after the range.
+std::uint64_t end_chunk(ByteRange range) {
+  return (range.offset + range.size + kChunkBytes - 1) / kChunkBytes;
 }
 
 // The key that wraps the file's key for `recipient`.
@@ -259,28 +265,50 @@ std::string age_encrypt(std::string_view bytes, const std::string& recipient) {
 }
 
 Result<std::string> age_decrypt(std::string file, const std::vector<AgeIdentity>& identities) {
-  TRY_ASSIGN(const AgeHeader header, read_header(file, identities));
+  TRY_ASSIGN(const AgeReader reader, AgeReader::open(file, identities));
+  const ByteRange all{.offset = 0, .size = file.size()};
+  file.erase(0, reader.first_chunk_offset());
+  return reader.decrypt(std::move(file), all);
+}
+
+Result<AgeReader> AgeReader::open(std::string_view head,
+                                  const std::vector<AgeIdentity>& identities) {
+  TRY_ASSIGN(const AgeHeader header, read_header(head, identities));
   if (!header.file_key) return fail(Errc::kPermissionDenied, "encrypted for another age identity");
-  std::string_view remainder = header.payload;
   if (header_code(*header.file_key, header.signed_part) != header.code ||
-      remainder.size() < kFileKeyBytes)
+      header.payload.size() < kFileKeyBytes)
     return not_age();
-  AgeCipher cipher(derive_key(*header.file_key, remainder.substr(0, kFileKeyBytes), "payload"));
-  remainder.remove_prefix(kFileKeyBytes);
+  return AgeReader(derive_key(*header.file_key, header.payload.substr(0, kFileKeyBytes), "payload"),
+                   head.size() - header.payload.size() + kFileKeyBytes);
+}
+
+// One more byte shows whether the last of these chunks is the last of the file.
+ByteRange AgeReader::sealed_range(ByteRange wanted) const {
+  const std::uint64_t first = wanted.offset / kChunkBytes;
+  return {.offset = first_chunk_offset_ + first * kSealedChunkBytes,
+          .size = (end_chunk(wanted) - first) * kSealedChunkBytes + 1};
+}
+
+Result<std::string> AgeReader::decrypt(std::string sealed, ByteRange wanted) const {
+  const std::uint64_t first = wanted.offset / kChunkBytes;
+  if (sealed.empty() && first == 0) return not_age();
+  AgeCipher cipher(key_);
+  std::string_view remainder = sealed;
   std::string bytes;
   std::size_t size = 0;
-  for (std::uint64_t number = 0;; ++number) {
-    const std::string_view chunk = remainder.substr(0, kChunkBytes + kTagBytes);
+  for (std::uint64_t number = first; number < end_chunk(wanted) && !remainder.empty(); ++number) {
+    const std::string_view chunk = remainder.substr(0, kSealedChunkBytes);
     remainder.remove_prefix(chunk.size());
     const bool is_empty = chunk.size() == kTagBytes && number > 0;  // only the first may be
     if (is_empty || !cipher.open(chunk, nonce_of(number, remainder.empty()), bytes))
       return not_age();
-    size += bytes.copy(file.data() + size, bytes.size());
+    size += bytes.copy(sealed.data() + size, bytes.size());
     bytes.clear();
-    if (remainder.empty()) break;
   }
-  file.resize(size);
-  return file;
+  const std::size_t skipped = wanted.offset % kChunkBytes;
+  sealed.resize(std::min(size, skipped + wanted.size));
+  sealed.erase(0, skipped);
+  return sealed;
 }
 
 }  // namespace etcd::archive

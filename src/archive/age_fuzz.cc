@@ -12,6 +12,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   (void)age_decrypt(std::string(bytes), identities);
   (void)age_decrypt("age-encryption.org/v1\n" + std::string(bytes), identities);
+  static const std::string file = age_encrypt("", identities.front().recipient);
+  static const AgeReader reader = *AgeReader::open(file, identities);
+  (void)reader.decrypt(std::string(bytes), {.offset = size * size, .size = size + 1});
   (void)read_age_identities(bytes);
   return 0;
 }

@@ -65,6 +65,34 @@ TEST(Age, RejectsAFileWithoutItsLastChunk) {
   EXPECT_FALSE(age_decrypt(file.substr(0, file.size() - 26), identities()));
 }
 
+Result<std::string> decrypt_range(std::string_view file, ByteRange range) {
+  TRY_ASSIGN(const AgeReader reader, AgeReader::open(AgeReader::kHead.of(file), identities()));
+  return reader.decrypt(reader.sealed_range(range).of(file), range);
+}
+
+TEST(Age, DecryptsAnyRange) {
+  base::Rng random(1);
+  for (const std::size_t size : {0, 1, 65536, 65537, 131'072, 200'000}) {
+    std::string bytes(size, '\0');
+    for (char& byte : bytes) byte = static_cast<char>(random.below(256));
+    const std::string file = age_encrypt(bytes, identities().front().recipient);
+    for (const std::uint64_t offset : {0, 1, 65535, 65536, 131'072, 199'999, 300'000}) {
+      for (const std::size_t length : {1, 65535, 65536, 131'072, 400'000}) {
+        const ByteRange range{.offset = offset, .size = length};
+        EXPECT_TRUE(decrypt_range(file, range) == range.of(bytes))
+            << size << " " << offset << " " << length;
+      }
+    }
+  }
+}
+
+TEST(Age, RejectsARangeThatEndsWhereTheFileWasTruncated) {
+  const std::string file = age_encrypt(std::string(65536 + 10, 'x'), identities()[0].recipient);
+  const ByteRange first_chunk{.offset = 0, .size = 65536};
+  EXPECT_TRUE(decrypt_range(file, first_chunk));
+  EXPECT_FALSE(decrypt_range(file.substr(0, file.size() - 26), first_chunk));
+}
+
 TEST(Age, SaysThatAFileIsForOthers) {
   const auto others = read_age_identities(kOtherKey);
   ASSERT_TRUE(others) << others.error().detail;
@@ -152,13 +180,17 @@ TEST(SealedStore, EncryptsContentsAndMarksNames) {
   ASSERT_TRUE(store.put("a/b-c", "secret"));
   EXPECT_EQ(objects.at("a/b.age").find("secret"), std::string::npos);
   EXPECT_EQ(*store.get("a/b"), "secret");
+  EXPECT_EQ(store.get_range("a/b", {.offset = 2, .size = 3}), "cre");
   EXPECT_EQ(store.get("a/plain").error().code, Errc::kNotExist);
   const auto listed = store.list("a/");
   ASSERT_TRUE(listed);
   ASSERT_EQ(listed->size(), 3u);
   EXPECT_EQ(listed->front().name, "a/b");
   EXPECT_EQ(listed->back().name, "a/plain.plain");
+  objects["a/b.age"].back() ^= 1;
+  EXPECT_EQ(store.get_range("a/b", {.offset = 2, .size = 3}).error().path, "a/b");
   objects["a/b.age"] = "x";
+  EXPECT_EQ(store.get_range("a/b", {.offset = 2, .size = 3}).error().code, Errc::kCorrupt);
   EXPECT_EQ(store.get("a/b").error().detail, "a/b.age: malformed age file");
   EXPECT_TRUE(store.remove("a/b"));
   EXPECT_FALSE(objects.contains("a/b.age"));

@@ -36,7 +36,7 @@ class Counterpart {
   Status read(Store& store, const History& history, const LogFile& range) {
     for (const LogFile* file : all_logs_from(history, range.from)) {
       if (file->from >= range.to) break;
-      const auto log = fetch_log(store, *file);
+      auto log = fetch_log(store, *file);
       if (!log && !is_unreadable(log.error())) return fail(log.error());
       if (log)
         TRY(log->for_each([this](const Delta& delta) {
@@ -113,7 +113,7 @@ class Counterpart {
 // The highest revision up to which both are known to be equal; nothing if they differ.
 Result<std::optional<Revision>> compare_file(Store& store, const LogFile& file,
                                              const History& history) {
-  const auto log = fetch_log(store, file);
+  auto log = fetch_log(store, file);
   if (!log && !is_unreadable(log.error())) return fail(log.error());
   if (!log) return Revision();
   std::optional<Revision> equal = Revision();

@@ -142,7 +142,7 @@ class ContinuationSearch {
     }
     const LogIndex end = end_of(history).index;
     for (const LogFile* file : last_files_with_changes(history, files)) {
-      const auto log = fetch_log(store_, *file);
+      auto log = fetch_log(store_, *file);
       if (!log && !is_unreadable(log.error())) return fail(log.error());
       if (!log) {
         evidence.is_end_readable = evidence.is_end_readable && file->to < end;

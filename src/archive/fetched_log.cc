@@ -1,9 +1,6 @@
 #include "archive/fetched_log.h"
 
 #include <algorithm>
-#include <utility>
-
-#include "archive/zstd.h"
 
 namespace etcd::archive {
 
@@ -31,7 +28,7 @@ Status read_content(FetchedLog& log, const LogFile& file, const VisitDelta& visi
     log.last = head_of(delta);
     return visit(delta);
   };
-  Decompressor pieces(log.frames, kMaxLogBytes);
+  Decompressor pieces = log.decompress();
   TRY(visit_log([&] { return pieces.next(); }, take, {.wanted = wanted}));
   log.log_bytes = pieces.returned_bytes();
   // An object may have been copied over another object.
@@ -41,8 +38,8 @@ Status read_content(FetchedLog& log, const LogFile& file, const VisitDelta& visi
 
 }  // namespace
 
-Status FetchedLog::for_each(const VisitDelta& visit) const {
-  Decompressor pieces(frames, kMaxLogBytes);
+Status FetchedLog::for_each(const VisitDelta& visit) {
+  Decompressor pieces = decompress();
   return visit_log([&] { return pieces.next(); },
                    [&](const Delta& delta) { return delta.to > to ? Status() : visit(delta); });
 }
@@ -54,23 +51,10 @@ Result<FetchedLog> fetch_log(Store& store, const LogFile& file) {
 Result<FetchedLog> search_log(Store& store, const LogFile& file, const VisitDelta& visit,
                               std::string_view wanted) {
   if (const Status open = check_unlocked(file.lock); !open) return fail_at(file.name, open.error());
-  FetchedLog log{.to = file.to};
-  TRY_ASSIGN(log.frames, fetch_object(store, file.name));
+  FetchedLog log{.frames = FetchedObject(store, file.name, file.size), .to = file.to};
   const Status read = read_content(log, file, visit, wanted);
-  if (!read) return fail_at(file.name, read.error());
+  if (!read) return blame(file.name, read.error());
   return log;
-}
-
-Result<std::string> fetch_object(Store& store, const std::string& name) {
-  auto content = store.get(name);
-  if (content || !is_unreadable(content.error()) || content.error().path == name) return content;
-  return fail_at(name, content.error());
-}
-
-tl::unexpected<Error> fail_at(const std::string& name, Error error) {
-  error.detail = name + ": " + describe(error);
-  error.path = name;
-  return fail(std::move(error));
 }
 
 Status check_unlocked(Lock lock) {
@@ -89,11 +73,6 @@ std::vector<const LogFile*> last_files_with_changes(const Chain& chain, std::siz
       chosen.push_back(logs[i]);
   }
   return chosen;
-}
-
-bool is_unreadable(const Error& error) {
-  return error.code == Errc::kCorrupt || error.code == Errc::kUnsupported ||
-         error.code == Errc::kNotExist;
 }
 
 }  // namespace etcd::archive

@@ -63,6 +63,15 @@ Result<std::string> FolderStore::get(const std::string& name) {
   return base::read_whole_file(files_, path_of(name));
 }
 
+Result<std::string> FolderStore::get_range(const std::string& name, ByteRange range) {
+  TRY(check_usable());
+  TRY_ASSIGN(const auto file, files_.open(path_of(name), base::OpenMode::kRead));
+  std::string bytes(range.size, '\0');
+  TRY_ASSIGN(const std::size_t size, file->pread(range.offset, bytes.data(), bytes.size()));
+  bytes.resize(size);
+  return bytes;
+}
+
 // `folder` is relative, and empty or with a slash at the end. What vanishes meanwhile is left out.
 Status FolderStore::list_below(const std::string& folder, std::vector<StoredObject>& objects) {
   TRY_ASSIGN(const auto names, files_.list(path_of(folder)));

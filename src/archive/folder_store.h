@@ -33,6 +33,7 @@ class FolderStore : public Store {
 
   Status put(const std::string& name, std::string_view content) override;
   Result<std::string> get(const std::string& name) override;
+  Result<std::string> get_range(const std::string& name, ByteRange range) override;
   Result<std::vector<StoredObject>> list(const std::string& prefix) override;
   Status remove(const std::string& name) override;
   Status remove_unfinished(const std::string& prefix, std::int64_t before_ms) override;

@@ -25,6 +25,8 @@ TEST(FolderStore, KeepsObjectsOnTheMachinesDisk) {
   EXPECT_EQ(objects[1].size, 2u);
   EXPECT_GT(objects[1].time_ms, 1'700'000'000'000);
   EXPECT_EQ(store.get("a/two"), "22");
+  EXPECT_EQ(store.get_range("a/two", {.offset = 1, .size = 5}), "2");
+  EXPECT_EQ(store.get_range("a/two", {.offset = 7, .size = 5}), "");
   EXPECT_EQ(store.get("a/three").error().code, Errc::kNotExist);
   ASSERT_TRUE(store.remove("a/b/one.zst"));
   ASSERT_TRUE(store.remove("a/b/one.zst")) << "it is removed already";

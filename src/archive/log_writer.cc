@@ -18,7 +18,7 @@ constexpr std::int64_t kSecondNs = 1000 * kLogNsPerMs;
 constexpr std::int64_t kWriterTimeoutNs = 10 * kSecondNs;
 constexpr std::int64_t kMaxClockStepNs = 2 * kSecondNs;
 constexpr std::size_t kMaxArrived = 100;  // A delta has the changes of 100 ms.
-// A reader holds a whole compressed file in memory.
+// A reader has to fetch a file twice if it is much larger.
 constexpr std::size_t kFullLogFileBytes = std::size_t{4} << 20;
 // A delta comes when a flush begins, so two cores get work at once. Clients' requests go first
 // after each slice of it, but only for so long: the next delta must not find it unfinished.
@@ -364,7 +364,8 @@ void LogWriter::store_file() {
     return;
   }
   // A finished frame takes nothing more, so the next attempt begins a new one with the same pieces.
-  const Status added = unstored_.emplace(Unstored{end}).log.add_frames(content, kMaxLogBytes);
+  const Status added =
+      unstored_.emplace(Unstored{end}).log.add_frames(Decompressor(content, kMaxLogBytes));
   if (!added) return give_up(added.error());
   note_failure(stored.error());
   has_put_failed_ = true;

@@ -135,7 +135,7 @@ TEST(MemberDb, FallsBackToABaseIfTheLogIsOldOrDamaged) {
     const LogIndex newest = lone.repair(lone.log()).value();
     for (const Chain& chain : read_catalog(store.list("").value())) {
       for (const LogFile& file : chain.logs) {
-        const FetchedLog fetched = fetch_log(store, file).value();
+        FetchedLog fetched = fetch_log(store, file).value();
         std::string log;
         ASSERT_TRUE(fetched.for_each([&](Delta delta) {
           delta.term = {};

@@ -55,7 +55,7 @@ class Merger {
   // A file that cannot be read stays as it is, between two joined ones.
   Status merge(const Run& run) {
     for (const LogFile* file : run) {
-      const auto fetched = fetch_log(store_, *file);
+      auto fetched = fetch_log(store_, *file);
       if (!fetched) {
         if (!is_unreadable(fetched.error())) return fail(fetched.error());
         if (damage_) damage_ = fail(fetched.error());
@@ -63,7 +63,7 @@ class Merger {
         continue;
       }
       if (log_bytes_ + fetched->log_bytes > options_.max_log_bytes) TRY(finish(Next::kTooLarge));
-      TRY(log_.add_frames(fetched->frames, kMaxLogBytes));
+      TRY(log_.add_frames(fetched->decompress()));
       log_bytes_ += fetched->log_bytes;
       files_.push_back(file);
     }

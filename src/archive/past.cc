@@ -40,7 +40,7 @@ VisitDelta each_change(const VisitChange& visit) {
 }
 
 Status read_changes(Store& store, const LogFile& file, const VisitChange& visit) {
-  TRY_ASSIGN(const FetchedLog log, fetch_log(store, file));
+  TRY_ASSIGN(FetchedLog log, fetch_log(store, file));
   return log.for_each(each_change(visit));
 }
 

@@ -276,7 +276,7 @@ Status Rebuild::commit_if_large() {
 }
 
 Status Rebuild::apply_file(const LogFile& file) {
-  TRY_ASSIGN(const FetchedLog log, fetch_log(wanted_.store, file));
+  TRY_ASSIGN(FetchedLog log, fetch_log(wanted_.store, file));
   if (file.writer != writer_) last_writer_ = std::exchange(writer_, file.writer);
   is_file_of_version_1_ = file.version == 1;
   if (wanted_.is_begun) bolt::begin_commit_group(*db_);
@@ -404,7 +404,7 @@ Status Rebuild::compare_other_writers(const LogFile& applied) {
   for (const LogFile& file : wanted_.chain.logs) {
     if (file.from >= applied.to) break;
     if (file.to <= applied.from || file.writer == applied.writer) continue;
-    const auto log = fetch_log(wanted_.store, file);
+    auto log = fetch_log(wanted_.store, file);
     if (!log && !is_unreadable(log.error())) return fail(log.error());
     if (!log) continue;
     TRY(log->for_each([&](const Delta& delta) -> Status {

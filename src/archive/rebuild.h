@@ -78,7 +78,7 @@ struct Rebuilding {
 
 // Writes the new file `db_path`, durably, from `base` on up to the goal. It holds the buckets as a
 // member has them, but for raft's term and the marks of compactions, which are the base's
-// unless the file was pruned. Memory holds one compressed object, and a few MiB of its content.
+// unless the file was pruned. Memory holds a few MiB of an object, and of its content.
 // Errors: kCorrupt, kUnsupported and kNotExist if an object cannot be read, beginning with its name
 // or the base's folder; kInvalid, with the choices, if the users or leases of the goal are not
 // known, or if two writers have different changes at one revision; those of `store`, `files` and

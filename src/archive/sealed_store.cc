@@ -19,6 +19,13 @@ std::string sealed_name(const std::string& name) {
   return name + std::string(kEncryptedSuffix);
 }
 
+// An object for another key is unreadable, unlike an object that the storage refuses to give.
+tl::unexpected<Error> cannot_decrypt(const std::string& name, const Error& error) {
+  const bool is_for_others = error.code == Errc::kPermissionDenied;
+  return fail(Error{is_for_others ? Errc::kUnsupported : error.code,
+                    sealed_name(name) + ": " + error.detail, name});
+}
+
 void rename_listed(std::vector<StoredObject>& objects) {
   for (StoredObject& object : objects) {
     object.name = object.name.ends_with(kEncryptedSuffix)
@@ -42,11 +49,18 @@ Status SealedStore::put(const std::string& name, std::string_view content) {
 Result<std::string> SealedStore::get(const std::string& name) {
   TRY_ASSIGN(std::string sealed, inner_->get(sealed_name(name)));
   auto content = age_decrypt(std::move(sealed), identities_);
-  if (content) return content;
-  // What is for another key stays closed, unlike what a storage refuses.
-  const bool is_for_others = content.error().code == Errc::kPermissionDenied;
-  return fail(Error{is_for_others ? Errc::kUnsupported : content.error().code,
-                    sealed_name(name) + ": " + content.error().detail, name});
+  if (!content) return cannot_decrypt(name, content.error());
+  return content;
+}
+
+Result<std::string> SealedStore::get_range(const std::string& name, ByteRange range) {
+  TRY_ASSIGN(const std::string head, inner_->get_range(sealed_name(name), AgeReader::kHead));
+  const auto reader = AgeReader::open(head, identities_);
+  if (!reader) return cannot_decrypt(name, reader.error());
+  TRY_ASSIGN(std::string sealed, inner_->get_range(sealed_name(name), reader->sealed_range(range)));
+  auto content = reader->decrypt(std::move(sealed), range);
+  if (!content) return cannot_decrypt(name, content.error());
+  return content;
 }
 
 Result<std::vector<StoredObject>> SealedStore::list(const std::string& prefix) {

@@ -22,6 +22,7 @@ class SealedStore : public Store {
 
   Status put(const std::string& name, std::string_view content) override;
   Result<std::string> get(const std::string& name) override;
+  Result<std::string> get_range(const std::string& name, ByteRange range) override;
   Result<std::vector<StoredObject>> list(const std::string& prefix) override;
   Result<ListingPage> list_after(const std::string& prefix, const std::string& after,
                                  std::size_t enough) override;

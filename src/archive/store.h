@@ -21,6 +21,15 @@ struct StoredObject {
   std::int64_t time_ms = 0;  // The storage's clock gives this time.
 };
 
+struct ByteRange {
+  std::uint64_t offset = 0;
+  std::size_t size = 0;  // At least 1.
+
+  std::string of(std::string_view content) const {
+    return std::string(offset < content.size() ? content.substr(offset, size) : "");
+  }
+};
+
 // A part of a listing, in order of names.
 struct ListingPage {
   std::vector<StoredObject> objects;
@@ -33,6 +42,11 @@ class Store {
   // An object of that name is replaced, or the put fails with kExists if its bytes differ.
   virtual Status put(const std::string& name, std::string_view content) = 0;
   virtual Result<std::string> get(const std::string& name) = 0;  // It may fail with kNotExist.
+  // Returns fewer bytes only if the object ends before the range does.
+  virtual Result<std::string> get_range(const std::string& name, ByteRange range) {
+    TRY_ASSIGN(const std::string content, get(name));
+    return range.of(content);
+  }
   // All objects whose names begin with `prefix`, in order of their names.
   virtual Result<std::vector<StoredObject>> list(const std::string& prefix) = 0;
   // The same for names greater than `after`. A store whose listings are costly stops once it has

@@ -35,8 +35,8 @@ void Compressor::add(std::string_view part) {
   write(part, false);
 }
 
-Status Compressor::add_frames(std::string_view frames, std::size_t max_bytes) {
-  for (Decompressor pieces(frames, max_bytes);;) {
+Status Compressor::add_frames(Decompressor pieces) {
+  for (;;) {
     TRY_ASSIGN(const std::string_view piece, pieces.next());
     if (piece.empty()) return {};
     add(piece);
@@ -73,20 +73,32 @@ void Decompressor::Free::operator()(ZSTD_DCtx* context) const {
 }
 
 Decompressor::Decompressor(std::string_view frames, std::size_t max_bytes)
-    : context_(ZSTD_createDCtx()),
+    : Decompressor([frames]() mutable { return std::exchange(frames, {}); }, max_bytes) {}
+
+Decompressor::Decompressor(Source source, std::size_t max_bytes)
+    : source_(std::move(source)),
+      context_(ZSTD_createDCtx()),
       piece_(std::make_unique_for_overwrite<char[]>(kDecompressedPieceBytes)),
-      unread_(frames),
       max_bytes_(max_bytes) {
   CHECK(context_ != nullptr);
 }
 
+Status Decompressor::refill() {
+  if (!unread_.empty() || !source_) return {};
+  TRY_ASSIGN(unread_, source_());
+  if (unread_.empty()) source_ = nullptr;
+  return {};
+}
+
 Result<std::string_view> Decompressor::next() {
   ZSTD_outBuffer out{piece_.get(), kDecompressedPieceBytes, 0};
+  TRY(refill());
   while (out.pos == 0 && (is_within_frame_ || !unread_.empty())) {
     ZSTD_inBuffer in{unread_.data(), unread_.size(), 0};
     const std::size_t left = ZSTD_decompressStream(context_.get(), &out, &in);
     if (ZSTD_isError(left)) return fail(damaged_frame(left));
     unread_.remove_prefix(in.pos);
+    TRY(refill());
     is_within_frame_ = left != 0;
     if (is_within_frame_ && out.pos == 0 && unread_.empty())
       return fail(Errc::kCorrupt, "a zstd frame ends too early");

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -15,6 +16,8 @@ struct ZSTD_DCtx_s;
 
 namespace etcd::archive {
 
+class Decompressor;
+
 // Makes one frame with a checksum of parts that come over time, and keeps little but the result.
 class Compressor {
  public:
@@ -23,7 +26,7 @@ class Compressor {
 
   void add(std::string_view part);
   // Adds the content of other frames. Errors: those of Decompressor.
-  Status add_frames(std::string_view frames, std::size_t max_bytes);
+  Status add_frames(Decompressor pieces);
   // The size of the result so far. Up to 128 KiB of the input are not in it yet.
   std::size_t size() const { return frame_.size(); }
   std::string finish() &&;
@@ -43,11 +46,15 @@ class Compressor {
 // may be damaged unless the reading has ended without an error.
 class Decompressor {
  public:
+  // Returns the next bytes of the frames, which are valid until the next call; no bytes at the end.
+  using Source = std::function<Result<std::string_view>()>;
+
+  Decompressor(Source source, std::size_t max_bytes);
   // `frames` must outlive the object.
   Decompressor(std::string_view frames, std::size_t max_bytes);
 
   // Returns the next piece, which is valid until the next call; an empty piece at the end. Errors:
-  // kCorrupt; kUnsupported after more than `max_bytes`.
+  // kCorrupt; kUnsupported after more than `max_bytes`; those of the source.
   Result<std::string_view> next();
   std::size_t returned_bytes() const { return returned_bytes_; }
 
@@ -56,6 +63,9 @@ class Decompressor {
     void operator()(ZSTD_DCtx_s* context) const;
   };
 
+  Status refill();
+
+  Source source_;  // It is reset at its end.
   std::unique_ptr<ZSTD_DCtx_s, Free> context_;
   std::unique_ptr<char[]> piece_;
   std::string_view unread_;

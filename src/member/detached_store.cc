@@ -67,6 +67,11 @@ Result<std::string> DetachedStore::get(const std::string& name) {
   return call<std::string>(timeouts_.object, [name](auto& store) { return store.get(name); });
 }
 
+Result<std::string> DetachedStore::get_range(const std::string& name, archive::ByteRange range) {
+  return call<std::string>(timeouts_.object,
+                           [name, range](auto& store) { return store.get_range(name, range); });
+}
+
 Result<std::vector<archive::StoredObject>> DetachedStore::list(const std::string& prefix) {
   // A folder that hangs is noticed long before the timeout of a listing.
   const auto probed = get(prefix + "probe");

@@ -36,6 +36,7 @@ class DetachedStore : public archive::Store {
   // Each has the errors of the inner store, kTimeout and kStopped.
   Status put(const std::string& name, std::string_view content) override;
   Result<std::string> get(const std::string& name) override;
+  Result<std::string> get_range(const std::string& name, archive::ByteRange range) override;
   Result<std::vector<archive::StoredObject>> list(const std::string& prefix) override;
   Status remove(const std::string& name) override;
   Status remove_unfinished(const std::string& prefix, std::int64_t before_ms) override;

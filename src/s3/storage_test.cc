@@ -45,6 +45,19 @@ class StorageTest : public ::testing::Test {
   std::unique_ptr<archive::Store> store_;
 };
 
+TEST_F(StorageTest, GetsRanges) {
+  ASSERT_TRUE(store_->put("ranges/digits", "012345"));
+  const auto get = [&](std::uint64_t offset) {
+    return store_->get_range("ranges/digits", {.offset = offset, .size = 3});
+  };
+  EXPECT_EQ(get(0), "012");
+  EXPECT_EQ(get(4), "45");
+  EXPECT_EQ(get(6), "");
+  EXPECT_EQ(get(100), "");
+  EXPECT_EQ(store_->get_range("ranges/none", {.offset = 0, .size = 3}).error().code,
+            Errc::kNotExist);
+}
+
 TEST_F(StorageTest, KeepsContentsAndNames) {
   const std::string large(9 << 20, 'x');
   ASSERT_TRUE(store_->put("kept/a/large", large));

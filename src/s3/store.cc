@@ -38,6 +38,12 @@ Result<std::string> S3Store::get(const std::string& name) {
   return content;
 }
 
+Result<std::string> S3Store::get_range(const std::string& name, archive::ByteRange range) {
+  auto content = get_key_range(target_.prefix + name, range);
+  if (!content) return failed("get", name, content.error());
+  return content;
+}
+
 Status S3Store::remove(const std::string& name) {
   const Status removed = remove_key(target_.prefix + name);
   if (removed || removed.error().code == Errc::kNotExist) return {};
@@ -83,6 +89,24 @@ Status S3Store::put_key(const std::string& key, std::string_view content) {
 }
 
 Result<std::string> S3Store::get_key(const std::string& key) {
+  TRY_ASSIGN(const Client::Request request, request_to_get(key));
+  TRY_ASSIGN(BlockingHttp::Response response, client_.send(request).response);
+  return std::move(response.body);
+}
+
+Result<std::string> S3Store::get_key_range(const std::string& key, archive::ByteRange range) {
+  constexpr int kPartialContent = 206, kRangeNotSatisfiable = 416;
+  TRY_ASSIGN(Client::Request request, request_to_get(key));
+  const std::string last = std::to_string(range.offset + range.size - 1);
+  request.headers.emplace_back("range", "bytes=" + std::to_string(range.offset) + "-" + last);
+  Client::Outcome outcome = client_.send(request);
+  if (outcome.rejection.status == kRangeNotSatisfiable) return std::string();
+  TRY_ASSIGN(BlockingHttp::Response response, std::move(outcome.response));
+  if (response.status == kPartialContent) return std::move(response.body);
+  return range.of(response.body);  // HTTP lets a server or a proxy ignore the range.
+}
+
+Result<Client::Request> S3Store::request_to_get(const std::string& key) {
   Client::Request request{.permission = "s3:GetObject", .key = key};
   if (target_.as_of_ms) {
     TRY_ASSIGN(const Listing listing, list_keys({.prefix = key, .enough = 1}));
@@ -91,8 +115,7 @@ Result<std::string> S3Store::get_key(const std::string& key) {
     request.permission = "s3:GetObjectVersion";
     request.query["versionId"] = listing.objects.front().version;
   }
-  TRY_ASSIGN(BlockingHttp::Response response, client_.send(request).response);
-  return std::move(response.body);
+  return request;
 }
 
 Status S3Store::remove_key(const std::string& key) {

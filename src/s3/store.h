@@ -35,6 +35,7 @@ class S3Store : public archive::Store {
   // A storage without conditional writes replaces the object instead.
   Status put(const std::string& name, std::string_view content) override;
   Result<std::string> get(const std::string& name) override;
+  Result<std::string> get_range(const std::string& name, archive::ByteRange range) override;
   Result<std::vector<archive::StoredObject>> list(const std::string& prefix) override;
   // `after` must not be the name of a folder without its slash: SeaweedFS then skips the folder.
   Result<archive::ListingPage> list_after(const std::string& prefix, const std::string& after,
@@ -47,6 +48,8 @@ class S3Store : public archive::Store {
 
   Status put_key(const std::string& key, std::string_view content);
   Result<std::string> get_key(const std::string& key);
+  Result<std::string> get_key_range(const std::string& key, archive::ByteRange range);
+  Result<Client::Request> request_to_get(const std::string& key);
   Status remove_key(const std::string& key);
   Result<Listing> list_keys(ListQuery query);
   Status check_writable() const;

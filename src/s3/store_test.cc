@@ -65,6 +65,24 @@ TEST_F(StoreTest, PutsGetsListsAndRemoves) {
   EXPECT_EQ(objects.front().time_ms, MockBucket::kStartMs + 1000);
 }
 
+TEST_F(StoreTest, GetsARange) {
+  serve([](const rpc::HttpRequest& request) {
+    if (request.header("range") != "bytes=2-4") return error_response(416, "InvalidRange");
+    rpc::HttpResponse response = ok("234");
+    response.status = 206;
+    return response;
+  });
+  EXPECT_EQ(store_->get_range("a", {.offset = 2, .size = 3}), "234");
+  EXPECT_EQ(store_->get_range("a", {.offset = 9, .size = 3}), "");
+}
+
+TEST_F(StoreTest, GetsARangeFromAStorageThatIgnoresRanges) {
+  serve(MockBucket());
+  ASSERT_TRUE(store_->put("a", "012345"));
+  EXPECT_EQ(store_->get_range("a", {.offset = 2, .size = 3}), "234");
+  EXPECT_TRUE(fails(store_->get_range("b", {.offset = 2, .size = 3}), Errc::kNotExist, "etcd/b"));
+}
+
 TEST_F(StoreTest, DoesNotMistakeMissingCredentialsForAMissingObject) {
   serve(MockBucket());
   variables_.erase("AWS_ACCESS_KEY_ID");

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import base64
+import random
 import re
 import shutil
 import time
@@ -16,8 +18,9 @@ from harness.shell import Shell
 from harness.system import eventually
 
 
-def test_reads_a_large_delta_in_little_memory(cluster: Cluster, ours: Path) -> None:
-    archive = cluster.work / "archive"
+@pytest.mark.parametrize("kind", ["compressible", "random"])
+def test_reads_a_large_delta_in_little_memory(cluster: Cluster, ours: Path, kind: str) -> None:
+    archive, draw = cluster.work / "archive", random.Random(1)
     [host] = cluster.bootstrap(ours, ARCHIVE_TO=str(archive))
     sh, limited = Shell(host), f"prlimit --data={32 << 20} etcdutl archive"
 
@@ -35,7 +38,9 @@ def test_reads_a_large_delta_in_little_memory(cluster: Cluster, ours: Path) -> N
     # After an outage of the storage, a single delta has all changes.
     restart_with(host.settings_file / "not-a-directory")
     for _ in range(80):
-        cluster.client.call(host, "kv/put", {"key": encoded("0"), "value": encoded("v" * 2**19)})
+        value = draw.randbytes(2**19) if kind == "random" else b"v" * 2**19
+        put = {"key": encoded("0"), "value": base64.b64encode(value).decode()}
+        cluster.client.call(host, "kv/put", put)
     restart_with(archive)
     follow()
     assert len(list(archive.glob("*/*/base/*"))) == 1
