@@ -24,6 +24,10 @@ constexpr std::size_t kMaxNoteDetailBytes = 2000;
 constexpr std::array<std::string_view, 3> kFaultNames = {"damaged-db", "different-state",
                                                          "damaged-log"};
 
+std::string_view fault_name(node::Fault::Kind kind) {
+  return kFaultNames.at(static_cast<std::size_t>(kind));
+}
+
 // A time in the future counts too: the clock may have been set back.
 bool is_within(std::chrono::seconds period, std::int64_t time_s, std::int64_t now_s) {
   return time_s > now_s - period.count() && time_s < now_s + period.count();
@@ -37,7 +41,7 @@ void append_pending(const RepairNote::Pending& pending, base::JsonWriter& json) 
   json.key("pending");
   json.begin_object();
   json.field("kind", name_of(pending.kind));
-  json.field("fault", kFaultNames.at(static_cast<std::size_t>(pending.fault.kind)));
+  json.field("fault", fault_name(pending.fault.kind));
   json.field("finder", name_of(pending.fault.finder));
   json.field("detail", std::string_view(pending.fault.detail).substr(0, kMaxNoteDetailBytes));
   json.field("isFatal", pending.fault.is_fatal);
@@ -213,15 +217,21 @@ Result<RepairNote> decode_note(std::string_view bytes) {
   return note;
 }
 
-// The fault that a damaged note has named is found again, so only the count of repairs is lost.
+// The damage that a damaged note has named is found again, so only the count of repairs is lost.
+// A fence is not: a member that started without its fence would serve until the next comparison.
 Result<RepairNote> read_note(base::FileSystem& files, const std::string& data_folder) {
   const std::string path = datadir::Paths(data_folder).repair_note();
   if (!files.exists(path)) return RepairNote();
   TRY_ASSIGN(const std::string bytes, base::read_whole_file(files, path));
   auto note = decode_note(bytes);
   if (note) return note;
-  if (note.error().code == Errc::kCorrupt) return RepairNote();
-  return fail(note.error().code, "cannot use " + path + ": " + note.error().detail);
+  const std::string failure = "cannot use " + path + ": " + note.error().detail;
+  if (note.error().code != Errc::kCorrupt) return fail(note.error().code, failure);
+  if (bytes.find(fault_name(node::Fault::Kind::kDifferentState)) == std::string::npos)
+    return RepairNote();
+  return fail(Errc::kInvalid, failure +
+                                  ". It says that this member was fenced. Copy the data directory "
+                                  "before you remove that file, which lifts the fence");
 }
 
 Status write_note(base::FileSystem& files, const std::string& data_folder, const RepairNote& note,

@@ -80,7 +80,8 @@ std::string encode_note(const RepairNote& note);
 // Errors: kCorrupt; kUnsupported for a later version.
 Result<RepairNote> decode_note(std::string_view bytes);
 
-// Returns an empty note if the file is missing or damaged. Errors: kIo, kUnsupported.
+// Returns an empty note if the file is missing or damaged. Errors: kIo, kUnsupported; kInvalid if a
+// damaged file still names a fence.
 Result<RepairNote> read_note(base::FileSystem& files, const std::string& data_folder);
 using datadir::SetOwner;
 // Replaces the file durably and atomically. `set_owner`, if any, gets it before it has its name.

@@ -68,6 +68,21 @@ TEST(RepairNote, IgnoresInvalidFieldsButRefusesALaterVersion) {
   EXPECT_FALSE(read_with(R"("version":1)", R"("version":2)"));
 }
 
+TEST(RepairNote, RefusesADamagedFileThatNamesAFence) {
+  base::CrashFs disk;
+  ASSERT_TRUE(disk.make_directories("/d/member"));
+  RepairNote note;
+  note.begin(RepairKind::kNewDb, {node::Fault::Kind::kDifferentState, node::Finder::kDigest, "why"},
+             kNoonS);
+  const std::string bytes = encode_note(note);
+  for (const std::string& damaged : {" " + bytes, bytes.substr(0, bytes.find('\n'))}) {
+    ASSERT_TRUE(datadir::write_atomically(disk, "/d/member/repair", damaged));
+    const auto read = read_note(disk, "/d");
+    ASSERT_FALSE(read);
+    EXPECT_NE(read.error().detail.find("this member was fenced"), std::string::npos);
+  }
+}
+
 TEST(RepairNote, AllowsThreeRepairsInADayAndAnyNumberOfJoins) {
   RepairNote note;
   for (const node::Finder finder :
