@@ -61,10 +61,17 @@ class ArchiveRestoreRun {
       done.error().detail += archive::describe_copies(world_.files, flags_.copy);
     if (!done && done.error().code == Errc::kCorrupt)
       done.error().detail += "\nIf the damage is in the standing copy, restore without --copy.";
+    if (done) warn_of_other_copies();
     return done;
   }
 
  private:
+  // After the loss of a cluster and its archive, the follower may have moved the last backup aside.
+  void warn_of_other_copies() const {
+    const std::string copies = archive::describe_copies(world_.files, flags_.copy);
+    if (!copies.empty()) cli::note("Warning: a copy may have data that was not restored." + copies);
+  }
+
   Status restore_state() {
     TRY_ASSIGN(archive_, OpenedArchive::open_at(call_, flags_.to));
     TRY_ASSIGN(options_.source, find_source());
