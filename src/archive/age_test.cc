@@ -93,6 +93,14 @@ TEST(Age, RejectsARangeThatEndsWhereTheFileWasTruncated) {
   EXPECT_FALSE(decrypt_range(file.substr(0, file.size() - 26), first_chunk));
 }
 
+// With this share, the shared secret would be zero for every identity.
+TEST(Age, RejectsAShareOfLowOrder) {
+  std::string file = age_encrypt("secret", identities().front().recipient);
+  const std::string zeros = base::base64_encode(std::string(32, '\0'), base::kBareBase64);
+  file.replace(file.find("X25519 ") + 7, zeros.size(), zeros);
+  EXPECT_EQ(age_decrypt(file, identities()).error().code, Errc::kPermissionDenied);
+}
+
 TEST(Age, SaysThatAFileIsForOthers) {
   const auto others = read_age_identities(kOtherKey);
   ASSERT_TRUE(others) << others.error().detail;

@@ -32,7 +32,8 @@ class PartWriter {
     }
     return {};
   }
-  Status finish() { return part_bytes_ == 0 ? Status() : store_part(); }
+  // The last part is never empty, because a digest follows the whole pages.
+  Status finish() { return store_part(); }
   // The last part first; ends with the first failure.
   void remove_stored() {
     while (count_ > 0 && store_.remove(part_name(base_, count_ - 1))) --count_;

@@ -34,11 +34,11 @@ testing::Records write_history(bolt::Db& db, base::Rng& rng, Revision below) {
 
 TEST(Prune, LeavesExactlyTheNeededRecordsWithAnyNumberOfPasses) {
   const Progress no_limit = [](auto, auto) { return Status(); };
-  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 21; ++seed) {
     base::Rng rng(seed);
     base::CrashFs disk;
     const auto db = bolt::Db::open(disk, "/db", {.map_bytes = 64 << 20}).value();
-    const Revision below(static_cast<std::int64_t>(50 * seed));
+    const Revision below(static_cast<std::int64_t>(50 * seed));  // At last above all records.
     const Revision half(below.value / 2);
     const testing::Records kept = write_history(*db, rng, below);
     const std::size_t keys = seed % 2 == 0 ? 1 : 1000;

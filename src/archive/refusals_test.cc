@@ -133,6 +133,29 @@ TEST_F(AlteredArchive, RejectsALogThatEndsBeforeTheGoal) {
   expect_no_copy(source, "the log leads to revision");
 }
 
+// The first file is clipped within its delta, so the second file begins after the state.
+TEST_F(AlteredArchive, RejectsAGapBetweenTwoFiles) {
+  const Source source = newest();
+  Chain chain = *source.history;
+  const std::uint64_t first = source.base->index.value;
+  LogFile file = chain.logs.back();
+  file.is_clipped = true;
+  chain.logs.clear();
+  for (const std::uint64_t from : {first, first + 1}) {
+    file.name = std::to_string(from);
+    file.from = LogIndex(from);
+    file.to = LogIndex(from == first ? from + 1 : from + 2);
+    std::string log;
+    append_delta(log, {.from = file.from, .to = LogIndex(from + 2), .chain = file.chain});
+    ASSERT_TRUE(store_.put(file.name, compress(log)));
+    chain.logs.push_back(file);
+  }
+  base::CrashFs disk;
+  const auto built = rebuild({.store = store_, .files = disk, .chain = chain, .base = *source.base},
+                             "/db", [](auto, auto) { return Status(); });
+  EXPECT_TRUE(is_refused(built, Errc::kCorrupt, "it has a gap"));
+}
+
 TEST_F(AlteredArchive, RejectsAnUnknownClusterOrHistory) {
   for (const Target& target : {Target{.cluster = ClusterId(404)}, Target{.history = 404}})
     EXPECT_TRUE(is_refused(find_target(store_, catalog(), target), Errc::kNotExist, "--cluster"));

@@ -84,6 +84,16 @@ TEST_F(ReleasedArchives, AreContinuedAfterAnUpgradeButNotByAnEmptyMember) {
             testing::content_of(upgraded.read_db()));
 }
 
+TEST_F(ReleasedArchives, RestoreBesideAnUnreadableFileOfAnotherWriter) {
+  load("185b14f");
+  add_put_by(0xa, "first");
+  add_put_by(0xb, "second");
+  const Chain chain = catalog().at(0);
+  const auto unused = std::ranges::find(chain.logs, WriterId{0xa}, &LogFile::writer);
+  site_.storage.objects.at(unused->name).content = "damaged";
+  EXPECT_EQ(restore({}).value().content.keys.at("who").first, "second");
+}
+
 TEST_F(ReleasedArchives, NameBothClonesThatHaveWrittenToOneChainOfVersion1) {
   load("185b14f");
   add_put_by(0xa, "first");

@@ -115,6 +115,22 @@ TEST(Retention, KeepsSoManyCopiesAndTouchesNoOtherCluster) {
   EXPECT_TRUE(removable_objects(objects, kKept, {.bases = 2, .needs_check = true}).empty());
 }
 
+TEST(Retention, RemovesAnUnfinishedBaseUnlessItIsAllThatItsChainHas) {
+  std::vector<StoredObject> objects;
+  const auto add_base = [&](std::uint32_t number, std::uint64_t index, std::int64_t time_ms) {
+    Base base{.index = LogIndex(index), .writer = 1};
+    base.folder = base_folder({.cluster = kKept, .number = number, .member = MemberId(1)}, base);
+    objects.push_back({part_name(base, 0), 1, time_ms});
+    return base;
+  };
+  const std::int64_t now_ms = 100'000 * kMinuteMs;
+  objects.push_back({add_base(1, 1, now_ms).folder + std::string(kBaseDescription), 1, now_ms});
+  const Base unfinished = add_base(1, 2, 2);
+  add_base(2, 3, 3);
+  EXPECT_EQ(removable_objects(objects, kKept, {.bases = 1, .needs_check = false}),
+            std::vector{part_name(unfinished, 0)});
+}
+
 TEST(Retention, IsNotMisledByOneObjectFromTheFuture) {
   std::vector<StoredObject> objects;
   const Chain chain{.cluster = kKept, .number = 1, .member = MemberId(1)};

@@ -102,6 +102,14 @@ TEST_P(OwnDisk, DoesNotResumeWithoutTheNewFilesOrAValidMarker) {
   }
 }
 
+TEST_P(OwnDisk, RecognizesAnUnfinishedRestoreOfARepair) {
+  Staging staging(*files_, paths_, std::string(kRepairLabel));
+  ASSERT_TRUE(staging.begin());
+  write_member(staging.built(), "new");
+  std::ofstream(paths_.restore_marker()) << kRepairLabel << "\nkeeping\n";
+  EXPECT_EQ(inspect(*files_, paths_, {}).restore, UnfinishedRestore::kOfRepair);
+}
+
 TEST_P(OwnDisk, NeedsSpaceForANewMemberOnEachDisk) {
   const auto fits_unless_full = [&](const std::string& full) {
     return KeptFiles(*files_, paths_).check_space_for_new_member([&](const std::string& directory) {
