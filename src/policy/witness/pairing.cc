@@ -14,6 +14,15 @@ constexpr int kAttemptTimeout = 60;
 constexpr int kPauseIfNotShared = 10;
 constexpr std::size_t kMaxGarbageTickets = 8;
 
+// The tickets are removed all at once, and the storage fails the calls beyond its limit.
+static_assert(kMaxGarbageTickets < WitnessStorage::kMaxCalls);
+
+void add_garbage_ticket(std::vector<ticket::Name>& garbage, const ticket::Name& name) {
+  std::erase_if(garbage, [&](const ticket::Name& known) { return known.text == name.text; });
+  if (garbage.size() == kMaxGarbageTickets) garbage.erase(garbage.begin());
+  garbage.push_back(name);
+}
+
 }  // namespace
 
 Pairing::Pairing(const RunningMember& member, WitnessStorage& storage, OwnTicket& own,
@@ -97,8 +106,7 @@ void Pairing::settle() {
 
 void Pairing::create_ticket() {
   attempt_->name = storage_.draw_name(attempt_->partner);
-  if (garbage_.size() == kMaxGarbageTickets) garbage_.erase(garbage_.begin());
-  garbage_.push_back(attempt_->name);
+  add_garbage_ticket(garbage_, attempt_->name);
   storage_.call<void>([name = attempt_->name](ticket::Store& store) { return store.create(name); },
                       then(&Pairing::give_up_ticket));
 }
@@ -107,7 +115,7 @@ void Pairing::give_up_ticket() {
   const bool holds = own_.standing() == OwnTicket::Standing::kHeld;
   const bool takes_next =
       (holds && !PLANTED(witness_does_not_inherit)) || PLANTED(witness_takes_the_ticket_early);
-  if (!holds && own_.note()) garbage_.push_back(own_.note()->name());
+  if (!holds && own_.note()) add_garbage_ticket(garbage_, own_.note()->name());
   own_.change({attempt_->name, attempt_->term, holds, takes_next}, [this](const Status& changed) {
     attempt_->own_word = own_.word();
     then (&Pairing::append_barrier)(changed);
