@@ -403,5 +403,18 @@ TEST(RecoveryFiles, KeepTheFormatOfTheirOptionalFields) {
   EXPECT_EQ(recovery_order_json(parse_recovery_order(kOrder).value()), kOrder);
 }
 
+TEST(LoneStart, RefusesToStartWhileItCannotReadTheOrder) {
+  Follower member;
+  ASSERT_TRUE(member.files.write_order(member.confirmed_order()));
+  member.disk.set_fault_rule([path = member.files.order_path()](const base::FileOperation& one) {
+    return one.path == path ? std::optional(base::Fault{}) : std::nullopt;
+  });
+  const auto refused = member.start();
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code, Errc::kIo);
+  member.disk.set_fault_rule({});
+  expect_recovered(member.start().value(), true);
+}
+
 }  // namespace lone_start_test
 }  // namespace etcd::policy

@@ -53,6 +53,11 @@ TEST(QuorumVerdict, ExplainsEachRefusal) {
   members = voters(3, 3);
   members[0].is_removed = true;
   expect("a quorum is alive without it");
+  members = voters(2, 2);
+  members[0].condition = node::Condition::kDiffers;
+  expect("differs from the majority's data");
+  members[0].is_rolled_back = true;
+  expect("was rolled back");
   members = voters(5, 2);
   members[1].answer = Answer::kUnknownLog;
   expect("2 runs but does not show its log");
@@ -186,6 +191,19 @@ TEST(QuorumVerdict, TestsTheVotersBeforeAndAfterAChange) {
   EXPECT_EQ(with(2, 9, ConfChangeType::kAddLearnerNode, MemberId(3)), Kind::kNothingLost);
   EXPECT_EQ(with(2, 9, ConfChangeType::kRemoveNode, kSelf), Kind::kMayLoseWrites);
   EXPECT_EQ(kind_of(voters(2, 1), {.is_complete = false}), Kind::kMayLoseWrites);
+}
+
+TEST(QuorumVerdict, ProvesNothingWithMoreThanSixPendingChanges) {
+  // Each removal of a missing voter is harmless, but doubles the sets of voters to test.
+  RecentChanges recent;
+  for (std::uint64_t id = 9; id <= 15; ++id) {
+    EXPECT_EQ(kind_of(voters(16, 8), recent), Kind::kNothingLost) << id;
+    recent.changes.push_back(
+        {{Term(2), LogIndex(id - 8)}, ConfChangeType::kRemoveNode, MemberId(id)});
+  }
+  const QuorumVerdict verdict = judge_survivor(kSelf, voters(16, 8), recent);
+  EXPECT_EQ(verdict.kind, Kind::kMayLoseWrites);
+  EXPECT_TRUE(verdict.is_due_to_change);
 }
 
 // Raft as etcd runs it: a change takes effect on a member when that member applies it. Sets of

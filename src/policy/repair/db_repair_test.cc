@@ -69,6 +69,11 @@ TEST(DbRepair, DeletesADbForSpaceOnlyAsTheLastResortOfASoundQuorum) {
   const std::vector<DamagedStartCase> cases = {
       {"deleted", [](DamagedStart&) {}},
       {"kept", [](DamagedStart& one) { one.peers.erase("http://c"); }},
+      {"deleted",
+       [](DamagedStart& one) {
+         one.peers.erase("http://c");
+         one.peers["http://b"].is_alone = true;
+       }},
       {"kept",
        [](DamagedStart& one) { one.peers["http://c"].condition = node::Condition::kDamaged; }},
       {"kept", [](DamagedStart& one) { one.note.pending->fault.finder = node::Finder::kOutdated; }},
@@ -105,6 +110,12 @@ TEST(DbRepair, GivesUpWithoutChangingTheDb) {
          leader.last_index = LogIndex(6);
        }},
       {"with --join", [](DamagedStart& one) { one.has_sound_log = false; }},
+      {"its WAL is damaged too; for a last copy",
+       [](DamagedStart& one) {
+         one.has_sound_log = false;
+         one.options.join = {"http://b"};
+         one.peers.clear();
+       }},
       {"of free space", [](DamagedStart& one) {
          one.has_sound_log = false;
          one.options.join = {"http://b"};
@@ -135,6 +146,64 @@ TEST(DbRepair, LeavesALoneMemberToALossyRepair) {
   ASSERT_TRUE(member.step());
   EXPECT_EQ(member.note.pending.value().kind, RepairKind::kNewMember);
   EXPECT_TRUE(member.has_old_db());
+}
+
+TEST(DbRepair, RecordsInTheWalHowFarTheNewDbIsAhead) {
+  DamagedStart member;
+  ASSERT_TRUE(member.step() && member.send_db(member.intake, member.entries));
+  ASSERT_TRUE(member.repair.take_received_db());
+  const wal::Snapshot snapshot = MemberLog::read(member.disk, member.start).value().snapshot;
+  EXPECT_EQ(snapshot.index, LogIndex(6));
+  EXPECT_EQ(snapshot.db_index, LogIndex(7));
+}
+
+TEST(DbRepair, FailsAndKeepsTheOldDbIfItCannotWriteTheNote) {
+  DamagedStart member;
+  ASSERT_TRUE(member.step() && member.send_db(member.intake, member.entries));
+  member.fail_calls(base::FileCall::kWrite, member.paths.repair_note());
+  const Status taken = member.repair.take_received_db();
+  ASSERT_FALSE(taken);
+  EXPECT_EQ(taken.error().code, Errc::kIo);
+  EXPECT_TRUE(member.note.pending && member.has_old_db());
+}
+
+TEST(DbRepair, TriesTheArchiveOnceWhileItWaitsForASource) {
+  DamagedStart member;
+  for (auto& [url, peer] : member.peers) peer.condition = node::Condition::kDamaged;
+  int attempts = 0;
+  member.options.write_db_from_archive = [&](const std::string&, std::mutex&) -> Result<LogIndex> {
+    ++attempts;
+    return fail(Errc::kNotExist);
+  };
+  ASSERT_TRUE(member.step(std::chrono::seconds(5)) && member.step(std::chrono::seconds(6)));
+  EXPECT_EQ(attempts, 1);
+  EXPECT_TRUE(member.note.pending && member.has_old_db());
+}
+
+TEST(DbRepair, UsesTheArchiveIfThePeersHaveAnotherHistory) {
+  DamagedStart member;
+  std::erase_if(member.members, [&](auto& listed) { return listed.id == member.ids.member; });
+  member.options.write_db_from_archive = [&](const std::string& path, std::mutex&) {
+    EXPECT_TRUE(datadir::write_atomically(member.disk, path, member.db_after(member.entries)));
+    return LogIndex(7);
+  };
+  ASSERT_TRUE(member.step());
+  EXPECT_FALSE(member.note.pending || member.has_old_db());
+  EXPECT_TRUE(member.db_requests.empty());
+}
+
+TEST(DbIntake, RefusesASecondDbUntilTheFirstTransferHasEnded) {
+  DamagedStart member;
+  member.intake.expect();
+  auto first =
+      member.intake.begin_receiving({.conf_state = {}, .index = LogIndex(7), .term = Term(2)});
+  ASSERT_TRUE(first);
+  const Status second = member.send_db(member.intake, member.entries);
+  ASSERT_FALSE(second);
+  EXPECT_EQ(second.error().code, Errc::kExists);
+  EXPECT_TRUE((*first)->write("the start of a file"));
+  first->reset();
+  EXPECT_TRUE(member.send_db(member.intake, member.entries));
 }
 
 TEST(RepairTask, KeepsAConsentThatArrivesDuringAStart) {

@@ -113,5 +113,16 @@ TEST(RepairNote, SurvivesAPowerLossAsTheOldOrTheNewOne) {
   }
 }
 
+TEST(RepairNote, ForgetsTheOldestRepairAndTheOldestRetiredId) {
+  RepairNote note;
+  for (std::uint64_t id = 1; id <= 17; ++id) {
+    note.member = MemberId(id);
+    note.begin(RepairKind::kNewMember, {.finder = node::Finder::kStart, .detail = ""}, kNoonS);
+    note.finish(static_cast<std::int64_t>(id));
+  }
+  EXPECT_EQ(note.repaired_s, (std::vector<std::int64_t>{15, 16, 17}));
+  for (std::uint64_t id = 1; id <= 17; ++id) EXPECT_EQ(note.is_retired(MemberId(id)), id > 1) << id;
+}
+
 }  // namespace
 }  // namespace etcd::policy

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "apply/testing/encode.h"
+#include "base/testing/kept_lines.h"
 #include "node/testing/single_node.h"
 #include "policy/repair/db_intake.h"
 #include "policy/repair/member_log.h"
@@ -105,10 +106,11 @@ class ScriptedMember {
   void pass(std::chrono::nanoseconds time) { node_->pass(time.count()); }
 
   base::Clock& clock() { return node_ ? node_->clock() : clock_; }
-  RepairSite site() { return {disk, start, options, clock(), base::null_logger()}; }
+  RepairSite site() { return {disk, start, options, clock(), logged.logger}; }
   RepairNote stored_note() { return read_note(disk, paths.data).value(); }
 
   base::CrashFs disk;
+  base::KeptLog logged;
   const datadir::Paths paths{"/one.etcd"};
   node::StartOptions start;
   RepairOptions options{.peer_urls = {"http://one"}};

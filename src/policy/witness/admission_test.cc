@@ -77,5 +77,33 @@ TEST(Admission, IgnoresAnAnswerThatArrivesAfterThePairHasEnded) {
   EXPECT_EQ(rig.log.text(), "");
 }
 
+TEST(Admission, FencesTheMemberIfAQuestionShowsItsLostWin) {
+  WitnessRig rig;
+  rig.run(1);
+  rig.admission.hear_question({.ticket = kNextTicket, .has_lost = true});
+  EXPECT_EQ(rig.own.standing(), Standing::kCold);
+  rig.single->settle();
+  ASSERT_TRUE(rig.admission.is_admitted());
+  rig.admission.hear_question({.ticket = kTicket, .has_lost = true});
+  EXPECT_EQ(rig.own.standing(), Standing::kRolledBack);
+  EXPECT_TRUE(rig.member.node.integrity().is_fenced());
+}
+
+TEST(Admission, RefusesMoreImagesOfAWinnerThanItRemembers) {
+  WitnessRig rig;
+  rig.run(1);
+  for (int image = 0; image < 10; ++image) {
+    const ticket::Name won{std::string(31, 'a') + std::to_string(image), rig.note.name().members};
+    ASSERT_TRUE(rig.store->create(won) && rig.store->swap(won, "open", kPartner));
+    rig.admission.hear_question({.ticket = won.text, .is_cold = true});
+    rig.single->pass(3'000'000'000);  // An unread ticket would be skipped by then.
+    rig.run(1);
+    EXPECT_TRUE(rig.ignores_partner) << image;
+  }
+  rig.admission.hear_question({.ticket = kTicket});
+  rig.single->settle();
+  EXPECT_FALSE(rig.ignores_partner);
+}
+
 }  // namespace
 }  // namespace etcd::policy::witness_testing

@@ -94,5 +94,40 @@ TEST(OwnTicket, DoesNotSwapUnlessItHasNotedItsClaim) {
   EXPECT_EQ(rig.endings(), Endings{"open"});
 }
 
+TEST(OwnTicket, HoldsOnlyAfterTheStorageHasConfirmedItsClaim) {
+  for (const base::FileCall call : {base::FileCall::kOpen, base::FileCall::kRename}) {
+    WitnessRig rig;
+    rig.run(1);
+    ASSERT_TRUE(rig.own.take_offered());
+    fail_calls(*rig.share, call);
+    Status outcome;
+    rig.own.claim([&](const Status& claimed) { outcome = claimed; });
+    rig.single->settle();
+    ASSERT_FALSE(outcome);
+    EXPECT_EQ(outcome.error().code, Errc::kIo);
+    // A swap that has failed may still take effect, so the claim stays.
+    const bool has_swapped = call == base::FileCall::kRename;
+    EXPECT_EQ(rig.own.standing(), has_swapped ? Standing::kClaimed : Standing::kArmed);
+    EXPECT_EQ(rig.stored_note().value().state,
+              has_swapped ? NoteState::kClaimed : NoteState::kPaired);
+    rig.share->set_fault_rule({});
+    rig.own.claim([&](const Status& claimed) { outcome = claimed; });
+    rig.single->settle();
+    EXPECT_TRUE(outcome);
+    EXPECT_EQ(rig.own.standing(), Standing::kHeld);
+  }
+}
+
+TEST(OwnTicket, IgnoresAReadThatReturnsAfterTheFence) {
+  WitnessRig rig;
+  rig.award(kPartner);
+  rig.own.follow_voters(rig.view);
+  rig.own.read_if_due();
+  rig.own.fence();
+  rig.single->settle();
+  EXPECT_EQ(rig.own.standing(), Standing::kRolledBack);
+  EXPECT_EQ(rig.stored_note(), rig.note);
+}
+
 }  // namespace
 }  // namespace etcd::policy::witness_testing

@@ -30,5 +30,25 @@ TEST(Races, FailsButKeepsTheStorageIfAMemberDoesNotFindTheTicket) {
   }
 }
 
+TEST(Races, FailsButKeepsTheStorageIfThePartnerCannotSwap) {
+  const std::vector<std::pair<MemberId, std::string>> failures = {
+      {kPartner, "the other member reports: no permission"},
+      {MemberId(0xc), describe(fail(Errc::kMemberNotFound).value())}};
+  for (const auto& [other, reason] : failures) {
+    WitnessRig rig;
+    rig.answer = answer_with({.word = kWord, .error = "no permission"});
+    Partner partner(rig.member);
+    Races races(rig.member, rig.storage, partner);
+    Status outcome;
+    races.run(other, [&](const Status& passed) { outcome = passed; });
+    rig.single->settle();
+    ASSERT_FALSE(outcome);
+    EXPECT_EQ(outcome.error().code, Errc::kIo);
+    EXPECT_EQ(outcome.error().detail, reason);
+    EXPECT_FALSE(rig.storage.is_unfit());
+    EXPECT_EQ(rig.share->list("/tickets")->size(), 1U);
+  }
+}
+
 }  // namespace
 }  // namespace etcd::policy::witness_testing

@@ -20,5 +20,15 @@ TEST(WitnessStorage, LimitsTheCallsThatHang) {
   EXPECT_EQ(failed, 1U);
 }
 
+TEST(WitnessStorage, KeepsTheFirstReasonForItsRejection) {
+  WitnessRig rig;
+  for (const char* reason : {"first", "second"})
+    rig.storage.reject(fail(Errc::kUnsupported, reason).value());
+  rig.run(20);
+  EXPECT_FALSE(rig.storage.is_ready());
+  EXPECT_EQ(rig.storage.error().value().detail, "first");
+  EXPECT_EQ(rig.log.count("refusing the witness's storage"), 1U);
+}
+
 }  // namespace
 }  // namespace etcd::policy::witness_testing

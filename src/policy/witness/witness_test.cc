@@ -25,5 +25,15 @@ TEST(Witness, AnswersOnlyItsPartner) {
   EXPECT_EQ(status_of(witness_request_json({cluster, kPartner, rig.member.id})), 200);
 }
 
+TEST(Witness, DoesNotDenyThePairBeforeItsFirstStep) {
+  WitnessRig rig;
+  Witness witness(rig.member, rig.retirement);
+  int status = 0;
+  witness.serve(witness_request_json({rig.member.cluster_id, kPartner, rig.member.id}),
+                [&](const node::PeerResponse& response) { status = response.status; });
+  rig.single->settle();
+  EXPECT_EQ(status, 503);
+}
+
 }  // namespace
 }  // namespace etcd::policy::witness_testing
