@@ -7,6 +7,20 @@
 
 namespace etcd::s3 {
 
+namespace {
+
+// A reader would take a short response for the object's end, and so the object for damaged.
+bool has_whole_range(const BlockingHttp::Response& response, archive::ByteRange range) {
+  const std::uint64_t end = range.offset + response.body.size();
+  const std::string sent =
+      "bytes " + std::to_string(range.offset) + "-" + std::to_string(end - 1) + "/";
+  const std::string_view declared = response.header("content-range");
+  if (response.body.size() < range.size) return declared == sent + std::to_string(end);
+  return response.body.size() == range.size && declared.starts_with(sent);
+}
+
+}  // namespace
+
 Result<std::unique_ptr<archive::Store>> S3Store::open(Target target,
                                                       const Dependencies& dependencies,
                                                       const Limits& limits) {
@@ -102,8 +116,10 @@ Result<std::string> S3Store::get_key_range(const std::string& key, archive::Byte
   Client::Outcome outcome = client_.send(request);
   if (outcome.rejection.status == kRangeNotSatisfiable) return std::string();
   TRY_ASSIGN(BlockingHttp::Response response, std::move(outcome.response));
-  if (response.status == kPartialContent) return std::move(response.body);
-  return range.of(response.body);  // HTTP lets a server or a proxy ignore the range.
+  // HTTP lets a server or a proxy ignore the range.
+  if (response.status != kPartialContent) return range.of(response.body);
+  if (has_whole_range(response, range)) return std::move(response.body);
+  return fail(Errc::kIo, "the storage has not sent the requested range of bytes");
 }
 
 Result<Client::Request> S3Store::request_to_get(const std::string& key) {

@@ -65,15 +65,21 @@ TEST_F(StoreTest, PutsGetsListsAndRemoves) {
   EXPECT_EQ(objects.front().time_ms, MockBucket::kStartMs + 1000);
 }
 
-TEST_F(StoreTest, GetsARange) {
+TEST_F(StoreTest, GetsARangeWhollyOrFails) {
+  // The object's name is the Content-Range of the response.
   serve([](const rpc::HttpRequest& request) {
-    if (request.header("range") != "bytes=2-4") return error_response(416, "InvalidRange");
+    if (request.header("range").starts_with("bytes=9-")) return error_response(416, "InvalidRange");
     rpc::HttpResponse response = ok("234");
     response.status = 206;
+    const std::string name = request.path.substr(std::string_view("/bucket/etcd/").size());
+    response.headers.emplace_back("content-range", "bytes " + name);
     return response;
   });
-  EXPECT_EQ(store_->get_range("a", {.offset = 2, .size = 3}), "234");
-  EXPECT_EQ(store_->get_range("a", {.offset = 9, .size = 3}), "");
+  EXPECT_EQ(store_->get_range("2-4/9", {.offset = 2, .size = 3}), "234");
+  EXPECT_EQ(store_->get_range("2-4/5", {.offset = 2, .size = 4}), "234");
+  EXPECT_EQ(store_->get_range("2-4/9", {.offset = 9, .size = 3}), "");
+  for (const archive::ByteRange other : {archive::ByteRange{2, 4}, {2, 2}, {1, 3}})
+    EXPECT_TRUE(fails(store_->get_range("2-4/9", other), Errc::kIo, "requested range"));
 }
 
 TEST_F(StoreTest, GetsARangeFromAStorageThatIgnoresRanges) {
