@@ -128,6 +128,21 @@ Result<RepairNote> parse_note(std::string_view json) {
   return note;
 }
 
+// A member finds damage again before it does harm, but without its fence it would serve another
+// history until the next comparison. So a fence that is still legible stays, for any member id.
+RepairNote salvage_note(std::string_view bytes) {
+  const auto names = [&](std::string_view word) {
+    return bytes.find('"' + std::string(word) + '"') != std::string_view::npos;
+  };
+  RepairNote note;
+  note.is_damaged = true;
+  node::Fault fault{.kind = node::Fault::Kind::kDifferentState,
+                    .detail = "the file member/repair is damaged, but still names a fence"};
+  if (names(name_of(node::Finder::kWitness))) fault.finder = node::Finder::kWitness;
+  if (names(fault_name(fault.kind))) note.begin(RepairKind::kNewDb, fault, 0);
+  return note;
+}
+
 }  // namespace
 
 std::string_view name_of(RepairKind kind) {
@@ -217,21 +232,14 @@ Result<RepairNote> decode_note(std::string_view bytes) {
   return note;
 }
 
-// The damage that a damaged note has named is found again, so only the count of repairs is lost.
-// A fence is not: a member that started without its fence would serve until the next comparison.
 Result<RepairNote> read_note(base::FileSystem& files, const std::string& data_folder) {
   const std::string path = datadir::Paths(data_folder).repair_note();
   if (!files.exists(path)) return RepairNote();
   TRY_ASSIGN(const std::string bytes, base::read_whole_file(files, path));
   auto note = decode_note(bytes);
   if (note) return note;
-  const std::string failure = "cannot use " + path + ": " + note.error().detail;
-  if (note.error().code != Errc::kCorrupt) return fail(note.error().code, failure);
-  if (bytes.find(fault_name(node::Fault::Kind::kDifferentState)) == std::string::npos)
-    return RepairNote();
-  return fail(Errc::kInvalid, failure +
-                                  ". It says that this member was fenced. Copy the data directory "
-                                  "before you remove that file, which lifts the fence");
+  if (note.error().code == Errc::kCorrupt) return salvage_note(bytes);
+  return fail(note.error().code, "cannot use " + path + ": " + note.error().detail);
 }
 
 Status write_note(base::FileSystem& files, const std::string& data_folder, const RepairNote& note,

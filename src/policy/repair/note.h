@@ -54,11 +54,15 @@ struct RepairNote {
   std::vector<std::int64_t> repaired_s;  // These are the times of the latest repairs.
   std::int64_t failed_s = 0;             // The last attempt that found no source ended then.
   bool promotes = false;                 // The member promotes itself, even without --join.
+  bool is_damaged = false;               // The file could not be decoded. This is not stored.
 
   bool has_fence() const;
   bool is_rolled_back() const { return has_fence() && pending->fault.is_rollback(); }
   // A lost WAL, with the id 0, does not lift a fence: the db may still be the last copy.
-  bool fences(MemberId id) const { return has_fence() && (id == member || id == MemberId(0)); }
+  // The note's own id is 0 if the file was damaged.
+  bool fences(MemberId id) const {
+    return has_fence() && (id == member || id == MemberId(0) || member == MemberId(0));
+  }
   bool has_consent() const { return pending && pending->fault.finder == node::Finder::kConsent; }
   // Keeps the ids of an earlier repair if the log cannot say its own.
   void take_ids(const wal::Metadata& ids);
@@ -80,8 +84,8 @@ std::string encode_note(const RepairNote& note);
 // Errors: kCorrupt; kUnsupported for a later version.
 Result<RepairNote> decode_note(std::string_view bytes);
 
-// Returns an empty note if the file is missing or damaged. Errors: kIo, kUnsupported; kInvalid if a
-// damaged file still names a fence.
+// Returns an empty note if the file is missing. Of a damaged file, only a legible fence remains.
+// Errors: kIo, kUnsupported.
 Result<RepairNote> read_note(base::FileSystem& files, const std::string& data_folder);
 using datadir::SetOwner;
 // Replaces the file durably and atomically. `set_owner`, if any, gets it before it has its name.

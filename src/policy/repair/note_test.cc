@@ -68,18 +68,26 @@ TEST(RepairNote, IgnoresInvalidFieldsButRefusesALaterVersion) {
   EXPECT_FALSE(read_with(R"("version":1)", R"("version":2)"));
 }
 
-TEST(RepairNote, RefusesADamagedFileThatNamesAFence) {
+TEST(RepairNote, KeepsALegibleFenceOfADamagedFile) {
   base::CrashFs disk;
   ASSERT_TRUE(disk.make_directories("/d/member"));
-  RepairNote note;
-  note.begin(RepairKind::kNewDb, {node::Fault::Kind::kDifferentState, node::Finder::kDigest, "why"},
-             kNoonS);
-  const std::string bytes = encode_note(note);
-  for (const std::string& damaged : {" " + bytes, bytes.substr(0, bytes.find('\n'))}) {
-    ASSERT_TRUE(datadir::write_atomically(disk, "/d/member/repair", damaged));
-    const auto read = read_note(disk, "/d");
-    ASSERT_FALSE(read);
-    EXPECT_NE(read.error().detail.find("this member was fenced"), std::string::npos);
+  const auto read_file_with = [&](const std::string& bytes) {
+    EXPECT_TRUE(datadir::write_atomically(disk, "/d/member/repair", bytes));
+    return read_note(disk, "/d").value();
+  };
+  for (const node::Finder finder : {node::Finder::kDigest, node::Finder::kWitness}) {
+    RepairNote note;
+    note.member = MemberId(0xa1);
+    note.begin(RepairKind::kNewDb, {node::Fault::Kind::kDifferentState, finder, "why"}, kNoonS);
+    const std::string bytes = encode_note(note);
+    EXPECT_FALSE(read_file_with(bytes).is_damaged);
+    for (const std::string& damaged : {" " + bytes, bytes.substr(0, bytes.find("why"))}) {
+      const RepairNote read = read_file_with(damaged);
+      EXPECT_TRUE(read.is_damaged && read.fences(note.member));
+      EXPECT_EQ(read.is_rolled_back(), note.is_rolled_back());
+    }
+    const RepairNote zeroed = read_file_with(std::string(bytes.size(), '\0'));
+    EXPECT_TRUE(zeroed.is_damaged && !zeroed.pending);
   }
 }
 

@@ -61,6 +61,10 @@ Status finish_repair(const RepairSite& site, RepairNote& note, MemberId member,
 Result<std::optional<node::Fault>> close_repair(const RepairSite& site,
                                                 const node::Recovery& recovery) {
   TRY_ASSIGN(RepairNote note, read_note(site.files, site.start.data_folder));
+  if (note.is_damaged) {
+    site.logger.warn("the repair note is damaged; any fence that is not legible in it is lost",
+                     {{"path", datadir::Paths(site.start.data_folder).repair_note()}});
+  }
   const MemberId member = recovery.member_id;
   const auto view = recovery.machine->cluster_view();
   const bool is_alone = view->members.size() == 1 && view->find(member) != nullptr;

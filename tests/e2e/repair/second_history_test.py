@@ -136,6 +136,19 @@ def test_keeps_the_fence_if_a_rejoin_is_canceled(cluster: Cluster, hosts: list[H
     m3.wait_for_line("repair has finished")
 
 
+def test_keeps_the_fence_of_a_damaged_note(cluster: Cluster, hosts: list[Host]) -> None:
+    m3 = hosts[2]
+    outvote_the_last_copy(cluster)
+    wait_for_file(m3, "repair")
+    m3.stop()
+    with (m3.disk.data / "member/repair").open("a") as note:
+        note.write("\n")
+    m3.start()
+    m3.wait_for_line("is damaged, but still names a fence")
+    consent(m3)
+    m3.wait_for_line("repair has finished")
+
+
 def test_lets_the_operator_choose_the_fenced_member(cluster: Cluster, hosts: list[Host]) -> None:
     m1, m2, m3 = hosts
     old, _ = outvote_the_last_copy(cluster)
