@@ -58,8 +58,12 @@ std::string describe_copies(base::FileSystem& files, const std::string& folder) 
            ". " + how_to_restore(path);
   }
   for (const std::string& name : files.list(folder).value_or(std::vector<std::string>())) {
-    if (name.starts_with(kKeptCopyPrefix))
-      text += "\nAn earlier standing copy is kept as " + base::join_path(folder, name);
+    if (!name.starts_with(kKeptCopyPrefix)) continue;
+    const std::string kept = base::join_path(folder, name);
+    text += "\nAn earlier standing copy ";
+    if (const auto copy = state_of_copy(files, kept))
+      text += "with revision " + std::to_string(copy->revision.value) + " ";
+    text += "is kept as " + kept;
   }
   return text;
 }

@@ -69,7 +69,8 @@ class ArchiveRestoreRun {
   // After the loss of a cluster and its archive, the follower may have moved the last backup aside.
   void warn_of_other_copies() const {
     const std::string copies = archive::describe_copies(world_.files, flags_.copy);
-    if (!copies.empty()) cli::note("Warning: a copy may have data that was not restored." + copies);
+    if (copies.empty()) return;
+    cli::note("Warning: " + flags_.copy + " may hold data that the restored state lacks." + copies);
   }
 
   Status restore_state() {

@@ -276,7 +276,7 @@ def test_keeps_the_standing_copy_of_a_lost_cluster(sh: Shell, server: Server) ->
         assert follower.process.poll() is None
     assert json.loads(sh("etcdutl snapshot status copy/db.kept-1 -w json"))["revision"] == 2
     server.stop()
-    sh.exits(0, f"{RESTORE} new --copy copy", "is kept as copy/db.kept-1")
+    sh.exits(0, f"{RESTORE} new --copy copy", "revision 2 is kept as copy/db.kept-1")
 
 
 def test_restores_with_settings_from_a_pipe(sh: Shell, server: Server) -> None:
