@@ -5,6 +5,7 @@
 #include "datadir/kept_files.h"
 #include "kube/testing/objects.h"
 #include "utl/recover_copy.h"
+#include "utl/replaced_member.h"
 #include "utl/testing/sample.h"
 #include "wal/wal.h"
 
@@ -29,15 +30,14 @@ class FilePastTest : public ::testing::Test {
     put("logged", "2");
   }
 
-  void store(const std::string& db, const std::string& wal) {
+  void store(const std::string& db, const std::string& wal, LogIndex commit = LogIndex(1)) {
     files_ = std::make_unique<base::CrashFs>();
     ASSERT_TRUE(files_->make_directories(base::parent_path(db)));
     ASSERT_TRUE(files_->make_directories(base::parent_path(wal)));
     testing::write_file(*files_, db, member_.disk().contents("/db"));
-    ASSERT_TRUE(
-        wal::Wal::create(*files_, wal, {}, {.segment_bytes = 65536},
-                         {.hard_state = {.term = Term(9), .vote = {}, .commit = LogIndex(1)},
-                          .entries = raft::Entries(log_)}));
+    ASSERT_TRUE(wal::Wal::create(*files_, wal, {}, {.segment_bytes = 65536},
+                                 {.hard_state = {.term = Term(9), .vote = {}, .commit = commit},
+                                  .entries = raft::Entries(log_)}));
   }
 
   Result<std::string> values_in(const std::string& path, std::optional<Revision> at) {
@@ -201,6 +201,28 @@ TEST_F(FilePastTest, TakesTheLastVersionOfTheSameObjectBeforeItsDeletion) {
   for (const std::string& value : {protobuf_object({"other"}), marked}) put("b", value);
   store("/set/snap/db", "/set/wal");
   EXPECT_EQ(read("/set"), last + marked);
+}
+
+TEST_F(FilePastTest, RefusesToCopyASurvivorWithAGapBeforeItsWal) {
+  put_two_keys();
+  store("/d/member/snap/db", "/d/member/wal");
+  wal::LogContents log;
+  log.begin.index = LogIndex(100);
+  const Status copied =
+      copy_survivor_data(*files_, datadir::Paths("/d"), log, "/copy.db", testing::kGoOn);
+  ASSERT_FALSE(copied);
+  EXPECT_EQ(copied.error().detail, "the database ends before the WAL begins");
+}
+
+TEST_F(FilePastTest, CountsNoWritesOfAForeignWalForAReplacedMember) {
+  const auto revision = [&] {
+    store("/d/member/snap/db", "/d/member/wal", log_.back().index);
+    return read_replaced_member(*files_, datadir::Paths("/d")).value().state.revision;
+  };
+  put_two_keys();
+  EXPECT_EQ(revision(), Revision(3));
+  for (raft::Entry& entry : log_) entry.term = Term(9);
+  EXPECT_EQ(revision(), Revision(2));
 }
 
 }  // namespace

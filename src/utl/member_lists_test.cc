@@ -83,6 +83,10 @@ TEST(ChooseMembers, TakesTheSettingsOfNewHosts) {
   EXPECT_EQ(chosen_by({'x', "abc", "x", "x"}), text_of_list("x"));
 }
 
+TEST(ChooseMembers, RestoresNoNewHostAloneThatExpectsPeers) {
+  EXPECT_TRUE(is_refused({'x', "abc", "x"}));
+}
+
 // Each host has the settings with which it has joined, or none, and any of them may be empty.
 TEST(ChooseMembers, NeverGivesTwoClustersWithoutARefusal) {
   const std::vector<std::string> steps = {"a", "ab", "abc", "ac", "acd", "cd", "cde", "Cde"};

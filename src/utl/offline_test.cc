@@ -165,6 +165,24 @@ TEST_F(Offline, MigratesToAnUnknownVersionOnlyByForce) {
   EXPECT_EQ(storage_version(), "3.8.0");
 }
 
+TEST_F(Offline, MigratesToAnotherMajorVersionOnlyByForce) {
+  EXPECT_EQ(migrate_to("4.0"),
+            "cannot create migration plan: changing major storage version is not supported");
+  EXPECT_EQ(storage_version(), "none");
+  EXPECT_TRUE(migrate_to("4.0", true).starts_with("Changing major storage version"));
+  EXPECT_EQ(storage_version(), "4.0.0");
+}
+
+TEST_F(Offline, RefusesToMigrateIfTheEntriesOfTheWalCannotBeRead) {
+  int listings = 0;  // The first listing is for the newest snapshot.
+  disk_.set_fault_rule([&](const base::FileOperation& call) {
+    const bool is_listing = call.call == base::FileCall::kList && call.path == "/m/member/wal";
+    return is_listing && ++listings > 1 ? std::optional(base::Fault{}) : std::nullopt;
+  });
+  EXPECT_TRUE(migrate_to("3.6", true).starts_with("failed to read wal"));
+  EXPECT_EQ(storage_version(), "none");
+}
+
 TEST_F(Offline, RefusesToMigrateWithoutTheWalOrATerm) {
   ASSERT_TRUE(disk_.remove_all("/m/member/wal"));
   EXPECT_TRUE(migrate_to("3.6", true).starts_with("failed to open wal"));

@@ -5,6 +5,7 @@
 
 #include <map>
 #include <optional>
+#include <thread>
 
 #include "client/testing/fake_etcd.h"
 #include "kube/testing/objects.h"
@@ -20,6 +21,7 @@ class PutBackTest : public ::testing::Test {
   PutBackTest() {
     etcd_.on<client::TxnRequest>([this](const client::TxnRequest& request, const rpc::Metadata&) {
       EXPECT_LE(request.success.size(), 128u);
+      if (answers_left_-- == 0) return client::testing::refuse(rpc::GrpcCode::kInternal, "broken");
       const client::TxnResponse response = execute(request);
       if (after_next_) std::exchange(after_next_, {})();
       return client::testing::answer_with(response);
@@ -80,6 +82,7 @@ class PutBackTest : public ::testing::Test {
   std::unique_ptr<client::Client> client_;
   std::map<std::string, KeyValue> keys_;
   std::int64_t revision_ = 0;
+  int answers_left_ = -1;  // The transaction after so many answers fails.
   std::string differences_;
   std::optional<client::testing::UnaryAnswer> range_refusal_;
   std::function<void()> after_next_;  // called once, after the next transaction
@@ -150,6 +153,17 @@ TEST_F(PutBackTest, WritesOwnersFirstAndTheNamespaceLast) {
   EXPECT_EQ(keys_[kTeam].mod_revision, 3);
 }
 
+TEST_F(PutBackTest, WritesNoNamespaceAfterAnInterruptedPause) {
+  std::thread user([this] {
+    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+    loop_.interrupt();
+  });
+  const PutBackOptions options{.writes = true, .cache_pause = std::chrono::minutes(1)};
+  EXPECT_FALSE(put_back(*client_, past_namespace(), options, [](const Difference&) {}));
+  user.join();
+  EXPECT_FALSE(keys_.contains(kTeam));
+}
+
 TEST_F(PutBackTest, RefusesWhileTheNamespaceTerminates) {
   write(kTeam, protobuf_object({"team", {}, true}));
   EXPECT_EQ(run(past_namespace(), {.writes = true, .overwrites = true, .cache_pause = {}}).skipped,
@@ -201,6 +215,14 @@ TEST_F(PutBackTest, SkipsAVolumeWhoseClaimIsRecreatedMeanwhile) {
   after_next_ = [this] { write(kClaim, protobuf_object({"recreated"})); };
   EXPECT_EQ(run(past_volume(), {.writes = true, .cache_pause = {}}).skipped, 1u);
   EXPECT_FALSE(keys_.contains(kDisk));
+}
+
+TEST_F(PutBackTest, FailsIfAComparisonOrAWriteFails) {
+  for (const int answers : {0, 1}) {
+    answers_left_ = answers;
+    EXPECT_FALSE(put_back(*client_, {kPast[0]}, {.writes = true}, [](const Difference&) {}));
+    EXPECT_TRUE(keys_.empty());
+  }
 }
 
 }  // namespace

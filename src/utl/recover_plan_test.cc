@@ -96,5 +96,20 @@ TEST_F(RecoveryPlanTest, PromisesNothingIfTheWitnessDoesNot) {
   EXPECT_TRUE(says("Writes after revision 30 may be lost: the ticket is gone."));
 }
 
+TEST_F(RecoveryPlanTest, SaysWhyWritesMayBeLost) {
+  facts_.verdict.kind = policy::QuorumVerdict::Kind::kMayLoseWrites;
+  facts_.verdict.is_due_to_change = true;
+  EXPECT_TRUE(says("do not meet every quorum of an earlier or later membership"));
+  EXPECT_FALSE(says("Without the ticket"));
+  facts_.verdict.is_due_to_witness = true;
+  EXPECT_TRUE(says("may have won the witness's ticket") && says("Without the ticket"));
+}
+
+TEST_F(RecoveryPlanTest, WarnsThatALearnerStopsTheVoters) {
+  EXPECT_FALSE(says("Voters that still run will exit"));
+  facts_.survivors.members.front().member.is_learner = true;
+  EXPECT_TRUE(says("Voters that still run will exit"));
+}
+
 }  // namespace
 }  // namespace etcd::utl

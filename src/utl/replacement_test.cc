@@ -10,6 +10,7 @@
 #include "node/recovery.h"
 #include "restore/restore.h"
 #include "utl/member_lists.h"
+#include "utl/replaced_member.h"
 #include "utl/testing/sample.h"
 
 namespace etcd::utl {
@@ -237,6 +238,18 @@ TEST_P(ReplacementTest, LosesNothingWhenThePowerFails) {
       ASSERT_TRUE(!was_marked || seed > 0 || host.starts_as("again")) << call;  // starts are slow
     }
   }
+}
+
+TEST(ReplacedData, ComparesIndexesOnlyWithinOneCluster) {
+  ReplacedMember old;
+  old.state.index = LogIndex(5);
+  old.state.members.emplace_back().id = MemberId(1);
+  restore::DbState backup = old.state;
+  EXPECT_FALSE(old.is_older_than(backup));
+  backup.index = LogIndex(6);
+  EXPECT_TRUE(old.is_older_than(backup));
+  backup.members.front().id = MemberId(2);
+  EXPECT_FALSE(old.is_older_than(backup));
 }
 
 }  // namespace

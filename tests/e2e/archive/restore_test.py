@@ -214,6 +214,50 @@ def test_asks_the_archive_for_the_revision_of_a_lost_disk(cluster: Cluster, ours
     Shell(host).refuses(on(host, "snapshot restore old.db"), "is at revision 3,")
 
 
+def test_restores_a_snapshot_after_the_loss_of_disk_and_archive(
+    cluster: Cluster, ours: Path
+) -> None:
+    [host] = cluster.bootstrap(ours)
+    sh = Shell(host)
+    sh("etcdctl put first value; etcdctl snapshot save old.db")
+    host.stop()
+    host.disk.wipe()
+    host.configure(ARCHIVE_TO=str(cluster.work / "lost"))
+    sh.exits(0, on(host, "snapshot restore old.db"), "Warning: the archive cannot be compared")
+    host.start()
+    sh.retry("etcdctl get first", "value")
+
+
+def test_restores_the_state_before_a_damaged_log_file(cluster: Cluster, ours: Path) -> None:
+    [host] = bootstrap(cluster, ours)
+    sh = Shell(host)
+    for key in ("second", "third"):
+        put(host, key)
+    host.stop()
+    for file in cluster.work.glob(f"archive/*/*/log/*-*-{4:016}-*"):  # They end at revision 4.
+        file.write_bytes(b"damaged")
+    sh.refuses(on(host, "archive restore"), "Warning: the old data cannot be compared")
+    assert not list(host.disk.data.glob("before-*"))
+    host.disk.wipe()  # Now only the damaged file could name the last members.
+    restore_all([host], "archive restore --to 3")
+    assert sh("etcdctl get '' --prefix --keys-only").split() == ["first", "second"]
+
+
+def test_names_one_state_for_the_other_hosts(cluster: Cluster, ours: Path) -> None:
+    """A relative time differs on each host, and only this host's data shows an idle cluster."""
+    [host] = bootstrap(cluster, ours)
+    sh = Shell(host)
+    line = f"archive restore --initial-cluster m1={host.peer_url},m2=http://127.0.0.1:1"
+    ago = f"etcdutl {line} {cluster.work}/archive --name m1 --data-dir new --to '1s ago'"
+    cluster.client.keep_writing(host, 0.1)
+    sh.retry(f"{ago} --accept-less >advice")
+    assert re.search(r"On the other hosts use --to \d{4}-\S+Z --accept-less", sh("cat advice"))
+    cluster.client.close()
+    put(host, "last")
+    host.stop()
+    sh.exits(0, on(host, f"{line} --to $(date -Ins)"), "On the other hosts use --to newest")
+
+
 def test_does_not_take_a_drill_for_the_newest_state(cluster: Cluster, ours: Path) -> None:
     [host] = bootstrap(cluster, ours)
     put(host, "second")

@@ -399,9 +399,10 @@ def test_removes_the_fetched_db_of_a_replaced_request(
     crash(m2, m3)
     (empty := cluster.work / "empty").mkdir()
     recover_refuses(m1, "cannot be read", "--yes", f"--archive-to={empty}")
+    os.chown(m1.disk.data / "member", NOBODY, NOBODY)
     recover(m1, "continue with the archive's database", "--yes", archive_flag)
     fetched = m1.disk.db.with_name("recovery.db")
-    assert fetched.exists()
+    assert fetched.stat().st_uid == NOBODY
     recover(m1, "continues alone", "--yes", "--ignore-archive")
     assert not fetched.exists()
     m1.start()

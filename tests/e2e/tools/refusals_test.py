@@ -24,6 +24,7 @@ STOPPED_MEMBER = [
     ("archive restore $S --copy copy --to 2", 1, "--copy"),
     ("archive restore archive --data-dir new --wal-dir wal", 1, "needs --name"),
     ("archive restore archive --data-dir new --initial-advertise-peer-urls x", 1, "needs --sett"),
+    ("archive restore archive --data-dir new --name other", 1, '"other"'),
     ("archive restore $S --history x", 1, "hexadecimal"),
     ("archive restore $S --initial-cluster other=http://127.0.0.1:1", 1, '"m1"'),
     ("archive restore --settings-from <(also ETCD_DATA_DIR=relative)", 1, "give --data-dir"),
@@ -103,6 +104,8 @@ def test_fails_for_damaged_backups(host: Host) -> None:
     sh("etcdctl put key later")
     sh.retry("etcdutl archive get archive key --at 3")
     host.stop()
+    sh("head --bytes=-32 old.db >digest.db; head --bytes=32 /dev/zero >>digest.db")
+    sh.exits(1, "etcdutl snapshot status digest.db", "sha256")
     sh("LC_ALL=C sed -i s/original/Original/g old.db")
     sh.exits(1, "etcdutl check old.db", "old.db is damaged")
     result = json.loads(sh.exits(1, "etcdutl check old.db -w json").stdout)
@@ -112,3 +115,4 @@ def test_fails_for_damaged_backups(host: Host) -> None:
     sh.exits(1, "etcdutl archive log archive --from 2", "Warning: skipped")
     sh("rm -r archive/*/*/base")
     sh.exits(1, "etcdutl archive check archive", "nothing to restore")
+    sh.exits(0, "etcdutl archive list archive", "no copy of the database to restore from")
