@@ -137,6 +137,34 @@ TEST(Restore, LeavesNothingBehindWhicheverCallFails) {
   }
 }
 
+TEST(Restore, SucceedsIfTheFilesCannotBeGivenAway) {
+  RestoreWorld world;
+  world.options.set_owner = [](const std::string&) -> Status {
+    return fail(Errc::kPermissionDenied);
+  };
+  ASSERT_TRUE(world.restore());
+  EXPECT_TRUE(world.start());
+}
+
+TEST(Restore, LeavesNoPartialMemberIfTheDiskStaysBroken) {
+  bool failed = true;
+  for (std::uint64_t call = 1; failed; ++call) {
+    RestoreWorld world;
+    const std::uint64_t failing = world.disk.operations() + call;
+    world.disk.set_fault_rule(
+        [&](const base::FileOperation& operation) -> std::optional<base::Fault> {
+          if (operation.number < failing) return std::nullopt;
+          return base::Fault{.code = Errc::kIo};
+        });
+    failed = !world.restore();
+    world.disk.set_fault_rule({});
+    // A server finishes a restore that has a marker.
+    if (!world.disk.exists("/m/etcd/member")) continue;
+    const datadir::Paths paths("/m/etcd");
+    EXPECT_TRUE(world.disk.exists(paths.restore_marker()) || world.start()) << call;
+  }
+}
+
 TEST(Restore, LeavesACompleteMemberOrNoneAfterAPowerLoss) {
   base::Rng rng(7);
   bool failed = true;
