@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import shutil
+import signal
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -144,6 +145,19 @@ def test_raises_the_revision_in_a_second_recovery(cluster: Cluster, ours: Path) 
     recover(m2, "unless m1 has continued alone", "--yes")
     m2.start()
     assert cluster.client.revision(m2) > before
+
+
+@pytest.mark.slow
+def test_keeps_the_request_if_the_server_does_not_finish(cluster: Cluster, ours: Path) -> None:
+    m1, m2 = bootstrap(cluster, ours, 2)
+    m2.crash()
+    with Shell(m1).background(f"etcdutl recover {m1.data_dir} --yes") as command:
+        command.wait_for("The recovery is requested")
+        m1.service.send(signal.SIGSTOP)
+        assert command.process.wait(timeout=150) == 1
+        assert "The request stays in" in command.output()
+    m1.service.send(signal.SIGCONT)
+    expect_no_loss(cluster, m1)
 
 
 def test_registers_the_url_of_a_survivor_on_a_new_host(cluster: Cluster, ours: Path) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import shutil
 from pathlib import Path
 
@@ -372,6 +373,15 @@ def test_keeps_an_earlier_request_if_the_ticket_cannot_be_taken(pair: Pair) -> N
     line = f"{read_only} && etcdutl recover {survivor.data_dir} --yes"
     survivor.refuses("ticket cannot be taken", "unshare", "--mount", "sh", "-c", line)
     assert request.read_bytes() == earlier
+
+
+@SLOW
+def test_warns_of_a_loss_if_the_storage_hangs_during_a_recovery(pair: Pair) -> None:
+    crash(pair.leader, pair.follower)
+    for ticket in pair.storage.tickets():
+        ticket.unlink()
+        os.mkfifo(ticket)  # Opening it blocks, as on a hard NFS mount whose server is gone.
+    assert "the storage does not answer" in recover(pair.follower, "may be lost")
 
 
 def test_finishes_a_restore_without_the_storage_and_undoes_it(pair: Pair) -> None:
