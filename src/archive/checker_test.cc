@@ -426,6 +426,41 @@ TEST_F(Kept, RepeatsACheckDuringWhichAnotherMemberHasJoinedTheLog) {
   EXPECT_FALSE(log_.has("archive check failed"));
 }
 
+TEST_F(Kept, CountsNoDamageIfAnotherMemberExpiresTheBaseThatItChecks) {
+  run_for_seconds(5);
+  const std::string folder = catalog().at(0).bases.at(0).folder;
+  bool has_expired = false;
+  has_space_ = [&](std::uint64_t) {
+    const std::vector<StoredObject> objects = store_.list(folder).value();
+    for (const StoredObject& object : objects) has_expired = store_.remove(object.name).has_value();
+    return true;
+  };
+  store_.set_rule([&](const std::string& name) {
+    EXPECT_FALSE(name.ends_with(kBaseDamaged));
+    return testing::TroubledStore::Trouble::kNone;
+  });
+  for (int i = 0; i < 60 && !has_expired; ++i) run_for_seconds(1);
+  ASSERT_TRUE(has_expired);
+  EXPECT_FALSE(log_.has("archive check failed"));
+}
+
+TEST_F(Kept, CountsNoDamageIfAnotherMemberExpiresTheFilesThatItJoins) {
+  write_three_chains();
+  tidy_interval_ns_ = 10'000'000'000;
+  is_checker_ = false;
+  make_keeper({});
+  bool has_expired = false;
+  longest_ = [&](const Keep&) {  // The keeper asks between its listing and the joining.
+    const Chain first = catalog().at(0);
+    for (const LogFile& file : first.logs) has_expired = store_.remove(file.name).has_value();
+    return std::optional<Keep>();
+  };
+  run_for_seconds(11);
+  ASSERT_TRUE(has_expired);
+  EXPECT_EQ(member_.metric("damage_found_total"), 0);
+  EXPECT_FALSE(log_.has("failed to join"));
+}
+
 TEST_F(Kept, ChecksNewerBasesIfAnOldBaseCannotBeChecked) {
   run_for_seconds(5);
   const std::string part = "/archive/" + catalog().at(0).bases.at(0).parts.at(0);

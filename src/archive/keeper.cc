@@ -34,12 +34,20 @@ bool has_log_file(const std::vector<Chain>& catalog, const std::string& name) {
   });
 }
 
-// The leader joins log files while another member checks them. So a missing file is damage only if
-// the storage still lists it. Otherwise the check is repeated with the next listing.
+// The leader joins and expires files while another member checks them, and around a leader change
+// two members do both. So a missing file is damage only if the storage still lists it. Otherwise
+// the work is repeated with the next listing, which shows whether a needed file is gone.
 bool is_listing_outdated(Store& store, const Error& error) {
   if (error.code != Errc::kNotExist) return false;
-  const auto listed = store.list(error.path.substr(0, error.path.rfind('/') + 1));
-  return !listed || std::ranges::count(*listed, error.path, &StoredObject::name) == 0;
+  const std::string folder = error.path.substr(0, error.path.rfind('/') + 1);
+  const std::string name =
+      folder == error.path ? folder + std::string(kBaseDescription) : error.path;
+  const auto listed = store.list(folder);
+  return !listed || std::ranges::count(*listed, name, &StoredObject::name) == 0;
+}
+
+bool is_damage(Store& store, const Error& error) {
+  return is_unreadable(error) && !is_listing_outdated(store, error);
 }
 
 }  // namespace
@@ -250,6 +258,7 @@ void Keeper::join(const Survey& survey, const Writing& writing) {
     const Status joined = merge_logs(store_, chain, {.limit = own->second}, joined_);
     // A chain of another key stays as it is.
     if (joined || joined.error().code == Errc::kUnsupported) continue;
+    if (is_listing_outdated(store_, joined.error())) continue;
     outcome = joined;
     if (!is_unreadable(joined.error())) break;
   }
@@ -321,7 +330,7 @@ bool Keeper::check_next(History& history) {
                     .has_free_space = dependencies_.has_free_space,
                     .is_unusable = [&](const Base& one) { return checks_.is_unusable(one); }};
   const auto hash = check_copy(check);
-  if (!hash && is_unreadable(hash.error())) {
+  if (!hash && is_damage(store_, hash.error())) {
     report_damage(base, hash.error());
     checks_.finish(base);
     // Another member may have the key that this one lacks.
@@ -332,8 +341,7 @@ bool Keeper::check_next(History& history) {
   Status log = hash ? check_log_before(check) : fail(hash.error());
   // The check of the next base could not begin with this base, and may have left out that log.
   if (log && checks_.is_unusable(base)) log = check_log_to_next_base(check);
-  const bool is_log_damaged =
-      !log && is_unreadable(log.error()) && !is_listing_outdated(store_, log.error());
+  const bool is_log_damaged = hash && !log && is_damage(store_, log.error());
   if (is_log_damaged) report_damage(base, log.error());
   Status noted = is_log_damaged ? Status() : log;
   if (noted && *hash) noted = mark_checked(store_, base, **hash);
