@@ -130,6 +130,7 @@ Result<RepairNote> parse_note(std::string_view json) {
 
 // A member finds damage again before it does harm, but without its fence it would serve another
 // history until the next comparison. So a fence that is still legible stays, for any member id.
+// A request for a new db whose fault is illegible may have been a fence, so it counts as a fence.
 RepairNote salvage_note(std::string_view bytes) {
   const auto names = [&](std::string_view word) {
     return bytes.find('"' + std::string(word) + '"') != std::string_view::npos;
@@ -139,7 +140,9 @@ RepairNote salvage_note(std::string_view bytes) {
   node::Fault fault{.kind = node::Fault::Kind::kDifferentState,
                     .detail = "the file member/repair is damaged, but still names a fence"};
   if (names(name_of(node::Finder::kWitness))) fault.finder = node::Finder::kWitness;
-  if (names(fault_name(fault.kind))) note.begin(RepairKind::kNewDb, fault, 0);
+  const bool is_illegible =
+      names(name_of(RepairKind::kNewDb)) && std::ranges::none_of(kFaultNames, names);
+  if (names(fault_name(fault.kind)) || is_illegible) note.begin(RepairKind::kNewDb, fault, 0);
   return note;
 }
 

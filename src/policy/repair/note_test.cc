@@ -91,6 +91,27 @@ TEST(RepairNote, KeepsALegibleFenceOfADamagedFile) {
   }
 }
 
+TEST(RepairNote, NeitherLosesNorInventsAFenceIfAnyBitFlips) {
+  RepairNote note;
+  note.member = MemberId(0xa1);
+  const auto expect_after_each_flip = [&](bool is_fenced) {
+    const std::string bytes = encode_note(note);
+    for (std::size_t bit = 0; bit < 8 * bytes.size(); ++bit) {
+      std::string damaged = bytes;
+      damaged[bit / 8] = static_cast<char>(damaged[bit / 8] ^ (1 << bit % 8));
+      base::CrashFs disk;
+      ASSERT_TRUE(disk.make_directories("/d/member"));
+      ASSERT_TRUE(datadir::write_atomically(disk, "/d/member/repair", damaged));
+      ASSERT_EQ(read_note(disk, "/d").value().fences(note.member), is_fenced) << damaged;
+    }
+  };
+  note.begin(RepairKind::kNewDb, {node::Fault::Kind::kDifferentState, node::Finder::kDigest, "why"},
+             kNoonS);
+  expect_after_each_flip(true);
+  note.finish(kNoonS);
+  expect_after_each_flip(false);
+}
+
 TEST(RepairNote, AllowsThreeRepairsInADayAndAnyNumberOfJoins) {
   RepairNote note;
   for (const node::Finder finder :
