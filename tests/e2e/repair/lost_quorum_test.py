@@ -387,8 +387,9 @@ def test_takes_later_writes_that_were_archived_without_the_key(
     newest = f"etcdutl archive get key --at newest --settings-from {m3.settings_file}"
     wait_for_all_writers(m1)
     m1.stop()
-    Shell(m2).retry("etcdctl put key encrypted")
-    Shell(m2).retry(f"{newest} --key-file={key}", "encrypted")
+    for value in ("first", "encrypted"):  # The first value may reach only a base, and no log file.
+        Shell(m2).retry(f"etcdctl put key {value}")
+        Shell(m2).retry(f"{newest} --key-file={key}", value)
     m2.stop()
     m2.configure(ARCHIVE_TO=None, ARCHIVE_KEY_FILE=None)  # So m3 archives, without a key.
     m2.start()
