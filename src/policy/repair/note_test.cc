@@ -21,6 +21,18 @@ RepairNote note_of_lost_log() {
   return note;
 }
 
+Result<RepairNote> read_file_with(const std::string& bytes) {
+  base::CrashFs disk;
+  EXPECT_TRUE(disk.make_directories("/d/member"));
+  EXPECT_TRUE(datadir::write_atomically(disk, "/d/member/repair", bytes));
+  return read_note(disk, "/d");
+}
+
+std::string with_flipped_bit(std::string bytes, std::size_t bit) {
+  bytes[bit / 8] = static_cast<char>(bytes[bit / 8] ^ (1 << bit % 8));
+  return bytes;
+}
+
 TEST(RepairNote, ReadsTheSampleOfVersion1) {
   const auto bytes = base::read_whole_file(*base::posix_file_system(), "repair/testdata/note-1");
   const auto note = decode_note(bytes.value());
@@ -45,22 +57,17 @@ TEST(RepairNote, KeepsTheSourceThePeersAndThePromotion) {
 TEST(RepairNote, RejectsEveryFlippedBitAndEveryPrefix) {
   const std::string bytes = encode_note(note_of_lost_log());
   for (std::size_t bit = 0; bit < 8 * bytes.size(); ++bit) {
-    std::string damaged = bytes;
-    damaged[bit / 8] = static_cast<char>(damaged[bit / 8] ^ (1 << bit % 8));
-    EXPECT_FALSE(decode_note(damaged)) << bit;
+    EXPECT_FALSE(decode_note(with_flipped_bit(bytes, bit))) << bit;
     EXPECT_FALSE(decode_note(bytes.substr(0, bit / 8))) << bit;
   }
 }
 
 TEST(RepairNote, IgnoresInvalidFieldsButRefusesALaterVersion) {
-  base::CrashFs disk;
-  ASSERT_TRUE(disk.make_directories("/d/member"));
-  const auto read_with = [&](const std::string& from, const std::string& to) {
+  const auto read_with = [](const std::string& from, const std::string& to) {
     std::string json = encode_note(note_of_lost_log());
     json.erase(json.find('\n')).replace(json.find(from), from.size(), to);
     const std::string sum = cluster::to_hex(base::crc32c(0, json));
-    EXPECT_TRUE(datadir::write_atomically(disk, "/d/member/repair", json + "\n" + sum + "\n"));
-    return read_note(disk, "/d");
+    return read_file_with(json + "\n" + sum + "\n");
   };
   EXPECT_TRUE(read_with("c1", "c2").value().pending);
   for (const char* value : {"c1", "1800000000", "new-member", "damaged-log"})
@@ -69,24 +76,18 @@ TEST(RepairNote, IgnoresInvalidFieldsButRefusesALaterVersion) {
 }
 
 TEST(RepairNote, KeepsALegibleFenceOfADamagedFile) {
-  base::CrashFs disk;
-  ASSERT_TRUE(disk.make_directories("/d/member"));
-  const auto read_file_with = [&](const std::string& bytes) {
-    EXPECT_TRUE(datadir::write_atomically(disk, "/d/member/repair", bytes));
-    return read_note(disk, "/d").value();
-  };
   for (const node::Finder finder : {node::Finder::kDigest, node::Finder::kWitness}) {
     RepairNote note;
     note.member = MemberId(0xa1);
     note.begin(RepairKind::kNewDb, {node::Fault::Kind::kDifferentState, finder, "why"}, kNoonS);
     const std::string bytes = encode_note(note);
-    EXPECT_FALSE(read_file_with(bytes).is_damaged);
+    EXPECT_FALSE(read_file_with(bytes).value().is_damaged);
     for (const std::string& damaged : {" " + bytes, bytes.substr(0, bytes.find("why"))}) {
-      const RepairNote read = read_file_with(damaged);
+      const RepairNote read = read_file_with(damaged).value();
       EXPECT_TRUE(read.is_damaged && read.fences(note.member));
       EXPECT_EQ(read.is_rolled_back(), note.is_rolled_back());
     }
-    const RepairNote zeroed = read_file_with(std::string(bytes.size(), '\0'));
+    const RepairNote zeroed = read_file_with(std::string(bytes.size(), '\0')).value();
     EXPECT_TRUE(zeroed.is_damaged && !zeroed.pending);
   }
 }
@@ -97,12 +98,8 @@ TEST(RepairNote, NeitherLosesNorInventsAFenceIfAnyBitFlips) {
   const auto expect_after_each_flip = [&](bool is_fenced) {
     const std::string bytes = encode_note(note);
     for (std::size_t bit = 0; bit < 8 * bytes.size(); ++bit) {
-      std::string damaged = bytes;
-      damaged[bit / 8] = static_cast<char>(damaged[bit / 8] ^ (1 << bit % 8));
-      base::CrashFs disk;
-      ASSERT_TRUE(disk.make_directories("/d/member"));
-      ASSERT_TRUE(datadir::write_atomically(disk, "/d/member/repair", damaged));
-      ASSERT_EQ(read_note(disk, "/d").value().fences(note.member), is_fenced) << damaged;
+      const std::string damaged = with_flipped_bit(bytes, bit);
+      ASSERT_EQ(read_file_with(damaged).value().fences(note.member), is_fenced) << damaged;
     }
   };
   note.begin(RepairKind::kNewDb, {node::Fault::Kind::kDifferentState, node::Finder::kDigest, "why"},
