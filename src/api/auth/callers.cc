@@ -282,4 +282,8 @@ void Callers::catch_up(const rpc::CallInfo& info, CallerMemory::Next next) {
       });
 }
 
+void Callers::wait_despite_outage(CallerMemory::Next next) {
+  context_.lanes.here().read_barrier(node::Requester::kWaitingClient, std::move(next));
+}
+
 }  // namespace etcd::api

@@ -70,6 +70,9 @@ class Callers {
   // kCannotServe during an outage.
   bool is_settled(const rpc::CallInfo& info);
   void settle(const rpc::CallInfo& info, CallerMemory::Next next);
+  // After kCannotServe: waits for the member to catch up, unless the outage will last. `next` gets
+  // the result of the read barrier, such as kTimeout.
+  void wait_despite_outage(CallerMemory::Next next);
 
  private:
   Moment now() const;

@@ -1,6 +1,7 @@
 #include "api/auth/methods.h"
 
 #include <functional>
+#include <type_traits>
 #include <utility>
 
 #include "api/errors.h"
@@ -14,10 +15,24 @@ void refuse(Redirector& redirector, rpc::UnaryCall call, const Error& error) {
   std::move(call).fail(to_status(error));
 }
 
-// A stream cannot stay, since its token is unknown here.
+// A stream cannot begin, since its token is unknown here.
 void refuse(Redirector& redirector, rpc::StreamCall call, const Error& error) {
   if (error.code == Errc::kCannotServe) return redirector.send_away(call, error);
   call.finish(to_status(error));
+}
+
+// Refusing the last try of a stream would fail it at once. As in etcd, that try waits for the
+// member to catch up. `next` holds the call.
+CallerMemory::Next waiting_at_last_try(Callers& callers, Redirector& redirector,
+                                       const rpc::CallInfo& info, base::SharedBytes request,
+                                       CallerMemory::Next next) {
+  return [&callers, &redirector, &info, request = std::move(request),
+          next = std::move(next)](const Status& settled) mutable {
+    const bool cannot_serve = !settled && settled.error().code == Errc::kCannotServe;
+    if (cannot_serve && redirector.is_last_try(info, request.view()))
+      return callers.wait_despite_outage(std::move(next));
+    next(settled);
+  };
 }
 
 // The table keeps one copy of the handler.
@@ -32,13 +47,17 @@ std::function<void(Call, Request...)> once_settled(Callers& callers, Redirector&
       return (*handler)(std::move(call), std::move(request)...);
     }
     const rpc::CallInfo& info = call.info();
-    callers.settle(info, [&callers, &redirector, handler, call = std::move(call),
-                          ... request = std::move(request)](const Status& settled) mutable {
+    CallerMemory::Next next = [&callers, &redirector, handler, call = std::move(call),
+                               request...](const Status& settled) mutable {
       if (call.is_cancelled()) return;
       call.set_client_name(callers.client_name(call.info()));
       settled ? (*handler)(std::move(call), std::move(request)...)
               : refuse(redirector, std::move(call), settled.error());
-    });
+    };
+    if constexpr (std::is_same_v<Call, rpc::StreamCall>)
+      next = waiting_at_last_try(callers, redirector, info, base::SharedBytes(request...),
+                                 std::move(next));
+    callers.settle(info, std::move(next));
   };
 }
 

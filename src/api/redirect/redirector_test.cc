@@ -2,9 +2,12 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
 #include <string>
+#include <utility>
 
 #include "api/testing/api_rig.h"
+#include "api/testing/auth_world.h"
 #include "base/testing/units.h"
 #include "proto/health.pb.h"
 #include "proto/kv_service.pb.h"
@@ -361,6 +364,56 @@ TEST_F(RedirectorTest, ReportsTheOutageInTheHealthServiceAndTheMetrics) {
             std::string::npos);
   rig_.node.now.outage = Outage::kNone;
   EXPECT_EQ(health(), HealthCheckResponse::SERVING);
+}
+
+// Another member has given out the token, at an index that this member has not applied.
+class NewerTokenTest : public RedirectorTest {
+ protected:
+  static Fields with_newer_token(Fields fields) {
+    fields.emplace_back("token", "root.1000000");
+    return fields;
+  }
+  std::int32_t list(const std::string& request = key(true)) {
+    return rig_.begin("KV/RangeStream", request, with_newer_token(go()));
+  }
+  void end_barriers(const Status& result) {
+    for (auto& barrier : std::exchange(rig_.node.barriers, {})) barrier(result);
+    rig_.settle();
+  }
+
+  testing::AuthWorld world_{rig_};
+};
+
+TEST_F(NewerTokenTest, LetsTheLastTryOfAStreamWaitUntilItTimesOut) {
+  for (const Outage outage : {Outage::kNoLeader, Outage::kBehind}) {
+    SCOPED_TRACE(node::name_of(outage));
+    set_outage(outage);
+    pass(1000);
+    EXPECT_TRUE(is_refused(list()));
+    EXPECT_TRUE(is_refused(list("\x0a\x01z")));
+    EXPECT_TRUE(is_refused(open("Watch/Watch", with_newer_token(java_))));
+    const std::array last_tries = {list(), open("Watch/Watch", with_newer_token(java_))};
+    for (const std::int32_t stream : last_tries) EXPECT_TRUE(stays(stream));
+    end_barriers(fail(Errc::kTimeout));
+    for (const std::int32_t stream : last_tries)
+      EXPECT_EQ(rig_.outcome_of(stream).message, kTimedOut);
+  }
+}
+
+TEST_F(NewerTokenTest, ServesTheLastTryIfTheMemberCatchesUp) {
+  EXPECT_TRUE(is_refused(list()));
+  const std::int32_t last_try = list();
+  set_outage(Outage::kNone);
+  rig_.node.token_listener(auth::TokenAssigned{"root", "root.1000000"});
+  end_barriers({});
+  EXPECT_EQ(rig_.outcome_of(last_try).code, "0");
+}
+
+TEST_F(NewerTokenTest, RefusesEachTryIfTheClientRetriesOrTheOutageWillLast) {
+  for (int call = 0; call < 3; ++call)
+    EXPECT_TRUE(is_refused(open("Watch/Watch", with_newer_token(streams_of_go_))));
+  set_outage(Outage::kDiskFull);
+  for (int call = 0; call < 3; ++call) EXPECT_TRUE(is_refused(list()));
 }
 
 TEST(Retries, ForgetsOldKeysAndKeepsThoseThatComeBack) {
