@@ -25,10 +25,12 @@ from e2e.failover.outcomes import NO_END, ONE_ENDPOINT, Outcome, kind_of
 from e2e.failover.troubles import LOGIN, Stage, Trouble
 
 CALLS_BEGIN_S = 5  # By then, both servers have noticed the trouble.
+BURST_S = 4  # A call that is refused at once uses up its 100 tries in this time.
 MAX_RECOVERY_S = 30
 PROXY_PORT, BALANCER_PORT = 23790, 23791
-# The clusters are set up in turn, so their bursts of calls do not compete for the CPU.
-SET_UP_LOCK = multiprocessing.Lock()
+# A cluster's set-up and its burst of retries can each fill two cores. The clusters take turns
+# from their set-up to the end of that burst, because a lack of CPU would delay outcomes.
+CPU_LOCK = multiprocessing.Lock()
 
 
 @dataclass(frozen=True)
@@ -130,20 +132,23 @@ def observe(setting: Setting, server: Path) -> list[Outcome]:
         mount_tmpfs(Path(work))
         cluster = Cluster(Path(work))
         stack.callback(cluster.close)
-        with SET_UP_LOCK:
-            stage = setting.trouble.set_up(cluster, server)
-            routes = start_routes(stack, stage, setting)
-            if setting.logs_in:
-                stage.enable_users()
-            programs = [stack.enter_context(closing(one)) for one in start_programs(routes, setting)]
-            wait_for("connected", programs)
-            open_streams(stage, programs)
+        turn = stack.enter_context(ExitStack())
+        turn.enter_context(CPU_LOCK)
+        stage = setting.trouble.set_up(cluster, server)
+        routes = start_routes(stack, stage, setting)
+        if setting.logs_in:
+            stage.enable_users()
+        programs = [stack.enter_context(closing(one)) for one in start_programs(routes, setting)]
+        wait_for("connected", programs)
+        open_streams(stage, programs)
         with setting.trouble.happen(stage):
             began_s = time.time()
             time.sleep(CALLS_BEGIN_S)
             for program in programs:
                 program.send_line()
             keep_changing_the_watched_key(stack, stage)
-            time.sleep(began_s + setting.trouble.lasts_s - time.time())
+            time.sleep(BURST_S)
+            turn.close()
+            time.sleep(max(began_s + setting.trouble.lasts_s - time.time(), 0))
         within(MAX_RECOVERY_S, lambda: all(program.of_kind("idle") for program in programs))
         return [one for program in programs for one in outcomes_of(program, routes, began_s)]
