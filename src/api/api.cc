@@ -145,7 +145,8 @@ Api::Api(node::Node& node, Options options, std::vector<rpc::Loop*> loops, base:
 Api::~Api() = default;
 
 void Api::register_services(rpc::ServiceTable& table) {
-  Methods methods(table, parts_->gate.rules(), parts_->callers, parts_->redirector);
+  Methods methods(table, parts_->gate.rules(), parts_->callers, parts_->redirector,
+                  parts_->gate.streams());
   parts_->kv.register_methods(methods);
   parts_->range_streams.register_methods(methods);
   parts_->watches.register_methods(methods);

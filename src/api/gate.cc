@@ -18,7 +18,7 @@ constexpr std::string_view kClientVersionField = "client-api-version";
 Status Gate::admit_unary(const rpc::CallInfo& info, ForLearner for_learner, Needs needs) {
   Lane& lane = context_.lanes.here();
   TRY(admit(info, lane, lane.unary_counts, "unary", for_learner));
-  if (streams_.lacks_required_leader(info, lane.status())) return fail(Errc::kNoLeader);
+  if (streams_.lacks_required_leader(info)) return fail(Errc::kNoLeader);
   std::optional<Error> obstacle = obstacle_to(needs, lane.status());
   if (obstacle && leaves_at_obstacle(requester_of(info), lane.status().outage))
     return fail(std::move(*obstacle));
@@ -32,8 +32,7 @@ std::optional<LeaderWatch> Gate::admit_stream(rpc::StreamCall call, ForLearner f
   if (!admitted && admitted.error().code == Errc::kCannotServe &&
       redirector_.sends_away(call, admitted.error()))
     return std::nullopt;
-  if (admitted && streams_.lacks_required_leader(call.info(), lane.status()))
-    admitted = fail(Errc::kNoLeader);
+  if (admitted && streams_.lacks_required_leader(call.info())) admitted = fail(Errc::kNoLeader);
   if (admitted && sends_away(call, needs)) return std::nullopt;
   if (admitted) admitted = check_rule(call.info());
   if (admitted) return streams_.watch(call, needs);

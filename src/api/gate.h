@@ -31,6 +31,7 @@ class Gate {
 
   // Where registration leaves the rules of the methods.
   Methods::Rules& rules() { return rules_; }
+  const StreamGuard& streams() const { return streams_; }
 
   // On a loop's thread. Counts the request, too. kNotSupportedForLearner, kInvalidClientApiVersion,
   // kNoLeader, and what Callers says of who must not. kCannotServe if the member lacks what the

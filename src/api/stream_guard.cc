@@ -69,8 +69,8 @@ LeaderWatch StreamGuard::watch(const rpc::StreamCall& call, Needs needs) {
   return {this, watches_made_};
 }
 
-bool StreamGuard::lacks_required_leader(const rpc::CallInfo& call,
-                                        const node::NodeStatus& status) const {
+bool StreamGuard::lacks_required_leader(const rpc::CallInfo& call) const {
+  const node::NodeStatus& status = context_.lanes.here().status();
   const bool has_leader = status.leader != MemberId();
   if ((has_leader && !node::is_behind(status.stall)) || !insists_on_leader(call)) return false;
   const rpc::Method& method = *call.method;

@@ -49,8 +49,8 @@ class StreamGuard {
   // `context` must outlive it. Before the loops run.
   explicit StreamGuard(Context& context);
 
-  // Returns whether a new call or stream gets kNoLeader at once.
-  bool lacks_required_leader(const rpc::CallInfo& call, const node::NodeStatus& status) const;
+  // Returns whether a new call or stream gets kNoLeader at once. On the call's loop.
+  bool lacks_required_leader(const rpc::CallInfo& call) const;
   LeaderWatch watch(const rpc::StreamCall& call, Needs needs);
 
  private:

@@ -35,14 +35,16 @@ CallerMemory::Next waiting_at_last_try(Callers& callers, Redirector& redirector,
   };
 }
 
-// The table keeps one copy of the handler.
+// The table keeps one copy of the handler. A call that requires a missing leader does not wait for
+// its token: the Gate refuses it before it asks who is calling, as etcd does.
 template <typename Call, typename... Request>
 std::function<void(Call, Request...)> once_settled(Callers& callers, Redirector& redirector,
+                                                   const StreamGuard& guard,
                                                    std::function<void(Call, Request...)> handler) {
   using Handler = const std::function<void(Call, Request...)>;
-  return [&callers, &redirector, handler = std::make_shared<Handler>(std::move(handler))](
+  return [&callers, &redirector, &guard, handler = std::make_shared<Handler>(std::move(handler))](
              Call call, Request... request) {
-    if (callers.is_settled(call.info())) {
+    if (callers.is_settled(call.info()) || guard.lacks_required_leader(call.info())) {
       call.set_client_name(callers.client_name(call.info()));
       return (*handler)(std::move(call), std::move(request)...);
     }
@@ -71,17 +73,19 @@ void Methods::set_rule(Rule rule) {
 }
 
 void Methods::add(const char* service, const char* name, Rule rule, rpc::UnaryHandler handler, rpc::AnswerSize answers) {
-  table_.add(service, name, once_settled(callers_, redirector_, std::move(handler)), answers);
+  table_.add(service, name, once_settled(callers_, redirector_, guard_, std::move(handler)),
+             answers);
   set_rule(rule);
 }
 
 void Methods::add(const char* service, const char* name, Rule rule, rpc::ServerStreamHandler handler, rpc::AnswerSize answers) {
-  table_.add(service, name, once_settled(callers_, redirector_, std::move(handler)), answers);
+  table_.add(service, name, once_settled(callers_, redirector_, guard_, std::move(handler)),
+             answers);
   set_rule(rule);
 }
 
 void Methods::add(const char* service, const char* name, Rule rule, rpc::BidiHandler handler) {
-  table_.add(service, name, once_settled(callers_, redirector_, std::move(handler)));
+  table_.add(service, name, once_settled(callers_, redirector_, guard_, std::move(handler)));
   set_rule(rule);
 }
 

@@ -13,6 +13,7 @@
 
 #include "api/auth/callers.h"
 #include "api/redirect/redirector.h"
+#include "api/stream_guard.h"
 #include "rpc/service.h"
 
 namespace etcd::api {
@@ -31,8 +32,9 @@ class Methods {
   using Rules = std::vector<Rule>;
 
   // All must outlive what is called through the table.
-  Methods(rpc::ServiceTable& table, Rules& rules, Callers& callers, Redirector& redirector)
-      : table_(table), rules_(rules), callers_(callers), redirector_(redirector) {}
+  Methods(rpc::ServiceTable& table, Rules& rules, Callers& callers, Redirector& redirector,
+          const StreamGuard& guard)
+      : table_(table), rules_(rules), callers_(callers), redirector_(redirector), guard_(guard) {}
 
   // Nearly all answers are small as a rule.
   void add(const char* service, const char* name, Rule rule, rpc::UnaryHandler handler, rpc::AnswerSize answers = rpc::AnswerSize::kSmall);
@@ -46,6 +48,7 @@ class Methods {
   Rules& rules_;
   Callers& callers_;
   Redirector& redirector_;
+  const StreamGuard& guard_;
 };
 
 }  // namespace etcd::api

@@ -78,6 +78,12 @@ class RedirectorTest : public ::testing::Test {
     rig_.node.now.outage = outage;
     rig_.pass(1);
   }
+  void fence() {
+    rig_.node.integrity().report({.kind = node::Fault::Kind::kDifferentState,
+                                  .finder = node::Finder::kDigest,
+                                  .detail = "why"});
+    set_outage(Outage::kFenced);
+  }
   Fields requiring_leader() const {
     Fields fields = streams_of_go_;
     fields.emplace_back("hasleader", "true");
@@ -291,10 +297,7 @@ TEST_F(RedirectorTest, TellsFrequentRenewalsApartByTheirDeadlines) {
 }
 
 TEST_F(RedirectorTest, LetsARenewalWithADeadlineSendItsRequestToAFencedMember) {
-  rig_.node.integrity().report({.kind = node::Fault::Kind::kDifferentState,
-                                .finder = node::Finder::kDigest,
-                                .detail = "why"});
-  set_outage(Outage::kFenced);
+  fence();
   EXPECT_TRUE(is_refused(open("Lease/LeaseKeepAlive", go())));
   const std::int32_t second = open("Lease/LeaseKeepAlive", go());
   EXPECT_TRUE(stays(second));
@@ -407,6 +410,25 @@ TEST_F(NewerTokenTest, ServesTheLastTryIfTheMemberCatchesUp) {
   rig_.node.token_listener(auth::TokenAssigned{"root", "root.1000000"});
   end_barriers({});
   EXPECT_EQ(rig_.outcome_of(last_try).code, "0");
+}
+
+TEST_F(NewerTokenTest, SaysNoLeaderAtOnceToEachCallThatRequiresOne) {
+  rig_.node.now.leader = MemberId();
+  set_outage(Outage::kNoLeader);
+  const Fields of_another_client = {{"hasleader", "true"}};
+  for (const Fields& fields : {requiring_leader(), of_another_client}) {
+    for (const char* method : {"KV/Put", "KV/Range", "KV/RangeStream", "Watch/Watch",
+                               "Lease/LeaseKeepAlive", "v3electionpb.Election/Observe"}) {
+      const std::int32_t stream = rig_.begin(method, key(), with_newer_token(fields));
+      EXPECT_EQ(rig_.outcome_of(stream).message, "etcdserver: no leader") << method;
+    }
+  }
+}
+
+TEST_F(NewerTokenTest, SendsACallThatRequiresALeaderAwayFromAFencedMember) {
+  rig_.node.now.leader = MemberId();
+  fence();
+  EXPECT_EQ(rig_.call("KV/Put", key(), with_newer_token(requiring_leader())).message, kGoRetries);
 }
 
 TEST_F(NewerTokenTest, RefusesEachTryIfTheClientRetriesOrTheOutageWillLast) {
