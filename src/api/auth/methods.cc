@@ -4,6 +4,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "api/client_kind.h"
 #include "api/errors.h"
 
 namespace etcd::api {
@@ -21,22 +22,27 @@ void refuse(Redirector& redirector, rpc::StreamCall call, const Error& error) {
   call.finish(to_status(error));
 }
 
-// Refusing the last try of a stream would fail it at once. As in etcd, that try waits for the
-// member to catch up. `next` holds the call.
-CallerMemory::Next waiting_at_last_try(Callers& callers, Redirector& redirector,
-                                       const rpc::CallInfo& info, base::SharedBytes request,
-                                       CallerMemory::Next next) {
-  return [&callers, &redirector, &info, request = std::move(request),
+// Wraps `next`, which holds a stream whose token may be newer than this member's state. During an
+// outage, the first try is sent away. If the stream comes back, it gets etcd's kNoLeader where that
+// applies, and otherwise waits for the member if a second refusal would fail it.
+CallerMemory::Next with_answer_to_retry(Callers& callers, Redirector& redirector,
+                                        const StreamGuard& guard, const rpc::CallInfo& info,
+                                        base::SharedBytes request, CallerMemory::Next next) {
+  return [&callers, &redirector, &guard, &info, request = std::move(request),
           next = std::move(next)](const Status& settled) mutable {
     const bool cannot_serve = !settled && settled.error().code == Errc::kCannotServe;
-    if (cannot_serve && redirector.is_last_try(info, request.view()))
-      return callers.wait_despite_outage(std::move(next));
-    next(settled);
+    if (!cannot_serve || !redirector.has_come_back(info, request.view())) return next(settled);
+    if (guard.lacks_required_leader(info)) return next(fail(Errc::kNoLeader));
+    const bool is_last_try = requester_of(info) == node::Requester::kOnceMovingClient;
+    is_last_try ? callers.wait_despite_outage(std::move(next)) : next(settled);
   };
 }
 
-// The table keeps one copy of the handler. A call that requires a missing leader does not wait for
-// its token: the Gate refuses it before it asks who is calling, as etcd does.
+// The table keeps one copy of the handler.
+//
+// As in etcd, a call that requires a missing leader gets kNoLeader, from the Gate, without waiting
+// for its token. But a stream that can move is first sent away. Otherwise Go's client could log in
+// at one of two members and open the stream at the other, for ever.
 template <typename Call, typename... Request>
 std::function<void(Call, Request...)> once_settled(Callers& callers, Redirector& redirector,
                                                    const StreamGuard& guard,
@@ -44,11 +50,13 @@ std::function<void(Call, Request...)> once_settled(Callers& callers, Redirector&
   using Handler = const std::function<void(Call, Request...)>;
   return [&callers, &redirector, &guard, handler = std::make_shared<Handler>(std::move(handler))](
              Call call, Request... request) {
-    if (callers.is_settled(call.info()) || guard.lacks_required_leader(call.info())) {
-      call.set_client_name(callers.client_name(call.info()));
+    const rpc::CallInfo& info = call.info();
+    const bool is_movable_stream = std::is_same_v<Call, rpc::StreamCall> &&
+                                   requester_of(info) != node::Requester::kWaitingClient;
+    if (callers.is_settled(info) || (!is_movable_stream && guard.lacks_required_leader(info))) {
+      call.set_client_name(callers.client_name(info));
       return (*handler)(std::move(call), std::move(request)...);
     }
-    const rpc::CallInfo& info = call.info();
     CallerMemory::Next next = [&callers, &redirector, handler, call = std::move(call),
                                request...](const Status& settled) mutable {
       if (call.is_cancelled()) return;
@@ -56,9 +64,9 @@ std::function<void(Call, Request...)> once_settled(Callers& callers, Redirector&
       settled ? (*handler)(std::move(call), std::move(request)...)
               : refuse(redirector, std::move(call), settled.error());
     };
-    if constexpr (std::is_same_v<Call, rpc::StreamCall>)
-      next = waiting_at_last_try(callers, redirector, info, base::SharedBytes(request...),
-                                 std::move(next));
+    if (is_movable_stream)
+      next = with_answer_to_retry(callers, redirector, guard, info, base::SharedBytes(request...),
+                                  std::move(next));
     callers.settle(info, std::move(next));
   };
 }

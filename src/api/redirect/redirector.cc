@@ -142,10 +142,9 @@ bool Redirector::sends_away(rpc::StreamCall& call, const Error& reason, std::str
   return true;
 }
 
-bool Redirector::is_last_try(const rpc::CallInfo& call, std::string_view request) {
+bool Redirector::has_come_back(const rpc::CallInfo& call, std::string_view request) {
   const node::Outage outage = context_.lanes.here().status().outage;
-  return requester_of(call) == node::Requester::kOnceMovingClient &&
-         retries_.was_refused(key_of_try(call, request, outage), now());
+  return !node::will_last(outage) && retries_.was_refused(key_of_try(call, request, outage), now());
 }
 
 void Redirector::send_away(rpc::StreamCall& call, const Error& reason) {

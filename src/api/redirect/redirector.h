@@ -34,9 +34,9 @@ class Redirector {
   void send_away(rpc::UnaryCall call, const Error& reason);
   // Ends a new stream and returns true, unless the stream had better stay and wait. On its loop.
   bool sends_away(rpc::StreamCall& call, const Error& reason, std::string_view request = {});
-  // Notes the try of a new stream, and returns whether gRPC has used its only retry for it.
-  // On its loop.
-  bool is_last_try(const rpc::CallInfo& call, std::string_view request);
+  // Notes the try of a new stream, and returns whether it follows a refusal. Returns false if the
+  // outage will last, because such a member sends every try away. On the stream's loop.
+  bool has_come_back(const rpc::CallInfo& call, std::string_view request);
   // Ends a new stream that cannot stay. On its loop.
   void send_away(rpc::StreamCall& call, const Error& reason);
   // Holds no call from here on.

@@ -412,16 +412,24 @@ TEST_F(NewerTokenTest, ServesTheLastTryIfTheMemberCatchesUp) {
   EXPECT_EQ(rig_.outcome_of(last_try).code, "0");
 }
 
-TEST_F(NewerTokenTest, SaysNoLeaderAtOnceToEachCallThatRequiresOne) {
+TEST_F(NewerTokenTest, SaysNoLeaderToCallsThatRequireOneAndFirstMovesAStream) {
   rig_.node.now.leader = MemberId();
   set_outage(Outage::kNoLeader);
-  const Fields of_another_client = {{"hasleader", "true"}};
-  for (const Fields& fields : {requiring_leader(), of_another_client}) {
-    for (const char* method : {"KV/Put", "KV/Range", "KV/RangeStream", "Watch/Watch",
-                               "Lease/LeaseKeepAlive", "v3electionpb.Election/Observe"}) {
-      const std::int32_t stream = rig_.begin(method, key(), with_newer_token(fields));
-      EXPECT_EQ(rig_.outcome_of(stream).message, "etcdserver: no leader") << method;
-    }
+  const Fields of_go = with_newer_token(requiring_leader());
+  const Fields of_another_client = with_newer_token({{"hasleader", "true"}});
+  const auto expect_no_leader = [&](const char* method, const Fields& fields) {
+    const std::int32_t stream = rig_.begin(method, key(), fields);
+    EXPECT_EQ(rig_.outcome_of(stream).message, "etcdserver: no leader") << method;
+  };
+  for (const char* method : {"KV/Put", "KV/Range"}) {
+    expect_no_leader(method, of_another_client);
+    expect_no_leader(method, of_go);
+  }
+  for (const char* method :
+       {"KV/RangeStream", "Watch/Watch", "Lease/LeaseKeepAlive", "v3electionpb.Election/Observe"}) {
+    expect_no_leader(method, of_another_client);
+    EXPECT_TRUE(is_refused(rig_.begin(method, key(), of_go))) << method;
+    expect_no_leader(method, of_go);
   }
 }
 

@@ -13,7 +13,7 @@ from harness.client import encoded
 from harness.cluster import Cluster
 from harness.disk import mount_tmpfs
 from harness.host import Host
-from harness.metrics import wait_for_metric
+from harness.metrics import metrics_of, wait_for_metric
 from harness.system import eventually, within
 
 from e2e.failover import clients, troubles
@@ -82,6 +82,28 @@ def test_fails_no_call_once_the_member_knows(
                 assert caller.calls(known_s)
                 assert not caller.failures(known_s)
             assert [caller.stream_faults() for caller in in_go] == [[], []]
+
+
+@pytest.mark.usefixtures("theirs")
+def test_moves_a_watch_that_logs_in_at_the_other_of_two_members(cluster: Cluster, ours: Path) -> None:
+    """Without other calls, each login and each new stream take the two connections in turn."""
+    stage = set_up(cluster, ours, BY_ACTION[troubles.cut_off])
+    stage.enable_users()
+    flags = ["-pause=1h", "-ttl=600", "-require-leader"]
+    callers = list[GoCaller]()
+    gauge = "etcd_debugging_mvcc_watcher_total"
+
+    def watches(host: Host) -> float:
+        return metrics_of(host)[gauge]
+
+    with ExitStack() as stack:
+        while not watches(stage.troubled):
+            assert len(callers) < 20, "no watch begins on the troubled member"
+            callers.append(GoCaller(cluster, clients.urls(stage)[:2], "key", *flags, logs_in=True))
+            stack.callback(callers[-1].close)
+            eventually("the watch", lambda: sum(map(watches, cluster.hosts)) == len(callers))
+        with troubles.cut_off(stage):
+            wait_for_metric(stage.sound[0], gauge, len(callers))
 
 
 @pytest.mark.usefixtures("theirs")
