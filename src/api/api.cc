@@ -146,7 +146,9 @@ Api::~Api() = default;
 
 void Api::register_services(rpc::ServiceTable& table) {
   Methods methods(table, parts_->gate.rules(), parts_->callers, parts_->redirector,
-                  parts_->gate.streams());
+                  [&gate = parts_->gate](const rpc::CallInfo& call) {
+                    return gate.lacks_required_leader(call);
+                  });
   parts_->kv.register_methods(methods);
   parts_->range_streams.register_methods(methods);
   parts_->watches.register_methods(methods);

@@ -31,7 +31,10 @@ class Gate {
 
   // Where registration leaves the rules of the methods.
   Methods::Rules& rules() { return rules_; }
-  const StreamGuard& streams() const { return streams_; }
+  // On the call's loop.
+  bool lacks_required_leader(const rpc::CallInfo& call) const {
+    return streams_.lacks_required_leader(call);
+  }
 
   // On a loop's thread. Counts the request, too. kNotSupportedForLearner, kInvalidClientApiVersion,
   // kNoLeader, and what Callers says of who must not. kCannotServe if the member lacks what the

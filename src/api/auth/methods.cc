@@ -26,13 +26,14 @@ void refuse(Redirector& redirector, rpc::StreamCall call, const Error& error) {
 // outage, the first try is sent away. If the stream comes back, it gets etcd's kNoLeader where that
 // applies, and otherwise waits for the member if a second refusal would fail it.
 CallerMemory::Next with_answer_to_retry(Callers& callers, Redirector& redirector,
-                                        const StreamGuard& guard, const rpc::CallInfo& info,
-                                        base::SharedBytes request, CallerMemory::Next next) {
-  return [&callers, &redirector, &guard, &info, request = std::move(request),
+                                        const Methods::LacksLeader& lacks_leader,
+                                        const rpc::CallInfo& info, base::SharedBytes request,
+                                        CallerMemory::Next next) {
+  return [&callers, &redirector, lacks_leader, &info, request = std::move(request),
           next = std::move(next)](const Status& settled) mutable {
     const bool cannot_serve = !settled && settled.error().code == Errc::kCannotServe;
     if (!cannot_serve || !redirector.has_come_back(info, request.view())) return next(settled);
-    if (guard.lacks_required_leader(info)) return next(fail(Errc::kNoLeader));
+    if (lacks_leader(info)) return next(fail(Errc::kNoLeader));
     const bool is_last_try = requester_of(info) == node::Requester::kOnceMovingClient;
     is_last_try ? callers.wait_despite_outage(std::move(next)) : next(settled);
   };
@@ -45,15 +46,15 @@ CallerMemory::Next with_answer_to_retry(Callers& callers, Redirector& redirector
 // at one of two members and open the stream at the other, for ever.
 template <typename Call, typename... Request>
 std::function<void(Call, Request...)> once_settled(Callers& callers, Redirector& redirector,
-                                                   const StreamGuard& guard,
+                                                   const Methods::LacksLeader& lacks_leader,
                                                    std::function<void(Call, Request...)> handler) {
   using Handler = const std::function<void(Call, Request...)>;
-  return [&callers, &redirector, &guard, handler = std::make_shared<Handler>(std::move(handler))](
-             Call call, Request... request) {
+  return [&callers, &redirector, lacks_leader,
+          handler = std::make_shared<Handler>(std::move(handler))](Call call, Request... request) {
     const rpc::CallInfo& info = call.info();
     const bool is_movable_stream = std::is_same_v<Call, rpc::StreamCall> &&
                                    requester_of(info) != node::Requester::kWaitingClient;
-    if (callers.is_settled(info) || (!is_movable_stream && guard.lacks_required_leader(info))) {
+    if (callers.is_settled(info) || (!is_movable_stream && lacks_leader(info))) {
       call.set_client_name(callers.client_name(info));
       return (*handler)(std::move(call), std::move(request)...);
     }
@@ -65,8 +66,8 @@ std::function<void(Call, Request...)> once_settled(Callers& callers, Redirector&
               : refuse(redirector, std::move(call), settled.error());
     };
     if (is_movable_stream)
-      next = with_answer_to_retry(callers, redirector, guard, info, base::SharedBytes(request...),
-                                  std::move(next));
+      next = with_answer_to_retry(callers, redirector, lacks_leader, info,
+                                  base::SharedBytes(request...), std::move(next));
     callers.settle(info, std::move(next));
   };
 }
@@ -81,19 +82,19 @@ void Methods::set_rule(Rule rule) {
 }
 
 void Methods::add(const char* service, const char* name, Rule rule, rpc::UnaryHandler handler, rpc::AnswerSize answers) {
-  table_.add(service, name, once_settled(callers_, redirector_, guard_, std::move(handler)),
+  table_.add(service, name, once_settled(callers_, redirector_, lacks_leader_, std::move(handler)),
              answers);
   set_rule(rule);
 }
 
 void Methods::add(const char* service, const char* name, Rule rule, rpc::ServerStreamHandler handler, rpc::AnswerSize answers) {
-  table_.add(service, name, once_settled(callers_, redirector_, guard_, std::move(handler)),
+  table_.add(service, name, once_settled(callers_, redirector_, lacks_leader_, std::move(handler)),
              answers);
   set_rule(rule);
 }
 
 void Methods::add(const char* service, const char* name, Rule rule, rpc::BidiHandler handler) {
-  table_.add(service, name, once_settled(callers_, redirector_, guard_, std::move(handler)));
+  table_.add(service, name, once_settled(callers_, redirector_, lacks_leader_, std::move(handler)));
   set_rule(rule);
 }
 

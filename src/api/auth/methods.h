@@ -8,12 +8,13 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "api/auth/callers.h"
 #include "api/redirect/redirector.h"
-#include "api/stream_guard.h"
 #include "rpc/service.h"
 
 namespace etcd::api {
@@ -30,11 +31,17 @@ class Methods {
  public:
   // Where the Gate finds the rules, by Method::index.
   using Rules = std::vector<Rule>;
+  // Returns whether the Gate would refuse the call with kNoLeader.
+  using LacksLeader = std::function<bool(const rpc::CallInfo&)>;
 
   // All must outlive what is called through the table.
   Methods(rpc::ServiceTable& table, Rules& rules, Callers& callers, Redirector& redirector,
-          const StreamGuard& guard)
-      : table_(table), rules_(rules), callers_(callers), redirector_(redirector), guard_(guard) {}
+          LacksLeader lacks_leader)
+      : table_(table),
+        rules_(rules),
+        callers_(callers),
+        redirector_(redirector),
+        lacks_leader_(std::move(lacks_leader)) {}
 
   // Nearly all answers are small as a rule.
   void add(const char* service, const char* name, Rule rule, rpc::UnaryHandler handler, rpc::AnswerSize answers = rpc::AnswerSize::kSmall);
@@ -48,7 +55,7 @@ class Methods {
   Rules& rules_;
   Callers& callers_;
   Redirector& redirector_;
-  const StreamGuard& guard_;
+  const LacksLeader lacks_leader_;
 };
 
 }  // namespace etcd::api
