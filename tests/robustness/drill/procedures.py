@@ -34,6 +34,7 @@ from robustness.drill.restores import (
 from robustness.drill.site import Site, Trouble, lacks_space, member_list, names
 from robustness.drill.tally import Allowance
 from robustness.drill.unequal_archive import unequal_archive
+from robustness.drill.versions import upgrade_for_new_cluster
 
 Obstacle = Literal["unrelated data", "former URLs", "the state new"]
 
@@ -274,6 +275,7 @@ def recover(site: Site) -> None:
     gone = missing(acknowledged, site.read(COMMAND, [survivor]))
     if gone and "Nothing acknowledged is lost" in output:
         raise Violation(COMMAND, f"recover says that nothing is lost, but {describe(gone)} are")
+    upgrade_for_new_cluster(site, survivor)
     bring_back(site, [survivor])
     check_archive_continues(site)
 

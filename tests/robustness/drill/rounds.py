@@ -6,7 +6,6 @@ import re
 import time
 
 from harness.client import missing
-from harness.cluster import GO_ETCD
 from harness.host import Host
 from harness.system import NoAnswer
 
@@ -31,14 +30,7 @@ from robustness.drill.site import Site, Trouble, names
 from robustness.drill.tally import Allowance
 from robustness.drill.troubles import TROUBLES
 from robustness.drill.user import User, check_fenced_are_avoided
-
-
-def has_version(site: Site, host: Host, version: str) -> bool:
-    return site.has_metric(host, f'etcd_cluster_version{{cluster_version="{version}"}}', 1)
-
-
-def has_older_version(site: Site) -> bool:
-    return has_version(site, site.members[0], site.settings.older[:3])
+from robustness.drill.versions import has_older_version, upgrade_for_new_cluster
 
 
 def bootstrap(site: Site) -> None:
@@ -125,18 +117,6 @@ def has_cut_its_log(site: Site, host: Host) -> bool:
     is_35 = site.settings.older.startswith("3.5")
     has_discarded = is_35 and "discarding uncommitted WAL entries" in log
     return has_discarded or any(int(revision) > 1 for revision in revisions)
-
-
-def upgrade_for_new_cluster(site: Site, chosen: Host) -> None:
-    """A host that has lost its data may have founded a cluster of 3.7, which 3.5 cannot join."""
-    is_35 = site.settings.older.startswith("3.5")
-    if not (is_35 and chosen in site.trouble.forgetful and has_version(site, chosen, "3.7")):
-        return
-    site.note(f"{chosen.name} has founded a cluster of 3.7; the operator upgrades Go's etcd")
-    site.programs["go"] = GO_ETCD
-    for host in site.members:
-        if host.program != site.ours:
-            site.install(host, GO_ETCD)
 
 
 def choose_a_history(site: Site) -> None:

@@ -1,0 +1,33 @@
+"""The version of a cluster that has members of an older etcd."""
+
+from __future__ import annotations
+
+from harness.cluster import GO_ETCD
+from harness.host import Host
+
+from robustness.drill.site import Site
+
+
+def has_version(site: Site, host: Host, version: str) -> bool:
+    return site.has_metric(host, f'etcd_cluster_version{{cluster_version="{version}"}}', 1)
+
+
+def has_older_version(site: Site) -> bool:
+    return has_version(site, site.members[0], site.settings.older[:3])
+
+
+def upgrade_for_new_cluster(site: Site, chosen: Host) -> None:
+    """The chosen host may have founded a cluster of 3.7, which 3.5 cannot join.
+
+    It may do so if it has lost its data, or if the cluster has lost its version: a restored
+    etcd 3.5 sets the version to 3.0 if it first leads while another member is down.
+    """
+    is_35 = site.settings.older.startswith("3.5")
+    had_no_version = chosen in site.trouble.forgetful or chosen.count_lines('"from":"3.5","to":"3.0"')
+    if not (is_35 and had_no_version and has_version(site, chosen, "3.7")):
+        return
+    site.note(f"{chosen.name} has founded a cluster of 3.7; the operator upgrades Go's etcd")
+    site.programs["go"] = GO_ETCD
+    for host in site.members:
+        if host.program != site.ours:
+            site.install(host, GO_ETCD)
