@@ -23,7 +23,7 @@ def upgrade_for_new_cluster(site: Site, chosen: Host) -> None:
     etcd 3.5 sets the version to 3.0 if it first leads while another member is down.
     """
     is_35 = site.settings.older.startswith("3.5")
-    had_no_version = chosen in site.trouble.forgetful or chosen.count_lines('"from":"3.5","to":"3.0"')
+    had_no_version = chosen in site.trouble.forgetful or chosen.count_lines('"from":"3.0","to":"3.7"')
     if not (is_35 and had_no_version and has_version(site, chosen, "3.7")):
         return
     site.note(f"{chosen.name} has founded a cluster of 3.7; the operator upgrades Go's etcd")
