@@ -1,7 +1,6 @@
 #include "api/auth/methods.h"
 
 #include <functional>
-#include <type_traits>
 #include <utility>
 
 #include "api/client_kind.h"
@@ -20,6 +19,12 @@ void refuse(Redirector& redirector, rpc::UnaryCall call, const Error& error) {
 void refuse(Redirector& redirector, rpc::StreamCall call, const Error& error) {
   if (error.code == Errc::kCannotServe) return redirector.send_away(call, error);
   call.finish(to_status(error));
+}
+
+bool is_movable_stream(const rpc::UnaryCall&) { return false; }
+
+bool is_movable_stream(const rpc::StreamCall& call) {
+  return requester_of(call.info()) != node::Requester::kWaitingClient;
 }
 
 // Wraps `next`, which holds a stream whose token may be newer than this member's state. During an
@@ -52,12 +57,11 @@ std::function<void(Call, Request...)> once_settled(Callers& callers, Redirector&
   return [&callers, &redirector, lacks_leader,
           handler = std::make_shared<Handler>(std::move(handler))](Call call, Request... request) {
     const rpc::CallInfo& info = call.info();
-    const bool is_movable_stream = std::is_same_v<Call, rpc::StreamCall> &&
-                                   requester_of(info) != node::Requester::kWaitingClient;
-    if (callers.is_settled(info) || (!is_movable_stream && lacks_leader(info))) {
+    if (callers.is_settled(info) || (!is_movable_stream(call) && lacks_leader(info))) {
       call.set_client_name(callers.client_name(info));
       return (*handler)(std::move(call), std::move(request)...);
     }
+    const bool can_move = is_movable_stream(call);
     CallerMemory::Next next = [&callers, &redirector, handler, call = std::move(call),
                                request...](const Status& settled) mutable {
       if (call.is_cancelled()) return;
@@ -65,7 +69,7 @@ std::function<void(Call, Request...)> once_settled(Callers& callers, Redirector&
       settled ? (*handler)(std::move(call), std::move(request)...)
               : refuse(redirector, std::move(call), settled.error());
     };
-    if (is_movable_stream)
+    if (can_move)
       next = with_answer_to_retry(callers, redirector, lacks_leader, info,
                                   base::SharedBytes(request...), std::move(next));
     callers.settle(info, std::move(next));

@@ -147,8 +147,9 @@ bool Redirector::has_come_back(const rpc::CallInfo& call, std::string_view reque
   return !node::will_last(outage) && retries_.was_refused(key_of_try(call, request, outage), now());
 }
 
+// Only an outage that will last answers a retry differently from a first try.
 void Redirector::send_away(rpc::StreamCall& call, const Error& reason) {
-  if (sends_away(call, reason)) return;
+  if (node::will_last(context_.lanes.here().status().outage) && sends_away(call, reason)) return;
   rpc::GrpcStatus status = to_status(reason);
   status.refuses_stream = true;
   context_.metrics.calls_sent_away.add();
