@@ -150,6 +150,10 @@ bool begins_with_authority(std::string_view scheme, std::string_view rest) {
   return rest.starts_with("//") && (!scheme.empty() || !rest.starts_with("///"));
 }
 
+bool has_colon_in_first_segment(std::string_view path) {
+  return path.substr(0, path.find('/')).find(':') != std::string_view::npos;
+}
+
 Status parse_into(std::string_view rest, Url& url) {
   if (has_control_character(rest)) return fail(Errc::kInvalid, "net/url: invalid control character in URL");
   const std::size_t tail_at = std::min(rest.find_first_of("?#"), rest.size());
@@ -161,7 +165,7 @@ Status parse_into(std::string_view rest, Url& url) {
       url.opaque = rest;
       return {};
     }
-    if (rest.substr(0, rest.find('/')).find(':') != std::string_view::npos) {
+    if (has_colon_in_first_segment(rest)) {
       return fail(Errc::kInvalid, "first path segment in URL cannot contain colon");
     }
   }
@@ -223,6 +227,8 @@ std::string Url::to_string() const {
     out += "//";
   } else if (begins_with_authority(scheme, written_path)) {
     written_path.replace(1, 1, "%2F");  // Otherwise a reader would take the path for a host.
+  } else if (scheme.empty() && has_colon_in_first_segment(written_path)) {
+    out += "./";  // Otherwise a reader would take the start of the path for a scheme.
   }
   if (!userinfo.empty()) out.append(userinfo).append("@");
   return out.append(escape_host(host)).append(written_path).append(tail);

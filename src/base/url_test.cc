@@ -70,6 +70,13 @@ TEST(Url, DoesNotPrintAPathAsAHost) {
   }
 }
 
+TEST(Url, DoesNotPrintAPathAsAScheme) {
+  EXPECT_EQ(printed("a%3Ab c"), "./a:b%20c");
+  EXPECT_EQ(printed("\xff%3A"), "./%FF:");
+  EXPECT_EQ(printed("a%3Ab"), "a%3Ab");
+  EXPECT_EQ(printed("a/b%3Ac d"), "a/b:c%20d");
+}
+
 TEST(Url, AnAddressIsTheHostOrTheFileOfASocket) {
   EXPECT_EQ(Url::parse("https://[::1]:2379")->address(), "[::1]:2379");
   EXPECT_EQ(Url::parse("unix://localhost:20000")->address(), "localhost:20000");
