@@ -16,7 +16,6 @@ import (
 	"log"
 	"math/rand/v2"
 	"os"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -167,7 +166,8 @@ func main() {
 			select {}
 		case <-ticks:
 		}
-		value := strconv.Itoa(serial)
+		// A put of an earlier client may be applied late, and must not look like a repeated put.
+		value := fmt.Sprintf("%d.%d", os.Getpid(), serial)
 		calls.Go(func() {
 			call(line{Kind: "put", Value: value}, func(ctx context.Context) error {
 				_, err := client.Put(ctx, *key, value)
