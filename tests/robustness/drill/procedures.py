@@ -181,6 +181,8 @@ def bring_back(site: Site, serving: list[Host]) -> None:
     learners = [m["peerURLs"][0] for m in listed(site, serving[0]) if m.get("isLearner")]
     for host in sorted(site.others(serving), key=lambda host: host.peer_url not in learners):
         host.stop()
+        if host.program == site.ours and host.peer_url in learners:
+            site.set_join(host)  # Without that setting, a learner that rejoins remains a learner.
         if site.settings.cancels and host.program == site.ours:
             hesitate(site, host)
         site.copies.consent(host.disk)
