@@ -66,10 +66,11 @@ Result<Behind> look_behind(base::File& file, std::uint64_t begin, const std::opt
 }
 
 // A lost sector reads as zeros: true if one of the sectors that the frame's record touches does.
+// The sector counts up to its end: a record may end in zeros of its own, as every marker does.
 Result<bool> has_lost_sector(base::File& file, std::uint64_t begin, std::uint64_t end) {
   ReadWindow window(file);
   while (begin < end) {
-    const std::uint64_t next = std::min(end, (begin / kSectorBytes + 1) * kSectorBytes);
+    const std::uint64_t next = (begin / kSectorBytes + 1) * kSectorBytes;
     TRY_ASSIGN(const std::string_view part, window.read(begin, next - begin));
     if (is_zero(part)) return true;
     begin = next;

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
+
 #include "base/rng.h"
 #include "raft/codec.h"
 #include "wal/testing/sample.h"
@@ -32,6 +34,15 @@ struct Synced {
       entries.insert(entries.end(), added.begin(), added.end());
       EXPECT_TRUE(save_synced(*opened.wal, state_of(1, 2 * i), added));
     }
+    end = end_of_data();
+  }
+  // Syncs a further batch, of one entry.
+  void add_batch(std::size_t data_bytes) {
+    const Opened opened = open_log(*disk);
+    last_marker = end_of_data();
+    const auto added = entries_of(1, entries.size() + 1, entries.size() + 1, data_bytes);
+    entries.push_back(added.front());
+    EXPECT_TRUE(save_synced(*opened.wal, {}, added));
     end = end_of_data();
   }
   std::string path() const { return last_segment(*disk); }
@@ -129,6 +140,39 @@ TEST(Tail, AnyFlippedBitInTheLastBatchIsRefused) {
       expect_nothing_given_up(*disk, log.entries, "bit " + std::to_string(bit) + " of byte " + std::to_string(offset));
     }
   }
+}
+
+// A marker ends in zeros, which may be all that it has in its second sector.
+TEST(Tail, AFlippedBitInTheLastMarkerIsRefusedAtEveryPlaceInASector) {
+  constexpr std::uint64_t kMarkerBytes = 40;
+  std::set<std::uint64_t> places;
+  for (std::size_t data_bytes = 200; places.size() < kSector / 8; ++data_bytes) {
+    ASSERT_LT(data_bytes, 4 * kSector);
+    Synced log(1);
+    log.add_batch(data_bytes);
+    log.add_batch(200);
+    if (!places.insert(log.last_marker % kSector).second) continue;
+    for (std::uint64_t byte = log.last_marker; byte < log.last_marker + kMarkerBytes; ++byte) {
+      const auto disk = log.disk->after_crash(base::keep_all());
+      const char flipped = static_cast<char>(disk->contents(log.path())[byte] ^ 8);
+      disk->corrupt(log.path(), byte, std::string(1, flipped));
+      expect_nothing_given_up(*disk, log.entries, "byte " + std::to_string(byte));
+    }
+  }
+}
+
+TEST(Tail, AFlippedBitInAValueThatEndsInZerosIsRefused) {
+  const Synced log(1);
+  const std::string data = std::string(100, 'x') + std::string(kSector - 100, '\0');
+  auto added = entries_of(1, 3, 3);
+  added[0].data = base::SharedBytes::copy_of(data);
+  ASSERT_TRUE(save_synced(*open_log(*log.disk).wal, state_of(1, 2), added));
+  const std::uint64_t place = log.disk->contents(log.path()).find(data);
+  ASSERT_GT((place + data.size()) / kSector, (place + data.find('\0')) / kSector);
+  log.disk->corrupt(log.path(), place, "y");
+  const auto opened = Wal::open(*log.disk, kFolder, {}, kSmallOptions);
+  ASSERT_FALSE(opened);
+  EXPECT_EQ(opened.error().code, Errc::kCorrupt);
 }
 
 TEST(Tail, AWriteThatFailedAtAnyByteIsTorn) {
