@@ -65,6 +65,12 @@ bool EventLog::is_unknown(std::int64_t revision) const {
   return std::ranges::any_of(gaps_, [&](const Gap& gap) { return gap.from <= revision && revision <= gap.to; });
 }
 
+std::size_t EventLog::size() const {
+  std::size_t count = 0;
+  for (const auto& [revision, events] : events_) count += events.size();
+  return count;
+}
+
 EventLog::Fault EventLog::compare(const mvcc::KeyRange& range, std::int64_t from, std::int64_t to, const std::vector<KeyEvent>& told) const {
   auto next = told.begin();
   const auto skip_unknown = [&] {

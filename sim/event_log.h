@@ -33,6 +33,8 @@ class EventLog {
   Fault see(const mvcc::ReadView& view);
   // Revisions up to here have been seen.
   std::int64_t newest() const { return newest_; }
+  // The number of events that have been seen.
+  std::size_t size() const;
 
   // Whether `told` is all that happened to the keys of `range` at revisions from..to, in order.
   Fault compare(const mvcc::KeyRange& range, std::int64_t from, std::int64_t to, const std::vector<KeyEvent>& told) const;

@@ -153,7 +153,9 @@ bool World::is_at_rest() {
 
 void World::come_to_rest() {
   // A compaction that removes a few records with each flush may need thousands of flushes.
-  const std::int64_t limit_ns = kRecoveryLimitNs * (profile_.compaction_deletes < 10 ? 4 : 1);
+  // Each flush gets twice its interval, since the writing takes time too.
+  const auto flushes = static_cast<std::int64_t>(event_log_.size() / profile_.compaction_deletes);
+  const std::int64_t limit_ns = kRecoveryLimitNs + 2 * flushes * profile_.flush_interval_ns;
   if (!wait_until([this] { return is_at_rest(); }, limit_ns)) {
     violate(nullptr, "the members do not come to one state, though nothing is wrong");
   }
