@@ -24,25 +24,19 @@ struct Synced {
   std::uint64_t last_marker = 0;
   std::uint64_t end = 0;
 
-  // Each batch comes from a process of its own, which is given another key and must go on with the log's.
   explicit Synced(std::uint64_t batches, std::size_t data_bytes = 200) {
     create_log(*disk);
-    for (std::uint64_t i = 0; i < batches; ++i) {
-      const Opened opened = open_log(*disk, {}, {.segment_bytes = kSmallOptions.segment_bytes, .marker_key = i + 1});
-      last_marker = end_of_data();
-      const auto added = entries_of(1, 2 * i + 1, 2 * i + 2, data_bytes);
-      entries.insert(entries.end(), added.begin(), added.end());
-      EXPECT_TRUE(save_synced(*opened.wal, state_of(1, 2 * i), added));
-    }
-    end = end_of_data();
+    for (std::uint64_t i = 0; i < batches; ++i) add_batch(2, data_bytes);
   }
-  // Syncs a further batch, of one entry.
-  void add_batch(std::size_t data_bytes) {
-    const Opened opened = open_log(*disk);
+  // Each batch comes from a process of its own, which is given another key and must go on with the log's.
+  void add_batch(std::uint64_t count, std::size_t data_bytes) {
+    const std::uint64_t last = entries.size();
+    const Opened opened =
+        open_log(*disk, {}, {.segment_bytes = kSmallOptions.segment_bytes, .marker_key = last + 1});
     last_marker = end_of_data();
-    const auto added = entries_of(1, entries.size() + 1, entries.size() + 1, data_bytes);
-    entries.push_back(added.front());
-    EXPECT_TRUE(save_synced(*opened.wal, {}, added));
+    const auto added = entries_of(1, last + 1, last + count, data_bytes);
+    entries.insert(entries.end(), added.begin(), added.end());
+    EXPECT_TRUE(save_synced(*opened.wal, state_of(1, last), added));
     end = end_of_data();
   }
   std::string path() const { return last_segment(*disk); }
@@ -149,8 +143,8 @@ TEST(Tail, AFlippedBitInTheLastMarkerIsRefusedAtEveryPlaceInASector) {
   for (std::size_t data_bytes = 200; places.size() < kSector / 8; ++data_bytes) {
     ASSERT_LT(data_bytes, 4 * kSector);
     Synced log(1);
-    log.add_batch(data_bytes);
-    log.add_batch(200);
+    log.add_batch(1, data_bytes);
+    log.add_batch(1, 200);
     if (!places.insert(log.last_marker % kSector).second) continue;
     for (std::uint64_t byte = log.last_marker; byte < log.last_marker + kMarkerBytes; ++byte) {
       const auto disk = log.disk->after_crash(base::keep_all());
