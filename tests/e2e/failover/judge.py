@@ -7,7 +7,7 @@ import os
 import re
 import sys
 from collections import Counter
-from concurrent.futures import ProcessPoolExecutor
+from concurrent.futures import Executor, ProcessPoolExecutor
 from pathlib import Path
 
 from harness.cluster import GO_ETCD
@@ -23,8 +23,8 @@ def read_accepted() -> dict[str, str]:
     return dict(line.split(" # ") for line in lines if line and not line.startswith("#"))
 
 
-def compare(setting: Setting, ours: list[Outcome], theirs: list[Outcome]) -> bool:
-    """Prints the differences, and returns whether all of them are accepted."""
+def compare(setting: Setting, ours: list[Outcome], theirs: list[Outcome]) -> list[Outcome]:
+    """Prints the differences, and returns the outcomes that are worse and not accepted."""
     accepted, reasons, worse = read_accepted(), Counter[str](), {}
     for one in ours:
         if is_no_worse(one, theirs, setting.trouble.lasts_s):
@@ -40,6 +40,19 @@ def compare(setting: Setting, ours: list[Outcome], theirs: list[Outcome]) -> boo
     for line, one in sorted(worse.items()):
         controls = {f"{other.kind} at {other.at_s:.0f} s" for other in controls_of(one, theirs)}
         print(f"  {line}, but with Go's etcd {' or '.join(sorted(controls))}")
+    return list(worse.values())
+
+
+def passes(setting: Setting, ours: list[Outcome], theirs: list[Outcome], pool: Executor) -> bool:
+    """Gives Go's etcd a second run if an outcome looks worse. etcd++ never gets a second run.
+
+    A login takes a turn of the client's endpoints, so chance decides whether any copy of a stream
+    meets the troubled member.
+    """
+    worse = compare(setting, ours, theirs)
+    if worse:
+        print(f"{setting}: running Go's etcd again, to compare the worse outcomes", flush=True)
+        worse = compare(setting, worse, pool.submit(observe, setting, GO_ETCD).result())
     return not worse
 
 
@@ -69,7 +82,7 @@ def main() -> None:
             for setting in settings
             if re.search(options.only, str(setting))
         ]
-        passed = [compare(setting, ours.result(), go.result()) for setting, ours, go in runs]
+        passed = [passes(setting, ours.result(), go.result(), pool) for setting, ours, go in runs]
     print(f"{passed.count(True)} passed, {passed.count(False)} failed")
     sys.exit(not passed or not all(passed))
 
