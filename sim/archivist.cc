@@ -1,5 +1,6 @@
 #include "sim/archivist.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -37,6 +38,10 @@ Result<std::string> SharedArchive::get(const std::string& name) {
 
 Result<std::vector<archive::StoredObject>> SharedArchive::list(const std::string& prefix) {
   if (fails()) return fail(Errc::kIo, "the storage fails");
+  return objects_with(prefix);
+}
+
+std::vector<archive::StoredObject> SharedArchive::objects_with(const std::string& prefix) const {
   std::vector<archive::StoredObject> objects;
   for (const auto& [name, object] : objects_) {
     if (name.starts_with(prefix)) objects.push_back({name, object.content.size(), object.time_ms});
@@ -48,6 +53,18 @@ Status SharedArchive::remove(const std::string& name) {
   if (fails()) return fail(Errc::kIo, "the storage fails");
   objects_.erase(name);
   return {};
+}
+
+void SharedArchive::report(std::vector<archive::KnownWriter> writers) {
+  const auto before = std::exchange(writers_, std::move(writers));
+  const auto is_known = [this](archive::WriterId id) {
+    return std::ranges::find(writers_, id, &archive::KnownWriter::id) != writers_.end();
+  };
+  if (std::ranges::all_of(before, is_known, &archive::KnownWriter::id)) return;
+  const auto catalog = archive::read_catalog(objects_with(""));
+  const auto writer_of = [](const archive::Chain& chain) { return archive::writer_of(chain.id); };
+  if (!catalog.empty() && std::ranges::none_of(catalog, is_known, writer_of))
+    has_forgotten_writers_ = true;
 }
 
 void Archivist::start(node::LocalNode& node) {
@@ -87,7 +104,7 @@ void Archivist::step() {
   writer_->set_turn(status.leader == status.member_id);
   writers_->add(store_.writers());
   writer_->step();
-  store_.writers() = writers_->to_report(status.applied).writers;
+  store_.report(writers_->to_report(status.applied).writers);
   store_.saved_writers(status.member_id) = writers_->to_save(status.term);
   keeper_->step();
 }

@@ -29,7 +29,11 @@ class SharedArchive : public archive::Store {
   // How long it keeps what newer bases make superfluous.
   std::int64_t keeps_ms() const { return keeps_ms_; }
   // It stands for the members' reports to each other, which arrive at once here.
-  std::vector<archive::KnownWriter>& writers() { return writers_; }
+  const std::vector<archive::KnownWriter>& writers() const { return writers_; }
+  void report(std::vector<archive::KnownWriter> writers);
+  // Whether later processes have ever pushed the writers of all chains out of that bounded list.
+  // The members then begin a second history.
+  bool has_forgotten_writers() const { return has_forgotten_writers_; }
   // It stands for the file in which a member keeps its list across its lives.
   archive::WriterList& saved_writers(MemberId member) { return saved_writers_[member]; }
   // How long the next calls of a member take.
@@ -47,6 +51,7 @@ class SharedArchive : public archive::Store {
     std::int64_t time_ms;
   };
   bool fails();
+  std::vector<archive::StoredObject> objects_with(const std::string& prefix) const;
 
   Scheduler& scheduler_;
   base::Rng rng_;
@@ -55,6 +60,7 @@ class SharedArchive : public archive::Store {
   std::int64_t gone_until_ns_ = 0;
   std::map<std::string, Object> objects_;
   std::vector<archive::KnownWriter> writers_;
+  bool has_forgotten_writers_ = false;
   std::map<MemberId, archive::WriterList> saved_writers_;
 };
 

@@ -84,21 +84,24 @@ void World::check_archive() {
     Member* writer = wait_for_archive();
     if (writer == nullptr)
       return violate(nullptr, "the archive does not catch up, though nothing is wrong any more");
+    archive::Target target;
+    if (archive_.has_forgotten_writers())
+      target.history = writer->archivist()->writing()->chain.history;
     const auto db = std::make_shared<std::optional<bolt::ReadTx>>();
     writer->run([&](node::LocalNode& node) {
       node.read_db([db](const bolt::ReadTx& read) { *db = read; });
     });
     wait_until([&] { return db->has_value(); }, kArchiveLimitNs);
     pass(kStoredWithinNs);
-    if (violation_ || !*db || check_restored(**db)) return;
+    if (violation_ || !*db || check_restored(**db, target)) return;
   }
 }
 
 // From each copy of the db on, the log leads to the same state. False if the archive has gone on
 // meanwhile.
-bool World::check_restored(const bolt::ReadTx& member) {
+bool World::check_restored(const bolt::ReadTx& member, const archive::Target& target) {
   const auto catalog = catalog_of(archive_);
-  const auto newest = archive::find_target(archive_, catalog, {});
+  const auto newest = archive::find_target(archive_, catalog, target);
   if (!newest)
     return violate(nullptr, "can't find the newest state: " + describe(newest.error())), true;
   const std::vector<archive::Stretch> stretches = archive::stretches_of(*newest->history);
@@ -108,15 +111,15 @@ bool World::check_restored(const bolt::ReadTx& member) {
   }
   for (const archive::Base& base : newest->history->bases) {
     if (!base.is_complete || base.index < stretches.back().first->index) continue;
-    if (!check_restored(member, {.history = newest->history, .base = &base})) return false;
+    if (!check_restored_from(member, {.history = newest->history, .base = &base})) return false;
     if (violation_) return true;
   }
-  check_leases(mvcc::newest_revision(member).value());
+  check_leases(mvcc::newest_revision(member).value(), target);
   ++restored_;
   return true;
 }
 
-bool World::check_restored(const bolt::ReadTx& member, const archive::Source& source) {
+bool World::check_restored_from(const bolt::ReadTx& member, const archive::Source& source) {
   base::CrashFs disk;
   const auto restored = restore_from(archive_, disk, source);
   if (!restored) return violate(nullptr, "can't restore: " + describe(restored.error())), true;
@@ -134,13 +137,13 @@ bool World::check_restored(const bolt::ReadTx& member, const archive::Source& so
 }
 
 // Of some state in the past.
-void World::check_leases(Revision newest) {
+void World::check_leases(Revision newest, archive::Target target) {
   const auto back = static_cast<std::int64_t>(rng_.below(50));
-  const Revision revision(std::max(newest.value - back, std::int64_t{1}));
+  target.revision = Revision(std::max(newest.value - back, std::int64_t{1}));
+  target.accepts_less = true;
   base::CrashFs disk;
   const auto catalog = catalog_of(archive_);
-  const auto source =
-      archive::find_target(archive_, catalog, {.revision = revision, .accepts_less = true});
+  const auto source = archive::find_target(archive_, catalog, target);
   const bool is_too_old = !source && source.error().code == Errc::kNotExist;
   if (is_too_old) return;
   if (!source) return violate(nullptr, "can't find a revision: " + describe(source.error()));

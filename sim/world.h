@@ -248,9 +248,9 @@ class World {
   void read_everything(bool through_each);
   void check_archive();
   Member* wait_for_archive();
-  bool check_restored(const bolt::ReadTx& member);
-  bool check_restored(const bolt::ReadTx& member, const archive::Source& source);
-  void check_leases(Revision newest);
+  bool check_restored(const bolt::ReadTx& member, const archive::Target& target);
+  bool check_restored_from(const bolt::ReadTx& member, const archive::Source& source);
+  void check_leases(Revision newest, archive::Target target);
   void restart_all();
   bool is_at_rest();
 
