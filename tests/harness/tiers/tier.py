@@ -18,7 +18,7 @@ TIERS = {
         "Checks that this checkout works", "15 minutes for the first build, then 5 for the tests"
     ),
     "ci": Tier("Checks a change", "up to 60 minutes", allows_skips=False),
-    "release": Tier("Checks a release", "up to 4 hours", allows_skips=False, resumes=True),
+    "release": Tier("Checks a release", "about 4 hours", allows_skips=False, resumes=True),
     "explore": Tier("Searches with fresh seeds", "25 minutes for the first build, then {hours} h"),
     "all": Tier("Runs every check", "more than 10 hours", resumes=True),
 }
