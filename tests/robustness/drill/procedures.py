@@ -102,7 +102,8 @@ def replace_member(site: Site, host: Host, serving: list[Host]) -> None:
         advice = "set --initial-cluster-state=existing to join that cluster"
         refusals = host.count_lines(advice)
         host.start()
-        if within(2, lambda: host.count_lines(advice) > refusals):
+        within(30, lambda: host.count_lines(advice) > refusals or host.disk.db.exists())
+        if host.count_lines(advice) > refusals:
             site.allow(Allowance.JOIN_SETTINGS, f"{host.name} has the state new")
             host.configure(INITIAL_CLUSTER_STATE="existing")
     else:
