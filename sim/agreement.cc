@@ -68,9 +68,8 @@ Agreement::Fault Agreement::see_configuration(const raft::RaftStatus& raft, cons
 std::optional<raft::SnapshotMetadata> Agreement::position_between(LogIndex first, LogIndex end,
                                                                   base::Rng& rng) const {
   const auto from = states_.lower_bound(std::max(first, LogIndex(1)));
-  const auto to = states_.lower_bound(end);
-  const auto known = std::distance(from, to);
-  if (from == states_.end() || from->first >= end || known == 0) return std::nullopt;
+  if (from == states_.end() || from->first >= end) return std::nullopt;
+  const auto known = std::distance(from, states_.lower_bound(end));
   const auto& [index, state] =
       *std::next(from, static_cast<std::ptrdiff_t>(rng.below(static_cast<std::uint64_t>(known))));
   raft::SnapshotMetadata position;
