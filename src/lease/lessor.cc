@@ -259,12 +259,10 @@ Renewal Lessor::renew(LeaseId id, std::int64_t now_ns) {
   if (found == leases_.end()) return Renewal::kNotFound;
   Lease& lease = found->second;
   if (lease.expiry_ns <= now_ns && !PLANTED(renews_what_has_expired)) return Renewal::kExpired;
-  if (!PLANTED(renewals_are_forgotten)) lease.expiry_ns = saturated_add(now_ns, seconds_to_ns(effective_ttl_s(lease)));
-  // The queue's entry may only be too early: a clock that was set back (after a checkpoint) needs one of its own.
-  if (lease.expiry_ns < lease.queued_ns) {
-    lease.queued_ns = lease.expiry_ns;
-    expiries_.push({.due_ns = lease.expiry_ns, .id = id});
-  }
+  // A renewal never shortens a lease. The time that promote() has added covers the renewals which
+  // the former leader acknowledges until it steps down.
+  const std::int64_t renewed_ns = saturated_add(now_ns, seconds_to_ns(effective_ttl_s(lease)));
+  if (!PLANTED(renewals_are_forgotten)) lease.expiry_ns = std::max(lease.expiry_ns, renewed_ns);
   options_.metrics.renewed.add();
   return Renewal::kRenewed;
 }

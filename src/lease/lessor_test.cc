@@ -153,6 +153,14 @@ TEST_F(LessorTest, ARenewalPostponesTheExpiryButNeverRevivesAnExpiredLease) {
   EXPECT_EQ(lessor.renew(LeaseId(2), 0), Renewal::kNotFound);
 }
 
+TEST_F(LessorTest, ARenewalKeepsTheTimeThatThePromotionHasAdded) {
+  grant(1, 10);
+  lessor.promote({.term = Term(1), .extend_ns = 2 * kSecond});
+  EXPECT_EQ(lessor.renew(LeaseId(1), kSecond), Renewal::kRenewed);
+  EXPECT_TRUE(expire(12 * kSecond - 1).empty());
+  EXPECT_EQ(expire(12 * kSecond), (std::vector<std::int64_t>{1}));
+}
+
 TEST_F(LessorTest, RevokedLeasesDoNotWaitInTheQueueUntilTheyWouldHaveEnded) {
   constexpr std::int64_t kYearSeconds = 365 * 24 * 3600;
   lessor.promote({.term = Term(1)});
