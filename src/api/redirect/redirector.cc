@@ -136,7 +136,10 @@ bool Redirector::sends_away(rpc::StreamCall& call, const Error& reason, std::str
   if (!is_first_try && !node::will_last(outage)) return false;
   rpc::GrpcStatus status = to_status(reason);
   status.refuses_stream = is_first_try || requester == node::Requester::kOnceMovingClient;
-  status.asks_to_reconnect = !is_first_try;
+  // A client that retries by itself may pause for so long that each try looks like the first, as
+  // Go's KeepAlive does. Without a GOAWAY, a load balancer would keep it on this member for ever.
+  status.asks_to_reconnect =
+      node::will_last(outage) && (!is_first_try || requester == node::Requester::kMovingClient);
   context_.metrics.calls_sent_away.add();
   finish_stream(call, std::move(status));
   return true;

@@ -278,6 +278,36 @@ TEST_F(RedirectorTest, AsksAClientThatKeepsComingBackToReconnectIfOthersServe) {
   EXPECT_FALSE(rig_.client().goaways().empty());
 }
 
+TEST_F(RedirectorTest, AsksGoToReconnectAtTheFirstRenewalOnAFencedMember) {
+  fence();
+  pass(1100);
+  EXPECT_TRUE(is_refused(open("Lease/LeaseKeepAlive", streams_of_go_)));
+  EXPECT_FALSE(rig_.client().goaways().empty());
+}
+
+TEST_F(RedirectorTest, AsksGoToReconnectAtTheFirstWatchOnAFullDisk) {
+  set_outage(Outage::kDiskFull);
+  pass(1100);
+  EXPECT_TRUE(is_refused(open("Watch/Watch", streams_of_go_)));
+  EXPECT_FALSE(rig_.client().goaways().empty());
+}
+
+// A new connection would make gRPC choose a member at random for its only retry.
+TEST_F(RedirectorTest, AsksJavaToReconnectOnlyAtItsRetry) {
+  fence();
+  pass(1100);
+  EXPECT_TRUE(is_refused(open("Watch/Watch", java_)));
+  EXPECT_TRUE(rig_.client().goaways().empty());
+  EXPECT_TRUE(is_refused(open("Watch/Watch", java_)));
+  EXPECT_FALSE(rig_.client().goaways().empty());
+}
+
+TEST_F(RedirectorTest, KeepsTheConnectionOfARefusedStreamWithoutALeader) {
+  pass(1100);
+  EXPECT_TRUE(is_refused(open("Lease/LeaseKeepAlive", streams_of_go_)));
+  EXPECT_TRUE(rig_.client().goaways().empty());
+}
+
 TEST_F(RedirectorTest, RefusesAStreamOnceAndLetsItsSecondTryStay) {
   EXPECT_TRUE(is_refused(open("Watch/Watch", streams_of_go_)));
   EXPECT_TRUE(is_refused(open("Lease/LeaseKeepAlive", streams_of_go_)));
