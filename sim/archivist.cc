@@ -4,7 +4,26 @@
 #include <optional>
 #include <utility>
 
+#include "mvcc/hash.h"
+
 namespace etcd::sim {
+
+namespace {
+
+// Returns nothing if the revision is compacted or a page is damaged, as a real member does.
+std::optional<archive::BaseHash> hash_for_base(node::LocalNode& node, Revision revision) {
+  constexpr std::size_t kRecordsPerStep = 1000;
+  auto hash = mvcc::KeySpaceHash::begin(node.view(), revision);
+  if (!hash) return std::nullopt;
+  for (;;) {
+    const Result<bool> is_finished = hash->step(kRecordsPerStep);
+    if (!is_finished) return std::nullopt;
+    if (*is_finished)
+      return archive::BaseHash{hash->result().hash, hash->result().compact_revision};
+  }
+}
+
+}  // namespace
 
 std::int64_t SharedArchive::delay_ns() {
   const bool is_slow = is_troubled_ && rng_.one_in(30);
@@ -71,6 +90,7 @@ void Archivist::start(node::LocalNode& node) {
   node_ = &node;
   const node::NodeStatus status = node.status();
   const auto read_db = [&node](auto done) { node.read_db(std::move(done)); };
+  const auto hash = [&node](Revision at, auto done) { done(hash_for_base(node, at)); };
   const auto new_id = [this] { return static_cast<archive::WriterId>(ids_.next()); };
   writers_.emplace(new_id(), store_.saved_writers(status.member_id), status.committed, status.term);
   writer_ = std::make_unique<archive::LogWriter>(
@@ -93,7 +113,7 @@ void Archivist::start(node::LocalNode& node) {
           .tidy_interval_ns = 4 * kSecond,
           .keep = {.age_ms = store_.keeps_ms(), .bases = 2, .needs_check = false}},
       archive::Keeper::Dependencies{.read_db = read_db,
-                                    .hash = [](Revision, auto done) { done(std::nullopt); },
+                                    .hash = hash,
                                     .is_checker = [] { return false; },
                                     .has_free_space = [](std::uint64_t) { return true; }},
       archive::Metrics(), clock_, log_);

@@ -44,6 +44,14 @@ TEST_F(IdleChain, IsContinuedIfItsBaseHasTheMembersHash) {
   EXPECT_EQ(continuation(), Origin::Kind::kLog);
 }
 
+TEST_F(IdleChain, IsNotContinuedOnceACompactionHasRemovedTheProof) {
+  store_base(member_.hash(revision_));
+  member_.apply_random(rng_, 300);
+  member_.flush();
+  ASSERT_GT(member_.replica.machine().store().compact_revision(), revision_);
+  EXPECT_EQ(continuation(), Origin::Kind::kNone);
+}
+
 TEST_F(IdleChain, IsNotContinuedWithoutThatProof) {
   BaseHash other = member_.hash(revision_).value();
   ++other.hash;
