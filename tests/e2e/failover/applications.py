@@ -21,7 +21,7 @@ from harness.disk import mount_tmpfs
 from harness.system import NoAnswer, eventually, within
 
 from e2e.failover import clients
-from e2e.failover.outcomes import NO_END, ONE_ENDPOINT, Outcome, kind_of
+from e2e.failover.outcomes import NO_END, ONE_ENDPOINT, THREE_ENDPOINTS, Outcome, kind_of
 from e2e.failover.troubles import LOGIN, Stage, Trouble
 
 CALLS_BEGIN_S = 5  # By then, both servers have noticed the trouble.
@@ -67,7 +67,7 @@ def start_balancer(stack: ExitStack, stage: Stage) -> str:
 def start_routes(stack: ExitStack, stage: Stage, setting: Setting) -> dict[str, str]:
     routes = {
         ONE_ENDPOINT: stage.troubled.client_url,
-        "three endpoints": ",".join(clients.urls(stage)),
+        THREE_ENDPOINTS: ",".join(clients.urls(stage)),
         "our proxy": clients.start_proxy(stack, stage, setting.proxy, "grpc-proxy", PROXY_PORT),
     }
     return routes | ({"HAProxy": start_balancer(stack, stage)} if setting.has_balancer else {})

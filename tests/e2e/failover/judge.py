@@ -13,7 +13,7 @@ from pathlib import Path
 from harness.cluster import GO_ETCD
 
 from e2e.failover.applications import Setting, observe
-from e2e.failover.outcomes import Outcome, controls_of, is_no_worse
+from e2e.failover.outcomes import THREE_ENDPOINTS, Outcome, controls_of, is_no_worse
 from e2e.failover.troubles import LOST_QUORUMS, TROUBLES
 
 
@@ -46,11 +46,11 @@ def compare(setting: Setting, ours: list[Outcome], theirs: list[Outcome]) -> lis
 def passes(setting: Setting, ours: list[Outcome], theirs: list[Outcome], pool: Executor) -> bool:
     """Gives Go's etcd a second run if an outcome looks worse. etcd++ never gets a second run.
 
-    A login takes a turn of the client's endpoints, so chance decides whether any copy of a stream
-    meets the troubled member.
+    That run is only for clients with a login and three endpoints. A login takes a turn of the
+    endpoints, so chance decides whether any copy of a stream meets the troubled member.
     """
     worse = compare(setting, ours, theirs)
-    if worse:
+    if worse and setting.logs_in and all(one.route == THREE_ENDPOINTS for one in worse):
         print(f"{setting}: running Go's etcd again, to compare the worse outcomes", flush=True)
         worse = compare(setting, worse, pool.submit(observe, setting, GO_ETCD).result())
     return not worse

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
-ONE_ENDPOINT = "one endpoint"
+ONE_ENDPOINT, THREE_ENDPOINTS = "one endpoint", "three endpoints"
 SUCCESS, NO_END = "success", "no end"
 # Elections take random times, and etcd checks for a leader only once a second.
 SLACK_S = 4
