@@ -12,6 +12,11 @@ FOUNDERS = ("etcd-1", "etcd-2", "etcd-3")  # The other hosts are for growing the
 PATH = "/hosts/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 HOME = "home/admin"
 END = "end of the block"
+# The manual begins with hosts that have no etcd, but this machine may have one installed.
+FORGET_ETCD = """
+rm -rf /etc/default/etcd /etc/etcd /var/lib/etcd
+sed -i /^etcd:/d /etc/passwd /etc/shadow /etc/group /etc/gshadow
+"""
 
 
 class Host:
@@ -39,6 +44,7 @@ class Host:
             f"set -e -o pipefail; hostname {name}; ip link set lo up; ip link set eth0 up\n"
             f"ip addr add {address}/24 dev eth0; cd"
         )
+        self.type(FORGET_ETCD)
 
     def type(self, commands: str) -> str:
         """Returns what the commands print. Raises RuntimeError with it if one of them fails."""
