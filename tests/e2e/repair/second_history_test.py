@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 from harness.cluster import Cluster
 from harness.host import Host, initial_cluster
+from harness.metrics import metrics_of
 from harness.network import PEER_PORT, address
 from harness.system import eventually, within
 
@@ -39,6 +40,8 @@ pytestmark = pytest.mark.cluster(restarts=False)
 # With these settings, 300 writes leave m3 in need of a snapshot, and without a shared digest.
 SHORT_LOG = {"SNAPSHOT_COUNT": "5", "SNAPSHOT_CATCHUP_ENTRIES": "2"}
 FENCED = "member is fenced"
+NO_QUORUM = "are not a quorum without member"
+DIFFERS = 'etcdpp_condition{condition="differs"}'
 
 
 @pytest.fixture
@@ -173,16 +176,61 @@ def test_rebuilds_a_damaged_last_copy_from_its_own_wal(cluster: Cluster, hosts: 
     eventually("m3 has the value", lambda: db.exists() and offsets_of(cluster, key, db))
 
 
-def test_fences_a_member_whose_leader_has_another_term(cluster: Cluster, hosts: list[Host]) -> None:
+def contradict_a_committed_entry(cluster: Cluster) -> None:
     """The second history has its second election at an index that m3 has committed."""
-    m1, m2, m3 = hosts
-    write_and_stop_all(cluster)
+    m1, m2, m3 = cluster.hosts
     start_an_empty_majority(cluster, 1)
     crash(m1, m2)
     start(m1, m2)
     cluster.client.write_many(m1, 300)
     m3.start()
-    m3.wait_for_line("another entry at the committed index")
+    eventually("m3 differs", lambda: metrics_of(m3).get(DIFFERS) == 1)
+
+
+def test_fences_a_member_whose_leader_has_another_term(cluster: Cluster, hosts: list[Host]) -> None:
+    write_and_stop_all(cluster)
+    contradict_a_committed_entry(cluster)
+    hosts[2].wait_for_line("another entry at the committed index")
+
+
+def test_keeps_its_id_beside_a_member_that_differs(cluster: Cluster, hosts: list[Host]) -> None:
+    """m3 is not fenced, but cannot append entries. So m2 has a quorum only with m1."""
+    m1, m2, m3 = hosts
+    write_and_stop_all(cluster)
+    m3.configure(REPAIR="never")
+    contradict_a_committed_entry(cluster)
+    old_id = cluster.member_id(m1)
+    m1.stop()
+    consent(m1)
+    m1.start()
+    m1.wait_for_line(NO_QUORUM)
+    m1.stop()
+    m1.run("etcdutl", "rejoin", m1.data_dir, "--cancel")
+    m1.start()
+    cluster.client.write(m2)
+    assert cluster.member_id(m1) == old_id
+
+
+def test_rejoins_after_a_restart_of_the_member_that_differs(
+    cluster: Cluster, hosts: list[Host]
+) -> None:
+    """The original disks return, so the data of m3 is the cluster's again."""
+    m1, m2, m3 = hosts
+    old = write_and_stop_all(cluster, REPAIR="never")
+    own_disks = {host: cluster.copy_disk(host.disk) for host in (m1, m2)}
+    contradict_a_committed_entry(cluster)
+    crash(m1, m2)
+    for host, disk in own_disks.items():
+        host.mount(disk)
+    m2.start()
+    cluster.client.expect(m2, old)
+    consent(m1)
+    m1.start()
+    m1.wait_for_line(NO_QUORUM)
+    m3.stop()
+    m3.start()
+    m1.wait_for_line("repair has finished")
+    cluster.client.expect(m1, old)
 
 
 def test_serves_or_fences_if_the_last_copy_leads(cluster: Cluster, hosts: list[Host]) -> None:
