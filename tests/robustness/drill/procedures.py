@@ -34,6 +34,7 @@ from robustness.drill.restores import (
 from robustness.drill.site import Site, Trouble, lacks_space, member_list, names
 from robustness.drill.tally import Allowance
 from robustness.drill.unequal_archive import unequal_archive
+from robustness.drill.user import DIFFERS
 from robustness.drill.versions import upgrade_for_new_cluster
 
 Obstacle = Literal["unrelated data", "former URLs", "the state new"]
@@ -177,8 +178,24 @@ def follow_rejoin(site: Site, host: Host, serving: list[Host]) -> bool:
     return follow_rejoin(site, host, serving)
 
 
+def restart_if_it_differs(site: Site, host: Host, serving: list[Host]) -> None:
+    """With --repair=never, a host of the chosen history may report that it met another history.
+
+    No rejoin counts on such a host. The manual says to check its data, and then to restart it.
+    """
+    if site.settings.repair == "never" and site.has_metric(host, DIFFERS, 1):
+        site.read(ONE_CLUSTER, serving)
+        site.note(f"restart {host.name}, which differs but has the chosen history")
+        site.count("restarts of a member that differs")
+        host.stop()
+        host.start()
+        site.read(ONE_CLUSTER, serving)
+
+
 def bring_back(site: Site, serving: list[Host]) -> None:
     """Makes all other hosts new members: by `etcdutl rejoin` if it accepts, else by replacement."""
+    for host in serving:
+        restart_if_it_differs(site, host, serving)
     learners = [m["peerURLs"][0] for m in listed(site, serving[0]) if m.get("isLearner")]
     for host in sorted(site.others(serving), key=lambda host: host.peer_url not in learners):
         host.stop()

@@ -17,7 +17,7 @@ FAULTS = ("kill", "pause", "partition", "spoil_links", "fill")
 # The longest time in docs/internals/leadership.md until a fault is detected, and an election.
 DETECTION_S = 10 + 2
 JUDGED_S = 2
-FENCED = 'etcdpp_condition{condition="differs"}'
+DIFFERS = 'etcdpp_condition{condition="differs"}'
 
 
 def start_caller(site: Site) -> GoCaller:
@@ -32,7 +32,7 @@ def check_fenced_are_avoided(site: Site, sound: list[Host]) -> None:
     """If all members outside of the sound majority are fenced, no call may fail."""
     if not site.runs_ours(*site.members) or site.settings.short_of_memory:
         return
-    if not all(site.has_metric(host, FENCED, 1) for host in site.others(sound)):
+    if not all(site.has_metric(host, DIFFERS, 1) for host in site.others(sound)):
         return
     site.read(MAJORITY, sound)
     site.count("fences beside Go's client")
