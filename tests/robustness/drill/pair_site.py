@@ -68,13 +68,21 @@ class PairSite(Site):
         agreed_keys(self.client, self.members)
         return self.has_sound_logs()
 
-    def is_paired(self) -> bool:
+    def check_states(self) -> None:
         for host in self.members:
             state, reason = witness_of(host)
             if state != "paired":
                 raise NoAnswer(f"{host.name} is {state}: {reason}")
-        # The members notice an emptied storage only at their next read of the ticket.
-        return not self.storage.lacks(note_of(self.members[0])["ticket"])
+
+    def is_paired(self) -> bool:
+        """The members notice an emptied storage only at their next read of the ticket.
+
+        They may begin to pair again while this looks, so it asks them before and after.
+        """
+        self.check_states()
+        tickets = {note_of(host)["ticket"] for host in self.members}
+        self.check_states()
+        return len(tickets) == 1 and not self.storage.lacks(tickets.pop())
 
     def keep_replica(self) -> None:
         """Adds the replica at the start, and again after a procedure has removed it."""
