@@ -23,6 +23,16 @@ std::optional<archive::BaseHash> hash_for_base(node::LocalNode& node, Revision r
   }
 }
 
+bool vouches_for_a_part(const std::vector<archive::KnownWriter>& writers,
+                        const archive::Chain& chain) {
+  const auto writer =
+      std::ranges::find(writers, archive::writer_of(chain.id), &archive::KnownWriter::id);
+  if (writer == writers.end()) return false;
+  const auto is_covered = [&](LogIndex index) { return index <= writer->index; };
+  return writer->is_live || std::ranges::any_of(chain.bases, is_covered, &archive::Base::index) ||
+         std::ranges::any_of(chain.logs, is_covered, &archive::LogFile::to);
+}
+
 }  // namespace
 
 std::int64_t SharedArchive::delay_ns() {
@@ -43,6 +53,7 @@ bool SharedArchive::fails() {
 Status SharedArchive::put(const std::string& name, std::string_view content) {
   const bool is_failing = fails();
   if (is_failing && rng_.one_in(2)) return fail(Errc::kIo, "the storage fails");
+  note_new_history(name);
   objects_[name] = {std::string(content), scheduler_.now_ns() / kMillisecond};
   if (is_failing) return fail(Errc::kIo, "the storage fails, but it has stored");
   return {};
@@ -74,16 +85,13 @@ Status SharedArchive::remove(const std::string& name) {
   return {};
 }
 
-void SharedArchive::report(std::vector<archive::KnownWriter> writers) {
-  const auto before = std::exchange(writers_, std::move(writers));
-  const auto is_known = [this](archive::WriterId id) {
-    return std::ranges::find(writers_, id, &archive::KnownWriter::id) != writers_.end();
-  };
-  if (std::ranges::all_of(before, is_known, &archive::KnownWriter::id)) return;
+void SharedArchive::note_new_history(const std::string& name) {
+  const auto added = archive::read_catalog({{name, 0, 0}});
+  if (added.empty() || added.front().origin.kind != archive::Origin::Kind::kNone) return;
   const auto catalog = archive::read_catalog(objects_with(""));
-  const auto writer_of = [](const archive::Chain& chain) { return archive::writer_of(chain.id); };
-  if (!catalog.empty() && std::ranges::none_of(catalog, is_known, writer_of))
-    has_forgotten_writers_ = true;
+  if (catalog.empty() || archive::find_chain(catalog, added.front().id) != nullptr) return;
+  const auto is_proven = [this](const auto& chain) { return vouches_for_a_part(writers_, chain); };
+  if (std::ranges::none_of(catalog, is_proven)) has_lacked_proof_ = true;
 }
 
 void Archivist::start(node::LocalNode& node) {

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "archive/keeper.h"
@@ -30,10 +31,10 @@ class SharedArchive : public archive::Store {
   std::int64_t keeps_ms() const { return keeps_ms_; }
   // It stands for the members' reports to each other, which arrive at once here.
   const std::vector<archive::KnownWriter>& writers() const { return writers_; }
-  void report(std::vector<archive::KnownWriter> writers);
-  // Whether later processes have ever pushed the writers of all chains out of that bounded list.
-  // The members then begin a second history.
-  bool has_forgotten_writers() const { return has_forgotten_writers_; }
+  void report(std::vector<archive::KnownWriter> writers) { writers_ = std::move(writers); }
+  // Whether a second history began while that list vouched for no file of the archive.
+  // docs/reference/archive-limits.md describes the restarts that lead there.
+  bool has_lacked_proof() const { return has_lacked_proof_; }
   // It stands for the file in which a member keeps its list across its lives.
   archive::WriterList& saved_writers(MemberId member) { return saved_writers_[member]; }
   // How long the next calls of a member take.
@@ -51,6 +52,7 @@ class SharedArchive : public archive::Store {
     std::int64_t time_ms;
   };
   bool fails();
+  void note_new_history(const std::string& name);
   std::vector<archive::StoredObject> objects_with(const std::string& prefix) const;
 
   Scheduler& scheduler_;
@@ -60,7 +62,7 @@ class SharedArchive : public archive::Store {
   std::int64_t gone_until_ns_ = 0;
   std::map<std::string, Object> objects_;
   std::vector<archive::KnownWriter> writers_;
-  bool has_forgotten_writers_ = false;
+  bool has_lacked_proof_ = false;
   std::map<MemberId, archive::WriterList> saved_writers_;
 };
 

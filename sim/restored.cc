@@ -92,8 +92,7 @@ void World::check_archive() {
     if (writer == nullptr)
       return violate(nullptr, "the archive does not catch up, though nothing is wrong any more");
     archive::Target target;
-    if (archive_.has_forgotten_writers())
-      target.history = writer->archivist()->writing()->chain.history;
+    if (archive_.has_lacked_proof()) target.history = writer->archivist()->writing()->chain.history;
     const auto db = std::make_shared<std::optional<bolt::ReadTx>>();
     writer->run([&](node::LocalNode& node) {
       node.read_db([db](const bolt::ReadTx& read) { *db = read; });
