@@ -20,7 +20,6 @@ namespace {
 
 constexpr std::int64_t kArchiveLimitNs = 120 * kSecond;
 constexpr std::int64_t kStoredWithinNs = 3 * kSecond / 2;  // by a clock that drifts
-constexpr int kAttempts = 10;
 
 // The storage does not fail any more.
 std::vector<archive::Chain> catalog_of(SharedArchive& store) {
@@ -63,12 +62,6 @@ bool has_stored_all(Member& member) {
   return is_stored;
 }
 
-bool side_branch_begins_at(const archive::History& history, LogIndex index) {
-  return std::ranges::any_of(history.chains, [&](const auto& chain_and_end) {
-    return chain_and_end.second == index && history.side_chains.contains(chain_and_end.first);
-  });
-}
-
 }  // namespace
 
 // A member that has stored everything, and its db.
@@ -87,7 +80,7 @@ Member* World::wait_for_archive() {
 
 // Members have things of their own to say in the log: they may do so while this looks.
 void World::check_archive() {
-  for (int attempt = 1; attempt <= kAttempts && !violation_; ++attempt) {
+  for (int attempt = 0; attempt < 10 && !violation_; ++attempt) {
     Member* writer = wait_for_archive();
     if (writer == nullptr)
       return violate(nullptr, "the archive does not catch up, though nothing is wrong any more");
@@ -99,25 +92,21 @@ void World::check_archive() {
     });
     wait_until([&] { return db->has_value(); }, kArchiveLimitNs);
     pass(kStoredWithinNs);
-    if (violation_ || !*db || check_restored(**db, target, attempt < kAttempts)) return;
+    if (violation_ || !*db || check_restored(**db, target)) return;
   }
 }
 
 // From each copy of the db on, the log leads to the same state. False if the archive has gone on
-// meanwhile, or if retention has yet to remove an expired side branch.
-bool World::check_restored(const bolt::ReadTx& member, const archive::Target& target,
-                           bool may_retry) {
+// meanwhile.
+bool World::check_restored(const bolt::ReadTx& member, const archive::Target& target) {
   const auto catalog = catalog_of(archive_);
   const auto newest = archive::find_target(archive_, catalog, target);
   if (!newest)
     return violate(nullptr, "can't find the newest state: " + describe(newest.error())), true;
   const std::vector<archive::Stretch> stretches = archive::stretches_of(*newest->history);
   for (const archive::Stretch& stretch : stretches) {
-    if (stretch.next != archive::Stretch::Next::kMissingFiles) continue;
-    // The files that lead to a side branch stay until that branch is proven to be the cluster's
-    // own. The files after them may expire first.
-    if (may_retry && side_branch_begins_at(*newest->history, stretch.end.index)) return false;
-    return violate(nullptr, "files are missing after " + describe_state(stretch.end)), true;
+    if (stretch.next == archive::Stretch::Next::kMissingFiles)
+      return violate(nullptr, "files are missing after " + describe_state(stretch.end)), true;
   }
   for (const archive::Base& base : newest->history->bases) {
     if (!base.is_complete || base.index < stretches.back().first->index) continue;

@@ -248,7 +248,7 @@ class World {
   void read_everything(bool through_each);
   void check_archive();
   Member* wait_for_archive();
-  bool check_restored(const bolt::ReadTx& member, const archive::Target& target, bool may_retry);
+  bool check_restored(const bolt::ReadTx& member, const archive::Target& target);
   bool check_restored_from(const bolt::ReadTx& member, const archive::Source& source);
   void check_leases(Revision newest, archive::Target target);
   void restart_all();
