@@ -10,6 +10,8 @@ from harness.host import Host
 from harness.network import METRICS_PORT, address
 from harness.system import eventually
 
+DIFFERS = 'etcdpp_condition{condition="differs"}'
+
 
 def monitor_page(host: Host, path: str) -> tuple[int, str]:
     """Returns the status and the text."""

@@ -10,7 +10,7 @@ from harness.client import encoded
 from harness.cluster import Cluster
 from harness.host import Host, initial_cluster
 from harness.members import plan
-from harness.metrics import metrics_of, wait_for_metric
+from harness.metrics import DIFFERS, metrics_of, wait_for_metric
 from harness.system import eventually
 
 from e2e.repair.steps import (
@@ -146,7 +146,7 @@ def test_keeps_the_fence_across_a_restart(cluster: Cluster, ours: Path) -> None:
     wait_for_file(m3, "repair")
     crash(m1, m2, m3)
     start(m3, m1)
-    wait_for_metric(m3, 'etcdpp_condition{condition="differs"}', 1)
+    wait_for_metric(m3, DIFFERS, 1)
     assert "condition:differs" in try_ctl(m3, "endpoint", "status").stdout
     assert not value(m3), "the restart has lifted the fence"
 

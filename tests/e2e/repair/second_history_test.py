@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 from harness.cluster import Cluster
 from harness.host import Host, initial_cluster
-from harness.metrics import metrics_of
+from harness.metrics import DIFFERS, wait_for_metric
 from harness.network import PEER_PORT, address
 from harness.system import eventually, within
 
@@ -41,7 +41,6 @@ pytestmark = pytest.mark.cluster(restarts=False)
 SHORT_LOG = {"SNAPSHOT_COUNT": "5", "SNAPSHOT_CATCHUP_ENTRIES": "2"}
 FENCED = "member is fenced"
 NO_QUORUM = "are not a quorum without member"
-DIFFERS = 'etcdpp_condition{condition="differs"}'
 
 
 @pytest.fixture
@@ -184,7 +183,7 @@ def contradict_a_committed_entry(cluster: Cluster) -> None:
     start(m1, m2)
     cluster.client.write_many(m1, 300)
     m3.start()
-    eventually("m3 differs", lambda: metrics_of(m3).get(DIFFERS) == 1)
+    wait_for_metric(m3, DIFFERS, 1)
 
 
 def test_fences_a_member_whose_leader_has_another_term(cluster: Cluster, hosts: list[Host]) -> None:

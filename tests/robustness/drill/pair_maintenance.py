@@ -6,6 +6,7 @@ import re
 import shutil
 
 from harness.host import Host
+from harness.metrics import DIFFERS
 
 from robustness.drill import procedures, troubles
 from robustness.drill.judges import COMMAND, OLD_DATA, PAIRS, Violation
@@ -51,8 +52,7 @@ def roll_back_holder(site: PairSite) -> None:
     site.copies.look()
     holder.mount(image)
     expect_no_service(site, site.choose("all"))
-    fenced = 'etcdpp_condition{condition="differs"}'
-    site.expect(OLD_DATA, f"{holder.name} is fenced", lambda: site.has_metric(holder, fenced, 1))
+    site.expect(OLD_DATA, f"{holder.name} is fenced", lambda: site.has_metric(holder, DIFFERS, 1))
     site.count("rolled-back holders")
     if site.chance.random() < 0.6:
         troubles.remount(site, {holder: newer})

@@ -9,6 +9,7 @@ from typing import Literal
 
 from harness.client import Json, encoded, missing
 from harness.host import Host
+from harness.metrics import DIFFERS
 from harness.system import within
 
 from robustness.drill.cancellations import cancel_rejoin, hesitate
@@ -34,7 +35,6 @@ from robustness.drill.restores import (
 from robustness.drill.site import Site, Trouble, lacks_space, member_list, names
 from robustness.drill.tally import Allowance
 from robustness.drill.unequal_archive import unequal_archive
-from robustness.drill.user import DIFFERS
 from robustness.drill.versions import upgrade_for_new_cluster
 
 Obstacle = Literal["unrelated data", "former URLs", "the state new"]

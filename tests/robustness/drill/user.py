@@ -7,6 +7,7 @@ from contextlib import closing
 
 from harness.callers import CALL_TIMEOUT_S, GoCaller
 from harness.host import Host
+from harness.metrics import DIFFERS
 from harness.network import address
 
 from robustness.drill.judges import MAJORITY, UNNOTICED, Violation
@@ -17,7 +18,6 @@ FAULTS = ("kill", "pause", "partition", "spoil_links", "fill")
 # The longest time in docs/internals/leadership.md until a fault is detected, and an election.
 DETECTION_S = 10 + 2
 JUDGED_S = 2
-DIFFERS = 'etcdpp_condition{condition="differs"}'
 
 
 def start_caller(site: Site) -> GoCaller:
