@@ -74,6 +74,24 @@ class Kept : public ::testing::Test {
     }
     ASSERT_EQ(catalog().size(), 3u);
   }
+  // The last files of a process arrive after its successor has continued the chain without them.
+  void write_a_side_branch() {
+    tidy_interval_ns_ = 3'600'000'000'000;
+    make_keeper({});
+    run_for_seconds(30);
+    const std::vector<LogFile> logs = catalog().front().logs;
+    std::map<std::string, std::string> late;
+    for (auto file = logs.end() - 4; file != logs.end(); ++file) {
+      late[file->name] = store_.get(file->name).value();
+      ASSERT_TRUE(store_.remove(file->name));
+    }
+    keeper_.reset();
+    member_.restart(store_);
+    make_keeper({});
+    run_for_seconds(130);
+    for (const auto& [name, content] : late) ASSERT_TRUE(store_.put(name, content));
+    ASSERT_EQ(find_histories(store_, catalog()).value().front()->side_branches.size(), 1u);
+  }
   void keep_only_the_newest_base() {
     tidy_interval_ns_ = 10'000'000'000;
     is_checker_ = false;
@@ -88,6 +106,11 @@ class Kept : public ::testing::Test {
     const auto restored = check_log_after(check_of(*newest->history, *newest->base));
     ASSERT_TRUE(restored) << describe(restored.error());
     EXPECT_EQ(restored->revision, member_.writer().writing()->stored.revision);
+  }
+  void expect_one_stretch() {
+    const std::vector<HistoryPtr> histories = find_histories(store_, catalog()).value();
+    EXPECT_EQ(histories.size(), 1u);
+    EXPECT_EQ(stretches_of(*histories.front()).size(), 1u);
   }
   Check check_of(const Chain& chain, const Base& base) {
     return {store_, disk_, chain, base, "/check", [](auto, auto) { return Status(); }};
@@ -170,6 +193,27 @@ TEST_F(Kept, TakesNoLateObjectOfARemovedChainForAnotherHistory) {
     EXPECT_EQ(catalog().size(), 1u);
   }
   EXPECT_FALSE(log_.has("another history")) << log_.text();
+}
+
+// The files that would expire are a reader's only proof that the branch is not another history.
+TEST_F(Kept, ExpiresNothingAfterASideBranchUntilItsNoteIsStored) {
+  write_a_side_branch();
+  store_.set_rule([](const std::string& name) {
+    using Trouble = testing::TroubledStore::Trouble;
+    return name.find("/includes/") != name.npos ? Trouble::kFails : Trouble::kNone;
+  });
+  keep_only_the_newest_base();
+  run_for_seconds(20);
+  expect_one_stretch();
+  EXPECT_TRUE(log_.has("failed to note side branches")) << log_.text();
+
+  store_.set_rule({});
+  for (int second = 0; second < 30; ++second) {
+    run_for_seconds(1);
+    expect_one_stretch();
+  }
+  EXPECT_EQ(catalog().size(), 1u);
+  expect_newest_restores();
 }
 
 // A clone may have stopped long ago, and still have a state that can be restored.

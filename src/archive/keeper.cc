@@ -184,8 +184,7 @@ std::optional<Survey> Keeper::survey() {
   if (!found) return std::nullopt;
   if (was_writing) {
     report_foreign(*found);
-    note("failed to note side branches in the archive",
-         note_side_branches(store_, *found, writer_.writers()));
+    note("failed to note side branches in the archive", note_side_branches(store_, *found));
   }
   return std::move(*found);
 }
@@ -289,7 +288,8 @@ Status Keeper::remove_old(Survey& survey) {
   keep.now_ms = now_ms();
   std::vector<HistoryPtr> others = survey.foreign;
   others.insert(others.end(), survey.unproven.begin(), survey.unproven.end());
-  const std::vector<std::string> names = expired_objects(survey.catalog, *survey.own, others, keep);
+  const std::vector<std::string> names =
+      expired_objects(survey.catalog, *survey.own, others, keep, survey.unnoted);
   const std::set<std::string_view> expired(names.begin(), names.end());
   for (Chain& chain : survey.catalog)
     std::erase_if(chain.logs, [&](const LogFile& file) { return expired.contains(file.name); });

@@ -115,6 +115,20 @@ const Base* first_kept(const History& history, std::int64_t now_ms, const Keep& 
   return bases[first];
 }
 
+// Returns the index at which `branch` leaves `own`, or the index of a later note. Earlier notes
+// count because a branch outgrows each note for as long as two members keep writing.
+LogIndex included_up_to(const History& branch, const History& own) {
+  LogIndex included;
+  for (const auto& [id, limit] : branch.chains) {
+    const auto shared = own.chains.find(id);
+    if (shared != own.chains.end()) included = std::max(included, std::min(limit, shared->second));
+  }
+  for (const Inclusion& note : own.inclusions) {
+    if (note.chain == branch.id) included = std::max(included, note.index);
+  }
+  return included;
+}
+
 // An idle cluster stores several bases at one index. A chain keeps its last object, because that
 // shows its place between the others.
 bool is_superfluous(const Base& base, const Base& first, const Chain& chain, std::int64_t now_ms) {
@@ -126,10 +140,15 @@ bool is_superfluous(const Base& base, const Base& first, const Chain& chain, std
 }  // namespace
 
 std::vector<std::string> expired_objects(const std::vector<Chain>& catalog, const History& own,
-                                         const std::vector<HistoryPtr>& others, const Keep& keep) {
+                                         const std::vector<HistoryPtr>& others, const Keep& keep,
+                                         const std::vector<ChainId>& unnoted) {
   const std::int64_t now_ms = std::min(last_stored_ms(own), keep.now_ms);
   const Base* const first = first_kept(own, now_ms, keep);
   if (first == nullptr) return {};
+  for (const ChainId id : unnoted) {
+    if (included_up_to(merge_chains(catalog, *find_chain(catalog, id)), own) < first->index)
+      return {};
+  }
   Removal removal(catalog, others);
   ChainParts expired_branches;
   for (const ChainId id : own.side_branches) {

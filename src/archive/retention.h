@@ -23,8 +23,12 @@ struct Keep {
 // two leaves an archive that restores all that is kept. Objects that one of `others` needs are not
 // among them. Age counts from the newest object's time, by the storage's clock, or from `now_ms` if
 // that is earlier: a clock may have been ahead once.
+//
+// `unnoted` has the last chains of the cluster's branches that still wait for their note. Nothing
+// expires while a reader would need an expired file to compare such a branch with `own`.
 std::vector<std::string> expired_objects(const std::vector<Chain>& catalog, const History& own,
-                                         const std::vector<HistoryPtr>& others, const Keep& keep);
+                                         const std::vector<HistoryPtr>& others, const Keep& keep,
+                                         const std::vector<ChainId>& unnoted = {});
 
 // All objects of a history and its side branches that none of `others` needs.
 std::vector<std::string> objects_only_of(const std::vector<Chain>& catalog, const History& history,

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <optional>
 #include <set>
 
 #include "archive/catalog.h"
@@ -129,6 +130,29 @@ TEST(Retention, RemovesAnUnfinishedBaseUnlessItIsAllThatItsChainHas) {
   add_base(2, 3, 3);
   EXPECT_EQ(removable_objects(objects, kKept, {.bases = 1, .needs_check = false}),
             std::vector{part_name(unfinished, 0)});
+}
+
+// While two members keep writing, the note of a side branch is always a little behind.
+TEST(Retention, WaitsOnlyForANoteOfTheTimeThatExpires) {
+  const Chain own{.cluster = kKept, .number = 1, .member = MemberId(1), .version = 2, .id = 1};
+  const auto expires_files = [&](std::uint64_t fork, std::optional<std::uint64_t> noted) {
+    std::vector<Chain> catalog = {own, own};
+    for (std::uint64_t index = 10; index <= 50; index += 10) {
+      catalog[0].bases.push_back({.index = LogIndex(index), .is_complete = true, .chain = 1});
+      catalog[0].logs.push_back({.from = LogIndex(index), .to = LogIndex(index + 10), .chain = 1});
+    }
+    if (noted) catalog[0].inclusions.push_back({.chain = 2, .index = LogIndex(*noted)});
+    catalog[1].id = 2;
+    catalog[1].number = 2;
+    catalog[1].origin = {.kind = Origin::Kind::kLog, .chain = 1, .index = LogIndex(fork)};
+    catalog[1].logs.push_back({.from = LogIndex(fork), .to = LogIndex(55)});
+    const Keep keep{.bases = 2, .needs_check = false};
+    return !expired_objects(catalog, merge_chains(catalog, catalog[0]), {}, keep, {2}).empty();
+  };
+  EXPECT_FALSE(expires_files(20, std::nullopt));
+  EXPECT_FALSE(expires_files(20, 39));
+  EXPECT_TRUE(expires_files(20, 40));
+  EXPECT_TRUE(expires_files(40, std::nullopt));
 }
 
 TEST(Retention, IsNotMisledByOneObjectFromTheFuture) {

@@ -17,12 +17,14 @@ struct Survey {
   std::vector<HistoryPtr> foreign = {};
   // These are the cluster's own, too, but a reader cannot tell that from their content.
   std::vector<HistoryPtr> unproven = {};
+  // These chains end branches that are the cluster's own, but no note in the archive says so.
+  std::vector<ChainId> unnoted = {};
 };
 
 // Errors of both: those of `store`.
 Result<Survey> survey_archive(Store& store, ClusterId cluster, const KnownWriters& writers);
 // Notes in the archive which branches belong to the own history, so that readers need not compare
 // them, and retention removes them with it.
-Status note_side_branches(Store& store, const Survey& survey, const KnownWriters& writers);
+Status note_side_branches(Store& store, const Survey& survey);
 
 }  // namespace etcd::archive
