@@ -53,6 +53,9 @@ void Caretaker::begin() {
       departure_.on_damage(fault);
     } else if (integrity.is_fenced()) {
       fence_.on_fenced(fault);
+    } else if (!has_logged_difference_.exchange(true)) {
+      member_.site.logger.error("member differs, but is not fenced because repairs are off",
+                                {{"reason", fault.detail}});
     }
   });
   if (options.known_fault) integrity.report(*options.known_fault);

@@ -55,6 +55,7 @@ class Caretaker {
   ListComparison lists_{member_};
   std::mutex logged_mutex_;
   std::set<node::Finder> logged_finders_;
+  std::atomic<bool> has_logged_difference_ = false;
   std::vector<std::string> kept_paths_;  // Each has a gauge.
   // These times include pauses of the process.
   std::chrono::nanoseconds last_tick_ = {};

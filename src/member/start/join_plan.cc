@@ -19,6 +19,9 @@ constexpr std::string_view kDefaultClusterToken = "etcd-cluster";
 constexpr std::chrono::seconds kOwnUrlTimeout{15};
 constexpr const char* kStartOthers =
     "start the other members, and check the URLs in --join, the firewall and the peer certificates";
+constexpr const char* kDoesNotCount =
+    " does not count because its data differs; start any other members that are down, or choose "
+    "which data to keep";
 constexpr const char* kNameOneCluster = "name only members of the wanted cluster in --join";
 
 bool has_url(const std::vector<std::string>& urls, const std::string& url) {
@@ -118,6 +121,7 @@ Step plan_without_quorum(const JoinFacts& facts, const Probes& probes, const Pee
 // A host usually resolves its own name to itself, so a copy of a running member reaches itself too.
 Step plan_removal(const cluster::Member& holder, const Probes& probes, const PeerProbe& list) {
   std::set<MemberId> running;
+  std::string differing_url;
   bool has_lone_quorum = false;  // The witness has made another member a quorum by itself.
   for (const PeerProbe& probe : probes) {
     if (probe.cluster != list.cluster) continue;
@@ -127,6 +131,7 @@ Step plan_removal(const cluster::Member& holder, const Probes& probes, const Pee
                         "stop that member, or correct --initial-advertise-peer-urls"};
     }
     const bool is_fenced = probe.state && probe.state->condition == Condition::kDiffers;
+    if (is_fenced) differing_url = probe.url;
     if (probe.self() == nullptr || is_fenced) continue;
     running.insert(probe.self()->id);
     if (probe.state && probe.state->is_alone && probe.self()->id != holder.id)
@@ -142,7 +147,7 @@ Step plan_removal(const cluster::Member& holder, const Probes& probes, const Pee
   if (others > voters / 2 || has_lone_quorum) return step::Remove{holder.id, &list};
   return step::Wait{
       "the members that answer are not a quorum without member " + cluster::to_hex(holder.id),
-      kStartOthers};
+      differing_url.empty() ? kStartOthers : differing_url + kDoesNotCount};
 }
 
 // A member that names only itself in --initial-cluster may be meant to join. Then its token is the

@@ -71,7 +71,8 @@ TEST_F(JoinPlan, RemovesOnlyASilentMemberAndOnlyBesideAQuorumOfOthers) {
   probes[1].state->connected.emplace_back(1);
   EXPECT_TRUE(plans<step::Wait>(probes));
   probes[1].state = MemberState{.condition = Condition::kDiffers};
-  EXPECT_TRUE(plans<step::Wait>(probes));
+  ASSERT_TRUE(plans<step::Wait>(probes));
+  EXPECT_TRUE(std::get<step::Wait>(plan(probes)).remedy.starts_with(probes[1].url));
 }
 
 TEST_F(JoinPlan, RemovesItsOldIdBesideAMemberThatIsAlone) {

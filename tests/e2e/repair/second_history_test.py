@@ -203,6 +203,7 @@ def test_keeps_its_id_beside_a_member_that_differs(cluster: Cluster, hosts: list
     consent(m1)
     m1.start()
     m1.wait_for_line(NO_QUORUM)
+    assert m3.log.read_text().count("member differs, but is not fenced") == 1
     m1.stop()
     m1.run("etcdutl", "rejoin", m1.data_dir, "--cancel")
     m1.start()
