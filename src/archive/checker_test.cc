@@ -75,10 +75,10 @@ class Kept : public ::testing::Test {
     ASSERT_EQ(catalog().size(), 3u);
   }
   // The last files of a process arrive after its successor has continued the chain without them.
-  void write_a_side_branch() {
+  void write_a_side_branch(int after_seconds) {
     tidy_interval_ns_ = 3'600'000'000'000;
     make_keeper({});
-    run_for_seconds(30);
+    run_for_seconds(after_seconds);
     const std::vector<LogFile> logs = catalog().front().logs;
     std::map<std::string, std::string> late;
     for (auto file = logs.end() - 4; file != logs.end(); ++file) {
@@ -197,7 +197,7 @@ TEST_F(Kept, TakesNoLateObjectOfARemovedChainForAnotherHistory) {
 
 // The files that would expire are a reader's only proof that the branch is not another history.
 TEST_F(Kept, ExpiresNothingAfterASideBranchUntilItsNoteIsStored) {
-  write_a_side_branch();
+  write_a_side_branch(30);
   store_.set_rule([](const std::string& name) {
     using Trouble = testing::TroubledStore::Trouble;
     return name.find("/includes/") != name.npos ? Trouble::kFails : Trouble::kNone;
@@ -214,6 +214,15 @@ TEST_F(Kept, ExpiresNothingAfterASideBranchUntilItsNoteIsStored) {
   }
   EXPECT_EQ(catalog().size(), 1u);
   expect_newest_restores();
+}
+
+TEST_F(Kept, RemovesOldFilesFromAStorageThatIsTooFullForANote) {
+  write_a_side_branch(210);
+  ASSERT_EQ(catalog().front().bases.size(), 4u);
+  store_.set_rule([](const std::string&) { return testing::TroubledStore::Trouble::kFullDisk; });
+  keep_only_the_newest_base();
+  EXPECT_EQ(catalog().front().bases.size(), 1u);
+  expect_one_stretch();
 }
 
 // A clone may have stopped long ago, and still have a state that can be restored.

@@ -92,18 +92,19 @@ class Removal {
   std::vector<std::string> names_;
 };
 
-// Returns the oldest base that stays; nullptr if there is no sound one.
-const Base* first_kept(const History& history, std::int64_t now_ms, const Keep& keep) {
+// Returns the oldest base that stays; nullptr if no sound base lies at or before `limit`.
+const Base* first_kept(const History& history, std::int64_t now_ms, const Keep& keep,
+                       LogIndex limit) {
   std::vector<const Base*> bases;
   std::size_t old_enough = 0;
   std::size_t checked = 0;
   for (const Base& base : history.bases) {
     if (!base.is_complete || base.is_damaged) continue;
-    if (base.stored_ms <= now_ms - keep.age_ms) old_enough = bases.size();
+    if (base.stored_ms <= now_ms - keep.age_ms && base.index <= limit) old_enough = bases.size();
     if (base.is_checked) checked = bases.size();
     bases.push_back(&base);
   }
-  if (bases.empty()) return nullptr;
+  if (bases.empty() || bases.front()->index > limit) return nullptr;
   const std::size_t enough =
       bases.size() - std::min(bases.size(), std::max<std::size_t>(keep.bases, 1));
   const std::size_t first = std::min({old_enough, enough, keep.needs_check ? checked : enough});
@@ -115,18 +116,19 @@ const Base* first_kept(const History& history, std::int64_t now_ms, const Keep& 
   return bases[first];
 }
 
-// Returns the index at which `branch` leaves `own`, or the index of a later note. Earlier notes
-// count because a branch outgrows each note for as long as two members keep writing.
-LogIndex included_up_to(const History& branch, const History& own) {
-  LogIndex included;
+// Returns the index after which a reader has to compare `branch` with `own`: that of the fork, or
+// of a later note. Notes count because a branch outgrows each of them while two members keep
+// writing. Returns kMaxIndex if nothing links the two.
+LogIndex compared_after(const History& branch, const History& own) {
+  std::vector<LogIndex> links;
   for (const auto& [id, limit] : branch.chains) {
     const auto shared = own.chains.find(id);
-    if (shared != own.chains.end()) included = std::max(included, std::min(limit, shared->second));
+    if (shared != own.chains.end()) links.push_back(std::min(limit, shared->second));
   }
   for (const Inclusion& note : own.inclusions) {
-    if (note.chain == branch.id) included = std::max(included, note.index);
+    if (note.chain == branch.id) links.push_back(note.index);
   }
-  return included;
+  return links.empty() ? kMaxIndex : std::ranges::max(links);
 }
 
 // An idle cluster stores several bases at one index. A chain keeps its last object, because that
@@ -143,17 +145,17 @@ std::vector<std::string> expired_objects(const std::vector<Chain>& catalog, cons
                                          const std::vector<HistoryPtr>& others, const Keep& keep,
                                          const std::vector<ChainId>& unnoted) {
   const std::int64_t now_ms = std::min(last_stored_ms(own), keep.now_ms);
-  const Base* const first = first_kept(own, now_ms, keep);
+  LogIndex limit = kMaxIndex;
+  for (const ChainId id : unnoted)
+    limit = std::min(limit, compared_after(merge_chains(catalog, *find_chain(catalog, id)), own));
+  const Base* const first = first_kept(own, now_ms, keep, limit);
   if (first == nullptr) return {};
-  for (const ChainId id : unnoted) {
-    if (included_up_to(merge_chains(catalog, *find_chain(catalog, id)), own) < first->index)
-      return {};
-  }
   Removal removal(catalog, others);
   ChainParts expired_branches;
   for (const ChainId id : own.side_branches) {
     const Chain& last = *find_chain(catalog, id);
     const History branch = merge_chains(catalog, last);
+    if (std::ranges::count(unnoted, id) > 0) continue;
     if (!own.includes(last)) {
       removal.keep(branch);
     } else if (end_of(last).index <= first->index) {

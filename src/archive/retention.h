@@ -24,8 +24,9 @@ struct Keep {
 // among them. Age counts from the newest object's time, by the storage's clock, or from `now_ms` if
 // that is earlier: a clock may have been ahead once.
 //
-// `unnoted` has the last chains of the cluster's branches that still wait for their note. Nothing
-// expires while a reader would need an expired file to compare such a branch with `own`.
+// `unnoted` has the last chains of the cluster's branches that still wait for their note. The files
+// that a reader compares with such a branch stay. Older files expire, because a full storage has no
+// space for the note.
 std::vector<std::string> expired_objects(const std::vector<Chain>& catalog, const History& own,
                                          const std::vector<HistoryPtr>& others, const Keep& keep,
                                          const std::vector<ChainId>& unnoted = {});

@@ -133,26 +133,30 @@ TEST(Retention, RemovesAnUnfinishedBaseUnlessItIsAllThatItsChainHas) {
 }
 
 // While two members keep writing, the note of a side branch is always a little behind.
-TEST(Retention, WaitsOnlyForANoteOfTheTimeThatExpires) {
-  const Chain own{.cluster = kKept, .number = 1, .member = MemberId(1), .version = 2, .id = 1};
-  const auto expires_files = [&](std::uint64_t fork, std::optional<std::uint64_t> noted) {
-    std::vector<Chain> catalog = {own, own};
+TEST(Retention, StopsWhereReadersHaveToCompareASideBranch) {
+  const auto expired_bases = [](std::uint64_t fork, std::optional<std::uint64_t> noted) {
+    std::vector<Chain> catalog = {{.cluster = kKept, .number = 1, .version = 2, .id = 1},
+                                  {.cluster = kKept, .number = 2, .version = 2, .id = 2}};
     for (std::uint64_t index = 10; index <= 50; index += 10) {
-      catalog[0].bases.push_back({.index = LogIndex(index), .is_complete = true, .chain = 1});
-      catalog[0].logs.push_back({.from = LogIndex(index), .to = LogIndex(index + 10), .chain = 1});
+      catalog[0].bases.push_back(
+          {.index = LogIndex(index), .parts = {std::to_string(index)}, .is_complete = true});
     }
+    for (Base& base : catalog[0].bases) base.chain = 1;
     if (noted) catalog[0].inclusions.push_back({.chain = 2, .index = LogIndex(*noted)});
-    catalog[1].id = 2;
-    catalog[1].number = 2;
     catalog[1].origin = {.kind = Origin::Kind::kLog, .chain = 1, .index = LogIndex(fork)};
-    catalog[1].logs.push_back({.from = LogIndex(fork), .to = LogIndex(55)});
-    const Keep keep{.bases = 2, .needs_check = false};
-    return !expired_objects(catalog, merge_chains(catalog, catalog[0]), {}, keep, {2}).empty();
+    catalog[1].logs.push_back({.from = LogIndex(fork), .to = LogIndex(48)});
+    History own = merge_chains(catalog, catalog[0]);
+    own.side_branches = {2};
+    auto names = expired_objects(catalog, own, {}, {.bases = 2, .needs_check = false}, {2});
+    std::erase(names, "");
+    return names;
   };
-  EXPECT_FALSE(expires_files(20, std::nullopt));
-  EXPECT_FALSE(expires_files(20, 39));
-  EXPECT_TRUE(expires_files(20, 40));
-  EXPECT_TRUE(expires_files(40, std::nullopt));
+  using Names = std::vector<std::string>;
+  EXPECT_EQ(expired_bases(5, std::nullopt), Names{});
+  EXPECT_EQ(expired_bases(29, std::nullopt), Names{"10"});
+  EXPECT_EQ(expired_bases(45, std::nullopt), (Names{"10", "20", "30"}));
+  EXPECT_EQ(expired_bases(15, 39), (Names{"10", "20"}));
+  EXPECT_EQ(expired_bases(15, 45), (Names{"10", "20", "30"}));
 }
 
 TEST(Retention, IsNotMisledByOneObjectFromTheFuture) {
