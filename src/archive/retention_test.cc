@@ -138,10 +138,11 @@ TEST(Retention, StopsWhereReadersHaveToCompareASideBranch) {
     std::vector<Chain> catalog = {{.cluster = kKept, .number = 1, .version = 2, .id = 1},
                                   {.cluster = kKept, .number = 2, .version = 2, .id = 2}};
     for (std::uint64_t index = 10; index <= 50; index += 10) {
-      catalog[0].bases.push_back(
-          {.index = LogIndex(index), .parts = {std::to_string(index)}, .is_complete = true});
+      catalog[0].bases.push_back({.index = LogIndex(index),
+                                  .parts = {std::to_string(index)},
+                                  .is_complete = true,
+                                  .chain = 1});
     }
-    for (Base& base : catalog[0].bases) base.chain = 1;
     if (noted) catalog[0].inclusions.push_back({.chain = 2, .index = LogIndex(*noted)});
     catalog[1].origin = {.kind = Origin::Kind::kLog, .chain = 1, .index = LogIndex(fork)};
     catalog[1].logs.push_back({.from = LogIndex(fork), .to = LogIndex(48)});
