@@ -383,6 +383,33 @@ def test_raises_the_version_only_when_told(cluster: Cluster, ours: Path, older: 
     assert "etcd 3.5 will refuse" in migrated.text
 
 
+def test_returns_to_35_after_a_restored_member_has_set_30(
+    cluster: Cluster, ours: Path, older: Older
+) -> None:
+    hosts = first, second, last = found(cluster, older("3.5.16"))
+    snapshot = cluster.work / "snapshot"
+    first.run("etcdctl", "snapshot", "save", snapshot)
+    for host in hosts:
+        host.stop()
+    for host in hosts:
+        host.run("etcdutl", "snapshot", "restore", snapshot, "--settings-from", host.settings_file)
+    swap_all_at_once([first, second], ours)
+    cluster.client.expect(first)
+    cluster.make_leader(first)
+    last.start()
+    cluster.client.expect(last)
+    second.stop()
+    cluster.make_leader(last)
+    wait_for_version(first, "3.0.0")
+    assert metrics_of(first)['etcd_cluster_version{cluster_version="3.0"}'] == 1
+
+    second.start()
+    wait_for_version(first, "3.5.0")
+    swap(last, ours)
+    cluster.make_leader(last)
+    last.wait_for_line('raises it","cluster-version":"3.5"')
+
+
 def test_raises_no_alarm_as_a_learner(cluster: Cluster, ours: Path, older: Older) -> None:
     [first] = found(cluster, older("3.5.16"), 1)
     learner, member = add_learner(cluster, ours, QUOTA_BACKEND_BYTES="1000")
