@@ -5,6 +5,7 @@ from __future__ import annotations
 from harness.cluster import GO_ETCD
 from harness.host import Host
 
+from robustness.drill.judges import ONE_CLUSTER
 from robustness.drill.site import Site
 
 
@@ -14,6 +15,16 @@ def has_version(site: Site, host: Host, version: str) -> bool:
 
 def has_older_version(site: Site) -> bool:
     return has_version(site, site.members[0], site.settings.older[:3])
+
+
+def wait_for_version(site: Site) -> None:
+    """The manual says to wait while the version is 3.0, before a member of 3.5 leaves."""
+    if site.settings.older.startswith("3.5"):
+        site.expect(
+            ONE_CLUSTER,
+            "the cluster version rises from 3.0",
+            lambda: not any(has_version(site, host, "3.0") for host in site.members),
+        )
 
 
 def upgrade_for_new_cluster(site: Site, chosen: Host) -> None:
