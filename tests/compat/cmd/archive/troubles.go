@@ -79,12 +79,15 @@ func (d disk) mount() error { return run("mount", "-o", "loop", d.image, d.path)
 // unmount takes the disk away although a server uses it.
 func (d disk) unmount() error { return run("umount", "--lazy", d.path) }
 
+// fill ends with small synced writes, because large buffered writes leave room for small files.
 func (d disk) fill() error {
-	err := run("dd", "if=/dev/zero", "of="+d.ballast(), "bs=64k")
-	if err != nil && strings.Contains(err.Error(), "No space left") {
-		return nil
+	for _, flags := range [][]string{{"bs=64k", "oflag=append"}, {"bs=1k", "oflag=append,sync"}} {
+		err := run("dd", append(flags, "if=/dev/zero", "of="+d.ballast(), "conv=notrunc")...)
+		if err == nil || !strings.Contains(err.Error(), "No space left") {
+			return errors.Join(errors.New("the disk does not get full"), err)
+		}
 	}
-	return errors.Join(errors.New("the disk does not get full"), err)
+	return nil
 }
 
 func (d disk) empty() error { return os.Remove(d.ballast()) }
