@@ -41,6 +41,10 @@ class Settings:
     replica: bool = False
     cancels: bool = False  # The operator cancels each rejoin once.
 
+    @property
+    def has_35(self) -> bool:
+        return self.older.startswith("3.5")
+
 
 @dataclass(frozen=True)
 class Event:

@@ -35,7 +35,7 @@ from robustness.drill.restores import (
 from robustness.drill.site import Site, Trouble, lacks_space, member_list, names
 from robustness.drill.tally import Allowance
 from robustness.drill.unequal_archive import unequal_archive
-from robustness.drill.versions import upgrade_for_new_cluster, wait_for_version
+from robustness.drill.versions import upgrade_for_new_cluster, wait_while_version_is_30
 
 Obstacle = Literal["unrelated data", "former URLs", "the state new"]
 
@@ -302,7 +302,7 @@ def recover(site: Site) -> None:
 
 def replace(site: Site) -> None:
     if len(site.members) >= 3:
-        wait_for_version(site)
+        wait_while_version_is_30(site)
         host = site.chance.choice(site.members)
         replace_member(site, host, site.others([host]))
 
@@ -323,7 +323,7 @@ def grow(site: Site) -> None:
 def shrink(site: Site) -> None:
     if len(site.members) < 3:
         return
-    wait_for_version(site)
+    wait_while_version_is_30(site)
     host = site.chance.choice(site.members)
     site.note(f"remove {host.name}")
     site.members.remove(host)
@@ -367,7 +367,7 @@ def restore_repeatedly(site: Site) -> None:
 
 def roll_out(site: Site, program: Path) -> None:
     for host in list(site.members):
-        wait_for_version(site)
+        wait_while_version_is_30(site)
         site.install(host, program)
         site.restart(host)
 

@@ -114,8 +114,7 @@ def has_cut_its_log(site: Site, host: Host) -> bool:
         return False
     log = "\n".join(host.log_lines())
     revisions = re.findall(r'"starting local member".*?"current-rev":(\d+)', log, re.DOTALL)
-    is_35 = site.settings.older.startswith("3.5")
-    has_discarded = is_35 and "discarding uncommitted WAL entries" in log
+    has_discarded = site.settings.has_35 and "discarding uncommitted WAL entries" in log
     return has_discarded or any(int(revision) > 1 for revision in revisions)
 
 

@@ -17,9 +17,9 @@ def has_older_version(site: Site) -> bool:
     return has_version(site, site.members[0], site.settings.older[:3])
 
 
-def wait_for_version(site: Site) -> None:
+def wait_while_version_is_30(site: Site) -> None:
     """The manual says to wait while the version is 3.0, before a member of 3.5 leaves."""
-    if site.settings.older.startswith("3.5"):
+    if site.settings.has_35:
         site.expect(
             ONE_CLUSTER,
             "the cluster version rises from 3.0",
@@ -33,9 +33,8 @@ def upgrade_for_new_cluster(site: Site, chosen: Host) -> None:
     It may do so if it has lost its data, or if the cluster has lost its version: a restored
     etcd 3.5 sets the version to 3.0 if it first leads while another member is down.
     """
-    is_35 = site.settings.older.startswith("3.5")
     had_no_version = chosen in site.trouble.forgetful or chosen.count_lines('"from":"3.0","to":"3.7"')
-    if not (is_35 and had_no_version and has_version(site, chosen, "3.7")):
+    if not (site.settings.has_35 and had_no_version and has_version(site, chosen, "3.7")):
         return
     site.note(f"{chosen.name} has founded a cluster of 3.7; the operator upgrades Go's etcd")
     site.programs["go"] = GO_ETCD
