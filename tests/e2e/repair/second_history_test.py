@@ -176,12 +176,13 @@ def test_rebuilds_a_damaged_last_copy_from_its_own_wal(cluster: Cluster, hosts: 
 
 
 def contradict_a_committed_entry(cluster: Cluster) -> None:
-    """The second history has its second election at an index that m3 has committed."""
+    """The second history has its second election at an index that m3 has committed. m2 leads."""
     m1, m2, m3 = cluster.hosts
     start_an_empty_majority(cluster, 1)
     crash(m1, m2)
     start(m1, m2)
     cluster.client.write_many(m1, 300)
+    cluster.make_leader(m2)
     m3.start()
     wait_for_metric(m3, DIFFERS, 1)
 
@@ -192,23 +193,31 @@ def test_fences_a_member_whose_leader_has_another_term(cluster: Cluster, hosts: 
     hosts[2].wait_for_line("another entry at the committed index")
 
 
-def test_keeps_its_id_beside_a_member_that_differs(cluster: Cluster, hosts: list[Host]) -> None:
-    """m3 is not fenced, but cannot append entries. So m2 has a quorum only with m1."""
+@pytest.mark.parametrize("has_led", [False, True])
+def test_keeps_its_id_beside_a_member_that_differs(
+    cluster: Cluster, hosts: list[Host], has_led: bool
+) -> None:
+    """m3 is not fenced, but cannot append entries. So m1 and m2 have a quorum only together.
+
+    m3 answers heartbeats, so a leader that stays can still confirm its list of members.
+    A new leader cannot, since it has to commit an entry first.
+    """
     m1, m2, m3 = hosts
+    leaving, staying = (m2, m1) if has_led else (m1, m2)
     write_and_stop_all(cluster)
     m3.configure(REPAIR="never")
     contradict_a_committed_entry(cluster)
-    old_id = cluster.member_id(m1)
-    m1.stop()
-    consent(m1)
-    m1.start()
-    m1.wait_for_line(NO_QUORUM)
+    old_id = cluster.member_id(leaving)
+    leaving.crash()
+    consent(leaving)
+    leaving.start()
+    leaving.wait_for_line("the cluster has no quorum" if has_led else NO_QUORUM)
     assert m3.log.read_text().count("member differs, but is not fenced") == 1
-    m1.stop()
-    m1.run("etcdutl", "rejoin", m1.data_dir, "--cancel")
-    m1.start()
-    cluster.client.write(m2)
-    assert cluster.member_id(m1) == old_id
+    leaving.stop()
+    leaving.run("etcdutl", "rejoin", leaving.data_dir, "--cancel")
+    leaving.start()
+    cluster.client.write(staying)
+    assert cluster.member_id(leaving) == old_id
 
 
 def test_rejoins_after_a_restart_of_the_member_that_differs(
