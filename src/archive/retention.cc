@@ -116,9 +116,10 @@ const Base* first_kept(const History& history, std::int64_t now_ms, const Keep& 
   return bases[first];
 }
 
-// Returns the index after which a reader has to compare `branch` with `own`: that of the fork, or
-// of a later note. Notes count because a branch outgrows each of them while two members keep
-// writing. Returns kMaxIndex if nothing links the two.
+// Returns the last index up to which `branch` is known to agree with `own`: the index of their
+// fork, or of a later note. A reader has to compare the two histories after that index. While two
+// members keep writing, no note reaches the branch's end, so a note of a part counts, too.
+// Returns kMaxIndex if neither a fork nor a note links the histories.
 LogIndex compared_after(const History& branch, const History& own) {
   std::vector<LogIndex> links;
   for (const auto& [id, limit] : branch.chains) {
@@ -153,9 +154,9 @@ std::vector<std::string> expired_objects(const std::vector<Chain>& catalog, cons
   Removal removal(catalog, others);
   ChainParts expired_branches;
   for (const ChainId id : own.side_branches) {
+    if (std::ranges::count(unnoted, id) > 0) continue;
     const Chain& last = *find_chain(catalog, id);
     const History branch = merge_chains(catalog, last);
-    if (std::ranges::count(unnoted, id) > 0) continue;
     if (!own.includes(last)) {
       removal.keep(branch);
     } else if (end_of(last).index <= first->index) {
