@@ -130,9 +130,9 @@ Step plan_removal(const cluster::Member& holder, const Probes& probes, const Pee
                             ", which has this member's peer URLs",
                         "stop that member, or correct --initial-advertise-peer-urls"};
     }
-    const bool is_fenced = probe.state && probe.state->condition == Condition::kDiffers;
-    if (is_fenced) differing_url = probe.url;
-    if (probe.self() == nullptr || is_fenced) continue;
+    const bool differs = probe.state && probe.state->condition == Condition::kDiffers;
+    if (differs) differing_url = probe.url;
+    if (probe.self() == nullptr || differs) continue;
     running.insert(probe.self()->id);
     if (probe.state && probe.state->is_alone && probe.self()->id != holder.id)
       has_lone_quorum = true;
