@@ -22,7 +22,9 @@ Result<std::unique_ptr<SnapshotReceiver>> ReceivedSnapshots::begin(
       .keep = std::bind_front(&Self::hand_to_flush_stage, this, metadata.index),
       .write_failed = std::bind_front(&Self::make_space_after, this),
       .finished = std::bind_front(&Self::note_outcome, this, metadata.index)};
-  return SnapshotReceiver::begin(with_.files, options, metadata, with_.clock);
+  auto receiver = SnapshotReceiver::begin(with_.files, options, metadata, with_.clock);
+  if (!receiver) make_space_after(receiver.error());
+  return receiver;
 }
 
 // A fenced member may have the only copy of some writes.
@@ -78,13 +80,16 @@ void ReceivedSnapshots::hand_to_flush_stage(LogIndex snapshot, apply::ReceivedDb
 }
 
 // The leader's next attempt gets the reserve: its database may be much smaller than the member's.
-void ReceivedSnapshots::make_space_after(const Error& failed_write) {
-  if (failed_write.code == Errc::kNoSpace && with_.board.disk.is_exhausted)
-    with_.reserve.release_all();
+// SpaceMeter fills the reserve again as soon as the volume can spare the space.
+void ReceivedSnapshots::make_space_after(const Error& error) {
+  if (error.code == Errc::kNoSpace) with_.reserve.release_all();
 }
 
 void ReceivedSnapshots::note_outcome(LogIndex snapshot, const Status& outcome) {
-  if (!outcome) return refusals_.refused(outcome.error());
+  if (!outcome) {
+    make_space_after(outcome.error());
+    return refusals_.refused(outcome.error());
+  }
   complete_.insert(snapshot);
   refusals_.received();
 }

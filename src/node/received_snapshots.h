@@ -55,7 +55,7 @@ class ReceivedSnapshots {
   bool accept_first_copy(LogIndex snapshot, LogIndex db);
 
   void hand_to_flush_stage(LogIndex snapshot, apply::ReceivedDb received);
-  void make_space_after(const Error& failed_write);
+  void make_space_after(const Error& error);
   void note_outcome(LogIndex snapshot, const Status& outcome);
 
   const Options options_;

@@ -275,6 +275,26 @@ def test_pauses_between_snapshots_that_do_not_fit(cluster: Cluster, ours: Path) 
     assert m3.count_lines("receiving database snapshot") - before <= 3
 
 
+def test_spends_the_reserve_on_a_snapshot(cluster: Cluster, ours: Path) -> None:
+    """The member's reserve has space for entries, but the leader has dropped them."""
+    m1, _, m3 = start(
+        cluster, ours, 400, 400, 400, SNAPSHOT_CATCHUP_ENTRIES="10", SNAPSHOT_COUNT="20"
+    )
+    cluster.make_leader(m1)
+    for other in (1, 2):
+        cluster.network.block_between(other, 3)
+    cluster.client.write_many(m1, 100)
+    m1.wait_for_line("saved snapshot to disk")
+    for _ in range(10):  # The other program also takes what the member frees.
+        m3.disk.fill()
+        time.sleep(0.3)
+    m3.wait_for_line("the disk is full")
+    cluster.network.heal()
+    cluster.wait_for_voters(3)
+    assert m3.count_lines("received and saved database snapshot")
+    expect_no_exit(cluster)
+
+
 def test_lets_a_person_end_the_alarm_after_a_short_spike(cluster: Cluster, ours: Path) -> None:
     (m1,) = start(cluster, ours, 400)
     for _ in range(10):  # The other program also takes what the member frees.
