@@ -1,9 +1,12 @@
-cmake_minimum_required(VERSION 3.25)
+# The project is developed with CMake 4.4 and GCC 16. Older versions must work as well, because the
+# packages are built with Debian 13's tools, and the client library with Debian 12's.
+cmake_minimum_required(VERSION 3.25...4.4)
 project(etcdpp VERSION 1.4.0 LANGUAGES CXX)
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test-bin)
 

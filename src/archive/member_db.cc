@@ -63,7 +63,7 @@ class MemberRebuild {
       }
     }
     std::ranges::stable_sort(chains, std::greater(), [](auto* one) { return end_of(*one).index; });
-    chains.resize(std::min(chains.size(), kMaxTriedChains));
+    if (chains.size() > kMaxTriedChains) chains.resize(kMaxTriedChains);
     return chains;
   }
 

@@ -17,9 +17,9 @@ void add_build_info(base::Metrics& metrics);
 
 // Where etcd names the Go release that it was built with.
 #if defined(__clang__)
-inline constexpr std::string_view kToolchain = "none (C++20, clang++ " __clang_version__ ")";
+inline constexpr std::string_view kToolchain = "none (C++23, clang++ " __clang_version__ ")";
 #else
-inline constexpr std::string_view kToolchain = "none (C++20, g++ " __VERSION__ ")";
+inline constexpr std::string_view kToolchain = "none (C++23, g++ " __VERSION__ ")";
 #endif
 
 inline constexpr std::string_view kOs = "linux";
