@@ -10,7 +10,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 120
     container:
-      image: golang:1.26-trixie
+      image: gcc:16
       options: --privileged # The tests make network namespaces and mount file systems.
     steps:
       - uses: actions/checkout@v5
@@ -18,6 +18,12 @@ jobs:
           fetch-depth: 0 # The linters compare with the last release.
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 26
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: tests/compat/go.mod
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - run: git config --global --add safe.directory "$PWD"
       - run: .ci/run

@@ -41,7 +41,7 @@ def build_tool() -> None:
     package = "go.etcd.io/etcd/v3/tools/benchmark"
     command = ["env", "CGO_ENABLED=0", "go", "build", "-o", str(TOOL), package]
     if subprocess.run(command, cwd=ROOT / "tests/compat/benchmark", check=False).returncode != 0:
-        raise SystemExit("etcd's benchmark tool cannot be built; it needs Go 1.26")
+        raise SystemExit("etcd's benchmark tool cannot be built; it needs Go 1.27")
 
 
 def children_cpu_us() -> float:

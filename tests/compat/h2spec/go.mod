@@ -1,7 +1,7 @@
 // A module of its own, so that the tools beside it don't depend on h2spec.
 module etcdpp/tests/compat/h2spec
 
-go 1.26.0
+go 1.27.0
 
 require (
 	etcdpp/tests/compat v0.0.0

@@ -23,5 +23,4 @@ build_api_server() { # folder of the module, program
 }
 
 build_api_server "$here" kube-apiserver
-. "$here/next/go-version.sh"
 build_api_server "$here/next" kube-apiserver-next

@@ -11,8 +11,6 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 root=$(cd "$here/../../.." && pwd)
 # shellcheck source=/dev/null
 . "$here/../go-check.sh"
-# shellcheck source=/dev/null
-. "$here/next/go-version.sh"
 KUBE_TEST_ETCD=$(realpath --canonicalize-existing "${1:-$root/build/release/bin/etcd}")
 export KUBE_TEST_ETCD
 cd "$here/next"
