@@ -2,6 +2,14 @@ include(GNUInstallDirs)
 set(CMAKE_LINK_DEPENDS_USE_LINKER OFF)  # A linker writes one dependency file, and packaging needs it.
 add_custom_target(programs)  # those of etcd_program()
 
+# If GCC was built for a glibc before 2.34, its libraries refer to these functions weakly. A static
+# link would leave them null, and the first std::thread would crash.
+set(etcd_weakly_called __cxa_thread_atexit_impl __pthread_key_create pthread_cond_broadcast
+    pthread_cond_destroy pthread_cond_signal pthread_cond_wait pthread_create pthread_detach
+    pthread_getspecific pthread_join pthread_key_create pthread_key_delete pthread_mutex_init
+    pthread_mutex_lock pthread_mutex_unlock pthread_once pthread_rwlock_rdlock pthread_rwlock_unlock
+    pthread_rwlock_wrlock pthread_setspecific sched_yield)
+
 # etcd_program(name source... LIBRARIES target...)
 #   A program for users: bin/<name>. With ETCD_STATIC it is one position-independent file that needs
 #   no library of its host (docs/decisions/0003-one-static-file.md), unless sanitizers need a
@@ -29,6 +37,9 @@ function(etcd_program name)
     target_link_options(${name} PRIVATE
       -static-pie -Wl,--wrap=getaddrinfo,--wrap=gethostbyname,--wrap=dlopen,--wrap=_Unwind_Backtrace)
     target_link_libraries(${name} PRIVATE -Wl,--defsym=glibc_getaddrinfo=__real_getaddrinfo)
+    foreach(function ${etcd_weakly_called})
+      target_link_options(${name} PRIVATE -Wl,--require-defined=${function})
+    endforeach()
   endif()
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
   add_dependencies(programs ${name})
