@@ -25,8 +25,9 @@ MOST_FREE_BYTES = 240 << 20
 @contextlib.contextmanager
 def ballast() -> Iterator[None]:
     """Another process takes all memory that becomes free, and gives it back when others need it."""
-    is_heavy = multiprocessing.Event()
-    holder = multiprocessing.Process(target=hold, args=(is_heavy, os.getpid()))
+    forking = multiprocessing.get_context("fork")  # The holder must be a child of this process.
+    is_heavy = forking.Event()
+    holder = forking.Process(target=hold, args=(is_heavy, os.getpid()))
     holder.start()
     try:
         if not is_heavy.wait(timeout=300):

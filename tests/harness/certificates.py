@@ -34,4 +34,6 @@ def make_certificate(
         words += ["-CA", str(ca.certificate), "-CAkey", str(ca.key)]
         words += ["-addext", "basicConstraints=CA:false"]
         words += ["-addext", "extendedKeyUsage=serverAuth,clientAuth"]
+    else:  # Python's ssl module rejects a CA that does not state its key usage.
+        words += ["-addext", "keyUsage=critical,digitalSignature,keyCertSign"]
     run("openssl", "req", "-x509", *words, "-keyout", files.key, "-out", files.certificate)

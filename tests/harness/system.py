@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import multiprocessing
 import stat
 import subprocess
 import time
 from collections.abc import Callable
+from concurrent.futures import ProcessPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -31,6 +33,11 @@ def run(*command: str | Path, stdin: str = "") -> None:
     done = subprocess.run(command, input=stdin, check=False, capture_output=True, text=True)
     if done.returncode != 0:
         raise RuntimeError(f"{' '.join(map(str, command))}: {done.stderr}")
+
+
+def process_pool(size: int) -> ProcessPoolExecutor:
+    """The workers are forked, so that they share the parent's locks and its module `__main__`."""
+    return ProcessPoolExecutor(size, multiprocessing.get_context("fork"))
 
 
 def eventually(

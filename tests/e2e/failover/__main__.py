@@ -6,7 +6,6 @@ import argparse
 import os
 import tempfile
 import time
-from concurrent.futures import ProcessPoolExecutor
 from contextlib import ExitStack
 from pathlib import Path
 
@@ -14,6 +13,7 @@ from harness.callers import Caller, GoCaller
 from harness.cluster import GO_ETCD, Cluster
 from harness.disk import mount_tmpfs
 from harness.network import address
+from harness.system import process_pool
 
 from e2e.failover import clients
 from e2e.failover.troubles import TROUBLES, Stage, Trouble
@@ -85,7 +85,7 @@ def main() -> None:
         servers["the last release"] = release / "etcd"
     print("| trouble | client |", *(f"{name} |" for name in servers))
     print("|---|---|" + "---|" * len(servers), flush=True)
-    with ProcessPoolExecutor(options.jobs) as pool:
+    with process_pool(options.jobs) as pool:
         rows = {
             trouble: [
                 pool.submit(measure, trouble, server, programs, options.passwords)

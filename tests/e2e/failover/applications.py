@@ -30,7 +30,7 @@ MAX_RECOVERY_S = 30
 PROXY_PORT, BALANCER_PORT = 23790, 23791
 # A cluster's set-up and its burst of retries can each fill two cores. The clusters take turns
 # from their set-up to the end of that burst, because a lack of CPU would delay outcomes.
-CPU_LOCK = multiprocessing.Lock()
+CPU_LOCK = multiprocessing.get_context("fork").Lock()
 
 
 @dataclass(frozen=True)

@@ -7,10 +7,11 @@ import os
 import re
 import sys
 from collections import Counter
-from concurrent.futures import Executor, ProcessPoolExecutor
+from concurrent.futures import Executor
 from pathlib import Path
 
 from harness.cluster import GO_ETCD
+from harness.system import process_pool
 
 from e2e.failover.applications import Setting, observe
 from e2e.failover.outcomes import THREE_ENDPOINTS, Outcome, controls_of, is_no_worse
@@ -76,7 +77,7 @@ def main() -> None:
         for trouble in (*LOST_QUORUMS, *TROUBLES)
         for logs_in in (False, True)
     ]
-    with ProcessPoolExecutor(options.jobs) as pool:
+    with process_pool(options.jobs) as pool:
         runs = [
             (setting, pool.submit(observe, setting, server), pool.submit(observe, setting, GO_ETCD))
             for setting in settings

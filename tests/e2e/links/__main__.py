@@ -7,12 +7,12 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator
-from concurrent.futures import ProcessPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
 
 from harness.cluster import GO_ETCD, Cluster
 from harness.host import Host
+from harness.system import process_pool
 
 from e2e.links import calm, cuts, pairs
 
@@ -47,7 +47,7 @@ def measure(program: Path, fault: cuts.Fault) -> str:
 def print_table(ours: Path) -> None:
     print("| links of the | etcd++ | the third | etcd 3.7.5 | the third |")
     print("|---|---|---|---|---|")
-    with ProcessPoolExecutor(SIDE_BY_SIDE) as pool:
+    with process_pool(SIDE_BY_SIDE) as pool:
         rows = {
             fault: [pool.submit(measure, program, fault) for program in (ours, GO_ETCD)]
             for fault in cuts.FAULTS
@@ -64,7 +64,7 @@ def measure_pair(program: Path, fault: str) -> str:
 def print_pair_table(ours: Path) -> None:
     print("| fault | writes / renewals / watches | the member that serves | the other member |")
     print("|---|---|---|---|")
-    with ProcessPoolExecutor(SIDE_BY_SIDE) as pool:
+    with process_pool(SIDE_BY_SIDE) as pool:
         rows = {fault: pool.submit(measure_pair, ours, fault) for fault in pairs.FAULTS}
         for fault, cells in rows.items():
             print(f"| {fault} | {cells.result()} |", flush=True)
@@ -101,7 +101,7 @@ def main() -> bool:
     if options.command in ("table", "pair"):
         (print_table if options.command == "table" else print_pair_table)(ours)
         return True
-    with ProcessPoolExecutor(len(calm.SCENES)) as pool:
+    with process_pool(len(calm.SCENES)) as pool:
         runs = [pool.submit(stays_calm, one, ours, 60 * options.minutes) for one in calm.SCENES]
     return all(run.result() for run in runs)
 
