@@ -31,7 +31,7 @@ programs=(
 suites=(common e2e)
 
 # A stamp, since `go test -c` links again on every call.
-stamp=$(cat "$here/go.mod" "$here/go.sum" "$here/build.sh" <(go version) | sha256sum | cut -d' ' -f1)
+stamp=$(cat "$here/go.mod" "$here/go.sum" "$here/build.sh" <(go env GOVERSION GOEXPERIMENT) | sha256sum | cut -d' ' -f1)
 
 # A module of its own: two releases of one module don't go into one build.
 build_last_release() {

@@ -6,3 +6,6 @@ if ! command -v go >/dev/null ||
   exit 0
 fi
 export GOTOOLCHAIN=local GOFLAGS="-p=2 -buildvcs=false"
+# etcd 3.7.5 is released with Go 1.26. The control keeps that version's JSON package, because the
+# gateway returns the package's error texts.
+export GOEXPERIMENT=nojsonv2

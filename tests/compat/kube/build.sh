@@ -23,4 +23,5 @@ build_api_server() { # folder of the module, program
 }
 
 build_api_server "$here" kube-apiserver
+unset GOEXPERIMENT  # Kubernetes 1.38 needs the new JSON package.
 build_api_server "$here/next" kube-apiserver-next

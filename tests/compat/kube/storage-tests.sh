@@ -11,6 +11,7 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 root=$(cd "$here/../../.." && pwd)
 # shellcheck source=/dev/null
 . "$here/../go-check.sh"
+unset GOEXPERIMENT  # Kubernetes 1.38 needs the new JSON package.
 KUBE_TEST_ETCD=$(realpath --canonicalize-existing "${1:-$root/build/release/bin/etcd}")
 export KUBE_TEST_ETCD
 cd "$here/next"

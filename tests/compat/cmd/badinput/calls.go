@@ -41,7 +41,7 @@ func call(fields []field, data ...[]byte) func(*h2) error {
 
 func gzipped(content []byte) []byte {
 	var buffer bytes.Buffer
-	writer := gzip.NewWriter(&buffer)
+	writer, _ := gzip.NewWriterLevel(&buffer, gzip.BestCompression)
 	_, _ = writer.Write(content)
 	_ = writer.Close()
 	return buffer.Bytes()
