@@ -147,23 +147,11 @@ func (l *life) fill() error {
 		_, compacted := c.Compact(ctx, keyRevision-1)
 		return errors.Join(granted, first, second, compacted)
 	})
-	return errors.Join(err, l.awaitStorageVersions(), l.awaitInStep())
-}
-
-// Each of Go's members raises its storage version on a timer, and a snapshot has the leader's.
-func (l *life) awaitStorageVersions() error {
-	return eventually(func() error {
-		for _, member := range l.Members {
-			status, err := member.Status()
-			if err != nil {
-				return err
-			}
-			if !cluster.HasStorageVersion(status) {
-				return fmt.Errorf("a member has the storage version %q", status.StorageVersion)
-			}
-		}
-		return nil
-	})
+	// Each of Go's members raises its storage version on a timer, and a snapshot has the leader's.
+	for _, member := range l.Members {
+		err = errors.Join(err, member.AwaitStorageVersion())
+	}
+	return errors.Join(err, l.awaitInStep())
 }
 
 // missWrites lets the member hear the heartbeats of a new leader, but none of its entries.

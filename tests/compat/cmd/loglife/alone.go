@@ -16,7 +16,6 @@ import (
 
 	"etcdpp/tests/compat/internal/client"
 	"etcdpp/tests/compat/internal/cluster"
-	"etcdpp/tests/compat/internal/wait"
 )
 
 // step is one thing that happens to a member.
@@ -47,7 +46,8 @@ func liveAlone(c *cluster.Cluster) error {
 		{"leases", call(leases)},
 		{"compaction", call(compact)},
 		{"defragmentation", call(defragment)},
-		{"the storage version", awaitStorageVersion},
+		// The log lines of a snapshot name the storage version.
+		{"the storage version", (*cluster.Member).AwaitStorageVersion},
 		{"a snapshot for a client", call(saveSnapshot)},
 		{"users", users},
 		{"an alarm", alarm},
@@ -112,17 +112,6 @@ func compact(ctx context.Context, one *clientv3.Client) error {
 func defragment(ctx context.Context, one *clientv3.Client) error {
 	_, err := one.Defragment(ctx, one.Endpoints()[0])
 	return err
-}
-
-// The log lines of a snapshot name the storage version.
-func awaitStorageVersion(member *cluster.Member) error {
-	return wait.Until(cluster.ReadyWithin, 20*time.Millisecond, func() error {
-		status, err := member.Status()
-		if err == nil && !cluster.HasStorageVersion(status) {
-			err = fmt.Errorf("it is %q", status.StorageVersion)
-		}
-		return err
-	})
 }
 
 func saveSnapshot(ctx context.Context, one *clientv3.Client) error {

@@ -12,6 +12,7 @@ import (
 
 	"etcdpp/tests/compat/internal/client"
 	"etcdpp/tests/compat/internal/etcdproc"
+	"etcdpp/tests/compat/internal/wait"
 )
 
 // callLimit is what one piece of work with a member may take.
@@ -59,6 +60,17 @@ func (m *Member) Status() (status *clientv3.StatusResponse, err error) {
 func HasStorageVersion(status *clientv3.StatusResponse) bool {
 	minor, isSet := strings.CutSuffix(status.StorageVersion, ".0")
 	return isSet && strings.HasPrefix(status.Version, minor+".")
+}
+
+// AwaitStorageVersion waits until the member's status fulfils HasStorageVersion.
+func (m *Member) AwaitStorageVersion() error {
+	return wait.Until(ReadyWithin, 20*time.Millisecond, func() error {
+		status, err := m.Status()
+		if err == nil && !HasStorageVersion(status) {
+			err = fmt.Errorf("the storage version is %q", status.StorageVersion)
+		}
+		return err
+	})
 }
 
 // ID is the member's id. It asks the member, which has to run.
