@@ -154,7 +154,7 @@ STEPS = [
     compat("compat/proxycheck-sample", "proxycheck -only proxy-auth -seeds 1 -faults 5", CI),
     Step("compat/tools", "tests/compat/test-tools.sh", WAITS, ("build/reference",), CI),
     Step("released", f"tests/release/released/check {BIN}", WAITS, PROGRAMS, CI + RELEASE),
-    Step("chart/render", "tests/release/chart/render", WAITS, (), CI),
+    Step("chart/render", "tests/harness/python tests/release/chart/render.py", WAITS, (), CI),
     Step("package/contents", f"packaging/check_contents --bin {BIN}", WAITS, PROGRAMS, CI),
     Step("console/quick", f"tests/e2e/console/run {BIN} quick", WAITS, PROGRAMS, CI),
     # CI leaves out the remaining steps. These compute.

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Lints the Helm chart, and checks what it renders. It needs Helm, but no cluster."""
 
 from __future__ import annotations
@@ -6,13 +5,10 @@ from __future__ import annotations
 import base64
 import json
 import subprocess
-import sys
 import tempfile
 import unittest
 from pathlib import Path
 from typing import Any
-
-sys.dont_write_bytecode = True
 
 import yaml  # type: ignore[import-untyped]
 from container import Json, expand
