@@ -29,7 +29,8 @@ class BucketTickets : public ticket::Store {
 
  private:
   // How If-Match carries the ETag. HTTP demands the quotes, but Ceph answers 412 to them.
-  struct EtagForm {
+  // The alignment lets clang change the atomic without a call to libatomic.
+  struct alignas(2) EtagForm {
     bool is_bare;
     bool has_worked;
   };
