@@ -1,5 +1,6 @@
 #include "server/server.h"
 
+#include <pthread.h>
 #include <unistd.h>
 
 #include <csignal>
@@ -25,13 +26,15 @@ namespace {
 
 // A removal ends the process in the same way as in etcd. The other two do not wait for an orderly
 // stop, since a stage may be unable to stop.
-void act_on(member::End end, const std::function<void()>& flush_log) {
+void act_on(member::End end, pthread_t main_thread, const std::function<void()>& flush_log) {
   if (end == member::End::kNeedsRestart) restart_process();
   if (end == member::End::kFailed) {
     flush_log();
     std::_Exit(1);
   }
-  ::kill(::getpid(), SIGTERM);
+  // The signal goes to the thread, not to the process. There it could merge with an operator's
+  // SIGTERM, and the member would idle although it was told to stop.
+  ::pthread_kill(main_thread, SIGTERM);
 }
 
 node::Fault unreadable_page() {
@@ -54,7 +57,8 @@ void run(config::Config config, base::Logger& logger, std::unique_ptr<base::File
   std::optional<RestartOnUnreadablePage> restart_on_unreadable_page;
   MemoryWatch memory(config.extensions.memory_budget, logger);
   member::Process process{.files = *files, .logger = logger, .memory = memory.budget()};
-  process.on_end = [&](member::End end) { act_on(end, flush_log); };
+  const pthread_t main_thread = ::pthread_self();
+  process.on_end = [&](member::End end) { act_on(end, main_thread, flush_log); };
   process.on_ready = [&] {
     notify_init_daemon(logger);
     release_startup_pages();

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import ctypes
+import os
 import signal
 import subprocess
 import threading
@@ -12,12 +14,18 @@ from pathlib import Path
 
 UNIT = Path(__file__).resolve().parents[2] / "packaging/etcd.service"
 STOP_TIMEOUT_S = 90  # systemd's default
+PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT = 17, 0x4206, 0x4207
 
 
 def restart_delay_s() -> float:
     unit = dict(line.split("=", 1) for line in UNIT.read_text().splitlines() if "=" in line)
     assert unit["Restart"] == "always", "the supervisor knows no other policy"
     return float(unit["RestartSec"].removesuffix("s"))
+
+
+def ptrace(request: int, thread: int) -> None:
+    if ctypes.CDLL(None, use_errno=True).ptrace(request, thread, None, None) != 0:
+        raise OSError(ctypes.get_errno(), "ptrace has failed")
 
 
 class Service:
@@ -80,6 +88,19 @@ class Service:
                 yield
             finally:
                 self.send(signal.SIGCONT)
+
+    @contextmanager
+    def main_thread_stalled(self) -> Iterator[None]:
+        """Only the server's other threads run meanwhile, as can happen on a busy host."""
+        assert self.process and not self.restarts, "a supervisor would take the stall for an exit"
+        pid = self.process.pid
+        ptrace(PTRACE_SEIZE, pid)
+        ptrace(PTRACE_INTERRUPT, pid)
+        os.waitpid(pid, 0)
+        try:
+            yield
+        finally:
+            ptrace(PTRACE_DETACH, pid)
 
     def is_running(self) -> bool:
         return self.process is not None and self.process.poll() is None

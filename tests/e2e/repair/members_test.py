@@ -10,6 +10,7 @@ import os
 import random
 import re
 import shutil
+import signal
 from pathlib import Path
 
 import pytest
@@ -257,6 +258,23 @@ def test_scales_without_etcdctl(cluster: Cluster, ours: Path) -> None:
     lose_data(first)
     first.start_with(*first.flags, JOIN_THREE)
     cluster.wait_for_voters(4)
+
+
+@pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGINT], ids=lambda how: how.name)
+def test_obeys_a_signal_that_arrives_together_with_its_removal(
+    cluster: Cluster, ours: Path, how: signal.Signals
+) -> None:
+    """Without the signal, the member would idle."""
+    first = add(cluster, ours, join_flag(1), founders=1)
+    cluster.wait_for_voters(1)
+    removed = add(cluster, ours, join_flag(1), founders=1)
+    cluster.wait_for_voters(2)
+    with removed.service.main_thread_stalled():
+        cluster.remove_member(first, cluster.member_id(removed))
+        removed.wait_for_line("data-dir used by this member must be removed")
+        removed.service.send(how)
+    removed.wait_for_exit()
+    assert removed.service.process and removed.service.process.returncode == -how
 
 
 @pytest.mark.parametrize("others", ["ours", "theirs"])
