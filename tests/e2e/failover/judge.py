@@ -14,7 +14,7 @@ from harness.cluster import GO_ETCD
 from harness.system import process_pool
 
 from e2e.failover.applications import Setting, observe
-from e2e.failover.outcomes import THREE_ENDPOINTS, Outcome, controls_of, is_no_worse
+from e2e.failover.outcomes import SUCCESS, THREE_ENDPOINTS, Outcome, controls_of, is_no_worse
 from e2e.failover.troubles import LOST_QUORUMS, TROUBLES
 
 
@@ -44,14 +44,20 @@ def compare(setting: Setting, ours: list[Outcome], theirs: list[Outcome]) -> lis
     return list(worse.values())
 
 
-def passes(setting: Setting, ours: list[Outcome], theirs: list[Outcome], pool: Executor) -> bool:
-    """Gives Go's etcd a second run if an outcome looks worse. etcd++ never gets a second run.
+def depends_on_chance(setting: Setting, outcome: Outcome) -> bool:
+    """With three endpoints, a run of Go's etcd can lack an outcome by chance, in two cases.
 
-    That run is only for clients with a login and three endpoints. A login takes a turn of the
-    endpoints, so chance decides whether any copy of a stream meets the troubled member.
+    A login takes a turn of the endpoints, so perhaps no copy of a stream meets the troubled member.
+    Only Status and HashKV wait for a killed member, and gRPC's random pauses may spare them all.
     """
+    has_dialed = outcome.kind == SUCCESS and outcome.program.startswith(("Status", "HashKV"))
+    return outcome.route == THREE_ENDPOINTS and (setting.logs_in or has_dialed)
+
+
+def passes(setting: Setting, ours: list[Outcome], theirs: list[Outcome], pool: Executor) -> bool:
+    """Gives Go's etcd a second run where chance decides. etcd++ never gets a second run."""
     worse = compare(setting, ours, theirs)
-    if worse and setting.logs_in and all(one.route == THREE_ENDPOINTS for one in worse):
+    if worse and all(depends_on_chance(setting, one) for one in worse):
         print(f"{setting}: running Go's etcd again, to compare the worse outcomes", flush=True)
         worse = compare(setting, worse, pool.submit(observe, setting, GO_ETCD).result())
     return not worse
