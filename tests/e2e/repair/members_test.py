@@ -269,6 +269,7 @@ def test_obeys_a_signal_that_arrives_together_with_its_removal(
     cluster.wait_for_voters(1)
     removed = add(cluster, ours, join_flag(1), founders=1)
     cluster.wait_for_voters(2)
+    cluster.make_leader(first)
     with removed.service.main_thread_stalled():
         cluster.remove_member(first, cluster.member_id(removed))
         removed.wait_for_line("data-dir used by this member must be removed")
