@@ -8,14 +8,19 @@ import re
 import sys
 from collections import Counter
 from concurrent.futures import Executor
+from dataclasses import replace
 from pathlib import Path
 
 from harness.cluster import GO_ETCD
 from harness.system import process_pool
 
 from e2e.failover.applications import Setting, observe
-from e2e.failover.outcomes import SUCCESS, THREE_ENDPOINTS, Outcome, controls_of, is_no_worse
-from e2e.failover.troubles import LOST_QUORUMS, TROUBLES
+from e2e.failover.outcomes import THREE_ENDPOINTS, Outcome, controls_of, is_no_worse
+from e2e.failover.troubles import LOST_QUORUMS, TROUBLES, kill
+
+# Status and HashKV dial a connection of their own, and gRPC dials again 13 to 16 s and 18 to 24 s
+# into the trouble. If a killed member returned within such a span, chance would delay some by 10 s.
+KILL_LASTS_S = 18
 
 
 def read_accepted() -> dict[str, str]:
@@ -44,20 +49,14 @@ def compare(setting: Setting, ours: list[Outcome], theirs: list[Outcome]) -> lis
     return list(worse.values())
 
 
-def depends_on_chance(setting: Setting, outcome: Outcome) -> bool:
-    """With three endpoints, a run of Go's etcd can lack an outcome by chance, in two cases.
-
-    A login takes a turn of the endpoints, so perhaps no copy of a stream meets the troubled member.
-    Only Status and HashKV wait for a killed member, and gRPC's random pauses may spare them all.
-    """
-    has_dialed = outcome.kind == SUCCESS and outcome.program.startswith(("Status", "HashKV"))
-    return outcome.route == THREE_ENDPOINTS and (setting.logs_in or has_dialed)
-
-
 def passes(setting: Setting, ours: list[Outcome], theirs: list[Outcome], pool: Executor) -> bool:
-    """Gives Go's etcd a second run where chance decides. etcd++ never gets a second run."""
+    """Gives Go's etcd a second run if an outcome looks worse. etcd++ never gets a second run.
+
+    That run is only for clients with a login and three endpoints. A login takes a turn of the
+    endpoints, so chance decides whether any copy of a stream meets the troubled member.
+    """
     worse = compare(setting, ours, theirs)
-    if worse and all(depends_on_chance(setting, one) for one in worse):
+    if worse and setting.logs_in and all(one.route == THREE_ENDPOINTS for one in worse):
         print(f"{setting}: running Go's etcd again, to compare the worse outcomes", flush=True)
         worse = compare(setting, worse, pool.submit(observe, setting, GO_ETCD).result())
     return not worse
@@ -78,9 +77,10 @@ def main() -> None:
     server = options.bin.resolve() / "etcd"
     os.environ["PATH"] = f"{server.parent}:{os.environ['PATH']}"
     os.nice(-15)  # Other work on the machine must not shift the times of outcomes.
+    troubles = [replace(one, lasts_s=KILL_LASTS_S) if one.happen is kill else one for one in TROUBLES]
     settings = [
         Setting(trouble, logs_in, server, options.haproxy, options.jetcd)
-        for trouble in (*LOST_QUORUMS, *TROUBLES)
+        for trouble in (*LOST_QUORUMS, *troubles)
         for logs_in in (False, True)
     ]
     with process_pool(options.jobs) as pool:
