@@ -10,7 +10,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[3]
 CHART = ROOT / "packaging/chart"
 FIRST_RELEASE = "89c17cd"
-RELEASED = "96eb886e"
+RELEASED = "a4477f77"
 PACKAGES = {"helm": "kubernetes-helm=4.2", "kube-apiserver": "kubernetes=1.34"}
 
 
