@@ -154,6 +154,7 @@ struct MonitoringConfig {
   bool enable_pprof = false;
   std::string metrics = "basic";  // or "extensive"
   Urls listen_metrics_urls;
+  bool trust_metrics_urls = false;
   bool enable_distributed_tracing = false;
   std::string tracing_address = "localhost:4317";
   std::string tracing_service_name = "etcd";
