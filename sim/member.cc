@@ -115,8 +115,6 @@ node::NodeOptions Member::options() {
   if (profile.raft_log_bytes != 0)
     options.memory->set_ceiling(base::MemoryKind::kRaftLog, profile.raft_log_bytes);
   options.apply.checkpoints.flush_interval_ns = profile.flush_interval_ns;
-  if (profile.seed % 3 == 0)
-    options.apply.checkpoints.trickle_interval_ns = 5 * profile.flush_interval_ns;
   options.apply.checkpoints.snapshot_count = profile.snapshot_count;
   options.apply.checkpoints.catchup_entries = profile.catchup_entries;
   options.apply.checkpoints.forget_interval = profile.forget_interval;

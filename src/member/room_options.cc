@@ -17,8 +17,6 @@ namespace etcd::member {
 
 namespace {
 
-constexpr std::chrono::seconds kTrickleInterval{10};
-
 constexpr std::int64_t kMiB = 1024 * 1024;
 
 // etcd's settings of 0 mean its defaults.
@@ -109,9 +107,6 @@ Result<node::NodeOptions> node_options(const Config& config, base::Metrics& metr
   options.limits.timeout_ns = request_timeout_ns(options.election_ns);
   options.apply.checkpoints.flush_interval_ns = or_default(
       config.member.backend_batch_interval.count(), options.apply.checkpoints.flush_interval_ns);
-  if (config.member.backend_batch_interval.count() == 0)
-    options.apply.checkpoints.trickle_interval_ns =
-        std::chrono::nanoseconds(kTrickleInterval).count();
   if (config.member.backend_batch_limit > 0)
     options.apply.checkpoints.flush_revisions = config.member.backend_batch_limit;
   options.apply.quota_bytes = options.start.machine.quota_bytes;

@@ -65,7 +65,6 @@ TEST(RoomOptions, ZeroMeansTheDefaultAsInEtcd) {
   EXPECT_EQ(zero->apply.checkpoints.catchup_entries, 5'000U);
   EXPECT_EQ(zero->apply.checkpoints.flush_revisions, by_default->apply.checkpoints.flush_revisions);
   EXPECT_EQ(zero->apply.checkpoints.flush_interval_ns, 100'000'000);
-  EXPECT_EQ(zero->apply.checkpoints.trickle_interval_ns, 10'000'000'000);
   config.member.snapshot_count = 7;
   config.member.backend_batch_limit = 8;
   config.member.backend_batch_interval = std::chrono::seconds(9);
@@ -73,7 +72,6 @@ TEST(RoomOptions, ZeroMeansTheDefaultAsInEtcd) {
   EXPECT_EQ(given->apply.checkpoints.snapshot_count, 7U);
   EXPECT_EQ(given->apply.checkpoints.flush_revisions, 8);
   EXPECT_EQ(given->apply.checkpoints.flush_interval_ns, 9'000'000'000);
-  EXPECT_EQ(given->apply.checkpoints.trickle_interval_ns, 0);
 }
 
 TEST(RoomOptions, ZeroStreamsMeansAnyNumberOfThem) {

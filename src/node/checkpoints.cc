@@ -18,9 +18,6 @@ namespace {
 
 constexpr std::int64_t kNothingWaits = std::numeric_limits<std::int64_t>::max();
 constexpr std::int64_t kDeltaEveryNs = 100'000'000;
-constexpr std::size_t kMaxTrickleBytes = std::size_t{256} << 10;
-// Writes have ceased after this part of Options::trickle_interval_ns.
-constexpr std::int64_t kQuietParts = 10;
 constexpr std::uint64_t kForgetBytes = std::uint64_t{2} << 20;
 
 }  // namespace
@@ -40,7 +37,6 @@ Checkpoints::Checkpoints(const Options& options, LogIndex snapshot_index, const 
 }
 
 void Checkpoints::step(std::int64_t now_ns, Pace pace) {
-  if (std::exchange(has_new_entries_, false)) last_entry_ns_ = now_ns;
   install_if_due();
   if (flush_is_due(now_ns, pace)) start_flush(now_ns);
   if (now_ns >= next_delta_ns()) hand_out_delta(now_ns);
@@ -78,11 +74,7 @@ bool Checkpoints::flush_is_due(std::int64_t now_ns, Pace pace) const {
 
 std::int64_t Checkpoints::next_flush_ns(Pace pace) const {
   if (pace == Pace::kCompacting) return flush_ended_ns_ + options_.compaction_pause_ns;
-  const std::int64_t usual_ns = flush_begun_ns_ + options_.flush_interval_ns;
-  const apply::StateMachine& machine = parts_.machine;
-  if (machine.unflushed_bytes() >= kMaxTrickleBytes || machine.db_lacks_metadata()) return usual_ns;
-  return std::max(usual_ns, std::min(flush_begun_ns_ + options_.trickle_interval_ns,
-                                     last_entry_ns_ + options_.trickle_interval_ns / kQuietParts));
+  return flush_begun_ns_ + options_.flush_interval_ns;
 }
 
 void Checkpoints::start_flush(std::int64_t now_ns) {

@@ -33,9 +33,6 @@ class Checkpoints {
  public:
   struct Options {
     std::int64_t flush_interval_ns = 100'000'000;  // --backend-batch-interval
-    // A commit writes some 30 kB beside its changes. So a few changes of keys and leases wait for
-    // up to this long, until writes cease. 0: they wait for flush_interval_ns.
-    std::int64_t trickle_interval_ns = 0;
     // A flush does not wait for the interval once so many bytes or revisions have gathered:
     // --backend-batch-limit.
     std::size_t flush_bytes = 8 << 20;
@@ -75,7 +72,6 @@ class Checkpoints {
   void on(SendSnapshot snapshot) { wanted_.emplace_back(std::move(snapshot)); }
   // An entry of so many bytes was applied.
   void count_entry(std::uint64_t bytes) {
-    has_new_entries_ = true;
     log_bytes_ += bytes;
     unforgotten_bytes_ += bytes;
   }
@@ -141,8 +137,6 @@ class Checkpoints {
   bool installing_ = false;
   std::int64_t flush_begun_ns_ = std::numeric_limits<std::int64_t>::min() / 2;
   std::int64_t flush_ended_ns_ = std::numeric_limits<std::int64_t>::min() / 2;
-  bool has_new_entries_ = false;  // since the last step
-  std::int64_t last_entry_ns_ = 0;
   std::int64_t delta_ns_ = 0;  // when the archive got the last delta
   using WantsFlush = std::variant<WantDb, SendSnapshot>;
   std::vector<WantsFlush> wanted_;           // wait for the next flush

@@ -94,38 +94,6 @@ TEST_F(CheckpointsTest, FlushesOnceAnInterval) {
   EXPECT_TRUE(step(1100));
 }
 
-TEST_F(CheckpointsTest, FlushesATrickleRarelyAndSoonAfterItsEnd) {
-  constexpr std::int64_t kTrickle = 100 * kInterval;
-  Checkpoints rare({.flush_interval_ns = kInterval, .trickle_interval_ns = kTrickle}, LogIndex(0),
-                   {state.machine(), inboxes, transport, board, base::null_logger(), MemberId(1)});
-  const auto flushes_at = [&](std::int64_t now_ns) {
-    rare.count_entry(1);
-    rare.step(now_ns, Pace::kUsual);
-    auto job = next_job();
-    if (!job) return false;
-    apply::Flush written = std::move(std::get<WriteFlush>(*job).flush);
-    EXPECT_TRUE(state.write(written));
-    rare.on(FlushDone{std::move(written), state.db().begin_read(), state.db_size()}, now_ns);
-    return true;
-  };
-  for (std::int64_t now_ns = 0; now_ns <= 2 * kTrickle; now_ns += 2 * kInterval) {
-    put();
-    EXPECT_EQ(flushes_at(now_ns), now_ns % kTrickle == 0) << now_ns;
-  }
-  put();
-  EXPECT_FALSE(flushes_at(2 * kTrickle + kInterval));
-  EXPECT_EQ(rare.next_step_ns(Pace::kUsual), 2 * kTrickle + kInterval + kTrickle / 10);
-
-  const std::string large(300'000, 'v');
-  apply::PutRequest request;
-  request.key = "k";
-  request.value = large;
-  ASSERT_TRUE(state.request(apply::RequestKind::kPut, apply::testing::encode(request)));
-  EXPECT_TRUE(flushes_at(2 * kTrickle + 2 * kInterval));
-  ASSERT_TRUE(state.request(apply::RequestKind::kAuthRoleAdd, "\n\4role"));
-  EXPECT_TRUE(flushes_at(2 * kTrickle + 3 * kInterval));
-}
-
 TEST_F(CheckpointsTest, SendsAFlushByWayOfTheDiskStage) {
   put();
   checkpoints.step(1000, Pace::kUsual);

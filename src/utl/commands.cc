@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "apply/snapshot.h"
-#include "base/data_files.h"
 #include "bolt/read_file.h"
 #include "cli/completion.h"
 #include "cli/output.h"
@@ -120,18 +119,6 @@ Result<cluster::Bootstrap> new_cluster(const Settings::Restore& flags, const Wor
   return cluster::bootstrap(initial, flags.token, flags.name);
 }
 
-// A member commits its database up to ten seconds after its WAL.
-void warn_of_a_members_database(const std::string& file, const World& world) {
-  const std::string end = base::join_path(data_files::kSnap, data_files::kDb);
-  if (!file.ends_with(end)) return;
-  const std::string wal = file.substr(0, file.size() - end.size()) + data_files::kWal;
-  if (!world.files.exists(wal)) return;
-  world.log.warn(
-      "this database may lack the last ten seconds of writes before a crash; `etcdutl recover` "
-      "keeps them",
-      {{"path", file}, {"wal-dir", wal}});
-}
-
 Outcome run_restore(const Arguments& arguments, const Settings& given, const World& world) {
   RestoreHost host(given, world);
   const Settings& settings = host.settings();
@@ -147,7 +134,6 @@ Outcome run_restore(const Arguments& arguments, const Settings& given, const Wor
   if (!prepared) return failure(prepared.error());
   auto cluster = host.is_used() ? cluster::Bootstrap() : new_cluster(flags, world);
   if (!cluster) return failure(cluster.error());
-  if (flags.skip_hash_check) warn_of_a_members_database(arguments[0], world);
   restore::RestoreOptions options{
       .snapshot = arguments[0],
       .check_digest = !flags.skip_hash_check,

@@ -1,7 +1,7 @@
 // Reads old keys from a database and its WAL, without changing either.
 //
-// A member commits its database up to ten seconds after its WAL, so the newest acknowledged writes
-// may be only in the WAL. They are applied in memory.
+// A member commits its database after its WAL, so the newest acknowledged writes may be only in the
+// WAL. They are applied in memory.
 #pragma once
 
 #include <memory>
