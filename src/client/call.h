@@ -16,6 +16,7 @@
 // release.
 //
 // A coroutine can also return Call<T>. It starts at once, and ends with `co_return Result<T>`.
+// Its parameters live until it has ended, and its caller has used or destroyed any call since.
 //
 // GCC 12 destroys the members of a braced temporary in a co_await expression twice. So put a
 // request of messages.h in a variable before you await its call.
@@ -49,49 +50,60 @@ class [[nodiscard]] Call {
  public:
   using promise_type = detail::CoroutinePromise<T>;
 
+  Call(const Call&) = default;
+  Call(Call&&) noexcept = default;
+  Call& operator=(Call other) noexcept {
+    state_.swap(other.state_);
+    return *this;
+  }
+  ~Call() { detail::CallState::note_use(state_.get()); }
+
   // Waits for the result. Meanwhile this thread may do the client's I/O, but runs no callback.
-  [[nodiscard]] Result<T> get() const { return state_->take(); }
+  [[nodiscard]] Result<T> get() const { return state()->take(); }
   // Waits for the result. After `timeout` it cancels the call, and returns ErrorKind::kTimeout.
   [[nodiscard]] Result<T> get_for(std::chrono::nanoseconds timeout) const {
-    if (!state_->wait_for(timeout)) state_->time_out();
+    if (!state()->wait_for(timeout)) state()->time_out();
     return get();
   }
 
   [[nodiscard]] std::future<Result<T>> future() const {
     const auto promise = std::make_shared<std::promise<Result<T>>>();
     auto future = promise->get_future();
-    state_->on_finish([state = state_, promise] { promise->set_value(state->take()); });
+    state()->on_finish([state = state(), promise] { promise->set_value(state->take()); });
     return future;
   }
 
   // Calls `callback` exactly once, also after a cancellation. It need not be copyable.
   template <std::invocable<Result<T>> Callback>
   void then(Callback callback) const {
-    state_->notify([state = state_, shared = std::make_shared<Callback>(std::move(callback))] {
+    state()->notify([state = state(), shared = std::make_shared<Callback>(std::move(callback))] {
       (*shared)(state->take());
     });
   }
 
-  detail::Awaiter<T> operator co_await() const { return detail::Awaiter<T>(state_); }
+  detail::Awaiter<T> operator co_await() const { return detail::Awaiter<T>(state()); }
 
   // Finishes the call with ErrorKind::kCanceled, unless it has finished already. A write may still
   // be executed. For a coroutine, it cancels the calls that the coroutine awaits from now on.
   // Returns true if it has finished the call, which it never does for a coroutine. Otherwise get()
   // may still return a value.
-  bool cancel() const { return state_->cancel(); }
+  bool cancel() const { return state()->cancel(); }
   // Cancels the call when a stop is requested, and returns the same call.
   Call cancel_on(const std::stop_token& token) const {
-    state_->cancel_on(token);
+    state()->cancel_on(token);
     return *this;
   }
 
-  bool is_ready() const { return state_->is_finished(); }
+  bool is_ready() const { return state()->is_finished(); }
   // Returns is_ready() as soon as that is true, or after `timeout`. The call continues.
-  bool wait_for(std::chrono::nanoseconds timeout) const { return state_->wait_for(timeout); }
+  bool wait_for(std::chrono::nanoseconds timeout) const { return state()->wait_for(timeout); }
 
   // These two are internal to the library.
   explicit Call(std::shared_ptr<detail::Outcome<T>> state) : state_(std::move(state)) {}
-  const std::shared_ptr<detail::Outcome<T>>& state() const { return state_; }
+  const std::shared_ptr<detail::Outcome<T>>& state() const {
+    detail::CallState::note_use(state_.get());
+    return state_;
+  }
 
  private:
   std::shared_ptr<detail::Outcome<T>> state_;
@@ -114,12 +126,15 @@ class Awaiter {
   void await_suspend(std::coroutine_handle<Promise> coroutine) {
     // The other thread may resume the coroutine, and destroy this object, before notify() returns.
     const auto state = state_;
+    std::shared_ptr<CallState> outer;
     if constexpr (requires { coroutine.promise().etcd_call_state(); })
-      coroutine.promise().etcd_call_state().depend_on(state);
+      outer = coroutine.promise().etcd_call_state();
+    if (outer) outer->depend_on(state);
     is_waiting_ = std::make_shared<std::atomic<bool>>(true);
     state->notify([is_waiting = is_waiting_, coroutine] {
       if (is_waiting->exchange(false)) coroutine.resume();
     });
+    if (outer) outer->note_suspension();
   }
   Result<T> await_resume() { return state_->take(); }
 
@@ -134,10 +149,13 @@ class CoroutinePromise {
   // The call finishes only after the coroutine's variables and parameters have been destroyed.
   struct Finish : std::suspend_always {
     void await_suspend(std::coroutine_handle<CoroutinePromise> coroutine) const noexcept {
-      const auto state = std::move(coroutine.promise().state_);
-      Result<T> result = std::move(*coroutine.promise().result_);
-      coroutine.destroy();
-      state->finish(std::move(result));
+      const auto alive = coroutine.promise().state_;
+      alive->end_coroutine([coroutine] {
+        const auto state = std::move(coroutine.promise().state_);
+        Result<T> result = std::move(*coroutine.promise().result_);
+        coroutine.destroy();
+        state->finish(std::move(result));
+      });
     }
   };
 
@@ -146,7 +164,7 @@ class CoroutinePromise {
   Finish final_suspend() const noexcept { return {}; }
   void return_value(Result<T> result) { result_.emplace(std::move(result)); }
   [[noreturn]] void unhandled_exception() const noexcept { std::terminate(); }
-  CallState& etcd_call_state() const { return *state_; }
+  std::shared_ptr<CallState> etcd_call_state() const { return state_; }
 
  private:
   std::shared_ptr<Outcome<T>> state_ = std::make_shared<Outcome<T>>(nullptr);

@@ -12,6 +12,7 @@
 #include <mutex>
 #include <optional>
 #include <stop_token>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -57,6 +58,17 @@ class CallState : public std::enable_shared_from_this<CallState> {
   // `action` runs on the callback thread after the call has finished.
   void notify(Action action);
 
+  // The function that starts a coroutine may use its frame until that function returns: GCC 16
+  // keeps a reference count there that is not atomic. So another thread may destroy the frame only
+  // with a proof of that return. These three functions collect the proof.
+  //
+  // `end` destroys the frame and finishes the call. It runs at once, or when the proof arrives.
+  void end_coroutine(Action end);
+  // The coroutine is suspended, so this thread's next use of any call is a proof.
+  void note_suspension();
+  // A thread uses the Call of `state`, which may be null. That is a proof for the call itself.
+  static void note_use(CallState* state);
+
  protected:
   // Only the caller that gets true from claim() stores a result, and then calls publish().
   bool claim();
@@ -66,8 +78,14 @@ class CallState : public std::enable_shared_from_this<CallState> {
 
  private:
   bool stop_with(Error error);
+  // Returns true if the coroutine's end has been waiting for this proof.
+  bool note_return();
+  void run_deferred_end();
 
   const bool is_coroutine_;
+  const std::thread::id starter_ = std::this_thread::get_id();
+  bool has_returned_ = false;
+  Action deferred_end_;
   std::weak_ptr<SharedLoop> loop_;
   mutable std::mutex mutex_;
   std::condition_variable finished_;

@@ -7,6 +7,19 @@
 
 namespace etcd::client::detail {
 
+namespace {
+
+// The last coroutine that this thread has started, until the thread uses a call again. It is a
+// plain pointer, because static objects use calls after a thread's own objects have been destroyed.
+thread_local std::weak_ptr<CallState>* just_started = nullptr;
+
+// The exit of a thread is a proof, too.
+struct ProofAtThreadExit {
+  ~ProofAtThreadExit() { CallState::note_use(nullptr); }
+};
+
+}  // namespace
+
 CallState::CallState(std::shared_ptr<JobThread> callbacks)
     : is_coroutine_(callbacks == nullptr), callbacks_(std::move(callbacks)) {}
 
@@ -97,6 +110,48 @@ void CallState::notify(Action action) {
     const auto thread = callbacks();
     if (!thread || !thread->try_post(job)) job();
   });
+}
+
+void CallState::end_coroutine(Action end) {
+  {
+    const std::lock_guard lock(mutex_);
+    if (!has_returned_ && starter_ != std::this_thread::get_id()) return deferred_end_.swap(end);
+  }
+  end();
+}
+
+void CallState::note_suspension() {
+  if (starter_ != std::this_thread::get_id()) return;
+  thread_local const ProofAtThreadExit at_exit;
+  note_use(nullptr);
+  just_started = new std::weak_ptr(weak_from_this());
+}
+
+// The library also uses calls while it holds locks. So the callback thread ends another call's
+// coroutine, which runs the destructors of the user's parameters.
+void CallState::note_use(CallState* state) {
+  const std::unique_ptr<std::weak_ptr<CallState>> last(std::exchange(just_started, nullptr));
+  const auto started = last ? last->lock() : nullptr;
+  if (started && started.get() != state && started->note_return()) {
+    JobThread::Job job = [started] { started->run_deferred_end(); };
+    if (const auto thread = started->callbacks()) thread->try_post(job);
+  }
+  if (state != nullptr && state->is_coroutine_ && state->note_return()) state->run_deferred_end();
+}
+
+bool CallState::note_return() {
+  const std::lock_guard lock(mutex_);
+  has_returned_ = true;
+  return deferred_end_ != nullptr;
+}
+
+void CallState::run_deferred_end() {
+  Action end;
+  {
+    const std::lock_guard lock(mutex_);
+    end.swap(deferred_end_);
+  }
+  if (end) end();
 }
 
 bool CallState::claim() {

@@ -167,6 +167,32 @@ TEST_F(CallTest, LetsACallbackWaitForACallButNotForACoroutine) {
   EXPECT_EQ(failure_of(waiting), ErrorKind::kCanceled);
 }
 
+// NOLINTBEGIN(performance-unnecessary-value-param): a coroutine must own its parameters.
+Call<PutResponse> put_with(SharedClient etcd, [[maybe_unused]] std::shared_ptr<int> parameter,
+                           std::atomic<bool>& has_put) {
+  Result<PutResponse> put = co_await etcd.put("key", "value");
+  has_put = true;
+  co_return put;
+}
+// NOLINTEND(performance-unnecessary-value-param)
+
+TEST_F(CallTest, EndsACoroutineWhoseCallIsNotUsed) {
+  auto parameter = std::make_shared<int>();
+  const std::weak_ptr<int> observer = parameter;
+  std::atomic<bool> has_put = false;
+  const auto unused = put_with(etcd_, std::move(parameter), has_put);
+  ASSERT_TRUE(eventually([&] { return has_put.load(); }));
+  must(etcd_.get("key"));
+  EXPECT_TRUE(eventually([&] { return observer.expired(); }));
+}
+
+TEST_F(CallTest, LetsAnotherThreadWaitForACoroutine) {
+  std::atomic<bool> has_put = false;
+  const auto call = put_with(etcd_, nullptr, has_put);
+  ASSERT_TRUE(eventually([&] { return has_put.load(); }));
+  std::thread([&] { must(call); }).join();
+}
+
 TEST_F(CallTest, FailsAllCallsWhenTheClientIsClosed) {
   const SharedClient client = connect_to_nothing(server_);
   const auto put = client.put("key", "value");

@@ -1,7 +1,6 @@
 // Sixteen threads share one client. `./dev client threads` runs this under ThreadSanitizer.
 #include <atomic>
 #include <functional>
-#include <mutex>
 #include <string>
 #include <thread>
 #include <vector>
@@ -23,20 +22,8 @@ void on_all_threads(const std::function<void(int)>& work) {
 }
 
 // NOLINTNEXTLINE(performance-unnecessary-value-param): a coroutine must own its parameters.
-Call<PutResponse> await_put(SharedClient etcd, std::string key, std::recursive_mutex& starting) {
-  Result<PutResponse> put = co_await etcd.put(key, "");
-  const std::lock_guard has_started(starting);
-  co_return put;
-}
-
-// The coroutine may resume at any time, but ends on another thread only after its first call has
-// returned. Otherwise GCC 16's own code has a data race; see docs/reference/cpp-client.md.
-Result<PutResponse> put_in_coroutine(const SharedClient& etcd, const std::string& key) {
-  std::recursive_mutex starting;
-  std::unique_lock lock(starting);
-  const Call<PutResponse> call = await_put(etcd, key, starting);
-  lock.unlock();
-  return call.get_for(kTestTimeout);
+Call<PutResponse> put_in_coroutine(SharedClient etcd, std::string key) {
+  co_return co_await etcd.put(key, "");
 }
 
 TEST_F(ThreadsTest, ExecutesAndDeliversEachWriteOnce) {
