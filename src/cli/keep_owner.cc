@@ -36,7 +36,8 @@ Status keep_owner(const ReplacedFile& file) {
   if (::lstat(file.old_path.c_str(), &old) != 0 || !S_ISREG(old.st_mode)) return {};
   if (is_in_shared_folder(file.old_path)) return {};
   const int fd = ::open(file.new_path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-  const bool is_kept = fd >= 0 && copy_attributes(old, fd, file.keeps_mode);
+  const bool keeps_mode = !file.is_secret || (old.st_mode & S_IRWXO) == 0;
+  const bool is_kept = fd >= 0 && copy_attributes(old, fd, keeps_mode);
   const int error = errno;
   if (fd >= 0) ::close(fd);
   if (is_kept) return {};

@@ -1,5 +1,6 @@
 #include "client/client.h"
 
+#include <algorithm>
 #include <map>
 
 #include "base/clock.h"
@@ -48,6 +49,13 @@ Result<Connections::Settings> settings_of(const Options& options) {
 bool wants_tls(const Endpoint& first, const TlsFiles& files) {
   return first.tls == Endpoint::Tls::kAlways ||
          (first.tls == Endpoint::Tls::kIfSet && files.is_set());
+}
+
+bool would_drop_tls(const std::vector<std::string>& given, const TlsFiles& files,
+                    const std::string& url) {
+  const bool is_chosen =
+      given.empty() ? files.is_set() : wants_tls(parse_endpoint(given.front()), files);
+  return is_chosen && !wants_tls(parse_endpoint(url), files) && std::ranges::count(given, url) == 0;
 }
 
 Result<std::shared_ptr<tls::Context>> open_tls(const TlsFiles& files) {

@@ -1,7 +1,6 @@
 // Decides whether a command may connect to a URL that a member advertises.
 #pragma once
 
-#include <algorithm>
 #include <optional>
 #include <string>
 
@@ -13,14 +12,7 @@ namespace etcd::ctl {
 // Returns the reason if the URL must not be used. A user who chose TLS does not expect a password
 // or token to travel without it.
 inline std::optional<std::string> reason_to_skip(const Session& session, const std::string& url) {
-  const auto uses_tls = [&](const std::string& endpoint) {
-    return client::wants_tls(client::parse_endpoint(endpoint), session.tls_files());
-  };
-  const auto& given = session.endpoints();
-  if (given.empty() || !uses_tls(given.front()) || uses_tls(url) ||
-      std::ranges::count(given, url) > 0) {
-    return std::nullopt;
-  }
+  if (!client::would_drop_tls(session.endpoints(), session.tls_files(), url)) return std::nullopt;
   return "not asked, because --endpoints uses TLS and " + url + " does not";
 }
 

@@ -77,7 +77,8 @@ Answer<std::unique_ptr<client::Client>> open_destination(Session& session,
     if (!asked) return cli::failed(cli::kExitError, asked.error().detail);
     password = std::move(*asked);
   }
-  TRY_ASSIGN(auto client, session.client_for({endpoint}, [&](client::Options& at) {
+  TRY_ASSIGN(auto client, session.client_for({}, [&](client::Options& at) {
+    at.endpoints = {endpoint};
     at.tls = {.cert = options.dest_cert, .key = options.dest_key, .ca = options.dest_cacert};
     at.tls.is_wanted = !options.dest_insecure_transport;
     at.user = user;

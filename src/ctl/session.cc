@@ -11,6 +11,7 @@
 #include "cli/environment.h"
 #include "cli/terminal.h"
 #include "client/core.h"
+#include "client/tls_context.h"
 #include "ctl/discovery.h"
 #include "rpc/proxy_choice.h"
 
@@ -110,8 +111,9 @@ cli::Outcome Session::begin(const Formats& formats) {
 
 cli::Outcome Session::find_endpoints() {
   if (!options_.discovery_srv.empty()) {
+    const bool needs_tls = has_credentials() && tls_files().is_set();
     auto found = discover_endpoints(options_.discovery_srv, options_.discovery_srv_name,
-                                    options_.insecure_discovery);
+                                    options_.insecure_discovery && !needs_tls);
     if (!found) return cli::failed(cli::kExitError, found.error().detail);
     endpoints_ = std::move(*found);
   }
@@ -215,6 +217,10 @@ cli::Outcome Session::wait_for_server() {
 
 Answer<std::unique_ptr<client::Client>> Session::open_client(
     std::vector<std::string> endpoints, const std::function<void(client::Options&)>& change) {
+  if (has_credentials() && !endpoints.empty() &&
+      client::would_drop_tls(endpoints_, tls_files(), endpoints.front())) {
+    return cli::refused_without_tls(endpoints.front());
+  }
   TRY(ask_for_password());
   client::Options options = client_options();
   options.endpoints = std::move(endpoints);

@@ -84,7 +84,7 @@ class Session {
   // ever be used. Otherwise returns at once.
   cli::Outcome wait_for_server();
   // Creates a client for other endpoints, which logs in with its first request. `change` can adjust
-  // its options.
+  // its options. Fails if the credentials would travel without the TLS that the user has chosen.
   Answer<std::unique_ptr<client::Client>> open_client(
       std::vector<std::string> endpoints, const std::function<void(client::Options&)>& change = {});
   // The same, but logs in at once.
@@ -122,6 +122,7 @@ class Session {
 
  private:
   void read_credentials();
+  bool has_credentials() const { return !options_.user.empty() || !options_.token.empty(); }
   bool has_login() const { return !user_.empty() && !password_.empty(); }
   bool has_timeout() const { return options_.has_command_timeout || options_.has_dial_timeout; }
   cli::Outcome ask_for_password();

@@ -1,3 +1,4 @@
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -108,7 +109,15 @@ class Download {
   std::optional<Interrupts> interrupts_;
 };
 
+// The shell creates the file of `>FILE` with the user's umask. Some file systems have no modes.
+void close_stdout_to_others() {
+  struct stat file {};
+  if (::fstat(STDOUT_FILENO, &file) == 0 && S_ISREG(file.st_mode) && (file.st_mode & S_IRWXO) != 0)
+    (void)::fchmod(STDOUT_FILENO, file.st_mode & S_IRWXU);
+}
+
 cli::Outcome save_to_stdout(Download& download) {
+  close_stdout_to_others();
   return download.run({}, [](const client::SnapshotResponse& part) -> Status {
     cli::print(part.blob);
     if (const auto flushed = cli::flush(); !flushed) return fail(Errc::kIo, flushed.error().text);

@@ -63,10 +63,10 @@ Result<std::unique_ptr<SnapshotFile>> SnapshotFile::create(const std::string& pa
 // Two processes may save to one path, as when a cron job takes longer than its interval.
 Result<std::unique_ptr<base::File>> SnapshotFile::open_part() {
   for (int number = 2;; ++number) {
+    // A file that exists may be open to others, so it is never reused.
+    if (is_abandoned(part_path_)) (void)files_->remove(part_path_);
     auto part = files_->open(part_path_, base::OpenMode::kCreateNew);
-    if (part || part.error().code != Errc::kExists) return part;
-    if (is_abandoned(part_path_) || number > kMostParts)
-      return files_->open(part_path_, base::OpenMode::kCreateTruncate);
+    if (part || part.error().code != Errc::kExists || number > kMostParts) return part;
     part_path_ = path_ + "." + std::to_string(number) + ".part";
   }
 }
@@ -136,7 +136,7 @@ Status SnapshotFile::finish() {
   if (!synced)
     return fail(synced.error().code, "could not fsync snapshot: " + synced.error().detail);
   const Status kept =
-      cli::keep_owner({.old_path = path_, .new_path = part_path_, .keeps_mode = true});
+      cli::keep_owner({.old_path = path_, .new_path = part_path_, .is_secret = true});
   if (!kept)
     warnings_.push_back("could not keep the owner of " + path_ + " (" + kept.error().detail + ")");
   const Status renamed = files_->rename(part_path(), path_);

@@ -8,6 +8,7 @@
 #include "base/url.h"
 #include "cli/environment.h"
 #include "cli/terminal.h"
+#include "client/tls_context.h"
 
 namespace etcd::utl {
 
@@ -60,12 +61,34 @@ bool ClusterAccess::is_diverted_by_variable() const {
   return endpoints_.empty() && std::ranges::none_of(endpoints(), is_default);
 }
 
-std::vector<std::string> ClusterAccess::endpoints() const {
-  if (!endpoints_.empty()) return endpoints_;
+std::vector<std::string> ClusterAccess::given_endpoints() const {
   const std::string text = value_or_variable("", "ETCDCTL_ENDPOINTS");
-  if (text.empty()) return default_endpoints_;
+  if (!endpoints_.empty() || text.empty()) return endpoints_;
   const auto parts = base::split(text, ',');
   return {parts.begin(), parts.end()};
+}
+
+std::vector<std::string> ClusterAccess::endpoints() const {
+  const std::vector<std::string> given = given_endpoints();
+  return given.empty() ? default_endpoints_ : given;
+}
+
+client::TlsFiles ClusterAccess::given_tls() const {
+  const bool skips_by_variable =
+      value_or_variable("", "ETCDCTL_INSECURE_SKIP_TLS_VERIFY") == "true";
+  return {.cert = value_or_variable(cert_, "ETCDCTL_CERT"),
+          .key = value_or_variable(key_, "ETCDCTL_KEY"),
+          .ca = value_or_variable(ca_, "ETCDCTL_CACERT"),
+          .skips_verification = skips_verification_ || skips_by_variable};
+}
+
+// The user's flags and variables decide. Without any, the settings of the member do.
+cli::Outcome ClusterAccess::check_login_at(const std::string& url) const {
+  if (value_or_variable(user_, "ETCDCTL_USER").empty()) return {};
+  const client::TlsFiles tls = given_tls();
+  const bool would_leak = tls.is_set() ? client::would_drop_tls(given_endpoints(), tls, url)
+                                       : client::would_drop_tls(endpoints(), default_tls_, url);
+  return would_leak ? cli::refused_without_tls(url) : cli::Outcome();
 }
 
 tl::expected<std::unique_ptr<client::Client>, cli::Failure> ClusterAccess::connect(
@@ -75,17 +98,14 @@ tl::expected<std::unique_ptr<client::Client>, cli::Failure> ClusterAccess::conne
 
 tl::expected<std::unique_ptr<client::Client>, cli::Failure> ClusterAccess::connect_to(
     client::EventLoop& loop, const std::vector<std::string>& endpoints, bool logs_in) {
+  if (logs_in && !endpoints.empty()) TRY(check_login_at(endpoints.front()));
   client::Options options{.endpoints = endpoints,
-                          .tls = {.cert = value_or_variable(cert_, "ETCDCTL_CERT"),
-                                  .key = value_or_variable(key_, "ETCDCTL_KEY"),
-                                  .ca = value_or_variable(ca_, "ETCDCTL_CACERT")},
+                          .tls = given_tls(),
                           .request_timeout = command_timeout_,
                           .patience = dial_timeout_,
                           .uses_all_endpoints = false};  // one connection keeps the order
   options.connect_timeout = dial_timeout_;
   client::TlsFiles& tls = options.tls;
-  tls.skips_verification =
-      skips_verification_ || value_or_variable("", "ETCDCTL_INSECURE_SKIP_TLS_VERIFY") == "true";
   const bool is_plain = !endpoints.empty() &&
                         std::ranges::count(default_endpoints_, "http://" + endpoints.front()) > 0;
   if (!is_plain && tls.ca.empty()) tls.ca = default_tls_.ca;

@@ -30,8 +30,15 @@ class ClusterAccess {
   // The same with other endpoints, and perhaps without the user.
   tl::expected<std::unique_ptr<client::Client>, cli::Failure> connect_to(
       client::EventLoop& loop, const std::vector<std::string>& endpoints, bool logs_in);
+  // Fails if a login at `url` would send the password without the TLS that the user has chosen.
+  // Both ways to connect check this.
+  cli::Outcome check_login_at(const std::string& url) const;
 
  private:
+  // These two come from flags and variables.
+  std::vector<std::string> given_endpoints() const;
+  client::TlsFiles given_tls() const;
+
   std::vector<std::string> endpoints_;
   std::string ca_, cert_, key_, user_, password_;
   bool skips_verification_ = false;

@@ -106,6 +106,10 @@ Result<OwnWrites> compare_with_cluster(const mvcc::ReadView& own,
                                        ClusterAccess& access) {
   std::vector<std::string> failures;
   for (const std::string& url : urls) {
+    if (const cli::Outcome allowed = access.check_login_at(url); !allowed) {
+      failures.push_back(allowed.error().text);
+      continue;
+    }
     client::EventLoop loop;
     const auto cluster = access.connect_to(loop, {url}, true);
     if (!cluster) return fail(Errc::kIo, cluster.error().text);
