@@ -158,11 +158,11 @@ Status CompactedCopy::keep_writing_back() {
   return state_->file->keep_writing_back();
 }
 
-Status CompactedCopy::finish() {
+Status CompactedCopy::finish(RootSum root_sum) {
   CHECK(state_->done);
   Meta meta = state_->source.version().meta();
   meta.root = state_->root.page;
-  meta.root_sum = state_->root.sum;
+  if (root_sum == RootSum::kAlways || meta.root_sum != kNoSum) meta.root_sum = state_->root.sum;
   meta.freelist = kNoFreelist;
   meta.high_water = state_->out.high_water();
   const std::uint64_t txid = txid_of_copy(meta.txid);

@@ -33,8 +33,10 @@ class CompactedCopy {
   // Begins to write out what was copied so far, and waits for what the call before has begun. That
   // keeps finish() from leaving the disk busy for long at once.
   Status keep_writing_back();
+  // A meta page without the root's sum shows that Go's etcd made the last commit.
+  enum class RootSum : std::uint8_t { kAlways, kAsInSource };
   // Once step() has answered true: writes the meta pages and syncs.
-  Status finish();
+  Status finish(RootSum root_sum = RootSum::kAlways);
 
  private:
   struct State;

@@ -28,7 +28,8 @@ Status copy_compacted(base::FileSystem& files, const std::string& path, const bo
     TRY_ASSIGN(is_done, copy->step(kStepBytes));
     TRY(copy->keep_writing_back());
   }
-  return copy->finish();
+  // The server checks a migration only if it can tell that Go's etcd has run here last.
+  return copy->finish(bolt::CompactedCopy::RootSum::kAsInSource);
 }
 
 struct Sizes {
@@ -66,7 +67,7 @@ Status defragment(base::FileSystem& files, const std::string& data_folder,
                              {"current-db-size-in-use", readable(before.in_use)}});
   const auto copy = [&](const std::string& to) -> Status {
     TRY(copy_compacted(files, to, *db, progress));
-    const Status kept = cli::keep_owner({.old_path = path, .new_path = to, .keeps_mode = true});
+    const Status kept = cli::keep_owner({.old_path = path, .new_path = to});
     if (!kept) log.warn("failed to keep the owner of the db", {base::LogField(kept.error())});
     return {};
   };

@@ -466,4 +466,10 @@ def test_refuses_a_second_swap_like_the_first(
         swap(host, ours)  # The service restarts it.
         host.exits_with(obstacle)
         swap(host, old)
+    cluster.client.write(host)
+    host.stop()
+    host.run("etcdutl", "defrag", "--data-dir", host.data_dir)
+    swap(host, ours)
+    host.exits_with(obstacle)
+    swap(host, old)
     cluster.wait_for_voters(3)
