@@ -112,6 +112,14 @@ class Restore {
 };
 
 Status Restore::check_folders() const {
+  for (const std::string& path : {paths_.data, paths_.wal}) {
+    std::error_code error;
+    (void)std::filesystem::absolute(path, error);
+    if (error) {
+      return fail(Errc::kInvalid, "cannot find " + base::go_quote(path) +
+                                      " from the working directory: " + error.message());
+    }
+  }
   const auto names = files_.list(paths_.data);
   const bool is_missing = !names && names.error().code == Errc::kNotExist;
   const bool is_empty = names && std::ranges::all_of(*names, is_ignored);

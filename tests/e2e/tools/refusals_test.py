@@ -81,6 +81,8 @@ def test_changes_no_file_after_wrong_arguments(host: Host) -> None:
     also = f'also() {{ cat {host.settings_file}; echo "$1"; }}'
     for arguments, status, text in STOPPED_MEMBER:
         sh.exits(status, f"{also}; etcdutl {arguments}", text)
+    gone = "mkdir gone && cd gone && rmdir ../gone"
+    sh.exits(1, f"{gone} && etcdutl snapshot restore {host.root}/old.db", "working directory")
     members = f"m1={host.peer_url},m2=http://127.0.0.1:1"
     sh.exits(1, f"etcdutl archive restore $S --initial-cluster {members}", "--force-new-cluster")
     assert sh(listing) == before
