@@ -86,6 +86,12 @@ networkPolicy:
   enabled: false  # only members reach port 2380
   clients: []  # the `from` of port 2379; the pods of this namespace if empty
   monitoring: []  # the `from` of port 2381; everybody if empty
+  # With users or tls.clientSecret, but without TLS between members, only members reach port 2380
+  # even without `enabled`. All other ports stay open. It yields to another policy for these pods.
+  closePeerPort: true
+
+# Port 2381 has no login. If this is true, its metrics name key prefixes and clients.
+trustMetricsPort: false
 
 podDisruptionBudget:
   enabled: true  # one member at a time may be drained

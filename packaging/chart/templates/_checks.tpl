@@ -138,9 +138,10 @@ the new StatefulSet. `helm template` sees no cluster, and so refuses nothing.
 {{- end -}}
 
 {{- /*
-The controller replaces the pods from the last to the first, and waits for each. It looks neither at
-the earlier pods nor at the PodDisruptionBudget. So the worst moment is the restart of the last
-ready pod. It takes a dict: root, and the count of the live pods.
+Before Kubernetes 1.37, the controller replaces the pods from the last to the first, and waits for
+each. It looks neither at the earlier pods nor at the PodDisruptionBudget. So the worst moment is the
+restart of the last ready pod. Later controllers first replace all pods that are not ready, at once.
+It takes a dict: root, and the count of the live pods.
 */ -}}
 {{- define "etcdpp.checkRollout" -}}
 {{- $name := include "etcdpp.name" .root -}}
@@ -152,6 +153,11 @@ ready pod. It takes a dict: root, and the count of the live pods.
 {{- else -}}
 {{- $down = append $down (printf "%s-%d" $name $i) -}}
 {{- end -}}
+{{- end -}}
+{{- if and $down (eq (len $down) .count) (not .root.Values.persistence.enabled) -}}
+{{- $problem := "no pod is ready, and without persistence the roll-out would delete the remaining copies of the data." -}}
+{{- $advice := "Recover the cluster first (see \"Lost volumes\" in docs/start/kubernetes.md), or accept the loss with --set forceRollout" -}}
+{{- fail (printf "%s %s=%d" $problem $advice .root.Release.Revision) -}}
 {{- end -}}
 {{- $running := sub .count (add1 (len $downMeanwhile)) -}}
 {{- if and $downMeanwhile (le $running (div .count 2)) -}}

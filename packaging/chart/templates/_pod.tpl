@@ -175,6 +175,9 @@ is left out if the user sets it, since etcd refuses a setting that is both a fla
 {{- if include "etcdpp.hasFirstImage" . }}
 {{- $defaults = dict "initial-cluster" (include "etcdpp.initialCluster" .) "initial-cluster-state" (.Values.initialClusterState | default "new") }}
 {{- end }}
+{{- if .Values.trustMetricsPort }}
+{{- $_ = set $defaults "trust-metrics-urls" "true" }}
+{{- end }}
 {{- /* The same issuer may sign the certificates of applications. etcd takes only one kind of allowed names. */}}
 {{- $namesPeers := regexMatch "(?i)peer.cert.allowed.hostname" (toJson (list .Values.extraArgs .Values.extraEnv)) }}
 {{- if and .Values.tls.peerSecret (.Values.tls.certManager).issuerRef (not $namesPeers) }}

@@ -144,17 +144,35 @@ class Chart(unittest.TestCase):
         for own in ({"tls": {"peerSecret": "p"}}, {"extraArgs": ["--peer-cert-allowed-hostname=a"]}):
             self.assertNotIn(variable, Rendered(ALL_FEATURES | own).variables)
 
-    def test_warns_of_users_with_an_open_peer_port(self) -> None:
-        for more, warns in (
-            ({}, True),
-            ({"tls": {"peerSecret": "p", "peerOptional": True}}, True),
-            ({"tls": {"peerSecret": "p"}}, False),
-            ({"networkPolicy": {"enabled": True}}, False),
+    def test_closes_a_peer_port_that_would_bypass_users_or_certificates(self) -> None:
+        users = {"auth": {"rootPasswordSecret": "root"}}
+        for values, closes, warns in (
+            ({}, False, False),
+            (users, True, False),
+            ({"tls": {"clientSecret": "c"}}, True, False),
+            (users | {"tls": {"peerSecret": "p", "peerOptional": True}}, True, False),
+            (users | {"tls": {"peerSecret": "p"}}, False, False),
+            (users | {"networkPolicy": {"closePeerPort": False}}, False, True),
+            (users | {"networkPolicy": {"enabled": True, "closePeerPort": False}}, True, False),
         ):
-            values = {"auth": {"rootPasswordSecret": "root"}, **more}
             done = helm("install", "--dry-run=client", "kv", CHART, values=values)
             self.assertEqual(done.returncode, 0, done.stderr)
-            self.assertEqual("WARNING: users" in done.stdout, warns, more)
+            self.assertEqual("kind: NetworkPolicy" in done.stdout, closes, values)
+            self.assertEqual("WARNING: users" in done.stdout, warns, values)
+
+    def test_leaves_all_other_ports_open(self) -> None:
+        members, others = Rendered({"tls": {"clientSecret": "c"}}).find("NetworkPolicy")["spec"]["ingress"]
+        self.assertIn({"port": 2380}, members["ports"])
+        self.assertEqual(list(others), ["ports"])
+        tcp = [one for one in others["ports"] if "protocol" not in one]
+        ranges = [range(one["port"], one.get("endPort", one["port"]) + 1) for one in tcp]
+        self.assertEqual(set(range(1, 65536)).difference(*ranges), {2380})
+        self.assertIn({"protocol": "UDP"}, others["ports"])
+
+    def test_trusts_the_metrics_port_only_if_asked(self) -> None:
+        variable = "ETCD_TRUST_METRICS_URLS"
+        self.assertNotIn(variable, Rendered(ALL_FEATURES).variables)
+        self.assertEqual(Rendered({"trustMetricsPort": True}).variables[variable], "true")
 
     def test_takes_bitnamis_idioms(self) -> None:
         digest = "sha256:" + "0" * 64

@@ -42,8 +42,9 @@ def prepare_host(work: Path) -> None:
     make_bridge()
     first, last = (unpack_released_chart(work, commit) for commit in (FIRST_RELEASE, RELEASED))
     assert first and last, "this clone lacks the commits of the earlier charts"
-    for chart, version in ((CHART, "1.4.0"), (last, "1.3.0"), (first, "1.0.0")):
+    for chart, version in ((CHART, "1.4.0"), (first, "1.0.0")):
         shell(f"helm package {chart} --version {version} --app-version {version} >/dev/null")
+    shell(f"helm package {last} -d released >/dev/null && mv released/*.tgz etcdpp-released.tgz")
 
 
 def play(kubelet: Kubelet, scene: str) -> set[tuple[str, int]] | None:

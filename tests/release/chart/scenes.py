@@ -9,7 +9,7 @@ import threading
 import time
 from pathlib import Path
 
-from container import BRIDGE
+from container import BRIDGE, Json
 from control_plane import wait_for
 from harness.certificates import identity, make_certificate
 from release import CHART, Release
@@ -114,14 +114,52 @@ def rollout(release: Release) -> None:
     release.check("a roll-out while one of five pods is down", 5)
 
 
+def has_policy(release: Release) -> bool:
+    return release.attempt(f"kubectl get networkpolicy {release.name}").returncode == 0
+
+
 def last_release(release: Release) -> None:
-    release.run("helm install etcd ./etcdpp-1.3.0.tgz")
+    release.run("kubectl create secret generic root --from-literal password=change-me")
+    release.run("helm install etcd ./etcdpp-released.tgz --set auth.rootPasswordSecret=root")
     release.check("the released chart", 3, may_pause=True)
+    assert not has_policy(release)
     with release.replacing_pods(3):
-        release.upgrade("replicaCount=3")
+        release.upgrade("image.tag=next")
     release.check("this chart", 3)
+    assert has_policy(release), "--reuse-values has hidden the new default"
     release.upgrade("replicaCount=1")
     release.check("1 member", 1)
+
+
+def other_policies(release: Release) -> None:
+    release.run("kubectl create secret generic root --from-literal password=change-me")
+    install(release, "auth.rootPasswordSecret=root,podLabels.tier=store", 1)
+
+    def expression(operator: str, *values: str) -> Json:
+        return {"matchExpressions": [{"key": "tier", "operator": operator, "values": values}]}
+
+    for selector, kind, selects in (
+        ({}, "Ingress", True),
+        ({}, "Egress", False),
+        ({"matchLabels": {"app.kubernetes.io/instance": "etcd", "tier": "store"}}, "Ingress", True),
+        ({"matchLabels": {"app.kubernetes.io/instance": "etcd", "tier": "web"}}, "Ingress", False),
+        ({"matchLabels": {"apps.kubernetes.io/pod-index": "0"}}, "Ingress", True),
+        (expression("In", "web", "store"), "Ingress", True),
+        (expression("NotIn", "store"), "Ingress", False),
+        (expression("Exists"), "Ingress", True),
+        (expression("DoesNotExist"), "Ingress", False),
+    ):
+        spec = {"podSelector": selector, "policyTypes": [kind]}
+        policies = f"apis/networking.k8s.io/v1/namespaces/{release.namespace}/networkpolicies"
+        release.api.call("POST", policies, {"metadata": {"name": "other"}, "spec": spec})
+        release.upgrade("replicaCount=1")
+        assert has_policy(release) != selects, spec
+        release.run("kubectl delete networkpolicy other")
+    release.upgrade("networkPolicy.enabled=true")
+    release.upgrade("networkPolicy.enabled=false")
+    assert has_policy(release), "the chart has yielded to its own policy"
+    release.upgrade("networkPolicy.closePeerPort=false")
+    assert not has_policy(release)
 
 
 def earlier_image(release: Release) -> None:
@@ -333,6 +371,10 @@ def no_persistence(release: Release) -> None:
     release.writer.password = "other"
     release.type("Restart the pods")
     release.check("a restart with a new password", 3)
+    for pod in release.kubelet.pods_in(release.namespace)[1:]:
+        pod.lose_node()
+    wait_for("no ready pod", lambda: not release.statefulset()["status"].get("readyReplicas"))
+    release.expect_refusal("podLabels.a=1", "would delete the remaining copies")
 
 
 def bitnami(release: Release) -> None:
@@ -404,6 +446,7 @@ SCENES = {
         membership,
         scale_by_one,
         last_release,
+        other_policies,
         earlier_image,
         no_persistence,
         bitnami,
