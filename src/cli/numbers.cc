@@ -1,5 +1,7 @@
 #include "cli/numbers.h"
 
+#include <cstdio>
+
 #include <charconv>
 #include <string>
 #include <type_traits>
@@ -40,6 +42,12 @@ tl::unexpected<Error> number_error(std::string_view function, std::string_view t
       Errc::kInvalid,
       "strconv." + std::string(function) + ": parsing " + base::go_quote(text) +
           (fault == base::NumberFault::kRange ? ": value out of range" : ": invalid syntax"));
+}
+
+std::string lease_text(std::int64_t id) {
+  char text[17];
+  std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(id));
+  return text;
 }
 
 }  // namespace etcd::cli

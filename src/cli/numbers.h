@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "base/go_text.h"
@@ -13,6 +14,7 @@ namespace etcd::cli {
 Result<std::int64_t> parse_decimal(std::string_view text);
 Result<std::int64_t> parse_lease(std::string_view text);    // in hex
 Result<std::uint64_t> parse_member(std::string_view text);  // in hex
+std::string lease_text(std::int64_t id);                    // 16 digits
 
 // The error of Go's strconv function `function`.
 tl::unexpected<Error> number_error(std::string_view function, std::string_view text,

@@ -10,12 +10,6 @@ std::string hex_id(std::uint64_t id) {
   return text;
 }
 
-std::string lease_text(std::int64_t id) {
-  char text[17];
-  std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(id));
-  return text;
-}
-
 std::string id_field(std::string_view name, std::uint64_t id, bool hex) {
   return cli::field(name, hex ? hex_id(id) : std::to_string(id));
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/json_writer.h"
+#include "cli/numbers.h"
 #include "client/encoding.h"
 #include "client/fields.h"
 #include "ctl/session.h"
@@ -106,7 +107,7 @@ std::string kv_fields(std::string_view prefix, const client::KeyValue& kv, bool 
 std::string id_field(std::string_view name, std::uint64_t id, bool hex);
 
 std::string hex_id(std::uint64_t id);     // "8e9e05c52164694d", without leading zeros
-std::string lease_text(std::int64_t id);  // 16 digits
+using cli::lease_text;
 
 // Prints key and value in the `simple` format, one line for each.
 void print_kv(const Session& session, const client::KeyValue& kv);

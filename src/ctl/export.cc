@@ -1,69 +1,76 @@
 #include <memory>
 #include <unordered_map>
+#include <utility>
 
-#include "base/escaped_text.h"
+#include "cli/exported_key.h"
 #include "ctl/commands.h"
-#include "ctl/exported_key.h"
-#include "ctl/range_reader.h"
 
 namespace etcd::ctl {
 
 namespace {
 
-// Prints keys page by page, with the TTL of their leases.
+constexpr std::size_t kMaxWaitingBytes = std::size_t{4} << 20;
+
+// Prints keys with the TTL of their leases. From a lease that is not known yet on, the keys wait
+// for a pause of the stream.
 class Exporter {
  public:
   explicit Exporter(Session& session) : session_(session) {}
 
   cli::Outcome run(const std::string& prefix, std::int64_t revision) {
-    client::RangeRequest request;
-    request.key = prefix.empty() ? client::kToTheEnd : prefix;
-    request.range_end = client::end_of_prefix(prefix);
-    request.revision = revision;
-    RangeReader reader(session_, request,
-                       {.on_first = [](const client::RangeResponse&) {},
-                        .on_key =
-                            [this](const client::KeyValue& kv) {
-                              page_.push_back({kv.key, kv.value, kv.lease});
-                            },
-                        .after_part = [this] { return print_page(); }});
-    TRY(reader.read());
+    const client::RangeReader::Options options{
+        .on_key =
+            [this](const client::KeyValue& kv) {
+              take({kv.key, kv.value, kv.lease});
+            },
+        .wants_pause = [this] { return waiting_bytes_ >= kMaxWaitingBytes || !cli::flush(); },
+        .first_keys = client::RangeReader::kFewKeys};
+    TRY(session_.read_range(client::range_of_prefix(prefix, revision), options,
+                            [this] { return print_waiting(); }));
     if (revision != 0 && left_out_ > 0)
       cli::note("Keys whose leases have ended since were left out: " + std::to_string(left_out_));
     return {};
   }
 
  private:
-  cli::Outcome print_page() {
-    for (ExportedKey& key : page_) {
-      if (key.lease != 0) {
-        TRY_ASSIGN(key.ttl, ttl_of(key.lease));
-      }
-      // The lease has ended since that revision, so the key is deleted, too.
-      if (key.ttl < 0) {
-        ++left_out_;
-        continue;
-      }
-      cli::print_line(base::escaped_json(to_json(key)));
+  void take(cli::ExportedKey key) {
+    if (waiting_.empty() && ttls_.contains(key.lease)) return print(std::move(key));
+    waiting_bytes_ += sizeof key + key.key.size() + key.value.size();
+    waiting_.push_back(std::move(key));
+  }
+
+  // If the lease has ended since that revision, the key is deleted, too.
+  void print(cli::ExportedKey key) {
+    key.ttl = ttls_.at(key.lease);
+    if (key.ttl < 0) {
+      ++left_out_;
+    } else {
+      cli::print_exported(key);
     }
-    page_.clear();
+  }
+
+  cli::Outcome print_waiting() {
+    for (cli::ExportedKey& key : std::exchange(waiting_, {})) {
+      TRY(learn_ttl_of(key.lease));
+      print(std::move(key));
+    }
+    waiting_bytes_ = 0;
     return cli::flush();
   }
 
-  Answer<std::int64_t> ttl_of(std::int64_t lease) {
-    const auto known = ttls_.find(lease);
-    if (known != ttls_.end()) return known->second;
+  cli::Outcome learn_ttl_of(std::int64_t lease) {
+    if (ttls_.contains(lease)) return {};
     TRY_ASSIGN(const client::LeaseTimeToLiveResponse response,
                session_.call(client::LeaseTimeToLiveRequest{lease, false}));
-    const std::int64_t ttl = response.TTL < 0 ? -1 : response.grantedTTL;
-    ttls_[lease] = ttl;
-    return ttl;
+    ttls_[lease] = response.TTL < 0 ? -1 : response.grantedTTL;
+    return {};
   }
 
   Session& session_;
-  std::vector<ExportedKey> page_;
+  std::vector<cli::ExportedKey> waiting_;
+  std::size_t waiting_bytes_ = 0;
   std::size_t left_out_ = 0;
-  std::unordered_map<std::int64_t, std::int64_t> ttls_;
+  std::unordered_map<std::int64_t, std::int64_t> ttls_ = {{0, 0}};
 };
 
 cli::Outcome export_keys(Session& session, std::int64_t revision, const cli::Arguments& arguments) {

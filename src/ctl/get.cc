@@ -4,7 +4,6 @@
 
 #include "ctl/commands.h"
 #include "ctl/range_printer.h"
-#include "ctl/range_reader.h"
 #include "ctl/requests.h"
 
 namespace etcd::ctl {
@@ -47,10 +46,10 @@ cli::Outcome get(Session& session, const GetOptions& options, const cli::Argumen
   }
   RangePrinter printer(session, options.print_value_only);
   if (options.stream) return print_stream(session, request, printer);
-  RangeReader reader(session, request,
-                     {.on_first = [&](const client::RangeResponse& first) { printer.begin(first); },
-                      .on_key = [&](const client::KeyValue& kv) { printer.print(kv); }});
-  TRY_ASSIGN(const bool more, reader.read());
+  const client::RangeReader::Options printing{
+      .on_first = [&](const client::RangeResponse& first) { printer.begin(first); },
+      .on_key = [&](const client::KeyValue& kv) { printer.print(kv); }};
+  TRY_ASSIGN(const bool more, session.read_range(request, printing));
   printer.end(more);
   return {};
 }

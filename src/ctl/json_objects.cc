@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/go_text.h"
-#include "ctl/exported_key.h"
+#include "cli/exported_key.h"
 
 namespace etcd::ctl {
 
@@ -87,7 +87,7 @@ std::string JsonObjects::describe_nesting() const {
   const std::size_t before = object_.find_last_not_of(" \t\r\n", object_.size() - 2);
   if (object_[before] != ':') return "the object has no closing brace";
   const std::string_view text(object_.data(), object_.rfind('"') + 1);
-  if (text.ends_with("\"header\"") || text.ends_with("\"kvs\"")) return kComesFromGet;
+  if (text.ends_with("\"header\"") || text.ends_with("\"kvs\"")) return cli::kComesFromGet;
   return "the object contains an array or object; import reads what `etcdctl export` writes";
 }
 

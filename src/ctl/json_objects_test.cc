@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "ctl/exported_key.h"
+#include "cli/exported_key.h"
 
 namespace etcd::ctl {
 namespace {
@@ -48,7 +48,7 @@ TEST(JsonObjects, RejectsNestingAndManyFieldsAtOnce) {
   for (const char* text : {R"({"key":"a","x":[)", R"({"x" : {)", "{:["})
     EXPECT_TRUE(split_json(text).starts_with("1:the object contains an array or object")) << text;
   for (const char* text : {R"({"header":{)", R"({ "kvs": [)"})
-    EXPECT_EQ(split_json(text), std::string("1:") + kComesFromGet + " ");
+    EXPECT_EQ(split_json(text), std::string("1:") + cli::kComesFromGet + " ");
   EXPECT_EQ(split_json("{" + std::string(33, ':')), "1:the object has too many fields ");
 }
 

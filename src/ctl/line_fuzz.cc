@@ -2,8 +2,8 @@
 #include <cstdint>
 
 #include "base/check.h"
+#include "cli/exported_key.h"
 #include "ctl/comparison.h"
-#include "ctl/exported_key.h"
 #include "ctl/json_objects.h"
 #include "ctl/words.h"
 
@@ -11,8 +11,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view line(reinterpret_cast<const char*>(data), size);
   (void)etcd::ctl::split_words(line);
   (void)etcd::ctl::parse_comparison(line);
-  const auto key = etcd::ctl::parse_exported_key(line);
-  if (key) CHECK(etcd::ctl::parse_exported_key(etcd::ctl::to_json(*key)) == *key);
+  const auto key = etcd::cli::parse_exported_key(line);
+  if (key) CHECK(etcd::cli::parse_exported_key(etcd::cli::to_json(*key)) == *key);
   constexpr std::size_t kLimit = 100;
   etcd::ctl::JsonObjects objects(kLimit);
   for (std::string_view input = line; !input.empty();) {

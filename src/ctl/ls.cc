@@ -7,7 +7,6 @@
 #include "cli/terminal.h"
 #include "ctl/answers.h"
 #include "ctl/commands.h"
-#include "ctl/range_reader.h"
 
 namespace etcd::ctl {
 
@@ -43,10 +42,7 @@ class Listing {
       : session_(session), options_(options), prefix_(std::move(prefix)) {}
 
   Answer<std::vector<Entry>> read_all() {
-    RangeReader reader(session_, range(),
-                       {.on_first = [](const client::RangeResponse&) {},
-                        .on_key = [this](const client::KeyValue& kv) { add(kv); }});
-    TRY(reader.read());
+    TRY(session_.read_range(range(), {.on_key = [this](const client::KeyValue& kv) { add(kv); }}));
     return std::move(entries_);
   }
 

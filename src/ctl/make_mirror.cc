@@ -5,7 +5,6 @@
 #include "client/watch.h"
 #include "ctl/batch_writer.h"
 #include "ctl/commands.h"
-#include "ctl/range_reader.h"
 #include "rpc/loop.h"
 
 namespace etcd::ctl {
@@ -129,12 +128,11 @@ class Mirror {
       page.clear();
       return {};
     };
-    RangeReader reader(
-        session_, range(),
-        {.on_first = [&](const client::RangeResponse& first) { revision = first.header.revision; },
-         .on_key = [&](const client::KeyValue& kv) { page.push_back(kv); },
-         .after_part = write_page});
-    TRY(reader.read());
+    const client::RangeReader::Options paging{
+        .on_first = [&](const client::RangeResponse& first) { revision = first.header.revision; },
+        .on_key = [&](const client::KeyValue& kv) { page.push_back(kv); },
+        .pauses_after_each_page = true};
+    TRY(session_.read_range(range(), paging, write_page));
     TRY(writer_.write());
     return revision + 1;
   }

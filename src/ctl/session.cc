@@ -252,6 +252,18 @@ cli::Outcome Session::log_in(client::Client& client) const {
   return cli::failed(cli::kExitNoConnection, error.text());
 }
 
+Answer<bool> Session::read_range(client::RangeRequest request, client::RangeReader::Options options,
+                                 const std::function<cli::Outcome()>& after_pause) {
+  TRY_ASSIGN(client::Client* const connected, client());
+  options.stream = patient();
+  client::RangeReader reader(*connected, std::move(request), std::move(options));
+  while (!reader.is_done()) {
+    if (const auto read = reader.read(); !read) return fail(failure_of(read.error()));
+    if (after_pause) TRY(after_pause());
+  }
+  return reader.has_more();
+}
+
 client::CallOptions Session::patient() const {
   return {.timeout = options_.has_command_timeout ? options_.command_timeout
                                                   : std::chrono::nanoseconds(0)};

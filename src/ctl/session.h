@@ -13,6 +13,7 @@
 #include "cli/command.h"
 #include "cli/output.h"
 #include "client/client.h"
+#include "client/range_reader.h"
 #include "rpc/timer_wheel.h"
 
 namespace etcd::ctl {
@@ -104,6 +105,10 @@ class Session {
     if (!response) return fail(failure_of(response.error()));
     return std::move(*response);
   }
+  // Reads a range in parts, and calls `after_pause` after each pause and at the end. Returns true
+  // if the request's limit has cut the range.
+  Answer<bool> read_range(client::RangeRequest request, client::RangeReader::Options options,
+                          const std::function<cli::Outcome()>& after_pause = {});
   // For requests that may take long: no timeout unless the user has set one.
   client::CallOptions patient() const;
   // How long to wait for a server that is starting: --command-timeout, or --dial-timeout if the

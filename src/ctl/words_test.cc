@@ -2,12 +2,16 @@
 
 #include <gtest/gtest.h>
 
+#include "cli/exported_key.h"
 #include "ctl/comparison.h"
-#include "ctl/exported_key.h"
 #include "ctl/watch_line.h"
 
 namespace etcd::ctl {
 namespace {
+
+using cli::ExportedKey;
+using cli::parse_exported_key;
+using cli::to_json;
 
 using Words = std::vector<std::string>;
 

@@ -1,18 +1,19 @@
-#include "ctl/exported_key.h"
+#include "cli/exported_key.h"
 
 #include <algorithm>
 #include <array>
 #include <vector>
 
 #include "base/base64.h"
+#include "base/escaped_text.h"
 #include "base/go_text.h"
 #include "base/json_reader.h"
 #include "base/json_writer.h"
 #include "base/wire.h"
 #include "cli/numbers.h"
-#include "ctl/answers.h"
+#include "cli/output.h"
 
-namespace etcd::ctl {
+namespace etcd::cli {
 
 namespace {
 
@@ -66,6 +67,10 @@ std::string to_json(const ExportedKey& key) {
   return json.end_object().take();
 }
 
+void print_exported(const ExportedKey& key) {
+  print_line(base::escaped_json(to_json(key)));
+}
+
 Result<ExportedKey> parse_exported_key(std::string_view line) {
   const auto parsed = base::JsonReader::parse(line);
   if (!parsed) return fail(Errc::kInvalid, "the object is not valid JSON");
@@ -81,10 +86,10 @@ Result<ExportedKey> parse_exported_key(std::string_view line) {
   TRY(object.read("ttl", key.ttl));
   if (lease.empty() && key.ttl != 0) return fail(Errc::kInvalid, "the ttl has no lease");
   if (lease.empty()) return key;
-  TRY_ASSIGN(const std::uint64_t id, cli::parse_member(lease));
+  TRY_ASSIGN(const std::uint64_t id, parse_member(lease));
   key.lease = static_cast<std::int64_t>(id);
   if (key.lease != 0 && key.ttl <= 0) return fail(Errc::kInvalid, "the lease has no ttl");
   return key;
 }
 
-}  // namespace etcd::ctl
+}  // namespace etcd::cli

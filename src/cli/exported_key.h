@@ -9,7 +9,7 @@
 
 #include "base/result.h"
 
-namespace etcd::ctl {
+namespace etcd::cli {
 
 struct ExportedKey {
   std::string key;
@@ -25,8 +25,10 @@ inline constexpr const char* kComesFromGet =
     "`etcdctl export`";
 
 std::string to_json(const ExportedKey& key);
+// Prints the key's line on stdout.
+void print_exported(const ExportedKey& key);
 // Errors: kInvalid with the reason, also for a missing value or an unknown field: another tool's
 // format may mean something else by "value".
 Result<ExportedKey> parse_exported_key(std::string_view line);
 
-}  // namespace etcd::ctl
+}  // namespace etcd::cli
