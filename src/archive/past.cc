@@ -1,7 +1,6 @@
 #include "archive/past.h"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include "archive/fetched_log.h"
@@ -54,7 +53,13 @@ std::vector<const LogFile*> logs_of(const Source& source) {
   return logs;
 }
 
-Status read_base(const PastState& state, const VisitChange& visit, bool is_quick = false) {
+struct BaseReading {
+  const VisitChange& change;
+  std::function<void(std::string_view record)> lease = {};
+  bool is_quick = false;
+};
+
+Status read_base(const PastState& state, const BaseReading& reading) {
   const Base& base = *state.source.base;
   const Status read = [&]() -> Status {
     TRY(rebuild({.store = state.store,
@@ -62,13 +67,19 @@ Status read_base(const PastState& state, const VisitChange& visit, bool is_quick
                  .chain = *state.source.history,
                  .base = base,
                  .goal = {.index = base.index, .revision = base.revision},
-                 .is_quick = is_quick},
+                 .is_quick = reading.is_quick},
                 state.db_path, state.progress));
     TRY_ASSIGN(const bolt::ReadTx db, bolt::read_file(state.files, state.db_path));
+    if (reading.lease) {
+      TRY(db.for_each(bolt::schema::kLease, [&](std::string_view, std::string_view record) {
+        reading.lease(record);
+        return Status();
+      }));
+    }
     return db.for_each(bolt::schema::kKey,
                        [&](std::string_view key, std::string_view value) -> Status {
                          TRY_ASSIGN(const mvcc::ChangeId id, mvcc::parse_revision_key(key));
-                         return visit({.id = id, .kv = value}, {});
+                         return reading.change({.id = id, .kv = value}, {});
                        });
   }();
   const Status removed = state.files.remove(state.db_path);
@@ -109,41 +120,30 @@ Result<std::optional<std::string>> past_key(const PastState& state, std::string_
   const std::vector<const LogFile*> logs = logs_of(state.source);
   for (auto file = logs.rbegin(); file != logs.rend() && !newest; ++file)
     TRY(search_log(state.store, **file, each_change(look), key));
-  if (!newest) TRY(read_base(state, look, true));
+  if (!newest) TRY(read_base(state, {.change = look, .is_quick = true}));
   if (!newest || newest->tombstone) return std::nullopt;
   return found;
 }
 
-Result<std::vector<std::string>> past_keys(const PastState& state,
-                                           const std::function<bool(std::string_view)>& wanted,
-                                           const KeepsEarlier& keeps_earlier) {
-  std::map<std::string, std::string, std::less<>> by_key;
-  const VisitChange apply = [&](const mvcc::Change& change, const Moment&) -> Status {
-    TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(change.kv));
-    if (kv.key.empty() || !wanted(kv.key)) return {};  // restored dbs have a record without a key
-    const auto known = by_key.find(kv.key);
-    if (change.id.tombstone) {
-      if (known != by_key.end()) by_key.erase(known);
-    } else if (known == by_key.end()) {
-      by_key.emplace(kv.key, change.kv);
-    } else if (!keeps_earlier ||
-               !keeps_earlier(mvcc::decode_key_value(known->second)->value, kv.value)) {
-      known->second = change.kv;
-    }
-    return {};
+Status visit_past_state(const PastState& state, const StateVisitor& visitor) {
+  const VisitChange visit = [&](const mvcc::Change& change, const Moment&) {
+    return visitor.change(change);
   };
-  InOrder in_order({}, state.source.goal.revision, apply);
-  TRY(read_base(state, std::ref(in_order)));
+  InOrder in_order({}, state.source.goal.revision, visit);
+  const VisitChange once = std::ref(in_order);
+  TRY(read_base(state, {.change = once, .lease = visitor.lease}));
+  const VisitDelta visit_changes = each_change(once);
   for (const LogFile* file : logs_of(state.source)) {
     if (state.progress) TRY(state.progress(0, 0));
-    TRY(read_changes(state.store, *file, std::ref(in_order)));
+    TRY_ASSIGN(FetchedLog log, fetch_log(state.store, *file));
+    TRY(log.for_each([&](const Delta& delta) {
+      for (const BucketWrite& write : delta.writes) {
+        if (write.bucket == bolt::schema::kLease && write.value) visitor.lease(*write.value);
+      }
+      return visit_changes(delta);
+    }));
   }
-
-  std::vector<std::string> keys;
-  for (auto& [key, kv] : by_key) keys.push_back(std::move(kv));
-  std::ranges::stable_sort(
-      keys, {}, [](const std::string& kv) { return mvcc::decode_key_value(kv)->create_revision; });
-  return keys;
+  return {};
 }
 
 Status past_changes(Store& store, const History& history, const ChangeRange& range,

@@ -32,12 +32,13 @@ struct PastState {
 // The key's version of that moment, an encoded KeyValue; nothing if it did not exist. Errors of
 // both: those of rebuild().
 Result<std::optional<std::string>> past_key(const PastState& state, std::string_view key);
-// The same for all keys that are wanted, in the order in which they were created. A put is
-// ignored if `keeps_earlier` returns true for the key's value so far and the new value.
-using KeepsEarlier = std::function<bool(std::string_view earlier, std::string_view later)>;
-Result<std::vector<std::string>> past_keys(const PastState& state,
-                                           const std::function<bool(std::string_view)>& wanted,
-                                           const KeepsEarlier& keeps_earlier = {});
+// Visits the changes that lead to that state, in their order: the base's, and then the log's. It
+// also visits the records of the leases that the base has, or that those log files grant.
+struct StateVisitor {
+  std::function<Status(const mvcc::Change& change)> change;
+  std::function<void(std::string_view record)> lease;
+};
+Status visit_past_state(const PastState& state, const StateVisitor& visitor);
 
 // The changes after `after` and up to `last`, of which only the time or the revision counts.
 struct ChangeRange {

@@ -86,16 +86,15 @@ TEST_F(PastTest, FindsTheKeysThatARestoreGives) {
     const auto source = find_target(store_, catalog_, {.revision = Revision(revision)});
     ASSERT_TRUE(source) << source.error().detail;
     const auto expected = restored_keys(*source);
-    const auto found = past_keys(state(*source), [](std::string_view) { return true; });
-    ASSERT_TRUE(found) << found.error().detail;
     std::map<std::string, std::string> keys;
-    Revision created;
-    for (const std::string& bytes : *found) {
-      const auto kv = mvcc::decode_key_value(bytes);
-      EXPECT_GE(kv->create_revision, created);
-      created = kv->create_revision;
-      keys.emplace(kv->key, bytes);
-    }
+    const auto apply = [&](const mvcc::Change& change) {
+      const std::string key(mvcc::decode_key_value(change.kv)->key);
+      keys.erase(key);
+      if (!change.id.tombstone) keys.emplace(key, change.kv);
+      return Status();
+    };
+    const Status visited = visit_past_state(state(*source), {apply, [](std::string_view) {}});
+    ASSERT_TRUE(visited) << visited.error().detail;
     EXPECT_EQ(keys, expected) << revision;
     for (char letter = 'a'; letter < 'a' + 20; ++letter) {
       const std::string key(1, letter);

@@ -234,37 +234,52 @@ TEST_F(CommandsTest, ImportsTheLinesBeforeAnInvalidOne) {
   EXPECT_EQ(keys, std::vector<std::string>{"a"});
 }
 
-TEST_F(CommandsTest, ImportsEachKeyByItselfAndOwnersFirst) {
-  etcd_.on<client::LeaseLeasesRequest>(list_no_leases);
-  std::string keys;
-  etcd_.on<client::PutRequest>([&](const client::PutRequest& put, const rpc::Metadata&) {
-    keys += put.key + (put.value.size() == 1 ? "=" + put.value : "") + " ";
+// Serves an import into an empty cluster.
+void record_puts(client::testing::FakeEtcd& etcd,
+                 const std::function<void(const client::PutRequest&)>& record) {
+  etcd.on<client::LeaseLeasesRequest>(list_no_leases);
+  etcd.on<client::RangeRequest>(
+      [](const auto&, const rpc::Metadata&) { return answer_with(client::RangeResponse()); });
+  etcd.on<client::PutRequest>([record](const client::PutRequest& put, const rpc::Metadata&) {
+    record(put);
     return answer_with(client::PutResponse());
+  });
+  etcd.on<client::TxnRequest>([record](const client::TxnRequest& txn, const rpc::Metadata&) {
+    for (const client::RequestOp& operation : txn.success) {
+      if (operation.request_put) record(*operation.request_put);
+    }
+    client::TxnResponse response;
+    response.succeeded = true;
+    return answer_with(response);
+  });
+}
+
+TEST_F(CommandsTest, ImportsEachKeyByItselfAndOwnersFirst) {
+  std::string keys;
+  record_puts(etcd_, [&](const client::PutRequest& put) {
+    keys += put.key.substr(put.key.rfind('/') + 1) + (put.value.size() == 1 ? "=" + put.value : "");
+    keys += " ";
   });
   start();
   const PipedInput input(R"({"key":"a","value":"1"}
-{"key":"pod","value":"{\"metadata\":{\"ownerReferences\":[{\"uid\":\"s\"}]}}"}
-{"key":"set","value":"{\"metadata\":{\"uid\":\"s\",\"ownerReferences\":[{\"uid\":\"d\"}]}}"}
+{"key":"/registry/pods/pod","value":"{\"metadata\":{\"ownerReferences\":[{\"uid\":\"s\",\"name\":\"set\"}]}}"}
+{"key":"/registry/sets/set","value":"{\"metadata\":{\"uid\":\"s\",\"ownerReferences\":[{\"uid\":\"d\",\"name\":\"top\"}]}}"}
 {"key":"b","value":"k8s:enc:"}
-{"key":"top","value":"{\"metadata\":{\"uid\":\"d\"}}"}
+{"key":"/registry/tops/top","value":"{\"metadata\":{\"uid\":\"d\"}}"}
 {"key":"a","value":"2"}
 {"key":"b","value":"3"}
 )");
   EXPECT_EQ(run(import_command(session_), {}), 0) << output_;
-  EXPECT_EQ(keys, "a=1 top a=2 set b=3 pod ");
+  EXPECT_EQ(keys, "a=1 a=2 top set pod b=3 ");
 }
 
 TEST_F(CommandsTest, ImportsVolumesLastAndOnlyFromACompleteInput) {
-  etcd_.on<client::LeaseLeasesRequest>(list_no_leases);
   std::string values;
-  etcd_.on<client::PutRequest>([&](const client::PutRequest& put, const rpc::Metadata&) {
-    values += put.value;
-    return answer_with(client::PutResponse());
-  });
+  record_puts(etcd_, [&](const client::PutRequest& put) { values += put.value.back(); });
   start();
-  const std::string lines = R"({"key":"/registry/persistentvolumes/a","value":"3"}
-{"key":"/registry/namespaces/a","value":"2"}
-{"key":"/registry/persistentvolumeclaims/a/a","value":"1"}
+  const std::string lines = R"({"key":"/registry/persistentvolumes/a","value":"k8s:enc:3"}
+{"key":"/registry/persistentvolumeclaims/a/a","value":"k8s:enc:2"}
+{"key":"/registry/namespaces/a","value":"k8s:enc:1"}
 )";
   for (const bool is_complete : {true, false}) {
     values.clear();

@@ -4,12 +4,11 @@
 #include <cerrno>
 #include <cstdio>
 #include <memory>
-#include <unordered_map>
 
 #include "base/go_text.h"
+#include "cli/exported_key.h"
 #include "cli/terminal.h"
 #include "ctl/commands.h"
-#include "ctl/exported_key.h"
 #include "ctl/import_writer.h"
 #include "ctl/json_objects.h"
 
@@ -25,8 +24,9 @@ It overwrites these keys at once, each with a revision of its own, and leaves al
 A key that has a lease in the cluster keeps it. Other keys get their exported lease if it still
 lives, or else a new lease with the same TTL.
 
-Kubernetes objects are written after their owners, then namespaces, and PersistentVolumes last.
-Unlike `etcdutl put-back`, it does not check whether an object is safe to write.
+Kubernetes objects need a stopped kube-controller-manager, except for missing Secrets, ConfigMaps
+and Events. They are written after their owners and namespaces, and PersistentVolumes last. Unlike
+`etcdutl put-back`, it changes no value and skips nothing; it only warns of a missing owner.
 
 Examples:
   etcdctl import --dry-run app.jsonl
@@ -39,10 +39,10 @@ using InputFile = std::unique_ptr<std::FILE, CloseFile>;
 
 class Importer {
  public:
-  Importer(Session& session, client::Client& client, bool is_dry)
+  Importer(Session& session, client::Client& client, const ImportWriter::Options& options)
       : session_(session),
-        writer_(client),
-        is_dry_(is_dry),
+        writer_(client, options),
+        is_dry_(options.is_dry),
         progress_("import", cli::Progress::Unit::kCount) {}
 
   // Stops at the first invalid line, but still writes the keys before it.
@@ -61,7 +61,7 @@ class Importer {
       return done;
     }
     cli::print_line((is_dry_ ? "would import " : "imported ") + std::to_string(keys_) +
-                    " keys with " + std::to_string(leases_.size()) + " leases");
+                    " keys with " + std::to_string(writer_.lease_count()) + " leases");
     return {};
   }
 
@@ -97,29 +97,14 @@ class Importer {
   }
 
   cli::Outcome take(std::string_view object) {
-    auto key = parse_exported_key(object);
+    auto key = cli::parse_exported_key(object);
     if (!key) return bad_line(key.error());
-    progress_.update(static_cast<std::uint64_t>(++keys_), 0);
-    client::PutRequest request;
-    if (key->lease != 0) {
-      TRY_ASSIGN(request.lease, lease_like(*key));
+    if (kube::is_controller_lease(key->key)) {
+      cli::note("The Lease of kube-controller-manager is left out.");
+      return {};
     }
-    if (is_dry_) return {};
-    request.key = std::move(key->key);
-    request.value = std::move(key->value);
-    return writer_.put(std::move(request));
-  }
-
-  // Returns the exported lease if it still lives in this cluster, and otherwise a new one. Keys
-  // that shared a lease do so again.
-  Answer<std::int64_t> lease_like(const ExportedKey& key) {
-    const auto known = leases_.find(key.lease);
-    if (known != leases_.end()) return known->second;
-    if (is_dry_) return leases_[key.lease] = 0;
-    const auto old = session_.call(client::LeaseTimeToLiveRequest{.ID = key.lease});
-    if (old && old->TTL > 0 && old->grantedTTL == key.ttl) return leases_[key.lease] = key.lease;
-    TRY_ASSIGN(const std::int64_t id, writer_.grant(key.ttl));
-    return leases_[key.lease] = id;
+    progress_.update(static_cast<std::uint64_t>(++keys_), 0);
+    return writer_.put(std::move(*key));
   }
 
   static constexpr std::size_t kReadBytes = std::size_t{64} * 1024;
@@ -130,10 +115,10 @@ class Importer {
   const bool is_dry_;
   cli::Progress progress_;
   std::int64_t keys_ = 0;
-  std::unordered_map<std::int64_t, std::int64_t> leases_;  // from the file's ids to the new ones
 };
 
-cli::Outcome import_keys(Session& session, bool is_dry, const cli::Arguments& arguments) {
+cli::Outcome import_keys(Session& session, const ImportWriter::Options& options,
+                         const cli::Arguments& arguments) {
   if (arguments.count() > 1) return cli::bad_arguments("import command takes one file at most");
   InputFile file;
   if (arguments.count() == 1 && arguments[0] != "-") {
@@ -144,22 +129,25 @@ cli::Outcome import_keys(Session& session, bool is_dry, const cli::Arguments& ar
   TRY(session.begin(kAnyFormat));
   if (!file) session.keep_stdin();
   TRY_ASSIGN(client::Client* const client, session.client());
-  return Importer(session, *client, is_dry).run(file ? file.get() : stdin);
+  return Importer(session, *client, options).run(file ? file.get() : stdin);
 }
 
 }  // namespace
 
 cli::Command import_command(Session& session) {
-  const auto is_dry = std::make_shared<bool>(false);
+  const auto options = std::make_shared<ImportWriter::Options>();
   return {.use = "import [options] [file]",
           .summary = "Imports keys that `etcdctl export` has written",
           .description = kImportHelp,
           .group = kKeyCommands,
           .flags = {{.name = "dry-run",
-                     .value = is_dry.get(),
-                     .help = "check and count the keys, but do not write them"}},
-          .run = [&session, is_dry](const cli::Arguments& arguments) {
-            return import_keys(session, *is_dry, arguments);
+                     .value = &options->is_dry,
+                     .help = "check and count the keys, but do not write them"},
+                    {.name = "controllers-stopped",
+                     .value = &options->target.has_stopped_controllers,
+                     .help = kube::kStoppedFlagHelp}},
+          .run = [&session, options](const cli::Arguments& arguments) {
+            return import_keys(session, *options, arguments);
           }};
 }
 

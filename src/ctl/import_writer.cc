@@ -1,11 +1,11 @@
 #include "ctl/import_writer.h"
 
 #include <algorithm>
+#include <unordered_map>
 #include <utility>
 
 #include "cli/terminal.h"
 #include "client/call_all.h"
-#include "kube/write_order.h"
 
 namespace etcd::ctl {
 
@@ -15,63 +15,41 @@ namespace {
 constexpr std::size_t kMaxReadyKeys = 16 * client::kMaxRequestsInFlight;
 constexpr std::size_t kMaxReadyBytes = 4 * client::kMaxBytesInFlight;
 
-kube::Object object_of(const client::PutRequest& request) {
-  return kube::object_at(request.key, request.value);
+cli::Outcome outcome_of_import(const Status& status) {
+  return status ? cli::Outcome() : cli::failed(cli::kExitError, describe(status.error()));
 }
 
 }  // namespace
 
-void ImportWriter::Puts::add(client::PutRequest request) {
-  bytes += request.key.size() + request.value.size();
-  const auto [at, is_new] = index_of.emplace(request.key, requests.size());
-  if (is_new) requests.emplace_back();
-  requests[at->second] = std::move(request);
-}
-
-Answer<std::int64_t> ImportWriter::grant(std::int64_t ttl) {
-  const auto granted = client_.call(client::LeaseGrantRequest{.TTL = ttl});
-  if (!granted) return fail(failure_of(granted.error()));
-  granted_.insert(granted->ID);
-  return granted->ID;
-}
-
-cli::Outcome ImportWriter::put(client::PutRequest request) {
-  if (waiting_.index_of.contains(request.key) || !kube::may_come_first(object_of(request))) {
-    waiting_.add(std::move(request));
-    return {};
-  }
-  if (ready_.index_of.contains(request.key)) TRY(write_ready());
-  ready_.add(std::move(request));
-  if (ready_.requests.size() < kMaxReadyKeys && ready_.bytes < kMaxReadyBytes) return {};
+cli::Outcome ImportWriter::put(cli::ExportedKey key) {
+  if (key.lease != 0) leases_.try_emplace(key.lease, ExportedLease{.ttl = key.ttl});
+  client::PutRequest request{
+      .key = std::move(key.key), .value = std::move(key.value), .lease = key.lease};
+  if (objects_.is_for(request)) return outcome_of_import(objects_.add(request));
+  if (is_dry_) return {};
+  if (ready_keys_.contains(request.key)) TRY(write_ready());
+  ready_keys_.insert(request.key);
+  ready_bytes_ += request.key.size() + request.value.size();
+  ready_.push_back(std::move(request));
+  if (ready_.size() < kMaxReadyKeys && ready_bytes_ < kMaxReadyBytes) return {};
   return write_ready();
-}
-
-std::size_t ImportWriter::drop_volumes() {
-  Puts all = std::exchange(waiting_, {});
-  for (client::PutRequest& request : all.requests) {
-    if (!object_of(request).is_volume) waiting_.add(std::move(request));
-  }
-  return all.requests.size() - waiting_.requests.size();
 }
 
 cli::Outcome ImportWriter::finish() {
   TRY(write_ready());
-  std::vector<kube::Object> objects;
-  objects.reserve(waiting_.requests.size());
-  for (const client::PutRequest& request : waiting_.requests) objects.push_back(object_of(request));
-  for (const kube::Step& step : kube::write_order(objects)) {
-    if (step.needs_pause && !client_.loop().run_for(kube::kCachePause))
-      return cli::failed(cli::kExitError, "context canceled");
-    std::vector<client::PutRequest> requests;
-    requests.reserve(step.objects.size());
-    for (const std::size_t i : step.objects) requests.push_back(std::move(waiting_.requests[i]));
-    TRY(write(std::move(requests)));
+  TRY(outcome_of_import(objects_.plan()));
+  if (is_dry_) {
+    objects_.mention_controllers();
+    return {};
   }
-  return {};
+  return outcome_of_import(objects_.write(
+      [this](std::vector<client::PutRequest>& requests) { return set_leases(requests); }));
 }
 
 cli::Outcome ImportWriter::write_ready() {
-  return write(std::exchange(ready_, {}).requests);
+  ready_keys_.clear();
+  ready_bytes_ = 0;
+  return write(std::exchange(ready_, {}));
 }
 
 cli::Outcome ImportWriter::write(std::vector<client::PutRequest> requests) {
@@ -80,10 +58,34 @@ cli::Outcome ImportWriter::write(std::vector<client::PutRequest> requests) {
     const std::size_t bytes = requests[i].key.size() + requests[i].value.size();
     return {std::move(requests[i]), bytes};
   };
-  client::Result<void> written = keep_leases(requests);
+  client::Result<void> written = set_leases(requests);
   if (written) written = client::call_all<client::PutRequest>(client_, requests.size(), request_of);
   if (!written) outcome_ = fail(failure_of(written.error()));
   return outcome_;
+}
+
+// A lease is granted only now, since it could expire while the objects wait. Keys that shared a
+// lease do so again.
+client::Result<void> ImportWriter::set_leases(std::vector<client::PutRequest>& requests) {
+  for (client::PutRequest& request : requests) {
+    if (request.lease == 0) continue;
+    ExportedLease& lease = leases_.at(request.lease);
+    const auto id = lease.id_here != 0 ? client::Result<std::int64_t>(lease.id_here)
+                                       : lease_like(request.lease, lease.ttl);
+    if (!id) return tl::unexpected(id.error());
+    request.lease = lease.id_here = *id;
+  }
+  return keep_leases(requests);
+}
+
+// Returns the exported lease if it still lives in this cluster, and otherwise a new one.
+client::Result<std::int64_t> ImportWriter::lease_like(std::int64_t exported_id, std::int64_t ttl) {
+  const auto old = client_.call(client::LeaseTimeToLiveRequest{.ID = exported_id});
+  if (old && old->TTL > 0 && old->grantedTTL == ttl) return exported_id;
+  const auto granted = client_.call(client::LeaseGrantRequest{.TTL = ttl});
+  if (!granted) return tl::unexpected(granted.error());
+  granted_.insert(granted->ID);
+  return granted->ID;
 }
 
 // A read of keys alone may leave out their leases.

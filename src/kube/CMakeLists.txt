@@ -1,1 +1,1 @@
-etcd_module(kube DEPS base cluster)
+etcd_module(kube DEPS base client LIBRARIES z)

@@ -13,9 +13,16 @@ inline constexpr std::string_view kDefaultRoot = "/registry/";
 inline constexpr std::string_view kNamespaces = "namespaces/";
 inline constexpr std::string_view kVolumes = "persistentvolumes/";
 inline constexpr std::string_view kClaims = "persistentvolumeclaims/";
+inline constexpr std::string_view kServices = "services/specs/";
+inline constexpr std::string_view kSecrets = "secrets/";
+// The key below the root that the active kube-controller-manager renews.
+inline constexpr std::string_view kControllerLease = "leases/kube-system/kube-controller-manager";
 
 inline std::string key_of(std::string_view root, std::string_view resource, std::string_view name) {
   return std::string(root).append(resource).append(name);
+}
+inline bool is_in(std::string_view key, std::string_view root, std::string_view resource) {
+  return key.starts_with(root) && key.substr(root.size()).starts_with(resource);
 }
 inline std::string_view name_in(std::string_view key) {
   return key.substr(key.rfind('/') + 1);

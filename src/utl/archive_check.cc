@@ -10,6 +10,7 @@
 #include "archive/succession.h"
 #include "archive/time_stamp.h"
 #include "cli/output.h"
+#include "cli/spool.h"
 #include "cli/terminal.h"
 #include "utl/opened_archive.h"
 #include "utl/past_commands.h"
@@ -138,7 +139,7 @@ class ArchiveCheck {
             .files = world_.files,
             .chain = history,
             .base = base,
-            .db_path = OpenedArchive::temporary_db_path(),
+            .db_path = cli::temporary_path(".db"),
             .progress = world_.progress};
   }
 

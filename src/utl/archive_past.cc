@@ -2,21 +2,40 @@
 
 #include <algorithm>
 #include <iterator>
-#include <map>
+#include <set>
 #include <utility>
 
 #include "archive/fetched_log.h"
 #include "archive/past.h"
 #include "archive/succession.h"
-#include "cli/output.h"
+#include "base/wire.h"
 #include "cluster/member.h"
-#include "kube/metadata.h"
+#include "kube/object.h"
 #include "mvcc/key_value.h"
 #include "utl/stop_request.h"
 
 namespace etcd::utl {
 
 namespace {
+
+// Keeps the version of an object from before it got its deletionTimestamp.
+Status put_unless_marked(const client::KeyValue& kv, PastKeys& keys) {
+  if (!kube::is_terminating(kv.value)) return keys.put(kv);
+  const auto known = keys.entries().find(kv.key);
+  if (known == keys.entries().end()) return keys.put(kv);
+  TRY_ASSIGN(const client::KeyValue earlier, keys.read(*known));
+  return kube::is_same_object(earlier.value, kv.value) ? Status() : keys.put(kv);
+}
+
+// The record is a leasepb.Lease {ID 1, TTL 2}.
+void note_lease_record(std::string_view record, PastKeys& keys) {
+  std::int64_t id = 0;
+  base::WireReader reader(record);
+  while (const auto field = reader.next()) {
+    if (field->number == 1) id = field->as_int64();
+    if (field->number == 2) keys.note_lease(id, field->as_int64());
+  }
+}
 
 class ArchivePast : public KeySource {
  public:
@@ -62,60 +81,63 @@ class ArchivePast : public KeySource {
   }
 
  private:
-  struct Found {
-    archive::Source source;
-    std::vector<client::KeyValue> keys;
-  };
+  using IsWanted = std::function<bool(std::string_view key)>;
 
-  Result<std::vector<client::KeyValue>> keys_at(const KeySelection& selection,
-                                                Revision at) override {
-    TRY_ASSIGN(Found found, read_keys(at, [&](auto key) { return selection.contains(key); }));
-    cli::note(describe_source(found.source));
-    return std::move(found.keys);
+  Result<std::string> add_keys(const KeySelection& selection, Revision at,
+                               PastKeys& keys) override {
+    const IsWanted is_wanted = [&](std::string_view key) { return selection.contains(key); };
+    TRY_ASSIGN(const auto source, read_keys(at, is_wanted, selection.rewinds_terminating, keys));
+    return describe_source(source);
   }
 
-  // These objects were terminating before the copy that keys_at() has read. Each round reads an
+  // These objects were terminating before the copy that add_keys() has read. Each round reads an
   // earlier copy, for all of them at once.
-  Status rewind(std::vector<client::KeyValue*>& terminating) override {
-    while (!terminating.empty()) {
-      const std::int64_t marked =
-          std::ranges::max(terminating, {}, &client::KeyValue::mod_revision)->mod_revision;
+  Status rewind(Terminating& objects, PastKeys& keys) override {
+    const auto marking_of = [](const PastKeys::Entry* one) { return one->second.mod_revision; };
+    while (!objects.empty()) {
+      const std::int64_t marked = marking_of(std::ranges::max(objects, {}, marking_of));
       const Status taken =
-          take_versions_at(Revision(std::max<std::int64_t>(marked, 1) - 1), terminating);
+          take_versions_at(Revision(std::max<std::int64_t>(marked, 1) - 1), objects, keys);
       if (!taken && taken.error().code != Errc::kNotExist && !archive::is_unreadable(taken.error()))
         return taken;
-      std::erase_if(terminating, [&](const client::KeyValue* kv) {
-        return kv->mod_revision == marked || !kube::is_terminating(kv->value);
+      std::erase_if(objects, [&](const PastKeys::Entry* one) {
+        return marking_of(one) == marked || !one->second.is_terminating;
       });
     }
     return {};
   }
 
-  Status take_versions_at(Revision at, const std::vector<client::KeyValue*>& objects) {
-    std::map<std::string, client::KeyValue*, std::less<>> by_key;
-    for (client::KeyValue* const kv : objects) by_key.emplace(kv->key, kv);
-    TRY_ASSIGN(Found found, read_keys(at, [&](auto key) { return by_key.contains(key); }));
-    for (client::KeyValue& earlier : found.keys) {
-      client::KeyValue& kv = *by_key.at(earlier.key);
-      if (is_earlier_version(earlier, kv)) kv = std::move(earlier);
+  Status take_versions_at(Revision at, const Terminating& objects, PastKeys& keys) {
+    std::set<std::string_view> wanted;
+    for (const PastKeys::Entry* const entry : objects) wanted.insert(entry->first);
+    PastKeys found;
+    TRY(read_keys(
+        at, [&](std::string_view key) { return wanted.contains(key); }, true, found));
+    for (const PastKeys::Entry& entry : found.entries()) {
+      TRY_ASSIGN(const client::KeyValue earlier, found.read(entry));
+      TRY(take_earlier_version(earlier, keys));
     }
     return {};
   }
 
-  Result<Found> read_keys(Revision at, const std::function<bool(std::string_view)>& wanted) {
-    const auto keeps_earlier = [](std::string_view earlier, std::string_view later) {
-      return kube::is_terminating(later) && kube::is_same_object(earlier, later);
+  Result<archive::Source> read_keys(Revision at, const IsWanted& is_wanted,
+                                    bool rewinds_terminating, PastKeys& keys) {
+    const auto apply = [&](const mvcc::Change& change) -> Status {
+      TRY_ASSIGN(const mvcc::KeyValue record, mvcc::decode_key_value(change.kv));
+      // A restored database has a record without a key.
+      if (record.key.empty() || !is_wanted(record.key)) return {};
+      if (change.id.tombstone) {
+        keys.erase(record.key);
+        return {};
+      }
+      TRY_ASSIGN(const client::KeyValue kv, decode_past_key(change.kv));
+      return rewinds_terminating ? put_unless_marked(kv, keys) : keys.put(kv);
     };
-    std::vector<std::string> records;
-    Found found;
-    TRY_ASSIGN(found.source, read_state(at, [&](const archive::PastState& state) -> Status {
-                 TRY_ASSIGN(records, archive::past_keys(state, wanted, keeps_earlier));
-                 return {};
-               }));
-    for (const std::string& record : records) {
-      TRY_ASSIGN(found.keys.emplace_back(), decode_past_key(record));
-    }
-    return found;
+    return read_state(at, [&](const archive::PastState& state) {
+      keys = PastKeys();  // An earlier attempt may have met a damaged file.
+      const auto note_lease = [&](std::string_view record) { note_lease_record(record, keys); };
+      return archive::visit_past_state(state, {.change = apply, .lease = note_lease});
+    });
   }
 
   Result<archive::Source> read_state(Revision at,
@@ -166,14 +188,15 @@ Status check_may_be_past_of(ClusterId target, const archive::History& source,
 
 }  // namespace
 
-Result<std::unique_ptr<KeySource>> open_archive_past(OpenedArchive& archive, ClusterId target,
+Result<std::unique_ptr<KeySource>> open_archive_past(OpenedArchive& archive,
+                                                     std::optional<ClusterId> target,
                                                      const Progress& progress) {
   TRY(archive.wait_for_target());
   archive::Target wanted = archive.target();
-  wanted.preferred = target;
+  if (target) wanted.preferred = *target;
   TRY_ASSIGN(archive::Source end, archive::find_target(archive.store(), archive.catalog(), wanted));
-  if (end.history->cluster != target && !wanted.cluster && !wanted.history)
-    TRY(check_may_be_past_of(target, *end.history, archive));
+  if (target && end.history->cluster != *target && !wanted.cluster && !wanted.history)
+    TRY(check_may_be_past_of(*target, *end.history, archive));
   warn_of_other_cluster(end.history->cluster, target);
   return std::make_unique<ArchivePast>(archive, std::move(end), progress);
 }

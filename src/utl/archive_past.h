@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 
 #include "base/ids.h"
 #include "base/result.h"
@@ -11,11 +12,12 @@
 
 namespace etcd::utl {
 
-// Finds the state at which `archive` was opened. The keys are meant for the cluster `target`: its
+// Finds the state at which `archive` was opened. If the keys are meant for a `target`, its
 // history is preferred, and any other causes a warning. `archive` and `progress` must outlive the
 // result. Errors: those of archive::find_target(); kInvalid for the state of an unrelated cluster,
 // unless a flag names that cluster.
-Result<std::unique_ptr<KeySource>> open_archive_past(OpenedArchive& archive, ClusterId target,
+Result<std::unique_ptr<KeySource>> open_archive_past(OpenedArchive& archive,
+                                                     std::optional<ClusterId> target,
                                                      const Progress& progress);
 
 }  // namespace etcd::utl

@@ -5,29 +5,17 @@
 
 #include "cli/output.h"
 #include "cli/terminal.h"
+#include "client/range_reader.h"
 
 namespace etcd::utl {
 
 namespace {
 
-constexpr std::int64_t kPastKeysPerPage = 100;
-
-Result<client::RangeResponse> read_past(client::Client& cluster,
-                                        const client::RangeRequest& request) {
-  auto response = cluster.call(request);
-  if (response) return std::move(*response);
-  if (response.error().kind() != client::ErrorKind::kCompacted)
-    return fail(Errc::kIo, response.error().text());
+tl::unexpected<Error> failure_to_read(const client::Error& error, Revision revision) {
+  if (error.kind() != client::ErrorKind::kCompacted) return fail(Errc::kIo, error.text());
   return fail(Errc::kCompacted,
-              "the cluster has compacted revision " + std::to_string(request.revision) +
+              "the cluster has compacted revision " + std::to_string(revision.value) +
                   "; to read it from an archive, give --archive; for a snapshot, give --from");
-}
-
-client::RangeRequest first_page_of(const std::string& prefix, Revision revision) {
-  return {.key = prefix.empty() ? std::string(1, '\0') : prefix,
-          .range_end = client::end_of_prefix(prefix),
-          .limit = kPastKeysPerPage,
-          .revision = revision.value};
 }
 
 class ClusterPast : public KeySource {
@@ -37,10 +25,11 @@ class ClusterPast : public KeySource {
   Revision revision() const override { return end_; }
 
   Result<std::optional<client::KeyValue>> key_at(const std::string& key, Revision at) override {
-    TRY_ASSIGN(auto found,
-               read_past(cluster_, {.key = key, .range_end = {}, .revision = at.value}));
-    if (found.kvs.empty()) return std::nullopt;
-    return std::move(found.kvs.front());
+    auto found =
+        cluster_.call(client::RangeRequest{.key = key, .range_end = {}, .revision = at.value});
+    if (!found) return failure_to_read(found.error(), at);
+    if (found->kvs.empty()) return std::nullopt;
+    return std::move(found->kvs.front());
   }
 
   Result<std::optional<Revision>> last_deletion(const std::string& key) override {
@@ -50,24 +39,30 @@ class ClusterPast : public KeySource {
   }
 
  private:
-  Result<std::vector<client::KeyValue>> keys_at(const KeySelection& selection,
-                                                Revision at) override {
-    std::vector<client::KeyValue> keys;
+  Result<std::string> add_keys(const KeySelection& selection, Revision at,
+                               PastKeys& keys) override {
     for (const std::string& prefix : selection.prefixes) {
-      TRY(read_past_prefix(cluster_, prefix, at, [&](client::KeyValue kv) {
-        if (selection.contains(kv.key)) keys.push_back(std::move(kv));
-      }));
-      if (selection.kube_namespace.empty()) warn_of_deletion_at(at, prefix);
+      Status added;
+      const auto read = client::read_range(cluster_, client::range_of_prefix(prefix, at.value),
+                                           [&](const client::KeyValue& kv) {
+                                             if (added && selection.contains(kv.key))
+                                               added = keys.put(kv);
+                                           });
+      const bool is_hidden = !read && read.error().kind() == client::ErrorKind::kPermissionDenied;
+      if (is_hidden && !selection.names.empty()) continue;
+      if (!read) return failure_to_read(read.error(), at);
+      TRY(added);
+      if (selection.kube_namespace.empty() && selection.names.empty())
+        warn_of_deletion_at(at, prefix);
     }
-    cli::note("This is the state at revision " + std::to_string(at.value) +
-              " of the target's own history.");
-    return keys;
+    return "This is the state at revision " + std::to_string(at.value) +
+           " of the target's own history.";
   }
 
   // The operator may have taken the deletion's own revision, or one amid many deletions.
   void warn_of_deletion_at(Revision at, const std::string& prefix) {
     if (at <= Revision(1)) return;
-    client::RangeRequest request = first_page_of(prefix, at);
+    client::RangeRequest request = client::range_of_prefix(prefix, at.value);
     request.count_only = true;
     const auto after = cluster_.call(request);
     --request.revision;
@@ -86,14 +81,15 @@ class ClusterPast : public KeySource {
 
 Status read_past_prefix(client::Client& cluster, const std::string& prefix, Revision revision,
                         const std::function<void(client::KeyValue)>& take) {
-  client::RangeRequest request = first_page_of(prefix, revision);
-  for (;;) {
-    TRY_ASSIGN(client::RangeResponse page, read_past(cluster, request));
-    if (page.kvs.empty()) return {};
-    request.key = page.kvs.back().key + '\0';
-    for (client::KeyValue& kv : page.kvs) take(std::move(kv));
-    if (!page.more) return {};
+  std::vector<client::KeyValue> page;
+  client::RangeReader reader(cluster, client::range_of_prefix(prefix, revision.value),
+                             {.on_key = [&](const client::KeyValue& kv) { page.push_back(kv); },
+                              .pauses_after_each_page = true});
+  while (!reader.is_done()) {
+    if (const auto read = reader.read(); !read) return failure_to_read(read.error(), revision);
+    for (client::KeyValue& kv : std::exchange(page, {})) take(std::move(kv));
   }
+  return {};
 }
 
 std::unique_ptr<KeySource> open_cluster_past(client::Client& cluster, Revision end) {

@@ -12,8 +12,8 @@
 
 namespace etcd::utl {
 
-// Calls `take` with each key below `prefix`, as of the revision. Errors: kCompacted; kIo with the
-// cluster's text.
+// Calls `take` with each key below `prefix`, as of the revision. It may send requests.
+// Errors: kCompacted; kIo with the cluster's text.
 Status read_past_prefix(client::Client& cluster, const std::string& prefix, Revision revision,
                         const std::function<void(client::KeyValue)>& take);
 

@@ -16,6 +16,7 @@
 #include "utl/check_command.h"
 #include "utl/db_lock.h"
 #include "utl/defragment.h"
+#include "utl/export_command.h"
 #include "utl/file_owner.h"
 #include "utl/history_hash.h"
 #include "utl/member_lists.h"
@@ -327,6 +328,7 @@ cli::Program program(Settings& settings, const World& world) {
                    migrate_command(settings, world),
                    archive_command(settings, world),
                    check_command(settings, world),
+                   export_command(settings, world),
                    preflight_command(settings, world),
                    put_back_command(settings, world),
                    recover_command(settings, world),

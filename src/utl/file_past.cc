@@ -53,17 +53,19 @@ class FilePast : public KeySource {
   }
 
  private:
-  Result<std::vector<client::KeyValue>> keys_at(const KeySelection& selection,
-                                                Revision at) override {
-    cli::note("This is the state at revision " + std::to_string(at.value) + " of " + name_ + ".");
-    std::vector<client::KeyValue> keys;
+  Result<std::string> add_keys(const KeySelection& selection, Revision at,
+                               PastKeys& keys) override {
     for (auto cursor = view_->index().seek("", at); cursor.valid(); cursor.next()) {
       const auto state = cursor.history().state(at);
       // A restored database has a record without a key.
       if (!state || cursor.key().empty() || !selection.contains(cursor.key())) continue;
-      TRY_ASSIGN(keys.emplace_back(), read_key(*state));
+      TRY_ASSIGN(const client::KeyValue kv, read_key(*state));
+      TRY(keys.put(kv));
+      if (kv.lease == 0) continue;
+      const auto lease = machine_->lessor().find(LeaseId(kv.lease), 0);
+      if (lease) keys.note_lease(kv.lease, lease->ttl_s);
     }
-    return keys;
+    return "This is the state at revision " + std::to_string(at.value) + " of " + name_ + ".";
   }
 
   Result<client::KeyValue> read_key(const mvcc::KeyState& state) const {
@@ -120,7 +122,8 @@ Result<std::unique_ptr<apply::StateMachine>> load_stored_db(base::FileSystem& fi
 
 Result<std::unique_ptr<KeySource>> open_file_past(base::FileSystem& files,
                                                   const StoredFiles& stored,
-                                                  std::optional<Revision> at, ClusterId target) {
+                                                  std::optional<Revision> at,
+                                                  std::optional<ClusterId> target) {
   TRY_ASSIGN(auto machine, load_stored_db(files, stored.db));
   std::string name = stored.db;
   const Revision in_db = machine->store().revision();

@@ -21,6 +21,7 @@ namespace etcd::utl {
 // WAL, unless the database alone has `at`.
 Result<std::unique_ptr<KeySource>> open_file_past(base::FileSystem& files,
                                                   const StoredFiles& stored,
-                                                  std::optional<Revision> at, ClusterId target);
+                                                  std::optional<Revision> at,
+                                                  std::optional<ClusterId> target);
 
 }  // namespace etcd::utl

@@ -1,56 +1,63 @@
 #include "utl/key_source.h"
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
 #include "cli/output.h"
 #include "cluster/member.h"
 #include "kube/keys.h"
-#include "kube/metadata.h"
+#include "kube/object.h"
 #include "mvcc/key_value.h"
 
 namespace etcd::utl {
 
 bool KeySelection::contains(std::string_view key) const {
+  if (!names.empty() && !names.contains(kube::name_in(key))) return false;
   return std::ranges::any_of(prefixes, [&](const std::string& prefix) {
     return kube_namespace.empty() ? key.starts_with(prefix)
                                   : kube::is_in_namespace(key, prefix, kube_namespace);
   });
 }
 
-Result<std::vector<client::KeyValue>> KeySource::read(const KeySelection& selection, Revision at) {
-  TRY_ASSIGN(std::vector<client::KeyValue> keys, keys_at(selection, at));
-  std::ranges::sort(keys, {}, [](const auto& kv) { return std::tie(kv.create_revision, kv.key); });
-  keys.erase(std::ranges::unique(keys, {}, &client::KeyValue::key).begin(), keys.end());
-  std::vector<client::KeyValue*> terminating;
-  for (client::KeyValue& kv : keys) {
-    if (kube::is_terminating(kv.value)) terminating.push_back(&kv);
+Result<PastKeys> KeySource::read(const KeySelection& selection, Revision at) {
+  PastKeys keys;
+  TRY_ASSIGN(const std::string source, add_keys(selection, at, keys));
+  if (selection.names.empty()) cli::note(source);
+  Terminating terminating;
+  for (const PastKeys::Entry& entry : keys.entries()) {
+    if (selection.rewinds_terminating && entry.second.is_terminating) terminating.push_back(&entry);
   }
-  TRY(rewind(terminating));
+  TRY(rewind(terminating, keys));
   return keys;
 }
 
-Status KeySource::rewind(std::vector<client::KeyValue*>& terminating) {
-  for (client::KeyValue* const kv : terminating) {
-    while (kv->mod_revision > kv->create_revision && kube::is_terminating(kv->value)) {
-      auto found = key_at(kv->key, Revision(kv->mod_revision - 1));
+Status KeySource::rewind(Terminating& objects, PastKeys& keys) {
+  for (const PastKeys::Entry* const entry : objects) {
+    const auto& [key, version] = *entry;
+    for (bool has_earlier = true;
+         has_earlier && version.is_terminating && version.mod_revision > version.create_revision;) {
+      auto found = key_at(key, Revision(version.mod_revision - 1));
       if (!found && found.error().code == Errc::kCompacted) break;
-      TRY_ASSIGN(auto earlier, std::move(found));
-      if (!earlier || !is_earlier_version(*earlier, *kv)) break;
-      *kv = std::move(*earlier);
+      TRY_ASSIGN(const auto earlier, std::move(found));
+      if (!earlier) break;
+      TRY_ASSIGN(has_earlier, take_earlier_version(*earlier, keys));
     }
   }
   return {};
 }
 
-bool is_earlier_version(const client::KeyValue& earlier, const client::KeyValue& later) {
-  return earlier.mod_revision < later.mod_revision &&
-         kube::is_same_object(earlier.value, later.value);
+Result<bool> take_earlier_version(const client::KeyValue& earlier, PastKeys& keys) {
+  const auto later = keys.entries().find(earlier.key);
+  if (later == keys.entries().end()) return false;
+  TRY_ASSIGN(const client::KeyValue kv, keys.read(*later));
+  if (earlier.mod_revision >= kv.mod_revision || !kube::is_same_object(earlier.value, kv.value))
+    return false;
+  TRY(keys.put(earlier));
+  return true;
 }
 
-void warn_of_other_cluster(ClusterId source, ClusterId target) {
-  if (source == target) return;
+void warn_of_other_cluster(ClusterId source, std::optional<ClusterId> target) {
+  if (source == target.value_or(source)) return;
   cli::note("Warning: the keys come from cluster " + cluster::to_hex(source) +
             ", which is not the target. Unless a restore has changed the ID, check the endpoints.");
 }

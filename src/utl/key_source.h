@@ -1,10 +1,11 @@
-// KeySource: the place from which `put-back` reads old keys: a cluster's own history
+// KeySource: the place from which `put-back` and `export` read old keys: a cluster's own history
 // (cluster_past.h), an archive (archive_past.h) or files (file_past.h).
 //
 // Owner: the command. All calls block.
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,12 +13,18 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "client/messages.h"
+#include "utl/past_keys.h"
 
 namespace etcd::utl {
 
 struct KeySelection {
   std::vector<std::string> prefixes;  // With a namespace, the roots of Kubernetes' keys.
   std::string kube_namespace = {};
+  // If there are names, the selection is a search for keys that end with one, and prints nothing.
+  std::set<std::string, std::less<>> names = {};
+  // A terminating Kubernetes object gets its last version without a deletionTimestamp, if the
+  // source has that.
+  bool rewinds_terminating = false;
 
   bool contains(std::string_view key) const;
 };
@@ -33,22 +40,25 @@ class KeySource {
   // The revision that last deleted the key, if any did.
   virtual Result<std::optional<Revision>> last_deletion(const std::string& key) = 0;
 
-  // Names the source on stderr, and returns the keys in the order of their creation. A terminating
-  // Kubernetes object has its last version without a deletionTimestamp, if the source has that.
-  Result<std::vector<client::KeyValue>> read(const KeySelection& selection, Revision at);
+  // Names the source on stderr, and returns the keys.
+  Result<PastKeys> read(const KeySelection& selection, Revision at);
+
+ protected:
+  using Terminating = std::vector<const PastKeys::Entry*>;
 
  private:
-  // Names the source, and returns the keys in any order, perhaps more than once.
-  virtual Result<std::vector<client::KeyValue>> keys_at(const KeySelection& selection,
-                                                        Revision at) = 0;
+  // Adds the keys, and returns a sentence that names the source.
+  virtual Result<std::string> add_keys(const KeySelection& selection, Revision at,
+                                       PastKeys& keys) = 0;
   // Replaces each object by its earlier versions, until it is not terminating or none is left.
-  virtual Status rewind(std::vector<client::KeyValue*>& terminating);
+  virtual Status rewind(Terminating& objects, PastKeys& keys);
 };
 
-// Whether `earlier` is an earlier version of the same Kubernetes object.
-bool is_earlier_version(const client::KeyValue& earlier, const client::KeyValue& later);
+// Puts `earlier` in the place of a key, if it is an earlier version of the same Kubernetes object.
+// Returns whether it is. Errors: those of PastKeys.
+Result<bool> take_earlier_version(const client::KeyValue& earlier, PastKeys& keys);
 // Warns on stderr if the keys of one cluster are about to go to another.
-void warn_of_other_cluster(ClusterId source, ClusterId target);
+void warn_of_other_cluster(ClusterId source, std::optional<ClusterId> target);
 // Decodes a record of a database or an archive. Errors: kCorrupt.
 Result<client::KeyValue> decode_past_key(std::string_view record);
 

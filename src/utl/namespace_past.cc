@@ -1,6 +1,6 @@
 #include "utl/namespace_past.h"
 
-#include "kube/metadata.h"
+#include "kube/object.h"
 
 namespace etcd::utl {
 
@@ -17,7 +17,7 @@ Result<std::optional<Revision>> alive_before(const NamespaceHistory& history, Re
   for (;;) {
     const Revision before(change.value - 1);
     TRY_ASSIGN(const NamespaceVersion version, history.version_at(before));
-    if (!version || version->written > before || !kube::read_metadata(version->value)) {
+    if (!version || version->written > before || !kube::read_object(version->value).is_readable) {
       return fail(
           Errc::kInvalid,
           "cannot tell when the namespace began to terminate: its value before revision " +

@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
-#include <filesystem>
 #include <optional>
-#include <random>
 #include <system_error>
 #include <thread>
 #include <utility>
@@ -14,6 +12,7 @@
 #include "base/clock.h"
 #include "base/whole_number.h"
 #include "cli/output.h"
+#include "cli/spool.h"
 #include "cli/terminal.h"
 #include "cluster/member.h"
 #include "s3/open_archive.h"
@@ -139,20 +138,11 @@ Result<archive::Source> OpenedArchive::read(
                return read({.store = *store_,
                             .source = attempt,
                             .files = world_->files,
-                            .db_path = temporary_db_path(),
+                            .db_path = cli::temporary_path(".db"),
                             .progress = world_->progress});
              }));
   warn_of_shortfall(used);
   return used;
-}
-
-std::string OpenedArchive::temporary_db_path() {
-  std::error_code is_missing;  // An image may have nothing but the program.
-  std::filesystem::path folder = std::filesystem::temp_directory_path(is_missing);
-  if (is_missing) folder = "/tmp";  // The error names it if a file is needed.
-  // Containers that share the folder have equal process ids.
-  std::random_device random;
-  return folder / ("etcdutl-" + cluster::to_hex(std::uint64_t{random()} << 32 | random()) + ".db");
 }
 
 Result<std::optional<ClusterId>> read_cluster_flag(const Settings& settings) {

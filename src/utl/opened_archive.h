@@ -47,8 +47,6 @@ class OpenedArchive {
   // Calls `read` as archive::read_with_fallback() does, and warns of what was skipped.
   Result<archive::Source> read(const archive::Source& source,
                                const std::function<Status(const archive::PastState&)>& read) const;
-  // Returns a new name for a copy of the db.
-  static std::string temporary_db_path();
 
   archive::Store& store() const { return *store_; }
   const std::vector<archive::Chain>& catalog() const { return catalog_; }

@@ -2,12 +2,10 @@
 
 #include <algorithm>
 #include <memory>
-#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "base/url.h"
-#include "base/whole_number.h"
 #include "cli/output.h"
 #include "cli/terminal.h"
 #include "cluster/member.h"
@@ -15,9 +13,9 @@
 #include "utl/archive_past.h"
 #include "utl/cluster_access.h"
 #include "utl/cluster_past.h"
-#include "utl/file_past.h"
 #include "utl/namespace_past.h"
 #include "utl/opened_archive.h"
+#include "utl/past_flags.h"
 #include "utl/put_back_report.h"
 #include "utl/server_settings.h"
 #include "utl/stop_request.h"
@@ -31,7 +29,11 @@ constexpr std::string_view kPutBackHelp =
 
 It reads the old keys from the cluster's own history, which reaches back to the last compaction,
 or from --from or --archive. Without --write, it only lists the keys that differ. It leaves out
-keys that had a lease. It skips Kubernetes objects that are unsafe to write, names them, and fails.
+keys that had a lease.
+
+Kubernetes objects need a stopped kube-controller-manager, except for missing Secrets, ConfigMaps
+and Events. Volumes get the reclaim policy Retain. It skips an object whose owner or namespace is
+missing, names it, and fails.
 
 Examples:
   etcdutl put-back /app/ --at 16
@@ -42,8 +44,8 @@ Examples:
 constexpr std::string_view kArchivePutBackHelp =
     R"(Puts deleted or changed keys back into a running cluster, from an archive.
 
-Without --write, it only lists the keys that differ. It leaves out keys that had a lease. It skips
-Kubernetes objects that are unsafe to write, names them, and fails.
+Without --write, it only lists the keys that differ. It leaves out keys that had a lease. For
+Kubernetes objects, see `etcdutl put-back --help`.
 
 With --settings-from, it connects to that member by default. It then refuses a cluster that has no
 history in the archive, unless you give --cluster. You also need --cluster to take keys from an
@@ -68,10 +70,7 @@ struct PutBackFlags {
   bool has_archive = false;
   bool has_from = false;
 
-  std::optional<Revision> revision() const {
-    const std::int64_t number = base::whole_number<std::int64_t>(at).value_or(0);
-    return number > 0 ? std::optional(Revision(number)) : std::nullopt;
-  }
+  std::optional<Revision> revision() const { return revision_in(at); }
 };
 
 // `call` has the prefixes. Its place is empty unless the keys come from an archive.
@@ -86,13 +85,16 @@ class PutBackRun {
     if (call_.server) aim_at(*call_.server);
     TRY_ASSIGN(target_, connect());
     cli::note("The target is cluster " + cluster::to_hex(target_) + " at " + endpoints() + ".");
-    auto keys = read_keys();
+    const auto keys = read_keys();
     if (!keys) return cli::failed(cli::kExitError, describe(keys.error()));
     // Reading a backup may take so long that the idle connection is lost.
     TRY_ASSIGN(const ClusterId reached, connect());
     if (reached != target_)
       return cli::failed(cli::kExitError, "more than one cluster has answered at " + endpoints());
-    return put_back_and_report(*cluster_, std::move(*keys), flags_.options, report_);
+    const auto search = [this](const KeySelection& names) {
+      return source_->read(names, revision_);
+    };
+    return put_back_and_report(*cluster_, {*keys, selection_, search}, flags_.options, report_);
   }
 
  private:
@@ -111,24 +113,15 @@ class PutBackRun {
           "member's URLs.");
   }
 
-  // An unset shell variable must not select another source, another target or more keys.
-  cli::Outcome check_no_flag_is_empty() const {
-    const Settings::Host& host = call_.settings.host;
-    for (const auto& [name, is_given, value] :
-         {std::tuple("--at", flags_.has_at, flags_.at),
-          std::tuple("--namespace", flags_.has_namespace, flags_.kube_namespace),
-          std::tuple("--archive", flags_.has_archive, flags_.archive),
-          std::tuple("--from", flags_.has_from, flags_.from),
-          std::tuple("--settings-from", host.has_settings_from, host.settings_from)}) {
-      if (is_given && value.empty()) return cli::bad_arguments(std::string(name) + " is empty");
-    }
-    return {};
-  }
-
   cli::Outcome check_arguments() const {
     if (reads_archive() && flags_.at.empty() && flags_.kube_namespace.empty())
       return cli::failed(cli::kExitError, "required flag(s) \"at\" not set");
-    TRY(check_no_flag_is_empty());
+    const Settings::Host& host = call_.settings.host;
+    TRY(check_no_flag_is_empty({{"--at", flags_.has_at, flags_.at},
+                                {"--namespace", flags_.has_namespace, flags_.kube_namespace},
+                                {"--archive", flags_.has_archive, flags_.archive},
+                                {"--from", flags_.has_from, flags_.from},
+                                {"--settings-from", host.has_settings_from, host.settings_from}}));
     if (call_.words.empty() && flags_.kube_namespace.empty())
       return cli::bad_arguments("put-back requires a prefix or --namespace");
     if (reads_archive() || flags_.revision()) return {};
@@ -143,34 +136,39 @@ class PutBackRun {
   }
 
   tl::expected<ClusterId, cli::Failure> connect() {
+    // The cluster's own history keeps its client.
+    if (cluster_) first_client_ = std::move(cluster_);
     TRY_ASSIGN(cluster_, flags_.cluster.connect(loop_));
     const auto response = cluster_->call(client::TxnRequest{});  // It needs no permission.
     if (response) return ClusterId(response->header.cluster_id);
     return cli::failed(cli::kExitError, endpoints() + ": " + response.error().text());
   }
 
-  Result<std::vector<client::KeyValue>> read_keys() {
-    const KeySelection selection = select();
-    TRY_ASSIGN(const auto source, open_source());
-    TRY_ASSIGN(const Revision revision, choose_revision(*source));
-    TRY_ASSIGN(auto keys, source->read(selection, revision));
-    for (const std::string& prefix : selection.prefixes) {
-      const auto matches = [&](const client::KeyValue& kv) { return kv.key.starts_with(prefix); };
-      if (!keys.empty() && std::ranges::none_of(keys, matches))
+  Result<PastKeys> read_keys() {
+    selection_ = select();
+    TRY_ASSIGN(source_, open_source());
+    TRY_ASSIGN(revision_, choose_revision(*source_));
+    TRY_ASSIGN(PastKeys keys, source_->read(selection_, revision_));
+    for (const std::string& prefix : selection_.prefixes) {
+      const auto first = keys.entries().lower_bound(prefix);
+      const bool matches = first != keys.entries().end() && first->first.starts_with(prefix);
+      if (!keys.entries().empty() && !matches)
         cli::note("Warning: no key matches " + cli::listed_name(prefix));
     }
     return keys;
   }
 
   // With --namespace, the prefixes are the roots of Kubernetes' keys.
-  KeySelection select() {
-    if (flags_.kube_namespace.empty()) return {call_.words};
-    std::vector<std::string>& roots = flags_.options.kube_roots;
-    if (!call_.words.empty()) roots = call_.words;
-    for (std::string& root : roots) {
+  KeySelection select() const {
+    KeySelection selection{.prefixes = call_.words,
+                           .kube_namespace = flags_.kube_namespace,
+                           .rewinds_terminating = true};
+    if (flags_.kube_namespace.empty()) return selection;
+    if (call_.words.empty()) selection.prefixes.emplace_back(kube::kDefaultRoot);
+    for (std::string& root : selection.prefixes) {
       if (!root.ends_with('/')) root += '/';
     }
-    return {roots, flags_.kube_namespace};
+    return selection;
   }
 
   Result<std::unique_ptr<KeySource>> open_source() {
@@ -182,11 +180,7 @@ class PutBackRun {
     TRY(read_cluster_flag(call_.settings));
     if (call_.server) TRY(check_target_by_own_archive());
     if (flags_.from.empty()) return open_cluster_past(*cluster_, *flags_.revision());
-    std::optional<datadir::Paths> member;
-    if (const auto& server = call_.server)
-      member.emplace(server->data_folder.value_or(""), server->wal_folder.value_or(""));
-    TRY_ASSIGN(const auto stored, find_stored_files(call_.world.files, flags_.from, member));
-    return open_file_past(call_.world.files, stored, flags_.revision(), target_);
+    return open_files_of(call_, flags_.from, flags_.revision(), target_);
   }
 
   // Each restore changes the cluster's id, so the keys may well come from another id.
@@ -222,7 +216,7 @@ class PutBackRun {
   Result<Revision> choose_revision(KeySource& source) const {
     if (flags_.kube_namespace.empty()) return source.revision();
     const std::string key =
-        kube::key_of(flags_.options.kube_roots.front(), kube::kNamespaces, flags_.kube_namespace);
+        kube::key_of(selection_.prefixes.front(), kube::kNamespaces, flags_.kube_namespace);
     using Version = NamespaceHistory::Version;
     const auto version_at = [&](std::optional<Revision> at) -> Result<std::optional<Version>> {
       TRY_ASSIGN(const auto kv, source.key_at(key, at.value_or(source.revision())));
@@ -243,9 +237,12 @@ class PutBackRun {
   PutBackFlags& flags_;
   Report report_;
   client::EventLoop loop_;
-  std::unique_ptr<client::Client> cluster_;
+  std::unique_ptr<client::Client> cluster_, first_client_;
   ClusterId target_;
   std::optional<OpenedArchive> archive_;
+  std::unique_ptr<KeySource> source_;
+  KeySelection selection_;
+  Revision revision_;
 };
 
 cli::Outcome put_back_from_any_source(ArchiveCall call, PutBackFlags& flags) {
@@ -272,6 +269,13 @@ std::vector<cli::Flag> flags_of(PutBackFlags& flags) {
   all.push_back({.name = "overwrite",
                  .value = &flags.options.overwrites,
                  .help = "With --write, also reset existing keys to their old values"});
+  all.push_back({.name = "controllers-stopped",
+                 .value = &flags.options.target.has_stopped_controllers,
+                 .help = kube::kStoppedFlagHelp});
+  all.push_back({.name = "allow-unreadable",
+                 .value = &flags.options.allows_unreadable,
+                 .help = "Also write missing claims and namespaces that are encrypted, and objects "
+                         "whose owner is. It never covers a volume"});
   all.push_back({.name = "namespace",
                  .value = &flags.kube_namespace,
                  .help = "Select this Kubernetes namespace and its objects, as they were before it "

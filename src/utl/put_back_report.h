@@ -1,8 +1,6 @@
 // Runs put_back(), and prints its result lines or their JSON form.
 #pragma once
 
-#include <vector>
-
 #include "cli/failure.h"
 #include "client/client.h"
 #include "utl/put_back.h"
@@ -11,7 +9,7 @@
 namespace etcd::utl {
 
 // Leaves out the keys that had a lease. Fails if no key remains, or after skipping any object.
-cli::Outcome put_back_and_report(client::Client& cluster, std::vector<client::KeyValue> keys,
+cli::Outcome put_back_and_report(client::Client& cluster, const Past& past,
                                  const PutBackOptions& options, Report& report);
 
 }  // namespace etcd::utl

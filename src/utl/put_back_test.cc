@@ -5,7 +5,6 @@
 
 #include <map>
 #include <optional>
-#include <thread>
 
 #include "client/testing/fake_etcd.h"
 #include "kube/testing/objects.h"
@@ -15,6 +14,7 @@ namespace {
 
 using client::KeyValue;
 using kube::testing::protobuf_object;
+using kube::testing::protobuf_volume;
 
 class PutBackTest : public ::testing::Test {
  protected:
@@ -28,21 +28,17 @@ class PutBackTest : public ::testing::Test {
     });
     etcd_.on<client::RangeRequest>([this](const client::RangeRequest& range, const rpc::Metadata&) {
       if (range_refusal_) return *range_refusal_;
-      return client::testing::answer_with(range.keys_only ? read_page(range.key) : read(range.key));
+      return client::testing::answer_with(read(range.key, range.range_end));
     });
     client_ = *client::Client::open(loop_, {.endpoints = {etcd_.start()}});
   }
 
-  client::RangeResponse read(const std::string& key) {
+  client::RangeResponse read(const std::string& key, const std::string& end = {}) {
     client::RangeResponse response;
-    if (const auto found = keys_.find(key); found != keys_.end()) response.kvs = {found->second};
-    return response;
-  }
-  client::RangeResponse read_page(const std::string& from) {
-    client::RangeResponse response;
-    const auto found = keys_.lower_bound(from);
-    response.more = found != keys_.end();
-    if (response.more) response.kvs = {found->second};
+    for (auto at = keys_.lower_bound(key); at != keys_.end(); ++at) {
+      if (end.empty() ? at->first != key : end[0] != '\0' && at->first >= end) break;
+      response.kvs.push_back(at->second);
+    }
     return response;
   }
   // As in etcd, all puts of a transaction get one revision.
@@ -56,10 +52,12 @@ class PutBackTest : public ::testing::Test {
     const std::int64_t revision = revision_ + 1;
     for (const client::RequestOp& operation : request.success) {
       client::ResponseOp& result = response.responses.emplace_back();
-      if (operation.request_range) result.response_range = read(operation.request_range->key);
+      if (const auto& range = operation.request_range)
+        result.response_range = read(range->key, range->range_end);
       if (const auto& put = operation.request_put)
         keys_[put->key] = {
             .key = put->key, .mod_revision = revision_ = revision, .value = put->value};
+      if (operation.request_put && after_put_) std::exchange(after_put_, {})();
     }
     return response;
   }
@@ -67,13 +65,31 @@ class PutBackTest : public ::testing::Test {
     keys_[key] = {.key = key, .mod_revision = ++revision_, .value = value};
   }
 
-  PutBackCounts run(const std::vector<KeyValue>& past, const PutBackOptions& options) {
+  static PastKeys keys_of(std::vector<KeyValue> all) {
+    PastKeys keys;
+    for (std::int64_t revision = 0; KeyValue & kv : all) {
+      kv.create_revision = ++revision;
+      EXPECT_TRUE(keys.put(kv));
+    }
+    return keys;
+  }
+  Result<PutBackCounts> attempt(const std::vector<KeyValue>& past, PutBackOptions options) {
     differences_.clear();
-    const auto counts = put_back(*client_, past, options, [&](const Difference& found) {
+    reasons_.clear();
+    advice_.clear();
+    options.target.observation = {};
+    const auto note = [&](const Difference& found) {
       differences_ +=
           (found.state == KeyState::kMissing ? "-" : "~") + std::string(found.key) + " ";
-    });
-    EXPECT_TRUE(counts);
+      if (found.skipped) reasons_[std::string(found.key)] = *found.skipped;
+    };
+    const auto advise = [&](const VolumeAdvice& one) { advice_ += one.name + ":" + one.policy; };
+    const auto search = [&](const KeySelection&) { return keys_of(unselected_); };
+    return put_back(*client_, {keys_of(past), {{""}}, search}, options, {note, advise});
+  }
+  PutBackCounts run(const std::vector<KeyValue>& past, const PutBackOptions& options) {
+    const auto counts = attempt(past, options);
+    EXPECT_TRUE(counts) << describe(counts.error());
     return counts.value_or(PutBackCounts{});
   }
 
@@ -83,7 +99,10 @@ class PutBackTest : public ::testing::Test {
   std::map<std::string, KeyValue> keys_;
   std::int64_t revision_ = 0;
   int answers_left_ = -1;  // The transaction after so many answers fails.
-  std::string differences_;
+  std::string differences_, advice_;
+  std::map<std::string, std::string> reasons_;
+  std::vector<KeyValue> unselected_;  // The source has these keys, too.
+  std::function<void()> after_put_;   // It is called once.
   std::optional<client::testing::UnaryAnswer> range_refusal_;
   std::function<void()> after_next_;  // called once, after the next transaction
 };
@@ -135,68 +154,65 @@ TEST_F(PutBackTest, GivesEachOfManyAndLargeKeysARevisionOfItsOwn) {
 }
 
 constexpr const char* kTeam = "/registry/namespaces/team";
+constexpr const char* kTenant = "/registry/example.com/tenants/shop";
 constexpr const char* kPod = "/registry/pods/team/a";
 constexpr const char* kSet = "/registry/statefulsets/team/pg";
 constexpr const char* kClaim = "/registry/persistentvolumeclaims/team/data";
 constexpr const char* kDisk = "/registry/persistentvolumes/disk";
+constexpr const char* kLease = "/registry/leases/kube-system/kube-controller-manager";
+constexpr PutBackOptions kWrites{.writes = true};
+constexpr PutBackOptions kOverwrites{.writes = true, .overwrites = true};
 
 std::vector<KeyValue> past_namespace() {
-  return {{.key = kTeam, .value = protobuf_object({"team"})},
-          {.key = kPod, .value = protobuf_object({"pod", {{.uid = "set"}}})},
-          {.key = kSet, .value = protobuf_object({"set"})}};
+  return {{.key = kDisk, .value = protobuf_volume("Delete", "claim")},
+          {.key = kPod, .value = protobuf_object({"pod", {{"set", "pg", "StatefulSet"}}})},
+          {.key = kSet, .value = protobuf_object({"set"})},
+          {.key = kClaim, .value = protobuf_object({"claim"})},
+          {.key = kTeam, .value = protobuf_object({"team", {{"tenant", "shop", "Tenant"}}})}};
 }
 
-TEST_F(PutBackTest, WritesOwnersFirstAndTheNamespaceLast) {
-  EXPECT_EQ(run(past_namespace(), {.writes = true, .cache_pause = {}}).written, 3u);
-  EXPECT_EQ(keys_[kSet].mod_revision, 1);
-  EXPECT_EQ(keys_[kPod].mod_revision, 2);
-  EXPECT_EQ(keys_[kTeam].mod_revision, 3);
+TEST_F(PutBackTest, WritesOwnersAndTheNamespaceFirstAndVolumesLast) {
+  write(kTenant, protobuf_object({"tenant"}));
+  EXPECT_EQ(run(past_namespace(), kWrites).written, 5u);
+  for (std::int64_t revision = 1; const char* key : {kTeam, kSet, kClaim, kPod, kDisk})
+    EXPECT_EQ(keys_[key].mod_revision, ++revision) << key;
+  EXPECT_EQ(keys_[kDisk].value, protobuf_volume("Retain", "claim"));
+  EXPECT_EQ(advice_, "disk:Delete");
+  EXPECT_EQ(run(past_namespace(), kOverwrites).changed, 0u);
 }
 
-TEST_F(PutBackTest, WritesNoNamespaceAfterAnInterruptedPause) {
-  std::thread user([this] {
-    std::this_thread::sleep_for(std::chrono::milliseconds(200));
-    loop_.interrupt();
-  });
-  const PutBackOptions options{.writes = true, .cache_pause = std::chrono::minutes(1)};
-  EXPECT_FALSE(put_back(*client_, past_namespace(), options, [](const Difference&) {}));
-  user.join();
-  EXPECT_FALSE(keys_.contains(kTeam));
+TEST_F(PutBackTest, SkipsAllThatHangsOnAnOwnerThatIsGone) {
+  unselected_ = {{.key = kTenant, .value = protobuf_object({"tenant"})}};
+  const std::string subject = std::string("the owner ") + kTenant;
+  for (const auto& [live, problem] :
+       {std::pair(std::string(), " is missing"),
+        std::pair(protobuf_object({"new"}), " has another UID"),
+        std::pair(protobuf_object({"tenant", {}, true}), " is still terminating"),
+        std::pair(std::string("k8s:enc:"), " is unreadable")}) {
+    keys_.clear();
+    if (!live.empty()) write(kTenant, live);
+    EXPECT_EQ(run(past_namespace(), kWrites).skipped, 4u);
+    EXPECT_EQ(reasons_[kTeam], subject + problem);
+    EXPECT_EQ(advice_, "disk:") << "the old policy would erase the disk";
+  }
+  EXPECT_EQ(run(past_namespace(), {.writes = true, .allows_unreadable = true}).written, 4u);
 }
 
-TEST_F(PutBackTest, RefusesWhileTheNamespaceTerminates) {
-  write(kTeam, protobuf_object({"team", {}, true}));
-  EXPECT_EQ(run(past_namespace(), {.writes = true, .overwrites = true, .cache_pause = {}}).skipped,
-            3u);
-  EXPECT_EQ(revision_, 1);
-  EXPECT_EQ(run(past_namespace(), {}).missing, 2u);
+TEST_F(PutBackTest, WritesObjectsThatOwnEachOther) {
+  const std::vector<KeyValue> past = {
+      {.key = kPod, .value = protobuf_object({"pod", {{"set", "pg"}}})},
+      {.key = kSet, .value = protobuf_object({"set", {{"pod", "a"}}})}};
+  EXPECT_EQ(run({past[0]}, kWrites).skipped, 1u);
+  EXPECT_EQ(run(past, kWrites).written, 2u);
 }
 
-std::vector<KeyValue> past_volume() {
-  return {
-      {.key = kDisk, .value = kube::testing::protobuf_volume({"Delete", "team", "data", "claim"})},
-      {.key = kClaim, .value = protobuf_object({"claim", {{"set", "pg"}}})}};
-}
-
-TEST_F(PutBackTest, FindsTheOwnerOfAClaimOutsideOfTheSelection) {
-  write("/registry/services/specs/team/pg", protobuf_object({"service"}));
-  write(kSet, protobuf_object({"recreated"}));
-  EXPECT_EQ(run(past_volume(), {}).skipped, 1u);
-  write(kSet, protobuf_object({"set"}));
-  EXPECT_EQ(run(past_volume(), {}).skipped, 0u);
-  EXPECT_EQ(run(past_volume(), {.writes = true, .cache_pause = {}}).written, 2u);
-  EXPECT_LT(keys_[kClaim].mod_revision, keys_[kDisk].mod_revision);
-}
-
-TEST_F(PutBackTest, WritesNoVolumeWhoseClaimItCannotRead) {
-  write(kSet, protobuf_object({"set"}));
-  const PutBackOptions options{.writes = true, .cache_pause = {}};
-  range_refusal_ =
-      client::testing::refuse(rpc::GrpcCode::kPermissionDenied, "etcdserver: permission denied");
-  EXPECT_EQ(run(past_volume(), options).skipped, 1u);
-  range_refusal_ = client::testing::refuse(rpc::GrpcCode::kInternal, "broken");
-  EXPECT_FALSE(put_back(*client_, past_volume(), options, [](const Difference&) {}));
-  EXPECT_FALSE(keys_.contains(kDisk));
+TEST_F(PutBackTest, NeedsANamespaceOnlyIfTheSourceHasIt) {
+  const std::vector<KeyValue> past = {{.key = kSet, .value = protobuf_object({"set"})}};
+  EXPECT_EQ(run(past, {}).skipped, 0u);
+  unselected_ = {{.key = kTeam, .value = protobuf_object({"team"})}};
+  EXPECT_EQ(run(past, {}).skipped, 1u);
+  write(kTeam, protobuf_object({"recreated"}));
+  EXPECT_EQ(run(past, {}).skipped, 0u);
 }
 
 TEST_F(PutBackTest, FindsATerminatingNamespaceBelowAnotherRoot) {
@@ -206,21 +222,80 @@ TEST_F(PutBackTest, FindsATerminatingNamespaceBelowAnotherRoot) {
   const std::vector<KeyValue> past = {{.key = "/one/pods/team/a", .value = pod},
                                       {.key = "/two/levels/pods/team/a", .value = pod},
                                       {.key = "/two/levels/namespaces/team", .value = team}};
-  EXPECT_EQ(run(past, {.writes = true, .overwrites = true, .cache_pause = {}}).skipped, 3u);
+  EXPECT_EQ(run(past, kOverwrites).skipped, 3u);
   EXPECT_EQ(revision_, 2);
 }
 
-TEST_F(PutBackTest, SkipsAVolumeWhoseClaimIsRecreatedMeanwhile) {
-  write(kSet, protobuf_object({"set"}));
-  after_next_ = [this] { write(kClaim, protobuf_object({"recreated"})); };
-  EXPECT_EQ(run(past_volume(), {.writes = true, .cache_pause = {}}).skipped, 1u);
+TEST_F(PutBackTest, SkipsATerminatingVersionAndARecreatedObject) {
+  write(kClaim, protobuf_object({"new"}));
+  const std::vector<KeyValue> past = {{.key = kTeam, .value = protobuf_object({"team", {}, true})},
+                                      {.key = kClaim, .value = protobuf_object({"old"})}};
+  for (const PutBackOptions& options : {kWrites, kOverwrites})
+    EXPECT_EQ(run(past, options).skipped, 2u);
+}
+
+TEST_F(PutBackTest, WritesOnlyHarmlessUnreadableObjectsWithoutConsent) {
+  std::vector<KeyValue> past;
+  for (const char* key : {kDisk, kClaim, kTeam, kSet, "/registry/secrets/other/a"})
+    past.push_back({.key = key, .value = "k8s:enc:old"});
+  write(kSet, "k8s:enc:new");
+  EXPECT_EQ(run(past, kOverwrites).written, 1u);
+  EXPECT_EQ(run(past, {.writes = true, .overwrites = true, .allows_unreadable = true}).written, 2u);
   EXPECT_FALSE(keys_.contains(kDisk));
+  EXPECT_EQ(keys_[kSet].value, "k8s:enc:new");
+}
+
+TEST_F(PutBackTest, LeavesAVolumeToItsNewClaim) {
+  write(kDisk, protobuf_volume("Retain", "new"));
+  EXPECT_EQ(run({past_namespace().front()}, kOverwrites).skipped, 1u);
+}
+
+TEST_F(PutBackTest, NamesALiveVolumeThatItsClaimDoesNotProtect) {
+  const std::vector<KeyValue> past = {{.key = kSet, .value = protobuf_object({"set"})}};
+  write(kDisk, protobuf_volume("Delete", "claim"));
+  for (const auto& [claim, advice] :
+       {std::pair(std::string(), "disk:Retain"), std::pair(protobuf_object({"new"}), "disk:Retain"),
+        std::pair(protobuf_object({"claim", {}, true}), "disk:Retain"),
+        std::pair(protobuf_object({"claim"}), "")}) {
+    if (!claim.empty()) write(kClaim, claim);
+    run(past, {});
+    EXPECT_EQ(advice_, advice);
+  }
+}
+
+TEST_F(PutBackTest, StopsWhenAControllerStarts) {
+  for (const bool has_lease : {false, true}) {
+    keys_.clear();
+    write(kTenant, protobuf_object({"tenant"}));
+    if (has_lease) write(kLease, "k8s:enc:");
+    after_put_ = [this] { write(kLease, "k8s:enc:"); };
+    const auto counts = attempt(past_namespace(), kWrites);
+    ASSERT_FALSE(counts);
+    EXPECT_TRUE(counts.error().detail.starts_with("interrupted: kube-controller-manager"));
+    EXPECT_EQ(keys_.size(), 3u);
+  }
+}
+
+TEST_F(PutBackTest, WritesNoDependentOfAnOwnerThatIsRecreatedMeanwhile) {
+  write(kTenant, protobuf_object({"tenant"}));
+  after_put_ = [this] { write(kSet, protobuf_object({"recreated"})); };
+  EXPECT_FALSE(attempt(past_namespace(), kWrites));
+  EXPECT_FALSE(keys_.contains(kPod));
+}
+
+TEST_F(PutBackTest, TakesAnOwnerThatItMayNotReadForMissing) {
+  write(kTenant, protobuf_object({"tenant"}));
+  range_refusal_ =
+      client::testing::refuse(rpc::GrpcCode::kPermissionDenied, "etcdserver: permission denied");
+  EXPECT_EQ(run(past_namespace(), {}).skipped, 4u);
+  range_refusal_ = client::testing::refuse(rpc::GrpcCode::kInternal, "broken");
+  EXPECT_FALSE(attempt(past_namespace(), {}));
 }
 
 TEST_F(PutBackTest, FailsIfAComparisonOrAWriteFails) {
   for (const int answers : {0, 1}) {
     answers_left_ = answers;
-    EXPECT_FALSE(put_back(*client_, {kPast[0]}, {.writes = true}, [](const Difference&) {}));
+    EXPECT_FALSE(attempt({kPast[0]}, kWrites));
     EXPECT_TRUE(keys_.empty());
   }
 }

@@ -4,43 +4,35 @@
 #include <string>
 
 #include "base/wire.h"
-#include "kube/metadata.h"
+#include "kube/object.h"
 
 namespace etcd::kube::testing {
 
-inline std::string protobuf_object(const Metadata& metadata, std::string_view other_fields = {}) {
-  std::string fields;
-  base::WireWriter writer(fields);
-  writer.bytes(1, "name");
-  writer.bytes(5, metadata.uid);
-  if (metadata.is_terminating) writer.bytes(9, "\x08\x01");
-  for (const auto& [uid, name] : metadata.owners) {
-    std::string owner;
-    base::WireWriter(owner).bytes(1, "ReplicaSet");
-    base::WireWriter(owner).bytes(3, name);
-    base::WireWriter(owner).bytes(4, uid);
-    writer.bytes(13, owner);
-  }
-  std::string object;
-  base::WireWriter(object).bytes(1, fields);
-  object += other_fields;
-  std::string value("k8s\0", 4);
-  base::WireWriter(value).bytes(1, "\x0a\x02v1");
-  base::WireWriter(value).bytes(2, object);
-  return value;
+inline std::string message(std::initializer_list<std::pair<std::uint32_t, std::string>> fields) {
+  std::string bytes;
+  for (const auto& [number, value] : fields) base::WireWriter(bytes).bytes(number, value);
+  return bytes;
 }
 
-inline std::string protobuf_volume(const Volume& volume) {
-  std::string claim, spec, status, fields;
-  base::WireWriter(claim).bytes(2, volume.claim_namespace);
-  base::WireWriter(claim).bytes(3, volume.claim_name);
-  base::WireWriter(claim).bytes(4, volume.claim_uid);
-  base::WireWriter(spec).bytes(4, claim);
-  base::WireWriter(spec).bytes(5, volume.reclaim_policy);
-  base::WireWriter(status).bytes(1, volume.is_released ? "Released" : "Bound");
-  base::WireWriter(fields).bytes(2, spec);
-  base::WireWriter(fields).bytes(3, status);
-  return protobuf_object({"volume"}, fields);
+struct Metadata {
+  std::string uid = {};
+  std::vector<Reference> owners = {};
+  bool is_terminating = false;
+};
+
+inline std::string protobuf_object(const Metadata& metadata, const std::string& other_fields = {}) {
+  std::string fields = message({{1, "name"}, {5, metadata.uid}});
+  if (metadata.is_terminating) fields += message({{9, "\x08\x01"}});
+  for (const auto& [uid, name, kind] : metadata.owners)
+    fields += message({{13, message({{1, kind}, {3, name}, {4, uid}})}});
+  const std::string object = message({{1, fields}}) + other_fields;
+  return std::string("k8s\0", 4) + message({{1, "\x0a\x02v1"}, {2, object}});
+}
+
+// The volume is bound to the claim team/data.
+inline std::string protobuf_volume(const std::string& policy, const std::string& claim_uid) {
+  const std::string claim = message({{2, "team"}, {3, "data"}, {4, claim_uid}});
+  return protobuf_object({"volume"}, message({{2, message({{4, claim}, {5, policy}})}}));
 }
 
 }  // namespace etcd::kube::testing

@@ -134,7 +134,7 @@ def test_says_how_much_space_a_restore_needs(cluster: Cluster, ours: Path) -> No
 def test_explains_each_command_with_an_example(cluster: Cluster, ours: Path) -> None:
     sh = Shell(cluster.new_host(ours))
     of_archive = ("check", "follow", "get", "list", "log", "put-back", "remove", "restore")
-    names = ["put-back", "check", "space", "snapshot restore", "snapshot status"]
+    names = ["export", "put-back", "check", "space", "snapshot restore", "snapshot status"]
     names += [f"archive {name}" for name in of_archive]
     of_etcdctl = ["etcdctl import", "etcdctl snapshot restore"]
     for command in [*of_etcdctl, *(f"etcdutl {name}" for name in names)]:

@@ -1,4 +1,4 @@
-"""`put-back`: its sources, its target, and what it skips. compat/kube/put-back has Kubernetes."""
+"""`put-back`: its sources and its target. objects_test.py has its rules for Kubernetes."""
 
 from __future__ import annotations
 
@@ -124,8 +124,9 @@ def test_stops_at_the_first_signal(cluster: Cluster, ours: Path) -> None:
     sh = Shell(host)
     put_object(host, "/registry/namespaces/team", "1")
     sh(f"etcdctl put {POD} k8s:enc:; etcdctl del --prefix /")
+    put_object(host, "/registry/leases/kube-system/kube-controller-manager", "2")
     with sh.background("env --default-signal etcdutl put-back / --at 3 --write") as job:
-        job.wait_for("Warning: encrypted")  # The pause before the namespace follows.
+        job.wait_for("Warning: encrypted")  # The wait for the controllers' Lease follows.
         job.process.send_signal(signal.SIGINT)
         assert job.status() == -signal.SIGINT
     assert sh("etcdctl get /registry/namespaces/team") == ""
@@ -175,16 +176,6 @@ def test_writes_to_the_cluster_of_the_settings(cluster: Cluster, ours: Path) -> 
         assert Shell(production)("etcdctl get debug") == ""
         sh.exits(0, f"{stale} --cluster {source:x}", "ETCDCTL_ENDPOINTS overrides --settings-from")
         assert Shell(production)("etcdctl del debug") == "1"
-
-
-def test_warns_of_a_claim_whose_owner_is_gone(cluster: Cluster, ours: Path) -> None:
-    (host,) = cluster.bootstrap(ours)
-    sh, claim = Shell(host), "/registry/persistentvolumeclaims/team/data"
-    put_object(host, POD, "1")
-    put_object(host, claim, "2", ownerReferences=[{"uid": "1", "name": "web"}])
-    sh("etcdctl del --prefix /")
-    sh.exits(0, f"etcdutl put-back {claim} --at 3", f"Kubernetes may delete {claim} again")
-    assert "Warning" not in sh.exits(0, "etcdutl put-back / --at 3").text
 
 
 @pytest.mark.cluster(tls=True, restarts=False)
