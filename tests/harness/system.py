@@ -35,6 +35,12 @@ def run(*command: str | Path, stdin: str = "") -> None:
         raise RuntimeError(f"{' '.join(map(str, command))}: {done.stderr}")
 
 
+def parse_seeds(text: str) -> list[int]:
+    """Takes A..B, or A,B,C."""
+    ranges = [part.split("..") for part in text.split(",")]
+    return [seed for ends in ranges for seed in range(int(ends[0]), int(ends[-1]) + 1)]
+
+
 def process_pool(size: int) -> ProcessPoolExecutor:
     """The workers are forked, so that they share the parent's locks and its module `__main__`."""
     return ProcessPoolExecutor(size, multiprocessing.get_context("fork"))

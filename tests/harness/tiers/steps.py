@@ -40,6 +40,7 @@ SAMPLE_SCENES = (
 )
 QUICK_SCENES = f"tests/harness/pytest {BIN} tests -m 'not slow'"
 JUDGE = "tests/harness/isolate -m e2e.failover.judge"
+OBJECTS = "tests/harness/isolate -m robustness.objects"
 TRY_PROGRAMS = "tests/release/package/try-programs"
 KUBE_STORAGE = "tests/compat/kube/storage-tests.sh"
 PLANTS = ("build/plants",)
@@ -235,7 +236,7 @@ STEPS = [
     Step("chart/scenes", f"tests/release/chart/run {BIN}", ALONE, WITH_GO, RELEASE, 60),
     Step(
         "kube/put-back",
-        f"tests/compat/kube/put-back {KUBERNETES} {BIN}",
+        f"PATH=$PATH:$PWD/{KUBERNETES} {OBJECTS} --seeds 1..50 --bin {BIN}",
         WAITS,
         ("chart/scenes",),
         RELEASE,

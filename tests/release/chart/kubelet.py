@@ -12,7 +12,7 @@ from pathlib import Path
 
 import yaml  # type: ignore[import-untyped]
 from container import Container, Json, expand, write_hosts
-from control_plane import ControlPlane
+from harness.control_plane import ControlPlane
 
 START_SECONDS = 3  # This is about what volumes and a sandbox take.
 RESTART_SECONDS = 10

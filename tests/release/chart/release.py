@@ -11,7 +11,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from container import Json
-from control_plane import wait_for
+from harness.control_plane import wait_for
 from harness.certificates import identity, make_certificate
 from helm_tools import ROOT
 from kubelet import Kubelet

@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from container import make_bridge, shell
-from control_plane import ControlPlane
+from harness.control_plane import ControlPlane
 from harness.certificates import identity, make_certificate
 from helm_tools import CHART, FIRST_RELEASE, RELEASED, ROOT, provide, unpack_released_chart
 from kubelet import Kubelet
@@ -23,6 +23,7 @@ from scenes import SCENES
 LOGS = ROOT / "build/chart"
 GO_ETCD = ROOT / "build/reference"
 SCENES_AT_ONCE = 4
+CONTROLLERS = "statefulset garbage-collector persistentvolumeclaim-protection serviceaccount"
 
 
 def copy_image(programs: Path, name: str) -> Path:
@@ -71,7 +72,9 @@ def run_scenes(options: argparse.Namespace) -> bool:
     }
     os.environ["REAL_KUBECTL"] = str(shutil.which("kubectl"))
     os.environ["PATH"] = f"{ROOT}/tests/release/chart/bin:{programs}:{os.environ['PATH']}"
-    kubelet = Kubelet(ControlPlane(programs, LOGS), images)
+    api = ControlPlane(programs, LOGS)
+    api.start_controllers(CONTROLLERS, "--leader-elect=false")
+    kubelet = Kubelet(api, images)
     # The gateway refuses a common name.
     make_certificate(identity("writer"), "/O=test", "DNS:writer", ca=identity("ca"))
     with ThreadPoolExecutor(SCENES_AT_ONCE) as pool:

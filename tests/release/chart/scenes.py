@@ -10,7 +10,7 @@ import time
 from pathlib import Path
 
 from container import BRIDGE, Json
-from control_plane import wait_for
+from harness.control_plane import wait_for
 from harness.certificates import identity, make_certificate
 from release import CHART, Release
 

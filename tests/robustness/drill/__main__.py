@@ -17,7 +17,7 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 
 from harness.cluster import GO_ETCD
-from harness.system import NoAnswer
+from harness.system import NoAnswer, parse_seeds
 from harness.witness import VERSITYGW
 
 from robustness.drill import pairs
@@ -41,11 +41,6 @@ class Result:
     is_ok: bool
     report: str
     tally: Tally
-
-
-def parse_seeds(text: str) -> list[int]:
-    ranges = [part.split("..") for part in text.split(",")]
-    return [seed for ends in ranges for seed in range(int(ends[0]), int(ends[-1]) + 1)]
 
 
 def parse_options() -> argparse.Namespace:

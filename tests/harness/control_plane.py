@@ -10,12 +10,14 @@ import urllib.error
 import urllib.request
 from collections.abc import Callable
 from pathlib import Path
+from typing import Any
 
-from container import Json
 from harness.certificates import identity, make_certificate
 
 SERVER = "https://127.0.0.1:6443"
-CONTROLLERS = "statefulset,garbage-collector,persistentvolumeclaim-protection"
+STORE = "http://127.0.0.1:12379"
+
+Json = dict[str, Any]
 
 
 def wait_for(what: str, condition: Callable[[], object], seconds: int = 300) -> None:
@@ -27,31 +29,42 @@ def wait_for(what: str, condition: Callable[[], object], seconds: int = 300) -> 
 
 
 class ControlPlane:
-    def __init__(self, programs: Path, logs: Path) -> None:
+    def __init__(
+        self, programs: Path, logs: Path, *, etcd_flags: str = "", api_flags: str = ""
+    ) -> None:
         self.logs = logs
+        self.processes: list[subprocess.Popen[bytes]] = []
         make_certificate(identity("ca"), "/CN=ca")
         make_certificate(identity("api"), "/CN=api", "IP:127.0.0.1", ca=identity("ca"))
         self.trust = ssl.create_default_context(cafile="ca.crt")
         Path("tokens").write_text("admin,admin,1,system:masters\n")
-        store = "http://127.0.0.1:12379"
-        self._start(f"""{programs}/etcd --data-dir control --listen-client-urls {store}
-            --advertise-client-urls {store} --listen-peer-urls http://127.0.0.1:12380""")
-        self._start(f"""kube-apiserver --etcd-servers {store} --bind-address 127.0.0.1
+        self._start(f"""{programs}/etcd --data-dir control --listen-client-urls {STORE}
+            --advertise-client-urls {STORE} --listen-peer-urls http://127.0.0.1:12380 {etcd_flags}""")
+        self._start(f"""kube-apiserver --etcd-servers {STORE} --bind-address 127.0.0.1
             --advertise-address 127.0.0.1 --endpoint-reconciler-type none --token-auth-file tokens
             --tls-cert-file api.crt --tls-private-key-file api.key
             --service-cluster-ip-range 192.0.2.0/24 --service-account-key-file api.crt
-            --service-account-signing-key-file api.key --service-account-issuer {SERVER}""")
+            --service-account-signing-key-file api.key --service-account-issuer {SERVER}
+            {api_flags}""")
         wait_for("the API server", lambda: self.call("GET", "api/v1/namespaces/default"), 600)
         self.write_kubeconfig(Path("kubeconfig"), "default")
-        controllers = ",".join(f"{name}-controller" for name in CONTROLLERS.split(","))
-        self._start(f"""kube-controller-manager --kubeconfig kubeconfig --secure-port 0
-            --leader-elect=false --controllers {controllers},serviceaccount-controller""")
 
-    def _start(self, command: str) -> None:
-        """The process ends with the pid namespace."""
+    def start_controllers(self, names: str, flags: str) -> subprocess.Popen[bytes]:
+        controllers = ",".join(f"{name}-controller" for name in names.split())
+        return self._start(f"""kube-controller-manager --kubeconfig kubeconfig --secure-port 0
+            --controllers {controllers} {flags}""")
+
+    def close(self) -> None:
+        for process in self.processes:
+            process.kill()
+            process.wait()
+
+    def _start(self, command: str) -> subprocess.Popen[bytes]:
+        """The process ends with close(), or with the pid namespace."""
         words = command.split()
-        with (self.logs / f"{Path(words[0]).name}.log").open("w") as log:
-            subprocess.Popen(words, stdout=log, stderr=log)
+        with (self.logs / f"{Path(words[0]).name}.log").open("a") as log:
+            self.processes.append(subprocess.Popen(words, stdout=log, stderr=log))
+        return self.processes[-1]
 
     @staticmethod
     def write_kubeconfig(path: Path, namespace: str) -> None:
