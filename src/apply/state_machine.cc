@@ -124,14 +124,6 @@ bool StateMachine::needs_flush() const {
   return state_.applied != cut_ || !state_.changes.empty() || storage_version_changed_ || state_.store->needs_flush();
 }
 
-bool StateMachine::db_lacks_metadata() const {
-  const auto is_metadata = [](const bolt::Write& one) {
-    return one.bucket != bolt::schema::kLease;
-  };
-  return storage_version_changed_ || state_.store->compaction_needs_flush() ||
-         std::ranges::any_of(state_.changes.writes(), is_metadata);
-}
-
 std::size_t StateMachine::unflushed_bytes() const {
   return state_.store->pending_bytes() + state_.changes.bytes() + flushing_bytes_;
 }

@@ -167,9 +167,6 @@ class StateMachine {
 
   // True if the db lacks something of the state that the next take_flush() would hold.
   bool needs_flush() const;
-  // True if the db lacks more than keys and leases: members, users, alarms, versions or a
-  // compaction.
-  bool db_lacks_metadata() const;
   // Bytes of changes that wait for a flush, or for the one under way: refuse proposals above a limit.
   std::size_t unflushed_bytes() const;
   // Cuts off everything that was applied since the last cut. The flush stage writes it

@@ -157,7 +157,6 @@ class Store {
   std::optional<FlushBatch> take_flush(std::size_t max_places = SIZE_MAX);
   // Something is there for take_flush().
   bool needs_flush() const;
-  bool compaction_needs_flush() const { return compaction_.needs_flush(); }
   // `batch` was committed and `db` sees it, in the same file or in the compacted copy that replaced it. Shows in the
   // next view. Errors: kCorrupt if the db does not have the key bucket.
   Status flushed(FlushBatch batch, bolt::ReadTx db);
