@@ -21,6 +21,9 @@ void forget_lost_claim(State& state, int id, const Options& options) {
   const bool has_lost = !can_win(state, id) && !(state.tickets[member.ticket].replies & bit(id));
   if (has_lost && is_outcome_final(options) && !options.has(Bug::kBelievesItsNote))
     member.is_armed = member.has_claimed = false;
+  if (member.has_claimed) return;
+  member.counter = 0;
+  member.lacks_counter = false;
 }
 
 void forget_ended_pairing(State& state, int id) {
@@ -76,7 +79,8 @@ void record_replies_and_notes(State& state, int number, const Options& options) 
     if (member.ticket != number) continue;
     if (options.rollback) (member.has_claimed ? ticket.was_claimed : ticket.was_noted) |= bit(id);
     const bool asks = member.has_claimed || options.has(Bug::kHoldsWithoutAClaim);
-    if (asks && ticket.object == won_by(id)) ticket.replies |= bit(id);
+    if (asks && ticket.object == won_by(id) && !is_behind_its_ticket(state, id, options))
+      ticket.replies |= bit(id);
   }
   if (state.has_rolled_back) ticket.was_noted = ticket.was_claimed = 0;
 }
@@ -89,6 +93,9 @@ void forget_unused_ticket(State& state, int number, const Options& options) {
   const bool is_pairing = is_in(&Member::pairing);
   if (is_outcome_final(options) && ticket.object != kOpen) ticket.swaps = 0;
   if (ticket.object != kTaken) ticket.former = kMissing;
+  if (ticket.object == kMissing) ticket.counter = 0;
+  if (ticket.object < kWonByFirstMember && !options.has(Bug::kCountsWithoutACondition))
+    ticket.counters_sent = {};
   if (!is_pairing) ticket.is_answered = false;
   if (!is_pairing && !ticket.offer.is_sent) ticket.offer = {};
   if (!options.has(Bug::kIgnoresTheTerm) && state.members[ticket.offer.to].term > ticket.offer.term)

@@ -84,8 +84,17 @@ bool can_win(const State& state, int id) {
   return member.holds || (may_claim && (object == kOpen || object == won_by(id)));
 }
 
+bool is_behind_its_ticket(const State& state, int id, const Options& options) {
+  const Member& member = state.members[id];
+  const Ticket& ticket = state.tickets[member.ticket];
+  if (!ticket.was_won_by(id) || options.has(Bug::kIgnoresTheCounter)) return false;
+  if (member.lacks_counter) return ticket.counter > 0 && options.has(Bug::kFencesWithoutACounter);
+  return ticket.counter > member.counter;
+}
+
 bool lacks_its_win(const State& state, int id, const Options& options) {
   const Member& member = state.members[id];
+  if (is_behind_its_ticket(state, id, options)) return true;
   if (state.tickets[member.ticket].was_won_by(id) && !member.has_claimed) return true;
   if (options.has(Bug::kChecksOnlyItsOwnTicket)) return false;
   return std::ranges::any_of(state.members, [&](const Member& partner) {
@@ -111,7 +120,8 @@ void take_ticket(State& state, int id, int ticket, const Options& options) {
   Member& member = state.members[id];
   member.ticket = ticket;
   member.is_armed = ticket != 0;
-  member.has_claimed = member.holds = false;
+  member.has_claimed = member.holds = member.lacks_counter = false;
+  member.counter = 0;
   member.pairing = 0;
   draw_word(state, id, options);
 }

@@ -17,6 +17,7 @@ using Byte = std::uint8_t;
 constexpr int kMaxMembers = 3;
 constexpr int kMaxLog = 5;
 constexpr int kMaxTerm = 4;
+constexpr int kMaxCounter = 7;
 constexpr int kTickets = 5;  // Ticket 0 means none.
 
 constexpr int bit(int number) {
@@ -64,6 +65,10 @@ struct Member {
   // The note, which survives a crash.
   Byte ticket;
   bool has_claimed;
+  Byte counter;  // A claim sets it to 1.
+  // An old release has dropped the counter. The next counter still exceeds `counter`, because the
+  // server derives it from the number of removed members, whose change has caused the rewrite.
+  bool lacks_counter;
 
   bool is_armed;  // This process may claim the ticket.
   bool holds;
@@ -103,6 +108,8 @@ struct Ticket {
   Byte was_noted;    // The members whose disk can be rolled back to a note that says "paired".
   Byte was_claimed;  // The same for a note that says "claimed".
   Byte barrier;      // The index that the notes record. Only with Options::checks.
+  Byte counter;
+  std::array<Byte, kMaxMembers> counters_sent;  // Each member's writes of the counter, as a mask.
   Offer offer;
 
   bool was_won_by(int id) const { return (object == kTaken ? former : object) == won_by(id); }
@@ -134,6 +141,8 @@ bool is_alone(const State& state, int id, const Options& options);
 bool is_quorum(const State& state, int id, int set, const Options& options);
 // Whether the member holds its ticket, or may still win it.
 bool can_win(const State& state, int id);
+// Whether the member has won its ticket, and the ticket's counter is ahead of its note.
+bool is_behind_its_ticket(const State& state, int id, const Options& options);
 // Whether the check at the member's start would fence it.
 bool lacks_its_win(const State& state, int id, const Options& options);
 

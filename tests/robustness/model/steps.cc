@@ -10,6 +10,8 @@ void Steps::find(const State& from, const Options& options, std::vector<Successo
     Steps steps(from, id, options, successors);
     steps.pass_check();
     steps.claim();
+    steps.advance_counter();
+    steps.deliver_counters();
     if (from.members[id].is_checking) continue;
     steps.campaign();
     steps.vote();
@@ -55,19 +57,29 @@ void Steps::restart() {
   const int excused = me_.has_claimed ? 0 : bit(id_);
   const auto change = [&](Member&) { crash(next_, id_, options_); };
   step("@ crashes and starts", 0, change, excused);
+  if (!options_.old_release || !me_.has_claimed) return;
+  step("@ runs an old release, which drops the counter, and starts", 0, [&](Member& me) {
+    me.lacks_counter = true;
+    change(me);
+  });
 }
 
 void Steps::roll_back() {
   if (!options_.rollback || from_.has_rolled_back) return;
-  roll_back_to(0, false);
+  roll_back_to(0, false, 0);
   for (int number = 1; number < kTickets; ++number) {
     const Ticket& ticket = from_.tickets[number];
-    if (ticket.was_noted & bit(id_)) roll_back_to(number, false);
+    if (ticket.was_noted & bit(id_)) roll_back_to(number, false, 0);
     const bool is_in_force =
         me_.ticket == number || (ticket.object == kOpen && !options_.has(Bug::kKeepsTheOldTicket));
     if ((ticket.was_claimed & bit(id_)) && (!is_in_force || options_.holder_rollback))
-      roll_back_to(number, true);
+      roll_back_to(number, true, me_.ticket == number ? me_.counter : options_.counts);
   }
+  const Ticket& present = from_.tickets[me_.ticket];
+  if (!present.was_won_by(id_)) return;
+  // The image is older than a counter that has reached the ticket.
+  for (int counter = 1; counter < present.counter; ++counter)
+    roll_back_to(me_.ticket, true, counter);
 }
 
 // Whether an image with this ticket and so many entries predates a win that can still be found.
@@ -80,7 +92,8 @@ bool Steps::leaves_proof(int ticket, int size) const {
 }
 
 // Term and vote survive a rollback, since raft itself is unsafe otherwise.
-void Steps::roll_back_to(int ticket, bool has_claimed) {
+// The writes of counters that the image already has are no longer in flight.
+void Steps::roll_back_to(int ticket, bool has_claimed, int counter) {
   const bool is_only_copy =
       from_.members[1 - id_].durable_prefix(from_.committed) < from_.committed.size;
   for (int size = 0; size <= me_.durable; ++size) {
@@ -89,6 +102,9 @@ void Steps::roll_back_to(int ticket, bool has_claimed) {
       me.durable = size;
       me.ticket = ticket;
       me.has_claimed = has_claimed;
+      me.counter = counter;
+      me.lacks_counter = false;
+      if (ticket == me_.ticket) next_.tickets[ticket].counters_sent[id_] &= ~(bit(counter + 1) - 1);
       me.is_checking = options_.checks && !options_.has(Bug::kVotesBeforeItsCheck);
       next_.has_rolled_back = true;
       next_.has_lost_a_win = is_only_copy;
@@ -107,6 +123,7 @@ void Steps::disturb_storage() {
       step("ticket # vanishes", number, [&](Member&) { object = kMissing; });
     if (options_.taken && !is_missing && from_.tickets[number].object != kTaken) {
       step("ticket # is taken", number, [&](Member&) {
+        if (options_.has(Bug::kTakingErasesTheCounter)) next_.tickets[number].counter = 0;
         if (!options_.has(Bug::kTakingErasesTheWinner)) next_.tickets[number].former = object;
         object = kTaken;
       });

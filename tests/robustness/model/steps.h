@@ -58,6 +58,8 @@ class Steps {
   // These are in witness_steps.cc.
   void pass_check();
   void claim();
+  void advance_counter();
+  void deliver_counters();
   void begin_pairing();
   void continue_pairing();
   bool may_accept(const Offer& offer) const;
@@ -67,7 +69,7 @@ class Steps {
   void restart();
   void roll_back();
   bool leaves_proof(int ticket, int size) const;
-  void roll_back_to(int ticket, bool has_claimed);
+  void roll_back_to(int ticket, bool has_claimed, int counter);
   void disturb_storage();
 
   const State& from_;

@@ -1,4 +1,4 @@
-// The steps of the witness, as in src/policy/witness: claiming a ticket, and pairing.
+// The steps of the witness, as in src/policy/witness: claiming a ticket, counting, and pairing.
 #include <algorithm>
 #include <bit>
 #include <cstring>
@@ -40,6 +40,7 @@ void Steps::claim() {
   if (me_.is_armed && !me_.has_claimed) {
     step("@ notes its claim and sends the swap of ticket #", me_.ticket, [&](Member& me) {
       me.has_claimed = true;
+      me.counter = std::min(1, options_.counts);
       next_.tickets[me.ticket].swaps |= bit(id_);
     });
   }
@@ -57,6 +58,36 @@ void Steps::claim() {
   }
   if (options_.recover && me_.ticket != 0 && !me_.is_armed)
     step("@ is recovered", 0, [](Member& me) { me.is_armed = true; });
+}
+
+// The note is durable before the write is sent. A crash in between, and a write that fails, are the
+// same as a write that never arrives.
+void Steps::advance_counter() {
+  const bool reuses = me_.lacks_counter && options_.has(Bug::kReusesACounter);
+  const int next = 1 + (reuses ? from_.tickets[me_.ticket].counter : me_.counter);
+  if (!me_.holds || next > options_.counts) return;
+  const auto send = [&](Member&) { next_.tickets[me_.ticket].counters_sent[id_] |= bit(next); };
+  if (options_.has(Bug::kCountsInTheTicketFirst)) step("@ sends the counter #", next, send);
+  step("@ notes and sends the counter #", next, [&](Member& me) {
+    me.counter = next;
+    me.lacks_counter = false;
+    send(me);
+  });
+}
+
+// The condition of the write covers only the winner, so a late write can lower the counter.
+void Steps::deliver_counters() {
+  for (int number = 1; number < kTickets; ++number) {
+    const Ticket& ticket = from_.tickets[number];
+    if (ticket.object != won_by(id_) && !options_.has(Bug::kCountsWithoutACondition)) continue;
+    for (int counter = 1; counter <= options_.counts; ++counter) {
+      if (!(ticket.counters_sent[id_] & bit(counter))) continue;
+      step("@'s counter # reaches its ticket", counter, [&](Member&) {
+        next_.tickets[number].object = won_by(id_);
+        next_.tickets[number].counter = counter;
+      });
+    }
+  }
 }
 
 // The leader first wins the old ticket if it can. It then creates a new one, gives up the old one,
