@@ -62,6 +62,15 @@ Status Tickets::swap(const ticket::Name& name, const std::string& version, Membe
   });
 }
 
+Status Tickets::advance(const ticket::Name& name, const ticket::Ticket& won,
+                        std::uint64_t counter) {
+  return change([=, this]() -> Status {
+    if (peek(name.text).version != won.version) return fail(Errc::kExists);
+    objects_[name.text].counter = counter;
+    return {};
+  });
+}
+
 Status Tickets::remove(const ticket::Name& name) {
   return change([this, text = name.text]() -> Status {
     objects_.erase(text);

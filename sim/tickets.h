@@ -1,5 +1,5 @@
 // Tickets: the witness's storage. It is slow, fails before or after a change, makes a change late,
-// or is gone for a while. Its swap is sound, and its objects never go back to an earlier state.
+// or is gone for a while. Its swap is sound, and only a late counter takes an object back.
 //
 // Owner: the World. All members share it.
 #pragma once
@@ -22,6 +22,8 @@ class Tickets : public ticket::Store {
   Status create(const ticket::Name& name) override;
   Result<ticket::Ticket> read(const ticket::Name& name) override;
   Status swap(const ticket::Name& name, const std::string& version, MemberId winner) override;
+  Status advance(const ticket::Name& name, const ticket::Ticket& won,
+                 std::uint64_t counter) override;
   Status remove(const ticket::Name& name) override;
 
   // The time until a call reaches the storage, or until its reply arrives.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <thread>
 #include <utility>
 
 #include "cluster/member.h"
@@ -20,7 +21,12 @@ constexpr RequestLimits kTicketLimits{.min_stall_timeout = std::chrono::seconds(
                                       .max_retries = 2,
                                       .max_object_bytes = 64 << 10};
 
-// Release 1.3.0 rejects any addition to a ticket's content, but ignores its metadata.
+// Some storages allow one write a second to a key, and answer 429 to the next.
+constexpr int kTooManyWrites = 429;
+constexpr std::chrono::seconds kPauseAfterTooManyWrites{1};
+
+// Releases up to 1.4.0 reject any addition to a ticket's content, but ignore unknown metadata.
+constexpr const char* kCounterHeader = "x-amz-meta-counter";
 constexpr const char* kFormerWinnerHeader = "x-amz-meta-won-by";
 
 // The name makes the ETag of each ticket unique.
@@ -32,14 +38,15 @@ Result<ticket::Ticket> parse_ticket(const ticket::Name& name, const BlockingHttp
   using State = ticket::Ticket::State;
   const std::string etag(got.header("etag"));
   if (got.body == ticket_content(name, "open")) return ticket::Ticket{State::kOpen, {}, etag};
+  const std::uint64_t counter = ticket::parse_counter(got.header(kCounterHeader));
   MemberId former_winner;
   for (const MemberId winner : name.members) {
     if (got.body == ticket_content(name, cluster::to_hex(winner)))
-      return ticket::Ticket{State::kWon, winner, etag};
+      return ticket::Ticket{State::kWon, winner, etag, {}, counter};
     if (got.header(kFormerWinnerHeader) == cluster::to_hex(winner)) former_winner = winner;
   }
   if (got.body == ticket_content(name, cluster::to_hex(ticket::kRecovery)))
-    return ticket::Ticket{State::kWon, ticket::kRecovery, etag, former_winner};
+    return ticket::Ticket{State::kWon, ticket::kRecovery, etag, former_winner, counter};
   return fail(Errc::kCorrupt, "the object " + name.text + " is not a valid ticket");
 }
 
@@ -112,36 +119,55 @@ Result<ticket::Ticket> BucketTickets::read(const ticket::Name& name) {
   return found;
 }
 
+Status BucketTickets::swap(const ticket::Name& name, const std::string& version, MemberId winner) {
+  return replace(name, {.winner = winner, .version = version});
+}
+
+Status BucketTickets::advance(const ticket::Name& name, const ticket::Ticket& won,
+                              std::uint64_t counter) {
+  return replace(name, {.winner = won.winner, .version = won.version, .counter = counter});
+}
+
 // A storage may ignore a condition in a form that it does not know. So the form changes only if no
 // swap has succeeded yet, and a read shows that the rejection was wrong. Later swaps keep the form,
 // which lets the tests of the storage cover it.
-Status BucketTickets::swap(const ticket::Name& name, const std::string& version, MemberId winner) {
+Status BucketTickets::replace(const ticket::Name& name, const ticket::Ticket& next) {
+  const std::string& version = next.version;
   EtagForm form = etag_form_;
-  const Status swapped = swap_in_form(name, version, winner, form);
+  const Status swapped = replace_in_form(name, next, form);
   const bool is_rejected = !swapped && swapped.error().code == Errc::kExists;
   if (!is_rejected || form.has_worked || !is_quoted_etag(version)) return swapped;
   TRY_ASSIGN(const ticket::Ticket present, read(name));
   if (present.version != version) return swapped;
   etag_form_.compare_exchange_strong(form, {.is_bare = !form.is_bare, .has_worked = false});
-  return swap_in_form(name, version, winner, etag_form_);
+  return replace_in_form(name, next, etag_form_);
 }
 
-Status BucketTickets::swap_in_form(const ticket::Name& name, const std::string& version,
-                                   MemberId winner, EtagForm form) {
+Status BucketTickets::replace_in_form(const ticket::Name& name, const ticket::Ticket& next,
+                                      EtagForm form) {
+  const std::string& version = next.version;
   const std::string bare =
       is_quoted_etag(version) ? version.substr(1, version.size() - 2) : version;
   const auto is_plain = [](char one) { return one >= ' ' && one <= '~'; };
   if (bare.empty() || bare == "*" || !std::ranges::all_of(bare, is_plain))
     return fail(Errc::kInvalid, "the version is not a valid ETag");
-  const std::string content = ticket_content(name, cluster::to_hex(winner));
+  const std::string content = ticket_content(name, cluster::to_hex(next.winner));
   Client::Request request = uploader_.request_for(target_.prefix + name.text, content);
   request.headers.emplace_back("if-match", form.is_bare ? bare : version);
-  if (winner == ticket::kRecovery) {
+  std::uint64_t counter = next.counter;
+  if (next.winner == ticket::kRecovery) {
     TRY_ASSIGN(const ticket::Ticket present, read(name));
     if (present.winning_member() != MemberId(0))
       request.headers.emplace_back(kFormerWinnerHeader, cluster::to_hex(present.winning_member()));
+    counter = present.counter;
   }
-  if (const Status put = check_change(uploader_.upload(request)); !put) {
+  if (counter != 0) request.headers.emplace_back(kCounterHeader, std::to_string(counter));
+  Client::Outcome outcome = uploader_.upload(request);
+  if (outcome.rejection.status == kTooManyWrites) {
+    std::this_thread::sleep_for(kPauseAfterTooManyWrites);
+    outcome = uploader_.upload(request);
+  }
+  if (const Status put = check_change(outcome); !put) {
     const Errc code = put.error().code;
     return code == Errc::kExists || code == Errc::kNotExist ? fail(Errc::kExists) : put;
   }

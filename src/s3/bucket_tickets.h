@@ -1,4 +1,4 @@
-// BucketTickets: the witness's tickets in a bucket. The swap is a PUT with If-Match.
+// BucketTickets: the witness's tickets in a bucket. Each change is a PUT with If-Match.
 //
 // Unlike S3Store, it never drops a condition that the storage rejects, and never retries a
 // creation that may have taken effect.
@@ -25,6 +25,8 @@ class BucketTickets : public ticket::Store {
   Status create(const ticket::Name& name) override;
   Result<ticket::Ticket> read(const ticket::Name& name) override;
   Status swap(const ticket::Name& name, const std::string& version, MemberId winner) override;
+  Status advance(const ticket::Name& name, const ticket::Ticket& won,
+                 std::uint64_t counter) override;
   Status remove(const ticket::Name& name) override;
 
  private:
@@ -37,8 +39,9 @@ class BucketTickets : public ticket::Store {
 
   BucketTickets(Target target, Dependencies dependencies, std::string ca_file);
 
-  Status swap_in_form(const ticket::Name& name, const std::string& version, MemberId winner,
-                      EtagForm form);
+  // Writes `next` if the ticket still has next.version.
+  Status replace(const ticket::Name& name, const ticket::Ticket& next);
+  Status replace_in_form(const ticket::Name& name, const ticket::Ticket& next, EtagForm form);
   Status check_change(const Client::Outcome& outcome) const;
   tl::unexpected<Error> failed(const Client::Outcome& outcome) const;
 

@@ -1,5 +1,6 @@
 #include "s3/bucket_tickets.h"
 
+#include <chrono>
 #include <functional>
 
 #include "s3/testing/fixture.h"
@@ -35,8 +36,8 @@ class BucketTicketsTest : public Fixture {
   // `understand` turns the header If-Match into the ETag to compare. An empty ETag always passes.
   static RecordingServer::Handler one_object(
       const std::function<std::string(const std::string&)>& understand = std::identity()) {
-    return [=, content = std::string(),
-            won_by = std::string()](const rpc::HttpRequest& request) mutable {
+    return [=, content = std::string(), won_by = std::string(),
+            counter = std::string()](const rpc::HttpRequest& request) mutable {
       std::string condition(request.header("if-match"));
       if (!condition.empty()) condition = understand(condition);
       if (content.empty() && (request.method != "PUT" || !condition.empty()))
@@ -45,9 +46,11 @@ class BucketTicketsTest : public Fixture {
         return error_response(412, "PreconditionFailed");
       if (request.method != "GET") content = request.body.view();
       if (request.method != "GET") won_by = request.header("x-amz-meta-won-by");
+      if (request.method != "GET") counter = request.header("x-amz-meta-counter");
       rpc::HttpResponse response = ok(request.method == "GET" ? content : "");
       response.headers.emplace_back("etag", etag_of(content));
       if (!won_by.empty()) response.headers.emplace_back("x-amz-meta-won-by", won_by);
+      if (!counter.empty()) response.headers.emplace_back("x-amz-meta-counter", counter);
       return response;
     };
   }
@@ -85,6 +88,37 @@ TEST_F(BucketTicketsTest, KeepsTheWinningMemberWhenARecoveryTakesTheTicket) {
     EXPECT_TRUE(tickets_->read(name_)->is_won_by(ticket::kRecovery));
     EXPECT_EQ(tickets_->read(name_)->winning_member(), winner);
   }
+}
+
+TEST_F(BucketTicketsTest, AdvancesTheCounterOnlyWhileTheWinnerStays) {
+  serve_tickets(one_object());
+  ASSERT_TRUE(tickets_->create(name_));
+  ASSERT_TRUE(tickets_->swap(name_, tickets_->read(name_)->version, kFirst));
+  const ticket::Ticket won = tickets_->read(name_).value();
+  EXPECT_TRUE(succeeds(tickets_->advance(name_, won, 12)));
+  EXPECT_EQ(storage_->last().body.view(), name_.text + " a\n");
+  EXPECT_EQ(storage_->last().header("x-amz-meta-counter"), "12");
+  EXPECT_EQ(tickets_->read(name_)->counter, 12U);
+  ASSERT_TRUE(tickets_->swap(name_, won.version, ticket::kRecovery));
+  EXPECT_TRUE(fails(tickets_->advance(name_, won, 13), Errc::kExists, ""));
+  EXPECT_TRUE(tickets_->read(name_)->is_won_by(ticket::kRecovery));
+  EXPECT_EQ(tickets_->read(name_)->counter, 12U);
+  ASSERT_TRUE(tickets_->remove(name_));
+  EXPECT_TRUE(fails(tickets_->advance(name_, won, 13), Errc::kExists, ""));
+  EXPECT_EQ(tickets_->read(name_)->state, ticket::Ticket::State::kMissing);
+}
+
+TEST_F(BucketTicketsTest, TakesATicketWithinASecondOfTheLastWrite) {
+  using SteadyClock = std::chrono::steady_clock;
+  serve_tickets([bucket = one_object(),
+                 free_at = SteadyClock::time_point()](const rpc::HttpRequest& request) mutable {
+    if (request.method != "PUT") return bucket(request);
+    if (SteadyClock::now() < free_at) return error_response(429, "TooManyRequests");
+    free_at = SteadyClock::now() + std::chrono::seconds(1);
+    return bucket(request);
+  });
+  ASSERT_TRUE(tickets_->create(name_));
+  EXPECT_TRUE(succeeds(tickets_->swap(name_, tickets_->read(name_)->version, ticket::kRecovery)));
 }
 
 TEST_F(BucketTicketsTest, DistinguishesAMissingTicketFromAMissingBucket) {

@@ -2,6 +2,7 @@
 
 #include <sys/vfs.h>
 
+#include <array>
 #include <vector>
 
 #include "cluster/member.h"
@@ -16,6 +17,19 @@ std::vector<Ticket> possible_states(const Name& name) {
   for (const MemberId winner : {name.members[0], name.members[1], kRecovery})
     states.push_back({Ticket::State::kWon, winner, cluster::to_hex(winner)});
   return states;
+}
+
+// The file is overwritten in place. With two copies, a torn write cannot show a higher counter.
+std::string counter_line(std::uint64_t counter) {
+  return std::to_string(counter) + " " + std::to_string(counter) + "\n";
+}
+
+Result<std::uint64_t> read_counter(base::File& file) {
+  std::array<char, 64> bytes = {};
+  TRY_ASSIGN(const std::size_t size, file.pread(0, bytes.data(), bytes.size()));
+  const std::string_view content(bytes.data(), size);
+  const std::uint64_t counter = parse_counter(content);
+  return content.starts_with(counter_line(counter)) ? counter : 0;
 }
 
 bool is_on_fuse(const std::string& folder) {
@@ -68,7 +82,9 @@ Result<Ticket> FolderStore::read(const Name& name) {
     const auto file = files_->open(path_of(name, state.version), base::OpenMode::kRead);
     if (!file && file.error().code == Errc::kNotExist) continue;
     if (!file) return fail(file.error());
-    if (!state.is_open()) TRY(files_->sync_directory(folder_));
+    if (state.is_open()) return state;
+    TRY(files_->sync_directory(folder_));
+    TRY_ASSIGN(state.counter, read_counter(**file));
     if (state.is_won_by(kRecovery)) {
       TRY_ASSIGN(state.former_winner, find_former_winner(name));
     }
@@ -86,6 +102,14 @@ Status FolderStore::swap(const Name& name, const std::string& version, MemberId 
   Status renamed = files_->rename(path_of(name, version), path_of(name, cluster::to_hex(winner)));
   if (!renamed && renamed.error().code == Errc::kNotExist) renamed.error().code = Errc::kExists;
   return renamed;
+}
+
+Status FolderStore::advance(const Name& name, const Ticket& won, std::uint64_t counter) {
+  const auto file =
+      files_->open(path_of(name, cluster::to_hex(won.winner)), base::OpenMode::kReadWrite);
+  if (!file) return file.error().code == Errc::kNotExist ? fail(Errc::kExists) : fail(file.error());
+  TRY((*file)->pwrite(0, counter_line(counter)));
+  return (*file)->sync_data();
 }
 
 Status FolderStore::remove(const Name& name) {

@@ -3,6 +3,7 @@
 // An open ticket is the empty file NAME.open. The swap renames it to NAME.<winner's id>, which
 // succeeds for one caller only. The store never makes the directory, which may be a missing mount.
 // Before kRecovery replaces a winner, the empty file NAME.won-by-<id> records that winner.
+// The counter is the content of the ticket's file, so it follows the file through a rename.
 #pragma once
 
 #include <memory>
@@ -23,6 +24,7 @@ class FolderStore : public Store {
   Status create(const Name& name) override;
   Result<Ticket> read(const Name& name) override;
   Status swap(const Name& name, const std::string& version, MemberId winner) override;
+  Status advance(const Name& name, const Ticket& won, std::uint64_t counter) override;
   Status remove(const Name& name) override;
 
  private:

@@ -64,6 +64,42 @@ TEST_F(FolderTickets, KeepsTheWinningMemberWhereverARecoveryFails) {
   EXPECT_EQ(files(), (std::vector{name_.text + ".ffffffffffffffff", name_.text + ".won-by-b"}));
 }
 
+TEST_F(FolderTickets, KeepsTheCounterInTheWinnersFile) {
+  ASSERT_TRUE(store_.swap(name_, "open", kFirst));
+  EXPECT_EQ(read().counter, 0U);
+  ASSERT_TRUE(store_.advance(name_, read(), 199));
+  disk_->crash(base::lose_all());
+  EXPECT_EQ(files(), std::vector{name_.text + ".a"});
+  EXPECT_EQ(disk_->contents("/tickets/" + name_.text + ".a"), "199 199\n");
+  EXPECT_EQ(read().counter, 199U);
+  ASSERT_TRUE(store_.advance(name_, read(), 7));  // A late write leaves a remainder in the file.
+  EXPECT_EQ(read().counter, 7U);
+}
+
+TEST_F(FolderTickets, ReadsATornCounterAsNone) {
+  ASSERT_TRUE(store_.swap(name_, "open", kFirst));
+  for (const char* begun : {"2", "200", "200 2", "x"}) {
+    ASSERT_TRUE(store_.advance(name_, read(), 199));
+    const auto file = disk_->open("/tickets/" + name_.text + ".a", base::OpenMode::kReadWrite);
+    ASSERT_TRUE(file.value()->pwrite(0, begun));
+    EXPECT_TRUE(read().is_won_by(kFirst));
+    EXPECT_EQ(read().counter, 0U) << begun;
+  }
+}
+
+TEST_F(FolderTickets, AdvancesNeitherATakenNorARemovedTicket) {
+  ASSERT_TRUE(store_.swap(name_, "open", kFirst));
+  const Ticket won = read();
+  ASSERT_TRUE(store_.advance(name_, won, 2));
+  ASSERT_TRUE(store_.swap(name_, won.version, kRecovery));
+  EXPECT_EQ(store_.advance(name_, won, 3).error().code, Errc::kExists);
+  EXPECT_TRUE(read().is_won_by(kRecovery));
+  EXPECT_EQ(read().counter, 2U);
+  ASSERT_TRUE(store_.remove(name_));
+  EXPECT_EQ(store_.advance(name_, won, 3).error().code, Errc::kExists);
+  EXPECT_TRUE(files().empty());
+}
+
 TEST_F(FolderTickets, DoesNotSwapARemovedTicket) {
   EXPECT_TRUE(store_.remove(name_));
   EXPECT_TRUE(store_.remove(name_));

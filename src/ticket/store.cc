@@ -1,5 +1,6 @@
 #include "ticket/store.h"
 
+#include <charconv>
 #include <utility>
 
 #include "cluster/member.h"
@@ -47,6 +48,12 @@ std::string draw_name(const std::function<std::uint64_t()>& random) {
 
 bool is_name(std::string_view text) {
   return text.size() == kNameDigits && text.find_first_not_of("0123456789abcdef") == text.npos;
+}
+
+std::uint64_t parse_counter(std::string_view text) {
+  std::uint64_t counter = 0;
+  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), counter);
+  return parsed.ec == std::errc() ? counter : 0;
 }
 
 Result<Attempt> try_to_win(Store& store, const Name& name, const std::string& version,

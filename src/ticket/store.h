@@ -30,6 +30,8 @@ struct Name {
 // Returns 128 random bits as the text of a name. `random` returns 64 bits.
 std::string draw_name(const std::function<std::uint64_t()>& random);
 bool is_name(std::string_view text);
+// Returns the decimal number with which the text begins, or 0.
+std::uint64_t parse_counter(std::string_view text);
 
 struct Ticket {
   enum class State : std::uint8_t { kMissing, kOpen, kWon };
@@ -39,6 +41,7 @@ struct Ticket {
   std::string version = {};  // The condition of a swap: an ETag, or the ending of a file's name.
   // The member from which kRecovery has taken the ticket, or 0.
   MemberId former_winner = {};
+  std::uint64_t counter = 0;  // See Store::advance(). It is 0 if it is missing or damaged.
 
   bool is_open() const { return state == State::kOpen; }
   bool is_won_by(MemberId id) const { return state == State::kWon && winner == id; }
@@ -56,8 +59,13 @@ class Store {
   // A winner that it returns is durable.
   virtual Result<Ticket> read(const Name& name) = 0;
   // Names `winner` if the ticket still has that version. A member that kRecovery replaces becomes
-  // the former winner. Errors: kExists if the ticket has another version, or is missing.
+  // the former winner, and its counter stays.
+  // Errors: kExists if the ticket has another version, or is missing.
   virtual Status swap(const Name& name, const std::string& version, MemberId winner) = 0;
+  // Sets the counter of a ticket that a read has found won. It never creates a ticket, or changes
+  // the winner. The version need not change, so a write that arrives late can lower the counter.
+  // Errors: kExists if the ticket has another winner by now, or is missing.
+  virtual Status advance(const Name& name, const Ticket& won, std::uint64_t counter) = 0;
   // Succeeds also if the ticket is missing.
   virtual Status remove(const Name& name) = 0;
 };

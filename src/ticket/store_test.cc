@@ -43,6 +43,7 @@ class FlawedStore : public Store {
     if (flaw_ == Flaw::kLosesReplies) return fail(Errc::kIo, "the reply is lost");
     return {};
   }
+  Status advance(const Name&, const Ticket&, std::uint64_t) override { return fail(Errc::kIo); }
   Status remove(const Name&) override {
     ticket = {};
     return {};
