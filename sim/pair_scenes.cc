@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "policy/witness/note.h"
 #include "sim/world.h"
 
 namespace etcd::sim {
@@ -31,7 +32,7 @@ void World::play_pair() {
   ++scenes_played_;
   tickets_.delay_a_read(0);
   if (!is_calm) return rng_.one_in(4) ? split_pair(one, other) : disturb_a_pairing(one, other);
-  switch (rng_.below(10)) {
+  switch (rng_.below(11)) {
     case 0: return fail_over(one, other);
     case 1: return fail_inside_a_pairing();
     case 2: return roll_back_a_disk(one, other);
@@ -40,7 +41,8 @@ void World::play_pair() {
     case 5: return restart_a_holder(one, other);
     case 6: return go_alone_during_an_offer(one, other);
     case 7: return repeat_an_offer_after_a_rollback(one, other);
-    case 8: return lose_a_win(one, other);
+    case 8:
+    case 9: return lose_a_win(one, other);
     default: return split_pair(one, other);
   }
 }
@@ -233,10 +235,11 @@ void World::expect_no_lead_from(const DiskImage& early, Member& one, Member& oth
   one.expect_no_difference();
 }
 
-// The holder returns with an image from before its win, which may be older than the pairing too.
-// The storage fails briefly, or for long if the loser has read it.
+// The holder returns with an image from before its win, which may be older than the pairing too,
+// or with an image from its time alone. The storage fails briefly, or for long if the loser has
+// read a win that the image lacks.
 void World::lose_a_win(Member& holder, Member& loser) {
-  const DiskImage early = holder.copy_disk();
+  DiskImage early = holder.copy_disk();
   if (rng_.one_in(2)) {
     Member& restarted = rng_.one_in(2) ? holder : loser;
     restarted.end(false);
@@ -245,6 +248,19 @@ void World::lose_a_win(Member& holder, Member& loser) {
   }
   loser.end(false);
   expect_writes_alone(holder);
+  const bool has_claim = rng_.one_in(2);
+  if (has_claim) {
+    pass(static_cast<std::int64_t>(rng_.below(6 * kSecond)));
+    early = holder.copy_disk();
+    // A holder advances its counter at each start, and at each read of the ticket.
+    if (holder.is_up() && rng_.one_in(2)) {
+      holder.end(true);
+      holder.start();
+    } else {
+      pass(policy::kMaxCounterInterval / std::chrono::nanoseconds(1) + 2 * kSecond);
+    }
+    expect_writes_alone(holder);
+  }
   if (holder.is_up()) holder.end(false);
   pass(kSecond);
   const DiskImage latest = holder.copy_disk();
@@ -253,7 +269,7 @@ void World::lose_a_win(Member& holder, Member& loser) {
   Member& first = rng_.one_in(2) ? holder : loser;
   first.start();
   pass(kSecond / 2 + static_cast<std::int64_t>(rng_.below(kSecond)));
-  tickets_.fail_for(&first == &loser ? kPairLimitNs : kSecond);
+  tickets_.fail_for(&first == &loser && !has_claim ? kPairLimitNs : kSecond);
   start_all();
   if (wait_until([this] { return leader() != nullptr; }, 3 * kPairLimitNs))
     return violate(&holder, "forms a quorum, though it has lost its win");

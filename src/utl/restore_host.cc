@@ -22,7 +22,6 @@
 #include "utl/file_owner.h"
 #include "utl/opened_archive.h"
 #include "utl/printing.h"
-#include "utl/recover_witness.h"
 
 namespace etcd::utl {
 
@@ -72,8 +71,8 @@ Status RestoreHost::take_folders(const ServerSettings& server) {
   TRY(complete_path(wal, server.wal_folder, "--wal-dir"));
   settings_.data_folder = real_folder(settings_.data_folder);
   if (!wal.empty()) wal = real_folder(wal);
-  if (!is_elsewhere) old_note_ = policy::read_witness_note(world_.files, settings_.data_folder);
-  if (old_note_ && *old_note_) adopt_storage_variables(server);
+  if (!is_elsewhere) old_ticket_ = ReplacedTicket(world_.files, settings_.data_folder);
+  if (old_ticket_.has_note()) adopt_storage_variables(server);
   replacement_.label = time_for_names();
   replacement_.on_kept = [this](const datadir::Kept& kept) { kept_.push_back(kept); };
   return take_owner(server);
@@ -128,6 +127,18 @@ void RestoreHost::read_replaced() {
   highest_revision_ = replaced_->state.revision;
 }
 
+// If the old data cannot be read, the settings name the other members, without their ids.
+std::vector<cluster::Member> RestoreHost::old_members() const {
+  if (replaced_) return replaced_->state.members;
+  std::vector<cluster::Member> others;
+  for (const auto& [name, peer_urls] : members_.of_settings) {
+    if (name == members_.self.name) continue;
+    others.emplace_back().name = name;
+    others.back().peer_urls = peer_urls;
+  }
+  return others;
+}
+
 // Without old data, only the server's archive knows the cluster that a snapshot replaces.
 Status RestoreHost::read_own_archive(const ServerSettings& server) {
   cli::note(
@@ -151,7 +162,7 @@ Status RestoreHost::prepare(const ServerSettings& server, std::string& name,
   TRY(take_folders(server));
   TRY(take_members(server, name, initial_cluster));
   read_replaced();
-  return {};
+  return was_in_use_ ? Status() : old_ticket_.begin_watch(old_members());
 }
 
 Status RestoreHost::prepare_snapshot(const std::string& snapshot) {
@@ -214,11 +225,12 @@ Result<MemberList> RestoreHost::choose_members(const restore::DbState& backup,
                 "the server is set to --force-new-cluster, so it would remove the other members; "
                 "remove that setting");
   }
+  TRY(old_ticket_.finish_watch(world_.progress));
   return members;
 }
 
 void RestoreHost::take_old_ticket() {
-  has_taken_ticket_ = take_replaced_ticket(old_note_);
+  has_taken_ticket_ = old_ticket_.take();
 }
 
 void RestoreHost::report(const std::vector<std::string>& data_folders, Report& report) const {

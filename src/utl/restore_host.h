@@ -12,10 +12,10 @@
 
 #include "base/result.h"
 #include "cli/flag.h"
-#include "policy/witness/note.h"
 #include "restore/restore.h"
 #include "utl/commands.h"
 #include "utl/member_lists.h"
+#include "utl/recover_witness.h"
 #include "utl/replaced_member.h"
 #include "utl/report.h"
 #include "utl/server_settings.h"
@@ -45,7 +45,8 @@ class RestoreHost {
   std::string needed_bump(Revision first, Revision base = {}) const;
   // Its text has the command with `flags`.
   Error lowering_error(Revision first, const std::vector<std::string>& flags) const;
-  // See MemberFacts::is_backup_current. Errors: kInvalid, kLocked.
+  // It is the last check before the data is replaced, so it also waits to see that no member of
+  // a pair is running. See MemberFacts::is_backup_current. Errors: kInvalid, kLocked.
   Result<MemberList> choose_members(const restore::DbState& backup, bool is_current) const;
 
   // Call it after the restore has succeeded. It keeps the old members of a pair from serving alone.
@@ -61,6 +62,7 @@ class RestoreHost {
                       const std::string& initial_cluster);
   Status take_owner(const ServerSettings& server);
   void read_replaced();
+  std::vector<cluster::Member> old_members() const;
   Status read_own_archive(const ServerSettings& server);
 
   Settings settings_;
@@ -68,8 +70,8 @@ class RestoreHost {
   restore::Replacement replacement_;
   std::optional<ReplacedMember> replaced_;
   Revision highest_revision_;  // Of the cluster that is replaced, as far as it is known.
-  // The note of the server's own data directory, if that is the directory to replace.
-  Result<std::optional<policy::WitnessNote>> old_note_ = std::nullopt;
+  // The ticket of the server's own data directory, if that is the directory to replace.
+  ReplacedTicket old_ticket_;
   bool has_taken_ticket_ = false;
   bool was_in_use_ = false;
   MemberFacts members_;

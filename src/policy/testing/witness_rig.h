@@ -38,11 +38,12 @@ inline node::PeerResponse answer_with(const WitnessReply& reply) {
 
 struct WitnessRig {
   // The member has a note of kTicket, which is open.
-  explicit WitnessRig(NoteState state = NoteState::kPaired) {
+  explicit WitnessRig(NoteState state = NoteState::kPaired, std::uint64_t counter = 0) {
     CHECK(single->wait_ready());
     change_members(raft::ConfChangeType::kAddLearnerNode, kPartner);
     start.data_folder = "/data";
     note.state = state;
+    note.counter = counter;
     CHECK(disk.make_directories("/data/member") && write_witness_note(disk, "/data", note));
     CHECK(share->make_directory("/tickets") && store->create(note.name()));
     view.partner = kPartner;
@@ -74,6 +75,10 @@ struct WitnessRig {
   void award(MemberId winner) const {
     CHECK(store->swap(note.name(), store->read(note.name())->version, winner).has_value());
   }
+  ticket::Ticket stored_ticket() const { return store->read(note.name()).value(); }
+  void set_counter(std::uint64_t counter) const {
+    CHECK(store->advance(note.name(), stored_ticket(), counter).has_value());
+  }
   // The endings of kTicket's files.
   Endings endings() const {
     Endings found;
@@ -99,7 +104,10 @@ struct WitnessRig {
   node::NodeAccess make_access() {
     node::NodeAccess access = single->node().access();
     access.set_ignores_partner = [this](bool is_set) { ignores_partner = is_set; };
-    access.set_hold = [this](raft::Hold, auto done) { done(view); };
+    access.set_hold = [this](raft::Hold given, auto done) {
+      hold = given;
+      done(view);
+    };
     return access;
   }
 
@@ -112,6 +120,7 @@ struct WitnessRig {
   base::KeptLog log;
   PairView view;
   bool ignores_partner = false;
+  raft::Hold hold;
   Result<node::PeerResponse> answer = fail(Errc::kTimeout);
   node::AskPeer ask = [this](const node::PeerRequest&, const auto& done) { done(answer); };
   node::StartOptions start;

@@ -90,8 +90,9 @@ void Admission::hear_question(const TicketReport& of_partner) {
 // changed. Each doubt is checked once, so that a failing storage causes only one delay.
 bool Admission::needs_new_check(const TicketReport& of_partner) const {
   const WinVerdict verdict = judge_win({partner_id_, of_partner, own_.report()}, {});
-  const bool is_known =
-      report_ && report_->ticket == of_partner.ticket && report_->is_cold == of_partner.is_cold;
+  const bool is_known = report_ && report_->ticket == of_partner.ticket &&
+                        report_->is_cold == of_partner.is_cold &&
+                        report_->counter == of_partner.counter;
   return verdict.is_lost || (!verdict.unread.empty() && !is_known);
 }
 
@@ -101,6 +102,7 @@ void Admission::reopen() {
   report_.reset();
   winners_.clear();
   read_deadline_.reset();
+  refused_at_.reset();
   silent_at_ = member_.jobs.now();
   ignore_partner();
 }
@@ -131,8 +133,12 @@ void Admission::decide() {
   admit();
 }
 
+// A sound holder may have advanced its counter since its report. Its next answer shows that, so the
+// message waits.
 void Admission::refuse() {
   read_deadline_.reset();
+  if (!refused_at_) refused_at_ = member_.jobs.now();
+  if (report_->counter != 0 && member_.jobs.now() - *refused_at_ < member_.election_timeout) return;
   if (std::exchange(has_refused_, true)) return;
   member_.site.logger.error(
       "refusing the other member: it has won the witness's ticket, but its data directory is older",
@@ -147,7 +153,7 @@ void Admission::read(const std::string& ticket) {
                   reading_.erase(ticket);
                   if (!found || found->state == ticket::Ticket::State::kMissing) return;
                   if (winners_.size() == kMaxKnownWinners) winners_.clear();
-                  winners_[ticket] = found->winning_member();
+                  winners_[ticket] = {found->winning_member(), found->counter};
                   decide();
                 });
 }

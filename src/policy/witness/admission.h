@@ -57,6 +57,7 @@ class Admission {
   std::set<std::string> reading_;
   std::chrono::nanoseconds silent_at_ = member_.jobs.now();
   std::optional<std::chrono::nanoseconds> read_deadline_;
+  std::optional<std::chrono::nanoseconds> refused_at_;
   bool is_silent_ = false;  // The partner's raft messages have stopped.
   bool answers_with_reports_ = false;
   bool is_first_check_ = true;  // This member's own disk cannot be rolled back while it runs.

@@ -36,6 +36,34 @@ TEST(Admission, RefusesAnImageOfAWinnerWhoseTicketWasTaken) {
   EXPECT_EQ(delay_after_absence(rig, sound), 1);
 }
 
+node::PeerResponse claimed_answer(std::uint64_t counter) {
+  const WitnessReply reply{.word = kWord, .report = {{.ticket = kTicket, .counter = counter}}};
+  return answer_with(reply);
+}
+
+TEST(Admission, RefusesAHolderThatIsBehindTheCounter) {
+  WitnessRig rig;
+  rig.award(kPartner);
+  rig.set_counter(6);
+  rig.answer = claimed_answer(5);
+  rig.run(5);
+  EXPECT_FALSE(rig.log.has("refusing the other member"));  // The report may be outdated.
+  rig.run(40);
+  EXPECT_TRUE(rig.ignores_partner);
+  EXPECT_EQ(rig.log.count("refusing the other member"), 1U);
+  EXPECT_EQ(delay_after_absence(rig, claimed_answer(6)), 1);
+}
+
+TEST(Admission, WaitsForItsOwnCounterOnlyBrieflyIfTheStorageFails) {
+  WitnessRig rig(NoteState::kClaimed, 5);
+  fail_calls(*rig.share, base::FileCall::kOpen);
+  rig.answer = answer_with({.word = kWord});
+  rig.run(15);
+  EXPECT_TRUE(rig.ignores_partner);
+  rig.run(10);
+  EXPECT_FALSE(rig.ignores_partner);
+}
+
 TEST(Admission, AdmitsAPartnerIfTheTicketWasOpenWhenItWasTaken) {
   WitnessRig rig;
   rig.award(ticket::kRecovery);

@@ -33,9 +33,17 @@ WinVerdict judge_win(const WinQuestion& question, const TicketWinners& winners) 
     const auto winner = winners.find(ticket);
     if (winner == winners.end()) {
       verdict.unread.insert(ticket);
-    } else if (winner->second == question.member) {
+    } else if (winner->second.member == question.member) {
       return {.is_lost = true};
     }
+  }
+  const TicketReport& own = question.of_member;
+  if (own.counter == 0 || own.ticket.empty()) return verdict;
+  const auto winner = winners.find(own.ticket);
+  if (winner == winners.end()) {
+    verdict.unread.insert(own.ticket);
+  } else if (winner->second.member == question.member && winner->second.counter > own.counter) {
+    return {.is_lost = true};
   }
   return verdict;
 }

@@ -1,8 +1,10 @@
-// Decides whether a member's data is older than a win of that member. Pure.
+// Decides whether a member's data is older than a win of that member, or than the counter that the
+// member has advanced since. Pure.
 //
 // A lost win leads to a fence, so it needs a proof. A missing or void note is not a proof.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <set>
@@ -13,8 +15,12 @@
 
 namespace etcd::policy {
 
-// The member that has won each ticket that was found in the storage, or 0.
-using TicketWinners = std::map<std::string, MemberId, std::less<>>;
+struct TicketWinner {
+  MemberId member = {};  // It is 0 if no member has won.
+  std::uint64_t counter = 0;
+};
+// The tickets that were found in the storage.
+using TicketWinners = std::map<std::string, TicketWinner, std::less<>>;
 
 struct WinQuestion {
   MemberId member;

@@ -19,23 +19,31 @@ WinVerdict judge(const TicketReport& holder, const TicketWinners& winners) {
 TEST(LostWin, FindsAWinWithoutAClaim) {
   const TicketReport image{.ticket = "new", .committed = LogIndex(50), .is_cold = true};
   EXPECT_TRUE(judge(image, {}).unread.contains("new"));
-  EXPECT_TRUE(judge(image, {{"new", kHolder}}).is_lost);
+  EXPECT_TRUE(judge(image, {{"new", {kHolder}}}).is_lost);
   for (const MemberId winner : {MemberId(), kLoser, ticket::kRecovery})
-    EXPECT_EQ(judge(image, {{"new", winner}}), WinVerdict());
+    EXPECT_EQ(judge(image, {{"new", {winner}}}), WinVerdict());
 }
 
 TEST(LostWin, FindsAnImageFromBeforeThePairing) {
   for (const char* ticket : {"old", ""}) {
     const TicketReport image{.ticket = ticket, .committed = LogIndex(9), .is_cold = true};
     EXPECT_TRUE(judge(image, {}).unread.contains("new"));
-    EXPECT_TRUE(judge(image, {{"new", kHolder}}).is_lost);
-    EXPECT_FALSE(judge(image, {{"new", kLoser}}).is_lost);
+    EXPECT_TRUE(judge(image, {{"new", {kHolder}}}).is_lost);
+    EXPECT_FALSE(judge(image, {{"new", {kLoser}}}).is_lost);
   }
+}
+
+TEST(LostWin, FindsAClaimThatIsBehindTheCounter) {
+  const TicketReport image{.ticket = "new", .committed = LogIndex(50), .counter = 5};
+  EXPECT_TRUE(judge(image, {}).unread.contains("new"));
+  EXPECT_TRUE(judge(image, {{"new", {kHolder, 6}}}).is_lost);
+  for (const TicketWinner winner : {TicketWinner{kHolder, 5}, {kHolder, 0}, {kLoser, 6}})
+    EXPECT_EQ(judge(image, {{"new", winner}}), WinVerdict());
 }
 
 TEST(LostWin, SparesAWinnerWhoseNoteWasReplacedOrDeleted) {
   for (const char* ticket : {"new", "newer", ""})
-    EXPECT_EQ(judge({.ticket = ticket, .committed = LogIndex(10)}, {{"new", kHolder}}),
+    EXPECT_EQ(judge({.ticket = ticket, .committed = LogIndex(10)}, {{"new", {kHolder}}}),
               WinVerdict());
 }
 

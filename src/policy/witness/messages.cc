@@ -34,6 +34,7 @@ void write_ticket_report(const std::optional<TicketReport>& report, base::JsonWr
   json.field("committed", report->committed.value);
   json.field_if("isCold", report->is_cold);
   json.field_if("hasLost", report->has_lost);
+  json.field_if("counter", report->counter);
   json.end_object();
 }
 
@@ -46,6 +47,7 @@ Result<std::optional<TicketReport>> read_ticket_report(const base::JsonReader& m
   TRY(object.read("committed", report.committed.value));
   TRY(object.read("isCold", report.is_cold));
   TRY(object.read("hasLost", report.has_lost));
+  TRY(object.read("counter", report.counter));
   return report;
 }
 

@@ -3,6 +3,7 @@
 // Each request is a POST to kWitnessPath on the peer port. Readers skip unknown fields.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -21,6 +22,8 @@ struct TicketReport {
   LogIndex committed = {};
   bool is_cold = false;   // The note has no claim, and this process will never add a claim.
   bool has_lost = false;  // The storage has named the other member as the winner.
+  // The counter of the claim with which this process has started, until the storage confirms it.
+  std::uint64_t counter = 0;
 
   friend bool operator==(const TicketReport&, const TicketReport&) = default;
 };

@@ -40,6 +40,7 @@ std::string witness_note_json(const WitnessNote& note) {
   json.field("ticket", note.ticket);
   json.field("state", kWitnessNoteStates.at(static_cast<std::size_t>(note.state)));
   json.field_if("barrier", note.barrier.value);
+  json.field_if("counter", note.counter);
   return json.end_object().take();
 }
 
@@ -58,6 +59,7 @@ Result<WitnessNote> parse_witness_note(std::string_view json) {
   TRY(object.read("ticket", note.ticket));
   TRY(object.read("state", state));
   TRY(object.read("barrier", note.barrier.value));
+  TRY(object.read("counter", note.counter));
   const auto* const found = std::ranges::find(kWitnessNoteStates, state);
   if (found == kWitnessNoteStates.end()) return fail(Errc::kInvalid, "the state is unknown");
   note.state = static_cast<WitnessNote::State>(found - kWitnessNoteStates.begin());

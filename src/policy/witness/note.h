@@ -2,6 +2,7 @@
 // docs/internals/formats.md has the format.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -13,6 +14,9 @@
 #include "ticket/store.h"
 
 namespace etcd::policy {
+
+// A running holder advances its counter at least this often, whatever its election timeout.
+inline constexpr std::chrono::seconds kMaxCounterInterval{10};
 
 struct WitnessNote {
   enum class State : std::uint8_t {
@@ -32,8 +36,15 @@ struct WitnessNote {
   State state = State::kVoid;
   // If the partner has won the ticket, it has committed this index. Release 1.3.0 leaves it 0.
   LogIndex barrier = {};
+  // A claim sets it to 1, and a holder advances it here before it does in the ticket. Release 1.4.0
+  // leaves it 0, or drops it.
+  std::uint64_t counter = 0;
 
   ticket::Name name() const { return {ticket, {member, partner}}; }
+  // Whether the ticket proves that the member has continued alone since it wrote this note.
+  bool is_behind(const ticket::Ticket& stored) const {
+    return counter != 0 && stored.winning_member() == member && stored.counter > counter;
+  }
 
   friend bool operator==(const WitnessNote&, const WitnessNote&) = default;
 };

@@ -40,6 +40,12 @@ TEST(WitnessNote, KeepsTheOptionalBarrier) {
   EXPECT_TRUE(witness_note_json(note).ends_with(R"("claimed","barrier":17})"));
 }
 
+TEST(WitnessNote, KeepsTheOptionalCounter) {
+  const WitnessNote note = parse_changed("}", R"(,"barrier":17,"counter":4})").value();
+  EXPECT_EQ(note.counter, 4U);
+  EXPECT_TRUE(witness_note_json(note).ends_with(R"("barrier":17,"counter":4})"));
+}
+
 TEST(WitnessNote, RejectsDamagedInput) {
   for (const auto& [from, to] : {std::pair{":1,", ":2,"},
                                  {"version", "x"},

@@ -1,5 +1,6 @@
 #include "policy/witness/own_ticket.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/plant.h"
@@ -9,6 +10,14 @@ namespace etcd::policy {
 namespace {
 
 constexpr int kTicketReadInterval = 10;  // In election timeouts.
+// Some storages allow only one write a second to a key.
+constexpr std::chrono::seconds kMinCounterInterval{1};
+
+// Release 1.4.0 drops the counter when it records a removal in the note. The next counter then has
+// to exceed even the writes that may still be in flight, so each removal begins a higher range.
+std::uint64_t next_counter(const WitnessNote& note, const ticket::Ticket& won) {
+  return std::max({note.counter, won.counter, note.removed_members << 32}) + 1;
+}
 
 }  // namespace
 
@@ -21,12 +30,13 @@ OwnTicket::OwnTicket(const RunningMember& member, WitnessStorage& storage,
 void OwnTicket::set_ticket(Standing standing) {
   standing_ = standing;
   is_open_ = standing == Standing::kArmed;
-  is_unread_ = has_partner_won_ = false;
+  is_unread_ = has_partner_won_ = is_claim_unchecked_ = false;
   word_ = ticket::draw_name(member_.site.options.witness.random);
 }
 
 void OwnTicket::look(std::function<void(const PairView&)> then) {
-  const bool holds = standing_ == Standing::kHeld && wants_alone_ && !is_giving_up_;
+  const bool holds = standing_ == Standing::kHeld && wants_alone_ && !is_giving_up_ &&
+                     member_.jobs.now() >= holds_from_;
   const std::uint64_t removed = member_.node.cluster()->removed.size();
   member_.set_hold({holds, voters_version_},
                    member_.jobs.then([removed, then = std::move(then)](node::PairStatus status) {
@@ -83,6 +93,7 @@ void OwnTicket::load(const PairView& view) {
   if (view.removed_members > note.removed_members) return void_note();
   const bool has_claimed = note.state == WitnessNote::State::kClaimed;
   set_ticket(has_claimed ? Standing::kClaimed : Standing::kCold);
+  is_claim_unchecked_ = has_claimed;
   if (!has_claimed && PLANTED(witness_claims_after_a_restart)) set_ticket(Standing::kArmed);
   if (has_claimed && PLANTED(witness_believes_its_note)) set_ticket(Standing::kHeld);
 }
@@ -117,6 +128,7 @@ Status OwnTicket::write(WitnessNote note) {
 Status OwnTicket::write_state(WitnessNote::State state) {
   WitnessNote note = *note_;
   note.state = state;
+  if (state == WitnessNote::State::kClaimed) note.counter = 1;
   return write(std::move(note));
 }
 
@@ -128,7 +140,8 @@ void OwnTicket::read_if_due() {
   storage_.read(note_->name(), [this, word = word_](const Result<ticket::Ticket>& read) {
     is_reading_ = false;
     const int interval = is_unread_ && (!read || is_busy_) ? 1 : kTicketReadInterval;
-    next_read_ = member_.jobs.now() + interval * member_.election_timeout;
+    next_read_ = member_.jobs.now() + std::min<std::chrono::nanoseconds>(
+                                          interval * member_.election_timeout, kMaxCounterInterval);
     if (!read || is_busy_) return;
     if (word == word_) return learn(*read);
     if (PLANTED(witness_takes_an_old_reply) && note_ && read->is_won_by(member_.id))
@@ -141,19 +154,56 @@ void OwnTicket::learn(const ticket::Ticket& ticket) {
   if (standing_ == Standing::kRolledBack) return;
   is_open_ = ticket.is_open();
   is_unread_ = false;
+  if (ticket.is_open()) is_claim_unchecked_ = false;
   if (ticket.state != ticket::Ticket::State::kWon || !note_) return;
   const bool lacks_claim = standing_ == Standing::kCold || standing_ == Standing::kArmed;
-  if (lacks_claim && ticket.winning_member() == member_.id &&
-      !PLANTED(witness_holds_without_a_claim)) {
-    fence();
-  } else if (ticket.winner != member_.id) {
+  const bool lacks_win = lacks_claim && ticket.winning_member() == member_.id &&
+                         !PLANTED(witness_holds_without_a_claim);
+  if (lacks_win || note_->is_behind(ticket)) return fence();
+  if (ticket.winner != member_.id) {
     standing_ = Standing::kLost;
     has_partner_won_ = ticket.winning_member() == note_->partner;
     // After a recovery, the claim shows that this member may have writes that no other has.
     if (ticket.winner != ticket::kRecovery) (void)write_state(WitnessNote::State::kVoid);
   } else if (standing_ == Standing::kClaimed || PLANTED(witness_holds_without_a_claim)) {
-    standing_ = Standing::kHeld;
+    begin_holding();
   }
+  is_claim_unchecked_ = false;
+  if (standing_ == Standing::kHeld) advance_counter(ticket);
+}
+
+// A member that has just won has just written the ticket. A holder that has restarted advances the
+// counter before it commits alone, so that no image from before this start can hold. It waits only
+// briefly for a storage that hangs.
+void OwnTicket::begin_holding() {
+  if (std::exchange(standing_, Standing::kHeld) == Standing::kHeld) return;
+  if (is_claim_unchecked_) {
+    holds_from_ = member_.jobs.now() + member_.election_timeout;
+  } else {
+    next_advance_ = member_.jobs.now() + kMinCounterInterval;
+  }
+}
+
+// The note is durable first. So no crash, and no write with an unknown outcome, can leave the
+// ticket ahead of a sound holder. A storage that ignores conditions could bring a removed ticket
+// back.
+void OwnTicket::advance_counter(const ticket::Ticket& won) {
+  if (storage_.is_unfit() || member_.jobs.now() < next_advance_) return;
+  next_advance_ = member_.jobs.now() + kMinCounterInterval;
+  WitnessNote note = *note_;
+  note.counter = next_counter(note, won);
+  if (const Status noted = write(std::move(note)); !noted) return finish_advance(noted);
+  storage_.advance(note_->name(), won, note_->counter,
+                   [this](const Status& advanced) { finish_advance(advanced); });
+}
+
+void OwnTicket::finish_advance(const Status& advanced) {
+  holds_from_ = {};
+  if (std::exchange(has_advance_failed_, !advanced) || advanced) return;
+  member_.site.logger.warn(
+      "failed to advance the counter of the witness's ticket; this member keeps serving, but an "
+      "image of its disk from this time may go undetected",
+      {base::LogField(advanced.error())});
 }
 
 void OwnTicket::fence() {
@@ -177,7 +227,8 @@ TicketReport OwnTicket::report() const {
           .barrier = note_->barrier <= committed ? note_->barrier : LogIndex(),
           .committed = committed,
           .is_cold = is_unarmed && note_->state == WitnessNote::State::kPaired,
-          .has_lost = has_partner_won_};
+          .has_lost = has_partner_won_,
+          .counter = is_claim_unchecked_ ? note_->counter : 0};
 }
 
 void OwnTicket::claim(Done done) {

@@ -51,7 +51,8 @@ class OwnTicket {
   bool set_wants_alone(bool wants_alone);
   // Ends the ticket if the voters have changed, and keeps the note up to date.
   void follow_voters(const PairView& view);
-  // Reads the ticket at intervals, to notice its loss or its removal.
+  // Reads the ticket at intervals, to notice its loss or its removal. A holder then advances the
+  // counter.
   void read_if_due();
 
   // Tries to win the ticket if the member may. After success, the standing is up to date.
@@ -84,6 +85,9 @@ class OwnTicket {
   void void_note();
   void swap(const ticket::Ticket& open, Done done);
   void learn(const ticket::Ticket& ticket);
+  void begin_holding();
+  void advance_counter(const ticket::Ticket& won);
+  void finish_advance(const Status& advanced);
   void finish_change(const Change& change, const PairView& view, const Done& done);
   Status write(WitnessNote note);
   Status write_state(WitnessNote::State state);
@@ -104,7 +108,11 @@ class OwnTicket {
   bool is_reading_ = false;
   bool is_unread_ = false;
   bool has_partner_won_ = false;
+  bool is_claim_unchecked_ = false;  // The note has the claim of an earlier process.
+  bool has_advance_failed_ = false;
   std::chrono::nanoseconds next_read_ = {};
+  std::chrono::nanoseconds next_advance_ = {};
+  std::chrono::nanoseconds holds_from_ = {};
   // The ticket of an ended pair is retired once the database has the entry at `ended_at_`.
   std::optional<WitnessNote> ended_;
   LogIndex ended_at_;

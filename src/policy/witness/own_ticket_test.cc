@@ -40,6 +40,95 @@ TEST(OwnTicket, OnlyStopsASoundHolderWhoseTicketWasTaken) {
   EXPECT_EQ(rig.stored_note(), rig.note);
 }
 
+TEST(OwnTicket, AdvancesTheCounterAtItsStartAndAtEachRead) {
+  WitnessRig rig(NoteState::kClaimed, 5);
+  rig.award(rig.member.id);
+  rig.set_counter(4);  // The last process has crashed between the note and the ticket.
+  rig.run(95);
+  EXPECT_EQ(rig.stored_ticket().counter, 6U);
+  rig.run(10);
+  EXPECT_EQ(rig.stored_ticket().counter, 7U);
+  EXPECT_EQ(rig.stored_note().value().counter, 7U);
+  EXPECT_EQ(rig.own.standing(), Standing::kHeld);
+}
+
+TEST(OwnTicket, FencesAHolderThatIsBehindTheCounterEvenIfItsTicketWasTaken) {
+  for (const bool is_taken : {false, true}) {
+    WitnessRig rig(NoteState::kClaimed, 5);
+    rig.award(rig.member.id);
+    rig.set_counter(6);
+    if (is_taken) rig.award(ticket::kRecovery);
+    rig.run(1);
+    EXPECT_EQ(rig.own.standing(), Standing::kRolledBack);
+    EXPECT_EQ(rig.own.report().counter, 5U);
+    EXPECT_EQ(rig.stored_note(), rig.note);
+    EXPECT_EQ(rig.stored_ticket().counter, 6U);
+  }
+}
+
+TEST(OwnTicket, FencesARunningHolderThatAnotherCopyHasOvertaken) {
+  WitnessRig rig(NoteState::kClaimed, 5);
+  rig.award(rig.member.id);
+  rig.run(1);
+  rig.set_counter(7);
+  rig.run(105);
+  EXPECT_EQ(rig.own.standing(), Standing::kRolledBack);
+}
+
+TEST(OwnTicket, HoldsAgainAfterAnOldReleaseHasDroppedTheCounter) {
+  WitnessRig rig(NoteState::kClaimed);
+  rig.view.removed_members = rig.note.removed_members = 1;
+  ASSERT_TRUE(write_witness_note(rig.disk, "/data", rig.note));
+  rig.award(rig.member.id);
+  rig.set_counter(6);
+  rig.run(1);
+  rig.set_counter(9);  // This write was still in flight.
+  rig.run(105);
+  EXPECT_EQ(rig.own.standing(), Standing::kHeld);
+  EXPECT_GT(rig.stored_ticket().counter, 9U);
+}
+
+TEST(OwnTicket, KeepsHoldingWhereverTheWriteOfTheCounterFails) {
+  for (const auto& [is_of_note, call] : {std::pair{true, base::FileCall::kRename},
+                                         {true, base::FileCall::kSyncDirectory},
+                                         {false, base::FileCall::kWrite},
+                                         {false, base::FileCall::kSyncData}}) {
+    WitnessRig rig(NoteState::kClaimed, 1);
+    rig.disk.sync_all();
+    rig.award(rig.member.id);
+    fail_calls(is_of_note ? rig.disk : *rig.share, call);
+    rig.run(250);
+    EXPECT_EQ(rig.own.standing(), Standing::kHeld);
+    EXPECT_EQ(rig.log.count("failed to advance the counter"), 1U);
+    rig.disk.set_fault_rule({});
+    rig.disk.crash(base::lose_all());
+    EXPECT_LE(rig.stored_ticket().counter, rig.stored_note().value().counter);
+  }
+}
+
+TEST(OwnTicket, WaitsBrieflyForTheCounterBeforeItHoldsAfterARestart) {
+  WitnessRig rig(NoteState::kClaimed, 1);
+  rig.award(rig.member.id);
+  rig.options.witness.access.run_apart = [calls = 0](const auto& work,
+                                                     const auto& deliver) mutable {
+    if (++calls > 1) return;  // Only the read is answered.
+    work();
+    deliver();
+  };
+  const auto holds_after = [&](std::int64_t ns) {
+    rig.single->pass(ns);
+    rig.own.look([](const PairView&) {});
+    rig.single->settle();
+    return rig.hold.holds;
+  };
+  rig.own.follow_voters(rig.view);
+  rig.own.set_wants_alone(true);
+  rig.own.read_if_due();
+  rig.single->settle();
+  EXPECT_FALSE(holds_after(500'000'000));
+  EXPECT_TRUE(holds_after(600'000'000));
+}
+
 TEST(OwnTicket, ReportsThePartnersWinOfATakenTicket) {
   WitnessRig rig;
   rig.award(kPartner);

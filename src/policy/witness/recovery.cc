@@ -24,11 +24,6 @@ Result<ticket::Ticket> call_with_timeout(const WitnessNote& note, const WitnessA
   return fail(Errc::kTimeout, "the storage does not answer");
 }
 
-Result<ticket::Ticket> read_with_timeout(const WitnessNote& note, const WitnessAccess& access) {
-  return call_with_timeout(note, access,
-                           [name = note.name()](ticket::Store& store) { return store.read(name); });
-}
-
 Result<ticket::Ticket> swap_with_timeout(const WitnessNote& note, const WitnessAccess& access,
                                          const ticket::Ticket& seen) {
   return call_with_timeout(note, access, [=](ticket::Store& store) -> Result<ticket::Ticket> {
@@ -52,7 +47,7 @@ WitnessFinding judge_ticket(const WitnessNote& note, const ticket::Ticket& ticke
   if (note.state == WitnessNote::State::kVoid)
     return found(false, "this member has no ticket, so the other member may have continued alone");
   if (ticket.is_open()) return found(true, "no member has won the witness's ticket");
-  if (note.state == WitnessNote::State::kClaimed)
+  if (note.state == WitnessNote::State::kClaimed && !note.is_behind(ticket))
     return found(true, "this member has won the witness's ticket");
   return found(false, "this member has continued alone, but its data directory was rolled back");
 }
@@ -71,8 +66,13 @@ Status win_ticket(base::FileSystem& files, const std::string& data_folder,
 
 }  // namespace
 
+Result<ticket::Ticket> read_ticket(const WitnessNote& note, const WitnessAccess& access) {
+  return call_with_timeout(note, access,
+                           [name = note.name()](ticket::Store& store) { return store.read(name); });
+}
+
 WitnessFinding ask_witness(const WitnessNote& note, const WitnessAccess& access) {
-  const auto ticket = read_with_timeout(note, access);
+  const auto ticket = read_ticket(note, access);
   if (ticket) return judge_ticket(note, *ticket);
   return {.text = "the other member may have continued alone, and the witness cannot be asked (" +
                   describe(ticket.error()) + ")"};
@@ -84,18 +84,28 @@ Status take_ticket_from_partner(const WitnessNote& note, const WitnessFinding& f
   const bool lacks_own_win = finding.ticket.is_won_by(note.member) && !finding.has_all_writes;
   if (!finding.ticket.is_open() && !finding.ticket.is_won_by(note.partner) && !lacks_own_win)
     return {};
-  TRY_ASSIGN(const ticket::Ticket after, swap_with_timeout(note, access, finding.ticket));
+  TRY_ASSIGN(ticket::Ticket after, swap_with_timeout(note, access, finding.ticket));
+  // In some buckets, each counter gives the ticket a new version.
+  if (after.is_won_by(finding.ticket.winner)) {
+    TRY_ASSIGN(after, swap_with_timeout(note, access, after));
+  }
   if (after.is_won_by(ticket::kRecovery)) return {};
   return fail(Errc::kInvalid, "the witness's ticket has just changed, so a member is running");
 }
 
-// A running member may win the open ticket first, so a second swap can be needed.
-Status take_ticket_from_both(const WitnessNote& note, const WitnessAccess& access) {
-  TRY_ASSIGN(ticket::Ticket found, read_with_timeout(note, access));
+bool shows_running_holder(const ticket::Ticket& before, const ticket::Ticket& after) {
+  if (after.state != ticket::Ticket::State::kWon || after.winner == ticket::kRecovery) return false;
+  return after.winner != before.winner || after.counter > before.counter;
+}
+
+Status take_ticket_from_both(const WitnessNote& note, const ticket::Ticket& seen,
+                             const WitnessAccess& access) {
+  TRY_ASSIGN(ticket::Ticket found, read_ticket(note, access));
   for (int swaps = 0; !found.is_won_by(ticket::kRecovery); ++swaps) {
     if (found.state == ticket::Ticket::State::kMissing)
       return fail(Errc::kNotExist, "the storage does not have it");
-    if (swaps == 2) return fail(Errc::kIo, "the storage rejects the change");
+    if (shows_running_holder(seen, found)) return fail(Errc::kInvalid, "its holder is running");
+    if (swaps == 1) return fail(Errc::kIo, "the storage rejects the change");
     TRY_ASSIGN(found, swap_with_timeout(note, access, found));
   }
   return {};

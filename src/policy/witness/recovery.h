@@ -20,17 +20,21 @@ struct WitnessFinding {
   ticket::Ticket ticket = {};  // It is missing if the storage does not answer.
 };
 
-// Only reads.
+// Both only read.
+Result<ticket::Ticket> read_ticket(const WitnessNote& note, const WitnessAccess& access);
 WitnessFinding ask_witness(const WitnessNote& note, const WitnessAccess& access);
 // Makes sure that the partner cannot win the ticket. A partner that has won it stops at its next
 // read. Errors: kInvalid if the partner has won it since `finding`; those of the storage.
 Status take_ticket_from_partner(const WitnessNote& note, const WitnessFinding& finding,
                                 const WitnessAccess& access);
 
+// Whether a member has won the ticket between two reads, or has advanced its counter.
+bool shows_running_holder(const ticket::Ticket& before, const ticket::Ticket& after);
 // For a restore that has replaced the data: afterwards neither member can continue alone with the
-// old data, but both together can. Errors: kNotExist if the ticket is missing; those of the
-// storage.
-Status take_ticket_from_both(const WitnessNote& note, const WitnessAccess& access);
+// old data, but both together can. Errors: kInvalid if a holder has run since the read of `seen`;
+// kNotExist if the ticket is missing; those of the storage.
+Status take_ticket_from_both(const WitnessNote& note, const ticket::Ticket& seen,
+                             const WitnessAccess& access);
 
 // For --force-new-cluster: succeeds if the data directory has no note, or if the partner has not
 // won the ticket and never will. `location` is the value of --witness.

@@ -27,6 +27,28 @@ TEST(WitnessRecovery, RefusesToForceAMemberThatMayLackWrites) {
   expect_no_forcing(rig, "cannot be asked");
 }
 
+TEST(WitnessRecovery, ReportsAClaimThatIsBehindTheCounterAsARollback) {
+  WitnessRig rig(NoteState::kClaimed, 3);
+  rig.award(rig.member.id);
+  rig.set_counter(3);
+  EXPECT_TRUE(ask_witness(rig.note, rig.options.witness.access).has_all_writes);
+  rig.set_counter(4);
+  expect_no_forcing(rig, "was rolled back");
+}
+
+TEST(WitnessRecovery, TakesNoTicketForARestoreWhileItsHolderRuns) {
+  const WitnessRig rig;
+  const ticket::Ticket open = rig.stored_ticket();
+  rig.award(kPartner);
+  EXPECT_FALSE(take_ticket_from_both(rig.note, open, rig.options.witness.access));
+  const ticket::Ticket won = rig.stored_ticket();
+  rig.set_counter(2);
+  EXPECT_FALSE(take_ticket_from_both(rig.note, won, rig.options.witness.access));
+  EXPECT_EQ(rig.endings(), Endings{"b"});
+  EXPECT_TRUE(take_ticket_from_both(rig.note, rig.stored_ticket(), rig.options.witness.access));
+  EXPECT_TRUE(rig.stored_ticket().is_won_by(ticket::kRecovery));
+}
+
 TEST(WitnessRecovery, LeavesATicketThatThePartnerHasJustWon) {
   const WitnessRig rig;
   const WitnessFinding finding = ask_witness(rig.note, rig.options.witness.access);
@@ -41,7 +63,10 @@ TEST(WitnessRecovery, ReportsATicketThatARestoreCannotTake) {
     return operation.call == base::FileCall::kRename ? std::optional(base::Fault{Errc::kNotExist})
                                                      : std::nullopt;
   });
-  const auto take = [&] { return take_ticket_from_both(rig.note, rig.options.witness.access); };
+  const ticket::Ticket open = rig.stored_ticket();
+  const auto take = [&] {
+    return take_ticket_from_both(rig.note, open, rig.options.witness.access);
+  };
   EXPECT_EQ(take().error().detail, "the storage rejects the change");
   ASSERT_TRUE(rig.store->remove(rig.note.name()));
   EXPECT_EQ(take().error().code, Errc::kNotExist);

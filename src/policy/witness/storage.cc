@@ -48,6 +48,17 @@ void WitnessStorage::try_to_win(const ticket::Name& name, const std::string& ver
   call<ticket::Attempt>(work, std::move(done));
 }
 
+// A storage that only rejects the counter can still decide a failover, so it does not become unfit.
+void WitnessStorage::advance(const ticket::Name& name, const ticket::Ticket& won,
+                             std::uint64_t counter, std::function<void(const Status&)> done) {
+  const auto work = [name, won, counter](ticket::Store& store) -> Status {
+    const Status advanced = store.advance(name, won, counter);
+    if (advanced || advanced.error().code == Errc::kExists) return {};
+    return fail(Errc::kIo, describe(advanced.error()));
+  };
+  call<void>(work, std::move(done));
+}
+
 void WitnessStorage::remove(const ticket::Name& name, std::function<void(const Status&)> done) {
   call<void>([name](ticket::Store& store) { return store.remove(name); }, std::move(done));
 }

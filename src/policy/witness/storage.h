@@ -34,6 +34,9 @@ class WitnessStorage {
   void read(const ticket::Name& name, std::function<void(const Result<ticket::Ticket>&)> done);
   void try_to_win(const ticket::Name& name, const std::string& version,
                   std::function<void(const Result<ticket::Attempt>&)> done);
+  // Succeeds also if the ticket was taken or removed, which the next read shows.
+  void advance(const ticket::Name& name, const ticket::Ticket& won, std::uint64_t counter,
+               std::function<void(const Status&)> done);
   void remove(const ticket::Name& name, std::function<void(const Status&)> done = {});
 
   ticket::Name draw_name(MemberId partner) const;

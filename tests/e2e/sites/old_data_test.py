@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import json
 import os
 import shutil
+import time
 from pathlib import Path
 
 import pytest
@@ -30,6 +32,8 @@ pytestmark = pytest.mark.cluster(restarts=False)
 FENCED = "member is fenced"
 REFUSES = "refusing the other member"
 TAKEN = "The witness's ticket is taken"
+STOP_IT = "stop that member"
+HIDE = 'mount -t tmpfs empty "$0" && exec "$@"'
 AGES = pytest.mark.parametrize("age", ["this pairing", "an earlier pairing"])
 
 
@@ -54,6 +58,26 @@ def roll_back_holder(pair: Pair, age: str = "this pairing") -> Disk:
     newer = pair.cluster.copy_disk(pair.leader.disk)
     pair.leader.disk.copy_from(image)
     return newer
+
+
+def wait_for_counter(pair: Pair) -> None:
+    """Waits until the holder has advanced its counter in the ticket, too."""
+    before = note_of(pair.leader)["counter"]
+    eventually("the counter advances", lambda: note_of(pair.leader)["counter"] > before)
+    time.sleep(1)
+
+
+def roll_back_alone(pair: Pair, how: str = "restarts") -> Disk:
+    """The image is from the holder's time alone. Both are down afterwards. Returns the newer disk."""
+    pair.leave_leader_alone()
+    with pair.leader.service.frozen():
+        image = pair.cluster.copy_disk(pair.leader.disk)
+    if how == "restarts":
+        pair.leader.crash()
+        pair.leader.start()
+    else:
+        wait_for_counter(pair)
+    return win_and_roll_back(pair, image)
 
 
 def win_and_roll_back(pair: Pair, image: Disk) -> Disk:
@@ -102,6 +126,56 @@ def test_fences_a_rolled_back_holder_until_its_newer_disk_returns(pair: Pair, ag
     pair.leader.wait_for_line(FENCED)
     pair.storage.resume()
     resume_with(pair, newer)
+
+
+@pytest.mark.parametrize("how", ["restarts", pytest.param("keeps running", marks=SLOW)])
+def test_fences_an_image_from_the_holders_time_alone(any_pair: Pair, how: str) -> None:
+    pair = any_pair
+    newer = roll_back_alone(pair, how)
+    assert "was rolled back" in recover(pair.leader, "may be lost")
+    start(pair.leader, pair.follower)
+    pair.leader.wait_for_line(FENCED)
+    pair.expect_no_writes(pair.follower)
+    resume_with(pair, newer)
+
+
+@SLOW
+def test_refuses_an_image_from_the_time_alone_that_cannot_read_the_storage(pair: Pair) -> None:
+    newer, wrapper = roll_back_alone(pair), pair.leader.wrapper
+    pair.leader.wrapper = ["unshare", "--mount", "sh", "-c", HIDE, pair.storage.location]
+    start(pair.leader, pair.follower)
+    pair.follower.wait_for_line(REFUSES)
+    pair.expect_no_writes(pair.follower)
+    pair.leader.wrapper = wrapper
+    resume_with(pair, newer)
+
+
+@SLOW
+def test_holds_if_it_cannot_write_the_counter(pair: Pair) -> None:
+    holder, wrapper = pair.leader, pair.leader.wrapper
+    pair.leave_leader_alone()
+    read_only = 'mount --bind -o ro "$0" "$0" && exec "$@"'
+    holder.crash()
+    holder.wrapper = ["unshare", "--mount", "sh", "-c", read_only, pair.storage.location]
+    holder.start()
+    holder.wait_for_line("failed to advance the counter")
+    pair.cluster.client.write(holder)
+    holder.crash()
+    holder.wrapper = wrapper
+    holder.start()
+    pair.cluster.client.expect(holder)
+
+
+def test_holds_after_an_older_release_has_dropped_the_counter(pair: Pair) -> None:
+    holder = pair.leader
+    pair.leave_leader_alone()
+    for _ in range(2):
+        holder.crash()
+        note = note_of(holder)
+        del note["counter"]
+        (holder.disk.data / "member/witness").write_text(json.dumps(note))
+        holder.start()
+        pair.cluster.client.write(holder)
 
 
 @SLOW
@@ -216,10 +290,9 @@ def test_refuses_a_holders_image_from_the_time_of_three_voters(
 def test_refuses_an_image_that_cannot_read_the_storage_after_a_pause(pair: Pair, age: str) -> None:
     """The loser resumes beside the image, and has seen neither the win nor the restart."""
     image, wrapper = take_image(pair, age), pair.leader.wrapper
-    hide = 'mount -t tmpfs empty "$0" && exec "$@"'
     with pair.follower.service.frozen():
         newer = win_and_roll_back(pair, image)
-        pair.leader.wrapper = ["unshare", "--mount", "sh", "-c", hide, pair.storage.location]
+        pair.leader.wrapper = ["unshare", "--mount", "sh", "-c", HIDE, pair.storage.location]
         pair.leader.start()
         pair.wait_for(pair.leader, "unprotected")
     pair.expect_no_writes(pair.follower)
@@ -334,15 +407,39 @@ def test_bootstraps_beside_a_founder_of_go(cluster: Cluster, ours: Path, theirs:
 
 
 @SLOW
-def test_stops_the_holder_when_the_other_member_is_restored(any_pair: Pair) -> None:
+@pytest.mark.parametrize("sign", ["answers", "holds"])
+def test_restores_the_other_member_only_after_the_holder_has_stopped(any_pair: Pair, sign: str) -> None:
     pair, host = any_pair, any_pair.follower
     save_snapshot(pair)
     pair.leave_leader_alone()
     with host.settings_file.open("a") as settings:  # Only the settings have the credentials.
         settings.writelines(f"{name}={host.variables.pop(name)}\n" for name in KEYS)
+    if sign == "holds":
+        pair.cut()
+    refusal = restore_alone(pair, host)
+    assert refusal.status != 0 and f"m1 of the pair is running (it {sign}" in refusal.text
+    assert STOP_IT in refusal.text and not list(host.disk.data.glob("before-*"))
+    pair.leader.stop()
     assert TAKEN in restore_alone(pair, host).text
+    pair.leader.start()
     pair.wait_for(pair.leader, "unprotected", HOLDS)
     pair.expect_no_writes(pair.leader)
+
+
+@pytest.mark.parametrize("state", ["paired", pytest.param("alone", marks=SLOW)])
+def test_leaves_the_ticket_in_a_rehearsal_on_a_clone(pair: Pair, state: str) -> None:
+    save_snapshot(pair)
+    if state == "alone":
+        pair.leave_leader_alone()
+    with pair.leader.service.frozen():
+        clone = pair.cluster.new_host(pair.leader.program, pair.cluster.copy_disk(pair.leader.disk))
+    use_witness(clone, pair.storage.location)
+    refusal = restore_alone(pair, clone)
+    assert refusal.status != 0 and STOP_IT in refusal.text and "member/witness" in refusal.text
+    (clone.disk.data / "member/witness").unlink()
+    assert restore_alone(pair, clone).status == 0
+    assert not any("ffffffffffffffff" in ticket.name for ticket in pair.storage.tickets())
+    pair.cluster.client.write(pair.leader)
 
 
 def test_takes_the_ticket_only_in_a_restore_that_replaces_the_member(pair: Pair) -> None:

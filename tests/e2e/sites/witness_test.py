@@ -438,14 +438,18 @@ def test_has_two_holders_if_the_storage_is_rolled_back(pair: Pair) -> None:
 
 
 @SLOW
-def test_has_two_holders_if_the_holder_is_cloned(pair: Pair) -> None:
+def test_leaves_one_holder_if_a_fresh_clone_starts(pair: Pair) -> None:
     cluster, holder = pair.cluster, pair.leader
     pair.leave_leader_alone()
     with holder.service.frozen():
         clone = cluster.new_host(holder.program, cluster.copy_disk(holder.disk))
     use_witness(clone, pair.storage.location)
     clone.start()
-    pair.expect_two_histories(holder, clone)
+    hosts = holder, clone
+    eventually("one is fenced", lambda: any("rolled back" in witness_of(one)[1] for one in hosts))
+    fenced, other = hosts[:: 1 if "rolled back" in witness_of(holder)[1] else -1]
+    pair.expect_no_writes(fenced)
+    cluster.client.write(other)
 
 
 @SLOW

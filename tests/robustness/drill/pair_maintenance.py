@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import re
 import shutil
+from collections.abc import Iterable
 
+from harness.disk import Disk
 from harness.host import Host
 from harness.metrics import DIFFERS
 
@@ -17,6 +19,8 @@ from robustness.drill.tally import Allowance
 
 # It covers an election, and the check by which a member lifts another kind of fence.
 NO_SERVICE_S = 6
+# A holder advances its counter every ten seconds.
+COUNTER_INTERVAL_S = 12
 
 
 def stop_in_turn(site: PairSite, first: Host, holder: Host) -> None:
@@ -38,16 +42,43 @@ def expect_no_service(site: PairSite, hosts: list[Host]) -> None:
 
 
 def roll_back_holder(site: PairSite) -> None:
-    """The image may be of an earlier pairing. The newer disk returns, or is lost for good."""
+    """The image is from before the win, and may be of an earlier pairing."""
     loser, holder = site.choose("all")
     site.note(f"take an image of {holder.name}")
-    newer, image = holder.disk, troubles.take_image(site, holder)
+    image = troubles.take_image(site, holder)
     if site.chance.random() < 0.5:
         site.note("restart a member, so that the members pair again")
         site.restart(site.choose("one")[0])
     site.expect(PAIRS, "the members are paired", site.is_paired)
     shared = site.client.acknowledged.copy()
     stop_in_turn(site, loser, holder)
+    return_from_image(site, holder, image, shared)
+
+
+def roll_back_lone_holder(site: PairSite) -> None:
+    """The image is from after the win. The holder has restarted since, or has just kept running."""
+    loser, holder = site.choose("all")
+    shared = site.client.acknowledged.copy()
+    site.note(f"kill {loser.name}, and take an image of {holder.name} while it is alone")
+    loser.crash()
+    expect_failover(site, [holder])
+    site.work()
+    image = troubles.take_image(site, holder)
+    if site.chance.random() < 0.5:
+        site.note(f"restart {holder.name}")
+        site.chance.choice((holder.stop, holder.crash))()
+        holder.start()
+    else:
+        site.wait(COUNTER_INTERVAL_S)
+    expect_failover(site, [holder])
+    site.chance.choice((holder.stop, holder.crash))()
+    site.count("images of a lone holder")
+    return_from_image(site, holder, image, shared)
+
+
+def return_from_image(site: PairSite, holder: Host, image: Disk, shared: Iterable[int]) -> None:
+    """Both members have the `shared` keys. The newer disk returns, or is lost for good."""
+    newer, (loser,) = holder.disk, site.others([holder])
     site.note(f"roll {holder.name} back")
     site.copies.look()
     holder.mount(image)

@@ -16,7 +16,12 @@ from harness.witness import note_of
 from robustness.drill import procedures, troubles
 from robustness.drill.exits import check_exits
 from robustness.drill.judges import COMMAND, ONE_CLUSTER, PAIRS, SELF_REPAIR, Violation, describe
-from robustness.drill.pair_maintenance import boot_empty_holder, restore_one_host, roll_back_holder
+from robustness.drill.pair_maintenance import (
+    boot_empty_holder,
+    restore_one_host,
+    roll_back_holder,
+    roll_back_lone_holder,
+)
 from robustness.drill.pair_site import PairSite, expect_failover
 from robustness.drill.plan import Event, Plan, draw_settings, pick
 from robustness.drill.repairs import GRACE_PERIOD_S
@@ -30,6 +35,7 @@ KINDS = {"kill": 3, "pause": 2, "partition": 4, "spoil_links": 1, "fill": 1, "ro
 KINDS |= {"alternate": 3, "restart_in_turn": 1, "leave_stale": 2, "recover": 3}
 KINDS |= {"wipe": 1, "roll_back": 1, "grow_and_shrink": 1, "go_back": 1, "move_witness": 2}
 KINDS |= {"roll_back_holder": 4, "boot_empty_holder": 2, "restore_one_host": 2, "hiccup": 2}
+KINDS |= {"roll_back_lone_holder": 4}
 HICCUPS = 10  # They last about three times as long as the wait after a relapse.
 
 
@@ -224,6 +230,7 @@ PROCEDURES: dict[str, Callable[[PairSite], object]] = {
         go_back,
         move_witness,
         roll_back_holder,
+        roll_back_lone_holder,
         boot_empty_holder,
         restore_one_host,
         hiccup,
