@@ -1,6 +1,7 @@
 #include "policy/membership/read_replica.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "base/running_clock.h"
@@ -11,6 +12,7 @@ namespace etcd::policy {
 namespace {
 
 constexpr std::chrono::milliseconds kLagInterval{500};
+constexpr double kUnknownLag = std::numeric_limits<double>::infinity();
 
 }  // namespace
 
@@ -26,9 +28,9 @@ void ReadReplica::begin() {
                          "Entries that are known to be committed, but not applied here.");
       lag_seconds_ = metrics->gauge(
           "etcdpp_replica_lag_seconds",
-          "The time since this replica last had all writes, or else since its start.");
+          "The time since this replica last had all writes; +Inf if that is unknown.");
+      lag_seconds_.set(kUnknownLag);
     }
-    confirmed_at_ = real_time();
     return tick();
   }
   if (!is_recorded_) return;
@@ -61,11 +63,13 @@ void ReadReplica::tick() {
   const std::uint64_t committed =
       std::max({applied, board.committed.load(), board.leaders_commit.load()});
   lag_entries_.set(static_cast<double>(committed - applied));
-  lag_seconds_.set(std::chrono::duration<double>(now - confirmed_at_).count());
+  if (confirmed_at_) lag_seconds_.set(std::chrono::duration<double>(now - *confirmed_at_).count());
   if (std::exchange(is_reading_, true)) return;
   member_.node.read_barrier(member_.jobs.then([this, now](const Status& passed) {
     is_reading_ = false;
-    if (passed) confirmed_at_ = now;
+    if (!passed) return;
+    confirmed_at_ = now;
+    lag_seconds_.set(std::chrono::duration<double>(real_time() - now).count());
   }));
 }
 

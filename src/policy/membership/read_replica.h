@@ -5,6 +5,7 @@
 #pragma once
 
 #include <chrono>
+#include <optional>
 
 #include "policy/running_member.h"
 
@@ -27,7 +28,8 @@ class ReadReplica {
   bool forbids_promotion_ = false;
   bool is_recorded_ = false;
   bool is_reading_ = false;
-  std::chrono::nanoseconds confirmed_at_ = {};  // The member has all writes from before this time.
+  // The member has all writes from before this time. It is unknown until a leader has confirmed it.
+  std::optional<std::chrono::nanoseconds> confirmed_at_;
   base::Gauge lag_seconds_;
   base::Gauge lag_entries_;
 };

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from contextlib import closing
 from pathlib import Path
 
@@ -12,7 +13,7 @@ from harness.host import Host
 from harness.metrics import metrics_of, monitor_page
 from harness.system import eventually, within
 
-from e2e.repair.steps import ctl, peer_urls
+from e2e.repair.steps import ctl, peer_urls, recover
 
 pytestmark = pytest.mark.cluster(restarts=False)
 
@@ -79,6 +80,22 @@ def test_shows_its_lag_and_answers_no_stale_read(cluster: Cluster, ours: Path) -
     cluster.network.heal()
     eventually("the lag ends", lambda: lag_s(replica) < 3)
     cluster.client.expect(replica)
+
+
+def test_does_not_know_its_lag_after_a_restart(cluster: Cluster, ours: Path) -> None:
+    voter, replica = start_sites(cluster, ours)
+    replica.stop()
+    cluster.client.write(voter)
+    cluster.network.drop_between(1, 2)
+    replica.start()
+    eventually("the replica has a lag", lambda: "etcdpp_replica_lag_seconds" in metrics_of(replica))
+    assert not within(2, lambda: lag_s(replica) < math.inf)
+    replica.stop()
+    assert "last contact with a leader is unknown" in recover(replica, "may be lost")
+    cluster.network.heal()
+    replica.start()
+    cluster.client.expect(replica)
+    eventually("the lag is known", lambda: lag_s(replica) < 3)
 
 
 def test_catches_up_after_a_gap_without_a_snapshot(cluster: Cluster, ours: Path) -> None:
