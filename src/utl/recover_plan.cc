@@ -149,7 +149,8 @@ void explain_verdict(const RecoveryFacts& facts, PlanLines& lines) {
                     archive::time_text(contact.count()) + ".");
   } else {
     lines.push_back("This member last wrote to its database at " +
-                    archive::time_text(facts.db_changed.count()) + ".");
+                    archive::time_text(facts.db_changed.count()) +
+                    ". Its last contact with a leader is unknown, and may be much earlier.");
   }
 }
 

@@ -426,11 +426,20 @@ TEST_F(DoctorTest, ShowsTheLagOfAReplicaAndDoesNotAdviseItsPromotion) {
   EXPECT_TRUE(says("c cannot serve")) << text();
 }
 
+TEST_F(DoctorTest, WarnsOfAReplicaWhoseLagIsUnknown) {
+  const MetricsPage page =
+      MetricsPage::parse("etcdpp_replica_lag_seconds +Inf\netcdpp_replica_lag_entries 0\n");
+  c_.is_learner = true;
+  c_.metrics->replica = metrics_of({page, page}).replica;
+  EXPECT_EQ(found(), Checks{"replicas"});
+  EXPECT_TRUE(says("The lag of the replica c is unknown") && !says("had all writes")) << text();
+}
+
 TEST_F(DoctorTest, WarnsOfSettingsThatDoNotSuitAReplica) {
   a_.metrics->remove_absent_after = 60s;
   EXPECT_EQ(found(), Checks{});
   c_.is_learner = true;
-  c_.metrics->replica = ReplicaLag{};
+  c_.metrics->replica = ReplicaLag{0, 0s};
   EXPECT_EQ(found(), Checks{"replicas"});
   EXPECT_TRUE(says("a has --remove-absent-after") && says("down for 60 s")) << text();
   a_.metrics->remove_absent_after.reset();
@@ -444,7 +453,7 @@ TEST_F(DoctorTest, WarnsIfReplicasUseUpTheLearnerLimit) {
   b_.metrics->max_learners = 2;
   EXPECT_EQ(found(), Checks{});
   c_.is_learner = true;
-  c_.metrics->replica = ReplicaLag{};
+  c_.metrics->replica = ReplicaLag{0, 0s};
   EXPECT_EQ(found(), Checks{"replicas"});
   EXPECT_TRUE(says("--max-learners") && says("to 2 on a and c.")) << text();
   a_.metrics->max_learners = c_.metrics->max_learners = 2;

@@ -94,7 +94,7 @@ struct WitnessReport {
 
 struct ReplicaLag {
   std::int64_t entries = 0;
-  Duration time = {};
+  std::optional<Duration> time = {};  // It is unknown after a start, until a leader confirms it.
 };
 
 struct MemberMetrics {

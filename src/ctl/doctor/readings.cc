@@ -161,9 +161,11 @@ void read_site_metrics(const MetricsPage& page, MemberMetrics& metrics) {
                        label_that_is_set(page, "etcdpp_witness_problem", "reason"),
                        count_in(page, "etcdpp_witness_since_time_seconds")};
   }
-  if (const auto lag_s = page.value("etcdpp_replica_lag_seconds")) {
-    metrics.replica = {count_in(page, "etcdpp_replica_lag_entries"),
-                       Duration(to_count(*lag_s * 1e9))};
+  if (const auto entries = page.value("etcdpp_replica_lag_entries")) {
+    metrics.replica = ReplicaLag{.entries = to_count(*entries)};
+    // The page leaves out an infinite value.
+    if (const auto lag_s = page.value("etcdpp_replica_lag_seconds"))
+      metrics.replica->time = Duration(to_count(*lag_s * 1e9));
   }
   if (const auto absence_s = page.value("etcdpp_remove_absent_after_seconds"))
     metrics.remove_absent_after = Duration(to_count(*absence_s * 1e9));

@@ -18,12 +18,16 @@ bool has_witness_state(const MemberFacts& member, std::string_view state) {
 
 std::string describe_lag(const MemberFacts& replica) {
   const ReplicaLag& lag = *replica.metrics->replica;
-  return "The replica " + label_of(replica) + " had all writes " + rounded(lag.time) +
+  if (!lag.time) {
+    return "The lag of the replica " + label_of(replica) +
+           " is unknown, because it has not caught up since its start.";
+  }
+  return "The replica " + label_of(replica) + " had all writes " + rounded(*lag.time) +
          " ago, and knows of " + std::to_string(lag.entries) + " entries that it has not applied.";
 }
 
 bool keeps_up(const MemberFacts& replica) {
-  return replica.metrics->replica->time < kMaxReplicaLag;
+  return replica.metrics->replica->time.value_or(kMaxReplicaLag) < kMaxReplicaLag;
 }
 
 // Other learners leave their place when they are promoted, so only replicas count.
@@ -82,7 +86,10 @@ Findings check_replicas(const Facts& facts) {
                "without a vote. Remove that setting.",
            "docs/operate/second-site.md#a-planned-switch");
     } else if (is_replica(member) && !keeps_up(member)) {
-      warn(describe_lag(member) + " A switch to it would lose the later writes.", kReplicaSection);
+      const char* const loss = member.metrics->replica->time
+                                   ? " A switch to it would lose the later writes."
+                                   : " A switch to it may lose any number of writes.";
+      warn(describe_lag(member) + loss, kReplicaSection);
     }
     if (member.is_learner || !member.metrics || !member.metrics->remove_absent_after) continue;
     warn(label_of(member) + " has --remove-absent-after. If the link to a replica is down for " +

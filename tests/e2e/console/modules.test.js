@@ -174,6 +174,7 @@ browserTest('modules', async ({ t, rig, visit }) => {
       [/^No quorum: .*needs 2 of its 2/, '', idle],
       [/^Healthy/, 'a', idle, 'etcdpp_replica_lag_seconds 9'],
       [/^Replica lags: The replica b .* 10 s ago/, 'a', idle, 'etcdpp_replica_lag_seconds 10'],
+      [/^Replica lags: The lag of .* b is unknown/, 'a', idle, 'etcdpp_replica_lag_seconds +Inf'],
     ])
       assert.match(await verdictWith(leader, ...texts), expected);
   });

@@ -58,9 +58,12 @@ export function checkProtection(name, sample) {
 /** @type {MemberCheck} */
 export function checkReplicaLag(name, { totals: { replicaLagSeconds = 0 } }) {
   if (replicaLagSeconds < MAX_REPLICA_LAG_S) return undefined;
-  const text =
-    `The replica ${name} had all writes ${format.duration(replicaLagSeconds)} ago. ` +
-    'A switch to it would lose the later writes.';
+  // "+Inf" is read as NaN.
+  const text = Number.isFinite(replicaLagSeconds)
+    ? `The replica ${name} had all writes ${format.duration(replicaLagSeconds)} ago. ` +
+      'A switch to it would lose the later writes.'
+    : `The lag of the replica ${name} is unknown, because it has not caught up since its start. ` +
+      'A switch to it may lose any number of writes.';
   const manual = 'docs/operate/second-site.md#watch-the-lag';
   return { tone: 'warning', title: 'Replica lags', text, manual };
 }

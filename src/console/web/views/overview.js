@@ -150,6 +150,7 @@ const isReplica = ({ samples }) => samples.at(-1)?.totals.replicaLagSeconds !== 
 function replicaLag(member) {
   const { replicaLagSeconds: seconds, replicaLagEntries: entries = 0 } = totalsOf(member);
   if (!member.isLearner || seconds === undefined) return undefined;
+  if (!Number.isFinite(seconds)) return h('div.muted.small', 'lag: unknown');
   const unapplied = `${format.number(entries)} ${entries === 1 ? 'entry' : 'entries'}`;
   return h('div.muted.small', `lag: ${format.duration(seconds)}, ${unapplied}`);
 }
