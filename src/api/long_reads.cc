@@ -16,8 +16,8 @@ namespace {
 
 // How many keys at most the range looks at, whatever there are.
 std::int64_t most_keys(const mvcc::RangeOptions& options) {
-  const bool cut_by_key = options.sort_order == mvcc::SortOrder::kNone ||
-                          (options.sort_order == mvcc::SortOrder::kAscend && options.sort_target == mvcc::SortTarget::kKey);
+  const bool cut_by_key = options.sort_target == mvcc::SortTarget::kKey &&
+                          options.sort_order != mvcc::SortOrder::kDescend;
   const bool bounded = options.min_mod_revision != Revision(0) || options.max_mod_revision != Revision(0) ||
                        options.min_create_revision != Revision(0) || options.max_create_revision != Revision(0);
   return options.limit > 0 && cut_by_key && !bounded && !options.count_only ? options.limit : std::numeric_limits<std::int64_t>::max();

@@ -268,6 +268,21 @@ TEST_F(LongReadsTest, ProposesAWriteWithALargeAnswerOnlyWithMemoryAndInTime) {
   EXPECT_GT(rig_.memory->used(base::MemoryKind::kAnswers), 200'000);
 }
 
+TEST_F(LongReadsTest, SortsAllKeysOffTheLoopIfATargetHasNoOrder) {
+  rig_.node.store.put("key0", "modified last");
+  rig_.node.store.put("key1", "modified last");
+  etcdserverpb::RangeRequest request;
+  ASSERT_TRUE(request.ParseFromString(all_keys(1)));
+  request.set_serializable(true);
+  request.set_sort_target(etcdserverpb::RangeRequest::MOD);
+  const auto stream = rig_.begin("KV/Range", request.SerializeAsString());
+  run_one_job();
+  const auto found = testing::parse<etcdserverpb::RangeResponse>(rig_.outcome_of(stream).response);
+  ASSERT_EQ(found.kvs_size(), 1);
+  EXPECT_EQ(found.kvs(0).key(), "key2");
+  EXPECT_TRUE(found.more());
+}
+
 TEST_F(LongReadsTest, ClaimsLittleForAWriteThatReturnsTheFirstOfManyKeys) {
   etcdserverpb::TxnRequest txn;
   txn.add_success()->mutable_request_put()->set_key("lock");

@@ -81,10 +81,10 @@ TEST_F(CommandsTest, EndsAListingThatCannotContinue) {
   EXPECT_EQ(run(ls_command(session_), {"--names-only", "--separator=\xff"}), 0) << output_;
 }
 
-// Servers sort by such a target although the request has no order.
 TEST_F(CommandsTest, PrintsAllKeysOfALargeRangeThatIsSortedByATarget) {
   constexpr int kKeys = 300;
   etcd_.on<client::RangeRequest>([](const client::RangeRequest& request, const rpc::Metadata&) {
+    EXPECT_EQ(request.sort_order, client::SortOrder::kAscend) << "Go's etcd needs the order";
     client::RangeResponse response;
     for (int i = kKeys; i > 0; --i) {  // the last key was changed first
       const std::string key = "k" + std::to_string(kKeys + i);

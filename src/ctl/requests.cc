@@ -67,6 +67,9 @@ cli::Outcome set_order(const GetOptions& options, client::RangeRequest& request)
     // This is the order of unsorted ranges, which need no sorting on the server.
     if (target == SortTarget::kKey && request.sort_order == SortOrder::kAscend)
       request.sort_order = SortOrder::kNone;
+    // Without an order, Go's members apply the limit before they sort.
+    if (target != SortTarget::kKey && request.sort_order == SortOrder::kNone)
+      request.sort_order = SortOrder::kAscend;
     return {};
   }
   return cli::failed(cli::kExitBadFeature, "bad sort target " + options.sort_by);

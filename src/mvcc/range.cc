@@ -46,13 +46,10 @@ Result<Revision> revision_to_read(const ReadView& view, Revision asked) {
   return revision;
 }
 
-// How many keys have to be looked at, in order of key. One more than the limit where a sort follows that may prefer it
-// (see range.h).
+// How many keys have to be looked at, in order of key.
 std::int64_t keys_needed(const RangeOptions& options) {
   constexpr std::int64_t kAll = std::numeric_limits<std::int64_t>::max();
-  const bool cut_by_key = options.sort_order == SortOrder::kNone || index_order(options);
-  if (options.limit <= 0 || !cut_by_key || has_bounds(options) || options.limit == kAll) return kAll;
-  return index_order(options) ? options.limit : options.limit + 1;
+  return options.limit > 0 && index_order(options) && !has_bounds(options) ? options.limit : kAll;
 }
 
 class Range {

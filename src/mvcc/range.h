@@ -58,15 +58,15 @@ struct RangeResult {
   std::deque<std::string> owned;  // bytes made for this result; `kvs` look into them
 };
 
-// Errors: kFutureRevision, kCompacted (the compacted revision itself is readable), kCorrupt (the db has not what the
-// index says).
+// Errors: kFutureRevision, kCompacted (the compacted revision itself is readable), kCorrupt (the db
+// has not what the index says).
 //
-// Cost: the count is O(log n) when nothing in range changed after the revision, and looks at every key near one that did
-// change. One index step and one lookup a key returned; with a sort other than ascending by key, or with revision bounds, that
-// holds for every key in range.
-// Differs from etcd in nothing that shows. Worth knowing, since it surprises: with no sort order given and a target
-// other than the key, etcd cuts at limit + 1 by key first and sorts what is left; and with keys_only and a target other
-// than the value the lease reads 0.
+// Cost: the count is O(log n) when nothing in range changed after the revision, and looks at every
+// key near one that did change. One index step and one lookup a key returned; with a sort other
+// than ascending by key, or with revision bounds, that holds for every key in range. A sort target
+// without an order sorts ascending, before the limit applies. etcd takes the first limit + 1 keys
+// and sorts only those. As in etcd, the lease reads 0 with keys_only and a target other than the
+// value.
 Result<RangeResult> range(const ReadView& view, const RangeOptions& options);
 
 }  // namespace etcd::mvcc

@@ -114,11 +114,10 @@ class ModelStore {
     if (at < compact_revision) return {Errc::kCompacted, {}, 0, false};
     ModelRange result;
     std::vector<ModelKeyValue> found;
-    const bool reads_all = !default_order(options) || filters(options) || options.limit <= 0;
     for (const auto& [key, kv] : state(at)) {
       if (!in_range(key, std::string(options.key), std::string(options.range_end))) continue;
       ++result.count;
-      if (reads_all || static_cast<std::int64_t>(found.size()) <= options.limit) found.push_back(kv);
+      found.push_back(kv);
     }
     if (options.count_only) return result;
     std::erase_if(found, [&](const ModelKeyValue& kv) { return !passes(options, kv); });
@@ -142,14 +141,6 @@ class ModelStore {
   static bool in_range(const std::string& key, const std::string& begin, const std::string& end) {
     if (end.empty()) return key == begin;
     return key >= begin && (end == std::string(1, '\0') || key < end);
-  }
-  static bool default_order(const RangeOptions& options) {
-    return options.sort_order == SortOrder::kNone ||
-           (options.sort_target == SortTarget::kKey && options.sort_order == SortOrder::kAscend);
-  }
-  static bool filters(const RangeOptions& options) {
-    return options.min_mod_revision.value != 0 || options.max_mod_revision.value != 0 ||
-           options.min_create_revision.value != 0 || options.max_create_revision.value != 0;
   }
   static bool passes(const RangeOptions& o, const ModelKeyValue& kv) {
     if (o.max_mod_revision.value != 0 && kv.mod > o.max_mod_revision.value) return false;

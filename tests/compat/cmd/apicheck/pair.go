@@ -156,7 +156,7 @@ func (p *pair) ask(request proto.Message) *answer {
 
 func (p *pair) askMethod(m method, request proto.Message) *answer {
 	return p.exchangeEven(describe(m, request), m.settles(), func(raw *client.Raw) *answer {
-		return m.call(raw, request)
+		return m.call(raw, p.requestFor(raw, request))
 	}, func(a *answer) { a.evenTies(request) })
 }
 

@@ -78,7 +78,7 @@ func streamBadOptions(p *pair, ask func(*pb.RangeRequest)) {
 // askMerged compares streams as one answer each, however they were cut.
 func (p *pair) askMerged(request *pb.RangeRequest) {
 	p.exchange(describe(rangeStream, request), false, func(raw *client.Raw) *answer {
-		return merged(rangeStream.call(raw, request))
+		return merged(rangeStream.call(raw, p.requestFor(raw, request)))
 	})
 }
 

@@ -139,6 +139,10 @@ func rangeRequest(w words) *pb.RangeRequest {
 	if target, order, found := strings.Cut(w.options["sort"], ":"); found {
 		request.SortTarget = pb.RangeRequest_SortTarget(pb.RangeRequest_SortTarget_value[strings.ToUpper(target)])
 		request.SortOrder = pb.RangeRequest_SortOrder(pb.RangeRequest_SortOrder_value[strings.ToUpper(order)])
+		// The one intended difference: without an order, etcd applies the limit before it sorts.
+		if request.SortTarget != pb.RangeRequest_KEY && request.SortOrder == pb.RangeRequest_NONE {
+			request.SortOrder = pb.RangeRequest_ASCEND
+		}
 	}
 	return request
 }
