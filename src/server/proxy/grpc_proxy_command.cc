@@ -54,6 +54,12 @@ cli::Outcome check_tls(const GrpcProxyFlags& flags) {
 }
 
 cli::Outcome check(const GrpcProxyFlags& flags) {
+  if (!flags.leasing_prefix.empty()) {
+    return proxy_failure(
+        "--experimental-leasing-prefix is not supported: writes through this proxy would not "
+        "revoke the keys that Go's proxies have leased, so those would serve old values. Remove "
+        "the flag from all proxies of the cluster, starting with Go's");
+  }
   if (!flags.resolver_prefix.empty() && flags.resolver_ttl < 1) {
     return proxy_failure("invalid resolver-ttl " + std::to_string(flags.resolver_ttl));
   }
@@ -208,11 +214,6 @@ cli::Outcome start(const GrpcProxyFlags& flags, const std::shared_ptr<base::LogS
     return proxy_failure(describe(valid.error()));
   const auto level = flags.logs_debug ? base::LogLevel::kDebug : base::LogLevel::kInfo;
   base::Logger log(output, level, base::LogFormat::kJson, base::system_clock());
-  if (!flags.leasing_prefix.empty()) {
-    log.warn(
-        "--experimental-leasing-prefix has no effect; writes through this proxy do not revoke "
-        "the keys that Go's proxies have leased");
-  }
   const Status ended = run(flags, arguments, log);
   return ended ? cli::Outcome() : proxy_failure(describe(ended.error()));
 }
@@ -255,7 +256,7 @@ std::vector<cli::Flag> general_flags(GrpcProxyFlags& flags) {
        .help = "Never answer a serializable read with an older revision than the previous read."},
       {.name = "experimental-leasing-prefix",
        .value = &flags.leasing_prefix,
-       .help = "Accepted for compatibility, has no effect: linearizable reads go to a member."},
+       .help = "Not supported: the proxy refuses to start with it."},
       {.name = "experimental-enable-grpc-logging",
        .value = &flags.logs_requests,
        .help = "Accepted for compatibility, has no effect"}};

@@ -27,14 +27,12 @@ type options struct {
 type variant struct {
 	name    string
 	command string
-	flags   []string
 	auth    bool
 }
 
 var variants = []variant{
 	{name: "proxy", command: "grpc-proxy"},
-	{name: "proxy-auth", command: "grpc-proxy", auth: true,
-		flags: []string{"--experimental-leasing-prefix=leases/"}},
+	{name: "proxy-auth", command: "grpc-proxy", auth: true},
 	{name: "gateway", command: "gateway"},
 }
 

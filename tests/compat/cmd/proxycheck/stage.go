@@ -99,7 +99,6 @@ func (s *stage) startProxy(binary, folder string) error {
 	s.proxyAddress = fmt.Sprint("127.0.0.1:", port)
 	proxy := exec.Command(binary, s.command, "start", "--listen-addr="+s.proxyAddress,
 		"--endpoints="+strings.Join(s.three.Endpoints(), ","))
-	proxy.Args = append(proxy.Args, s.flags...)
 	proxy.Stdout, proxy.Stderr = log, log
 	proxy.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := proxy.Start(); err != nil {
