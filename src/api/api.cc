@@ -7,6 +7,7 @@
 #include "api/auth/key_reloader.h"
 #include "api/auth/methods.h"
 #include "api/auth/passwords.h"
+#include "api/auth/read_permit.h"
 #include "api/auth/signature_checks.h"
 #include "api/auth/tokens.h"
 #include "api/auth_service.h"
@@ -68,21 +69,23 @@ struct Api::Parts {
         key_reloader(context, tokens),
         signatures(*tokens, options.verify_elsewhere),
         callers(context, *tokens, signatures),
+        read_permits(context, callers),
         gate(context, callers, redirector),
         health(context, gate, replies),
         quota(context, replies),
         kv(context, gate, callers, quota, replies),
         lease(context, gate, callers, quota, replies),
         range_streams(context, gate, callers, recorder),
-        watches(context, gate, callers),
+        watches(context, gate, callers, read_permits),
         changes(node, options, all_metrics, clock, logger),
         locks(context, gate, callers, replies),
-        elections(context, gate, callers, replies),
+        elections(context, gate, callers, read_permits, replies),
         cluster(context, gate, replies, changes),
         maintenance(context, gate, callers, replies, health),
         passwords(usable_bcrypt_cost(options.bcrypt_cost, logger), options.hash_elsewhere, clock),
         auth({context, gate, callers, passwords, *tokens, replies}),
-        pages(context, callers, watches, recorder, [this] { return node_metrics.text(); }),
+        pages(context, callers, watches, recorder,
+              [this](Names names) { return node_metrics.text(names); }),
         page_service(context, callers, recorder, pages),
         peer_pages(node, changes, callers, options, clock, logger),
         corruption_checks(context),
@@ -114,6 +117,7 @@ struct Api::Parts {
   KeyReloader key_reloader;
   SignatureChecks signatures;
   Callers callers;
+  ReadPermits read_permits;
   Gate gate;
   HealthService health;
   QuotaGate quota;

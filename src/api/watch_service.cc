@@ -21,7 +21,8 @@ std::int64_t progress_interval(const Context& context) {
 
 }  // namespace
 
-WatchService::WatchService(Context& context, Gate& gate, Callers& callers) : context_(context), gate_(gate) {
+WatchService::WatchService(Context& context, Gate& gate, Callers& callers, ReadPermits& permits)
+    : context_(context), gate_(gate), permits_(permits) {
   const std::int64_t interval_ns = progress_interval(context);
   for (const auto& lane : context.lanes.all()) lanes_.try_emplace(lane.get(), context, callers, *lane, interval_ns);
 }
@@ -40,7 +41,7 @@ void WatchService::watch(rpc::StreamCall call) {
   auto admitted = gate_.admit_stream(call, ForLearner::kRefused, Needs::kLog);
   if (!admitted) return;
   Lane& lane = context_.lanes.here();
-  const auto session = std::make_shared<WatchSession>(lanes_.at(&lane), call);
+  const auto session = std::make_shared<WatchSession>(lanes_.at(&lane), permits_, call);
   admitted->on_leave([&loop = lane.loop(), weak = std::weak_ptr(session)](rpc::GrpcStatus status) {
     loop.post([weak, status = std::move(status)] {
       if (const auto open = weak.lock()) open->leave(status);

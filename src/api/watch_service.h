@@ -15,7 +15,7 @@ namespace etcd::api {
 class WatchService {
  public:
   // All must outlive it. Before the loops run.
-  WatchService(Context& context, Gate& gate, Callers& callers);
+  WatchService(Context& context, Gate& gate, Callers& callers, ReadPermits& permits);
 
   void register_methods(Methods& methods);
   void watch(rpc::StreamCall call);
@@ -27,6 +27,7 @@ class WatchService {
  private:
   Context& context_;
   Gate& gate_;
+  ReadPermits& permits_;
   OpenStreams streams_;
   std::map<const Lane*, WatchLane> lanes_;
 };

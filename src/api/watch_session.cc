@@ -15,6 +15,8 @@ namespace etcd::api {
 namespace {
 
 constexpr std::uint32_t kRequestsAtOnce = 16;
+// As a key it is the lowest one, and as a range's end it means that there is none.
+constexpr std::string_view kZeroByteKey("\0", 1);
 // What etcd allows a response beside what a request may have.
 constexpr std::size_t kResponseOverheadBytes = 512 * 1024;
 constexpr std::chrono::nanoseconds kTimeToNotify = std::chrono::milliseconds(20);
@@ -74,12 +76,15 @@ void WatchLane::measure_delivery(rpc::TurnQueue& turns) {
   turns.charge(rpc::Work::kEvents, measured_until_ - began);
 }
 
-WatchSession::WatchSession(WatchLane& lane, rpc::StreamCall call)
+WatchSession::WatchSession(WatchLane& lane, ReadPermits& permits, rpc::StreamCall call)
     : lane_(lane),
       call_(std::move(call)),
       turns_(*call_.info().origin.turns),
       number_(lane.next_session_number()),
       stream_(lane.lane().hub(), *this),
+      permit_(permits, {.call = call_.info(),
+                        .reads = [this] { return watched_keys(); },
+                        .on_lost = [this] { leave(to_status(Error{Errc::kStopped})); }}),
       progress_timer_([this] { tick(); }),
       repeat_timer_([this] { repeat_progress(); }) {
   lane_.sessions().emplace(number_, this);
@@ -125,6 +130,8 @@ void WatchSession::handle(const std::monostate&) {
 }
 
 void WatchSession::handle(const WatchCreate& create) {
+  // A refusal would be final, but the client may succeed on its next stream, after a login.
+  if (!permit_.holds()) return finish(to_status(Error{Errc::kStopped}));
   if (create.request.start.value < 0) return refuse(text_of(Error{Errc::kCompacted}));
   if (const Status may = check_caller(create.request); !may) return refuse(whole_text(may.error()));
   if (!admits_watch(info().origin.account->budget(),
@@ -147,8 +154,19 @@ void WatchSession::handle(const WatchCreate& create) {
 
 // The range as the client gave it is what the hub will watch: nothing is rewritten in between.
 Status WatchSession::check_caller(const watch::WatchRequest& request) {
-  constexpr std::string_view kLowestKey("\0", 1);
-  return lane_.callers().check_read(call_.info(), request.key.empty() ? kLowestKey : request.key, request.range_end);
+  const std::string_view key = request.key.empty() ? kZeroByteKey : request.key;
+  TRY(lane_.callers().check_read(call_.info(), key, request.range_end));
+  permit_.note_user();
+  return {};
+}
+
+std::vector<auth::Access> WatchSession::watched_keys() const {
+  std::vector<auth::Access> reads;
+  for (const mvcc::KeyRange& range : stream_.ranges()) {
+    const bool is_open = range.kind == mvcc::KeyRange::Kind::kFrom;
+    reads.push_back({.key = range.begin, .range_end = is_open ? kZeroByteKey : range.end});
+  }
+  return reads;
 }
 
 void WatchSession::refuse(const std::string& reason) {
@@ -211,6 +229,10 @@ void WatchSession::tick() {
 // ---- What the hub tells
 
 bool WatchSession::on_events(const watch::Delivery& delivery) {
+  if (!permit_.holds()) {
+    finish_after_step(Error{Errc::kStopped});
+    return false;
+  }
   const WatchAnswer answer{.id = delivery.id};
   delivery.fragment ? write_fragments(delivery.revision, answer, delivery.events) : write(delivery.revision, answer, &delivery.events);
   lane_.measure_delivery(turns_);
@@ -223,10 +245,14 @@ bool WatchSession::on_compacted(watch::WatchId id, Revision compact_revision) {
   return takes_more();
 }
 
-// The whole stream ends, so that the client resumes its watches on another member. Nothing more is
-// written: a progress notice would make the client skip the events that this watch has missed. The
-// call cannot end here, where the hub is at work.
+// The whole stream ends, so that the client resumes its watches on another member.
 void WatchSession::on_damaged(watch::WatchId, const Error& error) {
+  finish_after_step(error);
+}
+
+// Nothing more is written: a progress notice would make the client skip the events that a watch has
+// missed. The call cannot end here, where the hub is at work.
+void WatchSession::finish_after_step(const Error& error) {
   if (std::exchange(is_finished_, true)) return;
   lane_.lane().loop().post([self = shared_from_this(), error] {
     self->flush();

@@ -7,6 +7,9 @@
 // sooner while memory is short, and until the next pass once the client has used its turn for
 // events (rpc/turns.h).
 //
+// If the client may no longer read the keys of one watch, the whole stream ends as at a restart.
+// The client then creates its watches again, and gets etcd's refusal for that one.
+//
 // Owner of a session: the events of its call; it goes when the call is over. Everything on the
 // loop's thread.
 #pragma once
@@ -22,6 +25,7 @@
 #include <vector>
 
 #include "api/auth/callers.h"
+#include "api/auth/read_permit.h"
 #include "api/context.h"
 #include "api/open_streams.h"
 #include "api/requests/call_spans.h"
@@ -85,7 +89,7 @@ class WatchSession : private watch::Sink, public std::enable_shared_from_this<Wa
  public:
   static constexpr std::size_t kMaxUnsentBytes = 1024 * 1024;
 
-  WatchSession(WatchLane& lane, rpc::StreamCall call);
+  WatchSession(WatchLane& lane, ReadPermits& permits, rpc::StreamCall call);
   ~WatchSession() override;
 
   // On the call's loop, from its handler. `place`: the call's.
@@ -113,6 +117,7 @@ class WatchSession : private watch::Sink, public std::enable_shared_from_this<Wa
   void handle(const WatchCancel& cancel);
   void handle(const WatchProgress&);
   Status check_caller(const watch::WatchRequest& request);
+  std::vector<auth::Access> watched_keys() const;
   void refuse(const std::string& reason);
   void listen(watch::WatchId id, std::string_view begin);
   void tick();
@@ -127,12 +132,14 @@ class WatchSession : private watch::Sink, public std::enable_shared_from_this<Wa
   bool waits_for_memory();
   void continue_events();
   void finish(rpc::GrpcStatus status);
+  void finish_after_step(const Error& error);
 
   WatchLane& lane_;
   rpc::StreamCall call_;
   rpc::TurnQueue& turns_;
   const std::uint64_t number_;
   watch::Stream stream_;
+  ReadPermit permit_;
   // Of the watches that want progress notices.
   std::unordered_map<watch::WatchId, ProgressOnRead::Listening> listening_;
   // Only a call that is traced has spans.

@@ -111,6 +111,21 @@ TEST_F(MembersTest, LeavesAMemberWithoutALeader) {
   EXPECT_EQ(answering_member(*write()), 1);
 }
 
+// A member does this when the stream's user has lost a permission.
+TEST_F(MembersTest, StaysWithAMemberThatStopsOneStream) {
+  const std::string observe = "/v3electionpb.Election/Observe";
+  etcd_.on_stream(observe, [](rpc::StreamCall call) {
+    (void)call.send(base::Rope(client::encode(client::PutResponse())));
+    call.finish({rpc::GrpcCode::kUnavailable, std::string(client::kServerStopped)});
+  });
+  start_both();
+  run_for(std::chrono::milliseconds(100));  // The other member is found ready.
+  const auto stream = open({.path = observe});
+  ASSERT_TRUE(run_until([&] { return stream->end.has_value(); }));
+  EXPECT_EQ(stream->end.value().message, client::kServerStopped);
+  EXPECT_EQ(answering_member(*write()), 0);
+}
+
 TEST_F(MembersTest, StaysWithItsFirstMemberIfAnotherAnswersSooner) {
   serve(etcd_, 0);
   serve(other_etcd_, 1);

@@ -100,8 +100,10 @@ class UpstreamCall::State final : public Members::Observer,
   void on_end(rpc::GrpcEnd end) {
     call_.reset();
     const bool is_unready = client::is_from_unready_member(end.status);
-    if (is_unready) members_.note_unready(*member_);
     const bool is_stopping = end.status.message == client::kServerStopped;
+    // A sound member also stops a stream whose user has lost a permission. The streams of other
+    // users must not move then, because their tokens may have expired.
+    if (is_unready && !(is_stopping && has_response_)) members_.note_unready(*member_);
     // A learner executes nothing, and the probes will soon find another member.
     const bool is_learner = end.status.message == client::kNotForLearner && members_.size() > 1;
     const bool had_no_effect = is_learner || client::is_sent_away(end.status);

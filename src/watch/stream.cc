@@ -97,6 +97,15 @@ std::optional<std::size_t> Stream::visit(std::size_t place, std::size_t limit,
   return std::nullopt;
 }
 
+std::vector<mvcc::KeyRange> Stream::ranges() const {
+  std::vector<mvcc::KeyRange> all;
+  all.reserve(watchers_.size());
+  for (const auto& [id, watcher] : watchers_) {
+    if (!watcher.is_ended()) all.push_back(WatchedRanges::keys_of(*watcher.range));
+  }
+  return all;
+}
+
 Lag Stream::lag_of(const Watcher& watcher, Revision newest) const {
   Revision next = watcher.next;
   if (watcher.is_synced()) next = std::max(next, hub_.next());

@@ -12,6 +12,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
+#include "mvcc/key_range.h"
 #include "watch/hub.h"
 #include "watch/watch.h"
 #include "watch/watcher.h"
@@ -64,6 +65,10 @@ class Stream {
   // calls, some may be missed or visited twice.
   std::optional<std::size_t> visit(std::size_t place, std::size_t limit,
                                    const std::function<void(const Lag&)>& visitor) const;
+
+  // Returns the keys of the watches that have not ended. They are valid until one ends. Unlike the
+  // other functions, this one may be called from within the sink's calls.
+  std::vector<mvcc::KeyRange> ranges() const;
 
   std::size_t watches() const { return watchers_.size(); }
   // The newest published revision, for headers.

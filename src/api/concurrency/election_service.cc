@@ -124,7 +124,9 @@ void ElectionService::observe(rpc::StreamCall call, base::SharedBytes request) {
   auto place = observations_.add(call, std::move(*admitted));
   if (!place) return;
   LocalClient client = client_for(call.info());
-  std::make_shared<LeaderObserver>(std::move(client), context_, std::string(*name) + '/', std::move(call))->start(std::move(*place));
+  std::make_shared<LeaderObserver>(std::move(client), context_, permits_, std::string(*name) + '/',
+                                   std::move(call))
+      ->start(std::move(*place));
 }
 
 }  // namespace etcd::api

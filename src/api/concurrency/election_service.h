@@ -3,6 +3,7 @@
 // As LockService. On the loops.
 #pragma once
 
+#include "api/auth/read_permit.h"
 #include "api/concurrency/contender.h"
 #include "api/concurrency/local_client.h"
 #include "api/concurrency/messages.h"
@@ -16,8 +17,9 @@ namespace etcd::api {
 class ElectionService {
  public:
   // All must outlive it.
-  ElectionService(Context& context, Gate& gate, Callers& callers, const Replies& replies)
-      : context_(context), gate_(gate), callers_(callers), replies_(replies) {}
+  ElectionService(Context& context, Gate& gate, Callers& callers, ReadPermits& permits,
+                  const Replies& replies)
+      : context_(context), gate_(gate), callers_(callers), permits_(permits), replies_(replies) {}
 
   void register_methods(Methods& methods);
   // Ends campaigns that wait, and observations; any thread.
@@ -42,6 +44,7 @@ class ElectionService {
   Context& context_;
   Gate& gate_;
   Callers& callers_;
+  ReadPermits& permits_;
   const Replies& replies_;
   StopHooks stops_;
   OpenStreams observations_;

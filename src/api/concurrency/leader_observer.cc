@@ -1,11 +1,21 @@
 #include "api/concurrency/leader_observer.h"
 
 #include <utility>
+#include <vector>
 
 #include "api/concurrency/messages.h"
 #include "api/errors.h"
 
 namespace etcd::api {
+
+LeaderObserver::LeaderObserver(LocalClient client, Context& context, ReadPermits& permits,
+                               std::string prefix, rpc::StreamCall call)
+    : client_(std::move(client)),
+      context_(context),
+      permits_(permits),
+      prefix_(std::move(prefix)),
+      prefix_end_(prefix_end(prefix_)),
+      call_(std::move(call)) {}
 
 void LeaderObserver::start(OpenStreams::Place place) {
   call_.set_events({.on_writable =
@@ -20,11 +30,31 @@ void LeaderObserver::start(OpenStreams::Place place) {
 
 void LeaderObserver::look() {
   watch_.reset();
-  client_.find_oldest(prefix_, [self = shared_from_this()](const Result<FoundKey>& oldest) { self->on_looked(oldest); });
+  FoundCallback done = [self = shared_from_this()](const Result<FoundKey>& oldest) {
+    self->on_looked(oldest);
+  };
+  if (!permit_) return client_.find_oldest(prefix_, std::move(done));
+  find_oldest(context_, client_.account(), prefix_, std::move(done));
+}
+
+void LeaderObserver::take_permit() {
+  const auth::Access keys{.key = prefix_, .range_end = prefix_end_};
+  permit_.emplace(permits_,
+                  ReadPermit::Stream{.call = call_.info(),
+                                     .reads = [keys] { return std::vector<auth::Access>(1, keys); },
+                                     .on_lost = [this] { end_for_lost_permit(); }});
+  permit_->note_user();
+}
+
+// After this status, as after a restart, the client calls again and gets etcd's refusal.
+void LeaderObserver::end_for_lost_permit() {
+  end(to_status(Error{Errc::kStopped}));
 }
 
 void LeaderObserver::on_looked(const Result<FoundKey>& oldest) {
   if (!oldest) return end(client_status(oldest.error()));
+  if (!permit_) take_permit();
+  if (!permit_->holds()) return end_for_lost_permit();
   term_ = oldest->term;
   if (oldest->kv.empty()) return await_leader(oldest->revision);
   const auto leader = mvcc::decode_key_value(oldest->kv);
@@ -52,8 +82,8 @@ void LeaderObserver::on_leader_update(const watch::LocalUpdate& update) {
 
 // The first to come leads.
 void LeaderObserver::await_leader(Revision revision) {
-  const std::string end = prefix_end(prefix_);
-  watch({.key = prefix_, .range_end = end, .start = revision.next(), .no_delete = true}, &LeaderObserver::on_candidate_update);
+  watch({.key = prefix_, .range_end = prefix_end_, .start = revision.next(), .no_delete = true},
+        &LeaderObserver::on_candidate_update);
 }
 
 void LeaderObserver::on_candidate_update(const watch::LocalUpdate& update) {
@@ -75,7 +105,7 @@ void LeaderObserver::tell(Revision revision, const mvcc::KeyValue& leader) {
 void LeaderObserver::watch(const watch::WatchRequest& request, void (LeaderObserver::*on_update)(const watch::LocalUpdate&)) {
   auto watching = context_.lanes.here().hub().watch(request, [this, on_update](const watch::LocalUpdate& update) {
     const auto keep = shared_from_this();
-    (this->*on_update)(update);
+    permit_->holds() ? (this->*on_update)(update) : end_for_lost_permit();
   });
   if (!watching) return end(client_status(watching.error()));
   watch_ = std::move(*watching);

@@ -5,8 +5,10 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
+#include "api/auth/read_permit.h"
 #include "api/concurrency/local_client.h"
 #include "api/open_streams.h"
 #include "mvcc/key_value.h"
@@ -17,8 +19,8 @@ namespace etcd::api {
 
 class LeaderObserver : public std::enable_shared_from_this<LeaderObserver> {
  public:
-  LeaderObserver(LocalClient client, Context& context, std::string prefix, rpc::StreamCall call)
-      : client_(std::move(client)), context_(context), prefix_(std::move(prefix)), call_(std::move(call)) {}
+  LeaderObserver(LocalClient client, Context& context, ReadPermits& permits, std::string prefix,
+                 rpc::StreamCall call);
 
   // On the call's loop, from its handler. `place`: the call's.
   void start(OpenStreams::Place place);
@@ -27,6 +29,8 @@ class LeaderObserver : public std::enable_shared_from_this<LeaderObserver> {
   // Tells who leads now, and watches that key; without a leader watches for one.
   void look();
   void on_looked(const Result<FoundKey>& oldest);
+  void take_permit();
+  void end_for_lost_permit();
   void follow(const mvcc::KeyValue& leader, Revision revision);
   void await_leader(Revision revision);
   void on_leader_update(const watch::LocalUpdate& update);
@@ -37,8 +41,12 @@ class LeaderObserver : public std::enable_shared_from_this<LeaderObserver> {
 
   const LocalClient client_;
   Context& context_;
+  ReadPermits& permits_;
   const std::string prefix_;
+  const std::string prefix_end_;
   rpc::StreamCall call_;
+  // The first look checks the caller's token. The permit covers all that follows.
+  std::optional<ReadPermit> permit_;
   Term term_;                    // The term of the state in which the leader was last seen.
   bool client_is_slow_ = false;  // nothing is told until it has read
   std::string told_key_;         // the leader that was told last, ...

@@ -129,12 +129,12 @@ Status LocalClient::check_read(std::string_view prefix) const { return callers_.
 // They are asked before, so that nothing is looked through for strangers, and again of the users as of what was looked at.
 void LocalClient::find_oldest(const std::string& prefix, FoundCallback done) const {
   if (const Status may = check_read(prefix); !may) return done(fail(may.error()));
-  look_for(context_, account_,
-           {.begin = prefix, .end = prefix_end(prefix), .order = mvcc::SortOrder::kAscend},
-           [client = *this, prefix, done = std::move(done)](Result<FoundKey> found) mutable {
-             if (const Status may = client.check_read(prefix); !may) found = fail(may.error());
-             done(std::move(found));
-           });
+  api::find_oldest(
+      context_, account_, prefix,
+      [client = *this, prefix, done = std::move(done)](Result<FoundKey> found) mutable {
+        if (const Status may = client.check_read(prefix); !may) found = fail(may.error());
+        done(std::move(found));
+      });
 }
 
 void LocalClient::when_linearizable(Lane::AfterBarrier done) const {
@@ -158,6 +158,13 @@ void LocalClient::propose(node::Proposal proposal, const Costs& costs) const {
   proposal.requester = node::Requester::kWaitingClient;
   proposal.is_canceled = is_canceled_;
   lane.write_step({.account = account_}, *costs.window, std::move(proposal));
+}
+
+void find_oldest(Context& context, std::shared_ptr<rpc::Account> account, const std::string& prefix,
+                 FoundCallback done) {
+  look_for(context, std::move(account),
+           {.begin = prefix, .end = prefix_end(prefix), .order = mvcc::SortOrder::kAscend},
+           std::move(done));
 }
 
 void find_newest(Context& context, std::shared_ptr<rpc::Account> account, const std::string& prefix,

@@ -82,6 +82,9 @@ class LocalClient {
   const std::atomic<bool>* is_canceled_ = nullptr;
 };
 
+// Finds the key under `prefix` that was created first. It checks no permission.
+void find_oldest(Context& context, std::shared_ptr<rpc::Account> account, const std::string& prefix,
+                 FoundCallback done);
 // Of the keys under `prefix` that were created up to `limit`, the one that was created last.
 void find_newest(Context& context, std::shared_ptr<rpc::Account> account, const std::string& prefix,
                  Revision limit, FoundCallback done);
