@@ -1,8 +1,7 @@
 // ClientMetrics: the etcdpp_client_* series.
 //
 // A client gets series of its own once it causes 1 % of the recent requests or busy time, and keeps
-// them until SeriesNames gives its place to another client. All others together are `other`. With
-// auth enabled no client is named, because /metrics needs no login.
+// them until SeriesNames gives its place to another client. All others together are `other`.
 // Invariant: all work is counted once, under the label that its client has at the next update().
 // Owner: NodeMetrics, which makes one call at a time.
 #pragma once
@@ -28,8 +27,6 @@ class ClientMetrics {
 
   // Gives series to the busy clients, as far as there are places. Call it before update().
   void name_busy_clients(const rpc::ClientsUsage& usage, std::chrono::nanoseconds now);
-  // Removes the series of all named clients.
-  void drop_names() { names_.clear(); }
   // Adds to the counters what was used since the last call.
   void update(const rpc::ClientsUsage& usage);
 

@@ -128,7 +128,7 @@ TEST_F(ClientsPageTest, CountsWatchesOverSeveralPassesAndListsAHundred) {
   EXPECT_EQ(page->objects("watches")->size(), kMaxRowsOfWatchesPage);
 }
 
-TEST_F(ClientsPageTest, NamesClientsInMetricsUntilAuthIsEnabled) {
+TEST_F(ClientsPageTest, NamesClientsInMetricsOnlyToACallerThatMayReadAllKeys) {
   for (int i = 0; i < 3; ++i) rig_.call("KV/Range", range_of("k"));
   std::string metrics = get("/metrics");
   EXPECT_TRUE(has(metrics, "etcdpp_client_requests_total{client=\"unix\"} 3\n")) << metrics;
@@ -136,10 +136,14 @@ TEST_F(ClientsPageTest, NamesClientsInMetricsUntilAuthIsEnabled) {
   EXPECT_TRUE(has(metrics, "etcdpp_loop_pass_seconds_count "));
   const AuthWorld users(rig_);
   for (int i = 0; i < 5; ++i) rig_.call("KV/Range", range_of("k"), AuthWorld::as("keeper"));
-  metrics = get("/metrics");
-  EXPECT_TRUE(has(metrics, "etcdpp_client_requests_total{client=\"other\"} 5\n"));
-  EXPECT_FALSE(has(metrics, "keeper"));
-  EXPECT_FALSE(has(metrics, "client=\"unix\""));
+  EXPECT_TRUE(has(get("/metrics"), "etcdpp_client_requests_total{client=\"keeper@unix\"} 5\n"));
+  const std::string as_root = "Host: localhost\r\nAuthorization: root.5\r\n";
+  for (const std::string& page :
+       {get("/metrics", "keeper.5"), rig_.http("GET", "/metrics", as_root, true)}) {
+    EXPECT_TRUE(has(page, "etcdpp_client_requests_total{client=\"other\"} 8\n"));
+    EXPECT_FALSE(has(page, "keeper"));
+    EXPECT_FALSE(has(page, "client=\"unix\""));
+  }
 }
 
 TEST(ClientMetrics, NamesTwentyClientsAtMostAndOnlyAsText) {

@@ -3,10 +3,9 @@
 #include <utility>
 
 #include "api/errors.h"
+#include "rpc/pages.h"
 
 namespace etcd::api {
-
-namespace {
 
 // As for a gRPC call, the token names the user. Without a token, the certificate does.
 Status check_admin(const Context& context, const Callers& callers,
@@ -18,8 +17,6 @@ Status check_admin(const Context& context, const Callers& callers,
   if (token.empty() && certified) return context.node.auth_view()->check_admin({*certified, 0});
   return callers.check_admin(token);
 }
-
-}  // namespace
 
 bool is_private_page(std::string_view path) {
   return path == "/debug/space" || path == "/debug/clients" || path == "/debug/watches" ||
@@ -33,6 +30,15 @@ std::optional<rpc::HttpResponse> refuse_private_page(const Context& context, con
     return rpc::plain_error(403, text_of(may.error()));
   }
   return std::nullopt;
+}
+
+rpc::HttpResponse only_over_grpc() {
+  rpc::HttpResponse response = rpc::plain_error(
+      403,
+      "With --enable-grpc-gateway=false, this page is served only over gRPC. Read it with an "
+      "etcdctl that is as new as the server.");
+  response.headers.emplace_back(rpc::kPageOverGrpcHeader, "1");
+  return response;
 }
 
 rpc::HttpResponse private_json(std::string json) {

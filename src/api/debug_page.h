@@ -14,10 +14,16 @@ namespace etcd::api {
 
 bool is_private_page(std::string_view path);
 
-// Returns 405 unless the method is GET. With auth enabled, returns 403 unless the token in
-// `Authorization` or the certificate names a user with the role root.
+// With auth enabled, fails unless the token in `Authorization` or the certificate names a user with
+// the role root.
+Status check_admin(const Context& context, const Callers& callers, const rpc::HttpRequest& request);
+
+// Returns 405 unless the method is GET, and 403 if check_admin() fails.
 std::optional<rpc::HttpResponse> refuse_private_page(const Context& context, const Callers& callers,
                                                      const rpc::HttpRequest& request);
+
+// Returns the refusal of a port that does not serve keys over HTTP. Tools then use etcdpp.Pages.
+rpc::HttpResponse only_over_grpc();
 
 // Returns 200 with `json`, which a browser must neither cache nor take for anything else.
 rpc::HttpResponse private_json(std::string json);

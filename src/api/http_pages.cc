@@ -49,7 +49,7 @@ gateway::RunElsewhere on_read_threads(Context& context) {
 }  // namespace
 
 HttpPages::HttpPages(Context& context, const Callers& callers, WatchService& watches,
-                     Recorder& recorder, std::function<std::string()> metrics_text)
+                     Recorder& recorder, std::function<std::string(Names)> metrics_text)
     : context_(context),
       callers_(callers),
       watches_(watches),
@@ -80,7 +80,20 @@ void HttpPages::serve(Pages pages, rpc::HttpRequest request, rpc::HttpResponder 
   };
   if (early) return answer(std::move(*early));
   if (health_.serve(request, answer)) return;
+  if (request.path == "/metrics") return answer(metrics(request, names_over_http(pages, request)));
   answer_with_page(pages, request, std::move(answer));
+}
+
+// /metrics has CORS headers, as in etcd. So another site's page, which the field Origin reveals,
+// must not get names by means of its visitor's certificate.
+Names HttpPages::names_over_http(Pages pages, const rpc::HttpRequest& request) const {
+  if (pages == Pages::kMetricsAndHealth)
+    return context_.options.trusts_metrics_port ? Names::kShown : Names::kHidden;
+  return gateway_ && request.header("origin").empty() ? names_for_user(request) : Names::kHidden;
+}
+
+Names HttpPages::names_for_user(const rpc::HttpRequest& request) const {
+  return check_admin(context_, callers_, request) ? Names::kShown : Names::kHidden;
 }
 
 void HttpPages::read(const rpc::HttpRequest& request, HttpAnswer answer) {
@@ -88,6 +101,7 @@ void HttpPages::read(const rpc::HttpRequest& request, HttpAnswer answer) {
     if (auto refused = refuse_private_page(context_, callers_, request))
       return answer(std::move(*refused));
   }
+  if (request.path == "/metrics") return answer(metrics(request, names_for_user(request)));
   if (request.path == "/debug/requests") return answer(requests_list_page(recorder_, request));
   if (health_.serve(request, answer)) return;
   answer_with_page(Pages::kAll, request, std::move(answer));
@@ -109,6 +123,7 @@ std::optional<rpc::HttpResponse> HttpPages::answer_early(Pages pages, const rpc:
     if (shows_certificate_to_gateway(context_, request)) {
       return rpc::plain_error(400, "CommonName of client sending a request against gateway will be ignored and not used as expected");
     }
+    if (is_private_page(request.path) && !gateway_) return only_over_grpc();
     if (is_private_page(request.path)) return refuse_private_page(context_, callers_, request);
   }
   if (pages == Pages::kAll && gateway_ && request.path == "/v3") return redirect_to(request, "/v3/");
@@ -116,7 +131,6 @@ std::optional<rpc::HttpResponse> HttpPages::answer_early(Pages pages, const rpc:
 }
 
 rpc::HttpResponse HttpPages::page(Pages pages, const rpc::HttpRequest& request) {
-  if (request.path == "/metrics") return metrics(request);
   if (pages == Pages::kMetricsAndHealth) return rpc::not_found();
   if (request.path == "/version") {
     rpc::HttpResponse response = version_page(context_.node, request);
@@ -147,10 +161,10 @@ rpc::HttpResponse version_page(node::Node& node, const rpc::HttpRequest& request
   return {.status = 200, .headers = {{"Content-Type", "application/json"}}, .body = base::Rope(json)};
 }
 
-rpc::HttpResponse HttpPages::metrics(const rpc::HttpRequest& request) {
+rpc::HttpResponse HttpPages::metrics(const rpc::HttpRequest& request, Names names) {
   rpc::HttpResponse response{
       .status = 200, .headers = {{"Content-Type", "text/plain; version=0.0.4; charset=utf-8; escaping=underscores"}}};
-  std::string text = metrics_text_();
+  std::string text = metrics_text_(names);
   if (prefers_gzip(request)) {
     response.headers.emplace_back("Content-Encoding", "gzip");
     text = rpc::gzip(text);

@@ -1,4 +1,8 @@
 // HttpPages: everything the server answers over plain HTTP.
+//
+// A page names keys or clients only to a caller that could read all keys in the same way. Over
+// HTTP, that takes the JSON gateway and, with users, the role root. A metrics port has no login, so
+// it names nothing unless the operator trusts it.
 #pragma once
 
 #include <functional>
@@ -10,6 +14,7 @@
 #include "api/http_access.h"
 #include "api/http_health.h"
 #include "api/requests/recorder.h"
+#include "api/series_names.h"
 #include "api/watch_service.h"
 #include "base/metrics.h"
 #include "gateway/gateway.h"
@@ -27,7 +32,7 @@ class HttpPages {
  public:
   // All must outlive it; `metrics_text` is called on a loop's thread.
   HttpPages(Context& context, const Callers& callers, WatchService& watches, Recorder& recorder,
-            std::function<std::string()> metrics_text);
+            std::function<std::string(Names)> metrics_text);
 
   // /debug/clients shows the clients of `server`. Call it before the loops run.
   void observe(const rpc::Server& server) { server_ = &server; }
@@ -41,7 +46,9 @@ class HttpPages {
   void answer_with_page(Pages pages, const rpc::HttpRequest& request, HttpAnswer answer);
   std::optional<rpc::HttpResponse> answer_early(Pages pages, const rpc::HttpRequest& request) const;
   rpc::HttpResponse page(Pages pages, const rpc::HttpRequest& request);
-  rpc::HttpResponse metrics(const rpc::HttpRequest& request);
+  Names names_over_http(Pages pages, const rpc::HttpRequest& request) const;
+  Names names_for_user(const rpc::HttpRequest& request) const;
+  rpc::HttpResponse metrics(const rpc::HttpRequest& request, Names names);
   rpc::HttpResponse debug_vars(const rpc::HttpRequest& request);
 
   Context& context_;
@@ -49,7 +56,7 @@ class HttpPages {
   WatchService& watches_;
   Recorder& recorder_;
   const rpc::Server* server_ = nullptr;
-  std::function<std::string()> metrics_text_;
+  std::function<std::string(Names)> metrics_text_;
   HttpAccess access_;
   HttpHealth health_;
   std::optional<gateway::Gateway> gateway_;

@@ -28,10 +28,9 @@ NodeMetrics::NodeMetrics(Context& context, base::Metrics& metrics)
     : context_(context),
       metrics_(metrics),
       sample_(std::make_shared<Sample>()),
-      space_(context, metrics),
+      space_(context, {.named = named_, .unnamed = unnamed_}),
       serving_(metrics,
-               context.options.extensive_metrics ? handling_buckets() : std::vector<double>()),
-      clients_(metrics) {
+               context.options.extensive_metrics ? handling_buckets() : std::vector<double>()) {
   add_server_series();
   add_node_series();
   add_read_index_series();
@@ -171,17 +170,14 @@ void NodeMetrics::measure_passes() {
 void NodeMetrics::update_clients() {
   if (server_ == nullptr) return;
   const rpc::ClientsUsage usage = server_->clients();
-  if (context_.node.auth_view()->enabled()) {
-    clients_.drop_names();
-  } else {
-    clients_.name_busy_clients(usage, std::chrono::nanoseconds(context_.clock.monotonic_ns()));
-  }
-  clients_.update(usage);
+  named_clients_.name_busy_clients(usage, std::chrono::nanoseconds(context_.clock.monotonic_ns()));
+  named_clients_.update(usage);
+  unnamed_clients_.update(usage);
 }
 
 std::vector<double> handling_buckets() { return {0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10}; }
 
-std::string NodeMetrics::text() {
+std::string NodeMetrics::text(Names names) {
   const std::lock_guard lock(mutex_);
   take_sample();
   space_.update();
@@ -192,7 +188,7 @@ std::string NodeMetrics::text() {
     update_known_peers();
     update_alarms();
   }
-  return metrics_.text();
+  return metrics_.text() + (names == Names::kShown ? named_ : unnamed_).text();
 }
 
 void NodeMetrics::take_sample() {

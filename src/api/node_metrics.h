@@ -25,7 +25,7 @@ class NodeMetrics {
   // Adds the series of a server's methods, all codes at 0.
   void observe(const rpc::Server& server);
   // The whole text. Any thread, one at a time.
-  std::string text();
+  std::string text(Names names);
 
  private:
   // What the series of one scrape share, so that they are of one moment.
@@ -49,9 +49,14 @@ class NodeMetrics {
   base::Metrics& metrics_;
   std::mutex mutex_;  // guards what follows
   std::shared_ptr<Sample> sample_;
+  // The series by prefix and by client exist twice, and a text has one of the two sets. So
+  // `metrics_` holds no name, and the totals do not drop when a name loses its series.
+  base::Metrics named_;
+  base::Metrics unnamed_;
   SpaceMetrics space_;
   ServingMetrics serving_;
-  ClientMetrics clients_;
+  ClientMetrics named_clients_{named_};
+  ClientMetrics unnamed_clients_{unnamed_};
   const rpc::Server* server_ = nullptr;
   std::string cluster_version_;
   std::set<node::Alarm> raised_;  // alarms that any text has shown

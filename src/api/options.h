@@ -66,6 +66,7 @@ struct Options {
   std::set<std::string> cors = {"*"};            // --cors
   std::set<std::string> host_whitelist = {"*"};  // --host-whitelist
   bool json_gateway = true;                      // --enable-grpc-gateway
+  bool trusts_metrics_port = false;              // --trust-metrics-urls
   // Status and /version report it, so that tools can distinguish this server from Go's.
   std::string etcdpp_version = {};
   rpc::HttpHandler pprof = {};  // It serves /debug/pprof/. Without --enable-pprof it is empty.

@@ -36,10 +36,6 @@ bool SeriesNames::evict_idlest(std::chrono::nanoseconds now) {
   return true;
 }
 
-void SeriesNames::clear() {
-  for (const auto& [name, place] : std::exchange(places_, {})) remove_series_(name);
-}
-
 std::set<std::string> SeriesNames::all() const {
   std::set<std::string> names;
   for (const auto& [name, place] : places_) names.insert(name);

@@ -10,6 +10,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <set>
@@ -18,6 +19,9 @@
 #include <vector>
 
 namespace etcd::api {
+
+// Whether the metrics name prefixes and clients. Without names, everything counts as `other`.
+enum class Names : std::uint8_t { kHidden, kShown };
 
 class SeriesNames {
  public:
@@ -33,7 +37,6 @@ class SeriesNames {
   // `busy` begins with the busiest name. A place is free while there are fewer than `max_names`.
   void admit(const std::vector<std::string>& busy, std::size_t max_names,
              std::chrono::nanoseconds now);
-  void clear();
 
   std::set<std::string> all() const;
 

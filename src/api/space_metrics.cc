@@ -71,8 +71,10 @@ std::vector<std::string> first_prefixes(const PrefixesByShare& prefixes, std::si
 
 }  // namespace
 
-SpaceMetrics::SpaceMetrics(const Context& context, base::Metrics& metrics)
-    : context_(context), metrics_(metrics), names_([&metrics](const std::string& prefix) {
+SpaceMetrics::SpaceMetrics(const Context& context, const Registries& registries)
+    : context_(context),
+      registries_(registries),
+      names_([&metrics = registries.named](const std::string& prefix) {
         for (const char* name :
              {kPrefixKeys, kPrefixRevisions, kPrefixBytes, kPrefixWrites, kPrefixWrittenBytes})
           metrics.remove(name, {{"prefix", prefix}});
@@ -82,11 +84,7 @@ void SpaceMetrics::update() {
   const mvcc::ReadViewRef view = context_.node.view();
   const mvcc::KeyGroups found = mvcc::groups_below(view->index(), {});
   const mvcc::PrefixWrites::Counts written = view->writes().take();
-  if (context_.node.auth_view()->enabled()) {
-    names_.clear();
-  } else {
-    name_busy_prefixes(found, written);
-  }
+  name_busy_prefixes(found, written);
   view->writes().pin(names_.all());
   show_all(found, written);
 }
@@ -115,21 +113,27 @@ void SpaceMetrics::show_all(const mvcc::KeyGroups& found,
   };
   for (const mvcc::KeyGroup& group : found.groups) shown_of(group.prefix).usage += group;
   for (const auto& [prefix, count] : written) shown_of(prefix).new_writes += count;
-  for (const auto& [prefix, shown] : named) show(prefix, shown);
-  show("other", others);
+  show(registries_.named, "other", others);
+  Shown all = others;
+  for (const auto& [prefix, shown] : named) {
+    show(registries_.named, prefix, shown);
+    all.usage += shown.usage;
+    all.new_writes += shown.new_writes;
+  }
+  show(registries_.unnamed, "other", all);
 }
 
-void SpaceMetrics::show(const std::string& label, const Shown& shown) {
+void SpaceMetrics::show(base::Metrics& metrics, const std::string& label, const Shown& shown) {
   const base::Metrics::Labels labels = {{"prefix", label}};
   const auto gauge = [&](const char* name, const char* help, std::int64_t value) {
-    metrics_.gauge(name, help, labels).set(static_cast<double>(value));
+    metrics.gauge(name, help, labels).set(static_cast<double>(value));
   };
   gauge(kPrefixKeys, "How many keys exist below a prefix.", shown.usage.keys);
   gauge(kPrefixRevisions, "How many revisions keys below a prefix have.", shown.usage.revisions);
   gauge(kPrefixBytes, "Bytes of keys and values below a prefix, in all revisions.",
         shown.usage.bytes);
   const auto count = [&](const char* name, const char* help, std::uint64_t more) {
-    metrics_.counter(name, help, labels).add(static_cast<double>(more));
+    metrics.counter(name, help, labels).add(static_cast<double>(more));
   };
   count(kPrefixWrites, "How many changes below a prefix have reached the database.",
         shown.new_writes.writes);

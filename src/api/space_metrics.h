@@ -3,9 +3,8 @@
 //
 // A prefix is busy while it has 1 % of the stored bytes, or of the writes since the last update().
 // SeriesNames has 50 places for busy prefixes. The three largest prefixes and the most written
-// prefix can use 50 more. All others together are `other`. With auth enabled no prefix is named,
-// since names of keys may be secret.
-// Invariant: each write is counted once.
+// prefix can use 50 more. All others together are `other`.
+// Invariant: each write is counted once in each of the two registries.
 #pragma once
 
 #include <string>
@@ -20,8 +19,13 @@ namespace etcd::api {
 
 class SpaceMetrics {
  public:
-  // Both must outlive it.
-  SpaceMetrics(const Context& context, base::Metrics& metrics);
+  struct Registries {
+    base::Metrics& named;
+    base::Metrics& unnamed;  // It gets only the totals, as `other`.
+  };
+
+  // All must outlive it.
+  SpaceMetrics(const Context& context, const Registries& registries);
 
   // Looks at the newest state. One call at a time.
   void update();
@@ -33,10 +37,10 @@ class SpaceMetrics {
   };
   void name_busy_prefixes(const mvcc::KeyGroups& found, const mvcc::PrefixWrites::Counts& written);
   void show_all(const mvcc::KeyGroups& found, const mvcc::PrefixWrites::Counts& written);
-  void show(const std::string& label, const Shown& shown);
+  static void show(base::Metrics& metrics, const std::string& label, const Shown& shown);
 
   const Context& context_;
-  base::Metrics& metrics_;
+  const Registries registries_;
   SeriesNames names_;
 };
 

@@ -96,13 +96,28 @@ TEST_F(SpacePageTest, NamesPrefixesInMetrics) {
   EXPECT_FALSE(has(metrics, "prefix=\"/registry/leases/\""));
 }
 
-TEST_F(SpacePageTest, DropsTheNamesOfPrefixesWhenAuthIsEnabled) {
+TEST_F(SpacePageTest, NamesPrefixesOnlyToRootOnceAuthIsEnabled) {
   put("/registry/jobs/one", 10'000);
   EXPECT_TRUE(has(get("/metrics"), "prefix=\"/registry/"));
   const testing::AuthWorld users(rig_);
   const std::string metrics = get("/metrics");
   EXPECT_TRUE(has(metrics, "etcdpp_prefix_keys{prefix=\"other\"}"));
   EXPECT_FALSE(has(metrics, "/registry/"));
+  const auto names_prefixes = [&](const std::string& fields) {
+    return has(rig_.http("GET", "/metrics", "Host: localhost\r\n" + fields), "/registry/");
+  };
+  EXPECT_FALSE(names_prefixes("Authorization: keeper.5\r\n"));
+  EXPECT_TRUE(names_prefixes("Authorization: root.5\r\n"));
+  EXPECT_FALSE(names_prefixes("Authorization: root.5\r\nOrigin: http://other.example\r\n"));
+}
+
+TEST_F(SpacePageTest, ShowsOnlyTotalsOnTheMetricsPort) {
+  rig_.node.view()->writes().add({{"/app/new/", {7, 7}}});
+  EXPECT_TRUE(has(get("/metrics"), "prefix_writes_total{prefix=\"/app/new/\"} 7\n"));
+  const std::string metrics = rig_.http("GET", "/metrics", "Host: localhost\r\n", true);
+  EXPECT_TRUE(has(metrics, "etcdpp_prefix_keys{prefix=\"other\"} 4\n"));
+  EXPECT_TRUE(has(metrics, "prefix_writes_total{prefix=\"other\"} 7\n"));
+  EXPECT_FALSE(has(metrics, "prefix=\"/"));
 }
 
 // In a new cluster, many prefixes have a hundredth of the little that there is.

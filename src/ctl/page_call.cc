@@ -28,10 +28,13 @@ PageCall::PageCall(rpc::Loop& loop, Request request, rpc::ClientEvents events)
   if (!request_.token.empty()) get.fields.emplace_back("Authorization", request_.token);
   rpc::ClientEvents own;
   own.on_head = [this](int status, const rpc::Metadata& fields) {
-    has_head_ = true;
-    events_.on_head(status, fields);
+    is_referred_to_grpc_ = fields.find(rpc::kPageOverGrpcHeader).has_value();
+    has_head_ = !is_referred_to_grpc_;
+    if (has_head_) events_.on_head(status, fields);
   };
-  own.on_body = [this](std::string bytes) { events_.on_body(std::move(bytes)); };
+  own.on_body = [this](std::string bytes) {
+    if (has_head_) events_.on_body(std::move(bytes));
+  };
   own.on_end = [this](Status outcome) { on_http_end(std::move(outcome)); };
   http_ = std::make_unique<rpc::HttpClientCall>(
       loop, request_.server.servers, std::move(get),
@@ -39,10 +42,20 @@ PageCall::PageCall(rpc::Loop& loop, Request request, rpc::ClientEvents events)
 }
 
 void PageCall::on_http_end(Status outcome) {
+  if (is_referred_to_grpc_) {
+    http_error_ = {Errc::kUnsupported, "this server has " +
+                                           request_.target.substr(0, request_.target.find('?')) +
+                                           " only over gRPC, on its --listen-client-urls"};
+    return connect_for_grpc();
+  }
   if (outcome || has_head_) return end(std::move(outcome));
   http_error_ = outcome.error();
   if (http_error_.code != Errc::kIo && http_error_.code != Errc::kInvalid)
     return end(std::move(outcome));
+  connect_for_grpc();
+}
+
+void PageCall::connect_for_grpc() {
   if (request_.timeout.count() > 0)
     loop_.timers().start(deadline_, begun_ns_ + request_.timeout.count());
   connection_ = std::make_unique<rpc::GrpcConnection>(
@@ -78,6 +91,8 @@ void PageCall::on_grpc_message(std::string_view message) {
 
 void PageCall::on_grpc_end(const rpc::GrpcStatus& status) {
   if (status.ok()) return end({});
+  if (is_referred_to_grpc_ && !has_head_ && status.code != rpc::GrpcCode::kUnavailable)
+    return end(fail(http_error_));
   if (status.code != rpc::GrpcCode::kUnimplemented) return end(fail(Errc::kIo, status.message));
   end(fail(Errc::kUnsupported, "this server has " +
                                    request_.target.substr(0, request_.target.find('?')) +

@@ -1,7 +1,8 @@
 // PageCall: one request for a page of a server.
 //
 // It asks over HTTP, which Go's etcd and metrics ports speak, too. If the port ends the connection
-// without a response, as one that speaks only gRPC does, it asks again with etcdpp.Pages/Get.
+// without a response, as one that speaks only gRPC does, it asks again with etcdpp.Pages/Get. It
+// does the same if a member without the JSON gateway refers it there.
 //
 // Owner: its maker, on the loop's thread. The events are those of rpc::HttpClientCall: each may
 // destroy the call, and on_end is the last one.
@@ -39,6 +40,7 @@ class PageCall {
 
  private:
   void on_http_end(Status outcome);
+  void connect_for_grpc();
   void start_grpc_call();
   void on_grpc_message(std::string_view message);
   void on_grpc_end(const rpc::GrpcStatus& status);
@@ -49,6 +51,7 @@ class PageCall {
   const std::int64_t begun_ns_;
   rpc::ClientEvents events_;
   bool has_head_ = false;
+  bool is_referred_to_grpc_ = false;
   Error http_error_{Errc::kIo};
   rpc::Timer deadline_;
   std::unique_ptr<rpc::HttpClientCall> http_;

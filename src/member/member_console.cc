@@ -28,13 +28,19 @@ struct ConsoleCall {
 }  // namespace
 
 MemberConsole::MemberConsole(const Config& config, api::Api& api)
-    : api_(api), console_(console_access(config), *this) {}
+    : api_(api),
+      has_gateway_(config.member.enable_grpc_gateway),
+      console_(console_access(config), *this) {}
 
 rpc::HttpHandler MemberConsole::before(rpc::HttpHandler pages) const {
   return [this, pages = std::move(pages)](rpc::HttpRequest request, rpc::HttpResponder responder) {
-    if (console::Console::serves(request.path))
-      return console_.serve(request, std::move(responder));
-    pages(std::move(request), std::move(responder));
+    if (!console::Console::serves(request.path))
+      return pages(std::move(request), std::move(responder));
+    if (has_gateway_) return console_.serve(request, std::move(responder));
+    std::move(responder).respond(rpc::plain_error(
+        403,
+        "With --enable-grpc-gateway=false, the member serves no console. Run `etcdctl console` "
+        "instead."));
   };
 }
 

@@ -1,5 +1,6 @@
 // MemberConsole: the console as a member serves it. Its calls and pages go to this member's own
-// API, with the address and the token of the browser.
+// API, with the address and the token of the browser. It shows values over HTTP, so it is switched
+// off together with the JSON gateway.
 //
 // Owner: the server. It is immutable, so all loops share it.
 #pragma once
@@ -25,6 +26,7 @@ class MemberConsole final : private console::Host {
   Work read_page(const console::Page& page, const rpc::HttpRequest& request, OnPage done) override;
 
   api::Api& api_;
+  const bool has_gateway_;
   const console::Console console_;
 };
 

@@ -126,8 +126,9 @@ void Member::serve_clients() {
     if (port.place.is_plain)
       logger_.info("serving client traffic insecurely; this is strongly discouraged!", fields);
     if (port.place.is_secure) logger_.info("serving client traffic securely", fields);
-    const bool has_http = port.serves != rpc::Serves::kGrpcOnly;
-    if (console_ && has_http && port.place.is_plain && port.address.starts_with("127."))
+    const bool has_gateway =
+        port.serves != rpc::Serves::kGrpcOnly && config_.member.enable_grpc_gateway;
+    if (console_ && has_gateway && port.place.is_plain && port.address.starts_with("127."))
       logger_.info("serving the console", {{"url", "http://" + port.address + "/console/"}});
   }
   process_.on_ready();

@@ -154,6 +154,7 @@ api::Options api_options(const Config& config) {
   options.cors = config.security.cors;
   options.host_whitelist = config.security.host_whitelist;
   options.json_gateway = config.member.enable_grpc_gateway;
+  options.trusts_metrics_port = config.monitoring.trust_metrics_urls;
   options.bcrypt_cost = static_cast<int>(config.security.bcrypt_cost);
   options.client_cert_auth = config.security.client.client_cert_auth;
   options.corrupt_check_ns = config.maintenance.corrupt_check_time.count();

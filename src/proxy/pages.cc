@@ -1,6 +1,8 @@
 #include "proxy/pages.h"
 
+#include <algorithm>
 #include <chrono>
+#include <string_view>
 #include <utility>
 
 #include "base/url.h"
@@ -20,6 +22,22 @@ rpc::HttpResponse metrics_page(std::string text) {
   return {.status = 200,
           .headers = {{"Content-Type", "text/plain; version=0.0.4"}},
           .body = base::Rope(std::move(text))};
+}
+
+// The member names prefixes and clients because the proxy could read all keys. The proxy's callers
+// may have no certificate, or be confined to a namespace.
+std::string without_named_families(std::string_view text) {
+  std::string kept;
+  kept.reserve(text.size());
+  while (!text.empty()) {
+    const std::string_view line = text.substr(0, std::min(text.find('\n'), text.size() - 1) + 1);
+    text.remove_prefix(line.size());
+    constexpr std::string_view kHelp = "# HELP ";
+    const bool is_head = line.starts_with(kHelp) || line.starts_with("# TYPE ");
+    const std::string_view name = is_head ? line.substr(kHelp.size()) : line;
+    if (!name.starts_with("etcdpp_prefix_") && !name.starts_with("etcdpp_client_")) kept += line;
+  }
+  return kept;
 }
 
 rpc::HttpResponse health_page(const std::string& fault) {
@@ -129,7 +147,7 @@ void Pages::send(FetchPosition fetch, const std::vector<rpc::SocketAddress>& add
 void Pages::finish(FetchPosition fetch, const Status& outcome) {
   std::move(fetch->responder)
       .respond(outcome && fetch->page.status == 200
-                   ? metrics_page(std::move(fetch->page.body))
+                   ? metrics_page(without_named_families(fetch->page.body))
                    : rpc::plain_error(500, "Internal server error"));
   fetches_.erase(fetch);
 }

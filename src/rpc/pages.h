@@ -14,6 +14,9 @@ inline constexpr std::uint32_t kPageStatusField = 1;
 inline constexpr std::uint32_t kPageDateField = 2;
 inline constexpr std::uint32_t kPageBodyField = 3;
 
+// An HTTP response with this field refuses a page that etcdpp.Pages/Get would give.
+inline constexpr const char* kPageOverGrpcHeader = "etcdpp-page-over-grpc";
+
 // Returns the value of HTTP's Date field (RFC 9110, 5.6.7).
 inline std::string http_date_of(std::time_t time) {
   std::tm parts{};

@@ -96,9 +96,11 @@ browserTest(
   },
 );
 
-browserTest('serves nothing when it is off, and needs no gateway', async ({ rig, visit }) => {
+browserTest('serves nothing when it or the gateway is off', async ({ rig }) => {
   assert.equal((await fetch((await rig.member('--console=off')).console)).status, 404);
-  await see(await visit(await rig.member('--enable-grpc-gateway=false')), 'Healthy');
+  const refusal = await fetch((await rig.member('--enable-grpc-gateway=false')).console);
+  assert.equal(refusal.status, 403);
+  assert.match(await refusal.text(), /etcdctl console/);
 });
 
 browserTest('answers other machines only with ETCD_CONSOLE=on', async ({ t, rig }) => {

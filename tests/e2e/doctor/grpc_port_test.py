@@ -1,8 +1,9 @@
-"""The tools that read a member's pages, at a client port that speaks only gRPC."""
+"""The tools that read a member's pages, at a client port that has them only over gRPC."""
 
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -14,9 +15,11 @@ from harness.shell import Shell
 HTTP_PORT = 2382
 
 
-def start(cluster: Cluster, program: Path) -> Shell:
+def start(cluster: Cluster, program: Path, **settings: str) -> Shell:
+    """Without settings, HTTP has a port of its own."""
     host = cluster.new_host(program)
-    members.plan(host, LISTEN_CLIENT_HTTP_URLS=f"{cluster.scheme}://{address(1)}:{HTTP_PORT}")
+    http_url = f"{cluster.scheme}://{address(1)}:{HTTP_PORT}"
+    members.plan(host, **(settings or {"LISTEN_CLIENT_HTTP_URLS": http_url}))
     host.start()
     sh = Shell(host)
     sh.retry("etcdctl put /app/config/color blue")
@@ -33,9 +36,26 @@ def skipped_checks(sh: Shell, flags: str = "") -> dict[str, str]:
 )
 def test_reads_all_pages(cluster: Cluster, ours: Path, scheme: str) -> None:
     sh = start(cluster, ours)
-    assert skipped_checks(sh).keys() == {"hashes"}
     both = ",".join(f"{scheme}://{address(1)}:{port}" for port in (HTTP_PORT, 2379))
     assert skipped_checks(sh, f"--endpoints {both} --command-timeout 2s").keys() == {"hashes"}
+    run_all_tools(sh)
+
+
+@pytest.mark.parametrize(
+    "scheme", ["http", pytest.param("https", marks=pytest.mark.cluster(tls=True))]
+)
+def test_reads_all_pages_without_the_gateway(cluster: Cluster, ours: Path, scheme: str) -> None:
+    run_all_tools(start(cluster, ours, ENABLE_GRPC_GATEWAY="false"))
+
+
+def run_all_tools(sh: Shell) -> None:
+    assert skipped_checks(sh).keys() == {"hashes"}
+    with sh.background("etcdctl console --port 9000") as job:
+        job.wait_for("/console/#")
+        (secret,) = re.findall(r"/console/#secret=(\S+)", job.output())
+        member = sh("etcdctl member list").split(",")[0]
+        page = f"http://127.0.0.1:9000/console/api/page/space?member={member}"
+        sh.retry(f"curl -fsS -H 'X-Etcd-Console: {secret}' '{page}'", "/app/config/")
     sh.exits(0, "etcdctl space", "/app/config/")
     sh.exits(0, "etcdctl clients", address(1))
     sh.exits(0, "etcdctl top --count 1 -w table", address(1))
@@ -47,8 +67,11 @@ def test_reads_all_pages(cluster: Cluster, ours: Path, scheme: str) -> None:
     sh.exits(0, "etcdctl requests --deleted /app/", "add --prefix")
 
 
-def test_asks_for_the_permissions_of_the_page(cluster: Cluster, ours: Path) -> None:
-    sh = start(cluster, ours)
+@pytest.mark.parametrize("settings", [{}, {"ENABLE_GRPC_GATEWAY": "false"}])
+def test_asks_for_the_permissions_of_the_page(
+    cluster: Cluster, ours: Path, settings: dict[str, str]
+) -> None:
+    sh = start(cluster, ours, **settings)
     sh("etcdctl user add root:secret && etcdctl user add bob:secret && etcdctl auth enable")
     for command in ("space", "clients", "requests --slow"):
         sh.refuses(f"etcdctl {command}", "log in with --user")

@@ -1,4 +1,4 @@
-"""Two members with a witness. They have no users, so their metrics name clients and prefixes."""
+"""Two members with a witness. Their metrics ports are trusted, and name clients and prefixes."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ class Pair(YearSite):
     def set_up(self) -> None:
         run("ip", "route", "add", "local", str(PODS), "dev", "lo")
         hosts = [self.new_member() for _ in range(2)]
-        self.cluster.bootstrap_on(hosts, WITNESS=self.storage.location)
+        self.cluster.bootstrap_on(hosts, WITNESS=self.storage.location, TRUST_METRICS_URLS="true")
         self.wait_until_paired()
         self.start_application(logs_in=False)
 
