@@ -28,6 +28,8 @@ struct Dependencies {
   base::Clock& clock;
   base::Logger& logger;
   Resolver resolve = rpc::look_up;
+  // It is called between the pages of a listing. An error cancels the listing.
+  std::function<Status()> may_continue = [] { return Status(); };
 };
 
 }  // namespace etcd::s3

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <iterator>
 #include <map>
 #include <unordered_set>
 #include <utility>
@@ -19,20 +20,18 @@ class ListingGuard {
   ListingGuard(const ListLimits& limits, base::Clock& clock)
       : limits_(limits), clock_(clock), start_(clock.monotonic_ns()) {}
 
-  // `page` is not the last one.
-  Status check(const ListPage& page) {
+  // `page` is not the last one. The entries of the earlier pages take `kept_bytes`.
+  Status check(const ListPage& page, std::size_t kept_bytes) {
     const bool has_progress =
         !page.entries.empty() &&
         is_new(page_ends_, page.entries.back().key + page.entries.back().version);
     const bool has_new_token = is_new(tokens_, page.next + page.next_version);
     pages_without_progress_ = has_progress ? 0 : pages_without_progress_ + 1;
-    for (const ListEntry& entry : page.entries)
-      bytes_ += sizeof entry + entry.key.size() + entry.version.size();
 
     if (!has_progress && !has_new_token) return endless("the storage repeats a page");
     if (pages_without_progress_ >= limits_.max_pages_without_progress)
       return endless("the storage sends page after page without new objects");
-    if (bytes_ > limits_.max_bytes) return endless("it has too many objects to keep in memory");
+    if (kept_bytes > limits_.max_bytes) return endless("it has too many objects to keep in memory");
     if (Duration(clock_.monotonic_ns()) - start_ > limits_.timeout)
       return endless("it takes too long");
     return {};
@@ -46,13 +45,12 @@ class ListingGuard {
     return hashes.insert(std::hash<std::string>()(text)).second;
   }
 
-  const ListLimits& limits_;
+  const ListLimits limits_;
   base::Clock& clock_;
   const Duration start_;
   std::unordered_set<std::size_t> page_ends_;
   std::unordered_set<std::size_t> tokens_;
   std::size_t pages_without_progress_ = 0;
-  std::size_t bytes_ = 0;
 };
 
 // `previous` has no token before the first page.
@@ -80,7 +78,11 @@ Client::Request page_request(const ListQuery& query, const ListPage& previous) {
 // ignore its parameters.
 class ListingCollector {
  public:
-  explicit ListingCollector(const ListQuery& query) : query_(query) {}
+  // A delete marker hides the older versions of its key. In an ordered listing, none of them
+  // follows a later key.
+  enum class Markers : std::uint8_t { kDropWhenPassed, kKeep };
+
+  ListingCollector(const ListQuery& query, Markers markers) : query_(query), markers_(markers) {}
 
   Status add(std::vector<ListEntry> entries) {
     // Some storages put the delete markers of a page apart from its versions.
@@ -89,6 +91,7 @@ class ListingCollector {
       if (query_.as_of_ms && entry.version.empty())
         return fail(Errc::kUnsupported, "the storage does not list versions, which as-of needs");
       is_ordered_ = is_ordered_ && last_key_ <= entry.key;
+      if (is_ordered_ && last_key_ != entry.key) drop_passed_marker();
       last_key_ = entry.key;
       const bool is_too_new = query_.as_of_ms && entry.time_ms > *query_.as_of_ms;
       if (entry.key.starts_with(query_.prefix) && entry.key > query_.start_after && !is_too_new)
@@ -97,6 +100,9 @@ class ListingCollector {
     return {};
   }
 
+  std::size_t kept_bytes() const { return kept_bytes_; }
+  // If so, a deleted object may have come back.
+  bool has_dropped_too_early() const { return has_dropped_ && !is_ordered_; }
   bool has_enough() const {
     return is_ordered_ && live_objects_ >= std::max<std::size_t>(query_.enough, 1);
   }
@@ -113,36 +119,69 @@ class ListingCollector {
   }
 
  private:
+  static std::size_t bytes_of(const std::pair<const std::string, ListEntry>& kept) {
+    return sizeof kept + kept.first.size() + kept.second.version.size();
+  }
+
+  void drop_passed_marker() {
+    if (markers_ == Markers::kKeep || newest_.empty()) return;
+    const auto last = std::prev(newest_.end());
+    if (!last->second.is_delete_marker) return;
+    kept_bytes_ -= bytes_of(*last);
+    newest_.erase(last);
+    has_dropped_ = true;
+  }
+
   // Of two versions with the same time, the storage lists the newer one first.
   void keep_if_newest(ListEntry entry) {
     const auto [kept, is_new] = newest_.try_emplace(std::exchange(entry.key, {}));
     if (!is_new && entry.time_ms <= kept->second.time_ms) return;
     if (!is_new && !kept->second.is_delete_marker) --live_objects_;
     if (!entry.is_delete_marker) ++live_objects_;
+    if (!is_new) kept_bytes_ -= bytes_of(*kept);
     kept->second = std::move(entry);
+    kept_bytes_ += bytes_of(*kept);
   }
 
   const ListQuery& query_;
+  const Markers markers_;
   std::map<std::string, ListEntry> newest_;  // the entries' own keys are empty
   std::size_t live_objects_ = 0;             // those that are not delete markers
   std::string last_key_;
+  std::size_t kept_bytes_ = 0;
   bool is_ordered_ = true;
+  bool has_dropped_ = false;
 };
+
+// Returns nothing if the listing must be repeated with all delete markers.
+Result<std::optional<Listing>> list_pages(Client& client, const ListQuery& query,
+                                          ListingGuard guard, ListingCollector collector) {
+  ListPage page;
+  do {
+    TRY_ASSIGN(const auto response, client.send(page_request(query, page)).response);
+    TRY_ASSIGN(page, parse_list_page(response.body));
+    if (!page.next.empty()) {
+      TRY(guard.check(page, collector.kept_bytes()));
+      TRY(query.on_page(page));
+    }
+    TRY(collector.add(std::exchange(page.entries, {})));
+    if (collector.has_dropped_too_early()) return std::nullopt;
+  } while (!page.next.empty() && !collector.has_enough());
+  return Listing{.objects = collector.take_objects(), .is_complete = page.next.empty()};
+}
 
 }  // namespace
 
 Result<Listing> list_bucket(Client& client, base::Clock& clock, const ListQuery& query,
                             const ListLimits& limits) {
-  ListingGuard guard(limits, clock);
-  ListingCollector collector(query);
-  ListPage page;
-  do {
-    TRY_ASSIGN(const auto response, client.send(page_request(query, page)).response);
-    TRY_ASSIGN(page, parse_list_page(response.body));
-    if (!page.next.empty()) TRY(guard.check(page));
-    TRY(collector.add(std::exchange(page.entries, {})));
-  } while (!page.next.empty() && !collector.has_enough());
-  return Listing{.objects = collector.take_objects(), .is_complete = page.next.empty()};
+  using enum ListingCollector::Markers;
+  ListLimits own = limits;
+  if (query.as_of_ms) own.timeout = Duration::max();
+  TRY_ASSIGN(auto listing, list_pages(client, query, {own, clock}, {query, kDropWhenPassed}));
+  if (!listing) {
+    TRY_ASSIGN(listing, list_pages(client, query, {own, clock}, {query, kKeep}));
+  }
+  return std::move(*listing);
 }
 
 }  // namespace etcd::s3

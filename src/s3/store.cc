@@ -1,5 +1,6 @@
 #include "s3/store.h"
 
+#include <chrono>
 #include <limits>
 #include <utility>
 
@@ -8,6 +9,8 @@
 namespace etcd::s3 {
 
 namespace {
+
+constexpr std::chrono::seconds kListingReportInterval{5};
 
 // A reader would take a short response for the object's end, and so the object for damaged.
 bool has_whole_range(const BlockingHttp::Response& response, archive::ByteRange range) {
@@ -142,7 +145,21 @@ Status S3Store::remove_key(const std::string& key) {
 
 Result<Listing> S3Store::list_keys(ListQuery query) {
   query.as_of_ms = target_.as_of_ms;
+  query.on_page = [this](const ListPage& page) {
+    if (target_.as_of_ms) report_progress(page);
+    return dependencies_.may_continue();
+  };
   return list_bucket(client_, dependencies_.clock, query, list_limits_);
+}
+
+// The storage does not say how many versions it has, but the names show the time that is reached.
+void S3Store::report_progress(const ListPage& page) {
+  listed_versions_ += page.entries.size();
+  const Duration now(dependencies_.clock.monotonic_ns());
+  if (now < next_report_) return;
+  next_report_ = now + kListingReportInterval;
+  dependencies_.logger.info("listing the versions of the archive's files",
+                            {{"listed", listed_versions_}, {"reached", page.next}});
 }
 
 Status S3Store::check_writable() const {

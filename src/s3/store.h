@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -52,6 +53,7 @@ class S3Store : public archive::Store {
   Result<Client::Request> request_to_get(const std::string& key);
   Status remove_key(const std::string& key);
   Result<Listing> list_keys(ListQuery query);
+  void report_progress(const ListPage& page);
   Status check_writable() const;
   tl::unexpected<Error> failed(std::string_view verb, const std::string& name,
                                const Error& error) const;
@@ -61,6 +63,8 @@ class S3Store : public archive::Store {
   const ListLimits list_limits_;
   Client client_;
   Uploader uploader_;
+  std::uint64_t listed_versions_ = 0;  // This and the next field serve a reader with as-of.
+  Duration next_report_ = {};
 };
 
 }  // namespace etcd::s3

@@ -42,6 +42,29 @@ class StoreTest : public Fixture {
     });
   }
 
+  // Serves a listing of versions whose page `n` is `page(n)`, and ends with an empty page.
+  void serve_versions(const std::function<std::string(int)>& page) {
+    serve(
+        [page](const rpc::HttpRequest& request) {
+          constexpr std::string_view kMarker = "key-marker=";
+          const std::size_t at = request.query.find(kMarker);
+          const int number =
+              at == std::string::npos ? 0 : std::stoi(request.query.substr(at + kMarker.size()));
+          std::string xml = page(number);
+          if (!xml.empty()) {
+            xml += "<IsTruncated>true</IsTruncated><NextKeyMarker>" + std::to_string(number + 1) +
+                   "</NextKeyMarker>";
+          }
+          return ok("<ListVersionsResult>" + xml + "</ListVersionsResult>");
+        },
+        "&as-of=2027-03-05T00:00:00Z");
+  }
+  static std::string version(const std::string& kind, const std::string& name, int day) {
+    return "<" + kind + "><Key>etcd/" + name + "</Key><VersionId>" + kind +
+           "</VersionId><LastModified>2027-03-0" + std::to_string(day) +
+           "T00:00:00.000Z</LastModified></" + kind + ">";
+  }
+
   static std::string names_of(const std::vector<archive::StoredObject>& objects) {
     std::string names;
     for (const archive::StoredObject& object : objects) names += object.name + " ";
@@ -233,6 +256,32 @@ TEST_F(StoreTest, GivesUpOnAListingThatNeverEnds) {
   limits_.list.timeout = 0s;
   serve_pages(numbered);
   EXPECT_TRUE(fails(store_->list(""), Errc::kUnsupported, "takes too long"));
+}
+
+// Each file was joined, either before the wanted time or after it.
+TEST_F(StoreTest, ListsAnyNumberOfOldVersionsAndShowsItsProgress) {
+  limits_.list = {.max_bytes = 2'000, .timeout = 0s};
+  const auto page = [&](int n) -> std::string {
+    clock_.monotonic_offset_ns += 1'000'000'000;
+    const std::string name = std::to_string(1000 + n);
+    if (n >= 200) return n == 200 ? version("Version", name, 1) : "";
+    const int day = n < 100 ? 1 : 7;
+    return version("DeleteMarker", name, day + 1) + version("Version", name, day);
+  };
+  serve_versions(page);
+  EXPECT_EQ(names_of(store_->list("").value()), "1200 ");
+  EXPECT_GE(log_.count("listing the versions"), 40u);
+  EXPECT_LT(log_.count("listing the versions"), 200u);
+  dependencies_.may_continue = []() -> Status { return fail(Errc::kCanceled, "interrupted"); };
+  serve_versions(page);
+  EXPECT_TRUE(fails(store_->list(""), Errc::kCanceled, "interrupted"));
+}
+
+TEST_F(StoreTest, HidesADeletedObjectIfVersionsComeOutOfOrder) {
+  const std::vector<std::string> pages = {
+      version("DeleteMarker", "a", 2) + version("Version", "b", 1), version("Version", "a", 1), ""};
+  serve_versions([&](int n) { return pages.at(static_cast<std::size_t>(n)); });
+  EXPECT_EQ(names_of(store_->list("").value()), "b ");
 }
 
 TEST_F(StoreTest, ShowsEveryEarlierStateOfAVersionedBucket) {
