@@ -55,7 +55,7 @@ archive:
   to: ""  # s3://bucket/prefix?region=..., or a folder in one of extraVolumeMounts
   claim: ""  # a PersistentVolumeClaim that all pods can write to
   credentialsSecret: ""  # its keys become variables, such as AWS_ACCESS_KEY_ID
-  keySecret: ""  # its entry "key", made by age-keygen, encrypts the archive
+  keySecret: ""  # its entry "key", made by age-keygen (1.4: -pq=false), encrypts the archive
 
 # What the cluster begins with if all its volumes are empty. Volumes with data are never touched.
 restore:

@@ -236,6 +236,8 @@ class AccidentRun {
   void expect_recovery() {
     ModelledCluster& cluster = *clusters_.front();
     if (!cluster.is_running) cluster.start();
+    if (cluster.data().keys.empty() && cluster.has_stored_encrypted_base())
+      cluster.change_keys(testing::test_keys({0}));  // The operator gives the key back.
     for (int i = 0; i < 75; ++i) tick(false);
     const auto answer = examiner.restore({}, !cluster.data().keys.empty());
     if (!answer) return site_.violations.push_back("no recovery: " + describe(answer.error()));

@@ -26,6 +26,7 @@ using AgeCipherPtr = std::unique_ptr<EVP_CIPHER_CTX, base::Freed<EVP_CIPHER_CTX_
 
 constexpr std::string_view kVersionLine = "age-encryption.org/v1\n";
 constexpr std::string_view kSecretKeyName = "age-secret-key-";
+constexpr std::string_view kPostQuantumKeyStart = "AGE-SECRET-KEY-PQ-1";
 constexpr std::size_t kAgeKeyBytes = 32;
 constexpr std::size_t kFileKeyBytes = 16;
 constexpr std::size_t kTagBytes = 16;
@@ -227,6 +228,10 @@ Result<std::vector<AgeIdentity>> read_age_identities(std::string_view text) {
   for (const std::string_view line : base::split(text, '\n')) {
     const std::string_view word = base::trimmed(line);
     if (word.empty() || word.starts_with('#')) continue;
+    if (word.starts_with(kPostQuantumKeyStart)) {
+      return fail(Errc::kInvalid,
+                  "post-quantum keys are not supported; create a key with `age-keygen -pq=false`");
+    }
     auto secret = bech32_decode(kSecretKeyName, word);
     if (!secret || secret->size() != kAgeKeyBytes)
       return fail(Errc::kInvalid, "a line is not an age identity (AGE-SECRET-KEY-1...)");

@@ -119,6 +119,13 @@ TEST(Age, PassesOverKeysOfOtherKinds) {
   EXPECT_EQ(*age_decrypt(file, identities()), "hello again");
 }
 
+TEST(Age, NamesTheRemedyForAPostQuantumKey) {
+  const Error error =
+      read_age_identities(std::string(kKeyFile) + "\nAGE-SECRET-KEY-PQ-1XYZ").error();
+  EXPECT_NE(error.detail.find("age-keygen -pq=false"), std::string::npos) << error.detail;
+  EXPECT_EQ(error.detail.find("XYZ"), std::string::npos);
+}
+
 TEST(Age, RejectsWrongIdentities) {
   std::string changed(kKeyFile);
   changed[changed.size() - 10] = changed[changed.size() - 10] == 'Q' ? 'P' : 'Q';

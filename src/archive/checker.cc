@@ -1,9 +1,12 @@
 #include "archive/checker.h"
 
 #include <algorithm>
+#include <utility>
+#include <vector>
 
 #include "archive/base_description.h"
 #include "archive/db_hash.h"
+#include "archive/listing.h"
 #include "bolt/db.h"
 #include "mvcc/store.h"
 
@@ -108,6 +111,26 @@ Result<Rebuilt> check_log_after(const Check& check) {
                            [&](const BaseDescription&, const Progress&) {
                              return open_as_a_server(check.files, check.db_path);
                            });
+}
+
+// Retention removes the oldest bases, and the log up to the first base that stays.
+Result<bool> has_expired(Store& store, const History& history, const Error& error) {
+  if (error.code != Errc::kNotExist) return false;
+  TRY_ASSIGN(const std::vector<Chain> catalog, list_for_server(store, history.cluster));
+  const Chain* const last = find_chain(catalog, history.id);
+  if (last == nullptr) return false;
+  const History present = merge_chains(catalog, *last);
+  const Base* const first = first_base(present);
+  if (first == nullptr) return false;
+  const auto is_expired_base = [&](const Base& base) {
+    return error.path.starts_with(base.folder) &&
+           std::pair(base.index, base.time_ms) < std::pair(first->index, first->time_ms);
+  };
+  const auto is_expired_log = [&](const LogFile& file) {
+    return error.path == file.name && file.to <= first->index;
+  };
+  return std::ranges::any_of(history.bases, is_expired_base) ||
+         std::ranges::any_of(history.logs, is_expired_log);
 }
 
 Status mark_checked(Store& store, const Base& base, std::uint32_t hash) {

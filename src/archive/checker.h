@@ -8,6 +8,7 @@
 #include <string>
 
 #include "archive/catalog.h"
+#include "archive/history.h"
 #include "archive/rebuild.h"
 #include "archive/store.h"
 #include "base/file.h"
@@ -45,6 +46,10 @@ Status check_log_before(const Check& check);
 Status check_log_to_next_base(const Check& check);
 // Restores the base and the log up to its next gap, and opens the result as a server would.
 Result<Rebuilt> check_log_after(const Check& check);
+
+// Whether a check has failed because retention has removed an object since `history` was listed.
+// Lists the archive again. Errors: those of `store`.
+Result<bool> has_expired(Store& store, const History& history, const Error& error);
 
 // These note the result of check_copy() in the archive.
 Status mark_checked(Store& store, const Base& base, std::uint32_t hash);

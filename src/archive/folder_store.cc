@@ -22,14 +22,9 @@ bool is_unfinished(const StoredObject& file) {
 
 }  // namespace
 
-// If the archive's disk is not mounted, its mount point is a folder on another disk. Files that are
-// written there would be missing once the archive's disk is back.
 Status FolderStore::check_usable() {
   if (is_stopped_.load()) return fail(Errc::kStopped, "the archive is closed");
-  std::string mount_point = mount_point_of_(folder_);
-  if (mount_point.size() < mount_point_.size())
-    return fail(Errc::kIo, "the archive's disk is not mounted at " + mount_point_);
-  mount_point_ = std::move(mount_point);
+  if (mount_) TRY(mount_->check());
   return {};
 }
 

@@ -7,10 +7,12 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "archive/mount_guard.h"
 #include "archive/store.h"
 #include "base/file.h"
 
@@ -20,16 +22,15 @@ class FolderStore : public Store {
  public:
   // When a file was changed last, in milliseconds since 1970.
   using ChangedMs = std::function<std::int64_t(const std::string& path)>;
-  using MountPointOf = std::function<std::string(const std::string& path)>;
 
   // The folder is made by the first put(). `files` must outlive the store.
-  FolderStore(
-      base::FileSystem& files, std::string folder, ChangedMs changed_ms,
-      MountPointOf mount_point_of = [](const std::string&) { return "/"; })
+  // Each call fails while `mount` finds the folder's disk missing.
+  FolderStore(base::FileSystem& files, std::string folder, ChangedMs changed_ms,
+              std::shared_ptr<MountGuard> mount = nullptr)
       : files_(files),
         folder_(std::move(folder)),
         changed_ms_(std::move(changed_ms)),
-        mount_point_of_(std::move(mount_point_of)) {}
+        mount_(std::move(mount)) {}
 
   Status put(const std::string& name, std::string_view content) override;
   Result<std::string> get(const std::string& name) override;
@@ -49,8 +50,7 @@ class FolderStore : public Store {
   base::FileSystem& files_;
   std::string folder_;
   ChangedMs changed_ms_;
-  MountPointOf mount_point_of_;
-  std::string mount_point_;  // The disk was last seen mounted here.
+  std::shared_ptr<MountGuard> mount_;
   std::atomic<bool> is_stopped_{false};
 };
 

@@ -52,12 +52,18 @@ TEST(FolderStore, GivesSpaceBackOnAFullDisk) {
 TEST(FolderStore, MissesItsDisk) {
   base::CrashFs disk;
   std::string mount_point = "/backup";
+  const auto mount =
+      std::make_shared<MountGuard>("/backup/etcd", [&](const std::string&) { return mount_point; });
   FolderStore store(
-      disk, "/backup/etcd", [](const std::string&) { return 0; },
-      [&](const std::string&) { return mount_point; });
+      disk, "/backup/etcd", [](const std::string&) { return 0; }, mount);
+  FolderStore unused(
+      disk, "/backup/etcd", [](const std::string&) { return 0; }, mount);
   ASSERT_TRUE(store.put("a/one", "1"));
   mount_point = "/";
-  EXPECT_EQ(store.put("a/two", "2").error().detail, "the archive's disk is not mounted at /backup");
+  EXPECT_TRUE(store.put("a/two", "2")
+                  .error()
+                  .detail.starts_with("the archive's disk is not mounted at /backup;"));
+  EXPECT_FALSE(unused.put("a/two", "2"));
   EXPECT_FALSE(store.list("")) << "an archive without files would begin again";
   EXPECT_FALSE(store.get("a/one"));
   EXPECT_FALSE(store.remove("a/one"));

@@ -12,6 +12,7 @@
 #include "archive/catalog.h"
 #include "archive/checker.h"
 #include "archive/fetched_log.h"
+#include "archive/key_rules.h"
 #include "base/go_text.h"
 #include "mvcc/newest_revision.h"
 
@@ -108,7 +109,7 @@ void Keeper::probe_base() {
 
 bool Keeper::base_is_due(const Writing& writing) const {
   if (clock_.monotonic_ns() < next_base_ns_) return false;
-  if (!writing.base) return true;
+  if (!writing.base || key_lacks_base_) return true;
   // A clock may have been ahead when the base was made.
   const std::int64_t age_ms = std::abs(now_ms() - writing.base->time_ms);
   return age_ms >= options_.base_interval_ns / kWorkNsPerMs ||
@@ -173,20 +174,36 @@ Status Keeper::store_base() {
   log_.info("stored a copy of the db in the archive",
             {{"folder", base.folder}, {"revision", base.revision}, {"bytes", base.size}});
   writer_.base_stored(base);
+  key_lacks_base_ = false;
   return {};
 }
 
-// Only a member that writes has compared the archive with its db, and can judge it.
+// Only a member that writes has compared the archive with its db, and can judge it. Returns nothing
+// if this member must not change the archive.
 std::optional<Survey> Keeper::survey() {
-  const bool was_writing = writer_.writing().has_value();
+  const auto writing = writer_.writing();
   auto found = survey_archive(store_, options_.cluster, writer_.writers());
   note("failed to list the archive", found ? Status() : fail(found.error()));
   if (!found) return std::nullopt;
-  if (was_writing) {
+  if (!check_key_is_not_missing(store_, found->catalog, writer_.writers())) {
+    if (writing) writer_.begin_again();  // The writer reports it.
+    return std::nullopt;
+  }
+  if (writing) {
     report_foreign(*found);
+    look_for_base_with_key(*found, *writing);
     note("failed to note side branches in the archive", note_side_branches(store_, *found));
   }
   return std::move(*found);
+}
+
+// After a rotation, the newest state would need the old key until the next scheduled base.
+void Keeper::look_for_base_with_key(const Survey& survey, const Writing& writing) {
+  if (!store_.encrypts() || !survey.own || !writing.base || key_lacks_base_) return;
+  if (writing.base->writer == writer_of(writing.chain.id)) return;
+  key_lacks_base_ = !has_base_with_current_key(store_, *survey.own);
+  if (key_lacks_base_)
+    log_.info("no copy of the db in the archive has this key; a new one follows");
 }
 
 void Keeper::report_foreign(const Survey& survey) {

@@ -80,6 +80,7 @@ class Keeper {
   void finish_base();
   Status store_base();
   std::optional<Survey> survey();
+  void look_for_base_with_key(const Survey& survey, const Writing& writing);
   void report_foreign(const Survey& survey);
   void tidy();
   void check_own_chain(const Survey& survey, const Writing& writing);
@@ -106,6 +107,7 @@ class Keeper {
   Question<bolt::ReadTx> db_;
   Question<std::optional<BaseHash>> hash_;
   std::int64_t next_base_ns_ = 0;  // No base is begun earlier, after a failure.
+  bool key_lacks_base_ = false;    // No base has the key with which this member encrypts.
   std::int64_t tidy_ns_ = 0;
   std::int64_t probe_ns_ = 0;
   ChainId surveyed_chain_ = 0;

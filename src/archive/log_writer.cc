@@ -6,6 +6,7 @@
 
 #include "apply/db_meta.h"
 #include "archive/base_description.h"
+#include "archive/key_rules.h"
 #include "archive/listing.h"
 #include "mvcc/newest_revision.h"
 
@@ -135,6 +136,10 @@ void LogWriter::begin() {
   if (behind_since_ns_.load() == 0) behind_since_ns_.store(clock_.monotonic_ns());
   auto catalog = list_for_server(store_, options_.cluster);
   if (!catalog) return give_up(catalog.error());
+  const Status allowed = check_key_is_not_missing(store_, *catalog, writers_);
+  // The log must name this cause, also if an outage came before it.
+  if (!std::exchange(was_refused_, !allowed) && !allowed) is_failure_logged_.store(false);
+  if (!allowed) return give_up(allowed.error());
   catalog_ = std::move(*catalog);
   phase_ = Phase::kAsksForDb;
   wants_.store(true);  // This comes first, so that no change after the db is missed.

@@ -2,7 +2,8 @@
 //
 // It writes a chain of its own, which continues the cluster's history in the archive if there is
 // one. A file is stored only after the one before, so a chain has no gaps. When the storage fails
-// for long, or is too slow, the writer drops what it holds and begins again later.
+// for long, or is too slow, the writer drops what it holds and begins again later. Without the key
+// of an encrypted archive, it does not begin (archive/key_rules.h).
 //
 // Owner: the archive thread, which calls step(). Other functions say which thread may call them.
 // Invariant: it holds consecutive deltas from the stored position on, of bounded size.
@@ -167,6 +168,7 @@ class LogWriter : public apply::DeltaSink {
   std::int64_t early_since_ns_ = 0;    // Since then a chain is ahead of this member; else 0.
   std::int64_t failing_since_ns_ = 0;  // It is 0 if the last call succeeded.
   std::atomic<bool> is_failure_logged_{false};
+  bool was_refused_ = false;  // The last attempt to begin has failed the rules for keys.
   // The storage may answer and yet take nothing, as a full one: the log says that this member
   // writes only once a file is stored.
   bool has_put_failed_ = false;

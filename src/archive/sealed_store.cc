@@ -63,6 +63,11 @@ Result<std::string> SealedStore::get_range(const std::string& name, ByteRange ra
   return content;
 }
 
+bool SealedStore::has_current_key(const std::string& name) {
+  const auto head = inner_->get_range(sealed_name(name), AgeReader::kHead);
+  return head && AgeReader::open(*head, {identities_.front()});
+}
+
 Result<std::vector<StoredObject>> SealedStore::list(const std::string& prefix) {
   TRY_ASSIGN(std::vector<StoredObject> objects, inner_->list(prefix));
   rename_listed(objects);

@@ -30,6 +30,8 @@ class SealedStore : public Store {
   Status remove_unfinished(const std::string& prefix, std::int64_t before_ms) override {
     return inner_->remove_unfinished(prefix, before_ms);
   }
+  bool encrypts() const override { return true; }
+  bool has_current_key(const std::string& name) override;
   void stop() override { inner_->stop(); }
 
  private:

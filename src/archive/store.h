@@ -63,6 +63,9 @@ class Store {
   virtual Status remove_unfinished(const std::string& /*prefix*/, std::int64_t /*before_ms*/) {
     return {};
   }
+  virtual bool encrypts() const { return false; }
+  // Whether the object is encrypted with the key that put() uses. False if it cannot be read.
+  virtual bool has_current_key(const std::string& /*name*/) { return false; }
   // From any thread: calls under way and later ones soon fail with kStopped.
   virtual void stop() = 0;
 };

@@ -10,6 +10,7 @@
 
 #include "base/data_files.h"
 #include "base/disk_of.h"
+#include "member/archive_mount.h"
 #include "member/startup.h"
 #include "node/disk_space/spare_space.h"
 #include "node/report_damage.h"
@@ -35,6 +36,12 @@ ArchiveSettings archive_settings_of(const Config& config) {
           .keep = std::chrono::duration_cast<std::chrono::milliseconds>(config.archive.keep),
           .keep_bases = config.archive.keep_bases,
           .checks = config.archive.check};
+}
+
+bool read_was_disputed(std::string_view json) {
+  const auto file = base::JsonReader::parse(json);
+  bool was_disputed = false;
+  return file && file->read("wasDisputed", was_disputed) && was_disputed;
 }
 
 void export_settings(const ArchiveSettings& settings, base::Metrics& metrics) {
@@ -67,18 +74,20 @@ Result<std::unique_ptr<ArchiveSide>> ArchiveSide::open(const Config& config,
 
 // This touches no folder: a folder may hang.
 Status ArchiveSide::open_stores() {
+  mount_ = guard_archive_mount(config_, files_);
   for (std::unique_ptr<archive::Store>* store : {&log_store_, &work_store_}) {
     const auto detach = [&](std::unique_ptr<base::FileSystem> files,
                             std::unique_ptr<archive::Store> folder) {
       auto detached = std::make_unique<DetachedStore>(std::move(files), std::move(folder),
                                                       DetachedStore::Timeouts());
-      unexamined_folder_ = detached.get();
+      work_folder_ = detached.get();
       return detached;
     };
     TRY_ASSIGN(*store,
                s3::open_archive({.target = config_.archive.to,
                                  .key_file = config_.archive.key_file,
-                                 .wrap_folder = detach},
+                                 .wrap_folder = detach,
+                                 .mount = mount_},
                                 {.environment = {.variable = [](const char* name) -> const char* {
                                                    return std::getenv(name);
                                                  },
@@ -89,13 +98,22 @@ Status ArchiveSide::open_stores() {
   return {};
 }
 
+// A member that stands by learns the mount, too: the mount may be gone when that member takes over.
+void ArchiveSide::look_at_folder() {
+  if (work_folder_ == nullptr) return;
+  const std::string before = mount_->confirmed();
+  const auto is_mounted = work_folder_->ask([mount = mount_, cluster = node_->status().cluster_id] {
+    return look_at_mount(*mount, cluster);
+  });
+  if (mount_->confirmed() != before) log_thread_.wakeup().notify();  // That thread saves it.
+  if (is_mounted.value_or(false) && !std::exchange(has_compared_disks_, true)) warn_of_same_disk();
+}
+
 void ArchiveSide::warn_of_same_disk() {
-  if (unexamined_folder_ == nullptr) return;
   const std::string& to = config_.archive.to;
   const std::string& data_dir = config_.member.data_dir;
-  const auto is_same = std::exchange(unexamined_folder_, nullptr)->ask([to, data_dir] {
-    return base::disk_of(to) == base::disk_of(data_dir);
-  });
+  const auto is_same =
+      work_folder_->ask([to, data_dir] { return base::disk_of(to) == base::disk_of(data_dir); });
   if (!is_same.value_or(false)) return;
   log_.warn("the archive is on the same disk as the data directory, and is lost with it",
             {{"archive-to", to}, {"data-dir", data_dir}});
@@ -119,7 +137,8 @@ void ArchiveSide::load_writers() {
   if (!saved && saved.error().code != Errc::kNotExist)
     log_.warn("failed to read the list of the archive's writers", {base::LogField(saved.error())});
   saved_writers_ = saved.value_or(archive::WriterList());
-  saved_voters_ = read_voters(json.value_or(""));
+  saved_.voters = read_voters(json.value_or(""));
+  saved_.was_disputed = was_disputed_ = read_was_disputed(json.value_or(""));
 }
 
 // A recovery raises the term, after which the saved list vouches for nothing.
@@ -133,15 +152,17 @@ void ArchiveSide::add_writers_of_recovery() {
 }
 
 Status ArchiveSide::save_writers(const archive::WriterList& list) {
-  const SettingsByVoter voters = voters_->last_reported();
+  const Memory memory = present_memory();
   base::JsonWriter json;
   archive::write_fields(list, json.begin_object());
-  write_voters(voters, json);
+  write_voters(memory.voters, json);
+  if (mount_) write_mount(*mount_, json);
+  json.field_if("wasDisputed", memory.was_disputed);
   Status saved =
       member_folder_.put(std::string(data_files::kArchiveWriters), json.end_object().take() + "\n");
   if (saved) {
     saved_writers_ = list;
-    saved_voters_ = voters;
+    saved_ = memory;
   }
   // Everybody may read the list, so that the service's user still can after a start as root. The
   // list has no secrets.
@@ -155,8 +176,14 @@ Status ArchiveSide::save_writers(const archive::WriterList& list) {
   return saved;
 }
 
-void ArchiveSide::save_voters() {
-  if (voters_->last_reported() != saved_voters_) (void)save_writers(saved_writers_);
+ArchiveSide::Memory ArchiveSide::present_memory() const {
+  return {.voters = voters_->last_reported(),
+          .mount_point = mount_ ? mount_->confirmed() : "/",
+          .was_disputed = was_disputed_};
+}
+
+void ArchiveSide::save_memory() {
+  if (present_memory() != saved_) (void)save_writers(saved_writers_);
 }
 
 ArchiveSide::ArchiveSide(const Config& config, base::FileSystem& files, base::Metrics& metrics,
@@ -177,7 +204,7 @@ void ArchiveSide::start(node::LocalNode& node, api::PeerAccess peers) {
   node_ = &node;
   peers_ = std::move(peers);
   turn_ = std::make_shared<ArchiveTurn>(node.status().member_id, clock_.monotonic_ns(), settings_);
-  voters_ = std::make_shared<VoterSettings>(node.status().member_id, saved_voters_);
+  voters_ = std::make_shared<VoterSettings>(node.status().member_id, saved_.voters);
   const LogIndex committed = std::max(node.status().committed, node.status().applied);
   writers_ = std::make_shared<archive::KnownWriters>(random_writer_id(), saved_writers_, committed,
                                                      node.status().term);
@@ -194,9 +221,10 @@ void ArchiveSide::start(node::LocalNode& node, api::PeerAccess peers) {
   is_started_.store(true);
   log_thread_.add([this](std::int64_t now_ns) { return step_log(now_ns); });
   work_thread_.add([this](std::int64_t now_ns) {
-    warn_of_same_disk();
     check_sharing(now_ns);
-    return keeper_->step();
+    const std::int64_t next_ns = keeper_->step();
+    look_at_folder();
+    return next_ns;
   });
   log_thread_.start();
   work_thread_.start();
@@ -282,7 +310,7 @@ void ArchiveSide::ask_regularly(const cluster::View& view, MemberId leader, std:
   }
   if ((has_other_leader && leader != MemberId(0)) || now_ns - asked_ns_ >= kAskEveryNs) {
     asked_ns_ = now_ns;
-    save_voters();
+    save_memory();
     ask_others(view);
     const bool needs_barrier = !has_caught_up_ || voters_->awaits_first_answers() ||
                                key_holder_ == VoterSettings::KeyHolder::kRunning;
@@ -296,7 +324,8 @@ bool ArchiveSide::leaves_turn_to_key_holder() {
   const auto before = std::exchange(key_holder_, voters_->key_holder());
   if (key_holder_ != before && key_holder_ == kRunning)
     log_.warn("this member lacks --archive-key-file, and leaves the archive to a voter with a key");
-  if (key_holder_ != before && key_holder_ == kAbsent)
+  const bool is_unencrypted = key_holder_ == kAbsent && writer_->writing();
+  if (!std::exchange(was_unencrypted_, is_unencrypted) && is_unencrypted)
     log_.warn("no running voter has --archive-key-file; archiving continues without encryption");
   // The addition of a voter does not interrupt a writer.
   return key_holder_ == kRunning || (key_holder_ == kUnknown && !writer_->writing());
@@ -315,21 +344,27 @@ std::int64_t ArchiveSide::step_log(std::int64_t now_ns) {
   writer_->set_turn(turn_->is_writer() && takes_part);
   const std::int64_t next_ns = writer_->step();
   replace_doubtful_base();
+  if (!has_save_failed_) save_memory();  // After a failure, ask_regularly() retries.
   // Clients write as soon as there is a leader, so the archive begins soon after the election.
   const bool is_waiting = leader == MemberId(0) || voters_->awaits_first_answers();
   return is_waiting ? std::min(next_ns, now_ns + kLookForLeaderNs) : next_ns;
 }
 
-// A writer that begins anew finds the old base again, until the new one is stored.
+// A writer that begins anew finds the old base again, until the new one is stored. After a dispute,
+// a writer trusts only the bases of its own chain, because its changes may not fit another's state.
 void ArchiveSide::replace_doubtful_base() {
+  const bool is_disputed = node_->integrity().is_disputed();
+  was_disputed_ = was_disputed_ || is_disputed;
   const auto writing = writer_->writing();
   if (!writing) return;
   const std::uint64_t settled = node_->integrity().settled_disputes();
   const bool has_settled = std::exchange(settled_disputes_, settled) != settled;
   const bool has_doubt = turn_->take_need_for_base() || has_settled;
   if (!writing->base) return;
-  if (has_doubt) doubtful_base_ = writing->base->folder;
-  if (writing->base->folder == doubtful_base_) writer_->base_lost(writing->chain.id);
+  const bool is_inherited = writing->base->chain != writing->chain.id;
+  if (has_doubt || (was_disputed_ && is_inherited)) doubtful_base_ = writing->base->folder;
+  if (writing->base->folder == doubtful_base_) return writer_->base_lost(writing->chain.id);
+  was_disputed_ = is_disputed;
 }
 
 void ArchiveSide::ask_others(const cluster::View& view) {

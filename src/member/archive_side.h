@@ -50,15 +50,26 @@ class ArchiveSide : public apply::DeltaSink {
   void take(apply::Delta delta) override { writer_->take(std::move(delta)); }
 
  private:
+  // The fields of member/archive.json besides the list of writers.
+  struct Memory {
+    SettingsByVoter voters = {};
+    std::string mount_point = "/";
+    bool was_disputed = false;
+
+    friend bool operator==(const Memory&, const Memory&) = default;
+  };
+
   ArchiveSide(const Config& config, base::FileSystem& files, base::Metrics& metrics,
               base::Clock& clock, base::Logger& log);
   Status open_stores();
   void load_writers();
   void add_writers_of_recovery();
   Status save_writers(const archive::WriterList& list);
-  void save_voters();
+  Memory present_memory() const;
+  void save_memory();
   bool leaves_turn_to_key_holder();
   void ask_regularly(const cluster::View& view, MemberId leader, std::int64_t now_ns);
+  void look_at_folder();
   void warn_of_same_disk();
   void check_sharing(std::int64_t now_ns);
   archive::Position position();
@@ -78,9 +89,11 @@ class ArchiveSide : public apply::DeltaSink {
   const archive::Metrics metrics_;
   archive::FolderStore member_folder_;
   archive::WriterList saved_writers_;  // This and the next field are in member/archive.json.
-  SettingsByVoter saved_voters_;
+  Memory saved_;
   std::shared_ptr<VoterSettings> voters_;  // Questions in flight share it.
   VoterSettings::KeyHolder key_holder_ = VoterSettings::KeyHolder::kNone;
+  bool was_unencrypted_ = false;                    // It wrote in the place of a voter with a key.
+  std::shared_ptr<archive::MountGuard> mount_;      // It is null for a bucket.
   std::shared_ptr<archive::KnownWriters> writers_;  // Questions in flight share it.
   bool has_save_failed_ = false;
   StageThread log_thread_;
@@ -88,7 +101,8 @@ class ArchiveSide : public apply::DeltaSink {
   StageThread end_thread_;  // It limits the wait for the storage when the member stops.
   std::unique_ptr<archive::Store> log_store_;
   std::unique_ptr<archive::Store> work_store_;  // It is stopped first: a job may take minutes.
-  DetachedStore* unexamined_folder_ = nullptr;  // It lies within work_store_.
+  DetachedStore* work_folder_ = nullptr;        // It lies within work_store_.
+  bool has_compared_disks_ = false;
   std::atomic<bool> is_stopping_{false};
   node::LocalNode* node_ = nullptr;
   api::PeerAccess peers_;
@@ -100,6 +114,7 @@ class ArchiveSide : public apply::DeltaSink {
                                      [this] { log_thread_.wakeup().notify(); }};
   bool has_caught_up_ = false;
   std::uint64_t settled_disputes_ = 0;  // This member had so many when it last wrote.
+  bool was_disputed_ = false;           // This member has stored no base since a dispute.
   std::string doubtful_base_;           // This base may have another member's state.
 
   std::shared_ptr<ArchiveTurn> turn_;  // Questions in flight share it.

@@ -15,6 +15,7 @@
 #include "base/metrics.h"
 #include "base/url.h"
 #include "datadir/contents.h"
+#include "member/archive_mount.h"
 #include "member/room_options.h"
 #include "member/startup.h"
 #include "node/containment.h"
@@ -120,10 +121,12 @@ Result<std::unique_ptr<archive::Store>> open_source_archive(const Config& config
                                                             base::Logger& log) {
   if (config.archive.to.empty()) return fail(Errc::kNotExist, "there is no --archive-to");
   const auto variable = [](const char* name) -> const char* { return std::getenv(name); };
-  return s3::open_archive({.target = config.archive.to, .key_file = config.archive.key_file},
-                          {.environment = {.variable = variable, .files = files},
-                           .clock = base::system_clock(),
-                           .logger = log});
+  return s3::open_archive_to_read({.target = config.archive.to,
+                                   .key_file = config.archive.key_file,
+                                   .mount = guard_archive_mount(config, files)},
+                                  {.environment = {.variable = variable, .files = files},
+                                   .clock = base::system_clock(),
+                                   .logger = log});
 }
 
 Result<std::vector<archive::Chain>> list_quiet_archive(archive::Store& store, Duration interval) {

@@ -73,6 +73,8 @@ class Integrity {
   }
 
   // In a dispute, the members differ and no majority shows which is right.
+  void set_disputed(bool is_disputed) { is_disputed_ = is_disputed; }
+  bool is_disputed() const { return is_disputed_; }
   void note_settled_dispute() { ++settled_disputes_; }
   std::uint64_t settled_disputes() const { return settled_disputes_; }
 
@@ -88,6 +90,7 @@ class Integrity {
   mutable std::mutex mutex_;
   std::optional<Fault> fault_;
   std::atomic<bool> is_fenced_ = false;
+  std::atomic<bool> is_disputed_ = false;
   std::atomic<std::uint64_t> settled_disputes_ = 0;
   std::atomic<bool> leaves_for_repair_ = false;
   std::atomic<bool> leaves_to_continue_alone_ = false;

@@ -5,6 +5,7 @@
 
 #include "archive/age.h"
 #include "archive/folder_store.h"
+#include "archive/relisting_store.h"
 #include "archive/sealed_store.h"
 #include "base/disk_of.h"
 #include "config/secrets.h"
@@ -26,9 +27,11 @@ Result<std::unique_ptr<archive::Store>> open_plain(const ArchivePlace& place,
   if (target.find("://") != std::string::npos)
     return fail(Errc::kInvalid, "the archive \"" + config::without_url_passwords(target) +
                                     "\" is neither a folder nor s3://...");
+  const auto mount = place.mount
+                         ? place.mount
+                         : std::make_shared<archive::MountGuard>(target, base::mount_point_of);
   const auto folder_on = [&](base::FileSystem& files) {
-    return std::make_unique<archive::FolderStore>(files, target, archive::file_changed_ms,
-                                                  base::mount_point_of);
+    return std::make_unique<archive::FolderStore>(files, target, archive::file_changed_ms, mount);
   };
   if (!place.wrap_folder) return folder_on(dependencies.environment.files);
   std::unique_ptr<base::FileSystem> files = base::posix_file_system();
@@ -50,6 +53,12 @@ Result<std::unique_ptr<archive::Store>> open_archive(const ArchivePlace& place,
                                     identities.error().detail);
   }
   return std::make_unique<archive::SealedStore>(std::move(store), std::move(*identities));
+}
+
+Result<std::unique_ptr<archive::Store>> open_archive_to_read(const ArchivePlace& place,
+                                                             const Dependencies& dependencies) {
+  TRY_ASSIGN(std::unique_ptr<archive::Store> store, open_archive(place, dependencies));
+  return std::make_unique<archive::RelistingStore>(std::move(store));
 }
 
 }  // namespace etcd::s3

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "archive/mount_guard.h"
 #include "archive/store.h"
 #include "base/file.h"
 #include "base/result.h"
@@ -19,10 +20,15 @@ struct ArchivePlace {
   std::function<std::unique_ptr<archive::Store>(std::unique_ptr<base::FileSystem>,
                                                 std::unique_ptr<archive::Store>)>
       wrap_folder = {};
+  // Without it, a folder's store notices only a mount that vanishes while the store is in use.
+  std::shared_ptr<archive::MountGuard> mount = {};
 };
 
 // Makes no request. Errors: kInvalid, kNotExist, kIo.
 Result<std::unique_ptr<archive::Store>> open_archive(const ArchivePlace& place,
                                                      const Dependencies& dependencies);
+// The same for a reader, which continues if a server joins the files that the reader has listed.
+Result<std::unique_ptr<archive::Store>> open_archive_to_read(const ArchivePlace& place,
+                                                             const Dependencies& dependencies);
 
 }  // namespace etcd::s3

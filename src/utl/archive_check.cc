@@ -113,7 +113,7 @@ class ArchiveCheck {
           hash ? archive::check_log_before(check_of(remainder, base)) : fail(hash.error());
       if (hash) sound = &base;
       const std::string state = text_of_state(base.revision, base.time_ms);
-      TRY(note_damage(checked, hash ? "the log before " + state : state));
+      TRY(note_damage(history, checked, hash ? "the log before " + state : state));
       if (!checked) continue;
       say(state + ": " +
           (*hash ? "HashKV is " + std::to_string(**hash) + ", as on the running server"
@@ -122,7 +122,8 @@ class ArchiveCheck {
     const std::string end = text_of_state(stretch.end.revision, stretch.end.time_ms);
     if (sound != nullptr) {
       const auto restored = archive::check_log_after(check_of(remainder, *sound));
-      TRY(note_damage(restored ? Status() : fail(restored.error()), "the log up to " + end));
+      TRY(note_damage(history, restored ? Status() : fail(restored.error()),
+                      "the log up to " + end));
       if (restored && is_newest && stretch.next == archive::Stretch::Next::kNothing)
         say("The archive restores up to " + text_of_state(restored->revision, restored->time_ms) +
             ".");
@@ -144,10 +145,17 @@ class ArchiveCheck {
   }
 
   // Returns the errors that say nothing about the archive's objects.
-  Status note_damage(const Status& checked, const std::string& what) {
+  Status note_damage(const archive::History& history, const Status& checked,
+                     const std::string& what) {
     if (checked || !archive::is_unreadable(checked.error())) return checked;
     if (skipped_paths_.contains(checked.error().path)) {
       say(what + ": not encrypted; check it with --key-file=''");
+      return {};
+    }
+    TRY_ASSIGN(const bool has_expired,
+               archive::has_expired(archive_.store(), history, checked.error()));
+    if (has_expired) {
+      say(what + ": expired during the check");
       return {};
     }
     add_fault(what + " does not restore: " + cli::printable(describe(checked.error())));

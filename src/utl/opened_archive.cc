@@ -61,14 +61,14 @@ Result<OpenedArchive> OpenedArchive::open_at(const ArchiveCall& call, const std:
 Status OpenedArchive::open_store(const std::string& place, const std::string& key_file) {
   if (!s3::is_s3(place) && !world_->files.exists(place))
     return fail(Errc::kNotExist, "there is no directory \"" + place + "\"");
+  const auto variable = [](const char* name) -> const char* { return std::getenv(name); };
+  const s3::Dependencies dependencies{
+      .environment = {.variable = variable, .files = world_->files},
+      .clock = base::system_clock(),
+      .logger = world_->log,
+      .may_continue = [world = world_] { return world->progress(0, 0); }};
   TRY_ASSIGN(store_,
-             s3::open_archive({.target = place, .key_file = key_file},
-                              {.environment = {.variable = [](const char* name) -> const char* {
-                                                 return std::getenv(name);
-                                               },
-                                               .files = world_->files},
-                               .clock = base::system_clock(),
-                               .logger = world_->log}));
+             s3::open_archive_to_read({.target = place, .key_file = key_file}, dependencies));
   return {};
 }
 

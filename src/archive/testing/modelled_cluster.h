@@ -204,6 +204,11 @@ class ModelledCluster {
 
   const Data& data() const { return data_; }
   const TrueState& state() const { return *data_.path.rbegin()->second; }
+  bool has_stored_encrypted_base() const {
+    return std::ranges::any_of(site_.objects, [this](const auto& one) {
+      return one.second.cluster == this && one.first.ends_with("base.json.age");
+    });
+  }
   bool has_logged(std::string_view text) const {
     return std::ranges::any_of(members_, [&](auto& one) { return one.replica->log.has(text); });
   }

@@ -85,7 +85,7 @@ Findings compare_archive_settings(const Facts& facts) {
   Findings findings;
   if (!without_key.empty()) {
     findings.push_back({.text = "--archive-key-file is missing on " + in_words(without_key) +
-                                ". The archive is encrypted only while a voter with the key runs.",
+                                ". An encrypted archive is written only by voters with the key.",
                         .manual = kUnequalSection});
   }
   if (voters_by_retention.size() < 2) return findings;

@@ -94,6 +94,7 @@ void Comparison::act_on(const Verdict& verdict) {
   if (verdict.kind == Kind::kUnknown) return;
   const bool was_disputed = std::exchange(is_disputed_, verdict.kind == Kind::kNoMajority);
   with_.metrics.disputed.set(is_disputed_ ? 1 : 0);
+  with_.integrity.set_disputed(is_disputed_);
   if (was_disputed && !is_disputed_) with_.integrity.note_settled_dispute();
   if (is_disputed_ && !was_disputed)
     with_.logger.error("members differ, and no majority shows which is right", fields_of(verdict));

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import fcntl
 import json
 import os
 import re
+import signal
 from pathlib import Path
 
 import pytest
@@ -155,6 +157,75 @@ def test_refills_a_disk_that_is_mounted_late(sh: Shell, server: Server) -> None:
     server.put("key")
     sh.retry(f"{RESTORE} new")
     server.logs("files are missing in the archive")
+
+
+def test_writes_nothing_below_a_missing_mount(sh: Shell, server: Server) -> None:
+    sh("mkdir archive aside; mount -t tmpfs disk aside; mount --bind aside archive")
+    server.start_with_copy("data")
+    server.put("key1")
+    server.stop()
+    sh("umount archive")
+    for _ in range(2):
+        server.start("data", "--archive-to", "archive")
+        server.logs("is not mounted")
+        server.stop()
+    server.start("data", "--archive-to", "archive")
+    sh("etcdctl put key2 value")
+    server.logs("is not mounted")
+    assert not sh("ls archive")
+    sh("mount --bind aside archive")
+    sh.retry(f"{GET} key2 --at newest", "value")
+    server.stop()
+    sh("umount archive")
+    server.start("data", "--archive-to", "archive/local")
+    server.logs("stored a copy")
+
+
+def test_expects_the_mounts_of_fstab_at_its_first_start(sh: Shell, server: Server) -> None:
+    sh('mkdir archive; echo "disk $PWD/archive tmpfs nofail 0 0" >fstab')
+    bind = 'mount --bind fstab /etc/fstab && exec "$0" "$@"'
+    server.start("data")
+    server.stop()
+    server.host.wrapper = ["unshare", "--mount", "sh", "-c", bind]
+    server.start("data", "--archive-to", "archive/etcd")
+    server.logs("is not mounted")
+    assert not sh("ls archive")
+
+
+@pytest.mark.parametrize(
+    ("command", "result"),
+    [
+        (f"{RESTORE} new", "Restored revision 7 "),
+        (f"{RESTORE} new --accept-less", "Restored revision 7 "),
+        (f"{RESTORE} new --copy copy", "Restored revision 7 "),
+        (CHECK, "restores up to revision 7 "),
+    ],
+)
+def test_reads_files_that_are_merged_meanwhile(
+    sh: Shell, server: Server, command: str, result: str
+) -> None:
+    """The tool has listed the files, and waits for a lease on the full copy."""
+    server.start_with_copy("data")
+    for number in range(6):
+        server.put(f"key{number}")
+    server.stop()
+    archive = server.host.root / "archive"
+    parts = sorted(archive.glob("*/*/log/*.zst"))[-4:]
+    name = parts[0].name.split("-")[0] + "-" + parts[-1].name.split("-", 1)[1]
+    previous = signal.signal(signal.SIGIO, signal.SIG_IGN)
+    with next(archive.rglob("base.json")).open("rb") as held:
+        fcntl.fcntl(held, fcntl.F_SETLEASE, fcntl.F_WRLCK)
+        with sh.background(command) as tool:
+            eventually(
+                "the tool opens the full copy",
+                lambda: fcntl.fcntl(held, fcntl.F_GETLEASE) != fcntl.F_WRLCK,
+            )
+            signal.signal(signal.SIGIO, previous)
+            parts[0].with_name(name).write_bytes(b"".join(part.read_bytes() for part in parts))
+            for part in parts:
+                part.unlink()
+            held.close()
+            assert tool.status() == 0 and result in tool.output()
 
 
 def test_continues_after_restores(sh: Shell, server: Server) -> None:

@@ -201,6 +201,27 @@ def test_replaces_the_archive_after_a_dispute(
     assert archived_value(cluster, archive) == "right", "the archive has kept the wrong state"
 
 
+def test_replaces_the_archive_after_a_dispute_and_a_restart(cluster: Cluster, ours: Path) -> None:
+    """No running process has seen the dispute."""
+    m1, m2, m3 = restore_three(cluster, ours, "old", "wrong")
+    archive = cluster.work / "archive"
+    m2.configure(ELECTION_TIMEOUT="5000", INITIAL_ELECTION_TICK_ADVANCE="false")
+    for host in (m2, m3):
+        host.configure(ARCHIVE_TO=str(archive))
+        host.start()
+    cluster.client.revision(m3)
+    cluster.make_leader(m3)
+    eventually("m3 stores a base", lambda: m3.count_lines("stored a copy of the db"))
+    wait_for_metric(m2, "etcdpp_digest_disputed", 1)
+    wait_for_metric(m2, "etcdpp_archive_shared", 1)
+    m2.stop()
+    m3.stop()
+    m1.start()
+    m2.start()
+    eventually("there is a new base", lambda: m2.count_lines("stored a copy of the db"))
+    assert archived_value(cluster, archive) == "right", "the archive has kept the wrong state"
+
+
 def test_fences_a_member_with_another_old_revision(cluster: Cluster, ours: Path) -> None:
     """The digest does not cover old revisions."""
     for host in restore_three(cluster, ours, "other", "right"):

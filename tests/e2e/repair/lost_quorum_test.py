@@ -392,6 +392,8 @@ def test_takes_later_writes_that_were_archived_without_the_key(
         Shell(m2).retry(f"{newest} --key-file={key}", value)
     m2.stop()
     m2.configure(ARCHIVE_TO=None, ARCHIVE_KEY_FILE=None)  # So m3 archives, without a key.
+    for description in cluster.work.glob("archive/*/*/base/*/base.json.age"):
+        description.unlink()  # No encrypted full copy is left that would stop m3.
     m2.start()
     for value in ("base", "plain"):
         Shell(m3).retry(f"etcdctl put key {value}")
