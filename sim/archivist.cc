@@ -4,11 +4,15 @@
 #include <optional>
 #include <utility>
 
+#include "archive/sealed_store.h"
 #include "mvcc/hash.h"
 
 namespace etcd::sim {
 
 namespace {
+
+constexpr std::string_view kSimulatedKey =
+    "AGE-SECRET-KEY-1QQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQ8H00W3";
 
 // Returns nothing if the revision is compacted or a page is damaged, as a real member does.
 std::optional<archive::BaseHash> hash_for_base(node::LocalNode& node, Revision revision) {
@@ -35,6 +39,55 @@ bool vouches_for_a_part(const std::vector<archive::KnownWriter>& writers,
 
 }  // namespace
 
+// A member's way to the storage. It notes the first change in `changed`, if that is given.
+class SharedArchive::Access : public archive::Store {
+ public:
+  Access(SharedArchive& storage, std::string* changed) : storage_(storage), changed_(changed) {}
+
+  Status put(const std::string& name, std::string_view content) override {
+    note(name);
+    return storage_.put(name, content);
+  }
+  Result<std::string> get(const std::string& name) override { return storage_.get(name); }
+  Result<std::vector<archive::StoredObject>> list(const std::string& prefix) override {
+    return storage_.list(prefix);
+  }
+  Status remove(const std::string& name) override {
+    note(name);
+    return storage_.remove(name);
+  }
+  void stop() override {}
+
+ private:
+  void note(const std::string& name) {
+    if (changed_ != nullptr && changed_->empty()) *changed_ = name;
+  }
+
+  SharedArchive& storage_;
+  std::string* changed_;
+};
+
+SharedArchive::SharedArchive(Scheduler& scheduler, std::uint64_t seed)
+    : scheduler_(scheduler),
+      rng_(seed),
+      keeps_ms_(rng_.one_in(2) ? 15'000 : 600'000),
+      key_rng_(~seed) {
+  if (key_rng_.one_in(2)) return;
+  sealed_ =
+      std::make_unique<archive::SealedStore>(std::make_unique<Access>(*this, nullptr),
+                                             archive::read_age_identities(kSimulatedKey).value());
+  keyless_ = std::make_unique<Access>(*this, &changed_without_key_);
+}
+
+// Only an encrypted base shows a member that it lacks the key.
+archive::Store& SharedArchive::for_members() {
+  if (!is_troubled_ || !has_encrypted_base_) return with_settings();
+  const std::int64_t now_ns = scheduler_.now_ns();
+  if (now_ns >= key_lost_until_ns_ && key_rng_.one_in(150))
+    key_lost_until_ns_ = now_ns + static_cast<std::int64_t>(key_rng_.below(20 * kSecond));
+  return now_ns < key_lost_until_ns_ ? *keyless_ : *sealed_;
+}
+
 std::int64_t SharedArchive::delay_ns() {
   const bool is_slow = is_troubled_ && rng_.one_in(30);
   const std::int64_t most_ns = is_slow ? 15 * kSecond : 100 * kMillisecond;
@@ -54,6 +107,7 @@ Status SharedArchive::put(const std::string& name, std::string_view content) {
   const bool is_failing = fails();
   if (is_failing && rng_.one_in(2)) return fail(Errc::kIo, "the storage fails");
   note_new_history(name);
+  if (name.ends_with("/base.json.age")) has_encrypted_base_ = true;
   objects_[name] = {std::string(content), scheduler_.now_ns() / kMillisecond};
   if (is_failing) return fail(Errc::kIo, "the storage fails, but it has stored");
   return {};
@@ -96,13 +150,21 @@ void SharedArchive::note_new_history(const std::string& name) {
 
 void Archivist::start(node::LocalNode& node) {
   node_ = &node;
+  start_on(store_.for_members());
+}
+
+void Archivist::start_on(archive::Store& access) {
+  keeper_.reset();
+  writer_.reset();
+  access_ = &access;
+  node::LocalNode& node = *node_;
   const node::NodeStatus status = node.status();
   const auto read_db = [&node](auto done) { node.read_db(std::move(done)); };
   const auto hash = [&node](Revision at, auto done) { done(hash_for_base(node, at)); };
   const auto new_id = [this] { return static_cast<archive::WriterId>(ids_.next()); };
   writers_.emplace(new_id(), store_.saved_writers(status.member_id), status.committed, status.term);
   writer_ = std::make_unique<archive::LogWriter>(
-      store_, *writers_,
+      access, *writers_,
       archive::LogWriter::Options{.cluster = status.cluster_id, .member = status.member_id},
       archive::LogWriter::Dependencies{
           .read_db = read_db,
@@ -113,7 +175,7 @@ void Archivist::start(node::LocalNode& node) {
           .new_writer_id = new_id},
       archive::Metrics(), clock_, log_);
   keeper_ = std::make_unique<archive::Keeper>(
-      store_, no_files_, *writer_,
+      access, no_files_, *writer_,
       archive::Keeper::Options{
           .cluster = status.cluster_id,
           .member = status.member_id,
@@ -128,6 +190,7 @@ void Archivist::start(node::LocalNode& node) {
 }
 
 void Archivist::step() {
+  if (archive::Store& access = store_.for_members(); &access != access_) start_on(access);
   const node::NodeStatus status = node_->status();
   writer_->set_turn(status.leader == status.member_id);
   writers_->add(store_.writers());

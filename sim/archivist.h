@@ -21,10 +21,18 @@
 namespace etcd::sim {
 
 // Outlives all members. While it is troubled, calls fail at times, also after they have stored.
+// One archive in two is encrypted. At times all members then restart their archivists without the
+// key, and later with it.
 class SharedArchive : public archive::Store {
  public:
-  SharedArchive(Scheduler& scheduler, std::uint64_t seed)
-      : scheduler_(scheduler), rng_(seed), keeps_ms_(rng_.one_in(2) ? 15'000 : 600'000) {}
+  SharedArchive(Scheduler& scheduler, std::uint64_t seed);
+
+  // The archive as a program with the right settings sees it.
+  archive::Store& with_settings() { return sealed_ ? *sealed_ : *this; }
+  // The archive as a member that starts now sees it. A call may begin a loss of the key.
+  archive::Store& for_members();
+  // The first object that a member without the key has stored or removed; empty if there is none.
+  const std::string& changed_without_key() const { return changed_without_key_; }
 
   void set_troubled(bool is_troubled) { is_troubled_ = is_troubled; }
   // How long it keeps what newer bases make superfluous.
@@ -51,6 +59,8 @@ class SharedArchive : public archive::Store {
     std::string content;
     std::int64_t time_ms;
   };
+  class Access;
+
   bool fails();
   void note_new_history(const std::string& name);
   std::vector<archive::StoredObject> objects_with(const std::string& prefix) const;
@@ -58,6 +68,12 @@ class SharedArchive : public archive::Store {
   Scheduler& scheduler_;
   base::Rng rng_;
   std::int64_t keeps_ms_;
+  base::Rng key_rng_;
+  std::unique_ptr<archive::Store> sealed_;  // Both are null unless the archive is encrypted.
+  std::unique_ptr<archive::Store> keyless_;
+  bool has_encrypted_base_ = false;
+  std::int64_t key_lost_until_ns_ = 0;
+  std::string changed_without_key_;
   bool is_troubled_ = true;
   std::int64_t gone_until_ns_ = 0;
   std::map<std::string, Object> objects_;
@@ -82,7 +98,10 @@ class Archivist : public apply::DeltaSink {
   void take(apply::Delta delta) override { writer_->take(std::move(delta)); }
 
  private:
+  void start_on(archive::Store& access);
+
   SharedArchive& store_;
+  archive::Store* access_ = nullptr;
   base::Clock& clock_;
   base::Logger& log_;
   base::Rng ids_;

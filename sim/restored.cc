@@ -23,13 +23,13 @@ constexpr std::int64_t kStoredWithinNs = 3 * kSecond / 2;  // by a clock that dr
 
 // The storage does not fail any more.
 std::vector<archive::Chain> catalog_of(SharedArchive& store) {
-  return archive::read_catalog(store.list("").value());
+  return archive::read_catalog(store.with_settings().list("").value());
 }
 
 Result<std::unique_ptr<bolt::Db>> restore_from(SharedArchive& store, base::CrashFs& disk,
                                                const archive::Source& source) {
   const archive::Progress go_on = [](std::uint64_t, std::uint64_t) { return Status(); };
-  TRY(archive::rebuild({.store = store,
+  TRY(archive::rebuild({.store = store.with_settings(),
                         .files = disk,
                         .chain = *source.history,
                         .base = *source.base,
@@ -80,6 +80,8 @@ Member* World::wait_for_archive() {
 
 // Members have things of their own to say in the log: they may do so while this looks.
 void World::check_archive() {
+  if (const std::string& name = archive_.changed_without_key(); !name.empty())
+    return violate(nullptr, "a member without the archive's key has stored or removed " + name);
   for (int attempt = 0; attempt < 10 && !violation_; ++attempt) {
     Member* writer = wait_for_archive();
     if (writer == nullptr)
@@ -100,7 +102,7 @@ void World::check_archive() {
 // meanwhile.
 bool World::check_restored(const bolt::ReadTx& member, const archive::Target& target) {
   const auto catalog = catalog_of(archive_);
-  const auto newest = archive::find_target(archive_, catalog, target);
+  const auto newest = archive::find_target(archive_.with_settings(), catalog, target);
   if (!newest)
     return violate(nullptr, "can't find the newest state: " + describe(newest.error())), true;
   const std::vector<archive::Stretch> stretches = archive::stretches_of(*newest->history);
@@ -142,7 +144,7 @@ void World::check_leases(Revision newest, archive::Target target) {
   target.accepts_less = true;
   base::CrashFs disk;
   const auto catalog = catalog_of(archive_);
-  const auto source = archive::find_target(archive_, catalog, target);
+  const auto source = archive::find_target(archive_.with_settings(), catalog, target);
   const bool is_too_old = !source && source.error().code == Errc::kNotExist;
   if (is_too_old) return;
   if (!source) return violate(nullptr, "can't find a revision: " + describe(source.error()));
