@@ -164,6 +164,20 @@ TEST_F(RecoverCommandTest, RefusesIfTheCopyOfTheDataFails) {
   EXPECT_TRUE(exits(0, "recover /m --yes --keep-copy=false", "continues alone"));
 }
 
+TEST_F(RecoverCommandTest, GivesUpTheDefaultCopyOnlyForLackOfSpace) {
+  start_server([](policy::RecoveryOrder&) {});
+  Errc code = Errc::kIo;
+  disk_.set_fault_rule([&](const base::FileOperation& call) -> std::optional<base::Fault> {
+    if (call.call != base::FileCall::kWrite || !call.path.starts_with(paths_.recovery_db()))
+      return std::nullopt;
+    return base::Fault{.code = code};
+  });
+  EXPECT_TRUE(exits(1, "recover /m --yes", "refused: cannot keep a copy"));
+  code = Errc::kNoSpace;
+  EXPECT_TRUE(exits(0, "recover /m --yes", "earlier revisions will be deleted"));
+  disk_.set_fault_rule({});
+}
+
 TEST_F(RecoverCommandTest, DoesNotTakeTheOutcomeOfAnotherRequestForItsOwn) {
   start_server([](policy::RecoveryOrder& order) { order.last.index = order.last.index.next(); });
   EXPECT_TRUE(exits(1, "recover /m --yes", "another request has replaced this request"));

@@ -12,6 +12,7 @@
 #include "base/data_files.h"
 #include "base/volume.h"
 #include "base/whole_file.h"
+#include "bolt/read_file.h"
 #include "cli/output.h"
 #include "cli/terminal.h"
 #include "datadir/kept_files.h"
@@ -46,8 +47,9 @@ host only, and first make sure that the missing members are really down.
 Without --yes, this is a dry run, which tells you whether the recovery could lose writes. With
 --yes, the survivor removes all other members, raises the revision and marks all earlier revisions
 as compacted. If the archive has newer data, the survivor takes the archive's database, and keeps
-its old database in member/damaged. Otherwise it changes its database in place. If the survivor is
-fenced, or with --keep-copy, the command first copies that database to member/damaged.
+its old database in member/damaged. Otherwise it changes its database in place, and the command
+first copies that database to member/damaged if the member has room to run beside the copy. If it
+has not, the command refuses for a fenced survivor, or with --keep-copy.
 
 Examples:
   etcdutl recover --settings-from etcd.service
@@ -102,18 +104,31 @@ class Recover {
               .is_fenced = survey_.is_fenced && !survey_.is_rolled_back,
               .has_had_archive = has_had_archive(),
               .db_changed = policy::WallTime(archive::file_changed_ms(paths_.db)),
-              .db_bytes = world_.files.file_size(paths_.db).value_or(0),
+              .db_bytes = db_bytes(),
               .free_bytes = free_bytes(),
               .highest_kept_revision = restore::highest_kept_revision(world_.files, paths_)};
     if (flags_.is_keep_copy_given) facts_.wants_copy = flags_.keeps_copy;
     return {};
   }
 
+  std::uint64_t db_bytes() const {
+    std::uint64_t bytes = world_.files.file_size(paths_.db).value_or(0);
+    (void)bolt::read_file_in_use(world_.files, paths_.db, [&](const bolt::ReadTx& db) {
+      bytes = db.size_bytes();
+      return Status();
+    });
+    return bytes;
+  }
+
   // A new copy replaces the file that an interrupted command has left.
   std::uint64_t free_bytes() const {
-    const std::string left = paths_.recovery_db() + data_files::kSecondWriterSuffix;
+    const auto size_of = [&](const std::string& path) {
+      return world_.files.file_size(path).value_or(0);
+    };
+    const std::uint64_t held = size_of(paths_.recovery_db() + data_files::kSecondWriterSuffix) +
+                               size_of(base::join_path(paths_.snap, data_files::kReserve));
     const std::uint64_t free = base::free_bytes_in(paths_.snap);  // The maximum if it is unknown.
-    return std::max(free, free + world_.files.file_size(left).value_or(0));
+    return std::max(free, free + held);
   }
 
   // Each of these reads can take long, so a refusal skips the remaining reads.
@@ -149,7 +164,11 @@ class Recover {
     const Status copied =
         copy_survivor_data(world_.files, paths_, survey_.log, prepared_db_, world_.progress);
     if (copied || copied.error().code == Errc::kCanceled) return copied;
-    return refuse_without_copy(describe(copied.error()));
+    if (copied.error().code != Errc::kNoSpace || facts_.needs_copy())
+      return refuse_without_copy(describe(copied.error()));
+    facts_.free_bytes = 0;  // A quota does not show in advance.
+    has_prepared_db_ = false;
+    return world_.files.exists(prepared_db_) ? world_.files.remove(prepared_db_) : Status();
   }
 
   // These facts come last, since they change while a database is fetched or copied.
@@ -291,7 +310,7 @@ cli::Command recover_command(Settings& settings, const World& world) {
                      .help = "Raise the revision by at least this number"},
                     {.name = "keep-copy",
                      .value = &flags->keeps_copy,
-                     .help = "Keep a copy of the member's data (the default if it is fenced)",
+                     .help = "Keep a copy of the member's data (the default if it fits)",
                      .was_given = &flags->is_keep_copy_given},
                     {.name = "ignore-archive",
                      .value = &flags->ignores_archive,

@@ -16,8 +16,13 @@ namespace {
 
 using PlanLines = std::vector<std::string>;
 
-// With less free space after the copy, the member might refuse writes (node/disk_space).
-constexpr std::uint64_t kSpareBytesAfterCopy = 20'000'000;
+// The copy's pages are 0.9 full. The member refuses writes unless a twentieth of its database's
+// size and twice its reserve of 16 MiB stay free (node/disk_space). Its first writes need space,
+// too.
+std::uint64_t space_for_copy(const RecoveryFacts& facts) {
+  constexpr std::uint64_t kSpareBytes = 40'000'000;
+  return facts.db_bytes / 5 * 6 + kSpareBytes;
+}
 
 Status refuse_recovery(const std::string& reason) {
   return fail(Errc::kInvalid, "refused: " + reason);
@@ -173,9 +178,10 @@ void explain_copy(const RecoveryFacts& facts, PlanLines& lines) {
         "A copy of this member's data, with its earlier revisions, will be kept in member/damaged, "
         "where 'etcdutl put-back --from' can read it.");
   } else if (!*facts.later) {
-    lines.push_back(
-        std::string("The values of the earlier revisions will be deleted from this member.") +
-        (facts.wants_copy ? "" : " If the members' data has differed, add --keep-copy."));
+    lines.emplace_back("The values of the earlier revisions will be deleted from this member.");
+    if (facts.wants_copy) return;
+    lines.push_back("To keep a copy of them, the disk needs " +
+                    base::human_bytes(space_for_copy(facts)) + " of free space.");
   }
 }
 
@@ -197,6 +203,10 @@ void explain_removals(const policy::Survivors& survivors, PlanLines& lines) {
 }  // namespace
 
 bool RecoveryFacts::keeps_copy() const {
+  return needs_copy() || (!*later && !wants_copy && free_bytes >= space_for_copy(*this));
+}
+
+bool RecoveryFacts::needs_copy() const {
   return !*later && wants_copy.value_or(is_fenced || survivors.own()->differs());
 }
 
@@ -207,9 +217,8 @@ Status refuse_without_copy(const std::string& reason) {
       "To recover anyway, copy the data directory to another disk, and set --keep-copy=false");
 }
 
-// The copy's pages are 0.9 full, and the member keeps a twentieth of its database's size free.
 Status check_space_for_copy(const RecoveryFacts& facts) {
-  const std::uint64_t needed = facts.db_bytes / 5 * 6 + kSpareBytesAfterCopy;
+  const std::uint64_t needed = space_for_copy(facts);
   if (!facts.keeps_copy() || facts.free_bytes >= needed) return {};
   return refuse_without_copy("the copy needs " + base::human_bytes(needed) +
                              " of free space, but the disk has " +

@@ -34,8 +34,8 @@ struct RecoveryFacts {
   bool is_fenced = false;  // A rollback does not count: that data is of the archive's history.
   bool has_had_archive = false;
   policy::WallTime db_changed = {};
-  std::uint64_t db_bytes = 0;
-  std::uint64_t free_bytes = 0;                             // On the database's disk.
+  std::uint64_t db_bytes = 0;    // Without the unused end of the file.
+  std::uint64_t free_bytes = 0;  // On the database's disk, with the member's reserve file.
   std::optional<policy::RecoveryOrder> earlier_order = {};  // It is not finished.
   policy::WallTime now = {};
 
@@ -51,6 +51,8 @@ struct RecoveryFacts {
   bool considers_archive() const { return !ignores_archive && !is_fenced; }
   // Whether the recovery copies the survivor's data first (recover_copy.h). Needs `later`.
   bool keeps_copy() const;
+  // Whether the recovery is refused if that copy does not fit.
+  bool needs_copy() const;
 };
 
 struct RecoveryPlan {

@@ -50,11 +50,14 @@ TEST_F(RecoveryPlanTest, TakesTheDbOfTheArchiveUnlessItContradicts) {
   EXPECT_TRUE(says("refused: the archive has later writes, but its database could not be rebuilt"));
 }
 
-TEST_F(RecoveryPlanTest, KeepsACopyOfAFencedMemberOrOnRequest) {
-  facts_.free_bytes = 1 << 30;
-  EXPECT_TRUE(says("will be deleted") && says("add --keep-copy") && !facts_.keeps_copy());
-  facts_.wants_copy = true;
+TEST_F(RecoveryPlanTest, KeepsACopyIfTheMemberCanRunBesideIt) {
+  facts_.db_bytes = 100'000'000;
+  facts_.free_bytes = 160'000'000 - 1;
+  EXPECT_TRUE(says("will be deleted") && says("needs 160 MB") && !facts_.keeps_copy());
+  ++facts_.free_bytes;
   EXPECT_TRUE(says("A copy of this member's data") && facts_.keeps_copy());
+  facts_.wants_copy = false;
+  EXPECT_TRUE(says("will be deleted") && !facts_.keeps_copy());
   facts_.wants_copy.reset();
   facts_.survivors.members.front().condition = node::Condition::kDiffers;
   EXPECT_TRUE(says("A copy of this member's data") && !says("will be deleted"));
@@ -65,10 +68,10 @@ TEST_F(RecoveryPlanTest, KeepsACopyOfAFencedMemberOrOnRequest) {
 TEST_F(RecoveryPlanTest, NeedsConsentIfTheCopyDoesNotFit) {
   facts_.survivors.members.front().condition = node::Condition::kDiffers;
   facts_.db_bytes = 100'000'000;
-  facts_.free_bytes = 140'000'000;
+  facts_.free_bytes = 160'000'000;
   EXPECT_TRUE(plan_recovery(facts_));
   --facts_.free_bytes;
-  EXPECT_TRUE(says("refused: cannot keep a copy") && says("needs 140 MB"));
+  EXPECT_TRUE(says("refused: cannot keep a copy") && says("needs 160 MB"));
   facts_.wants_copy = false;
   EXPECT_TRUE(says("will be deleted") && !facts_.keeps_copy());
 }

@@ -7,6 +7,7 @@ import shutil
 import signal
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
+import time
 from pathlib import Path
 
 import pytest
@@ -198,6 +199,25 @@ def test_recovers_on_a_full_disk(cluster: Cluster, ours: Path, is_running: bool)
     if not is_running:
         m1.start()
     cluster.client.expect(m1)
+
+
+@pytest.mark.parametrize("free_mib", [16, 24, 32, 64])
+def test_keeps_a_copy_only_if_it_can_run_beside_it(
+    cluster: Cluster, ours: Path, free_mib: int
+) -> None:
+    hosts = [cluster.new_host(ours, cluster.new_disk(size_mib=300)) for _ in range(2)]
+    m1, m2 = bootstrap_on(cluster, hosts)
+    crash(m1, m2)
+    m1.disk.fill()
+    ballast = m1.disk.data / "ballast"
+    os.truncate(ballast, ballast.stat().st_size - free_mib * 2**20)
+    recover(m1, "Start the server", "--yes")
+    assert any(m1.disk.data.glob("member/damaged/*/db")) == (free_mib >= 24)
+    m1.start()
+    cluster.client.expect(m1)
+    if free_mib >= 24:
+        time.sleep(3)  # The member measures its disk meanwhile.
+        ctl(m1, "put", "0", "beside the copy")
 
 
 def test_recovers_a_removed_member(cluster: Cluster, ours: Path) -> None:
