@@ -57,8 +57,7 @@ std::vector<Flag> member_flags(Config& config) {
                 {kSection, "backend-bbolt-freelist-type", &m.backend_freelist_type,
                  "How etcd keeps the database's free pages in memory: array or map."}),
       {kSection, "backend-batch-interval", &m.backend_batch_interval,
-       "Longest time between two commits of the database; 0 means 100ms, or 10s while little is "
-       "written."},
+       "Longest time between two commits of the database; 0 means 100ms."},
       {kSection, "backend-batch-limit", &m.backend_batch_limit,
        "Maximum number of changes between database commits; with 0, only their total size is "
        "limited."},
@@ -349,7 +348,8 @@ std::vector<Flag> archive_flags(Config& config) {
        "Verify each full copy: read it back, rebuild it from the previous copy, and compare the "
        "hashes. Needs disk space for one more database."},
       {kSection, "archive-key-file", &a.key_file,
-       "File with the key that encrypts the archive. Create it with `age-keygen`."},
+       "File with the key that encrypts the archive. Create it with `age-keygen`; version 1.3 and "
+       "newer need `-pq=false`."},
   };
 }
 
@@ -394,11 +394,13 @@ std::vector<Flag> lifecycle_flags(Config& config) {
        "or more stop at once while no member is down. A removed member exits, and rejoins if it is "
        "restarted. Needs `--join`. See [Scale](../start/kubernetes.md#scale)."},
       {kSection, "require-empty-archive", &l.require_empty_archive,
-       "Exit instead of bootstrapping an empty cluster if `--archive-to` has data. Needs "
-       "`--join`."},
+       "Exit instead of bootstrapping an empty cluster if `--archive-to` has data of any cluster. "
+       "Without this flag, only this cluster's data counts, and the member waits. Needs `--join`."},
       {kSection, "restore-from", &l.restore_from,
        "`archive`, or a snapshot file. If all members of `--initial-cluster` are empty, the member "
-       "whose name sorts first restores this backup, and the others join it. Needs `--join`."},
+       "whose name sorts first restores this backup, and the others join it. It waits if the "
+       "archive has writes from after an earlier restore of the same snapshot, time or history. "
+       "Needs `--join`."},
       {kSection, "restore-to", &l.restore_to, "The time or revision for `--restore-from=archive`."},
       {kSection, "restore-history", &l.restore_history,
        "The history for `--restore-from=archive`, if the archive has several."},

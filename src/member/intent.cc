@@ -83,6 +83,7 @@ Result<Intent> intent_of(const Config& config, base::FileSystem& files, base::Me
                 .restores_newest = flags.restore_from == config::kFromArchive &&
                                    flags.restore_to == LifecycleConfig().restore_to &&
                                    flags.restore_history.empty(),
+                .has_archive = !config.archive.to.empty(),
                 .requires_empty_archive = flags.require_empty_archive,
                 .is_self_restart = config.is_self_restart,
                 .source_of_data = source_of_data(config)};

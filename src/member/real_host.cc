@@ -60,8 +60,8 @@ cluster::ResolveUrls RealHost::resolver(bool waits_for_dns) {
   return [names](const std::vector<std::string>& urls) { return dns::resolved(urls, names); };
 }
 
-Status RealHost::check_archive_is_empty() {
-  return member::check_archive_is_empty(with_.config, with_.files, with_.logger);
+Result<ArchiveFacts> RealHost::inspect_archive(ClusterId founded) {
+  return member::inspect_archive(with_.config, with_.files, founded, with_.logger);
 }
 
 Status RealHost::restore_as_requested(const base::DirectoryLock& lock) {

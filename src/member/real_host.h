@@ -39,7 +39,7 @@ class RealHost : public StartHost {
            std::function<void(Result<node::PeerResponse>)> done) override;
   Result<std::vector<cluster::InitialMember>> find_first_members() override;
   cluster::ResolveUrls resolver(bool waits_for_dns) override;
-  Status check_archive_is_empty() override;
+  Result<ArchiveFacts> inspect_archive(ClusterId founded) override;
   Status restore_as_requested(const base::DirectoryLock& lock) override;
   Status restore_newest(const base::DirectoryLock& lock) override;
   Status open_node(node::NodeOptions options, policy::RepairOptions repair) override {

@@ -72,6 +72,7 @@ class ArchiveRestore {
     const auto choose_cluster = [&](const std::string&) -> Result<cluster::Bootstrap> {
       TRY_ASSIGN(done_.cluster,
                  cluster::bootstrap(members_, token_of(done_.source, done_.new_revision), name));
+      done_.cluster.cluster_id = options_.cluster_id.value_or(done_.cluster.cluster_id);
       return done_.cluster;
     };
     TRY(restore(

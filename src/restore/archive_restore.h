@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -37,6 +38,7 @@ struct ArchiveRestoreOptions {
   std::function<Status(const std::string& path)> set_owner = {};  // See RestoreOptions.
   // If it is set, it sees the db with its old members, and replaces `members`; only with `name`.
   std::function<Result<MemberList>(const std::string& db)> choose_members = {};
+  std::optional<ClusterId> cluster_id = {};  // It replaces the id that follows from the members.
 };
 
 struct ArchiveRestored {

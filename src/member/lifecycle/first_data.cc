@@ -2,14 +2,18 @@
 
 #include <algorithm>
 #include <chrono>
+#include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "archive/listing.h"
+#include "archive/restore_mark.h"
 #include "archive/succession.h"
 #include "base/url.h"
 #include "member/archive_source.h"
+#include "member/lifecycle/restore_request.h"
 #include "member/startup.h"
 #include "mvcc/newest_revision.h"
 #include "mvcc/revision_bump.h"
@@ -56,12 +60,24 @@ Revision highest_known_revision(const Config& config, base::FileSystem& files,
                   restore::highest_kept_revision(files, paths_of(config)));
 }
 
-Result<archive::Target> restore_target(const LifecycleConfig& flags) {
-  TRY_ASSIGN(archive::Target target, archive::parse_target(flags.restore_to));
-  if (flags.restore_history.empty()) return target;
-  target.history = cluster::parse_hex_id(flags.restore_history);
-  if (!target.history) return fail(Errc::kInvalid, "--restore-history is not a hexadecimal id");
-  return target;
+Result<std::optional<ClusterId>> id_for_request(const Config& config, base::FileSystem& files,
+                                                Revision first) {
+  TRY_ASSIGN(const auto request, identify_request(config, files));
+  if (!request) return std::nullopt;
+  return archive::id_of_restored_cluster(*request, first);
+}
+
+// Only names are read, so this needs no key. Each side branch counts as a history.
+std::vector<archive::HistoryPtr> list_branches(const std::vector<archive::Chain>& catalog) {
+  std::vector<archive::HistoryPtr> branches;
+  for (const archive::Chain* last : archive::branch_ends(catalog))
+    branches.push_back(std::make_shared<archive::History>(archive::merge_chains(catalog, *last)));
+  return branches;
+}
+
+std::string describe_end(const archive::History& history) {
+  return "cluster " + cluster::to_hex(history.cluster) + " up to " +
+         archive::describe_state(archive::end_of(history));
 }
 
 // The choices in an error name the flags of etcdutl.
@@ -85,6 +101,7 @@ Status begin_from_archive(const Config& config, base::FileSystem& files,
              archive::find_target(*store, catalog, target).map_error(with_flags_of_server));
   const Revision revision =
       mvcc::revision_far_above(highest_known_revision(config, files, catalog));
+  TRY_ASSIGN(const auto cluster_id, id_for_request(config, files, revision));
   // With a replacement, the new history succeeds the old one, so the next restore needs no choice.
   const restore::Replacement replacement{.label = "restore", .lock = &lock};
   TRY_ASSIGN(const restore::ArchiveRestored restored,
@@ -96,7 +113,8 @@ Status begin_from_archive(const Config& config, base::FileSystem& files,
                                        .name = config.member.name,
                                        .data_folder = config.member.data_dir,
                                        .wal_folder = config.member.wal_dir,
-                                       .replacement = &replacement},
+                                       .replacement = &replacement,
+                                       .cluster_id = cluster_id},
                                       log, ignore_progress));
   log.warn("restored the cluster from its archive", {{"restored-revision", restored.state.revision},
                                                      {"new-revision", restored.new_revision}});
@@ -113,8 +131,10 @@ Status begin_from_snapshot(const Config& config, base::FileSystem& files,
                                                     std::chrono::nanoseconds(clock.wall_ns()));
   const std::string token =
       config.cluster.initial_cluster_token + "/" + std::to_string(revision.value);
-  TRY_ASSIGN(const cluster::Bootstrap cluster,
+  TRY_ASSIGN(cluster::Bootstrap cluster,
              cluster::bootstrap({advertised_member(config)}, token, config.member.name));
+  TRY_ASSIGN(const auto cluster_id, id_for_request(config, files, revision));
+  cluster.cluster_id = cluster_id.value_or(cluster.cluster_id);
   const restore::Replacement replacement{
       .label = "restore", .successor_mark = own.successor_mark, .lock = &lock};
   TRY(restore::restore(files, cluster,
@@ -139,12 +159,20 @@ Status begin_from_snapshot(const Config& config, base::FileSystem& files,
 
 }  // namespace
 
-Status check_archive_is_empty(const Config& config, base::FileSystem& files, base::Logger& log) {
-  TRY_ASSIGN(const OwnArchive own, list_own_archive(config, files, log));
-  if (own.catalog.empty()) return {};
-  return fail(Errc::kInvalid,
-              "all members are empty, but the archive has the data of an earlier cluster; restore "
-              "it with --restore-from=archive, or choose another --archive-to");
+Result<ArchiveFacts> inspect_archive(const Config& config, base::FileSystem& files,
+                                     ClusterId founded, base::Logger& log) {
+  TRY_ASSIGN(const auto request, identify_request(config, files));
+  TRY_ASSIGN(const auto store, open_source_archive(config, files, log));
+  const auto catalog = archive::list_chains(*store, {.omits_joined_files = true});
+  if (!catalog) return ArchiveFacts{.failure = describe(catalog.error())};
+  const std::vector<archive::HistoryPtr> all = list_branches(*catalog);
+  ArchiveFacts facts{.is_empty = catalog->empty()};
+  const auto own = archive::histories_related_to(founded, 0, all);
+  const auto end_ms = [](const archive::HistoryPtr& one) { return archive::end_of(*one).time_ms; };
+  if (!own.empty()) facts.own_data = describe_end(*std::ranges::max(own, {}, end_ms));
+  if (const auto later = request ? archive::find_later_writes(*request, all) : nullptr)
+    facts.later_writes = describe_end(*later);
+  return facts;
 }
 
 Status restore_first_data(const Config& config, base::FileSystem& files,

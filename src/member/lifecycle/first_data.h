@@ -1,4 +1,4 @@
-// What a cluster begins with when --join has found all its members empty: nothing, or a backup.
+// What a cluster begins with when all its members are empty: nothing, or a backup.
 //
 // Owner: RealHost. Both functions block on the storage.
 #pragma once
@@ -8,11 +8,13 @@
 #include "base/log.h"
 #include "base/result.h"
 #include "member/settings.h"
+#include "member/start/facts.h"
 
 namespace etcd::member {
 
-// For --require-empty-archive.
-Status check_archive_is_empty(const Config& config, base::FileSystem& files, base::Logger& log);
+// See StartHost::inspect_archive(). It needs --archive-to.
+Result<ArchiveFacts> inspect_archive(const Config& config, base::FileSystem& files,
+                                     ClusterId founded, base::Logger& log);
 
 // Carries out --restore-from, as a cluster of one. The caller has locked the data directory.
 Status restore_first_data(const Config& config, base::FileSystem& files,

@@ -10,6 +10,7 @@
 #include "member/intent.h"
 #include "member/lifecycle/first_data.h"
 #include "member/lifecycle/peer_scheme.h"
+#include "member/lifecycle/restore_request.h"
 #include "member/lifecycle/root_user.h"
 #include "member/lifecycle/wanted_members.h"
 #include "policy/membership/self_promotion.h"
@@ -152,6 +153,26 @@ TEST_F(Lifecycle, LeavesNoMemberAfterAFailedRestore) {
   ASSERT_FALSE(prepared.has_value());
   EXPECT_NE(describe(prepared.error()).find("cannot restore from /db"), std::string::npos);
   EXPECT_FALSE(files_.exists("/data/member"));
+}
+
+TEST_F(Lifecycle, IdentifiesARestoreByItsStateAndItsToken) {
+  Config config;
+  config.cluster.initial_cluster_token = "t";
+  const auto identify = [&](const char* from, const char* to = "newest") {
+    config.lifecycle.restore_from = from;
+    config.lifecycle.restore_to = to;
+    return identify_request(config, files_).value().value_or("always");
+  };
+  EXPECT_EQ(identify("archive"), "always");
+  EXPECT_EQ(identify("archive", "7"), "t\nrevision 7");
+  EXPECT_EQ(identify("archive", "15m ago"), "t\nago 900000");
+  EXPECT_EQ(identify("archive", "@1800000000"), "t\ntime 1800000000000");
+  EXPECT_EQ(identify("archive", "2027-01-15T09:00:00+01:00"), "t\ntime 1800000000000");
+  const std::string digest(32, 'd');
+  write("/db", "pages" + digest);
+  EXPECT_EQ(identify("/db"), "t\nsnapshot " + digest);
+  config.lifecycle.restore_history = "0a1";
+  EXPECT_EQ(identify("archive"), "t\nnewest of a1");
 }
 
 TEST_F(Lifecycle, ReadsOnlyPasswordsThatBcryptTakes) {

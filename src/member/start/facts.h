@@ -28,6 +28,7 @@ struct Intent {
   bool discovers = false;        // The first members come from the DNS or from a registry.
   bool restores = false;         // --restore-from
   bool restores_newest = false;  // It asks for the state that --repair=lossy would restore.
+  bool has_archive = false;
   bool requires_empty_archive = false;
   bool is_self_restart = false;
   // A flag that would give an empty member its data, even if --force-new-cluster has turned it off.
@@ -59,6 +60,16 @@ struct Disk {
   Status has_space = {};      // In a repair: whether a new member fits beside the present files.
 };
 
+// What the archive says to an empty member. Each text is empty unless it applies.
+struct ArchiveFacts {
+  std::string failure = {};  // Why the storage cannot be read. Then nothing else is known.
+  bool is_empty = false;
+  // The newest state of the cluster that the member would bootstrap, or of that cluster's restores.
+  std::string own_data = {};
+  // The state that has followed an earlier restore for the same request.
+  std::string later_writes = {};
+};
+
 struct Peers {
   bool is_alone = false;              // Neither the flags nor the files name another member.
   std::optional<Probes> probes = {};  // They were made after the latest step.
@@ -68,7 +79,9 @@ struct Peers {
   // The result of step::ResolveHosts for these probes.
   std::optional<Result<cluster::Bootstrap>> resolved = {};
   bool has_reached_itself = false;  // A probe of the member's own peer URLs has had an answer.
-  bool is_archive_empty = false;    // It is false until a step has looked.
+  // The result of step::InspectArchive. It is older than `probes`, so a cluster that has just begun
+  // to archive shows in those, too.
+  std::optional<ArchiveFacts> archive = {};
   // Since the first list of members; before that, since the first probe.
   std::chrono::nanoseconds waited = {};
 };

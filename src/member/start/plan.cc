@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "member/start/archive_guard.h"
 #include "member/start/first_join.h"
 #include "member/start/join_plan.h"
 #include "policy/repair/repair_task.h"
@@ -175,13 +176,14 @@ Step plan_first_start(const Intent& intent, const Disk& disk, const Peers& peers
   }
   if (disk.contents.has_state_without_wal)
     return step::Refuse{node::missing_wal_error(intent.node.start.paths(), disk.contents)};
-  if (intent.restores) return step::RestoreAsRequested{};
-  if (!peers.is_archive_empty) {
-    if (intent.repair.is_lossy && peers.is_alone) return step::RestoreNewest{};
-    if (intent.requires_empty_archive) return step::CheckArchiveIsEmpty{};
-  }
+  if (intent.restores) return guard_restore(intent, peers).value_or(step::RestoreAsRequested{});
+  const bool is_archive_empty = peers.archive && peers.archive->is_empty;
+  if (intent.repair.is_lossy && peers.is_alone && !is_archive_empty)
+    return guard_restore(intent, peers).value_or(step::RestoreNewest{});
   if (!peers.first_members) return step::FindMembers{};
-  return plan_by_initial_cluster(intent, peers);
+  Step next = plan_by_initial_cluster(intent, peers);
+  if (!std::holds_alternative<step::Bootstrap>(next)) return next;
+  return guard_bootstrap(intent, peers).value_or(next);
 }
 
 Step plan_unfinished_restore(const Intent& intent, datadir::UnfinishedRestore restore) {

@@ -58,7 +58,9 @@ std::optional<Intent> make_intent(Choices& choose) {
   intent.may_bootstrap = choose.yes();
   intent.discovers = choose.yes();
   intent.is_self_restart = choose.yes();
-  intent.requires_empty_archive = choose.yes();
+  const unsigned archive = choose.of(3);
+  intent.has_archive = archive > 0;
+  intent.requires_empty_archive = archive == 2;
   intent.restores = restore > 0;
   intent.restores_newest = restore == 2;
   repair = {.is_enabled = mode > 0 && !is_forced, .peer_urls = {"http://a"}, .process = kProcess};
@@ -71,6 +73,7 @@ std::optional<Intent> make_intent(Choices& choose) {
   intent.source_of_data = intent.restores ? "--restore-from" : joins ? "--join" : "";
   if (!joins && (intent.restores || intent.requires_empty_archive)) return std::nullopt;
   if (intent.restores && intent.discovers) return std::nullopt;
+  if (!intent.has_archive && (repair.is_lossy || intent.restores_newest)) return std::nullopt;
   return intent;
 }
 
@@ -118,7 +121,12 @@ std::optional<Peers> make_peers(Choices& choose) {
   Peers peers;
   const unsigned kind = choose.of(11);
   peers.is_alone = kind == 10;
-  peers.is_archive_empty = choose.yes();
+  const std::vector<std::optional<ArchiveFacts>> archives = {
+      std::nullopt, ArchiveFacts{.failure = "down"}, ArchiveFacts{.is_empty = true}, ArchiveFacts(),
+      ArchiveFacts{.own_data = "own", .later_writes = "later"}};
+  const unsigned archive = choose.of(5);
+  peers.archive = archives[archive];
+  if (archive > 2 && kind >= 4 && kind <= 8) return std::nullopt;  // This saves time.
   if (choose.yes()) peers.first_members = three_founders();
   const bool restores = choose.yes();
   if (restores && kind != 0) return std::nullopt;
@@ -179,8 +187,12 @@ const char* check_bootstraps(const Intent& intent, const Disk& disk, const Peers
   if (intent.is_self_restart) return "begins a cluster after a self-restart";
   if (contents.has_wal || contents.has_state_without_wal || disk.repair)
     return "begins a cluster though it has had data";
-  if (is<step::Bootstrap>(step) && intent.requires_empty_archive && !peers.is_archive_empty)
-    return "bootstraps beside an archive";
+  if (intent.has_archive) {
+    if (!peers.archive || !peers.archive->failure.empty()) return "has not read the archive";
+    if (!peers.archive->own_data.empty()) return "ignores the later writes in the archive";
+    if (is<step::Bootstrap>(step) && intent.requires_empty_archive && !peers.archive->is_empty)
+      return "bootstraps beside an archive";
+  }
   if (intent.node.start.force_new_cluster && !intent.source_of_data.empty())
     return "is forced to begin an empty cluster";
   if (intent.repair.join.empty()) return nullptr;

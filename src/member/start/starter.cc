@@ -18,6 +18,7 @@ namespace {
 constexpr std::chrono::milliseconds kRoundPause{300};
 constexpr std::chrono::seconds kWaitLineInterval{30};
 constexpr std::chrono::seconds kLongWait{15};
+constexpr std::chrono::seconds kArchiveRefresh{5};
 constexpr std::size_t kMaxProbedUrls = 64;
 
 // A restart needs them only to complete an interrupted first start.
@@ -135,6 +136,10 @@ void Starter::log_wait(const step::Wait& wait) {
   wait_logged_ = jobs_.now();
   if (disk_.is_db_locked)
     return logger_.warn("waiting for the database's lock", {{"path", paths_.db}});
+  if (wait.is_urgent) {
+    return logger_.warn("waiting instead of starting a new cluster",
+                        {{"reason", reason}, {"what-to-do", wait.remedy}});
+  }
   if (!disk_.repair) return logger_.info("waiting to join a cluster", {{"reason", reason}});
   logger_.warn("repair is waiting",
                {{"kind", name_of(disk_.repair->note.pending->kind)}, {"reason", reason}});
@@ -279,6 +284,8 @@ Status Starter::take(const step::Refuse& step) {
 Status Starter::take(const step::Wait& step) {
   log_wait(step);
   pause();
+  if (archive_inspected_ && jobs_.now() >= *archive_inspected_ + kArchiveRefresh)
+    peers_.archive.reset();
   return {};
 }
 
@@ -286,6 +293,7 @@ Status Starter::take(const step::FindMembers& /*step*/) {
   auto members = host_.find_first_members();
   if (!members) return take(step::Refuse{members.error()});
   peers_.first_members = std::move(*members);
+  if (peers_.archive && !peers_.archive->is_empty) peers_.archive.reset();  // The id may be new.
   peers_.probes.reset();
   find_peers(std::nullopt);
   return {};
@@ -297,10 +305,15 @@ Status Starter::take(const step::ResolveHosts& step) {
   return {};
 }
 
-Status Starter::take(const step::CheckArchiveIsEmpty& /*step*/) {
+Status Starter::take(const step::InspectArchive& /*step*/) {
   TRY(stand_by());
-  TRY(host_.check_archive_is_empty());
-  peers_.is_archive_empty = true;
+  // A storage that hangs gives no reason for a long time.
+  if (!archive_inspected_) logger_.info("this member has no data; waiting for the archive's list");
+  const node::StartOptions& start = intent_.node.start;
+  const auto founding = cluster::bootstrap(peers_.first_members.value_or(start.initial_cluster),
+                                           start.initial_cluster_token, start.name);
+  TRY_ASSIGN(peers_.archive, host_.inspect_archive(founding ? founding->cluster_id : ClusterId(0)));
+  archive_inspected_ = jobs_.now();
   peers_.probes.reset();
   return {};
 }

@@ -39,7 +39,9 @@ class StartHost {
                    std::function<void(Result<node::PeerResponse>)> done) = 0;
   virtual Result<std::vector<cluster::InitialMember>> find_first_members() = 0;
   virtual cluster::ResolveUrls resolver(bool waits_for_dns) = 0;
-  virtual Status check_archive_is_empty() = 0;
+  // `founded` is the id that a bootstrap would give the cluster, or 0. Errors: those of the
+  // settings; a failure of the storage is a fact.
+  virtual Result<ArchiveFacts> inspect_archive(ClusterId founded) = 0;
   virtual Status restore_as_requested(const base::DirectoryLock& lock) = 0;
   // Errors: kNotExist only if the archive is empty.
   virtual Status restore_newest(const base::DirectoryLock& lock) = 0;
@@ -104,7 +106,7 @@ class Starter {
   Status take(const step::Ask& step);
   Status take(const step::FindMembers& step);
   Status take(const step::ResolveHosts& step);
-  Status take(const step::CheckArchiveIsEmpty& step);
+  Status take(const step::InspectArchive& step);
   Status take(const step::FinishRestore& step);
   Status take(const step::RestoreAsRequested& step);
 
@@ -153,6 +155,7 @@ class Starter {
   std::string wait_reason_;
   std::chrono::nanoseconds wait_logged_ = {};
   std::optional<std::chrono::nanoseconds> long_wait_due_;
+  std::optional<std::chrono::nanoseconds> archive_inspected_;
 
   bool had_wal_ = false;  // When the repair began.
   std::optional<policy::DbRepair> db_repair_;

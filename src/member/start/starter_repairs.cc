@@ -140,8 +140,11 @@ Status Starter::take(const step::RestoreNewest& /*step*/) {
     return fail(Errc::kCorrupt, disk_.repair->note.pending->fault.detail +
                                     " (cannot repair it: " + describe(restored.error()) + ")");
   }
-  peers_.is_archive_empty = !restored && restored.error().code == Errc::kNotExist;
-  if (!restored) return peers_.is_archive_empty ? Status() : restored;
+  if (!restored && restored.error().code != Errc::kNotExist) return restored;
+  if (!restored) {
+    peers_.archive = ArchiveFacts{.is_empty = true};
+    return {};
+  }
   policy::repair_counter(intent_.repair, policy::RepairKind::kNewMember, "restored").add();
   policy::RepairNote fresh;
   fresh.repaired_s = disk_.note.repaired_s;

@@ -217,6 +217,32 @@ TEST_F(StarterTest, BootstrapsWithTheMembersThatItDiscoversBesideJoin) {
   EXPECT_EQ(host_.ids.cluster, cluster::bootstrap(*host_.discovered, "", "one")->cluster_id);
 }
 
+TEST_F(StarterTest, BootstrapsOnlyOnceItHasReadTheArchive) {
+  host_.intent.has_archive = true;
+  const std::int64_t back_ns = host_.clock.now_ns + 20'000'000'000;
+  host_.archive = [&](ClusterId) {
+    return ArchiveFacts{.failure = host_.clock.now_ns < back_ns ? "the storage is down" : ""};
+  };
+  ASSERT_TRUE(host_.start(disk_));
+  EXPECT_GE(host_.clock.now_ns, back_ns);
+}
+
+TEST_F(StarterTest, BootstrapsBesideItsArchiveOnlyIfAPeerRunsThatCluster) {
+  host_.intent.has_archive = true;
+  start_.initial_cluster = {{"b", {"http://b"}}, {"c", {"http://c"}}, {"one", {kOwnUrl}}};
+  const ClusterId own = cluster::bootstrap(start_.initial_cluster, "", "one")->cluster_id;
+  host_.archive = [&](ClusterId founded) {
+    return ArchiveFacts{.own_data = founded == own ? "data" : ""};
+  };
+  EXPECT_EQ(host_.start(disk_).error().code, Errc::kTimeout);
+  host_.answer = std::ref(others_);
+  EXPECT_EQ(host_.start(disk_).error().code, Errc::kTimeout);
+  others_.cluster = own;
+  host_.archive = [](ClusterId) { return ArchiveFacts{.failure = "the storage is down"}; };
+  ASSERT_TRUE(host_.start(disk_));
+  EXPECT_EQ(host_.ids.cluster, own);
+}
+
 TEST_F(StarterTest, LocksAndOpensADiskThatIsMountedWhileItWaits) {
   make_member_with_keys();
   ASSERT_TRUE(disk_.rename(paths_.data, "/disk"));

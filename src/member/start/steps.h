@@ -27,6 +27,7 @@ struct Refuse {
 struct Wait {
   std::string reason;
   std::string remedy = {};  // What an operator can do if the wait lasts.
+  bool is_urgent = false;  // The wait is unlikely to end by itself, so the first line has `remedy`.
 };
 // Probes the peers. With --join or --witness, or in a repair, the member answers them meanwhile.
 struct Ask {
@@ -39,7 +40,7 @@ struct ResolveHosts {
   const node::PeerProbe* list;
   bool waits_for_dns = false;
 };
-struct CheckArchiveIsEmpty {};
+struct InspectArchive {};
 
 struct FinishRestore {};
 struct RestoreAsRequested {};
@@ -70,10 +71,9 @@ struct AddLearner {
 // Pointers lead into Peers::probes.
 using Step =
     std::variant<step::Open, step::Bootstrap, step::Join, step::Refuse, step::Wait, step::Ask,
-                 step::FindMembers, step::ResolveHosts, step::CheckArchiveIsEmpty,
-                 step::FinishRestore, step::RestoreAsRequested, step::RestoreNewest,
-                 step::BeginRepair, step::FetchDb, step::ContinueAlone, step::CompareHistories,
-                 step::Remove, step::AddLearner>;
+                 step::FindMembers, step::ResolveHosts, step::InspectArchive, step::FinishRestore,
+                 step::RestoreAsRequested, step::RestoreNewest, step::BeginRepair, step::FetchDb,
+                 step::ContinueAlone, step::CompareHistories, step::Remove, step::AddLearner>;
 
 inline step::Refuse refuse(std::string reason, Errc code = Errc::kInvalid) {
   return {Error{code, std::move(reason)}};

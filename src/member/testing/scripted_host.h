@@ -53,7 +53,7 @@ class ScriptedHost : public StartHost {
   cluster::ResolveUrls resolver(bool waits_for_dns) override {
     return [this, waits_for_dns](const auto& urls) { return resolve(urls, waits_for_dns); };
   }
-  Status check_archive_is_empty() override { return {}; }
+  Result<ArchiveFacts> inspect_archive(ClusterId founded) override { return archive(founded); }
   Status restore_as_requested(const base::DirectoryLock& lock) override {
     return restore(*disk_, lock);
   }
@@ -78,6 +78,9 @@ class ScriptedHost : public StartHost {
       [](auto urls, bool) { return urls; };
   std::function<Status(base::CrashFs&, const base::DirectoryLock&)> restore = [](auto&, auto&) {
     return fail(Errc::kNotExist);
+  };
+  std::function<ArchiveFacts(ClusterId founded)> archive = [](ClusterId) {
+    return ArchiveFacts{.is_empty = true};
   };
 
   int standbys = 0;

@@ -84,6 +84,8 @@ def test_keeps_the_history_of_an_emptied_member(sh: Shell, server: Server) -> No
     server.put("key", "real")
     server.stop()
     sh("rm -r data")
+    server.start("data")  # With --archive-to, the member would not bootstrap.
+    server.stop()
     server.start_with_copy("data")
     assert re.search('"level":"error".*another history', server.host.log.read_text())
     assert metrics_of(server.host)["etcdpp_archive_foreign_histories"] == 1
