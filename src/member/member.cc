@@ -406,12 +406,21 @@ void Member::sync_node_files() {
 bool Member::idle_if_removed() {
   if (!is_removal_confirmed_ || config_.repair.join.empty() || config_.lifecycle.shrink_on_stop)
     return false;
-  logger_.warn("this member was removed and idles; restart it to join the cluster again");
+  if (config_.repair.remove_absent_after > Duration(0)) {
+    logger_.warn("this member was removed and idles; restart it to join the cluster again");
+  } else {
+    logger_.warn("this member was removed and idles; to add it again, run 'etcdutl rejoin --yes'");
+  }
   policy::export_condition(idle_metrics_, [] { return node::Condition::kEmpty; });
   if (const Status served = idle_.emplace(config_, tls_, idle_metrics_, logger_).serve_monitors();
       !served)
     logger_.warn("failed to serve metrics", {base::LogField(served.error())});
   return true;
+}
+
+bool Member::has_consent_to_rejoin() const {
+  const auto note = policy::read_note(files_, paths_of(config_).data);
+  return note && note->has_consent();
 }
 
 }  // namespace etcd::member

@@ -85,9 +85,11 @@ class Member {
   // With --shrink-on-stop, it may first remove the member from its cluster.
   End stop();
 
-  // After stop(): with --join, a restart would undo a removal. Then this serves the ports for
-  // probes until the member is destroyed, and returns true.
+  // After stop(): a removed member with --join idles, since a restart may undo the removal. Then
+  // this serves the ports for probes until the member is destroyed, and returns true.
   bool idle_if_removed();
+  // Whether `etcdutl rejoin --yes` has been run, so that the next start joins the cluster.
+  bool has_consent_to_rejoin() const;
 
  private:
   struct ClientPort {

@@ -102,15 +102,17 @@ void Caretaker::on_removed(std::function<void(bool is_confirmed)> done) {
   const bool was_present = had_leader.count() != 0 && real_time() - had_leader <= kPresence;
   const bool returns = !was_present && member_.site.options.may_change_id();
   const bool has_applied = removal_.has_applied_removal();
-  if (member_.site.options.join.empty() || (has_applied && !returns)) return done(has_applied);
+  const RepairOptions& options = member_.site.options;
+  if (options.join.empty() || (has_applied && !(returns && options.expects_removals)))
+    return done(has_applied);
   member_.jobs.post([this, returns, done = std::move(done)] {
-    removal_.examine([this, returns, done](const Status& confirmed) {
+    removal_.examine([this, returns, done](const Result<Removal::Confirmed>& confirmed) {
       if (!confirmed) {
         member_.site.logger.error(
             "cannot confirm the removal; keeping the data",
             {{"reason", confirmed.error().detail}, {"choices", node::kChoices}});
       }
-      if (confirmed && returns) return_as_new_member();
+      if (confirmed && confirmed->may_return && returns) return_as_new_member();
       done(confirmed.has_value());
     });
   });
@@ -128,7 +130,11 @@ void Caretaker::look_for_removal() {
   if (member_.node.cluster()->find(member_.id) != nullptr || removal_.has_applied_removal()) return;
   const auto retry = [this] { member_.jobs.after(kPresence, [this] { look_for_removal(); }); };
   if (member_.board.leader.load() != 0) return retry();
-  removal_.examine([this, retry](const Status& confirmed) {
+  removal_.examine([this, retry](const Result<Removal::Confirmed>& confirmed) {
+    if (confirmed && !confirmed->may_return) {
+      return member_.site.logger.error(
+          "this member was removed; to add it again, stop it and run 'etcdutl rejoin --yes'");
+    }
     if (confirmed) return_as_new_member();
     retry();
   });

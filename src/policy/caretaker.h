@@ -31,8 +31,9 @@ class Caretaker {
   // Call it once, before the stages are stepped.
   void begin();
   // The member has applied its removal, or a peer says that it was removed. If it has --join and
-  // can confirm a removal in its absence, it restarts as a new member. Otherwise `done` runs, on
-  // any thread, and the process has to stop. Any thread may call it.
+  // can confirm a removal in its absence after which it may return (Removal::Confirmed), it
+  // restarts as a new member. Otherwise `done` runs, on any thread, and the process has to stop.
+  // Any thread may call it.
   void on_removed(std::function<void(bool is_confirmed)> done);
   // Takes the db that is posted to kDbPath. Any thread may call it.
   DbIntake& intake() { return departure_.intake(); }

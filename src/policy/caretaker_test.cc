@@ -21,6 +21,15 @@ struct TendedMember : testing::ScriptedMember {
     running.node.integrity().report(fault);
     pass(seconds(3));
   }
+  // The peers answer with this member's HashKV.
+  void share_own_hash() {
+    running.node.hash_kv(Revision(0), 0, [this](const Result<node::HashKvResult>& own) {
+      pages["/members/hashkv"] = {
+          200, R"({"header":{"revision":5},"compact_revision":-1,"hash_revision":5,"hash":)" +
+                   std::to_string(own.value().hash) + "}"};
+    });
+    pass(seconds(1));
+  }
   bool has_left() { return restarts > 0 || stored_note().pending; }
 
   const RunningMember& running = run();
@@ -140,6 +149,49 @@ TEST(Caretaker, RejectsAnExpectedRemovalIfTheClusterLacksItsWrites) {
   }
 }
 
+TEST(Caretaker, StaysRemovedUnlessItsOwnRepairHasReplacedIt) {
+  for (const std::string successor : {"none", "added", "connected", "silent"}) {
+    SCOPED_TRACE(successor);
+    TendedMember member;
+    member.options.join = {"http://b"};
+    const auto own = std::ranges::find(member.members, member.ids.member, &cluster::Member::id);
+    member.options.peer_urls = own->peer_urls;
+    own->id = MemberId(0xf);
+    own->client_urls.assign(successor == "added" ? 0 : 1, "http://a:1");
+    if (successor == "none") member.members.erase(own);
+    if (successor == "connected") member.peers["http://b"].connected = {MemberId(0xf)};
+    member.pages = {
+        {"/members", {200, cluster::member_list_json(member.members), member.ids.cluster}},
+        {"/version", {200, R"({"etcdcluster":"3.7.0"})"}}};
+    member.share_own_hash();
+    std::optional<bool> is_confirmed;
+    member.caretaker.on_removed([&](bool answer) { is_confirmed = answer; });
+    member.pass(seconds(1));
+    EXPECT_EQ(is_confirmed, true);
+    EXPECT_EQ(member.has_left(), successor == "silent");
+  }
+}
+
+TEST(Caretaker, LiftsOnlyTheFenceOfADamagedNoteWithoutADigestToCompare) {
+  for (const std::string kind : {"damaged", "intact", "other digest", "no hash"}) {
+    SCOPED_TRACE(kind);
+    TendedMember member;
+    if (kind != "no hash") member.share_own_hash();
+    if (kind != "intact") {
+      ASSERT_TRUE(datadir::write_atomically(member.disk, member.paths.repair_note(), "damage"));
+    }
+    member.meet({.kind = node::Fault::Kind::kDifferentState, .detail = {}});
+    const node::IndexDigest own = member.running.board.digests.list().back();
+    for (auto& [url, peer] : member.peers) {
+      peer.applied = LogIndex(1000);
+      peer.digest_version = apply::kDigestVersion;
+      peer.digests = {{kind == "other digest" ? own.index : peer.applied, own.digest + 1}};
+    }
+    member.pass(seconds(6));
+    EXPECT_EQ(member.stored_note().has_fence(), kind != "damaged");
+  }
+}
+
 TEST(Caretaker, LiftsAFenceOnlyIfItCanStoreThatAndRestart) {
   const std::map<std::string, std::function<void(TendedMember&)>> obstacles = {
       {"none", [](TendedMember&) {}},
@@ -153,11 +205,7 @@ TEST(Caretaker, LiftsAFenceOnlyIfItCanStoreThatAndRestart) {
   for (const auto& [name, prepare] : obstacles) {
     SCOPED_TRACE(name);
     TendedMember member;
-    member.running.node.hash_kv(Revision(0), 0, [&](const Result<node::HashKvResult>& own) {
-      member.pages["/members/hashkv"] = {
-          200, R"({"header":{"revision":5},"compact_revision":-1,"hash_revision":5,"hash":)" +
-                   std::to_string(own.value().hash) + "}"};
-    });
+    member.share_own_hash();
     member.meet({.kind = node::Fault::Kind::kDifferentState, .detail = {}});
     ASSERT_TRUE(member.stored_note().has_fence());
     prepare(member);

@@ -27,7 +27,8 @@ struct RepairOptions {
   std::vector<std::string> peer_urls = {};  // This member advertises them.
   bool has_default_peer_urls = false;       // --initial-advertise-peer-urls is not set.
   std::chrono::nanoseconds remove_absent_after = {};  // With 0, absent members stay.
-  // With --remove-absent-after or --shrink-on-stop, the cluster removes members by itself.
+  // With --remove-absent-after or --shrink-on-stop, the cluster removes members by itself, and a
+  // removed member returns by itself.
   bool expects_removals = false;
   // Whether a member of this name was scaled away. If it is absent, it is removed without that
   // wait.

@@ -169,6 +169,10 @@ void stop_restarting() {
   g_restart.is_stopping = true;
 }
 
+void resume_restarting() {
+  g_restart.is_stopping = false;
+}
+
 void restart_process() {
   execute_again(g_restart.envp.data() + 1);
 }

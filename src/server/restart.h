@@ -26,6 +26,8 @@ bool prepare_restart(const config::Config& config, std::function<void()> flush_l
 
 // The process has been asked to stop, so from here on it exits instead of restarting.
 void stop_restarting();
+// Undoes that, if a removal and not the operator has stopped the member.
+void resume_restarting();
 
 // Returns true if the SIGBUS is about a mapped file other than the program. A signal handler may
 // call it.

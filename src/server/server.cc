@@ -44,6 +44,17 @@ node::Fault unreadable_page() {
           true};
 }
 
+// Returns the signal that ends a removed member. After `etcdutl rejoin --yes`, the process
+// restarts.
+int idle(const member::Member& member, StopSignal& stop_signal) {
+  for (;;) {
+    if (const auto signal = stop_signal.wait_for(std::chrono::seconds(1))) return *signal;
+    if (!member.has_consent_to_rejoin()) continue;
+    resume_restarting();
+    restart_process();
+  }
+}
+
 }  // namespace
 
 void run(config::Config config, base::Logger& logger, std::unique_ptr<base::FileSystem> files,
@@ -96,7 +107,7 @@ void run(config::Config config, base::Logger& logger, std::unique_ptr<base::File
   const member::End end = member.stop();
   // An init system would restart a process that exits.
   const bool idles = member.idle_if_removed();
-  if (idles) signal = stop_signal->wait();
+  if (idles) signal = idle(member, *stop_signal);
   flush_log();
   // Not by way of destructors: they would wait for look-ups of names, and a dead name service takes a minute.
   if (idles || end != member::End::kRemoved) end_as_stopped(signal);

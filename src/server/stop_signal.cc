@@ -47,4 +47,10 @@ int StopSignal::wait() {
   return signal;
 }
 
+std::optional<int> StopSignal::wait_for(std::chrono::seconds timeout) {
+  const timespec time{.tv_sec = timeout.count(), .tv_nsec = 0};
+  const int signal = ::sigtimedwait(&signals_, nullptr, &time);
+  return signal < 0 ? std::nullopt : std::optional(signal);
+}
+
 }  // namespace etcd::server

@@ -1,7 +1,9 @@
 // SIGTERM and SIGINT: what ends the server.
 #pragma once
 
+#include <chrono>
 #include <csignal>
+#include <optional>
 
 namespace etcd::server {
 
@@ -16,6 +18,8 @@ class StopSignal {
   StopSignal();
   // Blocks; returns the signal.
   int wait();
+  // The same, but it returns nothing after the timeout.
+  std::optional<int> wait_for(std::chrono::seconds timeout);
 
  private:
   sigset_t signals_;

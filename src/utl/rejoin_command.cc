@@ -26,7 +26,8 @@ namespace etcd::utl {
 namespace {
 
 constexpr std::string_view kRejoinDescription =
-    R"(Replaces a fenced or stopped member's data with the cluster's data. Run it on the member's host.
+    R"(Replaces a fenced, removed or stopped member's data with the cluster's data. Run it on the
+member's host.
 
 Without --yes, this is a dry run, which lists the keys that differ between the member and the
 cluster. With --yes, the member joins the cluster with a new ID, and keeps its old files in
@@ -144,7 +145,8 @@ Status rejoin(const datadir::Paths& paths, RejoinFlags& flags, const World& worl
   TRY(policy::give_consent(world.files, paths.data, policy::unix_seconds(base::system_clock()),
                            owner_keeper(paths.member)));
   cli::print_line(
-      "The consent is written. A fenced server acts within seconds, any other at its next start.");
+      "The consent is written. A fenced server acts within seconds, as does a removed one that "
+      "idles. Any other acts at its next start.");
   return {};
 }
 

@@ -46,6 +46,19 @@ bool may_have_quorum_outside(const RemovalFacts& facts, const node::PeerProbe& l
   return outside > voters / 2 || facts.has_claimed_ticket;
 }
 
+// A member that starts without its disk replaces its own id by a member at the same URLs. That
+// member has run, and is silent once the disk is back.
+bool has_silent_successor(const std::vector<std::string>& peer_urls, const node::PeerProbe& list,
+                          const std::vector<node::PeerProbe>& probes) {
+  return std::ranges::any_of(list.members, [&](const cluster::Member& member) {
+    const auto is_connected = [&](const node::PeerProbe& probe) {
+      return probe.state && std::ranges::count(probe.state->connected, member.id) > 0;
+    };
+    return node::has_any_url(member, peer_urls) && !member.client_urls.empty() &&
+           std::ranges::none_of(probes, is_connected);
+  });
+}
+
 }  // namespace
 
 Result<const node::PeerProbe*> find_remover(const RemovalFacts& facts,
@@ -69,7 +82,7 @@ bool Removal::has_applied_removal() const {
 }
 
 void Removal::examine(Done done) {
-  if (PLANTED(obeys_a_removal_on_hearsay)) return done({});
+  if (PLANTED(obeys_a_removal_on_hearsay)) return done(Confirmed{.may_return = true});
   const RepairOptions& options = member_.site.options;
   const auto view = member_.node.cluster();
   std::set<std::string> urls(options.join.begin(), options.join.end());
@@ -84,17 +97,22 @@ void Removal::examine(Done done) {
                                        .has_claimed_ticket = has_claimed_ticket(member_.site)},
                                       probes);
     if (!remover) return done(fail(remover.error()));
-    compare_histories(**remover, done);
+    const RepairOptions& own = member_.site.options;
+    const bool was_replaced =
+        !has_applied_removal() && has_silent_successor(own.peer_urls, **remover, probes);
+    compare_histories(**remover, {.may_return = own.expects_removals || was_replaced}, done);
   };
   node::probe_peers(member_.ask, {urls.begin(), urls.end()}, node::ProbeDepth::kQuorum,
                     member_.jobs.then(std::move(take_probes)));
 }
 
-void Removal::compare_histories(const node::PeerProbe& remover, Done done) {
-  if (member_.board.digests.newest_index() == LogIndex(0)) return done({});  // It has no data.
-  const auto conclude =
-      member_.jobs.then([this, remover, done = std::move(done)](node::Containment found) {
-        done(judge(found, remover));
+void Removal::compare_histories(const node::PeerProbe& remover, Confirmed confirmed, Done done) {
+  const bool has_data = member_.board.digests.newest_index() != LogIndex(0);
+  if (!has_data) return done(Confirmed{.may_return = true});
+  const auto conclude = member_.jobs.then(
+      [this, remover, confirmed, done = std::move(done)](node::Containment found) {
+        const Status judged = judge(found, remover);
+        judged ? done(confirmed) : done(fail(judged.error()));
       });
   member_.node.hash_kv(Revision(0), 0,
                        [this, url = remover.url, conclude](const Result<node::HashKvResult>& own) {

@@ -31,7 +31,12 @@ Result<const node::PeerProbe*> find_remover(const RemovalFacts& facts,
 
 class Removal {
  public:
-  using Done = std::function<void(Status)>;
+  struct Confirmed {
+    // The cluster removes members by itself, or the member has no data, or its own repair has
+    // replaced it. Any other removal is the operator's decision.
+    bool may_return = false;
+  };
+  using Done = std::function<void(Result<Confirmed>)>;
 
   explicit Removal(const RunningMember& member) : member_(member) {}
 
@@ -41,7 +46,7 @@ class Removal {
   void examine(Done done);
 
  private:
-  void compare_histories(const node::PeerProbe& remover, Done done);
+  void compare_histories(const node::PeerProbe& remover, Confirmed confirmed, Done done);
   Status judge(node::Containment containment, const node::PeerProbe& remover) const;
 
   const RunningMember& member_;

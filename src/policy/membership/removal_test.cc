@@ -91,7 +91,7 @@ struct UnlistedMember : testing::ScriptedMember {
   }
   std::string verdict() {
     std::string text = "no answer";
-    removal.examine([&](const Status& found) { text = found ? "removed" : found.error().detail; });
+    removal.examine([&](const auto& found) { text = found ? "removed" : found.error().detail; });
     pass(std::chrono::seconds(1));
     return text;
   }

@@ -23,6 +23,12 @@ constexpr std::string_view kRollbackChoices =
     "this member and run 'etcdutl recover' on the other member "
     "(docs/operate/two-machines.md#if-the-data-directory-was-rolled-back)";
 
+// A sound voter keeps only its newest digests, so it may have dropped the one at `index`.
+bool has_passed_without_digest(const node::MemberState& state, LogIndex index) {
+  return state.condition == node::Condition::kSound && state.applied > index &&
+         std::ranges::count(state.digests, index, &node::IndexDigest::index) == 0;
+}
+
 }  // namespace
 
 void Fence::on_fenced(const node::Fault& fault) {
@@ -61,18 +67,25 @@ void Fence::watch_note(const node::Fault& fault) {
   member_.jobs.after(kConsentPollInterval, [this, fault] { watch_note(fault); });
 }
 
-// Other fenced members count too: each may have met the other history alone.
+// Other fenced members count too: each may have met the other history alone. A damaged note does
+// not show that the member has ever differed, so the hashes suffice if no digest is left to
+// compare.
 void Fence::look_for_majority() {
   member_.jobs.after(kMajorityCheckInterval, [this] { look_for_majority(); });
   member_.survey_others([this](const std::vector<node::MemberReport>& reports) {
     const std::vector<node::IndexDigest> digests = member_.board.digests.list();
     const std::size_t needed = member_.count_voters() / 2 + member_.node.status().is_learner;
+    if (digests.empty()) return;
+    const auto note = read_note(member_.site.files, member_.site.start.data_folder);
+    const auto may_agree = [&](const node::MemberState& state) {
+      return (state.digest_version == apply::kDigestVersion &&
+              std::ranges::count(state.digests, digests.back()) > 0) ||
+             (note && note->is_damaged && has_passed_without_digest(state, digests.back().index));
+    };
     std::vector<std::string> urls;
     for (const node::MemberReport& report : reports) {
       const node::MemberState* const state = report.own_state();
-      if (state != nullptr && !report.member.is_learner && !digests.empty() &&
-          state->digest_version == apply::kDigestVersion &&
-          std::ranges::count(state->digests, digests.back()) > 0)
+      if (state != nullptr && !report.member.is_learner && may_agree(*state))
         urls.push_back(report.member.peer_urls.front());
     }
     if (urls.size() < needed) return;

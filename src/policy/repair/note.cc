@@ -128,21 +128,17 @@ Result<RepairNote> parse_note(std::string_view json) {
   return note;
 }
 
-// A member finds damage again before it does harm, but without its fence it would serve another
-// history until the next comparison. So a fence that is still legible stays, for any member id.
-// A request for a new db whose fault is illegible may have been a fence, so it counts as a fence.
+// The file may have held a fence, so it counts as one, for any member id. A majority lifts the
+// fence of a sound member. The fence of a rollback is stricter, so that finder stays if it is
+// legible.
 RepairNote salvage_note(std::string_view bytes) {
-  const auto names = [&](std::string_view word) {
-    return bytes.find('"' + std::string(word) + '"') != std::string_view::npos;
-  };
+  node::Fault fault{.kind = node::Fault::Kind::kDifferentState,
+                    .detail = "the file member/repair is damaged, and may have held a fence"};
+  if (bytes.find('"' + std::string(name_of(node::Finder::kWitness)) + '"') != bytes.npos)
+    fault.finder = node::Finder::kWitness;
   RepairNote note;
   note.is_damaged = true;
-  node::Fault fault{.kind = node::Fault::Kind::kDifferentState,
-                    .detail = "the file member/repair is damaged, but still names a fence"};
-  if (names(name_of(node::Finder::kWitness))) fault.finder = node::Finder::kWitness;
-  const bool is_illegible =
-      names(name_of(RepairKind::kNewDb)) && std::ranges::none_of(kFaultNames, names);
-  if (names(fault_name(fault.kind)) || is_illegible) note.begin(RepairKind::kNewDb, fault, 0);
+  note.begin(RepairKind::kNewDb, fault, 0);
   return note;
 }
 

@@ -84,7 +84,7 @@ std::string encode_note(const RepairNote& note);
 // Errors: kCorrupt; kUnsupported for a later version.
 Result<RepairNote> decode_note(std::string_view bytes);
 
-// Returns an empty note if the file is missing. Of a damaged file, only a legible fence remains.
+// Returns an empty note if the file is missing. A damaged file gives a note with a fence.
 // Errors: kIo, kUnsupported.
 Result<RepairNote> read_note(base::FileSystem& files, const std::string& data_folder);
 using datadir::SetOwner;

@@ -62,20 +62,20 @@ TEST(RepairNote, RejectsEveryFlippedBitAndEveryPrefix) {
   }
 }
 
-TEST(RepairNote, IgnoresInvalidFieldsButRefusesALaterVersion) {
+TEST(RepairNote, CountsInvalidFieldsAsDamageButRefusesALaterVersion) {
   const auto read_with = [](const std::string& from, const std::string& to) {
     std::string json = encode_note(note_of_lost_log());
     json.erase(json.find('\n')).replace(json.find(from), from.size(), to);
     const std::string sum = cluster::to_hex(base::crc32c(0, json));
     return read_file_with(json + "\n" + sum + "\n");
   };
-  EXPECT_TRUE(read_with("c1", "c2").value().pending);
+  EXPECT_FALSE(read_with("c1", "c2").value().has_fence());
   for (const char* value : {"c1", "1800000000", "new-member", "damaged-log"})
-    EXPECT_FALSE(read_with(value, "x").value().pending) << value;
+    EXPECT_TRUE(read_with(value, "x").value().has_fence()) << value;
   EXPECT_FALSE(read_with(R"("version":1)", R"("version":2)"));
 }
 
-TEST(RepairNote, KeepsALegibleFenceOfADamagedFile) {
+TEST(RepairNote, KeepsTheFenceOfADamagedFile) {
   for (const node::Finder finder : {node::Finder::kDigest, node::Finder::kWitness}) {
     RepairNote note;
     note.member = MemberId(0xa1);
@@ -87,26 +87,26 @@ TEST(RepairNote, KeepsALegibleFenceOfADamagedFile) {
       EXPECT_TRUE(read.is_damaged && read.fences(note.member));
       EXPECT_EQ(read.is_rolled_back(), note.is_rolled_back());
     }
-    const RepairNote zeroed = read_file_with(std::string(bytes.size(), '\0')).value();
-    EXPECT_TRUE(zeroed.is_damaged && !zeroed.pending);
+    for (const std::string& illegible : {std::string(bytes.size(), '\0'), std::string()})
+      EXPECT_TRUE(read_file_with(illegible).value().fences(note.member));
   }
 }
 
-TEST(RepairNote, NeitherLosesNorInventsAFenceIfAnyBitFlips) {
+TEST(RepairNote, FencesIfAnyBitFlips) {
   RepairNote note;
   note.member = MemberId(0xa1);
-  const auto expect_after_each_flip = [&](bool is_fenced) {
+  const auto expect_after_each_flip = [&] {
     const std::string bytes = encode_note(note);
     for (std::size_t bit = 0; bit < 8 * bytes.size(); ++bit) {
       const std::string damaged = with_flipped_bit(bytes, bit);
-      ASSERT_EQ(read_file_with(damaged).value().fences(note.member), is_fenced) << damaged;
+      ASSERT_TRUE(read_file_with(damaged).value().fences(note.member)) << damaged;
     }
   };
   note.begin(RepairKind::kNewDb, {node::Fault::Kind::kDifferentState, node::Finder::kDigest, "why"},
              kNoonS);
-  expect_after_each_flip(true);
+  expect_after_each_flip();
   note.finish(kNoonS);
-  expect_after_each_flip(false);
+  expect_after_each_flip();
 }
 
 TEST(RepairNote, AllowsThreeRepairsInADayAndAnyNumberOfJoins) {

@@ -62,7 +62,7 @@ Result<std::optional<node::Fault>> close_repair(const RepairSite& site,
                                                 const node::Recovery& recovery) {
   TRY_ASSIGN(RepairNote note, read_note(site.files, site.start.data_folder));
   if (note.is_damaged) {
-    site.logger.warn("the repair note is damaged; any fence that is not legible in it is lost",
+    site.logger.warn("the repair note is damaged, and counts as a fence",
                      {{"path", datadir::Paths(site.start.data_folder).repair_note()}});
   }
   const MemberId member = recovery.member_id;

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 import shutil
+import time
 from pathlib import Path
 
 import pytest
@@ -40,6 +41,7 @@ pytestmark = pytest.mark.cluster(restarts=False)
 # With these settings, 300 writes leave m3 in need of a snapshot, and without a shared digest.
 SHORT_LOG = {"SNAPSHOT_COUNT": "5", "SNAPSHOT_CATCHUP_ENTRIES": "2"}
 FENCED = "member is fenced"
+LIFTED = "restarting without the fence"
 NO_QUORUM = "are not a quorum without member"
 
 
@@ -64,6 +66,10 @@ def write_and_stop_all(cluster: Cluster, **settings: str) -> list[int]:
         wait_for_flush(cluster, host)
     crash(*cluster.hosts)
     return keys
+
+
+def zero_the_note(host: Host) -> None:
+    (host.disk.data / "member/repair").write_bytes(bytes(300))
 
 
 def latest_term(host: Host) -> int:
@@ -146,9 +152,38 @@ def test_keeps_the_fence_of_a_damaged_note(cluster: Cluster, hosts: list[Host]) 
     with (m3.disk.data / "member/repair").open("a") as note:
         note.write("\n")
     m3.start()
-    m3.wait_for_line("is damaged, but still names a fence")
+    m3.wait_for_line("is damaged, and may have held a fence")
     consent(m3)
     m3.wait_for_line("repair has finished")
+
+
+def test_keeps_the_last_copy_behind_a_zeroed_note(cluster: Cluster, hosts: list[Host]) -> None:
+    m1, _, m3 = hosts
+    old, _ = outvote_the_last_copy(cluster)
+    wait_for_file(m3, "repair")
+    m3.stop()
+    ctl(m1, "del", "--prefix", "")
+    ctl(m1, "compaction", "--physical", str(cluster.client.revision(m1)))
+    zero_the_note(m3)
+    m3.start()
+    m3.wait_for_line("may have held a fence")
+    time.sleep(10)  # The member looks for a majority twice.
+    assert not m3.count_lines(LIFTED)
+    assert all(offsets_of(cluster, key, m3.disk.db) for key in old)
+
+
+def test_lifts_the_fence_of_a_sound_member_with_a_zeroed_note(
+    cluster: Cluster, hosts: list[Host]
+) -> None:
+    """The others have no digest any more for the entry at which m3 has stopped."""
+    m1, _, m3 = hosts
+    bootstrap(cluster)
+    m3.stop()
+    zero_the_note(m3)
+    cluster.client.write_many(m1, 300)
+    m3.start()
+    m3.wait_for_line(LIFTED)
+    cluster.wait_for_voters(3)
 
 
 def test_lets_the_operator_choose_the_fenced_member(cluster: Cluster, hosts: list[Host]) -> None:
@@ -370,17 +405,6 @@ def test_keeps_the_majority_beside_a_forced_member(cluster: Cluster, hosts: list
     m1.crash()
     start(m2, m3)
     cluster.client.expect(m2, later)
-
-
-def test_returns_if_the_hash_proves_its_history(cluster: Cluster, hosts: list[Host]) -> None:
-    m1, _, m3 = hosts
-    bootstrap(cluster, JOIN=peer_urls(3))
-    old_id = cluster.member_id(m3)
-    m3.crash()
-    cluster.remove_member(m1, old_id)
-    cluster.client.write_many(m1, 3)
-    m3.start()
-    cluster.wait_for_voters(3)
 
 
 def test_keeps_a_db_of_another_history_without_its_wal(cluster: Cluster, hosts: list[Host]) -> None:
