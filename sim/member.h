@@ -155,6 +155,8 @@ class Member : public node::Transport {
   // A file or a folder is gone. Only while the member is down.
   void lose_files(const std::string& path);
   void forget_repairs();
+  // Only while the member is down. Its next start must be fenced.
+  void zero_repair_note();
   // The member must be down for these two. What it had promised is forgotten with the old disk.
   DiskImage copy_disk();
   void replace_disk(const DiskImage& image);

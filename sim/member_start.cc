@@ -37,7 +37,9 @@ class Member::Host : public member::StartHost {
     return member_.intent().node.start.initial_cluster;
   }
   cluster::ResolveUrls resolver(bool /*waits_for_dns*/) override { return std::identity(); }
-  Status check_archive_is_empty() override { return fail(Errc::kUnsupported); }
+  Result<member::ArchiveFacts> inspect_archive(ClusterId /*founded*/) override {
+    return fail(Errc::kUnsupported);
+  }
   Status restore_as_requested(const base::DirectoryLock& /*lock*/) override {
     return fail(Errc::kUnsupported);
   }
@@ -342,6 +344,15 @@ void Member::give_consent() {
 void Member::set_scaled_down(bool is_scaled_down) {
   removed_ = is_scaled_down;
   if (is_scaled_down && (is_up() || is_repairing())) end(false);
+}
+
+void Member::zero_repair_note() {
+  note("gets a zeroed note");
+  expect_difference();
+  const std::string path = datadir::Paths("/data").repair_note();
+  if (const auto file = disk_.open(path, base::OpenMode::kCreateTruncate))
+    (void)(*file)->pwrite(0, std::string(300, '\0'));
+  disk_.sync_all();
 }
 
 // The operator has fixed the disk.

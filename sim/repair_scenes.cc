@@ -14,6 +14,7 @@ namespace {
 constexpr const char* kRepairedDb = "/data/member/snap/db";
 constexpr std::int64_t kRepairLimitNs = 180 * kSecond;
 constexpr std::int64_t kPublishLimitNs = 5 * kSecond;
+constexpr std::int64_t kStayLimitNs = 20 * kSecond;
 
 std::int64_t below_ns(base::Rng& rng, std::int64_t limit_ns) {
   return static_cast<std::int64_t>(rng.below(static_cast<std::uint64_t>(limit_ns)));
@@ -159,10 +160,54 @@ void World::differ_and_repair() {
   if (difference != Difference::kLostLease && rng_.one_in(2)) {
     pass(kSecond);  // The worker stores the fence.
     victim.end(false);
+    if (rng_.one_in(2)) victim.zero_repair_note();
     victim.start();
+    if (!is_fenced()) return violate(&victim, "has lost its fence in a restart");
   }
   pass(kPublishLimitNs);
   if (!is_fenced()) return violate(&victim, "does not stay fenced until the operator consents");
+  victim.give_consent();
+}
+
+// Only members with state pages can show that they have the same data.
+void World::zero_the_note_of_a_sound_member() {
+  const std::vector<Member*> voters = choose_victims(members_.size());
+  if (std::cmp_less(voters.size(), profile_.members)) return;
+  Member& victim = *voters.front();
+  const MemberId id = victim.id();
+  victim.end(rng_.one_in(2));
+  victim.zero_repair_note();
+  pass(below_ns(rng_, 10 * kSecond));
+  victim.start();
+  const auto is_fenced = [&] { return victim.is_up() && victim.node().integrity().is_fenced(); };
+  if (!is_fenced()) return violate(&victim, "is not fenced by a zeroed note");
+  if (!wait_until([&] { return victim.is_up() && !is_fenced(); }, kStayLimitNs) ||
+      victim.id() != id)
+    return violate(&victim, "stays fenced, though a majority has its data");
+  victim.expect_no_difference();
+}
+
+// The member may be down at its removal. tell_the_removed() then restarts it again and again.
+void World::remove_a_member_with_data() {
+  std::vector<Member*> victims = choose_victims(members_.size());
+  Member* const leading = leader();
+  std::erase(victims, leading);
+  if (leading == nullptr || victims.empty()) return;
+  Member& victim = *victims.front();
+  const MemberId id = victim.id();
+  victim.forget_repairs();
+  if (rng_.one_in(2)) victim.end(rng_.one_in(2));
+  leading->run([&](node::LocalNode& node) {
+    node.change_membership(
+        {.type = raft::ConfChangeType::kRemoveNode, .node_id = id, .context = {}},
+        leading->monotonic_ns() + kPublishLimitNs, [](const Status&) {});
+  });
+  const bool is_removed = wait_until([&] { return removed_ids_.contains(id); }, kPublishLimitNs);
+  victim.start();
+  if (!is_removed) return;
+  const auto returns = [&] { return victim.is_repairing() || victim.id() != id; };
+  if (wait_until(returns, kStayLimitNs))
+    return violate(&victim, "returns after its removal without the operator's consent");
   victim.give_consent();
 }
 
@@ -183,6 +228,11 @@ void World::play_rotting_disks() {
   pass(profile_.duration_ns);
   mend();
   wait_for_voters(static_cast<std::size_t>(profile_.members));
+  if (!violation_ && rng_.one_in(2)) {
+    profile_.joins&& rng_.one_in(2) ? remove_a_member_with_data()
+                                    : zero_the_note_of_a_sound_member();
+    wait_for_voters(static_cast<std::size_t>(profile_.members));
+  }
   for (const cluster::Member& member : members_known()) {
     const bool was_added =
         members_.back()->number() > profile_.members && member.id == members_.back()->id();

@@ -217,6 +217,8 @@ class World {
   void rot_beside_a_lagging_member();
   void rot_again_and_again();
   void differ_and_repair();
+  void zero_the_note_of_a_sound_member();
+  void remove_a_member_with_data();
   void check_departure(const Member& member);
   void play_stateful_set();
   void scale_to(std::size_t count);

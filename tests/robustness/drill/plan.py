@@ -40,6 +40,7 @@ class Settings:
     witness: str = ""  # "bucket" or "directory", in the seeds of --pairs.
     replica: bool = False
     cancels: bool = False  # The operator cancels each rejoin once.
+    zeroes_fences: bool = False  # A fenced member starts with a zeroed note before its rejoin.
 
     @property
     def has_35(self) -> bool:
@@ -127,7 +128,11 @@ def draw(seed: int) -> Plan:
         rounds.append([Event("cancel_rejoin", "one", chance.getrandbits(32))])
     if chance.random() < 0.6 and settings.archive:
         rounds.append([Event("unequal_archive", "one", chance.getrandbits(32))])
-    return Plan(replace(settings, cores=chance.choice(("", "1", "8", "32"))), rounds)
+    settings = replace(settings, cores=chance.choice(("", "1", "8", "32")))
+    for kind in ("zero_note", "remove_with_data"):
+        if chance.random() < 0.25:
+            rounds.append([Event(kind, "one", chance.getrandbits(32))])
+    return Plan(replace(settings, zeroes_fences=chance.random() < 0.5), rounds)
 
 
 def pick_family(chance: random.Random) -> dict[str, int]:

@@ -22,8 +22,18 @@ from robustness.drill.emergencies import (
 )
 from robustness.drill.exits import check_exits
 from robustness.drill.histories import is_archiving, wait_for_archive
-from robustness.drill.judges import COMMAND, ONE_CLUSTER, REJOIN, Violation, check_voters, describe
+from robustness.drill.judges import (
+    COMMAND,
+    ONE_CLUSTER,
+    REJOIN,
+    STAYS_OUT,
+    ZEROED,
+    Violation,
+    check_voters,
+    describe,
+)
 from robustness.drill.kept import check_kept, check_recovery_kept, move_away, writes_on
+from robustness.drill.notes import start_with_zeroed_note, zero_a_fence
 from robustness.drill.repairs import GRACE_PERIOD_S
 from robustness.drill.restores import (
     note_time,
@@ -37,6 +47,7 @@ from robustness.drill.tally import Allowance
 from robustness.drill.unequal_archive import unequal_archive
 from robustness.drill.versions import upgrade_for_new_cluster, wait_while_version_is_30
 
+RETURN_S = 6  # A member that may return has added itself by then.
 Obstacle = Literal["unrelated data", "former URLs", "the state new"]
 
 
@@ -201,6 +212,8 @@ def bring_back(site: Site, serving: list[Host]) -> None:
         host.stop()
         if host.program == site.ours and host.peer_url in learners:
             site.set_join(host)  # Without that setting, a learner that rejoins remains a learner.
+        if site.settings.zeroes_fences:
+            zero_a_fence(site, host)
         if site.settings.cancels and host.program == site.ours:
             hesitate(site, host)
         site.copies.consent(host.disk)
@@ -333,6 +346,52 @@ def shrink(site: Site) -> None:
     site.wipe(host)
 
 
+def remove_with_data(site: Site) -> None:
+    """A member with ETCD_JOIN is removed, at times while it is down, and then starts twice."""
+    hosts = [host for host in site.members if site.runs_ours(host)]
+    if len(site.members) < 3 or not hosts:
+        return
+    wait_while_version_is_30(site)
+    host, is_down = site.chance.choice(hosts), site.chance.random() < 0.5
+    serving = site.others([host])
+    site.note(f"remove {host.name}{', which is down,' * is_down} and leave it its data")
+    site.set_join(host)
+    site.trouble.joining.add(host)
+    if is_down:
+        host.crash()
+    keep_only(site, serving[0], serving)
+    later = site.client.write(serving[0])
+
+    def has_returned() -> bool:
+        return any(host.peer_url in member["peerURLs"] for member in listed(site, serving[0]))
+
+    for _ in range(2):
+        host.stop()
+        host.start()
+        if site.copies.watch(RETURN_S, has_returned) is None:
+            raise Violation(STAYS_OUT, f"{host.name} is a member again")
+    if later in search([host.disk.db, *host.disk.segments()]).writes:
+        raise Violation(STAYS_OUT, f"{host.name} has a write from after its removal")
+    site.count("removals of a member with data")
+    bring_back(site, serving)
+
+
+def zero_note(site: Site) -> None:
+    """A sound member continues by itself, if the others can show that they have its data."""
+    hosts = [host for host in site.members if site.runs_ours(host)]
+    if not hosts or (len(site.members) == 2 and len(hosts) == 1):  # No quorum would remain.
+        return
+    host = site.chance.choice(hosts)
+    host.stop()
+    start_with_zeroed_note(site, host)
+    can_prove = site.runs_ours(*site.members) and not site.settings.churn
+    if can_prove or len(site.members) < 3:
+        site.expect(ZEROED, f"{host.name} serves again", site.is_whole)
+    elif site.copies.watch(GRACE_PERIOD_S, site.is_whole) is not None:
+        site.allow(Allowance.NOTE_UNPROVEN, host.name)
+        bring_back(site, site.others([host]))
+
+
 def move(site: Site) -> None:
     """A member keeps its name and its disk, and gets another address."""
     if len(site.members) == 2:
@@ -390,7 +449,10 @@ def go_back(site: Site) -> None:
 
 LOSSLESS: dict[str, Callable[[Site], None]] = {
     procedure.__name__: procedure
-    for procedure in (replace, grow, shrink, upgrade, go_back, cancel_rejoin, unequal_archive)
+    for procedure in (
+        *(replace, grow, shrink, upgrade, go_back),
+        *(cancel_rejoin, unequal_archive, zero_note, remove_with_data),
+    )
 }
 LOSSY: dict[str, Callable[[Site], None]] = {
     procedure.__name__: procedure

@@ -22,6 +22,7 @@ class Allowance(StrEnum):
     REPAIR_NO_JOIN = "no self-repair: the settings do not let the member join"
     REPAIR_NO_CHECKSUM = "no self-repair: the rotten page may have had no checksum"
     REPAIR_LIMIT = "no self-repair: earlier repairs have used up the limit or the disk"
+    NOTE_UNPROVEN = "a sound member with a zeroed note rejoined: a compaction or another program"
     REJOIN_NO_DATA = "rejoin refused a host without data"
     REJOIN_NO_SPACE = "rejoin refused until kept files were removed"
     REJOIN_NO_PREVIEW = "rejoin listed no keys of a host with lost or rotten files"
