@@ -71,13 +71,16 @@ def test_stops_archiving_while_the_voter_with_the_key_is_down(cluster: Cluster, 
 def test_writes_an_empty_archive_while_the_key_is_down(cluster: Cluster, ours: Path) -> None:
     site = Site(cluster, ours)
     site.archives("first", site.key)
-    site.strict.stop()
-    site.leader.stop()
+    others = cluster.hosts[1:]
+    for host in cluster.hosts:
+        host.stop()
     shutil.rmtree(site.archive)
-    site.leader.start()
+    for host in others:
+        host.start()
     site.archives("plain", "")
-    # Only the saved reports can tell the restarted member about the key.
-    site.leader.wait_for_line("no running voter has --archive-key-file")
+    # Only the saved reports can tell the restarted members about the key.
+    warning = "no running voter has --archive-key-file"
+    eventually("the writer warns", lambda: any(host.count_lines(warning) for host in others))
 
 
 class Single:
