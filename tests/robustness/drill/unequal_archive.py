@@ -52,6 +52,11 @@ def archived_files(site: Site) -> set[Path]:
 
 def lose_the_key(site: Site, holder: Host, key_file: str) -> None:
     """All members restart without the key, until one of them gets it back."""
+    site.expect(
+        UNEQUAL,
+        "the archive has an encrypted full copy",
+        lambda: any(file.name == "base.json.age" for file in archived_files(site)),
+    )
     site.note("all members restart without the archive's key")
     for host in site.members:
         site.chance.choice((host.crash, host.stop))()
