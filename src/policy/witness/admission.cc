@@ -33,7 +33,9 @@ void Admission::step(const PairView& view) {
     return;
   }
   if (is_admitted_) {
-    if (is_silent_ && answers_with_reports_) ask();
+    if (!is_silent_ || !answers_with_reports_) return;
+    // A partner that has won may return from an old disk before a question has had time to fail.
+    own_.report().has_lost ? miss_answer() : ask();
     return;
   }
   if (is_heard_without_answers(view)) has_answer_ = true;

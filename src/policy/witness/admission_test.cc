@@ -70,6 +70,18 @@ TEST(Admission, AdmitsAPartnerIfTheTicketWasOpenWhenItWasTaken) {
   EXPECT_EQ(delay_after_absence(rig, cold_answer()), 1);
 }
 
+TEST(Admission, IgnoresASilentWinnerBeforeAQuestionHasFailed) {
+  WitnessRig rig;
+  rig.award(kPartner);
+  rig.answer = claimed_answer(0);
+  rig.run(2);
+  ASSERT_FALSE(rig.ignores_partner);
+  rig.view.silence = std::chrono::seconds(5);
+  rig.admission.step(rig.view);
+  EXPECT_TRUE(rig.ignores_partner);
+  EXPECT_EQ(delay_after_absence(rig, claimed_answer(0)), 1);
+}
+
 TEST(Admission, WaitsForAFailingStorageOnceForEachProcessOfThePartner) {
   WitnessRig rig;
   fail_calls(*rig.share, base::FileCall::kOpen);
