@@ -11,6 +11,7 @@ import pytest
 from harness.callers import GoCaller
 from harness.client import ROOT_USER, encoded
 from harness.cluster import Cluster
+from harness.network import address
 from harness.shell import Shell
 from harness.system import eventually
 
@@ -82,13 +83,22 @@ def test_ends_anonymous_streams_of_the_gateway_when_auth_is_enabled(
             job.status()
 
 
-@pytest.mark.parametrize("program", ["ours", "theirs"])
+@pytest.mark.parametrize(
+    ("program", "way"), [("ours", "direct"), ("ours", "proxy"), ("theirs", "direct")]
+)
 def test_gos_client_with_credentials_continues_when_auth_is_enabled(
-    cluster: Cluster, theirs: Path, request: pytest.FixtureRequest, program: str
+    cluster: Cluster, theirs: Path, request: pytest.FixtureRequest, program: str, way: str
 ) -> None:
     hosts = cluster.bootstrap(*[request.getfixturevalue(program)] * 3)
     urls = [host.client_url for host in hosts]
-    with closing(GoCaller(cluster, urls, "key", logs_in=True)) as caller:
+    with ExitStack() as stack:
+        if way == "proxy":
+            sh, proxy = Shell(hosts[0]), f"{address(1)}:23790"
+            start = f"etcd grpc-proxy start --listen-addr {proxy} --endpoints {','.join(urls)}"
+            stack.enter_context(sh.background(start))
+            sh.retry(f"curl -fsS http://{proxy}/health")
+            urls = [f"http://{proxy}"]
+        caller = stack.enter_context(closing(GoCaller(cluster, urls, "key", logs_in=True)))
         eventually("the watch has events", lambda: len(caller.of_kind("event")) > 10)
         cluster.client.enable_users(hosts[0])
         enabled_s = time.time()
