@@ -113,6 +113,7 @@ def test_does_not_repeat_a_restore_that_has_later_writes(
 
     def restore(*flags: str) -> set[int]:
         lose_and_start(host, *flags)
+        client.revision(host)  # This waits until the member serves.
         return set(client.read(host))
 
     assert restore(*request) == {first}
