@@ -29,6 +29,7 @@ bool can_win(Member& member, const Tickets& tickets) {
   const policy::Witness* const witness = witness_of(member);
   if (witness == nullptr || !witness->ticket().may_claim()) return false;
   const ticket::Ticket stored = tickets.peek(ticket_of(member));
+  if (witness->ticket().note()->is_behind(stored)) return false;  // Its next read fences it.
   return stored.is_open() || stored.is_won_by(member.id());
 }
 
