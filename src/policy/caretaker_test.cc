@@ -188,7 +188,7 @@ TEST(Caretaker, LiftsOnlyTheFenceOfADamagedNoteWithoutADigestToCompare) {
       peer.digests = {{kind == "other digest" ? own.index : peer.applied, own.digest + 1}};
     }
     member.pass(seconds(6));
-    EXPECT_EQ(member.stored_note().has_fence(), kind != "damaged");
+    EXPECT_EQ(member.restarts > 0, kind == "damaged");
   }
 }
 
