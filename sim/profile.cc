@@ -378,6 +378,7 @@ Profile draw_scene(std::uint64_t seed, Scene scene) {
 Profile draw_profile(std::uint64_t seed) {
   if (seed % 25 == 24) return draw_scene(seed, Scene::kSecondHistory);
   if (seed % 25 == 12) return draw_scene(seed, Scene::kBadLinks);
+  if (seed % 25 == 18) return draw_scene(seed, Scene::kRottingDisks);
   if (const Scene scene = scene_in_turn(seed); scene != Scene::kNone)
     return draw_scene(seed, scene);
   Draw draw(seed);

@@ -25,11 +25,13 @@ TEST(World, ASeedGivesTheSameTraceToTheByte) {
 TEST(Profile, PlaysEachSceneInItsTurn) {
   std::map<Scene, int> worlds;
   for (std::uint64_t seed = 1; seed <= 120; ++seed) ++worlds[draw_profile(seed).scene];
-  EXPECT_EQ(worlds[Scene::kNone], 87);
+  EXPECT_EQ(worlds[Scene::kNone], 82);
+  EXPECT_EQ(worlds[Scene::kRottingDisks], 5);
   EXPECT_EQ(worlds[Scene::kSecondHistory], 4);
   EXPECT_EQ(worlds[Scene::kBadLinks], 5);
   worlds.erase(Scene::kNone);
   worlds.erase(Scene::kBadLinks);
+  worlds.erase(Scene::kRottingDisks);
   worlds.erase(Scene::kSecondHistory);
   EXPECT_EQ(worlds.size(), 12U);
   for (const auto& [scene, count] : worlds) EXPECT_EQ(count, 2) << static_cast<int>(scene);
