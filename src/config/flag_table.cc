@@ -80,7 +80,8 @@ std::vector<Flag> member_flags(Config& config) {
                 {kSection, "socket-reuse-address", &m.socket_reuse_address,
                  "Set SO_REUSEADDR on listening sockets.", "socket-options/reuse-address"}),
       {kSection, "enable-grpc-gateway", &m.enable_grpc_gateway,
-       "Serve the JSON gateway under /v3/."},
+       "Serve the JSON gateway under /v3/. Without it, no HTTP page of a client port shows keys or "
+       "clients."},
       {kSection, "raft-read-timeout", &m.raft_read_timeout,
        "Idle time after which a stream from another member is reconnected; at least 5s, and the "
        "same for all members.",

@@ -43,8 +43,8 @@ class FilePastTest : public ::testing::Test {
   Result<std::string> values_in(const std::string& path, std::optional<Revision> at) {
     TRY_ASSIGN(const StoredFiles stored, find_stored_files(*files_, path, paths_));
     TRY_ASSIGN(const auto source, open_file_past(*files_, stored, at, {}));
-    TRY_ASSIGN(const auto keys, source->read({.prefixes = {""}, .rewinds_terminating = true},
-                                             source->revision()));
+    TRY_ASSIGN(const auto keys,
+               source->read({.prefixes = {""}, .rewinds_terminating = true}, source->revision()));
     std::string values;
     for (const PastKeys::Entry* const entry : keys.in_order_of_creation())
       values += keys.read(*entry)->value;

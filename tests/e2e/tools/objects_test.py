@@ -19,7 +19,9 @@ LEASE = "leases/kube-system/kube-controller-manager"
 TOKEN_TYPE = "kubernetes.io/service-account-token"
 
 
-def put_object(host: Host, key: str, metadata: dict[str, object] | None = None, **fields) -> None:
+def put_object(
+    host: Host, key: str, metadata: dict[str, object] | None = None, **fields: object
+) -> None:
     value = {"apiVersion": "v1", "metadata": {"uid": key, **(metadata or {})}, **fields}
     host.run("etcdctl", "put", key, json.dumps(value))
 

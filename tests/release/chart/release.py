@@ -11,8 +11,8 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from container import Json
-from harness.control_plane import wait_for
 from harness.certificates import identity, make_certificate
+from harness.control_plane import wait_for
 from helm_tools import ROOT
 from kubelet import Kubelet
 from writer import Writer

@@ -13,9 +13,16 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from container import make_bridge, shell
-from harness.control_plane import ControlPlane
 from harness.certificates import identity, make_certificate
-from helm_tools import CHART, FIRST_RELEASE, RELEASED, ROOT, provide, unpack_released_chart
+from harness.control_plane import ControlPlane
+from helm_tools import (
+    CHART,
+    FIRST_RELEASE,
+    RELEASED,
+    ROOT,
+    provide,
+    unpack_released_chart,
+)
 from kubelet import Kubelet
 from release import Release, read_manual
 from scenes import SCENES

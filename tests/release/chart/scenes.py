@@ -10,8 +10,8 @@ import time
 from pathlib import Path
 
 from container import BRIDGE, Json
-from harness.control_plane import wait_for
 from harness.certificates import identity, make_certificate
+from harness.control_plane import wait_for
 from release import CHART, Release
 
 

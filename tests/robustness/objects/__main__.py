@@ -23,6 +23,7 @@ from pathlib import Path
 
 from harness.control_plane import wait_for
 from harness.system import parse_seeds, run
+
 from robustness.objects import graph
 from robustness.objects.graph import Graph, Item
 from robustness.objects.site import Site, is_bound

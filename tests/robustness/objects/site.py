@@ -10,6 +10,7 @@ import subprocess
 from pathlib import Path
 
 from harness.control_plane import STORE, ControlPlane, Json, wait_for
+
 from robustness.objects import graph
 from robustness.objects.graph import Item
 
