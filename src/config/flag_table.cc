@@ -287,9 +287,6 @@ std::vector<Flag> monitoring_flags(Config& config) {
       {kSection, "metrics", &o.metrics, "basic, or extensive for histograms of all gRPC calls."},
       {kSection, "listen-metrics-urls", &o.listen_metrics_urls,
        "Additional URLs that serve /metrics and the health endpoints."},
-      {kSection, "trust-metrics-urls", &o.trust_metrics_urls,
-       "Name key prefixes and clients at `--listen-metrics-urls`. Set this only if every caller "
-       "of those URLs may know these names."},
       {kTracing, "enable-distributed-tracing", &o.enable_distributed_tracing,
        "Send [traces](../operate/monitoring.md#tracing) to an OpenTelemetry collector."},
       {kTracing, "distributed-tracing-address", &o.tracing_address, "The collector."},
@@ -458,6 +455,9 @@ std::vector<Flag> extension_flags(Config& config) {
       {kSection, "space-alarm", choice(e.space_alarm, {kAutomatic, "manual"}),
        "How the NOSPACE alarm is cleared: `auto` (as soon as there is free space) or `manual` (the "
        "alarm is raised and stays active, as in etcd)."},
+      {kSection, "trust-metrics-urls", &config.monitoring.trust_metrics_urls,
+       "Name key prefixes and clients at `--listen-metrics-urls`. Set this only if every caller "
+       "of those URLs may know these names."},
   };
 }
 

@@ -29,7 +29,7 @@ TEST(Flags, AddThoseOfTheArchiveAndTheExtensionsToEtcds) {
                ? 1
                : 0;
   }
-  EXPECT_EQ(own, 32u);
+  EXPECT_EQ(own, 33u);
   EXPECT_EQ(names.size() - own, 128u);
   EXPECT_EQ(dropped, 15u);
 }
