@@ -491,7 +491,8 @@ def test_keeps_data_that_the_archive_contradicts(
     cluster.client.write(m1)
     own_value = "X" + cluster.client.acknowledged[2].value[1:]
     assert ctl(m1, "get", "--print-value-only", "2").strip() == own_value
-    assert not (m1.disk.data / "member/damaged").exists()
+    [copy] = m1.disk.data.glob("member/damaged/*/db")
+    assert own_value.encode() in copy.read_bytes()
 
 
 def test_keeps_a_db_that_the_compacted_archive_cannot_be_compared_with(
