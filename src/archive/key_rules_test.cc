@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "archive/succession.h"
+#include "archive/target.h"
 #include "archive/testing/modelled_cluster.h"
 
 namespace etcd::archive {

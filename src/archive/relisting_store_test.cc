@@ -66,7 +66,8 @@ TEST_F(Relisting, FollowsFilesThatAreJoinedAgainDuringTheReading) {
   const Chain chain = listed();
   int calls = 0;
   const auto state = restore(reader_, chain, [&](auto, auto) {
-    if (++calls == 10 || calls == 30) {
+    ++calls;
+    if (calls == 10 || calls == 30) {
       add_files(12);
       join_and_remove();
     }
