@@ -10,6 +10,7 @@
 #include "api/large_range.h"
 #include "api/long_reads.h"
 #include "api/requests/call_spans.h"
+#include "api/sorted_range.h"
 #include "apply/check.h"
 #include "apply/read_only.h"
 #include "apply/request.h"
@@ -105,20 +106,24 @@ class Streamer : public std::enable_shared_from_this<Streamer> {
         });
   }
 
+  bool is_sorted() const { return request_.sort_target != apply::SortTarget::kKey; }
+
   mvcc::RangeOptions next_options() const {
     mvcc::RangeOptions options = apply::range_options(request_);
+    if (options.revision.value <= 0) options.revision = revision_;
+    if (is_sorted()) return options;
     // A single key has no chunk after the first, so the end is never missing here.
     if (!next_key_.empty()) options.key = next_key_;
-    if (options.revision.value <= 0) options.revision = revision_;
     options.limit = std::min(chunk_limit_, left_);
     options.with_count = options.limit == left_;  // the last, if a limit cuts: only then is anything left to be counted
     return options;
   }
 
   // Any thread. As etcd does, each chunk counts as a Range.
-  Result<mvcc::RangeResult> read(const mvcc::RangeOptions& chunk) const {
+  Result<mvcc::RangeResult> read(const mvcc::RangeOptions& chunk) {
     const std::int64_t begun_ns = context_.clock.monotonic_ns();
-    auto result = mvcc::range(*view_, chunk);
+    auto result =
+        is_sorted() ? sorted_.read_part(*view_, chunk, chunk_limit_) : mvcc::range(*view_, chunk);
     context_.metrics.observe_range(result.has_value(), context_.clock.monotonic_ns() - begun_ns);
     return result;
   }
@@ -183,6 +188,7 @@ class Streamer : public std::enable_shared_from_this<Streamer> {
   Term term_;               // The term of that view.
   std::string next_key_;    // empty: from the beginning
   mvcc::ReadViewRef view_;  // while a chunk is made of it
+  SortedRange sorted_;
 };
 
 }  // namespace

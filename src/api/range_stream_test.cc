@@ -71,6 +71,24 @@ TEST(RangeStream, ALimitCutsAndTheCountIsStillOfAll) {
   EXPECT_EQ(chunks[1].count(), 45);
 }
 
+TEST(RangeStream, SortsAllChunksByATargetWithoutAnOrder) {
+  ApiRig rig;
+  for (int i = 44; i >= 0; --i) rig.node.store.put("k" + std::to_string(1000 + i), "v");
+  pb::RangeRequest request = all_keys();
+  request.set_sort_target(pb::RangeRequest::MOD);
+  for (const int limit : {0, 1, 10, 12, 45, 46}) {
+    request.set_limit(limit);
+    const auto chunks = chunks_of(rig, rig.begin("KV/RangeStream", request.SerializeAsString()));
+    ASSERT_EQ(keys_in(chunks), limit == 0 ? 45 : std::min(limit, 45));
+    int expected = 1044;
+    for (const pb::RangeResponse& chunk : chunks)
+      for (const auto& kv : chunk.kvs()) EXPECT_EQ(kv.key(), "k" + std::to_string(expected--));
+    EXPECT_LE(chunks.front().kvs_size(), 10);
+    EXPECT_EQ(chunks.back().count(), 45);
+    EXPECT_EQ(chunks.back().more(), keys_in(chunks) < 45);
+  }
+}
+
 TEST(RangeStream, OthersAreServedBetweenTwoChunksHoweverSmallTheKeys) {
   ApiRig rig;
   constexpr int kKeys = 3 * static_cast<int>(LongReads::kKeysOnLoop);

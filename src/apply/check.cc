@@ -18,9 +18,9 @@ bool has_revision_filter(const RangeRequest& request) {
          request.max_create_revision != 0;
 }
 
-// A target without an order sorts, too. etcd streams such a range, and repeats and skips keys.
 bool is_default_order(const RangeRequest& request) {
-  return request.sort_target == SortTarget::kKey && request.sort_order != SortOrder::kDescend;
+  return request.sort_order == SortOrder::kNone ||
+         (request.sort_target == SortTarget::kKey && request.sort_order == SortOrder::kAscend);
 }
 
 using Keys = std::set<std::string_view>;

@@ -58,8 +58,6 @@ TEST(CheckRangeStream, TakesTheDefaultOrderWithoutFiltersOnly) {
   request.sort_target = SortTarget::kMod;
   EXPECT_EQ(code(check_range_stream(request)), Errc::kRangeStreamSort);
   request.sort_order = SortOrder::kNone;
-  EXPECT_EQ(code(check_range_stream(request)), Errc::kRangeStreamSort);
-  request.sort_target = SortTarget::kKey;
   request.max_create_revision = -1;
   EXPECT_EQ(code(check_range_stream(request)), Errc::kRangeStreamRevisionFilter);
   EXPECT_EQ(code(check_range_stream(range(""))), Errc::kEmptyKey);

@@ -45,7 +45,10 @@ cli::Outcome get(Session& session, const GetOptions& options, const cli::Argumen
     return cli::bad_arguments("print-value-only is only for `--write-out=simple`");
   }
   RangePrinter printer(session, options.print_value_only);
-  if (options.stream) return print_stream(session, request, printer);
+  // Go's members stream a sort target without an order with keys repeated and skipped.
+  const bool has_implied_order =
+      options.order.empty() && request.sort_order != client::SortOrder::kNone;
+  if (options.stream && !has_implied_order) return print_stream(session, request, printer);
   const client::RangeReader::Options printing{
       .on_first = [&](const client::RangeResponse& first) { printer.begin(first); },
       .on_key = [&](const client::KeyValue& kv) { printer.print(kv); }};

@@ -17,7 +17,7 @@ func streamScenarios() []scenario {
 		{name: "range stream: chunk by chunk", run: func(p *pair) {
 			streamAll(p, func(r *pb.RangeRequest) {
 				// For a negative limit Go sends all in one chunk, however much it is.
-				if r.Limit < 0 {
+				if r.Limit < 0 || r.SortTarget != pb.RangeRequest_KEY {
 					p.askMerged(r)
 				} else {
 					p.askMethod(rangeStream, r)
@@ -78,7 +78,10 @@ func streamBadOptions(p *pair, ask func(*pb.RangeRequest)) {
 // askMerged compares streams as one answer each, however they were cut.
 func (p *pair) askMerged(request *pb.RangeRequest) {
 	p.exchange(describe(rangeStream, request), false, func(raw *client.Raw) *answer {
-		return merged(rangeStream.call(raw, p.requestFor(raw, request)))
+		if ordered := p.requestFor(raw, request); !proto.Equal(ordered, request) {
+			return methodOf(ordered).call(raw, ordered) // Go refuses a stream with an order.
+		}
+		return merged(rangeStream.call(raw, request))
 	})
 }
 
