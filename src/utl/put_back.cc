@@ -58,7 +58,7 @@ class PutBack {
     TRY(count_added_keys());
     report_differences();
     for (const std::string_view root : roots_)
-      TRY(find_endangered_volumes(target_, root, volumes_of_lost_claims_, events_.on_volume));
+      TRY(find_endangered_volumes(target_, root, losses_, events_.on_volume));
     const std::set<std::string_view> guarded = roots_to_guard();
     counts_.needs_stopped_controllers = !guarded.empty();
     if (!options_.writes) return counts_;
@@ -124,8 +124,7 @@ class PutBack {
       if (live != nullptr && retained == live->value && !write.old.is_terminating) return {};
       write.old.is_readable = retained.has_value();
     }
-    if (!write.live || write.live->is_terminating || write.live->uid != write.old.uid)
-      volumes_of_lost_claims_.insert(write.old.volume_name);
+    losses_.note(key, found.root, write.old, write.live);
     TRY_ASSIGN(const auto reason, rules_.reason_to_skip(write));
     if (reason) reasons_.emplace(differing_.size(), *reason);
     found.is_unreadable = !write.old.is_readable;
@@ -285,7 +284,7 @@ class PutBack {
   std::vector<std::size_t> objects_;
   std::map<std::size_t, std::string> reasons_;
   std::set<std::string_view> roots_;
-  std::set<std::string> volumes_of_lost_claims_;
+  Losses losses_;
   PutBackCounts counts_;
 };
 

@@ -263,6 +263,21 @@ TEST_F(PutBackTest, NamesALiveVolumeThatItsClaimDoesNotProtect) {
   }
 }
 
+TEST_F(PutBackTest, NamesALiveVolumeWhoseUnreadableClaimOrNamespaceHasChanged) {
+  const std::vector<KeyValue> past = {{.key = kTeam, .value = "k8s:enc:old"},
+                                      {.key = kClaim, .value = "k8s:enc:old"},
+                                      {.key = kSet, .value = protobuf_object({"set"})}};
+  for (const std::string& volume : {protobuf_volume("Delete", "claim"), std::string("k8s:enc:")}) {
+    for (const std::string_view changed : {"", kTeam, kClaim}) {
+      write(kDisk, volume);
+      for (const char* key : {kTeam, kClaim})
+        write(key, key == changed ? "k8s:enc:new" : "k8s:enc:old");
+      run(past, {});
+      EXPECT_EQ(advice_, changed.empty() ? "" : "disk:Retain") << changed;
+    }
+  }
+}
+
 TEST_F(PutBackTest, StopsWhenAControllerStarts) {
   for (const bool has_lease : {false, true}) {
     keys_.clear();

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -28,10 +29,19 @@ struct VolumeAdvice {
   std::string policy = {};   // The policy that the operator should set; empty if none.
 };
 
-// Reports the live volumes below `root` whose disk Kubernetes may erase. Of the unreadable ones, it
-// reports those in `of_lost_claims`.
-Status find_endangered_volumes(kube::Target& target, std::string_view root,
-                               const std::set<std::string>& of_lost_claims,
+// What the differences between the source and the target say where objects are unreadable.
+struct Losses {
+  // `live` is empty if the key is missing.
+  void note(std::string_view key, std::string_view root, const kube::Object& old,
+            const std::optional<kube::Object>& live);
+
+  std::set<std::string> volumes;        // Their claims are deleted.
+  bool has_unknown_volumes = false;     // Any unreadable volume may lose its claim.
+  std::set<std::string> may_be_ending;  // These claims and namespaces are changed and unreadable.
+};
+
+// Reports the live volumes below `root` whose disk Kubernetes may erase.
+Status find_endangered_volumes(kube::Target& target, std::string_view root, const Losses& losses,
                                const std::function<void(const VolumeAdvice&)>& report);
 
 // The advice for a volume that was written with the policy Retain instead of its own.

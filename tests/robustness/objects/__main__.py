@@ -46,10 +46,9 @@ def prefixes_of(drawn: Graph) -> list[str]:
 class Batch:
     """The seeds of one control plane take each step together."""
 
-    def __init__(self, site: Site, seeds: list[int], encrypted: list[str]) -> None:
+    def __init__(self, site: Site, seeds: list[int]) -> None:
         self.site, self.api = site, site.api
         self.graphs = [Graph(seed, site.disks) for seed in seeds]
-        self.hides_claims = bool({"*.*", "persistentvolumeclaims"} & set(encrypted))
         self.good = 0
 
     def create(self) -> None:
@@ -102,11 +101,6 @@ class Batch:
     def save_disks(self) -> None:
         for command in set(re.findall(PATCH_COMMAND, self.dry_runs())):
             self.site.shell(command)
-        live = self.site.objects()
-        for claim in (one for g in self.graphs for one in g.of(graph.CLAIM) if self.hides_claims):
-            metadata = live[claim.key][1]["metadata"] if claim.key in live else {}
-            if metadata.get("uid") != claim.uid or "deletionTimestamp" in metadata:
-                self.api.call("PATCH", Item(graph.VOLUME, claim.spec["volumeName"]).path, RETAIN)
 
     def wait_for_terminating_objects(self) -> None:
         """The pods that hold terminating claims end, as they would with a kubelet."""
@@ -188,7 +182,7 @@ def run_batch(programs: Path, seeds: list[int], encrypted: list[str]) -> int:
     with contextlib.chdir(work):
         site = Site(programs, encrypted)
         with contextlib.closing(site.api):
-            faults = Batch(site, seeds, encrypted).play()
+            faults = Batch(site, seeds).play()
     for seed, found in faults.items():
         for fault in found:
             print(f"seed {seed}: FAILED: {fault}", flush=True)
