@@ -9,7 +9,7 @@ namespace etcd::cli {
 namespace {
 
 TEST(Spool, ReturnsTheLastValueOfEachPlaceFromMemoryAndFromItsFile) {
-  std::mt19937 random(7);
+  std::mt19937 random(7);  // NOLINT(bugprone-random-generator-seed): the test is repeatable.
   Spool spool;
   std::vector<std::pair<Spool::Place, std::string>> stored(300);
   for (int round = 0; round < 900; ++round) {
