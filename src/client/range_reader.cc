@@ -8,14 +8,14 @@ namespace etcd::client {
 namespace {
 
 constexpr std::size_t kPageBytes = 4 * 1024 * 1024;
-constexpr std::int64_t kMostInPage = 20'000;
+constexpr std::int64_t kMaxPageKeys = 20'000;
 
 // The number of keys for the next page, if they are as large as those of this one.
 std::int64_t page_size_after(const RangeResponse& page) {
   std::size_t bytes = 1;
   for (const KeyValue& kv : page.kvs) bytes += kv.key.size() + kv.value.size();
   const std::size_t keys = page.kvs.size() * kPageBytes / bytes;
-  return std::clamp<std::int64_t>(static_cast<std::int64_t>(keys), 1, kMostInPage);
+  return std::clamp<std::int64_t>(static_cast<std::int64_t>(keys), 1, kMaxPageKeys);
 }
 
 }  // namespace

@@ -19,7 +19,7 @@ namespace {
 constexpr std::size_t kDigestBytes = 32;
 constexpr std::uint64_t kSectorBytes = 512;
 constexpr std::size_t kWriteBytes = 1 << 20;
-constexpr int kMostParts = 10;
+constexpr int kMaxParts = 10;
 
 // Whether the process that wrote the file was killed: it would have ended after two minutes without
 // a byte from the server.
@@ -66,7 +66,7 @@ Result<std::unique_ptr<base::File>> SnapshotFile::open_part() {
     // A file that exists may be open to others, so it is never reused.
     if (is_abandoned(part_path_)) (void)files_->remove(part_path_);
     auto part = files_->open(part_path_, base::OpenMode::kCreateNew);
-    if (part || part.error().code != Errc::kExists || number > kMostParts) return part;
+    if (part || part.error().code != Errc::kExists || number > kMaxParts) return part;
     part_path_ = path_ + "." + std::to_string(number) + ".part";
   }
 }
