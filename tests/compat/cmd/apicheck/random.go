@@ -61,7 +61,7 @@ func (g *generator) step(p *pair) {
 	case dice < 60:
 		p.ask(g.ranged())
 	case dice < 64:
-		p.askMethod(rangeStream, g.streamed())
+		p.askStream(g.streamed())
 	case dice < 88:
 		p.ask(g.txn(0))
 	case dice < 91:

@@ -14,16 +14,7 @@ import (
 func streamScenarios() []scenario {
 	return []scenario{
 		{name: "range stream: merged answers", run: func(p *pair) { streamAll(p, p.askMerged) }},
-		{name: "range stream: chunk by chunk", run: func(p *pair) {
-			streamAll(p, func(r *pb.RangeRequest) {
-				// For a negative limit Go sends all in one chunk, however much it is.
-				if r.Limit < 0 || r.SortTarget != pb.RangeRequest_KEY {
-					p.askMerged(r)
-				} else {
-					p.askMethod(rangeStream, r)
-				}
-			})
-		}},
+		{name: "range stream: chunk by chunk", run: func(p *pair) { streamAll(p, p.askStream) }},
 		{name: "range stream: large values, chunk by chunk", args: []string{"--max-request-bytes=65536"},
 			run: streamLarge},
 		{name: "snapshot stream", run: snapshotStream},
@@ -75,14 +66,26 @@ func streamBadOptions(p *pair, ask func(*pb.RangeRequest)) {
 	}
 }
 
+// askStream compares streams chunk by chunk, unless the chunks are meant to differ. For a negative
+// limit Go sends all in one chunk, however much it is.
+func (p *pair) askStream(request *pb.RangeRequest) {
+	if request.Limit < 0 || request.SortTarget != pb.RangeRequest_KEY {
+		p.askMerged(request)
+	} else {
+		p.askMethod(rangeStream, request)
+	}
+}
+
 // askMerged compares streams as one answer each, however they were cut.
 func (p *pair) askMerged(request *pb.RangeRequest) {
-	p.exchange(describe(rangeStream, request), false, func(raw *client.Raw) *answer {
-		if ordered := p.requestFor(raw, request); !proto.Equal(ordered, request) {
+	isFiltered := request.MinModRevision|request.MaxModRevision|
+		request.MinCreateRevision|request.MaxCreateRevision != 0
+	p.exchangeEven(describe(rangeStream, request), false, func(raw *client.Raw) *answer {
+		if ordered := p.requestFor(raw, request); !isFiltered && !proto.Equal(ordered, request) {
 			return methodOf(ordered).call(raw, ordered) // Go refuses a stream with an order.
 		}
 		return merged(rangeStream.call(raw, request))
-	})
+	}, func(a *answer) { a.evenTies(request) })
 }
 
 func merged(chunks *answer) *answer {
