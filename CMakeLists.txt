@@ -29,15 +29,19 @@ endif()
 
 include(EtcdFlags)
 include(EtcdLibraries)
-include(EtcdJoin)
+include(EtcdUnity)
 include(EtcdTest)
 include(EtcdPrecompile)
 include(EtcdModule)
 include(EtcdProgram)
 
-# Lower layers first; tools/layers.txt says who may include whom.
-foreach(room base raft wal bolt mvcc watch lease auth cluster config apply datadir archive restore ticket node policy tls rpc s3 dns peer proto gateway console trace api cli client kube proxy member server ctl utl)
-  add_subdirectory(src/${room})
+# Each line names a module, and the modules that it includes and links.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS tools/layers.txt)
+file(STRINGS tools/layers.txt layers REGEX "^[a-z]")
+foreach(line ${layers})
+  string(REGEX MATCHALL "[a-z0-9]+" etcd_lower_modules ${line})
+  list(POP_FRONT etcd_lower_modules module)
+  add_subdirectory(src/${module})
 endforeach()
 
 if(NOT BUILD_TESTING)

@@ -10,7 +10,6 @@ endfunction()
 # What the load generators share.
 file(GLOB parts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/load/*.cc)
 list(FILTER parts EXCLUDE REGEX "main\\.cc$")
-etcd_join(parts)
 add_library(etcd_load_parts STATIC ${parts})
 target_link_libraries(etcd_load_parts PUBLIC etcd_base nghttp2)
 

@@ -5,14 +5,12 @@ if(ETCD_FUZZ)
   add_custom_target(fuzz_objects)  # the targets' own code, which compiles without the product
 endif()
 
-# etcd_module(name DEPS target... LIBRARIES target...)
+# etcd_module(name LIBRARIES target... TEST_DEPS target...)
 #   One room of src/ as a static library `etcd_<name>`: every .cc in the folder that is not *_test, *_fuzz, *_bench or main.
 #   Its *_test.cc files become one gtest program `<name>_test`, each *_fuzz.cc a libFuzzer program, each *_bench.cc a benchmark.
-#   DEPS are other rooms (public); LIBRARIES are wrapped libraries (private).
-#   JOIN_APART names files that are joined only with each other, so that a program can link them
-#   without the rest.
+#   It links the modules that tools/layers.txt names for it; LIBRARIES are wrapped libraries (private).
 function(etcd_module name)
-  cmake_parse_arguments(ARG "" "" "DEPS;LIBRARIES;TEST_DEPS;JOIN_APART" ${ARGN})
+  cmake_parse_arguments(ARG "" "" "LIBRARIES;TEST_DEPS" ${ARGN})
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc ${CMAKE_CURRENT_SOURCE_DIR}/[a-z]*/*.cc)
   set(tests ${sources})
   set(fuzzers ${sources})
@@ -23,11 +21,6 @@ function(etcd_module name)
   list(FILTER fuzzers INCLUDE REGEX "_fuzz\\.cc$")
   list(FILTER benches INCLUDE REGEX "_bench\\.cc$")
 
-  list(TRANSFORM ARG_JOIN_APART PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
-  list(REMOVE_ITEM sources ${ARG_JOIN_APART} "")
-  etcd_join(sources)
-  etcd_join(ARG_JOIN_APART)
-  list(APPEND sources ${ARG_JOIN_APART})
   if(sources)
     add_library(etcd_${name} STATIC ${sources})
     target_compile_options(etcd_${name} PRIVATE ${etcd_release_options})
@@ -38,7 +31,7 @@ function(etcd_module name)
     set(kind INTERFACE)
   endif()
   target_link_libraries(etcd_${name} ${kind} etcd_flags)
-  foreach(dep ${ARG_DEPS})
+  foreach(dep ${etcd_lower_modules})
     target_link_libraries(etcd_${name} ${kind} etcd_${dep})
   endforeach()
   if(sources)

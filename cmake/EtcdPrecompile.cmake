@@ -3,7 +3,7 @@
 #   Builds that do not join files get none: they show whether each file includes what it uses.
 #   Neither does the code of a release, whose bytes must not depend on a cache.
 set(etcd_precompiled_kinds "")
-if(ETCD_JOIN AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   if(BUILD_TESTING)
     list(APPEND etcd_precompiled_kinds tests)
   endif()
@@ -17,8 +17,8 @@ foreach(kind ${etcd_precompiled_kinds})
   add_library(etcd_precompiled_${kind} OBJECT EXCLUDE_FROM_ALL ${CMAKE_BINARY_DIR}/empty.cc)
   target_link_libraries(etcd_precompiled_${kind} PRIVATE etcd_flags)
   target_precompile_headers(etcd_precompiled_${kind} PRIVATE
-    <algorithm> <array> <atomic> <charconv> <chrono> <condition_variable> <deque> <functional> <limits>
-    <list> <map> <memory> <mutex> <optional> <set> <span> <string> <string_view> <thread>
+    <algorithm> <array> <atomic> <charconv> <chrono> <condition_variable> <deque> <format> <functional>
+    <limits> <list> <map> <memory> <mutex> <optional> <set> <span> <string> <string_view> <thread>
     <unordered_map> <utility> <variant> <vector> <tl/expected.hpp>)
   if(kind STREQUAL tests)
     target_precompile_headers(etcd_precompiled_tests PRIVATE <filesystem> <fstream> <gtest/gtest.h>)

@@ -31,6 +31,7 @@ function(etcd_program name)
     # Packaging reads there which libraries the program contains.
     target_link_options(${name} PRIVATE -Wl,--dependency-file=${CMAKE_BINARY_DIR}/bin/${name}.link.d)
     target_sources(${name} PRIVATE ${CMAKE_SOURCE_DIR}/cmake/static_program.cc)
+    set_target_properties(${name} PROPERTIES UNITY_BUILD OFF)  # Other programs link that object, too.
     # ld warns of functions of glibc that may load libraries of the host. static_program.cc has
     # others in their place, and calls getaddrinfo() by another name, of which ld does not warn if
     # that is made after the call.

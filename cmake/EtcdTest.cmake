@@ -26,7 +26,6 @@ endfunction()
 # etcd_test_program(name source... LIBRARIES target...): the gtest program `<name>_test`, and its test.
 function(etcd_test_program name)
   cmake_parse_arguments(ARG "" "" "LIBRARIES" ${ARGN})
-  etcd_join(ARG_UNPARSED_ARGUMENTS)
   add_executable(${name}_test ${ARG_UNPARSED_ARGUMENTS})
   target_link_libraries(${name}_test PRIVATE ${ARG_LIBRARIES} etcd_test_main)
   # Halves the time that tests take to compile; the code that they test is optimized.
@@ -37,9 +36,7 @@ endfunction()
 
 # etcd_test_helpers(module source...): the library `etcd_<module>_testing`, for the tests of any module.
 function(etcd_test_helpers module)
-  set(sources ${ARGN})
-  etcd_join(sources)
-  add_library(etcd_${module}_testing STATIC EXCLUDE_FROM_ALL ${sources})
+  add_library(etcd_${module}_testing STATIC EXCLUDE_FROM_ALL ${ARGN})
   target_link_libraries(etcd_${module}_testing PUBLIC etcd_${module})
   etcd_precompile(etcd_${module}_testing code)
 endfunction()

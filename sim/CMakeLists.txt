@@ -11,9 +11,6 @@ list(FILTER tests INCLUDE REGEX "_test\\.cc$")
 file(GLOB start CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/member/start/*.cc)
 list(FILTER start EXCLUDE REGEX "_test\\.cc$")
 
-etcd_join(start)
-etcd_join(sources)
-
 add_library(etcd_world STATIC ${sources} ${start})
 target_link_libraries(etcd_world PUBLIC
   etcd_node etcd_policy etcd_archive etcd_restore etcd_watch etcd_base_testing)

@@ -1,4 +1,4 @@
-etcd_module(api DEPS base mvcc watch cluster apply node rpc gateway trace TEST_DEPS etcd_api_testing)
+etcd_module(api TEST_DEPS etcd_api_testing)
 if(NOT BUILD_TESTING)
   return()
 endif()

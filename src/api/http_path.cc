@@ -1,30 +1,10 @@
 #include "api/http_path.h"
 
-#include <cctype>
+#include "base/percent.h"
 
 namespace etcd::api {
 
 namespace {
-
-// As Go's net/url: what stays as it is in a path.
-bool is_plain_in_path(char c) {
-  const auto byte = static_cast<unsigned char>(c);
-  return byte < 0x80 && (std::isalnum(byte) != 0 || std::string_view("-_.~$&+,/:;=@").find(c) != std::string_view::npos);
-}
-
-std::string escape_path(std::string_view path) {
-  constexpr std::string_view kHex = "0123456789ABCDEF";
-  std::string escaped;
-  for (const char c : path) {
-    if (is_plain_in_path(c)) {
-      escaped += c;
-      continue;
-    }
-    const auto byte = static_cast<unsigned char>(c);
-    escaped += {'%', kHex[byte >> 4], kHex[byte & 15]};
-  }
-  return escaped;
-}
 
 std::string escape_html(std::string_view text) {
   std::string escaped;
@@ -71,7 +51,7 @@ std::optional<rpc::HttpResponse> redirect_to_clean_path(const rpc::HttpRequest& 
 
 rpc::HttpResponse redirect_to(const rpc::HttpRequest& request, std::string_view path) {
   // The path goes out escaped once more than it came in: so does Go's.
-  std::string location = escape_path(path);
+  std::string location = base::percent_encode(path, base::kPlainInPath);
   if (!request.query.empty()) location.append("?").append(request.query);
   rpc::HttpResponse response{.status = 307, .headers = {{"Location", location}}, .body = {}};
   if (request.method == "GET" || request.method == "HEAD") {

@@ -1,4 +1,4 @@
-etcd_module(apply DEPS base raft bolt mvcc lease auth cluster TEST_DEPS etcd_apply_testing)
+etcd_module(apply TEST_DEPS etcd_apply_testing)
 if(NOT BUILD_TESTING)
   return()
 endif()

@@ -11,9 +11,9 @@
 #include "archive/time_stamp.h"
 #include "base/clock.h"
 #include "base/plant.h"
-#include "base/typed_time.h"
 #include "base/whole_number.h"
 #include "cluster/member.h"
+#include "text/typed_time.h"
 
 namespace etcd::archive {
 
@@ -174,7 +174,7 @@ Result<Target> parse_target(std::string_view text) {
   const auto revision = base::whole_number<std::int64_t>(text);
   if (revision && *revision > 0) return Target{.revision = Revision(*revision)};
   const auto now = std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now());
-  const auto time = base::parse_typed_time(text, now);
+  const auto time = text::parse_typed_time(text, now);
   if (time) return Target{.time_ms = time->time_since_epoch().count()};
   return fail(Errc::kInvalid, "\"" + std::string(text) +
                                   "\" is neither a time like 2027-01-31T10:14:59Z or \"15m ago\", "

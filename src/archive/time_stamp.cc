@@ -1,6 +1,7 @@
 #include "archive/time_stamp.h"
 
 #include "base/time_text.h"
+#include "text/typed_time.h"
 
 namespace etcd::archive {
 
@@ -22,7 +23,7 @@ std::string time_stamp(std::int64_t time_ms) {
 }
 
 std::optional<std::int64_t> parse_time(std::string_view text) {
-  return base::parse_time_ms(text);
+  return text::parse_time_ms(text);
 }
 
 }  // namespace etcd::archive

@@ -1,1 +1,1 @@
-etcd_module(auth DEPS base bolt LIBRARIES crypt crypto TEST_DEPS etcd_base_testing)
+etcd_module(auth LIBRARIES crypt crypto TEST_DEPS etcd_base_testing)

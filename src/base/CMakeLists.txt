@@ -1,4 +1,6 @@
-etcd_module(base JOIN_APART json_reader.cc DEPS LIBRARIES crypto TEST_DEPS etcd_base_testing)
+# A program that reads no JSON does not link this file.
+set_source_files_properties(json_reader.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+etcd_module(base LIBRARIES crypto TEST_DEPS etcd_base_testing)
 target_link_libraries(etcd_base PUBLIC pthread)
 if(NOT BUILD_TESTING)
   return()

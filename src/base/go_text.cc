@@ -1,5 +1,7 @@
 #include "base/go_text.h"
 
+#include <utf8.h>
+
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -29,13 +31,6 @@ void quote_ascii(std::string& out, char c) {
   }
 }
 
-// The code of a well-formed character of two bytes or more.
-std::uint32_t code_of(std::string_view character) {
-  std::uint32_t code = static_cast<unsigned char>(character[0]) & (0x7fu >> character.size());
-  for (const char byte : character.substr(1)) code = code << 6 | (static_cast<unsigned char>(byte) & 0x3f);
-  return code;
-}
-
 // Control and format characters, spaces but U+0020, line ends, and those for private use.
 bool is_invisible(std::uint32_t code) {
   constexpr std::array<std::pair<std::uint32_t, std::uint32_t>, 17> kRanges{
@@ -48,7 +43,7 @@ bool is_invisible(std::uint32_t code) {
 }
 
 void quote_wide(std::string& out, std::string_view character) {
-  const std::uint32_t code = code_of(character);
+  const std::uint32_t code = utf8::unchecked::peek_next(character.begin());
   if (!is_invisible(code)) {
     out += character;
     return;

@@ -1,5 +1,7 @@
 #include "base/hex.h"
 
+#include <charconv>
+
 namespace etcd::base {
 
 int hex_value(char digit) {
@@ -19,6 +21,11 @@ std::string to_hex(std::string_view bytes) {
     digits += kDigits[byte & 15];
   }
   return digits;
+}
+
+std::string hex_number(std::uint64_t number) {
+  char digits[16];
+  return {digits, std::to_chars(digits, std::end(digits), number, 16).ptr};
 }
 
 std::optional<std::string> from_hex(std::string_view digits) {

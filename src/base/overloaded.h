@@ -8,7 +8,5 @@ template <typename... Functions>
 struct Overloaded : Functions... {
   using Functions::operator()...;
 };
-template <typename... Functions>
-Overloaded(Functions...) -> Overloaded<Functions...>;  // clang 14 does not deduce it
 
 }  // namespace etcd::base

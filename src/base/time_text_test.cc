@@ -34,12 +34,6 @@ TEST_F(HostTime, FollowsTheZoneAndItsDaylightSaving) {
   EXPECT_EQ(in("GMT0BST,M3.5.0/1,M10.5.0", kJuly), "2026-07-02T04:04:05.000123+0100");
 }
 
-TEST(ParseTime, ReadsWhatGoPrints) {
-  EXPECT_EQ(parse_time_ms("2026-01-02T08:34:05.123456789+05:30"), kJanuary / 1'000'000 + 123);
-  EXPECT_EQ(parse_time_ms(utc_time(kJanuary)), kJanuary / 1'000'000);
-  EXPECT_EQ(parse_time_ms("2026-01-02T03:04:05"), std::nullopt);
-}
-
 TEST_F(HostTime, LeavesUtcAlone) {
   use("IST-5:30");
   EXPECT_EQ(utc_time(kJanuary), "2026-01-02T03:04:05.000123Z");

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/go_text.h"
-#include "base/hex.h"
+#include "base/percent.h"
 
 namespace etcd::base {
 
@@ -42,28 +42,12 @@ Result<std::string> unescape(std::string_view text, Part part) {
       continue;
     }
     const std::string_view escape = text.substr(i, 3);
-    const int high = escape.size() == 3 ? hex_value(escape[1]) : -1;
-    const int low = escape.size() == 3 ? hex_value(escape[2]) : -1;
-    const char decoded = static_cast<char>(high * 16 + low);
-    if (high < 0 || low < 0 || !escape_allowed(part, decoded)) {
+    const auto decoded = percent_decode(escape);
+    if (!decoded || !escape_allowed(part, decoded->front())) {
       return fail(Errc::kInvalid, "invalid URL escape " + go_quote(escape));
     }
-    out.push_back(decoded);
+    out += *decoded;
     i += 2;
-  }
-  return out;
-}
-
-std::string escape_path(std::string_view path) {
-  constexpr char kHex[] = "0123456789ABCDEF";
-  std::string out;
-  for (const char c : path) {
-    if (is_ascii(c) && (is_unreserved(c) || is_one_of(c, "$&+,/:;=@"))) {
-      out.push_back(c);
-    } else {
-      const unsigned value = static_cast<unsigned char>(c);
-      out.append({'%', kHex[value >> 4], kHex[value & 0xf]});
-    }
   }
   return out;
 }
@@ -221,7 +205,8 @@ Result<Url> Url::parse(std::string_view text) {
 std::string Url::to_string() const {
   std::string out = scheme.empty() ? "" : scheme + ":";
   if (!opaque.empty()) return out + opaque + tail;
-  std::string written_path = is_encoded_path(raw_path) ? raw_path : escape_path(path);
+  std::string written_path =
+      is_encoded_path(raw_path) ? raw_path : percent_encode(path, kPlainInPath);
   const bool has_authority = !host.empty() || !userinfo.empty();
   if (has_authority || (!scheme.empty() && !path.empty() && !omit_host)) {
     out += "//";

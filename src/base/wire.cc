@@ -1,5 +1,7 @@
 #include "base/wire.h"
 
+#include <utf8.h>
+
 #include <array>
 #include <cstring>
 #include <vector>
@@ -113,25 +115,7 @@ std::optional<WireField> WireReader::next() {
 }
 
 bool is_utf8(std::string_view text) {
-  const auto* at = reinterpret_cast<const unsigned char*>(text.data());
-  const auto* end = at + text.size();
-  while (at < end) {
-    if (*at < 0x80) {
-      ++at;
-      continue;
-    }
-    const int extra = (*at & 0xe0) == 0xc0 ? 1 : (*at & 0xf0) == 0xe0 ? 2 : (*at & 0xf8) == 0xf0 ? 3 : 0;
-    if (extra == 0 || end - at <= extra) return false;
-    std::uint32_t point = *at & (0x3fu >> extra);
-    for (int i = 1; i <= extra; ++i) {
-      if ((at[i] & 0xc0) != 0x80) return false;
-      point = (point << 6) | (at[i] & 0x3fu);
-    }
-    constexpr std::uint32_t kSmallest[] = {0, 0x80, 0x800, 0x10000};
-    if (point < kSmallest[extra] || point > 0x10ffff || (point >= 0xd800 && point <= 0xdfff)) return false;
-    at += extra + 1;
-  }
-  return true;
+  return utf8::is_valid(text.begin(), text.end());
 }
 
 std::size_t character_length(std::string_view text) {

@@ -1,1 +1,1 @@
-etcd_module(bolt DEPS base TEST_DEPS etcd_base_testing)
+etcd_module(bolt TEST_DEPS etcd_base_testing)

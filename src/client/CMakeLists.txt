@@ -1,8 +1,10 @@
-# The programs of this project use only the single-threaded client, and do not link these files.
-file(GLOB threaded RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS threaded/*.cc)
-list(FILTER threaded EXCLUDE REGEX "_test\\.cc$")
-etcd_module(client DEPS base tls rpc TEST_DEPS etcd_rpc_testing protobuf
-            JOIN_APART stream.cc txn.cc ${threaded})
+etcd_module(client TEST_DEPS etcd_rpc_testing protobuf)
+# The programs of this project use only the single-threaded client, and do not link the second group.
+get_target_property(sources etcd_client SOURCES)
+set_source_files_properties(${sources} PROPERTIES UNITY_GROUP plain)
+list(FILTER sources INCLUDE REGEX "/(threaded/[a-z_]+|stream|txn)\\.cc$")
+set_source_files_properties(${sources} PROPERTIES UNITY_GROUP threaded)
+set_target_properties(etcd_client PROPERTIES UNITY_BUILD_MODE GROUP)
 
 # fields_test.cc compares the client's messages with this description of the protocol.
 if(BUILD_TESTING)

@@ -1,8 +1,8 @@
 #include "client/claim.h"
 
-#include <charconv>
 #include <utility>
 
+#include "base/hex.h"
 #include "client/deletion_watch.h"
 #include "client/watch.h"
 
@@ -15,12 +15,6 @@ constexpr const char* kNotRenewed = "the lease was not renewed within its TTL";
 
 tl::unexpected<Error> pass(Error error) {
   return tl::unexpected<Error>(std::move(error));
-}
-
-std::string hex(std::int64_t id) {
-  char text[16];
-  const auto end = std::to_chars(text, text + sizeof text, static_cast<std::uint64_t>(id), 16);
-  return std::string(text, end.ptr);
 }
 
 RequestOp get(RangeRequest request) {
@@ -92,7 +86,7 @@ Result<void> Claim::take_lease() {
   const auto granted = client_.call(LeaseGrantRequest{.TTL = ttl_.count()});
   if (!granted) return pass(granted.error());
   lease_ = granted->ID;
-  key_ = prefix_ + hex(lease_);
+  key_ = prefix_ + base::hex_number(static_cast<std::uint64_t>(lease_));
   const auto on_lost = [this](const Error& error) {
     if (!is_lost()) lose(error.code == Code::kNotFound ? kKeyIsGone : error.text());
   };

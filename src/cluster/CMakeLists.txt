@@ -1,1 +1,1 @@
-etcd_module(cluster DEPS base bolt LIBRARIES crypto)
+etcd_module(cluster LIBRARIES crypto)

@@ -1,5 +1,6 @@
 #include "cluster/member.h"
 
+#include "base/hex.h"
 #include "base/json_reader.h"
 #include "base/json_writer.h"
 #include "base/whole_number.h"
@@ -37,12 +38,7 @@ Result<Member> read_member(const base::JsonReader& json) {
 }  // namespace
 
 std::string to_hex(std::uint64_t id) {
-  std::string digits;
-  do {
-    digits.insert(digits.begin(), "0123456789abcdef"[id & 15]);
-    id >>= 4;
-  } while (id != 0);
-  return digits;
+  return base::hex_number(id);
 }
 
 std::optional<std::uint64_t> parse_hex_id(std::string_view text) {

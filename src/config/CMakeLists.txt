@@ -12,4 +12,4 @@ if(EXISTS "${git_log}")
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${git_log})
 endif()
 
-etcd_module(config DEPS base cluster LIBRARIES yaml-cpp TEST_DEPS etcd_base_testing)
+etcd_module(config LIBRARIES yaml-cpp TEST_DEPS etcd_base_testing)

@@ -1,6 +1,11 @@
 #include "config/config_text.h"
 
-#include <cstdint>
+#include <utf8.h>
+
+#include <algorithm>
+#include <bit>
+#include <cstring>
+#include <iterator>
 
 #include "base/wire.h"
 
@@ -10,37 +15,25 @@ namespace {
 
 constexpr std::string_view kNotUtf8 = "\xff";
 
-void append_utf8(std::string& out, std::uint32_t code) {
-  const auto tail = [code](int shift) { return static_cast<char>(0x80 | (code >> shift & 0x3f)); };
-  if (code < 0x80) {
-    out += static_cast<char>(code);
-  } else if (code < 0x800) {
-    out += {static_cast<char>(0xc0 | code >> 6), tail(0)};
-  } else if (code < 0x10000) {
-    out += {static_cast<char>(0xe0 | code >> 12), tail(6), tail(0)};
-  } else {
-    out += {static_cast<char>(0xf0 | code >> 18), tail(12), tail(6), tail(0)};
+// The result ends with a byte that is not UTF-8 at half a pair of surrogates or half a unit.
+std::string from_utf16(std::string_view bytes, std::endian order) {
+  std::u16string units(bytes.size() / 2, 0);
+  std::memcpy(units.data(), bytes.data(), units.size() * 2);
+  if (order != std::endian::native)
+    std::ranges::transform(units, units.begin(), std::byteswap<char16_t>);
+  std::string out;
+  try {
+    utf8::utf16to8(units.begin(), units.end(), std::back_inserter(out));
+  } catch (const utf8::exception&) {
+    return out.append(kNotUtf8);
   }
+  return out.append(bytes.size() % 2 == 0 ? "" : kNotUtf8);
 }
 
-// Half a pair of surrogates and half a unit become bytes that are not UTF-8.
-std::string from_utf16(std::string_view bytes, bool big_endian) {
-  const auto unit = [&](std::size_t at) -> std::uint32_t {
-    const std::uint32_t first = static_cast<unsigned char>(bytes[at]);
-    const std::uint32_t second = static_cast<unsigned char>(bytes[at + 1]);
-    return big_endian ? first << 8 | second : second << 8 | first;
-  };
-  std::string out;
-  std::size_t at = 0;
-  for (; at + 1 < bytes.size(); at += 2) {
-    const std::uint32_t high = unit(at);
-    const std::uint32_t low = high >> 10 == 0x36 && at + 3 < bytes.size() ? unit(at + 2) : 0;
-    const bool is_pair = low >> 10 == 0x37;
-    append_utf8(out, is_pair ? 0x10000 + ((high & 0x3ff) << 10) + (low & 0x3ff) : high);
-    if (is_pair) at += 2;
-  }
-  if (at < bytes.size()) out += kNotUtf8;
-  return out;
+std::string as_utf8(std::string_view file) {
+  if (file.starts_with("\xff\xfe")) return from_utf16(file, std::endian::little);
+  if (file.starts_with("\xfe\xff")) return from_utf16(file, std::endian::big);
+  return std::string(file);
 }
 
 bool is_line_end(std::string_view character) {
@@ -63,18 +56,12 @@ tl::unexpected<Error> refuse(std::size_t line, std::string_view why) {
 
 }  // namespace
 
-std::string as_utf8(std::string_view file) {
-  if (file.starts_with("\xff\xfe")) return from_utf16(file, false);
-  if (file.starts_with("\xfe\xff")) return from_utf16(file, true);
-  return std::string(file);
-}
-
 Result<std::string> config_text(std::string_view file) {
-  const std::string utf8 = as_utf8(file);
+  const std::string text = as_utf8(file);
   std::string out;
-  out.reserve(utf8.size());
+  out.reserve(text.size());
   std::size_t line = 1;
-  for (std::string_view rest = utf8; !rest.empty();) {
+  for (std::string_view rest = text; !rest.empty();) {
     const std::size_t length = base::character_length(rest);
     if (length == 0) {
       return refuse(line,

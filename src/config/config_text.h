@@ -10,9 +10,6 @@ namespace etcd::config {
 
 inline constexpr std::string_view kByteOrderMark = "\ufeff";
 
-// Converts a file that begins with a byte-order mark of UTF-16. Any other is returned as it is.
-std::string as_utf8(std::string_view file);
-
 // The file as UTF-8 with lines that end in '\n'. As in Go's yaml it may be UTF-8, or UTF-16 with a
 // byte-order mark, and its lines may end in CR, LF, both, or one of Unicode's separators. Errors:
 // kInvalid for bytes that are no such text and for control characters, naming the line.

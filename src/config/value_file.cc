@@ -23,11 +23,10 @@ Result<std::string> only_line(std::string text, const std::string& path) {
 
 Result<std::string> read_value_file(base::FileSystem& files, const std::string& path) {
   TRY_ASSIGN(const std::string bytes, base::read_whole_file(files, path, kMaxValueBytes));
-  const std::string utf8 = as_utf8(bytes);
-  std::string_view rest = utf8;
+  std::string_view rest = bytes;
   if (rest.starts_with(kByteOrderMark)) rest.remove_prefix(kByteOrderMark.size());
   if (rest.find('\0') != std::string_view::npos)
-    return fail(Errc::kInvalid, path + " has a zero byte; is it UTF-16 without a byte-order mark?");
+    return fail(Errc::kInvalid, path + " has a zero byte; save it as UTF-8, not as UTF-16");
   std::string text;
   for (rest = rest.substr(0, rest.find_last_not_of("\r\n") + 1); !rest.empty();
        rest.remove_prefix(1)) {

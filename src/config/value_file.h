@@ -8,8 +8,8 @@
 
 namespace etcd::config {
 
-// Returns the text as UTF-8 without a byte-order mark. Its lines are separated by '\n', and line
-// ends at its end are dropped. Other bytes stay, since a password may have any but 0.
+// Returns the text without a byte-order mark. Its lines are separated by '\n', and line ends
+// at its end are dropped. Other bytes stay, since a password may have any but 0.
 // Errors name the file: those of `files`; kInvalid.
 Result<std::string> read_value_file(base::FileSystem& files, const std::string& path);
 

@@ -24,8 +24,7 @@ class ValueFile : public testing::Test {
 
 TEST_F(ValueFile, ReadsWhatEditorsSave) {
   for (const std::string& bytes :
-       {"é 1"s, "é 1\n"s, "é 1\r\n"s, "é 1\r"s, "é 1\n\n"s, "\ufeffé 1\r\n\r\n"s,
-        "\xff\xfe\xe9\0 \0001\0\r\0\n\0"s, "\xfe\xff\0\xe9\0 \0001"s}) {
+       {"é 1"s, "é 1\n"s, "é 1\r\n"s, "é 1\r"s, "é 1\n\n"s, "\ufeffé 1\r\n\r\n"s}) {
     EXPECT_EQ(read_one_line(files_, with(bytes)).value_or("?"), "é 1") << bytes;
     EXPECT_EQ(read_flag_file(files_, path_).value_or("?"), "é 1") << bytes;
   }
@@ -45,7 +44,7 @@ TEST_F(ValueFile, TakesSeveralLinesOnlyWhereTheyMakeSense) {
 }
 
 TEST_F(ValueFile, NamesTheFileThatItRejects) {
-  for (const std::string& bytes : {"a\0b\0"s, std::string(2 << 20, 'x')}) {
+  for (const std::string& bytes : {"a\0b\0"s, "\xff\xfe\xe9\0\n\0"s, std::string(2 << 20, 'x')}) {
     const auto value = read_value_file(files_, with(bytes));
     ASSERT_FALSE(value);
     EXPECT_NE(value.error().detail.find(path_), std::string::npos) << value.error().detail;

@@ -4,7 +4,7 @@
 #include <array>
 
 #include "base/go_text.h"
-#include "base/hex.h"
+#include "base/percent.h"
 #include "base/url.h"
 
 namespace etcd::console {
@@ -64,12 +64,6 @@ bool is_same_secret(std::string_view given, std::string_view secret) {
   return difference == 0;
 }
 
-std::string percent_encoded(std::string_view bytes) {
-  std::string text;
-  for (const char byte : bytes) text += '%' + base::to_hex({&byte, 1});
-  return text;
-}
-
 }  // namespace
 
 std::optional<rpc::HttpResponse> refuse_visitor(const Access& access,
@@ -121,7 +115,7 @@ std::optional<Page> allowed_page(std::string_view name, const rpc::HttpRequest& 
     const std::vector<std::string> values = request.query_values(parameter);
     if (values.empty()) continue;
     page.query.append(page.query.empty() ? "" : "&").append(parameter);
-    page.query += '=' + percent_encoded(values.front());
+    page.query += '=' + base::percent_encode(values.front());
   }
   return page;
 }

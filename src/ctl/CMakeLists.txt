@@ -1,2 +1,2 @@
-etcd_module(ctl DEPS base cluster cli client dns rpc kube tls console)
+etcd_module(ctl)
 etcd_program(etcdctl main.cc LIBRARIES etcd_ctl)

@@ -1,17 +1,11 @@
 #include "ctl/answers.h"
 
-#include <cstdio>
+#include "base/hex.h"
 
 namespace etcd::ctl {
 
-std::string hex_id(std::uint64_t id) {
-  char text[17];
-  std::snprintf(text, sizeof text, "%llx", static_cast<unsigned long long>(id));
-  return text;
-}
-
 std::string id_field(std::string_view name, std::uint64_t id, bool hex) {
-  return cli::field(name, hex ? hex_id(id) : std::to_string(id));
+  return cli::field(name, hex ? base::hex_number(id) : std::to_string(id));
 }
 
 std::string header_fields(const client::ResponseHeader& header, bool hex) {

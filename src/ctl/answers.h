@@ -106,7 +106,6 @@ std::string kv_fields(std::string_view prefix, const client::KeyValue& kv, bool 
 // `"ID" : 123`, or with `hex` without leading zeros.
 std::string id_field(std::string_view name, std::uint64_t id, bool hex);
 
-std::string hex_id(std::uint64_t id);  // "8e9e05c52164694d", without leading zeros
 using cli::lease_text;
 
 // Prints key and value in the `simple` format, one line for each.

@@ -2,6 +2,7 @@
 #include <memory>
 
 #include "base/go_text.h"
+#include "base/hex.h"
 #include "base/json_writer.h"
 #include "ctl/answers.h"
 #include "ctl/client_lists.h"
@@ -53,7 +54,7 @@ std::string pages_as_json(const std::vector<MemberPage>& pages) {
   base::JsonWriter json;
   json.begin_object().key("members").begin_array();
   for (const MemberPage& page : pages) {
-    json.begin_object().key("name").text(page.name).key("id").text(hex_id(page.id));
+    json.begin_object().key("name").text(page.name).key("id").text(base::hex_number(page.id));
     json.key("go").boolean(page.is_go);
     if (page.error.empty()) {
       json.key("page").raw(base::trimmed(page.body));

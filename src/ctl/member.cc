@@ -2,6 +2,7 @@
 #include <memory>
 
 #include "base/go_text.h"
+#include "base/hex.h"
 #include "base/url.h"
 #include "cli/numbers.h"
 #include "ctl/answers.h"
@@ -16,7 +17,7 @@ const std::vector<std::string> kHeadings = {"ID",         "Status",       "Name"
                                             "Peer Addrs", "Client Addrs", "Is Learner"};
 
 std::vector<std::string> row_of(const client::Member& member) {
-  return {hex_id(member.ID),
+  return {base::hex_number(member.ID),
           member.name.empty() ? "unstarted" : "started",
           member.name,
           base::join(member.peerURLs, ","),
@@ -26,7 +27,7 @@ std::vector<std::string> row_of(const client::Member& member) {
 
 // Go's etcdctl pads ids to 16 characters in sentences.
 std::string wide_id(std::uint64_t id) {
-  const std::string text = hex_id(id);
+  const std::string text = base::hex_number(id);
   return std::string(16 - text.size(), ' ') + text;
 }
 
@@ -34,9 +35,9 @@ std::string wide_id(std::uint64_t id) {
 void write_hex_json(base::JsonWriter& json, const client::ResponseHeader& header) {
   json.begin_object()
       .key("cluster_id")
-      .text(hex_id(header.cluster_id))
+      .text(base::hex_number(header.cluster_id))
       .key("member_id")
-      .text(hex_id(header.member_id));
+      .text(base::hex_number(header.member_id));
   if (header.revision != 0) json.key("revision").number(header.revision);
   if (header.raft_term != 0) json.key("raft_term").number(header.raft_term);
   json.end_object();
@@ -44,7 +45,7 @@ void write_hex_json(base::JsonWriter& json, const client::ResponseHeader& header
 void write_hex_json(base::JsonWriter& json, const client::Member& member) {
   client::Member rest = member;
   rest.ID = 0;
-  json.begin_object().key("ID").text(hex_id(member.ID));
+  json.begin_object().key("ID").text(base::hex_number(member.ID));
   client::each_field(rest, JsonFields(json));
   json.end_object();
 }

@@ -1,3 +1,4 @@
+#include "base/hex.h"
 #include "base/url.h"
 #include "cli/numbers.h"
 #include "ctl/answers.h"
@@ -37,8 +38,8 @@ cli::Outcome move_leader(Session& session, const cli::Arguments& arguments) {
   const auto response = client->call(client::MoveLeaderRequest{*target});
   if (!response) return fail(failure_of(response.error()));
   show(session, *response, {.simple = [&] {
-         cli::print_line("Leadership transferred from " + hex_id(leader.id) + " to " +
-                         hex_id(*target));
+         cli::print_line("Leadership transferred from " + base::hex_number(leader.id) + " to " +
+                         base::hex_number(*target));
        }});
   return {};
 }

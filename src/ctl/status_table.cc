@@ -1,6 +1,7 @@
 #include "ctl/status_table.h"
 
 #include "base/go_text.h"
+#include "base/hex.h"
 #include "base/url.h"
 #include "ctl/answers.h"
 
@@ -45,7 +46,7 @@ std::vector<std::string> status_row(const std::string& endpoint,
                                     const client::StatusResponse& status) {
   const client::DowngradeInfo downgrade = status.downgradeInfo.value_or(client::DowngradeInfo{});
   return {endpoint,
-          hex_id(status.header.member_id),
+          base::hex_number(status.header.member_id),
           status.version,
           status.storageVersion,
           size_text(status.dbSize),

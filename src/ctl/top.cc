@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "base/clock.h"
+#include "base/hex.h"
 #include "base/json_writer.h"
 #include "base/log.h"
 #include "base/url.h"
@@ -166,7 +167,7 @@ void print_top_json(const std::string& time, const std::vector<TopRow>& rows,
   json.begin_object().key("time").text(time).key("members").begin_array();
   for (const TopRow& row : rows) {
     const MemberSample& sample = row.sample;
-    json.begin_object().key("name").text(sample.name).key("id").text(hex_id(sample.id));
+    json.begin_object().key("name").text(sample.name).key("id").text(base::hex_number(sample.id));
     json.key("role").text(role_of(sample));
     if (sample.status) {
       write_figures(json, row, *sample.status);

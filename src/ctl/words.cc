@@ -1,6 +1,9 @@
 #include "ctl/words.h"
 
+#include <utf8.h>
+
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/hex.h"
@@ -14,25 +17,6 @@ constexpr std::size_t kMaxWords = 65536;
 
 bool is_space(char c) {
   return c == ' ' || (c >= '\t' && c <= '\r' && c != '\v');
-}
-
-void append_utf8(std::string& out, std::uint32_t code) {
-  const auto tail = [&](int shift) { out += static_cast<char>(0x80 | (code >> shift & 0x3f)); };
-  if (code < 0x80) {
-    out += static_cast<char>(code);
-  } else if (code < 0x800) {
-    out += static_cast<char>(0xc0 | code >> 6);
-    tail(0);
-  } else if (code < 0x10000) {
-    out += static_cast<char>(0xe0 | code >> 12);
-    tail(6);
-    tail(0);
-  } else {
-    out += static_cast<char>(0xf0 | code >> 18);
-    tail(12);
-    tail(6);
-    tail(0);
-  }
 }
 
 // Removes a number with `count` digits from the front. Returns nothing if there are fewer.
@@ -73,7 +57,7 @@ bool take_escape(std::string_view& rest, std::string& out) {
   if (digits == 2) {
     out += static_cast<char>(*value);
   } else {
-    append_utf8(out, *value);
+    utf8::append(*value, std::back_inserter(out));
   }
   return true;
 }

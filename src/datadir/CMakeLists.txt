@@ -1,1 +1,1 @@
-etcd_module(datadir DEPS base wal bolt apply TEST_DEPS etcd_base_testing)
+etcd_module(datadir TEST_DEPS etcd_base_testing)

@@ -1,1 +1,1 @@
-etcd_module(dns DEPS base rpc LIBRARIES resolv)
+etcd_module(dns LIBRARIES resolv)

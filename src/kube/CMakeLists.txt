@@ -1,1 +1,1 @@
-etcd_module(kube DEPS base client LIBRARIES z)
+etcd_module(kube LIBRARIES z)

@@ -1,1 +1,1 @@
-etcd_module(lease DEPS base bolt)
+etcd_module(lease)

@@ -1,1 +1,1 @@
-etcd_module(mvcc DEPS base bolt TEST_DEPS etcd_base_testing)
+etcd_module(mvcc TEST_DEPS etcd_base_testing)

@@ -1,4 +1,4 @@
-etcd_module(node DEPS base raft wal bolt mvcc lease auth cluster apply datadir TEST_DEPS etcd_node_testing etcd_base_testing)
+etcd_module(node TEST_DEPS etcd_node_testing etcd_base_testing)
 if(NOT BUILD_TESTING)
   return()
 endif()

@@ -1,1 +1,1 @@
-etcd_module(peer DEPS base raft bolt cluster node tls rpc TEST_DEPS etcd_base_testing etcd_rpc_testing)
+etcd_module(peer TEST_DEPS etcd_base_testing etcd_rpc_testing)

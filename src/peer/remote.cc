@@ -5,12 +5,12 @@
 
 #include "base/go_text.h"
 #include "base/json_reader.h"
-#include "base/time_text.h"
 #include "peer/pipeline.h"
 #include "peer/snapshot_sending.h"
 #include "peer/stream_reader.h"
 #include "peer/stream_writer.h"
 #include "raft/message_codec.h"
+#include "text/typed_time.h"
 
 namespace etcd::peer {
 
@@ -211,7 +211,7 @@ void Remote::check_clock(const std::string& probe_answer) {
   std::string text;
   const auto json = base::JsonReader::parse(probe_answer);
   if (!json || !json->read("Now", text)) return;
-  const auto remote_ms = base::parse_time_ms(text);
+  const auto remote_ms = text::parse_time_ms(text);
   if (!remote_ms || round_trip_ns_ > kMostNs) return;
   const std::int64_t drift_ns = clock.wall_ns() - *remote_ms * 1'000'000 - round_trip_ns_ / 2;
   const std::int64_t now_ns = clock.monotonic_ns();

@@ -22,3 +22,4 @@ if(ETCD_SANITIZE)  # Optimizing would double the time to compile, and these clas
 endif()
 target_include_directories(etcd_proto SYSTEM PUBLIC ${generated})
 target_link_libraries(etcd_proto PUBLIC protobuf Threads::Threads)
+set_target_properties(etcd_proto PROPERTIES UNITY_BUILD OFF)  # The generated files repeat names.

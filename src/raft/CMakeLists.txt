@@ -1,4 +1,4 @@
-etcd_module(raft DEPS base)
+etcd_module(raft)
 if(NOT BUILD_TESTING)
   return()
 endif()

@@ -1,8 +1,8 @@
 #include "raft/membership.h"
 
 #include <algorithm>
-#include <charconv>
 
+#include "base/hex.h"
 #include "raft/codec.h"
 #include "raft/message_codec.h"
 
@@ -92,9 +92,7 @@ Result<Members> checked(Members members) {
 }
 
 std::string hex(MemberId id) {
-  char digits[16];
-  auto end = std::to_chars(digits, digits + sizeof digits, id.value, 16).ptr;
-  return std::string(digits, end);
+  return base::hex_number(id.value);
 }
 
 std::string describe(const Ids& ids) {

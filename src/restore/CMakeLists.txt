@@ -1,1 +1,1 @@
-etcd_module(restore DEPS base raft wal bolt mvcc cluster apply datadir archive)
+etcd_module(restore)

@@ -1,4 +1,4 @@
-etcd_module(rpc DEPS base tls LIBRARIES nghttp2 z TEST_DEPS etcd_rpc_testing etcd_tls_testing nghttp2 z)
+etcd_module(rpc LIBRARIES nghttp2 z TEST_DEPS etcd_rpc_testing etcd_tls_testing nghttp2 z)
 if(NOT BUILD_TESTING)
   return()
 endif()

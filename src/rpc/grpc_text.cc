@@ -5,7 +5,8 @@
 
 #include "base/base64.h"
 #include "base/go_text.h"
-#include "base/hex.h"
+#include "base/percent.h"
+#include "base/wire.h"
 
 namespace etcd::rpc {
 
@@ -14,41 +15,8 @@ namespace {
 constexpr std::string_view kGrpcContentType = "application/grpc";
 constexpr std::size_t kMaxTimeoutText = 9;  // eight digits and the unit
 
-bool is_plain(unsigned char c) {
-  return c >= ' ' && c <= '~' && c != '%';
-}
-
-void put_percent(std::string& out, unsigned char c) {
-  static constexpr char kDigits[] = "0123456789ABCDEF";
-  out += '%';
-  out += kDigits[c >> 4];
-  out += kDigits[c & 15];
-}
-
-bool is_continuation(unsigned char c) {
-  return (c & 0xc0) == 0x80;
-}
-
-// The length of the well-formed UTF-8 sequence at the front of `text` (RFC 3629), 0 if there is none.
-std::size_t utf8_length(std::string_view text) {
-  const auto byte = [&](std::size_t i) { return i < text.size() ? static_cast<unsigned char>(text[i]) : 0U; };
-  const unsigned first = byte(0);
-  if (first < 0x80) return 1;
-  if (first >= 0xc2 && first <= 0xdf) return is_continuation(static_cast<unsigned char>(byte(1))) ? 2 : 0;
-  const unsigned second = byte(1);
-  const bool third_ok = is_continuation(static_cast<unsigned char>(byte(2)));
-  if (first >= 0xe0 && first <= 0xef) {
-    const unsigned low = first == 0xe0 ? 0xa0 : 0x80;
-    const unsigned high = first == 0xed ? 0x9f : 0xbf;
-    return second >= low && second <= high && third_ok ? 3 : 0;
-  }
-  if (first >= 0xf0 && first <= 0xf4) {
-    const unsigned low = first == 0xf0 ? 0x90 : 0x80;
-    const unsigned high = first == 0xf4 ? 0x8f : 0xbf;
-    return second >= low && second <= high && third_ok && is_continuation(static_cast<unsigned char>(byte(3))) ? 4 : 0;
-  }
-  return 0;
-}
+// All printable ASCII characters but '%'.
+constexpr std::string_view kPlainInMessage = R"( !"#$&'()*+,/:;<=>?@[\]^`{|})";
 
 }  // namespace
 
@@ -99,39 +67,16 @@ std::string encode_timeout(std::int64_t ns) {
 }
 
 std::string encode_message(std::string_view message) {
-  std::string out;
-  out.reserve(message.size());
-  while (!message.empty()) {
-    const std::size_t length = utf8_length(message);
-    if (length == 0) {
-      out += "%EF%BF%BD";
-    } else {
-      for (const char c : message.substr(0, length)) {
-        const auto byte = static_cast<unsigned char>(c);
-        is_plain(byte) ? void(out += c) : put_percent(out, byte);
-      }
-    }
-    message.remove_prefix(length == 0 ? 1 : length);
+  std::string valid;
+  for (std::size_t length = 0; !message.empty(); message.remove_prefix(std::max(length, 1UZ))) {
+    length = base::character_length(message);
+    valid += length == 0 ? "\ufffd" : message.substr(0, length);
   }
-  return out;
+  return base::percent_encode(valid, kPlainInMessage);
 }
 
 std::string decode_message(std::string_view encoded) {
-  std::string out;
-  out.reserve(encoded.size());
-  for (std::size_t i = 0; i < encoded.size(); ++i) {
-    if (encoded[i] == '%' && i + 2 < encoded.size()) {
-      const int high = base::hex_value(encoded[i + 1]);
-      const int low = base::hex_value(encoded[i + 2]);
-      if (high >= 0 && low >= 0) {
-        out += static_cast<char>(high * 16 + low);
-        i += 2;
-        continue;
-      }
-    }
-    out += encoded[i];
-  }
-  return out;
+  return base::percent_decode(encoded).value_or(std::string(encoded));
 }
 
 std::optional<std::string_view> content_subtype(std::string_view content_type) {

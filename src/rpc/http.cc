@@ -3,7 +3,7 @@
 #include <array>
 #include <charconv>
 
-#include "base/hex.h"
+#include "base/percent.h"
 #include "rpc/exchange.h"
 #include "rpc/http_text.h"
 #include "rpc/local_call.h"
@@ -11,6 +11,12 @@
 namespace etcd::rpc {
 
 namespace {
+
+std::optional<std::string> decode_query_part(std::string_view part) {
+  std::string text(part);
+  std::ranges::replace(text, '+', ' ');
+  return base::percent_decode(text);
+}
 
 struct Phrase {
   int status;
@@ -67,9 +73,9 @@ std::vector<std::string> HttpRequest::query_values(std::string_view name) const 
     rest.remove_prefix(std::min(rest.size(), pair.size() + 1));
     if (pair.find(';') != std::string_view::npos) continue;
     const std::size_t equals = pair.find('=');
-    const auto key = percent_decode(pair.substr(0, equals), true);
+    const auto key = decode_query_part(pair.substr(0, equals));
     if (!key || *key != name || pair.empty()) continue;
-    auto value = percent_decode(equals == std::string_view::npos ? "" : pair.substr(equals + 1), true);
+    auto value = decode_query_part(equals == pair.npos ? "" : pair.substr(equals + 1));
     if (value) values.push_back(std::move(*value));
   }
   return values;
@@ -172,7 +178,7 @@ bool set_target(HttpRequest& request, std::string_view target) {
   }
   const std::size_t mark = target.find('?');
   if (mark != std::string_view::npos) request.query = target.substr(mark + 1);
-  auto path = percent_decode(target.substr(0, mark), false);
+  auto path = base::percent_decode(target.substr(0, mark));
   if (!path) return false;
   request.path = path->empty() ? "/" : std::move(*path);
   return true;
@@ -188,23 +194,6 @@ std::optional<HttpRequest> http_request_of(Metadata fields, base::SharedBytes bo
   request.body = std::move(body);
   request.peer = std::move(peer);
   return request;
-}
-
-std::optional<std::string> percent_decode(std::string_view text, bool plus) {
-  std::string out;
-  out.reserve(text.size());
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '%') {
-      const int high = i + 2 < text.size() ? base::hex_value(text[i + 1]) : -1;
-      const int low = i + 2 < text.size() ? base::hex_value(text[i + 2]) : -1;
-      if (high < 0 || low < 0) return std::nullopt;
-      out += static_cast<char>(high * 16 + low);
-      i += 2;
-    } else {
-      out += plus && text[i] == '+' ? ' ' : text[i];
-    }
-  }
-  return out;
 }
 
 }  // namespace etcd::rpc

@@ -28,7 +28,4 @@ bool set_target(HttpRequest& request, std::string_view target);
 // A request from HTTP/2's fields; nothing if they don't make one.
 std::optional<HttpRequest> http_request_of(Metadata fields, base::SharedBytes body, std::shared_ptr<const Peer> peer);
 
-// "%41" -> "A"; nothing if a '%' isn't followed by two hex digits. With `plus`, "+" is a space, as in queries.
-std::optional<std::string> percent_decode(std::string_view text, bool plus);
-
 }  // namespace etcd::rpc

@@ -7,6 +7,7 @@
 
 #include "base/base64.h"
 #include "base/go_text.h"
+#include "base/percent.h"
 #include "base/url.h"
 #include "base/whole_number.h"
 #include "rpc/http_text.h"
@@ -48,7 +49,7 @@ std::string read_variable(const ProxyChoice::Variables& variable, const std::str
 
 std::string basic_authorization(const std::string& userinfo) {
   if (userinfo.empty()) return {};
-  std::string credentials = percent_decode(userinfo, false).value_or(userinfo);
+  std::string credentials = base::percent_decode(userinfo).value_or(userinfo);
   if (userinfo.find(':') == std::string::npos) credentials += ':';
   return "Basic " + base::base64_encode(credentials);
 }

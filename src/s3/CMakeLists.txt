@@ -1,4 +1,4 @@
-etcd_module(s3 DEPS base tls rpc cluster config archive ticket LIBRARIES crypto TEST_DEPS etcd_tls_testing)
+etcd_module(s3 LIBRARIES crypto pugixml TEST_DEPS etcd_tls_testing)
 if(NOT BUILD_TESTING)
   return()
 endif()

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/percent.h"
 #include "base/sha256.h"
 #include "base/url.h"
 
@@ -100,8 +101,8 @@ BlockingHttp::Request Client::signed_request(const Request& request, Endpoint en
                                              const Credentials& credentials) const {
   std::string query;
   for (const auto& [name, value] : request.query)
-    query.append(query.empty() ? "" : "&").append(name).append("=").append(uri_encode(value));
-  endpoint.path += uri_encode(request.key, {.keeps_slashes = true});
+    query.append(query.empty() ? "" : "&").append(name).append("=").append(base::percent_encode(value));
+  endpoint.path += base::percent_encode(request.key, "/");
   rpc::HttpFields headers =
       sign({.method = request.method,
             .host = endpoint.host,

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/go_text.h"
+#include "base/percent.h"
 #include "base/sha256.h"
 #include "base/whole_file.h"
 #include "s3/responses.h"
@@ -41,10 +42,10 @@ Result<Credentials> from_source(const std::string& source, Result<Credentials> f
 }
 
 std::string role_form(const std::string& action, const Role& role) {
-  std::string form = "Action=" + action + "&Version=2011-06-15&RoleArn=" + uri_encode(role.arn) +
-                     "&RoleSessionName=" + uri_encode(role.session_name);
+  std::string form = "Action=" + action + "&Version=2011-06-15&RoleArn=" + base::percent_encode(role.arn) +
+                     "&RoleSessionName=" + base::percent_encode(role.session_name);
   if (!role.duration_seconds.empty())
-    form += "&DurationSeconds=" + uri_encode(role.duration_seconds);
+    form += "&DurationSeconds=" + base::percent_encode(role.duration_seconds);
   return form;
 }
 
@@ -104,7 +105,7 @@ struct CredentialFetch {
 
   Result<Credentials> assume(const Role& role, const Credentials& caller) const {
     std::string form = role_form("AssumeRole", role);
-    if (!role.external_id.empty()) form += "&ExternalId=" + uri_encode(role.external_id);
+    if (!role.external_id.empty()) form += "&ExternalId=" + base::percent_encode(role.external_id);
     const rpc::HttpFields headers =
         sign({.method = "POST",
               .host = role.sts.host,
@@ -120,9 +121,9 @@ struct CredentialFetch {
   Result<Credentials> exchange_token(const WebIdentity& identity) const {
     TRY_ASSIGN(const std::string token, read_token(identity.token_file));
     const std::string form = role_form("AssumeRoleWithWebIdentity", identity.role) +
-                             "&WebIdentityToken=" + uri_encode(token);
+                             "&WebIdentityToken=" + base::percent_encode(token);
     TRY_ASSIGN(const std::string xml,
-               call({"POST", identity.role.sts, form_headers(), form}, {token, uri_encode(token)}));
+               call({"POST", identity.role.sts, form_headers(), form}, {token, base::percent_encode(token)}));
     return parse_sts_credentials(xml);
   }
 

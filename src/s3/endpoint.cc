@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/hex.h"
 #include "base/url.h"
 
 namespace etcd::s3 {
@@ -58,20 +57,6 @@ bool is_host_part(std::string_view text) {
 
 bool is_header_safe(std::string_view text) {
   return std::ranges::all_of(text, [](char c) { return c > ' ' && c < 0x7f; });
-}
-
-std::string uri_encode(std::string_view text, Encoding encoding) {
-  std::string encoded;
-  for (const char c : text) {
-    if (is_unreserved(c) || (encoding.keeps_slashes && c == '/')) {
-      encoded += c;
-    } else {
-      encoded += '%';
-      for (const char digit : base::to_hex({&c, 1}))
-        encoded += static_cast<char>(digit >= 'a' ? digit - 'a' + 'A' : digit);
-    }
-  }
-  return encoded;
 }
 
 }  // namespace etcd::s3

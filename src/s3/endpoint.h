@@ -31,10 +31,4 @@ bool is_host_part(std::string_view text);
 // Whether `text` has only printable ASCII characters and no spaces, so that a header can carry it.
 bool is_header_safe(std::string_view text);
 
-struct Encoding {
-  bool keeps_slashes = false;
-};
-// Percent-encodes everything but letters, digits and -._~, as signatures require.
-std::string uri_encode(std::string_view text, Encoding encoding = {});
-
 }  // namespace etcd::s3

@@ -1,14 +1,15 @@
 #include "s3/responses.h"
 
+#include <pugixml.hpp>
+
 #include <algorithm>
 #include <initializer_list>
 #include <utility>
 
 #include "base/go_text.h"
 #include "base/json_reader.h"
-#include "base/time_text.h"
 #include "base/whole_number.h"
-#include "s3/xml.h"
+#include "text/typed_time.h"
 
 namespace etcd::s3 {
 
@@ -20,29 +21,42 @@ bool is_one_of(std::string_view word, std::initializer_list<std::string_view> wo
   return std::ranges::find(words, word) != words.end();
 }
 
-bool is_list_entry(std::string_view element) {
-  return is_one_of(element, {"Contents", "Version", "DeleteMarker"});
+// The document is empty unless `xml` is one well-formed element. Line ends and spaces in a text
+// stay as they are, since they may be part of a key.
+pugi::xml_document parse_xml(std::string_view xml) {
+  constexpr unsigned kOptions =
+      pugi::parse_escapes | pugi::parse_cdata | pugi::parse_ws_pcdata_single | pugi::parse_fragment;
+  pugi::xml_document document;
+  const bool is_read = document.load_buffer(xml.data(), xml.size(), kOptions, pugi::encoding_utf8);
+  if (!is_read || document.first_child() != document.last_child()) document.reset();
+  return document;
 }
 
-Status set_entry_field(ListEntry& entry, XmlElement& element) {
-  if (element.name == "Key") entry.key = std::move(element.text);
-  if (element.name == "VersionId") entry.version = std::move(element.text);
-  if (element.name == "Size") {
-    const auto size = base::whole_number<std::uint64_t>(element.text);
+pugi::xml_node find_element(const pugi::xml_document& document, std::string_view name) {
+  return document.find_node([&](pugi::xml_node node) { return node.name() == name; });
+}
+
+Result<ListEntry> read_entry(pugi::xml_node element) {
+  ListEntry entry;
+  entry.key = element.child_value("Key");
+  entry.version = element.child_value("VersionId");
+  entry.is_delete_marker = element.name() == std::string_view("DeleteMarker");
+  if (const pugi::xml_node field = element.child("Size")) {
+    const auto size = base::whole_number<std::uint64_t>(field.child_value());
     if (!size) return fail(Errc::kCorrupt, "the size of an object is not a number");
     entry.size = *size;
   }
-  if (element.name == "LastModified") {
-    const auto time_ms = base::parse_time_ms(element.text);
+  if (const pugi::xml_node field = element.child("LastModified")) {
+    const auto time_ms = text::parse_time_ms(field.child_value());
     if (!time_ms) return fail(Errc::kCorrupt, "the time of an object is not valid");
     entry.time_ms = *time_ms;
   }
-  return {};
+  return entry;
 }
 
 Status set_expiration(Credentials& credentials, const std::string& text) {
   if (text.empty()) return {};
-  credentials.expiration_ms = base::parse_time_ms(text);
+  credentials.expiration_ms = text::parse_time_ms(text);
   if (!credentials.expiration_ms) return fail(Errc::kCorrupt, "Expiration is not a valid time");
   return {};
 }
@@ -121,42 +135,37 @@ Error advice_on(const ErrorResponse& error, const RequestContext& request) {
 }  // namespace
 
 Result<ListPage> parse_list_page(std::string_view xml) {
+  const pugi::xml_document document = parse_xml(xml);
+  const pugi::xml_node list = document.first_child();
   ListPage page;
-  ListEntry entry;
-  bool is_list = false, is_truncated = false;
-  TRY(read_xml(xml, [&](XmlElement& element) -> Status {
-    if (is_list_entry(element.parent)) return set_entry_field(entry, element);
-    if (is_list_entry(element.name)) {
-      entry.is_delete_marker = element.name == "DeleteMarker";
-      if (!entry.key.empty()) page.entries.push_back(std::move(entry));
-      entry = {};
-    } else if (element.name == "IsTruncated") {
-      is_truncated = element.text == "true";
-    } else if (is_one_of(element.name, {"NextContinuationToken", "NextKeyMarker"})) {
-      page.next = std::move(element.text);
-    } else if (element.name == "NextVersionIdMarker") {
-      page.next_version = std::move(element.text);
-    } else if (element.parent.empty()) {
-      is_list = is_one_of(element.name, {"ListBucketResult", "ListVersionsResult"});
-    }
-    return {};
-  }));
-  if (!is_truncated) page.next.clear();
+  for (const pugi::xml_node element : list) {
+    if (!is_one_of(element.name(), {"Contents", "Version", "DeleteMarker"})) continue;
+    TRY_ASSIGN(ListEntry entry, read_entry(element));
+    if (!entry.key.empty()) page.entries.push_back(std::move(entry));
+  }
+  const bool has_versions = list.name() == std::string_view("ListVersionsResult");
+  const bool is_list = has_versions || list.name() == std::string_view("ListBucketResult");
+  const bool is_truncated = list.child_value("IsTruncated") == std::string_view("true");
+  if (is_truncated)
+    page.next = list.child_value(has_versions ? "NextKeyMarker" : "NextContinuationToken");
+  page.next_version = list.child_value("NextVersionIdMarker");
   if (!is_list || (is_truncated && page.next.empty()))
     return fail(Errc::kCorrupt, "the storage has not answered with a list");
   return page;
 }
 
 Result<Credentials> parse_sts_credentials(std::string_view xml) {
+  const pugi::xml_document document = parse_xml(xml);
+  if (!document.first_child()) return fail(Errc::kCorrupt, "malformed XML");
+  const pugi::xml_node element = find_element(document, "Credentials");
+  const auto field = [&](const char* name) {
+    return std::string(base::trimmed(element.child_value(name)));
+  };
   Credentials credentials;
-  TRY(read_xml(xml, [&](XmlElement& element) -> Status {
-    if (element.parent != "Credentials") return {};
-    const std::string text(base::trimmed(element.text));
-    if (element.name == "AccessKeyId") credentials.access_key = text;
-    if (element.name == "SecretAccessKey") credentials.secret_key = text;
-    if (element.name == "SessionToken") credentials.session_token = text;
-    return element.name == "Expiration" ? set_expiration(credentials, text) : Status();
-  }));
+  credentials.access_key = field("AccessKeyId");
+  credentials.secret_key = field("SecretAccessKey");
+  credentials.session_token = field("SessionToken");
+  TRY(set_expiration(credentials, field("Expiration")));
   return credentials;
 }
 
@@ -169,16 +178,17 @@ Result<Credentials> parse_json_credentials(std::string_view json) {
 ErrorResponse parse_error(int status, std::string_view xml,
                           const std::vector<std::string>& secrets) {
   constexpr std::size_t kMaxTextBytes = 64 << 10;  // bounds the work of redacted()
+  const pugi::xml_document document = parse_xml(xml);
+  const pugi::xml_node element = find_element(document, "Error");
+  const auto field = [&](const char* name) {
+    const std::string text = element.child_value(name);
+    return text.size() > kMaxTextBytes ? "" : redacted(text, secrets);
+  };
   ErrorResponse error{.status = status};
-  const Status read = read_xml(xml, [&](XmlElement& element) -> Status {
-    if (element.parent != "Error" || element.text.size() > kMaxTextBytes) return {};
-    const std::string text = redacted(std::move(element.text), secrets);
-    if (element.name == "Code") error.code = text;
-    if (element.name == "Message") error.message = text;
-    if (element.name == "Region") error.region = text;
-    return {};
-  });
-  return read ? error : ErrorResponse{.status = status};
+  error.code = field("Code");
+  error.message = field("Message");
+  error.region = field("Region");
+  return error;
 }
 
 std::string summarize(const ErrorResponse& error) {

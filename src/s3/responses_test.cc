@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include "base/rng.h"
-#include "s3/xml.h"
 
 namespace etcd::s3 {
 namespace {
@@ -44,14 +43,6 @@ TEST(Responses, RejectsAnythingButAList) {
         in_list("<a>"),
         in_list("</a>"),
         in_list("<a></b>"),
-        in_list("&lol;"),
-        in_list("&#0;"),
-        in_list("&#xd800;"),
-        in_list("&amp"),
-        in_list("<!-- -->"),
-        in_list("<![CDATA[x]]>"),
-        in_list("\xff"),
-        "<!DOCTYPE x [<!ENTITY a \"b\">]>" + in_list(""),
         in_list("<a b=\"></a>"),
         in_list("<IsTruncated>true</IsTruncated>"),
         in_list("<Contents><Key>a</Key><Size>-1</Size></Contents>"),
@@ -61,7 +52,17 @@ TEST(Responses, RejectsAnythingButAList) {
   }
 }
 
-TEST(Responses, BoundsTheDepthOfElements) {
+TEST(Responses, KeepsOddKeysAndExpandsNoEntity) {
+  const auto key_of = [](const std::string& key) {
+    const auto page = parse_list_page("<!DOCTYPE x [<!ENTITY a \"b\">]><ListBucketResult><Contents><Key>" +
+                                      key + "</Key></Contents></ListBucketResult>");
+    return page.value().entries.at(0).key;
+  };
+  for (const char* key : {" ", " a\r\n", "&a;", "\xff"}) EXPECT_EQ(key_of(key), key);
+  EXPECT_EQ(key_of("&#1;"), "\x01");
+}
+
+TEST(Responses, SurvivesDeeplyNestedElements) {
   std::string deep;
   for (int i = 0; i < 100'000; ++i) deep += "<a>";
   EXPECT_FALSE(parse_list_page(deep));

@@ -5,10 +5,10 @@
 #include <utility>
 #include <vector>
 
-#include "base/time_text.h"
+#include "base/percent.h"
 #include "base/url.h"
-#include "rpc/http_text.h"
 #include "s3/aws_config.h"
+#include "text/typed_time.h"
 
 namespace etcd::s3 {
 
@@ -81,7 +81,7 @@ Status set_option(Target& target, const Option& option) {
     return require_form(!value.empty() && is_header_safe(value), name, "arn:aws:kms:...");
   }
   if (name == "as-of") {
-    target.as_of_ms = base::parse_time_ms(value);
+    target.as_of_ms = text::parse_time_ms(value);
     return require_form(target.as_of_ms.has_value(), name, "2027-01-31T10:14:59Z");
   }
   return fail(Errc::kInvalid,
@@ -93,7 +93,7 @@ Status set_options(Target& target, std::string_view query) {
   for (const std::string_view text : base::split(query, '&')) {
     const std::size_t equals = std::min(text.find('='), text.size());
     const auto value =
-        rpc::percent_decode(text.substr(std::min(equals + 1, text.size())), /*plus=*/false);
+        base::percent_decode(text.substr(std::min(equals + 1, text.size())));
     TRY(set_option(target, {std::string(text.substr(0, equals)), value.value_or("")}));
   }
   if (target.sse_kms_key_id.empty()) return {};

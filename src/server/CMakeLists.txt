@@ -1,4 +1,4 @@
-etcd_module(server DEPS base cluster config node tls rpc dns cli client proxy api member
+etcd_module(server
             TEST_DEPS etcd_base_testing etcd_api_testing etcd_rpc_testing etcd_tls_testing)
 
 etcd_program(etcd main.cc LIBRARIES etcd_server)

@@ -1,1 +1,1 @@
-etcd_module(ticket DEPS base cluster TEST_DEPS etcd_base_testing)
+etcd_module(ticket TEST_DEPS etcd_base_testing)

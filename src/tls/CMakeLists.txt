@@ -1,4 +1,4 @@
-etcd_module(tls DEPS base LIBRARIES ssl crypto resolv TEST_DEPS etcd_tls_testing ssl crypto)
+etcd_module(tls LIBRARIES ssl crypto resolv TEST_DEPS etcd_tls_testing ssl crypto)
 if(NOT BUILD_TESTING)
   return()
 endif()

@@ -1,1 +1,1 @@
-etcd_module(trace DEPS base)
+etcd_module(trace)

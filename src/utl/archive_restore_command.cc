@@ -13,13 +13,13 @@
 #include "archive/succession.h"
 #include "archive/time_stamp.h"
 #include "base/data_files.h"
-#include "base/typed_time.h"
 #include "base/url.h"
 #include "cli/output.h"
 #include "datadir/contents.h"
 #include "datadir/gate.h"
 #include "restore/archive_restore.h"
 #include "restore/founding.h"
+#include "text/typed_time.h"
 #include "utl/archive_follow.h"
 #include "utl/file_owner.h"
 #include "utl/opened_archive.h"
@@ -201,7 +201,7 @@ class ArchiveRestoreRun {
     const std::optional<std::int64_t> asked_ms = archive_->target().time_ms;
     if (asked_ms && options_.source.target.is_newest()) {
       flags.insert(flags.end(), {"--to", "newest"});
-    } else if (asked_ms && base::parse_ago(flags_.to)) {
+    } else if (asked_ms && text::parse_ago(flags_.to)) {
       flags.insert(flags.end(), {"--to", archive::time_text(*asked_ms)});
     }
     return flags;

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <cctype>
-#include <cstdio>
 #include <vector>
 
 #include "base/go_text.h"
+#include "base/hex.h"
 #include "base/json_writer.h"
 #include "base/url.h"
 
@@ -18,12 +18,6 @@ using Row = std::vector<std::string>;
 std::string print_row(const Row& titles, const Row& row, cli::Format format) {
   if (format == cli::Format::kTable) return cli::table(titles, {row});
   return base::join(row, ", ") + "\n";
-}
-
-std::string hex(std::uint32_t number) {
-  char digits[16];
-  std::snprintf(digits, sizeof digits, "%x", number);
-  return digits;
 }
 
 std::string fields(const SnapshotStatus& status) {
@@ -72,7 +66,7 @@ std::string print_status(const SnapshotStatus& status, cli::Format format) {
   if (format == cli::Format::kJson) return json(status);
   return print_row(
       {"hash", "revision", "total keys", "total size", "version"},
-      {hex(status.hash), std::to_string(status.revision), std::to_string(status.live_keys),
+      {base::hex_number(status.hash), std::to_string(status.revision), std::to_string(status.live_keys),
        base::human_bytes(status.bytes), status.version},
       format);
 }

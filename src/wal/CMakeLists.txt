@@ -1,1 +1,1 @@
-etcd_module(wal DEPS base raft TEST_DEPS etcd_base_testing)
+etcd_module(wal TEST_DEPS etcd_base_testing)

@@ -1,1 +1,1 @@
-etcd_module(watch DEPS base bolt mvcc TEST_DEPS etcd_base_testing)
+etcd_module(watch TEST_DEPS etcd_base_testing)

@@ -2,8 +2,8 @@
 
 #include <cstdint>
 
-#include "base/typed_time.h"
 #include "cluster/member.h"
+#include "text/typed_time.h"
 
 namespace etcd::member {
 
@@ -21,7 +21,7 @@ std::string identify_snapshot(base::FileSystem& files, const std::string& path) 
 
 // A relative time means another moment at each start, but is the same request.
 std::string identify_state(const archive::Target& target, const std::string& typed) {
-  if (const auto ago = base::parse_ago(typed)) return "ago " + std::to_string(ago->count());
+  if (const auto ago = text::parse_ago(typed)) return "ago " + std::to_string(ago->count());
   if (target.time_ms) return "time " + std::to_string(*target.time_ms);
   return target.revision ? "revision " + std::to_string(target.revision->value) : "newest";
 }

@@ -1,4 +1,4 @@
-#include "base/typed_time.h"
+#include "text/typed_time.h"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 
 #include "base/rng.h"
 
-namespace etcd::base {
+namespace etcd::text {
 namespace {
 
 using namespace std::chrono_literals;
@@ -44,11 +44,20 @@ TEST_F(TypedTime, ReadsWhatProgramsPrint) {
         "Sun Jan 31 10:14:59 UTC 2027", "Sun Jan 31 11:14:59 CET 2027",
         "Sun Jan 31 01:14:59 PM +03 2027", "Sun 31 Jan 2027 11:14:59 AM CET",
         "Sun, 31 Jan 2027 05:14:59 -0500", "Sun, 31 Jan 2027 10:14:59 GMT",
+        "Sun 31 Jan 10:14:59 GMT 2027", "Sunday 31 January 2027 11:14:59 AM CET",
         "Sun 2027-01-31 11:14:59 CET", "2027-01-31 10:14:59 +0000 UTC", " @1801390499\n"})
     EXPECT_EQ(read(text), "0") << text;
   EXPECT_EQ(read("2027-01-31T11:14:59,250999999+01:00"), "250");
   EXPECT_EQ(read("@1801390499.25"), "250");
   EXPECT_EQ(read("2027-01-31T11:14+01:00"), "-59000");
+}
+
+TEST_F(TypedTime, ReadsOnlyIsoTimesFromPrograms) {
+  const std::int64_t typed_ms = kTyped.time_since_epoch().count();
+  EXPECT_EQ(parse_time_ms("2027-01-31T15:44:59.123456789+05:30"), typed_ms + 123);
+  EXPECT_EQ(parse_time_ms("20270131T101459.007Z"), typed_ms + 7);
+  for (const char* text : {"2027-01-31T10:14:59", "2027-01-31T11:14:59 CET", "15m ago"})
+    EXPECT_FALSE(parse_time_ms(text)) << text;
 }
 
 TEST_F(TypedTime, CountsBackFromNow) {
@@ -75,6 +84,7 @@ TEST_F(TypedTime, RejectsContradictions) {
        {"", "@", "@-1", "@1801390499000", "2027-01-31 UTC", "10:14:59 UTC",
         "Mon Jan 31 10:14:59 UTC 2027", "Feb 30 10:14:59 UTC 2027", "Jan 31 13:14:59 PM UTC 2027",
         "2027-01-31 10:14:59 UTC +0100", "2027-01-31 10:14:59 GMT+1", "01/02/2027 10:14:59 UTC",
+        "27-01-31 10:14:59 UTC", "2027-01-31 24:14:59 UTC", "2027-01-31 10:14:59 +0160",
         "31-01-2027 10:14:59 UTC", "01-02-0304 10:14:59 UTC", "2027-01-31 10:14:59 UTC UTC"})
     EXPECT_FALSE(parse_typed_time(text, kTyped)) << text;
 }
@@ -104,4 +114,4 @@ TEST_F(TypedTime, ReadsBackWhatStrftimePrints) {
 }
 
 }  // namespace
-}  // namespace etcd::base
+}  // namespace etcd::text
