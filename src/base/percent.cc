@@ -9,7 +9,8 @@ std::string percent_encode(std::string_view text, std::string_view also_plain) {
   std::string encoded;
   for (const char c : text) {
     const bool is_unreserved = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-                               (c >= '0' && c <= '9') || c == '-' || c == '.' || c == '_' || c == '~';
+                               (c >= '0' && c <= '9') || c == '-' || c == '.' || c == '_' ||
+                               c == '~';
     const auto byte = static_cast<unsigned char>(c);
     if (is_unreserved || also_plain.contains(c)) {
       encoded += c;

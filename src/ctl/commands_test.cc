@@ -10,9 +10,9 @@
 #include <cstdio>
 
 #include "ctl/interrupts.h"
+#include "ctl/maintenance/put_load.h"
+#include "ctl/maintenance/status_table.h"
 #include "ctl/program.h"
-#include "ctl/put_load.h"
-#include "ctl/status_table.h"
 #include "ctl/testing/commands_fixture.h"
 
 namespace etcd::ctl {

@@ -1,4 +1,4 @@
-// Most tests use real directories and mounts. utl/replacement_test.cc has the power losses.
+// Most tests use real directories and mounts. utl/restore/replacement_test.cc has the power losses.
 #include "datadir/staging.h"
 #include "datadir/replace_db.h"
 

@@ -101,7 +101,10 @@ BlockingHttp::Request Client::signed_request(const Request& request, Endpoint en
                                              const Credentials& credentials) const {
   std::string query;
   for (const auto& [name, value] : request.query)
-    query.append(query.empty() ? "" : "&").append(name).append("=").append(base::percent_encode(value));
+    query.append(query.empty() ? "" : "&")
+        .append(name)
+        .append("=")
+        .append(base::percent_encode(value));
   endpoint.path += base::percent_encode(request.key, "/");
   rpc::HttpFields headers =
       sign({.method = request.method,

@@ -42,7 +42,8 @@ Result<Credentials> from_source(const std::string& source, Result<Credentials> f
 }
 
 std::string role_form(const std::string& action, const Role& role) {
-  std::string form = "Action=" + action + "&Version=2011-06-15&RoleArn=" + base::percent_encode(role.arn) +
+  std::string form = "Action=" + action +
+                     "&Version=2011-06-15&RoleArn=" + base::percent_encode(role.arn) +
                      "&RoleSessionName=" + base::percent_encode(role.session_name);
   if (!role.duration_seconds.empty())
     form += "&DurationSeconds=" + base::percent_encode(role.duration_seconds);
@@ -122,8 +123,8 @@ struct CredentialFetch {
     TRY_ASSIGN(const std::string token, read_token(identity.token_file));
     const std::string form = role_form("AssumeRoleWithWebIdentity", identity.role) +
                              "&WebIdentityToken=" + base::percent_encode(token);
-    TRY_ASSIGN(const std::string xml,
-               call({"POST", identity.role.sts, form_headers(), form}, {token, base::percent_encode(token)}));
+    TRY_ASSIGN(const std::string xml, call({"POST", identity.role.sts, form_headers(), form},
+                                           {token, base::percent_encode(token)}));
     return parse_sts_credentials(xml);
   }
 

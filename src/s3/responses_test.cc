@@ -35,16 +35,9 @@ TEST(Responses, RejectsAnythingButAList) {
   };
   EXPECT_TRUE(parse_list_page(in_list("")));
   for (const std::string& text :
-       {std::string(),
-        std::string("<html></html>"),
-        std::string("<ListBucketResult>"),
-        in_list("") + "x",
-        in_list("") + in_list(""),
-        in_list("<a>"),
-        in_list("</a>"),
-        in_list("<a></b>"),
-        in_list("<a b=\"></a>"),
-        in_list("<IsTruncated>true</IsTruncated>"),
+       {std::string(), std::string("<html></html>"), std::string("<ListBucketResult>"),
+        in_list("") + "x", in_list("") + in_list(""), in_list("<a>"), in_list("</a>"),
+        in_list("<a></b>"), in_list("<a b=\"></a>"), in_list("<IsTruncated>true</IsTruncated>"),
         in_list("<Contents><Key>a</Key><Size>-1</Size></Contents>"),
         in_list("<Contents><Key>a</Key><Size>99999999999999999999</Size></Contents>"),
         in_list("<Contents><LastModified>yesterday</LastModified></Contents>")}) {
@@ -54,8 +47,9 @@ TEST(Responses, RejectsAnythingButAList) {
 
 TEST(Responses, KeepsOddKeysAndExpandsNoEntity) {
   const auto key_of = [](const std::string& key) {
-    const auto page = parse_list_page("<!DOCTYPE x [<!ENTITY a \"b\">]><ListBucketResult><Contents><Key>" +
-                                      key + "</Key></Contents></ListBucketResult>");
+    const auto page =
+        parse_list_page("<!DOCTYPE x [<!ENTITY a \"b\">]><ListBucketResult><Contents><Key>" + key +
+                        "</Key></Contents></ListBucketResult>");
     return page.value().entries.at(0).key;
   };
   for (const char* key : {" ", " a\r\n", "&a;", "\xff"}) EXPECT_EQ(key_of(key), key);

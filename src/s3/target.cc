@@ -92,8 +92,7 @@ Status set_option(Target& target, const Option& option) {
 Status set_options(Target& target, std::string_view query) {
   for (const std::string_view text : base::split(query, '&')) {
     const std::size_t equals = std::min(text.find('='), text.size());
-    const auto value =
-        base::percent_decode(text.substr(std::min(equals + 1, text.size())));
+    const auto value = base::percent_decode(text.substr(std::min(equals + 1, text.size())));
     TRY(set_option(target, {std::string(text.substr(0, equals)), value.value_or("")}));
   }
   if (target.sse_kms_key_id.empty()) return {};

@@ -97,8 +97,7 @@ TEST_F(TargetTest, RejectsMalformedTargetsWithoutQuotingThem) {
   }
 }
 
-TEST_F(TargetTest, EncodesAllButUnreservedCharacters) {
-}
+TEST_F(TargetTest, EncodesAllButUnreservedCharacters) {}
 
 }  // namespace
 }  // namespace etcd::s3::testing

@@ -9,7 +9,7 @@
 #include "cli/failure.h"
 #include "cli/flag.h"
 #include "client/client.h"
-#include "utl/server_settings.h"
+#include "utl/service/server_settings.h"
 
 namespace etcd::utl {
 

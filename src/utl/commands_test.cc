@@ -18,8 +18,8 @@
 #include "policy/quorum/recovery_files.h"
 #include "policy/repair/consent.h"
 #include "restore/restore.h"
-#include "utl/recover_archive.h"
-#include "utl/restore_host.h"
+#include "utl/recover/archive.h"
+#include "utl/restore/host.h"
 #include "utl/testing/sample.h"
 #include "wal/wal.h"
 

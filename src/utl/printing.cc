@@ -61,13 +61,18 @@ tl::expected<cli::Format, cli::Failure> format_of(std::string_view name) {
   return cli::failed(cli::kExitBadFeature, "protobuf not supported as output format");
 }
 
+cli::Outcome outcome_of(const Status& status) {
+  if (status) return {};
+  return cli::failed(cli::kExitError, text_of(status.error()));
+}
+
 std::string print_status(const SnapshotStatus& status, cli::Format format) {
   if (format == cli::Format::kFields) return fields(status);
   if (format == cli::Format::kJson) return json(status);
   return print_row(
       {"hash", "revision", "total keys", "total size", "version"},
-      {base::hex_number(status.hash), std::to_string(status.revision), std::to_string(status.live_keys),
-       base::human_bytes(status.bytes), status.version},
+      {base::hex_number(status.hash), std::to_string(status.revision),
+       std::to_string(status.live_keys), base::human_bytes(status.bytes), status.version},
       format);
 }
 

@@ -16,6 +16,8 @@ namespace etcd::utl {
 // Parses --write-out, and fails for formats that etcdutl does not support. Commands call it first.
 tl::expected<cli::Format, cli::Failure> format_of(std::string_view name);
 
+cli::Outcome outcome_of(const Status& status);
+
 std::string print_status(const SnapshotStatus& status, cli::Format format);
 std::string print_hash(const mvcc::HashKv& hash, cli::Format format);
 

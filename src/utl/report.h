@@ -7,7 +7,7 @@
 #include "base/escaped_text.h"
 #include "base/json_writer.h"
 #include "cli/output.h"
-#include "utl/commands.h"
+#include "utl/settings.h"
 
 namespace etcd::utl {
 
