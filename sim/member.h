@@ -79,7 +79,7 @@ class Member : public node::Transport {
   // Its start has the peer port open, to repair the member or to join.
   bool is_repairing() const { return starting_ && starting_->is_standing_by; }
   bool is_away_by_choice() const { return is_away_by_choice_; }
-  // Go's members and older releases have none, and never repair themselves.
+  // Go's members have none, and never repair themselves.
   bool has_repair_pages() const;
   const std::vector<cluster::InitialMember>& founders() const { return origin_.initial_cluster; }
   bool is_removed() const { return removed_; }

@@ -12,8 +12,7 @@ namespace etcd::api {
 // library's in the user agent.
 ClientKind kind_of_client(const rpc::Metadata& metadata) {
   const std::string_view agent = metadata.find("user-agent").value_or("");
-  if (agent == "etcdpp")
-    return metadata.find("etcdpp-retries") == "unsent" ? ClientKind::kOwn : ClientKind::kOwnUpTo12;
+  if (agent == "etcdpp") return ClientKind::kOwn;
   if (agent.find("grpc-go/") != std::string_view::npos)
     return metadata.find("client-api-version") ? ClientKind::kGo : ClientKind::kOther;
   return agent.find("grpc-java") != std::string_view::npos ? ClientKind::kJava : ClientKind::kOther;
@@ -35,7 +34,7 @@ rpc::GrpcStatus status_that_moves(ClientKind kind, std::string reason) {
   if (kind == ClientKind::kGo) reason = "there is no connection available";
   return {.code = rpc::GrpcCode::kUnavailable,
           .message = std::move(reason),
-          .refuses_stream = kind == ClientKind::kOwnUpTo12 || kind == ClientKind::kJava};
+          .refuses_stream = kind == ClientKind::kJava};
 }
 
 }  // namespace etcd::api

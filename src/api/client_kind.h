@@ -12,11 +12,10 @@
 namespace etcd::api {
 
 enum class ClientKind : std::uint8_t {
-  kOther,      // It is not known to repeat a write.
-  kGo,         // Go's clientv3 repeats any call up to 100 times after one particular text.
-  kOwn,        // Our client and proxy say in a field that they understand our own texts.
-  kOwnUpTo12,  // Up to release 1.2, they repeat any call whose stream is refused.
-  kJava,       // gRPC for Java repeats a refused stream once.
+  kOther,  // It is not known to repeat a write.
+  kGo,     // Go's clientv3 repeats any call up to 100 times after one particular text.
+  kOwn,    // Our client and proxy understand our own texts.
+  kJava,   // gRPC for Java repeats a refused stream once.
 };
 
 ClientKind kind_of_client(const rpc::Metadata& metadata);

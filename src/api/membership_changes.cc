@@ -189,10 +189,6 @@ void MembershipChanges::add(const cluster::Member& member, const Ids& full,
                  {{"local-member-id", cluster::to_hex(node_.status().member_id)},
                   {"requested-member-add", cluster::member_text(member)},
                   base::LogField(may.error())});
-    // etcd lacks this line and the one in remove(). They are released, so they stay beside etcd's.
-    logger_.warn(
-        "rejecting member add request",
-        {{"requested-member-add", cluster::member_json(member)}, {"error", text_of(may.error())}});
     return done(fail(may.error()));
   }
   const auto type = member.is_learner ? raft::ConfChangeType::kAddLearnerNode : raft::ConfChangeType::kAddNode;
@@ -223,9 +219,6 @@ void MembershipChanges::remove(MemberId id, std::int64_t deadline_ns, Done done)
 void MembershipChanges::remove(MemberId id, const Ids& full, std::int64_t deadline_ns, Done done) {
   if (const Status may = may_remove(id, full); !may) {
     log_no_removal(id, may.error());
-    logger_.warn(
-        "rejecting member remove request",
-        {{"requested-member-remove-id", cluster::to_hex(id)}, {"error", text_of(may.error())}});
     return done(fail(may.error()));
   }
   change(raft::ConfChangeType::kRemoveNode, id, {}, deadline_ns, std::move(done));

@@ -370,9 +370,7 @@ void Member::transfer_leadership() {
   const MemberId to = best.get_future().get();
   if (to == MemberId(0)) {
     return logger_.warn("failed to transfer leadership, no member answers",
-                        {{"local-member-id", cluster::to_hex(status.member_id)},
-                         {"current-leader-member-id", cluster::to_hex(status.leader)},
-                         {"transferee-member-id", cluster::to_hex(to)}});
+                        {{"local-member-id", cluster::to_hex(status.member_id)}});
   }
   std::promise<Status> moved;
   node_->move_leader(to, clock_.monotonic_ns() + kTransferNs,

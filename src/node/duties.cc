@@ -151,11 +151,7 @@ void Duties::log_published(const Result<base::Rope>& response) {
                  {member, attributes, timeout, base::LogField(response.error())});
   } else {
     logger_.info("published local member to cluster through raft",
-                 {member,
-                  attributes,
-                  {"cluster-id", cluster::to_hex(options_.cluster)},
-                  timeout,
-                  {"advertise-client-urls", options_.client_urls}});
+                 {member, attributes, {"cluster-id", cluster::to_hex(options_.cluster)}, timeout});
   }
 }
 

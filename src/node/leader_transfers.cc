@@ -41,9 +41,7 @@ void LeaderTransfers::log_success(const Transfer& transfer, std::chrono::nanosec
                {{"local-member-id", cluster::to_hex(self_)},
                 {"old-leader-member-id", cluster::to_hex(transfer.from)},
                 {"new-leader-member-id", cluster::to_hex(transfer.request.to)},
-                {"took", base::format_duration(now - transfer.begun)},
-                {"current-leader-member-id", cluster::to_hex(transfer.from)},
-                {"transferee-member-id", cluster::to_hex(transfer.request.to)}});
+                {"took", base::format_duration(now - transfer.begun)}});
 }
 
 }  // namespace etcd::node

@@ -65,7 +65,6 @@ Result<std::unique_ptr<bolt::Db>> defragment_if_worth_it(base::FileSystem& files
     fields.emplace_back("bootstrap-defrag-threshold-bytes", options.bootstrap_defragment_bytes);
     fields.emplace_back("bootstrap-defrag-threshold",
                         base::human_bytes(options.bootstrap_defragment_bytes));
-    fields.emplace_back("defrag-threshold-bytes", options.bootstrap_defragment_bytes);
     logger.info("Skipping defragmentation", fields);
     return db;
   }

@@ -42,10 +42,9 @@ void log_index(const RestoredIndex& restored, base::Logger& logger) {
 void log_member(const Recovery& recovery, bool has_log, base::Logger& logger) {
   const base::LogField member("local-member-id", cluster::to_hex(recovery.member_id));
   const base::LogField cluster("cluster-id", cluster::to_hex(recovery.cluster_id));
-  const base::LogField commit("commit-index", recovery.raft.hard_state.commit);
-  const base::LogField applied("applied-index", recovery.machine->applied());
-  if (!has_log) return logger.info("starting local member", {member, cluster, commit, applied});
-  logger.info("restarting local member", {cluster, member, commit, applied});
+  if (!has_log) return logger.info("starting local member", {member, cluster});
+  logger.info("restarting local member",
+              {cluster, member, {"commit-index", recovery.raft.hard_state.commit}});
 }
 
 }  // namespace etcd::node

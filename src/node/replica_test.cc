@@ -528,8 +528,7 @@ TEST(Replica, LogsTheBeginningAndTheEndOfATransfer) {
   member.replica.step(2'000'001);
   EXPECT_TRUE(member.log->has(R"("msg":"leadership transfer finished","local-member-id":"1",)"
                               R"("old-leader-member-id":"1","new-leader-member-id":"3",)"
-                              R"("took":"2ms","current-leader-member-id":"1",)"
-                              R"("transferee-member-id":"3"})"));
+                              R"("took":"2ms"})"));
 }
 
 TEST(Replica, ForwardsProposalsOfFollowersToTheNextLeader) {

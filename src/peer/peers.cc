@@ -232,14 +232,6 @@ std::optional<rpc::HttpResponse> Peers::refuse(const rpc::HttpRequest& request) 
     fields.back() = {"error", *text};
     logger_.warn("failed version compatibility check", fields);
   }
-  // etcd lacks this line. It is released, so it stays beside etcd's.
-  logger_.warn("request from another member was refused",
-               {{"local-member-id", to_hex(shared_.identity.member)},
-                {"local-member-cluster-id", to_hex(shared_.identity.cluster)},
-                {"remote-peer-id", request.header("x-server-from")},
-                {"remote-peer-cluster-id", request.header("x-etcd-cluster-id")},
-                {"remote-peer-server-version", request.header("x-server-version")},
-                {"error", *text}});
   return rpc::plain_error(412, *text);
 }
 

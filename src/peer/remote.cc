@@ -60,7 +60,7 @@ void Remote::log_added(bool with_streams) const {
     for (std::size_t i = 0; i < std::size(writers_); ++i) {
       shared_.logger.info("started stream writer with remote peer", both);
     }
-    shared_.logger.info("started remote peer", {id, {"remote-peer-urls", picker_.urls()}});
+    shared_.logger.info("started remote peer", {id});
   }
   shared_.logger.info(with_streams ? "added remote peer" : "added new remote peer",
                       {both[0], id, {"remote-peer-urls", picker_.urls()}});

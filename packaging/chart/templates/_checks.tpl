@@ -86,9 +86,6 @@ the new StatefulSet. `helm template` sees no cluster, and so refuses nothing.
 {{- if and $status.readyReplicas (or $restore.to $restore.history ($restore.snapshot).file) -}}
 {{- fail "the cluster runs, so nothing would be restored until all volumes are lost, and then an old state would come back: upgrade with `--set restore.to=,restore.history=,restore.snapshot.claim=,restore.snapshot.file=`, or see \"Restore a release\" in docs/start/kubernetes.md" -}}
 {{- end -}}
-{{- if and (include "etcdpp.hasFirstImage" $root) $before $after (ne $before $after) -}}
-{{- fail "etcd++ 1.0 cannot add or remove members by itself: upgrade image.tag before you change replicaCount" -}}
-{{- end -}}
 {{- $last := include "etcdpp.lastCount" $root | int -}}
 {{- if and (eq $before 0) (gt $after 0) (lt $after $last) $root.Values.persistence.enabled -}}
 {{- fail (printf "the cluster had %d members before replicaCount=0: return to that number, and then lower it" $last) -}}

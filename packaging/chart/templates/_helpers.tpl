@@ -74,11 +74,6 @@ metadata:
 {{- end -}}
 {{- end -}}
 
-{{- /* It is not empty if the tag names etcd++ 1.0, which reads no flags folder. */ -}}
-{{- define "etcdpp.hasFirstImage" -}}
-{{- if regexMatch ":v?1[.]0[.][0-9]+[^/]*$" (include "etcdpp.image" .) -}}true{{- end -}}
-{{- end -}}
-
 {{- define "etcdpp.clientScheme" -}}
 {{- ternary "https" "http" (not (empty .Values.tls.clientSecret)) -}}
 {{- end -}}

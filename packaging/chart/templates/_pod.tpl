@@ -172,9 +172,6 @@ is left out if the user sets it, since etcd refuses a setting that is both a fla
 {{- $domain := include "etcdpp.domain" . }}
 {{- $defaults := dict "flags-dir" "/run/etcdpp/flags" "initial-cluster-state" "existing" "shrink-on-stop" "true" "remove-absent-after" "10m" }}
 {{- $_ := set $defaults "join" (printf "%s://%s-0.%s:2380" (include "etcdpp.peerScheme" .) $name $domain) }}
-{{- if include "etcdpp.hasFirstImage" . }}
-{{- $defaults = dict "initial-cluster" (include "etcdpp.initialCluster" .) "initial-cluster-state" (.Values.initialClusterState | default "new") }}
-{{- end }}
 {{- if .Values.trustMetricsPort }}
 {{- $_ = set $defaults "trust-metrics-urls" "true" }}
 {{- end }}

@@ -101,13 +101,10 @@ TEST_F(RedirectorTest, GivesEachClientTheAnswerAfterWhichItRetries) {
   for (const char* method : {"Lease/LeaseGrant", "Lease/LeaseTimeToLive", "Auth/Authenticate",
                              "Auth/UserList", "Maintenance/Alarm", "v3lockpb.Lock/Lock"})
     testing::expect_refused(rig_.call(method, "", go()), "14", kGoRetries);
-  testing::expect_refused(
-      rig_.call("KV/Compact", "", {{"user-agent", "etcdpp"}, {"etcdpp-retries", "unsent"}}), "14",
-      "etcdserver: this member has no leader");
-  EXPECT_TRUE(is_refused(rig_.begin("Lease/LeaseRevoke", "",
-                                    {{"user-agent", "etcdpp"}, {"client-api-version", "3.7"}})));
+  testing::expect_refused(rig_.call("KV/Compact", "", {{"user-agent", "etcdpp"}}), "14",
+                          "etcdserver: this member has no leader");
   EXPECT_TRUE(rig_.node.proposed.empty() && rig_.node.barriers.empty());
-  EXPECT_NE(rig_.http("GET", "/metrics").find("etcdpp_calls_sent_away_total 11"),
+  EXPECT_NE(rig_.http("GET", "/metrics").find("etcdpp_calls_sent_away_total 10"),
             std::string::npos);
 }
 
@@ -181,7 +178,7 @@ TEST_F(RedirectorTest, TimesOutTheReadsThatGoDoesNotRetry) {
 }
 
 TEST_F(RedirectorTest, GivesTheProxyTimeoutsToPassOn) {
-  const Fields proxy = {{"user-agent", "etcdpp"}, {"etcdpp-retries", "unsent"}};
+  const Fields proxy = {{"user-agent", "etcdpp"}};
   EXPECT_EQ(retry("KV/Put", key(), proxy, "context deadline exceeded"), 8);
   EXPECT_EQ(retry("KV/Range", key(), proxy, kTimedOut), 11);
 }

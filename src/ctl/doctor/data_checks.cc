@@ -190,8 +190,7 @@ void find_archive_damage(const Facts& facts, Findings& findings) {
   for (const MemberFacts& member : facts.members) {
     if (!member.metrics || !member.metrics->archive) continue;
     const ArchiveState& archive = *member.metrics->archive;
-    const bool is_old =
-        archive.damage_found_s > 0 && facts.time_s - archive.damage_found_s >= kEventNoticeSeconds;
+    const bool is_old = facts.time_s - archive.damage_found_s >= kEventNoticeSeconds;
     if (archive.has_found_damage && !is_old) finders.push_back(label_of(member));
   }
   if (finders.empty()) return;

@@ -284,8 +284,8 @@ TEST_F(DoctorTest, DoesNotAdviseThePromotionOfAHiddenLearner) {
 TEST_F(DoctorTest, ReportsDamageInTheArchiveForAnHour) {
   a_.metrics->archive = {.is_writer = true, .is_shared = true};
   c_.metrics->archive = {.is_shared = true, .has_found_damage = true};
-  EXPECT_TRUE(says("WARNING  c found damaged or missing objects")) << text();
   c_.metrics->archive->damage_found_s = facts_.time_s - 3599;
+  EXPECT_TRUE(says("WARNING  c found damaged or missing objects")) << text();
   EXPECT_EQ(found(), Checks{"archive"});
   c_.metrics->archive->damage_found_s = facts_.time_s - 3600;
   EXPECT_EQ(found(), Checks{});

@@ -81,8 +81,7 @@ struct ArchiveState {
   std::int64_t foreign_histories = 0;
   std::optional<bool> is_shared = {};  // The member sees the files that the writer stores.
   bool has_found_damage = false;       // It has done so since its start.
-  std::int64_t damage_found_s = 0;     // It counts from 1970. Release 1.1.0 leaves it 0.
-  // Releases up to 1.3.0 do not report their flags.
+  std::int64_t damage_found_s = 0;     // It counts from 1970.
   std::optional<ArchiveFlags> flags = {};
 };
 
@@ -118,7 +117,7 @@ struct MemberMetrics {
   std::optional<ArchiveState> archive = {};
   bool gets_snapshot = false;  // It receives or installs a snapshot of the leader.
 
-  // Go's etcd and older releases report none of the following.
+  // Go's etcd reports none of the following.
   std::optional<Duration> wal_write_waiting = {};  // It is from the end of the interval.
   std::optional<bool> compacts_by_itself = {};
   std::vector<Volume> volumes = {};

@@ -146,14 +146,6 @@ Status begin_from_snapshot(const Config& config, base::FileSystem& files,
                         .replacement = &replacement},
                        log, ignore_progress));
   log.warn("restored the cluster from a snapshot", {{"path", config.lifecycle.restore_from}});
-  if (known == Revision(0) && revision < mvcc::kFirstLongRevision) {
-    log.warn("an earlier release may have bumped the revision higher since this snapshot",
-             {{"new-revision", revision},
-              {"what-to-do",
-               "if clients have seen higher revisions, for example after a manual bump, restart "
-               "the clients, or use 'etcdutl snapshot restore --bump-revision' with a number above "
-               "their revisions"}});
-  }
   return {};
 }
 

@@ -56,7 +56,7 @@ struct MemberState {
   bool has_witness = false;                   // --witness
   bool is_alone = false;                      // The witness has made it a quorum by itself.
   std::uint64_t max_learners = 0;             // --max-learners; 0 if the member does not say.
-  bool lacks_usable_ticket = false;           // Despite --witness. Release 1.3.0 does not say.
+  bool lacks_usable_ticket = false;           // Despite --witness.
   bool is_rolled_back = false;                // The cause of Condition::kDiffers.
 
   friend bool operator==(const MemberState&, const MemberState&) = default;

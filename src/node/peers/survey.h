@@ -16,7 +16,7 @@ struct MemberReport {
   cluster::Member member;
   // A process answers at its peer URLs, and does not claim to belong to another cluster.
   bool is_reachable = false;
-  // Go's members and older releases have no state page. The state may name another id than
+  // Go's members have no state page. The state may name another id than
   // `member`, or none: the process at those URLs may have lost its data.
   std::optional<MemberState> state = {};
   bool has_answered = false;         // Any response counts, also an error.

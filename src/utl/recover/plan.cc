@@ -6,7 +6,6 @@
 #include "base/go_text.h"
 #include "base/url.h"
 #include "cli/terminal.h"
-#include "mvcc/revision_bump.h"
 #include "policy/quorum/quorum_assessment.h"
 #include "restore/founding.h"
 
@@ -88,7 +87,7 @@ void explain_replacement(const RecoveryFacts& facts, PlanLines& lines) {
   lines.emplace_back("This member will continue with the archive's database.");
   lines.emplace_back(
       "The old database will be kept in member/damaged, where 'etcdutl put-back --from' can read "
-      "it. A server that still runs release 1.3.0 or older deletes it instead.");
+      "it.");
   if (*facts.containment == datadir::Containment::kProven) return;
   lines.emplace_back(
       "Warning: because of a compaction or of damage, not all keys could be compared. The old "
@@ -157,19 +156,6 @@ void explain_verdict(const RecoveryFacts& facts, PlanLines& lines) {
                     archive::time_text(facts.db_changed.count()) +
                     ". Its last contact with a leader is unknown, and may be much earlier.");
   }
-}
-
-void explain_bump(const RecoveryFacts& facts, Revision highest, PlanLines& lines) {
-  lines.emplace_back(
-      "The recovery will raise the revision and mark all earlier revisions as compacted, so that "
-      "clients reload their caches.");
-  if (facts.highest_archived_revision > Revision(0) || facts.revision_bump > 0 ||
-      highest >= mvcc::kFirstLongRevision)
-    return;
-  lines.push_back(
-      "If release 1.2.0 or an earlier release has recovered or restored another member, clients "
-      "have seen higher revisions. In that case, add --bump-revision " +
-      std::to_string(mvcc::kFirstLongRevision.value) + ".");
 }
 
 void explain_copy(const RecoveryFacts& facts, PlanLines& lines) {
@@ -249,7 +235,9 @@ Result<RecoveryPlan> plan_recovery(const RecoveryFacts& facts) {
   order.archived_index = index_shared_with_archive(facts);
   explain_replacement(facts, plan.lines);
   explain_verdict(facts, plan.lines);
-  explain_bump(facts, order.highest_revision, plan.lines);
+  plan.lines.emplace_back(
+      "The recovery will raise the revision and mark all earlier revisions as compacted, so that "
+      "clients reload their caches.");
   explain_copy(facts, plan.lines);
   explain_removals(facts.survivors, plan.lines);
   for (std::string& line : plan.lines) line = cli::printable(line);

@@ -155,8 +155,8 @@ class Surveyor {
     }
     return fail(Errc::kInvalid,
                 "refused: the server runs and reports no lost quorum. If the server has a leader, "
-                "a quorum is alive. If the server is Go's etcd or an older release of etcd++, or "
-                "its disk is full, stop it and run this command again");
+                "a quorum is alive. If the server is Go's etcd, or its disk is full, stop it and "
+                "run this command again");
   }
 
   const std::string& folder_;

@@ -108,20 +108,18 @@ def test_recovers_with_the_paths_of_the_settings(cluster: Cluster, ours: Path) -
 
 def test_bumps_a_restored_snapshot_above_the_old_directory(cluster: Cluster, ours: Path) -> None:
     [host] = cluster.bootstrap(ours)
-    sh, warning = Shell(host), "an earlier release may have bumped the revision higher"
+    sh = Shell(host)
     sh("etcdctl put key value && etcdctl snapshot save backup.db")
     host.stop()
     host.disk.wipe()
     host.start_with("--restore-from=backup.db", f"--join={host.peer_url}")
     assert 10**12 < cluster.client.revision(host) < 10**14
-    host.wait_for_line(warning)
     host.stop()
     bump = f"--bump-revision={3 * 10**15} --mark-compacted"
     sh(f"etcdutl snapshot restore backup.db --settings-from {host.settings_file} {bump}")
     (host.data_dir / "member").rename(host.data_dir / "member.old")
     host.start()
     assert cluster.client.revision(host) > 3 * 10**15 + 2
-    assert host.count_lines(warning) == 1
 
 
 def test_says_how_much_space_a_restore_needs(cluster: Cluster, ours: Path) -> None:

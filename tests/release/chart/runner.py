@@ -17,7 +17,6 @@ from harness.certificates import identity, make_certificate
 from harness.control_plane import ControlPlane
 from helm_tools import (
     CHART,
-    FIRST_RELEASE,
     RELEASED,
     ROOT,
     provide,
@@ -48,11 +47,11 @@ def prepare_host(work: Path) -> None:
     shell(f"""mkdir etc etc.work; for folder in /run /mnt /var; do mount -t tmpfs tmpfs $folder; done
               mount -t overlay -o lowerdir=/etc,upperdir={work}/etc,workdir={work}/etc.work etc /etc""")
     make_bridge()
-    first, last = (unpack_released_chart(work, commit) for commit in (FIRST_RELEASE, RELEASED))
-    assert first and last, "this clone lacks the commits of the earlier charts"
-    for chart, version in ((CHART, "1.4.0"), (first, "1.0.0")):
-        shell(f"helm package {chart} --version {version} --app-version {version} >/dev/null")
-    shell(f"helm package {last} -d released >/dev/null && mv released/*.tgz etcdpp-released.tgz")
+    last = unpack_released_chart(work, RELEASED)
+    assert last, "this clone lacks the commit of the last release"
+    shell(f"helm package {CHART} --version 1.4.0 --app-version 1.4.0 >/dev/null")
+    shell(f"helm package {last} -d . --version 0.0.0 --app-version 0.0.0 >/dev/null")
+    shell("mv etcdpp-0.0.0.tgz etcdpp-released.tgz")
 
 
 def play(kubelet: Kubelet, scene: str) -> set[tuple[str, int]] | None:
@@ -73,7 +72,7 @@ def run_scenes(options: argparse.Namespace) -> bool:
     prepare_host(options.work)
     programs = copy_image(options.bin, "new")
     images = {
-        ":v1.0.0": copy_image(options.old_bin, "old") if options.old_bin else programs,
+        ":v0.0.0": copy_image(options.old_bin, "old") if options.old_bin else programs,
         "/etcd:": copy_image(GO_ETCD, "go") if GO_ETCD.exists() else programs,
         "": programs,
     }

@@ -162,11 +162,6 @@ def other_policies(release: Release) -> None:
     assert not has_policy(release)
 
 
-def earlier_image(release: Release) -> None:
-    install(release, "image.tag=v1.0.0")
-    release.expect_refusal("replicaCount=5", "upgrade image.tag before")
-
-
 def with_tls(release: Release) -> None:
     release.make_tls_secret("etcd-peer")
     release.make_tls_secret("etcd-client")
@@ -234,12 +229,9 @@ def membership(release: Release) -> None:
 
 
 def day_two(release: Release) -> None:
-    """A release of the earlier chart gets each feature, and then loses all its volumes."""
-    release.run("helm install etcd ./etcdpp-1.0.0.tgz --set 'extraArgs={--snapshot-count=5000}'")
-    release.check("the earlier chart", 3, may_pause=True)
-    release.expect_refusal("replicaCount=1", "an upgrade of its own")
-    release.upgrade("image.tag=v1.0.0")
-    release.check("this chart with the earlier image", 3)
+    """A release of the last chart gets each feature, and then loses all its volumes."""
+    release.run("helm install etcd ./etcdpp-released.tgz --set 'extraArgs={--snapshot-count=5000}'")
+    release.check("the released chart", 3, may_pause=True)
     release.upgrade("image.tag=")
     release.check("this chart and image", 3)
 
@@ -447,7 +439,6 @@ SCENES = {
         scale_by_one,
         last_release,
         other_policies,
-        earlier_image,
         no_persistence,
         bitnami,
         kubeadm,

@@ -3,7 +3,7 @@ project(elsewhere LANGUAGES CXX)
 
 find_package(etcdpp REQUIRED)
 add_executable(elsewhere main.cc)
-target_link_libraries(elsewhere PRIVATE etcdpp::etcdpp)
+target_link_libraries(elsewhere PRIVATE etcdpp::client)
 
 # library_test.py writes every_header.h, and the folder `own` with headers named like ours.
 # The plugin contains the whole archive, so each of its objects must be position-independent.

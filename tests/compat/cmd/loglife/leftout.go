@@ -86,15 +86,6 @@ func reasonOf(name string) (reason, bool) {
 	return reason{}, false
 }
 
-// addedFields are fields that etcd++ has released in one of etcd's lines, by its message. They
-// stay (tests/release/released), and are not compared.
-var addedFields = map[string][]string{
-	"starting local member":        {"commit-index", "applied-index"},
-	"restarting local member":      {"applied-index"},
-	"started remote peer":          {"remote-peer-urls"},
-	"leadership transfer finished": {"current-leader-member-id", "transferee-member-id"},
-	"Skipping defragmentation":     {"defrag-threshold-bytes"},
-	"request stats":                {"turn", "raft", "queue", "work"},
-
-	"published local member to cluster through raft": {"advertise-client-urls"},
-}
+// addedFields are fields that etcd++ adds to one of etcd's lines, by its message. They are not
+// compared.
+var addedFields = map[string][]string{"request stats": {"turn", "raft", "queue", "work"}}
