@@ -22,6 +22,10 @@ std::string escaped_json(std::string_view json) {
   constexpr std::uint32_t kBeyond16Bits = 0x10000;
   std::string out;
   while (!json.empty()) {
+    const auto is_visible = [](char c) { return c >= ' ' && c <= '~'; };
+    const std::string_view visible(json.begin(), std::ranges::find_if_not(json, is_visible));
+    out += visible;
+    json.remove_prefix(visible.size());
     const std::string_view character =
         json.substr(0, std::max<std::size_t>(character_length(json), 1));
     json.remove_prefix(character.size());

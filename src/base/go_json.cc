@@ -1,10 +1,16 @@
 #include "base/go_json.h"
 
+#include <algorithm>
+
 #include "base/wire.h"
 
 namespace etcd::base {
 
 namespace {
+
+constexpr auto is_plain_in_json = [](char c) {
+  return c >= ' ' && c <= '~' && c != '"' && c != '\\' && c != '<' && c != '>' && c != '&';
+};
 
 void append_ascii(std::string& out, char c) {
   constexpr std::string_view kFrom = "\"\\\b\f\n\r\t";
@@ -35,6 +41,10 @@ void append_wide(std::string& out, std::string_view character) {
 void append_go_json(std::string& out, std::string_view text) {
   out.push_back('"');
   while (!text.empty()) {
+    const std::string_view plain(text.begin(), std::ranges::find_if_not(text, is_plain_in_json));
+    out += plain;
+    text.remove_prefix(plain.size());
+    if (text.empty()) break;
     const std::size_t length = character_length(text);
     if (length == 0) {
       out += "\\ufffd";

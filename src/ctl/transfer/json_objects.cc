@@ -30,6 +30,7 @@ std::string describe_data(std::string_view input) {
 
 Result<std::optional<std::string>> JsonObjects::next(std::string_view& input) {
   while (!input.empty()) {
+    if (is_in_string_ && !is_escaped_) take_plain_text(input);
     const char byte = input.front();
     is_after_object_ = false;
     TRY(is_in_object_ ? take_in_object(byte) : take_between_objects(input));
@@ -62,6 +63,17 @@ Status JsonObjects::take_between_objects(std::string_view input) {
   const bool is_mark = offset_ < kByteOrderMark.size() && byte == kByteOrderMark[offset_];
   if (is_space || is_mark || (is_in_array_ && byte == ',')) return {};
   return fail(Errc::kInvalid, "expected a JSON object, but found " + describe_data(input));
+}
+
+// Takes the bytes that cannot end the string, but leaves at least one byte of `input`.
+void JsonObjects::take_plain_text(std::string_view& input) {
+  const std::string_view fitting =
+      input.substr(0, std::min(input.size() - 1, limit_ - object_.size()));
+  const auto is_plain = [](char c) { return c != '"' && c != '\\' && c != '\n' && c != '\r'; };
+  const std::string_view plain(fitting.begin(), std::ranges::find_if_not(fitting, is_plain));
+  object_ += plain;
+  offset_ += plain.size();
+  input.remove_prefix(plain.size());
 }
 
 Status JsonObjects::take_in_object(char byte) {

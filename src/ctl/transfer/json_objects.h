@@ -31,6 +31,7 @@ class JsonObjects {
 
  private:
   Status take_between_objects(std::string_view input);
+  void take_plain_text(std::string_view& input);
   Status take_in_object(char byte);
   std::string describe_nesting() const;
 
