@@ -10,9 +10,10 @@ namespace etcd::utl {
 
 namespace {
 
-// Returns an empty text only if the claim exists with the UID that the volume names, and stays.
+// Returns an empty text only if the claim exists with the UID that the volume names, and stays. An
+// unreadable claim passes if `losses` are given, and show no change of it.
 Result<std::string> problem_of_claim(kube::Target& target, std::string_view root,
-                                     const kube::Reference& claim, const Losses& losses) {
+                                     const kube::Reference& claim, const Losses* losses) {
   if (claim.uid.empty()) return "it has no claim";
   const std::string subject = "its claim " + claim.name;
   const std::string key = kube::key_of(root, kube::kClaims, claim.name);
@@ -26,9 +27,10 @@ Result<std::string> problem_of_claim(kube::Target& target, std::string_view root
   TRY_ASSIGN(const auto around, target.get(within));
   if (around && kube::is_terminating(around->value))
     return "the namespace of " + subject + " is terminating";
-  if (losses.may_be_ending.contains(key) || losses.may_be_ending.contains(within))
+  if (losses == nullptr) return object.is_readable ? "" : subject + " is unreadable";
+  if (losses->may_be_ending.contains(key) || losses->may_be_ending.contains(within))
     return subject + " or its namespace may be terminating";
-  return object.is_readable ? "" : subject + " is unreadable";
+  return "";
 }
 
 }  // namespace
@@ -63,9 +65,8 @@ Status find_endangered_volumes(kube::Target& target, std::string_view root, cons
   for (const auto& [name, volume] : volumes) {
     std::string problem = "it is unreadable, and its claim may be deleted";
     if (volume.is_readable) {
-      TRY_ASSIGN(problem, problem_of_claim(target, root, volume.claim, losses));
+      TRY_ASSIGN(problem, problem_of_claim(target, root, volume.claim, &losses));
     }
-    if (problem.ends_with("is unreadable")) problem.clear();  // The run has seen no change.
     if (problem.empty() && volume.is_terminating) problem = "the volume is terminating";
     if (!problem.empty()) report({VolumeAdvice::Kind::kEndangered, name, problem, "Retain"});
   }
@@ -75,7 +76,7 @@ Status find_endangered_volumes(kube::Target& target, std::string_view root, cons
 Result<VolumeAdvice> advise_on_retained(kube::Target& target, std::string_view root,
                                         std::string_view name, const kube::Object& volume) {
   VolumeAdvice advice{.kind = VolumeAdvice::Kind::kRetained, .name = std::string(name)};
-  TRY_ASSIGN(advice.problem, problem_of_claim(target, root, volume.claim, {}));
+  TRY_ASSIGN(advice.problem, problem_of_claim(target, root, volume.claim, nullptr));
   if (advice.problem.empty()) advice.policy = volume.reclaim_policy;
   return advice;
 }
