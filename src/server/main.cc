@@ -43,6 +43,7 @@ std::vector<std::string> strings_of(char** texts) {
 [[noreturn]] void end(const config::Exit& exit, const server::LogQueues& log_queues) {
   log_queues.flush();
   std::fputs(exit.standard_output.c_str(), stdout);
+  std::fflush(stdout);  // Both may be one pipe.
   std::fputs(exit.standard_error.c_str(), stderr);
   std::fflush(nullptr);
   std::_Exit(exit.code);
