@@ -1,5 +1,5 @@
 # Finds the libraries, and makes an imported target of each. A module names them in LIBRARIES.
-# All missing libraries are reported together, at the end of this file.
+# All missing libraries are reported together.
 # With ETCD_STATIC only archives count (docs/decisions/0003-one-static-file.md).
 set(etcd_missing "")
 find_package(Threads REQUIRED)
@@ -36,6 +36,13 @@ function(etcd_library name)
   set(etcd_missing ${etcd_missing} PARENT_SCOPE)
 endfunction()
 
+function(etcd_report_missing)
+  if(etcd_missing)
+    list(JOIN etcd_missing "\n  " etcd_missing)
+    message(FATAL_ERROR "These are missing (see docs/start/build.md):\n  ${etcd_missing}\n")
+  endif()
+endfunction()
+
 if(ETCD_STATIC)
   set(needs_of_crypto z zstd)  # OpenSSL may have been built with compression.
   set(position_independent_jemalloc jemalloc_pic)
@@ -46,15 +53,20 @@ etcd_library(json HEADER nlohmann/json.hpp)
 etcd_library(beast HEADER boost/beast/http/parser.hpp)
 etcd_library(utf8 HEADER utf8.h)
 etcd_library(z HEADER zlib.h NAMES z)
-etcd_library(zstd HEADER zstd.h NAMES zstd)
-etcd_library(crypt HEADER crypt.h NAMES crypt)
 etcd_library(crypto HEADER openssl/evp.h NAMES crypto NEEDS ${needs_of_crypto})
 etcd_library(ssl HEADER openssl/ssl.h NAMES ssl NEEDS crypto)
 etcd_library(nghttp2 HEADER nghttp2/nghttp2.h NAMES nghttp2)
+target_link_libraries(etcd_flags INTERFACE expected json beast utf8)
+if(ETCD_LIBRARY_ONLY)
+  etcd_report_missing()
+  return()
+endif()
+
+etcd_library(zstd HEADER zstd.h NAMES zstd)
+etcd_library(crypt HEADER crypt.h NAMES crypt)
 etcd_library(yaml-cpp HEADER yaml-cpp/yaml.h NAMES yaml-cpp)
 etcd_library(pugixml HEADER pugixml.hpp NAMES pugixml)
 etcd_library(jemalloc HEADER jemalloc/jemalloc.h NAMES ${position_independent_jemalloc} jemalloc)
-target_link_libraries(etcd_flags INTERFACE expected json beast utf8)
 
 # Since version 22, protobuf needs Abseil, and only its own package file knows which parts.
 find_package(Protobuf CONFIG QUIET)
@@ -94,7 +106,4 @@ etcd_script(chart chart.js/dist/chart.min.js chart.js/chart.min.js)
 etcd_script(d3-hierarchy d3-hierarchy/dist/d3-hierarchy.min.js)
 etcd_script(diff diff/dist/diff.js)
 
-if(etcd_missing)
-  list(JOIN etcd_missing "\n  " etcd_missing)
-  message(FATAL_ERROR "These are missing (see docs/start/build.md):\n  ${etcd_missing}\n")
-endif()
+etcd_report_missing()

@@ -186,7 +186,9 @@ check_library() {
   dpkg-deb --extract "$dist"/libetcdpp-dev_*_"$arch".deb library-deb
   rpm --root "$PWD/library-rpm" --install --force-debian --nodeps "$dist"/etcdpp-devel-*."$(uname -m)".rpm
   unpack library
-  LIBRARY_PREFIX=library-deb/usr "$here/../tests/harness/pytest" library "$here/../tests/release/package"
+  # Debian's own compiler and CMake come first.
+  PATH=/usr/bin:$PATH LIBRARY_PREFIX=library-deb/usr \
+    "$here/../tests/harness/pytest" library "$here/../tests/release/package"
   [[ -s library-rpm/usr/lib64/libetcdpp.a ]] || fail "the .rpm lacks the library"
   diff -r library-deb/usr/include library-rpm/usr/include
   diff -r -x libetcdpp.a library-deb/usr/lib library-rpm/usr/lib64
@@ -288,6 +290,10 @@ check_contents() {
   "$here/../tools/check_docs" deb/usr/share/doc/etcdpp
   jq -e 'all(.packages[]; .supplier | startswith("Organization: "))' \
     "$dist"/etcdpp-v*-linux-"$arch".spdx.json >/dev/null || fail "a package has no supplier"
+  local compiler
+  compiler=$(contents/etcd --version | grep -oP 'g\+\+ \K[\d.]+')
+  jq -e --arg v "$compiler" 'any(.packages[]; .name == "gcc" and .versionInfo == $v)' \
+    "$dist"/etcdpp-v*-linux-"$arch".spdx.json >/dev/null || fail "GCC $compiler is not listed"
 }
 
 # The commands that CONTRIBUTING.md and SECURITY.md give for signatures, with a key made for this.

@@ -41,14 +41,17 @@ def _files(prefix: Path, library_folder: str) -> Tree:
 
 
 def _write_deb(release: Release, tree: Tree, folder: Path) -> None:
-    """The archive has no code of other libraries, and needs at least those of Debian 12."""
+    """The archive contains only header-only libraries. It needs the others, as of Debian 12."""
     documents = "usr/share/doc/libetcdpp-dev"
     tree.add(f"{documents}/changelog.Debian.gz", debian_changelog(release))
     tree.add(
         f"{documents}/copyright",
         f"etcd++\nCopyright {release.time[:4]} The etcd++ authors\n\n"
         "Licensed under the Apache License, Version 2.0. Its text is in\n"
-        "/usr/share/common-licenses/Apache-2.0.\n",
+        "/usr/share/common-licenses/Apache-2.0.\n\n"
+        "The library contains code from the headers of Boost and utfcpp (BSL-1.0),\n"
+        "nlohmann/json (MIT) and tl::expected (CC0-1.0). NOTICES.gz in the package\n"
+        "etcdpp has their copyright notices.\n",
     )
     needs = "libc6-dev (>= 2.36), libstdc++6 (>= 12), libssl-dev (>= 3), libnghttp2-dev (>= 1.52)"
     control = f"""\

@@ -1,7 +1,9 @@
-"""The libraries inside the programs, and their notices, as Debian's packages tell them."""
+"""The libraries inside the programs, and their notices: Debian's, and the compiler's runtime."""
 
 from __future__ import annotations
 
+import json
+import platform
 import re
 import subprocess
 from collections.abc import Iterable
@@ -25,32 +27,44 @@ _LICENSES = {
     "node-diff": "BSD-3-Clause",
     "openssl": "Apache-2.0",
     "protobuf": "BSD-3-Clause",
+    "pugixml": "MIT",
     "tl-expected": "CC0-1.0",
+    "utfcpp": "BSL-1.0",
     "yaml-cpp": "MIT",
     "zlib": "Zlib",
 }
 _ONLY_NUMBERS = {"linux"}  # the kernel's headers: constants and layouts, no code
 _HOST = Path("/")
 _COMMON = Path("/usr/share/common-licenses")
+# GCC installs no complete list of the notices in its runtime. Debian's package has one.
+_GCC_NOTICES = Path("/usr/share/doc/libstdc++6/copyright")
 
 
 @dataclass(frozen=True, order=True)
 class Library:
-    source: str  # Debian's source package
+    source: str  # Debian's source package, or "gcc"
     version: str
     license: str  # an SPDX expression
     copyright_file: Path
+    supplier: str
+    purl: str  # the package URL, by which scanners know the library
+
+    @property
+    def is_from_debian(self) -> bool:
+        return self.purl.startswith("pkg:deb/")
 
 
 def libraries_in(build: Path, programs: Iterable[str]) -> list[Library]:
     """What the linker read for `programs`, the headers that they include, and their scripts."""
     rules = (build / "CMakeFiles/rules.ninja").read_text()
     sysroot = re.search(r"--sysroot=(\S+)", rules)
-    root = Path(sysroot[1] if sysroot else "/")
-    files = _headers(build, programs, root)
-    for program in programs:
-        files |= _system_files((build / f"bin/{program}.link.d").read_text(), root)
+    root = Path(sysroot[1] if sysroot else "/").resolve()
+    linked = _paths(build, "".join((build / f"bin/{name}.link.d").read_text() for name in programs))
+    files = {path for path in linked | _headers(build, programs) if _is_debians(path, root)}
     found = {_library(package, root) for package in _packages(files, root)}
+    found |= _other_archives(
+        {path for path in linked - files if not path.is_relative_to(build.resolve())}
+    )
     # A cross build, too, takes the scripts from this machine's own packages.
     found |= {_library(package, _HOST) for package in _packages(_scripts(build, programs), _HOST)}
     return sorted(library for library in found if library.source not in _ONLY_NUMBERS)
@@ -69,18 +83,16 @@ def _section(title: str, file: Path) -> str:
     return f"{rule}\n{title}\n{rule}\n\n{file.read_text(errors='replace')}"
 
 
-def _headers(build: Path, programs: Iterable[str], root: Path) -> set[str]:
+def _headers(build: Path, programs: Iterable[str]) -> set[Path]:
     """Those that the objects of the programs include; the build may have tests as well."""
     inputs = _ninja(build, "inputs", *programs).split()
-    return _system_files(
-        _ninja(build, "deps", *(path for path in inputs if path.endswith(".o"))), root
-    )
+    return _paths(build, _ninja(build, "deps", *(path for path in inputs if path.endswith(".o"))))
 
 
-def _scripts(build: Path, programs: Iterable[str]) -> set[str]:
+def _scripts(build: Path, programs: Iterable[str]) -> set[Path]:
     """The JavaScript libraries that the build embeds for the console."""
     inputs = _ninja(build, "inputs", *programs).split()
-    return {path for path in inputs if path.startswith("/usr/share/") and path.endswith(".js")}
+    return {Path(one) for one in inputs if one.startswith("/usr/share/") and one.endswith(".js")}
 
 
 def _ninja(build: Path, tool: str, *targets: str) -> str:
@@ -88,17 +100,41 @@ def _ninja(build: Path, tool: str, *targets: str) -> str:
     return subprocess.run(command, check=True, capture_output=True, text=True).stdout
 
 
-def _system_files(text: str, root: Path) -> set[str]:
-    """As seen from `root`: a cross compiler's libraries are in a folder. Its own few headers, which
-    have only constants, are not there."""
-    paths = set(re.findall(r"/usr/(?:include|lib)/[^\s:]+", text))
-    found = ((root / path[1:]).resolve() for path in paths)
-    return {"/" + str(file.relative_to(root)) for file in found if file.exists()}
+def _paths(build: Path, dependencies: str) -> set[Path]:
+    """The real paths of the existing files in a list of dependencies."""
+    found = ((build / word).resolve() for word in set(re.findall(r"[^\s:]+", dependencies)))
+    return {path for path in found if path.is_file()}
 
 
-def _packages(files: Iterable[str], root: Path) -> set[str]:
+def _is_debians(path: Path, root: Path) -> bool:
+    """In a cross build, `root` is the directory with the packages of the other architecture."""
+    return path.is_relative_to(root / "usr/include") or path.is_relative_to(root / "usr/lib")
+
+
+def _other_archives(linked: set[Path]) -> set[Library]:
+    """Only the compiler's runtime may come from outside Debian."""
+    runtimes = {path.parent for path in linked if path.name == "libgcc.a"}
+    for path in linked:
+        is_runtime = path.parent in runtimes or path.name in ("libstdc++.a", "libatomic.a")
+        if path.suffix == ".a" and not is_runtime:
+            raise SystemExit(f"{path} is not from Debian, so its version and licence are unknown")
+    return {_runtime(directory) for directory in runtimes}
+
+
+def _runtime(directory: Path) -> Library:
+    """libgcc and libstdc++ of the GCC in `directory`, which is PREFIX/lib/gcc/TARGET/VERSION."""
+    version = directory.name
+    supplier, purl = "Free Software Foundation", f"pkg:generic/gcc@{version}"
+    if record := next(directory.parents[3].glob(f"conda-meta/gcc_impl_*-{version}-*.json"), None):
+        supplier = "conda-forge"
+        template = "pkg:conda/{name}@{version}?build={build}&channel=conda-forge&subdir={subdir}"
+        purl = template.format_map(json.loads(record.read_text()))
+    return Library("gcc", version, _LICENSES["gcc"], _GCC_NOTICES.resolve(), supplier, purl)
+
+
+def _packages(files: Iterable[Path], root: Path) -> set[str]:
     """Those that the files are from. The output is "package[, package]: file" by line."""
-    found = _ask(root, "-S", *sorted(files))
+    found = _ask(root, "-S", *sorted(f"/{file.relative_to(root)}" for file in files))
     return {line.rpartition(": ")[0].split(",")[0] for line in found.splitlines()}
 
 
@@ -116,4 +152,8 @@ def _library(package: str, root: Path) -> Library:
     license_id = _LICENSES.get(project, "NOASSERTION")
     # Packages of one source share a copyright file: one name for it gives one library.
     copyright_file = (root / f"usr/share/doc/{name}/copyright").resolve()
-    return Library(source, version, license_id, copyright_file)
+    system = platform.freedesktop_os_release()
+    distro = f"{system['ID']}-{system.get('VERSION_ID', 'unstable')}"
+    purl = f"pkg:deb/{system['ID']}/{source}@{version}?arch=source&distro={distro}"
+    supplier = system["ID"].title()
+    return Library(source, version, license_id, copyright_file, supplier, purl.replace("+", "%2B"))

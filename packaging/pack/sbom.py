@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import platform
 from collections.abc import Iterable
 from typing import Any
 
@@ -43,15 +42,12 @@ def _library(library: Library) -> dict[str, Any]:
     package = _package(
         f"SPDXRef-{library.source}", library.source, library.version, library.license
     )
-    system = platform.freedesktop_os_release()
-    package["supplier"] = f"Organization: {system['ID'].title()}"
-    distro = f"{system['ID']}-{system.get('VERSION_ID', 'unstable')}"
-    place = f"pkg:deb/{system['ID']}/{library.source}@{library.version}?arch=source&distro={distro}"
+    package["supplier"] = f"Organization: {library.supplier}"
     package["externalRefs"] = [
         {
             "referenceCategory": "PACKAGE-MANAGER",
             "referenceType": "purl",
-            "referenceLocator": place.replace("+", "%2B"),
+            "referenceLocator": library.purl,
         }
     ]
     return package

@@ -39,7 +39,7 @@ def write_deb(release: Release, files: Tree, libraries: list[Library], folder: P
     """Debian's etcd-server and etcd-client have the same files, so one replaces the other."""
     version = f"{release.version}-{REVISION}"
     others = "etcd, etcd-server, etcd-client"
-    sources = sorted({f"{library.source} (= {library.version})" for library in libraries})
+    sources = sorted({f"{one.source} (= {one.version})" for one in libraries if one.is_from_debian})
     # With an empty field, dpkg-query fails in the package's own scripts.
     built_using = f"Built-Using: {', '.join(sources)}\n" if sources else ""
     tree = _debian_files(release, files, libraries)
@@ -175,7 +175,9 @@ def _split_symbols(release: Release) -> tuple[bytes, bytes]:
 
 
 def _copyright(release: Release, libraries: list[Library]) -> str:
-    used = sorted({f"  {one.source} {one.version}: {one.license}\n" for one in libraries})
+    used = sorted(
+        {f"  {one.source} {one.version} ({one.supplier}): {one.license}\n" for one in libraries}
+    )
     return f"""\
 etcd++
 Copyright {release.time[:4]} The etcd++ authors
@@ -183,7 +185,7 @@ Copyright {release.time[:4]} The etcd++ authors
 Licensed under the Apache License, Version 2.0. Its text is in
 /usr/share/common-licenses/Apache-2.0.
 
-The programs contain these libraries, taken from Debian's source packages.
+The programs contain these libraries, and the runtime of the compiler.
 NOTICES.gz in this folder has their copyright notices and licences. The texts
 of the GPL and the LGPL are also in /usr/share/common-licenses/GPL-3 and
 /usr/share/common-licenses/LGPL-2.1.

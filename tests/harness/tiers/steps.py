@@ -121,6 +121,7 @@ STEPS = [
     build("older", "tests/compat/build-older.sh 3.4 3.5.16", CI),
     build("release", "./dev build release programs etcdpp", CI),
     build("sim", "./dev build release etcd_sim", CI),
+    Step("portable/gcc-12", "nice tests/release/portable/gcc-12", ONE_CORE, (), CI),
     build("fuzz-objects", "./dev build fuzz fuzz_objects", CI),
     simulation("1..100", TEST),
     simulation("1..250", CI),
