@@ -7,23 +7,26 @@ permissions:
   contents: read
 jobs:
   ci:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 120
     container:
-      image: gcc:16
-      options: --privileged # The tests make network namespaces and mount file systems.
+      # Debian 13. The Python of setup-python is built for the runner's Ubuntu.
+      image: python:3.15-trixie
+      # The tests make network namespaces, mount file systems, and wait for orphans to be reaped.
+      options: --privileged --init
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # The linters compare with the last release.
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version-file: tests/compat/go.mod
-      - uses: actions/setup-python@v6
+          cache-dependency-path: tests/compat/go.sum
+      - uses: mamba-org/setup-micromamba@v3 # It installs GCC, CMake and Helm for ./dev.
         with:
-          python-version-file: .python-version
+          init-shell: none
       - run: git config --global --add safe.directory "$PWD"
       - run: .ci/run
