@@ -33,10 +33,6 @@ inline tl::unexpected<Failure> failed(int exit_status, std::string text = {}) {
 inline tl::unexpected<Failure> bad_arguments(std::string text) {
   return failed(kExitBadArguments, std::move(text));
 }
-inline tl::unexpected<Failure> refused_without_tls(const std::string& url) {
-  return failed(kExitNoConnection, "the login is not sent to " + url +
-                                       ", which lacks TLS; to allow it, name it in --endpoints");
-}
 
 }  // namespace etcd::cli
 

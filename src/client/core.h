@@ -135,14 +135,17 @@ class Core {
     return !login_.user.empty() && !login_.password.empty() && !has_token_;
   }
 
+  // It is empty before the login, and if the server needs none.
+  const std::string& token() const { return login_.token; }
+  // The server has refused `token`: exchanges wait for a new one. False if there is none to be had.
+  bool renew(std::string_view token);
+
   rpc::Loop& loop() { return loop_; }
   const Connections& connections() const { return connections_; }
 
  private:
   friend class Exchange;
 
-  // The server has refused `token`: exchanges wait for a new one. False if there is none to be had.
-  bool renew(std::string_view token);
   void on_connections_changed();
   void start_postponed_timeouts();
   void wait(Exchange& exchange);

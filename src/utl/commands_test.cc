@@ -284,7 +284,7 @@ TEST_F(ClusterCommandTest, ApprovesNoMigrationOfAMemberThatItCannotExamine) {
   on_auth_ = [](const auto&) { return client::testing::refuse(rpc::GrpcCode::kInternal, "bad"); };
   EXPECT_TRUE(exits_there(1, "preflight", "bad"));
   report_status(2, "3.6.5");
-  EXPECT_TRUE(exits_there(1, "preflight", "its client URLs lead to another member"));
+  EXPECT_TRUE(exits_there(1, "preflight", "another member answers at http://" + endpoint_));
   report_status(1, "unknown");
   EXPECT_TRUE(exits_there(1, "preflight", "its version cannot be read"));
   on_status_ = [](const auto&) {

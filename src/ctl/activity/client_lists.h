@@ -6,9 +6,11 @@
 #include <string>
 #include <vector>
 
-#include "ctl/activity/member_pages.h"
+#include "reach/cluster.h"
 
 namespace etcd::ctl {
+
+using reach::MemberPage;
 
 enum class ClientList : std::uint8_t { kClients, kPrefixes, kKeys, kWatches };
 

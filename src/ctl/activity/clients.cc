@@ -71,9 +71,11 @@ cli::Outcome show_clients(Session& session, const ClientsOptions& options,
   if (arguments.count() > 0) return cli::bad_arguments("clients command takes no arguments");
   TRY_ASSIGN(const ClientList list, chosen_list(options));
   TRY(session.begin({cli::Format::kSimple, cli::Format::kJson, cli::Format::kTable}));
-  TRY_ASSIGN(MemberSampler sampler, MemberSampler::open(session));
+  reach::Cluster cluster(session);
+  TRY(cluster.list_members());
   const base::Duration timeout = session.options().command_timeout;
-  auto pages = MemberPages(session).read(sampler.sample(timeout), page_of(list), timeout);
+  cluster.sample(timeout);
+  auto pages = cluster.read_pages(page_of(list), timeout);
   const auto rows = merge_rows(list, pages, options.limit == 0 ? SIZE_MAX : options.limit);
   const bool has_none = std::ranges::all_of(pages, [](auto& page) { return !page.error.empty(); });
   if (session.format() == cli::Format::kJson) {

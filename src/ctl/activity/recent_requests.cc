@@ -5,15 +5,18 @@
 
 #include "base/log.h"
 #include "base/url.h"
-#include "ctl/activity/member_pages.h"
 #include "ctl/activity/request_lines.h"
 #include "ctl/commands.h"
-#include "ctl/http_page.h"
 #include "ctl/quoting.h"
+#include "reach/cluster.h"
+#include "reach/pages.h"
 
 namespace etcd::ctl {
 
 namespace {
+
+using reach::MemberPage;
+using reach::MemberSample;
 
 constexpr std::size_t kMaxRequestLineBytes = std::size_t{4} << 20;
 
@@ -124,30 +127,20 @@ class FollowedMember {
  public:
   FollowedMember(Session& session, const MemberSample& member, const std::string& target)
       : session_(session), name_(member.name) {
-    if (!member.status) {
-      end(member.error);
-    } else if (member.status->etcdpp_version.empty()) {
-      end("runs Go's etcd, which does not record this");
-    } else {
-      start(member.endpoint, target);
+    if (const Status has_pages = member.check_has_pages(); !has_pages) {
+      end(has_pages.error().detail);
+      return;
     }
+    call_ = std::make_unique<reach::PageCall>(
+        *member.client, reach::PageRequest{.target = target, .timeout = {}},
+        rpc::ClientEvents{.on_head = [this](int status, const rpc::Metadata&) { status_ = status; },
+                          .on_body = [this](const std::string& bytes) { take(bytes); },
+                          .on_end = [this](const Status& outcome) { on_end(outcome); }});
   }
 
   bool has_ended() const { return has_ended_; }
 
  private:
-  void start(const std::string& endpoint, const std::string& target) {
-    const auto token = token_for(session_, endpoint);
-    if (!token) return end(token.error().text);
-    auto call =
-        start_page(session_, endpoint, target, {.token = *token, .timeout = {}},
-                   {.on_head = [this](int status, const rpc::Metadata&) { status_ = status; },
-                    .on_body = [this](const std::string& bytes) { take(bytes); },
-                    .on_end = [this](const Status& outcome) { on_end(outcome); }});
-    if (!call) return end(call.error().detail);
-    call_ = std::move(*call);
-  }
-
   void take(const std::string& bytes) {
     unread_ += bytes;
     std::size_t begin = 0;
@@ -171,7 +164,7 @@ class FollowedMember {
   void on_end(const Status& outcome) {
     if (!outcome) return end(outcome.error().detail);
     end(status_ == 200 ? "the member stops, or the login has expired"
-                       : with_login_hint(std::string(base::trimmed(unread_))));
+                       : reach::with_login_hint(std::string(base::trimmed(unread_))));
   }
 
   void end(const std::string& reason) {
@@ -185,7 +178,7 @@ class FollowedMember {
   int status_ = 0;
   std::string unread_;
   bool has_ended_ = false;
-  std::unique_ptr<PageCall> call_;
+  std::unique_ptr<reach::PageCall> call_;
 };
 
 cli::Outcome follow_requests(Session& session, const std::vector<MemberSample>& samples,
@@ -209,13 +202,14 @@ cli::Outcome show_requests(Session& session, const RequestsOptions& options,
   if (options.prefix && arguments.count() == 0) return cli::bad_arguments("--prefix needs a key");
   if (options.limit == 0) return cli::bad_arguments("--limit must be above 0");
   TRY(session.begin({cli::Format::kSimple, cli::Format::kJson}));
-  TRY_ASSIGN(MemberSampler sampler, MemberSampler::open(session));
+  reach::Cluster cluster(session);
+  TRY(cluster.list_members());
   const base::Duration timeout = session.options().command_timeout;
-  const std::vector<MemberSample> samples = sampler.sample(timeout);
+  cluster.sample(timeout);
   const std::string target = requests_target(options, arguments);
-  if (options.follow) return follow_requests(session, samples, target);
+  if (options.follow) return follow_requests(session, cluster.samples(), target);
   const bool is_one_key = arguments.count() > 0 && !options.prefix;
-  return list_requests(session, MemberPages(session).read(samples, target, timeout), options.limit,
+  return list_requests(session, cluster.read_pages(target, timeout), options.limit,
                        is_one_key ? " For all keys that begin like this one, add --prefix." : "");
 }
 

@@ -1,7 +1,7 @@
 #include "base/escaped_text.h"
 #include "ctl/commands.h"
-#include "ctl/http_page.h"
 #include "ctl/quoting.h"
+#include "reach/pages.h"
 
 namespace etcd::ctl {
 
@@ -27,10 +27,12 @@ cli::Outcome show_space(Session& session, const cli::Arguments& arguments) {
   TRY(session.begin({cli::Format::kSimple, cli::Format::kJson}));
   const std::string prefix = arguments.count() == 0 ? "" : arguments[0];
   const std::string format = session.format() == cli::Format::kJson ? "json" : "text";
-  TRY_ASSIGN(const std::string page,
-             read_page(session, session.endpoints().front(),
-                       "/debug/space?format=" + format + "&prefix=" + query_escaped(prefix)));
-  cli::print(format == "json" ? base::escaped_json(page) : page);
+  if (session.endpoints().empty()) return cli::bad_arguments("--endpoints is empty");
+  const std::string& endpoint = session.endpoints().front();
+  const auto page = reach::body_of(reach::get_page(
+      session, endpoint, {"/debug/space?format=" + format + "&prefix=" + query_escaped(prefix)}));
+  if (!page) return cli::failed(cli::kExitError, endpoint + ": " + page.error().detail);
+  cli::print(format == "json" ? base::escaped_json(*page) : *page);
   return {};
 }
 

@@ -16,11 +16,13 @@
 #include "ctl/activity/client_lists.h"
 #include "ctl/answers.h"
 #include "ctl/commands.h"
-#include "ctl/member_sampler.h"
+#include "reach/cluster.h"
 
 namespace etcd::ctl {
 
 namespace {
+
+using reach::MemberSample;
 
 constexpr std::size_t kTopClients = 5;
 
@@ -199,24 +201,22 @@ cli::Outcome top(Session& session, const TopOptions& options) {
   if (options.interval <= base::Duration(0))
     return cli::bad_arguments("--interval must be above 0");
   TRY(session.begin({cli::Format::kSimple, cli::Format::kJson, cli::Format::kTable}));
-  TRY_ASSIGN(MemberSampler sampler, MemberSampler::open(session));
+  reach::Cluster cluster(session);
+  TRY(cluster.list_members());
   // Scripts read the plain format as one line for each member, so it has no clients.
   const bool shows_clients =
       session.format() != cli::Format::kSimple || cli::is_terminal(STDOUT_FILENO);
-  MemberPages member_pages(session);
   std::vector<MemberSample> before;
   if (options.count == 1) {  // Rates need two samples.
-    before = sampler.sample(options.interval);
+    before = cluster.sample(options.interval);
     const base::Duration pause = std::chrono::seconds(1);
     if (!session.loop().run_for(std::min(options.interval, pause))) return {};
   }
   for (std::int64_t round = 1;; ++round) {
     const auto next_round = std::chrono::steady_clock::now() + options.interval;
-    std::vector<MemberSample> samples = sampler.sample(options.interval);
+    std::vector<MemberSample> samples = cluster.sample(options.interval);
     std::vector<MemberPage> pages;
-    if (shows_clients) {
-      pages = member_pages.read(samples, page_of(ClientList::kClients), options.interval);
-    }
+    if (shows_clients) pages = cluster.read_pages(page_of(ClientList::kClients), options.interval);
     print_update(session.format(), options, rows_of(samples, before), std::move(pages));
     TRY(cli::flush());
     before = std::move(samples);

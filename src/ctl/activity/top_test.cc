@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "ctl/commands.h"
-#include "ctl/member_sampler.h"
 #include "ctl/testing/commands_fixture.h"
+#include "reach/cluster.h"
 
 namespace etcd::ctl {
 namespace {
@@ -88,10 +88,12 @@ TEST_F(TopTest, PrefersAnAdvertisedUrlToWhatMayBeALoadBalancer) {
     status.header.member_id = 1;
     return client::testing::answer_with(status);
   });
+  etcd_.on<client::MemberListRequest>(
+      [this](const auto&, const auto&) { return client::testing::answer_with(list_); });
   options_.endpoints = {etcd_.start()};
-  auto sampler = MemberSampler::open(session_, list_.members);
-  ASSERT_TRUE(sampler.has_value());
-  EXPECT_EQ(sampler->sample(std::chrono::seconds(30)).at(0).endpoint, own);
+  reach::Cluster cluster(session_);
+  ASSERT_TRUE(session_.begin({}) && cluster.list_members());
+  EXPECT_EQ(cluster.sample(std::chrono::seconds(30)).at(0).endpoint, own);
 }
 
 TEST_F(TopTest, DoesNotTakeOneMemberForAnother) {

@@ -1,5 +1,7 @@
 #include "ctl/console/cluster_host.h"
 
+#include <memory>
+#include <optional>
 #include <utility>
 
 #include "base/go_text.h"
@@ -9,7 +11,7 @@
 #include "cluster/member.h"
 #include "ctl/doctor/collector.h"
 #include "ctl/doctor/report.h"
-#include "ctl/http_page.h"
+#include "reach/pages.h"
 #include "tls/common_name.h"
 
 namespace etcd::ctl {
@@ -32,28 +34,19 @@ std::string ids_and_urls(const std::vector<client::Member>& members) {
   return text;
 }
 
-}  // namespace
-
-struct ClusterHost::PageRead : std::enable_shared_from_this<PageRead> {
-  std::string endpoint;
-  std::string target;
-  OnPage done;
-  bool has_logged_in = false;
-  Page page;
-  std::unique_ptr<PageCall> call;
+struct ConsolePageRead {
+  reach::Page page;
+  std::optional<reach::PageCall> call;
 };
 
-// Each new sampler logs in at every member, so it is replaced only if the members have changed.
+}  // namespace
+
+// The samples come first, because they tell which member can still give the list.
 cli::Outcome ClusterHost::find_members() {
-  if (sampler_) samples_ = sampler_->sample(kSampleTimeout);
-  TRY_ASSIGN(client::Client* const any, any_client());
-  const auto list = any->call(client::MemberListRequest{});
-  if (!list) return cli::failed(cli::kExitError, with_login_hint(list.error().text()));
-  std::string members = ids_and_urls(list->members);
-  if (sampler_ && members == sampled_members_) return {};
-  TRY_ASSIGN(MemberSampler sampler, MemberSampler::open(session_, list->members));
-  samples_ = sampler_.emplace(std::move(sampler)).sample(kSampleTimeout);
-  sampled_members_ = std::move(members);
+  const std::string known = ids_and_urls(cluster_.members());
+  if (!known.empty()) cluster_.sample(kSampleTimeout);
+  TRY(cluster_.list_members());
+  if (ids_and_urls(cluster_.members()) != known) cluster_.sample(kSampleTimeout);
   return {};
 }
 
@@ -83,49 +76,21 @@ std::string ClusterHost::describe() const {
   return R"({"program":"etcdctl","user":)" + base::json_string(user) + "}";
 }
 
-Answer<std::string> ClusterHost::endpoint_of(const std::string& member) const {
-  for (const MemberSample& sample : samples_) {
+Answer<client::Client*> ClusterHost::client_of(const std::string& member) const {
+  for (const reach::MemberSample& sample : cluster_.samples()) {
     if (cluster::to_hex(sample.id) != member) continue;
-    if (sample.status) return sample.endpoint;
-    return cli::failed(cli::kExitError, sample.error.empty() ? "no answer" : sample.error);
+    if (sample.status) return sample.client;
+    return cli::failed(cli::kExitError, sample.error);
   }
   return cli::failed(cli::kExitError, "the member has not been found yet");
-}
-
-Answer<client::Client*> ClusterHost::client_of(const std::string& member) {
-  if (member.empty()) return any_client();
-  TRY_ASSIGN(const std::string endpoint, endpoint_of(member));
-  return client_at(endpoint);
-}
-
-// The console outlives the user's endpoint. It prefers a member that has a leader, because the keys
-// of the others may be old.
-Answer<client::Client*> ClusterHost::any_client() {
-  const MemberSample* best = nullptr;
-  for (const MemberSample& sample : samples_) {
-    if (!sample.status || sample.status->isLearner) continue;
-    if (best == nullptr || (best->status->leader == 0 && sample.status->leader != 0))
-      best = &sample;
-  }
-  // The first find_members() creates the session's client, so only that call blocks here.
-  return best != nullptr ? client_at(best->endpoint) : session_.client();
-}
-
-Answer<client::Client*> ClusterHost::client_at(const std::string& endpoint) {
-  std::unique_ptr<client::Client>& known = clients_[endpoint];
-  if (!known) {
-    TRY_ASSIGN(known, session_.open_client({endpoint}, [](client::Options& options) {
-      options.connect_timeout = {};
-      options.patience = std::chrono::nanoseconds::max();
-    }));
-  }
-  return known.get();
 }
 
 console::Host::Work ClusterHost::call(std::string_view method, const rpc::HttpRequest& request,
                                       const rpc::LocalClient& local, OnResponse done) {
   refresh_members_soon();
-  const auto target = client_of(member_in(request));
+  // The first find_members() has logged in at the user's endpoints, so this does not block.
+  const std::string member = member_in(request);
+  const auto target = member.empty() ? cluster_.any_client() : client_of(member);
   if (!target) {
     done({rpc::GrpcCode::kUnavailable, target.error().text}, {});
     return nullptr;
@@ -146,52 +111,20 @@ console::Host::Work ClusterHost::call(std::string_view method, const rpc::HttpRe
 
 console::Host::Work ClusterHost::read_page(const console::Page& page,
                                            const rpc::HttpRequest& request, OnPage done) {
-  auto endpoint = endpoint_of(member_in(request));
-  if (!endpoint) {
-    done(rpc::plain_error(kBadGateway, endpoint.error().text));
+  const auto target = client_of(member_in(request));
+  if (!target) {
+    done(rpc::plain_error(kBadGateway, target.error().text));
     return nullptr;
   }
-  auto read = std::make_shared<PageRead>();
-  read->endpoint = std::move(*endpoint);
-  read->target = page.target();
-  read->done = std::move(done);
-  download(*read);
+  const auto read = std::make_shared<ConsolePageRead>();
+  auto on_end = [&got = read->page, done = std::move(done)](const Status& end) mutable {
+    if (!end) return done(rpc::plain_error(kBadGateway, end.error().detail));
+    done({.status = got.status, .body = base::Rope(std::move(got.body))});
+  };
+  read->call.emplace(**target,
+                     reach::PageRequest{page.target(), session_.options().command_timeout},
+                     rpc::fetch(read->page, reach::kMaxPageBytes, std::move(on_end)));
   return read;
-}
-
-void ClusterHost::download(PageRead& read) {
-  auto events =
-      rpc::fetch(read.page, kMaxPageBytes, [this, &read](const Status& end) { finish(read, end); });
-  auto started =
-      start_page(session_, read.endpoint, read.target,
-                 {tokens_[read.endpoint], session_.options().command_timeout}, std::move(events));
-  if (!started) return finish(read, fail(started.error()));
-  read.call = std::move(*started);
-}
-
-void ClusterHost::finish(PageRead& read, const Status& end) {
-  const auto alive = read.shared_from_this();
-  if (!end) return read.done(rpc::plain_error(kBadGateway, end.error().detail));
-  // The token of --user is missing or stale, unless the member has recognized the user.
-  const bool is_known = !tokens_[read.endpoint].empty() &&
-                        base::trimmed(read.page.body) == "etcdserver: permission denied";
-  if (read.page.status == 403 && !is_known && !session_.options().user.empty() &&
-      !std::exchange(read.has_logged_in, true))
-    return log_in_for(alive);
-  read.done({.status = read.page.status, .body = base::Rope(std::move(read.page.body))});
-}
-
-void ClusterHost::log_in_for(const std::shared_ptr<PageRead>& read) {
-  jobs_.emplace_back([this, weak = std::weak_ptr(read), stale = tokens_[read->endpoint]] {
-    const auto waiting = weak.lock();
-    if (!waiting) return;
-    if (tokens_[waiting->endpoint] == stale) {
-      auto token = token_for(session_, waiting->endpoint);
-      if (!token) return waiting->done(rpc::plain_error(kBadGateway, token.error().text));
-      tokens_[waiting->endpoint] = std::move(*token);
-    }
-    download(*waiting);
-  });
 }
 
 void ClusterHost::examine(OnPage done) {
@@ -201,7 +134,7 @@ void ClusterHost::examine(OnPage done) {
 
 void ClusterHost::run_doctor() {
   doctor::CollectOptions options;
-  for (const MemberSample& sample : samples_) {
+  for (const reach::MemberSample& sample : cluster_.samples()) {
     if (sample.status) options.spare_endpoints.push_back(sample.endpoint);
   }
   const auto facts = doctor::collect(session_, options);

@@ -8,21 +8,18 @@
 
 #include <chrono>
 #include <deque>
-#include <map>
-#include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "console/host.h"
-#include "ctl/member_sampler.h"
 #include "ctl/session.h"
+#include "reach/cluster.h"
 
 namespace etcd::ctl {
 
 class ClusterHost final : public console::Host {
  public:
-  explicit ClusterHost(Session& session) : session_(session) {}
+  explicit ClusterHost(Session& session) : session_(session), cluster_(session) {}
 
   // Finds the endpoint at which each member answers. It blocks, and fails if no endpoint gives the
   // list of members.
@@ -37,26 +34,14 @@ class ClusterHost final : public console::Host {
   void examine(OnPage done) override;
 
  private:
-  struct PageRead;
-
-  Answer<std::string> endpoint_of(const std::string& member) const;
-  Answer<client::Client*> client_of(const std::string& member);
-  Answer<client::Client*> any_client();
-  Answer<client::Client*> client_at(const std::string& endpoint);
+  Answer<client::Client*> client_of(const std::string& member) const;
   void refresh_members_soon();
-  void log_in_for(const std::shared_ptr<PageRead>& read);
-  void download(PageRead& read);
-  void finish(PageRead& read, const Status& end);
   void run_doctor();
 
   Session& session_;
+  reach::Cluster cluster_;
   std::deque<base::UniqueFunction<void()>> jobs_;
-  std::string sampled_members_;  // It has the ids and URLs that `sampler_` was opened with.
-  std::optional<MemberSampler> sampler_;
-  std::vector<MemberSample> samples_;
   std::chrono::steady_clock::time_point next_refresh_;
-  std::map<std::string, std::unique_ptr<client::Client>> clients_;  // The keys are endpoints.
-  std::map<std::string, std::string> tokens_;                       // The keys are endpoints.
   std::vector<OnPage> waiting_for_doctor_;
 };
 

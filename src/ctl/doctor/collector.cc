@@ -8,7 +8,6 @@
 
 #include "base/clock.h"
 #include "cli/environment.h"
-#include "ctl/advertised_url.h"
 #include "ctl/doctor/readings.h"
 #include "ctl/doctor/source.h"
 #include "tls/ca_expiry.h"
@@ -79,13 +78,8 @@ class Collector {
   cli::Outcome read_first(const std::vector<std::string>& endpoints) {
     for (const std::string& endpoint : endpoints) {
       if (source_at(endpoint) != nullptr) continue;
-      client::AuthenticateRequest login;
-      TRY_ASSIGN(auto client, session_.open_client({endpoint}, [&](client::Options& options) {
-        options.connect_timeout = {};
-        login.name = options.user;
-        login.password = options.password;
-      }));
-      sources_.emplace_back(session_, endpoint, std::move(client), login).start_first_reading();
+      TRY_ASSIGN(auto client, session_.open_member(endpoint));
+      sources_.emplace_back(session_, endpoint, std::move(client)).start_first_reading();
     }
     return wait();
   }
@@ -125,7 +119,7 @@ class Collector {
       if (is_foreign(source) || source.member_id() == 0) continue;
       facts_.member_list_error = source.member_list()
                                      ? "the list is empty"
-                                     : with_login_hint(source.member_list().error().text());
+                                     : reach::with_login_hint(source.member_list().error().text());
       const MetricsPage& page = source.first().metrics;
       list_unnamed(source.member_id());
       for (const Link& link : metrics_of({page, page}).links) list_unnamed(link.peer);
@@ -140,7 +134,7 @@ class Collector {
     std::vector<std::string> urls;
     for (const client::Member& member : members_) {
       for (const std::string& url : member.clientURLs) {
-        if (!reason_to_skip(session_, url)) urls.push_back(url);
+        if (session_.check_advertised(url)) urls.push_back(url);
       }
     }
     return urls;
@@ -201,8 +195,8 @@ class Collector {
     }
     for (const std::string& url : listed.clientURLs) {
       member.endpoint = url;
-      if (auto reason = reason_to_skip(session_, url)) {
-        member.error = std::move(*reason);
+      if (const cli::Outcome allowed = session_.check_advertised(url); !allowed) {
+        member.error = allowed.error().text;
         continue;
       }
       Source* const source = source_at(url);
@@ -253,8 +247,8 @@ class Collector {
     if (!state->is_etcdpp) error = "it is not etcd++";
     if (error.empty() && !source.first().status) error = source.first().status_error;
     if (!error.empty()) return {};
-    auto page = read_page(session_, source.endpoint(), target);
-    if (!page) error = page.error().text;
+    auto page = reach::body_of(reach::get_page(source.connection(), {target}));
+    if (!page) error = source.endpoint() + ": " + page.error().detail;
     return page ? std::move(*page) : std::string();
   }
 

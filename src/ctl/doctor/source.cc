@@ -22,7 +22,7 @@ Duration monotonic_time() {
 
 // The cause of a timeout says more than the timeout.
 std::string cause_of(const client::Error& error) {
-  return error.reason.empty() ? with_login_hint(error.message) : error.reason;
+  return error.reason.empty() ? reach::with_login_hint(error.message) : error.reason;
 }
 
 bool is_denial(const client::Error& error) {
@@ -43,8 +43,8 @@ bool applies_without_syncs(const MemberFacts& member) {
 struct Source::Download {
   OnBody done;
   Duration sent = wall_time();
-  Page page = {};
-  std::unique_ptr<PageCall> call = {};
+  reach::Page page = {};
+  std::unique_ptr<reach::PageCall> call = {};
 };
 
 std::optional<MemberState> Reading::state() const {
@@ -96,26 +96,23 @@ void Source::start_reading(Reading& reading) {
   });
 }
 
-void Source::download(const std::string& target, OnBody done, const std::string& token) {
+void Source::download(const std::string& target, OnBody done) {
   Download& download =
       *downloads_.emplace_back(std::make_shared<Download>(Download{std::move(done)}));
-  const bool may_log_in =
-      token.empty() && !(login_.name.empty() && session_.options().token.empty());
-  const auto on_end = [this, &download, target, may_log_in](const Status& end) {
+  const auto on_end = [this, &download](const Status& end) {
     --awaited_;
     if (!end) return download.done(fail(end.error()));
     if (download.page.status == 200) return download.done(std::move(download.page.body));
     const std::string_view text = base::trimmed(download.page.body);
     if (download.page.status == 403 && text.starts_with("etcdserver: ")) {
-      if (may_log_in) return download_with_login(target, std::move(download.done));
-      return download.done(
-          fail(Errc::kInvalid, with_login_hint(std::string(text.substr(0, kMaxReasonBytes)))));
+      return download.done(fail(
+          Errc::kInvalid, reach::with_login_hint(std::string(text.substr(0, kMaxReasonBytes)))));
     }
     if (download.page.status == 503 && text.starts_with("this member is starting"))
       return download.done(fail(Errc::kNoLeader, std::string(text.substr(0, kMaxReasonBytes))));
     download.done(fail(Errc::kInvalid, "HTTP status " + std::to_string(download.page.status)));
   };
-  auto events = rpc::fetch(download.page, kMaxPageBytes, on_end);
+  auto events = rpc::fetch(download.page, reach::kMaxPageBytes, on_end);
   events.on_head = [this, &download](int status, const rpc::Metadata& fields) {
     download.page.status = status;
     clock_ = clock_offset_of(std::string(fields.find("date").value_or("")),
@@ -123,24 +120,11 @@ void Source::download(const std::string& target, OnBody done, const std::string&
     if (const auto& shown = download.call->server_certificate(); shown && shown->expires_s > 0)
       certificate_ = {"client", shown->expires_s};
   };
-  auto call = start_page(session_, endpoint_, target,
-                         {.token = token, .timeout = session_.options().command_timeout},
-                         std::move(events));
-  if (!call) return download.done(fail(call.error()));
-  download.call = std::move(*call);
+  const Duration timeout = session_.options().command_timeout;
+  download.call = std::make_unique<reach::PageCall>(
+      *client_, reach::PageRequest{.target = target, .timeout = timeout, .is_public = true},
+      std::move(events));
   ++awaited_;
-}
-
-// Only a port for gRPC alone asks for it. Other ports give the metrics without a quorum, too.
-void Source::download_with_login(const std::string& target, OnBody done) {
-  if (const std::string& token = session_.options().token; !token.empty())
-    return download(target, std::move(done), token);
-  ++awaited_;
-  client_->start(login_, [this, target, done = std::move(done)](const auto& response) {
-    --awaited_;
-    if (response && !response->token.empty()) return download(target, done, response->token);
-    done(fail(Errc::kInvalid, response ? "the login gave no token" : cause_of(response.error())));
-  });
 }
 
 void Source::start_hash(std::int64_t revision) {

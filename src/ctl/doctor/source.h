@@ -13,8 +13,8 @@
 #include "ctl/doctor/facts.h"
 #include "ctl/doctor/metrics_page.h"
 #include "ctl/doctor/readings.h"
-#include "ctl/http_page.h"
 #include "ctl/session.h"
+#include "reach/pages.h"
 
 namespace etcd::ctl::doctor {
 
@@ -31,13 +31,8 @@ struct Reading {
 
 class Source {
  public:
-  // `login` has the user of `client`, if there is one.
-  Source(Session& session, std::string endpoint, std::unique_ptr<client::Client> client,
-         client::AuthenticateRequest login)
-      : session_(session),
-        endpoint_(std::move(endpoint)),
-        login_(std::move(login)),
-        client_(std::move(client)) {}
+  Source(Session& session, std::string endpoint, std::unique_ptr<client::Client> client)
+      : session_(session), endpoint_(std::move(endpoint)), client_(std::move(client)) {}
   Source(const Source&) = delete;
   Source& operator=(const Source&) = delete;
 
@@ -52,6 +47,7 @@ class Source {
   void probe_read();
 
   const std::string& endpoint() const { return endpoint_; }
+  client::Client& connection() const { return *client_; }
   const Reading& first() const { return first_; }
   const Reading& last() const { return last_; }
   // Returns 0 if it is unknown.
@@ -65,12 +61,10 @@ class Source {
   using OnBody = std::function<void(Result<std::string>)>;
 
   void start_reading(Reading& reading);
-  void download(const std::string& target, OnBody done, const std::string& token = {});
-  void download_with_login(const std::string& target, OnBody done);
+  void download(const std::string& target, OnBody done);
 
   Session& session_;
   const std::string endpoint_;
-  const client::AuthenticateRequest login_;
   int awaited_ = 0;
   // The client would keep trying to connect until its timeout, so the owner does not wait for it.
   bool is_refused_ = false;
@@ -87,8 +81,8 @@ class Source {
   Duration fastest_read_ = Duration::max();
   Duration fastest_status_ = Duration::max();
 
-  std::vector<std::shared_ptr<Download>> downloads_;
   std::unique_ptr<client::Client> client_;
+  std::vector<std::shared_ptr<Download>> downloads_;
 };
 
 }  // namespace etcd::ctl::doctor

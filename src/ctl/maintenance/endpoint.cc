@@ -4,9 +4,9 @@
 #include "base/url.h"
 #include "ctl/answers.h"
 #include "ctl/commands.h"
-#include "ctl/http_page.h"
 #include "ctl/maintenance/every_endpoint.h"
 #include "ctl/maintenance/status_table.h"
+#include "reach/pages.h"
 
 namespace etcd::ctl {
 
@@ -87,8 +87,9 @@ class HealthCheck {
 
   // A learner keeps naming a leader that is dead. Only /health makes it do a linearizable read.
   void check_quorum(Health& health) {
-    const auto page = get_page(session_, health.endpoint, "/health",
-                               {.timeout = session_.options().command_timeout});
+    const auto page = reach::get_page(
+        session_, health.endpoint,
+        {.target = "/health", .timeout = session_.options().command_timeout, .is_public = true});
     health.is_good = page && page->status == 200;
     if (health.is_good) return;
     health.error = "the learner's /health does not confirm a quorum (" +

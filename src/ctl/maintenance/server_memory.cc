@@ -2,7 +2,7 @@
 
 #include <cstdlib>
 
-#include "ctl/http_page.h"
+#include "reach/pages.h"
 
 namespace etcd::ctl {
 
@@ -16,8 +16,8 @@ Answer<double> server_memory(Session& session, const std::string& endpoint) {
   const auto failed = [](const std::string& why) {
     return cli::failed(cli::kExitError, "fetch error: " + why);
   };
-  TRY_ASSIGN(const std::string token, token_for(session, endpoint));
-  const auto metrics = get_page(session, endpoint, "/metrics", {.token = token});
+  const auto metrics =
+      reach::get_page(session, endpoint, {.target = "/metrics", .is_public = true});
   if (!metrics) return failed(metrics.error().detail);
   const std::size_t at = metrics->body.find(kMetric);
   if (at == std::string::npos)

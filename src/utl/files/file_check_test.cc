@@ -106,7 +106,7 @@ TEST_F(DamagedFiles, ToolsRefuseADbThatEndsBeforeTheWal) {
             std::vector<std::string>{"it ends at index 0, but the WAL continues from index 1"});
   const datadir::Paths paths("/m");
   ClusterAccess access;
-  access.use_defaults({}, {});
+  access.defaults.endpoints.clear();
   EXPECT_EQ(find_own_writes(disk, paths, access).error().detail,
             "the database ends before the WAL begins");
 }

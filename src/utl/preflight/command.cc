@@ -12,6 +12,7 @@
 #include "datadir/paths.h"
 #include "node/v2_data.h"
 #include "policy/repair/member_log.h"
+#include "reach/cluster.h"
 #include "utl/cluster_access.h"
 #include "utl/preflight/migration_plan.h"
 #include "utl/report.h"
@@ -25,55 +26,24 @@ namespace {
 
 constexpr std::chrono::seconds kStatusTimeout{5};
 
-// Go's learners let nobody log in, and older members need no login for this.
-client::Result<client::StatusResponse> status_at(const std::vector<std::string>& urls,
-                                                 ClusterAccess& access, client::EventLoop& loop) {
-  client::Result<client::StatusResponse> status =
-      tl::unexpected(client::Error{.message = "it has never started"});
-  if (urls.empty()) return status;
-  for (const bool logs_in : {false, true}) {
-    const auto connected = access.connect_to(loop, urls, logs_in);
-    if (!connected) return tl::unexpected(client::Error{.message = connected.error().text});
-    status = (*connected)
-                 ->call(client::StatusRequest{.wants_etcdpp_version = true},
-                        {.timeout = kStatusTimeout});
-    if (status || status.error().kind() == client::ErrorKind::kTimeout) break;
-  }
-  return status;
-}
-
 bool needs_login(const client::Error& error) {
   return error.code == client::Code::kInvalidArgument ||
          error.code == client::Code::kPermissionDenied;
 }
 
-// The advertised URLs may not work from here, as outside of containers.
-client::Result<client::StatusResponse> status_of(const client::Member& member,
-                                                 ClusterAccess& access, client::EventLoop& loop) {
-  auto advertised = status_at(member.clientURLs, access, loop);
-  const auto is_its = [&](const auto& one) { return one && one->header.member_id == member.ID; };
-  if (is_its(advertised)) return advertised;
-  for (const std::string& endpoint : access.endpoints()) {
-    if (std::ranges::count(member.clientURLs, endpoint) > 0) continue;
-    if (auto status = status_at({endpoint}, access, loop); is_its(status)) return status;
-  }
-  return advertised;
-}
-
-tl::expected<RunningMember, cli::Failure> examine_member(const client::Member& member,
-                                                         ClusterAccess& access,
-                                                         client::EventLoop& loop) {
+reach::Answer<RunningMember> examine_member(const client::Member& member,
+                                            const std::vector<reach::MemberSample>& samples) {
   RunningMember running{.name = member.name.empty() ? cluster::to_hex(member.ID) : member.name};
   if (!member.isLearner) running.voter_id = MemberId(member.ID);
   running.urls = member.clientURLs;
   running.urls.insert(running.urls.end(), member.peerURLs.begin(), member.peerURLs.end());
-  const auto status = status_of(member, access, loop);
-  if (!status && needs_login(status.error()))
-    return cli::failed(cli::kExitError, status.error().text() + "; give --user root");
-  if (!status) {
-    running.troubles = {status.error().text()};
-  } else if (status->header.member_id != member.ID) {
-    running.troubles = {"its client URLs lead to another member"};
+  const auto sample = std::ranges::find(samples, member.ID, &reach::MemberSample::id);
+  if (sample == samples.end()) {
+    running.troubles = {"it has never started"};
+  } else if (sample->is_denied) {
+    return cli::failed(cli::kExitError, running.name + " refuses its status; give --user root");
+  } else if (const auto& status = sample->status; !status) {
+    running.troubles = {sample->error};
   } else {
     running.version = cluster::parse_version(status->version);
     running.is_replaced = !status->etcdpp_version.empty();
@@ -86,14 +56,16 @@ tl::expected<RunningMember, cli::Failure> examine_member(const client::Member& m
 }
 
 // The question for the state of authentication is an entry of the log, at which 3.4 would exit.
-tl::expected<RunningCluster, cli::Failure> examine_cluster(ClusterAccess& access) {
-  client::EventLoop loop;
-  TRY_ASSIGN(const auto connected, access.connect(loop));
-  const auto list = connected->call(client::MemberListRequest());
-  if (!list) return cli::failed(cli::kExitNoConnection, list.error().text());
+reach::Answer<RunningCluster> examine_cluster(ClusterAccess& access) {
+  TRY_ASSIGN(const auto connector, access.open());
+  TRY_ASSIGN(client::Client* const connected, connector->client());
+  reach::Cluster reached(*connector);
+  if (const cli::Outcome listed = reached.list_members(); !listed)
+    return cli::failed(cli::kExitNoConnection, listed.error().text);
+  reached.sample(std::max<base::Duration>(kStatusTimeout, connector->connect_timeout()));
   RunningCluster cluster;
-  for (const client::Member& member : list->members) {
-    TRY_ASSIGN(RunningMember running, examine_member(member, access, loop));
+  for (const client::Member& member : reached.members()) {
+    TRY_ASSIGN(RunningMember running, examine_member(member, reached.samples()));
     cluster.members.push_back(std::move(running));
   }
   const auto may_ask = [](const RunningMember& one) { return one.version >= cluster::kOldestPeer; };
@@ -219,10 +191,8 @@ cli::Outcome run_preflight(ClusterAccess& access, const Settings& settings, cons
   std::optional<Result<ServerSettings>> server;
   if (!source.empty()) server = read_own_server_settings(source, world.files);
   if (server && *server) {
-    const ServerSettings& found = **server;
-    note_found_member(found);
-    access.use_defaults(found.endpoints,
-                        {.cert = found.cert_file, .key = found.cert_key_file, .ca = found.ca_file});
+    note_found_member(**server);
+    access.use_defaults_of(**server);
   }
   // Without the settings, the endpoint may be wrong, and a failed connection would hide the cause.
   if (server && !*server) cli::note("Warning: " + cli::printable(server->error().detail));
@@ -244,7 +214,7 @@ cli::Outcome run_preflight(ClusterAccess& access, const Settings& settings, cons
 
 cli::Command preflight_command(Settings& settings, const World& world) {
   const auto access = std::make_shared<ClusterAccess>();
-  std::vector<cli::Flag> flags = access->flags();
+  std::vector<cli::Flag> flags = reach::table_of(access->flags);
   flags.push_back(
       {.name = "settings-from", .value = &settings.host.settings_from, .help = kSettingsSources});
   return {.use = "preflight [options]",

@@ -82,7 +82,10 @@ class PutBackRun {
   cli::Outcome run() {
     const StopMode mode(OnStop::kExit);
     TRY(check_arguments());
+    const bool has_endpoints_flag = !flags_.cluster.flags.endpoints.empty();
     if (call_.server) aim_at(*call_.server);
+    TRY_ASSIGN(connector_, flags_.cluster.open());
+    if (call_.server && !has_endpoints_flag) warn_if_diverted_from(*call_.server);
     TRY_ASSIGN(target_, connect());
     cli::note("The target is cluster " + cluster::to_hex(target_) + " at " + endpoints() + ".");
     const auto keys = read_keys();
@@ -107,7 +110,14 @@ class PutBackRun {
     };
     if (!server.ca_file.empty()) std::ranges::stable_partition(server.endpoints, is_usual);
     flags_.cluster.use_defaults_of(server);
-    if (flags_.cluster.is_diverted_by_variable())
+  }
+
+  void warn_if_diverted_from(const ServerSettings& server) const {
+    const auto is_same = [](const std::string& url, const std::string& endpoint) {
+      return url.ends_with(endpoint);
+    };
+    if (std::ranges::find_first_of(server.endpoints, connector_->endpoints(), is_same) ==
+        server.endpoints.end())
       cli::note(
           "Warning: ETCDCTL_ENDPOINTS overrides --settings-from, and contains none of that "
           "member's URLs.");
@@ -131,14 +141,12 @@ class PutBackRun {
         "deletions. A time needs --archive");
   }
 
-  std::string endpoints() const {
-    return cli::printable(base::join(flags_.cluster.endpoints(), ","));
-  }
+  std::string endpoints() const { return cli::printable(base::join(connector_->endpoints(), ",")); }
 
   tl::expected<ClusterId, cli::Failure> connect() {
     // The cluster's own history keeps its client.
     if (cluster_) first_client_ = std::move(cluster_);
-    TRY_ASSIGN(cluster_, flags_.cluster.connect(loop_));
+    TRY_ASSIGN(cluster_, connector_->open_client(connector_->endpoints()));
     const auto response = cluster_->call(client::TxnRequest{});  // It needs no permission.
     if (response) return ClusterId(response->header.cluster_id);
     return cli::failed(cli::kExitError, endpoints() + ": " + response.error().text());
@@ -201,8 +209,7 @@ class PutBackRun {
   // The keys come from elsewhere, so a storage that is down must not stop the command.
   Status check_target_by_own_archive() const {
     const ServerSettings& server = *call_.server;
-    if (server.archive == std::string() || flags_.cluster.endpoints() == server.endpoints)
-      return {};
+    if (server.archive == std::string() || connector_->endpoints() == server.endpoints) return {};
     ArchiveCall own = call_;
     const Status completed = take_archive_of_server(own);
     const auto archive = completed ? OpenedArchive::open(own, {}) : fail(completed.error());
@@ -236,7 +243,7 @@ class PutBackRun {
   const ArchiveCall& call_;
   PutBackFlags& flags_;
   Report report_;
-  client::EventLoop loop_;
+  std::unique_ptr<reach::Connector> connector_;
   std::unique_ptr<client::Client> cluster_, first_client_;
   ClusterId target_;
   std::optional<OpenedArchive> archive_;
@@ -257,7 +264,7 @@ cli::Outcome put_back_from_any_source(ArchiveCall call, PutBackFlags& flags) {
 }
 
 std::vector<cli::Flag> flags_of(PutBackFlags& flags) {
-  std::vector<cli::Flag> all = flags.cluster.flags();
+  std::vector<cli::Flag> all = reach::table_of(flags.cluster.flags);
   all.push_back({.name = "at",
                  .value = &flags.at,
                  .help = "A revision before the deletion. With an archive, it can also be newest, "

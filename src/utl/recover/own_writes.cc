@@ -85,9 +85,8 @@ class KeyComparison {
   Revision compacted_;  // The cluster has compacted at least this revision.
 };
 
-std::vector<std::string> endpoints_of_others(const ClusterAccess& access, const cluster::View& view,
-                                             MemberId self) {
-  std::vector<std::string> urls = access.endpoints();
+std::vector<std::string> endpoints_of_others(std::vector<std::string> urls,
+                                             const cluster::View& view, MemberId self) {
   for (const cluster::Member& member : view.members) {
     for (const std::string& url : member.client_urls) {
       if (member.id == self) {
@@ -103,16 +102,15 @@ std::vector<std::string> endpoints_of_others(const ClusterAccess& access, const 
 // The first read is linearizable, so only a member with a quorum answers.
 Result<OwnWrites> compare_with_cluster(const mvcc::ReadView& own,
                                        const std::vector<std::string>& urls,
-                                       ClusterAccess& access) {
+                                       reach::Connector& connector) {
   std::vector<std::string> failures;
   for (const std::string& url : urls) {
-    if (const cli::Outcome allowed = access.check_login_at(url); !allowed) {
-      failures.push_back(allowed.error().text);
+    const auto cluster = connector.open_client({url});
+    if (!cluster) {
+      if (!std::ranges::contains(failures, cluster.error().text))
+        failures.push_back(cluster.error().text);
       continue;
     }
-    client::EventLoop loop;
-    const auto cluster = access.connect_to(loop, {url}, true);
-    if (!cluster) return fail(Errc::kIo, cluster.error().text);
     const auto now =
         (*cluster)->call(client::RangeRequest{.key = std::string(1, '\0'), .range_end = {}},
                          {.timeout = kFirstAnswerTimeout});
@@ -139,9 +137,11 @@ Result<OwnWrites> compare_state(const bolt::ReadTx& db, const wal::LogContents& 
     return fail(Errc::kInvalid, "the database ends before the WAL begins");
   for (const raft::Entry& entry : log.entries) TRY(machine->apply(entry, {}));
   machine->publish();
-  return compare_with_cluster(
-      *machine->views().acquire(),
-      endpoints_of_others(access, *machine->cluster_view(), log.metadata.member), access);
+  const auto connector = access.open();
+  if (!connector) return fail(Errc::kInvalid, connector.error().text);
+  const auto urls =
+      endpoints_of_others((*connector)->endpoints(), *machine->cluster_view(), log.metadata.member);
+  return compare_with_cluster(*machine->views().acquire(), urls, **connector);
 }
 
 }  // namespace

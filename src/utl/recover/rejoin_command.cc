@@ -152,7 +152,7 @@ Status rejoin(const datadir::Paths& paths, RejoinFlags& flags, const World& worl
 // The default endpoint of etcdctl would lead to this member, or to another cluster on its host.
 Result<datadir::Paths> locate_member(std::string folder, const std::string& source,
                                      base::FileSystem& files, ClusterAccess& access) {
-  access.use_defaults({}, {});
+  access.defaults.endpoints.clear();
   if (source.empty()) {
     const auto survey = policy::RecoveryFiles(files, folder).read_survivors();
     return datadir::Paths(folder, survey ? survey->paths.wal_folder : "");
@@ -160,8 +160,8 @@ Result<datadir::Paths> locate_member(std::string folder, const std::string& sour
   TRY_ASSIGN(const ServerSettings server, read_own_server_settings(source, files));
   note_found_member(server);
   TRY(complete_path(folder, server.data_folder, "the data directory as an argument"));
-  access.use_defaults(
-      {}, {.cert = server.cert_file, .key = server.cert_key_file, .ca = server.ca_file});
+  access.use_defaults_of(server);
+  access.defaults.endpoints.clear();
   return datadir::Paths(folder, server.wal_folder.value_or(""));
 }
 
@@ -169,7 +169,7 @@ Result<datadir::Paths> locate_member(std::string folder, const std::string& sour
 
 cli::Command rejoin_command(Settings& settings, const World& world) {
   const auto flags = std::make_shared<RejoinFlags>();
-  std::vector<cli::Flag> table = flags->access.flags();
+  std::vector<cli::Flag> table = reach::table_of(flags->access.flags);
   table.push_back({.name = "yes",
                    .value = &flags->yes,
                    .help = "Request the rejoin. Without this flag, the command is a dry run"});
