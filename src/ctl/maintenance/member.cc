@@ -4,10 +4,10 @@
 #include "base/go_text.h"
 #include "base/hex.h"
 #include "base/url.h"
-#include "cli/numbers.h"
 #include "ctl/answers.h"
 #include "ctl/commands.h"
 #include "ctl/keys/requests.h"
+#include "ctl/maintenance/member_argument.h"
 
 namespace etcd::ctl {
 
@@ -69,30 +69,9 @@ void show_members(const Session& session, const Response& response, const Views&
   show(session, response, views);
 }
 
-// `text` is an id in hex or the name of exactly one member. A name may be valid hex, too, such as
-// "e1" or a container's host name.
-Answer<std::uint64_t> member_of(Session& session, const std::string& text) {
-  const auto id = cli::parse_member(text);
-  TRY_ASSIGN(client::Client* const client, session.client());
-  // An id must not depend on a quorum here, so that the command's own request reports its loss.
-  const auto list = client->call(client::MemberListRequest{.linearizable = !id});
-  if (!list && id && list.error().code != client::Code::kDeadlineExceeded) return *id;
-  if (!list) return fail(failure_of(list.error()));
-  std::vector<std::string> names;
-  std::vector<std::uint64_t> named;
-  for (const client::Member& member : list->members) {
-    if (id && member.ID == *id) return *id;
-    if (member.name.empty()) continue;
-    names.push_back(member.name);
-    if (member.name == text) named.push_back(member.ID);
-  }
-  if (named.size() == 1) return named.front();
-  if (id) return *id;
-  std::ranges::sort(names);
-  return cli::bad_arguments(
-      "bad member ID arg (" + std::string(named.empty() ? "no" : "more than one") +
-      " member is named " + base::go_quote(text) + "), expecting ID in Hex or one of the names " +
-      base::join(names, ", "));
+Answer<std::uint64_t> named_member(Session& session, const std::string& text) {
+  TRY_ASSIGN(client::Client* const cluster, session.client());
+  return member_of(*cluster, text);
 }
 
 Answer<std::vector<std::string>> urls_of(const std::string& text) {
@@ -188,7 +167,7 @@ cli::Outcome change_member(Session& session, const Request& request, const std::
 Answer<std::uint64_t> begin_change(Session& session, const cli::Arguments& arguments) {
   if (arguments.count() != 1) return cli::bad_arguments("member ID is not provided");
   TRY(session.begin(kNoFields));
-  return member_of(session, arguments[0]);
+  return named_member(session, arguments[0]);
 }
 
 cli::Outcome remove_member(Session& session, const cli::Arguments& arguments) {

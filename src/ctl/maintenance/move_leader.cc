@@ -1,9 +1,9 @@
 #include "base/hex.h"
 #include "base/url.h"
-#include "cli/numbers.h"
 #include "ctl/answers.h"
 #include "ctl/commands.h"
 #include "ctl/maintenance/every_endpoint.h"
+#include "ctl/maintenance/member_argument.h"
 
 namespace etcd::ctl {
 
@@ -30,16 +30,15 @@ Answer<Leader> find_leader(Session& session) {
 
 cli::Outcome move_leader(Session& session, const cli::Arguments& arguments) {
   if (arguments.count() != 1) return cli::bad_arguments("move-leader command needs 1 argument");
-  const auto target = cli::parse_member(arguments[0]);
-  if (!target) return cli::bad_arguments(target.error().detail);
   TRY(session.begin(kNoFields));
   TRY_ASSIGN(const Leader leader, find_leader(session));
   TRY_ASSIGN(const auto client, session.client_for({leader.endpoint}));
-  const auto response = client->call(client::MoveLeaderRequest{*target});
+  TRY_ASSIGN(const std::uint64_t target, member_of(*client, arguments[0]));
+  const auto response = client->call(client::MoveLeaderRequest{target});
   if (!response) return fail(failure_of(response.error()));
   show(session, *response, {.simple = [&] {
          cli::print_line("Leadership transferred from " + base::hex_number(leader.id) + " to " +
-                         base::hex_number(*target));
+                         base::hex_number(target));
        }});
   return {};
 }
@@ -48,7 +47,7 @@ cli::Outcome move_leader(Session& session, const cli::Arguments& arguments) {
 
 cli::Command move_leader_command(Session& session) {
   return {.use = "move-leader <transferee-member-id>",
-          .summary = "Makes another member the leader",
+          .summary = "Makes another member the leader, given its ID or its name",
           .group = kClusterCommands,
           .run = [&session](const cli::Arguments& arguments) {
             return move_leader(session, arguments);

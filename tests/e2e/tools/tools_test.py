@@ -305,3 +305,13 @@ def test_gives_up_on_a_first_renewal_without_a_quorum(cluster: Cluster, ours: Pa
     renew = ("etcdctl", "lease", "keep-alive", f"{lease:x}")
     host.refuses("no leader", *renew, "--once", status=2)
     host.refuses("Error: ", *renew, "--command-timeout=1s", status=2)
+
+
+def test_moves_the_leadership_to_a_member_by_its_name(cluster: Cluster, ours: Path) -> None:
+    hosts = cluster.bootstrap(ours, ours)
+    sh = Shell(hosts[0])
+    move = f"etcdctl --endpoints {','.join(host.client_url for host in hosts)} move-leader"
+    for name in ("m2", "m1"):
+        sh.retry(f"{move} {name}", "Leadership transferred")
+        sh.retry("etcdctl top --count 1", f"{name}\trole=leader")
+    sh.exits(128, f"{move} m3", "one of the names m1, m2")

@@ -412,6 +412,7 @@ var known = map[string]string{
 
 	"lease bogus":      "an unknown command is an error",
 	"member remove zz": "ours accepts names, and lists them",
+	"move-leader zz":   "ours accepts names, and lists them",
 	"version":          "ours adds the version of etcd++",
 
 	"watch w --rev 1 --prefix -w table": refusedFirst,
