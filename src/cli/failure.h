@@ -15,6 +15,8 @@ inline constexpr int kExitNoConnection = 2;  // no client could be set up; the l
 inline constexpr int kExitInvalidInput = 3;  // txn, watch or import could not use a line of input
 inline constexpr int kExitBadFeature = 4;    // a flag has an unsupported value
 inline constexpr int kExitInterrupted = 5;   // a stream of responses ended early
+// The command could look, and what it was asked for is not there. Go's tools never exit with it.
+inline constexpr int kExitNotFound = 7;
 inline constexpr int kExitBadArguments = 128;
 
 struct Failure {

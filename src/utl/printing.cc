@@ -63,7 +63,8 @@ tl::expected<cli::Format, cli::Failure> format_of(std::string_view name) {
 
 cli::Outcome outcome_of(const Status& status) {
   if (status) return {};
-  return cli::failed(cli::kExitError, text_of(status.error()));
+  const bool is_absent = status.error().code == Errc::kKeyNotFound;
+  return cli::failed(is_absent ? cli::kExitNotFound : cli::kExitError, text_of(status.error()));
 }
 
 std::string print_status(const SnapshotStatus& status, cli::Format format) {

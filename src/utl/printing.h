@@ -16,6 +16,7 @@ namespace etcd::utl {
 // Parses --write-out, and fails for formats that etcdutl does not support. Commands call it first.
 tl::expected<cli::Format, cli::Failure> format_of(std::string_view name);
 
+// kKeyNotFound gives kExitNotFound. kNotExist does not: a missing file says nothing about a key.
 cli::Outcome outcome_of(const Status& status);
 
 std::string print_status(const SnapshotStatus& status, cli::Format format);

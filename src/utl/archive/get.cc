@@ -22,6 +22,7 @@ using cli::Command;
 
 constexpr std::string_view kArchiveGetHelp =
     R"(Prints the value that a key had at a time or revision. It needs no running cluster.
+The exit status is 7 if the key did not exist, and 1 if the archive cannot tell.
 
 Examples:
   etcdutl archive get /mnt/backup/etcd /app/settings --at '15m ago')";
@@ -53,7 +54,7 @@ Status print_past_key(const ArchiveCall& call, const GetFlags& flags) {
                return {};
              }));
   cli::note(describe_source(used));
-  if (!found) return fail(Errc::kNotExist, "the key did not exist at that time");
+  if (!found) return fail(Errc::kKeyNotFound, "the key did not exist at that time");
   TRY_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(*found));
   if (Report report(call.settings); report.is_json()) {
     print_key_json(kv, used.goal.revision, report);

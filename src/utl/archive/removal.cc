@@ -66,7 +66,11 @@ Status remove_history(const ArchiveCall& call, const RemovalFlags& flags) {
   const archive::Listing whole{.first = {.revision = Revision(0)}};
   TRY_ASSIGN(OpenedArchive archive, OpenedArchive::open(call, whole));
   TRY_ASSIGN(const auto all, archive.histories());
-  TRY_ASSIGN(const auto selected, archive.select(all));
+  auto chosen = archive.select(all);
+  // An archive without any history may be a mount point without its disk.
+  if (!chosen && chosen.error().code == Errc::kNotExist && !all.empty())
+    return fail(Errc::kKeyNotFound, chosen.error().detail);
+  TRY_ASSIGN(const auto selected, std::move(chosen));
   if (all.size() == 1)
     return fail(Errc::kInvalid, "the only history of an archive cannot be removed");
   if (selected.size() > 1) {

@@ -33,7 +33,7 @@ class ClusterPast : public KeySource {
   }
 
   Result<std::optional<Revision>> last_deletion(const std::string& key) override {
-    return fail(Errc::kNotExist,
+    return fail(Errc::kKeyNotFound,
                 key + " does not exist at revision " + std::to_string(end_.value) +
                     "; set --at to a revision before its deletion, or use --archive");
   }

@@ -40,7 +40,7 @@ Result<std::optional<Revision>> before_termination(const NamespaceHistory& histo
   TRY_ASSIGN(const std::optional<Revision> deleted, history.last_deletion());
   if (deleted) return alive_before(history, *deleted);
   if (from == SearchFrom::kGivenMoment) return std::nullopt;
-  return fail(Errc::kNotExist,
+  return fail(Errc::kKeyNotFound,
               "the archive has no deletion of this namespace; to put back objects that were "
               "deleted from it, set --at to a time before their deletion");
 }

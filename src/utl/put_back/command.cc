@@ -16,6 +16,7 @@
 #include "utl/past/cluster_past.h"
 #include "utl/past/namespace_past.h"
 #include "utl/past/past_flags.h"
+#include "utl/printing.h"
 #include "utl/put_back/report.h"
 #include "utl/service/server_settings.h"
 #include "utl/stop_request.h"
@@ -89,6 +90,7 @@ class PutBackRun {
     TRY_ASSIGN(target_, connect());
     cli::note("The target is cluster " + cluster::to_hex(target_) + " at " + endpoints() + ".");
     const auto keys = read_keys();
+    if (!keys && keys.error().code == Errc::kKeyNotFound) return outcome_of(fail(keys.error()));
     if (!keys) return cli::failed(cli::kExitError, describe(keys.error()));
     // Reading a backup may take so long that the idle connection is lost.
     TRY_ASSIGN(const ClusterId reached, connect());

@@ -119,7 +119,7 @@ cli::Outcome put_back_and_report(client::Client& cluster, const Past& past,
                                  const PutBackOptions& options, Report& report) {
   const PastKeys::Entries& keys = past.keys.entries();
   if (std::ranges::all_of(keys, [](const auto& entry) { return entry.second.lease != 0; })) {
-    return cli::failed(cli::kExitError,
+    return cli::failed(keys.empty() ? cli::kExitNotFound : cli::kExitError,
                        !keys.empty()
                            ? "all keys that match had a lease, and such keys are not put back"
                            : "no key matches at that revision. Check the prefix or --namespace "

@@ -54,10 +54,10 @@ PUT_BACK = [
     ("put-back key --at 99", 1, "future revision"),
     ("put-back key --at 2 --settings-from missing", 1, "--settings-from missing"),
     ("put-back key --at 2 --user root", 1, "password is missing"),
-    ("put-back --namespace team --at 2", 1, "does not exist at revision 2"),
+    ("put-back --namespace team --at 2", 7, "does not exist at revision 2"),
     ("archive put-back archive key", 1, '"at" not set'),
     ("archive put-back '' key --at 2", 1, "name is empty"),
-    ("archive put-back archive --namespace team", 1, "no deletion of this namespace"),
+    ("archive put-back archive --namespace team", 7, "no deletion of this namespace"),
 ]
 
 
@@ -94,6 +94,23 @@ def test_puts_no_key_back_after_wrong_arguments(host: Host) -> None:
     for arguments, status, text in PUT_BACK:
         sh.exits(status, f"etcdutl {arguments} --write", text)
     assert sh("etcdctl get key") == ""
+
+
+def test_tells_not_found_from_failed(host: Host) -> None:
+    sh = Shell(host)
+    sh("mkdir unmounted")
+    for line in (
+        "archive get {} absent --at 2",
+        "archive put-back {} absent --at 2",
+        "archive remove {} --history 12345678",
+    ):
+        sh.exits(7, f"etcdutl {line.format('archive')}")
+        for unreadable in ("missing", "unmounted"):
+            sh.exits(1, f"etcdutl {line.format(unreadable)}")
+    sh.exits(1, "etcdutl archive get archive key --at '1 day ago'")
+    for line in ("ls absent", "export absent", "requests --changed absent"):
+        assert sh(f"etcdctl {line}") == ""
+        sh.exits(1, f"etcdctl {line} --endpoints 127.0.0.1:1 --command-timeout 100ms")
 
 
 def test_does_not_guess_among_running_members(cluster: Cluster, ours: Path) -> None:
