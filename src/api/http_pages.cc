@@ -102,7 +102,8 @@ void HttpPages::read(const rpc::HttpRequest& request, HttpAnswer answer) {
       return answer(std::move(*refused));
   }
   if (request.path == "/metrics") return answer(metrics(request, names_for_user(request)));
-  if (request.path == "/debug/requests") return answer(requests_list_page(recorder_, request));
+  if (request.path == "/debug/requests")
+    return answer_with_requests(context_, recorder_, request, std::move(answer));
   if (health_.serve(request, answer)) return;
   answer_with_page(Pages::kAll, request, std::move(answer));
 }

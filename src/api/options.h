@@ -23,6 +23,7 @@ namespace etcd::api {
 
 class Tokens;
 struct RequestRecord;
+class RequestSearch;
 
 // Each level includes those before it.
 enum class RequestLogLevel : std::uint8_t { kDeletes, kWrites, kAll };
@@ -83,6 +84,10 @@ struct Options {
   std::size_t read_threads = 2;  // The threads of `read_elsewhere`; at least two.
   // It gets the records for the request log, on any thread. Without --request-log it is empty.
   std::function<void(std::shared_ptr<const RequestRecord>)> log_request = {};
+  // It gives the request log to a search until a monotonic time, and then calls `done`, both on
+  // another thread. Without --request-log it is empty.
+  std::function<void(RequestSearch&, std::int64_t until_ns, base::UniqueFunction<void()> done)>
+      search_request_log = {};
   RequestLogLevel request_log_level = RequestLogLevel::kWrites;
   trace::Tracer* tracer = nullptr;        // It is null without --enable-distributed-tracing.
   std::vector<std::string> command_line;  // for /debug/vars

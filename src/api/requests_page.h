@@ -1,9 +1,10 @@
-// /debug/requests: the lists of slow requests and of deletions, or all requests as they end, as
-// lines of JSON. docs/internals/pages.md has the parameters.
+// /debug/requests: the lists of slow requests, of deletions and of changes, or all requests as they
+// end, as lines of JSON. docs/internals/pages.md has the parameters.
 #pragma once
 
 #include "api/auth/callers.h"
 #include "api/context.h"
+#include "api/http_health.h"
 #include "api/requests/recorder.h"
 #include "rpc/http.h"
 
@@ -20,7 +21,9 @@ bool follows_requests(const rpc::HttpRequest& request);
 Followers::Request follower_for(Context& context, const Callers& callers, rpc::HttpRequest request);
 rpc::HttpResponse too_many_followers();
 
-// Returns one of the two lists, for a request that refuse_private_page() has let pass.
-rpc::HttpResponse requests_list_page(Recorder& recorder, const rpc::HttpRequest& request);
+// Answers with one of the lists, for a request that refuse_private_page() has let pass. After a
+// search in the request log, it answers on another thread.
+void answer_with_requests(const Context& context, const Recorder& recorder,
+                          const rpc::HttpRequest& request, HttpAnswer answer);
 
 }  // namespace etcd::api

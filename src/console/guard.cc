@@ -27,13 +27,14 @@ struct AllowedPage {
   std::string_view fixed_query = {};
 };
 
-constexpr std::array<AllowedPage, 6> kAllowedPages = {{
+constexpr std::array<AllowedPage, 7> kAllowedPages = {{
     {"metrics", "/metrics"},
     {"space", "/debug/space", "format=json"},
     {"clients", "/debug/clients"},
     {"watches", "/debug/watches"},
     {"slow", "/debug/requests", "list=slow"},
     {"deleted", "/debug/requests", "list=deleted"},
+    {"changed", "/debug/requests", "list=changed&search_ms=2000"},
 }};
 
 std::string without_port(const std::string& address) {

@@ -1,1 +1,1 @@
-etcd_module(member TEST_DEPS etcd_base_testing etcd_node_testing etcd_api_testing etcd_rpc_testing etcd_tls_testing)
+etcd_module(member LIBRARIES z TEST_DEPS etcd_base_testing etcd_node_testing etcd_api_testing etcd_rpc_testing etcd_tls_testing)

@@ -106,7 +106,7 @@ Status Member::open_parts() {
   config::add_build_info(metrics_);
   api::export_memory(process_.memory, metrics_);
   TRY_ASSIGN(traces_, TraceExporter::open(config_.monitoring, metrics_, logger_));
-  TRY_ASSIGN(request_log_, RequestLog::open(config_, files_, metrics_));
+  TRY_ASSIGN(request_log_, RequestLog::open(config_, files_, metrics_, clock_));
   std::string root_password;
   if (const std::string& path = config_.lifecycle.root_password_file; !path.empty()) {
     TRY_ASSIGN(root_password, read_root_password(files_, path));
@@ -209,7 +209,10 @@ Status Member::open_api() {
   TRY_ASSIGN(options.tokens, api::Tokens::open(tokens, {metrics_, clock_, logger_, &files_}));
   options.peers = peer_side_.access();
   options.pprof = process_.pprof;
-  if (request_log_) options.log_request = std::bind_front(&RequestLog::add, request_log_.get());
+  if (request_log_) {
+    options.log_request = std::bind_front(&RequestLog::add, request_log_.get());
+    options.search_request_log = std::bind_front(&RequestLog::search, request_log_.get());
+  }
   if (traces_) options.tracer = &traces_->tracer();
   api_ =
       std::make_unique<api::Api>(*node_, std::move(options), io_loops_, metrics_, clock_, logger_);
@@ -328,6 +331,7 @@ void Member::stop_parts() {
   page_in_.stop();
   hash_.stop();
   verify_.stop();
+  if (request_log_) request_log_->stop_searching();
   peer_side_.stop();
   name_checks_->stop();
   for (auto& handshakes : handshakes_) handshakes->stop();

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "member/request_log_files.h"
 #include "member/rotating_log.h"
 #include "member/threads.h"
 
@@ -31,7 +32,7 @@ struct RequestLog::Queue {
 
   const Output output;
   const base::Counter dropped_total;
-  std::uint64_t unmarked = 0;  // So many records are lost, and no line says so yet.
+  std::atomic<std::uint64_t> unmarked = 0;  // So many records are lost, and no line says so yet.
 
   std::mutex mutex;  // It guards the remaining fields.
   std::condition_variable changed;
@@ -91,7 +92,7 @@ void RequestLog::Queue::write_lines(std::string& lines, std::uint64_t records) {
 }
 
 Result<std::unique_ptr<RequestLog>> RequestLog::open(const Config& config, base::FileSystem& files,
-                                                     base::Metrics& metrics) {
+                                                     base::Metrics& metrics, base::Clock& clock) {
   const std::string& path = config.extensions.request_log;
   if (path.empty()) return nullptr;
   if (struct stat about{}; ::stat(path.c_str(), &about) == 0 && !S_ISREG(about.st_mode))
@@ -103,15 +104,35 @@ Result<std::unique_ptr<RequestLog>> RequestLog::open(const Config& config, base:
   return std::make_unique<RequestLog>(
       [file = std::move(*file)](std::string_view lines) { return file->append(lines).has_value(); },
       metrics.counter("etcdpp_request_log_dropped_total",
-                      "Requests that the request log lacks, because its disk was slow or full."));
+                      "Requests that the request log lacks, because its disk was slow or full."),
+      path, clock);
 }
 
-RequestLog::RequestLog(Output output, base::Counter dropped)
-    : queue_(std::make_shared<Queue>(std::move(output), dropped)) {}
+RequestLog::RequestLog(Output output, base::Counter dropped, std::string path, base::Clock& clock)
+    : queue_(std::make_shared<Queue>(std::move(output), dropped)),
+      path_(std::move(path)),
+      clock_(clock) {}
 
 void RequestLog::start() {
   queue_->is_running = true;
   start_detached_thread("request-log", Share::kWhole, [queue = queue_] { queue->run(); });
+  searcher_.start();
+}
+
+void RequestLog::search(api::RequestSearch& search, std::int64_t until_ns,
+                        base::UniqueFunction<void()> done) {
+  searcher_.push([this, &search, until_ns, done = std::move(done)]() mutable {
+    if (const std::lock_guard lock(queue_->mutex); queue_->dropped > 0 || queue_->unmarked > 0)
+      search.limit_coverage("its request log is dropping records");
+    search_log_files(path_, search,
+                     [&] { return may_search_ && clock_.monotonic_ns() < until_ns; });
+    done();
+  });
+}
+
+void RequestLog::stop_searching() {
+  may_search_ = false;
+  searcher_.stop();
 }
 
 void RequestLog::add(api::SharedRecord record) {

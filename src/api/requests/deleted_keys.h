@@ -33,6 +33,9 @@ class DeletedKeys {
 
   std::size_t count() const { return count_; }
   const std::vector<std::string>& first_keys() const { return first_keys_; }
+  // The bounds of the keys after first_keys().
+  const std::string& lowest() const { return lowest_; }
+  const std::string& highest() const { return highest_; }
   bool has(std::string_view key) const;
   // It is exact for up to kMaxNamedKeys keys. For more, it compares with the lowest and highest.
   bool has_prefix(std::string_view prefix) const;
@@ -42,7 +45,7 @@ class DeletedKeys {
   std::size_t count_ = 0;
   std::vector<std::string> first_keys_;
   std::vector<std::size_t> hashes_;
-  std::string lowest_;  // Both bounds are of the keys that are not in `first_keys_`.
+  std::string lowest_;
   std::string highest_;
 };
 

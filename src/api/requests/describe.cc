@@ -8,6 +8,8 @@
 #include "base/url.h"
 #include "base/wire.h"
 #include "cluster/member.h"
+#include "mvcc/changes.h"
+#include "mvcc/key_value.h"
 
 namespace etcd::api {
 
@@ -209,6 +211,20 @@ void describe_request(std::string_view request, const base::Rope* response, Requ
     if (response != nullptr) record.lease = LeaseId(leading_number(*response, 2));
   } else {
     describe_leading_fields(request, record);
+  }
+}
+
+void describe_hidden_puts(const mvcc::ReadView& view, RequestRecord& record) {
+  const Revision revision = record.revision;
+  for (auto cursor = mvcc::changes(view, revision, revision); const auto change = cursor.next();) {
+    const auto kv = mvcc::decode_key_value(change->kv);
+    if (change->id.tombstone || !kv) continue;
+    const auto is_same = [&](const RecordedOperation& operation) {
+      return operation.type == RecordedOperation::Type::kPut &&
+             operation.key == recorded_part(kv->key);
+    };
+    if (std::ranges::none_of(record.operations, is_same))
+      add_operation(record, RecordedOperation::Type::kPut, kv->key, {}, kv->lease);
   }
 }
 

@@ -25,6 +25,10 @@ MethodClass class_of(std::string_view method, std::string_view request);
 // fields that are not secret. `response` is null if the request has failed.
 void describe_request(std::string_view request, const base::Rope* response, RequestRecord& record);
 
+// Adds the puts of the record's revision that its request does not show: those of a lock, of an
+// election, and of nested transactions.
+void describe_hidden_puts(const mvcc::ReadView& view, RequestRecord& record);
+
 // Fills in the method and the subject.
 void describe_member_change(const apply::ChangedMember& changed, RequestRecord& record);
 

@@ -1,7 +1,6 @@
 #include "api/requests/record.h"
 
 #include <algorithm>
-#include <array>
 
 #include "base/escaped_text.h"
 #include "base/json_writer.h"
@@ -23,11 +22,10 @@ void write_lease(base::JsonWriter& json, LeaseId lease) {
 }
 
 void append_operations(base::JsonWriter& json, const std::vector<RecordedOperation>& operations) {
-  constexpr std::array<std::string_view, 4> kTypes = {"range", "put", "delete", "txn"};
   json.begin_array();
   for (const RecordedOperation& operation : operations) {
     json.begin_object();
-    json.field("type", kTypes[static_cast<std::size_t>(operation.type)]);
+    json.field("type", kOperationNames[static_cast<std::size_t>(operation.type)]);
     json.field_if("key", recorded_key_text(operation.key));
     json.field_if("range_end", recorded_key_text(operation.range_end));
     write_lease(json, operation.lease);
@@ -59,6 +57,9 @@ void write_outcome(base::JsonWriter& json, const RequestRecord& record) {
   std::vector<std::string> keys;
   for (const std::string& key : record.deleted.first_keys()) keys.push_back(recorded_key_text(key));
   json.field("deleted_keys", keys);
+  if (record.deleted.count() == keys.size()) return;
+  keys = {recorded_key_text(record.deleted.lowest()), recorded_key_text(record.deleted.highest())};
+  json.field("deleted_between", keys);
 }
 
 // The filter may have the client as `etcdctl requests` prints it, with its port.
@@ -84,6 +85,10 @@ bool has_deleted_key(const RecordFilter& filter, const RequestRecord& record) {
 }
 
 }  // namespace
+
+bool RequestRecord::has(RecordedOperation::Type type) const {
+  return std::ranges::contains(operations, type, &RecordedOperation::type);
+}
 
 std::size_t RequestRecord::bytes() const {
   std::size_t sum = sizeof(*this) + client.size() + host.size() + subject.size() +
@@ -135,6 +140,18 @@ bool RecordFilter::matches_deletion(const RequestRecord& record) const {
   return record.method == "LeaseRevoke" ||
          std::ranges::any_of(record.operations, [&](const RecordedOperation& operation) {
            return operation.type == RecordedOperation::Type::kDelete && names_key(*this, operation);
+         });
+}
+
+bool RecordFilter::matches_change(const RequestRecord& record) const {
+  if (record.revision.value == 0 && !record.is_outcome_unknown) return false;
+  if (!is_of_client(*this, record)) return false;
+  const bool deletes = record.deleted.count() > 0 || record.method == "LeaseRevoke" ||
+                       record.has(RecordedOperation::Type::kDelete);
+  return (deletes && matches_deletion(record)) || record.omitted_operations > 0 ||
+         std::ranges::any_of(record.operations, [&](const RecordedOperation& operation) {
+           return operation.type == RecordedOperation::Type::kPut &&
+                  (!key || names_key(*this, operation));
          });
 }
 

@@ -4,6 +4,7 @@
 // It never has a value, a password or a token. Its size is bounded by the limits below.
 #pragma once
 
+#include <array>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -31,6 +32,10 @@ struct RecordedOperation {
   LeaseId lease = {};
 };
 
+// The names of the types in a line of JSON, in their order.
+inline constexpr std::array<std::string_view, 4> kOperationNames = {"range", "put", "delete",
+                                                                    "txn"};
+
 struct RequestRecord {
   std::int64_t wall_ns = 0;  // The request arrived then.
   std::string client = {};   // The name and the host are empty if no client has asked.
@@ -53,6 +58,7 @@ struct RequestRecord {
   std::size_t response_bytes = 0;
   Phases phases = {};
 
+  bool has(RecordedOperation::Type type) const;
   // Returns about how much memory the record takes.
   std::size_t bytes() const;
 };
@@ -74,6 +80,8 @@ struct RecordFilter {
   bool matches(const RequestRecord& record) const;
   // Whether the request is the client's, and has or may have deleted the key.
   bool matches_deletion(const RequestRecord& record) const;
+  // Whether the request is the client's, and has or may have written or deleted the key.
+  bool matches_change(const RequestRecord& record) const;
 };
 
 }  // namespace etcd::api

@@ -38,6 +38,12 @@ class RecordList {
     }
   }
 
+  // Records may be missing until then.
+  void note_gap(std::int64_t until_wall_ns) {
+    const std::lock_guard lock(mutex_);
+    complete_since_wall_ns_ = std::max(complete_since_wall_ns_, until_wall_ns);
+  }
+
   Contents contents() const {
     const std::lock_guard lock(mutex_);
     return {complete_since_wall_ns_, {records_.begin(), records_.end()}};

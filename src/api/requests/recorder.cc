@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/requests/describe.h"
+#include "rpc/options.h"
 #include "rpc/service.h"
 
 namespace etcd::api {
@@ -12,17 +13,14 @@ namespace {
 
 constexpr RecordList::Limits kSlowLimits{.records = 256, .bytes = std::size_t{4} << 20};
 constexpr RecordList::Limits kDeletionLimits{.records = 8192, .bytes = std::size_t{16} << 20};
+constexpr RecordList::Limits kPutLimits{.records = 4096, .bytes = std::size_t{4} << 20};
+constexpr long kMaxSearches = 16;
 
 // A proposal whose caller has stopped waiting may still be committed.
 bool is_outcome_unknown(const FinishedRequest& finished) {
   const rpc::GrpcCode code = finished.status.code;
   return finished.progress.raft_ns != 0 && finished.progress.work_ns == 0 &&
          code != rpc::GrpcCode::kOk && code != rpc::GrpcCode::kResourceExhausted;
-}
-
-bool has_delete_operation(const RequestRecord& record) {
-  return std::ranges::count(record.operations, RecordedOperation::Type::kDelete,
-                            &RecordedOperation::type) > 0;
 }
 
 RequestRecord record_of(const FinishedRequest& finished, std::int64_t now_wall_ns) {
@@ -50,12 +48,35 @@ Recorder::Recorder(Context& context)
                    context.options.request_log_level >= RequestLogLevel::kWrites),
       logs_reads_(logs_writes_ && context.options.request_log_level == RequestLogLevel::kAll),
       slow_(kSlowLimits, context.clock.wall_ns()),
-      deletions_(kDeletionLimits, context.clock.wall_ns()) {
+      deletions_(kDeletionLimits, context.clock.wall_ns()),
+      puts_(kPutLimits, context.clock.wall_ns()),
+      puts_counted_since_ns_(context.clock.monotonic_ns()) {
   context.node.on_lease_expired([this](LeaseId lease, const base::RequestProgress& progress) {
     note_expiry(lease, progress);
   });
   context.node.on_member_changed(
       [this](const apply::ChangedMember& changed) { note_member_change(changed); });
+}
+
+RecordList::Contents Recorder::changes() const {
+  RecordList::Contents all = deletions_.contents();
+  const RecordList::Contents puts = puts_.contents();
+  all.complete_since_wall_ns = std::max(all.complete_since_wall_ns, puts.complete_since_wall_ns);
+  all.records.insert(all.records.end(), puts.records.begin(), puts.records.end());
+  return all;
+}
+
+std::shared_ptr<void> Recorder::admit_search() const {
+  return searches_.use_count() > kMaxSearches ? nullptr : searches_;
+}
+
+void Recorder::count_listed_put(std::int64_t now_ns) {
+  if (++listed_puts_ % kMaxListedPutsPerSecond != 0) return;
+  const std::int64_t until_ns = std::max(now_ns, puts_counted_since_ns_ + rpc::kSecond);
+  puts_counted_since_ns_ = until_ns;
+  if (until_ns == now_ns) return;
+  puts_.note_gap(context_.clock.wall_ns() + until_ns - now_ns);
+  puts_paused_until_ns_ = until_ns;
 }
 
 void Recorder::consider(const FinishedRequest& finished) {
@@ -69,13 +90,21 @@ void Recorder::consider(const FinishedRequest& finished) {
   Readers readers{.slow_list = finished.took_ns() > kSlow.count() && kind != MethodClass::kWait,
                   .deletions = deleted.count() > 0 || (kind == MethodClass::kRemoval &&
                                                        (finished.status.ok() || is_unknown)),
+                  .puts = (finished.progress.revision != 0 || is_unknown) &&
+                          lists_puts_at(finished.answered_ns),
                   .log = kind == MethodClass::kRead ? logs_reads_ : logs_writes_};
-  if (!readers.slow_list && !readers.deletions && !readers.log && !is_unknown && followers_.empty())
+  if (!readers.slow_list && !readers.deletions && !readers.puts && !readers.log && !is_unknown &&
+      followers_.empty())
     return;
   RequestRecord record = record_of(finished, context_.clock.wall_ns());
   record.deleted = std::move(deleted);
   record.is_outcome_unknown = is_unknown;
-  readers.deletions |= is_unknown && has_delete_operation(record);
+  readers.deletions |= is_unknown && record.has(RecordedOperation::Type::kDelete);
+  readers.puts &= !readers.deletions;
+  if (readers.puts) count_listed_put(finished.answered_ns);
+  const bool hides_puts =
+      record.has(RecordedOperation::Type::kTxn) || (record.operations.empty() && !may_remove);
+  if (hides_puts && record.revision.value > 0) describe_hidden_puts(*context_.node.view(), record);
   distribute(std::move(record), readers);
 }
 
@@ -105,6 +134,7 @@ void Recorder::distribute(RequestRecord record, const Readers& readers) {
   const SharedRecord shared = std::make_shared<const RequestRecord>(std::move(record));
   if (readers.slow_list) slow_.add(shared);
   if (readers.deletions) deletions_.add(shared);
+  if (readers.puts) puts_.add(shared);
   if (!followers_.empty()) followers_.publish(*shared);
   if (context_.options.log_request && (readers.log || readers.deletions))
     context_.options.log_request(shared);

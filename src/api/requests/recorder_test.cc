@@ -7,6 +7,7 @@
 
 #include "api/testing/auth_world.h"
 #include "base/json_reader.h"
+#include "base/time_text.h"
 #include "base/wire.h"
 #include "proto/kv_service.pb.h"
 
@@ -77,6 +78,43 @@ TEST_F(RecorderTest, ListsATxnOnlyIfItsBranchDeleted) {
   rig_.begin("KV/Txn", txn.SerializeAsString());
   commit(rig_.node.store.erase("k"));
   EXPECT_TRUE(has(page("list=deleted&key=k"), R"([{"type":"delete","key":"k"}])"));
+}
+
+TEST_F(RecorderTest, ListsPutsAndDeletionsAsChangesButNoFailedWrite) {
+  rig_.begin("KV/Put", texts({"k"}));
+  commit(rig_.node.store.put("k", "v"));
+  rig_.begin("KV/DeleteRange", texts({"k"}));
+  commit(rig_.node.store.erase("k"));
+  rig_.begin("KV/Put", texts({"k"}));
+  rig_.node.answer(fail(Errc::kPermissionDenied));
+  const std::string changes = page("list=changed&key=k&search_ms=1");
+  EXPECT_TRUE(has(changes, R"("revision":2,)") && has(changes, R"("revision":3,)")) << changes;
+  EXPECT_FALSE(has(changes, "denied")) << changes;
+  EXPECT_TRUE(has(changes, R"("limited_by":"it has no request log")")) << changes;
+  EXPECT_FALSE(has(page("list=changed&key=other"), "method"));
+}
+
+TEST_F(RecorderTest, ListsThePutOfANestedTxn) {
+  etcdserverpb::TxnRequest txn;
+  txn.add_success()->mutable_request_txn()->add_success()->mutable_request_put()->set_key("k");
+  rig_.begin("KV/Txn", txn.SerializeAsString());
+  commit(rig_.node.store.put("k", "v"), "\x10\x01");
+  EXPECT_TRUE(has(page("list=changed&key=k"), R"([{"type":"txn"},{"type":"put","key":"k"}])"));
+}
+
+TEST_F(RecorderTest, PausesTheListOfPutsInAFloodAndSaysSo) {
+  const auto put = [&](const std::string& key) {
+    rig_.begin("KV/Put", texts({key}));
+    commit(Revision(2));
+  };
+  for (std::uint64_t i = 0; i < Recorder::kMaxListedPutsPerSecond; ++i) put("flood");
+  put("missed");
+  const std::string changes = page("list=changed&key=missed");
+  EXPECT_FALSE(has(changes, "method")) << changes;
+  EXPECT_GT(changes.substr(changes.find(R"(since":")") + 8, 27), base::utc_time(last_->wall_ns));
+  rig_.pass(1000 * kMs);
+  put("listed");
+  EXPECT_TRUE(has(page("list=changed&key=listed"), "Put"));
 }
 
 TEST_F(RecorderTest, DoesNotBlameALeaseForAnEarlierDeletion) {
@@ -200,7 +238,7 @@ TEST_F(RecorderTest, ShowsThePageToRootAloneAndToNoWebSite) {
   EXPECT_TRUE(page("list=x").starts_with("HTTP/1.1 400"));
   EXPECT_FALSE(has(page("list=slow", "Origin: http://example.org\r\n"), "Access-Control"));
   const testing::AuthWorld users(rig_);
-  for (const std::string list : {"slow", "deleted", "follow"}) {
+  for (const std::string list : {"slow", "deleted", "changed&search_ms=1", "follow"}) {
     EXPECT_TRUE(page("list=" + list).starts_with("HTTP/1.1 403"));
     EXPECT_TRUE(page("list=" + list, "Authorization: keeper.5\r\n").starts_with("HTTP/1.1 403"));
     const std::string shown = page("list=" + list, "Authorization: root.5\r\n");

@@ -1,4 +1,4 @@
-// `etcdctl requests`: slow requests, deletions, or all requests as they end, of all members.
+// `etcdctl requests`: slow requests, changes, deletions, or all requests as they end.
 #include <algorithm>
 #include <list>
 #include <memory>
@@ -10,6 +10,7 @@
 #include "ctl/quoting.h"
 #include "reach/cluster.h"
 #include "reach/pages.h"
+#include "text/format.h"
 
 namespace etcd::ctl {
 
@@ -19,10 +20,14 @@ using reach::MemberPage;
 using reach::MemberSample;
 
 constexpr std::size_t kMaxRequestLineBytes = std::size_t{4} << 20;
+constexpr base::Duration kMaxLogSearch = std::chrono::minutes(1);
 
 constexpr std::string_view kRequestsHelp =
-    R"(Shows slow requests, who deleted a key, or all requests as they finish.
+    R"(Shows slow requests, who changed or deleted a key, or all requests as they finish.
 It asks all members; Go's etcd records nothing. With authentication it needs the role root.
+
+--changed and --deleted also search the members' request logs, for half of --command-timeout.
+Each list ends with a note of the time since which it is complete.
 
 A line has the time, the member, the client, the request, its outcome, and how long it took:
   turn   it waited for its client's turn, or for that client's earlier writes
@@ -32,12 +37,13 @@ A line has the time, the member, the client, the request, its outcome, and how l
 
 Examples:
   etcdctl requests --slow
-  etcdctl requests --deleted /app/config
+  etcdctl requests --changed /app/config
   etcdctl requests --deleted --prefix /app/
   etcdctl requests --follow --client 10.0.0.7)";
 
 struct RequestsOptions {
   bool slow = false;
+  bool changed = false;
   bool deleted = false;
   bool follow = false;
   bool prefix = false;
@@ -45,10 +51,16 @@ struct RequestsOptions {
   std::uint64_t limit = 50;
 };
 
-std::string requests_target(const RequestsOptions& options, const cli::Arguments& arguments) {
-  std::string target = "/debug/requests?list=";
-  target += options.slow ? "slow" : options.deleted ? "deleted" : "follow";
-  target += "&limit=" + std::to_string(options.limit);
+std::string requests_target(const RequestsOptions& options, const cli::Arguments& arguments,
+                            base::Duration timeout) {
+  const char* const list = options.slow      ? "slow"
+                           : options.changed ? "changed"
+                           : options.deleted ? "deleted"
+                                             : "follow";
+  const auto search_time = std::chrono::ceil<std::chrono::milliseconds>(
+      timeout.count() > 0 ? std::min<base::Duration>(timeout / 2, kMaxLogSearch) : kMaxLogSearch);
+  std::string target = text::format("/debug/requests?list={}&limit={}&search_ms={}", list,
+                                    options.limit, search_time.count());
   if (arguments.count() > 0)
     target += (options.prefix ? "&prefix=" : "&key=") + query_escaped(arguments[0]);
   if (!options.client.empty()) target += "&client=" + query_escaped(options.client);
@@ -71,6 +83,7 @@ struct MergedRequests {
   std::vector<std::pair<std::string, std::string>> lines_with_times;
   std::string complete_since;
   std::string forgetful_member;  // Its list is the shortest.
+  std::string limited_by;        // That member says why.
   std::vector<std::string> members;
   std::uint64_t omitted = 0;
 
@@ -80,6 +93,7 @@ struct MergedRequests {
       if (line.complete_since > complete_since) {
         complete_since = line.complete_since;
         forgetful_member = page.name;
+        limited_by = line.limited_by;
       }
       omitted += line.omitted;
       if (!line.time.empty())
@@ -102,15 +116,19 @@ cli::Outcome list_requests(Session& session, std::vector<MemberPage> pages, std:
   std::ranges::sort(lines);
   const std::size_t first = lines.size() - std::min<std::size_t>(lines.size(), limit);
   for (std::size_t i = first; i < lines.size(); ++i) cli::print_line(lines[i].second);
-  if (first + merged.omitted > 0)
-    cli::note(std::to_string(first + merged.omitted) +
-              " older requests are not shown; see --limit.");
-  if (lines.empty() && !merged.complete_since.empty())
-    cli::note("Found no such request since " + merged.complete_since + " on " +
-              base::join(merged.members, ", ") + "." + hint);
-  if (!lines.empty() && lines.back().first < merged.complete_since)
-    note_member(merged.forgetful_member, "has no records from before " + merged.complete_since +
-                                             ", so a newer request may be missing");
+  if (first + merged.omitted > 0) {
+    cli::note("Older requests are not shown; see --limit.");
+    merged.complete_since =
+        std::max(merged.complete_since, lines.empty() ? "" : lines[first].first);
+  }
+  if (!merged.complete_since.empty()) {
+    const std::string period =
+        "since " + merged.complete_since + " on " + base::join(merged.members, ", ") + ".";
+    cli::note(lines.empty() ? "Found no such request " + period + hint
+                            : "The list is complete " + period);
+  }
+  if (!merged.limited_by.empty() && first + merged.omitted == 0)
+    note_member(merged.forgetful_member, "earlier requests may be missing: " + merged.limited_by);
   for (const MemberPage& page : pages) {
     if (!page.error.empty()) note_member(page.name, page.error);
   }
@@ -196,8 +214,9 @@ cli::Outcome follow_requests(Session& session, const std::vector<MemberSample>& 
 
 cli::Outcome show_requests(Session& session, const RequestsOptions& options,
                            const cli::Arguments& arguments) {
-  if (options.slow + options.deleted + options.follow != 1)
-    return cli::bad_arguments("requests command needs one of --slow, --deleted and --follow");
+  if (options.slow + options.changed + options.deleted + options.follow != 1)
+    return cli::bad_arguments(
+        "requests command needs one of --slow, --changed, --deleted and --follow");
   if (arguments.count() > 1) return cli::bad_arguments("requests command takes one key at most");
   if (options.prefix && arguments.count() == 0) return cli::bad_arguments("--prefix needs a key");
   if (options.limit == 0) return cli::bad_arguments("--limit must be above 0");
@@ -206,7 +225,7 @@ cli::Outcome show_requests(Session& session, const RequestsOptions& options,
   TRY(cluster.list_members());
   const base::Duration timeout = session.options().command_timeout;
   cluster.sample(timeout);
-  const std::string target = requests_target(options, arguments);
+  const std::string target = requests_target(options, arguments, timeout);
   if (options.follow) return follow_requests(session, cluster.samples(), target);
   const bool is_one_key = arguments.count() > 0 && !options.prefix;
   return list_requests(session, cluster.read_pages(target, timeout), options.limit,
@@ -218,14 +237,16 @@ cli::Outcome show_requests(Session& session, const RequestsOptions& options,
 cli::Command requests_command(Session& session) {
   const auto options = std::make_shared<RequestsOptions>();
   return {
-      .use = "requests (--slow | --deleted | --follow) [options] [key]",
-      .summary = "Shows slow requests, who deleted a key, or all requests as they finish",
+      .use = "requests (--slow | --changed | --deleted | --follow) [options] [key]",
+      .summary =
+          "Shows slow requests, who changed or deleted a key, or all requests as they finish",
       .description = kRequestsHelp,
       .group = kClusterCommands,
       .flags =
           {{.name = "slow",
             .value = &options->slow,
             .help = "list requests that took over 100ms, and where the time went"},
+           {.name = "changed", .value = &options->changed, .help = "list writes and deletions"},
            {.name = "deleted",
             .value = &options->deleted,
             .help = "list deletions, ended leases, compactions, and changes to users and members"},

@@ -79,6 +79,7 @@ std::string outcome_in(const base::JsonReader& record) {
     auto keys = field_in<std::vector<std::string>>(record, "deleted_keys");
     for (std::string& key : keys) key = as_one_word(key);
     parts.push_back("deleted " + first_few(keys, deleted));
+    if (field_in<bool>(record, "key_unconfirmed")) parts.emplace_back("(perhaps not your key)");
   }
   if (const std::uint64_t revision = number_in(record, "revision"); revision > 0)
     parts.push_back("at revision " + std::to_string(revision));
@@ -113,6 +114,7 @@ Result<RequestLine> parse_request_line(std::string_view json) {
   RequestLine line{.time = on_one_line(text_in(record, "time")),
                    .complete_since = on_one_line(text_in(record, "complete_since")),
                    .omitted = number_in(record, "omitted"),
+                   .limited_by = on_one_line(text_in(record, "limited_by")),
                    .dropped = number_in(record, "dropped")};
   if (line.time.empty()) return line;
   TRY_ASSIGN(const std::string request, request_in(record));

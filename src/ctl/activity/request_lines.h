@@ -13,9 +13,10 @@ struct RequestLine {
   // A line of a request has the first two fields. Texts have no control characters.
   std::string time = {};
   std::string text = {};
-  // The first line of a list has the next two.
+  // The first line of a list has the next three.
   std::string complete_since = {};
   std::uint64_t omitted = 0;
+  std::string limited_by = {};  // It says why the list is not complete for longer.
   // A line that marks a gap has this one.
   std::uint64_t dropped = 0;
 };

@@ -115,3 +115,67 @@ def test_traces_each_deletion_to_its_cause(hosts: list[Host]) -> None:
 
     members.stop(sh.host)
     sh.exits(1, "mkfifo pipe; etcd --data-dir piped --request-log pipe", "must be a regular file")
+
+
+def test_names_who_changed_a_key_after_restarts_and_rotations(hosts: list[Host]) -> None:
+    first, second = hosts
+    sh, other = map(Shell, hosts)
+
+    def changes(key: str = "/app/config") -> tuple[list[str], str]:
+        outcome = sh.exits(0, f"etcdctl requests --changed {key}")
+        return [" ".join(line.split()[1:4:2]) for line in outcome.stdout.splitlines()], outcome.text
+
+    members.plan(*hosts)
+    first.configure(REQUEST_LOG="requests.log")
+    members.start(*hosts)
+    sh.retry("etcdctl put /app/config 1")
+    other("etcdctl put /app/config 2; etcdctl put /app/other 3")
+    sh("etcdctl lock /app/lock true")
+    found, text = changes()
+    assert found == ["m1 Put", "m2 Put"] and "The list is complete since" in text
+    assert len(changes("--prefix /app/lock/")[0]) == 2
+
+    # The names are those of logrotate and of the member, and neither tells the order.
+    for write, rotate in (
+        ("del /app/config", "mv requests.log requests.log.2; gzip requests.log.2"),
+        ("put /app/config 4", "mv requests.log requests-2020-01-02T03-04-05.678.log"),
+        ("put /app/config 5", "cp requests.log requests-of-another.log"),
+    ):
+        sh.retry(f"etcdctl {write}")
+        members.stop(first)
+        sh(rotate)
+        members.start(first)
+    sh("sed -i s/Put/Foreign/ requests-of-another.log")
+    sh.retry("etcdctl requests --deleted /app/config", "DeleteRange")
+    logged = ["m1 Put", "m1 DeleteRange", "m1 Put", "m1 Put"]
+    assert changes()[0] == [logged[0], "m2 Put", *logged[1:]]
+
+    members.stop(second)
+    members.start(second)
+    sh.retry("etcdctl requests --changed /app/config")
+    found, text = changes()
+    assert found == logged and "m2: earlier requests may be missing: it has no request log" in text
+
+    def head(query: str) -> str:
+        url = f"{first.client_url}/debug/requests?list=changed&key=/app/config"
+        return sh(f"curl -sS '{url}&{query}' | sed -n 1p")
+
+    oldest = sh("zcat requests.log.2.gz | jq -rs '.[0].time'")
+    assert head("search_ms=9000") == f'{{"complete_since":"{oldest}","omitted":0}}'
+    assert oldest not in head("search_ms=0")
+    sh("truncate -s -9 requests.log.2.gz")
+    assert "requests.log.2.gz: it is damaged" in head("search_ms=9000")
+    assert oldest not in head("search_ms=9000")
+
+
+def test_searches_a_large_log_only_for_the_given_time(cluster: Cluster, ours: Path) -> None:
+    [host] = cluster.bootstrap(ours, REQUEST_LOG="requests")
+    sh = Shell(host)
+    sh("etcdctl put old 1; etcdctl put filler 1")
+    members.stop(host)
+    sh("""mv requests requests.2
+          awk '/filler/ { for (i = 0; i < 200000; i++) print }' requests.2 >requests""")
+    members.start(host)
+    page = sh(f"curl -sS '{host.client_url}/debug/requests?list=changed&key=old&search_ms=1'")
+    assert "the search has run out of time" in page and "Put" not in page
+    sh.retry("etcdctl requests --changed old --command-timeout 20s", "Put old")
