@@ -3,19 +3,10 @@
 #include <functional>
 
 #include "mvcc/key_groups.h"
+#include "mvcc/key_parts.h"
 #include "rpc/service.h"
 
 namespace etcd::api {
-
-namespace {
-
-// A key with too few parts for a group counts for everything up to its last slash.
-std::string_view counted_prefix_of(std::string_view key) {
-  const std::string_view group = mvcc::group_of(key);
-  return group.empty() ? key.substr(0, key.rfind('/') + 1) : group;
-}
-
-}  // namespace
 
 std::string_view first_key_of(const apply::TxnRequest& request) {
   if (!request.puts.empty()) return request.puts.front().key;
@@ -34,6 +25,22 @@ KeyLoad& KeyLoad::operator+=(const KeyLoad& other) {
 std::int64_t KeyLoad::score() const {
   return calls + keys / BusyKeys::kMaxSampledKeys +
          bytes / static_cast<std::int64_t>(BusyKeys::kMaxSampledBytes);
+}
+
+// The groups of a merged prefix may be too many for their table, so its top group gives the sum.
+std::map<BusyKeysReport::Prefix, KeyLoad> BusyKeysReport::prefixes(
+    const mvcc::GroupNames& names) const {
+  std::map<Prefix, KeyLoad> listed;
+  const auto add = [&](const Prefix& row, const KeyLoad& load) {
+    listed[{row.client, row.method, std::string(names.name_of(row.prefix))}] += load;
+  };
+  for (const auto& [row, load] : top_groups) {
+    if (names.is_merged(row.prefix)) add(row, load);
+  }
+  for (const auto& [row, load] : groups) {
+    if (!names.is_merged(mvcc::top_group_of(row.prefix))) add(row, load);
+  }
+  return listed;
 }
 
 template <typename Name>
@@ -66,21 +73,25 @@ void BusyKeys::enter(const rpc::CallInfo& call, const KeyUse& use, std::int64_t 
                      std::chrono::nanoseconds now) {
   const KeyLoad load{weight, weight * use.keys, weight * static_cast<std::int64_t>(use.bytes)};
   const std::string_view key = use.key.substr(0, kMaxKeyBytes);
-  const std::string_view prefix = counted_prefix_of(key);
   const std::hash<std::string_view> hash;
   const std::lock_guard lock(mutex_);
   if (current_.period != now / kPeriod) previous_ = std::exchange(current_, {now / kPeriod});
   current_.keys.add(hash(key), load, [&] { return std::string(key); });
-  current_.prefixes.add(hash(prefix) + call.client().id + call.method->index, load, [&] {
-    return BusyKeysReport::Prefix{call.client().text(), call.method->name, std::string(prefix)};
-  });
+  const auto add = [&](Table<BusyKeysReport::Prefix>& table, std::string_view prefix) {
+    table.add(hash(prefix) + call.client().id + call.method->index, load, [&] {
+      return BusyKeysReport::Prefix{call.client().text(), call.method->name, std::string(prefix)};
+    });
+  };
+  add(current_.groups, mvcc::group_of(key));
+  add(current_.top_groups, mvcc::top_group_of(key));
 }
 
 void BusyKeys::add_to(BusyKeysReport& sum, std::chrono::nanoseconds now) const {
   const std::lock_guard lock(mutex_);
   for (const Tables* tables : {&previous_, &current_}) {
     if (tables->period < now / kPeriod - 1) continue;
-    tables->prefixes.add_to(sum.prefixes);
+    tables->groups.add_to(sum.groups);
+    tables->top_groups.add_to(sum.top_groups);
     tables->keys.add_to(sum.keys);
   }
 }

@@ -1,7 +1,7 @@
 // BusyKeys: the prefixes and keys that one loop's calls have used most in the last 10 to 20 s.
 //
-// It keeps two Space-Saving tables (Metwally, Agrawal and El Abbadi, 2005): a new row replaces the
-// row with the lowest score and inherits that score. So memory is constant, and a row with more
+// It keeps three Space-Saving tables (Metwally, Agrawal and El Abbadi, 2005): a new row replaces
+// the row with the lowest score and inherits that score. So memory is constant, and a row with more
 // than 1/kRows of all scores is never lost. Small calls are sampled; large ones always enter.
 //
 // Owner: a Lane. note() runs on its loop; add_to() may be called from any thread. Pure: all times
@@ -21,6 +21,10 @@
 #include "apply/request.h"
 #include "base/rng.h"
 #include "rpc/call.h"
+
+namespace etcd::mvcc {
+class GroupNames;
+}
 
 namespace etcd::api {
 
@@ -52,8 +56,12 @@ struct BusyKeysReport {
     std::string prefix;
     auto operator<=>(const Prefix&) const = default;
   };
-  std::map<Prefix, KeyLoad> prefixes;
+  std::map<Prefix, KeyLoad> groups;      // by mvcc::group_of()
+  std::map<Prefix, KeyLoad> top_groups;  // the same calls, by mvcc::top_group_of()
   std::map<std::string, KeyLoad> keys;
+
+  // Returns each call once, under the prefix that `space` lists for its key.
+  std::map<Prefix, KeyLoad> prefixes(const mvcc::GroupNames& names) const;
 };
 
 class BusyKeys {
@@ -98,7 +106,8 @@ class BusyKeys {
   };
   struct Tables {
     std::int64_t period = -1;  // the time divided by kPeriod
-    Table<BusyKeysReport::Prefix> prefixes = {};
+    Table<BusyKeysReport::Prefix> groups = {};
+    Table<BusyKeysReport::Prefix> top_groups = {};
     Table<std::string> keys = {};
   };
 

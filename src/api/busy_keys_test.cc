@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <string>
 
+#include "mvcc/key_groups.h"
 #include "rpc/account.h"
 #include "rpc/service.h"
 
@@ -40,10 +41,27 @@ TEST_F(BusyKeysTest, FindsAKeyWithATenthOfAMillionCalls) {
   const auto key = std::ranges::max_element(found.keys, {}, calls);
   EXPECT_EQ(key->first, "/registry/pods/hot");
   EXPECT_NEAR(static_cast<double>(key->second.calls), 100'000, 25'000);
-  EXPECT_EQ(std::ranges::max_element(found.prefixes, {}, calls)->first,
+  EXPECT_EQ(std::ranges::max_element(found.groups, {}, calls)->first,
             (BusyKeysReport::Prefix{"ann@host", "Range", "/registry/pods/"}));
   EXPECT_EQ(found.keys.size(), BusyKeys::kRows);
-  EXPECT_EQ(found.prefixes.size(), BusyKeys::kRows);
+  EXPECT_EQ(found.groups.size(), BusyKeys::kRows);
+}
+
+TEST_F(BusyKeysTest, NamesThePrefixesThatSpaceLists) {
+  for (int i = 0; i < 1000; ++i) {
+    const std::string id = std::to_string(i);
+    for (const std::string& key :
+         {"session:" + id, "/jobs/" + id + "/state", "/registry/pods/" + id + "/a", "image" + id})
+      busy_.note(call_, {.key = key, .keys = 1000}, {});
+  }
+  const mvcc::KeyGroups listed{
+      .groups = {{{}, "session:"}, {{}, "/jobs/"}, {{}, "/registry/pods/"}}, .others = {}};
+  std::map<std::string, std::int64_t> calls;
+  for (const auto& [row, load] : report().prefixes(mvcc::GroupNames(listed)))
+    calls[row.prefix] += load.calls;
+  EXPECT_EQ(calls,
+            (decltype(calls){
+                {"session:", 1000}, {"/jobs/", 1000}, {"/registry/pods/", 1000}, {"image", 1000}}));
 }
 
 TEST_F(BusyKeysTest, KeepsASingleLargeCallAmongManySmallOnes) {

@@ -7,6 +7,7 @@
 
 #include "base/escaped_text.h"
 #include "base/json_writer.h"
+#include "mvcc/key_groups.h"
 
 namespace etcd::api {
 
@@ -103,11 +104,13 @@ void write_busy_keys(base::JsonWriter& json, const Context& context) {
   const std::chrono::nanoseconds now(context.clock.monotonic_ns());
   BusyKeysReport report;
   for (const auto& lane : context.lanes.all()) lane->busy_keys().add_to(report, now);
+  const auto prefixes =
+      report.prefixes(mvcc::GroupNames(mvcc::groups_below(context.node.view()->index(), {})));
   const auto score = [](const KeyLoad& load) { return load.score(); };
   json.field("sampled_ms",
              static_cast<std::uint64_t>(BusyKeys::span(now) / std::chrono::milliseconds(1)));
   json.key("prefixes");
-  append_busiest(json, busiest_first(report.prefixes, score),
+  append_busiest(json, busiest_first(prefixes, score),
                  [](base::JsonWriter& row, const auto& name, const KeyLoad& load) {
                    row.field("client", name.client);
                    row.field("method", name.method);

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <chrono>
 #include <functional>
+#include <iterator>
 #include <map>
 #include <vector>
 
 #include "base/go_text.h"
+#include "mvcc/key_parts.h"
 
 namespace etcd::api {
 
@@ -33,25 +35,35 @@ double fraction_of(Number part, Number whole) {
 
 // A label has to be text.
 bool is_valid_prefix_label(const std::string& prefix) {
-  return !prefix.empty() && prefix.size() <= mvcc::kLongestCountedPrefix &&
+  return !prefix.empty() && prefix != "other" && prefix.size() <= mvcc::kLongestCountedPrefix &&
          base::go_quote(prefix).size() == prefix.size() + 2;
 }
 
+// Writes are counted by group_of(), so a label cannot be finer than that.
 PrefixesByShare large_prefixes(const mvcc::KeyGroups& found) {
-  mvcc::KeyUsage all = found.others;
-  for (const mvcc::KeyGroup& group : found.groups) all += group;
-  PrefixesByShare large;
+  std::int64_t all_bytes = found.others.bytes;
+  std::map<std::string, std::int64_t> bytes_of;
   for (const mvcc::KeyGroup& group : found.groups) {
-    const double share = fraction_of(group.bytes, all.bytes);
-    if (share < kBusyPrefixShare && large.size() >= kLargest) break;
-    if (is_valid_prefix_label(group.prefix)) large.emplace(share, group.prefix);
+    all_bytes += group.bytes;
+    bytes_of[std::string(mvcc::group_of(group.prefix))] += group.bytes;
   }
+  PrefixesByShare large;
+  for (const auto& [prefix, bytes] : bytes_of) {
+    if (is_valid_prefix_label(prefix)) large.emplace(fraction_of(bytes, all_bytes), prefix);
+  }
+  while (large.size() > kLargest && large.rbegin()->first < kBusyPrefixShare)
+    large.erase(std::prev(large.end()));
   return large;
 }
 
-PrefixesByShare much_written_prefixes(const mvcc::PrefixWrites::Counts& written) {
+PrefixesByShare much_written_prefixes(const mvcc::PrefixWrites::Counts& by_group,
+                                      const mvcc::GroupNames& names) {
   mvcc::WriteCount all;
-  for (const auto& [prefix, count] : written) all += count;
+  mvcc::PrefixWrites::Counts written;
+  for (const auto& [group, count] : by_group) {
+    all += count;
+    written[std::string(names.name_of(group))] += count;
+  }
   PrefixesByShare busy;
   for (const auto& [prefix, count] : written) {
     const double share =
@@ -67,6 +79,11 @@ std::vector<std::string> first_prefixes(const PrefixesByShare& prefixes, std::si
     if (first.size() < count) first.push_back(prefix);
   }
   return first;
+}
+
+mvcc::Prefixes labels_of(const SeriesNames& names) {
+  const std::set<std::string> all = names.all();
+  return {all.begin(), all.end()};
 }
 
 }  // namespace
@@ -86,15 +103,17 @@ void SpaceMetrics::update() {
   const mvcc::PrefixWrites::Counts written = view->writes().take();
   name_busy_prefixes(found, written);
   view->writes().pin(names_.all());
-  show_all(found, written);
+  show_all(view->index(), written);
 }
 
 void SpaceMetrics::name_busy_prefixes(const mvcc::KeyGroups& found,
                                       const mvcc::PrefixWrites::Counts& written) {
   const std::chrono::nanoseconds now(context_.clock.monotonic_ns());
-  for (const auto& [prefix, count] : written) names_.note_active(prefix, now);
+  const mvcc::Prefixes labels = labels_of(names_);
+  for (const auto& [prefix, count] : written)
+    names_.note_active(std::string(mvcc::longest_prefix_in(labels, prefix)), now);
   const PrefixesByShare large = large_prefixes(found);
-  const PrefixesByShare much_written = much_written_prefixes(written);
+  const PrefixesByShare much_written = much_written_prefixes(written, mvcc::GroupNames(found));
   PrefixesByShare busy = much_written;
   busy.insert(large.begin(), large.end());
   names_.admit(first_prefixes(busy, busy.size()), kMaxBusyPrefixes, now);
@@ -102,16 +121,21 @@ void SpaceMetrics::name_busy_prefixes(const mvcc::KeyGroups& found,
   names_.admit(first_prefixes(much_written, 1), kMaxWithTopPrefixes, now);
 }
 
-void SpaceMetrics::show_all(const mvcc::KeyGroups& found,
+void SpaceMetrics::show_all(const mvcc::IndexView& index,
                             const mvcc::PrefixWrites::Counts& written) {
-  std::map<std::string, Shown> named;
-  for (const std::string& prefix : names_.all()) named.try_emplace(prefix);
-  Shown others{.usage = found.others, .new_writes = {}};
-  const auto shown_of = [&](const std::string& prefix) -> Shown& {
-    const auto shown = named.find(prefix);
+  const mvcc::Prefixes labels = labels_of(names_);
+  std::map<std::string, Shown, std::less<>> named;
+  Shown others{.usage = mvcc::usage_of_prefix(index, {}), .new_writes = {}};
+  const auto shown_of = [&](std::string_view key) -> Shown& {
+    const auto shown = named.find(mvcc::longest_prefix_in(labels, key));
     return shown == named.end() ? others : shown->second;
   };
-  for (const mvcc::KeyGroup& group : found.groups) shown_of(group.prefix).usage += group;
+  // A label comes before the labels within it, which take their keys away from it.
+  for (const std::string& label : labels) {
+    const mvcc::KeyUsage usage = named[label].usage = mvcc::usage_of_prefix(index, label);
+    Shown& outer = shown_of(std::string_view(label).substr(0, label.size() - 1));
+    outer.usage = outer.usage - usage;
+  }
   for (const auto& [prefix, count] : written) shown_of(prefix).new_writes += count;
   show(registries_.named, "other", others);
   Shown all = others;

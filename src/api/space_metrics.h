@@ -3,7 +3,7 @@
 //
 // A prefix is busy while it has 1 % of the stored bytes, or of the writes since the last update().
 // SeriesNames has 50 places for busy prefixes. The three largest prefixes and the most written
-// prefix can use 50 more. All others together are `other`.
+// prefix can use 50 more. A key counts for the longest such prefix, or else for `other`.
 // Invariant: each write is counted once in each of the two registries.
 #pragma once
 
@@ -36,7 +36,7 @@ class SpaceMetrics {
     mvcc::WriteCount new_writes;
   };
   void name_busy_prefixes(const mvcc::KeyGroups& found, const mvcc::PrefixWrites::Counts& written);
-  void show_all(const mvcc::KeyGroups& found, const mvcc::PrefixWrites::Counts& written);
+  void show_all(const mvcc::IndexView& index, const mvcc::PrefixWrites::Counts& written);
   static void show(base::Metrics& metrics, const std::string& label, const Shown& shown);
 
   const Context& context_;

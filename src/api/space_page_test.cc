@@ -96,6 +96,35 @@ TEST_F(SpacePageTest, NamesPrefixesInMetrics) {
   EXPECT_FALSE(has(metrics, "prefix=\"/registry/leases/\""));
 }
 
+TEST_F(SpacePageTest, NamesTheSamePrefixesInMetricsAsOnThePage) {
+  for (int i = 0; i < 300; ++i) {
+    const std::string id = std::to_string(i);
+    for (const std::string& key : {"session:" + id, "/jobs/" + id + "/state", "/blobs/b" + id}) {
+      put(key, 100);
+      mvcc::PrefixWrites::Counts counts;
+      mvcc::count_write(counts, key, 100);
+      rig_.node.view()->writes().add(counts);
+    }
+  }
+  const std::string page = get("/debug/space");
+  const std::string metrics = get("/metrics");
+  for (const std::string prefix : {"session:", "/jobs/", "/blobs/"}) {
+    EXPECT_TRUE(has(page, "  " + prefix + "\n")) << page;
+    EXPECT_TRUE(has(metrics, "prefix_keys{prefix=\"" + prefix + "\"} 300\n")) << prefix;
+    EXPECT_TRUE(has(metrics, "prefix_writes_total{prefix=\"" + prefix + "\"} 300\n")) << prefix;
+  }
+}
+
+TEST_F(SpacePageTest, CountsAKeyForTheLongestOfItsLabels) {
+  put("/app/config/a", 10'000);
+  (void)get("/metrics");
+  for (const char* key : {"/app/1", "/app/2"}) put(key, 100'000);
+  const std::string metrics = get("/metrics");
+  EXPECT_TRUE(has(metrics, "prefix_keys{prefix=\"/app/\"} 2\n"));
+  EXPECT_TRUE(has(metrics, "prefix_keys{prefix=\"/app/config/\"} 1\n"));
+  EXPECT_TRUE(has(metrics, "prefix_keys{prefix=\"other\"} 0\n"));
+}
+
 TEST_F(SpacePageTest, NamesPrefixesOnlyToRootOnceAuthIsEnabled) {
   put("/registry/jobs/one", 10'000);
   EXPECT_TRUE(has(get("/metrics"), "prefix=\"/registry/"));

@@ -1,8 +1,7 @@
-// Finds the first key of the index from some key on, and adds up the rest, in one way down the
-// tree.
+// Searches of the index by size. Each takes one way down the tree.
 #pragma once
 
-#include <optional>
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -11,12 +10,17 @@
 
 namespace etcd::mvcc {
 
-struct IndexRest {
-  std::optional<std::string> first;  // the lowest key; nothing if there is none
-  KeyUsage usage;
+// Adds up the keys >= `from`.
+KeyUsage usage_from(const IndexView& index, std::string_view from);
+
+struct KeyAtOffset {
+  std::string key;
+  std::int64_t bytes = 0;  // of all its revisions
+  std::int64_t end = 0;    // the offset of the next key
 };
 
-// The keys >= `from`.
-IndexRest rest_from(const IndexView& index, std::string_view from);
+// Lays the bytes of all keys end to end, and returns the key that has the byte at `offset`.
+// 0 <= offset < usage_from(index, "").bytes.
+KeyAtOffset key_at_offset(const IndexView& index, std::int64_t offset);
 
 }  // namespace etcd::mvcc

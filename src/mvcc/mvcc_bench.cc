@@ -205,6 +205,25 @@ void largest_of_300_groups(benchmark::State& state) {
 }
 BENCHMARK(largest_of_300_groups)->Unit(benchmark::kMicrosecond)->Arg(0)->Arg(1);
 
+// Key spaces that have too many loose keys or small groups for an exact walk.
+void groups_of_a_million_keys(benchmark::State& state) {
+  Reclaimer reclaimer;
+  Index index(reclaimer);
+  base::Rng rng(1);
+  for (std::uint64_t i = 0; i < kKeys; ++i) {
+    const std::string id = std::to_string(rng.next());
+    const std::array<std::string, 4> shapes = {"/blobs/" + id, "/sessions/" + id + "/data", id,
+                                               "/app" + std::to_string(i % 500) + "/" + id};
+    index.put(shapes.at(static_cast<std::size_t>(state.range(0))),
+              {Revision(static_cast<std::int64_t>(i) + 2), 0}, 100);
+  }
+  for (auto _ : state) CHECK(groups_below(index.view(), {}).others.bytes == 0);
+}
+BENCHMARK(groups_of_a_million_keys)
+    ->Unit(benchmark::kMillisecond)
+    ->DenseRange(0, 3)
+    ->Iterations(20);
+
 // The second page of a list, while writes go on.
 void count_at_older_revision(benchmark::State& state) {
   Bed& bed = million();

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "mvcc/key_groups.h"
+#include "mvcc/key_parts.h"
 
 namespace etcd::mvcc {
 
@@ -25,10 +25,16 @@ void PrefixWrites::add(const Counts& counts) {
 void PrefixWrites::absorb_small_counts() {
   WriteCount all;
   for (const auto& [prefix, count] : counts_) all += count;
-  for (const auto& [prefix, count] : std::exchange(counts_, {})) {
-    const bool stays = count.writes > all.writes / kSmallShareDivisor ||
-                       count.bytes > all.bytes / kSmallShareDivisor || pinned_.contains(prefix);
-    counts_[stays ? prefix : std::string()] += count;
+  // Many small groups can add up to a large one, so they merge in stages: /t1/a/, /t1/, /t, "".
+  using Parent = std::string_view (*)(std::string_view);
+  const Parent first_word = [](std::string_view prefix) { return through_word(prefix, 0); };
+  const Parent root = [](std::string_view) { return std::string_view(); };
+  for (const Parent parent_of : {&top_group_of, first_word, root}) {
+    for (const auto& [prefix, count] : std::exchange(counts_, {})) {
+      const bool stays = count.writes > all.writes / kSmallShareDivisor ||
+                         count.bytes > all.bytes / kSmallShareDivisor || pinned_.contains(prefix);
+      counts_[stays ? prefix : std::string(parent_of(prefix))] += count;
+    }
   }
 }
 

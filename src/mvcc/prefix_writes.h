@@ -34,8 +34,8 @@ class PrefixWrites {
  public:
   using Counts = std::map<std::string, WriteCount, std::less<>>;
 
-  // The prefixes are those of group_of(). The empty prefix has the keys without a group. Whenever
-  // there are 1,000 prefixes, it also absorbs those with less than 0.5 % of the writes and bytes.
+  // The prefixes are those of group_of(). The empty prefix has the keys without a group. Among
+  // 1,000 prefixes, those with less than 0.5 % of the writes and bytes merge into shorter ones.
   void add(const Counts& counts);
   // Returns the counts, and begins again at zero.
   Counts take();

@@ -12,7 +12,7 @@ TEST(PrefixWrites, CountsWhatFlushesCarryToTheDb) {
   rig.put("/a/b/1", "12345");
   rig.put("/a/b/1", "");
   rig.erase("/a/b/1");
-  rig.put("loose", "x");
+  rig.put("12345", "x");
   EXPECT_TRUE(rig.views().writes().take().empty());
   rig.flush();
   const PrefixWrites::Counts counts = rig.views().writes().take();
@@ -36,6 +36,18 @@ TEST(PrefixWrites, DoesNotGrowWithoutEnd) {
   std::uint64_t all = 0;
   for (const auto& [prefix, count] : counts) all += count.writes;
   EXPECT_EQ(all, 6000u);
+}
+
+TEST(PrefixWrites, MergesSmallGroupsIntoTheirCommonPrefix) {
+  PrefixWrites writes;
+  for (int i = 0; i < 3000; ++i) {
+    const std::string id = std::to_string(i);
+    writes.add({{"/job/" + id + "/", {1, 1}}, {"/tenant" + id + "/data/", {1, 1}}});
+  }
+  PrefixWrites::Counts counts = writes.take();
+  EXPECT_GT(counts["/job/"].writes, 2000U);
+  EXPECT_GT(counts["/tenant"].writes, 2000U);
+  EXPECT_EQ(counts[""].writes, 0U);
 }
 
 TEST(PrefixWrites, KeepsBusyAndPinnedPrefixesAmongThousands) {

@@ -97,7 +97,8 @@ void SpaceWatch::warn(apply::StateMachine& machine) {
   if (size.in_use == size.total) return;  // the free pages are not known yet
   const int level = quota_.level(size);
   if (level > warned_level_) {
-    const auto groups = mvcc::largest_groups(machine.store().index().view(), kGroupsInWarning);
+    auto groups = mvcc::groups_below(machine.store().index().view(), {}).groups;
+    groups.resize(std::min(groups.size(), kGroupsInWarning));
     logger_.warn("the database is nearly full", {{"in-use-bytes", size.in_use},
                                                  {"quota-size-bytes", quota_.bytes},
                                                  {"largest-prefixes", text(groups)}});
