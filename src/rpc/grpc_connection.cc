@@ -16,6 +16,7 @@
 #include "rpc/grpc_text.h"
 #include "rpc/message_reader.h"
 #include "rpc/nghttp2_bytes.h"
+#include "rpc/nghttp2_limits.h"
 
 namespace etcd::rpc {
 
@@ -299,6 +300,7 @@ class GrpcConnection::Http2 : public std::enable_shared_from_this<Http2> {
     nghttp2_option* option = nullptr;
     CHECK(nghttp2_option_new(&option) == 0);
     nghttp2_option_set_no_auto_window_update(option, 1);
+    lift_nghttp2_limits(option);
     CHECK(nghttp2_session_client_new2(&session_, callbacks, this, option) == 0);
     nghttp2_option_del(option);
     nghttp2_session_callbacks_del(callbacks);
@@ -351,7 +353,12 @@ class GrpcConnection::Http2 : public std::enable_shared_from_this<Http2> {
           nghttp2_session_mem_recv(session_, bytes_of({buffer.data(), got.bytes}), got.bytes);
       deliver();
       if (!channel_) return;
-      if (taken < 0) return close({Errc::kInvalid, "the server does not speak HTTP/2"});
+      if (taken < 0 && !is_ready_)
+        return close({Errc::kInvalid, "the server does not speak HTTP/2"});
+      if (taken < 0) {
+        return close({Errc::kIo, std::string("HTTP/2 has failed: ") +
+                                     nghttp2_strerror(static_cast<int>(taken))});
+      }
       // Reads to the end before it sends new calls, which can then be retried elsewhere.
       if (is_hung_up_) continue;
       if (got.bytes < buffer.size() && !channel_->has_input()) return;

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <thread>
 
@@ -46,7 +47,7 @@ class GrpcConnectionTest : public ::testing::Test {
     const HttpHandler http = [](const HttpRequest&, HttpResponder responder) {
       std::move(responder).respond(not_found());
     };
-    server_ = std::make_unique<Server>(Options(), services_, http, std::vector{&loop_},
+    server_ = std::make_unique<Server>(options_, services_, http, std::vector{&loop_},
                                        base::null_logger());
     const auto bound = server_->listen("127.0.0.1:0");
     ASSERT_TRUE(bound);
@@ -106,6 +107,7 @@ class GrpcConnectionTest : public ::testing::Test {
   }
 
   Loop loop_{base::system_clock()};
+  Options options_;
   ServiceTable services_;
   std::vector<UnaryCall> held_;
   std::unique_ptr<Server> server_;
@@ -126,6 +128,23 @@ TEST_F(GrpcConnectionTest, CarriesMessagesOfAnySize) {
     ASSERT_TRUE(outcome.end && outcome.end->status.ok()) << outcome.end->status.message;
     EXPECT_EQ(outcome.messages, std::vector{message});
   }
+}
+
+class FewStreamsTest : public GrpcConnectionTest {
+ protected:
+  FewStreamsTest() { options_.max_concurrent_streams = 100; }
+};
+
+// Since 1.71, nghttp2 limits its queue to 5,000 frames by default.
+TEST_F(FewStreamsTest, QueuesABurstOfCalls) {
+  std::vector<Outcome> outcomes(10'000);
+  std::vector<std::unique_ptr<GrpcCall>> calls;
+  calls.reserve(outcomes.size());
+  for (Outcome& one : outcomes)
+    calls.push_back(connection_->start({.path = "/echo.Echo/Unary", .message = "x"}, into(one)));
+  const auto has_ended = [](const Outcome& one) { return one.end.has_value(); };
+  ASSERT_TRUE(run_until([&] { return std::ranges::all_of(outcomes, has_ended); }));
+  for (const Outcome& one : outcomes) ASSERT_TRUE(one.end->status.ok()) << one.end->status.message;
 }
 
 TEST_F(GrpcConnectionTest, ReportsRefusalsInTheServersWords) {

@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "rpc/nghttp2_bytes.h"
+#include "rpc/nghttp2_limits.h"
 
 namespace etcd::rpc {
 
@@ -282,6 +283,7 @@ struct H2Callbacks {
     nghttp2_option_set_max_continuations(option, kContinuations + self.options_.max_header_list_bytes / kFrameBytes);
     // Resets are counted here, together with other nuisances and with a setting.
     nghttp2_option_set_stream_reset_rate_limit(option, UINT32_MAX, UINT32_MAX);
+    lift_nghttp2_limits(option);
     nghttp2_session* session = nullptr;
     CHECK(nghttp2_session_server_new2(&session, callbacks, &self, option) == 0);
     nghttp2_option_del(option);
