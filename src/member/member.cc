@@ -8,6 +8,7 @@
 #include "api/auth/passwords.h"
 #include "api/auth/tokens.h"
 #include "api/memory_metrics.h"
+#include "base/go_text.h"
 #include "config/build_info.h"
 #include "config/validate.h"
 #include "datadir/contents.h"
@@ -110,6 +111,12 @@ Status Member::open_parts() {
   std::string root_password;
   if (const std::string& path = config_.lifecycle.root_password_file; !path.empty()) {
     TRY_ASSIGN(root_password, read_root_password(files_, path));
+    if (base::trimmed(root_password) != root_password) {
+      logger_.warn(
+          "the password in --root-password-file begins or ends with a space or a tab, "
+          "which is a part of the password",
+          {{"path", path}});
+    }
   }
   if (!has_wal) TRY(check_ports_are_free(config_));
   TRY(check_forced_start(config_, files_));

@@ -97,7 +97,10 @@ void run(config::Config config, base::Logger& logger, std::unique_ptr<base::File
     memory.start();
     member.start();
   } catch (const std::system_error& error) {
-    logger.fatal("failed to start a thread", {{"error", error.what()}});
+    logger.fatal(
+        "failed to start a thread",
+        {{"error", error.what()},
+         {"remedy", "raise TasksMax, ulimit -u or the pod's pid limit, or set GOMAXPROCS=2"}});
   }
   int signal = stop_signal->wait();
   stop_restarting();
