@@ -6,6 +6,7 @@
 
 #include "base/data_files.h"
 #include "base/failpoint.h"
+#include "bolt/foreign_file.h"
 #include "bolt/page.h"
 
 namespace etcd::bolt {
@@ -59,10 +60,16 @@ Result<std::optional<Meta>> find_second_meta(base::File& file, const std::option
   return std::nullopt;
 }
 
-Result<Meta> newest_meta(base::File& file, const std::string& path) {
+Result<Meta> newest_meta(base::File& file, std::uint64_t size, const std::string& path) {
+  const auto invalid = [&]() -> Result<Meta> {
+    TRY_ASSIGN(const std::string cause, describe_foreign_file(file));
+    return fail(Errc::kCorrupt,
+                "db " + path + ": " + (cause.empty() ? "neither meta page is valid" : cause));
+  };
+  if (size == 0) return invalid();  // A pipe cannot be read at an offset.
   TRY_ASSIGN(const auto first, read_meta(file, 0));
   TRY_ASSIGN(const auto second, find_second_meta(file, first));
-  if (!first && !second) return fail(Errc::kCorrupt, "db " + path + ": neither meta page is valid");
+  if (!first && !second) return invalid();
   const bool use_second = !first || (second && second->txid > first->txid);
   return use_second ? *second : *first;
 }
@@ -117,7 +124,7 @@ Result<OpenedFile> map_file(std::unique_ptr<base::File> file, const Options& opt
   OpenedFile opened;
   opened.file = std::move(file);
   TRY_ASSIGN(opened.file_size, opened.file->size());
-  TRY_ASSIGN(opened.meta, newest_meta(*opened.file, path));
+  TRY_ASSIGN(opened.meta, newest_meta(*opened.file, opened.file_size, path));
   TRY(check_meta(opened.meta, opened.file_size, path));
   FAILPOINT_ERROR(mapError, Errc::kIo);
   TRY_ASSIGN(opened.mapping, map_with_room(*opened.file, options.map_bytes, opened.file_size));

@@ -9,6 +9,7 @@
 #include "cli/completion.h"
 #include "cli/help.h"
 #include "cli/output.h"
+#include "cli/surplus.h"
 
 namespace etcd::cli {
 
@@ -75,6 +76,7 @@ Outcome run_help(Program& program, const Arguments& arguments) {
 void add_help(Program& program) {
   program.root.commands.push_back(
       {.use = "help [command]",
+       .counts_arguments = true,
        .summary = "Explains a command",
        .group = program.groups.empty() ? "" : program.groups.back(),
        .run = [&program](const Arguments& arguments) { return run_help(program, arguments); }});
@@ -82,7 +84,7 @@ void add_help(Program& program) {
 
 int run_found(const Program& program, const Found& found) {
   const Command& command = found.path.command();
-  const auto read = read_flags(found.path, found.words);
+  auto read = read_flags(found.path, found.words);
   if (!read) return report_usage(program, found.path, read.error().detail);
   if (!command.run && read->arguments.count() > 0)
     return report_unknown(found.path, read->arguments[0]);
@@ -90,6 +92,8 @@ int run_found(const Program& program, const Found& found) {
   std::string error = bad_choice(found.path, read->arguments);
   if (error.empty()) error = missing_flags(found.path);
   if (!error.empty()) return report_usage(program, found.path, error);
+  if (const Status used = refuse_surplus(found.path, read->arguments); !used)
+    return report({kExitBadArguments, used.error().detail});
   const Outcome done = command.run(read->arguments);
   return done ? 0 : report(done.error());
 }
@@ -106,6 +110,13 @@ int run_words(Program& program, std::vector<std::string> words) {
 }
 
 }  // namespace
+
+Result<Arguments> read_flags(Command& command, const std::vector<std::string>& words) {
+  const CommandPath path(command);
+  TRY_ASSIGN(ReadFlags read, read_flags(path, words));
+  TRY(refuse_surplus(path, read.arguments));
+  return std::move(read.arguments);
+}
 
 int run(Program& program, std::vector<std::string> words) {
   add_help(program);

@@ -4,7 +4,7 @@
 // Command lines follow the rules of Go's cobra package, which etcd's tools use: flags and arguments
 // stand in any order, a command's flags may precede its name, any unique prefix of a name is
 // accepted, and unknown names get suggestions. Texts, streams and exit statuses are the same, too,
-// except that an unknown subcommand is an error.
+// except that an unknown subcommand and a surplus argument are errors.
 #pragma once
 
 #include <cstddef>
@@ -29,7 +29,10 @@ struct Arguments {
 };
 
 struct Command {
-  std::string_view use;  // "get [options] <key> [range_end]"; the first word is the name
+  // As "get [options] <key> [range_end]". The first word is the name. More arguments than this line
+  // shows are refused, unless it has "...".
+  std::string_view use;
+  bool counts_arguments = false;  // `run` refuses them instead, to keep etcd's text.
   std::string_view summary;
   std::string_view description = {};  // replaces the summary in the command's own help
   std::string_view group = {};        // one of Program::groups
@@ -56,7 +59,7 @@ struct Program {
 int run(Program& program, std::vector<std::string> words);
 
 // Parses `words` as flags and arguments of `command` alone: for the requests within a txn and for
-// the lines of `watch -i`. Errors: kInvalid with pflag's text.
+// the lines of `watch -i`. Errors: kInvalid with pflag's text, or for a surplus argument.
 Result<Arguments> read_flags(Command& command, const std::vector<std::string>& words);
 
 }  // namespace etcd::cli

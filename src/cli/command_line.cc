@@ -197,9 +197,4 @@ Result<ReadFlags> read_flags(const CommandPath& path, const std::vector<std::str
   return FlagReader(path, words).read();
 }
 
-Result<Arguments> read_flags(Command& command, const std::vector<std::string>& words) {
-  TRY_ASSIGN(ReadFlags read, read_flags(CommandPath(command), words));
-  return std::move(read.arguments);
-}
-
 }  // namespace etcd::cli

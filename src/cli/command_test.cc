@@ -2,8 +2,11 @@
 
 #include <gtest/gtest.h>
 
+#include <map>
+
 #include "base/url.h"
 #include "cli/completion.h"
+#include "cli/surplus.h"
 
 namespace etcd::cli {
 namespace {
@@ -22,7 +25,7 @@ class CommandTest : public testing::Test {
                             .choices = {"json", "simple"}},
                            {.name = "hex", .value = &hex_, .help = "in hex"}};
     program_.root.commands = {
-        {.use = "get [options] <key>",
+        {.use = "get [options] <key> [end] [more]",
          .summary = "Prints a key",
          .group = "Keys",
          .flags = {{.name = "prefix", .value = &prefix_, .help = "all that begin so"},
@@ -82,6 +85,34 @@ TEST_F(CommandTest, AcceptsFlagsAndArgumentsInAnyOrder) {
   EXPECT_TRUE(prefix_);
   EXPECT_FALSE(hex_);
   EXPECT_EQ(format_, "json");
+}
+
+TEST_F(CommandTest, RefusesArgumentsThatTheUsageDoesNotShow) {
+  const Ran ran = run_tool({"lock", "my", "name"});
+  EXPECT_EQ(ran.status, kExitBadArguments);
+  EXPECT_EQ(ran.log, "");
+  EXPECT_EQ(ran.err,
+            "Error: unexpected argument \"name\": quote an argument that contains spaces\n");
+  EXPECT_TRUE(run_tool({"lease", "list", "--all", "false"}).err.contains("--flag=false"));
+  EXPECT_TRUE(run_tool({"restore", "--data-dir=a", "b"}).err.contains("use --data-dir"));
+  EXPECT_EQ(run_tool({"lease", "list", ""}).log, "list()");
+  EXPECT_EQ(run_tool({"lease", "list", "", "x"}).status, kExitBadArguments);
+}
+
+TEST(Usage, CountsTheArguments) {
+  for (const auto& [use, count] : std::map<std::string_view, std::size_t>{
+           {"defrag", 0},
+           {"top [options]", 0},
+           {"put [options] <key> <value> (<value> can also be given from stdin)", 2},
+           {"grant-permission [options] <role name> <permission type> <key> [endkey]", 4},
+           {"requests (--slow | --deleted) [options] [key]", 1},
+           {"export [prefix] {--archive ARCHIVE | --from PATH} [options]", 1},
+           {"restore {--settings-from SOURCE | <archive> --data-dir DIR} [options]", 1},
+           {"remove <archive> --history {id} [--write] [--at {time}]", 1},
+           {"issue NAME", 1},
+           {"lock <name> [command arg1 ...]", SIZE_MAX}}) {
+    EXPECT_EQ(max_arguments(use), count) << use;
+  }
 }
 
 TEST_F(CommandTest, AcceptsUniquePrefixesOfNames) {

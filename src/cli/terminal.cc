@@ -131,7 +131,12 @@ Result<std::string> ask_password(std::string_view prompt) {
   std::fwrite(prompt.data(), 1, prompt.size(), stderr);
   auto line = read_line(STDIN_FILENO);
   if (is_terminal(STDIN_FILENO)) std::fputs("\n", stderr);
-  if (line && line->ends_with('\r')) line->pop_back();
+  if (!line) return line;
+  if (line->starts_with("\xff\xfe") || line->starts_with("\xfe\xff"))
+    return fail(Errc::kInvalid, "the password is in UTF-16; save it as UTF-8");
+  constexpr std::string_view kMark = "\ufeff";
+  if (line->starts_with(kMark)) line->erase(0, kMark.size());
+  if (line->ends_with('\r')) line->pop_back();
   return line;
 }
 

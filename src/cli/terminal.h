@@ -20,7 +20,7 @@ std::string printable(std::string_view bytes);
 std::string listed_name(std::string_view bytes);
 
 // Prints `prompt` to stderr and reads a line from stdin; a terminal does not echo it. Errors:
-// kTruncated at the end of input, kInvalid for a line of more than 64 KiB, kIo.
+// kTruncated at the end of input, kInvalid for a line in UTF-16 or above 64 KiB, kIo.
 Result<std::string> ask_password(std::string_view prompt);
 
 // A progress bar on stderr. Prints nothing if stderr is not a terminal.

@@ -11,6 +11,7 @@
 #include "base/parallel_sha256.h"
 #include "base/sha256.h"
 #include "base/steady_write_back.h"
+#include "bolt/foreign_file.h"
 
 namespace etcd::restore {
 
@@ -73,6 +74,11 @@ Status copy_bytes(base::File& from, base::File& to, std::uint64_t size,
   return write_back.finish();
 }
 
+Status check_is_not_foreign(base::File& file) {
+  TRY_ASSIGN(const std::string cause, bolt::describe_foreign_file(file));
+  return cause.empty() ? Status() : fail(Errc::kInvalid, file.path() + ": " + cause);
+}
+
 Status compare_digest(base::File& file, std::uint64_t db_size, const std::string& found) {
   TRY_ASSIGN(const std::string expected, read_exactly(file, db_size, kDigestBytes));
   if (found == expected) return {};
@@ -83,6 +89,7 @@ Status compare_digest(base::File& file, std::uint64_t db_size, const std::string
 
 Status copy_db(base::FileSystem& files, const SnapshotCopy& copy, const Progress& progress) {
   TRY_ASSIGN(const auto from, files.open(copy.from, base::OpenMode::kRead));
+  TRY(check_is_not_foreign(*from));
   TRY_ASSIGN(const std::uint64_t file_size, from->size());
   const bool is_digest_there = has_digest(file_size);
   if (!is_digest_there && copy.check_digest) {
@@ -99,6 +106,7 @@ Status copy_db(base::FileSystem& files, const SnapshotCopy& copy, const Progress
 Status check_snapshot_digest(base::FileSystem& files, const std::string& path,
                              const Progress& progress) {
   TRY_ASSIGN(const auto file, files.open(path, base::OpenMode::kRead));
+  TRY(check_is_not_foreign(*file));
   TRY_ASSIGN(const std::uint64_t file_size, file->size());
   if (file_size % kSectorBytes == 0) return {};
   if (!has_digest(file_size)) {
@@ -119,6 +127,7 @@ Status check_snapshot_digest(base::FileSystem& files, const std::string& path,
 
 Result<std::string> snapshot_fingerprint(base::FileSystem& files, const std::string& path) {
   TRY_ASSIGN(const auto file, files.open(path, base::OpenMode::kRead));
+  TRY(check_is_not_foreign(*file));
   TRY_ASSIGN(const std::uint64_t size, file->size());
   const std::size_t count = std::min<std::uint64_t>(size, kCopyBytes);
   TRY_ASSIGN(const std::string beginning, read_exactly(*file, 0, count));

@@ -208,6 +208,7 @@ Command restore_command(Settings& settings, const World& world) {
   Settings::Restore& flags = settings.restore;
   return {
       .use = "restore <filename> --data-dir {output dir} [options]",
+      .counts_arguments = true,
       .summary = "Makes a member's data directory from a snapshot",
       .description = kSnapshotRestoreHelp,
       .flags = {{.name = "data-dir",
@@ -257,6 +258,7 @@ Command snapshot_command(Settings& settings, const World& world) {
           .commands = {
               restore_command(settings, world),
               {.use = "status <filename>",
+               .counts_arguments = true,
                .summary = "Prints hash, revision, number of keys, size and version of a snapshot",
                .description = kSnapshotStatusHelp,
                .flags = {checksums_flag(settings)},
@@ -267,6 +269,7 @@ Command snapshot_command(Settings& settings, const World& world) {
 
 Command hashkv_command(Settings& settings, const World& world) {
   return {.use = "hashkv <filename>",
+          .counts_arguments = true,
           .summary = "Prints a hash of all keys and their history in a database or snapshot",
           .flags = {{.name = "rev",
                      .value = &settings.hash_revision,

@@ -66,9 +66,7 @@ std::string pages_as_json(const std::vector<MemberPage>& pages) {
   return json.end_array().end_object().take();
 }
 
-cli::Outcome show_clients(Session& session, const ClientsOptions& options,
-                          const cli::Arguments& arguments) {
-  if (arguments.count() > 0) return cli::bad_arguments("clients command takes no arguments");
+cli::Outcome show_clients(Session& session, const ClientsOptions& options) {
   TRY_ASSIGN(const ClientList list, chosen_list(options));
   TRY(session.begin({cli::Format::kSimple, cli::Format::kJson, cli::Format::kTable}));
   reach::Cluster cluster(session);
@@ -108,8 +106,8 @@ cli::Command clients_command(Session& session) {
                     {.name = "limit",
                      .value = &options->limit,
                      .help = "number of rows in the table; 0: all"}},
-          .run = [&session, options](const cli::Arguments& arguments) {
-            return show_clients(session, *options, arguments);
+          .run = [&session, options](const cli::Arguments&) {
+            return show_clients(session, *options);
           }};
 }
 

@@ -217,7 +217,6 @@ cli::Outcome show_requests(Session& session, const RequestsOptions& options,
   if (options.slow + options.changed + options.deleted + options.follow != 1)
     return cli::bad_arguments(
         "requests command needs one of --slow, --changed, --deleted and --follow");
-  if (arguments.count() > 1) return cli::bad_arguments("requests command takes one key at most");
   if (options.prefix && arguments.count() == 0) return cli::bad_arguments("--prefix needs a key");
   if (options.limit == 0) return cli::bad_arguments("--limit must be above 0");
   TRY(session.begin({cli::Format::kSimple, cli::Format::kJson}));

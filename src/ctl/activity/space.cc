@@ -23,7 +23,6 @@ Examples:
   etcdctl space -w json)";
 
 cli::Outcome show_space(Session& session, const cli::Arguments& arguments) {
-  if (arguments.count() > 1) return cli::bad_arguments("space command takes one prefix at most");
   TRY(session.begin({cli::Format::kSimple, cli::Format::kJson}));
   const std::string prefix = arguments.count() == 0 ? "" : arguments[0];
   const std::string format = session.format() == cli::Format::kJson ? "json" : "text";

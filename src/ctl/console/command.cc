@@ -72,10 +72,7 @@ cli::Command console_command(Session& session) {
               "  etcdctl --endpoints https://etcd-1:2379 --user root console --port 8080",
           .group = kClusterCommands,
           .flags = {{.name = "port", .value = port.get(), .help = "port to listen on; 0: any"}},
-          .run = [&session, port](const cli::Arguments& arguments) -> cli::Outcome {
-            if (arguments.count() > 0) return cli::bad_arguments("console takes no arguments");
-            return serve_console(session, *port);
-          }};
+          .run = [&session, port](const cli::Arguments&) { return serve_console(session, *port); }};
 }
 
 }  // namespace etcd::ctl

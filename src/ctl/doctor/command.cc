@@ -57,10 +57,7 @@ cli::Command doctor_command(Session& session) {
                 {.name = "deep",
                  .value = &options->compares_hashes,
                  .help = "also compare the members' data; each member reads its whole database"}},
-      .run = [&session, options](const cli::Arguments& arguments) -> cli::Outcome {
-        if (arguments.count() > 0) return cli::bad_arguments("doctor takes no arguments");
-        return run_doctor(session, *options);
-      }};
+      .run = [&session, options](const cli::Arguments&) { return run_doctor(session, *options); }};
 }
 
 }  // namespace etcd::ctl

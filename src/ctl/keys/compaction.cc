@@ -25,6 +25,7 @@ cli::Outcome compact(Session& session, bool physical, const cli::Arguments& argu
 cli::Command compaction_command(Session& session) {
   const auto physical = std::make_shared<bool>(false);
   return {.use = "compaction [options] <revision>",
+          .counts_arguments = true,
           .summary = "Removes the history of keys before a revision",
           .group = kKeyCommands,
           .flags = {{.name = "physical",

@@ -17,10 +17,11 @@ using client::CompareTarget;
 
 struct Parts {
   std::string target, key, operation, value;
+  std::string_view rest;
 };
 
-// Parses `"key") op "value"` and ignores the rest. White space may stand before each part. Returns
-// false if a part is missing; the parts before it are set nevertheless.
+// Parses `"key") op "value"`. White space may stand before each part. Returns false if a part is
+// missing; the parts before it are set nevertheless.
 bool read_parts(std::string_view rest, Parts& parts) {
   rest = base::trimmed(rest);
   auto key = take_quoted(rest);
@@ -35,6 +36,7 @@ bool read_parts(std::string_view rest, Parts& parts) {
   rest = base::trimmed(rest);
   auto value = take_quoted(rest);
   if (value) parts.value = std::move(*value);
+  parts.rest = base::trimmed(rest);
   return value.has_value() && !parts.operation.empty();
 }
 
@@ -84,6 +86,8 @@ Result<Compare> parse_comparison(std::string_view line) {
     return malformed(line, "; got " + parts.target + "(" + base::go_quote(parts.key) + ") " +
                                parts.operation + " " + base::go_quote(parts.value));
   }
+  if (!parts.rest.empty())
+    return malformed(line, " (text follows the value; give each comparison its own line)");
   const auto target = target_named(parts.target);
   if (!target) return malformed(line, " (unknown target " + parts.target + ")");
   Compare compare{.target = *target, .key = parts.key, .value = {}, .range_end = {}};

@@ -21,6 +21,7 @@ cli::Outcome del(Session& session, const DelOptions& options, const cli::Argumen
 cli::Command del_command(Session& session) {
   const auto options = std::make_shared<DelOptions>();
   return {.use = "del [options] <key> [range_end]",
+          .counts_arguments = true,
           .summary = "Deletes a key or a range of keys",
           .group = kKeyCommands,
           .flags = flags_of(*options),

@@ -239,12 +239,15 @@ cli::Command lease_command(Session& session) {
                        .group = kKeyCommands};
   command.commands = {
       {.use = "grant <ttl>",
+       .counts_arguments = true,
        .summary = "Grants a lease with a TTL in seconds",
        .run = [&session](const cli::Arguments& arguments) { return grant(session, arguments); }},
       {.use = "revoke <leaseID>",
+       .counts_arguments = true,
        .summary = "Revokes a lease and deletes its keys",
        .run = [&session](const cli::Arguments& arguments) { return revoke(session, arguments); }},
       {.use = "timetolive <leaseID> [options]",
+       .counts_arguments = true,
        .summary = "Prints the remaining time of a lease",
        .flags = {{.name = "keys", .value = with_keys.get(), .help = "print its keys, too"}},
        .run =
@@ -255,6 +258,7 @@ cli::Command lease_command(Session& session) {
        .summary = "Prints all leases",
        .run = [&session](const cli::Arguments&) { return list_leases(session); }},
       {.use = "keep-alive [options] <leaseID>",
+       .counts_arguments = true,
        .summary = "Keeps renewing a lease",
        .flags = {{.name = "once", .value = once.get(), .help = "renew it once and exit"}},
        .run =

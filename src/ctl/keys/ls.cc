@@ -143,7 +143,6 @@ Answer<std::vector<Entry>> read_entries(Session& session, const ListOptions& opt
 }
 
 cli::Outcome list(Session& session, const ListOptions& options, const cli::Arguments& arguments) {
-  if (arguments.count() > 1) return cli::bad_arguments("ls command takes one prefix at most");
   TRY(session.begin({cli::Format::kSimple, cli::Format::kJson, cli::Format::kTable}));
   TRY_ASSIGN(const std::vector<Entry> entries,
              read_entries(session, options, arguments.count() == 0 ? "" : arguments[0]));

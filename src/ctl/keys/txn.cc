@@ -1,4 +1,3 @@
-#include <cstdio>
 #include <memory>
 #include <type_traits>
 
@@ -7,6 +6,7 @@
 #include "ctl/keys/changes.h"
 #include "ctl/keys/comparison.h"
 #include "ctl/keys/requests.h"
+#include "ctl/keys/txn_input.h"
 #include "ctl/keys/words.h"
 
 namespace etcd::ctl {
@@ -17,58 +17,22 @@ tl::unexpected<cli::Failure> bad_input(const std::string& text) {
   return cli::failed(cli::kExitInvalidInput, text);
 }
 
-// Reads the lines of one transaction from stdin, and limits their size and number.
-class TxnInput {
- public:
-  explicit TxnInput(std::size_t limit) : limit_(limit) {}
-
-  std::size_t limit() const { return limit_; }
-
-  // Reads one of the three parts of a transaction, which ends with an empty line.
-  cli::Outcome read_part(const std::function<cli::Outcome(const std::string&)>& take) {
-    for (;;) {
-      TRY_ASSIGN(const std::string line, read_line());
-      const std::string_view text = base::trimmed(line);
-      if (text.empty()) return {};
-      TRY(take(std::string(text)));
-    }
-  }
-
- private:
-  // A parsed line takes about this much memory, however short it is.
-  static constexpr std::size_t kBytesPerLine = 512;
-
-  // Returns the line without its line break. An incomplete last line is an error.
-  Answer<std::string> read_line() {
-    if (const std::size_t max_lines = limit_ / kBytesPerLine; ++lines_ > max_lines)
-      return bad_input("the transaction has more than " + std::to_string(max_lines) + " lines");
-    std::string line;
-    for (int c = 0; (c = std::getc(stdin)) != EOF;) {
-      if (++bytes_ > limit_) return bad_input(too_large("the transaction", limit_));
-      if (c == '\n') return line;
-      line += static_cast<char>(c);
-    }
-    return bad_input("EOF");
-  }
-
-  const std::size_t limit_;
-  std::size_t bytes_ = 0;
-  std::size_t lines_ = 0;
-};
-
 // Parses the words after the command's name with the flags of that command, and builds its request.
 template <typename Options, typename Make>
 std::invoke_result_t<Make, Options, cli::Arguments> request_of(
     const std::string& line, const std::vector<std::string>& words, Make make) {
   Options options;
-  cli::Command command{.use = "request", .summary = "", .flags = flags_of(options)};
+  cli::Command command{.use = "request <key> [value or range_end]",
+                       .counts_arguments = words.front() == "del",
+                       .summary = "",
+                       .flags = flags_of(options)};
   const auto arguments = cli::read_flags(command, {words.begin() + 1, words.end()});
   if (!arguments)
     return bad_input("invalid txn request: " + line + " (" + arguments.error().detail + ")");
   return make(options, *arguments);
 }
 
-Answer<client::RequestOp> parse_operation(const std::string& line, std::size_t input_limit) {
+Answer<client::RequestOp> parse_operation(const std::string& line, const TxnInput& input) {
   const auto words = split_words(line);
   if (!words) return bad_input(words.error().detail);
   if (words->size() < 2) return bad_input("invalid txn compare request: " + line);
@@ -77,8 +41,13 @@ Answer<client::RequestOp> parse_operation(const std::string& line, std::size_t i
   if (name == "get") {
     TRY_ASSIGN(operation.request_range, request_of<GetOptions>(line, *words, range_request));
   } else if (name == "put") {
-    const auto make = [&](const PutOptions& options, const cli::Arguments& arguments) {
-      return put_request(options, arguments, input_limit);
+    const auto make = [&](const PutOptions& options,
+                          const cli::Arguments& arguments) -> Answer<client::PutRequest> {
+      // The rest of a file is the rest of the transaction, and must not become the value.
+      if (arguments.count() == 1 && !options.ignore_value && !input.is_terminal())
+        return cli::bad_arguments(
+            "put command needs 1 argument and input from stdin or 2 arguments");
+      return put_request(options, arguments, input.limit());
     };
     TRY_ASSIGN(operation.request_put, request_of<PutOptions>(line, *words, make));
   } else if (name == "del") {
@@ -92,7 +61,7 @@ Answer<client::RequestOp> parse_operation(const std::string& line, std::size_t i
 
 cli::Outcome read_operations(TxnInput& input, std::vector<client::RequestOp>& operations) {
   return input.read_part([&](const std::string& line) -> cli::Outcome {
-    TRY_ASSIGN(client::RequestOp operation, parse_operation(line, input.limit()));
+    TRY_ASSIGN(client::RequestOp operation, parse_operation(line, input));
     operations.push_back(std::move(operation));
     return {};
   });
@@ -120,6 +89,13 @@ Answer<client::TxnRequest> read_request(TxnInput input, bool is_interactive) {
   TRY(read_operations(input, request.success));
   prompt("failure requests (get, put, del):");
   TRY(read_operations(input, request.failure));
+  TRY(input.finish());
+  if (request.compare.empty() && !request.failure.empty()) {
+    const std::string never = "without comparisons, the failure requests never run";
+    if (request.success.empty())
+      return bad_input(never + "; put only one empty line before the requests");
+    cli::note("Warning: " + never);
+  }
   return request;
 }
 
@@ -199,6 +175,7 @@ cli::Command txn_command(Session& session) {
   const auto is_interactive = std::make_shared<bool>(false);
   return {
       .use = "txn [options]",
+      .counts_arguments = true,
       .summary = "Executes several requests in one transaction",
       .description =
           "Reads a transaction from stdin and executes it. It has three parts: comparisons, "

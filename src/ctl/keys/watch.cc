@@ -161,7 +161,7 @@ class LineReader {
  private:
   void begin_watch(const std::string& line, const std::vector<std::string>& words) {
     WatchOptions options;
-    cli::Command command{.use = "watch", .summary = "", .flags = flags_of(options)};
+    cli::Command command{.use = "watch ...", .summary = "", .flags = flags_of(options)};
     const auto arguments = cli::read_flags(command, words);
     if (!arguments) return watcher_.end({cli::kExitBadArguments, arguments.error().detail});
     auto order = watch_order(options, variables_, *arguments);
@@ -176,6 +176,8 @@ class LineReader {
 
 cli::Outcome watch(Session& session, const WatchOptions& options, const cli::Arguments& arguments) {
   TRY_ASSIGN(const WatchVariables variables, watch_variables());
+  if (options.is_interactive && arguments.count() > 0)
+    return cli::bad_arguments("with --interactive, type `watch KEY` instead of giving arguments");
   WatchOrder order;
   if (!options.is_interactive) {
     TRY_ASSIGN(order, watch_order(options, variables, arguments));

@@ -57,6 +57,8 @@ Answer<WatchOrder> watch_order(const WatchOptions& options, const WatchVariables
     if (!variables.range_end.empty()) range.push_back(variables.range_end);
   }
   if (range.empty()) return cli::bad_arguments(bad);
+  if (range.size() > 2)
+    return cli::bad_arguments(bad + " (give one key or range, and put -- before a command)");
   if (range.size() == 2 && options.prefix)
     return cli::bad_arguments("`range_end` and `--prefix` are mutually exclusive");
   order.request.key = range[0];

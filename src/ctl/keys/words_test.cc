@@ -72,6 +72,7 @@ TEST(Comparison, RejectsInvalidLinesWithEtcdsTexts) {
     const auto compare = parse_comparison(line);
     return compare ? "" : compare.error().detail;
   };
+  EXPECT_TRUE(error_of(R"(mod("a") = "1" && mod("b") = "2")").contains("text follows"));
   EXPECT_EQ(error_of("mod"), "malformed comparison: mod");
   EXPECT_EQ(error_of(R"(mod(k) = "1")"), R"(malformed comparison: mod(k) = "1"; got mod("")  "")");
   EXPECT_EQ(error_of(R"(foo("k") = "1")"),

@@ -119,6 +119,7 @@ cli::Outcome elect(Session& session, bool listens, const cli::Arguments& argumen
 cli::Command elect_command(Session& session) {
   const auto listens = std::make_shared<bool>(false);
   return {.use = "elect <election-name> [proposal]",
+          .counts_arguments = true,
           .summary = "Takes part in an election or observes it",
           .group = kConcurrencyCommands,
           .flags = {{.name = "listen",

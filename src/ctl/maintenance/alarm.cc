@@ -62,9 +62,11 @@ cli::Command alarm_command(Session& session) {
                        .group = kClusterCommands};
   command.commands = {
       {.use = "disarm",
+       .counts_arguments = true,
        .summary = "Disarms all alarms",
        .run = [&session](const cli::Arguments& arguments) { return disarm(session, arguments); }},
       {.use = "list",
+       .counts_arguments = true,
        .summary = "Prints all alarms",
        .run =
            [&session](const cli::Arguments& arguments) { return list_alarms(session, arguments); }},

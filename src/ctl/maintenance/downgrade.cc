@@ -32,12 +32,14 @@ cli::Command downgrade_command(Session& session) {
                        .group = kClusterCommands};
   command.commands = {
       {.use = "validate <TARGET_VERSION>",
+       .counts_arguments = true,
        .summary = "Checks whether the cluster can be downgraded to a version",
        .run =
            [&session](const cli::Arguments& arguments) {
              return run_with_version(session, DowngradeAction::kValidate, "validate", arguments);
            }},
       {.use = "enable <TARGET_VERSION>",
+       .counts_arguments = true,
        .summary = "Starts a downgrade: members of the older version can join",
        .run =
            [&session](const cli::Arguments& arguments) {

@@ -198,6 +198,7 @@ cli::Command member_command(Session& session) {
                        .group = kClusterCommands};
   command.commands = {
       {.use = "add <memberName> [options]",
+       .counts_arguments = true,
        .summary = "Adds a member to the cluster",
        .flags = {{.name = "peer-urls",
                   .value = &adding->peer_urls,
@@ -210,10 +211,12 @@ cli::Command member_command(Session& session) {
              return add_member(session, *adding, arguments);
            }},
       {.use = "remove <memberID>",
+       .counts_arguments = true,
        .summary = "Removes a member, given by id or name, from the cluster",
        .run = [&session](
                   const cli::Arguments& arguments) { return remove_member(session, arguments); }},
       {.use = "update <memberID> [options]",
+       .counts_arguments = true,
        .summary = "Changes a member's peer URLs",
        .flags = {{.name = "peer-urls",
                   .value = updated_urls.get(),
@@ -231,6 +234,7 @@ cli::Command member_command(Session& session) {
        .run = [&session,
                consistency](const cli::Arguments&) { return list_members(session, *consistency); }},
       {.use = "promote <memberID>",
+       .counts_arguments = true,
        .summary = "Promotes a learner to a voting member",
        .run = [&session](const cli::Arguments& arguments) { return promote(session, arguments); }},
   };

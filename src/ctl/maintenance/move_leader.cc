@@ -47,6 +47,7 @@ cli::Outcome move_leader(Session& session, const cli::Arguments& arguments) {
 
 cli::Command move_leader_command(Session& session) {
   return {.use = "move-leader <transferee-member-id>",
+          .counts_arguments = true,
           .summary = "Makes another member the leader, given its ID or its name",
           .group = kClusterCommands,
           .run = [&session](const cli::Arguments& arguments) {

@@ -79,6 +79,7 @@ struct RestoreFlags {
 cli::Command snapshot_restore_command() {
   const auto flags = std::make_shared<RestoreFlags>();
   return {.use = "restore <filename> [options]",
+          .counts_arguments = true,
           .summary = "Runs `etcdutl snapshot restore`",
           .description =
               "Restores a member from a snapshot, by running `etcdutl snapshot restore`.\n\n"
@@ -93,6 +94,7 @@ cli::Command snapshot_restore_command() {
 
 cli::Command snapshot_status_command(Session& session) {
   return {.use = "status <filename>",
+          .counts_arguments = true,
           .summary = "Runs `etcdutl snapshot status`",
           .run =
               [&session](const cli::Arguments& arguments) {

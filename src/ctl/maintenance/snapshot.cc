@@ -258,6 +258,7 @@ cli::Command snapshot_command(Session& session) {
                        .group = kClusterCommands};
   command.commands = {
       {.use = "save <filename>",
+       .counts_arguments = true,
        .summary = "Saves a member's database to a file, or to stdout if the name is \"-\"",
        .run = [&session](const cli::Arguments& arguments) { return save(session, arguments); }},
       snapshot_restore_command(),

@@ -74,7 +74,6 @@ class Exporter {
 };
 
 cli::Outcome export_keys(Session& session, std::int64_t revision, const cli::Arguments& arguments) {
-  if (arguments.count() > 1) return cli::bad_arguments("export command takes one prefix at most");
   TRY(session.begin(kAnyFormat));
   return Exporter(session).run(arguments.count() == 0 ? "" : arguments[0], revision);
 }

@@ -119,7 +119,6 @@ class Importer {
 
 cli::Outcome import_keys(Session& session, const ImportWriter::Options& options,
                          const cli::Arguments& arguments) {
-  if (arguments.count() > 1) return cli::bad_arguments("import command takes one file at most");
   InputFile file;
   if (arguments.count() == 1 && arguments[0] != "-") {
     file.reset(std::fopen(arguments[0].c_str(), "re"));

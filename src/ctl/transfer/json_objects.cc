@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/go_text.h"
+#include "base/packed_data.h"
 #include "cli/exported_key.h"
 
 namespace etcd::ctl {
@@ -17,8 +18,8 @@ constexpr std::size_t kMaxFields = 32;
 std::string describe_data(std::string_view input) {
   if (input.starts_with("\xff\xfe") || input.starts_with("\xfe\xff"))
     return "text in UTF-16; convert it to UTF-8";
-  if (input.starts_with("\x1f\x8b")) return "gzip data; unpack it";
-  if (input.starts_with("\x28\xb5\x2f\xfd")) return "zstd data; unpack it";
+  if (const std::string_view packed = base::describe_packed_data(input); !packed.empty())
+    return std::string(packed);
   constexpr std::size_t kMagicOffset = 16;
   if (input.size() > kMagicOffset && input.substr(kMagicOffset).starts_with("\xed\xda\x0c\xed"))
     return "a snapshot; use `etcdutl snapshot restore`";

@@ -39,7 +39,7 @@ TEST(JsonObjects, NamesWhatItFindsInstead) {
   EXPECT_EQ(split_json("key\nvalue\n"), found + "\"key\" ");
   EXPECT_EQ(split_json("[[{}]]"), found + "\"[{}]]\" ");
   EXPECT_EQ(split_json("\xff\xfe{"), found + "text in UTF-16; convert it to UTF-8 ");
-  EXPECT_EQ(split_json("\x1f\x8b\x08"), found + "gzip data; unpack it ");
+  EXPECT_EQ(split_json("\x1f\x8b\x08"), found + "gzip data; unpack it with gunzip ");
   EXPECT_EQ(split_json(std::string(16, '\0') + "\xed\xda\x0c\xed"),
             found + "a snapshot; use `etcdutl snapshot restore` ");
 }

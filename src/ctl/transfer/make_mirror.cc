@@ -251,6 +251,7 @@ cli::Outcome make_mirror(Session& session, const MirrorOptions& options,
 cli::Command make_mirror_command(Session& session) {
   const auto options = std::make_shared<MirrorOptions>();
   return {.use = "make-mirror [options] <destination>",
+          .counts_arguments = true,
           .summary = "Copies keys to another cluster, then their changes as they happen",
           .group = kOtherCommands,
           .flags = flags_of(*options),

@@ -56,12 +56,15 @@ cli::Command auth_command(Session& session) {
                        .group = kUserCommands};
   command.commands = {
       {.use = "enable",
+       .counts_arguments = true,
        .summary = "Enables authentication",
        .run = [&session](const cli::Arguments& arguments) { return enable(session, arguments); }},
       {.use = "disable",
+       .counts_arguments = true,
        .summary = "Disables authentication",
        .run = [&session](const cli::Arguments& arguments) { return disable(session, arguments); }},
       {.use = "status",
+       .counts_arguments = true,
        .summary = "Prints whether authentication is enabled",
        .run = [&session](const cli::Arguments& arguments) { return status(session, arguments); }},
   };

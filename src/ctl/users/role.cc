@@ -20,7 +20,8 @@ Answer<KeyRange> range_of(const RangeOptions& options, const cli::Arguments& arg
                           std::size_t first) {
   const std::string& key = arguments[first];
   const bool has_end = arguments.count() > first + 1;
-  if (has_end && !key.empty() && (options.prefix || options.from_key)) {
+  const std::string end = has_end ? arguments[first + 1] : "";
+  if (has_end && !(key.empty() && end.empty()) && (options.prefix || options.from_key)) {
     return cli::bad_arguments(std::string("unexpected endkey argument with --") +
                               (options.prefix ? "prefix" : "from-key") + " flag");
   }
@@ -30,10 +31,10 @@ Answer<KeyRange> range_of(const RangeOptions& options, const cli::Arguments& arg
   // Without a key the flags mean all keys.
   if (key.empty())
     return KeyRange{std::string(1, '\0'),
-                    options.prefix || options.from_key ? client::kToTheEnd : ""};
+                    options.prefix || options.from_key ? client::kToTheEnd : end};
   if (options.prefix) return KeyRange{key, client::end_of_prefix(key)};
   if (options.from_key) return KeyRange{key, client::kToTheEnd};
-  return KeyRange{key, has_end ? arguments[first + 1] : ""};
+  return KeyRange{key, end};
 }
 
 Answer<client::PermissionType> permission_type(const std::string& text) {
@@ -138,21 +139,25 @@ cli::Command role_command(Session& session) {
       .use = "role <subcommand>", .summary = "Lists and changes roles", .group = kUserCommands};
   command.commands = {
       {.use = "add <role name>",
+       .counts_arguments = true,
        .summary = "Adds a role",
        .run =
            [&session](const cli::Arguments& arguments) {
              return change<client::AuthRoleAddRequest>(session, "add", "created", arguments);
            }},
       {.use = "delete <role name>",
+       .counts_arguments = true,
        .summary = "Deletes a role",
        .run =
            [&session](const cli::Arguments& arguments) {
              return change<client::AuthRoleDeleteRequest>(session, "delete", "deleted", arguments);
            }},
       {.use = "get <role name>",
+       .counts_arguments = true,
        .summary = "Prints the permissions of a role",
        .run = [&session](const cli::Arguments& arguments) { return get_role(session, arguments); }},
       {.use = "list",
+       .counts_arguments = true,
        .summary = "Prints all roles",
        .run =
            [&session](const cli::Arguments& arguments) { return list_roles(session, arguments); }},

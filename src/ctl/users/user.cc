@@ -1,6 +1,7 @@
 #include <cstdio>
 #include <memory>
 
+#include "base/go_text.h"
 #include "cli/terminal.h"
 #include "ctl/answers.h"
 #include "ctl/commands.h"
@@ -28,6 +29,9 @@ Answer<std::string> new_password(bool is_interactive, const std::string& user) {
     auto line = cli::ask_password("");
     if (!line && line.error().code == Errc::kInvalid)
       return cli::bad_arguments(line.error().detail);
+    if (line && base::trimmed(*line) != *line)
+      cli::note(
+          "Warning: the password begins or ends with a space or a tab, which is a part of it");
     return std::move(line).value_or("");
   }
   TRY_ASSIGN(std::string password, ask("Password of " + user + ": "));
@@ -165,6 +169,7 @@ cli::Command user_command(Session& session) {
       .use = "user <subcommand>", .summary = "Lists and changes users", .group = kUserCommands};
   command.commands = {
       {.use = "add <user name or user:password> [options]",
+       .counts_arguments = true,
        .summary = "Adds a user",
        .flags = {{.name = "interactive", .value = &adding->interactive, .help = kInteractive},
                  {.name = "new-user-password",
@@ -178,10 +183,12 @@ cli::Command user_command(Session& session) {
              return add_user(session, *adding, arguments);
            }},
       {.use = "delete <user name>",
+       .counts_arguments = true,
        .summary = "Deletes a user",
        .run =
            [&session](const cli::Arguments& arguments) { return remove_user(session, arguments); }},
       {.use = "get <user name> [options]",
+       .counts_arguments = true,
        .summary = "Prints a user's roles",
        .flags = {{.name = "detail",
                   .value = with_detail.get(),
@@ -191,10 +198,12 @@ cli::Command user_command(Session& session) {
              return get_user(session, *with_detail, arguments);
            }},
       {.use = "list",
+       .counts_arguments = true,
        .summary = "Prints all users",
        .run =
            [&session](const cli::Arguments& arguments) { return list_users(session, arguments); }},
       {.use = "passwd <user name> [options]",
+       .counts_arguments = true,
        .summary = "Changes a user's password",
        .flags = {{.name = "interactive", .value = &changing->interactive, .help = kInteractive}},
        .run =
@@ -202,10 +211,12 @@ cli::Command user_command(Session& session) {
              return change_password(session, changing->interactive, arguments);
            }},
       {.use = "grant-role <user name> <role name>",
+       .counts_arguments = true,
        .summary = "Grants a role to a user",
        .run =
            [&session](const cli::Arguments& arguments) { return grant_role(session, arguments); }},
       {.use = "revoke-role <user name> <role name>",
+       .counts_arguments = true,
        .summary = "Revokes a role from a user",
        .run =
            [&session](const cli::Arguments& arguments) { return revoke_role(session, arguments); }},

@@ -39,11 +39,10 @@ Result<mvcc::KeyGroups> read_groups(const std::string& place, const std::string&
 }
 
 cli::Outcome show_space(const cli::Arguments& words, const Settings& settings, const World& world) {
-  if (words.count() < 1 || words.count() > 2)
-    return cli::bad_arguments(
-        "space requires a data directory or a snapshot, and takes at most one prefix");
+  if (words.count() == 0)
+    return cli::bad_arguments("space requires a data directory or a snapshot");
   TRY_ASSIGN(const cli::Format format, format_of(settings.format));
-  const std::string prefix = words.count() == 2 ? words[1] : "";
+  const std::string prefix = words.count() > 1 ? words[1] : "";
   const auto found = read_groups(words[0], prefix, settings, world);
   if (!found) return outcome_of(fail(found.error()));
   cli::print(format == cli::Format::kJson ? base::escaped_json(mvcc::space_json(*found, prefix))

@@ -39,7 +39,6 @@ cli::Outcome check_export_arguments(const ExportFlags& flags, const ArchiveCall&
                               {"--archive", flags.has_archive, flags.archive},
                               {"--from", flags.has_from, flags.from},
                               {"--settings-from", host.has_settings_from, host.settings_from}}));
-  if (call.words.size() > 1) return cli::bad_arguments("export takes one prefix at most");
   if (flags.has_archive && flags.has_from)
     return cli::bad_arguments("export takes either --from or --archive");
   if (!flags.has_archive && !flags.has_from && !host.has_settings_from) {

@@ -220,8 +220,7 @@ cli::Command preflight_command(Settings& settings, const World& world) {
   return {.use = "preflight [options]",
           .summary = "Shows how to migrate a running etcd cluster to etcd++, and how to go back",
           .flags = std::move(flags),
-          .run = [access, &settings, &world](const cli::Arguments& words) -> cli::Outcome {
-            if (words.count() != 0) return cli::bad_arguments("preflight takes no arguments");
+          .run = [access, &settings, &world](const cli::Arguments&) -> cli::Outcome {
             if (settings.format != "simple" && settings.format != "json")
               return cli::bad_arguments("preflight has no output format " + settings.format);
             return run_preflight(*access, settings, world);

@@ -18,6 +18,7 @@
 #include "config/static_pod.h"
 #include "datadir/paths.h"
 #include "s3/target.h"
+#include "utl/service/flags_file.h"
 #include "utl/service/running_server.h"
 #include "utl/service/server_command.h"
 #include "utl/service/service_unit.h"
@@ -129,6 +130,11 @@ Result<ServerLaunch> launch_of(const std::string& source, const HostFacts& host)
     return launch;
   }
   TRY_ASSIGN(const std::string text, read_settings_text(host.files, source));
+  if (begins_with_flag(text)) {
+    TRY_ASSIGN(const std::vector<std::string> flags, read_flags_file(text));
+    launch.args.insert(launch.args.end(), flags.begin(), flags.end());
+    return launch;
+  }
   if (begins_with_assignment(text)) {
     Variables variables;
     TRY(read_variables(text, VariablesSyntax::kShell, variables));

@@ -145,7 +145,7 @@ def test_exports_the_past_as_the_cluster_did(cluster: Cluster, host: Host) -> No
         assert sh(f"etcdutl export /a/ {source} --at {revision}") == then
         assert sh(f"etcdutl export /a/ {source}") == now
     sh.exits(128, "etcdutl export /a/", "requires --archive or --from")
-    sh.exits(128, "etcdutl export /a/ /b --from old.db", "one prefix")
+    sh.exits(128, "etcdutl export /a/ /b --from old.db", "unexpected argument")
     sh.exits(128, "etcdutl export --from old.db --at '1m ago'", "must be a revision")
     sh.exits(1, "etcdutl export --from old.db --at 99", "is not in old.db")
     sh.exits(1, "etcdutl export --from old.db >/dev/full", "no space left")

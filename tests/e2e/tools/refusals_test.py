@@ -16,7 +16,7 @@ pytestmark = pytest.mark.cluster(restarts=False)
 # $D the data directory. `also LINE` prints the member's settings with one more line.
 STOPPED_MEMBER = [
     ("archive list", 128, "requires"),
-    ("archive list archive more", 128, "requires"),
+    ("archive list archive more", 128, 'unexpected argument "more"'),
     ("archive list --settings-from <(also ETCD_ARCHIVE_TO=)", 1, "has no --archive-to"),
     ("archive follow missing --copy copy", 1, '"missing"'),
     ("archive restore archive", 1, '"data-dir" not set'),

@@ -19,6 +19,7 @@ type commandLine struct {
 const (
 	refusedFirst = "ours refuses a format that the command lacks before it sends anything"
 	moreCommands = "ours has more commands"
+	surplus      = "ours refuses input that Go's tool ignores"
 )
 
 // Lines that begin with '*' are run in every format, those with '+' also with --hex. With '!' the
@@ -71,6 +72,7 @@ get a --prefix --from-key
 get a --keys-only --count-only
 get a --rev 100000
 get a b c
+endpoint health host
 put
 put k
 put k v --lease zz
@@ -339,6 +341,11 @@ func withInput() []commandLine {
 		{words: "put piped", stdin: "from\nstdin\n"},
 		{words: "get piped"},
 		{words: "txn -i", stdin: "\nget piped\n\n\n"},
+		{words: "txn", stdin: "\nget piped\n", instead: "ours accepts the end after a complete line"},
+		{words: "txn", stdin: "\nget piped", instead: "ours explains the error EOF"},
+		{words: "txn", stdin: "\nget piped\n\n\nget a\n", instead: surplus},
+		{words: "txn", stdin: "\n\nget piped\n\n", instead: surplus},
+		{words: "txn", stdin: "mod(\"a\") > \"0\" x\n\n\n\n", instead: surplus},
 		{words: "get a", env: []string{"ETCDCTL_WRITE_OUT=json"}},
 		{words: "get a", env: []string{"ETCDCTL_API=3"}},
 		{words: "get a --endpoints=", bare: true},
@@ -409,6 +416,10 @@ var known = map[string]string{
 	"--help":        moreCommands,
 	"-h":            moreCommands,
 	"help bogus":    moreCommands,
+
+	"get a b c":            surplus,
+	"downgrade cancel x":   surplus,
+	"endpoint health host": surplus,
 
 	"lease bogus":      "an unknown command is an error",
 	"member remove zz": "ours accepts names, and lists them",

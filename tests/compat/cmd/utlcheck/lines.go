@@ -22,7 +22,7 @@ const (
 
 var commandLines = parseLines(`
 version | ` + product + `
-version extra | ` + product + `
+version extra | ours refuses an argument that it would ignore
 snapshot | ` + reference + `
 snapshot bogus | ` + unknown + `
 bogus | ` + once + `
