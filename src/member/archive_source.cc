@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
-#include <functional>
 #include <memory>
 #include <thread>
 #include <utility>
@@ -15,14 +14,14 @@
 #include "base/metrics.h"
 #include "base/url.h"
 #include "datadir/contents.h"
+#include "datadir/stored_state.h"
 #include "member/archive_mount.h"
 #include "member/room_options.h"
 #include "member/startup.h"
 #include "node/containment.h"
-#include "policy/repair/roll_forward.h"
+#include "policy/repair/log_replay.h"
 #include "restore/archive_restore.h"
 #include "s3/open_archive.h"
-#include "wal/log_contents.h"
 
 namespace etcd::member {
 
@@ -31,24 +30,6 @@ namespace {
 // A writer stores a file in each interval in which something has changed.
 constexpr std::chrono::seconds kMinArchiveQuietTime{3};
 constexpr std::chrono::seconds kMaxArchiveQuietTime{60};
-
-using ReadWal = std::function<Result<wal::LogContents>(std::uint64_t earlier_entries)>;
-
-// Reads the WAL further back if the archive ends before its newest snapshot.
-Status check_wal_continues(const ReadWal& read_wal, wal::LogContents& wal,
-                           const raft::SnapshotMetadata& state) {
-  if (state.index < wal.begin.index) {
-    const std::uint64_t earlier = wal.snapshot.index.value - state.index.value;
-    TRY_ASSIGN(wal, read_wal(earlier));
-  }
-  const std::string index = std::to_string(state.index.value);
-  if (state.index < wal.begin.index) {
-    return fail(Errc::kNotExist, "the archive ends at entry " + index + ", but the WAL begins at " +
-                                     std::to_string(wal.begin.index.value));
-  }
-  if (wal.term_at(state.index) == state.term) return {};
-  return fail(Errc::kNotExist, "the archive has another entry " + index + " than the WAL");
-}
 
 // An idle cluster stores no changes, so a quiet archive does not show that other members are gone.
 Result<restore::MemberList> only_member(base::FileSystem& files, const std::string& db,
@@ -145,13 +126,18 @@ Result<LogIndex> write_db_from_archive(const Config& config, base::FileSystem& f
   TRY_ASSIGN(const auto store, open_source_archive(config, files, log));
   base::Metrics unused_metrics;
   TRY_ASSIGN(const node::NodeOptions options, node_options(config, unused_metrics));
-  const ReadWal read_wal = [&](std::uint64_t earlier_entries) {
+  const auto read_wal = [&](LogIndex from) {
     const std::lock_guard lock(wal_mutex);
-    return wal::read_contents(files, paths_of(config).wal, earlier_entries);
+    return datadir::read_wal_from(files, paths_of(config).wal, from);
   };
-  TRY_ASSIGN(wal::LogContents wal, read_wal(0));
-  const auto check_continues = [&](LogIndex index, Term term) {
-    return check_wal_continues(read_wal, wal, {.conf_state = {}, .index = index, .term = term});
+  TRY_ASSIGN(wal::LogContents wal, read_wal(archive::kMaxIndex));
+  const auto check_continues = [&](LogIndex index, Term term) -> Status {
+    if (index < wal.begin.index) {
+      TRY_ASSIGN(wal, read_wal(index));
+    }
+    if (datadir::check_position(wal, {index, term, {}}).value_or(false)) return {};
+    return fail(Errc::kNotExist,
+                "the WAL lacks the archive's last entry, " + std::to_string(index.value));
   };
   TRY_ASSIGN(const LogIndex archived,
              archive::rebuild_for_member(

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "base/plant.h"
+#include "datadir/stored_state.h"
 #include "node/checkpoints.h"
-#include "raft/membership.h"
 
 namespace etcd::node {
 
@@ -27,18 +27,6 @@ LogIndex position_of(const apply::StateMachine& machine, const LogFound& log, Lo
   return std::clamp(log.hard_state.commit, log.snapshot.index, std::min(db, log.last()));
 }
 
-// An id is made of URLs and seconds. The addition of one that had just been removed was refused,
-// but looks like the one before.
-void leave_out_removed(apply::StateMachine& machine) {
-  raft::SnapshotMetadata position = machine.log_position();
-  for (const MemberId id : machine.cluster().membership().removed()) {
-    const raft::ConfChangeV2 removal{.changes = {{raft::ConfChangeType::kRemoveNode, id}}};
-    auto without = raft::change_conf_state(position.conf_state, removal);
-    if (without) position.conf_state = std::move(*without);
-  }
-  machine.continue_log_at(std::move(position));
-}
-
 }  // namespace
 
 Result<LogIndex> check_log_reaches(const LogFound& log, LogIndex db) {
@@ -54,26 +42,9 @@ Result<LogIndex> check_log_reaches(const LogFound& log, LogIndex db) {
 
 Status continue_log(apply::StateMachine& machine, const LogFound& log, LogIndex db_index,
                     base::Logger& logger) {
-  const LogIndex end = position_of(machine, log, db_index);
-  // etcd 3.4 wrote no configuration beside a snapshot's index: the db has to say who the members
-  // are.
-  const bool is_known =
-      log.snapshot.index == LogIndex(0) || !log.snapshot.conf_state.voters.empty();
-  const bool ask_db = !is_known || PLANTED(strangers_in_the_db_vote);
-  const raft::ConfState conf_state = ask_db ? machine.conf_state() : log.snapshot.conf_state;
-  machine.continue_log_at(
-      {.conf_state = conf_state, .index = log.snapshot.index, .term = log.snapshot.term});
-  if (log.v2_store) machine.take_members(*log.v2_store);
-  for (const raft::Entry& entry : log.entries) {
-    if (entry.index > end) break;
-    TRY_ASSIGN(const apply::Applied applied, machine.apply(entry, {}));
-    if (!applied.dropped_request.empty() && !applied.has_skipped_write)
-      logger.info("dropping legacy v2 WAL request", {{"request", applied.dropped_request}});
-  }
-  if (!machine.is_ahead_of_log()) {
-    leave_out_removed(machine);
-    return {};
-  }
+  TRY(datadir::pass_over_applied(machine, log.snapshot, log.entries,
+                                 position_of(machine, log, db_index), log.v2_store, logger));
+  if (!machine.is_ahead_of_log()) return {};
   logger.info(
       "the database is ahead of the WAL: the leader has to send the entries in between again",
       {{"applied-index", machine.applied()}, {"wal-index", machine.log_position().index}});

@@ -11,6 +11,7 @@
 #include "bolt/read_file.h"
 #include "bolt/version.h"
 #include "cluster/learner_limit.h"
+#include "datadir/stored_state.h"
 #include "node/db_exchange.h"
 #include "node/db_lines.h"
 #include "node/disk_space/reserve.h"
@@ -19,7 +20,6 @@
 #include "node/lone_restart.h"
 #include "node/recovery_lines.h"
 #include "node/v2_data.h"
-#include "raft/codec.h"
 #include "wal/snap_file.h"
 
 namespace etcd::node {
@@ -180,43 +180,16 @@ Result<Recovery> start_new(base::FileSystem& files, const StartOptions& options,
   return recovery;
 }
 
-bool has_member(const raft::ConfState& state, MemberId member) {
-  return std::ranges::count(state.voters, member) + std::ranges::count(state.learners, member) > 0;
-}
-
-bool adds_member(const raft::Entry& entry, MemberId member) {
-  if (entry.type != raft::EntryType::kConfChange) return false;
-  const auto change = raft::decode_conf_change(entry.data);
-  return change && change->node_id == member &&
-         (change->type == raft::ConfChangeType::kAddNode || change->type == raft::ConfChangeType::kAddLearnerNode);
-}
-
-// A db that has applied this member's joining knows the member, or that it was removed; else it is not the db that goes with the log.
-Status check_db_knows_member(apply::StateMachine& machine, const raft::ConfState& in_snapshot, const std::vector<raft::Entry>& entries,
-                             MemberId member) {
-  const auto applied = [&](const raft::Entry& entry) { return entry.index <= machine.applied() && adds_member(entry, member); };
-  if (!has_member(in_snapshot, member) && std::ranges::none_of(entries, applied)) return {};
-  const auto view = machine.cluster_view();
-  if (view->find(member) != nullptr || std::ranges::count(view->removed, member) > 0) return {};
-  return fail(
-      Errc::kClusterIdMismatch,
-      "the database does not know member " + cluster::to_hex(member) +
-          ", which the WAL says is part of the cluster: is it the database of another one? " +
-          "Put back the right database. If it is lost, " + kReplaceMember);
-}
-
-// The first entries of a log only add members. A db that has applied no more than these has no
-// keys, unless it was restored from a snapshot: then the log must not be applied to it. But a log
-// that ends before the db may have lost the entries that brought the keys.
-Status check_log_is_of_db(const apply::StateMachine& machine, LogIndex snapshot,
+Status check_log_is_of_db(const Recovery& recovery, const wal::Snapshot& snapshot,
                           const std::vector<raft::Entry>& entries, const std::string& wal_folder) {
-  if (entries.empty() || machine.applied() > entries.back().index) return {};
-  const auto brought_keys = [&](const raft::Entry& entry) {
-    return entry.index <= machine.applied() && entry.type != raft::EntryType::kConfChange;
-  };
-  const bool is_first_log = snapshot == LogIndex(0) && machine.applied() > snapshot;
-  const bool has_keys = machine.store().revision() > Revision(1);
-  if (!is_first_log || !has_keys || std::ranges::any_of(entries, brought_keys)) return {};
+  if (datadir::lacks_member(*recovery.machine, recovery.member_id, snapshot, entries)) {
+    return fail(
+        Errc::kClusterIdMismatch,
+        "the database does not know member " + cluster::to_hex(recovery.member_id) +
+            ", which the WAL says is part of the cluster: is it the database of another one? " +
+            "Put back the right database. If it is lost, " + kReplaceMember);
+  }
+  if (!datadir::has_restored_keys(*recovery.machine, snapshot, entries)) return {};
   return fail(Errc::kCorrupt,
               "the WAL in " + wal_folder + " is from before the restore of the database; 'etcdutl " +
                   "snapshot restore' writes the new one, where --wal-dir says");
@@ -303,14 +276,14 @@ Result<std::optional<cluster::V2Store>> open_v2_store(const DataFolder& folder,
                                                       const std::vector<raft::Entry>& entries,
                                                       const Recovery& recovery) {
   if (!recovery.machine->has_unreliable_members()) return std::nullopt;
-  auto store = read_v2_store(folder.files, folder.snap, snapshot);
+  auto store = datadir::read_v2_store(folder.files, folder.snap, snapshot);
   if (const Status has_none = check_no_v2_keys(store, entries); !has_none) {
     const bool is_alone = recovery.machine->cluster().membership().list().size() <= 1;
     if ((recovery.takes_over_from_go() || is_alone) && !options.may_drop_v2_keys)
       return fail(has_none.error());
     folder.logger.warn("this member drops keys of the v2 API", {base::LogField(has_none.error())});
   }
-  if (!store || (store->members.empty() && snapshot.index > LogIndex(0))) return std::nullopt;
+  if (!store) return std::nullopt;
   return std::move(*store);
 }
 
@@ -400,9 +373,7 @@ Result<Recovery> restart(base::FileSystem& files, const StartOptions& options, c
 
   apply::ClusterLines(logger, recovery.cluster_id, recovery.member_id).recovered(recovery.machine->cluster());
 
-  TRY(check_db_knows_member(*recovery.machine, snapshot.conf_state, opened.entries,
-                            recovery.member_id));
-  TRY(check_log_is_of_db(*recovery.machine, snapshot.index, opened.entries, folders.wal));
+  TRY(check_log_is_of_db(recovery, snapshot, opened.entries, folders.wal));
   recovery.is_of_go = opened.is_of_go;
   TRY_ASSIGN(auto v2_store, open_v2_store(folder, options, snapshot, opened.entries, recovery));
   if (options.force_new_cluster) {

@@ -4,7 +4,6 @@
 
 #include "apply/legacy_request.h"
 #include "base/go_text.h"
-#include "wal/snap_file.h"
 
 namespace etcd::node {
 
@@ -27,26 +26,6 @@ void follow_v2_write(const apply::LegacyRequest& request, std::set<std::string>&
 }
 
 }  // namespace
-
-Result<cluster::V2Store> read_v2_store(base::FileSystem& files, const std::string& snap_folder,
-                                       const wal::Snapshot& snapshot) {
-  if (snapshot.index == LogIndex(0)) return cluster::V2Store();
-  TRY_ASSIGN(const std::vector<std::string> names, wal::list_snap_files(files, snap_folder));
-  for (const std::string& name : names) {
-    const auto file = wal::read_snap_file(files, base::join_path(snap_folder, name));
-    if (file && file->metadata.index == snapshot.index)
-      return cluster::parse_v2_store(file->data.view());
-  }
-  return fail(Errc::kNotExist, snap_folder + " has no readable .snap file of index " +
-                                   std::to_string(snapshot.index.value));
-}
-
-void take_members_of_35(apply::StateMachine& machine, const wal::Snapshot& snapshot,
-                        Result<cluster::V2Store> store) {
-  if (!store || snapshot.index > machine.applied()) return;
-  machine.continue_log_at({.conf_state = {}, .index = snapshot.index, .term = snapshot.term});
-  machine.take_members(std::move(*store));
-}
 
 Status check_no_v2_keys(const Result<cluster::V2Store>& store,
                         const std::vector<raft::Entry>& entries) {

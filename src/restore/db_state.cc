@@ -6,7 +6,6 @@
 #include "apply/db_meta.h"
 #include "bolt/read_file.h"
 #include "bolt/schema.h"
-#include "cluster/older_members.h"
 #include "mvcc/newest_revision.h"
 
 namespace etcd::restore {
@@ -51,7 +50,6 @@ Result<DbState> read_db_state(base::FileSystem& files, const std::string& path) 
   TRY_ASSIGN(const Revision revision, mvcc::newest_revision(db));
   DbState state{.revision = std::max(revision, Revision(1)), .index = meta.index};
   state.last_write = first_change_from(db, revision).value_or(std::nullopt);
-  state.is_of_35 = !meta.storage_version || cluster::runs_below(meta.storage_version, 6);
   TRY(db.for_each(schema::kMembers, [&](std::string_view, std::string_view json) -> Status {
     TRY_ASSIGN(cluster::Member member, cluster::parse_member(json));
     state.members.push_back(std::move(member));

@@ -28,7 +28,6 @@ struct DbState {
   LogIndex index = {};
   std::uint64_t auth_revision = 0;  // It grows with each change of users and roles.
   std::vector<cluster::Member> members = {};
-  bool is_of_35 = false;  // If so, `members` may lack promotions, removals and URLs.
 
   std::vector<MemberId> member_ids() const;
   // A member has no name before its first start. They are sorted by name.

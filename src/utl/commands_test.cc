@@ -85,6 +85,22 @@ TEST_F(CommandTest, RefusesToReplaceAMemberThatStoppedTooLateToBeRead) {
   EXPECT_EQ(members.error().detail, "the server has only just stopped; try again");
 }
 
+TEST_F(CommandTest, WarnsThatARestoreHasNotComparedAForeignWal) {
+  restore_member();
+  const auto warnings = [&] {
+    Settings settings;
+    settings.host.settings_from = "/etcd.default";
+    ::testing::internal::CaptureStderr();
+    EXPECT_TRUE(RestoreHost(settings, world_).prepare_snapshot("/s.db"));
+    return ::testing::internal::GetCapturedStderr();
+  };
+  EXPECT_FALSE(warnings().contains("old WAL"));
+  ASSERT_TRUE(disk_.remove_all(paths_.wal));
+  ASSERT_TRUE(
+      wal::Wal::create(disk_, paths_.wal, {MemberId(1), ClusterId(1)}, {.segment_bytes = 65536}));
+  EXPECT_TRUE(warnings().contains("the old WAL cannot be used"));
+}
+
 TEST_F(CommandTest, WarnsIfACanceledRejoinHadBegun) {
   restore_member();
   ASSERT_TRUE(policy::give_consent(disk_, "/m", 1));
@@ -274,6 +290,9 @@ TEST_F(ClusterCommandTest, SaysWhatARejoinHasNotCompared) {
   EXPECT_FALSE(has_printed("NOT compared"));
   ASSERT_TRUE(disk_.remove_all(paths_.wal));
   EXPECT_TRUE(exits_there(0, "rejoin /m", "the last writes were NOT compared"));
+  ASSERT_TRUE(wal::Wal::create(disk_, paths_.wal, {}, {.segment_bytes = 65536}, {}));
+  EXPECT_TRUE(exits_there(0, "rejoin /m", "cannot be used (the WAL lacks the last entry"));
+  EXPECT_TRUE(has_printed("49, with another value: 0"));
   has_history = false;
   EXPECT_TRUE(exits_there(0, "rejoin /m", "the keys were NOT compared"));
 }

@@ -16,9 +16,11 @@ namespace etcd::wal {
 struct LogContents {
   Metadata metadata = {};
   raft::HardState hard_state = {};
-  Snapshot snapshot = {};                 // A start would begin with this one, the newest.
-  Snapshot begin = {};                    // The entries follow this one.
-  std::vector<raft::Entry> entries = {};  // They are consecutive.
+  Snapshot snapshot = {};                      // A start would begin with this one, the newest.
+  Snapshot begin = {};                         // The entries follow this one.
+  std::vector<raft::Entry> entries = {};       // They are consecutive.
+  std::vector<LogIndex> later_snapshots = {};  // The indexes of those after `begin`.
+  bool is_of_go = false;                       // See Opened.
 
   LogIndex last_index() const { return entries.empty() ? begin.index : entries.back().index; }
   Term last_term() const { return entries.empty() ? begin.term : entries.back().term; }

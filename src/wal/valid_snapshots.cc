@@ -59,7 +59,9 @@ Result<LogContents> read_contents_from(base::FileSystem& files, const std::strin
                      .hard_state = replay.hard_state(),
                      .snapshot = begin,
                      .begin = begin,
-                     .entries = std::move(replay.entries())};
+                     .entries = std::move(replay.entries()),
+                     .later_snapshots = std::move(replay.later_snapshots()),
+                     .is_of_go = end.is_of_go || has_segments_prepared_by_go(files, folder)};
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "bolt/schema.h"
 #include "datadir/kept_files.h"
 #include "datadir/replace_db.h"
+#include "datadir/stored_state.h"
 #include "mvcc/newest_revision.h"
 #include "mvcc/revision_bump.h"
 #include "node/checkpoints.h"
@@ -205,7 +206,7 @@ class LoneStart {
     TRY(datadir::replace_db(files_, permit,
                             {.db = paths.db, .new_db = paths.recovery_db(), .kept = kept}));
     logger_.warn("replaced the database with the archive's database", {{"kept-files", kept}});
-    if (const Status completed = complete_kept_db(); !completed)
+    if (const Status completed = complete_kept_db(paths); !completed)
       logger_.warn("the kept database lacks the last writes of the WAL",
                    {base::LogField(completed.error())});
     recovery_.machine = std::move(archived_machine_);
@@ -215,16 +216,10 @@ class LoneStart {
 
   // The WAL stays in use and is purged later, so the kept db takes its last entries. They may be
   // uncommitted, which is why this waits until that db is no longer the member's.
-  Status complete_kept_db() {
-    apply::StateMachine& own = *recovery_.machine;
-    if (own.is_ahead_of_log() || own.applied() >= last_entry().index) return {};
-    own.continue_log_at(own.position_of_db());
-    for (const raft::Entry& entry : recovery_.raft.entries) TRY(own.apply(entry, {}));
-    const apply::Flush flush = own.take_flush();
-    TRY_ASSIGN(bolt::WriteTx tx, recovery_.db->begin_write());
-    TRY(flush.write_to(tx));
-    TRY(tx.commit());
-    return {};
+  Status complete_kept_db(const datadir::Paths& paths) {
+    datadir::StoredState own(std::move(recovery_.machine));
+    TRY(own.read_wal(files_, paths.wal, paths.snap));
+    return own.replay(datadir::StoredState::Until::kEnd, recovery_.db.get());
   }
 
   Status finish() {

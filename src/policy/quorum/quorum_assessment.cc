@@ -1,39 +1,25 @@
 #include "policy/quorum/quorum_assessment.h"
 
 #include <algorithm>
-#include <limits>
 #include <string>
 
-#include "apply/state_machine.h"
 #include "base/check.h"
-#include "node/v2_data.h"
+#include "datadir/stored_state.h"
 #include "raft/codec.h"
 
 namespace etcd::policy {
 
 Result<Survivors> describe_stopped_member(const bolt::ReadTx& db, const wal::LogContents& log,
                                           Result<cluster::V2Store> v2_store) {
-  // The server's limit on learners is not known here, and learners decide nothing.
-  TRY_ASSIGN(const auto machine,
-             apply::StateMachine::open(db, {.cluster = log.metadata.cluster,
-                                            .member = log.metadata.member,
-                                            .max_learners = std::numeric_limits<int>::max()}));
-  const auto term = log.term_at(machine->applied());
-  if (!term || (machine->applied_term() != Term(0) && *term != machine->applied_term())) {
-    return fail(Errc::kInvalid, "the WAL lacks the last entry that the database has applied, " +
-                                    std::to_string(machine->applied().value));
-  }
-  if (machine->has_unreliable_members())
-    node::take_members_of_35(*machine, log.snapshot, std::move(v2_store));
-  const LogIndex committed = std::max(log.hard_state.commit, machine->applied());
-  for (const raft::Entry& entry : log.entries) {
-    if (entry.index <= committed) TRY(machine->apply(entry, {}));
-  }
+  TRY_ASSIGN(auto state, datadir::StoredState::open(db));
+  TRY(state.take_wal(log, std::move(v2_store)));
+  if (!state.is_continued()) return fail(Errc::kInvalid, "the database is ahead of the WAL");
+  TRY(state.replay(datadir::StoredState::Until::kCommitted));
   Survivors survivors{.cluster = log.metadata.cluster,
                       .self = log.metadata.member,
-                      .applied = machine->applied(),
-                      .revision = machine->store().revision()};
-  const auto view = machine->cluster_view();
+                      .applied = state.machine().applied(),
+                      .revision = state.machine().store().revision()};
+  const auto view = state.machine().cluster_view();
   for (const cluster::Member& member : view->members)
     survivors.members.push_back({.member = member});
   if (std::ranges::binary_search(view->removed, survivors.self))

@@ -17,8 +17,8 @@ namespace etcd::policy {
 inline constexpr std::uint64_t kMaxApplyLag = 5'000;
 
 // Describes a stopped member as its server would. No other member has answered yet.
-// `v2_store` is as of the log's snapshot; see StateMachine::take_members().
-// Errors: kInvalid if the db and the log do not belong together; those of the state machine.
+// `v2_store` is as of the log's snapshot.
+// Errors: those of datadir::StoredState; kInvalid if the database is ahead of the WAL.
 Result<Survivors> describe_stopped_member(
     const bolt::ReadTx& db, const wal::LogContents& log,
     Result<cluster::V2Store> v2_store = fail(Errc::kNotExist));

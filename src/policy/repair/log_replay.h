@@ -1,4 +1,4 @@
-// Rebuilds a db from the member's own WAL, which keeps more entries than a start needs.
+// Brings a db up to the WAL's newest snapshot. The WAL keeps more entries than a start needs.
 #pragma once
 
 #include <cstdint>
@@ -8,6 +8,7 @@
 #include "base/file.h"
 #include "base/result.h"
 #include "node/recovery.h"
+#include "wal/log_contents.h"
 
 namespace etcd::policy {
 
@@ -24,9 +25,15 @@ struct Replayed {
 };
 
 // Writes the durable db of the WAL's newest snapshot. Blocks.
-// Errors: kNotExist if the WAL does not lead from the old db to that snapshot; kCorrupt; those of
-// the disk. After an error there is no new db.
+// Errors: kNotExist if the WAL does not lead from the old db to that snapshot; kClusterIdMismatch
+// if that db has another history; kCorrupt; those of the disk. After an error there is no new db.
 Result<Replayed> replay_log(base::FileSystem& files, const node::StartOptions& start,
                             const LogReplay& replay);
+
+// For a db from outside the cluster: reads all its pages, and applies the entries up to the
+// snapshot, durably. Returns its applied index. Errors: kCorrupt if the db is damaged, or if `log`
+// does not continue it; those of `files`.
+Result<LogIndex> roll_forward(base::FileSystem& files, const std::string& path,
+                              const wal::LogContents& log, const node::StartOptions& start);
 
 }  // namespace etcd::policy

@@ -2,9 +2,8 @@
 
 #include "apply/db_meta.h"
 #include "base/plant.h"
+#include "datadir/stored_state.h"
 #include "policy/repair/log_replay.h"
-#include "policy/repair/roll_forward.h"
-#include "wal/log_contents.h"
 
 namespace etcd::policy {
 
@@ -26,6 +25,10 @@ Status replay_own_log(const RepairSite& site, const node::Fault& fault, const st
   };
   Result<Replayed> continued = fail(Errc::kNotExist);
   if (fault.finder == node::Finder::kOutdated) continued = replay(paths.db);
+  const auto different = fail(Errc::kClusterIdMismatch,
+                              "the database and the WAL have different histories; put back the "
+                              "correct database or the correct WAL");
+  if (!continued && continued.error().code == Errc::kClusterIdMismatch) return different;
   std::uint64_t own_digest = continued ? continued->recorded_digest : 0;
   if (own_digest == 0) {
     TRY_ASSIGN(const Replayed whole, replay(""));
@@ -34,9 +37,7 @@ Status replay_own_log(const RepairSite& site, const node::Fault& fault, const st
     own_digest = whole.digest;
   }
   if (!continued || continued->digest == own_digest) return {};
-  return fail(Errc::kClusterIdMismatch,
-              "the database and the WAL have different histories; put back the correct database or "
-              "the correct WAL");
+  return different;
 }
 
 Result<std::string> write_db_from_own_sources(const RepairSite& site, const node::Fault& fault,
@@ -59,21 +60,16 @@ Result<apply::DbMeta> read_new_db_meta(const RepairSite& site, const std::string
 
 Result<LogIndex> follow_log(const RepairSite& site, std::mutex& wal_mutex) {
   const datadir::Paths paths = site.start.paths();
-  const auto read_log = [&](std::uint64_t earlier_entries) {
-    const std::lock_guard lock(wal_mutex);
-    return wal::read_contents(site.files, paths.wal, earlier_entries);
-  };
   TRY_ASSIGN(const apply::DbMeta db, read_new_db_meta(site, paths.new_db()));
-  TRY_ASSIGN(wal::LogContents log, read_log(0));
+  std::unique_lock lock(wal_mutex);
+  TRY_ASSIGN(wal::LogContents log, datadir::read_wal_from(site.files, paths.wal, db.index));
+  lock.unlock();
   if (PLANTED(takes_a_db_older_than_its_log)) return db.index;
-  if (db.index < log.snapshot.index) {
-    TRY_ASSIGN(log, read_log(log.snapshot.index.value - db.index.value));
+  if (db.index < log.snapshot.index)
     return roll_forward(site.files, paths.new_db(), log, site.start);
-  }
-  const bool is_comparable = db.index <= log.hard_state.commit && db.term != Term(0);
-  if (is_comparable && log.term_at(db.index).value_or(db.term) != db.term)
-    return fail(Errc::kCorrupt, "the WAL has another history than the new database");
-  return db.index;
+  log.snapshot.db_index = db.index;  // The installation will record that the db may be ahead.
+  if (datadir::check_position(log, db)) return db.index;
+  return fail(Errc::kCorrupt, "the WAL has another history than the new database");
 }
 
 }  // namespace

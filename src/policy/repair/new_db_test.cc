@@ -5,7 +5,6 @@
 #include "apply/digest.h"
 #include "node/containment.h"
 #include "policy/repair/log_replay.h"
-#include "policy/repair/roll_forward.h"
 #include "policy/testing/scripted_member.h"
 #include "raft/codec.h"
 

@@ -17,8 +17,7 @@
 #include "restore/snapshot_copy.h"
 #include "utl/files/db_lock.h"
 #include "utl/files/stored_files.h"
-#include "wal/log_reader.h"
-#include "wal/replay.h"
+#include "wal/log_contents.h"
 #include "wal/wal.h"
 
 namespace etcd::utl {
@@ -83,17 +82,9 @@ Result<std::optional<LogIndex>> check_db(base::FileSystem& files, base::Duration
 Result<LogIndex> read_wal(base::FileSystem& files, const std::string& folder, LogIndex db) {
   TRY_ASSIGN(const auto all, wal::list_segments(files, folder));
   if (all.empty()) return fail(Errc::kCorrupt, "there is no WAL in " + folder + "; see --wal-dir");
-  TRY_ASSIGN(const wal::Snapshot snapshot, wal::newest_snapshot(files, folder));
-  TRY_ASSIGN(const auto names, wal::segments_from(all, snapshot.index));
-  TRY_ASSIGN(const auto segments, wal::open_segments(files, folder, names, base::OpenMode::kRead));
-  wal::Replay replay(snapshot);
-  TRY_ASSIGN(const wal::LogEnd end, wal::read_log(segments, [&](const wal::Record& record) {
-               return replay.take(record);
-             }));
-  if (!replay.found_snapshot()) return fail(Errc::kCorrupt, "wal: snapshot not found");
-  const bool is_of_go = end.is_of_go || wal::has_segments_prepared_by_go(files, folder);
-  TRY(node::check_log_reaches({snapshot, replay.hard_state(), replay.entries(), is_of_go}, db));
-  return snapshot.index;
+  TRY_ASSIGN(const wal::LogContents log, wal::read_contents(files, folder));
+  TRY(node::check_log_reaches({log.snapshot, log.hard_state, log.entries, log.is_of_go}, db));
+  return log.snapshot.index;
 }
 
 Result<FileCheck> check_folder(base::FileSystem& files, const StoredFiles& stored,

@@ -9,7 +9,7 @@
 #include "restore/restore.h"
 #include "utl/files/defragment.h"
 #include "utl/files/history_hash.h"
-#include "utl/recover/own_writes.h"
+#include "utl/restore/replaced_member.h"
 #include "utl/snapshot_status.h"
 #include "utl/testing/sample.h"
 #include "wal/segment.h"
@@ -104,10 +104,7 @@ TEST_F(DamagedFiles, ToolsRefuseADbThatEndsBeforeTheWal) {
   testing::write_file(disk, db, disk.contents("/go.db"));
   EXPECT_EQ(check("/m").db_faults,
             std::vector<std::string>{"it ends at index 0, but the WAL continues from index 1"});
-  const datadir::Paths paths("/m");
-  ClusterAccess access;
-  access.defaults.endpoints.clear();
-  EXPECT_EQ(find_own_writes(disk, paths, access).error().detail,
+  EXPECT_EQ(read_replaced_member(disk, datadir::Paths("/m")).value().wal_failure.value().detail,
             "the database ends before the WAL begins");
 }
 

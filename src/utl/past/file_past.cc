@@ -3,12 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "apply/state_machine.h"
 #include "bolt/read_file.h"
 #include "cli/output.h"
 #include "cli/terminal.h"
+#include "datadir/stored_state.h"
 #include "restore/snapshot_copy.h"
-#include "wal/log_contents.h"
 
 namespace etcd::utl {
 
@@ -16,10 +15,9 @@ namespace {
 
 class FilePast : public KeySource {
  public:
-  FilePast(std::unique_ptr<apply::StateMachine> machine, std::string name,
-           std::optional<Revision> at)
-      : machine_(std::move(machine)),
-        view_(machine_->publish()),
+  FilePast(datadir::StoredState state, std::string name, std::optional<Revision> at)
+      : state_(std::move(state)),
+        view_(state_.machine().publish()),
         name_(std::move(name)),
         revision_(at.value_or(view_->revision())) {}
 
@@ -62,7 +60,7 @@ class FilePast : public KeySource {
       TRY_ASSIGN(const client::KeyValue kv, read_key(*state));
       TRY(keys.put(kv));
       if (kv.lease == 0) continue;
-      const auto lease = machine_->lessor().find(LeaseId(kv.lease), 0);
+      const auto lease = state_.machine().lessor().find(LeaseId(kv.lease), 0);
       if (lease) keys.note_lease(kv.lease, lease->ttl_s);
     }
     return "This is the state at revision " + std::to_string(at.value) + " of " + name_ + ".";
@@ -73,49 +71,30 @@ class FilePast : public KeySource {
     return decode_past_key(record);
   }
 
-  const std::unique_ptr<apply::StateMachine> machine_;
+  const datadir::StoredState state_;
   const mvcc::ReadViewRef view_;
   const std::string name_;
   const Revision revision_;
 };
 
-// Reads a WAL, and checks that it continues the machine's database.
-Result<wal::LogContents> read_wal_after(const apply::StateMachine& machine, base::FileSystem& files,
-                                        const std::string& directory) {
-  const LogIndex applied = machine.applied();
-  TRY_ASSIGN(wal::LogContents log, wal::read_contents(files, directory));
-  if (applied < log.begin.index) {
-    TRY_ASSIGN(log, wal::read_contents(files, directory, log.begin.index.value - applied.value));
-  }
-  // etcd 3.4 stores no term in its database.
-  const Term term = machine.applied_term();
-  if (applied < log.begin.index || (term != Term() && log.term_at(applied).value_or(term) != term))
-    return fail(Errc::kInvalid, "it does not continue the database");
-  return log;
-}
-
-// The stored commit index lags, so each entry may have been acknowledged.
-Status apply_whole_wal(apply::StateMachine& machine, const wal::LogContents& log) {
-  Revision committed = machine.store().revision();
-  for (const raft::Entry& entry : log.entries) {
-    TRY(machine.apply(entry, {}));
-    if (entry.index <= log.hard_state.commit) committed = machine.store().revision();
-  }
-  if (committed < machine.store().revision()) {
+Status apply_whole_wal(datadir::StoredState& state) {
+  TRY(state.replay(datadir::StoredState::Until::kCommitted));
+  const Revision committed = state.machine().store().revision();
+  TRY(state.replay(datadir::StoredState::Until::kEnd));
+  if (committed < state.machine().store().revision()) {
     cli::note("The WAL does not show whether its writes after revision " +
               std::to_string(committed.value) + " were acknowledged. To leave them out, use --at.");
   }
   return {};
 }
 
-Result<std::unique_ptr<apply::StateMachine>> load_stored_db(base::FileSystem& files,
-                                                            const std::string& path) {
+Result<datadir::StoredState> load_stored_db(base::FileSystem& files, const std::string& path) {
   const auto db = bolt::read_file(files, path);
   if (!db && db.error().code == Errc::kLocked)
     return fail(Errc::kLocked, path + " is in use; stop its server first");
   if (!db) return fail(db.error());
   TRY(restore::check_snapshot_digest(files, path, [](auto, auto) { return Status(); }));
-  return apply::StateMachine::open(*db, {});
+  return datadir::StoredState::open(*db);
 }
 
 }  // namespace
@@ -124,9 +103,9 @@ Result<std::unique_ptr<KeySource>> open_file_past(base::FileSystem& files,
                                                   const StoredFiles& stored,
                                                   std::optional<Revision> at,
                                                   std::optional<ClusterId> target) {
-  TRY_ASSIGN(auto machine, load_stored_db(files, stored.db));
+  TRY_ASSIGN(auto state, load_stored_db(files, stored.db));
   std::string name = stored.db;
-  const Revision in_db = machine->store().revision();
+  const Revision in_db = state.machine().store().revision();
   const bool needs_wal = !at || *at > in_db;
   if (stored.wal.empty()) {
     if (stored.lacks_wal && needs_wal) {
@@ -134,18 +113,18 @@ Result<std::unique_ptr<KeySource>> open_file_past(base::FileSystem& files,
           "Warning: the newest writes may be missing, because no WAL was found. If the WAL is on "
           "a separate disk, add --settings-from.");
     }
-  } else if (const auto log = read_wal_after(*machine, files, stored.wal)) {
-    TRY(apply_whole_wal(*machine, *log));
+  } else if (const auto read = state.read_wal(files, stored.wal, base::parent_path(stored.db))) {
+    TRY(apply_whole_wal(state));
     name += " and " + stored.wal;
-    warn_of_other_cluster(log->metadata.cluster, target);
+    warn_of_other_cluster(state.log().metadata.cluster, target);
   } else if (needs_wal) {
     return fail(Errc::kInvalid,
                 cli::printable("refused: the newest writes may be only in the WAL in " +
-                               stored.wal + ", which cannot be used: " + describe(log.error())) +
+                               stored.wal + ", which cannot be used: " + describe(read.error())) +
                     ". To read the database alone, without those writes, use --at " +
                     std::to_string(in_db.value));
   }
-  auto past = std::make_unique<FilePast>(std::move(machine), cli::printable(name), at);
+  auto past = std::make_unique<FilePast>(std::move(state), cli::printable(name), at);
   TRY(past->check_has(past->revision()));
   return past;
 }

@@ -1,7 +1,4 @@
 // Reads old keys from a database and its WAL, without changing either.
-//
-// A member commits its database after its WAL, so the newest acknowledged writes may be only in the
-// WAL. They are applied in memory.
 #pragma once
 
 #include <memory>

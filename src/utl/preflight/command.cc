@@ -10,6 +10,7 @@
 #include "cluster/member.h"
 #include "cluster/older_members.h"
 #include "datadir/paths.h"
+#include "datadir/stored_state.h"
 #include "node/v2_data.h"
 #include "policy/repair/member_log.h"
 #include "reach/cluster.h"
@@ -100,7 +101,7 @@ Result<RunningLog> read_running_log(const ServerSettings& server, base::FileSyst
 }
 
 Status check_v2_store_of(const RunningLog& log, base::FileSystem& files) {
-  return node::check_no_v2_keys(node::read_v2_store(files, log.snap_folder, log.snapshot),
+  return node::check_no_v2_keys(datadir::read_v2_store(files, log.snap_folder, log.snapshot),
                                 log.entries);
 }
 

@@ -5,12 +5,11 @@
 #include <memory>
 #include <utility>
 
-#include "apply/state_machine.h"
 #include "base/url.h"
 #include "bolt/read_file.h"
+#include "datadir/stored_state.h"
 #include "mvcc/key_value.h"
 #include "utl/past/cluster_past.h"
-#include "wal/log_contents.h"
 
 namespace etcd::utl {
 
@@ -129,33 +128,25 @@ Result<OwnWrites> compare_with_cluster(const mvcc::ReadView& own,
                   ". Give --endpoints, and the certificates and the user that etcdctl needs");
 }
 
-// Each entry of the WAL may have been acknowledged, so all are applied, in memory.
-Result<OwnWrites> compare_state(const bolt::ReadTx& db, const wal::LogContents& log,
-                                ClusterAccess& access) {
-  TRY_ASSIGN(const auto machine, apply::StateMachine::open(db, {}));
-  if (machine->applied() < log.begin.index)
-    return fail(Errc::kInvalid, "the database ends before the WAL begins");
-  for (const raft::Entry& entry : log.entries) TRY(machine->apply(entry, {}));
-  machine->publish();
-  const auto connector = access.open();
-  if (!connector) return fail(Errc::kInvalid, connector.error().text);
-  const auto urls =
-      endpoints_of_others((*connector)->endpoints(), *machine->cluster_view(), log.metadata.member);
-  return compare_with_cluster(*machine->views().acquire(), urls, **connector);
-}
-
 }  // namespace
 
 // A fenced server takes no entries, but it may still be writing earlier ones to its db.
 Result<OwnWrites> find_own_writes(base::FileSystem& files, const datadir::Paths& paths,
                                   ClusterAccess& access) {
-  const auto log = wal::read_contents(files, paths.wal);
+  const auto connector = access.open();
+  if (!connector) return fail(Errc::kInvalid, connector.error().text);
   OwnWrites found;
-  TRY(bolt::read_file_in_use(files, paths.db, [&](const bolt::ReadTx& db) -> Status {
-    TRY_ASSIGN(found, compare_state(db, log.value_or(wal::LogContents()), access));
+  const auto compare = [&](const bolt::ReadTx& db) -> Status {
+    TRY_ASSIGN(auto state, datadir::StoredState::open(db));
+    const Status read = state.read_wal(files, paths.wal, paths.snap);
+    TRY(state.replay(datadir::StoredState::Until::kEnd));
+    const auto urls = endpoints_of_others(
+        (*connector)->endpoints(), *state.machine().cluster_view(), state.log().metadata.member);
+    TRY_ASSIGN(found, compare_with_cluster(*state.machine().publish(), urls, **connector));
+    if (!read) found.wal_failure = describe(read.error());
     return {};
-  }));
-  if (!log) found.wal_failure = describe(log.error());
+  };
+  TRY(bolt::read_file_in_use(files, paths.db, compare));
   return found;
 }
 

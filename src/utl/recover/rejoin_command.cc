@@ -95,7 +95,7 @@ void print_own_writes(const Result<OwnWrites>& found) {
         " listed keys. It may have had these writes, and changed or deleted the keys since.");
   }
   if (!found->wal_failure.empty()) {
-    cli::print_line("Warning: the last writes were NOT compared, because the WAL cannot be read (" +
+    cli::print_line("Warning: the last writes were NOT compared, because the WAL cannot be used (" +
                     cli::printable(found->wal_failure) +
                     "). If it is elsewhere, give --settings-from.");
   }

@@ -11,7 +11,7 @@
 #include "cli/output.h"
 #include "cli/terminal.h"
 #include "datadir/paths.h"
-#include "node/v2_data.h"
+#include "datadir/stored_state.h"
 #include "policy/quorum/quorum_assessment.h"
 #include "policy/repair/note.h"
 #include "utl/printing.h"
@@ -93,7 +93,7 @@ class Surveyor {
     TRY(read_log(stale.paths));
     auto described = policy::describe_stopped_member(
         *db, found_.log,
-        node::read_v2_store(world_.files, datadir::Paths(folder_).snap, found_.log.snapshot));
+        datadir::read_v2_store(world_.files, datadir::Paths(folder_).snap, found_.log.snapshot));
     if (!described) {
       return fail(described.error().code,
                   describe(described.error()) + "; check --wal-dir, or start the server first");

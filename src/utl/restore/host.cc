@@ -119,9 +119,11 @@ void RestoreHost::read_replaced() {
     warn_of_uncompared_data(read.error());
   if (!read) return;
   replaced_ = std::move(*read);
-  if (replaced_->cluster == ClusterId())
+  if (replaced_->wal_failure) {
     cli::note(
-        "Warning: the old WAL cannot be read, so its writes are not compared with the backup.");
+        "Warning: the old WAL cannot be used, so its writes are not compared with the backup: " +
+        text_of(*replaced_->wal_failure));
+  }
   replacement_.successor_mark = replaced_->successor_mark;
   replacement_.is_proven_successor = true;
   highest_revision_ = replaced_->state.revision;

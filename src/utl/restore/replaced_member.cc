@@ -4,15 +4,13 @@
 #include <optional>
 #include <string>
 
-#include "apply/state_machine.h"
 #include "archive/member_db.h"
 #include "archive/past.h"
 #include "archive/succession.h"
 #include "bolt/read_file.h"
 #include "datadir/staging.h"
+#include "datadir/stored_state.h"
 #include "mvcc/changes.h"
-#include "node/v2_data.h"
-#include "wal/log_contents.h"
 
 namespace etcd::utl {
 
@@ -24,42 +22,40 @@ std::optional<restore::StoredChange> last_write_of(const mvcc::ReadView& view) {
   return restore::StoredChange{change->id, std::string(change->kv)};
 }
 
-// After a crash, the last writes are only in the WAL, and so are some of etcd 3.5's changes of the
-// members. This applies them in memory.
 Result<restore::DbState> state_after_log(base::FileSystem& files, const datadir::Paths& paths,
                                          const restore::DbState& stored,
                                          const wal::LogContents& log) {
-  // The only member has acknowledged all that it has stored.
-  const LogIndex last = stored.members.size() == 1 ? log.last_index() : log.hard_state.commit;
-  const auto is_request = [&](const raft::Entry& entry) {
-    return entry.index > stored.index && entry.index <= last && !entry.data.empty();
-  };
-  if (!stored.is_of_35 && std::ranges::none_of(log.entries, is_request)) return stored;
+  using enum datadir::StoredState::Until;
   TRY_ASSIGN(const bolt::ReadTx db, bolt::read_file(files, paths.db));
-  TRY_ASSIGN(const auto machine, apply::StateMachine::open(db, {}));
-  if (log.term_at(stored.index) != machine->applied_term()) return stored;
-  // The cluster's version does not show this: it is 3.0 until all members have answered.
-  if (stored.is_of_35) {
-    node::take_members_of_35(*machine, log.snapshot,
-                             node::read_v2_store(files, paths.snap, log.snapshot));
-  }
-  for (const raft::Entry& entry : log.entries) {
-    if (entry.index <= std::max(last, stored.index)) TRY(machine->apply(entry, {}));
-  }
-  return restore::DbState{.revision = machine->store().revision(),
-                          .last_write = last_write_of(machine->store().state()),
-                          .index = machine->applied(),
-                          .auth_revision = machine->auth().revision(),
-                          .members = machine->cluster_view()->members};
+  TRY_ASSIGN(const apply::DbMeta meta, apply::read_db_meta(db));
+  TRY(datadir::check_position(log, meta));
+  // The database may be damaged, so it is loaded only if the WAL can add something.
+  const auto is_request = [&](const raft::Entry& entry) {
+    return entry.index > stored.index && !entry.data.empty();
+  };
+  if (!datadir::is_of_35(meta.storage_version) && std::ranges::none_of(log.entries, is_request))
+    return stored;
+  TRY_ASSIGN(auto state, datadir::StoredState::open(db));
+  TRY(state.take_wal(log, datadir::read_v2_store(files, paths.snap, log.snapshot)));
+  // The only member has acknowledged all that it has stored.
+  TRY(state.replay(stored.members.size() == 1 ? kEnd : kCommitted));
+  apply::StateMachine& machine = state.machine();
+  return restore::DbState{.revision = machine.store().revision(),
+                          .last_write = last_write_of(machine.store().state()),
+                          .index = machine.applied(),
+                          .auth_revision = machine.auth().revision(),
+                          .members = machine.cluster_view()->members};
 }
 
 Result<ReplacedMember> read_member(base::FileSystem& files, const datadir::Paths& paths) {
   ReplacedMember member;
   TRY_ASSIGN(member.state, restore::read_db_state(files, paths.db));
   member.successor_mark = archive::load_writer_list(files, paths.member).successor_mark;
-  const auto log = wal::read_contents(files, paths.wal);
+  const auto log = datadir::read_wal_from(files, paths.wal, member.state.index);
+  const auto state = log ? state_after_log(files, paths, member.state, *log) : fail(log.error());
+  member.state = state.value_or(member.state);
+  if (!state) member.wal_failure = state.error();
   if (!log) return member;
-  member.state = state_after_log(files, paths, member.state, *log).value_or(member.state);
   member.cluster = log->metadata.cluster;
   member.is_just_restored = log->last_term() <= Term(1);
   if (member.successor_mark == 0) member.successor_mark = archive::mark_of_cluster(member.cluster);

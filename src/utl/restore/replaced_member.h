@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "archive/history.h"
@@ -15,10 +16,11 @@
 namespace etcd::utl {
 
 struct ReplacedMember {
-  restore::DbState state = {};       // It includes the committed entries of the WAL.
-  ClusterId cluster = {};            // It is 0 if the WAL cannot be read.
-  bool is_just_restored = false;     // Its cluster has never had a leader.
-  std::uint32_t successor_mark = 0;  // For the cluster that replaces it; 0 if it is not known.
+  restore::DbState state = {};            // It includes the committed entries of the WAL.
+  ClusterId cluster = {};                 // It is 0 if the WAL cannot be read.
+  bool is_just_restored = false;          // Its cluster has never had a leader.
+  std::uint32_t successor_mark = 0;       // For the cluster that replaces it; 0 if it is not known.
+  std::optional<Error> wal_failure = {};  // If it is set, `state` is the database's alone.
 
   // Indexes can be compared only within one cluster, which the ids of its members show.
   bool is_older_than(const restore::DbState& backup) const;

@@ -291,7 +291,7 @@ def test_takes_an_unrelated_cluster_only_by_its_id(
     refusal = Shell(production).refuses(on(production, line), "is unrelated to this member's data")
     [other] = re.findall(r"belongs to cluster (\w+)", refusal)
     assert f"\n  --cluster {other} " in refusal
-    assert ("the old WAL cannot be read" in refusal) == (damaged == "WAL")
+    assert ("the old WAL cannot be used" in refusal) == (damaged == "WAL")
     restore_all([production], f"{line} --cluster {other}")
 
 
