@@ -4,8 +4,9 @@
 // Only a proof may delete: if the comparison cannot tell, the old files are kept or the replacement
 // is refused. The two exceptions are kLeaderSnapshot and kRepairWithoutSpace.
 //
-// A caller asks as soon as it has compared the data, so that a refusal changes nothing. If another
-// stage or process then moves the files, it asks again, with kUnknown unless it has a stored proof.
+// A caller asks as soon as it has compared the data, so that a refusal changes nothing, and
+// passes the permit on. Code that continues after a crash, or for another process, asks again, with
+// kUnknown unless it has a stored proof.
 #pragma once
 
 #include <cstdint>

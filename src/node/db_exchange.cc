@@ -1,6 +1,5 @@
 #include "node/db_exchange.h"
 
-#include "apply/snapshot.h"
 #include "bolt/compacted_copy.h"
 #include "datadir/replace_db.h"
 
@@ -25,12 +24,11 @@ Result<std::unique_ptr<bolt::Db>> exchange_for_copy(const DbPlace& place, const 
   return exchanged;
 }
 
-Status exchange_for_snapshot(base::FileSystem& files, const std::string& received) {
-  TRY_ASSIGN(
-      const datadir::Permit permit,
-      datadir::judge_replacement(datadir::Cause::kLeaderSnapshot, datadir::Containment::kUnknown));
-  return datadir::replace_db(
-      files, permit, {.db = apply::db_path(base::parent_path(received)), .new_db = received});
+apply::ReplaceDb exchange_for_snapshot(datadir::Permit permit) {
+  return [permit](base::FileSystem& files, const std::string& received) {
+    return datadir::replace_db(
+        files, permit, {.db = apply::db_path(base::parent_path(received)), .new_db = received});
+  };
 }
 
 }  // namespace etcd::node

@@ -5,10 +5,12 @@
 #include <memory>
 #include <string>
 
+#include "apply/snapshot.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "base/result.h"
 #include "bolt/db.h"
+#include "datadir/gate.h"
 
 namespace etcd::node {
 
@@ -23,8 +25,7 @@ struct DbPlace {
 // after it the new one, both with the same content. The name is not durable yet. If anything fails, nothing is left of the copy. Blocks.
 Result<std::unique_ptr<bolt::Db>> exchange_for_copy(const DbPlace& place, const bolt::Db& db, const std::function<Status(const std::string& path)>& copy);
 
-// The apply::ReplaceDb of a member. ReceivedSnapshots has refused a db that contradicts the member,
-// but its comparison is not stored, and Go's etcd may have received the file.
-Status exchange_for_snapshot(base::FileSystem& files, const std::string& received);
+// Returns the function that installs a leader's snapshot.
+apply::ReplaceDb exchange_for_snapshot(datadir::Permit permit);
 
 }  // namespace etcd::node

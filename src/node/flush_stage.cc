@@ -305,8 +305,9 @@ void FlushStage::continue_defragment() {
 }
 
 void FlushStage::keep(KeepReceivedDb& job) {
-  for (auto& [snapshot, earlier] : received_) earlier = {};
-  received_[job.snapshot] = std::move(job.received);
+  for (auto& [index, earlier] : received_) earlier.received = {};
+  const LogIndex snapshot = job.snapshot;
+  received_.insert_or_assign(snapshot, std::move(job));
 }
 
 bool FlushStage::install(const InstallDb& job) {
@@ -316,14 +317,16 @@ bool FlushStage::install(const InstallDb& job) {
     return true;
   }
   FAILPOINT(applyBeforeOpenSnapshot);
+  CHECK(received_.contains(job.metadata.index), job.metadata.index);
+  KeepReceivedDb& kept = received_.at(job.metadata.index);
   auto installed = apply::install_received_db({.files = files_,
                                                .log = logger_,
                                                .snap_folder = options_.snap_folder,
                                                .db_options = options_.db,
                                                .metadata = job.metadata,
                                                .load = outlets_.load,
-                                               .replace_db = exchange_for_snapshot},
-                                              std::move(received_[job.metadata.index]));
+                                               .replace_db = exchange_for_snapshot(kept.permit)},
+                                              std::move(kept.received));
   // On btrfs a rename needs space. If the file has its old name, no sync has failed.
   const std::string received = apply::received_db_path(options_.snap_folder, job.metadata.index);
   if (!installed && installed.error().code == Errc::kNoSpace && files_.exists(received)) {

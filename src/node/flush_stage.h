@@ -124,7 +124,7 @@ class FlushStage {
   SumFiller filler_;
   std::vector<std::unique_ptr<bolt::Db>> replaced_;  // and still read
   // By snapshot; not installed yet. Only the last to arrive stays open: its index takes memory.
-  std::map<LogIndex, apply::ReceivedDb> received_;
+  std::map<LogIndex, KeepReceivedDb> received_;
 
   mutable std::mutex mutex_;          // guards the pointer, not what it points to
   std::unique_ptr<bolt::Db> db_;

@@ -374,7 +374,11 @@ TEST(FlushStage, RemovesAReceivedDbOnceTheLogHasPassedIt) {
   const std::string path = apply::received_db_path("/", LogIndex(15));
   auto received = bolt::Db::open(rig.disk, path, rig.options.db);
   ASSERT_TRUE(received);
-  rig.inboxes.flush.push(KeepReceivedDb{LogIndex(15), {LogIndex(15), std::move(*received), {}}});
+  rig.inboxes.flush.push(KeepReceivedDb{
+      LogIndex(15),
+      {LogIndex(15), std::move(*received), {}},
+      datadir::judge_replacement(datadir::Cause::kLeaderSnapshot, datadir::Containment::kProven)
+          .value()});
   rig.write(0, 100, 1, true);
   ASSERT_EQ(rig.index, LogIndex(10));
   EXPECT_TRUE(rig.disk.exists(path)) << "raft may still take the snapshot";

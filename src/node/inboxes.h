@@ -19,6 +19,7 @@
 #include "bolt/db.h"
 #include "bolt/read_tx.h"
 #include "cluster/version_policy.h"
+#include "datadir/gate.h"
 #include "mvcc/index_file.h"
 #include "node/duties.h"
 #include "node/inbox.h"
@@ -149,6 +150,7 @@ struct InstallDb {
 struct KeepReceivedDb {
   LogIndex snapshot;
   apply::ReceivedDb received;
+  datadir::Permit permit;  // From the comparison with this member's state.
 };
 
 // An object that takes long to free. The flush thread frees it with the message.

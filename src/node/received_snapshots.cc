@@ -51,10 +51,12 @@ Status ReceivedSnapshots::check_history(const apply::StateMachine::State& receiv
   const mvcc::ReadViewRef own = with_.machine.views().acquire();
   const LogIndex applied = with_.board.digests.newest_index();  // It is not below the view's.
   const bool replaces_state = applied != LogIndex(0) && received.applied >= applied;
-  if (replaces_state && !PLANTED(any_snapshot_replaces_the_db) &&
-      !datadir::judge_replacement(datadir::Cause::kLeaderSnapshot,
-                                  compare_histories(*own, received.store->state()),
-                                  datadir::consent_if(!integrity.may_fence()))) {
+  const Containment found = replaces_state && !PLANTED(any_snapshot_replaces_the_db)
+                                ? compare_histories(*own, received.store->state())
+                                : Containment::kUnknown;
+  permit_ = datadir::judge_replacement(datadir::Cause::kLeaderSnapshot, found,
+                                       datadir::consent_if(!integrity.may_fence()));
+  if (!permit_) {
     integrity.report(
         {.kind = Fault::Kind::kDifferentState,
          .finder = Finder::kSnapshot,
@@ -76,7 +78,9 @@ bool ReceivedSnapshots::accept_first_copy(LogIndex snapshot, LogIndex db) {
 }
 
 void ReceivedSnapshots::hand_to_flush_stage(LogIndex snapshot, apply::ReceivedDb received) {
-  with_.flush.push(KeepReceivedDb{snapshot, std::move(received)});
+  if (PLANTED(installs_a_db_before_it_reads_it))
+    permit_ = datadir::judge_replacement(datadir::Cause::kLeaderSnapshot, Containment::kUnknown);
+  with_.flush.push(KeepReceivedDb{snapshot, std::move(received), permit_.value()});
 }
 
 // The leader's next attempt gets the reserve: its database may be much smaller than the member's.

@@ -62,6 +62,7 @@ class ReceivedSnapshots {
   const Dependencies with_;
   SnapshotRefusals refusals_{with_.board, with_.logger};
   std::atomic<std::uint64_t> receptions_ = 0;
+  Result<datadir::Permit> permit_ = fail(Errc::kNotExist);  // For the db that was read last.
   std::set<LogIndex> complete_;  // The snapshots whose databases are durable under their names.
 };
 

@@ -200,9 +200,13 @@ Status check_log_is_of_db(const Recovery& recovery, const wal::Snapshot& snapsho
 Status catch_up_with_snapshot(base::FileSystem& files, const StartOptions& options,
                               const Folders& folders, LogIndex snapshot,
                               std::vector<LogIndex> later, base::Logger& logger) {
-  TRY_ASSIGN(const bool installed,
-             with_remedy(apply::finish_interrupted_install(files, logger, folders.snap, snapshot,
-                                                           options.db, exchange_for_snapshot)));
+  // An earlier process has received the db. It has stored no comparison, and may have been Go's.
+  TRY_ASSIGN(
+      const datadir::Permit permit,
+      datadir::judge_replacement(datadir::Cause::kLeaderSnapshot, datadir::Containment::kUnknown));
+  TRY_ASSIGN(const bool installed, with_remedy(apply::finish_interrupted_install(
+                                       files, logger, folders.snap, snapshot, options.db,
+                                       exchange_for_snapshot(permit))));
   if (installed) logger.info("Recovering from snapshot backend", {{"snapshot-index", snapshot}});
   // A db that the WAL does not name would take the space that the next one needs, perhaps for ever:
   // this member may be unable to catch up without a snapshot.
